@@ -347,7 +347,7 @@ void Codegen::gen_to(const Expr& expr, Reg dst, Use use) {
     case CoreOp::list_len: define(Op::list_len, dst, expr.type, gen(*kids[0], Use::borrow)); break;
     case CoreOp::list_slice: {
       Reg window = window_of(kids, Use::borrow);
-      define(Op::list_slice, dst, expr.type, window).window_count = 3;
+      define(Op::list_slice, dst, expr.type, window, type_index(expr.type)).window_count = 3;
       break;
     }
     case CoreOp::map_get: {

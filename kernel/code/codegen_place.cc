@@ -1,9 +1,22 @@
 // Places: changing a part of a variable. Every container on the way is unshared first, so that nobody else sees it.
+#include <algorithm>
+
 #include "kernel/code/codegen.h"
 
 namespace m31::code {
 
 using core::Step;
+
+namespace {
+
+// A slice of a list may leave that list shared (vm::view_list).
+bool may_slice(const core::Expr& expr) {
+  if (expr.op == core::Op::list_slice || expr.op == core::Op::call || expr.op == core::Op::call_closure || expr.op == core::Op::select) return true;
+  if (expr.op == core::Op::native && !expr.text.starts_with("list.")) return true;
+  return std::ranges::any_of(expr.kids, [](const core::Expr* kid) { return may_slice(*kid); });
+}
+
+}  // namespace
 
 // `until` is what runs before the last use of the keys: a key whose variable is assigned there is copied.
 Codegen::Path Codegen::gen_keys(const core::Place& place, const Expr& until) {
@@ -109,7 +122,8 @@ void Codegen::gen_place_modify(const Expr& expr, Reg dst, Use use, bool dropped)
   if (!place.steps.empty()) {
     // If the body may have given the variable a second owner, or another value, go there again.
     Root root{place.is_global ? Root::Kind::global : Root::Kind::local, place.local, place.symbol};
-    if (!place.is_global && facts_.is_touched(root, facts_.range_of(*expr.kids[0]))) reach(place, path, false);
+    const bool is_touched = !place.is_global && facts_.is_touched(root, facts_.range_of(*expr.kids[0]));
+    if (is_touched || (place.steps.back().kind == Step::Kind::list_index && may_slice(*expr.kids[0]))) reach(place, path, false);
   }
   put(place, path, hole);
   if (!value && !dropped) load_word(dst, 0, expr.type);

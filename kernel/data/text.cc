@@ -21,6 +21,13 @@ Buffer* Buffer::make(std::size_t size_bytes) {
   return buffer;
 }
 
+char* Buffer::claim(const char* end, std::size_t more) {
+  if (!ends_at(end)) return nullptr;
+  auto at = static_cast<std::size_t>(end - bytes);
+  if (more > size_bytes - at || !claimed_bytes.compare_exchange_strong(at, at + more, std::memory_order_relaxed)) return nullptr;
+  return bytes + at;
+}
+
 Buffer* Buffer::copy(std::string_view text) {
   Buffer* buffer = make(text.size());
   if (!text.empty()) std::memcpy(buffer->bytes, text.data(), text.size());

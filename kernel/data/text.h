@@ -17,7 +17,11 @@ struct Buffer {
   std::size_t size_bytes = 0;
   char* bytes = nullptr;
   void (*release)(Buffer*) = nullptr;   // frees bytes and the Buffer itself
+  std::atomic<std::size_t> claimed_bytes{0};   // of one that may be appended to: so many are taken; else 0
 
+  bool ends_at(const char* end) const { return end != bytes && end == bytes + claimed_bytes.load(std::memory_order_relaxed); }
+  // Room for `more` bytes at `end`, for the first who asks; null: there is none.
+  char* claim(const char* end, std::size_t more);
   static Buffer* make(std::size_t size_bytes);              // bytes uninitialised; count 1
   static Buffer* copy(std::string_view text);
   void retain() { count.fetch_add(1, std::memory_order_relaxed); }

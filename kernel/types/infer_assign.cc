@@ -55,6 +55,7 @@ Expr* Inference::assign_name(std::string_view name, Span span, Expr* value, cons
     if (vars.resolve(var->type)->kind != TypeKind::never && !vars.unify(var->type, declared))
       return error(span, "`" + std::string(name) + "` has a type already: " + show(var->type), "take another name");
   }
+  note_write(*var, value_node ? Span{span.begin, value_node->span.end} : span);
   const Type* of_var = vars.resolve(var->type);
   const Type* of_value = vars.resolve(value->type);
   if (of_var->kind == TypeKind::never && of_value->kind != TypeKind::never) {
@@ -121,6 +122,49 @@ Expr* Inference::assign_name(std::string_view name, Span span, Expr* value, cons
   return set;
 }
 
+// A native word that changes the list in a variable. Its operands are evaluated first: they may read the list.
+Expr* Inference::change_list(Var& var, std::string_view word, std::vector<Expr*> operands, Span span) {
+  std::vector<Expr*> steps;
+  for (Expr*& each : operands) {
+    if (vars.resolve(each->type)->kind == TypeKind::never) return each;
+    std::uint32_t local = 0;
+    steps.push_back(copy_to_temp(each, local));
+    each = read_local(local, each->type, each->span);
+  }
+  const auto change = [&](std::uint32_t list) {
+    operands.insert(operands.begin(), read_local(list, var.type, span));
+    Expr* call = make_with(Op::native, basic(TypeKind::none), span, operands);
+    call->text = word;
+    return call;
+  };
+  if (var.is_global) {
+    checker.globals[var.name].constant = nullptr;
+    checker.note_defined(var.name);
+  }
+  PlaceUse place{.root = &var, .type = var.type};
+  steps.push_back(var.is_global ? modify(place, span, change) : change(var.local));
+  return block_of(steps, span);
+}
+
+// `xs = xs.drop(n)`, `xs = xs[n..]` and `xs = xs + ys` without a copy, so that a queue that is written so is linear. Null: it is none of them.
+Expr* Inference::in_place(Var& var, const Node& assignment, const Expr* value) {
+  if (vars.resolve(var.type)->kind != TypeKind::list || vars.zonk(value->type) != vars.zonk(var.type)) return nullptr;
+  const auto is_it = [&](const Expr* read) {
+    return var.is_global ? read->op == Op::global && read->text == var.name : read->op == Op::local && read->index == var.local;
+  };
+  const auto operand = [](const Expr* of) { return const_cast<Expr*>(of->kids[1]); };
+  const Node& written = assignment[1];
+  if (value->op == Op::native && value->text == "drop.list" && is_it(value->kids[0]))
+    return change_list(var, "list.skip", {operand(value), bool_const(true, written.span)}, written.span);
+  if (value->op != Op::block || value->kids.size() < 2 || value->kids[0]->op != Op::set_local || !is_it(value->kids[0]->kids[0])) return nullptr;
+  const Expr* step = value->kids[1];
+  if (written.is(Kind::slice) && !written[2] && step->op == Op::list_slice)
+    return change_list(var, "list.skip", {operand(step), bool_const(false, written.span)}, written.span);
+  if ((written.is(Kind::binary) || written.is(Kind::list)) && step->op == Op::native && step->text == "list.extend")
+    return change_list(var, "list.extend", {operand(step)}, written.span);
+  return nullptr;
+}
+
 Expr* Inference::infer_assign(const Node& node) {
   const Node& target = node[0];
   std::string_view op = node.text.empty() ? std::string_view("=") : node.text;
@@ -131,9 +175,14 @@ Expr* Inference::infer_assign(const Node& node) {
     auto hint = instance.name_hints.find(std::string(target.text));
     if (!var && hint != instance.name_hints.end()) expected = hint->second;
     if (expected && (expected->kind == TypeKind::never || expected->kind == TypeKind::none || is_variable(expected))) expected = nullptr;
+    const std::size_t writes = writes_.size();
     Expr* value = infer(node[1], expected);
+    const bool only_reads = writes == writes_.size();
     if (var && var->origin != Var::Origin::plain) note_change(*var, node.span, target.span.begin);
-    return assign_name(target.text, target.span, value, &node[1], nullptr);
+    Expr* assigned = assign_name(target.text, target.span, value, &node[1], nullptr);
+    if (var = lookup(target.text); var && only_reads && !is_poison(assigned))
+      if (Expr* changed = in_place(*var, node, value)) return changed;
+    return assigned;
   }
   // x += e
   op.remove_suffix(1);
@@ -154,10 +203,16 @@ Expr* Inference::infer_assign(const Node& node) {
   }
   note_change(*var, node.span, target.span.begin);
   Expr* before = read_known(*var, target.span);
+  const std::size_t writes = writes_.size();
   Expr* value = infer(node[1], nullptr);
   const Type* type = vars.resolve(before->type);
-  if (op == "+" && type->kind == TypeKind::list && !var->is_global && vars.resolve(value->type)->kind == TypeKind::list)
-    return native("list.extend", basic(TypeKind::none), node.span, {before, coerce(list_to_floats(value, type), type, node[1].span)});
+  if (op == "+" && type->kind == TypeKind::list && vars.resolve(value->type)->kind == TypeKind::list) {
+    const bool is_plain_global = before->op == Op::global && writes == writes_.size() && converts(value, type);
+    note_write(*var, node.span);
+    if (is_plain_global) return change_list(*var, "list.extend", {coerce(value, type, node[1].span)}, node.span);
+    if (before->op == Op::local)
+      return native("list.extend", basic(TypeKind::none), node.span, {before, coerce(list_to_floats(value, type), type, node[1].span)});
+  }
   Expr* after = binary(op, before, value, node, node.span);
   if (vars.resolve(after->type)->kind == TypeKind::never) return after;
   const bool is_said = var->is_annotated || var->origin != Var::Origin::plain;

@@ -270,6 +270,8 @@ class Inference {
   // ---- infer_stmt.cc
   Expr* infer_block(const Node& node, const Type* expected, bool wanted);
   Expr* infer_assign(const Node& node);
+  Expr* change_list(Var& var, std::string_view word, std::vector<Expr*> operands, Span span);
+  Expr* in_place(Var& var, const Node& assignment, const Expr* value);
   Expr* as_declared(Expr* value, const Type* declared, Span span);
   Expr* infer_multi_assign(const Node& node);
   Expr* infer_typed_assign(const Node& node);
@@ -362,6 +364,7 @@ class Inference {
   Expr* modify(PlaceUse& place, Span span, const std::function<Expr*(std::uint32_t hole)>& body);
   core::Place* make_place(const PlaceUse& place);
   void note_change(Var& var, Span span, std::uint32_t root);
+  void note_write(const Var& var, Span span) { writes_.push_back({&var, span, loops_}); }
   void check_changes();
 
   // ---- spawn.cc
@@ -523,6 +526,12 @@ class Inference {
     Span span;
     std::string message, advice;
   };
+  struct Write {                           // of a variable or a part of it
+    const Var* var;
+    Span span;
+    std::vector<std::uint32_t> loops;      // as loops_
+  };
+  std::vector<Write> writes_;              // in the order of the text
   std::deque<Var> var_store_;
   std::vector<Scope> scopes_;
   std::uint32_t var_count_ = 0;

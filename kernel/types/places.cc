@@ -43,6 +43,7 @@ std::optional<PlaceUse> Inference::place_of(const Node& node, bool for_change) {
       checker.note_defined(var->name);
     }
     if (for_change && var->origin != Var::Origin::plain && !var->is_var_param) note_change(*var, node.span, node.span.begin);
+    if (for_change) note_write(*var, node.span);
     PlaceUse place;
     place.root = var;
     place.type = var->type;

@@ -351,6 +351,17 @@ bool is_sendable(const Type* type) {
       entered);
 }
 
+bool may_hold_handles(const Type* type) {
+  std::unordered_set<const Type*> entered;
+  return !holds_throughout(
+      type,
+      [](const Type* part) {
+        return part->kind != TypeKind::sender && part->kind != TypeKind::receiver && part->kind != TypeKind::fibril &&
+               part->kind != TypeKind::stream && part->kind != TypeKind::sandbox && part->kind != TypeKind::fn;
+      },
+      entered);
+}
+
 bool is_hashable(const Type* type) {
   std::unordered_set<const Type*> entered;
   return holds_throughout(

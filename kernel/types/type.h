@@ -109,6 +109,7 @@ bool is_subset(const Type* type, const Type* of_union);      // type == of_union
 std::span<const std::string_view> field_names(const Type* type);     // of a record type, named ones too; empty for others
 int field_index(const Type* record_or_tuple, std::string_view name);  // -1 when absent; named record types too
 bool is_sendable(const Type* type);                          // may stand in a message
+bool may_hold_handles(const Type* type);                     // ends of channels and their like, as far as the type says
 bool is_hashable(const Type* type);                          // may be a map key
 
 }  // namespace m31::types

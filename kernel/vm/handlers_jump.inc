@@ -90,7 +90,7 @@ do_list_next: {
   if (at < list->count) {
     if (--fuel < 0) [[unlikely]]
       goto out_of_fuel;
-    r[ins.b] = as<Array>(list->items)->slots[at];
+    r[ins.b] = list->slots()[at];
     r[ins.a + 1] = at + 1;
     GO(imm(ins.c));
   }

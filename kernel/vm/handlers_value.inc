@@ -66,7 +66,7 @@ do_list_get: {
   if (at < 0) at += s(list->count);
   if (static_cast<std::uint64_t>(at) >= list->count) [[unlikely]]
     RAISE(raise_index(f, r[ins.b], r[ins.c]));
-  r[ins.a] = as<Array>(list->items)->slots[at];
+  r[ins.a] = list->slots()[at];
   NEXT();
 }
 do_list_field: {
@@ -75,7 +75,7 @@ do_list_field: {
   if (at < 0) at += s(list->count);
   if (static_cast<std::uint64_t>(at) >= list->count) [[unlikely]]
     RAISE(raise_index(f, r[ins.b], r[ins.c]));
-  r[ins.a] = as<Fixed>(as<Array>(list->items)->slots[at])->slots[EXTRA()];
+  r[ins.a] = as<Fixed>(list->slots()[at])->slots[EXTRA()];
   GO(2);
 }
 do_list_set: {
@@ -85,7 +85,7 @@ do_list_set: {
   if (at < 0) at += s(list->count);
   if (static_cast<std::uint64_t>(at) >= list->count) [[unlikely]]
     RAISE(raise_index(f, r[ins.a], r[ins.b]));
-  as<Array>(list->items)->slots[at] = r[ins.c];
+  list->slots()[at] = r[ins.c];
   NEXT();
 }
 do_own_item:
@@ -99,7 +99,7 @@ do_list_len:
   NEXT();
 do_list_slice:
   f.pc = ip;
-  if (!op_list_slice(f, r + ins.b, r + ins.a)) goto raised;
+  if (!op_list_slice(f, code->types[ins.c], r + ins.b, r + ins.a)) goto raised;
   PAY();
   NEXT();
 do_list_append: {
@@ -111,8 +111,8 @@ do_list_append: {
     list = as<List>(owned);
     PAY();
   }
-  if (list->items && list->count < as<Array>(list->items)->high()) [[likely]] {
-    as<Array>(list->items)->slots[list->count++] = r[ins.b];
+  if (list->room() > 0) [[likely]] {
+    list->slots()[list->count++] = r[ins.b];
     NEXT();
   }
   f.pc = ip;

@@ -79,17 +79,28 @@ template <class Counted>
 using Adopted = std::unique_ptr<Counted, Drop<Counted>>;
 
 Slot new_ext(Heap& heap, data::Buffer* buffer, std::string_view view, std::uint64_t flags) {
+  return make_outside_string(heap, buffer, view, flags, view.size());
+}
+
+}  // namespace
+
+Slot make_outside_string(Heap& heap, data::Buffer* buffer, std::string_view view, std::uint64_t flags, std::size_t new_bytes) {
   Adopted<data::Buffer> adopted(buffer);
   auto* ext = static_cast<StrExt*>(allocate(heap, sizeof(StrExt)));
   ext->header = header_of(ObjectKind::str_ext, flags);
   ext->buffer = adopted.release();
   ext->bytes = view.data();
   ext->length_bytes = view.size();
-  note_outside(heap, ext, view.size());
+  ext->code_points = ext->offsets = 0;
+  note_outside(heap, ext, new_bytes);
   return slot_of(ext);
 }
 
-}  // namespace
+Slot view_string(Heap& heap, Slot string, std::size_t from, std::size_t length, std::uint64_t flags) {
+  data::Buffer* const buffer = as<StrExt>(string)->buffer;
+  buffer->retain();
+  return make_outside_string(heap, buffer, text_of(string).substr(from, length), flags, 0);
+}
 
 Root::Root(Heap& heap, Slot slot) : heap_(heap), next_(heap.roots), slot_(slot) { heap.roots = this; }
 Root::~Root() { heap_.roots = next_; }
@@ -143,11 +154,7 @@ Slot slice_string(Heap& heap, Slot string, std::size_t from, std::size_t length)
   const Object* o = object(string);
   std::uint64_t flags = (o->header & flag_is_bytes) |
                         (o->header & flag_ascii || all_ascii(view) ? flag_ascii : 0);
-  if (o->kind() == ObjectKind::str_ext && view.size() > outside_min_bytes) {
-    auto* buffer = static_cast<const StrExt*>(o)->buffer;
-    buffer->retain();
-    return new_ext(heap, buffer, view, flags);
-  }
+  if (o->kind() == ObjectKind::str_ext && view.size() > outside_min_bytes) return view_string(heap, string, from, length, flags);
   if (view.size() > outside_min_bytes) {
     data::Buffer* buffer = data::Buffer::copy(view);
     return new_ext(heap, buffer, std::string_view(buffer->bytes, view.size()), flags);
@@ -232,16 +239,38 @@ Slot make_larger_array(Heap& heap, bool ref_items, std::size_t capacity) {
 
 void list_append(Heap& heap, Root& list, Slot item) {
   List* l = list.as<List>();
-  if (!l->items || l->count == as<Array>(l->items)->high()) {
+  if (l->room() == 0) {
     bool refs = l->header & flag_ref_items;
     Root keep(heap, refs ? item : 0);
-    Slot grown = make_larger_array(heap, refs, l->items ? as<Array>(l->items)->high() : 0);
+    Slot grown = make_larger_array(heap, refs, l->count);
     l = list.as<List>();
-    if (l->count) std::memcpy(as<Array>(grown)->slots, as<Array>(l->items)->slots, 8 * l->count);
+    if (l->count) std::memcpy(as<Array>(grown)->slots, l->slots(), 8 * l->count);
     l->items = grown;
+    l->set_first(0);
     if (refs) item = keep.get();
   }
-  as<Array>(l->items)->slots[l->count++] = item;
+  l->slots()[l->count++] = item;
+}
+
+// What a view leaves out stays alive with it, and travels with it in messages: so it is a quarter of the array at most, and no end of a channel.
+Slot view_list(Heap& heap, const types::Type* type, Slot list, std::size_t from, std::size_t count) {
+  constexpr std::size_t viewed_min = 32;
+  if (count < viewed_min) return 0;
+  Object* const array = object(as<List>(list)->items);
+  if (4 * count < 3 * std::size_t{array->high()}) return 0;
+  if (!array->shared() && array->header & flag_ref_items) {
+    if (types::may_hold_handles(type)) return 0;
+    note_work(4 * sizeof(Slot) * array->high());
+    visit_slots(array, [](Slot& item) { share(item); });
+  }
+  share(slot_of(array));
+  share(list);
+  const Root whole(heap, list);
+  auto* view = static_cast<List*>(allocate(heap, sizeof(List)));
+  *view = *whole.as<List>();
+  view->set_first(view->high() + from);
+  view->count = count;
+  return slot_of(view);
 }
 
 Slot make_map(Heap& heap, bool ref_keys, bool ref_values, std::size_t capacity) {

@@ -12,6 +12,10 @@
 
 #include "kernel/vm/value.h"
 
+namespace m31::types {
+struct Type;
+}
+
 namespace m31::vm {
 
 inline constexpr std::size_t large_bytes = 32 * 1024;
@@ -40,10 +44,14 @@ class Root {
 Slot make_string(Heap& heap, std::string_view copied, bool bytes = false);
 Slot make_string(Heap& heap, data::Text text, bool bytes = false);        // outside when large, no copy
 Slot slice_string(Heap& heap, Slot string, std::size_t from, std::size_t length);  // copies small slices
+// A slice of a StrExt in the same buffer, in constant time. flags: flag_ascii and flag_is_bytes of the result.
+Slot view_string(Heap& heap, Slot string, std::size_t from, std::size_t length, std::uint64_t flags);
 Slot make_fixed(Heap& heap, std::uint32_t slot_count, std::uint32_t pointer_map);  // slots 0; for more than 32 slots see make_wide
 Slot make_box(Heap& heap, std::uint64_t type_id, Slot value, bool is_ref);
 Slot make_list(Heap& heap, bool ref_items, std::size_t capacity);
 void list_append(Heap& heap, Root& list, Slot item);                       // list must be unshared
+// A slice in the same array, in amortised constant time; both lists are shared then. 0: it is too short, or would keep too much alive.
+Slot view_list(Heap& heap, const types::Type* type, Slot list, std::size_t from, std::size_t count);
 Slot make_map(Heap& heap, bool ref_keys, bool ref_values, std::size_t capacity);
 // Keys compare as String/Bytes when string_keys, else as scalars; structural keys go through map_ops.h.
 void map_put_text(Heap& heap, Root& map, std::string_view key, Slot value); // key must not lie in this heap
@@ -62,6 +70,7 @@ std::size_t room_bytes(const Heap& heap);
 void collect(Heap& heap);                         // now; for tests and idle fibrils
 
 inline std::size_t list_count(Slot list) { return as<List>(list)->count; }
-inline Slot list_at(Slot list, std::size_t i) { return as<Array>(as<List>(list)->items)->slots[i]; }
+inline Slot list_at(Slot list, std::size_t i) { return as<List>(list)->slots()[i]; }
+inline Slot* items_of(Slot list) { return as<List>(list)->items ? as<List>(list)->slots() : nullptr; }
 
 }  // namespace m31::vm

@@ -146,6 +146,8 @@ Slot make_larger_array(Heap& heap, bool ref_items, std::size_t capacity);       
 Slot make_raw(Heap& heap, std::size_t words);                                             // words undefined
 Slot make_closure(Heap& heap, const code::FnCode* code, std::uint32_t capture_count, const std::uint64_t* pointer_map);
 Slot make_closure(Heap& heap, const code::FnCode* code);                                  // captures 0
+// Adopts a count of the buffer. new_bytes: of those in `view`, how many this heap does not count yet.
+Slot make_outside_string(Heap& heap, data::Buffer* buffer, std::string_view view, std::uint64_t flags, std::size_t new_bytes);
 void note_outside(Heap& heap, External* external, std::size_t bytes);  // links a new StrExt or Handle
 void make_room(Heap& heap, std::size_t bytes);   // may collect; then `bytes` fit without a collection
 void free_heap(Heap& heap);

@@ -36,7 +36,10 @@ bool is_leaf(const Object* o) {
 void copy_leaf(const Object* from, Object* to) {
   std::memcpy(static_cast<void*>(to), from, size_bytes(from));
   to->header &= ~(flag_shared | flag_large | flag_static);
-  if (to->kind() == ObjectKind::str_ext) static_cast<StrExt*>(to)->buffer->retain();
+  if (to->kind() == ObjectKind::str_ext) {
+    static_cast<StrExt*>(to)->buffer->retain();
+    static_cast<StrExt*>(to)->offsets = 0;
+  }
   if (to->kind() == ObjectKind::handle) static_cast<Handle*>(to)->object->retain();
 }
 

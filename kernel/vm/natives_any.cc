@@ -346,9 +346,13 @@ NativeStatus binary(NativeCall& call) {
   if (a.type->kind == TypeKind::duration || b.type->kind == TypeKind::duration) return duration_binary(call, op, a, b);
   if (op == "+" && a.type == b.type && a.type->kind == TypeKind::list) return joined_lists(call, a.type);
   if (op == "+" && texts.of(call.args[1], call.args[2])) {
-    std::string joined(texts.a);
-    joined += texts.b;
-    return result_of(call, types::basic(TypeKind::string), make_string(call.heap, joined));
+    // The operands become the texts themselves; at most one is the number of a cell.
+    const Type* const string = types::basic(TypeKind::string);
+    const std::string number(a.type != string ? texts.a : b.type != string ? texts.b : "");
+    for (Slot& operand : std::span(call.args + 1, 2)) operand = held(operand).type == string ? held(operand).value : make_string(call.heap, number);
+    Slot joined = 0;
+    if (!op_concat(call.fibril, call.args + 1, 2, &joined)) return call.raise("LimitExceeded", "the memory limit does not allow so long a text");
+    return result_of(call, string, joined);
   }
   return no_such(call, op, a, b);
 }

@@ -109,6 +109,8 @@ void ObjectCopy::copy_objects(char* memory) {
       if (const std::uint64_t header = object(slot)->header; header & 1 || is_constant(header))
         slot = slot_of(reinterpret_cast<Object*>(memory + at(number_of(object(slot), met)).offset));
     });
+    if (copy->kind() == ObjectKind::list)            // one of several views of an array
+      if (const Slot items = static_cast<List*>(copy)->items) copy->header |= object(items)->header & flag_shared;
   }
   unmark();
 }

@@ -91,8 +91,8 @@ inline void visit_slots(Object* o, Visit&& visit) {
     case ObjectKind::handle:
       if (o->header & flag_ref_items) visit(static_cast<Handle*>(o)->word);
       break;
+    case ObjectKind::str_ext: visit(static_cast<StrExt*>(o)->offsets); break;
     case ObjectKind::str:
-    case ObjectKind::str_ext:
     case ObjectKind::raw: break;
   }
 }

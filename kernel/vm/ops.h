@@ -30,7 +30,7 @@ bool raise_index(Fibril& f, Slot list, Slot index);
 bool op_list_set(Fibril& f, Slot list, Slot index, Slot value);
 bool op_own_item(Fibril& f, const Slot* list, Slot index, Slot* result);
 void op_own_field(Fibril& f, const Slot* record, std::uint32_t slot, Slot* result);
-bool op_list_slice(Fibril& f, const Slot* window, Slot* result);
+bool op_list_slice(Fibril& f, const types::Type* type, const Slot* window, Slot* result);
 void op_list_append(Fibril& f, Slot* list, Slot item);
 bool op_map_get(Fibril& f, const types::Type* key_type, Slot map, Slot key, Slot* result);
 void op_map_set(Fibril& f, const types::Type* key_type, Slot* map, Slot key, Slot value);

@@ -83,41 +83,6 @@ void op_box(Fibril& f, const Type* type, const Slot* value, Slot* result) {
   *result = slot_of(box);
 }
 
-bool op_concat(Fibril& f, const Slot* window, std::uint32_t count, Slot* result) {
-  std::size_t bytes = 0;
-  std::uint64_t ascii = flag_ascii;
-  for (std::uint32_t i = 0; i < count; ++i) {
-    bytes += text_of(window[i]).size();
-    ascii &= object(window[i])->header;
-  }
-  auto fill = [&](char* to) {
-    for (std::uint32_t i = 0; i < count; ++i) {
-      std::string_view text = text_of(window[i]);
-      if (!text.empty()) std::memcpy(to, text.data(), text.size());
-      to += text.size();
-    }
-  };
-  if (bytes <= 4096) {
-    auto* str = static_cast<Str*>(allocate(f.heap, sizeof(Str) + round8(bytes)));
-    str->header = static_cast<std::uint64_t>(ObjectKind::str) | ascii | std::uint64_t{bytes} << 32;
-    fill(str->bytes);
-    *result = slot_of(str);
-    return true;
-  }
-  if (bytes > room_bytes(f.heap)) {
-    collect(f.heap);
-    if (bytes > room_bytes(f.heap)) {
-      f.over_memory = true;
-      return false;
-    }
-  }
-  note_work(bytes);
-  data::Buffer* buffer = data::Buffer::make(bytes);
-  fill(buffer->bytes);
-  *result = make_string(f.heap, data::Text(buffer, {buffer->bytes, bytes}));
-  return true;
-}
-
 bool raise_index(Fibril& f, Slot list, Slot index) {
   std::uint64_t count = list_count(list);
   return raise_error(f, "IndexError",
@@ -135,7 +100,7 @@ static bool position(Slot list, Slot index, std::uint64_t& at) {
 bool op_list_set(Fibril& f, Slot list, Slot index, Slot value) {
   std::uint64_t at;
   if (!position(list, index, at)) return raise_index(f, list, index);
-  as<Array>(as<List>(list)->items)->slots[at] = value;
+  items_of(list)[at] = value;
   return true;
 }
 
@@ -145,7 +110,7 @@ bool op_own_item(Fibril& f, const Slot* list, Slot index, Slot* result) {
   Slot item = list_at(*list, at);
   if (object(item)->shared()) {
     item = own(f.heap, item);
-    as<Array>(as<List>(*list)->items)->slots[at] = item;
+    items_of(*list)[at] = item;
   }
   *result = item;
   return true;
@@ -160,7 +125,7 @@ void op_own_field(Fibril& f, const Slot* record, std::uint32_t slot, Slot* resul
   *result = part;
 }
 
-bool op_list_slice(Fibril& f, const Slot* window, Slot* result) {
+bool op_list_slice(Fibril& f, const Type* type, const Slot* window, Slot* result) {
   auto count = static_cast<std::int64_t>(list_count(window[0]));
   auto from = static_cast<std::int64_t>(window[1]), to = static_cast<std::int64_t>(window[2]);
   if (from < 0) from += count;
@@ -170,10 +135,14 @@ bool op_list_slice(Fibril& f, const Slot* window, Slot* result) {
                                                     static_cast<std::int64_t>(window[2]), count, count == 1 ? "" : "s"));
   bool refs = object(window[0])->header & flag_ref_items;
   auto length = static_cast<std::size_t>(to - from);
+  if (const Slot view = view_list(f.heap, type, window[0], static_cast<std::size_t>(from), length)) {
+    *result = view;
+    return true;
+  }
   note_work(length * sizeof(Slot) * (refs ? 4 : 1));
   Slot slice = make_list(f.heap, refs, length);
   if (length) {
-    const Slot* items = as<Array>(as<List>(window[0])->items)->slots + from;
+    const Slot* items = items_of(window[0]) + from;
     if (refs)
       for (std::size_t i = 0; i < length; ++i) share(items[i]);
     std::copy_n(items, length, as<Array>(as<List>(slice)->items)->slots);

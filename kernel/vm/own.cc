@@ -39,10 +39,16 @@ Slot own(Heap& heap, Slot container) {
   switch (object(container)->kind()) {
     case ObjectKind::list: {
       Slot items_now = as<List>(container)->items;
+      const bool was_viewed = items_now && object(items_now)->shared();
       if (items_now) visit_slots(object(items_now), [](Slot& item) { share(item); });
       Root copy(heap, clone(heap, container));
       Slot items = clone(heap, copy.as<List>()->items);   // the copy's items slot is a root of the walk
-      copy.as<List>()->items = items;
+      List* const list = copy.as<List>();
+      list->items = items;
+      if (was_viewed) {
+        std::fill(as<Array>(items)->slots, list->slots(), 0);
+        std::fill_n(list->slots() + list->count, list->room(), 0);
+      }
       return copy.get();
     }
     case ObjectKind::map: {

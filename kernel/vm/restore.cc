@@ -376,6 +376,7 @@ void Reader::write_object(char* memory, const ReadObject& o, Heap& heap) {
         ext->buffer = data::Buffer::copy(o.text);
         ext->bytes = ext->buffer->bytes;
         ext->length_bytes = o.text.size();
+        ext->code_points = ext->offsets = 0;
         note_outside(heap, ext, o.text.size());
       } else {
         header(ObjectKind::str, flags, 0, o.text.size());

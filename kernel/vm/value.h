@@ -15,7 +15,7 @@
 // know its size and its pointers without any type: one walk serves all three.
 //
 //   bits 0-7 kind | 8-15 flags | 16-31 slot count (Fixed, Closure) or format (Box) | 32-63 pointer map (Fixed,
-//   Closure) or byte length (Str, Raw) or slot capacity (Array)
+//   Closure) or byte length (Str, Raw) or slot capacity (Array) or first slot in use (List)
 // A fixed object of more than 32 slots has flag_wide: (count + 63) / 64 leading words are the pointer map of the
 // slots after them (they count in its slot count); field_slot finds a field either way.
 // A forwarded object holds its new address with bit 0 set (kind 1 is Forwarded; kinds are odd-free).
@@ -62,9 +62,16 @@ struct FnCodeRef;                                                  // kernel/cod
 struct Closure : Object { const void* code; Slot captures[]; };   // code: const code::FnCode*
 struct Str : Object { char bytes[]; };                             // length = high()
 struct External : Object { External* next; };                      // linked so that the collector can release what died
-struct StrExt : External { data::Buffer* buffer; const char* bytes; std::uint64_t length_bytes; };
-struct List : Object { std::uint64_t count; Slot items; };         // items: Array or null
-struct Array : Object { Slot slots[]; };                           // capacity = high(); slots beyond the owner's count are 0
+// code_points, offsets (a Raw): caches of kernel/words/text_index.h; 0 until they are needed.
+struct StrExt : External { data::Buffer* buffer; const char* bytes; std::uint64_t length_bytes, code_points; Slot offsets; };
+struct Array : Object { Slot slots[]; };                           // capacity = high(); flag_shared: several lists have it
+struct List : Object {                                             // `count` slots of `items` (an Array or null) from high() on
+  std::uint64_t count;
+  Slot items;
+  Slot* slots() const { return reinterpret_cast<Array*>(items)->slots + high(); }   // REQUIRES: items
+  std::size_t room() const { return items ? reinterpret_cast<Array*>(items)->high() - high() - count : 0; }   // behind the last
+  void set_first(std::size_t at) { header = (header & 0xffff'ffff) | std::uint64_t{at} << 32; }
+};
 struct MapEntry { std::uint64_t hash; Slot key, value; };          // hash 0 = deleted
 // entries: Raw of MapEntry (walked by the map); index: Raw of uint32, entry number + 1, 0 = free; null while the map is small.
 struct Map : Object { std::uint64_t live, used; Slot entries; Slot index; };

@@ -81,7 +81,7 @@ NativeStatus map_list(NativeCall& call, Append append) {
     const Slot item = vm::list_at(list.get(), i);
     worked += vm::text_of(item).size() + 64;
     const Slot mapped = mapped_item(call.heap, item, append, scratch);
-    vm::as<vm::Array>(list.as<vm::List>()->items)->slots[i] = mapped;
+    vm::items_of(list.get())[i] = mapped;
   }
   return done(call, list.get());
 }

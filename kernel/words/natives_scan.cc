@@ -139,6 +139,8 @@ NativeStatus contains(NativeCall& call) {
 
 // `count` items from `first` on, forwards or backwards, as a new list. Slots of the state: the argument, the new list.
 NativeStatus copied(NativeCall& call, std::size_t first, std::size_t count, bool backwards) {
+  if (!backwards && !resumed(call))
+    if (const Slot view = vm::view_list(call.heap, call.types[0], call.args[0], first, count)) return done(call, view);
   const bool references = vm::object(first_argument(call))->header & vm::flag_ref_items;
   vm::Root list(call.heap, resumed(call) ? state_slot(call, 1) : vm::make_list(call.heap, references, count));
   for (;;) {

@@ -9,6 +9,7 @@
 
 #include "kernel/vm/fibril.h"
 #include "kernel/words/native_state.h"
+#include "kernel/words/text_index.h"
 #include "kernel/words/text_job.h"
 #include "kernel/words/utf8.h"
 
@@ -19,21 +20,13 @@ std::string_view text_at(const NativeCall& call, std::uint32_t i) { return vm::t
 
 bool ascii(Slot string) { return vm::object(string)->header & vm::flag_ascii; }
 
-std::size_t code_points(Slot string) {
-  const std::string_view text = vm::text_of(string);
-  return ascii(string) ? text.size() : count_code_points(text);
-}
-
 NativeStatus made(NativeCall& call, std::string_view text) {
   spent(call, text.size());
   return done(call, vm::make_string(call.heap, text));
 }
 
 // ---------------------------------------------------------------------------------------------- asking
-NativeStatus len_string(NativeCall& call) {
-  spent(call, text_at(call, 0).size() / 8);
-  return done(call, code_points(call.args[0]));
-}
+NativeStatus len_string(NativeCall& call) { return done(call, code_points(call.args[0])); }
 NativeStatus len_bytes(NativeCall& call) { return done(call, text_at(call, 0).size()); }
 NativeStatus contains_string(NativeCall& call) {
   spent(call, text_at(call, 0).size() / 8);
@@ -50,22 +43,13 @@ NativeStatus find_string(NativeCall& call) {
 }
 
 // ------------------------------------------------------------------------------------------ taking apart
-// The byte where code point `index` begins; one past the last has an offset too.
-std::optional<std::size_t> byte_of(Slot string, std::size_t index) {
-  const std::string_view text = vm::text_of(string);
-  if (!ascii(string)) return offset_of(text, index);
-  if (index > text.size()) return std::nullopt;
-  return index;
-}
-
 // s[i]: negative counts from the end.
 NativeStatus index_string(NativeCall& call) {
   const auto wanted = static_cast<std::int64_t>(call.args[1]);
   const auto count = [&] { return static_cast<std::int64_t>(code_points(call.args[0])); };
-  if (!ascii(call.args[0])) spent(call, text_at(call, 0).size() / 8);
   const std::int64_t index = wanted < 0 ? wanted + count() : wanted;
+  const auto from = byte_of(call.heap, call.args[0], static_cast<std::size_t>(index));   // one below 0 is beyond every end
   const std::string_view text = text_at(call, 0);
-  const auto from = index < 0 ? std::nullopt : byte_of(call.args[0], static_cast<std::size_t>(index));
   if (!from || *from == text.size()) {
     return call.raise("IndexError", "index " + std::to_string(wanted) + " of a text of length " + std::to_string(count()));
   }
@@ -76,19 +60,17 @@ NativeStatus index_string(NativeCall& call) {
 // s[a..b]: negative ends count from the end.
 NativeStatus slice_native(NativeCall& call) {
   auto from = static_cast<std::int64_t>(call.args[1]), to = static_cast<std::int64_t>(call.args[2]);
-  const std::string_view text = text_at(call, 0);
-  if (!ascii(call.args[0])) spent(call, text.size() / 8);
   std::int64_t count = -1;
   const auto length = [&] { return count < 0 ? count = static_cast<std::int64_t>(code_points(call.args[0])) : count; };
   if (from < 0) from += length();
   if (to < 0) to += length();
-  const auto begin = from < 0 ? std::nullopt : byte_of(call.args[0], static_cast<std::size_t>(from));
-  const auto end = to < from ? std::nullopt : byte_of(call.args[0], static_cast<std::size_t>(to));
+  const auto begin = from < 0 ? std::nullopt : byte_of(call.heap, call.args[0], static_cast<std::size_t>(from));
+  const auto end = to < from ? std::nullopt : byte_of(call.heap, call.args[0], static_cast<std::size_t>(to));
   if (!begin || !end) {
     return call.raise("IndexError", "slice " + std::to_string(from) + ".." + std::to_string(to) + " of a text of length " +
                                         std::to_string(length()));
   }
-  return done(call, vm::slice_string(call.heap, call.args[0], *begin, *end - *begin));
+  return done(call, slice_code_points(call.heap, call.args[0], *begin, *end, static_cast<std::size_t>(to - from)));
 }
 
 NativeStatus index_bytes(NativeCall& call) {
@@ -235,10 +217,8 @@ NativeStatus join_list(NativeCall& call) {
 NativeStatus retyped(NativeCall& call, bool bytes) {
   const vm::Object* const from = vm::object(call.args[0]);
   if (from->kind() == vm::ObjectKind::str_ext) {
-    data::Buffer* const buffer = static_cast<const vm::StrExt*>(from)->buffer;
-    const std::string_view text = text_at(call, 0);
-    buffer->retain();
-    return done(call, vm::make_string(call.heap, data::Text(buffer, text), bytes));
+    const std::uint64_t flags = (from->header & vm::flag_ascii) | (bytes ? vm::flag_is_bytes : 0);
+    return done(call, vm::view_string(call.heap, call.args[0], 0, text_at(call, 0).size(), flags));
   }
   const std::string copy(text_at(call, 0));
   return done(call, vm::make_string(call.heap, copy, bytes));

@@ -79,9 +79,6 @@ class OrderJob final : public CellJob {
   StepSort<std::uint32_t> sort_;
 };
 
-inline Slot* items_of(Slot list) {
-  const Slot items = vm::as<vm::List>(list)->items;
-  return items ? vm::as<vm::Array>(items)->slots : nullptr;
-}
+using vm::items_of;
 
 }  // namespace m31::words

@@ -60,3 +60,26 @@ TEST_CASE("linear: assigning to an element of an element") {
 TEST_CASE("linear: the count sees a copy") {
   CHECK(copied_bytes("fn f() -> Int:\n  xs = [i for i in 0..20000]\n  ys = xs\n  ys.append(1)\n  xs[-1] + ys[-1]\nf()", "20000") >= 160000);
 }
+
+#ifndef M31_TORMENT      // there collections are most of the work
+TEST_CASE("linear: four times the items take less than six times the fuel") {
+  const std::string loop = GENERATE(as<std::string>(),
+                                    "s = \"\"\nfor i in 0..n: s += \"a line\\n\"",
+                                    "s: Any = \"\"\nfor i in 0..n: s += \"a line\\n\"",
+                                    "s = b\"\"\nfor i in 0..n: s += b\"a line\"",
+                                    "s = \"\"\nwhile len(s) < 4 * n: s += \"äöü\"",
+                                    "s = repeat(\"ä\", n)\nfor i in 0..n: c = s[i * 7919 % n]",
+                                    "s = repeat(\"€\", 2 * n)\nwhile len(s) > n: s = s[1..]",
+                                    "fn walk(xs: List[Int]) -> Int: match xs: [] => 0; [x, ...rest] => walk(rest)\nwalk(list(0..n))",
+                                    "xs = list(0..n)\nfor i in 0..n: xs = xs.drop(1); xs.append(i)",
+                                    "xs = [0]\nfor i in 0..n: xs += [i]");
+  const auto slices = [&](int n) {
+    int count = 1;
+    const auto counts = [](void* counter, vm::Fibril* fibril, vm::RunStatus) { return ++*static_cast<int*>(counter), fibril; };
+    REQUIRE(Programs().run("n = " + std::to_string(n) + "\n" + loop, 10'000, counts, &count).status == vm::RunStatus::done);
+    return count;
+  };
+  INFO(loop);
+  CHECK(slices(40'000) < 6 * slices(10'000));
+}
+#endif

@@ -43,6 +43,7 @@ const std::set<std::string_view> short_words = {
     "list.insert",
     "list.pop",
     "list.remove",
+    "list.skip",
     "list.clear",
     "map.keys",
     "map.values",
