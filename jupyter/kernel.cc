@@ -357,7 +357,9 @@ void Kernel::evaluate(Request& request) {
     questions_.begin(request);
     reply_ = Json::object();
     payload_ = Json::array();
-    const Outcome outcome = session_.load()->eval(cell, std::move(code), [&](const Event& event) { on_event(cell, executed_, event); });
+    const Json id = request.metadata.value("cellId", Json());
+    const Outcome outcome = session_.load()->eval(cell, std::move(code), [&](const Event& event) { on_event(cell, executed_, event); },
+                                                  id.is_string() ? id.get<std::string>() : std::string());
     if (outcome == Outcome::interrupted) {
       reply_ = interrupted_content();
       publisher_.error(cell, reply_);

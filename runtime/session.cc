@@ -9,6 +9,7 @@
 #include <mutex>
 #include <new>
 #include <sys/random.h>
+#include <unordered_set>
 
 #include "kernel/base/cancel.h"
 #include "kernel/base/ensure.h"
@@ -134,7 +135,7 @@ class SessionImplementation final : public Session, private CodeSource, private 
     node_->give_back(*state_.home);
   }
 
-  Outcome eval(std::string name, std::string source, const EventSink& sink) override;
+  Outcome eval(std::string name, std::string source, const EventSink& sink, std::string_view cell_id) override;
 
   void interrupt() noexcept override {
     state_.interrupted.store(true);
@@ -162,7 +163,7 @@ class SessionImplementation final : public Session, private CodeSource, private 
   void each_kept(const std::function<void(vm::Fibril&)>& visit) override;
   const code::FnCode* generate(const core::FnInstance* instance);
   types::Environment environment() override;
-  types::Checked check(const syntax::SourcePtr& text);
+  types::Checked check(const syntax::SourcePtr& text, std::string_view cell_id = {});
   void see_environment();                        // what is completed is seen from the place that the next cell runs in
   vm::Fibril* make_root(const types::Checked& checked);
   void run_root(vm::Fibril* vm, const core::FnInstance* instance, Box* box);
@@ -210,12 +211,9 @@ std::string SessionImplementation::bundle(std::string_view identity) {
 }
 
 void SessionImplementation::each_kept(const std::function<void(vm::Fibril&)>& visit) {
-  std::vector<const Holder*> seen;
-  for (const auto& [symbol, global] : globals_) {
-    if (std::find(seen.begin(), seen.end(), global.holder.get()) != seen.end()) continue;
-    seen.push_back(global.holder.get());
-    visit(*global.holder->vm);
-  }
+  std::unordered_set<const Holder*> seen;
+  for (const auto& [symbol, global] : globals_)
+    if (seen.insert(global.holder.get()).second) visit(*global.holder->vm);
 }
 
 std::string SessionImplementation::listing(std::string_view name) {
@@ -229,8 +227,9 @@ std::string SessionImplementation::listing(std::string_view name) {
   return all;
 }
 
-types::Checked SessionImplementation::check(const syntax::SourcePtr& text) {
-  const types::Environment environment = this->environment();
+types::Checked SessionImplementation::check(const syntax::SourcePtr& text, std::string_view cell_id) {
+  types::Environment environment = this->environment();
+  environment.cell_id = cell_id;
   std::lock_guard lock(program_mutex_);
   seen_environment_ = environment;
   types::Checked checked = program_.check(text, environment);
@@ -293,7 +292,7 @@ types::Environment SessionImplementation::environment() {
   return environment;
 }
 
-Outcome SessionImplementation::eval(std::string name, std::string source, const EventSink& sink) {
+Outcome SessionImplementation::eval(std::string name, std::string source, const EventSink& sink, std::string_view cell_id) {
   if (!state_.home) {
     sink({.kind = Event::Kind::error, .text = "too many sessions on one node"});
     sink({.kind = Event::Kind::done, .ok = false});
@@ -314,7 +313,7 @@ Outcome SessionImplementation::eval(std::string name, std::string source, const 
   }
   types::Checked checked;
   try {
-    checked = check(text);
+    checked = check(text, cell_id);
   } catch (const std::bad_alloc&) {
     sink(lacks_memory("to check this cell"));
     sink({.kind = Event::Kind::done, .ok = false});
@@ -335,6 +334,7 @@ Outcome SessionImplementation::eval(std::string name, std::string source, const 
     sink(std::move(state_.unheard.front()));
     state_.unheard.pop_front();
   }
+  for (std::string_view forgotten : checked.forgotten) globals_.erase(std::string(forgotten));
   vm::Fibril* made = nullptr;
   try {
     made = make_root(checked);

@@ -85,7 +85,8 @@ class Session {
  public:
   static std::unique_ptr<Session> make(std::shared_ptr<Node> node, SessionOptions options);
   virtual ~Session() = default;                       // stops its fibrils
-  virtual Outcome eval(std::string name, std::string source, const EventSink& sink) = 0;
+  // cell_id: as types::Environment has it.
+  virtual Outcome eval(std::string name, std::string source, const EventSink& sink, std::string_view cell_id = {}) = 0;
   // Ends the cell that runs; between two cells, what they left running. Async-signal-safe.
   virtual void interrupt() noexcept = 0;
   virtual std::vector<std::string> names() const = 0;

@@ -2,7 +2,7 @@
 // the identity of an instance:
 //
 //   bundle = identity n cell*
-//   cell   = tree n capability* n space* n module* n (function type)*   tree: syntax::encode of its root; functions of a sandbox around it
+//   cell   = tree n capability* n space* n module* n (function type)* stream_value id   tree: syntax::encode of its root; functions of a sandbox around it
 //   module = name tree                          in the order in which they need each other
 //   space  = name key type n (attribute type)*  type: encode_type
 //
@@ -81,6 +81,7 @@ std::string Program::bundle(const core::FnInstance& instance) const {
       write_sized(encode_type(type), bytes);
     }
     write_varint(static_cast<std::uint64_t>(cell.stream_value), bytes);
+    write_sized(cell.id, bytes);
   }
   return bytes;
 }
@@ -125,6 +126,7 @@ std::expected<const core::FnInstance*, std::string> Program::admit(std::string_v
         environment.functions.emplace_back(std::move(name), reader.type());
       }
       environment.stream_value = static_cast<StreamValue>(reader.count(static_cast<std::uint64_t>(StreamValue::table)));
+      environment.cell_id = reader.text();
       if (reader.bad) {
         wrong = "the bundle is malformed";
         break;

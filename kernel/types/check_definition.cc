@@ -49,21 +49,24 @@ void Inference::check_names(const Node& fn) {
     for (const Node* kid : node.kids) collect(*kid);
   };
   collect(fn);
-  std::vector<std::string> known_names = names_in_scope();
-  std::set<std::string_view> all(known_names.begin(), known_names.end());
-  for (std::string_view each : {"Duration", "Range", "Never", "Fibril", "Sender", "Receiver", "Stream", "Type", "Space", "net"}) all.insert(each);
+  const auto is_known = [&](std::string_view name) {
+    constexpr std::string_view built_in[] = {"Any", "Bool", "Bytes", "Duration", "Fibril", "Float", "Int", "List", "Map", "Never", "None", "PARENT",
+                                             "Range", "Receiver", "Sender", "Space", "Stream", "String", "Type", "help", "reflect", "sandbox"};
+    return lookup(name) || checker.globals.contains(name) || context.module->constants.contains(name) || checker.library.has(name) ||
+           is_capability(name) || std::ranges::find(built_in, name) != std::end(built_in);
+  };
   std::function<void(const Node&)> look = [&](const Node& node) {
     if (node.is(Kind::import) || node.is(Kind::type_params) || node.is(Kind::pat_const) || node.is(Kind::pat_ctor)) {
       for (std::size_t i = node.is(Kind::pat_ctor) ? 1 : node.size(); i < node.size(); ++i) look(node[i]);
       return;
     }
-    if (node.is(Kind::name) && !bound.count(node.text) && !all.count(node.text)) {
+    if (node.is(Kind::name) && !bound.count(node.text) && !is_known(node.text)) {
       std::vector<Arg> none;
       ConstructorDef constructor;
       Module* module = nullptr;
       if (functions_named(node.text, context, nullptr, none).empty() && !find_type(node.text, context) &&
           !find_constructor(node.text, context, constructor, module)) {
-        std::vector<std::string> candidates = known_names;
+        std::vector<std::string> candidates = names_in_scope();
         for (std::string_view each : bound) candidates.emplace_back(each);
         unknown_name(node.text, node.span, "the name", candidates);
         bound.insert(node.text);

@@ -400,6 +400,7 @@ Instance* Checker::synthesize(std::string key, std::string name, const Use& use)
 
 Instance* Checker::check_cell(const Node& root, const syntax::SourcePtr& source) {
   cell_root_ = &root;
+  for (const Node* each : definitions_in(root)) cell_definitions_.insert(each);
   Instance& cell = *find_or_make("cell");
   cell_ = &cell;
   cell.context.module = &session;

@@ -30,6 +30,7 @@ struct Global {
   const Type* type = nullptr;              // as the checker sees it: may be a template
   const syntax::Node* constant = nullptr;  // what it was last set to, when that is a literal of constants
   syntax::SourcePtr source;
+  const syntax::Node* cell = nullptr;      // that set it last
 };
 
 struct Instance {
@@ -60,7 +61,7 @@ struct Instance {
   std::vector<Instance*> checked_again;    // of cells before: what they depend on is another now
   std::map<std::string, const Type*> globals;
   std::set<std::string> effects;
-  std::string named_calls;                 // which parameter each named argument is: names are no part of fingerprints
+  std::string named_calls;                 // what fingerprints leave out: which parameter a named argument is, which addition a name
   // who asked for it first
   Instance* user = nullptr;
   syntax::SourcePtr used_in;
@@ -144,6 +145,7 @@ class Checker {
   std::map<std::string, const Type*, std::less<>>* environment_functions = nullptr;
   std::set<std::string> environment_functions_of_cell;
   bool redefines = false;                  // the cell replaces a function, type or module
+  std::vector<std::string_view> forgotten; // by the cell's `:forget`
   const std::vector<UsedInstance>* used_before = nullptr;   // by cells before
   std::vector<Module*> new_modules;        // that the cell's imports brought
   std::vector<std::string> defined;        // globals that the cell sets, in order, each once
@@ -163,6 +165,7 @@ class Checker {
   std::unordered_map<std::string, Instance*> by_key_;
   std::vector<Instance*> stack_;
   const syntax::Node* cell_root_ = nullptr;
+  std::unordered_set<const syntax::Node*> cell_definitions_;
   Instance* cell_ = nullptr;
   std::unordered_set<std::string> defined_names_;
   bool spaces_asked_ = false;

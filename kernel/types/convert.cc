@@ -122,6 +122,9 @@ Expr* Inference::coerce(Expr* value, const Type* to, Span span, std::string_view
   }
   std::string message = "expected " + show(to) + ", found " + show(from);
   if (!what.empty()) message = std::string(what) + ": " + message;
+  for (const Type* side : {from, to})
+    if (std::string old = about_old_type(side); !old.empty() && show(from) == show(to))
+      return error(span, message + (side == from ? " as it was declared before" : " as it is declared now"), std::move(old));
   std::string advice, wrapped, more;       // what is written instead
   std::string text = source_text(span);
   bool shown = !text.empty() && text.size() <= 40 && text.find('\n') == std::string::npos;

@@ -52,6 +52,17 @@ std::vector<ParamDef> read_params(std::span<const Node* const> nodes) {
   return params;
 }
 
+bool same_signature(const FnDef& a, const FnDef& b) {
+  if (a.params.size() != b.params.size() || a.type_params.size() != b.type_params.size()) return false;
+  for (std::size_t i = 0; i < a.params.size(); ++i) {
+    const Node* x = a.params[i].type;
+    const Node* y = b.params[i].type;
+    if (!x != !y) return false;
+    if (x && syntax::encode(*x) != syntax::encode(*y)) return false;
+  }
+  return true;
+}
+
 void read_fn(FnDef& def) {
   const Node& node = *def.node;
   def.name = node.text;

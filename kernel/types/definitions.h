@@ -68,6 +68,7 @@ struct FnDef {
   const Type* result_type = nullptr;
   bool resolved = false;
   bool is_nested = false;
+  std::string_view cell_id;                // Environment::cell_id of where it was defined
 };
 
 struct ConstDef {                          // NAME = expression, in a module
@@ -131,6 +132,8 @@ struct CompleteScope {                     // while it lives, complete_named ask
 
 // What the parameters of a function or lambda say.
 std::vector<ParamDef> read_params(std::span<const syntax::Node* const> nodes);
+
+bool same_signature(const FnDef& a, const FnDef& b);   // as their parameters' types are written
 
 // Reads a fn node (not its types).
 void read_fn(FnDef& def);

@@ -280,6 +280,7 @@ std::string overview(Library& library) {
       "  :type e     the type of an expression\n"
       "  :effects f  what a function may do to the world\n"
       "  :bytecode f what it is compiled to\n"
+      "  :forget x   takes a name away: a value, a type, all functions of that name\n"
       "  :exit n     ends the session; so do :quit and Ctrl-D\n";
   return text;
 }

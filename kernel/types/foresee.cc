@@ -5,6 +5,7 @@
 
 #include "kernel/types/inference.h"
 #include "kernel/types/program_state.h"
+#include "kernel/types/session_change.h"
 
 namespace m31::types {
 
@@ -26,13 +27,12 @@ std::vector<Foreseen> Program::foresee(const syntax::SourcePtr& source, const En
   const syntax::Parsed parsed = syntax::parse(source);
   if (!parsed.ok()) return {};
   all.trees.push_back(parsed.tree);
-  Module session_before = all.session;
   std::map<std::string, Global, std::less<>> globals_before = all.globals;
   std::vector<SpaceShape> spaces_before = all.spaces;
   const Library::UserModules modules_before = all.library.user_modules();
   auto functions_before = all.environment_functions;
   const std::size_t instances_before = all.instances.size();
-  all.define_all(all.session, *parsed.tree->root, source);
+  SessionChange change(all.session, *parsed.tree->root, source, {}, {all.fns, all.types});
   Environment seen = environment;
   seen.modules = nullptr;
   seen.load_spaces = nullptr;
@@ -64,7 +64,7 @@ std::vector<Foreseen> Program::foresee(const syntax::SourcePtr& source, const En
     for (const std::string& name : checker.defined) add(name, all.globals[name].type);
     all.keep(checker);
   }
-  all.session = std::move(session_before);
+  change.undo();
   all.globals = std::move(globals_before);
   all.spaces = std::move(spaces_before);
   all.library.restore(modules_before);

@@ -116,6 +116,7 @@ Expr* Inference::assign_name(std::string_view name, Span span, Expr* value, cons
   global.type = var->type;
   global.constant = value_node && is_constant(*value_node) ? value_node : nullptr;
   global.source = context.source;
+  global.cell = context.root;
   checker.note_defined(name);
   Expr* set = make(Op::set_global, basic(TypeKind::none), span, {value});
   set->text = checker.arena.copy(name);

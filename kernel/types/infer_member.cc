@@ -204,6 +204,7 @@ Expr* Inference::member_of(Expr* object, std::string_view name, const Node& node
   args[0].value = object;
   Callable callable = functions_named(name, context, nullptr, args);
   std::string message = "a value of type " + show(type) + " has no field `" + std::string(name) + "`";
+  if (std::string old = about_old_type(type); !old.empty()) return error(name_span, message, std::move(old));
   if (!callable.empty()) {
     std::string text(name);
     return error(name_span, message, "to call the function write `." + text + "()`", {{name_span, text + "()"}});

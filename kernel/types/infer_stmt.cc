@@ -15,48 +15,7 @@ bool is_jump(const Node& node) {
   return node.is(Kind::return_) || node.is(Kind::raise) || node.is(Kind::break_) || node.is(Kind::continue_);
 }
 
-// An expression that does nothing but make a value.
-bool is_effect_free(const Node& node) {
-  switch (node.kind) {
-    case Kind::int_lit:
-    case Kind::float_lit:
-    case Kind::duration_lit:
-    case Kind::string_lit:
-    case Kind::bytes_lit:
-    case Kind::bool_lit:
-    case Kind::name:
-    case Kind::operator_name:
-    case Kind::field_fn:
-    case Kind::lambda: return true;
-    case Kind::member:
-    case Kind::tuple:
-    case Kind::list:
-    case Kind::record:
-    case Kind::record_field:
-    case Kind::binary:
-    case Kind::unary:
-    case Kind::compare_chain:
-    case Kind::compare_part:
-    case Kind::range:
-    case Kind::interpolation:
-      return std::all_of(node.kids.begin(), node.kids.end(), [](const Node* kid) { return is_effect_free(*kid); });
-    default: return false;
-  }
-}
-
 }  // namespace
-
-void Inference::check_thrown_away(const Node& statement, const Expr* value) {
-  const Node& node = statement.is(Kind::expr_stmt) ? statement[0] : statement;
-  if (!is_effect_free(node) || value->type->kind == TypeKind::never) return;
-  if (node.is(Kind::binary) && node.text == "==") {
-    std::string between = source_text({node[0].span.end, node[1].span.begin});
-    auto at = node[0].span.end + static_cast<std::uint32_t>(std::min(between.find("=="), between.size()));
-    error(node.span, "this comparison is thrown away", "`=` assigns, `==` compares", {{{at, at + 2}, "="}});
-    return;
-  }
-  error(node.span, "this value is thrown away", "give it a name, or delete it");
-}
 
 Expr* Inference::infer_block(const Node& node, const Type* expected, bool wanted) {
   std::vector<Expr*> parts;
@@ -74,9 +33,10 @@ Expr* Inference::infer_block(const Node& node, const Type* expected, bool wanted
       continue;
     }
     if (!value_wanted && (inner->is(Kind::call) || inner->is(Kind::method_call) || inner->is(Kind::pipe))) call_statement_ = inner;
+    const std::size_t writes = writes_.size();
     Expr* value = infer(statement, last ? expected : nullptr, value_wanted);
     call_statement_ = nullptr;
-    if (!last) check_thrown_away(statement, value);
+    if (!value_wanted) note_unused(*inner, value, last, writes != writes_.size());
     parts.push_back(value);
     if (is_jump(statement) && !last) {
       std::string_view word = statement.is(Kind::return_) ? "return" : statement.is(Kind::raise) ? "raise" : statement.is(Kind::break_) ? "break" : "continue";
@@ -101,7 +61,9 @@ Expr* Inference::infer_if(const Node& node, const Type* expected, bool wanted) {
   bool value_wanted = wanted && has_else;
   Flow before = flow_;
   assume(node[0], true);
+  const std::size_t unused = unused_.size();
   Expr* then = infer(node[1], expected, value_wanted);
+  if (wanted && !has_else) check_missing_else(node, unused);
   Flow after_then = flow_;
   flow_ = before;
   assume(node[0], false);
@@ -279,7 +241,9 @@ Expr* Inference::infer_try(const Node& node, const Type* expected, bool wanted) 
   Flow before = flow_;
   std::uint32_t outer_caught = caught_local_;
   std::size_t forgotten = forgotten_.size();
+  ++try_depth_;
   Expr* body = infer(node[0], expected, wanted);
+  --try_depth_;
   Flow after = flow_;
   // It may have broken off anywhere.
   flow_ = before;
@@ -472,12 +436,10 @@ Expr* Inference::infer_import(const Node& node) {
 // Functions inside a function: they take the values that their names have now with them, all of them the same ones.
 Expr* Inference::infer_nested_fns(const std::vector<const Node*>& nodes) {
   const Node& first = *nodes[0];
-  auto known_fn = context.module->fns.find(first.text);
-  if (known_fn != context.module->fns.end())
-    for (const FnDef* def : known_fn->second)
-      if (def->node == &first) return none_const(first.span);
+  if (checker.cell_definitions_.contains(&first)) return none_const(first.span);
   LocalFns& level = checker.local_fns.emplace_back();
   if (local_fns_) level.fns = local_fns_->fns, level.outer = local_fns_->outer;
+  check_defined_twice(nodes);
   std::vector<FnDef*> defs;
   for (const Node* node : nodes) {
     check_params(*node);
@@ -487,6 +449,7 @@ Expr* Inference::infer_nested_fns(const std::vector<const Node*>& nodes) {
     def.context = context;
     read_fn(def);
     def.context.local_fns = &level;
+    std::erase_if(level.fns, [&](const FnDef* old) { return old->name == def.name && same_signature(*old, def); });
     level.fns.push_back(&def);
     defs.push_back(&def);
   }
@@ -527,12 +490,13 @@ Expr* Inference::infer_nested_fns(const std::vector<const Node*>& nodes) {
 
 // :name a, b at a line's start is shell.name(a, b).
 Expr* Inference::infer_command(const Node& node) {
+  if (node.text == "forget") return infer_forget(node);
   Qualifier qualifier;
   qualifier.module = checker.library.find("shell");
   Span name_span{node.span.begin + 1, std::min<std::uint32_t>(node.span.end, node.span.begin + 1 + static_cast<std::uint32_t>(node.text.size()))};
   if (is_shell_word(node.text)) return shell_word(node.text, args_of(node, 0), node);
   if (!qualifier.module || !qualifier.module->fns.count(node.text)) {
-    std::vector<std::string> names{"bytecode", "effects", "help", "type"};
+    std::vector<std::string> names{"bytecode", "effects", "forget", "help", "type"};
     if (qualifier.module)
       for (const auto& [each, fns] : qualifier.module->fns) names.emplace_back(each);
     return unknown_name(node.text, name_span, "the command", names);

@@ -179,7 +179,8 @@ class Inference {
   std::string known_name_like(std::string_view name, const std::vector<std::string>& candidates) const;
   std::size_t error_count() const;         // so far; warnings are none
   bool is_wrong_within(Span span) const;   // an error was reported there: what comes out of it is not judged
-  void warn(Span span, std::string message, std::string advice = {});
+  syntax::Diagnostic& warn(Span span, std::string message, std::string advice = {}, std::vector<syntax::Edit> edits = {});
+  bool is_users_text() const;              // not the library's, and not code that came without its text
   static std::string_view advice_for_foreign(std::string_view name);   // empty: none
   void warn_of_file_name(std::string_view word, const std::vector<Arg>& args);
   Expr* unknown_name(std::string_view name, Span span, std::string_view what, std::vector<std::string> candidates);
@@ -287,8 +288,23 @@ class Inference {
   Expr* infer_nested_fns(const std::vector<const Node*>& nodes);
   void check_moved_again(const Flow& before);
   Expr* infer_command(const Node& node);
-  void check_thrown_away(const Node& statement, const Expr* value);
   Expr* loop_over(const Node& iterable, const Node* pattern, Span span, const std::function<Expr*()>& body, const Node* repeated = nullptr);
+
+  // ---- redefinitions.cc
+  void check_defined_twice(const std::vector<const Node*>& definitions);
+  void check_older_overloads(const FnDef& def);
+  Expr* infer_forget(const Node& node);
+  std::string about_old_type(const Type* type) const;        // advice for a value of a type that was declared anew; else empty
+  const TypeDef* replaced_type_in(const Type* type) const;   // the declaration that has taken the place of a part of it; null: none
+
+  // ---- unused_values.cc
+  void note_unused(const Node& statement, const Expr* value, bool is_last, bool writes);
+  void check_missing_else(const Node& node, std::size_t first_unused);
+  void check_unused_values();
+
+  // ---- unseen_writes.cc
+  void check_captured_writes();
+  void check_shadowing_writes();
 
   // ---- infer_pattern.cc
   Expr* infer_match(const Node& node, const Type* expected, bool wanted);
@@ -531,6 +547,15 @@ class Inference {
     Span span;
     std::vector<std::uint32_t> loops;      // as loops_
   };
+  struct Unused {                          // a statement whose value nobody takes
+    const Node* node;
+    const Expr* value;
+    bool is_last;                          // in its block
+    bool has_purpose;                      // it changes a variable, or stands in a `try` for what it may raise
+    const Node* unchanged = nullptr;       // the variable that it seems to change
+  };
+  std::vector<Unused> unused_;
+  unsigned try_depth_ = 0;
   std::vector<Write> writes_;              // in the order of the text
   std::deque<Var> var_store_;
   std::vector<Scope> scopes_;

@@ -93,21 +93,20 @@ ParsedSources& parsed_sources() {
   return *the;
 }
 
-bool same_signature(const FnDef& a, const FnDef& b) {
-  if (a.params.size() != b.params.size() || a.type_params.size() != b.type_params.size()) return false;
-  for (std::size_t i = 0; i < a.params.size(); ++i) {
-    const Node* x = a.params[i].type;
-    const Node* y = b.params[i].type;
-    if (!x != !y) return false;
-    if (x && syntax::encode(*x) != syntax::encode(*y)) return false;
-  }
-  return true;
-}
-
 }  // namespace
 
 bool defines_constant(const Node& statement) {
   return (statement.is(Kind::assign) && statement[0].is(Kind::name) && statement.text == "=") || statement.is(Kind::typed_assign);
+}
+
+std::vector<const Node*> definitions_in(const Node& root) {
+  std::vector<const Node*> found;
+  for (const Node* statement : root.kids) {
+    while (statement->is(Kind::expr_stmt) && statement->size() == 1) statement = statement->kids[0];
+    if (statement->is(Kind::fn) || statement->is(Kind::type_decl)) found.push_back(statement);
+    if (statement->is(Kind::block)) std::ranges::copy(definitions_in(*statement), std::back_inserter(found));
+  }
+  return found;
 }
 
 bool define(Module& module, const Node& statement, const syntax::SourcePtr& source, DefinitionStore store) {

@@ -56,8 +56,11 @@ class Library {
 
 bool defines_constant(const syntax::Node& statement);   // NAME = e, NAME: T = e
 
+// The functions and types that a cell defines, also those in brackets: (fn sq(x): x * x); ..
+std::vector<const syntax::Node*> definitions_in(const syntax::Node& root);
+
 // Adds a top-level statement to a module when it is a definition (fn, type_decl; in a module also a constant).
-// `redefined` gets the function it replaces, if any. Returns false when it is none.
+// Returns false when it is none.
 struct DefinitionStore {
   std::deque<FnDef>& fns;
   std::deque<TypeDef>& types;

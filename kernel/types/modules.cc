@@ -117,6 +117,7 @@ void Inference::check_module(Module& module) {
   context.module = &module;
   context.source = module.source;
   context.root = nullptr;
+  check_defined_twice(definitions_in(*module.tree->root));
   for (const Node* statement : module.tree->root->kids) {
     if (statement->is(Kind::type_decl)) check_type_decl(*statement);
     if (defines_constant(*statement)) constant(module, module.constants.find((*statement)[0].text)->second, (*statement)[0].span);

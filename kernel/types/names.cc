@@ -211,6 +211,9 @@ void Inference::set_result(Expr* body, const Type* declared) {
     body = block_of(all, body->span);
   }
   check_changes();
+  check_unused_values();
+  check_captured_writes();
+  check_shadowing_writes();
   check_boxes();
 
   // What is sent to PARENT.
@@ -416,8 +419,10 @@ void Inference::run_cell(const Node& root) {
     for (FnDef* def : context.module->fns[statement->text]) {
       if (def->node != statement) continue;
       check_if_typed(*def, *statement);
+      check_older_overloads(*def);
     }
   }
+  check_defined_twice(definitions_in(root));
   for (Module* module : checker.new_modules) check_module(*module);
   check_again(root);
   check_cell_reach();

@@ -364,6 +364,10 @@ Expr* Inference::call_overloads(const Callable& callable, std::vector<Arg>& args
   };
   if (std::any_of(args.begin(), args.end(), is_left_over) && is_wrong_below(0)) return poison(node.span);
 
+  for (const Arg& arg : args)
+    if (std::string old = about_old_type(arg.value->type); !old.empty())
+      return error(name_span, "`" + std::string(callable.name) + "` does not take " + show(arg.value->type) + " as it was declared before", std::move(old));
+
   // Nothing fits: say why, where there is one, else what there is.
   std::string types;
   for (std::size_t i = 0; i < args.size(); ++i) types += (i ? ", " : "") + show(args[i].value->type);

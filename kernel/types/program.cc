@@ -4,6 +4,7 @@
 
 #include "kernel/types/checker.h"
 #include "kernel/types/program_state.h"
+#include "kernel/types/session_change.h"
 
 namespace m31::types {
 
@@ -59,17 +60,6 @@ std::shared_ptr<const syntax::Tree> as_help(const std::shared_ptr<const syntax::
 
 }  // namespace
 
-// Definitions of a cell, also those in brackets: (fn sq(x): x * x); ..
-void Program::Implementation::define_all(Module& module, const Node& node, const syntax::SourcePtr& source) {
-  for (const Node* statement : node.kids) {
-    if (define(module, *statement, source, {fns, types})) continue;
-    const Node* inner = statement;
-    while (inner->is(Kind::expr_stmt) && inner->size() == 1) inner = inner->kids[0];
-    if (inner->is(Kind::fn)) define(module, *inner, source, {fns, types});
-    if (inner->is(Kind::block)) define_all(module, *inner, source);
-  }
-}
-
 Checked Program::Implementation::check(syntax::SourcePtr source, const Environment& environment) {
   syntax::Parsed parsed = syntax::parse(source);
   bool wrong = !parsed.ok() || std::any_of(parsed.diagnostics.begin(), parsed.diagnostics.end(), [](const syntax::Diagnostic& each) {
@@ -96,20 +86,20 @@ Checked Program::Implementation::check_tree(std::shared_ptr<const syntax::Tree> 
     return checked;
   }
   // Nothing of the session changes until the cell is known to be right.
-  Module session_before = session;
   std::map<std::string, Global, std::less<>> globals_before = globals;
   std::vector<SpaceShape> spaces_before = spaces;
   const Library::UserModules modules_before = library.user_modules();
   std::vector<Module*> new_modules;
   for (const UserModule& each : changes.modules) new_modules.push_back(&library.add(each.name, each.tree, each.source));
-  define_all(session, root, source);
+  SessionChange change(session, root, source, arena.copy(std::string_view(environment.cell_id)), {fns, types});
+  for (std::string_view name : change.forgotten)
+    if (globals.erase(std::string(name))) change.removed.push_back(name);
   bool ok = false;
   {
     Checker checker(arena, library, session, globals, spaces, templates, template_store, instances, environment);
     if (!is_trivial(root)) checker.load_errors();
-    for (const Node* statement : root.kids)
-      checker.redefines |= (statement->is(Kind::fn) && session_before.fns.count(statement->text)) ||
-                           (statement->is(Kind::type_decl) && session_before.types.count(statement->text));
+    checker.redefines = change.replaces;
+    checker.forgotten = change.removed;
     checker.used_before = &used;
     for (const auto& [name, type] : environment.functions) environment_functions[name] = type;
     checker.environment_functions = &environment_functions;
@@ -122,6 +112,11 @@ Checked Program::Implementation::check_tree(std::shared_ptr<const syntax::Tree> 
     if (ok) {
       checker.finish(*cell);
       checked.cell = cell->core;
+      checked.forgotten = change.removed;
+      // A function is checked anew for each cell that calls it; what is odd about it is said once.
+      std::erase_if(checked.diagnostics, [&](const syntax::Diagnostic& each) {
+        return each.source && !warned.emplace(each.source, each.span.begin, each.message).second;
+      });
       remember(checker.used());
       for (const std::string& name : checker.defined) {
         symbols.push_back(name);
@@ -130,12 +125,13 @@ Checked Program::Implementation::check_tree(std::shared_ptr<const syntax::Tree> 
       // Variables end with the check.
       for (auto& [name, global] : globals)
         global.type = checker.vars.is_open(global.type) ? checker.vars.runtime(global.type) : checker.vars.zonk(global.type);
-      cells.push_back({tree, environment.capabilities, checker.spaces_before_cell(), changes.modules, environment.functions, environment.stream_value});
+      cells.push_back({tree, environment.capabilities, checker.spaces_before_cell(), changes.modules, environment.functions, environment.stream_value,
+                       environment.cell_id});
     }
     keep(checker);
   }
   if (!ok) {
-    session = std::move(session_before);
+    change.undo();
     globals = std::move(globals_before);
     spaces = std::move(spaces_before);
     library.restore(modules_before);

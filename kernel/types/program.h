@@ -48,6 +48,7 @@ struct Environment {
   std::vector<std::pair<std::string, const Type*>> functions;
   // A line that is nothing but a dotted name and `?`, or `help`, asks for help.
   bool at_prompt = false;
+  std::string cell_id;                     // what a notebook calls the cell, the same when it is edited and run again; may be empty
   StreamValue stream_value = StreamValue::texts;
   ModuleLoader* modules = nullptr;         // null: there are none but the library's
 };
@@ -61,6 +62,7 @@ struct Checked {
   std::vector<syntax::Diagnostic> diagnostics;      // errors, then warnings and hints
   const core::FnInstance* cell = nullptr;           // null when there are errors
   std::vector<GlobalBinding> defined;               // globals that the cell sets
+  std::vector<std::string_view> forgotten;          // names that `:forget` took away before that
   bool ok() const { return cell != nullptr; }
 };
 

@@ -33,6 +33,7 @@ struct Cell {                              // as it was given: what another node
   std::vector<UserModule> modules;         // loaded for it
   std::vector<std::pair<std::string, const Type*>> functions;   // of the sandbox around it
   StreamValue stream_value;
+  std::string id;
 };
 
 struct Program::Implementation {
@@ -49,6 +50,7 @@ struct Program::Implementation {
   std::deque<TypeDef> types;
   std::vector<UsedInstance> used;          // by the cells that were right, each once
   std::set<std::string> used_keys;
+  std::set<std::tuple<syntax::SourcePtr, std::uint32_t, std::string>> warned;   // place and message
   std::vector<Cell> cells;                 // those that were right, in order
   std::vector<std::shared_ptr<const syntax::Tree>> trees;
   std::deque<std::string> symbols;
@@ -63,7 +65,6 @@ struct Program::Implementation {
   ModuleChanges load_modules(const syntax::Node& root, const syntax::SourcePtr& source, ModuleLoader& loader);
   void keep(Checker& checker);
   void remember(std::vector<UsedInstance> more);
-  void define_all(Module& module, const syntax::Node& node, const syntax::SourcePtr& source);
 };
 
 }  // namespace m31::types

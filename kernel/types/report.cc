@@ -141,10 +141,13 @@ bool Inference::is_wrong_within(Span span) const {
   });
 }
 
-void Inference::warn(Span span, std::string message, std::string advice) {
-  error(span, std::move(message), std::move(advice));
+syntax::Diagnostic& Inference::warn(Span span, std::string message, std::string advice, std::vector<syntax::Edit> edits) {
+  error(span, std::move(message), std::move(advice), std::move(edits));
   instance.diagnostics.back().severity = syntax::Severity::warning;
+  return instance.diagnostics.back();
 }
+
+bool Inference::is_users_text() const { return context.source && !(context.module && context.module->is_library); }
 
 Expr* Inference::unknown_name(std::string_view name, Span span, std::string_view what, std::vector<std::string> candidates) {
   std::string message = std::string(what) + " `" + std::string(name) + "` is not known";

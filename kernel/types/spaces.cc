@@ -54,6 +54,36 @@ Addition addition_of(const Node& node) {
   return found;
 }
 
+void collect_assigned(const Node& node, std::string_view name, std::vector<const Node*>& values) {
+  if (node.is(Kind::assign) || node.is(Kind::typed_assign) || node.is(Kind::multi_assign))
+    for (const Node* target : node.kids.first(node.size() - 1))
+      if (target->is(Kind::name) && target->text == name) values.push_back(node.kids.back());
+  if ((node.is(Kind::param) || node.is(Kind::pat_bind)) && node.text == name) values.push_back(&node);
+  for (const Node* kid : node.kids) collect_assigned(*kid, name, values);
+}
+
+// Of the value of an attribute in fs.invoke. A name that only ever holds a constant addition means that one. Elsewhere `Int.incr(n)` is the
+// number behind n, and sets the attribute.
+Addition addition_in_invoke(Inference& in, const Node& value) {
+  if (const Addition written = addition_of(value); written.is) return written;
+  std::vector<const Node*> parts;
+  if (value.is(Kind::binary)) parts.assign(value.kids.begin(), value.kids.end());
+  if (value.is(Kind::name)) {
+    const auto global = in.checker.globals.find(value.text);
+    const Node* where = in.lookup(value.text) || global == in.checker.globals.end() ? in.context.root : global->second.cell;
+    if (where) collect_assigned(*where, value.text, parts);
+    const Addition named = parts.size() == 1 ? addition_of(*parts[0]) : Addition{};
+    if (named.is && (!named.by || named.by->is(Kind::int_lit))) {
+      in.instance.named_calls += "+" + std::to_string(named.sign * (named.by ? named.by->number : 1));
+      return named;
+    }
+  }
+  if (std::ranges::any_of(parts, [](const Node* each) { return addition_of(*each).by != nullptr; }))
+    in.warn(value.span, "this sets the attribute: `Int.incr(n)` and `Int.decr(n)` are plain numbers here",
+            "to add in the store write `Int.incr(n)` as the whole value; to set it write `n + 1`");
+  return {};
+}
+
 }  // namespace
 
 // The record that an expression is known to be: a literal, or a top-level name that was set to one.
@@ -240,7 +270,7 @@ Expr* Inference::fs_record(std::string_view name, std::vector<Arg>& args, const 
     const Type* type = attribute_type(space, field.name);
     std::string what = "`" + std::string(field.name) + "` of the space `" + space.name + "`";
     bool is_key = field.name == space.key;
-    Addition added = field.node && !is_key ? addition_of(*field.node) : Addition{};
+    Addition added = !field.node || is_key ? Addition{} : name == "invoke" ? addition_in_invoke(*this, *field.node) : addition_of(*field.node);
     if (added.is) {
       if (name != "invoke") return error(field.span, "`" + source_text(field.node->span) + "` changes a record: that is what fs.invoke does");
       if (type != integer) return error(field.span, what + " is " + show(type) + ": it cannot be incremented");

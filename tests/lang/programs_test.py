@@ -46,6 +46,8 @@ def home_in(home):
     return dict(os.environ, XDG_DATA_HOME=home, XDG_STATE_HOME=home, XDG_CONFIG_HOME=home)
 
 
+# What the checker says before a cell runs is on standard error, which a terminal shows too.
+WARNINGS = re.compile(r'\A(?:\[1\]:\d+:\d+: (?:warning|note): .*\n(?: +\d* \| .*\n|  try: .*\n)*)+')
 PROMPT = b'\x1b[?2004h\rm31> '                                 # reading keys begins, and ends by 2004l
 
 
@@ -100,7 +102,7 @@ def check_faces(m31sh, text, expect, errors, fails):
                                  stdin=subprocess.DEVNULL, stdout=subprocess.PIPE, stderr=subprocess.PIPE, timeout=300)
         if session.returncode == 2 and not errors:
             return []                                             # it is nothing but its value
-        prompt = expect if errors else at_prompt(m31sh, valueless).decode(errors='replace')
+        prompt = expect if errors else WARNINGS.sub('', at_prompt(m31sh, valueless).decode(errors='replace'))
         out, err = session.stdout.decode(errors='replace'), session.stderr.decode(errors='replace')
         if out != expect:                                         # its last value is missing
             expect = run(m31sh, 'file', file.name, valueless, '').stdout.decode(errors='replace')
