@@ -42,6 +42,8 @@ bool equal(const Datum& a, const Datum& b);
 
 // Constructor form: evaluated, it gives an equal value. One line.
 std::string show(const types::Type* type, const Datum& value);
+// As show, but durations, days and times as people read them.
+std::string display(const types::Type* type, const Datum& value);
 
 // Compact form: self-delimiting bytes, whose shape `type` gives; boxed values write their type's structure.
 // decode is bounded: `limit_bytes` of decoded size, 2,000 levels; never crashes on hostile bytes.

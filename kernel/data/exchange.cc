@@ -9,6 +9,7 @@
 #include "kernel/data/cell_text.h"
 #include "kernel/data/markup.h"
 #include "kernel/data/moment.h"
+#include "kernel/data/set.h"
 #include "kernel/words/utf8.h"
 
 namespace m31::data {
@@ -150,6 +151,7 @@ struct JsonWriter {
         text += '{';
         return write_fields(type->names, type->args, value, true, level);
       case TypeKind::named: {
+        if (types::is_set(type)) return write_list(types::list_of(type->args[0]), list_of_set(value), level);
         if (is_moment(type)) {
           write_json_string(iso_of(type, value), text);
           return true;

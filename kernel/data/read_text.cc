@@ -8,6 +8,7 @@
 
 #include "kernel/base/cancel.h"
 #include "kernel/data/read_type.h"
+#include "kernel/data/set.h"
 #include "kernel/data/shape.h"
 #include "kernel/syntax/parser.h"
 
@@ -324,6 +325,12 @@ class Reader {
   }
 
   bool read_named(const Node& node, const std::string& name, const Type* wanted, TypedDatum& to, unsigned level) {
+    // Where no type says of what a Set is, it is read as its list.
+    if (name == "Set" && node.size() == 2 && node[1].is(Kind::list) && (wanted ? types::is_set(wanted) : !known_.contains(name))) {
+      if (!read(node[1], wanted ? types::list_of(wanted->args[0]) : nullptr, to, level + 1)) return false;
+      if (wanted) to = {wanted, set_of_list(std::move(to.value))};
+      return true;
+    }
     Constructing found{nullptr, 0};
     if (wanted) {
       if (wrong_kind(node, wanted, TypeKind::named, "value made by " + name)) return false;

@@ -14,7 +14,7 @@ Typed unboxed(Typed v) {
 }
 
 bool has_cells(const Type* row) {
-  return row->kind == TypeKind::tuple || row->kind == TypeKind::record || (row->kind == TypeKind::named && !row->decl->is_sum && !is_moment(row));
+  return row->kind == TypeKind::tuple || row->kind == TypeKind::record || (row->kind == TypeKind::named && !row->decl->is_sum && !is_moment(row) && !types::is_set(row));
 }
 
 std::span<const std::string_view> cell_names(const Type* row) {
@@ -44,8 +44,8 @@ std::string without_controls(std::string_view raw) {
 }
 
 std::string one_line(Typed cell) {
-  if (is_moment(cell.type)) return iso_of(cell.type, *cell.value);
-  if (cell.type->kind != TypeKind::string) return cell_text(cell.type, *cell.value);
+  if (cell.type->kind == TypeKind::int_ || cell.type->kind == TypeKind::float_) return cell_text(cell.type, *cell.value);
+  if (cell.type->kind != TypeKind::string) return display(cell.type, *cell.value);
   return without_controls(cell.value->text.view());
 }
 

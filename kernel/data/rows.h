@@ -22,7 +22,7 @@ bool is_number(const types::Type* cell);   // stands to the right
 std::size_t row_count(Typed v);
 // Text on one line: blanks in place of control characters.
 std::string without_controls(std::string_view text);
-// A cell on one line: text as it is, but without control characters; anything else as `show` gives it.
+// A cell on one line: text as it is, but without control characters; anything else as `display` gives it.
 std::string one_line(Typed cell);
 
 }  // namespace m31::data

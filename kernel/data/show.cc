@@ -6,6 +6,8 @@
 #include "kernel/base/cancel.h"
 #include "kernel/base/ensure.h"
 #include "kernel/data/cell_text.h"
+#include "kernel/data/moment.h"
+#include "kernel/data/set.h"
 #include "kernel/words/utf8.h"
 
 namespace m31::data {
@@ -111,26 +113,49 @@ void write_float(double value, std::string& to) {
   }
 }
 
+struct TimeUnit {
+  std::int64_t nanoseconds;
+  const char* name;
+};
+constexpr TimeUnit time_units[] = {{86'400'000'000'000, "d"}, {3'600'000'000'000, "h"}, {60'000'000'000, "min"},
+                                   {1'000'000'000, "s"},      {1'000'000, "ms"},        {1'000, "us"},          {1, "ns"}};
+
+// Below a minute, and of four digits at most: 1500ms.
+bool is_short_literal(std::int64_t nanoseconds) {
+  if (nanoseconds / 60'000'000'000 != 0) return false;
+  while (nanoseconds != 0 && nanoseconds % 1000 == 0) nanoseconds /= 1000;
+  return nanoseconds / 10'000 == 0;
+}
+
+// "2h 59min 58.5s", as Duration.parse reads it.
+void write_duration_in_parts(std::int64_t nanoseconds, std::string& to) {
+  if (nanoseconds < 0) to += '-';
+  std::uint64_t left = nanoseconds < 0 ? -static_cast<std::uint64_t>(nanoseconds) : static_cast<std::uint64_t>(nanoseconds);
+  for (const TimeUnit& unit : time_units) {
+    const auto size = static_cast<std::uint64_t>(unit.nanoseconds);
+    if (left < size) continue;
+    to += std::to_string(left / size);
+    left %= size;
+    if (left && size <= 1'000'000'000) {
+      const std::string digits = std::to_string(size + std::exchange(left, 0));      // a 1, then the fraction with its zeros
+      to.append(".").append(digits, 1, digits.find_last_not_of('0'));
+    }
+    to.append(unit.name).append(left ? " " : "");
+  }
+}
+
 // In the largest unit that leaves no fraction.
 void write_duration(std::int64_t nanoseconds, std::string& to) {
-  struct Unit {
-    std::int64_t nanoseconds;
-    const char* name;
-  };
-  constexpr Unit units[] = {{86'400'000'000'000, "d"}, {3'600'000'000'000, "h"}, {60'000'000'000, "min"},
-                            {1'000'000'000, "s"},      {1'000'000, "ms"},        {1'000, "us"}};
   if (nanoseconds == 0) {
     to += "0s";
     return;
   }
-  for (const Unit& unit : units) {
+  for (const TimeUnit& unit : time_units) {
     if (nanoseconds % unit.nanoseconds) continue;
     write_int(nanoseconds / unit.nanoseconds, to);
     to += unit.name;
     return;
   }
-  write_int(nanoseconds, to);
-  to += "ns";
 }
 
 bool is_plain_key(std::string_view name) {
@@ -140,10 +165,14 @@ bool is_plain_key(std::string_view name) {
   });
 }
 
-void write(const Type* type, const Datum& value, std::string& to);
+struct Shown : std::string {
+  bool is_for_people = false;
+};
+
+void write(const Type* type, const Datum& value, Shown& to);
 
 void write_fields(std::span<const std::string_view> names, std::span<const Type* const> types,
-                  const std::vector<Datum>& values, std::string& to) {
+                  const std::vector<Datum>& values, Shown& to) {
   ENSURE(types.size() == values.size(), types.size(), values.size());
   for (std::size_t i = 0; i < values.size(); ++i) {
     if (i) to += ", ";
@@ -156,7 +185,17 @@ void write_fields(std::span<const std::string_view> names, std::span<const Type*
   }
 }
 
-void write_named(const Type* type, const Datum& value, std::string& to) {
+void write_named(const Type* type, const Datum& value, Shown& to) {
+  if (to.is_for_people && is_moment(type)) {
+    to += iso_of(type, value);
+    return;
+  }
+  if (types::is_set(type)) {
+    to += "Set(";
+    write(types::list_of(type->args[0]), list_of_set(value), to);
+    to += ')';
+    return;
+  }
   ENSURE(value.tag < type->constructors.size(), value.tag, type->constructors.size());
   const types::Constructor& constructor = type->constructors[value.tag];
   std::string_view shown = type->decl->name;
@@ -167,7 +206,7 @@ void write_named(const Type* type, const Datum& value, std::string& to) {
   to += ')';
 }
 
-void write_tuple(const Type* type, const Datum& value, std::string& to) {
+void write_tuple(const Type* type, const Datum& value, Shown& to) {
   ENSURE(type->args.size() == value.items.size(), type->args.size(), value.items.size());
   to += '(';
   for (std::size_t i = 0; i < value.items.size(); ++i) {
@@ -177,7 +216,7 @@ void write_tuple(const Type* type, const Datum& value, std::string& to) {
   to += value.items.size() == 1 ? ",)" : ")";
 }
 
-void write_map(const Type* type, const Datum& value, std::string& to) {
+void write_map(const Type* type, const Datum& value, Shown& to) {
   if (value.items.empty()) {
     to += "[:]";
     return;
@@ -192,7 +231,7 @@ void write_map(const Type* type, const Datum& value, std::string& to) {
   to += ']';
 }
 
-void write(const Type* type, const Datum& value, std::string& to) {
+void write(const Type* type, const Datum& value, Shown& to) {
   cancellable_work(sizeof(Datum), to.size());
   if (value.kind == DatumKind::boxed) {
     ENSURE(value.items.size() == 1, value.items.size());
@@ -214,7 +253,7 @@ void write(const Type* type, const Datum& value, std::string& to) {
     case TypeKind::float_:
       if (!write_cell_digits(value, to)) write_float(value.real, to);
       return;
-    case TypeKind::duration: write_duration(value.integer, to); return;
+    case TypeKind::duration: (to.is_for_people && !is_short_literal(value.integer) ? write_duration_in_parts : write_duration)(value.integer, to); return;
     case TypeKind::string: write_string(value.text.view(), to); return;
     case TypeKind::bytes: write_bytes(value.text.view(), to); return;
     case TypeKind::type_value: to += types::show(type->args[0]); return;
@@ -256,7 +295,14 @@ void write(const Type* type, const Datum& value, std::string& to) {
 }  // namespace
 
 std::string show(const types::Type* type, const Datum& value) {
-  std::string text;
+  Shown text;
+  write(type, value, text);
+  return text;
+}
+
+std::string display(const types::Type* type, const Datum& value) {
+  Shown text;
+  text.is_for_people = true;
   write(type, value, text);
   return text;
 }

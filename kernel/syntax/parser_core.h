@@ -247,6 +247,7 @@ class Parser {
   const Node* pattern_atom(bool typed);
   const Node* pattern_name(bool typed);
   const Node* pattern_literal();
+  const Node* signed_literal();
   const Node* constructor_pattern(const Node* name, std::uint32_t first);
   const Node* rest_pattern();
   static bool begins_type(Tok kind);

@@ -42,7 +42,7 @@ const Node* Parser::pattern(bool typed) {
   return make(Kind::pat_or, from(first), {}, alternatives);
 }
 
-const Node* Parser::pattern_literal() {
+const Node* Parser::signed_literal() {
   std::uint32_t first = at_;
   bool negative = take(Tok::minus);
   if (negative && !see(Tok::int_number) && !see(Tok::float_number) && !see(Tok::duration)) {
@@ -65,14 +65,31 @@ const Node* Parser::pattern_literal() {
       value->span = from(first);
     }
   }
-  return make(Kind::pat_lit, from(first), {}, {value});
+  return value;
+}
+
+// 3   1..10   "a"..="z"   90..   ..0
+const Node* Parser::pattern_literal() {
+  const std::uint32_t first = at_;
+  const auto dots_follow = [&] { return see(Tok::dots) || see(Tok::dots_equal); };
+  const Node* low = dots_follow() ? none() : signed_literal();
+  if (!dots_follow()) return panic_ ? none() : make(Kind::pat_lit, from(first), {}, {low});
+  const bool is_inclusive = see(Tok::dots_equal);
+  advance();
+  const Node* high = literal_ahead() || see(Tok::minus) ? signed_literal() : none();
+  if (!*high && (is_inclusive || !*low || see(Tok::name)))
+    error_here("the ends of a range in a pattern are written out", "compare with other values in a guard: `n if n in 0..limit`");
+  if (panic_) return none();
+  Node* made = make(Kind::pat_range, from(first), {}, {low, high});
+  made->number = is_inclusive;
+  return made;
 }
 
 const Node* Parser::pattern_atom(bool typed) {
   Nest nest(*this);
   if (panic_) return none();
   std::uint32_t first = at_;
-  if (literal_ahead() || see(Tok::minus)) return pattern_literal();
+  if (literal_ahead() || see(Tok::minus) || see(Tok::dots) || see(Tok::dots_equal)) return pattern_literal();
   Tok closer;
   switch (look()) {
     case Tok::name:

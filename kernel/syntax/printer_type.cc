@@ -139,6 +139,11 @@ void Printer::pattern(const Node& node, bool tight) {
     case Kind::pat_const:
       bare(node[0]);
       break;
+    case Kind::pat_range:
+      if (node[0]) bare(node[0]);
+      out += node.number ? "..=" : "..";
+      if (node[1]) bare(node[1]);
+      break;
     case Kind::pat_ctor:
       bare(node[0]);
       out += '(';

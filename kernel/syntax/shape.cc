@@ -45,6 +45,7 @@ bool is_pattern(Kind kind) {
     case Kind::pat_wild:
     case Kind::pat_bind:
     case Kind::pat_lit:
+    case Kind::pat_range:
     case Kind::pat_const:
     case Kind::pat_ctor:
     case Kind::pat_record:
@@ -238,6 +239,9 @@ bool payload_fits(const Node& node) {
     case Kind::method_call:
     case Kind::select_arm:
       return node.number == 0 || node.number == 1;
+    case Kind::pat_range:
+      return (node.number == 0 || (node.number == 1 && node[1])) && (node[0] || node[1]) &&
+             std::ranges::all_of(kids, [](const Node* end) { return !*end || is_literal(end->kind); });
     case Kind::param:
       return (node.number == 0 || node.number == 1) && node.text.empty() != kids[2]->is(Kind::none);
     case Kind::type_fn:

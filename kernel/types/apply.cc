@@ -14,6 +14,10 @@ Expr* Inference::apply(Expr* callee, std::vector<Arg> args, const Node& node, Sp
       if (!arg.node || !arg.node->is(Kind::lambda)) value_of(arg);
     return poison(node.span);
   }
+  if (context.module->is_library && !args.empty() && arguments_needed(type) > args.size()) {
+    for (Arg& arg : args) value_of(arg);
+    if (Expr* spread = apply_spread(callee, args, node, callee_span)) return spread;
+  }
   if (is_template(type)) return apply_template(callee, *template_of(type), std::move(args), node, callee_span);
   if (type->kind == TypeKind::fn) {
     std::size_t count = type->args.size() - 1;
@@ -36,6 +40,7 @@ Expr* Inference::apply(Expr* callee, std::vector<Arg> args, const Node& node, Sp
   }
   if (type->kind == TypeKind::type_value) {
     const Type* of = type->args[0];
+    if (is_set(of) && args.empty()) return empty_of(of, node.span);
     if (of->kind == TypeKind::named && !of->decl->is_sum)
       if (TypeDef* def = checker.type_def_of(of->decl)) return apply_constructor(*def, 0, *def->module, std::move(args), node, callee_span);
     if (args.size() == 1) {
@@ -139,7 +144,7 @@ Expr* Inference::apply_template(Expr* callee, const Template& called, std::vecto
     }
     if (vars.is_open(params.back())) {
       unknown_.push_back({value->span, "the element type of this value is not known yet, and the function needs it",
-                          "write it where the value is made: `x: List[Int] = []`"});
+                          advice_for_empty(params.back())});
       return poison(node.span);
     }
   }
@@ -209,7 +214,7 @@ Expr* Inference::apply_template(Expr* callee, const Template& called, std::vecto
 }
 
 Expr* Inference::apply_constructor(TypeDef& def, std::uint32_t index, Module& module, std::vector<Arg> args, const Node& node, Span span) {
-  (void)module;
+  if (module.name == "set_words") return make_set(std::move(args), node, span);
   const Node& decl = *def.node;
   if (!def.decl) return error(span, "`" + def.shown + "` is an abbreviation: it has no constructor");
   std::vector<const Type*> type_args;

@@ -93,6 +93,7 @@ void Inference::check_type_decl(const Node& decl) {
       for (const Node* field : each->kids) resolve_type((*field)[0], context, bound);
       if (is_case(each) || !is_sum) continue;
     }
+    if (is_sum && is_unknown(each) && !each->text.contains('.')) continue;       // a case without fields
     if (!is_meant_as_sum)
       resolve_type(*each, context, bound);
     else if (is_unknown(each))

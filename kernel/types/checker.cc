@@ -91,10 +91,11 @@ void Checker::complete(const Type* named) {
     names.emplace_back();
     types.emplace_back();
     for (const Node* field : decl[i].kids) {
+      if (!field->is(Kind::type_field)) continue;     // a type among cases: check_type_decl refuses it
       names.back().push_back(field->text);
       types.back().push_back(inference.resolve_type((*field)[0], nobody.context, args, false));
     }
-    constructors.push_back({decl[i].is(Kind::type_ctor) ? decl[i].text : decl.text, names.back(), types.back()});
+    constructors.push_back({named->decl->is_sum ? decl[i].text : decl.text, names.back(), types.back()});
   }
   def->is_resolving = false;
   for (const auto& fields : types)

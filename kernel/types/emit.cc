@@ -55,6 +55,12 @@ Expr* Inference::read_local(std::uint32_t local, const Type* type, Span span) {
   return expr;
 }
 
+Expr* Inference::read_field(Expr* record, std::size_t index, const Type* type) {
+  Expr* field = make(Op::field, type, record->span, {record});
+  field->index = static_cast<std::uint32_t>(index);
+  return field;
+}
+
 Expr* Inference::set_local(std::uint32_t local, Expr* value, Span span) {
   Expr* expr = make(Op::set_local, basic(TypeKind::none), span, {value});
   expr->index = local;

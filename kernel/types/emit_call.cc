@@ -11,8 +11,19 @@ using syntax::Kind;
 using syntax::Node;
 using syntax::Span;
 
+namespace {
+
+bool is_inclusive_range(const Node* node) {
+  while (node && (node->is(Kind::block) || node->is(Kind::expr_stmt)) && node->size() == 1) node = node->kids[0];
+  return node && node->is(Kind::range) && node->number == 1;
+}
+
+}  // namespace
+
 Expr* Inference::call_match(const Match& match, std::vector<Arg>& args, const Node& node, Span name_span) {
   const FnDef& def = *match.def;
+  if (def.name == "step" && def.context.module->is_library && is_inclusive_range(args[0].node))
+    return call_overloads(functions_named("_stepThrough", context, def.context.module, args), args, node, name_span);
   TypeArgs type_args;
   std::vector<const Type*> types = param_types(def, type_args);
   if (!type_args.empty() && std::any_of(args.begin(), args.end(), [&](const Arg& arg) { return vars.resolve(arg.value->type)->kind == TypeKind::any; }))
@@ -72,7 +83,7 @@ Expr* Inference::call_match(const Match& match, std::vector<Arg>& args, const No
     if (arg.node) place = place_of(*arg.node, true);
     const Type* held = place ? vars.resolve(place->type) : nullptr;
     const bool is_narrower = held && held->kind == TypeKind::union_ && vars.resolve(arg.value->type) != held;
-    const bool is_found_out = held && held->kind == TypeKind::any && vars.resolve(values[i]->type)->kind != TypeKind::any;
+    const bool is_found_out = held && held->kind == TypeKind::any && (vars.resolve(values[i]->type)->kind != TypeKind::any || !place->keys.empty());
     if (is_narrower || is_found_out) {
       // What is known of the place, or is seen when it runs, is narrower than what it holds: changed beside it, and put back.
       Expr* value = is_found_out ? values[i] : arg.value;
@@ -81,15 +92,7 @@ Expr* Inference::call_match(const Match& match, std::vector<Arg>& args, const No
       before.push_back(copy_to_temp(value, local));
       values[i] = read_local(local, type, arg.span);
       Expr* changed = coerce(read_local(local, type, arg.span), held, arg.span);
-      if (place->steps.empty() && !place->root->is_global) {
-        after.push_back(set_local(place->root->local, changed, arg.span));
-      } else if (place->steps.empty()) {
-        after.push_back(make(Op::set_global, basic(TypeKind::none), arg.span, {changed}));
-        after.back()->text = checker.arena.copy(std::string_view(place->root->name));
-      } else {
-        after.push_back(make(Op::place_set, basic(TypeKind::none), arg.span, {changed}));
-        after.back()->place = make_place(*place);
-      }
+      after.push_back(set_place(*place, changed, arg.span));
       continue;
     }
     if (place && arg.node) forget_changed(*arg.node);
@@ -182,7 +185,7 @@ Expr* Inference::emit_call(const FnDef& def, const std::vector<Expr*>& values, c
     if (!vars.is_open(params.back())) continue;
     open = true;
     unknown_.push_back({values[i]->span, "the element type of this value is not known yet, and `" + std::string(def.name) + "` needs it",
-                        "write it where the value is made: `x: List[Int] = []`"});
+                        advice_for_empty(params.back())});
   }
   if (open) {
     if (std::none_of(params.begin(), params.end(), [&](const Type* type) { return vars.is_open(type); }))

@@ -254,15 +254,14 @@ Expr* Inference::infer_multi_assign(const Node& node) {
   Expr* value = infer(value_node);
   const Type* type = known(value->type, value_node.span);
   std::vector<Expr*> parts;
-  if (type->kind == TypeKind::any) {
-    type = tuple_of(std::vector<const Type*>(count, type));
-    value = coerce(value, type, value_node.span);
+  if (type->kind == TypeKind::any || type->kind == TypeKind::list) {
+    value = unpack(value, count, value_node.span);
+    type = vars.resolve(value->type);
   }
   if (type->kind != TypeKind::never && type->kind != TypeKind::tuple) {
-    if (type->kind == TypeKind::list)
-      error(value_node.span, "expected a tuple of " + std::to_string(count) + ", found " + show(type), "take its elements: `x = xs[0]`, or `match` it");
-    else
-      error(value_node.span, "expected a tuple of " + std::to_string(count) + ", found " + show(type), "assign to one name: `x = ..`");
+    const bool may_be_none = type->kind == TypeKind::union_ && is_subset(basic(TypeKind::none), type);
+    error(value_node.span, "expected a tuple of " + std::to_string(count) + ", found " + show(type),
+          may_be_none ? "it may be None: give a default with `??`, or `match` it" : "assign to one name: `x = ..`");
     type = basic(TypeKind::never);
   } else if (type->kind == TypeKind::tuple && type->args.size() != count) {
     error(node.span, std::to_string(count) + " names, and a tuple of " + std::to_string(type->args.size()) + ": " + show(type), "name each part, with `_` for those that do not matter");
@@ -286,9 +285,7 @@ Expr* Inference::infer_multi_assign(const Node& node) {
     std::optional<PlaceUse> place = place_of(target, true);
     if (!place) continue;
     forget_changed(target);
-    Expr* set = make(Op::place_set, basic(TypeKind::none), target.span, {coerce(part, place->type, target.span)});
-    set->place = make_place(*place);
-    parts.push_back(set);
+    parts.push_back(set_place(*place, coerce(part, place->type, target.span), target.span));
   }
   parts.push_back(none_const(node.span));
   return block_of(parts, node.span);

@@ -97,7 +97,7 @@ Expr* Inference::call_name(std::string_view name, std::vector<Arg> args, const N
   if (!known_function || callable.levels.size() > 0) {
     std::size_t count = 0;
     for (const auto& level : callable.levels) count += level.size();
-    if (count != 1)
+    if (count != 1 || !callable.levels[0][0]->type_params.empty())
       for (Arg& arg : args) value_of(arg);
     callable = functions_named(name, context, nullptr, args);
   }

@@ -9,30 +9,6 @@ using syntax::Kind;
 using syntax::Node;
 using syntax::Span;
 
-namespace {
-
-}  // namespace
-
-Expr* Inference::display(Expr* value, Span span) {
-  const Type* type = vars.resolve(value->type);
-  if (type->kind == TypeKind::string || type->kind == TypeKind::never) return value;
-  if (is_template(type)) {
-    const Template& shown = *template_of(type);
-    return block_of({value, string_const(shown.name.empty() ? "<fn>" : "<fn " + shown.name + ">", span)}, span);
-  }
-  if (type->kind == TypeKind::stream) return display(call_word("list", {value}, value->span), span);
-  // A type of the library may say by itself how people read it (time.Time).
-  if (Module* module = type->kind == TypeKind::named ? module_of(type) : nullptr)
-    for (const FnDef* def : checker.library.fns_of(*module, "display")) {
-      TypeArgs type_args;
-      if (def->params.size() != 1 || param_types(*def, type_args)[0] != type) continue;
-      Node call;
-      call.span = span;
-      return emit_call(*def, {value}, type_args, call, span);
-    }
-  return native("display", basic(TypeKind::string), span, {value});
-}
-
 Expr* Inference::infer_interpolation(const Node& node) {
   std::vector<Expr*> parts;
   for (const Node* part : node.kids) parts.push_back(display(infer(*part), part->span));

@@ -20,14 +20,14 @@ Expr* Inference::bind_irrefutable(const Node& pattern, const Access& subject) {
   // Parts are read from a local.
   std::vector<Expr*> binds;
   std::size_t errors = error_count();
+  unpacks_ = true;
   Expr* test = pattern_test(pattern, subject, binds);
+  unpacks_ = false;
   if (test && error_count() == errors && type->kind != TypeKind::never) {
     if (type->kind == TypeKind::any && pattern.is(Kind::pat_bind)) {
       Expr* failed = make(Op::cast, resolve_type(pattern[0], context, context.type_args), pattern.span, {subject.make()});
       binds.insert(binds.begin(), failed);
-    } else if (type->kind == TypeKind::any && pattern.is(Kind::pat_tuple)) {
-      binds.insert(binds.begin(), make(Op::cast, tuple_of(std::vector<const Type*>(pattern.size(), type)), pattern.span, {subject.make()}));
-    } else {
+    } else if (type->kind != TypeKind::any || !pattern.is(Kind::pat_tuple)) {      // that is checked where it is unpacked
       error(pattern.span, "this pattern may not fit a value of type " + show(type), "take it apart with `match`");
     }
   }

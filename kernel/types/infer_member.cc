@@ -70,6 +70,8 @@ Expr* Inference::qualified(const Qualifier& qualifier, std::string_view name, co
     auto type = module->types.find(name);
     auto constructor = module->constructors.find(name);
     if (constructor != module->constructors.end() && type == module->types.end()) {
+      const auto [def, index] = constructor->second;
+      if ((*def->node)[index + 1].size() == 0) return apply_constructor(*def, index, *module, {}, node, name_span);
       Template made;
   made.kind = Template::Kind::constructor;
       made.constructor = constructor->second;

@@ -36,10 +36,7 @@ Expr* Inference::infer_name(const Node& node) {
     Module* module = nullptr;
     const bool is_generic = type_def && type_def->decl && !type_def->decl->is_sum && !type_def->params.empty();   // no type before its parameters are known
     if ((!type_def || is_generic) && find_constructor(name, context, found, module)) {
-      if ((*found.type->node)[found.index + 1].size() == 0) {
-        const std::string right = std::string(name) + "()";
-        return error(span, "`" + std::string(name) + "` is a case without fields", "write `" + right + "`", {{span, right}});
-      }
+      if ((*found.type->node)[found.index + 1].size() == 0) return apply_constructor(*found.type, found.index, *module, {}, node, span);
       Template made;
       made.kind = Template::Kind::constructor;
       made.constructor = found;

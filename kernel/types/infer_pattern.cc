@@ -53,6 +53,11 @@ using Whole = std::function<Expr*()>;
 
 bool is_boxed(const Type* type) { return type->kind == TypeKind::union_ || type->kind == TypeKind::any; }
 
+bool can_unpack(const Node& pattern, const Type* type) {
+  const bool has_length = pattern.is(Kind::pat_tuple) || (pattern.is(Kind::pat_list) && std::ranges::count(pattern.kids, Kind::pat_rest, &Node::kind) == 0);
+  return has_length && pattern.size() > 0 && (type->kind == TypeKind::list || type->kind == TypeKind::any);
+}
+
 }  // namespace
 
 const Type* Inference::constructor_type(const Node& name, const Type* subject, ConstructorDef& found) {
@@ -112,6 +117,28 @@ Expr* Inference::any_record_test(const Node& pattern, const Access& subject, std
   return test ? test : bool_const(true, pattern.span);
 }
 
+// Null: no value of the subject's type lies in it.
+Expr* Inference::range_test(const Node& pattern, const Access& subject) {
+  const Span span = pattern.span;
+  const Type* boolean = basic(TypeKind::boolean);
+  const Type* type = vars.resolve(subject.type);
+  const TypeKind kind = infer(pattern[pattern[0] ? 0 : 1])->type->kind;
+  const bool is_of_numbers = kind == TypeKind::int_ || kind == TypeKind::float_;
+  Expr* either = nullptr;
+  for (const TypeKind each : is_of_numbers ? std::vector{TypeKind::int_, TypeKind::float_} : std::vector{kind}) {
+    if (type->kind != TypeKind::any && !is_subset(basic(each), type)) continue;
+    Access part;
+    Expr* test = narrowed(subject, basic(each), part, span);
+    for (const std::size_t end : {0, 1}) {
+      if (!pattern[end]) continue;
+      Expr* holds = binary(end == 0 ? ">=" : pattern.number ? "<=" : "<", part.make(), infer(pattern[end]), pattern, span);
+      test = test ? if_expr(test, holds, bool_const(false, span), boolean, span) : holds;
+    }
+    either = either ? if_expr(either, bool_const(true, span), test, boolean, span) : test;
+  }
+  return either;
+}
+
 Expr* Inference::pattern_test(const Node& pattern, const Access& subject, std::vector<Expr*>& binds) {
   const Span span = pattern.span;
   const Type* boolean = basic(TypeKind::boolean);
@@ -132,6 +159,14 @@ Expr* Inference::pattern_test(const Node& pattern, const Access& subject, std::v
     for (auto& [node, part] : parts) test = both(test, pattern_test(*node, part, binds));
     return test;
   };
+  if (unpacks_ && can_unpack(pattern, type)) {
+    std::uint32_t local = 0;
+    Expr* whole = unpack(subject.make(), pattern.size(), span);
+    binds.push_back(copy_to_temp(whole, local));
+    Node as_tuple = pattern;
+    as_tuple.kind = Kind::pat_tuple;
+    return pattern_test(as_tuple, {whole->type, [=, this] { return read_local(local, whole->type, span); }}, binds);
+  }
   switch (pattern.kind) {
     case Kind::pat_wild: return nullptr;
     case Kind::pat_bind: {
@@ -183,6 +218,10 @@ Expr* Inference::pattern_test(const Node& pattern, const Access& subject, std::v
       if (!converts(value, type) || (value->type->kind != type->kind && !(is_int_literal(value) && type->kind == TypeKind::float_)))
         return mismatch("`" + source_text(span) + "`, which is " + show(value->type) + ",");
       return equality(true, subject.make(), value, span);
+    }
+    case Kind::pat_range: {
+      Expr* test = never ? nullptr : range_test(pattern, subject);
+      return test || never ? test : mismatch("`" + source_text(span) + "`");
     }
     case Kind::pat_const: {
       const Node& name = pattern[0];

@@ -88,6 +88,15 @@ Expr* Inference::infer_if(const Node& node, const Type* expected, bool wanted) {
 Expr* Inference::loop_over(const Node& iterable, const Node* pattern, Span span, const std::function<Expr*()>& body, const Node* repeated) {
   Expr* items = infer(iterable);
   const Type* type = known(items->type, iterable.span);
+  const bool is_of_set = is_set(type);
+  if (is_of_set) items = map_of_set(items);
+  // Words of collections take no text: `count("banana", "a")` must not mean its characters.
+  if (type->kind == TypeKind::string && !context.module->is_library) items = call_word("chars", {items}, iterable.span, "text");
+  if (type->kind != TypeKind::never) type = vars.resolve(items->type);
+  if (iterable.is(Kind::range) && iterable[0].is(Kind::int_lit) && iterable[1].is(Kind::int_lit) && iterable[0].number > iterable[1].number) {
+    const std::string down = "(" + source_text(iterable.span) + ").step(-1)";
+    warn(iterable.span, "this loop never runs: a range counts upwards", "write `" + down + "`", {{iterable.span, down}});
+  }
   std::size_t scope = push_scope();
   if (repeated) forget_assigned(*repeated);
   Flow before = flow_;
@@ -109,14 +118,18 @@ Expr* Inference::loop_over(const Node& iterable, const Node* pattern, Span span,
     loop = make(op, none, span, {items, block_of(parts, span)});
     loop->index = local;
   };
-  switch (type->kind) {
-    case TypeKind::range: finish(Op::for_range, basic(TypeKind::int_)); break;
+  const auto body_with = [&](const Access& item) {
+    std::vector<Expr*> parts{bind_irrefutable(*pattern, item)};
+    parts.push_back(body());
+    return block_of(parts, span);
+  };
+  switch (is_steps(type) ? TypeKind::range : type->kind) {
+    case TypeKind::range:
+      if (is_steps(type)) loop = loop_over_steps(items, body_with, span);
+      else finish(Op::for_range, basic(TypeKind::int_));
+      break;
     case TypeKind::list:
-      loop = loop_over_pieces(items, [&](Access item) {
-        std::vector<Expr*> parts{bind_irrefutable(*pattern, item)};
-        parts.push_back(body());
-        return block_of(parts, span);
-      }, span);
+      loop = loop_over_pieces(items, body_with, span);
       if (!loop) finish(Op::for_list, type->args[0]);
       break;
     case TypeKind::stream: finish(Op::for_stream, type->args[0]); break;
@@ -135,7 +148,7 @@ Expr* Inference::loop_over(const Node& iterable, const Node* pattern, Span span,
         pattern = outer;
         return local;
       };
-      if (pattern->is(Kind::pat_tuple) && pattern->size() == 2) {
+      if (pattern->is(Kind::pat_tuple) && pattern->size() == 2 && !is_of_set) {
         const Node* pair = pattern;
         key = local_of((*pair)[0], type->args[0]);
         value = local_of((*pair)[1], type->args[1]);
@@ -155,12 +168,13 @@ Expr* Inference::loop_over(const Node& iterable, const Node* pattern, Span span,
         finish(Op::for_list, tuple_of(pair));
         break;
       }
+      if (!context.module->is_library) items = call_word("_walked", {items}, iterable.span, "any");
       items = any_word("any.items", list_of(type), iterable.span, {items});
       finish(Op::for_list, type);
       break;
     default: {
       if (type->kind != TypeKind::never) {
-        std::string advice = "it goes through a List, Map, Range, Stream or Receiver";
+        std::string advice = "it goes through a List, Map, Set, Range, String, Stream or Receiver";
         std::string text = source_text(iterable.span);
         std::vector<syntax::Edit> edits;
         if (type->kind == TypeKind::string) {

@@ -81,6 +81,7 @@ struct PlaceUse {
   Var* root = nullptr;
   std::vector<core::Step> steps;
   const Type* type = nullptr;              // of the whole place
+  std::vector<Expr*> keys;                 // behind the steps, inside an Any: fields, keys and indices as Anys
 };
 
 struct Path {                              // a place that facts may be known of
@@ -155,6 +156,7 @@ class Inference {
   Expr* bool_const(bool value, Span span);
   Expr* none_const(Span span);
   Expr* read_local(std::uint32_t local, const Type* type, Span span);
+  Expr* read_field(Expr* record, std::size_t index, const Type* type);
   Expr* set_local(std::uint32_t local, Expr* value, Span span);
   Expr* block_of(const std::vector<Expr*>& kids, Span span);
   Expr* native(std::string_view word, const Type* type, Span span, std::initializer_list<Expr*> kids);
@@ -181,6 +183,7 @@ class Inference {
   bool is_wrong_within(Span span) const;   // an error was reported there: what comes out of it is not judged
   syntax::Diagnostic& warn(Span span, std::string message, std::string advice = {}, std::vector<syntax::Edit> edits = {});
   bool is_users_text() const;              // not the library's, and not code that came without its text
+  static std::string advice_for_empty(const Type* type);
   static std::string_view advice_for_foreign(std::string_view name);   // empty: none
   void warn_of_file_name(std::string_view word, const std::vector<Arg>& args);
   Expr* unknown_name(std::string_view name, Span span, std::string_view what, std::vector<std::string> candidates);
@@ -202,7 +205,6 @@ class Inference {
   Expr* infer_index(const Node& node);
   Expr* infer_slice(const Node& node);
   Expr* infer_interpolation(const Node& node);
-  Expr* display(Expr* value, Span span);
   Expr* infer_tuple(const Node& node, const Type* expected);
   Expr* infer_list(const Node& node, const Type* expected);
   Expr* infer_map(const Node& node, const Type* expected);
@@ -290,6 +292,23 @@ class Inference {
   Expr* infer_command(const Node& node);
   Expr* loop_over(const Node& iterable, const Node* pattern, Span span, const std::function<Expr*()>& body, const Node* repeated = nullptr);
 
+  // ---- unpack.cc: one value for several names
+  Expr* unpack(Expr* list, std::size_t count, Span span);   // a List or an Any as a tuple, checked when it runs
+  std::size_t arguments_needed(const Type* function);       // at least; 0 of what is no function
+  Expr* apply_spread(Expr* callee, std::vector<Arg> args, const Node& node, Span callee_span);   // null: it takes them as they are
+  Expr* call_with_entries(const Callable& callable, std::vector<Arg> args, const Node& node, Span name_span);   // null: none are wanted
+
+  // ---- library_collections.cc: Set, and ranges with steps
+  Expr* make_set(std::vector<Arg> args, const Node& node, Span name_span);
+  Expr* empty_of(const Type* collection, Span span);
+  Expr* map_of_set(Expr* set);             // a Map with them as its keys
+  static bool is_steps(const Type* type);
+  Expr* loop_over_steps(Expr* steps, const std::function<Expr*(Access)>& body, Span span);
+  Expr* call_with_lists(const Callable& callable, std::vector<Arg> args, const Node& node, Span name_span);   // null: there is neither
+
+  // ---- display.cc
+  Expr* display(Expr* value, Span span);
+
   // ---- redefinitions.cc
   void check_defined_twice(const std::vector<const Node*>& definitions);
   void check_older_overloads(const FnDef& def);
@@ -316,6 +335,7 @@ class Inference {
                  const std::function<Expr*(const std::function<Expr*()>& whole, const Type* of, const Type* part)>& make_part, Span span,
                  bool mixes = false);
   void bind_none_of(const Node& pattern);              // the names of a pattern that is wrong
+  Expr* range_test(const Node& pattern, const Access& subject);
   Expr* any_record_test(const Node& pattern, const Access& subject, std::vector<Expr*>& binds);
   Expr* bind_irrefutable(const Node& pattern, const Access& subject);   // assignment, for, parameters
   Expr* narrowed(const Access& subject, const Type* to, Access& part, Span span);
@@ -378,6 +398,8 @@ class Inference {
   std::optional<PlaceUse> place_of(const Node& node, bool for_change);
   Expr* assign_place(const Node& target, std::string_view op, const Node& value_node);
   Expr* modify(PlaceUse& place, Span span, const std::function<Expr*(std::uint32_t hole)>& body);
+  Expr* set_place(PlaceUse& place, Expr* value, Span span);
+  Expr* modify_inside_any(PlaceUse place, Span span, bool reads, const std::function<Expr*(std::uint32_t hole)>& body);
   core::Place* make_place(const PlaceUse& place);
   void note_change(Var& var, Span span, std::uint32_t root);
   void note_write(const Var& var, Span span) { writes_.push_back({&var, span, loops_}); }
@@ -506,7 +528,7 @@ class Inference {
   Expr* as_table(Expr* value);
 
   // A word of the library.
-  Expr* call_word(std::string_view word, const std::vector<Expr*>& values, Span span);
+  Expr* call_word(std::string_view word, const std::vector<Expr*>& values, Span span, std::string_view module = {});
   // `value` as the next item of the stream that this function is.
   Expr* give(Expr* value, Span span);
 
@@ -598,6 +620,7 @@ class Inference {
   const Node* call_statement_ = nullptr;   // the call whose value nobody uses
   const LocalFns* local_fns_ = nullptr;
   bool into_any_ = false;                  // the collection that is read becomes an Any: its functions need no common type
+  bool unpacks_ = false;                   // the pattern that is read has to fit: it takes a list apart as if it were a tuple
   bool reads_whole_ = false;               // what is compared with None is read as declared
   std::vector<std::string> forgotten_;     // keys of facts, as they were forgotten
   std::vector<Expr*> pattern_binds_;       // of parameters that are patterns

@@ -42,7 +42,7 @@ class Library {
   static constexpr std::string_view open_names[] = {"text",     "collections", "streams", "numbers", "statistics", "coding",
                                                       "channels", "output",      "drawing", "view",       "interchange"};
   static constexpr std::size_t open_count = std::size(open_names);
-  static constexpr std::string_view open_type_names[] = {"errors", "shown"};
+  static constexpr std::string_view open_type_names[] = {"errors", "shown", "set_words"};
 
  private:
   bool holds(std::size_t open_module, std::string_view name) const;

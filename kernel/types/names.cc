@@ -371,13 +371,14 @@ std::vector<Expr*> Inference::empty_globals(const Node& root) {
   std::vector<Expr*> parts;
   for (auto& [name, global] : checker.globals) {
     const Type* type = global.type ? vars.resolve(global.type) : nullptr;
-    if (!type || (type->kind != TypeKind::list && type->kind != TypeKind::map) || vars.resolve(type->args[0])->kind != TypeKind::never) continue;
+    if (!type || (type->kind != TypeKind::list && type->kind != TypeKind::map && !is_set(type)) || vars.resolve(type->args[0])->kind != TypeKind::never) continue;
     if (!mentioned.count(name) || assigned.count(name)) continue;
     const Node*& node = checker.empty_globals[name];
     if (!node) node = checker.arena.make<Node>();
     auto hint = instance.literal_hints.find(node);
     type = hint != instance.literal_hints.end() ? hint->second
            : type->kind == TypeKind::list       ? list_of(vars.fresh())
+           : is_set(type)                       ? named_of(type->decl, std::vector{vars.fresh()})
                                                 : map_of(vars.fresh(), vars.fresh());
     open_literals_.emplace_back(node, type);
     Var* var = declare_global(name, type, {});
@@ -385,14 +386,14 @@ std::vector<Expr*> Inference::empty_globals(const Node& root) {
     global.type = type;
     checker.note_defined(name);
     instance.globals[name] = type;
-    Expr* made = make(Op::set_global, basic(TypeKind::none), root.span, {make(type->kind == TypeKind::list ? Op::make_list : Op::make_map, type, root.span)});
+    Expr* made = make(Op::set_global, basic(TypeKind::none), root.span, {empty_of(type, root.span)});
     made->text = checker.arena.copy(std::string_view(name));
     parts.push_back(made);
   }
   return parts;
 }
 
-Expr* Inference::call_word(std::string_view word, const std::vector<Expr*>& values, Span span) {
+Expr* Inference::call_word(std::string_view word, const std::vector<Expr*>& values, Span span, std::string_view module) {
   std::vector<Arg> args(values.size());
   for (std::size_t i = 0; i < args.size(); ++i) {
     args[i].value = values[i];
@@ -400,7 +401,7 @@ Expr* Inference::call_word(std::string_view word, const std::vector<Expr*>& valu
   }
   Node call;
   call.span = span;
-  return call_overloads(functions_named(word, context, nullptr, args), args, call, span);
+  return call_overloads(functions_named(word, context, module.empty() ? nullptr : checker.library.find(module), args), args, call, span);
 }
 
 void Inference::run_cell(const Node& root) {
@@ -426,6 +427,9 @@ void Inference::run_cell(const Node& root) {
   for (Module* module : checker.new_modules) check_module(*module);
   check_again(root);
   check_cell_reach();
+  // Faces show these as rows.
+  if (const Type* last = vars.zonk(body->type); is_steps(last) || (is_set(last) && !vars.is_open(last)))
+    body = call_word("list", {body}, body->span, "collections");
   const Type* type = vars.resolve(body->type);
   if (is_template(type)) {
     const Template& shown = *template_of(type);

@@ -455,6 +455,8 @@ Expr* Inference::infer_coalesce(const Node& node) {
 Expr* Inference::contains(Expr* item, Expr* container, Span span) {
   const Type* boolean = basic(TypeKind::boolean);
   const Type* type = known(container->type, container->span);
+  if (is_set(type)) return contains(item, map_of_set(container), span);
+  if (is_steps(type)) return call_word("contains", {container, item}, span, "range_words");
   if ((type->kind == TypeKind::list || type->kind == TypeKind::map) && !is_int_literal(item)) {
     // An Int among Floats, a Float among Ints: by the exact values, as an Any is compared.
     const TypeKind one = vars.resolve(item->type)->kind, each = vars.resolve(type->args[0])->kind;

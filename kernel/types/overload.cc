@@ -32,6 +32,7 @@ bool same_params(const FnDef& a, const FnDef& b) {
 Module* Inference::module_of(const Type* type) {
   type = vars.resolve(type);
   if (type->kind == TypeKind::named) return type->decl->module.empty() ? &checker.session : checker.library.find(type->decl->module);
+  if (type->kind == TypeKind::range) return checker.library.find("range_words");
   if (type->kind == TypeKind::duration) return checker.library.find("duration");
   if (type->kind == TypeKind::capability || type->kind == TypeKind::module)
     return checker.library.has(type->name) ? checker.library.find(type->name) : nullptr;
@@ -41,13 +42,10 @@ Module* Inference::module_of(const Type* type) {
 Callable Inference::functions_named(std::string_view name, const Context& where, Module* qualifier, const std::vector<Arg>& args) {
   Callable callable;
   callable.name = name;
-  auto add = [&](std::vector<const FnDef*> level) {
-    if (!level.empty()) callable.levels.push_back(std::move(level));
+  auto add = [&](const auto& level) {
+    if (!level.empty()) callable.levels.emplace_back(level.begin(), level.end());
   };
-  auto of_module = [&](Module& module) {
-    const std::vector<FnDef*>& found = checker.library.fns_of(module, name);
-    return std::vector<const FnDef*>(found.begin(), found.end());
-  };
+  auto of_module = [&](Module& module) -> const std::vector<FnDef*>& { return checker.library.fns_of(module, name); };
   if (qualifier) {
     add(of_module(*qualifier));
     return callable;
@@ -316,6 +314,11 @@ Expr* Inference::call_overloads(const Callable& callable, std::vector<Arg>& args
     parts.push_back(poison(node.span));
     return block_of(parts, node.span);
   }
+  // Which collection an Any is, and so which `remove` changes it, is seen when it runs.
+  if (callable.name == "remove" && args.size() == 2 && vars.resolve(args[0].value->type)->kind == TypeKind::any && total > 0 && callable.levels[0][0]->context.module->is_library &&
+      callable.levels[0][0]->params[0].is_var)
+    return call_overloads(functions_named("_remove", context, checker.library.find("any"), args), args, node, name_span);
+  if (Expr* done = call_with_entries(callable, args, node, name_span)) return done;
   const auto call_best = [&](const std::vector<const FnDef*>& level, bool mixes) -> Expr* {
     std::vector<Match> fits;
     for (const FnDef* def : level)
@@ -337,6 +340,7 @@ Expr* Inference::call_overloads(const Callable& callable, std::vector<Arg>& args
   };
   for (const auto& level : callable.levels)
     if (Expr* done = call_best(level, false)) return done;
+  if (Expr* done = call_with_lists(callable, args, node, name_span)) return done;
   if (Expr* done = call_with_any_inside(callable, args, node, name_span)) return done;
   if (has_union) return call_per_member(callable, args, node, name_span);
   for (const auto& level : callable.levels)

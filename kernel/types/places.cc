@@ -1,5 +1,6 @@
 // Places: a variable followed by fields and indices, and what changes them.
 #include <algorithm>
+#include <utility>
 
 #include "kernel/types/inference.h"
 #include "kernel/types/narrowed_place.h"
@@ -55,12 +56,15 @@ std::optional<PlaceUse> Inference::place_of(const Node& node, bool for_change) {
     if (!place) return std::nullopt;
     const Type* type = known(place->type, node[0].span);
     if (type->kind == TypeKind::never) return std::nullopt;
+    if (type->kind == TypeKind::any) {
+      place->keys.push_back(coerce(string_const(node.text, node.span), type, node.span));
+      return place;
+    }
     int index = field_index(type, node.text);
     if (index < 0 || (type->kind == TypeKind::named && type->constructors.empty())) {
       std::size_t errors = error_count();
       Span name_span{node.span.end - static_cast<std::uint32_t>(node.text.size()), node.span.end};
-      if (type->kind == TypeKind::any) error(node.span, "what is inside an Any is not changed in place", "give it a type first: `x: {..} = ..`");
-      else member_of(make(Op::none, type, node[0].span), node.text, node, name_span);
+      member_of(make(Op::none, type, node[0].span), node.text, node, name_span);
       if (error_count() == errors) error(node.span, "this part cannot be changed");
       return std::nullopt;
     }
@@ -78,6 +82,11 @@ std::optional<PlaceUse> Inference::place_of(const Node& node, bool for_change) {
     if (!place) return std::nullopt;
     for (std::size_t i = 1; i < node.size(); ++i) {
       const Type* type = known(place->type, node[0].span);
+      if (type->kind == TypeKind::any) {
+        place->keys.push_back(infer_as(node[i], type));
+        if (vars.resolve(place->keys.back()->type)->kind == TypeKind::never) return std::nullopt;
+        continue;
+      }
       core::Step step;
       step.container = type;
       if (type->kind == TypeKind::list) {
@@ -119,7 +128,37 @@ core::Place* Inference::make_place(const PlaceUse& place) {
   return made;
 }
 
+Expr* Inference::set_place(PlaceUse& place, Expr* value, Span span) {
+  if (vars.resolve(value->type)->kind == TypeKind::never && !place.keys.empty()) return value;
+  if (!place.keys.empty()) return modify_inside_any(place, span, false, [&](std::uint32_t hole) { return set_local(hole, value, span); });
+  if (place.steps.empty() && !place.root->is_global) return set_local(place.root->local, value, span);
+  Expr* set = make(place.steps.empty() ? Op::set_global : Op::place_set, basic(TypeKind::none), span, {value});
+  if (place.steps.empty()) set->text = checker.arena.copy(std::string_view(place.root->name));
+  else set->place = make_place(place);
+  return set;
+}
+
+// What an Any holds is never changed, for others may have it: the Any gets a copy with the new part. `reads`: the body needs the old part.
+Expr* Inference::modify_inside_any(PlaceUse place, Span span, bool reads, const std::function<Expr*(std::uint32_t)>& body) {
+  const Type* any = place.type;
+  const std::uint32_t part = fresh_local(any);
+  std::uint32_t keys = 0;
+  std::vector<Expr*> steps{copy_to_temp(make_with(Op::make_list, list_of(any), span, std::exchange(place.keys, {})), keys)};
+  if (!reads) steps.push_back(body(part));
+  const auto change = [&](std::uint32_t whole) {
+    const auto path = [&] { return std::vector{read_local(whole, any, span), read_local(keys, list_of(any), span)}; };
+    std::vector<Expr*> parts, args = path();
+    if (reads) parts = {set_local(part, call_word("_at", path(), span, "any"), span), body(part)};
+    args.push_back(read_local(part, any, span));
+    parts.push_back(set_local(whole, call_word("_put", args, span, "any"), span));
+    return block_of(parts, span);
+  };
+  steps.push_back(place.steps.empty() && !place.root->is_global ? change(place.root->local) : modify(place, span, change));
+  return block_of(steps, span);
+}
+
 Expr* Inference::modify(PlaceUse& place, Span span, const std::function<Expr*(std::uint32_t)>& body) {
+  if (!place.keys.empty()) return modify_inside_any(place, span, true, body);
   std::uint32_t hole = fresh_local(place.type);
   Expr* change = body(hole);
   Expr* expr = make(Op::place_modify, change->type, span, {change});
@@ -155,9 +194,7 @@ Expr* Inference::assign_place(const Node& target, std::string_view op, const Nod
       forget(path->key);
       if (given->kind != TypeKind::none && !is_subset(basic(TypeKind::none), given)) learn(*path, given);
     }
-    Expr* set = make(Op::place_set, basic(TypeKind::none), span, {value});
-    set->place = make_place(*place);
-    return set;
+    return set_place(*place, value, span);
   }
   op.remove_suffix(op.back() == '=' ? 1 : 0);
   std::optional<PlaceUse> place = place_of(target, true);

@@ -70,7 +70,7 @@ constexpr std::pair<std::string_view, std::string_view> synonyms[] = {
     {"lowercase", "lower"}, {"upcase", "upper"},   {"downcase", "lower"},   {"indexOf", "find"},    {"includes", "contains"},
     {"include", "contains"}, {"has", "contains"},  {"has_key", "contains"}, {"hasKey", "contains"}, {"containsKey", "contains"},
     {"startswith", "startsWith"}, {"endswith", "endsWith"}, {"starts_with", "startsWith"}, {"ends_with", "endsWith"},
-    {"sorted", "sort"},     {"reversed", "reverse"}, {"unique", "uniq"},    {"distinct", "uniq"},   {"set", "toSet"},
+    {"sorted", "sort"},     {"reversed", "reverse"}, {"unique", "uniq"},    {"distinct", "uniq"},   {"set", "Set"},
     {"dict", "toMap"},      {"group_by", "groupBy"}, {"group", "groupBy"}, {"sort_by", "sortBy"}, {"flat_map", "flatMap"}, {"items", "pairs"},
     {"entries", "pairs"},   {"average", "mean"},   {"avg", "mean"},         {"head", "take"},         {"limit", "take"},     {"tail", "last"},
     {"where", "filter"},    {"order", "sortBy"},   {"orderBy", "sortBy"},   {"order_by", "sortBy"},      {"select", "filter"},
@@ -118,6 +118,11 @@ constexpr std::pair<std::string_view, std::string_view> elsewhere[] = {
 };
 
 }  // namespace
+
+std::string Inference::advice_for_empty(const Type* type) {
+  const char* typed = type->kind == TypeKind::map ? "Map[String, Int] = [:]" : is_set(type) ? "Set[Int] = Set()" : "List[Int] = []";
+  return std::string("write it where the value is made: `x: ") + typed + "`";
+}
 
 std::string_view Inference::advice_for_foreign(std::string_view name) {
   const auto* found = std::ranges::find(elsewhere, name, &std::pair<std::string_view, std::string_view>::first);
@@ -187,7 +192,7 @@ std::vector<std::string> Inference::names_in_scope() const {
   for (const auto& [name, def] : context.module->constructors) all.emplace_back(name);
   for (std::string_view name : checker.library.names()) all.emplace_back(name);
   for (std::string_view name : {"print", "help", "reflect", "stdin", "PARENT", "fs", "http", "sys", "clock", "random", "host", "sh", "Int", "Float",
-                                "String", "Bool", "Bytes", "List", "Map", "None", "Any"})
+                                "String", "Bool", "Bytes", "List", "Map", "Set", "None", "Any"})
     all.emplace_back(name);
   return all;
 }

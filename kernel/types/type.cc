@@ -340,6 +340,8 @@ int field_index(const Type* record_or_tuple, std::string_view name) {
   return -1;
 }
 
+bool is_set(const Type* type) { return type->kind == TypeKind::named && type->decl->module == "set_words"; }
+
 bool is_sendable(const Type* type) {
   std::unordered_set<const Type*> entered;
   return holds_throughout(

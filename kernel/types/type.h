@@ -108,6 +108,7 @@ std::expected<const Type*, std::string> decode_type(std::string_view& bytes);  /
 bool is_subset(const Type* type, const Type* of_union);      // type == of_union, or all its members are among of_union's
 std::span<const std::string_view> field_names(const Type* type);     // of a record type, named ones too; empty for others
 int field_index(const Type* record_or_tuple, std::string_view name);  // -1 when absent; named record types too
+bool is_set(const Type* type);                               // Set[T] of the library: a record of one Map[T, Bool]
 bool is_sendable(const Type* type);                          // may stand in a message
 bool may_hold_handles(const Type* type);                     // ends of channels and their like, as far as the type says
 bool is_hashable(const Type* type);                          // may be a map key

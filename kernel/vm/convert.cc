@@ -8,6 +8,7 @@
 #include "kernel/data/cell_format.h"
 #include "kernel/data/cell_text.h"
 #include "kernel/data/moment.h"
+#include "kernel/data/set.h"
 #include "kernel/vm/value_ops.h"
 
 namespace m31::vm {
@@ -53,6 +54,12 @@ class Fitting {
       for (std::size_t i = 0; i < value.items.size(); ++i)
         if (!fits(from->args[0], value.items[i], to->args[0], result.items.emplace_back(), level + 1))
           return inside([i] { return "item " + std::to_string(i); });
+      return true;
+    }
+    if (types::is_set(from) && !types::is_set(to)) return fits(types::list_of(from->args[0]), data::list_of_set(value), to, result, level + 1);
+    if (from->kind == TypeKind::list && types::is_set(to)) {
+      if (!fits(from, value, types::list_of(to->args[0]), result, level + 1)) return false;
+      result = data::set_of_list(std::move(result));
       return true;
     }
     if (from->kind == TypeKind::map && to->kind == TypeKind::map) {

@@ -19,6 +19,7 @@ bool is_of_form(const Type* type, const Type* to) {
   if (to->kind == TypeKind::any || type == to) return true;
   if (to->kind == TypeKind::union_) return std::any_of(to->args.begin(), to->args.end(), [&](const Type* each) { return is_of_form(type, each); });
   if (type->kind == to->kind) return !type->args.empty() && to->decl == type->decl;
+  if (types::is_set(type)) return to->kind == TypeKind::list;
   if (type->kind == TypeKind::string) return data::is_moment(to);
   if (type->kind == TypeKind::int_) return to->kind == TypeKind::float_;
   if (to->kind == TypeKind::map) return !types::field_names(type).empty();

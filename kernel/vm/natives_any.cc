@@ -112,8 +112,42 @@ NativeStatus index(NativeCall& call) {
   return cannot(call, x.type, fmt::format("has no element at a key of type {}", types::show(key.type)));
 }
 
+// args[i] as a part of this type; null: it is none, and that was raised. A reference stays in the argument.
+const Slot* part_as(NativeCall& call, std::size_t i, const Type* type, Slot& scalar) {
+  Slot* const to = type->is_ref ? call.args + i : &scalar;
+  if (!op_cast(call.fibril, type, call.args + i, to)) return nullptr;
+  if (type->is_ref) share(*to);
+  return to;
+}
+
+// args: a list, map or record; an index, key or name; a value. A copy with that value there.
+NativeStatus with_part(NativeCall& call) {
+  const Held x = held(call.args[0]), key = held(call.args[1]);
+  const bool is_map = x.type->kind == TypeKind::map, is_list = x.type->kind == TypeKind::list && key.type->kind == TypeKind::int_;
+  const bool is_record = !types::field_names(x.type).empty() && key.type->kind == TypeKind::string;
+  if (!is_map && !is_list && !is_record) return cannot(call, x.type, fmt::format("has no part to change at a key of type {}", types::show(key.type)));
+  const int at = is_record ? types::field_index(x.type, text_of(key.value)) : 0;
+  if (at < 0) return refuse_field(call, x, text_of(key.value));
+  share(x.value);
+  Root copy(call.heap, own(call.heap, x.value));
+  Slot scalars[2] = {};
+  const Slot* const value = part_as(call, 2, is_record ? field_types(x.type, 0)[static_cast<std::size_t>(at)] : x.type->args.back(), scalars[0]);
+  if (!value) return NativeStatus::raised;
+  if (is_record) field_slot(copy.get(), static_cast<std::uint32_t>(at)) = *value;
+  if (is_list && !op_list_set(call.fibril, copy.get(), key.value, *value)) return NativeStatus::raised;
+  if (is_map) {
+    const Slot* const typed_key = part_as(call, 1, x.type->args[0], scalars[1]);
+    if (!typed_key) return NativeStatus::raised;
+    map_set(call.heap, copy, x.type->args[0], *typed_key, *value);
+  }
+  return done(call, boxed_part(call.heap, x.type, copy.get()));
+}
+
+// Of a Set the Map whose keys it is; anything else as it is.
+Held unless_set(Held x) { return types::is_set(x.type) ? Held{field_types(x.type, 0)[0], field_slot(x.value, 0)} : x; }
+
 NativeStatus items(NativeCall& call) {
-  Held x = held(call.args[0]);
+  Held x = unless_set(held(call.args[0]));
   std::size_t count = 0;
   switch (x.type->kind) {
     case TypeKind::list: count = list_count(x.value); break;
@@ -132,9 +166,10 @@ NativeStatus items(NativeCall& call) {
   }
   call.fuel -= static_cast<std::int64_t>(count / 8);
   Root list(call.heap, make_list(call.heap, true, count));
+  const Type* const whole = held(call.args[0]).type;
   std::size_t made = 0;
   for (std::size_t i = 0; i < count; ++i) {
-    Slot value = as<Box>(call.args[0])->value;           // it may have moved
+    Slot value = unless_set({whole, as<Box>(call.args[0])->value}).value;      // it may have moved
     Slot part = 0;
     const Type* type = types::basic(TypeKind::int_);
     if (x.type->kind == TypeKind::list) {
@@ -323,7 +358,7 @@ bool is_nan(Held number) { return number.type->kind == TypeKind::float_ && std::
 NativeStatus binary(NativeCall& call) {
   std::string op(text_of(call.args[0]));
   Held a = held(call.args[1]), b = held(call.args[2]);
-  if (op == "in") return membership(call, call.args[1], b);
+  if (op == "in") return membership(call, call.args[1], unless_set(b));
   const bool numbers = is_number(a) && is_number(b);
   Texts texts;
   if (op[0] == '<' || op[0] == '>') {
@@ -366,7 +401,7 @@ constexpr NativeEntry any_words[] = {
     {"vm.too_large", too_large}, {"any.field", field},   {"any.index", index},
     {"reflect.labels", reflect_pairs<&About::labels>}, {"reflect.provenance", reflect_pairs<&About::provenance>},
     {"reflect.size", reflect_size}, {"reflect.type", reflect_type}, {"reflect.uri", reflect_uri},
-    {"any.items", items},   {"any.count", count},   {"any.binary", binary},
+    {"any.items", items},   {"any.count", count},   {"any.binary", binary}, {"any.with", with_part},
 };
 
 }  // namespace

@@ -65,6 +65,7 @@ NativeStatus any_entries(NativeCall& call) {
     if (!names.empty() && side == 0) return {types::basic(TypeKind::string), make_string(call.heap, names[i])};
     if (!names.empty()) return {field_types(x.type, 0)[i], field_slot(value, static_cast<std::uint32_t>(i))};
     const Held pair = held(x.type->args[0], list_at(value, i));
+    if (pair.type->kind == TypeKind::list) return {pair.type->args[0], list_at(pair.value, side)};
     return {pair.type->args[side], field_slot(pair.value, side)};
   };
   Root list(call.heap, make_list(call.heap, true, count));
@@ -72,7 +73,8 @@ NativeStatus any_entries(NativeCall& call) {
   for (std::size_t i = 0; i < count; ++i) {
     if (x.type->kind == TypeKind::map && !entries_of(as<Box>(call.args[0])->value)[i].hash) continue;
     if (x.type->kind == TypeKind::list)
-      if (const Type* item = held(x.type->args[0], list_at(as<Box>(call.args[0])->value, i)).type; item->kind != TypeKind::tuple || item->args.size() != 2)
+      if (const auto [item, value] = held(x.type->args[0], list_at(as<Box>(call.args[0])->value, i));
+          (item->kind == TypeKind::list ? list_count(value) : item->kind == TypeKind::tuple ? item->args.size() : 0) != 2)
         return call.raise("TypeError", fmt::format("item {}: expected a pair, found {}", i, types::show(item)));
     Root pair(call.heap, make_fixed(call.heap, 2, 3));
     for (std::uint32_t side = 0; side < 2; ++side) {

@@ -152,7 +152,14 @@ NativeStatus range_contains(NativeCall& call) {
   return done(call, from <= x && x < to);
 }
 
+// A range is laid out as the pair of its ends.
+NativeStatus range_ends(NativeCall& call) {
+  share(call.args[0]);
+  return done(call, call.args[0]);
+}
+
 constexpr NativeEntry list_entries[] = {
+    {"range.ends", range_ends},
     {"list.append", append, 2, 1},
     {"list.extend", extend, 0, 1},
     {"list.insert", insert, 4, 1},

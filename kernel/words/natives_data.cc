@@ -131,9 +131,7 @@ NativeStatus show(NativeCall& call) {
   return write_value(call, ", ", [](const Type* type, const data::Datum& value) { return Written(data::show(type, value)); });
 }
 
-NativeStatus moment_text(NativeCall& call, const Type* type, Slot value) { return done(call, vm::make_string(call.heap, data::iso_of(type, vm::read(type, value)))); }
-
-NativeStatus iso(NativeCall& call) { return moment_text(call, call.types[0], call.args[0]); }
+NativeStatus iso(NativeCall& call) { return done(call, vm::make_string(call.heap, data::iso_of(call.types[0], vm::read(call.types[0], call.args[0])))); }
 
 // Text as it is, days and times as people read them, also inside a box.
 NativeStatus display(NativeCall& call) {
@@ -145,9 +143,9 @@ NativeStatus display(NativeCall& call) {
       vm::CellText room;
       return done(call, vm::make_string(call.heap, std::string(vm::text_of_cell(call.args[0], room))));
     }
-    if (data::is_moment(value.type)) return moment_text(call, value.type, value.value);
   }
-  return show(call);
+  if (call.types[0]->kind == TypeKind::int_) return show(call);
+  return write_value(call, ", ", [](const Type* type, const data::Datum& value) { return Written(data::display(type, value)); });
 }
 
 NativeStatus write_json(NativeCall& call) { return write_value(call, ",", data::to_json); }

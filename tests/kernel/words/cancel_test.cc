@@ -44,6 +44,8 @@ const std::set<std::string_view> short_words = {
     "list.pop",
     "list.remove",
     "list.skip",
+    "range.ends",
+    "any.with",
     "list.clear",
     "map.keys",
     "map.values",
