@@ -72,7 +72,7 @@ struct Rule {
   std::string standard, summer;
   std::int64_t standard_s = 0, summer_s = 0;
   bool has_summer = false;
-  Change begin, end;
+  Change begin, end{.month = 11, .week = 1};   // where none are named, those of the USA, as in the C library
 };
 
 class RuleReader {
@@ -90,6 +90,7 @@ class RuleReader {
     if (take(',')) rule.end = change();
     return rule;
   }
+  bool is_valid() const { return is_valid_ && text_.empty(); }   // after read()
 
  private:
   bool take(char c) {
@@ -106,12 +107,14 @@ class RuleReader {
       return found;
     }
     while (size < text_.size() && ((text_[size] | 32) >= 'a' && (text_[size] | 32) <= 'z')) ++size;
+    is_valid_ &= size >= 3;
     std::string found(text_.substr(0, size));
     text_.remove_prefix(size);
     return found;
   }
   int number() {
     int value = 0;
+    is_valid_ &= !text_.empty() && text_[0] >= '0' && text_[0] <= '9';
     while (!text_.empty() && text_[0] >= '0' && text_[0] <= '9') {
       value = std::min(value * 10 + (text_[0] - '0'), 100'000);
       text_.remove_prefix(1);
@@ -129,11 +132,13 @@ class RuleReader {
   Change change() {
     Change made;
     if (take('M')) {
-      made.month = std::clamp(number(), 1, 12);
+      const int month = number();
+      made.month = std::clamp(month, 1, 12);
       take('.');
       made.week = number();
       take('.');
       made.day = number();
+      is_valid_ &= month == made.month && made.week >= 1 && made.week <= 5 && made.day <= 6;
     } else {
       made.kind = take('J') ? 'J' : '0';
       made.day = number();
@@ -142,6 +147,7 @@ class RuleReader {
     return made;
   }
   std::string_view text_;
+  bool is_valid_ = true;
 };
 
 // Seconds of the wall clock, in the year.
@@ -167,6 +173,15 @@ LocalTime by_rule(std::string_view text, std::int64_t utc_s) {
   const std::int64_t begin = local_change(rule.begin, year) - rule.standard_s, end = local_change(rule.end, year) - rule.summer_s;
   const bool summer = begin < end ? begin <= utc_s && utc_s < end : !(end <= utc_s && utc_s < begin);
   return summer ? LocalTime{static_cast<std::int32_t>(rule.summer_s), true, rule.summer} : standard;
+}
+
+// As TZ may hold one. Not "UTC+2", which people write for east of Greenwich and POSIX takes for west.
+bool is_posix_rule(std::string_view text) {
+  RuleReader reader(text);
+  const Rule rule = reader.read();
+  const auto is_named = [&](std::string_view name) { return std::ranges::equal(text.substr(0, 3), name, {}, [](char c) { return c | 32; }); };
+  return reader.is_valid() && std::abs(rule.standard_s) < day_s && std::abs(rule.summer_s) < day_s &&
+         (rule.standard_s == 0 || !(is_named("utc") || is_named("gmt")));
 }
 
 // "+05:30", "-08", "+0530": seconds.
@@ -199,12 +214,16 @@ std::optional<Zone> Zone::find(std::string_view name) {
   }
   const ZoneName* end = zone_names + zone_count;
   const ZoneName* found = std::lower_bound(zone_names, end, name, [](const ZoneName& a, std::string_view b) { return a.name < b; });
-  if (found == end || found->name != name) return std::nullopt;
+  if (found == end || found->name != name) {
+    zone.is_rule_ = true;
+    return is_posix_rule(name) ? std::optional(zone) : std::nullopt;
+  }
   zone.data_ = {zone_bytes + found->at, found->size_bytes};
   return zone;
 }
 
 LocalTime Zone::at(std::int64_t utc_s) const {
+  if (is_rule_) return by_rule(name_, utc_s);
   if (data_.empty()) return {fixed_s_, false, name_};
   const Parts parts = parts_of(data_);
   std::uint32_t low = 0, high = parts.time_count;                  // the first change behind utc_s

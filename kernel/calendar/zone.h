@@ -1,5 +1,5 @@
 // Time zones: what a clock on the wall shows at an instant, and the other way round. Names are those of the tz database
-// ("Europe/Berlin"), "UTC", "Z" and fixed distances ("+05:30"). The data was packed into the program when it was built, so
+// ("Europe/Berlin"), "UTC", "Z", fixed distances ("+05:30") and rules of POSIX ("CET-1CEST,M3.5.0,M10.5.0/3"). The data was packed into the program when it was built, so
 // that an answer does not depend on the machine (RFC 8536; beyond the last change, the POSIX rule at its end).
 //
 // Pure; a Zone is a view of constant data. Seconds are counted from 1970-01-01T00:00:00, without leap seconds.
@@ -30,6 +30,7 @@ class Zone {
  private:
   std::string_view data_;            // TZif from its second header on; empty: fixed
   std::int32_t fixed_s_ = 0;
+  bool is_rule_ = false;             // the name is one
   std::string name_;
 };
 

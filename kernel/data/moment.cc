@@ -82,7 +82,8 @@ std::optional<Datum> moment_of(const types::Type* type, std::string_view text) {
     return Datum::of_items({Datum::of_int(year), Datum::of_int(month), Datum::of_int(day)});
   }
   std::int64_t hour = 0, minute = 0, second = 0, ns = 0;
-  if (!in.take('T') || !in.number(2, 23, hour) || !in.take(':') || !in.number(2, 59, minute) || !in.take(':') || !in.number(2, 59, second)) return std::nullopt;
+  if (!in.take('T') || !in.number(2, 23, hour) || !in.take(':') || !in.number(2, 59, minute) || !in.take(':') || !in.number(2, 60, second)) return std::nullopt;
+  if (second == 60 && minute % 15 != 14) return std::nullopt;      // a leap second ends a day of UTC, and zones differ by quarters of an hour
   if (in.take('.')) {
     const std::size_t digits = std::min(in.left.find_first_not_of("0123456789"), in.left.size());
     if (digits == 0 || digits > 9 || !in.number(digits, ns_per_s, ns)) return std::nullopt;

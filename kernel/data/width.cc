@@ -2,6 +2,8 @@
 
 #include <utf8proc.h>
 
+#include <algorithm>
+
 namespace m31::data {
 
 namespace {
@@ -18,19 +20,31 @@ Decoded decode(std::string_view text, std::size_t at) {
   return n > 0 ? Decoded{code_point, static_cast<std::size_t>(n)} : Decoded{0xfffd, 1};
 }
 
+// Of one grapheme cluster: an emoji has two columns, of however many code points it is made.
+std::size_t cluster_width(std::string_view cluster) {
+  constexpr utf8proc_int32_t emoji_presentation = 0xfe0f;
+  std::size_t columns = 0;
+  for (std::size_t at = 0; at < cluster.size();) {
+    const Decoded d = decode(cluster, at);
+    columns += d.code_point == emoji_presentation && at > 0 ? 2 : static_cast<std::size_t>(utf8proc_charwidth(d.code_point));
+    at += d.bytes;
+  }
+  return std::min<std::size_t>(columns, 2);
+}
+
 }  // namespace
 
 std::size_t display_width(std::string_view text) {
   std::size_t columns = 0;
   for (std::size_t at = 0; at < text.size();) {
-    if (static_cast<unsigned char>(text[at]) < 0x80) {
+    if (static_cast<unsigned char>(text[at]) < 0x80 && (at + 1 == text.size() || static_cast<unsigned char>(text[at + 1]) < 0x80)) {
       columns += static_cast<unsigned char>(text[at]) >= 0x20;
       ++at;
       continue;
     }
-    const Decoded d = decode(text, at);
-    columns += static_cast<std::size_t>(utf8proc_charwidth(d.code_point));
-    at += d.bytes;
+    const std::size_t next = next_character(text, at);
+    columns += cluster_width(text.substr(at, next - at));
+    at = next;
   }
   return columns;
 }
@@ -53,10 +67,10 @@ std::size_t next_character(std::string_view text, std::size_t offset) {
   if (offset >= text.size()) return text.size();
   Decoded d = decode(text, offset);
   offset += d.bytes;
-  utf8proc_int32_t previous = d.code_point;
+  utf8proc_int32_t previous = d.code_point, state = 0;
   while (offset < text.size()) {
     d = decode(text, offset);
-    if (utf8proc_grapheme_break(previous, d.code_point)) break;
+    if (utf8proc_grapheme_break_stateful(previous, d.code_point, &state)) break;
     previous = d.code_point;
     offset += d.bytes;
   }
