@@ -9,7 +9,8 @@ namespace {
 // What changes nothing. All others of `fs`, `stored` and `host` are writes.
 constexpr std::string_view reads[] = {
     "fs.count",      "fs.explain",    "fs.get",        "fs.getAny",     "fs.page",       "fs.records",    "fs.search",  "fs.searchAny",
-    "fs.spaces",     "host.env",      "host.exists",   "host.files",    "host.folder",   "host.list",     "host.read",  "host.readBytes",
+    "fs.spaces",     "host.env",      "host.exists",   "host.files",    "host.folder",   "host.list",     "host.mtime", "host.read",
+    "host.readBytes", "host.size",
     "host.sized",    "host.zone",     "stored.entries", "stored.exists", "stored.files",  "stored.list",   "stored.read", "stored.readBytes",
 };
 static_assert(std::ranges::is_sorted(reads));
@@ -19,7 +20,8 @@ constexpr std::string_view of_a_space[] = {"fs.addSpace", "fs.count", "fs.explai
 static_assert(std::ranges::is_sorted(of_a_space));
 // A file, or a pattern of files, of the store or of this machine.
 constexpr std::string_view of_files[] = {
-    "host.exists",   "host.files",   "host.list",   "host.read",        "host.readBytes", "host.sized",   "host.write",
+    "host.append",   "host.exists",  "host.files",  "host.list",   "host.mkdir",       "host.mtime",     "host.read",
+    "host.readBytes", "host.remove", "host.size",   "host.sized",  "host.write",
     "stored.exists", "stored.files", "stored.list", "stored.read", "stored.readBytes", "stored.remove",  "stored.write",
 };
 static_assert(std::ranges::is_sorted(of_files));
@@ -122,7 +124,7 @@ bool Attenuation::allows(const Url& url) const {
 
 std::string Attenuation::refusal(std::string_view operation, std::string_view subject) const {
   if (is_http_) {
-    if (operation != "http.req") return {};          // reads a page that is here
+    if (operation == "http.urls") return {};         // reads a page that is here
     auto url = parse_request_url(subject);
     if (!url || allows(*url)) return {};             // what is no address fails by itself
   } else {

@@ -57,6 +57,12 @@ std::string_view as_written(std::string_view operation) {
   return operation;
 }
 
+// Who has put a function in the place of that operation counts on seeing all requests, or all changes of files.
+std::string_view bypassed_by(std::string_view operation) {
+  if (operation == "http.send") return "http.req";
+  return operation == "host.append" || operation == "host.mkdir" || operation == "host.remove" ? "host.write" : "";
+}
+
 Box& box_of(const HostCall& call) { return *static_cast<Box*>(vm::as<vm::Handle>(call.args[0])->object); }
 
 }  // namespace
@@ -222,6 +228,9 @@ HostStatus FibrilHost::admit(HostCall& call, std::string_view operation, bool& i
     // Who sees all that is printed would not see this.
     if (capability == "print" && operation != "print" && box->callback("print"))
       return call.raise("Denied", "the sandbox /sandbox/" + std::to_string(box->identity()) + " has a `print` of its own, which takes text: print it");
+    if (const std::string_view basic = bypassed_by(operation); !basic.empty() && box->callback(basic))
+      return call.raise("Denied", "the sandbox /sandbox/" + std::to_string(box->identity()) + " has a function in the place of `" + std::string(basic) +
+                                      "`, and none for `" + std::string(operation) + "`");
     const Attenuation* less = nullptr;
     if (std::string why = box->own_refusal(capability, &less); !why.empty()) return call.raise("Denied", why);
     if (less)

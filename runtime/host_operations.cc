@@ -29,7 +29,7 @@ using vm::HostStatus;
 namespace {
 
 enum class Builtin : std::uint8_t {
-  bytecode, clock_now, clock_ticks, exit, files, flush, inspect, invoke, print, put, random_float, random_int, records, show,
+  args, bytecode, clock_now, clock_ticks, exit, files, flush, inspect, invoke, print, put, random_float, random_int, records, show,
   sh_close, sh_flow, sh_keep, sh_lines, sh_start, sh_status, sh_stop, sh_write, sleep, stdin_, stored_files, stored_import, trace
 };
 
@@ -49,6 +49,7 @@ constexpr BuiltinName builtins[] = {           // sorted by name
     {"sh.stop", Builtin::sh_stop},     {"sh.write", Builtin::sh_write},
     {"shell.bytecode", Builtin::bytecode}, {"shell.exit", Builtin::exit},   {"stdin", Builtin::stdin_},
     {"stored.files", Builtin::stored_files}, {"stored.import", Builtin::stored_import},
+    {"sys.args", Builtin::args},
     {"sys.channels", Builtin::inspect}, {"sys.fibrils", Builtin::inspect},     {"sys.inspect", Builtin::inspect},
     {"sys.kill", Builtin::inspect},    {"sys.pause", Builtin::inspect},        {"sys.resume", Builtin::inspect},
     {"sys.sandboxes", Builtin::inspect}, {"sys.sleep", Builtin::sleep},
@@ -148,6 +149,12 @@ HostStatus FibrilHost::do_operation(HostCall& call, std::string_view name) {
       processor_.say(record_of(call.fibril), {.kind = Event::Kind::output, .text = std::string(vm::text_of(call.args[0])) + "\n"});
       *call.result = 0;
       return HostStatus::done;
+    case Builtin::args: {
+      std::vector<data::Datum> texts;
+      for (const std::string& each : session.arguments) texts.push_back(data::Datum::of_text(std::string_view(each)));
+      *call.result = vm::build(vm::heap_of(call.fibril), call.result_type, data::Datum::of_items(std::move(texts)));
+      return HostStatus::done;
+    }
     case Builtin::show: return show(call, name);
     case Builtin::bytecode: {
       // The session's own code is read by the thread that checks it.
@@ -267,7 +274,7 @@ Call FibrilHost::question_of(HostCall& call, std::string_view name) {
   question.fibril = fibril.id;
   question.session_high = fibril.part->session->incarnation_high;
   question.session_low = fibril.part->session->incarnation_low;
-  if (fibril.box && name == "http.req" && !fibril.box->attenuations("http").empty())
+  if (fibril.box && name.starts_with("http.") && !fibril.box->attenuations("http").empty())
     question.allows = [box = hold(*fibril.box)](const Url& url) {
       return std::ranges::all_of(box->attenuations("http"), [&](const Attenuation* less) { return less->allows(url); });
     };
@@ -276,7 +283,8 @@ Call FibrilHost::question_of(HostCall& call, std::string_view name) {
 
 void FibrilHost::ask_driver(Driver& driver, FibrilRecord& fibril, Call question) {
   auto pending = processor_.open_call(fibril, FibrilState::calling);
-  driver.call(std::move(question), [pending](Reply reply) {
+  const auto asking = driver.name() == "stdin" ? fibril.part->session->question_token : nullptr;
+  driver.call(std::move(question), [pending, asking](Reply reply) {
     pending->processor->deliver([pending, reply = std::move(reply)] { pending->processor->on_reply(*pending, reply); });
   });
 }
@@ -287,6 +295,7 @@ HostStatus FibrilHost::call_driver(HostCall& call, std::string_view name) {
   if (!driver) return call.raise("Unknown", std::string(name) + ": nobody here serves this operation");
   Call question = question_of(call, name);
   for (std::uint32_t i = 0; i < call.arg_count; ++i) question.args.push_back(vm::read(call.types[i], call.args[i]));
+  if (name.starts_with("stdin.")) processor_.say(record_of(call.fibril), {.kind = Event::Kind::pause});
   if (name.starts_with("sh.")) question.box = box_for_program(call);
   ask_driver(*driver, record_of(call.fibril), std::move(question));
   return HostStatus::blocked;

@@ -19,7 +19,7 @@ constexpr std::uint64_t look_every_ns = 1'000'000;   // a leg is relieved after 
 #else
 constexpr std::uint64_t look_every_ns = 100'000;
 #endif
-constexpr unsigned looks_before_sleep = 10;          // with nobody awake
+constexpr unsigned idle_checks_before_sleep = 10;          // with nobody awake
 constexpr std::size_t stand_ins_max = 16;            // when all are busy, who waits behind a long leg waits on
 
 // sched_setattr(2), which the C library does not declare, and <linux/sched/types.h> only at odds with it.
@@ -62,7 +62,7 @@ void Relief::watch() {
       quiet = 0;
       if (processor.waits_for_driver()) send_to(processor);
     }
-    const bool rests = quiet >= looks_before_sleep;
+    const bool rests = quiet >= idle_checks_before_sleep;
     rests_.store(rests, std::memory_order_relaxed);
     watcher_.prepare();
     if (node_.is_stopping()) return watcher_.cancel();

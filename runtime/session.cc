@@ -9,6 +9,7 @@
 #include <mutex>
 #include <new>
 #include <sys/random.h>
+#include <unistd.h>
 #include <unordered_set>
 
 #include "kernel/base/cancel.h"
@@ -105,6 +106,7 @@ class SessionImplementation final : public Session, private CodeSource, private 
     state_.home = node_->claim_processor();
     state_.fibrils_max = node_->options().fibrils_max;
     state_.stdin_fd = options_.stdin_fd;
+    state_.arguments = options_.arguments;
     state_.between_cells = options_.between_cells;
     state_.lost_errors = options_.lost_errors;
     if (state_.home) state_.errors = std::make_shared<UnreceivedErrors>(*state_.home);
@@ -542,7 +544,10 @@ void SessionImplementation::drive_root() {
 
 // Of what is read, if anything is; else that something goes on.
 void SessionImplementation::tell_progress(std::uint64_t elapsed_ns) {
-  if (const SessionState::Progress flows = state_.progress(); flows.flows > 0)
+  // It would be drawn over what a person types.
+  const SessionState::Progress flows = state_.progress();
+  if (state_.question_token.use_count() > 1 || (flows.reads_stdin && ::isatty(state_.stdin_fd) == 1)) return;
+  if (flows.flows > 0)
     return state_.emit({.kind = Event::Kind::progress,
                         .text = progress_text(flows.done, flows.total, flows.is_records, elapsed_ns),
                         .done = flows.done, .total = flows.total});

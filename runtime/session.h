@@ -71,6 +71,7 @@ enum class Outcome { ok, ill_typed, failed, interrupted };
 
 struct SessionOptions {
   std::vector<std::string> capabilities = {"clock", "fs", "host", "http", "net", "print", "random", "sh", "stdin", "sys"};
+  std::vector<std::string> arguments;   // of the script: sys.args()
   int stdin_fd = 0;
   bool interactive = false;
   types::StreamValue stream_value = types::StreamValue::texts;

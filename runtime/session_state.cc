@@ -64,6 +64,7 @@ SessionState::Progress SessionState::progress() {
   for (const std::weak_ptr<Flow>& each : flows) {
     const std::shared_ptr<Flow> flow = each.lock();
     if (!flow || !flow->has_begun.load(std::memory_order_relaxed) || flow->has_ended.load(std::memory_order_relaxed)) continue;
+    all.reads_stdin |= flow->from == Flow::From::descriptor && flow->paths[0] == "standard input";
     const bool is_records = flow->from == Flow::From::space;
     if (all.flows++ == 0) all.is_records = is_records;
     if (is_records != all.is_records) continue;

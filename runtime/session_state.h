@@ -55,6 +55,9 @@ struct SessionState {
   std::size_t fibrils_max = 0;
   std::vector<std::string> capabilities;         // of the session itself; sorted
   int stdin_fd = 0;
+  std::vector<std::string> arguments;            // sys.args()
+  // Each call of `ask` holds a copy while it waits for its answer.
+  const std::shared_ptr<const bool> question_token = std::make_shared<const bool>();
 
   std::atomic<std::uint64_t> fibrils{0};
   std::atomic<std::uint32_t> oldest_alive{0};    // fibrils of cells before this generation are to end
@@ -78,6 +81,7 @@ struct SessionState {
   std::vector<std::weak_ptr<Flow>> flows;        // that its fibrils opened, for the progress of what is read
   void watch(std::shared_ptr<Flow> flow);        // any thread
   struct Progress {
+    bool reads_stdin = false;
     std::size_t flows = 0;                       // that are being read now
     bool is_records = false;                     // what they have, else bytes
     std::uint64_t done = 0, total = 0;           // total 0: not known

@@ -147,7 +147,10 @@ void Face::on(const runtime::Event& event) {
       if (!event.text.ends_with('\n')) out_.put('\n');
       if (out_is_terminal_) out_.flush();
       break;
-    case Kind::pause: out_.flush(); break;
+    case Kind::pause:                            // perhaps for the answer to a question
+      clear_progress();
+      out_.flush();
+      break;
     case Kind::clear: break;
     case Kind::diagnostics:
       out_.flush();

@@ -310,7 +310,7 @@ std::expected<Json, Refused> Server::answer(const std::string& method, const Jso
   }
   if (!is_initialized_) return std::unexpected(Refused{not_initialized, "the first request is initialize"});
   if (is_shut_down_) return std::unexpected(Refused{invalid_request, "after shutdown comes exit"});
-  if (method == "initialized" || method == "textDocument/didSave" || method.starts_with("$/")) return Json();
+  if (method == "initialized" || method == "textDocument/didSave") return Json();
   if (method == "shutdown") {
     is_shut_down_ = true;
     return Json();

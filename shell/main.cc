@@ -83,6 +83,7 @@ int run(Options options) {
   if (options.fibrils_max > 0) node_options.fibrils_max = options.fibrils_max;
   node_options.memory_bytes_max = options.memory_bytes_max;
   m31::runtime::SessionOptions session_options;
+  session_options.arguments = options.arguments;
   session_options.interactive = !program || options.interactive;
   // Who reads rows has each as soon as it is there; other forms are of the whole, and a terminal's columns are as wide as their widest cell.
   using m31::types::StreamValue;

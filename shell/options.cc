@@ -15,7 +15,7 @@ constexpr const char* examples =
     "Examples:\n"
     "  m31sh -c 'stdin | words | lower | freq | top(10)' < book.txt\n"
     "  m31sh -c '1..=10 | map(x => x * x) | sum'\n"
-    "  m31sh script.m31        a script\n"
+    "  m31sh script.m31 A B    a script; sys.args() gives A and B\n"
     "  m31sh -                 a program from standard input\n"
     "Tools, each with its own --help:\n";
 

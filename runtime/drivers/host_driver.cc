@@ -4,7 +4,9 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include <cstdio>
 #include <cstdlib>
+#include <filesystem>
 
 #include "runtime/drivers/call_queue.h"
 #include "runtime/drivers/drivers.h"
@@ -29,6 +31,17 @@ Datum with_sizes(const std::vector<std::string>& paths) {
   return Datum::of_items(std::move(items));
 }
 
+// Its size, or when it was written as a time.Time.
+Reply status_of(const std::string& path, bool wants_size) {
+  struct stat status{};
+  if (stat(path.c_str(), &status) != 0) return std::unexpected(file_failure("find", path, errno));
+  if (wants_size) return Datum::of_int(status.st_size);
+  std::int64_t at_ns = 0;
+  if (__builtin_mul_overflow(status.st_mtim.tv_sec, 1'000'000'000, &at_ns) || __builtin_add_overflow(at_ns, status.st_mtim.tv_nsec, &at_ns))
+    return std::unexpected(file_failure("tell the time of", path, EOVERFLOW));
+  return Datum::of_items({Datum::of_int(at_ns), Datum::of_text(std::string_view("UTC"))});
+}
+
 class HostDriver final : public Driver {
  public:
   explicit HostDriver(IoThread& io)
@@ -43,9 +56,8 @@ class HostDriver final : public Driver {
  private:
   Reply perform(NativeFibril& self, const Call& call) {
     std::string_view operation = std::string_view(call.operation).substr(call.operation.find('.') + 1);
-    std::size_t wanted = operation == "write" || operation == "env"     ? 2
-                         : operation == "folder" || operation == "zone" ? 0
-                                                                        : 1;
+    const bool takes_two = operation == "write" || operation == "append" || operation == "env";
+    const std::size_t wanted = takes_two ? 2 : operation == "folder" || operation == "zone" ? 0 : 1;
     bool fits = call.args.size() == wanted;
     for (const Datum& arg : call.args) fits = fits && arg.kind == DatumKind::text;
     if (!fits) return std::unexpected(Failure{"Unknown", call.operation + " is no operation of host with these arguments"});
@@ -60,9 +72,17 @@ class HostDriver final : public Driver {
     if (operation == "read" || operation == "readBytes") return read(self, path);
     Reply reply = std::unexpected(Failure{"Unknown", call.operation + " is no operation of host"});
     bool ran = self.run_blocking(io_.pool(), [&] {
-      if (operation == "write") {
-        auto written = write_whole(path, call.args[1].text.view());
+      if (operation == "write" || operation == "append") {
+        auto written = (operation == "write" ? write_whole : append_to)(path, call.args[1].text.view());
         reply = written ? Reply(Datum()) : std::unexpected(written.error());
+      } else if (operation == "mkdir") {
+        std::error_code error;
+        std::filesystem::create_directories(path, error);
+        reply = error ? std::unexpected(file_failure("make the folder", path, error.value())) : Reply(Datum());
+      } else if (operation == "remove") {
+        reply = std::remove(path.c_str()) == 0 ? Reply(Datum()) : std::unexpected(file_failure("remove", path, errno));
+      } else if (operation == "size" || operation == "mtime") {
+        reply = status_of(path, operation == "size");
       } else if (operation == "exists") {
         reply = Datum::of_bool(access(path.c_str(), F_OK) == 0);
       } else if (operation == "list") {

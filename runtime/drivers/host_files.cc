@@ -163,7 +163,10 @@ std::string time_zone() {
   }
   if (const std::size_t at = name.rfind("zoneinfo/"); at != std::string_view::npos) name.remove_prefix(at + 9);
   if (name.starts_with("Etc/UTC")) name.remove_prefix(4);
-  return calendar::Zone::find(name) ? std::string(name) : "UTC";
+  if (calendar::Zone::find(name)) return std::string(name);
+  // In TZ "UTC+2" is a rule of POSIX for sure: with brackets it is no longer ambiguous.
+  const std::string quoted = name.size() > 3 ? "<" + std::string(name.substr(0, 3)) + ">" + std::string(name.substr(3)) : "";
+  return calendar::Zone::find(quoted) ? quoted : "UTC";
 }
 
 }  // namespace m31::runtime

@@ -28,6 +28,9 @@ std::expected<data::Text, Failure> read_whole(const OpenFile& file, const std::s
 // full disk or the end of this process. (What is no regular file, or has several names, is written in place.) In write_file.cc.
 std::expected<void, Failure> write_whole(const std::string& path, std::string_view bytes);
 
+// In one write where that is possible, so that lines of several writers do not mix. In write_file.cc.
+std::expected<void, Failure> append_to(const std::string& path, std::string_view bytes);
+
 // Paths that match the pattern (* ? [..] {a,b} ~, and ** for any number of folders), but for folders, in the order of their bytes. One without such a
 // character is a path, which must exist.
 std::expected<std::vector<std::string>, Failure> list_files(const std::string& pattern);

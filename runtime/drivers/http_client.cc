@@ -14,12 +14,8 @@
 namespace m31::runtime {
 namespace {
 
-// "Text/HTML; charset=utf-8" -> "text/html"
-std::string media_type(std::string_view sent) {
-  std::string type;
-  for (char c : sent.substr(0, sent.find(';')))
-    if (c != ' ' && c != '\t') type += c >= 'A' && c <= 'Z' ? static_cast<char>(c + 32) : c;
-  return type;
+Failure too_late(const std::string& where, const HttpRequest& request) {
+  return {"Timeout", where + " was not fetched within the timeout of " + std::to_string(request.timeout_ms) + " ms"};
 }
 
 }  // namespace
@@ -95,16 +91,21 @@ std::expected<void, Failure> HttpClient::load(NativeFibril& self) {
   return {};
 }
 
-std::expected<HttpResponse, Failure> HttpClient::get(NativeFibril& self, std::string_view written, const std::function<bool(const Url&)>& allows) {
+std::expected<HttpResponse, Failure> HttpClient::fetch(NativeFibril& self, std::string_view written, HttpRequest request,
+                                                       const std::function<bool(const Url&)>& allows) {
   auto url = parse_request_url(written);
   if (!url)
     return std::unexpected(Failure{"HttpError", "'" + std::string(written.substr(0, 200)) + "' cannot be fetched: " + url.error()});
+  if (const std::string fault = request.fault(!allows); !fault.empty())
+    return std::unexpected(Failure{"ValueError", "the request for " + url->text() + " cannot be sent: " + fault});
+  const SteadyTime deadline = request.timeout_ms ? deadline_after(std::chrono::milliseconds(request.timeout_ms)) : SteadyTime::max();
   if (auto loaded = load(self); !loaded) return std::unexpected(loaded.error());
   const Url origin = *url;
   const std::string first = url->text();
   for (std::int32_t hops = 0;; ++hops) {
     std::string redirect;
-    auto response = get_one(self, first, *url, redirect);
+    auto response = fetch_one(self, first, *url, request, deadline, redirect);
+    if (!response && std::chrono::steady_clock::now() >= deadline) return std::unexpected(too_late(first, request));
     if (!response || redirect.empty()) return response;
     auto next = parse_url(redirect, nullptr);
     if (!next) return std::unexpected(Failure{"HttpError", first + " redirects to what cannot be fetched, " + redirect.substr(0, 300) + ": " + next.error()});
@@ -112,7 +113,9 @@ std::expected<HttpResponse, Failure> HttpClient::get(NativeFibril& self, std::st
     if (hops == limits_.redirects_max)
       return std::unexpected(Failure{"HttpError", first + " redirects too often (at most " + std::to_string(limits_.redirects_max) + " times)"});
     // A name and password are for the server that they were written for.
-    if (next->scheme == origin.scheme && next->host == origin.host && next->port == origin.port) next->user = origin.user;
+    const bool is_same_origin = next->scheme == origin.scheme && next->host == origin.host && next->port == origin.port;
+    if (is_same_origin) next->user = origin.user;
+    request.redirect(response->status, is_same_origin);
     url = std::move(*next);
   }
 }
@@ -140,12 +143,12 @@ void HttpClient::end_turn(const std::string& host) {
 
 class HttpClient::Turn {
  public:
-  Turn(HttpClient& client, NativeFibril& self, const Url& url) : client_(client), host_(url.host + ":" + url.port) {
+  Turn(HttpClient& client, NativeFibril& self, const Url& url, SteadyTime deadline) : client_(client), host_(url.host + ":" + url.port) {
     has_it_ = client.take_turn(host_);
     if (has_it_) return;
     Waiting waiting{&self, host_};
     client.waiting_.push_back(&waiting);
-    while (!waiting.is_next && self.park() != Wake::cancelled) {
+    while (!waiting.is_next && self.park(deadline) == Wake::ready) {
     }
     has_it_ = waiting.is_next;
     if (!has_it_) client.waiting_.remove(&waiting);
@@ -163,7 +166,7 @@ class HttpClient::Turn {
 };
 
 // What libcurl is to know of the host that it connects to; empty: nothing that it could not tell itself, or not without asking.
-std::expected<std::string, Failure> HttpClient::find_host(NativeFibril& self, const std::string& where, const Url& url) {
+std::expected<std::string, Failure> HttpClient::find_host(NativeFibril& self, const std::string& where, const Url& url, SteadyTime deadline) {
   const Peer peer = peer_of(url);
   const auto is_ascii = [](char c) { return static_cast<unsigned char>(c) < 0x80; };
   in_addr number{};
@@ -171,7 +174,7 @@ std::expected<std::string, Failure> HttpClient::find_host(NativeFibril& self, co
       !std::ranges::all_of(peer.host, is_ascii))
     return {};
   const std::string who = peer.is_proxy ? "the proxy " + peer.host : "its host";
-  const HostNames::Found found = names_.find(self, peer.host, deadline_after(std::chrono::milliseconds(limits_.connect_timeout_ms)));
+  const HostNames::Found found = names_.find(self, peer.host, std::min(deadline, deadline_after(std::chrono::milliseconds(limits_.connect_timeout_ms))));
   switch (found.outcome) {
     case HostNames::Found::Outcome::found: return peer.host + ":" + peer.port + ":" + found.addresses;
     case HostNames::Found::Outcome::cancelled: return std::unexpected(call_was_cancelled());
@@ -183,19 +186,23 @@ std::expected<std::string, Failure> HttpClient::find_host(NativeFibril& self, co
   return std::unexpected(Failure{"IoError", where + " cannot be reached: " + who + " has no address; is the name right, and is there a network? (" + found.why + ")"});
 }
 
-std::expected<HttpResponse, Failure> HttpClient::get_one(NativeFibril& self, const std::string& first, const Url& url, std::string& redirect) {
+std::expected<HttpResponse, Failure> HttpClient::fetch_one(NativeFibril& self, const std::string& first, const Url& url, const HttpRequest& asked,
+                                                SteadyTime deadline, std::string& redirect) {
   const std::string address = url.text();
   const std::string where = address == first ? first : first + " (redirected to " + address.substr(0, 300) + ")";
-  auto host = find_host(self, where, url);
+  auto host = find_host(self, where, url, deadline);
   if (!host) return std::unexpected(std::move(host.error()));
-  const Turn turn(*this, self, url);
+  const Turn turn(*this, self, url, deadline);
   if (!turn) return std::unexpected(call_was_cancelled());
   Transfer transfer;
   transfer.waiter = &self;
   std::uint64_t request = next_request_++;
   transfers_[request] = &transfer;
-  bool started = plugin_->start(http_, request, address.c_str(), is_loopback(url.host), host->empty() ? nullptr : host->c_str());
-  const Wake wake = started ? wait_for_answer(self, request, transfer) : Wake::ready;
+  const std::string headers = asked.header_lines();
+  const M31HttpRequest what{address.c_str(), asked.method.c_str(), headers.c_str(), asked.body.view().data(), asked.body.view().size(),
+                            is_loopback(url.host), host->empty() ? nullptr : host->c_str()};
+  const bool started = plugin_->start(http_, request, &what);
+  const Wake wake = started ? wait_for_answer(self, request, transfer, deadline) : Wake::ready;
   transfers_.erase(request);
   if (!started) return std::unexpected(Failure{"IoError", address + " could not be requested: out of memory"});
   if (!transfer.is_finished) {
@@ -205,7 +212,7 @@ std::expected<HttpResponse, Failure> HttpClient::get_one(NativeFibril& self, con
     if (transfer.received_bytes == 0) return std::unexpected(Failure{"Timeout", where + " did not answer within " + limit});
     return std::unexpected(Failure{"Timeout", where + " fell silent: after " + std::to_string(transfer.body_bytes) + " bytes of its answer nothing came for " + limit});
   }
-  if (transfer.outcome != M31_HTTP_OK || transfer.response.status >= 400) return std::unexpected(explain(where, transfer));
+  if (transfer.outcome != M31_HTTP_OK || (asked.checks_status && transfer.response.status >= 400)) return std::unexpected(explain(where, transfer));
   redirect = std::move(transfer.redirect);
   transfer.response.url = address;
   transfer.response.body = transfer.take_body();
@@ -213,13 +220,14 @@ std::expected<HttpResponse, Failure> HttpClient::get_one(NativeFibril& self, con
 }
 
 // Until it is finished, or nothing has come for too long. That is looked at now and then: a byte is worth no timer of its own.
-Wake HttpClient::wait_for_answer(NativeFibril& self, std::uint64_t request, Transfer& transfer) {
+Wake HttpClient::wait_for_answer(NativeFibril& self, std::uint64_t request, Transfer& transfer, SteadyTime deadline) {
   const std::chrono::milliseconds silence(limits_.silence_ms), look_every = std::max(silence / 10, std::chrono::milliseconds(1));
   SteadyTime heard_at = std::chrono::steady_clock::now(), look_at = heard_at + look_every;
   while (!transfer.is_finished) {
-    const Wake wake = self.park(look_at);
+    const Wake wake = self.park(deadline == SteadyTime::max() ? look_at : deadline);
     if (wake == Wake::cancelled) return wake;
     if (transfer.is_finished || wake == Wake::ready) continue;
+    if (deadline != SteadyTime::max()) return Wake::timed_out;
     look_at = std::chrono::steady_clock::now() + look_every;
     const std::int64_t received_bytes = plugin_->received(http_, request);
     if (received_bytes != transfer.received_bytes) heard_at = std::chrono::steady_clock::now();
@@ -303,6 +311,7 @@ void HttpClient::finished(void* context, std::uint64_t request, const M31HttpRes
   transfer.system_error = result->system_error;
   transfer.response.status = result->status;
   transfer.response.content_type = media_type(result->content_type);
+  transfer.response.header_lines = result->headers;
   transfer.reason = result->reason;
   transfer.redirect = result->redirect;
   if (transfer.outcome != M31_HTTP_OK) transfer.message = result->message;

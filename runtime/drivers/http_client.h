@@ -1,11 +1,11 @@
 // HttpClient: requests over the HTTP plugin (runtime/plugins/http), loaded at the first one, driven by the event
 // loop. Connections are kept and used again.
 //
-// There is a limit for finding the host, one for the connection and one for silence; as long as bytes come a request may take any time.
+// There is a limit for finding the host, one for the connection and one for silence; as long as bytes come a request without a timeout may take any time.
 // Requests that wait for a name hold nobody up; of the others there are so many at once, and only some of them to one host, so that
 // those that are not answered leave room for others.
 //
-// Thread: get on the I/O thread, within a native fibril; made and destroyed anywhere (after the I/O thread
+// Thread: fetch on the I/O thread, within a native fibril; made and destroyed anywhere (after the I/O thread
 // has stopped).
 #pragma once
 
@@ -18,6 +18,7 @@
 
 #include "kernel/data/text.h"
 #include "runtime/driver.h"
+#include "runtime/drivers/http_message.h"
 #include "runtime/drivers/http_names.h"
 #include "runtime/drivers/url.h"
 #include "runtime/io/io_thread.h"
@@ -33,13 +34,6 @@ struct HttpLimits {
   unsigned at_once_max = 0, to_one_host_max = 0;
 };
 
-struct HttpResponse {
-  std::string url;              // after redirects, without fragment
-  int status = 0;               // below 400
-  std::string content_type;     // lower case, without parameters: "text/html"; "" when not sent
-  data::Text body;
-};
-
 class HttpClient {
  public:
   HttpClient(IoThread& io, std::string plugin_path, HttpLimits limits)
@@ -50,7 +44,7 @@ class HttpClient {
 
   // Fetches what a program asked for ("//host/path" too); waits until it is there. `allows` (may be empty: all) is asked before each
   // request of where a server leads to.
-  std::expected<HttpResponse, Failure> get(NativeFibril& self, std::string_view address, const std::function<bool(const Url&)>& allows);
+  std::expected<HttpResponse, Failure> fetch(NativeFibril& self, std::string_view address, HttpRequest request, const std::function<bool(const Url&)>& allows);
 
  private:
   // A request on its way; lives on the stack of the fibril that waits for it.
@@ -70,7 +64,7 @@ class HttpClient {
     data::Text take_body();
   };
 
-  // Room for a request to a host; given back when it goes. None: the wait was cancelled.
+  // Room for a request to a host; given back when it goes. None: the wait was cancelled, or the deadline came.
   class Turn;
   struct Waiting {
     NativeFibril* fibril = nullptr;
@@ -78,11 +72,12 @@ class HttpClient {
     bool is_next = false;
   };
 
-  std::expected<HttpResponse, Failure> get_one(NativeFibril& self, const std::string& first, const Url& url, std::string& redirect);
-  std::expected<std::string, Failure> find_host(NativeFibril& self, const std::string& where, const Url& url);
+  std::expected<HttpResponse, Failure> fetch_one(NativeFibril& self, const std::string& first, const Url& url, const HttpRequest& asked,
+                                                SteadyTime deadline, std::string& redirect);
+  std::expected<std::string, Failure> find_host(NativeFibril& self, const std::string& where, const Url& url, SteadyTime deadline);
   bool take_turn(const std::string& host);
   void end_turn(const std::string& host);
-  Wake wait_for_answer(NativeFibril& self, std::uint64_t request, Transfer& transfer);
+  Wake wait_for_answer(NativeFibril& self, std::uint64_t request, Transfer& transfer, SteadyTime deadline);
   std::expected<void, Failure> load(NativeFibril& self);
   void read_plugin();                                   // on the pool
   Failure explain(const std::string& where, const Transfer& transfer) const;

@@ -17,8 +17,25 @@ constexpr unsigned requests_at_once_max = 64, to_one_host_max = 16;
 constexpr std::int64_t connect_timeout_ms_max = 15'000;
 constexpr std::int32_t redirects_max = 10;
 
-// Fields of `type Response` (share/m31/http.m31), in order.
+// Fields of `type Response` (share/m31/http.m31), in order; an Answer has the headers behind them.
 enum ResponseField : std::size_t { field_url, field_status, field_content_type, field_body, response_fields };
+
+HttpRequest request_of(const Datum& value) {
+  enum : std::size_t { method, headers, body, timeout, check };      // of `type Request`
+  const std::vector<Datum>& fields = value.items;
+  HttpRequest request{.method = std::string(fields[method].text.view()), .body = fields[body].text, .checks_status = fields[check].integer != 0};
+  if (fields[timeout].integer > 0) request.timeout_ms = (fields[timeout].integer - 1) / 1'000'000 + 1;
+  const std::vector<Datum>& entries = fields[headers].items;
+  for (std::size_t i = 0; i + 1 < entries.size(); i += 2) request.headers.emplace_back(entries[i].text.view(), entries[i + 1].text.view());
+  return request;
+}
+
+Datum map_of_headers(const HttpHeaders& headers) {
+  std::vector<Datum> entries;
+  for (const auto& [name, value] : headers)
+    for (const std::string_view text : {std::string_view(name), std::string_view(value)}) entries.push_back(Datum::of_text(text));
+  return Datum::of_pairs(std::move(entries));
+}
 
 std::string plugin_path(const NodeOptions& options) {
   if (options.plugin_directory.empty()) return beside_executable("m31_http.so");
@@ -46,7 +63,7 @@ class HttpDriver final : public Driver {
   std::string_view name() const override { return "http"; }
 
   void call(Call call, Answer answer) override {
-    if (call.operation == "http.req") return requests_.call(std::move(call), std::move(answer));
+    if (call.operation == "http.req" || call.operation == "http.send") return requests_.call(std::move(call), std::move(answer));
     if (!io_.post([this, call = std::move(call), answer]() mutable { find_links(std::move(call), std::move(answer)); }))
       answer(std::unexpected(node_is_stopping()));
   }
@@ -63,14 +80,16 @@ class HttpDriver final : public Driver {
   }
 
   Reply request(NativeFibril& self, const Call& call) {
-    if (call.args.size() != 1 || call.args[0].kind != DatumKind::text) return std::unexpected(misused(call));
-    auto response = client_.get(self, call.args[0].text.view(), call.allows);
+    const bool is_plain = call.operation == "http.req";
+    if (call.args.size() != (is_plain ? 1 : 2) || call.args[0].kind != DatumKind::text) return std::unexpected(misused(call));
+    auto response = client_.fetch(self, call.args[0].text.view(), is_plain ? HttpRequest() : request_of(call.args[1]), call.allows);
     if (!response) return std::unexpected(std::move(response.error()));
     std::vector<Datum> fields(response_fields);
     fields[field_url] = Datum::of_text(std::string_view(response->url));
     fields[field_status] = Datum::of_int(response->status);
     fields[field_content_type] = Datum::of_text(std::string_view(response->content_type));
     fields[field_body] = Datum::of_text(std::move(response->body));
+    if (!is_plain) fields.push_back(map_of_headers(response->headers()));
     return Datum::of_items(std::move(fields));
   }
 

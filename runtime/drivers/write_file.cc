@@ -136,6 +136,14 @@ std::string followed(const std::string& path) {
 
 }  // namespace
 
+std::expected<void, Failure> append_to(const std::string& path, std::string_view bytes) {
+  // O_NONBLOCK: a pipe that nobody reads is an error, not a wait.
+  const Fd fd(open(path.c_str(), O_WRONLY | O_CREAT | O_APPEND | O_CLOEXEC | O_NOCTTY | O_NONBLOCK, 0666));
+  const int error = fd.is_open() && fcntl(fd.get(), F_SETFL, O_APPEND) == 0 ? write_whole_to(fd.get(), bytes) : errno;
+  if (error) return std::unexpected(file_failure("append to", path, error));
+  return {};
+}
+
 std::expected<void, Failure> write_whole(const std::string& given, std::string_view bytes) {
   const std::string path = followed(given);
   Status old{};

@@ -7,6 +7,8 @@
 #include <unordered_set>
 #include <vector>
 
+#include "kernel/words/utf8.h"
+#include "kernel/words/windows_1252.h"
 #include "runtime/drivers/url.h"
 
 namespace m31::runtime {
@@ -21,6 +23,17 @@ const GumboVector* children_of(const GumboNode* node) {
 const char* href_of(const GumboNode* node) {
   const GumboAttribute* href = gumbo_get_attribute(&node->v.element.attributes, "href");
   return href ? href->value : nullptr;
+}
+
+// Browsers read ISO-8859-1 as Windows-1252, and take a page for that which is no UTF-8 and names no other encoding in its first 1024 bytes.
+bool is_western(std::string_view html) {
+  if (words::is_valid(html) || !words::is_windows_1252(html)) return false;
+  const std::string head = words::lower(html.substr(0, 1024));
+  const std::size_t at = head.find("charset");
+  if (at == head.npos) return true;
+  std::string_view name = std::string_view(head).substr(std::min(head.find_first_not_of("=\"' ", at + 7), head.size()));
+  name = name.substr(0, name.find_first_of("\"'; />"));
+  return name == "iso-8859-1" || name == "latin1" || name == "windows-1252" || name == "cp1252" || name == "us-ascii";
 }
 
 // A parsed page. Pages are nested a hundred thousand deep on purpose, and the parser frees its tree by recursion:
@@ -80,6 +93,11 @@ ParseResult find_links(std::string_view base_address, std::string_view html, Pay
   if (!base)
     return std::unexpected(Refusal{ParseVerdict::bad_data, "the page's address '" + std::string(base_address.substr(0, 200)) +
                                                                "' is none: " + base.error()});
+  std::string decoded;
+  if (is_western(html)) {
+    words::append_windows_1252(decoded, html);
+    html = decoded;
+  }
   Page page(html);
   page.each_element([&](const GumboNode* node) {
     const char* href = node->v.element.tag == GUMBO_TAG_BASE ? href_of(node) : nullptr;

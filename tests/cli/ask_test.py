@@ -41,6 +41,7 @@ class Ask(shell.ShellTest):
                         break
             self.assertIn(text, seen)
         read_until(b"name: ")
+        self.assertFalse(select.select([fd], [], [], 1)[0], "no progress is drawn over a question")
         os.write(fd, b"Ada\n")
         read_until(b"word: ")
         time.sleep(0.2)                          # the echo is off once the question stands there

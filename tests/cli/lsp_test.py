@@ -198,6 +198,7 @@ class Lsp(shell.ShellTest):
 
     def test_mistakes_of_the_editor(self):
         self.assertEqual(self.client.ask("workspace/nothing")["error"]["code"], -32601)
+        self.assertEqual(self.client.ask("$/nothing")["error"]["code"], -32601)
         self.assertEqual(self.client.ask("textDocument/hover", textDocument=self.document)["error"]["code"], -32602)
         self.assertEqual(self.client.ask("textDocument/hover")["error"]["code"], -32602)
         self.client.send_bytes(b"{nonsense")

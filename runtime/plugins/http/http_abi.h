@@ -16,7 +16,7 @@
 extern "C" {
 #endif
 
-#define M31_HTTP_ABI 3u
+#define M31_HTTP_ABI 4u
 
 enum M31HttpOutcome {
   M31_HTTP_OK = 0,         /* an answer came, whatever its status */
@@ -32,12 +32,23 @@ enum M31HttpOutcome {
 
 enum { M31_HTTP_READ = 1, M31_HTTP_WRITE = 2, M31_HTTP_ERROR = 4 };
 
+typedef struct M31HttpRequest {
+  const char* url;         /* absolute */
+  const char* method;
+  const char* headers;     /* "name: value\n" each, checked by the host */
+  const char* body;        /* lives until the request is finished or cancelled */
+  size_t body_bytes;
+  int direct;              /* through no proxy */
+  const char* addresses;   /* "host:port:address,.." of the host or proxy that is connected to; null: libcurl looks for them, on a thread */
+} M31HttpRequest;
+
 typedef struct M31HttpResult {
   uint32_t outcome;
   int32_t status;
   int32_t system_error;    /* errno, or 0 */
   const char* redirect;    /* where it leads, absolute; that is not followed, and has no body. Else "" */
   const char* content_type;/* as it was sent; "" when it was not */
+  const char* headers;     /* of the answer, "name:value\n" each */
   const char* reason;      /* "Not Found"; "" where HTTP has none */
   const char* message;     /* libcurl's words when outcome is not ok */
 } M31HttpResult;
@@ -60,10 +71,9 @@ typedef struct M31Http M31Http;
 
 typedef struct M31HttpPlugin {
   M31Http* (*open)(const M31HttpHost* host, const M31HttpLimits* limits);   /* null: out of memory */
-  /* GET `url`, absolute. `direct`: through no proxy. `addresses`: "host:port:address,.." of the host or proxy that is connected to; null: they are
-     looked for, on a thread of libcurl's. 0: could not be started, and `finished` will not be called. */
-  int (*start)(M31Http* http, uint64_t request, const char* url, int direct, const char* addresses);
-  int64_t (*received)(M31Http* http, uint64_t request);                     /* bytes so far, headers too */
+  /* 0: could not be started, and `finished` will not be called. */
+  int (*start)(M31Http* http, uint64_t request, const M31HttpRequest* what);
+  int64_t (*received)(M31Http* http, uint64_t request);                     /* bytes so far in both directions, headers too */
   void (*cancel)(M31Http* http, uint64_t request);                          /* `finished` will not be called */
   void (*on_fd)(M31Http* http, int fd, unsigned events);
   void (*on_timer)(M31Http* http);

@@ -2,6 +2,7 @@
 #include <curl/curl.h>
 
 #include <memory>
+#include <sstream>
 #include <string>
 #include <unordered_map>
 
@@ -11,14 +12,17 @@ struct Request {
   M31Http* owner = nullptr;
   CURL* easy = nullptr;
   curl_slist* addresses = nullptr;
+  curl_slist* headers = nullptr;
+  std::size_t header_bytes = 0;         // that came
   std::uint64_t id = 0;
   bool refused = false;                 // the host wanted no more of the body
-  std::string reason;
+  std::string reason, answered_headers;
   char error[CURL_ERROR_SIZE] = "";
 
   ~Request() {
     if (easy) curl_easy_cleanup(easy);
     curl_slist_free_all(addresses);
+    curl_slist_free_all(headers);
   }
 };
 
@@ -57,11 +61,20 @@ size_t on_body(char* bytes, size_t, size_t size_bytes, void* context) {
   return 0;
 }
 
-// Keeps the words after the status: "HTTP/1.1 404 Not Found".
+// Keeps the headers, and the words after the status: "HTTP/1.1 404 Not Found".
 size_t on_header(char* bytes, size_t, size_t size_bytes, void* context) {
   auto* request = static_cast<Request*>(context);
+  constexpr std::size_t header_bytes_max = std::size_t{300} << 10;
+  if ((request->header_bytes += size_bytes) > header_bytes_max) return 0;
   std::string_view line(bytes, size_bytes);
-  if (!line.starts_with("HTTP/")) return size_bytes;
+  if (!line.starts_with("HTTP/")) {
+    std::string& all = request->answered_headers;
+    line = line.substr(0, line.find_first_of(std::string_view("\r\n\0", 3)));
+    if (!all.empty() && (line.starts_with(' ') || line.starts_with('\t'))) all.pop_back();      // folded
+    if (!line.empty()) all.append(line).append("\n");
+    return size_bytes;
+  }
+  request->answered_headers.clear();      // of a proxy, or of "100 Continue"
   request->reason.clear();
   std::size_t status = line.find(' ');
   std::size_t reason = status == std::string_view::npos ? status : line.find(' ', status + 1);
@@ -128,6 +141,7 @@ void report(M31Http* http) {
     result.system_error = static_cast<std::int32_t>(system_error);
     result.redirect = redirect ? redirect : "";
     result.content_type = content_type ? content_type : "";
+    result.headers = request->answered_headers.c_str();
     result.reason = request->reason.c_str();
     result.message = request->error[0] ? request->error : curl_easy_strerror(code);
     std::uint64_t id = request->id;
@@ -150,14 +164,38 @@ M31Http* open(const M31HttpHost* host, const M31HttpLimits* limits) {
   return http.release();
 }
 
-int start(M31Http* http, std::uint64_t id, const char* url, int direct, const char* addresses) {
+bool set_message(Request& request, const M31HttpRequest& what) {
+  CURL* easy = request.easy;
+  const std::string_view method = what.method;
+  if (method == "HEAD") {
+    curl_easy_setopt(easy, CURLOPT_NOBODY, 1L);
+  } else if (what.body_bytes > 0 || method == "POST" || method == "PUT" || method == "PATCH") {
+    curl_easy_setopt(easy, CURLOPT_POSTFIELDSIZE_LARGE, static_cast<curl_off_t>(what.body_bytes));
+    curl_easy_setopt(easy, CURLOPT_POSTFIELDS, what.body_bytes ? what.body : "");
+  }
+  curl_easy_setopt(easy, CURLOPT_CUSTOMREQUEST, what.method);
+  // Where a kept connection dies before an answer, libcurl sends the request again: not what may only be done once.
+  if (method != "GET" && method != "HEAD" && method != "PUT" && method != "DELETE") curl_easy_setopt(easy, CURLOPT_FRESH_CONNECT, 1L);
+  // To libcurl "name:" takes a header of its own away, and "name;" is an empty one.
+  std::istringstream lines(std::string(what.headers) + "Expect:\nContent-Type:\n");
+  for (std::string line; std::getline(lines, line);) {
+    if (line.size() == line.find(':') + 2) line.replace(line.size() - 2, 2, ";");
+    curl_slist* longer = curl_slist_append(request.headers, line.c_str());
+    if (!longer) return false;
+    request.headers = longer;
+  }
+  curl_easy_setopt(easy, CURLOPT_HTTPHEADER, request.headers);
+  return true;
+}
+
+int start(M31Http* http, std::uint64_t id, const M31HttpRequest* what) {
   auto request = std::make_unique<Request>();
   request->owner = http;
   request->id = id;
   CURL* easy = request->easy = curl_easy_init();
-  if (!easy) return 0;
+  if (!easy || !set_message(*request, *what)) return 0;
   curl_easy_setopt(easy, CURLOPT_PRIVATE, request.get());
-  curl_easy_setopt(easy, CURLOPT_URL, url);
+  curl_easy_setopt(easy, CURLOPT_URL, what->url);
   curl_easy_setopt(easy, CURLOPT_ERRORBUFFER, request->error);
   curl_easy_setopt(easy, CURLOPT_NOSIGNAL, 1L);
   curl_easy_setopt(easy, CURLOPT_PROTOCOLS_STR, "http,https");
@@ -173,9 +211,9 @@ int start(M31Http* http, std::uint64_t id, const char* url, int direct, const ch
   curl_easy_setopt(easy, CURLOPT_WRITEDATA, request.get());
   curl_easy_setopt(easy, CURLOPT_HEADERFUNCTION, on_header);
   curl_easy_setopt(easy, CURLOPT_HEADERDATA, request.get());
-  if (direct) curl_easy_setopt(easy, CURLOPT_NOPROXY, "*");
+  if (what->direct) curl_easy_setopt(easy, CURLOPT_NOPROXY, "*");
   // "+": it is forgotten after a while, as what libcurl looks up itself.
-  if (addresses) request->addresses = curl_slist_append(nullptr, ("+" + std::string(addresses)).c_str());
+  if (what->addresses) request->addresses = curl_slist_append(nullptr, ("+" + std::string(what->addresses)).c_str());
   if (request->addresses) curl_easy_setopt(easy, CURLOPT_RESOLVE, request->addresses);
   http->requests[id] = std::move(request);
   if (curl_multi_add_handle(http->multi, easy) == CURLM_OK) return 1;
@@ -186,11 +224,12 @@ int start(M31Http* http, std::uint64_t id, const char* url, int direct, const ch
 std::int64_t received(M31Http* http, std::uint64_t id) {
   const auto found = http->requests.find(id);
   if (found == http->requests.end()) return 0;
-  curl_off_t body_bytes = 0;
+  curl_off_t body_bytes = 0, sent_bytes = 0;
   long header_bytes = 0;
   curl_easy_getinfo(found->second->easy, CURLINFO_SIZE_DOWNLOAD_T, &body_bytes);
   curl_easy_getinfo(found->second->easy, CURLINFO_HEADER_SIZE, &header_bytes);
-  return body_bytes + header_bytes;
+  curl_easy_getinfo(found->second->easy, CURLINFO_SIZE_UPLOAD_T, &sent_bytes);
+  return body_bytes + header_bytes + sent_bytes;
 }
 
 void on_fd(M31Http* http, int fd, unsigned events) {
