@@ -81,7 +81,8 @@ Json kernel_info() {
           {"implementation_version", M31_VERSION},
           {"language_info",
            {{"name", "m31"}, {"version", M31_VERSION}, {"mimetype", "text/x-m31"}, {"file_extension", ".m31"},
-            {"codemirror_mode", "m31"}, {"pygments_lexer", "python"}, {"nbconvert_exporter", "script"}}},
+            // Notebook 6 goes by the name (kernel.js); JupyterLab knows no such mode, and goes by the MIME type.
+            {"codemirror_mode", {{"name", "m31"}, {"mime", "text/x-python"}}}, {"pygments_lexer", "python"}, {"nbconvert_exporter", "script"}}},
           {"banner", "M31 " M31_VERSION ": a small typed language, fibrils, channels and a store.\n`help()` lists its words, `x?` says what x is."},
           {"debugger", false},
           {"help_links", Json::array()}};

@@ -85,6 +85,13 @@ bool is_deep(std::string_view text) {
   return false;
 }
 
+// nbconvert 6.5.3 takes the shapes out of every image/svg+xml, and prefers HTML, which it keeps. An <img> shows no SVG without a namespace.
+json with_svg_as_html(json bundle) {
+  const std::string svg = bundle.value("image/svg+xml", "");
+  if (svg.contains("xmlns=")) bundle["text/html"] = "<img alt=\"picture\" src=\"data:image/svg+xml;base64," + data::base64(svg) + "\">";
+  return bundle;
+}
+
 json of_rich(const data::Rich& rich) {
   json bundle = {{"text/plain", cut(rich.plain.view())}};
   const std::string mime = data::well_formed(rich.mime.view());
@@ -110,8 +117,8 @@ json of_rich(const data::Rich& rich) {
 
 json mime_bundle(const types::Type* type, const Datum& value) {
   if (const auto plot = data::plot_of(type, value))
-    return {{"text/plain", data::well_formed(data::draw_text(*plot))}, {"image/svg+xml", data::draw_svg(*plot)}};
-  if (const auto rich = data::rich_of(type, value)) return of_rich(*rich);
+    return with_svg_as_html({{"text/plain", data::well_formed(data::draw_text(*plot))}, {"image/svg+xml", data::draw_svg(*plot)}});
+  if (const auto rich = data::rich_of(type, value)) return with_svg_as_html(of_rich(*rich));
   const Typed whole = data::unboxed({type, &value});
   const std::optional<std::string> html = html_table(whole);
   json bundle = {{"text/plain", plain_text(whole, html.has_value())}};

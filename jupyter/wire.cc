@@ -46,7 +46,7 @@ class ZmqWire final : public Wire {
  public:
   ZmqWire(const xeus::xconfiguration& config)
       : config_(config),
-        authentication_(xeus::make_xauthentication(config.m_signature_scheme, config.m_key)),
+        authentication_(xeus::make_xauthentication(config.m_key.empty() ? "none" : config.m_signature_scheme, config.m_key)),
         shell_(context_, zmq::socket_type::router),
         control_(context_, zmq::socket_type::router),
         stdin_(context_, zmq::socket_type::router),
@@ -114,7 +114,13 @@ class ZmqWire final : public Wire {
     socket.bind(xeus::get_end_point(config_.m_transport, config_.m_ip, port));
   }
 
-  Json make_header(std::string_view type) const { return xeus::make_header(std::string(type), "m31", session_); }
+  Json make_header(std::string_view type) const {
+    Json header = xeus::make_header(std::string(type), "m31", session_);
+    // xeus 2.4 leaves out the zeros in front of the microseconds.
+    auto& date = header["date"].get_ref<std::string&>();
+    if (const std::size_t dot = date.rfind('.'); dot != date.npos && date.size() - dot < 8) date.insert(dot + 1, 8 - (date.size() - dot), '0');
+    return header;
+  }
 
   std::string send(Channel channel, const Request& to, std::string_view type, Json content) {
     Json header = make_header(type);

@@ -188,12 +188,19 @@ define(['base/js/namespace', 'codemirror/lib/codemirror'], function (Jupyter, Co
       Jupyter.notebook.get_cells().forEach(function (cell) { if (cell.completer) delete cell.completer.skip_kernel_completion; });
   }
 
+  // A plot comes as SVG and as an image in HTML: only the first tells its values under the pointer.
+  function preferSvg(order) {
+    order.splice(order.indexOf('image/svg+xml'), 1);
+    order.splice(order.indexOf('text/html'), 0, 'image/svg+xml');
+  }
+
   return {
     onload: function () {
-      require(['notebook/js/codecell', 'notebook/js/completer'], function (codecell, completer) {
+      require(['notebook/js/codecell', 'notebook/js/completer', 'notebook/js/outputarea'], function (codecell, completer, outputarea) {
         codecell.CodeCell.options_default.cm_config.indentUnit = 2;
         codecell.CodeCell.options_default.cm_config.tabSize = 2;
         renew();
+        preferSvg(outputarea.OutputArea.display_order);
         completeWhileBusy(completer);
       });
     }

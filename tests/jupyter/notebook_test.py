@@ -13,6 +13,7 @@ HERE = os.path.dirname(os.path.abspath(__file__))
 sys.path[:0] = [os.path.join(HERE, "notebook"), os.path.join(os.path.dirname(HERE), "cli")]
 import notebook  # noqa: E402
 import shell  # noqa: E402
+from kernel_client import KernelCase  # noqa: E402
 
 KERNEL = os.path.join(os.path.abspath(shell.BUILD_DIR), "m31-kernel")
 EXAMPLES = os.path.join(shell.SOURCE_DIR, "share", "examples")
@@ -58,6 +59,19 @@ class Notebook(unittest.TestCase):
 
     def tearDown(self):
         self.assertEqual(self.browser.complaints(), [])
+
+
+@unittest.skipIf(why_not(), "it needs the packages of the tests in a browser")
+class JupyterLab(KernelCase):
+    def test_jupyterlab_colours_cells(self):
+        reply = self.kernel.reply_to(self.kernel.client.kernel_info())
+        made = json.loads(subprocess.check_output([
+            "node", os.path.join(notebook.HERE, "lab_language.cjs"),
+            notebook.install_packages(os.path.join(shell.SOURCE_DIR, "build")),
+            json.dumps(reply["content"]["language_info"]),
+            'for x in [17]: print("a") # why']))
+        self.assertLessEqual({"for", "17", '"a"', "# why"},
+                             set(made["coloured"]))
 
 
 class Examples(Notebook):

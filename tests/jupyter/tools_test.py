@@ -1,5 +1,6 @@
 #!/usr/bin/python3
 """What stands around notebooks: nbclient and nbconvert run them, and jupyter-console in a terminal is typed at."""
+import base64
 import glob
 import os
 import re
@@ -25,8 +26,10 @@ from terminal import Terminal  # noqa: E402
 EXAMPLES = os.path.join(shell.SOURCE_DIR, "share", "examples")
 IS_SLOW = shell.TORMENT or shell.SANITIZED
 CONSOLE = shutil.which("jupyter-console", path="/usr/bin:/usr/local/bin")
-# nbconvert 6.5.3 takes the shapes out of every SVG that it puts into a page, whoever made it; so it does not.
-WHOLE_SVG = "--TemplateExporter.filters=clean_html=copy.copy"
+
+
+def pictures_in(page):
+    return [base64.b64decode(each).decode() for each in re.findall(r'<img [^>]*src="data:image/svg\+xml;base64,([^"]*)"', page)]
 TAG = re.compile(r"<[^>]*>")
 
 
@@ -75,7 +78,7 @@ class Convert(ToolCase):
     def test_every_notebook_of_ours_becomes_a_page(self):
         paths = self.examples()
         self.assertGreaterEqual(len(paths), 4)
-        said = self.nbconvert("--execute", "--to", "html", WHOLE_SVG, "--output-dir", "out", *paths)
+        said = self.nbconvert("--execute", "--to", "html", "--output-dir", "out", *paths)
         self.assertNotIn("Warning", said)
         for path in paths:
             name = os.path.basename(path).removesuffix(".ipynb")
@@ -83,7 +86,7 @@ class Convert(ToolCase):
             for wrong in ("jupyter.error", "jupyter.stderr", "ansi-red"):
                 self.assertNotIn(wrong, page, name)
             source = "\n".join(each.source for each in nbformat.read(path, as_version=4).cells if each.cell_type == "code")
-            pictures = re.findall(r"<svg [^>]*>.*?</svg>", page, re.DOTALL)
+            pictures = pictures_in(page)
             self.assertEqual(len(pictures), len(re.findall(r"\| (?:bar|hist|scatter|line)\(", source)), name)
             for each in pictures:
                 self.assertRegex(each, "<(rect|path|circle|polyline) ", name)
@@ -91,9 +94,10 @@ class Convert(ToolCase):
 
     def test_a_notebook_becomes_a_page_without_complaint(self):
         self.write("one.ipynb", notebook_of('[{name: "<Ada>", n: 1}, {name: "b", n: 2}]', 'bar(["a": 2, "b": 4])', "top?", 'markdown("# Title")'))
-        said = self.nbconvert("--execute", "--to", "html", WHOLE_SVG, "one.ipynb")
+        said = self.nbconvert("--execute", "--to", "html", "one.ipynb")
         page = body_of(self.read("one.html"))
-        for part in ("<table", "&lt;Ada&gt;", "<svg", "<rect", "Title"):
+        self.assertIn("<rect", pictures_in(page)[0])
+        for part in ("<table", "&lt;Ada&gt;", "Title"):
             self.assertIn(part, page)
         self.assertNotIn("Warning", said)
         # What was executed and written says how it is to be coloured, and is converted again.

@@ -1,0 +1,45 @@
+#!/usr/bin/python3
+"""What JupyterLab and other front ends rely on beside the messages' order."""
+import datetime
+import time
+import unittest
+
+from kernel_client import KernelCase, text_in
+
+
+class FrontEnds(KernelCase):
+    def run_cell(self, cell_id, code):
+        client = self.kernel.client
+        request = client.session.msg("execute_request", {"code": code},
+                                     metadata={"cellId": cell_id})
+        client.shell_channel.send(request)
+        return text_in(self.kernel.outputs_of(request["header"]["msg_id"]))
+
+    def test_an_edited_cell_replaces_its_functions(self):
+        self.run_cell("a", "fn cost(n: Int): n * 7")
+        self.run_cell("b", "fn cost(s: String): len(s)")
+        self.assertEqual(self.run_cell("a", "fn cost(n: Float): n * 1.5"), "")
+        self.assertEqual(self.run_cell("c", 'print(cost(2), cost("ab"))'),
+                         "3.0 2\n")
+        self.assertIn("still there", self.run_cell("d", "fn cost(n): 0"))
+
+    def test_a_deadlock_says_how_long_others_sleep(self):
+        _, outputs = self.kernel.run("a, b = chan(Int)\n"
+                                     "spawn (() => sys.sleep(300s))()\n"
+                                     "b.recv()")
+        self.assertRegex(str(outputs), r"sleeps for (2\d\d|300)\.\d s")
+
+    def test_dates_just_behind_a_full_second(self):
+        time.sleep(1.002 - time.time() % 1)
+        before = datetime.datetime.now(datetime.timezone.utc)
+        reply = self.kernel.reply_to(self.kernel.client.kernel_info())
+        after = datetime.datetime.now(datetime.timezone.utc)
+        self.assertTrue(before <= reply["header"]["date"] <= after)
+
+    def test_an_empty_key_means_no_signatures(self):
+        kernel = self.fresh(key=b"")
+        self.assertEqual(kernel.text_of("1 + 1"), "2\n")
+
+
+if __name__ == "__main__":
+    unittest.main()
