@@ -50,6 +50,9 @@ class Lexer {
   Token& push(Tok kind, std::uint32_t begin);
   void error(std::uint32_t begin, std::uint32_t end, std::string message, std::string advice = {},
              std::vector<Edit> edits = {});
+  // lexer_foreign.cc: true when one was met, and said
+  bool foreign_template();
+  bool foreign_dollar();
   // lexer_number.cc
   void number();
   void based_number(unsigned base);

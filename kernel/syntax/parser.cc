@@ -8,9 +8,24 @@
 
 namespace m31::syntax {
 
+namespace {
+
+// A reserved word in `help(select)`, `:help select` or `select?`.
+bool is_asked_about(const std::vector<Token>& tokens, std::uint32_t at) {
+  const Tok kind = tokens[at].kind, next = tokens[at + 1].kind;
+  if (!is_word(kind) || kind == Tok::word_none || kind == Tok::word_true_ || kind == Tok::word_false_) return false;
+  if (at < 2) return tokens.size() == 3 && next == Tok::question;
+  const auto is_help = [&](std::uint32_t i) { return tokens[i].kind == Tok::name && tokens[i].text == "help"; };
+  return (is_help(at - 2) && tokens[at - 1].kind == Tok::open_paren && next == Tok::close_paren) || (at == 2 && is_help(1) && tokens.size() == 4);
+}
+
+}  // namespace
+
 Parser::Parser(const SourcePtr& source, Tree& tree, Lexed& lexed)
     : source_(source), tree_(tree), lexed_(lexed), tokens_(lexed.tokens) {
   none_ = make(Kind::none, {});
+  for (std::uint32_t i = 0; i + 1 < tokens_.size(); ++i)
+    if (is_asked_about(tokens_, i)) tokens_[i].kind = Tok::name;
 }
 
 // ------------------------------------------------------------------------- tokens through layout
@@ -118,7 +133,8 @@ Diagnostic* Parser::unexpected(std::string_view wanted) {
   if (kind == Tok::semicolon && wanted.starts_with("`,`")) return error(span, std::move(message), "write `,`", {{span, ","}});
   if (wanted == "the end of the statement" && token().after_blank && (kind == Tok::name || is_word(kind)))
     return error(span, std::move(message), "begin a new line there, or write `;` before it", {{{previous().end, previous().end}, ";"}});
-  if (wanted.starts_with("`:`") && kind == Tok::open_brace) advice = "a block follows `:`, indented or on the same line";
+  if (wanted.starts_with("`:`") && (kind == Tok::newline || (mode_.header && previous().kind == Tok::close_paren && (kind == Tok::name || is_word(kind)))))
+    return error(span, std::move(message), "write `:` there", {{{previous().end, previous().end}, ":"}});
   if (advice.empty() && wanted == "the end of the statement") advice = "begin a new line there, or write `;` before it";
   if (advice.empty() && wanted.starts_with("`")) advice = "write " + std::string(wanted) + (kind == Tok::end_of_text ? " there" : " before it");
   return error_here(std::move(message), std::move(advice));

@@ -152,6 +152,7 @@ const Node* Parser::record() {
       if (!field_key(key)) return none();
       const Node* value = nullptr;
       if (see(Tok::assign)) {
+        if (previous().line_first && foreign_braces({})) return none();
         Span span{previous().end, token().end};
         mistake({token().begin, token().end}, "a field's value follows `:`", "write `" + std::string(key) + ": ..`", {{span, token_at(at_ + 1).after_blank ? ":" : ": "}});
         advance();

@@ -65,6 +65,7 @@ const Node* Parser::for_expression() {
   std::uint32_t first = at_;
   bool begins = at_ == mode_.statement;
   advance();
+  if (foreign_for()) return none();
   const Node* pattern = patterns();
   if (!expect(Tok::word_in, " after the pattern of `for`")) return none();
   const Node* items = header("what `for` goes through");

@@ -34,6 +34,7 @@ inline bool continues_a_block(Tok kind) {
   return kind == Tok::word_else_ || kind == Tok::word_elif_ || kind == Tok::word_catch_ || kind == Tok::word_finally_;
 }
 
+std::string interpolation_for(std::string_view hole);   // of a format of Python or Rust: "x:.2f" -> "\(fixed(x, 2))"
 bool is_capitalised(std::string_view name);   // such a one never binds
 
 class Parser {
@@ -168,6 +169,15 @@ class Parser {
   bool foreign_choice();
   bool foreign_format();
   bool foreign_here(std::string_view wanted);
+  bool foreign_operator();
+  bool foreign_call();
+  // --- of C and its kin, and R (parser_c_family.cc): likewise
+  bool foreign_braces(std::string_view wanted);
+  bool foreign_for();
+  bool foreign_function(std::uint32_t open);
+  bool foreign_declaration();
+  bool foreign_macro();
+  std::string tokens_text(std::uint32_t first, std::uint32_t end) const;
 
   // --- expressions (parser_expr.cc, parser_postfix.cc, parser_primary.cc)
   static constexpr std::size_t quoted_max = 60;   // longer pieces of source are not repeated in advice

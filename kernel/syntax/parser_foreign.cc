@@ -58,6 +58,44 @@ bool begins_operand(Tok kind) {
 
 }  // namespace
 
+std::string interpolation_for(std::string_view hole) {
+  const std::size_t colon = hole.rfind(':');
+  if (colon == hole.npos || hole.find_first_not_of("0123456789.<>?dfs", colon + 1) != hole.npos) return "\\(" + std::string(hole) + ")";
+  std::string value(hole.substr(0, colon));
+  const std::string_view form = hole.substr(colon + 1);
+  const auto number_at = [&](std::size_t at) { return std::string(form.substr(at, form.find_first_not_of("0123456789", at) - at)); };
+  if (const std::size_t dot = form.find('.'); dot != form.npos) value = "fixed(" + value + ", " + number_at(dot + 1) + ")";
+  if (const std::string width = number_at(form.starts_with('<') || form.starts_with('>')); !width.empty())
+    value = (form[0] == '<' ? "padRight(display(" : "padLeft(display(") + value + "), " + (width[0] == '0' ? width.substr(1) + ", \"0\")" : width + ")");
+  return "\\(" + value + ")";
+}
+
+// The operator that the token at hand is a part of, or stands behind.
+bool Parser::foreign_operator() {
+  constexpr std::pair<std::string_view, std::string_view> operators[] = {
+      {"===", "=="}, {"!==", "!="}, {"%>%", "|"},  {"%in%", "in"}, {"%/%", "//"}, {"%%", "%"},  {"-eq", "=="},
+      {"-ne", "!="}, {"-lt", "<"},  {"-le", "<="}, {"-gt", ">"},   {"-ge", ">="}};
+  for (const auto& [theirs, ours] : operators) {
+    const std::uint32_t back = theirs[0] == '-' ? 2 : 1;
+    if (at_ < back || (back == 2 && previous().text != theirs.substr(1))) continue;
+    const Span span{tokens_[at_ - back].begin, tokens_[at_ - back].begin + static_cast<std::uint32_t>(theirs.size())};
+    if (source_text(span) == theirs)
+      return error(span, "`" + std::string(theirs) + "` is not an operator", "write `" + std::string(ours) + "`", {{span, std::string(ours)}});
+  }
+  if (!see(Tok::foreign_bits) || token().text != "^") return false;
+  return error_here("`^` is not an operator", "a power is written `**`; bits have words: bitAnd bitOr bitXor bitNot shl shr", {{here(), "**"}});
+}
+
+// print(len "abc"). At the argument, in brackets.
+bool Parser::foreign_call() {
+  const Token& name = previous();
+  if (!stack_.back().bracket || name.kind != Tok::name || !begins_operand(look()) || is_word(look()) || token().line_first) return false;
+  std::uint32_t end = at_;
+  while (end < tokens_[stack_.back().token].match && tokens_[end].kind != Tok::comma) end = group_end(end);
+  const std::string right = std::string(name.text) + "(" + tokens_text(at_, end) + ")";
+  return error_here("expected `,` or `)`, found " + found(), "write `,` before it, or, to call `" + std::string(name.text) + "`, `" + right + "`");
+}
+
 // `word ..` at the beginning of a statement: after the word.
 bool Parser::foreign_statement() {
   const Token& before = previous();
@@ -180,13 +218,13 @@ bool Parser::foreign_format() {
   if (at_ == 0 || prefix.kind != Tok::name || (prefix.text != "f" && prefix.text != "F") || prefix.end != token().begin) return false;
   if (token().kind != Tok::string && token().kind != Tok::string_open) return false;
   const std::string text = source_text({token().begin, token().end});
-  std::vector<Edit> edits{{{prefix.begin, prefix.end}, ""}};
-  for (std::size_t i = 0; i < text.size(); ++i) {
-    const Span at{token().begin + static_cast<std::uint32_t>(i), token().begin + static_cast<std::uint32_t>(i) + 1};
-    if (text[i] == '{') edits.push_back({at, "\\("});
-    if (text[i] == '}') edits.push_back({at, ")"});
+  std::string right = text;
+  for (std::size_t close = text.rfind('}'); close != text.npos && text.rfind('{', close) != text.npos;) {
+    const std::size_t open = text.rfind('{', close);
+    right.replace(open, close + 1 - open, interpolation_for(std::string_view(text).substr(open + 1, close - open - 1)));
+    close = text.rfind('}', open);
   }
-  error({prefix.begin, prefix.end}, "a text takes no `f` before it", "every text may hold expressions: `\"a \\(x)\"`", std::move(edits));
+  error({prefix.begin, prefix.end}, "a text takes no `f` before it", "every text may hold expressions: write `" + right + "`", {{{prefix.begin, token().end}, right}});
   return true;
 }
 
@@ -202,7 +240,9 @@ bool Parser::foreign_here(std::string_view wanted) {
   };
   const bool adjacent = at_ > 0 && before.end == token().begin;
   if (kind == Tok::percent && token().line_first && wanted.starts_with("an expression")) return foreign_command();
-  if (foreign_choice() || foreign_format() || foreign_lambda()) return true;
+  if (foreign_choice() || foreign_format() || foreign_lambda() || foreign_operator()) return true;
+  if (before.kind == Tok::close_paren && foreign_function(before.match)) return true;
+  if (foreign_braces(wanted) || foreign_declaration() || foreign_macro()) return true;
   if (see_name("is") && token_at(at_ + 1).kind == Tok::word_not_) return write({span.begin, tokens_[at_ + 1].end}, "!=");
   if (see_name("is")) return write(span, "==");
   if (see_name("div")) return write(span, "//");
@@ -252,7 +292,7 @@ bool Parser::foreign_here(std::string_view wanted) {
     error({tokens_[at_ - 2].begin, before.end}, "`--` is not an operator", "write `-= 1`", {{{tokens_[at_ - 2].begin, before.end}, " -= 1"}});
     return true;
   }
-  return false;
+  return wanted == "`,` or `)`" && foreign_call();
 }
 
 }  // namespace m31::syntax

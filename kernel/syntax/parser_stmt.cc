@@ -1,4 +1,6 @@
 // Statements: assignments, typed assignments, commands, and expressions as statements.
+#include <algorithm>
+
 #include "kernel/syntax/parser_core.h"
 
 namespace m31::syntax {
@@ -13,6 +15,7 @@ const Node* Parser::statement() {
   if (see(Tok::colon) && token().line_first && !stack_.back().bracket && same_line(at_ + 1)) return command();
   if (see(Tok::name) && token_at(at_ + 1).kind == Tok::colon && same_line(at_ + 1)) return typed_assign(doc);
   if (see_name("test") && token_at(at_ + 1).kind == Tok::string && same_line(at_ + 1)) return test();
+  if (see(Tok::name) && token_at(at_ + 1).kind == Tok::less && tokens_text(at_ + 1, at_ + 3) == "<-" && foreign_function(at_ + 4)) return none();
   if (assertion_ahead()) return assertion();
   if (target_list_ahead()) return target_list_in_brackets(doc);
   return statement_of_expression(first, doc);
@@ -101,6 +104,11 @@ void Parser::bad_target(const Node& node) {
   std::string advice = "a target is a variable, followed by fields and indices";
   if (node.is(Kind::binary) || node.is(Kind::compare_chain)) advice = "`==` compares; " + advice;
   if (node.is(Kind::slice)) advice = "a slice cannot be assigned to";
+  if (node.is(Kind::list) && node.size() > 1 && std::ranges::all_of(node.kids, [&](const Node* each) { return is_place(*each); })) {
+    const std::string names = source_text({node[0].span.begin, node.kids.back()->span.end});
+    error(node.span, "cannot assign to this", "write `" + names + " = ..`", {{node.span, names}});
+    return;
+  }
   error(node.span, "cannot assign to this", advice);
 }
 
@@ -267,7 +275,7 @@ const Node* Parser::test() {
 // A statement is over, and its line goes on.
 void Parser::after_statement() {
   if (panic_) return;
-  if (foreign_choice() || foreign_format() || foreign_lambda() || foreign_statement()) return;
+  if (foreign_choice() || foreign_format() || foreign_lambda() || foreign_operator() || foreign_declaration() || foreign_statement()) return;
   if (see(Tok::foreign_step)) {
     Span span{token().begin, token().end};
     error(span, "`++` is not an operator", "write `+= 1`; strings and lists join with `+`", {{span, " += 1"}});

@@ -96,6 +96,8 @@ const Node* Parser::type_field() {
   if (!field_key(key)) return none();
   if (!expect(Tok::colon, " after the field's name")) return none();
   const Node* declared = type();
+  if (see(Tok::assign))
+    error_here("a field has no default", "a function that makes the value can have one: `fn make(" + source_text(from(first)) + " = ..): ..`");
   return make(Kind::type_field, from(first), key, {declared});
 }
 

@@ -304,6 +304,14 @@ void Inference::warn_of_braces(Span span) {
     if (text[end] == '}') edits.push_back({{span.begin + static_cast<std::uint32_t>(begin), span.begin + static_cast<std::uint32_t>(end + 1)}, right});
     else has_form = true;
   }
+  for (std::size_t dollar = text.find('$'); dollar != text.npos; dollar = text.find('$', dollar + 1)) {
+    std::size_t end = dollar + 1;
+    while (end < text.size() && in_name(text[end]) && text[end] != '.') ++end;
+    const std::string name = text.substr(dollar + 1, end - dollar - 1), right = "\\(" + name + ")";
+    const Span at{span.begin + static_cast<std::uint32_t>(dollar), span.begin + static_cast<std::uint32_t>(end)};
+    if (!name.empty() && (lookup(name) || checker.globals.contains(name)))
+      warn(at, "this prints the `$` and the name behind it", "a text takes values where they stand: write `" + right + "`", {{at, right}});
+  }
   if (advice.empty()) return;
   if (has_form) advice += "; `fixed(x, 2)` and `padLeft(x, 8)` give it a form";
   warn(span, "this prints the braces and the name between them", advice);

@@ -93,7 +93,9 @@ void Inference::check_type_decl(const Node& decl) {
       for (const Node* field : each->kids) resolve_type((*field)[0], context, bound);
       if (is_case(each) || !is_sum) continue;
     }
-    if (is_sum && is_unknown(each) && !each->text.contains('.')) continue;       // a case without fields
+    // A case without fields. It may be named as an error of the library is: `Open | Closed | Locked(..)`.
+    if (is_sum && each->is(Kind::type_name) && each->kids.empty() && !each->text.contains('.'))
+      if (const TypeDef* other = find_type(each->text, context); other ? other->module->is_library : is_unknown(each)) continue;
     if (!is_meant_as_sum)
       resolve_type(*each, context, bound);
     else if (is_unknown(each))

@@ -209,11 +209,14 @@ Description describe_built_in(std::string_view name) {
       {"explain", "explain(flow)", "The plan of a pipeline, which does not run: what its source is and how large, which words share a pass over\n"
                                    "it, what runs natively and what in the VM, what is kept in memory; of fs.search what the store visits.\n"
                                    "At a prompt also `:explain flow`.", false},
+#define KEYWORD(words, form, doc) {words, form, doc, false},
+#include "kernel/types/keyword_docs.def"
+#undef KEYWORD
   };
   Description made;
   made.name = name;
   for (const BuiltIn& each : all) {
-    if (each.name != name) continue;
+    if (!(" " + std::string(each.name) + " ").contains(" " + made.name + " ")) continue;
     made.kind = Description::Kind::function;
     FnDescription& fn = made.functions.emplace_back();
     fn.signature = each.signature;

@@ -22,8 +22,11 @@ bool is_inclusive_range(const Node* node) {
 
 Expr* Inference::call_match(const Match& match, std::vector<Arg>& args, const Node& node, Span name_span) {
   const FnDef& def = *match.def;
-  if (def.name == "step" && def.context.module->is_library && is_inclusive_range(args[0].node))
-    return call_overloads(functions_named("_stepThrough", context, def.context.module, args), args, node, name_span);
+  if (def.name == "step" && def.context.module->is_library && args[0].node) {
+    const std::vector<const Node*> written = args[0].node->is(Kind::name) ? values_assigned(args[0].node->text) : std::vector{args[0].node};
+    if (!written.empty() && std::ranges::all_of(written, is_inclusive_range))
+      return call_overloads(functions_named("_stepThrough", context, def.context.module, args), args, node, name_span);
+  }
   TypeArgs type_args;
   std::vector<const Type*> types = param_types(def, type_args);
   if (!type_args.empty() && std::any_of(args.begin(), args.end(), [&](const Arg& arg) { return vars.resolve(arg.value->type)->kind == TypeKind::any; }))

@@ -31,7 +31,23 @@ bool is_constant(const Node& node) {
   }
 }
 
+void collect_assigned(const Node& node, std::string_view name, std::vector<const Node*>& values) {
+  if (node.is(Kind::assign) || node.is(Kind::typed_assign) || node.is(Kind::multi_assign))
+    for (const Node* target : node.kids.first(node.size() - 1))
+      if (target->is(Kind::name) && target->text == name) values.push_back(node.kids.back());
+  if ((node.is(Kind::param) || node.is(Kind::pat_bind)) && node.text == name) values.push_back(&node);
+  for (const Node* kid : node.kids) collect_assigned(*kid, name, values);
+}
+
 }  // namespace
+
+std::vector<const Node*> Inference::values_assigned(std::string_view name) {
+  const auto global = checker.globals.find(name);
+  const Node* where = lookup(name) || global == checker.globals.end() ? context.root : global->second.cell;
+  std::vector<const Node*> values;
+  if (where) collect_assigned(*where, name, values);
+  return values;
+}
 
 Expr* Inference::assign_name(std::string_view name, Span span, Expr* value, const Node* value_node, const Type* declared) {
   if (name == "_") return block_of({value, none_const(span)}, span);

@@ -81,6 +81,7 @@ Expr* Inference::call_name(std::string_view name, std::vector<Arg> args, const N
   }
   if (const Type* function = environment_function(name)) return call_environment(name, function, args, node, name_span);
   if (is_reflection(name)) return reflection(name, std::move(args), node);
+  if (Expr* said = missing_lambda(name, args)) return said;
   // Arguments are read once, before the functions of their types are sought.
   Callable callable = functions_named(name, context, nullptr, args);
   bool known_function = !callable.empty();
@@ -128,6 +129,7 @@ Expr* Inference::call_name(std::string_view name, std::vector<Arg> args, const N
   }
   if (checker.library.has(name) && !Library::is_open(name)) return error(name_span, "`" + std::string(name) + "` is a module", "write `" + std::string(name) + ".f(..)`");
   for (Arg& arg : args) value_of(arg);
+  if (Expr* said = foreign_function(name, args, node, name_span)) return said;
   return unknown_name(name, name_span, "the function", names_in_scope());
 }
 
@@ -189,6 +191,7 @@ Expr* Inference::infer_method_call(const Node& node) {
     if (at != std::string_view::npos && at < node.span.end)
       name_span = {static_cast<std::uint32_t>(at), static_cast<std::uint32_t>(at + node.text.size())};
   }
+  if (Expr* said = foreign_namespace(node, name_span)) return said;
   if (node.number != 1)
     if (Qualifier qualifier = qualifier_of(node[0])) return call_qualified(qualifier, node.text, std::move(args), node, name_span);
   const Node* statement = call_statement_;
@@ -261,12 +264,14 @@ Expr* Inference::call_method(std::string_view name, Expr* object, const Node* ob
   Module* module = nullptr;
   if (callable.empty() && find_constructor(name, context, constructor, module))
     return apply_constructor(*constructor.type, constructor.index, *module, std::move(args), node, name_span);
+  if (Expr* said = missing_lambda(name, args)) return said;
   if (!callable.empty()) return call_overloads(callable, args, node, name_span);
   // No function has that name: a field of an Any, or one that is an Any.
   const bool is_any_field = index >= 0 && vars.resolve(type->kind == TypeKind::named ? type->constructors[0].types[static_cast<std::size_t>(index)]
                                                                                      : type->args[static_cast<std::size_t>(index)])->kind == TypeKind::any;
   if (type->kind == TypeKind::any || is_any_field) return call_held(member_of(object, name, node, name_span), std::move(rest), node, name_span);
-  for (Arg& arg : rest) value_of(arg);
+  for (Arg& arg : args) value_of(arg);
+  if (Expr* said = foreign_function(name, args, node, name_span)) return said;
   std::vector<std::string> candidates = names_in_scope();
   std::vector<std::string> near_ones;
   std::string near = known_name_like(name, candidates);

@@ -206,6 +206,7 @@ Expr* Inference::member_of(Expr* object, std::string_view name, const Node& node
   args[0].value = object;
   Callable callable = functions_named(name, context, nullptr, args);
   std::string message = "a value of type " + show(type) + " has no field `" + std::string(name) + "`";
+  if (name == "headers" && show(type) == "http.Response") return error(name_span, message, "what `http.get(url)` gives has them");
   if (std::string old = about_old_type(type); !old.empty()) return error(name_span, message, std::move(old));
   if (!callable.empty()) {
     std::string text(name);
@@ -309,6 +310,9 @@ Expr* Inference::infer_index(const Node& node) {
         [[fallthrough]];
       default:
         infer(node[i]);
+        if (is_template(type) && node[0].is(Kind::name))
+          return error_rewrite(node[0].span, "a function has no elements: its arguments stand in round brackets", node.span,
+                               std::string(node[0].text) + "([" + source_text({node[1].span.begin, node.kids.back()->span.end}) + "])");
         if (type->kind == TypeKind::record)
           return error(node[0].span, "the fields of a record have names that are written out, and no keys that are looked up: this is " + show(type),
                        "take a map, which has square brackets: `[\"" + std::string(type->names.empty() ? "key" : type->names[0]) + "\": ..]`");

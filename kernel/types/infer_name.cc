@@ -31,6 +31,7 @@ Expr* Inference::infer_name(const Node& node) {
   std::vector<Arg> none;
   Callable callable = functions_named(name, context, nullptr, none);
   TypeDef* type_def = find_type(name, context);
+  if (type_def && type_def->module != context.module && context.module->constructors.contains(name)) type_def = nullptr;
   if (callable.empty()) {
     ConstructorDef found;
     Module* module = nullptr;
@@ -79,8 +80,9 @@ Expr* Inference::infer_name(const Node& node) {
     return make(Op::type_const, capability_of(name), span);
   }
   if (checker.library.has(name) && !Library::is_open(name)) return make(Op::type_const, types::module_of(name), span);
-  if (name == "true" || name == "false" || name == "none" || name == "null" || name == "nil") {
-    std::string right = name == "true" ? "True" : name == "false" ? "False" : "None";
+  const bool is_true = name == "true" || name == "TRUE", is_false = name == "false" || name == "FALSE";
+  if (is_true || is_false || name == "none" || name == "null" || name == "nil" || name == "NULL" || name == "NA") {
+    std::string right = is_true ? "True" : is_false ? "False" : "None";
     return error(span, "`" + std::string(name) + "` is not known", "write `" + right + "`", {{span, right}});
   }
   return unknown_name(name, span, "the name", names_in_scope());

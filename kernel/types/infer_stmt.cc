@@ -21,7 +21,8 @@ Expr* Inference::infer_block(const Node& node, const Type* expected, bool wanted
   std::vector<Expr*> parts;
   std::size_t count = node.size();
   for (std::size_t i = 0; i < count; ++i) {
-    const Node& statement = node[i];
+    const Node* meant = foreign_assignment(node[i]);
+    const Node& statement = meant ? *meant : node[i];
     bool last = i + 1 == count;
     bool value_wanted = last && wanted;
     const Node* inner = statement.is(Kind::expr_stmt) ? &statement[0] : &statement;

@@ -275,6 +275,7 @@ class Inference {
   Expr* infer_assign(const Node& node);
   Expr* change_list(Var& var, std::string_view word, std::vector<Expr*> operands, Span span);
   Expr* in_place(Var& var, const Node& assignment, const Expr* value);
+  std::vector<const Node*> values_assigned(std::string_view name);   // as written in its function, or in the cell that set it last
   Expr* as_declared(Expr* value, const Type* declared, Span span);
   Expr* infer_multi_assign(const Node& node);
   Expr* infer_typed_assign(const Node& node);
@@ -373,8 +374,6 @@ class Inference {
 
   // ---- overload.cc
   Callable functions_named(std::string_view name, const Context& context, Module* qualifier, const std::vector<Arg>& args);
-  Expr* habit_of_others(std::string_view name, const std::vector<Arg>& args, const Node& node, Span name_span);
-  Expr* function_first(const Callable& callable, std::vector<Arg>& args, const Node& node, Span name_span);
   Expr* call_overloads(const Callable& callable, std::vector<Arg>& args, const Node& node, Span name_span);
   // `mixes`: an Int fits a Float, also one that is no literal.
   std::optional<Match> match(const FnDef& def, std::vector<Arg>& args, std::string* why, bool mixes = false);
@@ -387,6 +386,15 @@ class Inference {
   std::string describe(const FnDef& def) const;
   Module* module_of(const Type* type);
   Expr* call_instance(Instance* callee, const std::vector<Expr*>& args, Span span);
+
+  // ---- foreign_habits.cc: what parses, and is another language's. Null: it is none of that; else it was said
+  Expr* habit_of_others(std::string_view name, const std::vector<Arg>& args, const Node& node, Span name_span);
+  Expr* function_first(const Callable& callable, std::vector<Arg>& args, const Node& node, Span name_span);
+  Expr* foreign_function(std::string_view name, std::vector<Arg>& args, const Node& node, Span name_span);
+  Expr* foreign_namespace(const Node& call, Span name_span);
+  Expr* missing_lambda(std::string_view word, const std::vector<Arg>& args);
+  const Node* foreign_assignment(const Node& statement);   // what is checked in its place
+  bool is_unknown(const Node& name);
 
   // ---- defaults.cc
   void fill_defaults(const FnDef& def, const std::vector<const Type*>& types, std::vector<Expr*>& values, std::vector<Expr*>& before, const Node& node);

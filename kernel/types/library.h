@@ -43,6 +43,7 @@ class Library {
                                                       "channels", "output",      "drawing", "view",       "interchange"};
   static constexpr std::size_t open_count = std::size(open_names);
   static constexpr std::string_view open_type_names[] = {"errors", "shown", "set_words"};
+  static constexpr std::string_view by_type_names[] = {"range_words", "set_words"};   // nobody names these: their words are found by arguments
 
  private:
   bool holds(std::size_t open_module, std::string_view name) const;

@@ -222,6 +222,10 @@ Expr* Inference::binary(std::string_view op, Expr* left, Expr* right, const Node
     advice = "it wraps Ints around: write `" + instead(a == real ? left : right, "round(", ")") + "`";
   } else if (op == "+" && (a->kind == TypeKind::string || b->kind == TypeKind::string) && a->kind != TypeKind::union_ && b->kind != TypeKind::union_) {
     advice = "to put it into a text write `" + instead(a->kind == TypeKind::string ? right : left, "\"\\(", ")\"") + "`";
+  } else if (is_set(a) && is_set(b)) {
+    advice = "sets have words: `union(a, b)`, `intersect(a, b)`, `minus(a, b)`";
+  } else if (a == optional_of(integer) || b == optional_of(integer)) {
+    advice = "say what counts where it is None: `(" + source_text((a == optional_of(integer) ? left : right)->span) + " ?? 0)`";
   } else if (a->kind == TypeKind::union_ || b->kind == TypeKind::union_) {
     advice = "say what happens for each of its types with `match`, or give a default with `??`";
   } else if (op == "*" && a->kind == TypeKind::string && b == integer) {

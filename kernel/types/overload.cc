@@ -224,60 +224,6 @@ std::optional<Match> Inference::match(const FnDef& def, std::vector<Arg>& args, 
   return found;
 }
 
-// map(f, xs): words take the values first.
-Expr* Inference::function_first(const Callable& callable, std::vector<Arg>& args, const Node& node, Span name_span) {
-  constexpr std::string_view words[] = {"map", "filter", "each", "fold", "flatMap", "any", "all", "find", "count", "sortBy", "groupBy", "partition"};
-  if (!node.is(Kind::call) || args.size() != 2 || !args[0].node || !args[1].node || std::find(std::begin(words), std::end(words), callable.name) == std::end(words)) return nullptr;
-  const auto is_fn = [&](Arg& arg) {
-    const Type* type = vars.resolve(value_of(arg)->type);
-    return is_template(type) || type->kind == TypeKind::fn;
-  };
-  const bool is_library = std::all_of(callable.levels.begin(), callable.levels.end(), [](const auto& level) {
-    return std::all_of(level.begin(), level.end(), [](const FnDef* def) { return def->context.module->is_library; });
-  });
-  if (!is_library || !is_fn(args[0]) || is_fn(args[1])) return nullptr;
-  const std::string first = source_text(args[0].span), second = source_text(args[1].span);
-  return error(name_span, "`" + std::string(callable.name) + "` takes the values first, then the function", "write `" + second + " | " + std::string(callable.name) + "(" + first + ")`",
-               {{args[0].span, second}, {args[1].span, first}});
-}
-
-// Calls as other languages have them: what is meant, and the edit that writes it. Null: none of those.
-Expr* Inference::habit_of_others(std::string_view name, const std::vector<Arg>& args, const Node& node, Span name_span) {
-  const auto type_of = [&](std::size_t i) { return vars.resolve(args[i].value->type); };
-  if (name == "join" && args.size() == 2 && type_of(0)->kind == TypeKind::string && type_of(1)->kind == TypeKind::list && args[0].node && args[1].node) {
-    const bool is_one = args[1].node->is(Kind::name) || args[1].node->is(Kind::list) || args[1].node->is(Kind::comprehension) || args[1].node->is(Kind::call) ||
-                        args[1].node->is(Kind::method_call) || args[1].node->is(Kind::member);
-    const std::string values = source_text(args[1].span);
-    return error_rewrite(name_span, "`join` takes the values first, then what stands between them", node.span, (is_one ? values : "(" + values + ")") + ".join(" + source_text(args[0].span) + ")");
-  }
-  if ((name == "sort" || name == "max" || name == "min") && args.size() == 2 && args[1].node && (is_template(type_of(1)) || type_of(1)->kind == TypeKind::fn)) {
-    const std::string by = std::string(name) + "By";
-    std::vector<syntax::Edit> edits{{name_span, by}};
-    if (!args[1].name.empty()) edits.push_back({{name_before(args[1].span, args[1].name).begin, args[1].span.begin}, ""});
-    return error(name_span, "`" + std::string(name) + "` takes no function: `" + by + "` does", "write `" + by + "(.., " + source_text(args[1].span) + ")`", edits);
-  }
-  constexpr std::pair<std::string_view, std::string_view> by_function[] = {{"freq", "countBy"}, {"uniq", "uniqBy"}, {"distinct", "uniqBy"}, {"sum", "sumBy"}};
-  for (const auto& [word, by] : by_function)
-    if (name == word && args.size() == 2 && args[1].node && (is_template(type_of(1)) || type_of(1)->kind == TypeKind::fn))
-      return error(name_span, "`" + std::string(word) + "` takes no function: `" + std::string(by) + "` does", "write `" + std::string(by) + "(" + source_text(args[1].span) + ")`", {{name_span, std::string(by)}});
-  const bool plain = node.is(Kind::call) && std::all_of(args.begin(), args.end(), [](const Arg& arg) { return arg.node && arg.name.empty(); });
-  if (!plain) return nullptr;
-  const auto text_of = [&](std::size_t i) { return source_text(args[i].span); };
-  if ((name == "int" || name == "toInt" || name == "toFloat") && args.size() == 1 && type_of(0)->kind == TypeKind::string)
-    return error_rewrite(name_span, "`" + std::string(name) + "` takes a number, and a text is read", node.span,
-                         (name == "toFloat" ? "Float.parse(" : "Int.parse(") + text_of(0) + ")");
-  if (name == "range" && args.size() == 1) {
-    const std::string after = source_text({node.span.end, node.span.end + 1});
-    const std::string numbers = "0.." + text_of(0);
-    return error_rewrite(name_span, "`range` takes two ends, and a range from 0 has a form of its own", node.span, after == "." || after == "[" ? "(" + numbers + ")" : numbers);
-  }
-  if ((name == "max" || name == "min") && args.size() > 2) {
-    const std::string all = source_text({args[0].span.begin, args.back().span.end});
-    return error_rewrite(name_span, "`" + std::string(name) + "` takes two values, or a list", node.span, std::string(name) + "([" + all + "])");
-  }
-  return nullptr;
-}
-
 Expr* Inference::call_overloads(const Callable& callable, std::vector<Arg>& args, const Node& node, Span name_span) {
   // With one function only, what it expects helps to read the arguments.
   std::size_t total = 0;
@@ -318,6 +264,9 @@ Expr* Inference::call_overloads(const Callable& callable, std::vector<Arg>& args
   if (callable.name == "remove" && args.size() == 2 && vars.resolve(args[0].value->type)->kind == TypeKind::any && total > 0 && callable.levels[0][0]->context.module->is_library &&
       callable.levels[0][0]->params[0].is_var)
     return call_overloads(functions_named("_remove", context, checker.library.find("any"), args), args, node, name_span);
+  // These take any value, and would see the record that a Set is made of.
+  if (callable.name == "table" || callable.name == "toCsv" || callable.name == "toTsv" || callable.name == "toJson")
+    if (Expr* done = call_with_lists(callable, args, node, name_span)) return done;
   if (Expr* done = call_with_entries(callable, args, node, name_span)) return done;
   const auto call_best = [&](const std::vector<const FnDef*>& level, bool mixes) -> Expr* {
     std::vector<Match> fits;
@@ -334,6 +283,7 @@ Expr* Inference::call_overloads(const Callable& callable, std::vector<Arg>& args
                      describe(*fits[0].def) + " and " + describe(*fits[1].def) + ": give a parameter of one a type");
       }
       if (defaults(fits[1]) < defaults(fits[0])) std::swap(fits[0], fits[1]);
+      if (!fits[0].def->host.empty()) fits.resize(1);      // `http.req(x)` is the plain one, also where x is an Any
     }
     if (has_any && fits[0].score >= score_cast && fits.size() > 1 && fits[0].score != score_any) return any_call(callable, args, node, name_span);
     return call_match(fits[0], args, node, name_span);

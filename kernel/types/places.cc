@@ -172,14 +172,14 @@ Expr* Inference::assign_place(const Node& target, std::string_view op, const Nod
   Span span{target.span.begin, value_node.span.end};
   if (op == "=") {
     // The value first, so that it may read the place.
-    const std::size_t errors = error_count(), mark = evaluated_.size();
+    const std::size_t mark = evaluated_.size();
     const Type* expected = nullptr;
     std::optional<PlaceUse> place = place_of(target, true);
     const bool leaves = !place && leaving_since(mark) != evaluated_.end();   // an index that never comes
     if (place) expected = vars.resolve(place->type);
     Expr* value = infer(value_node, expected && !is_variable(expected) ? expected : nullptr);
     if (!place) {
-      if (error_count() == errors && !leaves && unknown_.empty() && vars.resolve(value->type)->kind != TypeKind::never && !says_constant(target))
+      if (error_count() == 0 && !leaves && unknown_.empty() && vars.resolve(value->type)->kind != TypeKind::never && !says_constant(target))
         error(target.span, "this cannot be assigned to", "a target is a variable, followed by fields and indices");
       return poison(span);
     }

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "kernel/syntax/hidden_errors.h"
 #include "kernel/types/checker.h"
 #include "kernel/types/program_state.h"
 #include "kernel/types/session_change.h"
@@ -66,6 +67,7 @@ Checked Program::Implementation::check(syntax::SourcePtr source, const Environme
     return each.severity == syntax::Severity::error;
   });
   Checked checked;
+  if (wrong) syntax::add_hidden_errors(source, parsed.diagnostics);
   if (!wrong && environment.at_prompt) parsed.tree = as_help(parsed.tree);
   if (!wrong) checked = check_tree(parsed.tree, source, environment);
   checked.diagnostics.insert(checked.diagnostics.begin(), parsed.diagnostics.begin(), parsed.diagnostics.end());
@@ -113,9 +115,9 @@ Checked Program::Implementation::check_tree(std::shared_ptr<const syntax::Tree> 
       checker.finish(*cell);
       checked.cell = cell->core;
       checked.forgotten = change.removed;
-      // A function is checked anew for each cell that calls it; what is odd about it is said once.
+      // A function is checked anew for each cell that calls it; what is odd about it is said once, but each cell that breaks it is told.
       std::erase_if(checked.diagnostics, [&](const syntax::Diagnostic& each) {
-        return each.source && !warned.emplace(each.source, each.span.begin, each.message).second;
+        return each.source && !each.message.contains("no longer checks") && !warned.emplace(each.source, each.span.begin, each.message).second;
       });
       remember(checker.used());
       for (const std::string& name : checker.defined) {
@@ -207,6 +209,8 @@ Description Program::describe(std::string_view name) {
     if (!found.empty()) made = types::describe(std::string(name), found, checker);
     if (all.library.has(name) && (found.empty() || !Library::is_open(name))) made = with_module(std::move(made), all.library, name);
     else if (found.empty()) made = describe_built_in(name);
+    for (std::string_view each : Library::by_type_names)
+      if (made.kind == Description::Kind::nothing) in_module(*all.library.find(each));
   }
   all.keep(checker);
   return made;

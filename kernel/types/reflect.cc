@@ -56,6 +56,8 @@ Description Inference::described(const Node& node, std::vector<const FnDef*>* de
     if (lookup(node.text)) return made;
     if (auto global = checker.globals.find(node.text); global != checker.globals.end() && !is_callable(global->second.type)) return made;
     take(functions_named(node.text, context, nullptr, none));
+    for (std::string_view each : Library::by_type_names)
+      if (found.empty() && !checker.globals.contains(node.text)) take(functions_named(node.text, context, checker.library.find(each), none));
     if (found.empty()) {
       if (TypeDef* type = find_type(node.text, context)) return types::describe(*type);
       ConstructorDef constructor;

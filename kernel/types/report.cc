@@ -75,9 +75,11 @@ constexpr std::pair<std::string_view, std::string_view> synonyms[] = {
     {"entries", "pairs"},   {"average", "mean"},   {"avg", "mean"},         {"head", "take"},         {"limit", "take"},     {"tail", "last"},
     {"where", "filter"},    {"order", "sortBy"},   {"orderBy", "sortBy"},   {"order_by", "sortBy"},      {"select", "filter"},
     {"collect", "list"},    {"toList", "list"},    {"to_list", "list"},     {"tuple", "list"},      {"slice", "take"},
-    {"float", "toFloat"},   {"to_i", "int"},       {"to_f", "toFloat"},     {"parseInt", "int"},
-    {"parseFloat", "toFloat"}, {"true", "True"},     {"false", "False"},     {"undefined", "None"},
+    {"float", "toFloat"},   {"to_i", "int"},       {"to_f", "toFloat"},
+    {"true", "True"},     {"false", "False"},     {"undefined", "None"},
     {"pass", "None"},       {"Nothing", "None"},   {"reverse", "descending"}, {"desc", "descending"},
+    {"nchar", "len"},       {"nrow", "len"},       {"strlen", "len"},       {"rev", "reverse"},     {"sd", "stdev"},
+    {"sapply", "map"},      {"lapply", "map"},     {"toFixed", "fixed"},    {"some", "any"},        {"every", "all"},
     {"sep", "separator"},   {"delim", "separator"}, {"delimiter", "separator"}, {"skiprows", "skip"},
 };
 
@@ -162,7 +164,7 @@ Expr* Inference::unknown_name(std::string_view name, Span span, std::string_view
   if (what == "the function" && !name.starts_with('_')) {
     std::vector<std::string> qualified;
     for (std::string_view each : Library::module_names()) {
-      if (Library::is_open(each) || each == "any" || each == "rows") continue;   // those two are the checker's
+      if (Library::is_open(each) || each == "any" || each == "rows" || std::ranges::count(Library::by_type_names, each)) continue;   // nobody names those
       const Module* module = checker.library.find(each);
       if (module && module->fns.count(name)) qualified.push_back(std::string(each) + "." + std::string(name));
     }

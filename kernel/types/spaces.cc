@@ -54,14 +54,6 @@ Addition addition_of(const Node& node) {
   return found;
 }
 
-void collect_assigned(const Node& node, std::string_view name, std::vector<const Node*>& values) {
-  if (node.is(Kind::assign) || node.is(Kind::typed_assign) || node.is(Kind::multi_assign))
-    for (const Node* target : node.kids.first(node.size() - 1))
-      if (target->is(Kind::name) && target->text == name) values.push_back(node.kids.back());
-  if ((node.is(Kind::param) || node.is(Kind::pat_bind)) && node.text == name) values.push_back(&node);
-  for (const Node* kid : node.kids) collect_assigned(*kid, name, values);
-}
-
 // Of the value of an attribute in fs.invoke. A name that only ever holds a constant addition means that one. Elsewhere `Int.incr(n)` is the
 // number behind n, and sets the attribute.
 Addition addition_in_invoke(Inference& in, const Node& value) {
@@ -69,9 +61,7 @@ Addition addition_in_invoke(Inference& in, const Node& value) {
   std::vector<const Node*> parts;
   if (value.is(Kind::binary)) parts.assign(value.kids.begin(), value.kids.end());
   if (value.is(Kind::name)) {
-    const auto global = in.checker.globals.find(value.text);
-    const Node* where = in.lookup(value.text) || global == in.checker.globals.end() ? in.context.root : global->second.cell;
-    if (where) collect_assigned(*where, value.text, parts);
+    parts = in.values_assigned(value.text);
     const Addition named = parts.size() == 1 ? addition_of(*parts[0]) : Addition{};
     if (named.is && (!named.by || named.by->is(Kind::int_lit))) {
       in.instance.named_calls += "+" + std::to_string(named.sign * (named.by ? named.by->number : 1));

@@ -238,7 +238,7 @@ const Type* Inference::type_of_expr(const Node& node) {
       for (auto at = context.type_args.rbegin(); at != context.type_args.rend(); ++at)
         if (at->first == node.text) return at->second;
       if (TypeDef* def = find_type(node.text, context)) {
-        if (!def->params.empty()) return nullptr;
+        if (!def->params.empty() || (def->module != context.module && context.module->constructors.contains(node.text))) return nullptr;
         return instance_of(*def, {});
       }
       const Builtin* found = builtin(node.text);

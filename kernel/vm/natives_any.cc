@@ -380,6 +380,14 @@ NativeStatus binary(NativeCall& call) {
   }
   if (a.type->kind == TypeKind::duration || b.type->kind == TypeKind::duration) return duration_binary(call, op, a, b);
   if (op == "+" && a.type == b.type && a.type->kind == TypeKind::list) return joined_lists(call, a.type);
+  if (op == "+" && a.type->kind == TypeKind::list && b.type->kind == TypeKind::list) {
+    const Type* const of_any = types::list_of(types::basic(TypeKind::any));
+    for (Slot& operand : std::span(call.args + 1, 2)) {
+      if (!op_cast(call.fibril, of_any, &operand, &operand)) return NativeStatus::raised;
+      operand = boxed_part(call.heap, of_any, operand);
+    }
+    return joined_lists(call, of_any);
+  }
   if (op == "+" && texts.of(call.args[1], call.args[2])) {
     // The operands become the texts themselves; at most one is the number of a cell.
     const Type* const string = types::basic(TypeKind::string);

@@ -118,6 +118,8 @@ class Doc(shell.ShellTest):
     def test_a_name(self):
         self.assertIn("trim(s: String) -> String", self.assert_ok(self.run_shell("doc", "trim")).text)
         self.assertIn("fs.addSpace", self.assert_ok(self.run_shell("doc", "fs")).text)
+        for asked in (["doc", "select"], ["-c", "help(select)"], ["-c", ":help select"]):
+            self.assertIn("after 5s =>", self.assert_ok(self.run_shell(*asked)).text)
         self.assertIn("type Response = {url: String", self.assert_ok(self.run_shell("doc", "http.Response")).text)
         self.assertIn("PI", self.assert_ok(self.run_shell("doc", "Float.PI")).text)
 

@@ -1,0 +1,56 @@
+// What begins with a character that has no meaning here, and one in JavaScript, R or the shell.
+#include "kernel/syntax/lexer_core.h"
+
+namespace m31::syntax {
+
+// `a ${x}`
+bool Lexer::foreign_template() {
+  const std::size_t closer = peek() == '`' ? text_.find_first_of("`\n", at_ + 1) : text_.npos;
+  if (closer == text_.npos || text_[closer] != '`') return false;
+  const std::uint32_t begin = at_++;
+  std::string right = "\"";
+  for (unsigned depth = 0; at_ < closer; ++at_) {
+    if (depth == 0 && peek() == '$' && peek(1) == '{') {
+      right += "\\(";
+      ++depth, ++at_;
+    } else if (depth > 0) {
+      depth += (peek() == '{') - (peek() == '}');
+      right += depth ? peek() : ')';
+    } else {
+      right.append(peek() == '"' ? "\\" : "") += peek();
+    }
+  }
+  ++at_;
+  right += '"';
+  error(begin, at_, "a text stands in quotes, not in backticks", "write `" + right + "`", {{{begin, at_}, right}});
+  push(Tok::string, begin);
+  return true;
+}
+
+// row$name, $name, $HOME, $1, $(command)
+bool Lexer::foreign_dollar() {
+  if (peek() != '$') return false;
+  const std::uint32_t begin = at_;
+  std::uint32_t end = begin + 1;
+  while (end < size_ && is_name_char(text_[end])) ++end;
+  std::string right(slice(begin + 1, end));
+  if (const std::size_t closer = peek(1) == '(' ? text_.find_first_of("()\"\n", begin + 2) : text_.npos;
+      closer != text_.npos && text_[closer] == ')') {
+    end = static_cast<std::uint32_t>(closer) + 1;
+    right = "sh(r\"" + std::string(slice(begin + 2, end - 1)) + "\").trim()";
+  } else if (right.empty()) {
+    return false;
+  } else if (begin > 0 && (is_name_char(text_[begin - 1]) || text_[begin - 1] == ']' || text_[begin - 1] == ')')) {
+    right.insert(0, ".");
+  } else if (right.size() == 1 && right[0] >= '1' && right[0] <= '9') {
+    right = "sys.args()[" + std::to_string(right[0] - '1') + "]";
+  } else if (right[0] >= 'A' && right[0] <= 'Z') {
+    right = "host.env(\"" + right + "\")";
+  }
+  at_ = end;
+  error(begin, begin + 1, "the character `$` has no meaning here", "write `" + right + "`", {{{begin, end}, right}});
+  push(Tok::bad, begin);
+  return true;
+}
+
+}  // namespace m31::syntax
