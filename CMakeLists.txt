@@ -238,7 +238,7 @@ endif()
 
 # Parses hostile input (HTML, zip, gzip) on behalf of a node, in a process of its own.
 m31_sources(parse_sources RECURSE IN runtime/parse)
-list(APPEND parse_sources ${CMAKE_SOURCE_DIR}/runtime/drivers/url.cc)
+list(APPEND parse_sources ${CMAKE_SOURCE_DIR}/runtime/concurrency/url.cc)
 m31_executable(m31-parse SOURCES ${parse_sources} LINK m31_kernel PkgConfig::ZIP PkgConfig::GUMBO ZLIB::ZLIB)
 
 # Runs programs of the machine for `sh`, in a jail; static, for it starts with each of them.

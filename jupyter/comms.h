@@ -16,7 +16,7 @@
 #include <string>
 
 #include "jupyter/publisher.h"
-#include "runtime/driver.h"
+#include "runtime/drivers/driver.h"
 
 namespace m31::jupyter {
 

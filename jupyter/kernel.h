@@ -24,8 +24,8 @@
 #include "jupyter/publisher.h"
 #include "jupyter/questions.h"
 #include "jupyter/wire.h"
-#include "runtime/history.h"
 #include "runtime/session.h"
+#include "runtime/session/history.h"
 
 namespace m31::jupyter {
 

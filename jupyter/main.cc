@@ -13,8 +13,8 @@
 #include "jupyter/publisher.h"
 #include "jupyter/questions.h"
 #include "jupyter/wire.h"
-#include "runtime/driver.h"
-#include "runtime/nucleus.h"
+#include "runtime/drivers/driver.h"
+#include "runtime/offload/nucleus.h"
 #include "runtime/session.h"
 
 namespace {

@@ -9,7 +9,7 @@
 #include <string>
 
 #include "jupyter/wire.h"
-#include "runtime/driver.h"
+#include "runtime/drivers/driver.h"
 
 namespace m31::jupyter {
 

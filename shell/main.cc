@@ -7,7 +7,7 @@
 #include <optional>
 #include <unistd.h>
 
-#include "runtime/nucleus.h"
+#include "runtime/offload/nucleus.h"
 #include "runtime/session.h"
 #include "shell/face.h"
 #include "shell/late_events.h"

@@ -7,7 +7,7 @@
 
 #include "kernel/syntax/parser.h"
 #include "shell/face.h"
-#include "runtime/history.h"
+#include "runtime/session/history.h"
 #include "shell/line_reader.h"
 
 namespace m31::shell {

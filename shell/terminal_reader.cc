@@ -4,7 +4,7 @@
 #include <termios.h>
 #include <unistd.h>
 
-#include "runtime/history.h"
+#include "runtime/session/history.h"
 #include "kernel/data/width.h"
 #include "shell/line_reader.h"
 

@@ -11,7 +11,7 @@
 #include <unordered_map>
 #include <unordered_set>
 
-#include "runtime/driver.h"
+#include "runtime/drivers/driver.h"
 #include "runtime/io/io_thread.h"
 
 namespace m31::runtime {

@@ -19,7 +19,7 @@
 #include <memory>
 #include <string>
 
-#include "runtime/driver.h"
+#include "runtime/drivers/driver.h"
 #include "runtime/io/io_thread.h"
 #include "runtime/session.h"
 

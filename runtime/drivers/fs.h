@@ -15,7 +15,7 @@
 #include <thread>
 #include <vector>
 
-#include "runtime/driver.h"
+#include "runtime/drivers/driver.h"
 #include "runtime/drivers/write_buffer.h"
 #include "store/store.h"
 

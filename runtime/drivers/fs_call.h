@@ -8,7 +8,7 @@
 #include <string>
 #include <vector>
 
-#include "runtime/driver.h"
+#include "runtime/drivers/driver.h"
 #include "runtime/drivers/write_buffer.h"
 #include "store/store.h"
 

@@ -7,7 +7,7 @@
 #include <vector>
 
 #include "kernel/data/text.h"
-#include "runtime/driver.h"
+#include "runtime/drivers/driver.h"
 
 namespace m31::runtime {
 

@@ -17,10 +17,10 @@
 #include <vector>
 
 #include "kernel/data/text.h"
-#include "runtime/driver.h"
+#include "runtime/concurrency/url.h"
+#include "runtime/drivers/driver.h"
 #include "runtime/drivers/http_message.h"
 #include "runtime/drivers/http_names.h"
-#include "runtime/drivers/url.h"
 #include "runtime/io/io_thread.h"
 #include "runtime/plugins/http/http_abi.h"
 

@@ -6,7 +6,7 @@
 #include <string>
 #include <string_view>
 
-#include "runtime/drivers/url.h"
+#include "runtime/concurrency/url.h"
 
 namespace m31::runtime {
 

@@ -14,7 +14,7 @@
 #include <vector>
 
 #include "kernel/vm/value.h"
-#include "runtime/driver.h"
+#include "runtime/drivers/driver.h"
 #include "runtime/drivers/sh_program.h"
 #include "runtime/drivers/stream_source.h"
 #include "runtime/io/io_thread.h"

@@ -15,7 +15,7 @@
 #include <vector>
 
 #include "kernel/data/text.h"
-#include "runtime/driver.h"
+#include "runtime/drivers/driver.h"
 #include "runtime/io/io_thread.h"
 #include "runtime/parse/parse_frame.h"
 

@@ -5,7 +5,7 @@
 #include <string>
 
 #include "kernel/data/datum.h"
-#include "runtime/driver.h"
+#include "runtime/drivers/driver.h"
 
 namespace m31::runtime {
 

@@ -2,8 +2,8 @@
 
 #include <algorithm>
 
-#include "runtime/box.h"
 #include "runtime/jail/jail_report.h"
+#include "runtime/sandbox/box.h"
 
 namespace m31::runtime {
 namespace {

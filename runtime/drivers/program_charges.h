@@ -12,7 +12,7 @@
 #include <functional>
 #include <memory>
 
-#include "runtime/driver.h"
+#include "runtime/drivers/driver.h"
 
 namespace m31::runtime {
 

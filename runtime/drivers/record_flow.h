@@ -8,7 +8,7 @@
 #include <memory>
 
 #include "kernel/words/record_stream.h"
-#include "runtime/driver.h"
+#include "runtime/drivers/driver.h"
 #include "runtime/drivers/stream_source.h"
 
 namespace m31::runtime {

@@ -19,7 +19,7 @@
 #include <optional>
 #include <string>
 
-#include "runtime/driver.h"
+#include "runtime/drivers/driver.h"
 #include "runtime/drivers/fd.h"
 #include "runtime/drivers/program_charges.h"
 #include "runtime/drivers/terminal_loan.h"

@@ -14,8 +14,8 @@
 #include <optional>
 #include <string>
 
+#include "runtime/concurrency/path_pattern.h"
 #include "runtime/drivers/call_queue.h"
-#include "runtime/drivers/path_pattern.h"
 #include "runtime/drivers/stored_source.h"
 
 namespace m31::runtime {

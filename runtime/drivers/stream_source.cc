@@ -11,9 +11,9 @@
 #include <algorithm>
 #include <optional>
 
+#include "runtime/concurrency/progress_text.h"
 #include "runtime/drivers/fd.h"
 #include "runtime/drivers/terminal_loan.h"
-#include "runtime/progress_text.h"
 
 namespace m31::runtime {
 namespace {

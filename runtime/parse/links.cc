@@ -9,7 +9,7 @@
 
 #include "kernel/words/utf8.h"
 #include "kernel/words/windows_1252.h"
-#include "runtime/drivers/url.h"
+#include "runtime/concurrency/url.h"
 
 namespace m31::runtime {
 namespace {

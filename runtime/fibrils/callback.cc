@@ -1,0 +1,43 @@
+#include "runtime/fibrils/callback.h"
+
+#include <algorithm>
+
+#include "runtime/fibrils/new_fibril.h"
+#include "runtime/sandbox/box.h"
+#include "runtime/scheduler/session_state.h"
+
+namespace m31::runtime {
+
+Callback::Callback(FibrilRecord& owner, vm::Slot closure, const types::Type* type)
+    : type_(type), code_(code_of(closure)), box_(owner.box), cell_(owner.cell), kept_(vm::make_fibril(code_, {})) {
+  if (box_) box_->retain();
+  give_captures(*kept_, closure);
+  give_globals(*kept_, *owner.vm, *instance(), *cell_);
+  if (!box_) return;
+  kept_bytes_ = static_cast<std::int64_t>(sizeof(Callback) + vm::used_bytes(*kept_));
+  box_->charge(Resource::memory, kept_bytes_);
+}
+
+Callback::~Callback() {
+  vm::destroy(kept_);
+  if (!box_) return;
+  box_->give(Resource::memory, kept_bytes_);
+  box_->drop();
+}
+
+bool Callback::takes(std::span<const types::Type* const> arguments) const {
+  return arguments.size() + 1 == type_->args.size() && std::equal(arguments.begin(), arguments.end(), type_->args.begin());
+}
+
+vm::Fibril* Callback::make_call() {
+  std::lock_guard lock(mutex_);
+  vm::Fibril* child = vm::make_fibril(code_, {});
+  for (std::uint32_t i = 0; i < code_->capture_count; ++i) {
+    const std::uint32_t at = code_->parameter_count + i;
+    give_argument(*child, at, vm::argument_slots(*kept_)[at], instance()->locals[at].type->is_ref);
+  }
+  give_globals(*child, *kept_, *instance(), *cell_);
+  return child;
+}
+
+}  // namespace m31::runtime

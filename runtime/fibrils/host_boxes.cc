@@ -1,0 +1,267 @@
+// Sandboxes as a running fibril sees them: making one, and being asked, at each use, whether one grants it.
+#include <algorithm>
+
+#include "kernel/base/ensure.h"
+#include "runtime/fibrils/callback.h"
+#include "runtime/fibrils/fibril_host.h"
+#include "runtime/node/node.h"
+#include "runtime/sandbox/attenuation.h"
+#include "runtime/sandbox/box.h"
+#include "runtime/sandbox/policy.h"
+#include "runtime/sandbox/tape.h"
+#include "runtime/scheduler/processor.h"
+#include "runtime/scheduler/session_state.h"
+
+namespace m31::runtime {
+
+using vm::HostCall;
+using vm::HostStatus;
+
+namespace {
+
+// The capability that an operation needs; empty: it reaches nothing that its caller does not hold.
+std::string_view capability_of(std::string_view operation) {
+  const std::size_t dot = operation.find('.');
+  const std::string_view driver = operation.substr(0, dot);
+  if (driver == "sandbox" || driver == "jam" || driver == "trace" || driver == "profile") return {};
+  if (driver == "env") return operation.substr(dot + 1);   // a function of the environment
+  return driver == "stored" ? "fs" : driver == "comm" ? "host" : driver;
+}
+
+// Whose last argument says whether in a jail.
+bool starts_program(std::string_view operation) { return operation == "sh.text" || operation == "sh.run" || operation == "sh.start" || operation == "sh.flow"; }
+
+std::vector<std::string> names_in(std::string_view listed) {
+  std::vector<std::string> names;
+  while (!listed.empty()) {
+    const std::size_t comma = listed.find(", ");
+    names.emplace_back(listed.substr(0, comma));
+    listed = comma == listed.npos ? std::string_view() : listed.substr(comma + 2);
+  }
+  return names;
+}
+
+// What an operation is about: the space, path or address that it names first.
+std::string_view subject_of(const HostCall& call, std::string_view operation) {
+  if (call.arg_count == 0) return {};
+  const types::Type* type = call.types[0];
+  if (type->kind == types::TypeKind::string) return vm::text_of(call.args[0]);
+  const int name = operation == "fs.addSpace" ? types::field_index(type, "name") : -1;
+  return name < 0 ? std::string_view() : vm::text_of(vm::field_slot(call.args[0], static_cast<std::uint32_t>(name)));
+}
+
+// `fs.get` of a space that is not known when the program is checked is another operation of the host, and the same of the program.
+std::string_view as_written(std::string_view operation) {
+  if (operation == "print.page") return "print";   // help
+  if (operation.starts_with("fs.") && operation.ends_with("Any")) operation.remove_suffix(3);
+  return operation;
+}
+
+// Who has put a function in the place of that operation counts on seeing all requests, or all changes of files.
+std::string_view bypassed_by(std::string_view operation) {
+  if (operation == "http.send") return "http.req";
+  return operation == "host.append" || operation == "host.mkdir" || operation == "host.remove" ? "host.write" : "";
+}
+
+Box& box_of(const HostCall& call) { return *static_cast<Box*>(vm::as<vm::Handle>(call.args[0])->object); }
+
+}  // namespace
+
+HostStatus FibrilHost::put_box(HostCall& call, std::optional<std::vector<Grant>> granted,
+                               std::span<const std::int64_t, resource_count> limits, Box* around, std::shared_ptr<Tape> tape) {
+  if (around && around->depth() >= Box::depth_max)
+    return call.raise("LimitExceeded", "sandbox: " + std::to_string(Box::depth_max) + " sandboxes stand around this one already");
+  auto* box = new Box(around, std::move(granted), limits, monotonic_ns());
+  if (tape) box->set_tape(std::move(tape));
+  *call.result = vm::make_handle(vm::heap_of(call.fibril), box);
+  if (limits[static_cast<std::size_t>(Resource::wall)] != no_limit) processor_.node().end_in_time(*box);
+  return HostStatus::done;
+}
+
+// Arguments: the names that are granted, the limits, then for each name that is more than a name: itself and its value.
+HostStatus FibrilHost::make_box(HostCall& call) {
+  FibrilRecord& maker = record_of(call.fibril);
+  constexpr std::uint32_t plain_count = 1 + resource_count;
+  ENSURE(call.arg_count >= plain_count && (call.arg_count - plain_count) % 2 == 0, call.arg_count);
+  std::array<std::int64_t, resource_count> limits;
+  for (std::size_t i = 0; i < resource_count; ++i) {
+    limits[i] = static_cast<std::int64_t>(call.args[i + 1]);
+    if (limits[i] < 0 && limits[i] != no_limit) return call.raise("ValueError", "sandbox: a limit is not below zero");
+  }
+  Box* around = maker.box;
+  std::vector<Grant> granted;
+  std::vector<std::string> own;                          // functions of the maker's, who needs no leave to give them
+  std::vector<std::pair<std::string, std::shared_ptr<Callback>>> callbacks;
+  for (std::string& name : names_in(vm::text_of(call.args[0]))) granted.push_back({std::move(name)});
+  for (std::uint32_t i = plain_count; i < call.arg_count; i += 2) {
+    const std::string name(vm::text_of(call.args[i]));
+    const types::Type* type = call.types[i + 1];
+    const vm::Slot value = call.args[i + 1];
+    if (type->kind == types::TypeKind::fn) {
+      const bool is_operation = name == "print";         // the only one that is a name by itself
+      callbacks.emplace_back(is_operation ? name : "env." + name, std::make_shared<Callback>(maker, value, type));
+      if (!is_operation) own.push_back(name);
+      continue;
+    }
+    if (type->kind == types::TypeKind::sandbox) {        // sys.quota(..): it stands around
+      around = static_cast<Box*>(vm::as<vm::Handle>(value)->object);
+      continue;
+    }
+    auto less = Attenuation::read(name, type, vm::read(type, value));
+    if (!less) return call.raise("ValueError", "sandbox: " + less.error());
+    std::ranges::find(granted, name, &Grant::name)->less = std::move(*less);
+  }
+  if (around != maker.box && around->around() != maker.box)
+    return call.raise("Denied", "sandbox: this quota was made in another sandbox");
+  for (const Grant& grant : granted)
+    if (around && std::ranges::find(own, grant.name) == own.end())
+      if (std::string why = around->refusal(grant.name); !why.empty()) return call.raise("Denied", why);
+  const HostStatus status = put_box(call, granted, limits, around, nullptr);
+  if (status != HostStatus::done) return status;
+  auto& box = *static_cast<Box*>(vm::as<vm::Handle>(*call.result)->object);
+  for (auto& [name, callback] : callbacks) keep_callback(maker, box, std::move(name), std::move(callback));
+  return status;
+}
+
+HostStatus FibrilHost::sandbox_operation(HostCall& call, std::string_view name) {
+  FibrilRecord& fibril = record_of(call.fibril);
+  constexpr auto unlimited = [] {
+    std::array<std::int64_t, resource_count> none{};
+    none.fill(no_limit);
+    return none;
+  }();
+  *call.result = 0;
+  if (name == "sandbox.make") return make_box(call);
+  if (name == "sandbox.quota") {
+    std::array<std::int64_t, resource_count> limits;
+    ENSURE(call.arg_count == resource_count, call.arg_count);
+    std::copy_n(reinterpret_cast<const std::int64_t*>(call.args), resource_count, limits.begin());
+    return put_box(call, std::nullopt, limits, fibril.box, nullptr);
+  }
+  if (name == "sandbox.revoke") {
+    box_of(call).revoke();
+    return HostStatus::done;
+  }
+  if (name == "sandbox.on") {
+    Box& box = box_of(call);
+    // Who is inside could take out what stands around it.
+    if (fibril.box && (fibril.box == &box || !box.is_inside(*fibril.box)))
+      return call.raise("Denied", "box.on: only who is around a sandbox changes what it calls");
+    keep_callback(fibril, box, std::string(vm::text_of(call.args[1])), std::make_shared<Callback>(fibril, call.args[2], call.types[2]));
+    return HostStatus::done;
+  }
+  if (name == "sandbox.record") return put_box(call, std::nullopt, unlimited, &box_of(call), std::make_shared<Tape>());
+  if (name == "sandbox.replay") {
+    auto tape = std::make_shared<Tape>(entries_of(vm::read(call.types[0], call.args[0])));
+    return put_box(call, std::nullopt, unlimited, fibril.box, std::move(tape));
+  }
+  if (name == "sandbox.log") {
+    const Tape* tape = box_of(call).tape();
+    if (!tape || !tape->is_recording()) return call.raise("ValueError", "log: this sandbox records nothing: `record(box)` gives one that does");
+    *call.result = vm::build(vm::heap_of(call.fibril), call.result_type, datum_of(tape->entries()));
+    return HostStatus::done;
+  }
+  if (name == "sandbox.enter") {
+    SessionState& session = *fibril.part->session;
+    if (!fibril.is_root) return call.raise("Denied", "only the prompt itself enters a sandbox");
+    session.entering = {hold(box_of(call)), std::string(vm::text_of(call.args[1]))};
+    return HostStatus::done;
+  }
+  if (name == "sandbox.policy") {
+    const Box& box = box_of(call);
+    if (box.has_functions())
+      return call.raise("ValueError", "policy: functions of its maker's stand in this sandbox, and run where they were put in: no data holds them");
+    *call.result = vm::build(vm::heap_of(call.fibril), call.result_type, policy_of(box));
+    return HostStatus::done;
+  }
+  if (name == "sandbox.of") {
+    auto policy = read_policy(call.types[0], vm::read(call.types[0], call.args[0]));
+    if (!policy) return call.raise("ValueError", "sandbox.of: " + policy.error());
+    const std::vector<std::string>& here = fibril.part->session->capabilities;
+    for (const Grant& grant : policy->grants) {
+      if (!fibril.box && !std::ranges::binary_search(here, grant.name)) return call.raise("Denied", "sandbox.of: `" + grant.name + "` is not granted here");
+      if (std::string why = fibril.box ? fibril.box->refusal(grant.name) : std::string(); !why.empty()) return call.raise("Denied", why);
+    }
+    return put_box(call, std::move(policy->grants), policy->limits, fibril.box, nullptr);
+  }
+  return call.raise("Unknown", std::string(name) + ": nobody here serves this operation");
+}
+
+// Asked of each sandbox from the innermost on; the first that has something of its own to do for the operation does it, by the authority
+// of who put that there.
+HostStatus FibrilHost::admit(HostCall& call, std::string_view operation, bool& is_done) {
+  FibrilRecord& fibril = record_of(call.fibril);
+  is_done = true;
+  const std::string_view capability = capability_of(operation);
+  if (capability.empty()) {
+    is_done = false;
+    return HostStatus::done;
+  }
+  // What is kept back goes out before anything is charged, for then the call is done again.
+  const bool is_kept_back = call.result_unused && (operation == "fs.invoke" || operation == "fs.put");
+  if (!is_kept_back && flush_first(call)) return HostStatus::blocked;
+  const std::string_view subject = subject_of(call, operation);
+  const auto charge = [&](Resource resource, std::size_t bytes, const Box* last) {
+    const Box* refusing = fibril.box->take(resource, static_cast<std::int64_t>(bytes), last);
+    return refusing ? end_offender(call, refusing->describe(resource)) : HostStatus::done;
+  };
+  const auto charge_all = [&](const Box* last) {
+    if (operation == "print" || operation == "print.page") return charge(Resource::output, vm::text_of(call.args[0]).size() + 1, last);
+    if (operation == "print.view" || operation == "print.row") {
+      std::string shown;
+      data::encode(call.types[0], vm::read(call.types[0], call.args[0]), shown);
+      return charge(Resource::output, shown.size(), last);
+    }
+    if (capability == "fs" && fibril.box->least(Resource::store) != INT64_MAX) {
+      std::string written;
+      for (std::uint32_t i = 0; i < call.arg_count; ++i) data::encode(call.types[i], vm::read(call.types[i], call.args[i]), written);
+      return charge(Resource::store, written.size(), last);
+    }
+    return HostStatus::done;
+  };
+  for (Box* box = fibril.box; box; box = box->around()) {
+    if (std::shared_ptr<Callback> callback = box->callback(as_written(operation))) {
+      if (box->is_revoked()) return call.raise("Denied", box->refusal(capability));
+      if (const HostStatus charged = charge_all(box); charged != HostStatus::done) return charged;
+      return call_back(call, *callback, as_written(operation));
+    }
+    // Who sees all that is printed would not see this.
+    if (capability == "print" && operation != "print" && box->callback("print"))
+      return call.raise("Denied", "the sandbox /sandbox/" + std::to_string(box->identity()) + " has a `print` of its own, which takes text: print it");
+    if (const std::string_view basic = bypassed_by(operation); !basic.empty() && box->callback(basic))
+      return call.raise("Denied", "the sandbox /sandbox/" + std::to_string(box->identity()) + " has a function in the place of `" + std::string(basic) +
+                                      "`, and none for `" + std::string(operation) + "`");
+    const Attenuation* less = nullptr;
+    if (std::string why = box->own_refusal(capability, &less); !why.empty()) return call.raise("Denied", why);
+    if (less)
+      if (std::string why = less->refusal(operation, subject); !why.empty())
+        return call.raise("Denied", "the sandbox /sandbox/" + std::to_string(box->identity()) + " grants `" + std::string(capability) + "` " + why);
+    if (starts_program(operation) && !call.args[call.arg_count - 1])
+      return call.raise("Denied", "sh: in a sandbox programs run in a jail; `jail: False` is for the session's owner, outside");
+    if (Tape* tape = box->tape()) {
+      if (!tape->is_recording()) return replay_from(call, *tape, operation);
+      if (const HostStatus refused = begin_recording(call, *box, operation); refused != HostStatus::done) return refused;
+    }
+  }
+  if (operation.starts_with("env."))
+    return call.raise("Denied", "`" + std::string(capability) + "` is a function of an environment, and no sandbox around this one has it any more");
+  is_done = false;
+  return charge_all(nullptr);
+}
+
+HostStatus FibrilHost::after_queueing(HostCall& call) {
+  FibrilRecord& fibril = record_of(call.fibril);
+  if (!fibril.box || !fibril.box->exceeded(Resource::memory)) [[likely]] return HostStatus::done;
+  vm::collect(vm::heap_of(call.fibril));
+  processor_.charge_memory(fibril);
+  return fibril.box->exceeded(Resource::memory) ? end_offender(call, fibril.box->memory_message()) : HostStatus::done;
+}
+
+HostStatus FibrilHost::end_offender(HostCall& call, std::string message) {
+  FibrilRecord& fibril = record_of(call.fibril);
+  vm::kill(call.fibril, "LimitExceeded", message);
+  processor_.make_runnable(fibril);              // its next run is its end
+  return HostStatus::blocked;
+}
+
+}  // namespace m31::runtime

@@ -1,0 +1,159 @@
+// Programs of the machine that run on while fibrils speak with them (share/m31/sh.m31), as those fibrils see them: behind a handle.
+#include "kernel/base/ensure.h"
+#include "kernel/vm/lazy_stream.h"
+#include "runtime/drivers/open_program.h"
+#include "runtime/drivers/program_flow.h"
+#include "runtime/drivers/sh_driver.h"
+#include "runtime/drivers/stream_source.h"
+#include "runtime/fibrils/fibril_host.h"
+#include "runtime/fibrils/host_streams.h"
+#include "runtime/node/node.h"
+#include "runtime/sandbox/box.h"
+#include "runtime/scheduler/processor.h"
+#include "runtime/scheduler/session_state.h"
+
+namespace m31::runtime {
+
+using vm::HostCall;
+using vm::HostStatus;
+
+namespace {
+
+OpenProgram& program_of(HostCall& call) { return static_cast<ProgramHold*>(vm::as<vm::Handle>(call.args[0])->object)->program(); }
+
+// The answer to a question that is asked of a program itself.
+Answer answer_to(Processor& processor, FibrilRecord& fibril) {
+  auto pending = processor.open_call(fibril, FibrilState::calling);
+  return [pending](Reply reply) {
+    pending->processor->deliver([pending, reply = std::move(reply)] { pending->processor->on_reply(*pending, reply); });
+  };
+}
+
+}  // namespace
+
+// What the fibril does not use any more is room for the program and for what that gives.
+std::shared_ptr<Box> FibrilHost::box_for_program(HostCall& call) {
+  FibrilRecord& fibril = record_of(call.fibril);
+  if (!fibril.box) return nullptr;
+  if (fibril.box->least(Resource::memory) != INT64_MAX) {
+    vm::collect(vm::heap_of(call.fibril));
+    processor_.charge_memory(fibril);
+  }
+  return hold(*fibril.box);
+}
+
+// args: command, jail. Result: the handle.
+HostStatus FibrilHost::open_program(HostCall& call) {
+  if (flush_first(call)) return HostStatus::blocked;
+  auto& driver = static_cast<ShDriver&>(*processor_.node().driver("sh"));
+  ShCommand command{std::string(vm::text_of(call.args[0])), call.args[1] != 0};
+  std::shared_ptr<Box> box = box_for_program(call);
+  auto pending = processor_.open_call(record_of(call.fibril), FibrilState::calling);
+  driver.open(std::move(command), std::move(box), [pending](std::expected<std::shared_ptr<OpenProgram>, Failure> opened) {
+    pending->processor->deliver([pending, opened = std::move(opened)] {
+      if (!opened) return pending->processor->on_reply(*pending, std::unexpected(opened.error()));
+      auto* hold = new ProgramHold(*opened);
+      FibrilRecord* waiting = pending->processor->close_call(*pending);
+      if (!waiting) return hold->drop();
+      pending->processor->resume(*waiting, vm::make_handle(vm::heap_of(*waiting->vm), hold));
+    });
+  });
+  return HostStatus::blocked;
+}
+
+// args: stream of text, command, jail. Result: a stream.
+HostStatus FibrilHost::flow_through_program(HostCall& call) {
+  if (flush_first(call)) return HostStatus::blocked;
+  words::TextStream* const stream = words::TextStream::behind(call.args[0]);
+  if (!stream) return call.raise("TypeError", "sh: this stream is not one of text");
+  if (!stream->can_use()) return call.raise("ValueError", "this stream was used before: a stream is used once");
+  auto& driver = static_cast<ShDriver&>(*processor_.node().driver("sh"));
+  auto input = std::make_shared<ProgramFlow::Input>(stream->stages(), stream->is_plain_text(), stream->hand_on());
+  ShCommand command{std::string(vm::text_of(call.args[1])), call.args[2] != 0};
+  std::shared_ptr<Box> box = box_for_program(call);
+  auto pending = processor_.open_call(record_of(call.fibril), FibrilState::calling);
+  driver.open(std::move(command), std::move(box),
+              [pending, input](std::expected<std::shared_ptr<OpenProgram>, Failure> opened) {
+    if (opened) (*opened)->collect_errors();
+    pending->processor->deliver([pending, input, opened = std::move(opened)] {
+      if (!opened) return pending->processor->on_reply(*pending, std::unexpected(opened.error()));
+      FibrilRecord* waiting = pending->processor->close_call(*pending);
+      if (!waiting) return (*opened)->end();
+      auto* flow = new ProgramFlow(*opened, std::move(*input), make_wake, refusal_to_read);
+      vm::Fibril& reader = *waiting->vm;
+      pending->processor->resume(*waiting, vm::make_stream_over(vm::heap_of(reader), vm::pending_args(reader)[0], flow));
+    });
+  });
+  return HostStatus::blocked;
+}
+
+HostStatus FibrilHost::stop_program(HostCall& call) {
+  if (flush_first(call)) return HostStatus::blocked;
+  program_of(call).end();
+  *call.result = 0;
+  return HostStatus::done;
+}
+
+// args: handle, whether of standard error. Result: a stream of what it writes there.
+HostStatus FibrilHost::lines_of_program(HostCall& call) {
+  FlowSource* const source = program_of(call).read_output(call.args[1] != 0, make_wake, refusal_to_read);
+  if (!source) return call.raise("ValueError", "sh: what a program writes can be read once");
+  *call.result = vm::make_handle(vm::heap_of(call.fibril), source);
+  return HostStatus::done;
+}
+
+// args: handle, text. Waits until the program has taken it.
+HostStatus FibrilHost::write_to_program(HostCall& call) {
+  if (flush_first(call)) return HostStatus::blocked;
+  OpenProgram& program = program_of(call);
+  data::Text text{std::string(vm::text_of(call.args[1]))};
+  program.write(std::move(text), answer_to(processor_, record_of(call.fibril)));
+  return HostStatus::blocked;
+}
+
+HostStatus FibrilHost::close_program_input(HostCall& call) {
+  if (flush_first(call)) return HostStatus::blocked;
+  program_of(call).close_input();
+  *call.result = 0;
+  return HostStatus::done;
+}
+
+// Waits until it has ended. Result: its exit status.
+HostStatus FibrilHost::status_of_program(HostCall& call) {
+  program_of(call).await_status(answer_to(processor_, record_of(call.fibril)));
+  return HostStatus::blocked;
+}
+
+// args: handle, then ends of channels, which the caller holds. The program runs on as long as anybody holds one of them.
+HostStatus FibrilHost::keep_program(HostCall& call) {
+  auto* leash = new ProgramHold(static_cast<ProgramHold*>(vm::as<vm::Handle>(call.args[0])->object)->shared());
+  for (std::uint32_t i = 1; i < call.arg_count; ++i) {
+    vm::HostObject* end = vm::as<vm::Handle>(call.args[i])->object;
+    const bool is_sender = call.types[i]->kind == types::TypeKind::sender;
+    Channel& channel = is_sender ? static_cast<SenderEnd*>(end)->channel() : static_cast<ReceiverEnd*>(end)->channel();
+    leash->retain();
+    if (channel.home() == &processor_) {
+      channel.keep_while_held(is_sender, leash);
+    } else {
+      // It moved away since it was made. The end that is held here keeps it alive on the way.
+      end->retain();
+      processor_.hand_leash(channel, is_sender, leash);
+    }
+  }
+  leash->drop();
+  *call.result = 0;
+  return HostStatus::done;
+}
+
+// To wherever the channel lives.
+void Processor::hand_leash(Channel& channel, bool is_sender, vm::HostObject* leash) {
+  auto* home = static_cast<Processor*>(channel.home());
+  home->mailbox().post([home, &channel, is_sender, leash] {
+    if (channel.home() != home) return home->hand_leash(channel, is_sender, leash);
+    channel.keep_while_held(is_sender, leash);
+    if (is_sender) channel.sender_end.drop();
+    else channel.receiver_end.drop();
+  });
+}
+
+}  // namespace m31::runtime

@@ -1,0 +1,119 @@
+// Spawn: a new fibril on this processor, with copies of its arguments and of the globals that its code reads, and
+// two buffered channels between it and its parent.
+#include "kernel/base/ensure.h"
+#include "runtime/channels/packing.h"
+#include "runtime/fibrils/fibril_host.h"
+#include "runtime/fibrils/new_fibril.h"
+#include "runtime/inspect/tracing.h"
+#include "runtime/node/node.h"
+#include "runtime/sandbox/box.h"
+#include "runtime/scheduler/processor.h"
+#include "runtime/scheduler/session_state.h"
+
+#include <cstdio>
+#include <optional>
+#include <string>
+
+namespace m31::runtime {
+
+using vm::HostCall;
+using vm::HostStatus;
+
+namespace {
+
+#ifdef M31_TORMENT
+constexpr std::uint32_t spawn_capacity = 1;
+#else
+constexpr std::uint32_t spawn_capacity = 64;   // messages before a sender to its parent or child has to wait
+#endif
+
+}  // namespace
+
+std::string name_of(const FibrilRecord& fibril) {
+  char id[24];
+  std::snprintf(id, sizeof id, "#%llx", static_cast<unsigned long long>(fibril.id >> 32));
+  return (fibril.instance ? fibril.instance->name : std::string("fibril")) + id;
+}
+
+HostStatus FibrilHost::spawn(HostCall& call, const code::FnCode* code) {
+  const Touch touch;
+  processor_.node().relief().begin();
+  if (flush_first(call)) return HostStatus::blocked;
+  FibrilRecord& parent = record_of(call.fibril);
+  SessionState& session = *parent.part->session;
+
+  // One argument more than the function takes: the sandbox that the child runs in comes first.
+  const bool is_boxed = code && call.arg_count == code->instance->parameter_count + 1;
+  Box* box = is_boxed ? static_cast<Box*>(vm::as<vm::Handle>(call.args[0])->object) : parent.box;
+  if (!is_boxed && box)
+    if (std::string why = box->refusal("sys"); !why.empty()) return call.raise("Denied", why);
+  if (is_boxed) {
+    if (box->is_revoked()) return call.raise("Denied", box->refusal("sys"));
+    if (const Box* over = box->over()) return call.raise(over->end_kind(), over->end_message());
+  }
+  HostStatus asked = HostStatus::done;
+  if (parent.box && ask_to_spawn(call, parent.box, (code ? code : code_of(call.args[0]))->instance->name, asked)) return asked;
+  if (box)
+    if (const Box* refusing = box->take(Resource::fibrils, 1)) {
+      // Who is outside of the box that is full may catch it; who is inside is the offender.
+      if (!parent.box || !parent.box->is_inside(*refusing)) return call.raise("LimitExceeded", refusing->describe(Resource::fibrils));
+      return end_offender(call, refusing->describe(Resource::fibrils));
+    }
+
+  const std::uint64_t number = session.fibrils.fetch_add(1, std::memory_order_relaxed);
+  if (number >= session.fibrils_max) {
+    session.fibrils.fetch_sub(1, std::memory_order_relaxed);
+    if (box) box->give(Resource::fibrils, 1);
+    // Not for the fibril alone, and not to be caught: its whole cell ends.
+    const std::string message = "the limit of " + std::to_string(session.fibrils_max) + " fibrils (--fibrils) was reached: fibril " +
+                                name_of(parent) + " cannot spawn another";
+    processor_.report_trouble(session, {"LimitExceeded", message});
+    return call.raise("LimitExceeded", message);
+  }
+
+  const vm::Slot closure = code ? 0 : call.args[0];
+  if (!code) code = code_of(closure);
+  Unborn child(session, box);
+  child.vm = vm::make_fibril(code, {});
+  {
+    std::optional<Apart> apart;                  // while large values are copied
+    if (vm::used_bytes(call.fibril) > large_heap_bytes) apart.emplace(parent, false);   // perhaps there are none
+    std::uint32_t at = 0;
+    for (std::uint32_t i = closure || is_boxed ? 1 : 0; i < call.arg_count; ++i, ++at)
+      give_argument(*child.vm, at, call.args[i], call.types[i]->is_ref);
+    if (closure) give_captures(*child.vm, closure);
+    give_globals(*child.vm, call.fibril, *code->instance, *parent.cell);
+  }
+  Channel* const in = processor_.make_channel(spawn_capacity, code->instance->in && code->instance->in->is_ref);
+  Channel* const out = processor_.make_channel(spawn_capacity, code->instance->out && code->instance->out->is_ref);
+  const vm::Slot ends = pair_of_handles(vm::heap_of(call.fibril), *in, *out);   // the last that may lack memory
+
+  FibrilRecord& fibril = *processor_.make_record(child.born(), session, parent.cell, child_id(parent.id, parent.spawned++));
+  fibril.instance = code->instance;
+  fibril.is_unwatched = call.result_unused;
+  if (processor_.node().slow_functions().contains(code->instance)) {
+    fibril.is_slow = true;
+    fibril.long_steps = FibrilRecord::long_steps_expected;
+  }
+  fibril.parent = parent.id;
+  if (parent.extra_) [[unlikely]] hand_down_tracing(parent, fibril);
+  if (box) {
+    processor_.put_in(fibril, *box);
+    if (std::string track = track_in(box, &parent); !track.empty()) fibril.extra().track = std::move(track);
+  }
+  processor_.begin_log(fibril);
+  if (processor_.traces_) processor_.trace(fibril, "spawned by", &parent);
+  fibril.in = in;
+  fibril.out = out;
+  if (box) {
+    fibril.in->charge_to(*box, false);
+    fibril.out->charge_to(*box, false);
+  }
+  fibril.in->receiver_end.retain();
+  fibril.out->sender_end.retain();
+  *call.result = ends;
+  processor_.requeue(fibril);
+  return HostStatus::done;
+}
+
+}  // namespace m31::runtime

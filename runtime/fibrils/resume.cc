@@ -1,0 +1,108 @@
+// A fibril's wait has ended: what it waited for becomes the outcome of its host call, and it can run again. The one
+// way back for every wait, so that what fibrils are told can be logged in one place.
+#include "kernel/vm/raise.h"
+#include "runtime/channels/packing.h"
+#include "runtime/fault_injection/replay.h"
+#include "runtime/fibrils/unreceived.h"
+#include "runtime/scheduler/processor.h"
+
+namespace m31::runtime {
+
+namespace {
+ReplayLog* log_of(FibrilRecord& fibril) { return fibril.extra_ ? fibril.extra_->log.get() : nullptr; }
+
+// For the tape of the sandbox around it.
+void note(FibrilRecord& fibril, const types::Type* type, vm::Slot value, bool failed) {
+  if (fibril.extra_ && fibril.extra_->recording) note_outcome(fibril, type, value, failed);
+}
+}  // namespace
+
+void Processor::resume(FibrilRecord& fibril, vm::Slot value) {
+  complete(fibril, value);
+  make_runnable(fibril);
+}
+
+void Processor::complete(FibrilRecord& fibril, vm::Slot value) {
+  note(fibril, vm::pending_type(*fibril.vm), value, false);
+  if (ReplayLog* log = log_of(fibril)) {
+    const bool is_ref = vm::pending_type(*fibril.vm)->is_ref;
+    if (is_ref && value) {
+      vm::Root root(vm::heap_of(*fibril.vm), value);
+      log->record_value(vm::heap_of(*fibril.vm), root.get(), true);
+      value = root.get();
+    } else {
+      log->record_value(vm::heap_of(*fibril.vm), value, is_ref);
+    }
+  }
+  vm::complete(*fibril.vm, value);
+}
+
+void Processor::resume(FibrilRecord& fibril, const data::Datum& value) {
+  resume_with(fibril, [&] { return vm::build(vm::heap_of(*fibril.vm), vm::pending_type(*fibril.vm), value); });
+}
+
+void Processor::resume_select(FibrilRecord& fibril, std::uint32_t arm, vm::Slot message, bool is_ref) {
+  complete_select(fibril, arm, message, is_ref);
+  make_runnable(fibril);
+}
+
+void Processor::complete_select(FibrilRecord& fibril, std::uint32_t arm, vm::Slot message, bool is_ref) {
+  if (ReplayLog* log = log_of(fibril)) {
+    vm::Root root(vm::heap_of(*fibril.vm), is_ref ? message : 0);
+    log->record_select(vm::heap_of(*fibril.vm), arm, message, is_ref);
+    if (is_ref) message = root.get();
+  }
+  vm::complete_select(*fibril.vm, arm, message);
+}
+
+// At the beginning of its leg, so that others run while the message is copied.
+void Processor::open_letter(FibrilRecord& fibril) {
+  const std::unique_ptr<Letter> letter = std::move(fibril.extra_->letter);
+  vm::Slot value = 0;
+  {
+    const Apart apart(fibril);
+    try {
+      value = unpack(vm::heap_of(*fibril.vm), std::exchange(letter->packed, 0), true);
+    } catch (const std::bad_alloc&) {
+      return vm::fail(*fibril.vm, vm::memory_error());
+    }
+  }
+  letter->is_select ? complete_select(fibril, letter->arm, value, true) : complete(fibril, value);
+}
+
+void Processor::resume_error(FibrilRecord& fibril, vm::Slot received) {
+  std::vector<vm::FrameInfo> raised_at;          // by another fibril
+  vm::Slot boxed = open_error(received, raised_at);
+  note(fibril, types::basic(types::TypeKind::any), boxed, true);
+  if (ReplayLog* log = log_of(fibril)) {
+    vm::Root root(vm::heap_of(*fibril.vm), boxed);
+    log->record_error(vm::heap_of(*fibril.vm), boxed);
+    boxed = root.get();
+  }
+  vm::fail(*fibril.vm, boxed, std::move(raised_at));
+  make_runnable(fibril);
+}
+
+void Processor::resume_error(FibrilRecord& fibril, std::string_view kind, std::string_view message, std::int64_t code) {
+  resume_error(fibril, vm::make_error(vm::heap_of(*fibril.vm), kind, message, code));
+}
+
+// The error of another fibril, found in its call by the fibril that has just blocked for it; or a logged one, which
+// needs no second entry.
+void Processor::raise_in(FibrilRecord& fibril, vm::Slot boxed) {
+  if (replayed_error_) {
+    replayed_error_ = false;
+    vm::fail(*fibril.vm, boxed);
+    make_runnable(fibril);
+  } else {
+    resume_error(fibril, boxed);
+  }
+}
+
+// The host call or native word that waited is done again.
+void Processor::resume_again(FibrilRecord& fibril) {
+  vm::retry(*fibril.vm);
+  make_runnable(fibril);
+}
+
+}  // namespace m31::runtime

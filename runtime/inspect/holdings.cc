@@ -1,0 +1,105 @@
+#include "runtime/inspect/holdings.h"
+
+#include "kernel/vm/look.h"
+#include "runtime/scheduler/processor.h"
+#include "runtime/scheduler/session_state.h"
+
+namespace m31::runtime {
+
+namespace {
+
+bool has_role(const vm::HostObject& object, vm::HandleRole role) { return object.role() == static_cast<std::uint8_t>(role); }
+
+}  // namespace
+
+Channel* channel_behind(vm::HostObject* object) {
+  if (object->identity() == 0) return nullptr;   // an end that its holder has closed
+  if (has_role(*object, vm::HandleRole::sender)) return &static_cast<SenderEnd*>(object)->channel();
+  if (has_role(*object, vm::HandleRole::receiver)) return &static_cast<ReceiverEnd*>(object)->channel();
+  return nullptr;
+}
+
+ChannelState state_of(const Channel& channel) {
+  return {channel.capacity(), channel.queued(), channel.count_of(true), channel.count_of(false), {}};
+}
+
+void Holdings::keep(Channel& channel) {
+  Held& held = channels[&channel];
+  if (held.watched > 0) return;
+  channel.watch();
+  held.watched = 1;
+}
+
+void Holdings::keep(Box& box) {
+  if (boxes.try_emplace(&box, 0).second) box.retain();
+}
+
+void Holdings::keep_handles(const vm::Fibril& fibril, const Scope& scope) {
+  struct Context {
+    Holdings& holdings;
+    const Scope& scope;
+  } context{*this, scope};
+  vm::visit_handles(
+      fibril,
+      [](void* at, vm::HostObject* object) {
+        auto& [holdings, scope] = *static_cast<Context*>(at);
+        if (Channel* channel = channel_behind(object)) holdings.keep(*channel);
+        if (!has_role(*object, vm::HandleRole::sandbox)) return;
+        auto& box = *static_cast<Box*>(object);
+        if (!scope.box || box.is_inside(*scope.box)) holdings.keep(box);
+      },
+      &context);
+}
+
+Holdings Holdings::found_on(Processor& processor, const Scope& scope) {
+  Holdings found;
+  for (FibrilRecord* fibril = processor.first_of(*scope.session); fibril; fibril = fibril->next) {
+    if (!scope.holds(*fibril)) continue;
+    if (!fibril->is_apart) {                       // what one has that runs meanwhile is not seen
+      if (fibril->state != FibrilState::ending) vm::collect(vm::heap_of(*fibril->vm));
+      found.keep_handles(*fibril->vm, scope);
+    }
+    if (fibril->in) found.keep(*fibril->in);
+    if (fibril->out) found.keep(*fibril->out);
+    const auto note = [&](const Waiter& waiter) {
+      found.keep(*waiter.channel);
+      found.channels[waiter.channel].waiting.push_back((fibril->is_root ? "the program" : name_of(*fibril)) + (waiter.sends ? " to send" : " to receive"));
+    };
+    if (fibril->state == FibrilState::at_channel) note(fibril->waiter);
+    if (fibril->state == FibrilState::selecting)
+      for (const Waiter& arm : fibril->extra_->select->arms) note(arm);
+    for (Box* box = fibril->box; box && (!scope.box || box->is_inside(*scope.box)); box = box->around()) {
+      found.keep(*box);
+      ++found.boxes[box];
+    }
+  }
+  if (scope.session->home == &processor && !scope.box && scope.session->kept)
+    scope.session->kept->each_kept([&](vm::Fibril& fibril) { found.keep_handles(fibril, scope); });
+  return found;
+}
+
+void Holdings::add(Holdings&& others) {
+  for (auto& [channel, held] : others.channels) {
+    Held& all = channels[channel];
+    all.watched += held.watched;
+    all.waiting.insert(all.waiting.end(), held.waiting.begin(), held.waiting.end());
+  }
+  for (auto& [box, fibrils] : others.boxes) {
+    auto [at, is_new] = boxes.try_emplace(box, fibrils);
+    if (is_new) continue;
+    at->second += fibrils;
+    box->drop();
+  }
+  others.channels.clear();
+  others.boxes.clear();
+}
+
+void Holdings::let_go() {
+  for (auto& [channel, held] : channels)
+    for (std::uint32_t i = 0; i < held.watched; ++i) channel->unwatch();
+  for (auto& [box, fibrils] : boxes) box->drop();
+  channels.clear();
+  boxes.clear();
+}
+
+}  // namespace m31::runtime

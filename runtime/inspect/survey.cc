@@ -1,0 +1,16 @@
+#include "runtime/inspect/survey.h"
+
+#include "runtime/node/node.h"
+
+namespace m31::runtime {
+
+std::vector<Processor*> others_with(const SessionState& session, const Processor& asker) {
+  std::vector<Processor*> others;
+  for (std::uint16_t i = 0; i < session.node->processor_count(); ++i) {
+    Processor& each = session.node->processor(i);
+    if (&each != &asker && (each.takes_work() || &each == session.home)) others.push_back(&each);
+  }
+  return others;
+}
+
+}  // namespace m31::runtime

@@ -1,0 +1,190 @@
+#include "runtime/node/node.h"
+
+#include <algorithm>
+#include <cstdio>
+#include <sched.h>
+#include <signal.h>
+
+#include "kernel/base/ensure.h"
+#include "kernel/base/memory.h"
+#include "kernel/vm/work.h"
+#include "runtime/drivers/drivers.h"
+#include "runtime/node/driver_table.h"
+#include "runtime/node/free_memory.h"
+#include "runtime/sandbox/box.h"
+#include "runtime/scheduler/slabs_ahead.h"
+
+namespace m31::runtime {
+
+namespace {
+constexpr std::size_t failed_drivers_max = 64;   // one that fails on and on is kept as it is
+}
+
+std::shared_ptr<Node> make_node(NodeOptions options) { return std::make_shared<Node>(std::move(options)); }
+
+Node::Node(NodeOptions options) : options_(std::move(options)) {
+  can_order_threads();                           // asking the kernel for it is quick while there is one thread
+  keep_memory_reserve();
+  if (options_.memory_bytes_max > 0) limit_memory(options_.memory_bytes_max);
+  ask_before_memory(has_free_memory);
+  have_slabs_touched_ahead();
+  vm::call_before_long_work([] { this_sitter.expect_long_step(); });
+}
+
+Node::~Node() {
+  stopping_.store(true);
+  for (std::uint16_t i = 0; i < processor_count(); ++i) processors_[i]->wake();
+  for (std::thread& thread : threads_) thread.join();
+  relief_.stop();
+  for (std::uint16_t i = 0; i < processor_count(); ++i)
+    if (const TurnWatch* watch = processors_[i]->watch()) std::fprintf(stderr, "%s\n", watch->report(i).c_str());
+  // Ends that were dropped are still on their way; with them go the channels.
+  for (bool any = true; any;) {
+    any = false;
+    for (std::uint16_t i = 0; i < processor_count(); ++i) {
+      processors_[i]->enter();
+      any = processors_[i]->receive_parcels() || any;
+      processors_[i]->leave();
+    }
+  }
+  io_.stop();
+  drivers_.clear();
+  failed_drivers_.clear();
+}
+
+bool Node::traces(std::string_view category) const {
+  for (const std::string& wanted : options_.trace)
+    if (wanted == category) return true;
+  return false;
+}
+
+Driver* Node::driver(std::string_view name) {
+  std::lock_guard lock(mutex_);
+  const auto found = std::ranges::find(drivers_, name, [](const auto& driver) { return driver->name(); });
+  const bool starts_again = found != drivers_.end() && (*found)->has_failed() && failed_drivers_.size() < failed_drivers_max;
+  if (found != drivers_.end() && !starts_again) return found->get();
+  std::unique_ptr<Driver> made = options_.make_driver ? options_.make_driver(name, *this) : nullptr;
+  if (!made) made = make_driver(name, *this);
+  if (!made) return nullptr;
+  if (starts_again) {
+    failed_drivers_.push_back(std::exchange(*found, std::move(made)));
+    return found->get();
+  }
+  drivers_.push_back(std::move(made));
+  return drivers_.back().get();
+}
+
+Driver* Node::driver_if_made(std::string_view name) {
+  std::lock_guard lock(mutex_);
+  for (auto& driver : drivers_)
+    if (driver->name() == name) return driver.get();
+  return nullptr;
+}
+
+std::shared_ptr<ParseClient> Node::parsers() {
+  if (!parsers_) parsers_ = make_parse_client(io_, options_);
+  return parsers_;
+}
+
+void Node::cancel_calls(std::uint64_t fibril) {
+  std::lock_guard lock(mutex_);
+  for (auto& driver : drivers_) driver->cancel(fibril);
+  for (auto& driver : failed_drivers_) driver->cancel(fibril);
+}
+
+unsigned Node::workers_max() const {
+  unsigned cores = options_.processors;
+  if (cores == 0) {
+    cpu_set_t set;
+    CPU_ZERO(&set);
+    cores = sched_getaffinity(0, sizeof set, &set) == 0 ? static_cast<unsigned>(CPU_COUNT(&set)) : 1;
+  }
+  // The thread in eval is one of them.
+  return cores > processors_max / 2 ? processors_max / 2 : cores - 1;
+}
+
+Processor* Node::add_processor(Lane lane) {
+  const std::uint16_t index = count_.load(std::memory_order_relaxed);
+  if (index == processors_max) return nullptr;
+  processors_[index] = std::make_unique<Processor>(*this, index, lane);
+  count_.store(static_cast<std::uint16_t>(index + 1), std::memory_order_release);
+  return processors_[index].get();
+}
+
+Processor* Node::claim_processor() {
+  std::lock_guard lock(mutex_);
+  if (unclaimed_.empty()) return add_processor(Lane::session);
+  Processor* processor = unclaimed_.back();
+  unclaimed_.pop_back();
+  return processor;
+}
+
+void Node::give_back(Processor& processor) {
+  std::lock_guard lock(mutex_);
+  unclaimed_.push_back(&processor);
+}
+
+void Node::end_box(Box& box, std::string kind, std::string message) {
+  box.end(std::move(kind), std::move(message));
+  for (std::uint16_t i = 0; i < processor_count(); ++i)
+    processors_[i]->mailbox().post([processor = processors_[i].get(), held = hold(box)] { processor->kill_in(*held); });
+}
+
+void Node::end_in_time(Box& box) {
+  const std::uint64_t now_ns = monotonic_ns(), end_ns = box.own_wall_end_ns();
+  const auto wait = std::chrono::ceil<std::chrono::milliseconds>(std::chrono::nanoseconds(end_ns > now_ns ? end_ns - now_ns : 0));
+  io_.after(wait, [this, held = hold(box)] { end_box(*held, "LimitExceeded", held->describe(Resource::wall)); });
+}
+
+bool Node::others_are_awake(std::uint16_t index) const {
+  if (workers_.load(std::memory_order_relaxed) == 0) return false;
+  for (std::uint16_t i = 0; i < processor_count(); ++i)
+    if (i != index && processors_[i]->is_driven() && !processors_[i]->is_asleep()) return true;
+  return false;
+}
+
+void Node::offer_work(Processor& from) {
+  const unsigned workers = workers_.load(std::memory_order_relaxed);
+  for (std::uint16_t i = 0; workers > 0 && i < processor_count(); ++i) {
+    Processor& processor = *processors_[i];
+    const bool is_for_it = from.lane() == Lane::slow ? processor.lane() == Lane::slow : processor.lane() == Lane::work;
+    if (&processor != &from && is_for_it && processor.is_asleep()) return processor.wake();
+  }
+  if (from.lane() == Lane::slow || all_workers_started_.load(std::memory_order_relaxed)) return;
+  std::lock_guard lock(mutex_);
+  if (!start_worker(Lane::work)) all_workers_started_.store(true);
+}
+
+Processor* Node::worker(Lane lane) {
+  std::lock_guard lock(mutex_);
+  start_worker(lane);
+  const auto& all = lanes_[lane == Lane::slow];
+  return all.empty() ? nullptr : all[next_worker_[lane == Lane::slow]++ % all.size()];
+}
+
+Processor* Node::start_worker(Lane lane) {
+  auto& all = lanes_[lane == Lane::slow];
+  if (all.size() >= (lane == Lane::slow ? std::min<std::size_t>(workers_max() + 1, processors_max / 4) : workers_max())) return nullptr;
+  Processor* worker = add_processor(lane);
+  if (!worker) return nullptr;
+  all.push_back(worker);
+  workers_.fetch_add(1);
+  // Signals are for the thread of the face: a worker is made with all of them blocked.
+  sigset_t blocked, before;
+  sigfillset(&blocked);
+  pthread_sigmask(SIG_SETMASK, &blocked, &before);
+  threads_.emplace_back([this, worker] { serve(*worker); });
+  pthread_sigmask(SIG_SETMASK, &before, nullptr);
+  return worker;
+}
+
+void Node::serve(Processor& processor) {
+  processor.enter();
+  while (!is_stopping()) {
+    processor.turn();
+    processor.rest();
+  }
+  processor.leave();
+}
+
+}  // namespace m31::runtime

@@ -1,0 +1,151 @@
+#include "runtime/sandbox/attenuation.h"
+
+#include <algorithm>
+
+namespace m31::runtime {
+
+namespace {
+
+// What changes nothing. All others of `fs`, `stored` and `host` are writes.
+constexpr std::string_view reads[] = {
+    "fs.count",      "fs.explain",    "fs.get",        "fs.getAny",     "fs.page",       "fs.records",    "fs.search",  "fs.searchAny",
+    "fs.spaces",     "host.env",      "host.exists",   "host.files",    "host.folder",   "host.list",     "host.mtime", "host.read",
+    "host.readBytes", "host.size",
+    "host.sized",    "host.zone",     "stored.entries", "stored.exists", "stored.files",  "stored.list",   "stored.read", "stored.readBytes",
+};
+static_assert(std::ranges::is_sorted(reads));
+
+// Whose first argument names a space.
+constexpr std::string_view of_a_space[] = {"fs.addSpace", "fs.count", "fs.explain", "fs.get", "fs.invoke", "fs.page", "fs.put", "fs.records", "fs.search"};
+static_assert(std::ranges::is_sorted(of_a_space));
+// A file, or a pattern of files, of the store or of this machine.
+constexpr std::string_view of_files[] = {
+    "host.append",   "host.exists",  "host.files",  "host.list",   "host.mkdir",       "host.mtime",     "host.read",
+    "host.readBytes", "host.remove", "host.size",   "host.sized",  "host.write",
+    "stored.exists", "stored.files", "stored.list", "stored.read", "stored.readBytes", "stored.remove",  "stored.write",
+};
+static_assert(std::ranges::is_sorted(of_files));
+
+template <class List>
+bool is_one_of(std::string_view name, const List& list) {
+  return std::ranges::binary_search(list, name);
+}
+
+const data::Datum* field_of(const types::Type* type, const data::Datum& value, std::string_view name) {
+  const int at = types::field_index(type, name);
+  return at < 0 || static_cast<std::size_t>(at) >= value.items.size() ? nullptr : &value.items[static_cast<std::size_t>(at)];
+}
+
+// On this machine a relative path begins elsewhere, `..` behind a link leads elsewhere, and `.*` finds `..`.
+bool is_whole_path(std::string_view operation, std::string_view path) {
+  if (!operation.starts_with("host.")) return true;
+  if (!path.starts_with('/') || (std::string(path) + "/").find("/../") != std::string::npos) return false;
+  const auto pattern = PathPattern::read(path);
+  return pattern && (pattern->is_plain() || !pattern->may_climb());
+}
+
+std::string listed(const std::vector<std::string>& all) {
+  std::string text;
+  for (const std::string& each : all) text += (text.empty() ? "`" : ", `") + each + "`";
+  return text;
+}
+
+}  // namespace
+
+std::expected<std::shared_ptr<const Attenuation>, std::string> Attenuation::read(std::string_view capability, const types::Type* type,
+                                                                                  const data::Datum& limited) {
+  auto made = std::make_shared<Attenuation>();
+  made->is_http_ = capability == "http";
+  if (const data::Datum* writes = field_of(type, limited, "writes")) made->writes_ = writes->integer != 0;
+  const data::Datum* only = field_of(type, limited, "only");
+  std::size_t count = 0;
+  for (std::size_t i = 0; only && i < only->items.size(); ++i) {
+    std::vector<Name>& names = made->only_.emplace_back();
+    for (const data::Datum& each : only->items[i].items) {
+      if (++count > names_max) return std::unexpected("more than " + std::to_string(names_max) + " names are no list to choose from");
+      Name& name = names.emplace_back();
+      name.written = std::string(each.text.view());
+      if (made->is_http_) {
+        auto url = parse_request_url(name.written);
+        if (!url) return std::unexpected("`" + name.written + "` is no address: " + url.error());
+        name.url.push_back(std::move(*url));
+      } else if (name.written.starts_with('/')) {
+        auto pattern = PathPattern::read(name.written);
+        if (!pattern) return std::unexpected("`" + name.written + "` is no pattern of files: " + pattern.error());
+        name.path.push_back(std::move(*pattern));
+      } else if (capability != "fs" || name.written.find('/') != std::string::npos) {
+        return std::unexpected("`" + name.written + "` is no path: write it from `/` on");
+      }
+    }
+  }
+  return made;
+}
+
+std::vector<std::vector<std::string>> Attenuation::only() const {
+  std::vector<std::vector<std::string>> all;
+  for (const std::vector<Name>& names : only_) {
+    all.emplace_back();
+    for (const Name& name : names) all.back().push_back(name.written);
+  }
+  return all;
+}
+
+// Whether all that the pattern may match is allowed by each list. Where that cannot be seen it is not.
+bool Attenuation::names_file(std::string_view pattern, bool is_prefix) const {
+  const std::string path = stored_path(pattern);
+  auto asked = PathPattern::read(path);
+  if (!asked) return false;
+  const auto covers = [&](const Name& name) {
+    if (name.path.empty()) return false;
+    if (!is_prefix && asked->is_plain()) return name.path[0].matches(path);
+    if (!is_prefix && stored_path(name.written) == path) return true;
+    // All below a folder: "/books/**" covers "/books/a*.txt".
+    const std::string whole = stored_path(name.written);
+    if (!whole.ends_with("/**") || whole.find_first_of("*?[{\\") != whole.size() - 2) return false;
+    const std::string_view folder(whole.data(), whole.size() - 2);
+    if (!is_prefix) return std::string_view(asked->prefix()).starts_with(folder);
+    return path.starts_with(folder) || (pattern.ends_with('/') && path + "/" == folder);
+  };
+  return std::ranges::all_of(only_, [&](const std::vector<Name>& names) { return std::ranges::any_of(names, covers); });
+}
+
+bool Attenuation::allows(const Url& url) const {
+  const auto covers = [&](const Name& name) {
+    if (name.url.empty()) return false;
+    const Url& whole = name.url[0];
+    if (whole.host != url.host || whole.port != url.port) return false;
+    if (name.written.find("://") != std::string::npos && whole.scheme != url.scheme) return false;
+    if (whole.path == "/" || whole.path == url.path) return true;
+    const std::string folder = whole.path.ends_with('/') ? whole.path : whole.path + "/";
+    return url.path.starts_with(folder);
+  };
+  return std::ranges::all_of(only_, [&](const std::vector<Name>& names) { return std::ranges::any_of(names, covers); });
+}
+
+std::string Attenuation::refusal(std::string_view operation, std::string_view subject) const {
+  if (is_http_) {
+    if (operation == "http.urls") return {};         // reads a page that is here
+    auto url = parse_request_url(subject);
+    if (!url || allows(*url)) return {};             // what is no address fails by itself
+  } else {
+    if (!writes_ && !is_one_of(operation, reads)) return "for reading only";
+    if (only_.empty()) return {};
+    if (is_one_of(operation, of_a_space)) {
+      const bool fits = std::ranges::all_of(only_, [&](const std::vector<Name>& names) {
+        return std::ranges::any_of(names, [&](const Name& name) { return name.written == subject; });
+      });
+      if (fits) return {};
+    } else if (is_one_of(operation, of_files)) {
+      if (is_whole_path(operation, subject) && names_file(subject, false)) return {};
+    } else if (operation == "stored.entries") {
+      if (names_file(subject, subject.find_first_of("*?[{") == std::string_view::npos)) return {};
+    }
+  }
+  std::vector<std::string> all;
+  for (const std::vector<Name>& names : only_)
+    for (const Name& name : names)
+      if (all.size() < 8) all.push_back(name.written);
+  return "for " + (all.empty() ? "nothing" : listed(all)) + " only" + (subject.empty() ? "" : ", not for `" + std::string(subject.substr(0, 200)) + "`");
+}
+
+}  // namespace m31::runtime

@@ -1,0 +1,50 @@
+// Attenuation: a capability with something taken away: `fs.readonly()`, `fs.only("words")`, `http.only("//gutenberg.org")`.
+//
+// In a program it is a value of the type `Limited` of the capability's module, plain data: it can only take away, for what a sandbox
+// grants is asked of every box around it as well. Read once, when a sandbox is made; immutable then, any thread.
+#pragma once
+
+#include <cstdint>
+#include <expected>
+#include <memory>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "kernel/data/datum.h"
+#include "runtime/concurrency/path_pattern.h"
+#include "runtime/concurrency/url.h"
+
+namespace m31::runtime {
+
+class Attenuation {
+ public:
+  static constexpr std::size_t names_max = 1000;     // in all
+
+  // `limited`: a value of `type`, the Limited of `capability`. The error says which of its names is none.
+  static std::expected<std::shared_ptr<const Attenuation>, std::string> read(std::string_view capability, const types::Type* type,
+                                                                              const data::Datum& limited);
+
+  bool writes() const { return writes_; }
+  std::vector<std::vector<std::string>> only() const;
+
+  // Empty, or why an operation is refused: a clause about what was asked for. `subject`: its first argument, when that is a text: a
+  // space's name, a path or pattern, an address.
+  std::string refusal(std::string_view operation, std::string_view subject) const;
+  // Of a request, and of what it is redirected to.
+  bool allows(const Url& url) const;
+
+ private:
+  struct Name {
+    std::string written;
+    std::vector<PathPattern> path;                   // of files: one
+    std::vector<Url> url;                            // of the web: one
+  };
+  bool names_file(std::string_view pattern, bool is_prefix) const;
+
+  bool is_http_ = false;
+  bool writes_ = true;
+  std::vector<std::vector<Name>> only_;              // of each list one must fit
+};
+
+}  // namespace m31::runtime

@@ -1,0 +1,587 @@
+#include "runtime/scheduler/processor.h"
+
+#include <cstdio>
+#include <new>
+
+#include "kernel/base/ensure.h"
+#include "kernel/vm/raise.h"
+#include "runtime/channels/packing.h"
+#include "runtime/drivers/write_buffer.h"
+#include "runtime/fault_injection/replay.h"
+#include "runtime/inspect/timeline.h"
+#include "runtime/inspect/tracing.h"
+#include "runtime/node/node.h"
+#include "runtime/offload/nucleus_peer.h"
+#include "runtime/sandbox/box.h"
+#include "runtime/scheduler/session_state.h"
+
+namespace m31::runtime {
+
+namespace {
+constexpr std::uint64_t leg_ns = 1'000'000;       // and at most so long, if its steps are large ones
+constexpr unsigned batch_fibrils = 64;           // between two looks at rings, letters and the clock
+constexpr unsigned looks_at_clock_fibrils = 8;   // .. or so many, once they have had the time of a leg
+constexpr std::uint64_t long_hearing_ns = 2'000'000;
+constexpr std::uint64_t long_run_ns = 10'000;    // a fibril that runs this long at a time is worth moving
+constexpr unsigned looks_before_sleep = 400;     // some tens of µs
+constexpr std::size_t heap_bytes_freed_at_once = std::size_t{64} << 10;
+}  // namespace
+
+Letter::~Letter() { discard_packed(packed, true); }
+FibrilExtra::FibrilExtra() = default;
+FibrilExtra::~FibrilExtra() = default;
+
+std::uint64_t child_id(std::uint64_t parent, std::uint32_t number) {
+  // splitmix64's finaliser over both: a re-run of the parent names the same children.
+  std::uint64_t x = parent + 0x9e3779b97f4a7c15u * (std::uint64_t{number} + 1);
+  x = (x ^ (x >> 30)) * 0xbf58476d1ce4e5b9u;
+  x = (x ^ (x >> 27)) * 0x94d049bb133111ebu;
+  x ^= x >> 31;
+  return x ? x : 1;
+}
+
+Processor::Processor(Node& node, std::uint16_t index, Lane lane)
+    : node_(node), index_(index), lane_(lane), traces_(node.traces("fibril")), mailbox_(sleeper_), host_(*this), replay_host_(*this, host_), records_(node.fibril_slabs()), channels_(node.channel_slabs()) {
+  if (node.traces("turns")) watch_ = std::make_unique<TurnWatch>();
+}
+
+// One line for each step in a fibril's life:  fibril: processor 0: work#1f2e spawned by main#03a1
+void Processor::trace(const FibrilRecord& fibril, std::string_view what, const FibrilRecord* other) const {
+  std::string line = "fibril: processor " + std::to_string(index_) + ": " + name_of(fibril) + " " + std::string(what);
+  if (other) line += " " + name_of(*other);
+  std::fprintf(stderr, "%s\n", line.c_str());
+}
+
+Processor::~Processor() {
+  for (auto& road : roads_in_) delete road.load(std::memory_order_relaxed);
+}
+
+// ------------------------------------------------------------------------------------------ driving
+
+void Processor::turn() {
+  called_.store(false, std::memory_order_relaxed);
+  if (seat_.is_wanted()) [[unlikely]] seat_.yield(this_sitter);
+  node_.relief().wake();
+  if (watch_) [[unlikely]] watch_->begin_turn();
+  now_ns_ = monotonic_ns();
+  const std::uint64_t began_ns = now_ns_;
+  if (!mailbox_.empty()) read_letters();
+  receive_parcels();
+  if (!timers_.empty()) run_timers();
+  if (!sweeps_.empty()) [[unlikely]] go_on_sweeping();
+  if (watch_) [[unlikely]] watch_->begin_legs();
+  // One thing alone may have lasted: then others are heard before the fibrils have their legs, but only once.
+  only_heard_ = !only_heard_ && now_ns_ - began_ns > long_hearing_ns;
+  if (!only_heard_) run_batch();
+  if (watch_) [[unlikely]] watch_->end_turn();
+}
+
+void Processor::read_letters() {
+  const std::uint64_t until_ns = now_ns_ + part_ns;
+  do {
+    mailbox_.take()();
+    now_ns_ = monotonic_ns();
+  } while (!mailbox_.empty() && now_ns_ < until_ns);
+}
+
+void Processor::run_batch() {
+  if (!has_runnable()) return;
+  unsigned ran = 0;
+  slice_used_up_ = false;
+  while (ran < batch_fibrils && !slice_used_up_) {
+    if ((turns_are_long_ || ran % looks_at_clock_fibrils == looks_at_clock_fibrils - 1) && monotonic_ns() - now_ns_ > leg_ns) break;
+    FibrilRecord* fibril = queue_.pop(now_ns_);
+    if (!fibril) break;
+    ++ran;
+    if (fibril->is_slow != (lane_ == Lane::slow) && goes_to_its_lane(*fibril)) [[unlikely]] continue;
+    if (fibril->is_heavy) {
+      fibril->is_heavy = false;
+      --heavy_;
+    }
+    if (watch_) [[unlikely]] watch_->begin_leg(fibril->instance);
+    run_one(*fibril);
+    if (watch_) [[unlikely]] watch_->end_leg();
+  }
+  const std::uint64_t before_ns = now_ns_;
+  now_ns_ = monotonic_ns();
+  if (!slice_used_up_) turns_are_long_ = now_ns_ - before_ns > ran * long_run_ns;
+  update_surplus();
+}
+
+bool Processor::is_idle() const {
+  if (has_runnable() || !mailbox_.empty() || !sweeps_.empty() || called_.load(std::memory_order_seq_cst)) return false;
+  if (const std::uint64_t timer_ns = timers_.next_deadline_ns(); timer_ns && timer_ns <= now_ns_) return false;
+  for (std::uint16_t i = 0; i < node_.processor_count(); ++i) {
+    const ParcelRing* road = roads_in_[i].load(std::memory_order_acquire);
+    if (road && !road->empty()) return false;
+  }
+  return true;
+}
+
+void Processor::rest(std::uint64_t deadline_ns_max) {
+  if (!is_idle()) return;
+  update_surplus();
+  if (holds_back_) return;                       // a full ring: its reader is at work, so look again soon
+  if (node_.others_are_awake(index_)) {
+    look_for_work();
+    for (unsigned i = 0; i < looks_before_sleep; ++i) {
+      if (!is_idle()) return;
+      __builtin_ia32_pause();
+    }
+  }
+  std::uint64_t deadline_ns = timers_.next_deadline_ns();
+  if (deadline_ns_max && (!deadline_ns || deadline_ns_max < deadline_ns)) deadline_ns = deadline_ns_max;
+  sleeper_.prepare();
+  if (is_idle() && !node_.is_stopping())
+    sleeper_.sleep(deadline_ns);
+  else
+    sleeper_.cancel();
+}
+
+void Processor::run_timers() {
+  const std::uint64_t due_ns = now_ns_;
+  TurnPart part(now_ns_, part_ns);
+  while (Timer* due = timers_.pop_due(due_ns)) {
+    fire(*static_cast<FibrilRecord*>(due->owner));
+    if (part.is_over()) return;
+  }
+}
+
+void Processor::set_timer(FibrilRecord& fibril, std::uint64_t deadline_ns) {
+  Timer& timer = fibril.extra().timer;
+  timer.owner = &fibril;
+  timers_.add(timer, deadline_ns);
+}
+
+void Processor::fire(FibrilRecord& fibril) {
+  back_from_outside(fibril);
+  if (fibril.state == FibrilState::selecting) {
+    const std::uint16_t arm = fibril.extra().select->timer_arm;
+    leave_select(fibril);
+    resume_select(fibril, arm, 0, false);
+  } else {
+    ENSURE(fibril.state == FibrilState::sleeping, static_cast<std::uint64_t>(fibril.state));
+    resume(fibril, vm::Slot{0});
+  }
+}
+
+// A leg that is shorter than the first question costs no look at the clock.
+bool FibrilHost::is_leg_over() {
+  const std::uint64_t now_ns = monotonic_ns();
+  if (this_sitter.leg_end_ns == 0) this_sitter.leg_end_ns = now_ns + leg_ns;
+  return now_ns > this_sitter.leg_end_ns;
+}
+
+// Its thread may be apart: only what is atomic, or the leg's own, is looked at.
+bool FibrilHost::is_to_end(const vm::Fibril& vm) {
+  const FibrilRecord& fibril = record_of(vm);
+  const SessionState& session = *fibril.part->session;
+  if (session.interrupted.load(std::memory_order_relaxed) || session.wants_dead(fibril)) return true;
+  if (fibril.is_doomed.load(std::memory_order_relaxed)) return true;
+  return fibril.box && (fibril.box->over() || time_of(this_sitter.box_clock) >= this_sitter.box_end_ns);
+}
+
+// ------------------------------------------------------------------------------- life of a fibril
+
+SessionPart& Processor::part_of(SessionState& session) {
+  for (auto& part : parts_)
+    if (part->session == &session) return *part;
+  // That of a session of which nothing is here any more will do.
+  for (auto& part : parts_) {
+    if (part->first || part->outside > 0) continue;
+    part->session = &session;
+    return *part;
+  }
+  parts_.push_back(std::make_unique<SessionPart>());
+  parts_.back()->session = &session;
+  return *parts_.back();
+}
+
+void Processor::forget_session(SessionState& session) {
+  std::erase_if(parts_, [&](const std::unique_ptr<SessionPart>& part) {
+    if (part->session != &session) return false;
+    ENSURE(part->first == nullptr, part->outside);
+    return true;
+  });
+}
+
+void Processor::adopt(FibrilRecord& fibril, SessionState& session) {
+  SessionPart& part = part_of(session);
+  fibril.part = &part;
+  fibril.previous = nullptr;
+  fibril.next = part.first;
+  if (part.first) part.first->previous = &fibril;
+  part.first = &fibril;
+  fibril.waiter.processor = index_;
+}
+
+void Processor::release(FibrilRecord& fibril) {
+  for (Sweep& sweep : sweeps_)
+    if (sweep.next == &fibril) [[unlikely]] sweep.next = fibril.next;
+  if (fibril.next) fibril.next->previous = fibril.previous;
+  (fibril.previous ? fibril.previous->next : fibril.part->first) = fibril.next;
+  fibril.next = fibril.previous = nullptr;
+}
+
+FibrilRecord* Processor::make_record(vm::Fibril* vm, SessionState& session, const Cell* cell, std::uint64_t id) {
+  FibrilRecord* fibril = records_.make();
+  fibril->vm = vm;
+  fibril->cell = cell;
+  fibril->id = id;
+  fibril->waiter.fibril = fibril;
+  vm::set_host_data(*vm, fibril);
+  adopt(*fibril, session);
+  return fibril;
+}
+
+void Processor::make_runnable(FibrilRecord& fibril) {
+  fibril.state = FibrilState::runnable;
+  fibril.since_ns = now_ns_;
+  queue_.push(&fibril);
+}
+
+// It is no sooner due than those that compute: it did, too, or is new.
+void Processor::requeue(FibrilRecord& fibril) {
+  fibril.state = FibrilState::runnable;
+  fibril.since_ns = now_ns_;
+  queue_.push_busy(&fibril);
+}
+
+void Processor::run_one(FibrilRecord& fibril) {
+  SessionState& session = *fibril.part->session;
+  if (session.wants_dead(fibril)) [[unlikely]] {
+    if (!(fibril.is_root && session.trouble)) return die(fibril);   // in trouble the root still has to say why
+  } else if (fibril.is_paused && !vm::is_killed(*fibril.vm)) [[unlikely]] {
+    fibril.state = FibrilState::held;
+    return;
+  }
+  fibril.state = FibrilState::running;
+  fibril.is_doomed.store(false, std::memory_order_relaxed);
+  ++fibril.legs;
+  if (fibril.extra_) {
+    if (fibril.extra_->letter) open_letter(fibril);
+    for (const Followed& each : fibril.extra_->followed) each.timeline->runs(each.lane, monotonic_ns());
+  }
+  const vm::RunStatus status = fibril.box ? run_boxed(fibril) : run_leg(fibril, slice_fuel);
+  if (fibril.extra_)
+    for (const Followed& each : fibril.extra_->followed) each.timeline->stops(each.lane, status, monotonic_ns());
+  switch (status) {
+    case vm::RunStatus::blocked:
+      if (is_tormented && !fibril.is_doomed && dies_here(fibril)) {
+        fibril.is_restarting = true;
+        kill(fibril);
+        break;
+      }
+      ENSURE(fibril.state != FibrilState::running, fibril.id);
+      fibril.since_ns = now_ns_;
+      if (error_to_raise_) raise_in(fibril, std::exchange(error_to_raise_, 0));
+      if (leaving_)
+        send_away(*std::exchange(leaving_, nullptr), *leaving_for_, true);
+      else if (fibril.is_doomed.load(std::memory_order_relaxed)) [[unlikely]] {
+        fibril.is_doomed = false;
+        kill(fibril);
+      }
+      break;
+    case vm::RunStatus::yielded:
+      slice_used_up_ = true;
+      fibril.busy_ns += monotonic_ns() - now_ns_;   // of the few that ran before it in this turn, too
+      fibril.far_calls = 0;
+      if (is_tormented && dies_here(fibril)) {
+        restart(fibril);
+        break;
+      }
+      if (!fibril.is_root) {
+        fibril.is_heavy = true;
+        ++heavy_;
+      }
+      requeue(fibril);
+      break;
+    case vm::RunStatus::done: finish(fibril, false); break;
+    case vm::RunStatus::trapped: finish(fibril, true); break;
+  }
+}
+
+vm::RunStatus Processor::run_leg(FibrilRecord& fibril, std::int64_t fuel) {
+  if (fibril.extra_ && fibril.extra_->profile && fuel == slice_fuel) [[unlikely]] return run_profiled(fibril);
+  this_sitter.leg_end_ns = 0;
+  if constexpr (!is_tormented) {
+    const Apart apart(fibril, false);
+    return vm::run(*fibril.vm, host_, fuel);
+  }
+  if (vm::is_killed(*fibril.vm)) return vm::run(*fibril.vm, host_, 1);   // that it was is no part of what travels
+  vm::Host* host = &host_;
+  if (fibril.extra_ && fibril.extra_->log) host = &replay_host_;
+  return run_elsewhere(fibril, *host, fuel);
+}
+
+bool Processor::is_at_rest(SessionState& session, bool collect_first) {
+  SessionPart& part = part_of(session);
+  if (part.outside > 0 || !queue_.empty() || !mailbox_.empty() || !sweeps_.empty()) return false;
+  if (collect_first)
+    for (FibrilRecord* fibril = part.first; fibril; fibril = fibril->next) vm::collect(vm::heap_of(*fibril->vm));
+  return queue_.empty();
+}
+
+void Processor::answer_probe(Processor& from, SessionState& session, const Parcel& question) {
+  const bool rests = is_at_rest(session, question.value == 1);
+  post(from, {.kind = rests ? ParcelKind::at_rest : ParcelKind::busy, .number = question.number,
+              .subject = &session, .value = sent_, .more = received_});
+}
+
+void Processor::wait_outside(FibrilRecord& fibril, FibrilState state) {
+  fibril.state = state;
+  ++fibril.part->outside;
+}
+
+void Processor::back_from_outside(FibrilRecord& fibril) {
+  --fibril.part->outside;
+}
+
+std::shared_ptr<PendingCall> Processor::open_call(FibrilRecord& fibril, FibrilState state) {
+  wait_outside(fibril, state);
+  auto call = std::make_shared<PendingCall>();
+  call->processor = this;
+  call->fibril = &fibril;
+  fibril.extra().call = call;
+  return call;
+}
+
+FibrilRecord* Processor::close_call(PendingCall& call) {
+  FibrilRecord* fibril = call.fibril;
+  if (!fibril) return nullptr;
+  call.fibril = nullptr;
+  fibril->extra().call.reset();
+  back_from_outside(*fibril);
+  return fibril;
+}
+
+void Processor::on_reply(PendingCall& call, const Reply& reply) {
+  FibrilRecord* fibril = close_call(call);
+  if (!fibril) return;
+  if (reply) return resume(*fibril, *reply);
+  if (reply.error().ends_caller) {
+    vm::kill(*fibril->vm, reply.error().kind, reply.error().message);
+    make_runnable(*fibril);                      // its next run is its end
+  } else {
+    resume_error(*fibril, reply.error().kind, reply.error().message, reply.error().code);
+  }
+}
+
+namespace {
+
+// Who was killed, ended by a limit of its sandbox, or left alone at its channels has made no error that anybody must hear of.
+bool was_ended(const FibrilRecord& fibril) {
+  if (vm::is_killed(*fibril.vm)) return true;
+  const vm::Slot error = vm::error(*fibril.vm);
+  return vm::is_error_kind(error, "Ended") || vm::is_error_kind(error, "Closed") || (fibril.box && vm::is_error_kind(error, "LimitExceeded"));
+}
+
+}  // namespace
+
+// After the last instruction: what is buffered goes out, the result or the error is sent, the ends are dropped.
+void Processor::finish(FibrilRecord& fibril, bool failed) {
+  SessionState& session = *fibril.part->session;
+  if (traces_) trace(fibril, failed ? "failed" : "ended");
+  fibril.failed = failed;
+  if (!session.is_in_trouble.load(std::memory_order_relaxed) && flush_at_end(fibril)) return;   // comes back when the verdict is in
+  const bool is_ended = failed && was_ended(fibril);
+  const bool is_heard = failed && fibril.box && host_.tell_failure(fibril);
+  if (fibril.is_root) {
+    fibril.state = FibrilState::ending;
+    session.root_state = failed ? SessionState::Root::trapped : SessionState::Root::done;
+    return;
+  }
+  tell_parent(fibril, failed, is_heard || is_ended);
+  free_values(fibril);
+  bury(fibril);
+}
+
+// In its turn; nobody looks at them any more.
+void Processor::free_values(FibrilRecord& fibril) {
+  if (vm::used_bytes(*fibril.vm) <= large_heap_bytes) return;
+  fibril.state = FibrilState::ending;
+  const Apart apart(fibril);
+  vm::free_values(*fibril.vm);
+}
+
+void Processor::send_error(FibrilRecord& fibril, vm::Slot error, bool is_heard) {
+  std::uint64_t packed = 0;
+  try {
+    packed = pack_error(fibril, error, is_heard);
+  } catch (const std::bad_alloc&) {
+    packed = pack(vm::heap_of(*fibril.vm), vm::memory_error(), true);
+  }
+  if (!fibril.out || fibril.is_unwatched) return discard_packed(packed, true);   // which tells of it
+  SessionState& session = *fibril.part->session;
+  session.parcels.fetch_add(1, std::memory_order_relaxed);
+  last_word(*fibril.out, packed, true, true, &session);
+}
+
+void Processor::tell_parent(FibrilRecord& fibril, bool failed, bool is_heard) {
+  vm::Heap& heap = vm::heap_of(*fibril.vm);
+  if (fibril.extra_ && fibril.extra_->answers) {
+    const bool is_ref = failed || fibril.extra_->answers->is_ref;
+    std::uint64_t packed = 0;
+    try {
+      packed = failed ? pack_error(fibril, vm::error(*fibril.vm), is_heard) : pack(heap, vm::result(*fibril.vm), is_ref);
+    } catch (const std::bad_alloc&) {
+      return answer(fibril, pack(heap, vm::memory_error(), true), true, true);
+    }
+    return answer(fibril, packed, is_ref, failed);
+  }
+  if (failed) return send_error(fibril, vm::error(*fibril.vm), is_heard);
+  if (!fibril.out) return;
+  Channel& out = *fibril.out;
+  try {
+    tell_result(fibril, out);
+  } catch (const std::bad_alloc&) {
+    send_error(fibril, vm::memory_error(), is_heard);
+  }
+}
+
+void Processor::tell_result(FibrilRecord& fibril, Channel& out) {
+  vm::Heap& heap = vm::heap_of(*fibril.vm);
+  const types::Type* type = fibril.instance->result;
+  if (type->kind == types::TypeKind::none || type->kind == types::TypeKind::never) return;
+  vm::Slot value = vm::result(*fibril.vm);
+  const bool is_boxed = type->kind == types::TypeKind::any || type->kind == types::TypeKind::union_;
+  if (is_boxed && value == 0) return;            // None is not sent
+  // A channel that carries more than the result's type carries boxes.
+  if (fibril.instance->out != type && !is_boxed) value = vm::make_box(heap, type->id, value, type->is_ref);
+  const bool is_reference = out.carries_references();
+  std::uint64_t packed = 0;
+  if (is_large(heap, value, is_reference)) {
+    const Apart apart(fibril);
+    packed = pack(heap, value, true);
+  } else {
+    packed = pack(heap, value, is_reference);
+  }
+  last_word(out, packed, false, is_reference);
+}
+
+void Processor::bury(FibrilRecord& fibril) {
+  SessionState& session = *fibril.part->session;
+  ENSURE(!fibril.waiter.is_linked(), fibril.id);
+  if (fibril.extra_ && fibril.extra_->answers) {
+    vm::Heap& heap = vm::heap_of(*fibril.vm);
+    answer(fibril, pack(heap, vm::make_error(heap, "Killed", "the function in the sandbox's place was ended"), true), true, true);
+  }
+  vm::destroy(fibril.vm);                        // drops every end it held
+  leave_box(fibril);
+  if (fibril.out) fibril.out->sender_end.drop();
+  if (fibril.in) fibril.in->receiver_end.drop();
+  release(fibril);
+  records_.destroy(&fibril);
+  Processor* home = session.home;                // the session may be gone once its last fibril is
+  if (session.fibrils.fetch_sub(1, std::memory_order_acq_rel) == 1 && home != this) home->call();
+}
+
+// The root of a cell is kept: its session reads what it leaves behind.
+void Processor::die(FibrilRecord& fibril) {
+  if (fibril.is_restarting) return restart(fibril);
+  const bool is_unheard = fibril.part->session->wants_dead(fibril);
+  const bool has_why = vm::is_killed(*fibril.vm) || (fibril.box && fibril.box->over());
+  if (has_why && fibril.state != FibrilState::ending && !is_unheard) return make_runnable(fibril);   // it says why
+  // A session ends all its fibrils at once, and freeing a hundred heaps lasts: each is freed when it is the fibril's turn.
+  if (is_unheard && !fibril.is_root && !(fibril.extra_ && fibril.extra_->answers)) {
+    if (fibril.state == FibrilState::runnable)
+      free_values(fibril);
+    else if (vm::used_bytes(*fibril.vm) > heap_bytes_freed_at_once)
+      return make_runnable(fibril);
+  }
+  if (!fibril.is_root) return bury(fibril);
+  SessionState& session = *fibril.part->session;
+  if (session.trouble) {
+    vm::kill(*fibril.vm, session.trouble->kind, session.trouble->message);
+    make_runnable(fibril);
+  } else {
+    fibril.state = FibrilState::ending;
+    session.root_state = SessionState::Root::interrupted;
+  }
+}
+
+void Processor::forget_root(FibrilRecord& fibril) {
+  ENSURE(fibril.is_root && fibril.state == FibrilState::ending, fibril.id);
+  fibril.part->session->fibrils.fetch_sub(1, std::memory_order_acq_rel);
+  leave_box(fibril);
+  release(fibril);
+  records_.destroy(&fibril);
+}
+
+void Processor::kill(FibrilRecord& fibril) {
+  switch (fibril.state) {
+    case FibrilState::running: fibril.is_doomed = true; return;   // it is apart: dies when it waits, or its turn comes
+    case FibrilState::runnable: return;          // dies when its turn comes
+    case FibrilState::held: break;
+    case FibrilState::at_channel:
+      if (fibril.waits_anew) fibril.is_doomed = true;
+      if (fibril.dying != FibrilRecord::Dying::no || !call_back_waiter(fibril)) return;
+      if (fibril.waiter.sends) discard_packed(fibril.waiter.value, fibril.waiter.channel->carries_references());
+      break;
+    case FibrilState::gathering: fibril.dying = FibrilRecord::Dying::waits_for_one; return;
+    case FibrilState::selecting:
+      if (fibril.extra().timer.is_set()) back_from_outside(fibril);
+      leave_select(fibril);
+      break;
+    case FibrilState::sleeping:
+      timers_.cancel(fibril.extra().timer);
+      back_from_outside(fibril);
+      break;
+    case FibrilState::calling:
+    case FibrilState::streaming:
+    case FibrilState::flushing:
+    case FibrilState::ending:
+      if (!fibril.extra_ || !fibril.extra_->call) return;   // a root that has ended already
+      node_.cancel_calls(fibril.id);
+      close_call(*std::shared_ptr<PendingCall>(fibril.extra_->call));
+      break;
+  }
+  die(fibril);
+}
+
+void Processor::end(FibrilRecord& fibril, std::string_view kind, std::string_view message) {
+  if (fibril.state == FibrilState::ending) return;   // it has ended, but for its last writes
+  if (fibril.extra_) fibril.extra_->writes.reset();
+  if (fibril.is_apart) {
+    fibril.extra().ended = std::make_unique<Trouble>(std::string(kind), std::string(message));
+    fibril.is_doomed = true;
+    return;
+  }
+  vm::kill(*fibril.vm, kind, message);
+  kill(fibril);
+}
+
+void Processor::set_paused(FibrilRecord& fibril, bool paused) {
+  fibril.is_paused = paused;
+  if (!paused && fibril.state == FibrilState::held) make_runnable(fibril);
+}
+
+// Who looks at a waiter owns it: the home first.
+bool Processor::call_back_waiter(FibrilRecord& fibril) {
+  Waiter& waiter = fibril.waiter;
+  if (waiter.channel->home() == this && waiter.is_linked()) {
+    waiter.channel->withdraw(waiter);
+    return true;
+  }
+  // It is lent out, or on its way. The withdrawal takes the road that it took.
+  fibril.dying = FibrilRecord::Dying::waits_for_both;
+  post(node_.processor(waiter.lent_to), {.kind = ParcelKind::withdraw, .subject = &waiter});
+  return false;
+}
+
+// One of the two things that such a fibril waits for has come: its waiter, or the word that the withdrawal was seen.
+void Processor::came_back(FibrilRecord& fibril) {
+  if (fibril.dying == FibrilRecord::Dying::waits_for_both) {
+    fibril.dying = FibrilRecord::Dying::waits_for_one;
+    return;
+  }
+  if (std::exchange(fibril.waits_anew, false)) {
+    if (fibril.is_doomed) return finish_wait(fibril.waiter);   // killed meanwhile: comes here again
+    fibril.dying = FibrilRecord::Dying::no;
+    return fibril.waiter.outcome == WaitOutcome::withdrawn ? resume_again(fibril) : finish_wait(fibril.waiter);
+  }
+  fibril.dying = FibrilRecord::Dying::no;
+  die(fibril);
+}
+
+}  // namespace m31::runtime

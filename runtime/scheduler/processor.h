@@ -1,0 +1,277 @@
+// Processor: one strand of real time: a run queue, the fibrils on it, the channels that have their home
+// here, timers, and rings to the other processors of the node. Nothing mutable is shared between two.
+//
+// A processor is driven by one thread at a time: a session's by the thread in Session::eval (so that
+// `1 + 2` starts none), a worker by its own. All member functions are for that thread, but for `mailbox`,
+// `wake` and what says otherwise.
+//
+//   drive:  letters and parcels → timers → a batch of fibrils → again; nothing left → idle
+//   idle:   look around for a moment, ask others for work, else sleep until woken or a timer is due
+//
+// Code by theme: processor.cc (driving, life and death of fibrils), processor_channels.cc (what channels'
+// steps mean here), processor_parcels.cc (what others say), balance.cc (sharing work),
+// resume.cc, flush.cc, sweep.cc, processor_boxes.cc, tracing.cc, torment_legs.cc.
+#pragma once
+
+#include <array>
+#include <atomic>
+#include <cstdint>
+#include <deque>
+#include <memory>
+#include <new>
+#include <vector>
+
+#include "kernel/vm/raise.h"
+#include "runtime/channels/channel.h"
+#include "runtime/channels/parcel.h"
+#include "runtime/concurrency/mailbox.h"
+#include "runtime/concurrency/pool.h"
+#include "runtime/concurrency/sleeper.h"
+#include "runtime/concurrency/timer_heap.h"
+#include "runtime/concurrency/turn_part.h"
+#include "runtime/drivers/driver.h"
+#include "runtime/fault_injection/replay_host.h"
+#include "runtime/fibrils/fibril_host.h"
+#include "runtime/fibrils/fibril_record.h"
+#include "runtime/scheduler/run_queue.h"
+#include "runtime/scheduler/seat.h"
+#include "runtime/scheduler/sweep.h"
+#include "runtime/scheduler/turn_watch.h"
+
+namespace m31::runtime {
+
+class Box;
+struct Event;
+class Node;
+class NucleusPeer;
+struct Flow;
+struct Trouble;
+
+inline constexpr std::size_t processors_max = 64;
+inline constexpr std::uint64_t part_ns = 500'000;   // of a turn, for each kind of what has to be heard before the fibrils run
+#ifdef M31_TORMENT
+inline constexpr std::int64_t slice_fuel = 1;
+#else
+inline constexpr std::int64_t slice_fuel = 50'000;   // some 100 µs: the unit of fairness, of sharing and of Ctrl-C
+#endif
+
+// Whose fibrils a processor runs. A session's keeps to its own; workers ask others for fibrils. Those of the slow lane have the fibrils that
+// were apart for long, and run one of them at a time, so that there are never many such legs at once.
+enum class Lane : std::uint8_t { session, work, slow };
+
+class Processor final : public ChannelHome {
+ public:
+  Processor(Node& node, std::uint16_t index, Lane lane);
+  ~Processor();
+
+  // ---- any thread
+  Mailbox& mailbox() { return mailbox_; }
+  void wake() noexcept { sleeper_.wake(); }
+  // Ends the rest that is or begins, so that whoever drives looks around; from a signal handler too.
+  void deliver(Mailbox::Letter letter);          // an answer of a driver; late in torment builds
+  void call() noexcept {
+    called_.store(true, std::memory_order_seq_cst);
+    sleeper_.wake();
+  }
+  bool is_asleep() const { return sleeper_.is_asleep(); }
+  bool has_surplus() const { return surplus_.load(std::memory_order_relaxed); }
+  bool takes_work() const { return lane_ != Lane::session; }
+  Lane lane() const { return lane_; }
+  bool is_driven() const { return seat_.is_taken(); }
+  std::uint16_t index() const { return index_; }
+  Node& node() { return node_; }
+
+  // ---- driving
+  void enter() {                                 // when those who came before have let go of it
+    seat_.take(this_sitter);
+    this_home = this;
+  }
+  void leave() {
+    this_home = nullptr;
+    seat_.leave();
+  }
+  Seat& seat() { return seat_; }
+  void stay_awake() { sleeper_.cancel(); }
+  bool waits_for_driver() const;                 // any thread: nobody drives it, and there is something to do since set_apart
+  // The thread that runs `fibril` goes on without the processor, which is left asleep if there is nothing to do; and is back.
+  void set_apart(FibrilRecord& fibril, clockid_t clock);   // of its thread
+  void rejoined(FibrilRecord& fibril);
+  void turn();                                   // letters, parcels, timers, one batch of fibrils
+  const TurnWatch* watch() const { return watch_.get(); }   // null unless traced
+  bool is_idle() const;                          // nothing to run now
+  bool has_runnable() const { return !queue_.empty() && !(lane_ == Lane::slow && apart_ > 0); }
+  void rest(std::uint64_t deadline_ns_max = 0);  // idle until something may have come
+  std::uint64_t now_ns() const { return now_ns_; }
+
+  // ---- fibrils
+  FibrilRecord* make_record(vm::Fibril* vm, SessionState& session, const Cell* cell, std::uint64_t id);
+  void make_runnable(FibrilRecord& fibril);
+  void requeue(FibrilRecord& fibril);            // behind those that compute
+  // The wait of a fibril has ended (resume.cc).
+  void resume(FibrilRecord& fibril, vm::Slot value);
+  // With what `make` puts into its heap; where there is no memory for that, its wait ends with an error.
+  template <class Make>
+  void resume_with(FibrilRecord& fibril, Make make) {
+    vm::Slot value = 0;
+    try {
+      value = make();
+    } catch (const std::bad_alloc&) {
+      return resume_error(fibril, vm::memory_error());
+    }
+    resume(fibril, value);
+  }
+  void resume(FibrilRecord& fibril, const data::Datum& value);
+  void resume_select(FibrilRecord& fibril, std::uint32_t arm, vm::Slot message, bool is_ref);
+  void resume_error(FibrilRecord& fibril, vm::Slot boxed);
+  void resume_error(FibrilRecord& fibril, std::string_view kind, std::string_view message, std::int64_t code = 0);
+  void resume_again(FibrilRecord& fibril);
+  void bury(FibrilRecord& fibril);               // frees it and what it holds
+  void kill(FibrilRecord& fibril);               // now, or as soon as what it lent out is back
+  // Both begin a pass (sweep.h) that ends in some turn to come.
+  void kill_before(SessionState& session, std::uint32_t generation);
+  void kill_in(Box& box);                        // that is over
+  void begin_in(FibrilRecord& root, Box& box);   // a cell in a sandbox: one whose fibrils are used up ends it
+  // Ends it with an error of that kind, which it cannot catch and who waits for it gets; what it has not flushed is lost.
+  void end(FibrilRecord& fibril, std::string_view kind, std::string_view message);
+  void set_paused(FibrilRecord& fibril, bool paused);
+  void put_in(FibrilRecord& fibril, Box& box);   // REQUIRES: charged with one fibril already
+  SessionPart& part_of(SessionState& session);
+  FibrilRecord* first_of(SessionState& session) { return part_of(session).first; }   // then through `next`
+  void wait_outside(FibrilRecord& fibril, FibrilState state);   // counts it as waiting for the world
+  void back_from_outside(FibrilRecord& fibril);                 // and as back
+  std::shared_ptr<PendingCall> open_call(FibrilRecord& fibril, FibrilState state);
+  FibrilRecord* close_call(PendingCall& call);   // null when nobody waits for it any more
+  void on_reply(PendingCall& call, const Reply& reply);   // of a driver, to the fibril that still waits for it
+  void on_flow(PendingCall& call, vm::HostObject* adopted, std::shared_ptr<Flow> flow);   // likewise: the stream that it opened
+  void answer(FibrilRecord& fibril, std::uint64_t packed, bool is_ref, bool is_error);   // host_callbacks.cc; REQUIRES: it answers
+  void set_timer(FibrilRecord& fibril, std::uint64_t deadline_ns);
+  void forget_root(FibrilRecord& fibril);        // frees the record of a root that has ended; its VM state stays
+  void forget_session(SessionState& session);    // REQUIRES: no fibrils of it here
+
+  void report_trouble(SessionState& session, Trouble trouble);   // to the session's home; ends its cell
+  void say(const FibrilRecord& fibril, Event event);   // to the session's face
+
+  // ---- channels (processor_channels.cc)
+  Channel* make_channel(std::uint32_t capacity, bool carries_references);
+  void dropped(Channel& channel, bool sender) override;
+  void dropped_elsewhere(Channel& channel, bool sender) override;
+  void unwatched(Channel& channel) override;
+  void operate(Waiter& waiter);                  // on the home: does it, or lets it wait
+  void settle(Waiter& waiter, WaitOutcome outcome);
+  void finish_wait(Waiter& waiter);              // on the fibril's processor: outcome is in
+  // `waits`: hears of it whether an error finds a receiver, and is not at rest before.
+  void last_word(Channel& channel, std::uint64_t message, bool is_error, bool is_reference, SessionState* waits = nullptr);
+  void hand_leash(Channel& channel, bool is_sender, vm::HostObject* leash);   // REQUIRES: an end of it is held for the way
+  void leave_for(FibrilRecord& fibril, Processor& to);   // it blocks now, and does its call again there
+  bool gather(FibrilRecord& fibril, Channel& channel);   // of a select; true: it waits, and will ask again
+  void bring(Channel& channel, Processor& to, FibrilRecord& fibril);
+  void gathered(FibrilRecord& fibril);
+  void receive_anew(FibrilRecord& fibril);       // REQUIRES: it waits at channels. Behind others; does nothing if it would send, too
+  bool call_back_waiter(FibrilRecord& fibril);   // REQUIRES: at_channel. False: it is lent out, and came_back() hears of it twice
+  void leave_select(FibrilRecord& fibril, const Waiter* chosen = nullptr);   // takes its arms from their channels
+
+  // ---- other processors
+  bool is_at_rest(SessionState& session, bool collect_first);
+  void answer_probe(Processor& from, SessionState& session, const Parcel& question);
+  void post(Processor& to, Parcel parcel);
+  std::uint64_t sent() const { return sent_; }
+  std::uint64_t received() const { return received_; }
+
+ private:
+  friend class Node;
+  friend class FibrilHost;
+  friend class ReplayHost;
+
+  void complete(FibrilRecord& fibril, vm::Slot value);
+  void complete_select(FibrilRecord& fibril, std::uint32_t arm, vm::Slot message, bool is_ref);
+  void open_letter(FibrilRecord& fibril);
+  void adopt(FibrilRecord& fibril, SessionState& session);
+  void release(FibrilRecord& fibril);
+  void run_batch();
+  void run_one(FibrilRecord& fibril);
+  vm::RunStatus run_boxed(FibrilRecord& fibril);
+  void charge_memory(FibrilRecord& fibril);
+  void forgive_memory(FibrilRecord& fibril);
+  void leave_box(FibrilRecord& fibril);
+  vm::RunStatus run_leg(FibrilRecord& fibril, std::int64_t fuel);
+  vm::RunStatus run_profiled(FibrilRecord& fibril);
+  vm::RunStatus run_elsewhere(FibrilRecord& fibril, vm::Host& host, std::int64_t fuel);
+  void begin_log(FibrilRecord& fibril);
+  void trace(const FibrilRecord& fibril, std::string_view what, const FibrilRecord* other = nullptr) const;
+  bool dies_here(FibrilRecord& fibril);
+  void restart(FibrilRecord& fibril);
+  void finish(FibrilRecord& fibril, bool failed);
+  void free_values(FibrilRecord& fibril);
+  bool flush_at_end(FibrilRecord& fibril);
+  void finish_unflushed(FibrilRecord& fibril, Trouble why);
+  void tell_parent(FibrilRecord& fibril, bool failed, bool is_heard);
+  void send_error(FibrilRecord& fibril, vm::Slot error, bool is_heard);
+  void tell_result(FibrilRecord& fibril, Channel& out);
+  void die(FibrilRecord& fibril);
+  void came_back(FibrilRecord& fibril);
+  void read_letters();
+  void run_timers();
+  void go_on_sweeping();
+  bool receive_parcels();                        // whether there were any
+  void on_parcel(const Parcel& parcel);
+  void fire(FibrilRecord& fibril);
+  void raise_in(FibrilRecord& fibril, vm::Slot boxed);
+  void post_held_back();
+  void tell_withdrawn(Waiter& waiter);
+  void give_work(Processor& to);
+  void take_in(FibrilRecord& fibril, SessionState& session, bool calls_again);
+  void send_away(FibrilRecord& fibril, Processor& to, bool calls_again);
+  void look_for_work();
+  bool goes_to_its_lane(FibrilRecord& fibril);
+  void update_surplus();
+  void dispose(Channel& channel);
+  void wind_up(Channel& channel);
+  void go_on_winding_up(Channel& channel);
+  ParcelRing* road_from(std::uint16_t index);
+
+  Node& node_;
+  const std::uint16_t index_;
+  const Lane lane_;
+  const bool traces_;                            // --trace=fibril
+  Seat seat_{*this};
+  std::atomic<bool> called_{false};
+  Sleeper sleeper_;
+  Mailbox mailbox_;
+  FibrilHost host_;
+  ReplayHost replay_host_;
+  std::unique_ptr<NucleusPeer> peer_;            // torment
+  std::unique_ptr<TurnWatch> watch_;             // --trace=turns
+  std::uint64_t suspensions_ = 0;
+  std::atomic<std::uint64_t> answers_{0};
+  RunQueue queue_;
+  TimerHeap timers_;
+  Pool<FibrilRecord> records_;
+  Pool<Channel> channels_;
+  std::vector<std::unique_ptr<SessionPart>> parts_;
+  std::vector<Sweep> sweeps_;                    // under way
+  std::uint64_t next_channel_ = 1;
+  std::uint64_t now_ns_ = 0;
+  bool only_heard_ = false;                      // in the last turn
+  std::uint64_t sent_ = 0, received_ = 0;
+  bool slice_used_up_ = false;                   // in this turn, by some fibril
+  std::uint32_t heavy_ = 0;                      // movable fibrils in the queue that used up a slice
+  std::uint32_t apart_ = 0;                      // fibrils that run without it
+  bool turns_are_long_ = false;                  // any fibril in the queue is worth moving
+  vm::Slot error_to_raise_ = 0;                  // in the heap of the fibril that has just blocked
+  bool replayed_error_ = false;                  // that one came from its log
+  FibrilRecord* leaving_ = nullptr;              // has just blocked in a call that it will do elsewhere
+  Processor* leaving_for_ = nullptr;
+  std::atomic<std::uint64_t> next_timer_ns_{0};  // when its driver left it; 0: none
+  bool asked_ = false;                           // an `ask` is under way
+  std::uint16_t ask_next_ = 0;
+  std::atomic<bool> surplus_{false};
+
+  std::array<std::atomic<ParcelRing*>, processors_max> roads_in_{};   // made by the sender, owned here
+  std::array<std::unique_ptr<std::deque<Parcel>>, processors_max> held_back_;   // when a ring was full
+  bool holds_back_ = false;
+  std::uint16_t next_road_ = 0;
+};
+
+inline Processor* this_processor() { return static_cast<Processor*>(this_home); }
+
+}  // namespace m31::runtime

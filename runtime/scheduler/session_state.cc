@@ -1,0 +1,134 @@
+#include "runtime/scheduler/session_state.h"
+
+#include <algorithm>
+
+#include "runtime/drivers/stream_source.h"
+#include "runtime/node/node.h"
+#include "runtime/sandbox/box.h"
+#include "runtime/scheduler/processor.h"
+
+namespace m31::runtime {
+
+namespace {
+constexpr std::size_t unheard_max = 10'000;     // events kept while nobody is in eval
+}
+
+void SessionState::emit(Event event) {
+  if (sink) {
+    has_spoken = event.kind != Event::Kind::pause;
+    (*sink)(std::move(event));
+  } else if (lost_errors && event.kind == Event::Kind::lost_error) {
+    lost_errors(std::move(event));
+  } else if (between_cells) {
+    between_cells(std::move(event));
+  } else if (unheard.size() < unheard_max) {
+    unheard.push_back(std::move(event));
+  }
+}
+
+void SessionState::keep_until_end(Box& box) {
+  std::unique_lock lock(boxes_mutex);
+  if (const auto [at, is_new] = boxes.try_emplace(&box); is_new) at->second = hold(box);
+  if (boxes.size() < boxes_looked_at) return;
+  lock.unlock();
+  drop_unheld_boxes();
+  lock.lock();
+  boxes_looked_at = std::max<std::size_t>(16, 2 * boxes.size());
+}
+
+void SessionState::drop_unheld_boxes() {
+  std::vector<std::shared_ptr<Box>> gone;        // dropped when the lock has been left
+  std::lock_guard lock(boxes_mutex);
+  std::erase_if(boxes, [&](auto& each) {
+    if (!each.second->is_held_once()) return false;
+    gone.push_back(std::move(each.second));
+    return true;
+  });
+}
+
+void SessionState::forget_boxes() {
+  for (const auto& [at, box] : boxes) box->forget_callbacks();
+  boxes.clear();
+}
+
+void SessionState::watch(std::shared_ptr<Flow> flow) {
+  std::lock_guard lock(flows_mutex);
+  std::erase_if(flows, [](const std::weak_ptr<Flow>& each) { return each.expired(); });
+  flows.push_back(std::move(flow));
+}
+
+SessionState::Progress SessionState::progress() {
+  std::lock_guard lock(flows_mutex);
+  Progress all;
+  bool is_known = true;
+  for (const std::weak_ptr<Flow>& each : flows) {
+    const std::shared_ptr<Flow> flow = each.lock();
+    if (!flow || !flow->has_begun.load(std::memory_order_relaxed) || flow->has_ended.load(std::memory_order_relaxed)) continue;
+    all.reads_stdin |= flow->from == Flow::From::descriptor && flow->paths[0] == "standard input";
+    const bool is_records = flow->from == Flow::From::space;
+    if (all.flows++ == 0) all.is_records = is_records;
+    if (is_records != all.is_records) continue;
+    all.done += flow->done.load(std::memory_order_relaxed);
+    all.total += flow->total;
+    is_known = is_known && flow->total > 0;
+  }
+  // Line ends that are put between files are counted, too, and so are records that came meanwhile.
+  all.total = is_known ? std::max(all.total, all.done) : 0;
+  return all;
+}
+
+void SessionState::set_trouble(Trouble what) {
+  trouble = std::make_unique<Trouble>(std::move(what));
+  is_in_trouble.store(true, std::memory_order_relaxed);
+}
+
+void SessionState::forget_trouble() {
+  trouble.reset();
+  is_in_trouble.store(false, std::memory_order_relaxed);
+}
+
+void SessionState::fail_all(Trouble what) {
+  if (trouble || root_state != Root::running) return;
+  set_trouble(std::move(what));
+  if (root) home->kill(*root);
+  // A root that can run reads of it at its next turn.
+  if (root && root->state == FibrilState::runnable) vm::kill(*root->vm, trouble->kind, trouble->message);
+  if (root && root->is_apart) home->end(*root, trouble->kind, trouble->message);
+}
+
+void SessionState::stop_all() {
+  const std::uint32_t next = generation.load() + 1;
+  oldest_alive.store(next);
+  if (has_something_out()) {
+    for (std::uint16_t i = 0; i < node->processor_count(); ++i)
+      if (Processor& other = node->processor(i); other.takes_work())
+        home->post(other, {.kind = ParcelKind::stop, .number = next, .subject = this});
+    home->kill_before(*this, next);
+    while (has_something_out()) {
+      home->turn();
+      if (has_something_out()) home->rest(monotonic_ns() + 10'000'000);
+    }
+  }
+  next_trouble.reset();
+}
+
+void Processor::report_trouble(SessionState& session, Trouble trouble) {
+  if (session.home != this) {
+    session.parcels.fetch_add(1, std::memory_order_relaxed);
+    post(*session.home, {.kind = ParcelKind::trouble, .subject = &session,
+                         .value = reinterpret_cast<std::uint64_t>(new Trouble(std::move(trouble)))});
+    return;
+  }
+  if (!session.next_trouble) session.next_trouble = std::make_unique<Trouble>(std::move(trouble));
+}
+
+void Processor::say(const FibrilRecord& fibril, Event event) {
+  SessionState& session = *fibril.part->session;
+  event.cell = fibril.cell->name;
+  if (session.home == this) return session.emit(std::move(event));
+  session.parcels.fetch_add(1, std::memory_order_relaxed);
+  post(*session.home, {.kind = ParcelKind::say, .subject = &session,
+                       .value = reinterpret_cast<std::uint64_t>(new Event(std::move(event)))});
+}
+
+}  // namespace m31::runtime

@@ -1,0 +1,131 @@
+// SessionState: the part of a session that its fibrils know, wherever they run. Atomics are what any
+// processor may touch; the rest belongs to the session's home processor (the thread in eval).
+#pragma once
+
+#include <atomic>
+#include <cstdint>
+#include <deque>
+#include <functional>
+#include <memory>
+#include <mutex>
+#include <string>
+#include <string_view>
+#include <unordered_map>
+#include <vector>
+
+#include "runtime/fibrils/fibril_record.h"
+#include "runtime/fibrils/told_warnings.h"
+#include "runtime/fibrils/unreceived.h"
+#include "runtime/liveness/quiescence.h"
+#include "runtime/liveness/reclaim.h"
+#include "runtime/session.h"
+
+namespace m31::runtime {
+
+class CodeSource;
+class Node;
+struct Flow;
+
+struct Cell {
+  std::uint32_t generation = 0;
+  std::string name;                              // that eval was given
+  std::unordered_map<std::string, const types::Type*> global_types;   // of the names that it reads or defines
+};
+
+// Why a session as a whole is ended: a limit, a deadlock.
+struct Trouble {
+  std::string kind, message;
+};
+
+inline constexpr std::string_view exit_trouble = "Exit";   // shell.exit: message is the status; never shown
+
+// What a session keeps beside its fibrils: the roots that have ended, for the globals in their heaps.
+class KeptRoots {
+ public:
+  virtual void each_kept(const std::function<void(vm::Fibril&)>& visit) = 0;   // on the home
+
+ protected:
+  ~KeptRoots() = default;
+};
+
+struct SessionState {
+  Node* node = nullptr;
+  Processor* home = nullptr;
+  std::uint64_t incarnation_high = 0, incarnation_low = 0;   // of fibril ids: random, for tokens
+  std::size_t fibrils_max = 0;
+  std::vector<std::string> capabilities;         // of the session itself; sorted
+  int stdin_fd = 0;
+  std::vector<std::string> arguments;            // sys.args()
+  // Each call of `ask` holds a copy while it waits for its answer.
+  const std::shared_ptr<const bool> question_token = std::make_shared<const bool>();
+
+  std::atomic<std::uint64_t> fibrils{0};
+  std::atomic<std::uint32_t> oldest_alive{0};    // fibrils of cells before this generation are to end
+  std::atomic<std::uint32_t> generation{0};      // of the cell that runs or ran last
+  std::atomic<bool> interrupted{false};
+  std::atomic<std::uint64_t> parcels{0};         // output and troubles on their way home
+
+  std::mutex stdin_mutex;                        // guards the making of:
+  vm::HostObject* stdin_stream = nullptr;
+
+  std::mutex boxes_mutex;                        // guards:
+  std::unordered_map<Box*, std::shared_ptr<Box>> boxes;   // with callbacks, which may hold the box itself
+  std::size_t boxes_looked_at = 16;              // when there are so many, those that nobody else holds go
+  void keep_until_end(Box& box);                 // any thread
+  void drop_unheld_boxes();                      // any thread
+  void forget_boxes();
+
+  ToldWarnings warnings;                         // any thread
+
+  std::mutex flows_mutex;                        // guards:
+  std::vector<std::weak_ptr<Flow>> flows;        // that its fibrils opened, for the progress of what is read
+  void watch(std::shared_ptr<Flow> flow);        // any thread
+  struct Progress {
+    bool reads_stdin = false;
+    std::size_t flows = 0;                       // that are being read now
+    bool is_records = false;                     // what they have, else bytes
+    std::uint64_t done = 0, total = 0;           // total 0: not known
+  };
+  Progress progress();
+
+  // ---- home processor only
+  struct Entered {                               // a sandbox that the prompt is in
+    std::shared_ptr<Box> box;
+    std::string name;                            // as it was written
+  };
+  Entered entering;                              // by the cell that runs
+  enum class Root : std::uint8_t { none, running, done, trapped, unflushed, interrupted } root_state = Root::none;
+  FibrilRecord* root = nullptr;
+  std::unique_ptr<Trouble> trouble;              // why this cell is being ended; read on the home alone
+  std::atomic<bool> is_in_trouble{false};        // whether it is, for other processors
+  std::unique_ptr<Trouble> next_trouble;         // reported while some fibril runs; taken between two turns
+  CodeSource* code = nullptr;                    // torment
+  KeptRoots* kept = nullptr;
+  const EventSink* sink = nullptr;               // while eval runs
+  EventSink between_cells;                       // else
+  EventSink lost_errors;                         // of these, in its stead
+  std::deque<Event> unheard;                     // what fibrils said while nobody was in eval
+  std::vector<std::unique_ptr<Cell>> cells;
+  bool has_spoken = false;                       // since the last Event::Kind::pause
+
+  Quiescence quiescence;
+  Reclaim reclaim;
+  std::shared_ptr<UnreceivedErrors> errors;      // of fibrils; any thread may add to it
+
+  // A fibril of ours somewhere, or a parcel that names this session: the last word of the last fibril may come after its end.
+  bool has_something_out() const {
+    return fibrils.load(std::memory_order_acquire) > 0 || parcels.load(std::memory_order_acquire) > 0 || quiescence.is_asking();
+  }
+  void stop_all();                               // ends every fibril of this session, here and elsewhere; on the home, between two turns
+
+  void emit(Event event);
+  void set_trouble(Trouble what);                // on the home
+  void forget_trouble();                         // on the home
+  // On the home: ends every fibril of the running cell; its root says why. The first trouble counts.
+  void fail_all(Trouble trouble);
+  bool wants_dead(const FibrilRecord& fibril) const {
+    return fibril.cell->generation < oldest_alive.load(std::memory_order_relaxed);
+  }
+};
+
+}  // namespace m31::runtime

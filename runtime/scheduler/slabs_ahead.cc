@@ -1,0 +1,42 @@
+#include "runtime/scheduler/slabs_ahead.h"
+
+#include <mutex>
+#include <system_error>
+
+#include "kernel/base/slab.h"
+#include "runtime/concurrency/sleeper.h"
+#include "runtime/io/blocking_pool.h"
+
+namespace m31::runtime {
+
+namespace {
+
+Sleeper& toucher = *new Sleeper;                 // lives as long as its thread, which never ends
+
+void touch() {
+  for (;;) {
+    while (touch_slab_ahead()) {}
+    toucher.prepare();
+    if (touch_slab_ahead())
+      toucher.cancel();
+    else
+      toucher.sleep(0);
+  }
+}
+
+void call_toucher() {
+  static std::once_flag begun;
+  std::call_once(begun, [] {
+    try {
+      start_quiet_thread(touch).detach();
+    } catch (const std::system_error&) {         // there can be no more threads: whoever takes a slab touches it
+    }
+  });
+  toucher.wake();
+}
+
+}  // namespace
+
+void have_slabs_touched_ahead() { call_for_slabs_with(call_toucher); }
+
+}  // namespace m31::runtime

@@ -1,0 +1,616 @@
+// Session::eval, step by step: check the text → generate code → a root fibril with the globals it reads → drive
+// this session's processor until the root has ended → stop what it left behind (a program) or let it be (a
+// prompt) → tell value or error. Globals live on in the root fibril that last touched them.
+#include "runtime/session.h"
+
+#include <algorithm>
+#include <chrono>
+#include <map>
+#include <mutex>
+#include <new>
+#include <sys/random.h>
+#include <unistd.h>
+#include <unordered_set>
+
+#include "kernel/base/cancel.h"
+#include "kernel/base/ensure.h"
+#include "kernel/code/code.h"
+#include "kernel/syntax/parser.h"
+#include "kernel/types/program.h"
+#include "runtime/fibrils/callback.h"
+#include "runtime/sandbox/box.h"
+#include "kernel/vm/look.h"
+#include "runtime/channels/packing.h"
+#include "runtime/concurrency/progress_text.h"
+#include "runtime/drivers/fs.h"
+#include "runtime/drivers/stored_driver.h"
+#include "runtime/inspect/error_report.h"
+#include "runtime/liveness/deadlock.h"
+#include "runtime/node/node.h"
+#include "runtime/offload/nucleus_peer.h"
+#include "runtime/scheduler/session_state.h"
+#include "runtime/session/module_files.h"
+#include "runtime/session/understudy.h"
+
+namespace m31::runtime {
+
+namespace {
+
+constexpr auto assist_wait_max = std::chrono::seconds(1);
+constexpr std::uint64_t first_progress_ns = 500'000'000, progress_every_ns = 200'000'000;
+constexpr std::uint64_t pause_after_ns = 2'000'000;
+constexpr std::uint64_t rest_heard_for_ns = 50'000'000;
+
+// A root fibril that has ended, kept for the globals in its heap.
+struct Holder {
+  vm::Fibril* vm;
+  explicit Holder(vm::Fibril* fibril) : vm(fibril) {}
+  ~Holder() { vm::destroy(vm); }                 // on the session's processor
+};
+
+// Of what a cell gave, which may take long to read and to show. False: somebody interrupted it.
+template <class Step>
+bool unless_interrupted(const SessionState& session, Step step) {
+  class OfSession final : public Canceller {
+   public:
+    explicit OfSession(const SessionState& of) : of_(of) {}
+    bool is_cancelled(std::size_t) override { return of_.interrupted.load(std::memory_order_relaxed); }
+
+   private:
+    const SessionState& of_;
+  };
+  OfSession by(session);
+  const CancelScope cancels(&by);
+  try {
+    step();
+  } catch (const Cancelled&) {
+    return false;
+  }
+  return true;
+}
+
+// Why a cell fails for which there is too little memory outside of its fibrils.
+Event lacks_memory(std::string_view for_what) {
+  return {.kind = Event::Kind::error, .text = "error: LimitExceeded: there is not enough memory " + std::string(for_what) + "\n", .ok = false};
+}
+
+// `:exit` as the whole cell.
+bool is_exit(std::string_view source) {
+  const auto is_space = [](char c) { return c == ' ' || c == '\n' || c == '\r'; };
+  while (!source.empty() && is_space(source.back())) source.remove_suffix(1);
+  while (!source.empty() && is_space(source.front())) source.remove_prefix(1);
+  return source == ":exit";
+}
+
+struct Global {
+  const types::Type* type = nullptr;
+  std::shared_ptr<Holder> holder;
+};
+
+// Code in the store is for who may use the store; one that cannot be read is none, and the import says so.
+ModuleFiles::ReadStored stored_modules(Node& node, const SessionOptions& options) {
+  if (std::ranges::find(options.capabilities, "fs") == options.capabilities.end()) return nullptr;
+  return [&node](const std::string& path, std::size_t bytes_max) -> std::optional<std::string> {
+    auto text = static_cast<StoredDriver*>(node.driver("stored"))->text_of(path, bytes_max);
+    return text ? std::move(*text) : std::nullopt;
+  };
+}
+
+class SessionImplementation final : public Session, private CodeSource, private KeptRoots {
+ public:
+  SessionImplementation(std::shared_ptr<Node> node, SessionOptions options)
+      : node_(std::move(node)), options_(std::move(options)), module_files_(stored_modules(*node_, options_)) {
+    state_.node = node_.get();
+    state_.code = this;
+    state_.kept = this;
+    state_.home = node_->claim_processor();
+    state_.fibrils_max = node_->options().fibrils_max;
+    state_.stdin_fd = options_.stdin_fd;
+    state_.arguments = options_.arguments;
+    state_.between_cells = options_.between_cells;
+    state_.lost_errors = options_.lost_errors;
+    if (state_.home) state_.errors = std::make_shared<UnreceivedErrors>(*state_.home);
+    std::uint64_t random[2] = {};
+    if (getrandom(random, sizeof random, 0) != sizeof random) random[0] = monotonic_ns();
+    state_.incarnation_high = random[0];
+    state_.incarnation_low = random[1];
+    std::sort(options_.capabilities.begin(), options_.capabilities.end());
+    state_.capabilities = options_.capabilities;
+    seen_environment_ = environment();
+  }
+
+  ~SessionImplementation() override {
+    if (!state_.home) return;
+    understudy_.end();
+    state_.home->enter();
+    state_.stop_all();
+    state_.errors->close();
+    globals_.clear();
+    entered_.clear();
+    state_.entering = {};
+    state_.forget_boxes();
+    if (state_.stdin_stream) state_.stdin_stream->drop();
+    // No fibril of ours will ever flush again.
+    if (Driver* fs = node_->driver_if_made("fs")) static_cast<FsDriver*>(fs)->retire(state_.incarnation_high, state_.incarnation_low);
+    state_.home->forget_session(state_);
+    state_.home->leave();
+    node_->give_back(*state_.home);
+  }
+
+  Outcome eval(std::string name, std::string source, const EventSink& sink, std::string_view cell_id) override;
+
+  void interrupt() noexcept override {
+    state_.interrupted.store(true);
+    if (state_.home) state_.home->call();
+  }
+
+  std::vector<std::string> names() const override {
+    std::lock_guard lock(program_mutex_);
+    return program_.names();
+  }
+  assist::Suggestions complete(std::string_view text, std::uint32_t offset) override;
+  std::optional<std::string> inspect(std::string_view text, std::uint32_t offset, int detail_level) override;
+  std::optional<int> exit_status() const override { return exit_status_; }
+  std::string place() const override {
+    std::string names;
+    for (const SessionState::Entered& each : entered_) names += (names.empty() ? "" : "/") + each.name;
+    return names;
+  }
+  Dumped dump(std::string_view stage, std::string name, std::string source) override;
+
+ private:
+  std::string bundle(std::string_view identity) override;
+  std::string listing(std::string_view name) override;
+  const code::FnCode* find(std::string_view identity) override;
+  void each_kept(const std::function<void(vm::Fibril&)>& visit) override;
+  const code::FnCode* generate(const core::FnInstance* instance);
+  types::Environment environment() override;
+  types::Checked check(const syntax::SourcePtr& text, std::string_view cell_id = {});
+  void see_environment();                        // what is completed is seen from the place that the next cell runs in
+  vm::Fibril* make_root(const types::Checked& checked);
+  void run_root(vm::Fibril* vm, const core::FnInstance* instance, Box* box);
+  bool ask_to_import(const syntax::SourcePtr& text, const EventSink& sink);
+  void drive_root();
+  void hear_the_rest();
+  void tell_progress(std::uint64_t elapsed_ns);
+  void keep_globals(const types::Checked& checked, std::shared_ptr<Holder> holder);
+  void forget_old_values();
+
+  const std::shared_ptr<Node> node_;
+  SessionOptions options_;
+  ModuleFiles module_files_;
+  // Of the program, what is known about it and seen_environment_: other threads complete words, and ask for code in torment builds. Held
+  // while a cell is checked, never while it runs, and never together with code_mutex_.
+  mutable std::timed_mutex program_mutex_;
+  types::Program program_;
+  assist::Assistant assistant_{program_};
+  types::Environment seen_environment_;          // that of the last cell
+  code::Code code_;
+  std::mutex code_mutex_;                        // other processors ask for code in torment builds
+  SessionState state_;
+  std::optional<int> exit_status_;
+  std::vector<SessionState::Entered> entered_;   // the innermost last
+  std::map<std::string, Global, std::less<>> globals_;
+  DeadlockWatch deadlock_watch_;
+  Understudy understudy_{state_};
+};
+
+const code::FnCode* SessionImplementation::generate(const core::FnInstance* instance) {
+  std::lock_guard lock(code_mutex_);
+  return code_.generate(instance);
+}
+
+const code::FnCode* SessionImplementation::find(std::string_view identity) {
+  std::lock_guard lock(code_mutex_);
+  return code_.find(identity);
+}
+
+std::string SessionImplementation::bundle(std::string_view identity) {
+  const code::FnCode* code = find(identity);
+  if (!code) return {};
+  std::lock_guard lock(program_mutex_);
+  return program_.bundle(*code->instance);
+}
+
+void SessionImplementation::each_kept(const std::function<void(vm::Fibril&)>& visit) {
+  std::unordered_set<const Holder*> seen;
+  for (const auto& [symbol, global] : globals_)
+    if (seen.insert(global.holder.get()).second) visit(*global.holder->vm);
+}
+
+std::string SessionImplementation::listing(std::string_view name) {
+  std::vector<const core::FnInstance*> instances;
+  {
+    std::lock_guard lock(program_mutex_);
+    instances = program_.instances_named(name);
+  }
+  std::string all;
+  for (const core::FnInstance* instance : instances) all += code::dump(*generate(instance));
+  return all;
+}
+
+types::Checked SessionImplementation::check(const syntax::SourcePtr& text, std::string_view cell_id) {
+  types::Environment environment = this->environment();
+  environment.cell_id = cell_id;
+  std::lock_guard lock(program_mutex_);
+  seen_environment_ = environment;
+  types::Checked checked = program_.check(text, environment);
+  assistant_.forget();
+  return checked;
+}
+
+void SessionImplementation::see_environment() {
+  types::Environment now = environment();
+  std::lock_guard lock(program_mutex_);
+  seen_environment_ = std::move(now);
+  assistant_.forget();
+}
+
+assist::Suggestions SessionImplementation::complete(std::string_view text, std::uint32_t offset) {
+  std::unique_lock lock(program_mutex_, std::defer_lock);
+  // (By the system's clock, as thread sanitizers do not know of waiting by the steady one.)
+  if (!lock.try_lock_until(std::chrono::system_clock::now() + assist_wait_max)) return {offset, offset, {}};
+  return assistant_.complete(text, offset, seen_environment_);
+}
+
+std::optional<std::string> SessionImplementation::inspect(std::string_view text, std::uint32_t offset, int detail_level) {
+  std::unique_lock lock(program_mutex_, std::defer_lock);
+  if (!lock.try_lock_until(std::chrono::system_clock::now() + assist_wait_max)) return std::nullopt;
+  auto found = assistant_.inspect(text, offset, detail_level, seen_environment_);
+  return found ? std::optional(std::move(found->text)) : std::nullopt;
+}
+
+types::Environment SessionImplementation::environment() {
+  types::Environment environment;
+  environment.at_prompt = options_.interactive;
+  environment.stream_value = options_.stream_value;
+  environment.capabilities = options_.capabilities;
+  if (!entered_.empty()) {
+    const Box& box = *entered_.back().box;
+    environment.sandbox = entered_.back().name;
+    environment.capabilities = box.names_granted();
+    environment.functions = box.functions();
+  }
+  environment.modules = &module_files_;
+  // A program that does not name `fs` opens no store.
+  environment.context = node_.get();
+  environment.load_spaces = [](void* node) {
+    std::vector<types::SpaceShape> shapes;
+    auto* fs = static_cast<FsDriver*>(static_cast<Node*>(node)->driver("fs"));
+    auto spaces = fs->spaces();
+    if (!spaces) return shapes;                  // the first operation says why
+    for (const store::Space& space : *spaces) {
+      types::SpaceShape& shape = shapes.emplace_back();
+      shape.name = space.name;
+      shape.key = space.key.name;
+      shape.key_type = space.key.type;
+      for (const store::Attribute& attribute : space.attributes) {
+        shape.attributes.push_back(attribute.name);
+        shape.attribute_types.push_back(attribute.type);
+      }
+    }
+    return shapes;
+  };
+  return environment;
+}
+
+Outcome SessionImplementation::eval(std::string name, std::string source, const EventSink& sink, std::string_view cell_id) {
+  if (!state_.home) {
+    sink({.kind = Event::Kind::error, .text = "too many sessions on one node"});
+    sink({.kind = Event::Kind::done, .ok = false});
+    return Outcome::failed;
+  }
+  state_.interrupted.store(false);               // from here on one stops this cell, also while it is checked
+  // Whatever the sandbox grants, or has used up, one gets out of it.
+  if (!entered_.empty() && is_exit(source)) {
+    entered_.pop_back();
+    see_environment();
+    sink({.kind = Event::Kind::done});
+    return Outcome::ok;
+  }
+  const auto text = std::make_shared<const syntax::Source>(std::move(name), std::move(source));
+  if (!ask_to_import(text, sink)) {
+    sink({.kind = Event::Kind::done, .ok = false});
+    return state_.interrupted.load() ? Outcome::interrupted : Outcome::failed;
+  }
+  types::Checked checked;
+  try {
+    checked = check(text, cell_id);
+  } catch (const std::bad_alloc&) {
+    sink(lacks_memory("to check this cell"));
+    sink({.kind = Event::Kind::done, .ok = false});
+    return Outcome::failed;
+  }
+  if (!checked.diagnostics.empty())
+    sink({.kind = Event::Kind::diagnostics, .diagnostics = std::move(checked.diagnostics), .ok = checked.ok()});
+  if (!checked.ok()) {
+    sink({.kind = Event::Kind::done, .ok = false});
+    return Outcome::ill_typed;
+  }
+
+  Processor& processor = *state_.home;
+  understudy_.take_stage();
+  processor.enter();
+  state_.sink = &sink;
+  while (!state_.unheard.empty()) {
+    sink(std::move(state_.unheard.front()));
+    state_.unheard.pop_front();
+  }
+  for (std::string_view forgotten : checked.forgotten) globals_.erase(std::string(forgotten));
+  vm::Fibril* made = nullptr;
+  try {
+    made = make_root(checked);
+  } catch (const std::bad_alloc&) {
+    state_.sink = nullptr;
+    processor.leave();
+    understudy_.leave_stage(options_.interactive);
+    sink(lacks_memory("to copy the names that this cell reads"));
+    sink({.kind = Event::Kind::done, .ok = false});
+    return Outcome::failed;
+  }
+  run_root(made, checked.cell, entered_.empty() ? nullptr : entered_.back().box.get());
+  hear_the_rest();
+
+  FibrilRecord& root = *state_.root;
+  const auto ended = state_.root_state;
+  auto holder = std::make_shared<Holder>(root.vm);
+  Outcome outcome = Outcome::ok;
+  Event last;
+  bool has_last = false;
+  if (state_.trouble && state_.trouble->kind == exit_trouble) {
+    exit_status_ = std::stoi(state_.trouble->message);
+    outcome = exit_status_ == 0 ? Outcome::ok : Outcome::failed;
+  } else if (ended == SessionState::Root::done) {
+    const types::Type* type = checked.cell->result;
+    if (type->kind != types::TypeKind::none && type->kind != types::TypeKind::never) {
+      last = {.kind = Event::Kind::value, .type = type};
+      try {
+        if (!unless_interrupted(state_, [&] { last.value = vm::result_datum(*root.vm); })) outcome = Outcome::interrupted;
+        const data::Datum* value = &last.value;
+        if (value->kind == data::DatumKind::boxed && !value->items.empty()) value = &value->items[0];
+        has_last = value->kind != data::DatumKind::none;
+      } catch (const std::bad_alloc&) {
+        last = lacks_memory("to show the value");
+        has_last = true;
+        outcome = Outcome::failed;
+      }
+    }
+  } else if (ended == SessionState::Root::trapped) {
+    ErrorReport report = report_error(headline(vm::error_datum(*root.vm)), vm::trace(*root.vm));
+    last = {.kind = Event::Kind::error, .text = std::move(report.text), .diagnostics = std::move(report.places), .ok = false};
+    has_last = true;
+    outcome = Outcome::failed;
+  } else if (ended == SessionState::Root::unflushed) {
+    last = {.kind = Event::Kind::error, .text = "error: " + state_.trouble->kind + ": " + state_.trouble->message + "\n", .ok = false};
+    has_last = true;
+    outcome = Outcome::failed;
+  } else {
+    outcome = Outcome::interrupted;
+  }
+  processor.forget_root(root);
+  state_.root = nullptr;
+  state_.root_state = SessionState::Root::none;
+  // What a program leaves running ends with it; at a prompt it goes on.
+  const bool has_run_away = state_.trouble && state_.trouble->kind != "Deadlock";
+  if (!options_.interactive || outcome == Outcome::interrupted || has_run_away) state_.stop_all();
+  keep_globals(checked, std::move(holder));
+  if (options_.interactive) state_.errors->tell(state_, monotonic_ns());
+  else state_.errors->tell_all(state_);
+  state_.errors->tell_rest(state_);
+  state_.forget_trouble();
+  if (SessionState::Entered entering = std::exchange(state_.entering, {}); entering.box && outcome == Outcome::ok) {
+    entered_.push_back(std::move(entering));
+    see_environment();
+  }
+  try {
+    if (has_last && !unless_interrupted(state_, [&] { sink(std::move(last)); })) outcome = Outcome::interrupted;
+  } catch (const std::bad_alloc&) {
+    sink(lacks_memory("to show the value"));
+    outcome = Outcome::failed;
+  }
+  state_.sink = nullptr;
+  processor.leave();
+  understudy_.leave_stage(options_.interactive);
+  sink({.kind = Event::Kind::done, .ok = outcome == Outcome::ok});
+  return outcome;
+}
+
+vm::Fibril* SessionImplementation::make_root(const types::Checked& checked) {
+  std::unique_ptr<vm::Fibril, void (*)(vm::Fibril*)> made(vm::make_fibril(generate(checked.cell), {}), &vm::destroy);
+  vm::Fibril* const vm = made.get();
+  auto cell = std::make_unique<Cell>();
+  cell->generation = state_.generation.fetch_add(1) + 1;
+  cell->name = checked.cell->source ? checked.cell->source->name() : std::string();
+  for (const types::GlobalBinding& defined : checked.defined) cell->global_types[std::string(defined.symbol)] = defined.type;
+  for (std::string_view symbol : checked.cell->globals) {
+    auto known = globals_.find(symbol);
+    if (known == globals_.end()) continue;
+    const auto& [type, holder] = known->second;
+    cell->global_types.try_emplace(std::string(symbol), type);   // not before those that it defines
+    const vm::Slot value = vm::get_global(*holder->vm, symbol);
+    vm::set_global(*vm, symbol, type, copy_across(vm::heap_of(*vm), value, type->is_ref));
+  }
+  state_.cells.push_back(std::move(cell));
+  return made.release();
+}
+
+// Those who put an `onImport` into the sandboxes around this cell are asked for each module that it names, before it is read.
+bool SessionImplementation::ask_to_import(const syntax::SourcePtr& text, const EventSink& sink) {
+  std::vector<std::shared_ptr<Callback>> asked;
+  for (Box* box = entered_.empty() ? nullptr : entered_.back().box.get(); box; box = box->around())
+    if (auto callback = box->callback("onImport")) asked.push_back(std::move(callback));
+  if (asked.empty()) return true;
+  const syntax::Parsed parsed = syntax::parse(text);
+  if (!parsed.ok()) return true;                 // the check says why
+  std::vector<std::string> names;
+  const std::function<void(const syntax::Node&)> collect = [&](const syntax::Node& node) {
+    for (const syntax::Node* kid : node.kids) {
+      if (!kid) continue;
+      if (node.is(syntax::Kind::import)) names.emplace_back(kid->text);
+      collect(*kid);
+    }
+  };
+  collect(*parsed.tree->root);
+  bool may = true;
+  for (std::size_t i = 0; may && i < names.size() * asked.size(); ++i) {
+    Callback& callback = *asked[i % asked.size()];
+    understudy_.take_stage();
+    state_.home->enter();
+    state_.sink = &sink;
+    state_.cells.push_back(std::make_unique<Cell>(*callback.cell()));
+    state_.cells.back()->generation = state_.generation.fetch_add(1) + 1;
+    vm::Fibril* vm = callback.make_call();
+    vm::argument_slots(*vm)[0] = vm::make_string(vm::heap_of(*vm), names[i / asked.size()]);
+    run_root(vm, callback.instance(), callback.box());
+    may = state_.root_state == SessionState::Root::done;
+    if (state_.root_state == SessionState::Root::trapped) {
+      ErrorReport report = report_error(headline(vm::error_datum(*vm)), vm::trace(*vm));
+      sink({.kind = Event::Kind::error, .text = std::move(report.text), .diagnostics = std::move(report.places), .ok = false});
+    }
+    state_.home->forget_root(*std::exchange(state_.root, nullptr));
+    state_.root_state = SessionState::Root::none;
+    state_.forget_trouble();
+    vm::destroy(vm);
+    state_.sink = nullptr;
+    state_.home->leave();
+    understudy_.leave_stage(options_.interactive);
+  }
+  return may;
+}
+
+void SessionImplementation::run_root(vm::Fibril* vm, const core::FnInstance* instance, Box* box) {
+  const Cell* cell = state_.cells.back().get();
+  state_.fibrils.fetch_add(1);
+  FibrilRecord* root = state_.home->make_record(vm, state_, cell, child_id(state_.incarnation_low, cell->generation));
+  root->is_root = true;
+  root->instance = instance;
+  if (box) state_.home->begin_in(*root, *box);
+  state_.root = root;
+  state_.root_state = SessionState::Root::running;
+  state_.home->make_runnable(*root);
+  drive_root();
+}
+
+// What fibrils said before they told the root their results may have taken a longer way than those. One that goes on talking is not waited for.
+void SessionImplementation::hear_the_rest() {
+  const std::uint64_t until_ns = monotonic_ns() + rest_heard_for_ns;
+  while (state_.parcels.load(std::memory_order_acquire) > 0 && monotonic_ns() < until_ns) {
+    state_.home->turn();
+    if (state_.parcels.load(std::memory_order_acquire) > 0) state_.home->rest(until_ns);
+  }
+}
+
+void SessionImplementation::drive_root() {
+  Processor& processor = *state_.home;
+  deadlock_watch_.forget();
+  const std::uint64_t began_ns = monotonic_ns();
+  std::uint64_t progress_ns = began_ns + first_progress_ns, pause_ns = 0;
+  while (state_.root_state == SessionState::Root::running) {
+    processor.turn();
+    state_.errors->tell(state_, processor.now_ns());
+    if (processor.now_ns() >= progress_ns) {
+      tell_progress(processor.now_ns() - began_ns);
+      progress_ns = processor.now_ns() + progress_every_ns;
+    }
+    if (state_.root_state != SessionState::Root::running) break;
+    if (state_.next_trouble) state_.fail_all(std::move(*std::exchange(state_.next_trouble, nullptr)));
+    state_.reclaim.look_if_due(processor, state_);
+    if (state_.interrupted.load(std::memory_order_relaxed)) {
+      const std::uint32_t generation = state_.generation.load() + 1;     // of a cell that was only checked at the time, too
+      state_.oldest_alive.store(generation);
+      processor.kill_before(state_, generation);
+    }
+    if (!processor.is_idle()) {
+      deadlock_watch_.forget();
+      continue;
+    }
+    deadlock_watch_.look(processor, state_);
+    if (state_.root_state != SessionState::Root::running) break;
+    std::uint64_t until_ns = progress_ns;
+    for (std::uint64_t look_ns : {deadlock_watch_.next_look_ns(), state_.reclaim.next_look_ns(), state_.errors->next_ns()})
+      if (look_ns && look_ns < until_ns) until_ns = look_ns;
+    if (state_.has_spoken) {                     // soon, but not for each line of those that come one by one from elsewhere
+      if (pause_ns == 0) pause_ns = processor.now_ns() + pause_after_ns;
+      if (processor.now_ns() >= pause_ns) {
+        pause_ns = 0;
+        state_.emit({.kind = Event::Kind::pause});
+      } else {
+        until_ns = std::min(until_ns, pause_ns);
+      }
+    }
+    processor.rest(until_ns);
+  }
+}
+
+// Of what is read, if anything is; else that something goes on.
+void SessionImplementation::tell_progress(std::uint64_t elapsed_ns) {
+  // It would be drawn over what a person types.
+  const SessionState::Progress flows = state_.progress();
+  if (state_.question_token.use_count() > 1 || (flows.reads_stdin && ::isatty(state_.stdin_fd) == 1)) return;
+  if (flows.flows > 0)
+    return state_.emit({.kind = Event::Kind::progress,
+                        .text = progress_text(flows.done, flows.total, flows.is_records, elapsed_ns),
+                        .done = flows.done, .total = flows.total});
+  const std::uint64_t fibrils = state_.fibrils.load();
+  state_.emit({.kind = Event::Kind::progress,
+               .text = std::to_string(elapsed_ns / 1'000'000'000) + " s, " + std::to_string(fibrils) + (fibrils == 1 ? " fibril" : " fibrils")});
+}
+
+void SessionImplementation::keep_globals(const types::Checked& checked, std::shared_ptr<Holder> holder) {
+  for (const types::GlobalBinding& defined : checked.defined) {
+    // A cell that failed may not have come to it. An older value stays if it has the type that the name has now.
+    auto known = globals_.find(defined.symbol);
+    if (vm::global_type(*holder->vm, defined.symbol) == defined.type) globals_[std::string(defined.symbol)] = {defined.type, holder};
+    else if (known != globals_.end() && known->second.type != defined.type) globals_.erase(known);
+  }
+  for (std::string_view symbol : checked.cell->globals)
+    if (auto known = globals_.find(symbol); known != globals_.end()) known->second.holder = holder;
+  if (!options_.interactive) return;
+  if (vm::holds_handles(*holder->vm)) vm::collect(vm::heap_of(*holder->vm));   // ends that the cell does not hold any more
+  forget_old_values();
+}
+
+// What a root has left behind and nobody can name any more must not keep channels open: a result, the old value of a name.
+void SessionImplementation::forget_old_values() {
+  each_kept([this](vm::Fibril& vm) {
+    struct Context {
+      const SessionImplementation& session;
+      const vm::Fibril& vm;
+    } context{*this, vm};
+    const auto keeps = [](void* at, std::string_view symbol) {
+      const auto& [session, kept] = *static_cast<Context*>(at);
+      const auto known = session.globals_.find(symbol);
+      return known != session.globals_.end() && known->second.holder->vm == &kept;
+    };
+    vm::forget_all_but(vm, keeps, &context);
+  });
+}
+
+Session::Dumped SessionImplementation::dump(std::string_view stage, std::string name, std::string source) {
+  const auto text = std::make_shared<const syntax::Source>(std::move(name), std::move(source));
+  if (stage == "tokens") return syntax::dump_tokens(*text);
+  if (stage == "ast") {
+    syntax::Parsed parsed = syntax::parse(text);
+    if (!parsed.ok()) return std::unexpected(std::move(parsed.diagnostics));
+    return syntax::dump(*parsed.tree->root);
+  }
+  types::Checked checked = check(text);
+  if (!checked.ok()) return std::unexpected(std::move(checked.diagnostics));
+  // The cell first, then what it reaches, each once, in the order of first mention.
+  std::vector<const core::FnInstance*> reached = {checked.cell};
+  for (std::size_t i = 0; i < reached.size(); ++i)
+    for (const core::FnInstance* callee : reached[i]->callees)
+      if (std::find(reached.begin(), reached.end(), callee) == reached.end()) reached.push_back(callee);
+  std::string all;
+  for (const core::FnInstance* instance : reached)
+    all += stage == "bytecode" ? code::dump(*generate(instance)) : core::dump(*instance);
+  return all;
+}
+
+}  // namespace
+
+std::unique_ptr<Session> Session::make(std::shared_ptr<Node> node, SessionOptions options) {
+  return std::make_unique<SessionImplementation>(std::move(node), std::move(options));
+}
+
+}  // namespace m31::runtime

@@ -1,0 +1,63 @@
+#include "runtime/session/understudy.h"
+
+#include <algorithm>
+
+#include "runtime/io/blocking_pool.h"
+#include "runtime/scheduler/processor.h"
+#include "runtime/scheduler/session_state.h"
+
+namespace m31::runtime {
+
+bool Understudy::has_work() const { return session_.has_something_out() || session_.errors->has_some(); }
+
+void Understudy::take_stage() {
+  is_wanted_.store(true);
+  session_.home->call();
+  stage_.lock();
+}
+
+void Understudy::leave_stage(bool may_go_on) {
+  is_wanted_.store(false);
+  stage_.unlock();
+  if (thread_.joinable())
+    changed_.notify_one();
+  else if (may_go_on && has_work())
+    thread_ = start_quiet_thread([this] { serve(); });
+}
+
+void Understudy::end() {
+  if (!thread_.joinable()) return;
+  ending_.store(true);
+  take_stage();
+  leave_stage(false);
+  thread_.join();
+}
+
+void Understudy::serve() {
+  std::unique_lock lock(stage_);
+  while (!ending_.load()) {
+    if (is_wanted_.load() || !has_work()) {
+      changed_.wait(lock);
+      continue;
+    }
+    Processor& home = *session_.home;
+    home.enter();
+    while (!is_wanted_.load() && !ending_.load() && has_work()) {
+      home.turn();
+      session_.errors->tell(session_, home.now_ns());
+      if (is_wanted_.load()) break;
+      if (session_.interrupted.exchange(false)) {
+        session_.stop_all();
+        break;
+      }
+      session_.reclaim.look_if_due(home, session_);
+      const std::uint64_t look_ns = session_.reclaim.next_look_ns(), error_ns = session_.errors->next_ns();
+      home.rest(look_ns && error_ns ? std::min(look_ns, error_ns) : std::max(look_ns, error_ns));
+    }
+    home.leave();
+    // The lock is not fair: let the thread that asked have it.
+    if (is_wanted_.load()) changed_.wait(lock);
+  }
+}
+
+}  // namespace m31::runtime
