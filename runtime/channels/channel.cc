@@ -1,7 +1,7 @@
 #include "runtime/channels/channel.h"
 
-#include "runtime/sandbox/box.h"
-#include "runtime/scheduler/seat.h"
+#include "runtime/sandbox/sandbox.h"
+#include "runtime/scheduler/processor_lock.h"
 
 #include "kernel/vm/message.h"
 

@@ -11,7 +11,7 @@
 #include <mutex>
 #include <utility>
 
-#include "runtime/concurrency/sleeper.h"
+#include "runtime/concurrency/event_count.h"
 
 namespace m31::runtime {
 

@@ -3,7 +3,7 @@
 #include <algorithm>
 
 #include "runtime/jail/jail_report.h"
-#include "runtime/sandbox/box.h"
+#include "runtime/sandbox/sandbox.h"
 
 namespace m31::runtime {
 namespace {

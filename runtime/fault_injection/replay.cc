@@ -1,7 +1,7 @@
 #include "runtime/fault_injection/replay.h"
 
 #include "kernel/base/ensure.h"
-#include "runtime/channels/packing.h"
+#include "runtime/channels/message_copy.h"
 
 namespace m31::runtime {
 

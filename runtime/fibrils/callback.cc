@@ -3,7 +3,7 @@
 #include <algorithm>
 
 #include "runtime/fibrils/new_fibril.h"
-#include "runtime/sandbox/box.h"
+#include "runtime/sandbox/sandbox.h"
 #include "runtime/scheduler/session_state.h"
 
 namespace m31::runtime {

@@ -1,7 +1,7 @@
 // FibrilHost: the mantle's side of vm::Host: what a fibril that runs on a processor may ask of the
 // world. Either answered at once, or the fibril is parked and the processor completes it later.
 //
-// Code by theme: host_channels.cc, host_spawn.cc, host_operations.cc, host_boxes.cc, host_callbacks.cc,
+// Code by theme: host_channels.cc, host_spawn.cc, host_operations.cc, host_sandboxes.cc, host_callbacks.cc,
 // host_inspect.cc, host_programs.cc, tracing.cc.
 #pragma once
 
@@ -13,7 +13,7 @@
 #include <vector>
 
 #include "kernel/vm/host.h"
-#include "runtime/sandbox/box.h"
+#include "runtime/sandbox/sandbox.h"
 
 namespace m31::runtime {
 
@@ -60,7 +60,7 @@ class FibrilHost final : public vm::Host {
   // Ends the fibril that goes over a limit of its sandbox, and nobody else; it cannot catch that.
   vm::HostStatus end_offender(vm::HostCall& call, std::string message);
   vm::HostStatus after_queueing(vm::HostCall& call);   // a message: one too large for what is left is the sender's end
-  // ---- host_boxes.cc
+  // ---- host_sandboxes.cc
   vm::HostStatus make_box(vm::HostCall& call);
   vm::HostStatus put_box(vm::HostCall& call, std::optional<std::vector<Grant>> granted,
                          std::span<const std::int64_t, resource_count> limits, Box* around, std::shared_ptr<Tape> tape);

@@ -143,7 +143,7 @@ struct FibrilRecord {
   FibrilState state = FibrilState::runnable;
   std::uint8_t group = 0;              // with whom it shares its turns (run_queue.h)
   static constexpr std::uint8_t long_steps_expected = 8;
-  std::uint8_t long_steps = 0;         // before how many of its next steps its thread leaves the processor to others (seat.h)
+  std::uint8_t long_steps = 0;         // before how many of its next steps its thread leaves the processor to others (processor_lock.h)
   std::uint8_t far_calls = 0;          // at channels of other processors, since it last used up a slice
   bool is_root = false;                // of a cell: stays on its session's processor
   bool is_paused = false;              // runs nothing until it is resumed

@@ -3,7 +3,7 @@
 // at the end of every `try`, and at the fibril's end, by a raise too; a kill loses it. The store knows the tokens it has seen, so
 // a fibril that is started again and flushes the same again changes nothing.
 #include "kernel/vm/raise.h"
-#include "runtime/channels/packing.h"
+#include "runtime/channels/message_copy.h"
 #include "runtime/drivers/fs.h"
 #include "runtime/fibrils/fibril_host.h"
 #include "runtime/node/node.h"

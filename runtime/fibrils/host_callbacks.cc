@@ -4,7 +4,7 @@
 
 #include "kernel/base/ensure.h"
 #include "kernel/vm/raise.h"
-#include "runtime/channels/packing.h"
+#include "runtime/channels/message_copy.h"
 #include "runtime/drivers/fs_call.h"
 #include "runtime/fibrils/fibril_host.h"
 #include "runtime/fibrils/new_fibril.h"

@@ -1,10 +1,10 @@
 // Channels as a running fibril sees them. Both ends on one processor: a copy from heap to heap, no atomic and
 // no system call. Otherwise the fibril's waiter goes to the channel's home and comes back with the outcome.
 #include "kernel/base/ensure.h"
-#include "runtime/channels/packing.h"
+#include "runtime/channels/message_copy.h"
 #include "runtime/fibrils/fibril_host.h"
 #include "runtime/node/node.h"
-#include "runtime/sandbox/box.h"
+#include "runtime/sandbox/sandbox.h"
 #include "runtime/scheduler/processor.h"
 #include "runtime/scheduler/session_state.h"
 

@@ -9,7 +9,7 @@
 #include "runtime/inspect/holdings.h"
 #include "runtime/inspect/survey.h"
 #include "runtime/node/node.h"
-#include "runtime/sandbox/box.h"
+#include "runtime/sandbox/sandbox.h"
 #include "runtime/scheduler/processor.h"
 #include "runtime/scheduler/session_state.h"
 

@@ -17,7 +17,7 @@
 #include "runtime/node/node.h"
 #include "runtime/offload/nucleus_peer.h"
 #include "runtime/sandbox/attenuation.h"
-#include "runtime/sandbox/box.h"
+#include "runtime/sandbox/sandbox.h"
 #include "runtime/scheduler/processor.h"
 #include "runtime/scheduler/session_state.h"
 

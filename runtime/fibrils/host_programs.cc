@@ -8,7 +8,7 @@
 #include "runtime/fibrils/fibril_host.h"
 #include "runtime/fibrils/host_streams.h"
 #include "runtime/node/node.h"
-#include "runtime/sandbox/box.h"
+#include "runtime/sandbox/sandbox.h"
 #include "runtime/scheduler/processor.h"
 #include "runtime/scheduler/session_state.h"
 

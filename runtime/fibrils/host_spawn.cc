@@ -1,12 +1,12 @@
 // Spawn: a new fibril on this processor, with copies of its arguments and of the globals that its code reads, and
 // two buffered channels between it and its parent.
 #include "kernel/base/ensure.h"
-#include "runtime/channels/packing.h"
+#include "runtime/channels/message_copy.h"
 #include "runtime/fibrils/fibril_host.h"
 #include "runtime/fibrils/new_fibril.h"
 #include "runtime/inspect/tracing.h"
 #include "runtime/node/node.h"
-#include "runtime/sandbox/box.h"
+#include "runtime/sandbox/sandbox.h"
 #include "runtime/scheduler/processor.h"
 #include "runtime/scheduler/session_state.h"
 

@@ -1,7 +1,7 @@
 #include "runtime/fibrils/new_fibril.h"
 
-#include "runtime/channels/packing.h"
-#include "runtime/sandbox/box.h"
+#include "runtime/channels/message_copy.h"
+#include "runtime/sandbox/sandbox.h"
 #include "runtime/scheduler/session_state.h"
 
 namespace m31::runtime {

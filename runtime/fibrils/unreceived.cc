@@ -4,7 +4,7 @@
 #include <utility>
 
 #include "kernel/vm/look.h"
-#include "runtime/channels/packing.h"
+#include "runtime/channels/message_copy.h"
 #include "runtime/inspect/error_report.h"
 #include "runtime/scheduler/processor.h"
 #include "runtime/scheduler/session_state.h"

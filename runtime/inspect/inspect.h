@@ -11,7 +11,7 @@
 #include "kernel/data/datum.h"
 #include "kernel/syntax/diagnostic.h"
 #include "runtime/fibrils/fibril_record.h"
-#include "runtime/sandbox/box.h"
+#include "runtime/sandbox/sandbox.h"
 
 namespace m31::runtime {
 

@@ -1,4 +1,4 @@
-// m31-jail: runs one command of /bin/sh in a jail (walls.h), for the driver `sh`. Three processes: this one, which lives as long as the
+// m31-jail: runs one command of /bin/sh in a jail (namespaces.h), for the driver `sh`. Three processes: this one, which lives as long as the
 // jail and dies with the thread that started it; its child, process 1 of the jail, which buries what dies there; and the program.
 // When process 1 goes, for whatever reason, the kernel ends all that runs in the jail.
 #include <errno.h>
@@ -17,7 +17,7 @@
 
 #include "runtime/jail/jail_report.h"
 #include "runtime/jail/meter.h"
-#include "runtime/jail/walls.h"
+#include "runtime/jail/namespaces.h"
 
 namespace m31::runtime {
 namespace {

@@ -10,7 +10,7 @@
 
 #include <cstdint>
 
-#include "runtime/channels/parcel.h"
+#include "runtime/channels/processor_message.h"
 
 namespace m31::runtime {
 

@@ -5,7 +5,7 @@
 #include "runtime/drivers/fs.h"
 #include "runtime/drivers/stored_driver.h"
 #include "runtime/node/node.h"
-#include "runtime/sandbox/box.h"
+#include "runtime/sandbox/sandbox.h"
 
 namespace m31::runtime {
 

@@ -11,8 +11,8 @@
 #include "runtime/drivers/drivers.h"
 #include "runtime/node/driver_table.h"
 #include "runtime/node/free_memory.h"
-#include "runtime/sandbox/box.h"
-#include "runtime/scheduler/slabs_ahead.h"
+#include "runtime/sandbox/sandbox.h"
+#include "runtime/scheduler/prefault_thread.h"
 
 namespace m31::runtime {
 

@@ -17,9 +17,9 @@
 #include "runtime/drivers/driver.h"
 #include "runtime/fault_injection/torment.h"
 #include "runtime/io/io_thread.h"
+#include "runtime/scheduler/long_running_functions.h"
 #include "runtime/scheduler/processor.h"
-#include "runtime/scheduler/relief.h"
-#include "runtime/scheduler/slow_functions.h"
+#include "runtime/scheduler/stall_monitor.h"
 #include "runtime/session.h"
 
 namespace m31::runtime {

@@ -8,7 +8,7 @@
 #include <vector>
 
 #include "kernel/data/datum.h"
-#include "runtime/sandbox/box.h"
+#include "runtime/sandbox/sandbox.h"
 
 namespace m31::runtime {
 

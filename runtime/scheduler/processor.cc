@@ -5,14 +5,14 @@
 
 #include "kernel/base/ensure.h"
 #include "kernel/vm/raise.h"
-#include "runtime/channels/packing.h"
+#include "runtime/channels/message_copy.h"
 #include "runtime/drivers/write_buffer.h"
 #include "runtime/fault_injection/replay.h"
 #include "runtime/inspect/timeline.h"
 #include "runtime/inspect/tracing.h"
 #include "runtime/node/node.h"
 #include "runtime/offload/nucleus_peer.h"
-#include "runtime/sandbox/box.h"
+#include "runtime/sandbox/sandbox.h"
 #include "runtime/scheduler/session_state.h"
 
 namespace m31::runtime {

@@ -9,8 +9,8 @@
 //   idle:   look around for a moment, ask others for work, else sleep until woken or a timer is due
 //
 // Code by theme: processor.cc (driving, life and death of fibrils), processor_channels.cc (what channels'
-// steps mean here), processor_parcels.cc (what others say), balance.cc (sharing work),
-// resume.cc, flush.cc, sweep.cc, processor_boxes.cc, tracing.cc, torment_legs.cc.
+// steps mean here), processor_messages.cc (what others say), work_stealing.cc (sharing work),
+// resume.cc, flush.cc, termination_pass.cc, sandbox_accounting.cc, tracing.cc, processor_faults.cc.
 #pragma once
 
 #include <array>
@@ -23,20 +23,20 @@
 
 #include "kernel/vm/raise.h"
 #include "runtime/channels/channel.h"
-#include "runtime/channels/parcel.h"
+#include "runtime/channels/processor_message.h"
+#include "runtime/concurrency/event_count.h"
 #include "runtime/concurrency/mailbox.h"
 #include "runtime/concurrency/pool.h"
-#include "runtime/concurrency/sleeper.h"
+#include "runtime/concurrency/time_budget.h"
 #include "runtime/concurrency/timer_heap.h"
-#include "runtime/concurrency/turn_part.h"
 #include "runtime/drivers/driver.h"
 #include "runtime/fault_injection/replay_host.h"
 #include "runtime/fibrils/fibril_host.h"
 #include "runtime/fibrils/fibril_record.h"
+#include "runtime/scheduler/loop_stats.h"
+#include "runtime/scheduler/processor_lock.h"
 #include "runtime/scheduler/run_queue.h"
-#include "runtime/scheduler/seat.h"
-#include "runtime/scheduler/sweep.h"
-#include "runtime/scheduler/turn_watch.h"
+#include "runtime/scheduler/termination_pass.h"
 
 namespace m31::runtime {
 
@@ -127,7 +127,7 @@ class Processor final : public ChannelHome {
   void resume_again(FibrilRecord& fibril);
   void bury(FibrilRecord& fibril);               // frees it and what it holds
   void kill(FibrilRecord& fibril);               // now, or as soon as what it lent out is back
-  // Both begin a pass (sweep.h) that ends in some turn to come.
+  // Both begin a pass (termination_pass.h) that ends in some turn to come.
   void kill_before(SessionState& session, std::uint32_t generation);
   void kill_in(Box& box);                        // that is over
   void begin_in(FibrilRecord& root, Box& box);   // a cell in a sandbox: one whose fibrils are used up ends it

@@ -3,7 +3,7 @@
 #include <utility>
 
 #include "kernel/base/ensure.h"
-#include "runtime/channels/packing.h"
+#include "runtime/channels/message_copy.h"
 #include "runtime/node/node.h"
 #include "runtime/scheduler/processor.h"
 #include "runtime/scheduler/session_state.h"

@@ -4,7 +4,7 @@
 
 #include "runtime/drivers/stream_source.h"
 #include "runtime/node/node.h"
-#include "runtime/sandbox/box.h"
+#include "runtime/sandbox/sandbox.h"
 #include "runtime/scheduler/processor.h"
 
 namespace m31::runtime {

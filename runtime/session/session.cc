@@ -18,9 +18,9 @@
 #include "kernel/syntax/parser.h"
 #include "kernel/types/program.h"
 #include "runtime/fibrils/callback.h"
-#include "runtime/sandbox/box.h"
+#include "runtime/sandbox/sandbox.h"
 #include "kernel/vm/look.h"
-#include "runtime/channels/packing.h"
+#include "runtime/channels/message_copy.h"
 #include "runtime/concurrency/progress_text.h"
 #include "runtime/drivers/fs.h"
 #include "runtime/drivers/stored_driver.h"
@@ -29,8 +29,8 @@
 #include "runtime/node/node.h"
 #include "runtime/offload/nucleus_peer.h"
 #include "runtime/scheduler/session_state.h"
+#include "runtime/session/background_driver.h"
 #include "runtime/session/module_files.h"
-#include "runtime/session/understudy.h"
 
 namespace m31::runtime {
 

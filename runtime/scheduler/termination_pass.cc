@@ -1,8 +1,8 @@
-#include "runtime/scheduler/sweep.h"
+#include "runtime/scheduler/termination_pass.h"
 
 #include <algorithm>
 
-#include "runtime/sandbox/box.h"
+#include "runtime/sandbox/sandbox.h"
 #include "runtime/scheduler/processor.h"
 #include "runtime/scheduler/session_state.h"
 

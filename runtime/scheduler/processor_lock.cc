@@ -1,4 +1,4 @@
-#include "runtime/scheduler/seat.h"
+#include "runtime/scheduler/processor_lock.h"
 
 #include <linux/membarrier.h>
 #include <pthread.h>
@@ -7,7 +7,7 @@
 
 #include <utility>
 
-#include "runtime/concurrency/sleeper.h"
+#include "runtime/concurrency/event_count.h"
 #include "runtime/scheduler/processor.h"
 
 namespace m31::runtime {

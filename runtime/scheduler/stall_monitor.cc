@@ -1,4 +1,4 @@
-#include "runtime/scheduler/relief.h"
+#include "runtime/scheduler/stall_monitor.h"
 
 #include <sys/syscall.h>
 #include <unistd.h>

@@ -4,7 +4,7 @@
 #include <utility>
 
 #include "runtime/node/node.h"
-#include "runtime/sandbox/box.h"
+#include "runtime/sandbox/sandbox.h"
 #include "runtime/scheduler/processor.h"
 #include "runtime/scheduler/session_state.h"
 

@@ -4,7 +4,7 @@
 // takes long: two fibrils that only talk to each other stay together, where a message costs no atomic.
 //
 // A leg ends when its fuel is used up, mostly after a millisecond; but a word on a large value, or a collection, is one step. A fibril
-// that lost its processor over one (relief.h), and those of the same function that are begun later, go to the slow lane: workers that run nothing else,
+// that lost its processor over one (stall_monitor.h), and those of the same function that are begun later, go to the slow lane: workers that run nothing else,
 // one for each core, one leg at a time.
 //
 // Also here: fibrils that go to another processor because of their channels. A select works on channels of its own

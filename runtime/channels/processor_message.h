@@ -23,7 +23,7 @@
 
 #include <cstdint>
 
-#include "runtime/concurrency/ring.h"
+#include "runtime/concurrency/spsc_queue.h"
 
 namespace m31::runtime {
 

@@ -1,4 +1,4 @@
-#include "runtime/session/understudy.h"
+#include "runtime/session/background_driver.h"
 
 #include <algorithm>
 

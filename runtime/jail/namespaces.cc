@@ -1,4 +1,4 @@
-#include "runtime/jail/walls.h"
+#include "runtime/jail/namespaces.h"
 
 #include <errno.h>
 #include <fcntl.h>

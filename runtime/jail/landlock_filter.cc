@@ -6,7 +6,7 @@
 #include <unistd.h>
 
 #include "runtime/jail/jail_report.h"
-#include "runtime/jail/walls.h"
+#include "runtime/jail/namespaces.h"
 
 namespace m31::runtime {
 namespace {

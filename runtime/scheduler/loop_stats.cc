@@ -1,10 +1,10 @@
-#include "runtime/scheduler/turn_watch.h"
+#include "runtime/scheduler/loop_stats.h"
 
 #include <fmt/format.h>
 
 #include <utility>
 
-#include "runtime/concurrency/sleeper.h"
+#include "runtime/concurrency/event_count.h"
 
 namespace m31::runtime {
 

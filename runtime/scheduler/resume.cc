@@ -1,7 +1,7 @@
 // A fibril's wait has ended: what it waited for becomes the outcome of its host call, and it can run again. The one
 // way back for every wait, so that what fibrils are told can be logged in one place.
 #include "kernel/vm/raise.h"
-#include "runtime/channels/packing.h"
+#include "runtime/channels/message_copy.h"
 #include "runtime/fault_injection/replay.h"
 #include "runtime/fibrils/unreceived.h"
 #include "runtime/scheduler/processor.h"

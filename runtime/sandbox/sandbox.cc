@@ -1,4 +1,4 @@
-#include "runtime/sandbox/box.h"
+#include "runtime/sandbox/sandbox.h"
 
 #include <fmt/format.h>
 

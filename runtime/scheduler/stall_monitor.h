@@ -1,6 +1,6 @@
 // Relief: sees to it that nobody waits for long because a fibril on the same processor has a step that no fuel ends: a word on a large value,
 // a collection of a large heap. A watcher looks every millisecond at who drives each processor; from a thread that has been apart with one fibril since
-// the last look it takes the seat (seat.h). Where the seat is left and there is something to do, a thread of a small pool stands in.
+// the last look it takes the seat (processor_lock.h). Where the seat is left and there is something to do, a thread of a small pool stands in.
 //
 // It starts with the first fibril that is spawned, and sleeps while all processors do.
 #pragma once
@@ -13,7 +13,7 @@
 #include <thread>
 #include <vector>
 
-#include "runtime/concurrency/sleeper.h"
+#include "runtime/concurrency/event_count.h"
 
 namespace m31::runtime {
 

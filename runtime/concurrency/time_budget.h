@@ -6,7 +6,7 @@
 #include <cstdint>
 
 #include "kernel/vm/work.h"
-#include "runtime/concurrency/sleeper.h"
+#include "runtime/concurrency/event_count.h"
 
 namespace m31::runtime {
 

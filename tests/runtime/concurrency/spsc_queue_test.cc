@@ -1,4 +1,4 @@
-#include "runtime/concurrency/ring.h"
+#include "runtime/concurrency/spsc_queue.h"
 
 #include <algorithm>
 #include <catch2/catch.hpp>
@@ -6,9 +6,9 @@
 #include <thread>
 #include <vector>
 
+#include "runtime/concurrency/event_count.h"
 #include "runtime/concurrency/mailbox.h"
 #include "runtime/concurrency/pool.h"
-#include "runtime/concurrency/sleeper.h"
 
 using namespace m31::runtime;
 

@@ -1,10 +1,10 @@
-#include "runtime/scheduler/slabs_ahead.h"
+#include "runtime/scheduler/prefault_thread.h"
 
 #include <mutex>
 #include <system_error>
 
 #include "kernel/base/slab.h"
-#include "runtime/concurrency/sleeper.h"
+#include "runtime/concurrency/event_count.h"
 #include "runtime/io/blocking_pool.h"
 
 namespace m31::runtime {

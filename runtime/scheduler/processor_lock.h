@@ -1,7 +1,7 @@
 // Seat: which thread drives a processor, and how one that is busy with a single fibril for long is relieved.
 //
 // A leg of a fibril has to do with its processor only in calls of the host and through the ends of channels: it says so with Touch. In between
-// its thread is `apart`. When that lasts, Relief (relief.h) takes the seat from it, and another thread lets everybody else run. Who was relieved
+// its thread is `apart`. When that lasts, Relief (stall_monitor.h) takes the seat from it, and another thread lets everybody else run. Who was relieved
 // finds out at its next Touch, lines up, and goes on as the driver. A fibril whose steps have lasted lately leaves the seat before the next one
 // (FibrilRecord::long_steps), so that nobody's watching has to be in time.
 //

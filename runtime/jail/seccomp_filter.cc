@@ -12,7 +12,7 @@
 
 #include <vector>
 
-#include "runtime/jail/walls.h"
+#include "runtime/jail/namespaces.h"
 
 namespace m31::runtime {
 namespace {

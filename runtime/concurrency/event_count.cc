@@ -1,4 +1,4 @@
-#include "runtime/concurrency/sleeper.h"
+#include "runtime/concurrency/event_count.h"
 
 #include <linux/futex.h>
 #include <sys/syscall.h>

@@ -1,4 +1,4 @@
-// SlowFunctions: those whose fibrils had a leg that no fuel could end in time (balance.cc). Their next fibrils begin in the slow lane.
+// SlowFunctions: those whose fibrils had a leg that no fuel could end in time (work_stealing.cc). Their next fibrils begin in the slow lane.
 // Any thread. Pointers are compared, never followed: one of a session that is gone may be another function's now, which at worst begins
 // there without need.
 #pragma once
