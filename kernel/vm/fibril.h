@@ -78,7 +78,7 @@ std::vector<FrameInfo> take_trace(Fibril& fibril);          // after trapped: fo
 std::vector<FrameInfo> told(const std::vector<FrameInfo>& taken);   // with the functions that were inlined, their lines
 std::size_t memory_bytes(const Fibril& fibril);             // block, heap, outside
 std::size_t used_bytes(const Fibril& fibril);               // of it, what is not free: live or not collected yet
-bool is_collected(const Fibril& fibril);                    // in its last leg, and nothing was allocated since
+bool is_collected(const Fibril& fibril);                    // in its last slice, and nothing was allocated since
 void collect_before_next_call(Fibril& fibril);              // of the host, in its own time; one that waits in a call has to do that again
 // Of stack, from now on: beyond it the fibril ends with this message, which outlives it. False: it has more already.
 bool set_stack_max(Fibril& fibril, std::size_t bytes, std::string_view message);

@@ -47,7 +47,7 @@ class Host {
   // Everything else: "fs.invoke", "http.req", "print", "clock.now", ...
   virtual HostStatus operation(HostCall& call, std::string_view name) = 0;
   // Asked after every few thousand steps: has this fibril run for so long that it is the turn of others?
-  virtual bool is_leg_over() { return false; }
+  virtual bool is_slice_over() { return false; }
   // Asked within long steps (kernel/base/cancel.h), with nothing of the fibril touched: is it to end? Then the step is cancelled, and the fibril
   // runs nothing more.
   virtual bool is_to_end(const Fibril&) { return false; }

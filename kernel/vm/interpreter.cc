@@ -57,7 +57,7 @@ inline std::int64_t mod_positive(std::int64_t a, std::int64_t by) {
 
 inline bool holds(Slot boxed, const types::Type* type) { return boxed && as<Box>(boxed)->type_id == type->id; }
 
-// Of the steps of one leg. Calls of the host are not cancelled: the processor is in the middle of something then.
+// Of the steps of one slice. Calls of the host are not cancelled: the processor is in the middle of something then.
 class StepCanceller final : public Canceller {
  public:
   StepCanceller(Fibril& fibril, Host& host) : fibril_(fibril), host_(host) {}
@@ -186,7 +186,7 @@ out_of_fuel:
     f.interrupt.store(false, std::memory_order_relaxed);
     return RunStatus::yielded;
   }
-  if (total <= 0 || host.is_leg_over()) return RunStatus::yielded;
+  if (total <= 0 || host.is_slice_over()) return RunStatus::yielded;
   slice = fuel = std::min(fuel_slice, total);
   DISPATCH();
 

@@ -100,7 +100,7 @@ class Fibril {
   void* host_data = nullptr;
   Host* host = nullptr;              // while it runs
   std::size_t stack_bytes_max = 0;
-  std::size_t collected_bytes = 0;   // what it used after a host call of this leg had its heap collected; 0: none did
+  std::size_t collected_bytes = 0;   // what it used after a host call of this slice had its heap collected; 0: none did
   bool collects_first = false;       // before its next host call
   std::atomic<bool> interrupt{false};
   State state = State::runnable;

@@ -1,6 +1,6 @@
 // Work: what operations have done that take as long as their operands are large (a comparison of two texts, a copy of a list, a
 // collection), in bytes looked at or written. They note it here; the interpreter takes it off the fuel as soon as one returns, so that
-// a leg ends after a few milliseconds whatever it is that its program repeats.
+// a slice ends after a few milliseconds whatever it is that its program repeats.
 //
 // One number for each thread: such operations know of no fibril.
 #pragma once

@@ -26,7 +26,7 @@ Channel& ReceiverEnd::channel() const {
 
 namespace {
 void retain_end(Channel& channel, bool sender) {
-  if (channel.home() == this_home && !this_sitter.is_apart.load(std::memory_order_relaxed))
+  if (channel.home() == this_home && !this_driver_thread.is_detached.load(std::memory_order_relaxed))
     channel.retain_here(sender);
   else
     channel.retain_elsewhere(sender);
@@ -34,7 +34,7 @@ void retain_end(Channel& channel, bool sender) {
 void drop_end(Channel& channel, bool sender) {
   // Without a processor (a node being torn down) nobody is left who could care.
   if (!this_home) return;
-  const Touch touch;
+  const AttachedSection attached;
   if (channel.home() == this_home)
     this_home->dropped(channel, sender);
   else
@@ -46,7 +46,7 @@ void SenderEnd::retain() { retain_end(channel(), true); }
 void SenderEnd::drop() { drop_end(channel(), true); }
 void Channel::unwatch() {
   if (!this_home) return;
-  const Touch touch;
+  const AttachedSection attached;
   this_home->unwatched(*this);
 }
 

@@ -2,7 +2,7 @@
 // back-pressure. Many senders, many receivers; each message goes to exactly one receiver.
 //
 // One processor, its *home*, owns a channel and everything in it; fibrils elsewhere send their Waiter to
-// the home by ring and get it back with the outcome. So nothing here is shared, and the steps below
+// the home by message and get it back with the outcome. So nothing here is shared, and the steps below
 // are pure: they say what must happen, the home (processor_channels.cc) copies messages and wakes fibrils.
 //
 //   begin_send(w)     hand_over: `w` is a receiver taken from the line, give it the message
@@ -17,7 +17,7 @@
 // A message is a slot: the bits of a scalar, or a detached vm::Message when the channel carries references.
 //
 // Ends are counted by the handles that name them. Counting is biased: on the home a plain counter; elsewhere
-// a new handle adds to an atomic at once, a dropped one tells the home by ring. Whoever adds
+// a new handle adds to an atomic at once, a dropped one tells the home by message. Whoever adds
 // holds an end of that kind already, so when the home has heard of all drops and sees zero, nobody holds one.
 // Who only looks at a channel (Reclaim) holds an end of either kind when it begins and then watches it: that keeps the memory, and
 // neither opens nor closes anything.
@@ -121,7 +121,7 @@ class Channel {
   bool can_send() const;               // would begin_send not wait?
   bool can_receive() const;
 
-  // The last word of a fibril that failed. `error` is a message; REQUIRES: references or not, it is a vm::Message.
+  // The exit message of a fibril that failed. `error` is a message; REQUIRES: references or not, it is a vm::Message.
   void fail(std::uint64_t error);
   bool is_closed() const { return senders_ == 0; }
   bool has_ended() const { return senders_ == 0 && queue_.empty() && !senders_line_; }

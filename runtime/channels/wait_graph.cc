@@ -2,8 +2,8 @@
 
 namespace m31::runtime {
 
-WaitGraph::Node& WaitGraph::add(std::uint64_t fibril, std::uint32_t legs) {
-  nodes.push_back({fibril, legs, true, ends.size(), ends.size(), ends.size()});
+WaitGraph::Node& WaitGraph::add(std::uint64_t fibril, std::uint32_t slices) {
+  nodes.push_back({fibril, slices, true, ends.size(), ends.size(), ends.size()});
   return nodes.back();
 }
 

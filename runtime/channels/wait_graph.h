@@ -26,7 +26,7 @@ class WaitGraph {
  public:
   struct Node {
     std::uint64_t fibril = 0;            // its id; 0: messages
-    std::uint32_t legs = 0;              // of the fibril, when it was looked at
+    std::uint32_t slices = 0;            // of the fibril, when it was looked at
     bool is_certain = true;              // false: it may be on its way to run, so it counts as reachable
     std::size_t begin = 0, needs_end = 0, end = 0;   // in ends: what it needs, then what it holds
   };
@@ -35,7 +35,7 @@ class WaitGraph {
   std::unordered_map<EndKey, std::int64_t> counts;   // handles of it that there are, at least
 
   // Of the node made last: what it needs comes first.
-  Node& add(std::uint64_t fibril, std::uint32_t legs);
+  Node& add(std::uint64_t fibril, std::uint32_t slices);
   void needs(EndKey end);
   void holds(EndKey end);
   void append(const WaitGraph& other);

@@ -12,7 +12,7 @@ std::uint64_t time_of(clockid_t clock) {
   return static_cast<std::uint64_t>(now.tv_sec) * 1'000'000'000u + static_cast<std::uint64_t>(now.tv_nsec);
 }
 
-void Sleeper::sleep(std::uint64_t deadline_ns) {
+void EventCount::sleep(std::uint64_t deadline_ns) {
   // FUTEX_WAIT_BITSET takes an absolute time, so a late start does not lengthen the sleep.
   timespec until{};
   until.tv_sec = static_cast<time_t>(deadline_ns / 1'000'000'000u);
@@ -23,7 +23,7 @@ void Sleeper::sleep(std::uint64_t deadline_ns) {
   state_.store(awake, std::memory_order_seq_cst);
 }
 
-void Sleeper::wake_slowly() noexcept {
+void EventCount::wake_slowly() noexcept {
   std::uint32_t expected = asleep;
   if (state_.compare_exchange_strong(expected, awake))
     syscall(SYS_futex, reinterpret_cast<std::uint32_t*>(&state_), FUTEX_WAKE_PRIVATE, 1, nullptr, nullptr, 0);

@@ -1,4 +1,4 @@
-// Sleeper: how a thread with nothing to do waits to be told of work, and costs its wakers nothing
+// EventCount: how a thread with nothing to do waits to be told of work, and costs its wakers nothing
 // while it is awake: they look at one word, and only who finds it asleep makes a system call.
 //
 //   sleeper                              waker
@@ -15,7 +15,7 @@
 
 namespace m31::runtime {
 
-class Sleeper {
+class EventCount {
  public:
   void prepare() {
     state_.store(asleep, std::memory_order_seq_cst);

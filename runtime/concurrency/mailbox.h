@@ -17,14 +17,14 @@ namespace m31::runtime {
 
 class Mailbox {
  public:
-  using Letter = std::function<void()>;   // run on the processor
+  using Task = std::function<void()>;   // run on the processor
 
-  explicit Mailbox(Sleeper& owner) : owner_(owner) {}
+  explicit Mailbox(EventCount& owner) : owner_(owner) {}
 
-  void post(Letter letter) {
+  void post(Task task) {
     {
       std::lock_guard lock(mutex_);
-      letters_.push_back(std::move(letter));
+      tasks_.push_back(std::move(task));
       waiting_.store(true, std::memory_order_release);
     }
     owner_.wake();
@@ -32,19 +32,19 @@ class Mailbox {
 
   bool empty() const { return !waiting_.load(std::memory_order_acquire); }
 
-  Letter take() {                         // REQUIRES: not empty
+  Task take() {                           // REQUIRES: not empty
     std::lock_guard lock(mutex_);
-    Letter letter = std::move(letters_.front());
-    letters_.pop_front();
-    if (letters_.empty()) waiting_.store(false, std::memory_order_relaxed);
-    return letter;
+    Task task = std::move(tasks_.front());
+    tasks_.pop_front();
+    if (tasks_.empty()) waiting_.store(false, std::memory_order_relaxed);
+    return task;
   }
 
  private:
-  Sleeper& owner_;
+  EventCount& owner_;
   std::mutex mutex_;
   std::atomic<bool> waiting_{false};
-  std::deque<Letter> letters_;
+  std::deque<Task> tasks_;
 };
 
 }  // namespace m31::runtime

@@ -1,8 +1,8 @@
-// Ring: the one-way road from one processor to another: a bounded queue with exactly one thread that
+// SpscQueue: a bounded single-producer single-consumer queue with exactly one thread that
 // pushes and one that pops. After Lamport's single-producer queue, with each side remembering what it
 // last saw of the other, so that a push or pop touches the other's cache line only when it must.
 //
-// Never blocks: push says false when full, and the sender keeps the parcel back for its next turn.
+// Never blocks: push says false when full, and the sender keeps the message back for its next iteration.
 #pragma once
 
 #include <atomic>
@@ -12,7 +12,7 @@
 namespace m31::runtime {
 
 template <class T, std::size_t Capacity>
-class Ring {
+class SpscQueue {
   static_assert((Capacity & (Capacity - 1)) == 0, "a power of two");
 
  public:

@@ -1,6 +1,6 @@
-// TurnPart: how long a processor does one kind of thing in a turn, when more may have come than others want to wait for. For loops over
+// TimeBudget: how long a processor does one kind of thing in an iteration, when more may have come than others want to wait for. For loops over
 // what is mostly quick: the clock is asked at every 16th step, and after one that handled much memory (vm::note_work). What is left
-// waits for the next turn.
+// waits for the next iteration.
 #pragma once
 
 #include <cstdint>
@@ -10,10 +10,10 @@
 
 namespace m31::runtime {
 
-class TurnPart {
+class TimeBudget {
  public:
-  // `now_ns`: the processor's, of this turn; renewed whenever the clock is asked.
-  TurnPart(std::uint64_t& now_ns, std::uint64_t ns) : now_ns_(now_ns), until_ns_(now_ns + ns) {}
+  // `now_ns`: the processor's, of this iteration; renewed whenever the clock is asked.
+  TimeBudget(std::uint64_t& now_ns, std::uint64_t ns) : now_ns_(now_ns), until_ns_(now_ns + ns) {}
 
   // After each step.
   bool is_over() {

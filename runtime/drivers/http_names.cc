@@ -58,7 +58,7 @@ HostNames::~HostNames() {
 
 HostNames::Found HostNames::find(NativeFibril& self, const std::string& host, SteadyTime deadline) {
   const SteadyTime now = std::chrono::steady_clock::now();
-  std::shared_ptr<Asked>& known = asked_[host];
+  std::shared_ptr<Asked>& known = steal_pending_[host];
   if (known && known->is_known && known->until <= now) known = nullptr;
   if (!known) {
     known = std::make_shared<Asked>();
@@ -90,22 +90,23 @@ HostNames::Found HostNames::find(NativeFibril& self, const std::string& host, St
   std::erase(asked->waiting, &self);
   if (asked->waiting.empty()) {  // nobody wants to know: it need not be looked up, if that has not begun
     const std::lock_guard lock(work_->mutex);
-    if (std::erase(work_->hosts, host) > 0) asked_.erase(host);
+    if (std::erase(work_->hosts, host) > 0) steal_pending_.erase(host);
   }
   return {wake == Wake::cancelled ? Found::Outcome::cancelled : Found::Outcome::timed_out, {}, {}};
 }
 
 // On the I/O thread. What is not found is asked anew the next time.
 void HostNames::finish(const std::string& host, Found found) {
-  const auto at = asked_.find(host);
-  if (at == asked_.end()) return;
+  const auto at = steal_pending_.find(host);
+  if (at == steal_pending_.end()) return;
   const std::shared_ptr<Asked> asked = at->second;
   asked->is_known = true;
   asked->found = std::move(found);
   asked->until = std::chrono::steady_clock::now() + found_for;
-  if (asked->found.outcome != Found::Outcome::found) asked_.erase(at);
+  if (asked->found.outcome != Found::Outcome::found) steal_pending_.erase(at);
   for (NativeFibril* waiting : asked->waiting) waiting->wake();
-  if (asked_.size() > names_kept_max) std::erase_if(asked_, [](const auto& each) { return each.second->is_known; });
+  if (steal_pending_.size() > names_kept_max)
+    std::erase_if(steal_pending_, [](const auto& each) { return each.second->is_known; });
 }
 
 }  // namespace m31::runtime

@@ -42,7 +42,7 @@ class HostNames {
 
   IoThread& io_;
   std::shared_ptr<Work> work_;
-  std::unordered_map<std::string, std::shared_ptr<Asked>> asked_;
+  std::unordered_map<std::string, std::shared_ptr<Asked>> steal_pending_;
 };
 
 }  // namespace m31::runtime

@@ -80,7 +80,7 @@ class ShProgram {
 std::string shown_command(const std::string& command);
 // The exit status as a shell gives it: 128 more than the number of the signal that ended it.
 int exit_status_of(int wait_status);
-// ShellError, of a status that is not 0. `said`: the end of its standard error; where that looks like the walls of its jail, they are named.
+// ShellError, of a status that is not 0. `said`: the end of its standard error; where that looks like the restrictions of its jail, they are named.
 Failure shell_failure(const ShCommand& command, int wait_status, std::string said);
 
 }  // namespace m31::runtime

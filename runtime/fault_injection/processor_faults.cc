@@ -1,4 +1,4 @@
-// What torment builds add to a processor: legs in another process, deaths and restarts, late answers (torment.h).
+// What torment builds add to a processor: slices in another process, deaths and restarts, late answers (torment.h).
 #include "runtime/drivers/write_buffer.h"
 #include "runtime/fault_injection/replay.h"
 #include "runtime/node/node.h"
@@ -45,9 +45,9 @@ vm::RunStatus Processor::run_elsewhere(FibrilRecord& fibril, vm::Host& host, std
     std::abort();
   }
   switch (peer_->run(fibril.vm, fuel, *code)) {
-    case NucleusPeer::Leg::stays: break;
-    case NucleusPeer::Leg::yielded: return vm::RunStatus::yielded;
-    case NucleusPeer::Leg::blocked:
+    case NucleusPeer::Slice::stays: break;
+    case NucleusPeer::Slice::yielded: return vm::RunStatus::yielded;
+    case NucleusPeer::Slice::blocked:
       vm::retry(*fibril.vm);                     // the call it waits in is done here
       fuel = 1;
       break;
@@ -61,8 +61,8 @@ void Processor::begin_log(FibrilRecord& fibril) {
 }
 
 // After a suspension: does it die here? Only where nothing of it is lent to another processor.
-bool Processor::dies_here(FibrilRecord& fibril) {
-  if (!fibril.extra_ || !fibril.extra_->log || fibril.state == FibrilState::gathering || leaving_ || error_to_raise_) return false;
+bool Processor::injects_kill(FibrilRecord& fibril) {
+  if (!fibril.extra_ || !fibril.extra_->log || fibril.state == FibrilState::colocating || leaving_ || error_to_raise_) return false;
   if (mix(node_.torment().kill_seed + index_, suspensions_++) % one_death_in != 0) return false;
   if (fibril.state == FibrilState::at_channel && fibril.waiter.channel->home() != this) return false;
   return !holds_stream(*fibril.vm);
@@ -87,11 +87,11 @@ void Processor::restart(FibrilRecord& fibril) {
   make_runnable(fibril);
 }
 
-void Processor::deliver(Mailbox::Letter letter) {
+void Processor::deliver(Mailbox::Task task) {
   const std::uint64_t seed = node_.torment().delay_seed;
-  if (seed == 0) return mailbox_.post(std::move(letter));
+  if (seed == 0) return mailbox_.post(std::move(task));
   const std::uint64_t delay_ms = mix(seed, answers_.fetch_add(1)) % (delay_ms_max + 1);
-  node_.io().after(std::chrono::milliseconds(delay_ms), [this, letter = std::move(letter)]() mutable { mailbox_.post(std::move(letter)); });
+  node_.io().after(std::chrono::milliseconds(delay_ms), [this, task = std::move(task)]() mutable { mailbox_.post(std::move(task)); });
 }
 
 }  // namespace m31::runtime

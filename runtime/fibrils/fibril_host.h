@@ -37,7 +37,7 @@ class FibrilHost final : public vm::Host {
   vm::HostStatus parent(vm::HostCall& call, bool receiver) override;
   vm::HostStatus select(vm::HostCall& call, std::uint32_t arm_count) override;
   vm::HostStatus operation(vm::HostCall& call, std::string_view name) override;
-  bool is_leg_over() override;
+  bool is_slice_over() override;
   bool is_to_end(const vm::Fibril& fibril) override;
   void warn(const vm::Fibril& fibril, std::string_view message) override;
 

@@ -2,7 +2,7 @@
 // in a queue, what it waits for, and the ends it holds as PARENT. Small, for there may be a million;
 // what few fibrils need (timers, selects, buffered writes) hangs off `extra`.
 //
-// Owned by one processor at a time. A runnable fibril may be given to another one by ring, whole; one
+// Owned by one processor at a time. A runnable fibril may be given to another one by message, whole; one
 // that waits stays where it is until its wait has ended.
 #pragma once
 
@@ -37,7 +37,7 @@ enum class FibrilState : std::uint8_t {
   held,        // could run, but is paused: stands in no queue
   at_channel,  // `waiter` is lent to a channel's home
   selecting,   // the arms of extra->select stand at channels of this processor
-  gathering,   // a select waits until its channels have been brought here
+  colocating,   // a select waits until its channels have been brought here
   sleeping,    // extra->timer
   calling,     // a driver has extra->call
   streaming,   // a native word waits for a chunk; extra->call is what wakes it
@@ -87,11 +87,11 @@ struct Followed {
 };
 
 // A large message that has come, and is copied into the heap when the fibril runs next.
-struct Letter {
+struct PendingMessage {
   std::uint64_t packed = 0;
   std::uint16_t arm = 0;               // of a select
   bool is_select = false;
-  ~Letter();                           // on a processor
+  ~PendingMessage();                   // on a processor
 };
 
 struct FibrilExtra {
@@ -110,13 +110,13 @@ struct FibrilExtra {
   std::uint32_t tracks = 0;            // of children, so far
   const Box* leave = nullptr;          // to spawn: the outermost sandbox that was asked
   std::shared_ptr<TraceBranch> trace;  // what its traced code tells
-  std::shared_ptr<Profile> profile;    // what its legs are told to
+  std::shared_ptr<Profile> profile;    // what its slices are told to
   std::vector<Followed> followed;      // the innermost last
   std::uint32_t flushes = 0;           // sequence number of the next flush
-  std::uint32_t collected_at_leg = 0;  // by who looked for unreachable fibrils
+  std::uint32_t collected_at_slice = 0;  // by who looked for unreachable fibrils
   std::uint32_t first_write_line = 0;  // of what is buffered
-  std::unique_ptr<Letter> letter;
-  std::unique_ptr<Trouble> ended;      // while it was apart: why
+  std::unique_ptr<PendingMessage> pending_message;
+  std::unique_ptr<Trouble> ended;      // while it was detached: why
 };
 
 struct FibrilRecord {
@@ -139,20 +139,20 @@ struct FibrilRecord {
   std::unique_ptr<FibrilExtra> extra_;
   std::uint32_t spawned = 0;           // children so far
   std::uint32_t epoch = 0;             // of its latest start
-  std::uint32_t legs = 0;              // how often it ran; wraps
+  std::uint32_t slices = 0;            // how often it ran; wraps
   FibrilState state = FibrilState::runnable;
   std::uint8_t group = 0;              // with whom it shares its turns (run_queue.h)
   static constexpr std::uint8_t long_steps_expected = 8;
   std::uint8_t long_steps = 0;         // before how many of its next steps its thread leaves the processor to others (processor_lock.h)
-  std::uint8_t far_calls = 0;          // at channels of other processors, since it last used up a slice
+  std::uint8_t remote_channel_calls = 0;   // at channels of other processors, since it last used up a slice
   bool is_root = false;                // of a cell: stays on its session's processor
   bool is_paused = false;              // runs nothing until it is resumed
-  bool is_heavy = false;               // used up its last slice of fuel
-  bool is_apart = false;               // its leg lasts, and goes on without the processor: nobody else touches its vm
-  std::atomic<bool> is_doomed{false};  // was killed meanwhile; its own leg may ask (FibrilHost::is_to_end)
-  bool is_slow = false;                // was apart: it goes where such fibrils are among themselves
+  bool used_full_slice = false;        // used up its last slice of fuel
+  bool is_detached = false;            // its slice lasts, and goes on without the processor: nobody else touches its vm
+  std::atomic<bool> kill_pending{false};  // was killed meanwhile; its own slice may ask (FibrilHost::is_to_end)
+  bool is_long_running = false;        // was detached: it goes where such fibrils are among themselves
   bool is_unwatched = false;           // nobody was given its channels: no error of it is ever received
-  bool is_gathered = false;            // came here because of its channels: nobody sends it away again
+  bool is_pinned = false;              // came here because of its channels: nobody sends it away again
   bool is_restarting = false;          // torment: killed to be started again
   bool failed = false;                 // how it ended, while its last writes are flushed
   enum class Dying : std::uint8_t { no, waits_for_both, waits_for_one } dying = Dying::no;   // killed while something was lent out

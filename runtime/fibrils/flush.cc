@@ -130,7 +130,7 @@ void Processor::finish_unflushed(FibrilRecord& fibril, Trouble why) {
     return;
   }
   send_error(fibril, vm::make_error(vm::heap_of(*fibril.vm), why.kind, why.message), false);
-  bury(fibril);
+  destroy(fibril);
 }
 
 }  // namespace m31::runtime

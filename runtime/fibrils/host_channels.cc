@@ -36,7 +36,7 @@ class Outgoing {
   Outgoing(FibrilRecord& fibril, const Channel& channel, const vm::Slot& value)
       : heap_(vm::heap_of(*fibril.vm)), value_(value), is_ref_(channel.carries_references()), is_packed_(is_large(heap_, value, is_ref_)) {
     if (!is_packed_) [[likely]] return;
-    const Apart apart(fibril);
+    const DetachedSection detached(fibril);
     packed_ = pack(heap_, value, true);
   }
   ~Outgoing() {
@@ -57,7 +57,7 @@ class Outgoing {
 // Takes a message in. A large one is copied while others run.
 vm::Slot incoming(FibrilRecord& fibril, std::uint64_t packed, bool is_ref) {
   if (!is_large_packed(packed, is_ref)) [[likely]] return unpack(vm::heap_of(*fibril.vm), packed, is_ref);
-  const Apart apart(fibril);
+  const DetachedSection detached(fibril);
   return unpack(vm::heap_of(*fibril.vm), packed, true);
 }
 
@@ -68,7 +68,7 @@ constexpr std::string_view ended_message = "recv: the channel has ended: nobody 
 }  // namespace
 
 HostStatus FibrilHost::make_channel(HostCall& call, std::uint32_t capacity) {
-  const Touch touch;
+  const AttachedSection attached;
   const types::Type* item = call.result_type->args[0]->args[0];
   Box* box = record_of(call.fibril).box;
   if (box)
@@ -93,11 +93,11 @@ vm::Slot FibrilHost::pair_of_handles(vm::Heap& heap, Channel& to, Channel& from)
 
 // A fibril that does little but talk to another processor is better off there: it moves, and does its call there.
 bool FibrilHost::goes_home(FibrilRecord& fibril, Channel& channel) {
-  constexpr unsigned far_calls_max = 32;         // without using up a slice of fuel between them
+  constexpr unsigned remote_channel_calls_max = 32;   // without using up a slice of fuel between them
   if (channel.home() == &processor_ || fibril.is_root) return false;
-  if (++fibril.far_calls <= far_calls_max) return false;
-  fibril.far_calls = 0;
-  processor_.leave_for(fibril, *static_cast<Processor*>(channel.home()));
+  if (++fibril.remote_channel_calls <= remote_channel_calls_max) return false;
+  fibril.remote_channel_calls = 0;
+  processor_.move_to(fibril, *static_cast<Processor*>(channel.home()));
   return true;
 }
 
@@ -111,7 +111,7 @@ void FibrilHost::park(FibrilRecord& fibril, Channel& channel) {
   }
   auto& home = *static_cast<Processor*>(channel.home());
   waiter.lent_to = home.index();
-  processor_.post(home, {.kind = ParcelKind::operate, .subject = &waiter});
+  processor_.post(home, {.kind = MessageKind::operate, .subject = &waiter});
 }
 
 // To a receiver that has left its line for it: should there be no memory to copy the message, both hear of that.
@@ -128,7 +128,7 @@ void FibrilHost::hand_over(const HostCall& call, Waiter& receiver, Pack pack_mes
 }
 
 HostStatus FibrilHost::send(HostCall& call) {
-  const Touch touch;
+  const AttachedSection attached;
   if (flush_first(call)) return HostStatus::blocked;
   vm::HostObject* object = object_of(call.args[0]);
   if (is_closed(object)) return call.raise("Closed", closed_end_message);
@@ -177,7 +177,7 @@ HostStatus FibrilHost::raise_value(FibrilRecord& fibril, vm::Slot boxed) {
 }
 
 HostStatus FibrilHost::receive(HostCall& call) {
-  const Touch touch;
+  const AttachedSection attached;
   Channel& channel = channel_of_receiver(object_of(call.args[0]));
   FibrilRecord& fibril = record_of(call.fibril);
   if (channel.home() == &processor_) {
@@ -206,7 +206,7 @@ HostStatus FibrilHost::receive(HostCall& call) {
 
 // Closes this end only; clones of it that others hold stay open.
 HostStatus FibrilHost::close(HostCall& call) {
-  const Touch touch;
+  const AttachedSection attached;
   if (flush_first(call)) return HostStatus::blocked;
   auto* handle = vm::as<vm::Handle>(call.args[0]);
   vm::HostObject* object = std::exchange(handle->object, &closed_end);
@@ -216,7 +216,7 @@ HostStatus FibrilHost::close(HostCall& call) {
 }
 
 HostStatus FibrilHost::parent(HostCall& call, bool receiver) {
-  const Touch touch;
+  const AttachedSection attached;
   FibrilRecord& fibril = record_of(call.fibril);
   if (!fibril.out) return call.raise("Closed", "PARENT: this fibril has no parent");
   vm::HostObject* end = receiver ? static_cast<vm::HostObject*>(&fibril.in->receiver_end) : &fibril.out->sender_end;
@@ -228,7 +228,7 @@ HostStatus FibrilHost::parent(HostCall& call, bool receiver) {
 // Arms are tried in the order written; if none is ready, all wait, and the first to become ready wins. An arm whose
 // channel has ended is left out; when all have, the select raises Ended.
 HostStatus FibrilHost::select(HostCall& call, std::uint32_t arm_count) {
-  const Touch touch;
+  const AttachedSection attached;
   enum Kind : vm::Slot { receive_arm = 0, send_arm = 1, after_arm = 2 };
   if (flush_first(call)) return HostStatus::blocked;
   FibrilRecord& fibril = record_of(call.fibril);
@@ -240,7 +240,7 @@ HostStatus FibrilHost::select(HostCall& call, std::uint32_t arm_count) {
     return &channel_of_receiver(object);
   };
   for (std::uint32_t i = 0; i < arm_count; ++i)
-    if (Channel* channel = channel_at(i); channel && processor_.gather(fibril, *channel)) return HostStatus::blocked;
+    if (Channel* channel = channel_at(i); channel && processor_.colocate_channel(fibril, *channel)) return HostStatus::blocked;
 
   bool some_ended = false, some_left = false;
   for (std::uint32_t i = 0; i < arm_count; ++i) {
@@ -319,7 +319,7 @@ HostStatus FibrilHost::select(HostCall& call, std::uint32_t arm_count) {
   for (Waiter& arm : fibril.extra().select->arms) arm.channel->wait(arm);
   fibril.state = FibrilState::selecting;
   if (deadline_ns) {
-    processor_.wait_outside(fibril, FibrilState::selecting);
+    processor_.block_on_external(fibril, FibrilState::selecting);
     processor_.set_timer(fibril, deadline_ns);
   }
   return HostStatus::blocked;

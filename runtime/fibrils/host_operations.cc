@@ -98,7 +98,7 @@ vm::Helper helper_of(Node& node) {
 }
 
 std::function<void()> make_wake(vm::Fibril& vm) {
-  const Touch touch;
+  const AttachedSection attached;
   FibrilRecord& fibril = record_of(vm);
   auto call = fibril.state == FibrilState::streaming ? fibril.extra().call : this_processor()->open_call(fibril, FibrilState::streaming);
   return [call] {
@@ -116,7 +116,7 @@ std::string refusal_to_read(vm::Fibril& vm, std::string_view capability) {
 }
 
 void FibrilHost::warn(const vm::Fibril& vm, std::string_view message) {
-  const Touch touch;
+  const AttachedSection attached;
   const FibrilRecord& fibril = record_of(vm);
   const ToldWarnings::Answer answer = fibril.part->session->warnings.ask(fibril.cell->generation, message);
   if (answer == ToldWarnings::Answer::keep) return;
@@ -128,7 +128,7 @@ void FibrilHost::warn(const vm::Fibril& vm, std::string_view message) {
 }
 
 HostStatus FibrilHost::operation(HostCall& call, std::string_view name) {
-  const Touch touch;
+  const AttachedSection attached;
   if (name.starts_with("sandbox.")) return sandbox_operation(call, name);
   if (record_of(call.fibril).box) [[unlikely]] {
     bool is_done = false;
@@ -176,7 +176,7 @@ HostStatus FibrilHost::do_operation(HostCall& call, std::string_view name) {
       processor_.report_trouble(session, {std::string(exit_trouble), std::to_string(status)});
       // It waits for its end.
       FibrilRecord& fibril = record_of(call.fibril);
-      processor_.wait_outside(fibril, FibrilState::sleeping);
+      processor_.block_on_external(fibril, FibrilState::sleeping);
       processor_.set_timer(fibril, monotonic_ns() + std::uint64_t{3600} * 1'000'000'000);
       return HostStatus::blocked;
     }
@@ -260,7 +260,7 @@ HostStatus FibrilHost::show(HostCall& call, std::string_view name) {
 HostStatus FibrilHost::sleep(HostCall& call) {
   FibrilRecord& fibril = record_of(call.fibril);
   const auto wait_ns = static_cast<std::int64_t>(call.args[0]);
-  processor_.wait_outside(fibril, FibrilState::sleeping);
+  processor_.block_on_external(fibril, FibrilState::sleeping);
   processor_.set_timer(fibril, monotonic_ns() + static_cast<std::uint64_t>(wait_ns > 0 ? wait_ns : 0));
   return HostStatus::blocked;
 }

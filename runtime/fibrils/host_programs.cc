@@ -126,31 +126,31 @@ HostStatus FibrilHost::status_of_program(HostCall& call) {
 
 // args: handle, then ends of channels, which the caller holds. The program runs on as long as anybody holds one of them.
 HostStatus FibrilHost::keep_program(HostCall& call) {
-  auto* leash = new ProgramHold(static_cast<ProgramHold*>(vm::as<vm::Handle>(call.args[0])->object)->shared());
+  auto* lifetime = new ProgramHold(static_cast<ProgramHold*>(vm::as<vm::Handle>(call.args[0])->object)->shared());
   for (std::uint32_t i = 1; i < call.arg_count; ++i) {
     vm::HostObject* end = vm::as<vm::Handle>(call.args[i])->object;
     const bool is_sender = call.types[i]->kind == types::TypeKind::sender;
     Channel& channel = is_sender ? static_cast<SenderEnd*>(end)->channel() : static_cast<ReceiverEnd*>(end)->channel();
-    leash->retain();
+    lifetime->retain();
     if (channel.home() == &processor_) {
-      channel.keep_while_held(is_sender, leash);
+      channel.keep_while_held(is_sender, lifetime);
     } else {
       // It moved away since it was made. The end that is held here keeps it alive on the way.
       end->retain();
-      processor_.hand_leash(channel, is_sender, leash);
+      processor_.attach_lifetime(channel, is_sender, lifetime);
     }
   }
-  leash->drop();
+  lifetime->drop();
   *call.result = 0;
   return HostStatus::done;
 }
 
 // To wherever the channel lives.
-void Processor::hand_leash(Channel& channel, bool is_sender, vm::HostObject* leash) {
+void Processor::attach_lifetime(Channel& channel, bool is_sender, vm::HostObject* lifetime) {
   auto* home = static_cast<Processor*>(channel.home());
-  home->mailbox().post([home, &channel, is_sender, leash] {
-    if (channel.home() != home) return home->hand_leash(channel, is_sender, leash);
-    channel.keep_while_held(is_sender, leash);
+  home->mailbox().post([home, &channel, is_sender, lifetime] {
+    if (channel.home() != home) return home->attach_lifetime(channel, is_sender, lifetime);
+    channel.keep_while_held(is_sender, lifetime);
     if (is_sender) channel.sender_end.drop();
     else channel.receiver_end.drop();
   });

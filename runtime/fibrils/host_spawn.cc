@@ -36,8 +36,8 @@ std::string name_of(const FibrilRecord& fibril) {
 }
 
 HostStatus FibrilHost::spawn(HostCall& call, const code::FnCode* code) {
-  const Touch touch;
-  processor_.node().relief().begin();
+  const AttachedSection attached;
+  processor_.node().stall_monitor().begin();
   if (flush_first(call)) return HostStatus::blocked;
   FibrilRecord& parent = record_of(call.fibril);
   SessionState& session = *parent.part->session;
@@ -76,8 +76,8 @@ HostStatus FibrilHost::spawn(HostCall& call, const code::FnCode* code) {
   Unborn child(session, box);
   child.vm = vm::make_fibril(code, {});
   {
-    std::optional<Apart> apart;                  // while large values are copied
-    if (vm::used_bytes(call.fibril) > large_heap_bytes) apart.emplace(parent, false);   // perhaps there are none
+    std::optional<DetachedSection> detached;     // while large values are copied
+    if (vm::used_bytes(call.fibril) > large_heap_bytes) detached.emplace(parent, false);   // perhaps there are none
     std::uint32_t at = 0;
     for (std::uint32_t i = closure || is_boxed ? 1 : 0; i < call.arg_count; ++i, ++at)
       give_argument(*child.vm, at, call.args[i], call.types[i]->is_ref);
@@ -91,8 +91,8 @@ HostStatus FibrilHost::spawn(HostCall& call, const code::FnCode* code) {
   FibrilRecord& fibril = *processor_.make_record(child.born(), session, parent.cell, child_id(parent.id, parent.spawned++));
   fibril.instance = code->instance;
   fibril.is_unwatched = call.result_unused;
-  if (processor_.node().slow_functions().contains(code->instance)) {
-    fibril.is_slow = true;
+  if (processor_.node().long_running_functions().contains(code->instance)) {
+    fibril.is_long_running = true;
     fibril.long_steps = FibrilRecord::long_steps_expected;
   }
   fibril.parent = parent.id;

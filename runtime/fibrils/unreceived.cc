@@ -60,7 +60,7 @@ void UnreceivedErrors::lose(ErrorOrigin& origin) {
   if (expected_.erase(&origin) == 0) return;
   lost_.push_back(std::move(origin.told_));
   has_some_.store(true, std::memory_order_release);
-  home_->call();
+  home_->interrupt();
 }
 
 // -------------------------------------------------------------------------------------- the home

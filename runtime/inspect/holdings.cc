@@ -55,7 +55,7 @@ Holdings Holdings::found_on(Processor& processor, const Scope& scope) {
   Holdings found;
   for (FibrilRecord* fibril = processor.first_of(*scope.session); fibril; fibril = fibril->next) {
     if (!scope.holds(*fibril)) continue;
-    if (!fibril->is_apart) {                       // what one has that runs meanwhile is not seen
+    if (!fibril->is_detached) {                    // what one has that runs meanwhile is not seen
       if (fibril->state != FibrilState::ending) vm::collect(vm::heap_of(*fibril->vm));
       found.keep_handles(*fibril->vm, scope);
     }

@@ -74,7 +74,7 @@ std::string wait_of(const FibrilRecord& fibril, std::uint64_t now_ns) {
     case FibrilState::running: return "running";
     case FibrilState::held: return "ready";
     case FibrilState::at_channel: return (fibril.waiter.sends ? "waits to send to " : "waits to receive from ") + chan(fibril.waiter);
-    case FibrilState::gathering: return "waits for the channels of a select";
+    case FibrilState::colocating: return "waits for the channels of a select";
     case FibrilState::selecting: {
       std::vector<std::string> arms;
       for (const Waiter& arm : fibril.extra_->select->arms) arms.push_back((arm.sends ? "to send to " : "to receive from ") + chan(arm));
@@ -95,7 +95,7 @@ std::string wait_of(const FibrilRecord& fibril, std::uint64_t now_ns) {
 }
 
 // Nothing of one that is in the middle of a step.
-std::vector<vm::FrameInfo> trace_of(const FibrilRecord& fibril) { return fibril.is_apart ? std::vector<vm::FrameInfo>() : vm::trace(*fibril.vm); }
+std::vector<vm::FrameInfo> trace_of(const FibrilRecord& fibril) { return fibril.is_detached ? std::vector<vm::FrameInfo>() : vm::trace(*fibril.vm); }
 
 std::vector<Field> fields_of(const FibrilRecord& fibril, const Scope& scope, std::uint64_t now_ns) {
   char parent[32] = "";
@@ -108,7 +108,7 @@ std::vector<Field> fields_of(const FibrilRecord& fibril, const Scope& scope, std
   fields.push_back({"line", text(place_of(fibril))});
   fields.push_back({"parent", text(parent)});
   fields.push_back({"sandbox", text(fibril.box ? "/sandbox/" + std::to_string(fibril.box->identity()) : std::string())});
-  fields.push_back({"memory", Datum::of_int(static_cast<std::int64_t>((fibril.is_apart ? 0 : vm::memory_bytes(*fibril.vm)) + sizeof(FibrilRecord)))});
+  fields.push_back({"memory", Datum::of_int(static_cast<std::int64_t>((fibril.is_detached ? 0 : vm::memory_bytes(*fibril.vm)) + sizeof(FibrilRecord)))});
   fields.push_back({"time", whole_ms(fibril.busy_ns)});
   return fields;
 }
@@ -161,7 +161,7 @@ Datum describe_in_depth(const types::Type* type, const FibrilRecord& fibril, con
   const types::Type* frame_type = type_of(type, "frames")->args[0];
   const types::Type* variable_type = type_of(frame_type, "locals")->args[0];
   std::vector<Datum> frames;
-  const std::vector<vm::Frame> looked_at = fibril.is_apart ? std::vector<vm::Frame>() : vm::look_at_frames(*fibril.vm, frames_max, shown_bytes_max);
+  const std::vector<vm::Frame> looked_at = fibril.is_detached ? std::vector<vm::Frame>() : vm::look_at_frames(*fibril.vm, frames_max, shown_bytes_max);
   for (const vm::Frame& frame : looked_at) {
     std::vector<Datum> variables;
     for (const vm::Variable& each : frame.variables)

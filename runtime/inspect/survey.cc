@@ -4,7 +4,7 @@
 
 namespace m31::runtime {
 
-std::vector<Processor*> others_with(const SessionState& session, const Processor& asker) {
+std::vector<Processor*> processors_of(const SessionState& session, const Processor& asker) {
   std::vector<Processor*> others;
   for (std::uint16_t i = 0; i < session.node->processor_count(); ++i) {
     Processor& each = session.node->processor(i);

@@ -141,12 +141,12 @@ std::vector<Profile::Row> Profile::rows() const {
   return rows;
 }
 
-// Where it stands after each short leg is where the leg was spent, near enough.
+// Where it stands after each short slice is where the slice was spent, near enough.
 vm::RunStatus Processor::run_profiled(FibrilRecord& fibril) {
-  const std::shared_ptr<Profile> profile = fibril.extra_->profile;      // the leg may end it
+  const std::shared_ptr<Profile> profile = fibril.extra_->profile;      // the slice may end it
   std::uint64_t began_ns = monotonic_ns();
   for (std::int64_t spent = 0;; spent += profiled_fuel) {
-    const vm::RunStatus status = run_leg(fibril, std::min(profiled_fuel, slice_fuel + 1));
+    const vm::RunStatus status = run_slice(fibril, std::min(profiled_fuel, slice_fuel + 1));
     const std::uint64_t now_ns = monotonic_ns();
     if (status == vm::RunStatus::yielded || status == vm::RunStatus::blocked) profile->add(vm::trace(*fibril.vm), now_ns - began_ns);
     if (status != vm::RunStatus::yielded || spent >= slice_fuel) return status;

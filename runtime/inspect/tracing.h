@@ -1,7 +1,7 @@
 // What `trace` and `profile` gather while a function runs.
 //
 // A TraceBranch is what one fibril's traced code (kernel/code/traced.h) told, in order; fibrils that it spawns have branches of their
-// own, which hang where they were spawned. A Profile is a table of functions: in place of one leg, a fibril that has one runs many
+// own, which hang where they were spawned. A Profile is a table of functions: in place of one slice, a fibril that has one runs many
 // short ones, and the time of each is added to the functions that it ended in.
 //
 // Made by a fibril, handed down to those it spawns, wherever they run: both are locked, which is rare beside all else.

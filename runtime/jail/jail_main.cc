@@ -89,7 +89,7 @@ class UseReports {
   close(lifeline);
   setsid();
   setenv("TMPDIR", jail_scratch, 1);
-  if (auto trouble = raise_walls(memory_bytes)) give_up(*trouble);
+  if (auto trouble = confine_jail(memory_bytes)) give_up(*trouble);
   // Who could trace this process could say what it liked to whoever waits outside.
   prctl(PR_SET_DUMPABLE, 0);
   report(JailVerdict::running, 0);

@@ -120,7 +120,7 @@ std::optional<JailTrouble> leave_namespaces() {
   return {};
 }
 
-std::optional<JailTrouble> raise_walls(std::uint64_t memory_bytes) {
+std::optional<JailTrouble> confine_jail(std::uint64_t memory_bytes) {
   if (auto failed = make_files_read_only(memory_bytes == 0 ? scratch_bytes_max : std::min(scratch_bytes_max, memory_bytes))) return failed;
   set_limits(memory_bytes);
   if (prctl(PR_SET_NO_NEW_PRIVS, 1, 0, 0, 0) != 0) return trouble("refuse new privileges");

@@ -1,4 +1,4 @@
-// The walls of a jail: what a program in it sees of the machine, and what it may ask of the kernel.
+// The restrictions of a jail: what a program in it sees of the machine, and what it may ask of the kernel.
 //
 //   files      all that its user may read; nothing can be written but the scratch directory, which is memory, bounded, and goes with the jail
 //   devices    null, zero, full, random, urandom, tty
@@ -25,9 +25,9 @@ struct JailTrouble {
 
 std::optional<JailTrouble> leave_namespaces();
 // `memory_bytes`: what the programs in it may take together, as far as the kernel holds a process to that; 0: as much as in any jail.
-std::optional<JailTrouble> raise_walls(std::uint64_t memory_bytes);
+std::optional<JailTrouble> confine_jail(std::uint64_t memory_bytes);
 
-// Of raise_walls: every system call that reaches out of a jail fails; so does opening anything for writing outside of /dev. errno, or 0.
+// Of confine_jail: every system call that reaches out of a jail fails; so does opening anything for writing outside of /dev. errno, or 0.
 int refuse_calls_that_reach_out(bool counts_memory);      // counts_memory: also those that take memory which no process is seen to have
 int refuse_writes_elsewhere();
 

@@ -44,7 +44,7 @@ Waiting describe(const FibrilRecord& fibril) {
   if (fibril.state == FibrilState::at_channel) need(fibril.waiter);
   if (fibril.state == FibrilState::selecting)
     for (const Waiter& arm : fibril.extra_->select->arms) need(arm);
-  if (!fibril.is_apart) add_holds(waiting, *fibril.vm);
+  if (!fibril.is_detached) add_holds(waiting, *fibril.vm);
   if (fibril.in) waiting.holds.push_back(end_key(*fibril.in, false));
   if (fibril.out) waiting.holds.push_back(end_key(*fibril.out, true));
   return waiting;
@@ -103,11 +103,11 @@ std::string who_waits(const std::vector<Waiting>& all, std::uint64_t fibrils) {
 void tell_deadlock(Processor& home, SessionState& session) {
   if (!session.root) return;
   const std::uint64_t id = session.root->id;
-  const std::uint32_t legs = session.root->legs;
+  const std::uint32_t slices = session.root->slices;
   survey<std::vector<Waiting>>(
       home, session, [&session](Processor& processor) { return waiting_on(processor, session); },
-      [&session, id, legs](std::vector<std::vector<Waiting>> answers) {
-        if (!session.root || session.root->id != id || session.root->legs != legs) return;
+      [&session, id, slices](std::vector<std::vector<Waiting>> answers) {
+        if (!session.root || session.root->id != id || session.root->slices != slices) return;
         std::vector<Waiting> all;
         for (std::vector<Waiting>& answer : answers) std::move(answer.begin(), answer.end(), std::back_inserter(all));
         session.fail_all({"Deadlock", who_waits(all, session.fibrils.load())});

@@ -29,16 +29,16 @@ void Quiescence::begin_wave(Processor& home, SessionState& session) {
     Processor& worker = home.node().processor(i);
     if (!worker.takes_work()) continue;
     ++waiting_;
-    home.post(worker, {.kind = ParcelKind::probe, .number = number_, .subject = &session, .value = collects});
+    home.post(worker, {.kind = MessageKind::probe, .number = number_, .subject = &session, .value = collects});
   }
   if (waiting_ == 0) end_wave(home, session);
 }
 
-void Quiescence::answer(Processor& home, SessionState& session, const Parcel& parcel) {
-  if (parcel.number != number_ || waiting_ == 0) return;
-  all_at_rest_ = all_at_rest_ && parcel.kind == ParcelKind::at_rest;
-  sent_ += parcel.value;
-  received_ += parcel.more;
+void Quiescence::answer(Processor& home, SessionState& session, const ProcessorMessage& message) {
+  if (message.number != number_ || waiting_ == 0) return;
+  all_at_rest_ = all_at_rest_ && message.kind == MessageKind::at_rest;
+  sent_ += message.value;
+  received_ += message.more;
   if (--waiting_ == 0) end_wave(home, session);
 }
 

@@ -24,7 +24,7 @@ constexpr std::size_t collected_bytes_max = std::size_t{512} << 10;   // by a pr
 constexpr std::size_t warnings_max = 5;
 
 bool waits_at_channels(const FibrilRecord& fibril, bool is_condemned = false) {
-  if (fibril.is_apart || fibril.is_paused || fibril.dying != FibrilRecord::Dying::no || vm::is_killed(*fibril.vm) != is_condemned) return false;
+  if (fibril.is_detached || fibril.is_paused || fibril.dying != FibrilRecord::Dying::no || vm::is_killed(*fibril.vm) != is_condemned) return false;
   if (fibril.state == FibrilState::at_channel) return true;
   return fibril.state == FibrilState::selecting && !fibril.extra_->timer.is_set();
 }
@@ -59,12 +59,12 @@ void collect_where_few(Processor& processor, SessionState& session) {
   if (session.fibrils.load(std::memory_order_relaxed) > few_fibrils) return;
   std::size_t left_bytes = collected_bytes_max;
   for (FibrilRecord* fibril = processor.first_of(session); fibril && left_bytes > 0; fibril = fibril->next) {
-    if (fibril->is_apart || fibril->state == FibrilState::runnable || fibril->state == FibrilState::held || fibril->state == FibrilState::ending) continue;
-    std::uint32_t& at = fibril->extra().collected_at_leg;
-    if (at == fibril->legs || vm::is_collected(*fibril->vm) || !vm::holds_handles(*fibril->vm)) continue;
+    if (fibril->is_detached || fibril->state == FibrilState::runnable || fibril->state == FibrilState::held || fibril->state == FibrilState::ending) continue;
+    std::uint32_t& at = fibril->extra().collected_at_slice;
+    if (at == fibril->slices || vm::is_collected(*fibril->vm) || !vm::holds_handles(*fibril->vm)) continue;
     const std::size_t bytes = vm::used_bytes(*fibril->vm);
     if (bytes > left_bytes && bytes <= collected_bytes_max) continue;   // at the next look
-    at = fibril->legs;
+    at = fibril->slices;
     if (bytes <= left_bytes) {
       left_bytes -= bytes;
       vm::collect(vm::heap_of(*fibril->vm));
@@ -97,7 +97,7 @@ Seen see(Processor& processor, SessionState& session) {
   Seen seen;
   for (FibrilRecord* fibril = processor.first_of(session); fibril; fibril = fibril->next) {
     if (!waits_at_channels(*fibril)) continue;
-    seen.graph.add(fibril->id, fibril->legs);
+    seen.graph.add(fibril->id, fibril->slices);
     each_waiter(*fibril, [&](const Waiter& waiter) {
       keep(seen.kept, *waiter.channel);
       seen.graph.needs(end_key(*waiter.channel, !waiter.sends));
@@ -153,7 +153,7 @@ struct Reclaim::Look {
   std::uint64_t began_ns;
   WaitGraph graph;
   std::vector<Kept> kept;                                   // of each processor
-  std::unordered_map<std::uint64_t, std::uint32_t> found;   // unreachable fibrils, with their legs
+  std::unordered_map<std::uint64_t, std::uint32_t> found;   // unreachable fibrils, with their slices
 
   // Those on this processor that are as they were when they were seen.
   template <class F>
@@ -162,7 +162,7 @@ struct Reclaim::Look {
     for (FibrilRecord* fibril = processor.first_of(session); fibril; fibril = next) {
       next = fibril->next;
       const auto at = found.find(fibril->id);
-      if (at != found.end() && at->second == fibril->legs) f(*fibril);
+      if (at != found.end() && at->second == fibril->slices) f(*fibril);
     }
   }
 };
@@ -214,7 +214,7 @@ void Reclaim::count(std::shared_ptr<Look> look) {
             node.is_certain = node.is_certain && lines[channel].contains(node.fibril);
           }
         }
-        for (std::size_t i : look->graph.unreachable()) look->found.emplace(look->graph.nodes[i].fibril, look->graph.nodes[i].legs);
+        for (std::size_t i : look->graph.unreachable()) look->found.emplace(look->graph.nodes[i].fibril, look->graph.nodes[i].slices);
         if (look->found.empty()) return finish(*look);
         certify(look);
       });

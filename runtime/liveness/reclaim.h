@@ -31,7 +31,7 @@ struct SessionState;
 
 class Reclaim {
  public:
-  // On the home, between two turns: begins a look when it is time.
+  // On the home, between two iterations: begins a look when it is time.
   void look_if_due(Processor& home, SessionState& session);
   std::uint64_t next_look_ns() const { return is_looking_ ? 0 : next_ns_; }   // of the monotonic clock; 0: nothing to wait for
 

@@ -27,23 +27,23 @@ Node::Node(NodeOptions options) : options_(std::move(options)) {
   keep_memory_reserve();
   if (options_.memory_bytes_max > 0) limit_memory(options_.memory_bytes_max);
   ask_before_memory(has_free_memory);
-  have_slabs_touched_ahead();
-  vm::call_before_long_work([] { this_sitter.expect_long_step(); });
+  start_prefault_thread();
+  vm::call_before_long_work([] { this_driver_thread.expect_long_step(); });
 }
 
 Node::~Node() {
   stopping_.store(true);
   for (std::uint16_t i = 0; i < processor_count(); ++i) processors_[i]->wake();
   for (std::thread& thread : threads_) thread.join();
-  relief_.stop();
+  stall_monitor_.stop();
   for (std::uint16_t i = 0; i < processor_count(); ++i)
-    if (const TurnWatch* watch = processors_[i]->watch()) std::fprintf(stderr, "%s\n", watch->report(i).c_str());
+    if (const LoopStats* stats = processors_[i]->stats()) std::fprintf(stderr, "%s\n", stats->report(i).c_str());
   // Ends that were dropped are still on their way; with them go the channels.
   for (bool any = true; any;) {
     any = false;
     for (std::uint16_t i = 0; i < processor_count(); ++i) {
       processors_[i]->enter();
-      any = processors_[i]->receive_parcels() || any;
+      any = processors_[i]->receive_messages() || any;
       processors_[i]->leave();
     }
   }
@@ -103,17 +103,17 @@ unsigned Node::workers_max() const {
   return cores > processors_max / 2 ? processors_max / 2 : cores - 1;
 }
 
-Processor* Node::add_processor(Lane lane) {
+Processor* Node::add_processor(WorkerKind worker_kind) {
   const std::uint16_t index = count_.load(std::memory_order_relaxed);
   if (index == processors_max) return nullptr;
-  processors_[index] = std::make_unique<Processor>(*this, index, lane);
+  processors_[index] = std::make_unique<Processor>(*this, index, worker_kind);
   count_.store(static_cast<std::uint16_t>(index + 1), std::memory_order_release);
   return processors_[index].get();
 }
 
 Processor* Node::claim_processor() {
   std::lock_guard lock(mutex_);
-  if (unclaimed_.empty()) return add_processor(Lane::session);
+  if (unclaimed_.empty()) return add_processor(WorkerKind::session);
   Processor* processor = unclaimed_.back();
   unclaimed_.pop_back();
   return processor;
@@ -147,25 +147,25 @@ void Node::offer_work(Processor& from) {
   const unsigned workers = workers_.load(std::memory_order_relaxed);
   for (std::uint16_t i = 0; workers > 0 && i < processor_count(); ++i) {
     Processor& processor = *processors_[i];
-    const bool is_for_it = from.lane() == Lane::slow ? processor.lane() == Lane::slow : processor.lane() == Lane::work;
+    const bool is_for_it = from.worker_kind() == WorkerKind::long_running ? processor.worker_kind() == WorkerKind::long_running : processor.worker_kind() == WorkerKind::general;
     if (&processor != &from && is_for_it && processor.is_asleep()) return processor.wake();
   }
-  if (from.lane() == Lane::slow || all_workers_started_.load(std::memory_order_relaxed)) return;
+  if (from.worker_kind() == WorkerKind::long_running || all_workers_started_.load(std::memory_order_relaxed)) return;
   std::lock_guard lock(mutex_);
-  if (!start_worker(Lane::work)) all_workers_started_.store(true);
+  if (!start_worker(WorkerKind::general)) all_workers_started_.store(true);
 }
 
-Processor* Node::worker(Lane lane) {
+Processor* Node::worker(WorkerKind worker_kind) {
   std::lock_guard lock(mutex_);
-  start_worker(lane);
-  const auto& all = lanes_[lane == Lane::slow];
-  return all.empty() ? nullptr : all[next_worker_[lane == Lane::slow]++ % all.size()];
+  start_worker(worker_kind);
+  const auto& all = workers_by_kind_[worker_kind == WorkerKind::long_running];
+  return all.empty() ? nullptr : all[next_worker_[worker_kind == WorkerKind::long_running]++ % all.size()];
 }
 
-Processor* Node::start_worker(Lane lane) {
-  auto& all = lanes_[lane == Lane::slow];
-  if (all.size() >= (lane == Lane::slow ? std::min<std::size_t>(workers_max() + 1, processors_max / 4) : workers_max())) return nullptr;
-  Processor* worker = add_processor(lane);
+Processor* Node::start_worker(WorkerKind worker_kind) {
+  auto& all = workers_by_kind_[worker_kind == WorkerKind::long_running];
+  if (all.size() >= (worker_kind == WorkerKind::long_running ? std::min<std::size_t>(workers_max() + 1, processors_max / 4) : workers_max())) return nullptr;
+  Processor* worker = add_processor(worker_kind);
   if (!worker) return nullptr;
   all.push_back(worker);
   workers_.fetch_add(1);
@@ -181,8 +181,8 @@ Processor* Node::start_worker(Lane lane) {
 void Node::serve(Processor& processor) {
   processor.enter();
   while (!is_stopping()) {
-    processor.turn();
-    processor.rest();
+    processor.run_once();
+    processor.idle();
   }
   processor.leave();
 }

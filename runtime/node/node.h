@@ -50,10 +50,10 @@ class Node {
   bool has_workers() const { return workers_.load(std::memory_order_relaxed) > 0; }
 
   void offer_work(Processor& from);              // starts or wakes a worker of its lane
-  Processor* worker(Lane lane);                  // one after the other, each made at first use; null: there can be none
+  Processor* worker(WorkerKind worker_kind);     // one after the other, each made at first use; null: there can be none
   bool others_are_awake(std::uint16_t index) const;
-  SlowFunctions& slow_functions() { return slow_functions_; }
-  Relief& relief() { return relief_; }
+  LongRunningFunctions& long_running_functions() { return long_running_functions_; }
+  StallMonitor& stall_monitor() { return stall_monitor_; }
   bool is_stopping() const { return stopping_.load(std::memory_order_relaxed); }
 
   void end_box(Box& box, std::string kind, std::string message);   // with all that runs in it; any thread
@@ -63,12 +63,12 @@ class Node {
   const Torment& torment() const { return torment_; }
 
  private:
-  Processor* add_processor(Lane lane);           // under mutex_
-  Processor* start_worker(Lane lane);            // under mutex_; null when there are enough
+  Processor* add_processor(WorkerKind worker_kind);   // under mutex_
+  Processor* start_worker(WorkerKind worker_kind);   // under mutex_; null when there are enough
   void serve(Processor& processor);
 
   const NodeOptions options_;
-  SlowFunctions slow_functions_;
+  LongRunningFunctions long_running_functions_;
   const Torment torment_ = Torment::from_environment();
   Slabs fibril_slabs_, channel_slabs_;
   IoThread io_;
@@ -81,11 +81,11 @@ class Node {
   std::vector<std::unique_ptr<Driver>> failed_drivers_;   // whose calls may still be under way
   std::shared_ptr<ParseClient> parsers_;
   std::atomic<unsigned> workers_{0};             // of both lanes
-  std::array<std::vector<Processor*>, 2> lanes_; // work, slow
+  std::array<std::vector<Processor*>, 2> workers_by_kind_; // work, slow
   std::array<std::size_t, 2> next_worker_{};
   std::atomic<bool> all_workers_started_{false};
   std::atomic<bool> stopping_{false};
-  Relief relief_{*this};
+  StallMonitor stall_monitor_{*this};
 };
 
 }  // namespace m31::runtime

@@ -29,7 +29,7 @@ class Proxy final : public vm::HostObject {
   std::uint8_t role_;
 };
 
-// No call is done here: each ends the leg, and the origin does it.
+// No call is done here: each ends the slice, and the origin does it.
 class NoHost final : public vm::Host {
  public:
   vm::HostStatus make_channel(vm::HostCall&, std::uint32_t) override { return vm::HostStatus::blocked; }
@@ -85,7 +85,7 @@ class Nucleus {
       std::vector<vm::HostObject*> left;
       back.body = vm::serialise(*fibril, left);
       for (vm::HostObject* handle : left) {
-        // What a native word has begun stays where it is: the origin does this leg itself, from the state it sent.
+        // What a native word has begun stays where it is: the origin does this slice itself, from the state it sent.
         if (handle->role() == static_cast<std::uint8_t>(vm::HandleRole::stream)) back.status = NucleusFrame::Status::ended;
         back.handles.push_back(static_cast<std::uint32_t>(handle->identity()));
       }

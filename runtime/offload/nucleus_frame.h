@@ -25,7 +25,7 @@ inline constexpr std::size_t nucleus_frame_bytes_max = std::size_t{1} << 30;
 
 struct NucleusFrame {
   enum class Kind : std::uint8_t { run = 1, code, need, back, fault } kind = Kind::fault;
-  // back: done and trapped are not brought back; the origin takes the last leg itself.
+  // back: done and trapped are not brought back; the origin takes the last slice itself.
   enum class Status : std::uint8_t { blocked, yielded, ended } status = Status::blocked;
   std::uint64_t fuel = 0;            // run
   std::uint64_t hash = 0;            // need

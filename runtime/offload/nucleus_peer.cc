@@ -43,14 +43,14 @@ NucleusPeer::~NucleusPeer() {
   ::waitpid(process_, &status, 0);
 }
 
-NucleusPeer::Leg NucleusPeer::run(vm::Fibril*& fibril, std::int64_t fuel, CodeSource& code) {
+NucleusPeer::Slice NucleusPeer::run(vm::Fibril*& fibril, std::int64_t fuel, CodeSource& code) {
   NucleusFrame order;
   order.kind = NucleusFrame::Kind::run;
   order.fuel = static_cast<std::uint64_t>(fuel);
   std::vector<vm::HostObject*> handles;
   order.body = vm::serialise(*fibril, handles);
   for (vm::HostObject* handle : handles) {
-    if (handle->role() == static_cast<std::uint8_t>(vm::HandleRole::stream)) return Leg::stays;
+    if (handle->role() == static_cast<std::uint8_t>(vm::HandleRole::stream)) return Slice::stays;
     order.roles += static_cast<char>(handle->role());
   }
   bool alive = link_->send(order);
@@ -70,7 +70,7 @@ NucleusPeer::Leg NucleusPeer::run(vm::Fibril*& fibril, std::int64_t fuel, CodeSo
       std::abort();
     }
     if (frame->kind != NucleusFrame::Kind::back) break;
-    if (frame->status == NucleusFrame::Status::ended) return Leg::stays;
+    if (frame->status == NucleusFrame::Status::ended) return Slice::stays;
     std::vector<vm::HostObject*> left;
     for (std::uint32_t index : frame->handles) {
       ENSURE(index < handles.size(), index, handles.size());
@@ -88,7 +88,7 @@ NucleusPeer::Leg NucleusPeer::run(vm::Fibril*& fibril, std::int64_t fuel, CodeSo
     vm::set_host_data(**restored, vm::host_data(*fibril));
     vm::destroy(fibril);
     fibril = *restored;
-    return frame->status == NucleusFrame::Status::yielded ? Leg::yielded : Leg::blocked;
+    return frame->status == NucleusFrame::Status::yielded ? Slice::yielded : Slice::blocked;
   }
   std::fprintf(stderr, "m31: the nucleus process has gone\n");
   std::abort();

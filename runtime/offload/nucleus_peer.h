@@ -1,4 +1,4 @@
-// NucleusPeer: the origin's side of a nucleus process: starts it, sends it a fibril for one leg, answers what code
+// NucleusPeer: the origin's side of a nucleus process: starts it, sends it a fibril for one slice, answers what code
 // it asks for. One for each processor of a torment build; used on that processor, blocking.
 #pragma once
 
@@ -27,10 +27,10 @@ class NucleusPeer {
   static std::unique_ptr<NucleusPeer> start(const std::string& program);
   ~NucleusPeer();
 
-  enum class Leg : std::uint8_t { blocked, yielded, stays };
+  enum class Slice : std::uint8_t { blocked, yielded, stays };
   // Runs `fibril` there until it suspends and replaces it by what came back. `stays`: it must run here (it holds
-  // a stream, or this is its last leg); it is as it was. Stops the process when the peer refuses it.
-  Leg run(vm::Fibril*& fibril, std::int64_t fuel, CodeSource& code);
+  // a stream, or this is its last slice); it is as it was. Stops the process when the peer refuses it.
+  Slice run(vm::Fibril*& fibril, std::int64_t fuel, CodeSource& code);
 
  private:
   NucleusPeer(int fd, int process) : link_(std::make_unique<NucleusLink>(fd)), process_(process) {}

@@ -1,4 +1,4 @@
-// SlowFunctions: those whose fibrils had a leg that no fuel could end in time (work_stealing.cc). Their next fibrils begin in the slow lane.
+// LongRunningFunctions: those whose fibrils had a slice that no fuel could end in time (work_stealing.cc). Their next fibrils begin in the long-running workers.
 // Any thread. Pointers are compared, never followed: one of a session that is gone may be another function's now, which at worst begins
 // there without need.
 #pragma once
@@ -12,7 +12,7 @@
 
 namespace m31::runtime {
 
-class SlowFunctions {
+class LongRunningFunctions {
  public:
   void add(const core::FnInstance* function) {
     std::lock_guard lock(mutex_);

@@ -11,7 +11,7 @@ namespace m31::runtime {
 
 namespace {
 
-Sleeper& toucher = *new Sleeper;                 // lives as long as its thread, which never ends
+EventCount& toucher = *new EventCount;           // lives as long as its thread, which never ends
 
 void touch() {
   for (;;) {
@@ -37,6 +37,6 @@ void call_toucher() {
 
 }  // namespace
 
-void have_slabs_touched_ahead() { call_for_slabs_with(call_toucher); }
+void start_prefault_thread() { call_for_slabs_with(call_toucher); }
 
 }  // namespace m31::runtime

@@ -3,6 +3,6 @@
 
 namespace m31::runtime {
 
-void have_slabs_touched_ahead();     // any thread, any number of times
+void start_prefault_thread();        // any thread, any number of times
 
 }  // namespace m31::runtime

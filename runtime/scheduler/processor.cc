@@ -18,16 +18,16 @@
 namespace m31::runtime {
 
 namespace {
-constexpr std::uint64_t leg_ns = 1'000'000;       // and at most so long, if its steps are large ones
-constexpr unsigned batch_fibrils = 64;           // between two looks at rings, letters and the clock
-constexpr unsigned looks_at_clock_fibrils = 8;   // .. or so many, once they have had the time of a leg
-constexpr std::uint64_t long_hearing_ns = 2'000'000;
+constexpr std::uint64_t slice_ns = 1'000'000;     // and at most so long, if its steps are large ones
+constexpr unsigned batch_fibrils = 64;           // between two looks at queues, tasks and the clock
+constexpr unsigned looks_at_clock_fibrils = 8;   // .. or so many, once they have had the time of a slice
+constexpr std::uint64_t long_polling_ns = 2'000'000;
 constexpr std::uint64_t long_run_ns = 10'000;    // a fibril that runs this long at a time is worth moving
 constexpr unsigned looks_before_sleep = 400;     // some tens of µs
 constexpr std::size_t heap_bytes_freed_at_once = std::size_t{64} << 10;
 }  // namespace
 
-Letter::~Letter() { discard_packed(packed, true); }
+PendingMessage::~PendingMessage() { discard_packed(packed, true); }
 FibrilExtra::FibrilExtra() = default;
 FibrilExtra::~FibrilExtra() = default;
 
@@ -40,9 +40,9 @@ std::uint64_t child_id(std::uint64_t parent, std::uint32_t number) {
   return x ? x : 1;
 }
 
-Processor::Processor(Node& node, std::uint16_t index, Lane lane)
-    : node_(node), index_(index), lane_(lane), traces_(node.traces("fibril")), mailbox_(sleeper_), host_(*this), replay_host_(*this, host_), records_(node.fibril_slabs()), channels_(node.channel_slabs()) {
-  if (node.traces("turns")) watch_ = std::make_unique<TurnWatch>();
+Processor::Processor(Node& node, std::uint16_t index, WorkerKind worker_kind)
+    : node_(node), index_(index), worker_kind_(worker_kind), traces_(node.traces("fibril")), mailbox_(wakeup_), host_(*this), replay_host_(*this, host_), records_(node.fibril_slabs()), channels_(node.channel_slabs()) {
+  if (node.traces("turns")) stats_ = std::make_unique<LoopStats>();
 }
 
 // One line for each step in a fibril's life:  fibril: processor 0: work#1f2e spawned by main#03a1
@@ -58,26 +58,26 @@ Processor::~Processor() {
 
 // ------------------------------------------------------------------------------------------ driving
 
-void Processor::turn() {
-  called_.store(false, std::memory_order_relaxed);
-  if (seat_.is_wanted()) [[unlikely]] seat_.yield(this_sitter);
-  node_.relief().wake();
-  if (watch_) [[unlikely]] watch_->begin_turn();
+void Processor::run_once() {
+  interrupted_.store(false, std::memory_order_relaxed);
+  if (lock_.is_wanted()) [[unlikely]] lock_.yield(this_driver_thread);
+  node_.stall_monitor().wake();
+  if (stats_) [[unlikely]] stats_->begin_iteration();
   now_ns_ = monotonic_ns();
   const std::uint64_t began_ns = now_ns_;
-  if (!mailbox_.empty()) read_letters();
-  receive_parcels();
+  if (!mailbox_.empty()) run_posted_tasks();
+  receive_messages();
   if (!timers_.empty()) run_timers();
-  if (!sweeps_.empty()) [[unlikely]] go_on_sweeping();
-  if (watch_) [[unlikely]] watch_->begin_legs();
-  // One thing alone may have lasted: then others are heard before the fibrils have their legs, but only once.
-  only_heard_ = !only_heard_ && now_ns_ - began_ns > long_hearing_ns;
-  if (!only_heard_) run_batch();
-  if (watch_) [[unlikely]] watch_->end_turn();
+  if (!termination_passes_.empty()) [[unlikely]] continue_terminating();
+  if (stats_) [[unlikely]] stats_->begin_slices();
+  // One thing alone may have lasted: then others are heard before the fibrils have their slices, but only once.
+  skipped_batch_ = !skipped_batch_ && now_ns_ - began_ns > long_polling_ns;
+  if (!skipped_batch_) run_batch();
+  if (stats_) [[unlikely]] stats_->end_iteration();
 }
 
-void Processor::read_letters() {
-  const std::uint64_t until_ns = now_ns_ + part_ns;
+void Processor::run_posted_tasks() {
+  const std::uint64_t until_ns = now_ns_ + poll_budget_ns;
   do {
     mailbox_.take()();
     now_ns_ = monotonic_ns();
@@ -89,41 +89,41 @@ void Processor::run_batch() {
   unsigned ran = 0;
   slice_used_up_ = false;
   while (ran < batch_fibrils && !slice_used_up_) {
-    if ((turns_are_long_ || ran % looks_at_clock_fibrils == looks_at_clock_fibrils - 1) && monotonic_ns() - now_ns_ > leg_ns) break;
+    if ((slices_are_long_ || ran % looks_at_clock_fibrils == looks_at_clock_fibrils - 1) && monotonic_ns() - now_ns_ > slice_ns) break;
     FibrilRecord* fibril = queue_.pop(now_ns_);
     if (!fibril) break;
     ++ran;
-    if (fibril->is_slow != (lane_ == Lane::slow) && goes_to_its_lane(*fibril)) [[unlikely]] continue;
-    if (fibril->is_heavy) {
-      fibril->is_heavy = false;
-      --heavy_;
+    if (fibril->is_long_running != (worker_kind_ == WorkerKind::long_running) && move_to_matching_worker(*fibril)) [[unlikely]] continue;
+    if (fibril->used_full_slice) {
+      fibril->used_full_slice = false;
+      --cpu_bound_;
     }
-    if (watch_) [[unlikely]] watch_->begin_leg(fibril->instance);
+    if (stats_) [[unlikely]] stats_->begin_slice(fibril->instance);
     run_one(*fibril);
-    if (watch_) [[unlikely]] watch_->end_leg();
+    if (stats_) [[unlikely]] stats_->end_slice();
   }
   const std::uint64_t before_ns = now_ns_;
   now_ns_ = monotonic_ns();
-  if (!slice_used_up_) turns_are_long_ = now_ns_ - before_ns > ran * long_run_ns;
+  if (!slice_used_up_) slices_are_long_ = now_ns_ - before_ns > ran * long_run_ns;
   update_surplus();
 }
 
 bool Processor::is_idle() const {
-  if (has_runnable() || !mailbox_.empty() || !sweeps_.empty() || called_.load(std::memory_order_seq_cst)) return false;
+  if (has_runnable() || !mailbox_.empty() || !termination_passes_.empty() || interrupted_.load(std::memory_order_seq_cst)) return false;
   if (const std::uint64_t timer_ns = timers_.next_deadline_ns(); timer_ns && timer_ns <= now_ns_) return false;
   for (std::uint16_t i = 0; i < node_.processor_count(); ++i) {
-    const ParcelRing* road = roads_in_[i].load(std::memory_order_acquire);
+    const ProcessorQueue* road = roads_in_[i].load(std::memory_order_acquire);
     if (road && !road->empty()) return false;
   }
   return true;
 }
 
-void Processor::rest(std::uint64_t deadline_ns_max) {
+void Processor::idle(std::uint64_t deadline_ns_max) {
   if (!is_idle()) return;
   update_surplus();
-  if (holds_back_) return;                       // a full ring: its reader is at work, so look again soon
+  if (holds_back_) return;                       // a full queue: its reader is at work, so look again soon
   if (node_.others_are_awake(index_)) {
-    look_for_work();
+    steal_work();
     for (unsigned i = 0; i < looks_before_sleep; ++i) {
       if (!is_idle()) return;
       __builtin_ia32_pause();
@@ -131,19 +131,19 @@ void Processor::rest(std::uint64_t deadline_ns_max) {
   }
   std::uint64_t deadline_ns = timers_.next_deadline_ns();
   if (deadline_ns_max && (!deadline_ns || deadline_ns_max < deadline_ns)) deadline_ns = deadline_ns_max;
-  sleeper_.prepare();
+  wakeup_.prepare();
   if (is_idle() && !node_.is_stopping())
-    sleeper_.sleep(deadline_ns);
+    wakeup_.sleep(deadline_ns);
   else
-    sleeper_.cancel();
+    wakeup_.cancel();
 }
 
 void Processor::run_timers() {
   const std::uint64_t due_ns = now_ns_;
-  TurnPart part(now_ns_, part_ns);
+  TimeBudget budget(now_ns_, poll_budget_ns);
   while (Timer* due = timers_.pop_due(due_ns)) {
     fire(*static_cast<FibrilRecord*>(due->owner));
-    if (part.is_over()) return;
+    if (budget.is_over()) return;
   }
 }
 
@@ -154,7 +154,7 @@ void Processor::set_timer(FibrilRecord& fibril, std::uint64_t deadline_ns) {
 }
 
 void Processor::fire(FibrilRecord& fibril) {
-  back_from_outside(fibril);
+  external_done(fibril);
   if (fibril.state == FibrilState::selecting) {
     const std::uint16_t arm = fibril.extra().select->timer_arm;
     leave_select(fibril);
@@ -165,20 +165,20 @@ void Processor::fire(FibrilRecord& fibril) {
   }
 }
 
-// A leg that is shorter than the first question costs no look at the clock.
-bool FibrilHost::is_leg_over() {
+// A slice that is shorter than the first question costs no look at the clock.
+bool FibrilHost::is_slice_over() {
   const std::uint64_t now_ns = monotonic_ns();
-  if (this_sitter.leg_end_ns == 0) this_sitter.leg_end_ns = now_ns + leg_ns;
-  return now_ns > this_sitter.leg_end_ns;
+  if (this_driver_thread.slice_end_ns == 0) this_driver_thread.slice_end_ns = now_ns + slice_ns;
+  return now_ns > this_driver_thread.slice_end_ns;
 }
 
-// Its thread may be apart: only what is atomic, or the leg's own, is looked at.
+// Its thread may be detached: only what is atomic, or the slice's own, is looked at.
 bool FibrilHost::is_to_end(const vm::Fibril& vm) {
   const FibrilRecord& fibril = record_of(vm);
   const SessionState& session = *fibril.part->session;
-  if (session.interrupted.load(std::memory_order_relaxed) || session.wants_dead(fibril)) return true;
-  if (fibril.is_doomed.load(std::memory_order_relaxed)) return true;
-  return fibril.box && (fibril.box->over() || time_of(this_sitter.box_clock) >= this_sitter.box_end_ns);
+  if (session.interrupted.load(std::memory_order_relaxed) || session.is_cancelled(fibril)) return true;
+  if (fibril.kill_pending.load(std::memory_order_relaxed)) return true;
+  return fibril.box && (fibril.box->over() || time_of(this_driver_thread.box_clock) >= this_driver_thread.box_end_ns);
 }
 
 // ------------------------------------------------------------------------------- life of a fibril
@@ -216,8 +216,8 @@ void Processor::adopt(FibrilRecord& fibril, SessionState& session) {
 }
 
 void Processor::release(FibrilRecord& fibril) {
-  for (Sweep& sweep : sweeps_)
-    if (sweep.next == &fibril) [[unlikely]] sweep.next = fibril.next;
+  for (TerminationPass& pass : termination_passes_)
+    if (pass.next == &fibril) [[unlikely]] pass.next = fibril.next;
   if (fibril.next) fibril.next->previous = fibril.previous;
   (fibril.previous ? fibril.previous->next : fibril.part->first) = fibril.next;
   fibril.next = fibril.previous = nullptr;
@@ -249,25 +249,25 @@ void Processor::requeue(FibrilRecord& fibril) {
 
 void Processor::run_one(FibrilRecord& fibril) {
   SessionState& session = *fibril.part->session;
-  if (session.wants_dead(fibril)) [[unlikely]] {
-    if (!(fibril.is_root && session.trouble)) return die(fibril);   // in trouble the root still has to say why
+  if (session.is_cancelled(fibril)) [[unlikely]] {
+    if (!(fibril.is_root && session.trouble)) return terminate(fibril);   // in trouble the root still has to say why
   } else if (fibril.is_paused && !vm::is_killed(*fibril.vm)) [[unlikely]] {
     fibril.state = FibrilState::held;
     return;
   }
   fibril.state = FibrilState::running;
-  fibril.is_doomed.store(false, std::memory_order_relaxed);
-  ++fibril.legs;
+  fibril.kill_pending.store(false, std::memory_order_relaxed);
+  ++fibril.slices;
   if (fibril.extra_) {
-    if (fibril.extra_->letter) open_letter(fibril);
+    if (fibril.extra_->pending_message) copy_in_pending_message(fibril);
     for (const Followed& each : fibril.extra_->followed) each.timeline->runs(each.lane, monotonic_ns());
   }
-  const vm::RunStatus status = fibril.box ? run_boxed(fibril) : run_leg(fibril, slice_fuel);
+  const vm::RunStatus status = fibril.box ? run_boxed(fibril) : run_slice(fibril, slice_fuel);
   if (fibril.extra_)
     for (const Followed& each : fibril.extra_->followed) each.timeline->stops(each.lane, status, monotonic_ns());
   switch (status) {
     case vm::RunStatus::blocked:
-      if (is_tormented && !fibril.is_doomed && dies_here(fibril)) {
+      if (is_tormented && !fibril.kill_pending && injects_kill(fibril)) {
         fibril.is_restarting = true;
         kill(fibril);
         break;
@@ -277,22 +277,22 @@ void Processor::run_one(FibrilRecord& fibril) {
       if (error_to_raise_) raise_in(fibril, std::exchange(error_to_raise_, 0));
       if (leaving_)
         send_away(*std::exchange(leaving_, nullptr), *leaving_for_, true);
-      else if (fibril.is_doomed.load(std::memory_order_relaxed)) [[unlikely]] {
-        fibril.is_doomed = false;
+      else if (fibril.kill_pending.load(std::memory_order_relaxed)) [[unlikely]] {
+        fibril.kill_pending = false;
         kill(fibril);
       }
       break;
     case vm::RunStatus::yielded:
       slice_used_up_ = true;
-      fibril.busy_ns += monotonic_ns() - now_ns_;   // of the few that ran before it in this turn, too
-      fibril.far_calls = 0;
-      if (is_tormented && dies_here(fibril)) {
+      fibril.busy_ns += monotonic_ns() - now_ns_;   // of the few that ran before it in this iteration, too
+      fibril.remote_channel_calls = 0;
+      if (is_tormented && injects_kill(fibril)) {
         restart(fibril);
         break;
       }
       if (!fibril.is_root) {
-        fibril.is_heavy = true;
-        ++heavy_;
+        fibril.used_full_slice = true;
+        ++cpu_bound_;
       }
       requeue(fibril);
       break;
@@ -301,11 +301,11 @@ void Processor::run_one(FibrilRecord& fibril) {
   }
 }
 
-vm::RunStatus Processor::run_leg(FibrilRecord& fibril, std::int64_t fuel) {
+vm::RunStatus Processor::run_slice(FibrilRecord& fibril, std::int64_t fuel) {
   if (fibril.extra_ && fibril.extra_->profile && fuel == slice_fuel) [[unlikely]] return run_profiled(fibril);
-  this_sitter.leg_end_ns = 0;
+  this_driver_thread.slice_end_ns = 0;
   if constexpr (!is_tormented) {
-    const Apart apart(fibril, false);
+    const DetachedSection detached(fibril, false);
     return vm::run(*fibril.vm, host_, fuel);
   }
   if (vm::is_killed(*fibril.vm)) return vm::run(*fibril.vm, host_, 1);   // that it was is no part of what travels
@@ -316,29 +316,29 @@ vm::RunStatus Processor::run_leg(FibrilRecord& fibril, std::int64_t fuel) {
 
 bool Processor::is_at_rest(SessionState& session, bool collect_first) {
   SessionPart& part = part_of(session);
-  if (part.outside > 0 || !queue_.empty() || !mailbox_.empty() || !sweeps_.empty()) return false;
+  if (part.outside > 0 || !queue_.empty() || !mailbox_.empty() || !termination_passes_.empty()) return false;
   if (collect_first)
     for (FibrilRecord* fibril = part.first; fibril; fibril = fibril->next) vm::collect(vm::heap_of(*fibril->vm));
   return queue_.empty();
 }
 
-void Processor::answer_probe(Processor& from, SessionState& session, const Parcel& question) {
+void Processor::answer_probe(Processor& from, SessionState& session, const ProcessorMessage& question) {
   const bool rests = is_at_rest(session, question.value == 1);
-  post(from, {.kind = rests ? ParcelKind::at_rest : ParcelKind::busy, .number = question.number,
+  post(from, {.kind = rests ? MessageKind::at_rest : MessageKind::busy, .number = question.number,
               .subject = &session, .value = sent_, .more = received_});
 }
 
-void Processor::wait_outside(FibrilRecord& fibril, FibrilState state) {
+void Processor::block_on_external(FibrilRecord& fibril, FibrilState state) {
   fibril.state = state;
   ++fibril.part->outside;
 }
 
-void Processor::back_from_outside(FibrilRecord& fibril) {
+void Processor::external_done(FibrilRecord& fibril) {
   --fibril.part->outside;
 }
 
 std::shared_ptr<PendingCall> Processor::open_call(FibrilRecord& fibril, FibrilState state) {
-  wait_outside(fibril, state);
+  block_on_external(fibril, state);
   auto call = std::make_shared<PendingCall>();
   call->processor = this;
   call->fibril = &fibril;
@@ -351,7 +351,7 @@ FibrilRecord* Processor::close_call(PendingCall& call) {
   if (!fibril) return nullptr;
   call.fibril = nullptr;
   fibril->extra().call.reset();
-  back_from_outside(*fibril);
+  external_done(*fibril);
   return fibril;
 }
 
@@ -391,16 +391,16 @@ void Processor::finish(FibrilRecord& fibril, bool failed) {
     session.root_state = failed ? SessionState::Root::trapped : SessionState::Root::done;
     return;
   }
-  tell_parent(fibril, failed, is_heard || is_ended);
+  send_exit_message(fibril, failed, is_heard || is_ended);
   free_values(fibril);
-  bury(fibril);
+  destroy(fibril);
 }
 
 // In its turn; nobody looks at them any more.
 void Processor::free_values(FibrilRecord& fibril) {
   if (vm::used_bytes(*fibril.vm) <= large_heap_bytes) return;
   fibril.state = FibrilState::ending;
-  const Apart apart(fibril);
+  const DetachedSection detached(fibril);
   vm::free_values(*fibril.vm);
 }
 
@@ -413,11 +413,11 @@ void Processor::send_error(FibrilRecord& fibril, vm::Slot error, bool is_heard) 
   }
   if (!fibril.out || fibril.is_unwatched) return discard_packed(packed, true);   // which tells of it
   SessionState& session = *fibril.part->session;
-  session.parcels.fetch_add(1, std::memory_order_relaxed);
-  last_word(*fibril.out, packed, true, true, &session);
+  session.messages_in_flight.fetch_add(1, std::memory_order_relaxed);
+  deliver_exit_message(*fibril.out, packed, true, true, &session);
 }
 
-void Processor::tell_parent(FibrilRecord& fibril, bool failed, bool is_heard) {
+void Processor::send_exit_message(FibrilRecord& fibril, bool failed, bool is_heard) {
   vm::Heap& heap = vm::heap_of(*fibril.vm);
   if (fibril.extra_ && fibril.extra_->answers) {
     const bool is_ref = failed || fibril.extra_->answers->is_ref;
@@ -451,15 +451,15 @@ void Processor::tell_result(FibrilRecord& fibril, Channel& out) {
   const bool is_reference = out.carries_references();
   std::uint64_t packed = 0;
   if (is_large(heap, value, is_reference)) {
-    const Apart apart(fibril);
+    const DetachedSection detached(fibril);
     packed = pack(heap, value, true);
   } else {
     packed = pack(heap, value, is_reference);
   }
-  last_word(out, packed, false, is_reference);
+  deliver_exit_message(out, packed, false, is_reference);
 }
 
-void Processor::bury(FibrilRecord& fibril) {
+void Processor::destroy(FibrilRecord& fibril) {
   SessionState& session = *fibril.part->session;
   ENSURE(!fibril.waiter.is_linked(), fibril.id);
   if (fibril.extra_ && fibril.extra_->answers) {
@@ -473,13 +473,13 @@ void Processor::bury(FibrilRecord& fibril) {
   release(fibril);
   records_.destroy(&fibril);
   Processor* home = session.home;                // the session may be gone once its last fibril is
-  if (session.fibrils.fetch_sub(1, std::memory_order_acq_rel) == 1 && home != this) home->call();
+  if (session.fibrils.fetch_sub(1, std::memory_order_acq_rel) == 1 && home != this) home->interrupt();
 }
 
 // The root of a cell is kept: its session reads what it leaves behind.
-void Processor::die(FibrilRecord& fibril) {
+void Processor::terminate(FibrilRecord& fibril) {
   if (fibril.is_restarting) return restart(fibril);
-  const bool is_unheard = fibril.part->session->wants_dead(fibril);
+  const bool is_unheard = fibril.part->session->is_cancelled(fibril);
   const bool has_why = vm::is_killed(*fibril.vm) || (fibril.box && fibril.box->over());
   if (has_why && fibril.state != FibrilState::ending && !is_unheard) return make_runnable(fibril);   // it says why
   // A session ends all its fibrils at once, and freeing a hundred heaps lasts: each is freed when it is the fibril's turn.
@@ -489,7 +489,7 @@ void Processor::die(FibrilRecord& fibril) {
     else if (vm::used_bytes(*fibril.vm) > heap_bytes_freed_at_once)
       return make_runnable(fibril);
   }
-  if (!fibril.is_root) return bury(fibril);
+  if (!fibril.is_root) return destroy(fibril);
   SessionState& session = *fibril.part->session;
   if (session.trouble) {
     vm::kill(*fibril.vm, session.trouble->kind, session.trouble->message);
@@ -510,22 +510,22 @@ void Processor::forget_root(FibrilRecord& fibril) {
 
 void Processor::kill(FibrilRecord& fibril) {
   switch (fibril.state) {
-    case FibrilState::running: fibril.is_doomed = true; return;   // it is apart: dies when it waits, or its turn comes
+    case FibrilState::running: fibril.kill_pending = true; return;   // it is detached: dies when it waits, or its turn comes
     case FibrilState::runnable: return;          // dies when its turn comes
     case FibrilState::held: break;
     case FibrilState::at_channel:
-      if (fibril.waits_anew) fibril.is_doomed = true;
+      if (fibril.waits_anew) fibril.kill_pending = true;
       if (fibril.dying != FibrilRecord::Dying::no || !call_back_waiter(fibril)) return;
       if (fibril.waiter.sends) discard_packed(fibril.waiter.value, fibril.waiter.channel->carries_references());
       break;
-    case FibrilState::gathering: fibril.dying = FibrilRecord::Dying::waits_for_one; return;
+    case FibrilState::colocating: fibril.dying = FibrilRecord::Dying::waits_for_one; return;
     case FibrilState::selecting:
-      if (fibril.extra().timer.is_set()) back_from_outside(fibril);
+      if (fibril.extra().timer.is_set()) external_done(fibril);
       leave_select(fibril);
       break;
     case FibrilState::sleeping:
       timers_.cancel(fibril.extra().timer);
-      back_from_outside(fibril);
+      external_done(fibril);
       break;
     case FibrilState::calling:
     case FibrilState::streaming:
@@ -536,15 +536,15 @@ void Processor::kill(FibrilRecord& fibril) {
       close_call(*std::shared_ptr<PendingCall>(fibril.extra_->call));
       break;
   }
-  die(fibril);
+  terminate(fibril);
 }
 
 void Processor::end(FibrilRecord& fibril, std::string_view kind, std::string_view message) {
   if (fibril.state == FibrilState::ending) return;   // it has ended, but for its last writes
   if (fibril.extra_) fibril.extra_->writes.reset();
-  if (fibril.is_apart) {
+  if (fibril.is_detached) {
     fibril.extra().ended = std::make_unique<Trouble>(std::string(kind), std::string(message));
-    fibril.is_doomed = true;
+    fibril.kill_pending = true;
     return;
   }
   vm::kill(*fibril.vm, kind, message);
@@ -563,9 +563,9 @@ bool Processor::call_back_waiter(FibrilRecord& fibril) {
     waiter.channel->withdraw(waiter);
     return true;
   }
-  // It is lent out, or on its way. The withdrawal takes the road that it took.
+  // It is lent out, or on its way. The withdrawal takes the queue that it took.
   fibril.dying = FibrilRecord::Dying::waits_for_both;
-  post(node_.processor(waiter.lent_to), {.kind = ParcelKind::withdraw, .subject = &waiter});
+  post(node_.processor(waiter.lent_to), {.kind = MessageKind::withdraw, .subject = &waiter});
   return false;
 }
 
@@ -576,12 +576,12 @@ void Processor::came_back(FibrilRecord& fibril) {
     return;
   }
   if (std::exchange(fibril.waits_anew, false)) {
-    if (fibril.is_doomed) return finish_wait(fibril.waiter);   // killed meanwhile: comes here again
+    if (fibril.kill_pending) return finish_wait(fibril.waiter);   // killed meanwhile: comes here again
     fibril.dying = FibrilRecord::Dying::no;
     return fibril.waiter.outcome == WaitOutcome::withdrawn ? resume_again(fibril) : finish_wait(fibril.waiter);
   }
   fibril.dying = FibrilRecord::Dying::no;
-  die(fibril);
+  terminate(fibril);
 }
 
 }  // namespace m31::runtime

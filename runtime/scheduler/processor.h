@@ -1,11 +1,11 @@
 // Processor: one strand of real time: a run queue, the fibrils on it, the channels that have their home
-// here, timers, and rings to the other processors of the node. Nothing mutable is shared between two.
+// here, timers, and queues to the other processors of the node. Nothing mutable is shared between two.
 //
 // A processor is driven by one thread at a time: a session's by the thread in Session::eval (so that
 // `1 + 2` starts none), a worker by its own. All member functions are for that thread, but for `mailbox`,
 // `wake` and what says otherwise.
 //
-//   drive:  letters and parcels → timers → a batch of fibrils → again; nothing left → idle
+//   drive:  tasks and messages → timers → a batch of fibrils → again; nothing left → idle
 //   idle:   look around for a moment, ask others for work, else sleep until woken or a timer is due
 //
 // Code by theme: processor.cc (driving, life and death of fibrils), processor_channels.cc (what channels'
@@ -48,59 +48,59 @@ struct Flow;
 struct Trouble;
 
 inline constexpr std::size_t processors_max = 64;
-inline constexpr std::uint64_t part_ns = 500'000;   // of a turn, for each kind of what has to be heard before the fibrils run
+inline constexpr std::uint64_t poll_budget_ns = 500'000;   // of an iteration, for each kind of what has to be heard before the fibrils run
 #ifdef M31_TORMENT
 inline constexpr std::int64_t slice_fuel = 1;
 #else
 inline constexpr std::int64_t slice_fuel = 50'000;   // some 100 µs: the unit of fairness, of sharing and of Ctrl-C
 #endif
 
-// Whose fibrils a processor runs. A session's keeps to its own; workers ask others for fibrils. Those of the slow lane have the fibrils that
-// were apart for long, and run one of them at a time, so that there are never many such legs at once.
-enum class Lane : std::uint8_t { session, work, slow };
+// Whose fibrils a processor runs. A session's keeps to its own; workers ask others for fibrils. Those of the long-running workers have the fibrils that
+// were apart for long, and run one of them at a time, so that there are never many such slices at once.
+enum class WorkerKind : std::uint8_t { session, general, long_running };
 
 class Processor final : public ChannelHome {
  public:
-  Processor(Node& node, std::uint16_t index, Lane lane);
+  Processor(Node& node, std::uint16_t index, WorkerKind worker_kind);
   ~Processor();
 
   // ---- any thread
   Mailbox& mailbox() { return mailbox_; }
-  void wake() noexcept { sleeper_.wake(); }
+  void wake() noexcept { wakeup_.wake(); }
   // Ends the rest that is or begins, so that whoever drives looks around; from a signal handler too.
-  void deliver(Mailbox::Letter letter);          // an answer of a driver; late in torment builds
-  void call() noexcept {
-    called_.store(true, std::memory_order_seq_cst);
-    sleeper_.wake();
+  void deliver(Mailbox::Task task);              // an answer of a driver; late in torment builds
+  void interrupt() noexcept {
+    interrupted_.store(true, std::memory_order_seq_cst);
+    wakeup_.wake();
   }
-  bool is_asleep() const { return sleeper_.is_asleep(); }
+  bool is_asleep() const { return wakeup_.is_asleep(); }
   bool has_surplus() const { return surplus_.load(std::memory_order_relaxed); }
-  bool takes_work() const { return lane_ != Lane::session; }
-  Lane lane() const { return lane_; }
-  bool is_driven() const { return seat_.is_taken(); }
+  bool takes_work() const { return worker_kind_ != WorkerKind::session; }
+  WorkerKind worker_kind() const { return worker_kind_; }
+  bool is_driven() const { return lock_.is_taken(); }
   std::uint16_t index() const { return index_; }
   Node& node() { return node_; }
 
   // ---- driving
   void enter() {                                 // when those who came before have let go of it
-    seat_.take(this_sitter);
+    lock_.acquire(this_driver_thread);
     this_home = this;
   }
   void leave() {
     this_home = nullptr;
-    seat_.leave();
+    lock_.release();
   }
-  Seat& seat() { return seat_; }
-  void stay_awake() { sleeper_.cancel(); }
-  bool waits_for_driver() const;                 // any thread: nobody drives it, and there is something to do since set_apart
+  ProcessorLock& processor_lock() { return lock_; }
+  void stay_awake() { wakeup_.cancel(); }
+  bool waits_for_driver() const;                 // any thread: nobody drives it, and there is something to do since detach
   // The thread that runs `fibril` goes on without the processor, which is left asleep if there is nothing to do; and is back.
-  void set_apart(FibrilRecord& fibril, clockid_t clock);   // of its thread
-  void rejoined(FibrilRecord& fibril);
-  void turn();                                   // letters, parcels, timers, one batch of fibrils
-  const TurnWatch* watch() const { return watch_.get(); }   // null unless traced
+  void detach(FibrilRecord& fibril, clockid_t clock);   // of its thread
+  void reattached(FibrilRecord& fibril);
+  void run_once();                               // tasks, messages, timers, one batch of fibrils
+  const LoopStats* stats() const { return stats_.get(); }   // null unless traced
   bool is_idle() const;                          // nothing to run now
-  bool has_runnable() const { return !queue_.empty() && !(lane_ == Lane::slow && apart_ > 0); }
-  void rest(std::uint64_t deadline_ns_max = 0);  // idle until something may have come
+  bool has_runnable() const { return !queue_.empty() && !(worker_kind_ == WorkerKind::long_running && detached_ > 0); }
+  void idle(std::uint64_t deadline_ns_max = 0);  // idle until something may have come
   std::uint64_t now_ns() const { return now_ns_; }
 
   // ---- fibrils
@@ -125,9 +125,9 @@ class Processor final : public ChannelHome {
   void resume_error(FibrilRecord& fibril, vm::Slot boxed);
   void resume_error(FibrilRecord& fibril, std::string_view kind, std::string_view message, std::int64_t code = 0);
   void resume_again(FibrilRecord& fibril);
-  void bury(FibrilRecord& fibril);               // frees it and what it holds
+  void destroy(FibrilRecord& fibril);            // frees it and what it holds
   void kill(FibrilRecord& fibril);               // now, or as soon as what it lent out is back
-  // Both begin a pass (termination_pass.h) that ends in some turn to come.
+  // Both begin a pass (termination_pass.h) that ends in some iteration to come.
   void kill_before(SessionState& session, std::uint32_t generation);
   void kill_in(Box& box);                        // that is over
   void begin_in(FibrilRecord& root, Box& box);   // a cell in a sandbox: one whose fibrils are used up ends it
@@ -137,8 +137,8 @@ class Processor final : public ChannelHome {
   void put_in(FibrilRecord& fibril, Box& box);   // REQUIRES: charged with one fibril already
   SessionPart& part_of(SessionState& session);
   FibrilRecord* first_of(SessionState& session) { return part_of(session).first; }   // then through `next`
-  void wait_outside(FibrilRecord& fibril, FibrilState state);   // counts it as waiting for the world
-  void back_from_outside(FibrilRecord& fibril);                 // and as back
+  void block_on_external(FibrilRecord& fibril, FibrilState state);   // counts it as waiting for the world
+  void external_done(FibrilRecord& fibril);                     // and as back
   std::shared_ptr<PendingCall> open_call(FibrilRecord& fibril, FibrilState state);
   FibrilRecord* close_call(PendingCall& call);   // null when nobody waits for it any more
   void on_reply(PendingCall& call, const Reply& reply);   // of a driver, to the fibril that still waits for it
@@ -160,20 +160,20 @@ class Processor final : public ChannelHome {
   void settle(Waiter& waiter, WaitOutcome outcome);
   void finish_wait(Waiter& waiter);              // on the fibril's processor: outcome is in
   // `waits`: hears of it whether an error finds a receiver, and is not at rest before.
-  void last_word(Channel& channel, std::uint64_t message, bool is_error, bool is_reference, SessionState* waits = nullptr);
-  void hand_leash(Channel& channel, bool is_sender, vm::HostObject* leash);   // REQUIRES: an end of it is held for the way
-  void leave_for(FibrilRecord& fibril, Processor& to);   // it blocks now, and does its call again there
-  bool gather(FibrilRecord& fibril, Channel& channel);   // of a select; true: it waits, and will ask again
-  void bring(Channel& channel, Processor& to, FibrilRecord& fibril);
-  void gathered(FibrilRecord& fibril);
+  void deliver_exit_message(Channel& channel, std::uint64_t message, bool is_error, bool is_reference, SessionState* waits = nullptr);
+  void attach_lifetime(Channel& channel, bool is_sender, vm::HostObject* lifetime);   // REQUIRES: an end of it is held for the way
+  void move_to(FibrilRecord& fibril, Processor& to);   // it blocks now, and does its call again there
+  bool colocate_channel(FibrilRecord& fibril, Channel& channel);   // of a select; true: it waits, and will ask again
+  void move_channel(Channel& channel, Processor& to, FibrilRecord& fibril);
+  void channel_colocated(FibrilRecord& fibril);
   void receive_anew(FibrilRecord& fibril);       // REQUIRES: it waits at channels. Behind others; does nothing if it would send, too
   bool call_back_waiter(FibrilRecord& fibril);   // REQUIRES: at_channel. False: it is lent out, and came_back() hears of it twice
   void leave_select(FibrilRecord& fibril, const Waiter* chosen = nullptr);   // takes its arms from their channels
 
   // ---- other processors
   bool is_at_rest(SessionState& session, bool collect_first);
-  void answer_probe(Processor& from, SessionState& session, const Parcel& question);
-  void post(Processor& to, Parcel parcel);
+  void answer_probe(Processor& from, SessionState& session, const ProcessorMessage& question);
+  void post(Processor& to, ProcessorMessage message);
   std::uint64_t sent() const { return sent_; }
   std::uint64_t received() const { return received_; }
 
@@ -184,7 +184,7 @@ class Processor final : public ChannelHome {
 
   void complete(FibrilRecord& fibril, vm::Slot value);
   void complete_select(FibrilRecord& fibril, std::uint32_t arm, vm::Slot message, bool is_ref);
-  void open_letter(FibrilRecord& fibril);
+  void copy_in_pending_message(FibrilRecord& fibril);
   void adopt(FibrilRecord& fibril, SessionState& session);
   void release(FibrilRecord& fibril);
   void run_batch();
@@ -193,54 +193,54 @@ class Processor final : public ChannelHome {
   void charge_memory(FibrilRecord& fibril);
   void forgive_memory(FibrilRecord& fibril);
   void leave_box(FibrilRecord& fibril);
-  vm::RunStatus run_leg(FibrilRecord& fibril, std::int64_t fuel);
+  vm::RunStatus run_slice(FibrilRecord& fibril, std::int64_t fuel);
   vm::RunStatus run_profiled(FibrilRecord& fibril);
   vm::RunStatus run_elsewhere(FibrilRecord& fibril, vm::Host& host, std::int64_t fuel);
   void begin_log(FibrilRecord& fibril);
   void trace(const FibrilRecord& fibril, std::string_view what, const FibrilRecord* other = nullptr) const;
-  bool dies_here(FibrilRecord& fibril);
+  bool injects_kill(FibrilRecord& fibril);
   void restart(FibrilRecord& fibril);
   void finish(FibrilRecord& fibril, bool failed);
   void free_values(FibrilRecord& fibril);
   bool flush_at_end(FibrilRecord& fibril);
   void finish_unflushed(FibrilRecord& fibril, Trouble why);
-  void tell_parent(FibrilRecord& fibril, bool failed, bool is_heard);
+  void send_exit_message(FibrilRecord& fibril, bool failed, bool is_heard);
   void send_error(FibrilRecord& fibril, vm::Slot error, bool is_heard);
   void tell_result(FibrilRecord& fibril, Channel& out);
-  void die(FibrilRecord& fibril);
+  void terminate(FibrilRecord& fibril);
   void came_back(FibrilRecord& fibril);
-  void read_letters();
+  void run_posted_tasks();
   void run_timers();
-  void go_on_sweeping();
-  bool receive_parcels();                        // whether there were any
-  void on_parcel(const Parcel& parcel);
+  void continue_terminating();
+  bool receive_messages();                       // whether there were any
+  void on_message(const ProcessorMessage& message);
   void fire(FibrilRecord& fibril);
   void raise_in(FibrilRecord& fibril, vm::Slot boxed);
   void post_held_back();
   void tell_withdrawn(Waiter& waiter);
-  void give_work(Processor& to);
+  void answer_steal_request(Processor& to);
   void take_in(FibrilRecord& fibril, SessionState& session, bool calls_again);
   void send_away(FibrilRecord& fibril, Processor& to, bool calls_again);
-  void look_for_work();
-  bool goes_to_its_lane(FibrilRecord& fibril);
+  void steal_work();
+  bool move_to_matching_worker(FibrilRecord& fibril);
   void update_surplus();
   void dispose(Channel& channel);
   void wind_up(Channel& channel);
   void go_on_winding_up(Channel& channel);
-  ParcelRing* road_from(std::uint16_t index);
+  ProcessorQueue* road_from(std::uint16_t index);
 
   Node& node_;
   const std::uint16_t index_;
-  const Lane lane_;
+  const WorkerKind worker_kind_;
   const bool traces_;                            // --trace=fibril
-  Seat seat_{*this};
-  std::atomic<bool> called_{false};
-  Sleeper sleeper_;
+  ProcessorLock lock_{*this};
+  std::atomic<bool> interrupted_{false};
+  EventCount wakeup_;
   Mailbox mailbox_;
   FibrilHost host_;
   ReplayHost replay_host_;
   std::unique_ptr<NucleusPeer> peer_;            // torment
-  std::unique_ptr<TurnWatch> watch_;             // --trace=turns
+  std::unique_ptr<LoopStats> stats_;             // --trace=turns
   std::uint64_t suspensions_ = 0;
   std::atomic<std::uint64_t> answers_{0};
   RunQueue queue_;
@@ -248,26 +248,26 @@ class Processor final : public ChannelHome {
   Pool<FibrilRecord> records_;
   Pool<Channel> channels_;
   std::vector<std::unique_ptr<SessionPart>> parts_;
-  std::vector<Sweep> sweeps_;                    // under way
+  std::vector<TerminationPass> termination_passes_;   // under way
   std::uint64_t next_channel_ = 1;
   std::uint64_t now_ns_ = 0;
-  bool only_heard_ = false;                      // in the last turn
+  bool skipped_batch_ = false;                   // in the last iteration
   std::uint64_t sent_ = 0, received_ = 0;
-  bool slice_used_up_ = false;                   // in this turn, by some fibril
-  std::uint32_t heavy_ = 0;                      // movable fibrils in the queue that used up a slice
-  std::uint32_t apart_ = 0;                      // fibrils that run without it
-  bool turns_are_long_ = false;                  // any fibril in the queue is worth moving
+  bool slice_used_up_ = false;                   // in this iteration, by some fibril
+  std::uint32_t cpu_bound_ = 0;                  // movable fibrils in the queue that used up a slice
+  std::uint32_t detached_ = 0;                   // fibrils that run without it
+  bool slices_are_long_ = false;                 // any fibril in the queue is worth moving
   vm::Slot error_to_raise_ = 0;                  // in the heap of the fibril that has just blocked
   bool replayed_error_ = false;                  // that one came from its log
   FibrilRecord* leaving_ = nullptr;              // has just blocked in a call that it will do elsewhere
   Processor* leaving_for_ = nullptr;
   std::atomic<std::uint64_t> next_timer_ns_{0};  // when its driver left it; 0: none
-  bool asked_ = false;                           // an `ask` is under way
-  std::uint16_t ask_next_ = 0;
+  bool steal_pending_ = false;                   // an `ask` is under way
+  std::uint16_t next_victim_ = 0;
   std::atomic<bool> surplus_{false};
 
-  std::array<std::atomic<ParcelRing*>, processors_max> roads_in_{};   // made by the sender, owned here
-  std::array<std::unique_ptr<std::deque<Parcel>>, processors_max> held_back_;   // when a ring was full
+  std::array<std::atomic<ProcessorQueue*>, processors_max> roads_in_{};   // made by the sender, owned here
+  std::array<std::unique_ptr<std::deque<ProcessorMessage>>, processors_max> held_back_;   // when a queue was full
   bool holds_back_ = false;
   std::uint16_t next_road_ = 0;
 };

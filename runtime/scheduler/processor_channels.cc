@@ -53,7 +53,7 @@ void Processor::settle(Waiter& waiter, WaitOutcome outcome) {
   if (waiter.processor == index_)
     finish_wait(waiter);
   else
-    post(node_.processor(waiter.processor), {.kind = ParcelKind::settled, .subject = &waiter});
+    post(node_.processor(waiter.processor), {.kind = MessageKind::settled, .subject = &waiter});
 }
 
 void Processor::finish_wait(Waiter& waiter) {
@@ -75,7 +75,7 @@ void Processor::finish_wait(Waiter& waiter) {
       for (const Waiter& other : waiter.select->arms)
         if (other.is_linked()) return;
     arm = waiter.arm;
-    if (fibril.extra().timer.is_set()) back_from_outside(fibril);
+    if (fibril.extra().timer.is_set()) external_done(fibril);
     leave_select(fibril, &waiter);
   }
   switch (waiter.outcome) {
@@ -84,7 +84,7 @@ void Processor::finish_wait(Waiter& waiter) {
       const bool is_ref = references && !waiter.sends;
       if (is_select && waiter.sends && fibril.box) fibril.box->charge(Resource::messages, 1);   // the next one is refused
       if (!waiter.sends && is_large_packed(waiter.value, is_ref)) {
-        fibril.extra().letter.reset(new Letter{waiter.value, arm, is_select});
+        fibril.extra().pending_message.reset(new PendingMessage{waiter.value, arm, is_select});
         return make_runnable(fibril);
       }
       if (!waiter.sends) {
@@ -181,12 +181,12 @@ void Processor::go_on_winding_up(Channel& channel) {
 }
 
 void Processor::dropped_elsewhere(Channel& channel, bool sender) {
-  post(*static_cast<Processor*>(channel.home()), {.kind = ParcelKind::dropped, .number = sender, .subject = &channel});
+  post(*static_cast<Processor*>(channel.home()), {.kind = MessageKind::dropped, .number = sender, .subject = &channel});
 }
 
 void Processor::unwatched(Channel& channel) {
   if (channel.home() != this)
-    return post(*static_cast<Processor*>(channel.home()), {.kind = ParcelKind::unwatched, .subject = &channel});
+    return post(*static_cast<Processor*>(channel.home()), {.kind = MessageKind::unwatched, .subject = &channel});
   channel.unwatch_here();
   if (channel.is_dead() && !channel.is_closing) dispose(channel);
 }
@@ -197,10 +197,10 @@ void Processor::dispose(Channel& channel) {
 }
 
 // The result or error of a fibril that has ended; there is always room for it.
-void Processor::last_word(Channel& channel, std::uint64_t message, bool is_error, bool is_reference, SessionState* waits) {
+void Processor::deliver_exit_message(Channel& channel, std::uint64_t message, bool is_error, bool is_reference, SessionState* waits) {
   if (channel.home() != this)
     return post(*static_cast<Processor*>(channel.home()),
-                {.kind = ParcelKind::last_word, .number = is_error + 2u * is_reference, .subject = &channel, .value = message,
+                {.kind = MessageKind::exit_message, .number = is_error + 2u * is_reference, .subject = &channel, .value = message,
                  .more = reinterpret_cast<std::uint64_t>(waits)});
   if (!channel.has_receivers() || channel.is_failed()) {
     discard_packed(message, is_reference);
@@ -212,7 +212,7 @@ void Processor::last_word(Channel& channel, std::uint64_t message, bool is_error
   } else {
     channel.store(message);
   }
-  if (waits) waits->parcels.fetch_sub(1, std::memory_order_release);
+  if (waits) waits->messages_in_flight.fetch_sub(1, std::memory_order_release);
 }
 
 }  // namespace m31::runtime

@@ -1,5 +1,5 @@
-// What other processors say, and saying something to them. Parcels between two processors arrive in the order
-// they were posted; when a ring is full they wait on the sender's side, in order.
+// What other processors say, and saying something to them. Messages between two processors arrive in the order
+// they were posted; when a queue is full they wait on the sender's side, in order.
 #include "kernel/base/ensure.h"
 #include "runtime/liveness/quiescence.h"
 #include "runtime/node/node.h"
@@ -8,23 +8,23 @@
 
 namespace m31::runtime {
 
-ParcelRing* Processor::road_from(std::uint16_t sender) {
-  ParcelRing* road = roads_in_[sender].load(std::memory_order_acquire);
+ProcessorQueue* Processor::road_from(std::uint16_t sender) {
+  ProcessorQueue* road = roads_in_[sender].load(std::memory_order_acquire);
   if (road) return road;
-  road = new ParcelRing;                         // only `sender` makes this one
+  road = new ProcessorQueue;  // only `sender` makes this one
   roads_in_[sender].store(road, std::memory_order_release);
   return road;
 }
 
-void Processor::post(Processor& to, Parcel parcel) {
+void Processor::post(Processor& to, ProcessorMessage message) {
   ENSURE(&to != this, index_);
-  parcel.from = index_;
-  const bool counts = is_work(parcel.kind);
+  message.from = index_;
+  const bool counts = is_work(message.kind);
   if (counts) ++sent_;
   auto& held = held_back_[to.index_];
-  if ((held && !held->empty()) || !to.road_from(index_)->push(parcel)) {
-    if (!held) held = std::make_unique<std::deque<Parcel>>();
-    held->push_back(parcel);
+  if ((held && !held->empty()) || !to.road_from(index_)->push(message)) {
+    if (!held) held = std::make_unique<std::deque<ProcessorMessage>>();
+    held->push_back(message);
     holds_back_ = true;
   }
   to.wake();
@@ -34,7 +34,7 @@ void Processor::tell_withdrawn(Waiter& waiter) {
   if (waiter.processor == index_)
     came_back(*waiter.fibril);
   else
-    post(node_.processor(waiter.processor), {.kind = ParcelKind::withdrawn, .subject = &waiter});
+    post(node_.processor(waiter.processor), {.kind = MessageKind::withdrawn, .subject = &waiter});
 }
 
 void Processor::post_held_back() {
@@ -49,43 +49,45 @@ void Processor::post_held_back() {
   }
 }
 
-bool Processor::receive_parcels() {
+bool Processor::receive_messages() {
   if (holds_back_) post_held_back();
-  TurnPart part(now_ns_, part_ns);
+  TimeBudget budget(now_ns_, poll_budget_ns);
   const std::uint16_t count = node_.processor_count();
   bool any = false;
   for (std::uint16_t n = 0; n < count; ++n) {
     if (next_road_ >= count) next_road_ = 0;
-    ParcelRing* road = roads_in_[next_road_++].load(std::memory_order_acquire);
-    Parcel parcel;
-    while (road && road->pop(parcel)) {
+    ProcessorQueue* road = roads_in_[next_road_++].load(std::memory_order_acquire);
+    ProcessorMessage message;
+    while (road && road->pop(message)) {
       any = true;
-      on_parcel(parcel);
-      if (part.is_over()) return true;           // the next turn begins with the next road
+      on_message(message);
+      if (budget.is_over()) return true;  // the next iteration begins with the next queue
     }
   }
   if (any) now_ns_ = monotonic_ns();
   return any;
 }
 
-void Processor::on_parcel(const Parcel& parcel) {
-  if (is_work(parcel.kind)) ++received_;
-  Processor& from = node_.processor(parcel.from);
-  auto* channel = static_cast<Channel*>(parcel.subject);
-  auto* waiter = static_cast<Waiter*>(parcel.subject);
-  auto* session = static_cast<SessionState*>(parcel.subject);
-  // A channel may have moved on; what concerns it follows by the same road, so the order stays.
+void Processor::on_message(const ProcessorMessage& message) {
+  if (is_work(message.kind)) ++received_;
+  Processor& from = node_.processor(message.from);
+  auto* channel = static_cast<Channel*>(message.subject);
+  auto* waiter = static_cast<Waiter*>(message.subject);
+  auto* session = static_cast<SessionState*>(message.subject);
+  // A channel may have moved on; what concerns it follows by the same queue, so the order stays.
   const auto moved_on = [&](Channel& c) {
     if (c.home() == this) return false;
-    post(*static_cast<Processor*>(c.home()), parcel);
+    post(*static_cast<Processor*>(c.home()), message);
     return true;
   };
-  switch (parcel.kind) {
-    case ParcelKind::operate:
+  switch (message.kind) {
+    case MessageKind::operate:
       if (!moved_on(*waiter->channel)) operate(*waiter);
       break;
-    case ParcelKind::settled: finish_wait(*waiter); break;
-    case ParcelKind::withdraw:
+    case MessageKind::settled:
+      finish_wait(*waiter);
+      break;
+    case MessageKind::withdraw:
       if (moved_on(*waiter->channel)) break;
       if (waiter->is_linked()) {
         waiter->channel->withdraw(*waiter);
@@ -93,38 +95,57 @@ void Processor::on_parcel(const Parcel& parcel) {
       }
       tell_withdrawn(*waiter);
       break;
-    case ParcelKind::withdrawn: came_back(*waiter->fibril); break;
-    case ParcelKind::dropped:
-      if (!moved_on(*channel)) dropped(*channel, parcel.number == 1);
+    case MessageKind::withdrawn:
+      came_back(*waiter->fibril);
       break;
-    case ParcelKind::unwatched: unwatched(*channel); break;
-    case ParcelKind::last_word:
-      last_word(*channel, parcel.value, parcel.number & 1, parcel.number & 2, reinterpret_cast<SessionState*>(parcel.more));
+    case MessageKind::dropped:
+      if (!moved_on(*channel)) dropped(*channel, message.number == 1);
       break;
-    case ParcelKind::bring:
+    case MessageKind::unwatched:
+      unwatched(*channel);
+      break;
+    case MessageKind::exit_message:
+      deliver_exit_message(*channel, message.value, message.number & 1, message.number & 2,
+                           reinterpret_cast<SessionState*>(message.more));
+      break;
+    case MessageKind::move_channel:
       if (moved_on(*channel)) break;
-      bring(*channel, *reinterpret_cast<Processor*>(parcel.value), *reinterpret_cast<FibrilRecord*>(parcel.more));
+      move_channel(*channel, *reinterpret_cast<Processor*>(message.value),
+                   *reinterpret_cast<FibrilRecord*>(message.more));
       break;
-    case ParcelKind::brought: gathered(*reinterpret_cast<FibrilRecord*>(parcel.more)); break;
-    case ParcelKind::ask: give_work(from); break;
-    case ParcelKind::give: take_in(*static_cast<FibrilRecord*>(parcel.subject), *reinterpret_cast<SessionState*>(parcel.value), parcel.number); break;
-    case ParcelKind::nothing: asked_ = false; break;
-    case ParcelKind::say: {
-      std::unique_ptr<Event> event(reinterpret_cast<Event*>(parcel.value));
+    case MessageKind::channel_moved:
+      channel_colocated(*reinterpret_cast<FibrilRecord*>(message.more));
+      break;
+    case MessageKind::steal_request:
+      answer_steal_request(from);
+      break;
+    case MessageKind::fibril:
+      take_in(*static_cast<FibrilRecord*>(message.subject), *reinterpret_cast<SessionState*>(message.value),
+              message.number);
+      break;
+    case MessageKind::steal_refused:
+      steal_pending_ = false;
+      break;
+    case MessageKind::say: {
+      std::unique_ptr<Event> event(reinterpret_cast<Event*>(message.value));
       session->emit(std::move(*event));
-      session->parcels.fetch_sub(1, std::memory_order_relaxed);
+      session->messages_in_flight.fetch_sub(1, std::memory_order_relaxed);
       break;
     }
-    case ParcelKind::stop:
-      kill_before(*session, parcel.number);
+    case MessageKind::stop:
+      kill_before(*session, message.number);
       break;
-    case ParcelKind::probe: answer_probe(from, *session, parcel); break;
-    case ParcelKind::at_rest:
-    case ParcelKind::busy: session->quiescence.answer(*this, *session, parcel); break;
-    case ParcelKind::trouble: {
-      std::unique_ptr<Trouble> trouble(reinterpret_cast<Trouble*>(parcel.value));
+    case MessageKind::probe:
+      answer_probe(from, *session, message);
+      break;
+    case MessageKind::at_rest:
+    case MessageKind::busy:
+      session->quiescence.answer(*this, *session, message);
+      break;
+    case MessageKind::trouble: {
+      std::unique_ptr<Trouble> trouble(reinterpret_cast<Trouble*>(message.value));
       report_trouble(*session, std::move(*trouble));
-      session->parcels.fetch_sub(1, std::memory_order_relaxed);
+      session->messages_in_flight.fetch_sub(1, std::memory_order_relaxed);
       break;
     }
   }

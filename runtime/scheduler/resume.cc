@@ -55,19 +55,19 @@ void Processor::complete_select(FibrilRecord& fibril, std::uint32_t arm, vm::Slo
   vm::complete_select(*fibril.vm, arm, message);
 }
 
-// At the beginning of its leg, so that others run while the message is copied.
-void Processor::open_letter(FibrilRecord& fibril) {
-  const std::unique_ptr<Letter> letter = std::move(fibril.extra_->letter);
+// At the beginning of its slice, so that others run while the message is copied.
+void Processor::copy_in_pending_message(FibrilRecord& fibril) {
+  const std::unique_ptr<PendingMessage> pending_message = std::move(fibril.extra_->pending_message);
   vm::Slot value = 0;
   {
-    const Apart apart(fibril);
+    const DetachedSection detached(fibril);
     try {
-      value = unpack(vm::heap_of(*fibril.vm), std::exchange(letter->packed, 0), true);
+      value = unpack(vm::heap_of(*fibril.vm), std::exchange(pending_message->packed, 0), true);
     } catch (const std::bad_alloc&) {
       return vm::fail(*fibril.vm, vm::memory_error());
     }
   }
-  letter->is_select ? complete_select(fibril, letter->arm, value, true) : complete(fibril, value);
+  pending_message->is_select ? complete_select(fibril, pending_message->arm, value, true) : complete(fibril, value);
 }
 
 void Processor::resume_error(FibrilRecord& fibril, vm::Slot received) {

@@ -32,7 +32,7 @@ class RunQueue {
     FibrilRecord* fibril = line.first;
     line.first = fibril->next_runnable;
     if (!line.first) lines.waiting &= static_cast<std::uint8_t>(~(1u << fibril->group));
-    lines.turn = static_cast<std::uint8_t>((fibril->group + 1) % groups);
+    lines.run_once = static_cast<std::uint8_t>((fibril->group + 1) % groups);
     --size_;
     return fibril;
   }
@@ -51,10 +51,10 @@ class RunQueue {
   struct Lines {
     Line of[groups];
     std::uint8_t waiting = 0;                    // bit g: the line of group g is not empty
-    std::uint8_t turn = 0;                       // the group that is asked first
+    std::uint8_t run_once = 0;                   // the group that is asked first
     Line& next() {                               // REQUIRES: waiting
-      const unsigned from_turn = std::rotr(waiting, turn);
-      return of[(turn + static_cast<unsigned>(std::countr_zero(from_turn))) % groups];
+      const unsigned from_turn = std::rotr(waiting, run_once);
+      return of[(run_once + static_cast<unsigned>(std::countr_zero(from_turn))) % groups];
     }
   };
   void add(Lines& lines, FibrilRecord* fibril) {

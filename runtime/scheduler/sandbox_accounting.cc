@@ -1,4 +1,4 @@
-// Fibrils in sandboxes: what each leg uses up is charged, and a box that is over takes with it what runs there.
+// Fibrils in sandboxes: what each slice uses up is charged, and a box that is over takes with it what runs there.
 #include <algorithm>
 #include <optional>
 #include <utility>
@@ -41,44 +41,44 @@ void Processor::forgive_memory(FibrilRecord& fibril) {
   fibril.box->give(Resource::memory, static_cast<std::int64_t>(std::exchange(fibril.charged_bytes, 0)));
 }
 
-// One leg, with what it takes of memory and time. What lives in the heap may grow by what is left in the box; more ends the fibril.
+// One slice, with what it takes of memory and time. What lives in the heap may grow by what is left in the box; more ends the fibril.
 vm::RunStatus Processor::run_boxed(FibrilRecord& fibril) {
   Box& box = *fibril.box;
   if (const Box* over = box.over()) vm::kill(*fibril.vm, over->end_kind(), over->end_message());
-  // Said before each leg, for a fibril that was restored knows of no box.
+  // Said before each slice, for a fibril that was restored knows of no box.
   if (const std::int64_t stack = box.least(Resource::stack); stack != INT64_MAX)
     if (!vm::set_stack_max(*fibril.vm, static_cast<std::size_t>(stack), box.stack_message()))
       vm::kill(*fibril.vm, "LimitExceeded", box.stack_message());
-  if (vm::is_killed(*fibril.vm)) return vm::run(*fibril.vm, host_, 1);   // its last leg runs nothing
+  if (vm::is_killed(*fibril.vm)) return vm::run(*fibril.vm, host_, 1);   // its last slice runs nothing
   const std::int64_t left = box.left(Resource::memory);
   const bool has_limit = left != INT64_MAX;
   if (has_limit) vm::set_memory_max(*fibril.vm, fibril.charged_bytes + static_cast<std::size_t>(left), box.memory_message());
   // The clock of the thread takes long to read: it is for those that compute.
   const clockid_t clock = fibril.busy_ns > 0 ? CLOCK_THREAD_CPUTIME_ID : CLOCK_MONOTONIC;
   const std::uint64_t began_ns = time_of(clock);
-  this_sitter.box_clock = clock;
-  this_sitter.box_end_ns = began_ns + static_cast<std::uint64_t>(std::max<std::int64_t>(box.left(Resource::time), 0));
-  const vm::RunStatus status = run_leg(fibril, slice_fuel);
+  this_driver_thread.box_clock = clock;
+  this_driver_thread.box_end_ns = began_ns + static_cast<std::uint64_t>(std::max<std::int64_t>(box.left(Resource::time), 0));
+  const vm::RunStatus status = run_slice(fibril, slice_fuel);
   box.charge(Resource::time, static_cast<std::int64_t>(time_of(clock) - began_ns));
   if (has_limit) {
     charge_memory(fibril);
     if (box.exceeded(Resource::memory) && status != vm::RunStatus::trapped) {
       forgive_memory(fibril);                    // or others would end meanwhile for what it took
       if (!vm::is_collected(*fibril.vm)) {
-        std::optional<Apart> apart;              // one that waits may be woken
-        if (status == vm::RunStatus::yielded) apart.emplace(fibril);
+        std::optional<DetachedSection> detached;   // one that waits may be woken
+        if (status == vm::RunStatus::yielded) detached.emplace(fibril);
         vm::collect(vm::heap_of(*fibril.vm));
       }
       fibril.part->session->drop_unheld_boxes();
       charge_memory(fibril);
       if (box.exceeded(Resource::memory)) {
         vm::kill(*fibril.vm, "LimitExceeded", box.memory_message());
-        fibril.is_doomed = true;                 // if it waits, it ends now
+        fibril.kill_pending = true;              // if it waits, it ends now
         forgive_memory(fibril);
       }
     }
   }
-  // It may have run into what the end of the box did to others, while it was apart.
+  // It may have run into what the end of the box did to others, while it was detached.
   if (const Box* over = box.over(); over && status == vm::RunStatus::trapped && !vm::is_killed(*fibril.vm))
     vm::replace_error(*fibril.vm, over->end_kind(), over->end_message());
   if (Box* used_up = box.exceeded(Resource::time); used_up && !used_up->over())

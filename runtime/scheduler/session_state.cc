@@ -91,9 +91,9 @@ void SessionState::fail_all(Trouble what) {
   if (trouble || root_state != Root::running) return;
   set_trouble(std::move(what));
   if (root) home->kill(*root);
-  // A root that can run reads of it at its next turn.
+  // A root that can run reads of it at its next iteration.
   if (root && root->state == FibrilState::runnable) vm::kill(*root->vm, trouble->kind, trouble->message);
-  if (root && root->is_apart) home->end(*root, trouble->kind, trouble->message);
+  if (root && root->is_detached) home->end(*root, trouble->kind, trouble->message);
 }
 
 void SessionState::stop_all() {
@@ -102,11 +102,11 @@ void SessionState::stop_all() {
   if (has_something_out()) {
     for (std::uint16_t i = 0; i < node->processor_count(); ++i)
       if (Processor& other = node->processor(i); other.takes_work())
-        home->post(other, {.kind = ParcelKind::stop, .number = next, .subject = this});
+        home->post(other, {.kind = MessageKind::stop, .number = next, .subject = this});
     home->kill_before(*this, next);
     while (has_something_out()) {
-      home->turn();
-      if (has_something_out()) home->rest(monotonic_ns() + 10'000'000);
+      home->run_once();
+      if (has_something_out()) home->idle(monotonic_ns() + 10'000'000);
     }
   }
   next_trouble.reset();
@@ -114,8 +114,8 @@ void SessionState::stop_all() {
 
 void Processor::report_trouble(SessionState& session, Trouble trouble) {
   if (session.home != this) {
-    session.parcels.fetch_add(1, std::memory_order_relaxed);
-    post(*session.home, {.kind = ParcelKind::trouble, .subject = &session,
+    session.messages_in_flight.fetch_add(1, std::memory_order_relaxed);
+    post(*session.home, {.kind = MessageKind::trouble, .subject = &session,
                          .value = reinterpret_cast<std::uint64_t>(new Trouble(std::move(trouble)))});
     return;
   }
@@ -126,8 +126,8 @@ void Processor::say(const FibrilRecord& fibril, Event event) {
   SessionState& session = *fibril.part->session;
   event.cell = fibril.cell->name;
   if (session.home == this) return session.emit(std::move(event));
-  session.parcels.fetch_add(1, std::memory_order_relaxed);
-  post(*session.home, {.kind = ParcelKind::say, .subject = &session,
+  session.messages_in_flight.fetch_add(1, std::memory_order_relaxed);
+  post(*session.home, {.kind = MessageKind::say, .subject = &session,
                        .value = reinterpret_cast<std::uint64_t>(new Event(std::move(event)))});
 }
 

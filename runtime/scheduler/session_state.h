@@ -63,7 +63,7 @@ struct SessionState {
   std::atomic<std::uint32_t> oldest_alive{0};    // fibrils of cells before this generation are to end
   std::atomic<std::uint32_t> generation{0};      // of the cell that runs or ran last
   std::atomic<bool> interrupted{false};
-  std::atomic<std::uint64_t> parcels{0};         // output and troubles on their way home
+  std::atomic<std::uint64_t> messages_in_flight{0};   // output and troubles on their way home
 
   std::mutex stdin_mutex;                        // guards the making of:
   vm::HostObject* stdin_stream = nullptr;
@@ -98,7 +98,7 @@ struct SessionState {
   FibrilRecord* root = nullptr;
   std::unique_ptr<Trouble> trouble;              // why this cell is being ended; read on the home alone
   std::atomic<bool> is_in_trouble{false};        // whether it is, for other processors
-  std::unique_ptr<Trouble> next_trouble;         // reported while some fibril runs; taken between two turns
+  std::unique_ptr<Trouble> next_trouble;         // reported while some fibril runs; taken between two iterations
   CodeSource* code = nullptr;                    // torment
   KeptRoots* kept = nullptr;
   const EventSink* sink = nullptr;               // while eval runs
@@ -112,18 +112,18 @@ struct SessionState {
   Reclaim reclaim;
   std::shared_ptr<UnreceivedErrors> errors;      // of fibrils; any thread may add to it
 
-  // A fibril of ours somewhere, or a parcel that names this session: the last word of the last fibril may come after its end.
+  // A fibril of ours somewhere, or a message that names this session: the exit message of the last fibril may come after its end.
   bool has_something_out() const {
-    return fibrils.load(std::memory_order_acquire) > 0 || parcels.load(std::memory_order_acquire) > 0 || quiescence.is_asking();
+    return fibrils.load(std::memory_order_acquire) > 0 || messages_in_flight.load(std::memory_order_acquire) > 0 || quiescence.is_asking();
   }
-  void stop_all();                               // ends every fibril of this session, here and elsewhere; on the home, between two turns
+  void stop_all();                               // ends every fibril of this session, here and elsewhere; on the home, between two iterations
 
   void emit(Event event);
   void set_trouble(Trouble what);                // on the home
   void forget_trouble();                         // on the home
   // On the home: ends every fibril of the running cell; its root says why. The first trouble counts.
   void fail_all(Trouble trouble);
-  bool wants_dead(const FibrilRecord& fibril) const {
+  bool is_cancelled(const FibrilRecord& fibril) const {
     return fibril.cell->generation < oldest_alive.load(std::memory_order_relaxed);
   }
 };

@@ -1,6 +1,7 @@
-// Relief: sees to it that nobody waits for long because a fibril on the same processor has a step that no fuel ends: a word on a large value,
-// a collection of a large heap. A watcher looks every millisecond at who drives each processor; from a thread that has been apart with one fibril since
-// the last look it takes the seat (processor_lock.h). Where the seat is left and there is something to do, a thread of a small pool stands in.
+// StallMonitor: takes the processor from a thread that is stuck in a step which no fuel ends, such as a word on a large
+// value or the collection of a large heap (Go: sysmon). Every millisecond it checks each processor's lock
+// (processor_lock.h). Where the lock is free after a preemption and there is work, a spare thread of a small pool
+// drives the processor.
 //
 // It starts with the first fibril that is spawned, and sleeps while all processors do.
 #pragma once
@@ -20,33 +21,34 @@ namespace m31::runtime {
 class Node;
 class Processor;
 
-class Relief {
+class StallMonitor {
  public:
-  explicit Relief(Node& node) : node_(node) {}
-  ~Relief() { stop(); }
+  explicit StallMonitor(Node& node) : node_(node) {}
+  ~StallMonitor() { stop(); }
 
-  void begin();                                  // any thread; at most once does something
-  // By a driver, at the beginning of a turn.
+  void begin();  // any thread; at most once does something
+  // By a driver, at the beginning of an iteration.
   void wake() noexcept {
-    if (rests_.load(std::memory_order_relaxed)) [[unlikely]] watcher_.wake();
+    if (is_parked_.load(std::memory_order_relaxed)) [[unlikely]]
+      wakeup_.wake();
   }
-  void stop();                                   // REQUIRES: Node::is_stopping(), and its processors were woken
+  void stop();  // REQUIRES: Node::is_stopping(), and its processors were woken
 
  private:
-  void watch();
-  void send_to(Processor& processor);
-  void stand_in();
+  void monitor();
+  void request_spare_thread(Processor& processor);
+  void run_spare_thread();
 
   Node& node_;
   std::once_flag begun_;
-  std::thread watching_;
-  Sleeper watcher_;
-  std::atomic<bool> rests_{false};               // until it is woken
-  std::mutex mutex_;                             // guards what follows
+  std::thread monitor_thread_;
+  EventCount wakeup_;
+  std::atomic<bool> is_parked_{false};  // until it is woken
+  std::mutex mutex_;                    // guards what follows
   std::condition_variable changed_;
-  std::deque<Processor*> calls_;
-  std::size_t free_ = 0;                         // threads that wait for a call
-  std::vector<std::thread> threads_;
+  std::deque<Processor*> requests_;
+  std::size_t free_ = 0;  // threads that wait for a request
+  std::vector<std::thread> spare_threads_;
 };
 
 }  // namespace m31::runtime

@@ -10,28 +10,32 @@ namespace m31::runtime {
 
 void Processor::kill_before(SessionState& session, std::uint32_t generation) {
   SessionPart& part = part_of(session);
-  const auto is_same = [&](const Sweep& sweep) { return sweep.next && sweep.part == &part && sweep.generation == generation; };
-  if (part.first && std::ranges::none_of(sweeps_, is_same)) sweeps_.push_back({&part, part.first, generation});
+  const auto is_same = [&](const TerminationPass& pass) {
+    return pass.next && pass.part == &part && pass.generation == generation;
+  };
+  if (part.first && std::ranges::none_of(termination_passes_, is_same))
+    termination_passes_.push_back({&part, part.first, generation});
 }
 
 void Processor::kill_in(Box& box) {
   for (const auto& part : parts_)
-    if (part->first) sweeps_.push_back({part.get(), part->first, 0, hold(box)});
+    if (part->first) termination_passes_.push_back({part.get(), part->first, 0, hold(box)});
 }
 
-void Processor::go_on_sweeping() {
-  TurnPart part(now_ns_, part_ns);
+void Processor::continue_terminating() {
+  TimeBudget budget(now_ns_, poll_budget_ns);
   do {
-    Sweep& sweep = sweeps_.back();
-    FibrilRecord* const fibril = sweep.next;
+    TerminationPass& pass = termination_passes_.back();
+    FibrilRecord* const fibril = pass.next;
     if (!fibril) {
-      sweeps_.pop_back();
+      termination_passes_.pop_back();
       continue;
     }
-    sweep.next = fibril->next;
+    pass.next = fibril->next;
     if (fibril->state == FibrilState::runnable) continue;
-    if (sweep.box ? fibril->box && fibril->box->is_inside(*sweep.box) : fibril->cell->generation < sweep.generation) kill(*fibril);
-  } while (!sweeps_.empty() && !part.is_over());
+    if (pass.box ? fibril->box && fibril->box->is_inside(*pass.box) : fibril->cell->generation < pass.generation)
+      kill(*fibril);
+  } while (!termination_passes_.empty() && !budget.is_over());
 }
 
 }  // namespace m31::runtime

@@ -1,6 +1,6 @@
-// Sweep: a pass over the fibrils that a session has on one processor, to end some of them: those of cells that are over, or those in a sandbox that
-// is. There may be a hundred thousand, so each turn does a part. Who begins to run or comes here meanwhile is not missed: before its
-// leg everybody is asked whether it should live.
+// TerminationPass: a pass over the fibrils that a session has on one processor, to end some of them: those of cells that are over, or those in a sandbox that
+// is. There may be a hundred thousand, so each iteration does a part. Who begins to run or comes here meanwhile is not missed: before its
+// slice everybody is asked whether it should live.
 #pragma once
 
 #include <cstdint>
@@ -12,7 +12,7 @@ class Box;
 struct FibrilRecord;
 struct SessionPart;
 
-struct Sweep {
+struct TerminationPass {
   const SessionPart* part = nullptr;   // compared, never followed: its session may be gone before the pass has ended
   FibrilRecord* next = nullptr;        // whoever leaves the list is stepped over (Processor::release)
   std::uint32_t generation = 0;        // ends those of cells before it

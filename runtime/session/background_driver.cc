@@ -8,33 +8,33 @@
 
 namespace m31::runtime {
 
-bool Understudy::has_work() const { return session_.has_something_out() || session_.errors->has_some(); }
+bool BackgroundDriver::has_work() const { return session_.has_something_out() || session_.errors->has_some(); }
 
-void Understudy::take_stage() {
+void BackgroundDriver::acquire() {
   is_wanted_.store(true);
-  session_.home->call();
-  stage_.lock();
+  session_.home->interrupt();
+  mutex_.lock();
 }
 
-void Understudy::leave_stage(bool may_go_on) {
+void BackgroundDriver::release(bool may_go_on) {
   is_wanted_.store(false);
-  stage_.unlock();
+  mutex_.unlock();
   if (thread_.joinable())
     changed_.notify_one();
   else if (may_go_on && has_work())
     thread_ = start_quiet_thread([this] { serve(); });
 }
 
-void Understudy::end() {
+void BackgroundDriver::end() {
   if (!thread_.joinable()) return;
   ending_.store(true);
-  take_stage();
-  leave_stage(false);
+  acquire();
+  release(false);
   thread_.join();
 }
 
-void Understudy::serve() {
-  std::unique_lock lock(stage_);
+void BackgroundDriver::serve() {
+  std::unique_lock lock(mutex_);
   while (!ending_.load()) {
     if (is_wanted_.load() || !has_work()) {
       changed_.wait(lock);
@@ -43,7 +43,7 @@ void Understudy::serve() {
     Processor& home = *session_.home;
     home.enter();
     while (!is_wanted_.load() && !ending_.load() && has_work()) {
-      home.turn();
+      home.run_once();
       session_.errors->tell(session_, home.now_ns());
       if (is_wanted_.load()) break;
       if (session_.interrupted.exchange(false)) {
@@ -52,7 +52,7 @@ void Understudy::serve() {
       }
       session_.reclaim.look_if_due(home, session_);
       const std::uint64_t look_ns = session_.reclaim.next_look_ns(), error_ns = session_.errors->next_ns();
-      home.rest(look_ns && error_ns ? std::min(look_ns, error_ns) : std::max(look_ns, error_ns));
+      home.idle(look_ns && error_ns ? std::min(look_ns, error_ns) : std::max(look_ns, error_ns));
     }
     home.leave();
     // The lock is not fair: let the thread that asked have it.

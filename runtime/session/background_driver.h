@@ -1,6 +1,6 @@
-// Understudy: the thread that drives a session's processor between cells, while fibrils are left from them.
+// BackgroundDriver: the thread that drives a session's processor between cells, while fibrils are left from them.
 //
-// The processor is the stage. A cell takes it first, and leaves it afterwards; who has it enters the processor.
+// A cell calls acquire() before it enters the processor, and release() after it has left.
 #pragma once
 
 #include <atomic>
@@ -12,23 +12,23 @@ namespace m31::runtime {
 
 struct SessionState;
 
-class Understudy {
+class BackgroundDriver {
  public:
-  explicit Understudy(SessionState& session) : session_(session) {}
-  ~Understudy() { end(); }
+  explicit BackgroundDriver(SessionState& session) : session_(session) {}
+  ~BackgroundDriver() { end(); }
 
-  void take_stage();                   // waits for the end of a turn
-  void leave_stage(bool may_go_on);    // whether fibrils live on without a cell
-  void end();                          // the thread; the stage is free then
+  void acquire();                // waits for the end of an iteration
+  void release(bool may_go_on);  // whether fibrils live on without a cell
+  void end();                    // the thread; the processor is free then
 
  private:
   void serve();
   bool has_work() const;
 
   SessionState& session_;
-  std::mutex stage_;
+  std::mutex mutex_;
   std::condition_variable changed_;
-  std::atomic<bool> is_wanted_{false}, ending_{false};   // the stage, by a cell
+  std::atomic<bool> is_wanted_{false}, ending_{false};  // the processor, by a cell
   std::thread thread_;
 };
 

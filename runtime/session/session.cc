@@ -121,7 +121,7 @@ class SessionImplementation final : public Session, private CodeSource, private 
 
   ~SessionImplementation() override {
     if (!state_.home) return;
-    understudy_.end();
+    background_driver_.end();
     state_.home->enter();
     state_.stop_all();
     state_.errors->close();
@@ -141,7 +141,7 @@ class SessionImplementation final : public Session, private CodeSource, private 
 
   void interrupt() noexcept override {
     state_.interrupted.store(true);
-    if (state_.home) state_.home->call();
+    if (state_.home) state_.home->interrupt();
   }
 
   std::vector<std::string> names() const override {
@@ -192,7 +192,7 @@ class SessionImplementation final : public Session, private CodeSource, private 
   std::vector<SessionState::Entered> entered_;   // the innermost last
   std::map<std::string, Global, std::less<>> globals_;
   DeadlockWatch deadlock_watch_;
-  Understudy understudy_{state_};
+  BackgroundDriver background_driver_{state_};
 };
 
 const code::FnCode* SessionImplementation::generate(const core::FnInstance* instance) {
@@ -329,7 +329,7 @@ Outcome SessionImplementation::eval(std::string name, std::string source, const 
   }
 
   Processor& processor = *state_.home;
-  understudy_.take_stage();
+  background_driver_.acquire();
   processor.enter();
   state_.sink = &sink;
   while (!state_.unheard.empty()) {
@@ -343,7 +343,7 @@ Outcome SessionImplementation::eval(std::string name, std::string source, const 
   } catch (const std::bad_alloc&) {
     state_.sink = nullptr;
     processor.leave();
-    understudy_.leave_stage(options_.interactive);
+    background_driver_.release(options_.interactive);
     sink(lacks_memory("to copy the names that this cell reads"));
     sink({.kind = Event::Kind::done, .ok = false});
     return Outcome::failed;
@@ -410,7 +410,7 @@ Outcome SessionImplementation::eval(std::string name, std::string source, const 
   }
   state_.sink = nullptr;
   processor.leave();
-  understudy_.leave_stage(options_.interactive);
+  background_driver_.release(options_.interactive);
   sink({.kind = Event::Kind::done, .ok = outcome == Outcome::ok});
   return outcome;
 }
@@ -454,7 +454,7 @@ bool SessionImplementation::ask_to_import(const syntax::SourcePtr& text, const E
   bool may = true;
   for (std::size_t i = 0; may && i < names.size() * asked.size(); ++i) {
     Callback& callback = *asked[i % asked.size()];
-    understudy_.take_stage();
+    background_driver_.acquire();
     state_.home->enter();
     state_.sink = &sink;
     state_.cells.push_back(std::make_unique<Cell>(*callback.cell()));
@@ -473,7 +473,7 @@ bool SessionImplementation::ask_to_import(const syntax::SourcePtr& text, const E
     vm::destroy(vm);
     state_.sink = nullptr;
     state_.home->leave();
-    understudy_.leave_stage(options_.interactive);
+    background_driver_.release(options_.interactive);
   }
   return may;
 }
@@ -494,9 +494,9 @@ void SessionImplementation::run_root(vm::Fibril* vm, const core::FnInstance* ins
 // What fibrils said before they told the root their results may have taken a longer way than those. One that goes on talking is not waited for.
 void SessionImplementation::hear_the_rest() {
   const std::uint64_t until_ns = monotonic_ns() + rest_heard_for_ns;
-  while (state_.parcels.load(std::memory_order_acquire) > 0 && monotonic_ns() < until_ns) {
-    state_.home->turn();
-    if (state_.parcels.load(std::memory_order_acquire) > 0) state_.home->rest(until_ns);
+  while (state_.messages_in_flight.load(std::memory_order_acquire) > 0 && monotonic_ns() < until_ns) {
+    state_.home->run_once();
+    if (state_.messages_in_flight.load(std::memory_order_acquire) > 0) state_.home->idle(until_ns);
   }
 }
 
@@ -506,7 +506,7 @@ void SessionImplementation::drive_root() {
   const std::uint64_t began_ns = monotonic_ns();
   std::uint64_t progress_ns = began_ns + first_progress_ns, pause_ns = 0;
   while (state_.root_state == SessionState::Root::running) {
-    processor.turn();
+    processor.run_once();
     state_.errors->tell(state_, processor.now_ns());
     if (processor.now_ns() >= progress_ns) {
       tell_progress(processor.now_ns() - began_ns);
@@ -538,7 +538,7 @@ void SessionImplementation::drive_root() {
         until_ns = std::min(until_ns, pause_ns);
       }
     }
-    processor.rest(until_ns);
+    processor.idle(until_ns);
   }
 }
 

@@ -13,7 +13,7 @@
 using namespace m31::runtime;
 
 TEST_CASE("a ring is full at its capacity and gives back in order", "[ring]") {
-  Ring<int, 4> ring;
+  SpscQueue<int, 4> ring;
   for (int i = 0; i < 4; ++i) CHECK(ring.push(i));
   CHECK_FALSE(ring.push(4));
   int item = -1;
@@ -27,7 +27,7 @@ TEST_CASE("a ring is full at its capacity and gives back in order", "[ring]") {
 
 TEST_CASE("a ring carries a million items between two threads, all in order", "[ring]") {
   constexpr std::uint64_t count = 1'000'000;
-  Ring<std::uint64_t, 256> ring;
+  SpscQueue<std::uint64_t, 256> ring;
   std::thread producer([&] {
     for (std::uint64_t i = 0; i < count;)
       if (ring.push(i)) ++i; else std::this_thread::yield();
@@ -41,7 +41,7 @@ TEST_CASE("a ring carries a million items between two threads, all in order", "[
 }
 
 TEST_CASE("a letter posted to a sleeper wakes it, and none is lost", "[ring]") {
-  Sleeper sleeper;
+  EventCount sleeper;
   Mailbox mailbox(sleeper);
   int opened = 0;
   std::thread poster([&] {
@@ -64,7 +64,7 @@ TEST_CASE("a letter posted to a sleeper wakes it, and none is lost", "[ring]") {
 }
 
 TEST_CASE("a sleep without a wake ends at its deadline", "[ring]") {
-  Sleeper sleeper;
+  EventCount sleeper;
   const auto before = monotonic_ns();
   sleeper.prepare();
   sleeper.sleep(before + 20'000'000);

@@ -63,7 +63,7 @@ TEST_CASE("a jail that cannot be had is refused with what is missing, and what t
   CHECK(stage.text("echo free", false) == "free\n");
 }
 
-TEST_CASE("a program that runs into the walls of its jail is told of them") {
+TEST_CASE("a program that runs into the restrictions of its jail is told of them") {
   ShStage stage;
   if (!stage.has_jail()) return;
   CHECK(stage.text("touch /etc/m31-new", true) ==

@@ -40,15 +40,15 @@ struct Compiled final : CodeSource {
 
 }  // namespace
 
-TEST_CASE("a fibril's legs run in another process and its state comes back", "[nucleus_peer]") {
+TEST_CASE("a fibril's slices run in another process and its state comes back", "[nucleus_peer]") {
   Compiled compiled("fn add(xs: List[Int], n: Int) -> Int: xs[0] + n\n"
                     "total = 0\nxs = [1]\nfor i in 0..200: total = total + add(xs, i)\ntotal");
   auto peer = NucleusPeer::start(peer_program);
   REQUIRE(peer);
   vm::Fibril* fibril = vm::make_fibril(compiled.code.generate(compiled.cell), {});
-  int legs = 0;
-  while (peer->run(fibril, 20, compiled) == NucleusPeer::Leg::yielded) ++legs;
-  CHECK(legs > 5);
+  int slices = 0;
+  while (peer->run(fibril, 20, compiled) == NucleusPeer::Slice::yielded) ++slices;
+  CHECK(slices > 5);
   CHECK(compiled.bundles >= 1);
 
   struct NoHost final : vm::Host {
@@ -88,7 +88,7 @@ const char* programs[][2] = {
 
 }  // namespace
 
-TEST_CASE("programs give the same when every leg runs in another process", "[nucleus_peer]") {
+TEST_CASE("programs give the same when every slice runs in another process", "[nucleus_peer]") {
   Setting peer("M31_TORMENT_PEER", peer_program);
   for (const auto& [text, expected] : programs) {
     auto c = Conversation::alone();

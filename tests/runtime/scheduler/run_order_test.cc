@@ -1,4 +1,4 @@
-// Who runs before whom, and where: those that were woken, those that compute, those whose legs are long.
+// Who runs before whom, and where: those that were woken, those that compute, those whose slices are long.
 #include <catch2/catch.hpp>
 
 #include "runtime/node/node.h"
@@ -7,7 +7,7 @@
 
 using namespace m31::runtime;
 
-TEST_CASE("who was woken goes before those that compute, until these have waited for long", "[lanes]") {
+TEST_CASE("who was woken goes before those that compute, until these have waited for long", "[run_order]") {
   FibrilRecord computes[3], woken[3];
   RunQueue queue;
   for (FibrilRecord& each : computes) queue.push_busy(&each);
@@ -27,7 +27,7 @@ TEST_CASE("who was woken goes before those that compute, until these have waited
   CHECK(queue.pop(later_ns) == nullptr);
 }
 
-TEST_CASE("sandboxes take turns, however many fibrils one has", "[lanes]") {
+TEST_CASE("sandboxes take turns, however many fibrils one has", "[run_order]") {
   FibrilRecord crowd[4], neighbour[2];
   RunQueue queue;
   for (FibrilRecord& each : crowd) {
@@ -46,12 +46,12 @@ TEST_CASE("sandboxes take turns, however many fibrils one has", "[lanes]") {
   CHECK(queue.empty());
 }
 
-TEST_CASE("fibrils whose legs no fuel ends in time come to the slow lane, and their answers back", "[lanes]") {
+TEST_CASE("fibrils whose slices no fuel ends in time come to the long-running workers, and their answers back", "[run_order]") {
   auto node = make_node({.processors = 2});
   Conversation c(node);
-  const auto slow_lanes = [&] {
+  const auto long_running_workers = [&] {
     int found = 0;
-    for (std::uint16_t i = 0; i < node->processor_count(); ++i) found += node->processor(i).lane() == Lane::slow;
+    for (std::uint16_t i = 0; i < node->processor_count(); ++i) found += node->processor(i).worker_kind() == WorkerKind::long_running;
     return found;
   };
   CHECK(c.eval("fn shown(n: Int) -> Int: len(show([x for x in 0..n]))\nsys.gather([sys.spawn(shown, [3]) for _ in 0..3])") == Outcome::ok);
@@ -61,20 +61,20 @@ TEST_CASE("fibrils whose legs no fuel ends in time come to the slow lane, and th
   constexpr const char* much = "20000";
 #endif
   const std::string program = "print(sys.gather([sys.spawn(shown, [" + std::string(much) + "]) for _ in 0..4]) | uniq | count)";
-  // The first leg shows what they are; a second time they begin there.
+  // The first slice shows what they are; a second time they begin there.
   for (int i = 0; i < 2; ++i) {
     CHECK(c.eval(program) == Outcome::ok);
     INFO(c.error << c.diagnostics);
     CHECK(c.output == "1\n");
   }
-#ifndef M31_TORMENT   // where legs are never apart
-  CHECK(slow_lanes() > 0);
+#ifndef M31_TORMENT   // where slices are never detached
+  CHECK(long_running_workers() > 0);
 #else
-  CHECK(slow_lanes() == 0);
+  CHECK(long_running_workers() == 0);
 #endif
 }
 
-TEST_CASE("with one processor everybody shares it", "[lanes]") {
+TEST_CASE("with one processor everybody shares it", "[run_order]") {
   auto node = make_node({.processors = 1});
   Conversation c(node);
   CHECK(c.eval("fn shown(n: Int) -> Int: len(show([x for x in 0..n]))\nprint(sys.gather([sys.spawn(shown, [20000]) for _ in 0..4]) | count)") == Outcome::ok);

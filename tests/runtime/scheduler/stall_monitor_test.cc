@@ -6,8 +6,8 @@
 
 using namespace m31::runtime;
 
-#ifndef M31_TORMENT   // where legs are never apart
-TEST_CASE("others run while a fibril is in the middle of a step, on one processor too", "[relief]") {
+#ifndef M31_TORMENT   // where slices are never detached
+TEST_CASE("others run while a fibril is in the middle of a step, on one processor too", "[stall_monitor]") {
   const unsigned processors = GENERATE(1, 2);
   Conversation c(make_node({.processors = processors}));
   // A list inside another is shown in one step, of a hundred milliseconds here. On a loaded machine its thread may have the processor for so long all the same.
@@ -27,7 +27,7 @@ constexpr const char* items = "200_000";
 constexpr const char* items = "2_000";
 #endif
 
-TEST_CASE("what is large gets through while others run", "[relief]") {
+TEST_CASE("what is large gets through while others run", "[stall_monitor]") {
   Conversation c(make_node({.processors = 2}));
   CHECK(c.eval("fn sums(xs: List[Int]):\n"
                "  for _ in 0..3: PARENT.send(PARENT.recv() | map(x => x + 1) | sort)\n"
