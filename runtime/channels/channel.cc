@@ -61,9 +61,9 @@ Channel::Channel(ChannelHome* home, std::uint64_t id, std::uint32_t capacity, bo
 Channel::~Channel() {
   ENSURE(queue_.empty() && !senders_line_ && !receivers_line_, id_, queue_.size());
   let_go(kept_for_senders_);
-  if (!box_) return;
-  if (is_counted_) box_->give(Resource::channels, 1);
-  box_->drop();
+  if (!sandbox_) return;
+  if (is_counted_) sandbox_->refund(Resource::channels, 1);
+  sandbox_->drop();
 }
 
 void Channel::keep_while_held(bool sender, vm::HostObject* adopted) {
@@ -77,16 +77,16 @@ void Channel::let_go(bool sender) {
   std::exchange(kept_, nullptr)->drop();
 }
 
-void Channel::charge_to(Box& box, bool is_counted) {
-  box.retain();
-  box_ = &box;
+void Channel::charge_to(Sandbox& sandbox, bool is_counted) {
+  sandbox.retain();
+  sandbox_ = &sandbox;
   is_counted_ = is_counted;
 }
 
 void Channel::charge_queued(std::uint64_t value, bool is_reference, int sign) {
-  if (!box_) [[likely]] return;
+  if (!sandbox_) [[likely]] return;
   const std::size_t bytes = sizeof value + (is_reference && value ? vm::held_bytes(reinterpret_cast<const vm::Message*>(value)) : 0);
-  box_->charge(Resource::memory, sign * static_cast<std::int64_t>(bytes));
+  sandbox_->charge(Resource::memory, sign * static_cast<std::int64_t>(bytes));
 }
 
 SendStep Channel::begin_send(Waiter*& receiver) {

@@ -31,7 +31,7 @@
 
 namespace m31::runtime {
 
-class Box;
+class Sandbox;
 
 class Channel;
 struct FibrilRecord;
@@ -107,7 +107,7 @@ class Channel {
   std::uint32_t capacity() const { return capacity_; }
 
   // The sandbox that its messages are memory of until they are received, and perhaps that it is one of the channels of, until its end.
-  void charge_to(Box& box, bool is_counted);
+  void charge_to(Sandbox& sandbox, bool is_counted);
   // Holds `adopted` until nobody holds an end of this kind any more. At most one for each channel.
   void keep_while_held(bool sender, vm::HostObject* adopted);
   void let_go(bool sender);            // on the home: nobody does
@@ -174,8 +174,8 @@ class Channel {
 
   std::atomic<ChannelHome*> home_;
   std::uint64_t id_;
-  Box* box_ = nullptr;
-  bool is_counted_ = false;            // one of the channels of box_
+  Sandbox* sandbox_ = nullptr;
+  bool is_counted_ = false;            // one of the channels of sandbox_
   vm::HostObject* kept_ = nullptr;
   bool kept_for_senders_ = false;
   // The last of those who wait, circular. Both lines at once only for a select that would send and receive here.

@@ -29,7 +29,7 @@ struct Failure {
 
 using Reply = std::expected<data::Datum, Failure>;
 
-class Box;
+class Sandbox;
 struct Url;
 
 struct Call {
@@ -38,13 +38,13 @@ struct Call {
   std::vector<const types::Type*> types;        // static types of args
   const types::Type* result_type = nullptr;     // static type expected
   std::function<bool(const Url&)> allows;       // of an address: whether the sandbox around the caller grants it; empty: all
-  std::shared_ptr<Box> box;                     // to which programs of this machine are charged; null: none
+  std::shared_ptr<Sandbox> sandbox;             // to which programs of this machine are charged; null: none
   std::uint64_t fibril = 0;                     // who asks: tokens, traces
   std::uint64_t session_high = 0, session_low = 0;   // and the incarnation of whose it is: provenance
 };
 
 // Ends a sandbox, and with it all that runs there, whose processor time is used up. From any thread.
-using EndBox = std::function<void(Box& used_up)>;
+using EndSandbox = std::function<void(Sandbox& used_up)>;
 
 // Called once, from any thread.
 using Answer = std::function<void(Reply)>;

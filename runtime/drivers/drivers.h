@@ -34,6 +34,6 @@ std::unique_ptr<Driver> make_http_driver(IoThread& io, const NodeOptions& option
 std::unique_ptr<Driver> make_jam_driver(IoThread& io, std::shared_ptr<ParseClient> parsers);
 std::unique_ptr<Driver> make_ask_driver(IoThread& io);
 std::unique_ptr<Driver> make_host_driver(IoThread& io);
-std::unique_ptr<Driver> make_sh_driver(IoThread& io, std::string jail_path, EndBox end_box = {});   // of m31-jail
+std::unique_ptr<Driver> make_sh_driver(IoThread& io, std::string jail_path, EndSandbox end_sandbox = {});   // of m31-jail
 
 }  // namespace m31::runtime

@@ -18,7 +18,8 @@ namespace m31::runtime {
 
 class ProgramCharges {
  public:
-  ProgramCharges(std::shared_ptr<Box> box, EndBox end_box) : box_(std::move(box)), end_box_(std::move(end_box)) {}
+  ProgramCharges(std::shared_ptr<Sandbox> sandbox, EndSandbox end_sandbox)
+      : sandbox_(std::move(sandbox)), end_sandbox_(std::move(end_sandbox)) {}
   ~ProgramCharges();  // what was held is given back
   ProgramCharges(const ProgramCharges&) = delete;
 
@@ -36,8 +37,8 @@ class ProgramCharges {
  private:
   bool hold(std::int64_t more_bytes);
 
-  const std::shared_ptr<Box> box_;  // null: none
-  const EndBox end_box_;
+  const std::shared_ptr<Sandbox> sandbox_;  // null: none
+  const EndSandbox end_sandbox_;
   std::uint64_t time_ns_ = 0, programs_bytes_ = 0;  // as charged
   std::int64_t held_bytes_ = 0;
 };

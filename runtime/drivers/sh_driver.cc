@@ -89,15 +89,15 @@ data::Text text_of(words::GrowingBytes& bytes) {
 
 }  // namespace
 
-ShDriver::ShDriver(IoThread& io, std::string jail_path, EndBox end_box)
-    : io_(io), jail_path_(std::move(jail_path)), end_box_(std::move(end_box)),
+ShDriver::ShDriver(IoThread& io, std::string jail_path, EndSandbox end_sandbox)
+    : io_(io), jail_path_(std::move(jail_path)), end_sandbox_(std::move(end_sandbox)),
       queue_(io, sh_at_once_max, [this](NativeFibril& self, const Call& call) { return perform(self, call); }) {}
 
 Reply ShDriver::perform(NativeFibril& self, const Call& call) {
   constexpr DatumKind wanted[] = {DatumKind::text, DatumKind::text, DatumKind::boolean};
   if ((call.operation != "sh.text" && call.operation != "sh.run") || !std::ranges::equal(call.args, wanted, {}, &Datum::kind))
     return std::unexpected(Failure{"Unknown", call.operation + " is no operation of sh with these arguments"});
-  const ShCommand command{std::string(call.args[1].text.view()), call.args[2].integer != 0, std::make_shared<ProgramCharges>(call.box, end_box_)};
+  const ShCommand command{std::string(call.args[1].text.view()), call.args[2].integer != 0, std::make_shared<ProgramCharges>(call.sandbox, end_sandbox_)};
   const bool gives_status = call.operation == "sh.run";
   auto run = std::make_shared<Run>();
   run->given = call.args[0].text;
@@ -166,8 +166,8 @@ std::weak_ptr<NativeFibril> ShDriver::start_pump(const std::shared_ptr<Run>& run
   });
 }
 
-void ShDriver::open(ShCommand command, std::shared_ptr<Box> box, Opened opened) {
-  command.charges = std::make_shared<ProgramCharges>(std::move(box), end_box_);
+void ShDriver::open(ShCommand command, std::shared_ptr<Sandbox> sandbox, Opened opened) {
+  command.charges = std::make_shared<ProgramCharges>(std::move(sandbox), end_sandbox_);
   const bool asked = io_.post([this, command = std::move(command), opened] {
     io_.fibrils().start([this, command, opened](NativeFibril& self) { opened(open_here(self, command)); });
   });
@@ -193,8 +193,8 @@ std::expected<std::shared_ptr<OpenProgram>, Failure> ShDriver::open_here(NativeF
   return open;
 }
 
-std::unique_ptr<Driver> make_sh_driver(IoThread& io, std::string jail_path, EndBox end_box) {
-  return std::make_unique<ShDriver>(io, std::move(jail_path), std::move(end_box));
+std::unique_ptr<Driver> make_sh_driver(IoThread& io, std::string jail_path, EndSandbox end_sandbox) {
+  return std::make_unique<ShDriver>(io, std::move(jail_path), std::move(end_sandbox));
 }
 
 }  // namespace m31::runtime

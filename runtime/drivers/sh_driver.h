@@ -13,7 +13,7 @@ namespace m31::runtime {
 
 class ShDriver final : public Driver {
  public:
-  ShDriver(IoThread& io, std::string jail_path, EndBox end_box);
+  ShDriver(IoThread& io, std::string jail_path, EndSandbox end_sandbox);
   ~ShDriver() override { io_.stop(); }
 
   std::string_view name() const override { return "sh"; }
@@ -24,7 +24,7 @@ class ShDriver final : public Driver {
   // Any thread. Starts a program that runs until it ends or nobody holds it; answered on the I/O thread, once it runs.
   using Opened = std::function<void(std::expected<std::shared_ptr<OpenProgram>, Failure>)>;
   // `box`: of who starts it, or null.
-  void open(ShCommand command, std::shared_ptr<Box> box, Opened opened);
+  void open(ShCommand command, std::shared_ptr<Sandbox> sandbox, Opened opened);
 
  private:
   struct Run;
@@ -35,7 +35,7 @@ class ShDriver final : public Driver {
 
   IoThread& io_;
   const std::string jail_path_;
-  const EndBox end_box_;
+  const EndSandbox end_sandbox_;
   TerminalLoan terminal_;
   unsigned open_ = 0;                                    // programs that run on. I/O thread only
   CallQueue queue_;

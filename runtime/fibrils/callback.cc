@@ -9,20 +9,20 @@
 namespace m31::runtime {
 
 Callback::Callback(FibrilRecord& owner, vm::Slot closure, const types::Type* type)
-    : type_(type), code_(code_of(closure)), box_(owner.box), cell_(owner.cell), kept_(vm::make_fibril(code_, {})) {
-  if (box_) box_->retain();
+    : type_(type), code_(code_of(closure)), sandbox_(owner.sandbox), cell_(owner.cell), kept_(vm::make_fibril(code_, {})) {
+  if (sandbox_) sandbox_->retain();
   give_captures(*kept_, closure);
   give_globals(*kept_, *owner.vm, *instance(), *cell_);
-  if (!box_) return;
+  if (!sandbox_) return;
   kept_bytes_ = static_cast<std::int64_t>(sizeof(Callback) + vm::used_bytes(*kept_));
-  box_->charge(Resource::memory, kept_bytes_);
+  sandbox_->charge(Resource::memory, kept_bytes_);
 }
 
 Callback::~Callback() {
   vm::destroy(kept_);
-  if (!box_) return;
-  box_->give(Resource::memory, kept_bytes_);
-  box_->drop();
+  if (!sandbox_) return;
+  sandbox_->refund(Resource::memory, kept_bytes_);
+  sandbox_->drop();
 }
 
 bool Callback::takes(std::span<const types::Type* const> arguments) const {

@@ -25,7 +25,7 @@ class Callback {
   Callback(const Callback&) = delete;
 
   const types::Type* type() const { return type_; }      // fn(A, ..) -> R
-  Box* box() const { return box_; }                      // where it runs; null: the session itself
+  Sandbox* sandbox() const { return sandbox_; }          // where it runs; null: the session itself
   const Cell* cell() const { return cell_; }
   const core::FnInstance* instance() const { return code_->instance; }
   // Whether it takes arguments of these types as they are.
@@ -36,9 +36,9 @@ class Callback {
  private:
   const types::Type* const type_;
   const code::FnCode* const code_;
-  Box* const box_;
+  Sandbox* const sandbox_;
   const Cell* const cell_;
-  std::int64_t kept_bytes_ = 0;                          // charged to box_
+  std::int64_t kept_bytes_ = 0;                          // charged to sandbox_
   std::mutex mutex_;                                     // guards:
   vm::Fibril* const kept_;
 };

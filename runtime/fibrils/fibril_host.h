@@ -42,7 +42,7 @@ class FibrilHost final : public vm::Host {
   void warn(const vm::Fibril& fibril, std::string_view message) override;
 
   bool tell_failure(FibrilRecord& fibril);     // whether somebody had asked for it. REQUIRES: in a sandbox
-  static std::string track_in(Box* box, FibrilRecord* parent);   // of a fibril that begins there; empty: nobody records or replays
+  static std::string track_in(Sandbox* sandbox, FibrilRecord* parent);   // of a fibril that begins there; empty: nobody records or replays
 
  private:
   friend class ReplayHost;
@@ -61,19 +61,19 @@ class FibrilHost final : public vm::Host {
   vm::HostStatus end_offender(vm::HostCall& call, std::string message);
   vm::HostStatus after_queueing(vm::HostCall& call);   // a message: one too large for what is left is the sender's end
   // ---- host_sandboxes.cc
-  vm::HostStatus make_box(vm::HostCall& call);
-  vm::HostStatus put_box(vm::HostCall& call, std::optional<std::vector<Grant>> granted,
-                         std::span<const std::int64_t, resource_count> limits, Box* around, std::shared_ptr<Tape> tape);
+  vm::HostStatus make_sandbox(vm::HostCall& call);
+  vm::HostStatus put_sandbox(vm::HostCall& call, std::optional<std::vector<Grant>> granted,
+                         std::span<const std::int64_t, resource_count> limits, Sandbox* around, std::shared_ptr<Tape> tape);
   vm::HostStatus sandbox_operation(vm::HostCall& call, std::string_view name);
   // Of a fibril in a sandbox. is_done: what it gives is the outcome; else the operation may be done.
   vm::HostStatus admit(vm::HostCall& call, std::string_view operation, bool& is_done);
   // ---- host_callbacks.cc
-  void keep_callback(FibrilRecord& owner, Box& box, std::string name, std::shared_ptr<Callback> callback);
+  void keep_callback(FibrilRecord& owner, Sandbox& sandbox, std::string name, std::shared_ptr<Callback> callback);
   FibrilRecord* start_callback(FibrilRecord& caller, Callback& callback, const std::function<void(vm::Fibril&)>& give);   // null: too many
   vm::HostStatus call_back(vm::HostCall& call, Callback& callback, std::string_view operation);
   vm::HostStatus call_back_any(vm::HostCall& call, Callback& callback, std::string_view operation);
-  bool ask_to_spawn(vm::HostCall& call, Box* box, std::string_view what, vm::HostStatus& status);   // true: it has to wait, or may not
-  vm::HostStatus begin_recording(vm::HostCall& call, Box& box, std::string_view operation);
+  bool ask_to_spawn(vm::HostCall& call, Sandbox* sandbox, std::string_view what, vm::HostStatus& status);   // true: it has to wait, or may not
+  vm::HostStatus begin_recording(vm::HostCall& call, Sandbox& sandbox, std::string_view operation);
   vm::HostStatus replay_from(vm::HostCall& call, Tape& tape, std::string_view operation);
   vm::HostStatus finish_recorded(vm::HostCall& call, vm::HostStatus status);
   vm::HostStatus do_operation(vm::HostCall& call, std::string_view name);   // that may be done
@@ -89,7 +89,7 @@ class FibrilHost final : public vm::Host {
   vm::HostStatus open_space(vm::HostCall& call);
   vm::HostStatus import_files(vm::HostCall& call);
   // Programs of the machine (host_programs.cc). The first may move what the arguments of the call are.
-  std::shared_ptr<Box> box_for_program(vm::HostCall& call);   // to which it is charged; null: none
+  std::shared_ptr<Sandbox> sandbox_for_program(vm::HostCall& call);   // to which it is charged; null: none
   vm::HostStatus open_program(vm::HostCall& call);
   vm::HostStatus flow_through_program(vm::HostCall& call);
   vm::HostStatus stop_program(vm::HostCall& call);

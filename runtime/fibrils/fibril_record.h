@@ -18,7 +18,7 @@
 
 namespace m31::runtime {
 
-class Box;
+class Sandbox;
 class Processor;
 class ReplayLog;
 class WriteBuffer;
@@ -75,7 +75,7 @@ struct Answering {
 
 // An operation that a tape is to hold (tape.h), until its outcome is known.
 struct Recording {
-  std::shared_ptr<Box> box;            // whose tape it is
+  std::shared_ptr<Sandbox> sandbox;    // whose tape it is
   std::string operation, asked;
 };
 
@@ -103,12 +103,12 @@ struct FibrilExtra {
   std::unique_ptr<ReplayLog> log;      // torment only
   std::unique_ptr<WriteBuffer> writes;
   std::unique_ptr<Answering> answers;
-  std::shared_ptr<Box> caller_box;     // of the call of a callback: charged with one fibril more, up to
-  const Box* caller_last = nullptr;
+  std::shared_ptr<Sandbox> caller_sandbox;   // of the call of a callback: charged with one fibril more, up to
+  const Sandbox* caller_last = nullptr;
   std::unique_ptr<Recording> recording;
   std::string track;                   // on the tape of the sandbox around it
   std::uint32_t tracks = 0;            // of children, so far
-  const Box* leave = nullptr;          // to spawn: the outermost sandbox that was asked
+  const Sandbox* leave = nullptr;      // to spawn: the outermost sandbox that was asked
   std::shared_ptr<TraceBranch> trace;  // what its traced code tells
   std::shared_ptr<Profile> profile;    // what its slices are told to
   std::vector<Followed> followed;      // the innermost last
@@ -127,8 +127,8 @@ struct FibrilRecord {
   SessionPart* part = nullptr;
   const Cell* cell = nullptr;
   const core::FnInstance* instance = nullptr;
-  Box* box = nullptr;                  // the sandbox it runs in, counted; null: the session itself
-  std::size_t charged_bytes = 0;       // of memory, to the box
+  Sandbox* sandbox = nullptr;          // the sandbox it runs in, counted; null: the session itself
+  std::size_t charged_bytes = 0;       // of memory, to the sandbox
   std::uint64_t parent = 0;            // its id; 0: a root
   std::uint64_t since_ns = 0;          // of its state
   std::uint64_t busy_ns = 0;           // in slices of fuel that it used up

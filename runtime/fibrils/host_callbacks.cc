@@ -38,33 +38,33 @@ struct Parting {
 
 }  // namespace
 
-void FibrilHost::keep_callback(FibrilRecord& owner, Box& box, std::string name, std::shared_ptr<Callback> callback) {
-  box.set_callback(std::move(name), std::move(callback));
-  owner.part->session->keep_until_end(box);
+void FibrilHost::keep_callback(FibrilRecord& owner, Sandbox& sandbox, std::string name, std::shared_ptr<Callback> callback) {
+  sandbox.set_callback(std::move(name), std::move(callback));
+  owner.part->session->keep_until_end(sandbox);
 }
 
 // Its fibril is one of its owner's, and one more of those who called: they begin no other while such ones are left behind by callers that
 // were ended.
 FibrilRecord* FibrilHost::start_callback(FibrilRecord& caller, Callback& callback, const std::function<void(vm::Fibril&)>& give) {
   SessionState& session = *caller.part->session;
-  const Box* last = nullptr;
-  for (Box* box = caller.box; box && box != callback.box(); box = box->around()) last = box;
+  const Sandbox* last = nullptr;
+  for (Sandbox* sandbox = caller.sandbox; sandbox && sandbox != callback.sandbox(); sandbox = sandbox->parent()) last = sandbox;
   if (session.fibrils.fetch_add(1, std::memory_order_relaxed) >= session.fibrils_max ||
-      (callback.box() && callback.box()->take(Resource::fibrils, 1))) {
+      (callback.sandbox() && callback.sandbox()->try_charge(Resource::fibrils, 1))) {
     session.fibrils.fetch_sub(1, std::memory_order_relaxed);
     return nullptr;
   }
-  Unborn child(session, callback.box());
+  Unborn child(session, callback.sandbox());
   child.vm = callback.make_call();
   give(*child.vm);
   const Cell* cell = caller.cell->generation > callback.cell()->generation ? caller.cell : callback.cell();
   FibrilRecord& fibril = *processor_.make_record(child.born(), session, cell, child_id(caller.id, caller.spawned++));
   fibril.instance = callback.instance();
   fibril.parent = caller.id;
-  if (callback.box()) processor_.put_in(fibril, *callback.box());
+  if (callback.sandbox()) processor_.put_in(fibril, *callback.sandbox());
   if (last) {
-    caller.box->charge(Resource::fibrils, 1, last);
-    fibril.extra().caller_box = hold(*caller.box);
+    caller.sandbox->charge(Resource::fibrils, 1, last);
+    fibril.extra().caller_sandbox = hold(*caller.sandbox);
     fibril.extra().caller_last = last;
   }
   processor_.begin_log(fibril);
@@ -109,14 +109,14 @@ HostStatus FibrilHost::call_back_any(HostCall& call, Callback& callback, std::st
   return HostStatus::blocked;
 }
 
-bool FibrilHost::ask_to_spawn(HostCall& call, Box* box, std::string_view what, HostStatus& status) {
+bool FibrilHost::ask_to_spawn(HostCall& call, Sandbox* sandbox, std::string_view what, HostStatus& status) {
   FibrilRecord& caller = record_of(call.fibril);
-  const Box* asked = caller.extra_ ? std::exchange(caller.extra_->leave, nullptr) : nullptr;
+  const Sandbox* asked = caller.extra_ ? std::exchange(caller.extra_->leave, nullptr) : nullptr;
   if (asked)
-    while (box && std::exchange(box, box->around()) != asked) {
+    while (sandbox && std::exchange(sandbox, sandbox->parent()) != asked) {
     }
-  for (; box; box = box->around()) {
-    const std::shared_ptr<Callback> callback = box->callback("onSpawn");
+  for (; sandbox; sandbox = sandbox->parent()) {
+    const std::shared_ptr<Callback> callback = sandbox->callback("onSpawn");
     if (!callback) continue;
     FibrilRecord* fibril = start_callback(caller, *callback, [&](vm::Fibril& child) {
       vm::argument_slots(child)[0] = vm::make_string(vm::heap_of(child), what);
@@ -126,7 +126,7 @@ bool FibrilHost::ask_to_spawn(HostCall& call, Box* box, std::string_view what, H
       return true;
     }
     fibril->extra().answers = std::make_unique<Answering>(Answering{processor_.open_call(caller, FibrilState::calling), false, true});
-    caller.extra().leave = box;
+    caller.extra().leave = sandbox;
     status = HostStatus::blocked;
     return true;
   }
@@ -137,8 +137,8 @@ bool FibrilHost::ask_to_spawn(HostCall& call, Box* box, std::string_view what, H
 bool FibrilHost::tell_failure(FibrilRecord& fibril) {
   bool is_heard = false;
   const bool by_limit = vm::is_killed(*fibril.vm);
-  for (Box* box = fibril.box; box; box = box->around()) {
-    const std::shared_ptr<Callback> callback = box->callback(by_limit ? "onLimit" : "onError");
+  for (Sandbox* sandbox = fibril.sandbox; sandbox; sandbox = sandbox->parent()) {
+    const std::shared_ptr<Callback> callback = sandbox->callback(by_limit ? "onLimit" : "onError");
     if (!callback) continue;
     is_heard |= nullptr != start_callback(fibril, *callback, [&](vm::Fibril& child) {
       const vm::Slot error = vm::error(*fibril.vm);
@@ -152,22 +152,22 @@ bool FibrilHost::tell_failure(FibrilRecord& fibril) {
   return is_heard;
 }
 
-std::string FibrilHost::track_in(Box* box, FibrilRecord* parent) {
-  for (Box* at = box; at; at = at->around()) {
+std::string FibrilHost::track_in(Sandbox* sandbox, FibrilRecord* parent) {
+  for (Sandbox* at = sandbox; at; at = at->parent()) {
     if (!at->tape()) continue;
-    if (!parent || !parent->box || !parent->box->is_inside(*at)) return at->tape()->next_track();
+    if (!parent || !parent->sandbox || !parent->sandbox->is_inside(*at)) return at->tape()->next_track();
     FibrilExtra& extra = parent->extra();
     return extra.track + "." + std::to_string(++extra.tracks);
   }
   return {};
 }
 
-HostStatus FibrilHost::begin_recording(HostCall& call, Box& box, std::string_view operation) {
+HostStatus FibrilHost::begin_recording(HostCall& call, Sandbox& sandbox, std::string_view operation) {
   if (!types::is_sendable(call.result_type))
     return call.raise("Denied", "`" + std::string(operation) + "` gives a stream, and a recording holds values: read it outside of the sandbox, and hand in what it gave");
   if (call.result_type->kind == types::TypeKind::fibril)
     return call.raise("Denied", "`" + std::string(operation) + "` starts a program that runs on, and a recording holds values: `sh.run` gives one");
-  record_of(call.fibril).extra().recording = std::make_unique<Recording>(Recording{hold(box), std::string(operation), Tape::shown(call)});
+  record_of(call.fibril).extra().recording = std::make_unique<Recording>(Recording{hold(sandbox), std::string(operation), Tape::shown(call)});
   return HostStatus::done;
 }
 
@@ -183,9 +183,9 @@ void note_outcome(FibrilRecord& fibril, const types::Type* type, vm::Slot value,
   const std::unique_ptr<Recording> recording = std::move(fibril.extra_->recording);
   std::string gave;
   data::encode(type, vm::read(type, value), gave);
-  recording->box->keep_bytes(sizeof(Tape::Entry) + recording->asked.size() + gave.size());
-  if (!recording->box->tape()->add({fibril.extra_->track, recording->operation, recording->asked, std::move(gave), failed}))
-    vm::kill(*fibril.vm, "LimitExceeded", "the recording of the sandbox /sandbox/" + std::to_string(recording->box->identity()) + " is full");
+  recording->sandbox->keep_bytes(sizeof(Tape::Entry) + recording->asked.size() + gave.size());
+  if (!recording->sandbox->tape()->add({fibril.extra_->track, recording->operation, recording->asked, std::move(gave), failed}))
+    vm::kill(*fibril.vm, "LimitExceeded", "the recording of the sandbox /sandbox/" + std::to_string(recording->sandbox->identity()) + " is full");
 }
 
 HostStatus FibrilHost::replay_from(HostCall& call, Tape& tape, std::string_view operation) {

@@ -70,11 +70,11 @@ constexpr std::string_view ended_message = "recv: the channel has ended: nobody 
 HostStatus FibrilHost::make_channel(HostCall& call, std::uint32_t capacity) {
   const AttachedSection attached;
   const types::Type* item = call.result_type->args[0]->args[0];
-  Box* box = record_of(call.fibril).box;
-  if (box)
-    if (const Box* refusing = box->take(Resource::channels, 1)) return end_offender(call, refusing->describe(Resource::channels));
+  Sandbox* sandbox = record_of(call.fibril).sandbox;
+  if (sandbox)
+    if (const Sandbox* refusing = sandbox->try_charge(Resource::channels, 1)) return end_offender(call, refusing->describe(Resource::channels));
   Channel* channel = processor_.make_channel(capacity, item->is_ref);
-  if (box) channel->charge_to(*box, true);
+  if (sandbox) channel->charge_to(*sandbox, true);
   *call.result = pair_of_handles(vm::heap_of(call.fibril), *channel, *channel);
   return HostStatus::done;
 }
@@ -135,8 +135,8 @@ HostStatus FibrilHost::send(HostCall& call) {
   Channel& channel = channel_of_sender(object);
   FibrilRecord& fibril = record_of(call.fibril);
   if (goes_home(fibril, channel)) return HostStatus::blocked;   // before it is charged, for it will be there
-  if (fibril.box) [[unlikely]]
-    if (const Box* refusing = fibril.box->take(Resource::messages, 1)) return end_offender(call, refusing->describe(Resource::messages));
+  if (fibril.sandbox) [[unlikely]]
+    if (const Sandbox* refusing = fibril.sandbox->try_charge(Resource::messages, 1)) return end_offender(call, refusing->describe(Resource::messages));
   Outgoing message(fibril, channel, call.args[1]);
   if (channel.home() == &processor_) {
     Waiter* receiver = nullptr;
@@ -254,8 +254,8 @@ HostStatus FibrilHost::select(HostCall& call, std::uint32_t arm_count) {
     if (kind == send_arm) {
       if (!channel) return call.raise("Closed", closed_end_message);
       if (!channel->can_send()) continue;
-      if (fibril.box) [[unlikely]]
-        if (const Box* refusing = fibril.box->take(Resource::messages, 1)) return end_offender(call, refusing->describe(Resource::messages));
+      if (fibril.sandbox) [[unlikely]]
+        if (const Sandbox* refusing = fibril.sandbox->try_charge(Resource::messages, 1)) return end_offender(call, refusing->describe(Resource::messages));
       Waiter* receiver = nullptr;
       switch (channel->begin_send(receiver)) {
         case SendStep::hand_over:
@@ -304,8 +304,8 @@ HostStatus FibrilHost::select(HostCall& call, std::uint32_t arm_count) {
     }
     Channel* channel = channel_at(i);
     if (kind == receive_arm && channel->has_ended()) continue;
-    if (kind == send_arm && fibril.box) [[unlikely]]   // charged once this arm is the one; but there must be one left
-      if (const Box* full = fibril.box->full(Resource::messages)) return end_offender(call, full->describe(Resource::messages));
+    if (kind == send_arm && fibril.sandbox) [[unlikely]]   // charged once this arm is the one; but there must be one left
+      if (const Sandbox* full = fibril.sandbox->full(Resource::messages)) return end_offender(call, full->describe(Resource::messages));
     Waiter& arm = select->arms.emplace_back();
     arm.channel = channel;
     arm.fibril = &fibril;

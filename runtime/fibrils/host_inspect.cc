@@ -24,7 +24,7 @@ namespace {
 constexpr unsigned tries_max = 8;                // somebody may be on the way between two processors
 
 Scope scope_of(FibrilRecord& asker) {
-  return {asker.part->session, asker.box ? hold(*asker.box) : nullptr, asker.id};
+  return {asker.part->session, asker.sandbox ? hold(*asker.sandbox) : nullptr, asker.id};
 }
 
 using Pending = std::shared_ptr<PendingCall>;
@@ -47,7 +47,7 @@ void list_fibrils(Processor& here, Pending pending, Scope scope, const types::Ty
         std::unordered_map<std::uint64_t, Datum> all;
         for (Found& answer : answers)
           for (auto& [id, datum] : answer) all.insert_or_assign(id, std::move(datum));
-        if (!scope.box && all.size() < scope.session->fibrils.load() && tries < tries_max)
+        if (!scope.sandbox && all.size() < scope.session->fibrils.load() && tries < tries_max)
           return list_fibrils(here, pending, scope, row, tries + 1);
         // Parents before children, else by uri: the order of ids.
         std::vector<std::pair<std::uint64_t, Datum>> sorted(std::make_move_iterator(all.begin()), std::make_move_iterator(all.end()));
@@ -91,14 +91,14 @@ void list_channels(Processor& here, Pending pending, Scope scope, const types::T
       });
 }
 
-void list_boxes(Processor& here, Pending pending, Scope scope, const types::Type* row) {
+void list_sandboxes(Processor& here, Pending pending, Scope scope, const types::Type* row) {
   survey<Holdings>(
       here, *scope.session, [scope](Processor& processor) { return Holdings::found_on(processor, scope); },
       [&here, pending, scope, row](std::vector<Holdings> answers) {
         Holdings all;
         for (Holdings& answer : answers) all.add(std::move(answer));
         std::vector<std::pair<std::uint64_t, Datum>> found;
-        for (auto& [box, fibrils] : all.boxes) found.emplace_back(box->identity(), describe_box(row, *box, fibrils));
+        for (auto& [sandbox, fibrils] : all.sandboxes) found.emplace_back(sandbox->identity(), describe_sandbox(row, *sandbox, fibrils));
         all.let_go();
         if (!pending->fibril) return;
         std::sort(found.begin(), found.end(), [](const auto& a, const auto& b) { return a.first < b.first; });
@@ -153,7 +153,7 @@ HostStatus FibrilHost::inspect(HostCall& call, std::string_view name) {
     const types::Type* row = result->args[0];
     if (name == "sys.fibrils") list_fibrils(processor_, pending, scope, row, 1);
     else if (name == "sys.channels") list_channels(processor_, pending, scope, row);
-    else list_boxes(processor_, pending, scope, row);
+    else list_sandboxes(processor_, pending, scope, row);
     return HostStatus::blocked;
   }
   Target target;

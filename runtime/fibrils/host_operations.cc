@@ -112,7 +112,7 @@ std::function<void()> make_wake(vm::Fibril& vm) {
 
 std::string refusal_to_read(vm::Fibril& vm, std::string_view capability) {
   const FibrilRecord& fibril = record_of(vm);
-  return fibril.box ? fibril.box->refusal(capability) : std::string();
+  return fibril.sandbox ? fibril.sandbox->refusal(capability) : std::string();
 }
 
 void FibrilHost::warn(const vm::Fibril& vm, std::string_view message) {
@@ -130,7 +130,7 @@ void FibrilHost::warn(const vm::Fibril& vm, std::string_view message) {
 HostStatus FibrilHost::operation(HostCall& call, std::string_view name) {
   const AttachedSection attached;
   if (name.starts_with("sandbox.")) return sandbox_operation(call, name);
-  if (record_of(call.fibril).box) [[unlikely]] {
+  if (record_of(call.fibril).sandbox) [[unlikely]] {
     bool is_done = false;
     HostStatus status = admit(call, name, is_done);
     if (!is_done && status == HostStatus::done) status = do_operation(call, name);
@@ -274,9 +274,9 @@ Call FibrilHost::question_of(HostCall& call, std::string_view name) {
   question.fibril = fibril.id;
   question.session_high = fibril.part->session->incarnation_high;
   question.session_low = fibril.part->session->incarnation_low;
-  if (fibril.box && name.starts_with("http.") && !fibril.box->attenuations("http").empty())
-    question.allows = [box = hold(*fibril.box)](const Url& url) {
-      return std::ranges::all_of(box->attenuations("http"), [&](const Attenuation* less) { return less->allows(url); });
+  if (fibril.sandbox && name.starts_with("http.") && !fibril.sandbox->attenuations("http").empty())
+    question.allows = [sandbox = hold(*fibril.sandbox)](const Url& url) {
+      return std::ranges::all_of(sandbox->attenuations("http"), [&](const Attenuation* restriction) { return restriction->allows(url); });
     };
   return question;
 }
@@ -296,7 +296,7 @@ HostStatus FibrilHost::call_driver(HostCall& call, std::string_view name) {
   Call question = question_of(call, name);
   for (std::uint32_t i = 0; i < call.arg_count; ++i) question.args.push_back(vm::read(call.types[i], call.args[i]));
   if (name.starts_with("stdin.")) processor_.say(record_of(call.fibril), {.kind = Event::Kind::pause});
-  if (name.starts_with("sh.")) question.box = box_for_program(call);
+  if (name.starts_with("sh.")) question.sandbox = sandbox_for_program(call);
   ask_driver(*driver, record_of(call.fibril), std::move(question));
   return HostStatus::blocked;
 }

@@ -32,14 +32,14 @@ Answer answer_to(Processor& processor, FibrilRecord& fibril) {
 }  // namespace
 
 // What the fibril does not use any more is room for the program and for what that gives.
-std::shared_ptr<Box> FibrilHost::box_for_program(HostCall& call) {
+std::shared_ptr<Sandbox> FibrilHost::sandbox_for_program(HostCall& call) {
   FibrilRecord& fibril = record_of(call.fibril);
-  if (!fibril.box) return nullptr;
-  if (fibril.box->least(Resource::memory) != INT64_MAX) {
+  if (!fibril.sandbox) return nullptr;
+  if (fibril.sandbox->least(Resource::memory) != INT64_MAX) {
     vm::collect(vm::heap_of(call.fibril));
     processor_.charge_memory(fibril);
   }
-  return hold(*fibril.box);
+  return hold(*fibril.sandbox);
 }
 
 // args: command, jail. Result: the handle.
@@ -47,9 +47,9 @@ HostStatus FibrilHost::open_program(HostCall& call) {
   if (flush_first(call)) return HostStatus::blocked;
   auto& driver = static_cast<ShDriver&>(*processor_.node().driver("sh"));
   ShCommand command{std::string(vm::text_of(call.args[0])), call.args[1] != 0};
-  std::shared_ptr<Box> box = box_for_program(call);
+  std::shared_ptr<Sandbox> sandbox = sandbox_for_program(call);
   auto pending = processor_.open_call(record_of(call.fibril), FibrilState::calling);
-  driver.open(std::move(command), std::move(box), [pending](std::expected<std::shared_ptr<OpenProgram>, Failure> opened) {
+  driver.open(std::move(command), std::move(sandbox), [pending](std::expected<std::shared_ptr<OpenProgram>, Failure> opened) {
     pending->processor->deliver([pending, opened = std::move(opened)] {
       if (!opened) return pending->processor->on_reply(*pending, std::unexpected(opened.error()));
       auto* hold = new ProgramHold(*opened);
@@ -70,9 +70,9 @@ HostStatus FibrilHost::flow_through_program(HostCall& call) {
   auto& driver = static_cast<ShDriver&>(*processor_.node().driver("sh"));
   auto input = std::make_shared<ProgramFlow::Input>(stream->stages(), stream->is_plain_text(), stream->hand_on());
   ShCommand command{std::string(vm::text_of(call.args[1])), call.args[2] != 0};
-  std::shared_ptr<Box> box = box_for_program(call);
+  std::shared_ptr<Sandbox> sandbox = sandbox_for_program(call);
   auto pending = processor_.open_call(record_of(call.fibril), FibrilState::calling);
-  driver.open(std::move(command), std::move(box),
+  driver.open(std::move(command), std::move(sandbox),
               [pending, input](std::expected<std::shared_ptr<OpenProgram>, Failure> opened) {
     if (opened) (*opened)->collect_errors();
     pending->processor->deliver([pending, input, opened = std::move(opened)] {

@@ -63,23 +63,23 @@ std::string_view bypassed_by(std::string_view operation) {
   return operation == "host.append" || operation == "host.mkdir" || operation == "host.remove" ? "host.write" : "";
 }
 
-Box& box_of(const HostCall& call) { return *static_cast<Box*>(vm::as<vm::Handle>(call.args[0])->object); }
+Sandbox& sandbox_of(const HostCall& call) { return *static_cast<Sandbox*>(vm::as<vm::Handle>(call.args[0])->object); }
 
 }  // namespace
 
-HostStatus FibrilHost::put_box(HostCall& call, std::optional<std::vector<Grant>> granted,
-                               std::span<const std::int64_t, resource_count> limits, Box* around, std::shared_ptr<Tape> tape) {
-  if (around && around->depth() >= Box::depth_max)
-    return call.raise("LimitExceeded", "sandbox: " + std::to_string(Box::depth_max) + " sandboxes stand around this one already");
-  auto* box = new Box(around, std::move(granted), limits, monotonic_ns());
-  if (tape) box->set_tape(std::move(tape));
-  *call.result = vm::make_handle(vm::heap_of(call.fibril), box);
-  if (limits[static_cast<std::size_t>(Resource::wall)] != no_limit) processor_.node().end_in_time(*box);
+HostStatus FibrilHost::put_sandbox(HostCall& call, std::optional<std::vector<Grant>> granted,
+                               std::span<const std::int64_t, resource_count> limits, Sandbox* around, std::shared_ptr<Tape> tape) {
+  if (around && around->depth() >= Sandbox::depth_max)
+    return call.raise("LimitExceeded", "sandbox: " + std::to_string(Sandbox::depth_max) + " sandboxes stand around this one already");
+  auto* sandbox = new Sandbox(around, std::move(granted), limits, monotonic_ns());
+  if (tape) sandbox->set_tape(std::move(tape));
+  *call.result = vm::make_handle(vm::heap_of(call.fibril), sandbox);
+  if (limits[static_cast<std::size_t>(Resource::wall)] != no_limit) processor_.node().end_in_time(*sandbox);
   return HostStatus::done;
 }
 
 // Arguments: the names that are granted, the limits, then for each name that is more than a name: itself and its value.
-HostStatus FibrilHost::make_box(HostCall& call) {
+HostStatus FibrilHost::make_sandbox(HostCall& call) {
   FibrilRecord& maker = record_of(call.fibril);
   constexpr std::uint32_t plain_count = 1 + resource_count;
   ENSURE(call.arg_count >= plain_count && (call.arg_count - plain_count) % 2 == 0, call.arg_count);
@@ -88,7 +88,7 @@ HostStatus FibrilHost::make_box(HostCall& call) {
     limits[i] = static_cast<std::int64_t>(call.args[i + 1]);
     if (limits[i] < 0 && limits[i] != no_limit) return call.raise("ValueError", "sandbox: a limit is not below zero");
   }
-  Box* around = maker.box;
+  Sandbox* around = maker.sandbox;
   std::vector<Grant> granted;
   std::vector<std::string> own;                          // functions of the maker's, who needs no leave to give them
   std::vector<std::pair<std::string, std::shared_ptr<Callback>>> callbacks;
@@ -104,22 +104,22 @@ HostStatus FibrilHost::make_box(HostCall& call) {
       continue;
     }
     if (type->kind == types::TypeKind::sandbox) {        // sys.quota(..): it stands around
-      around = static_cast<Box*>(vm::as<vm::Handle>(value)->object);
+      around = static_cast<Sandbox*>(vm::as<vm::Handle>(value)->object);
       continue;
     }
-    auto less = Attenuation::read(name, type, vm::read(type, value));
-    if (!less) return call.raise("ValueError", "sandbox: " + less.error());
-    std::ranges::find(granted, name, &Grant::name)->less = std::move(*less);
+    auto restriction = Attenuation::read(name, type, vm::read(type, value));
+    if (!restriction) return call.raise("ValueError", "sandbox: " + restriction.error());
+    std::ranges::find(granted, name, &Grant::name)->restriction = std::move(*restriction);
   }
-  if (around != maker.box && around->around() != maker.box)
+  if (around != maker.sandbox && around->parent() != maker.sandbox)
     return call.raise("Denied", "sandbox: this quota was made in another sandbox");
   for (const Grant& grant : granted)
     if (around && std::ranges::find(own, grant.name) == own.end())
       if (std::string why = around->refusal(grant.name); !why.empty()) return call.raise("Denied", why);
-  const HostStatus status = put_box(call, granted, limits, around, nullptr);
+  const HostStatus status = put_sandbox(call, granted, limits, around, nullptr);
   if (status != HostStatus::done) return status;
-  auto& box = *static_cast<Box*>(vm::as<vm::Handle>(*call.result)->object);
-  for (auto& [name, callback] : callbacks) keep_callback(maker, box, std::move(name), std::move(callback));
+  auto& sandbox = *static_cast<Sandbox*>(vm::as<vm::Handle>(*call.result)->object);
+  for (auto& [name, callback] : callbacks) keep_callback(maker, sandbox, std::move(name), std::move(callback));
   return status;
 }
 
@@ -131,32 +131,32 @@ HostStatus FibrilHost::sandbox_operation(HostCall& call, std::string_view name) 
     return none;
   }();
   *call.result = 0;
-  if (name == "sandbox.make") return make_box(call);
+  if (name == "sandbox.make") return make_sandbox(call);
   if (name == "sandbox.quota") {
     std::array<std::int64_t, resource_count> limits;
     ENSURE(call.arg_count == resource_count, call.arg_count);
     std::copy_n(reinterpret_cast<const std::int64_t*>(call.args), resource_count, limits.begin());
-    return put_box(call, std::nullopt, limits, fibril.box, nullptr);
+    return put_sandbox(call, std::nullopt, limits, fibril.sandbox, nullptr);
   }
   if (name == "sandbox.revoke") {
-    box_of(call).revoke();
+    sandbox_of(call).revoke();
     return HostStatus::done;
   }
   if (name == "sandbox.on") {
-    Box& box = box_of(call);
+    Sandbox& sandbox = sandbox_of(call);
     // Who is inside could take out what stands around it.
-    if (fibril.box && (fibril.box == &box || !box.is_inside(*fibril.box)))
+    if (fibril.sandbox && (fibril.sandbox == &sandbox || !sandbox.is_inside(*fibril.sandbox)))
       return call.raise("Denied", "box.on: only who is around a sandbox changes what it calls");
-    keep_callback(fibril, box, std::string(vm::text_of(call.args[1])), std::make_shared<Callback>(fibril, call.args[2], call.types[2]));
+    keep_callback(fibril, sandbox, std::string(vm::text_of(call.args[1])), std::make_shared<Callback>(fibril, call.args[2], call.types[2]));
     return HostStatus::done;
   }
-  if (name == "sandbox.record") return put_box(call, std::nullopt, unlimited, &box_of(call), std::make_shared<Tape>());
+  if (name == "sandbox.record") return put_sandbox(call, std::nullopt, unlimited, &sandbox_of(call), std::make_shared<Tape>());
   if (name == "sandbox.replay") {
     auto tape = std::make_shared<Tape>(entries_of(vm::read(call.types[0], call.args[0])));
-    return put_box(call, std::nullopt, unlimited, fibril.box, std::move(tape));
+    return put_sandbox(call, std::nullopt, unlimited, fibril.sandbox, std::move(tape));
   }
   if (name == "sandbox.log") {
-    const Tape* tape = box_of(call).tape();
+    const Tape* tape = sandbox_of(call).tape();
     if (!tape || !tape->is_recording()) return call.raise("ValueError", "log: this sandbox records nothing: `record(box)` gives one that does");
     *call.result = vm::build(vm::heap_of(call.fibril), call.result_type, datum_of(tape->entries()));
     return HostStatus::done;
@@ -164,14 +164,14 @@ HostStatus FibrilHost::sandbox_operation(HostCall& call, std::string_view name) 
   if (name == "sandbox.enter") {
     SessionState& session = *fibril.part->session;
     if (!fibril.is_root) return call.raise("Denied", "only the prompt itself enters a sandbox");
-    session.entering = {hold(box_of(call)), std::string(vm::text_of(call.args[1]))};
+    session.entering = {hold(sandbox_of(call)), std::string(vm::text_of(call.args[1]))};
     return HostStatus::done;
   }
   if (name == "sandbox.policy") {
-    const Box& box = box_of(call);
-    if (box.has_functions())
+    const Sandbox& sandbox = sandbox_of(call);
+    if (sandbox.has_functions())
       return call.raise("ValueError", "policy: functions of its maker's stand in this sandbox, and run where they were put in: no data holds them");
-    *call.result = vm::build(vm::heap_of(call.fibril), call.result_type, policy_of(box));
+    *call.result = vm::build(vm::heap_of(call.fibril), call.result_type, policy_of(sandbox));
     return HostStatus::done;
   }
   if (name == "sandbox.of") {
@@ -179,10 +179,10 @@ HostStatus FibrilHost::sandbox_operation(HostCall& call, std::string_view name) 
     if (!policy) return call.raise("ValueError", "sandbox.of: " + policy.error());
     const std::vector<std::string>& here = fibril.part->session->capabilities;
     for (const Grant& grant : policy->grants) {
-      if (!fibril.box && !std::ranges::binary_search(here, grant.name)) return call.raise("Denied", "sandbox.of: `" + grant.name + "` is not granted here");
-      if (std::string why = fibril.box ? fibril.box->refusal(grant.name) : std::string(); !why.empty()) return call.raise("Denied", why);
+      if (!fibril.sandbox && !std::ranges::binary_search(here, grant.name)) return call.raise("Denied", "sandbox.of: `" + grant.name + "` is not granted here");
+      if (std::string why = fibril.sandbox ? fibril.sandbox->refusal(grant.name) : std::string(); !why.empty()) return call.raise("Denied", why);
     }
-    return put_box(call, std::move(policy->grants), policy->limits, fibril.box, nullptr);
+    return put_sandbox(call, std::move(policy->grants), policy->limits, fibril.sandbox, nullptr);
   }
   return call.raise("Unknown", std::string(name) + ": nobody here serves this operation");
 }
@@ -201,46 +201,46 @@ HostStatus FibrilHost::admit(HostCall& call, std::string_view operation, bool& i
   const bool is_kept_back = call.result_unused && (operation == "fs.invoke" || operation == "fs.put");
   if (!is_kept_back && flush_first(call)) return HostStatus::blocked;
   const std::string_view subject = subject_of(call, operation);
-  const auto charge = [&](Resource resource, std::size_t bytes, const Box* last) {
-    const Box* refusing = fibril.box->take(resource, static_cast<std::int64_t>(bytes), last);
+  const auto charge = [&](Resource resource, std::size_t bytes, const Sandbox* last) {
+    const Sandbox* refusing = fibril.sandbox->try_charge(resource, static_cast<std::int64_t>(bytes), last);
     return refusing ? end_offender(call, refusing->describe(resource)) : HostStatus::done;
   };
-  const auto charge_all = [&](const Box* last) {
+  const auto charge_all = [&](const Sandbox* last) {
     if (operation == "print" || operation == "print.page") return charge(Resource::output, vm::text_of(call.args[0]).size() + 1, last);
     if (operation == "print.view" || operation == "print.row") {
       std::string shown;
       data::encode(call.types[0], vm::read(call.types[0], call.args[0]), shown);
       return charge(Resource::output, shown.size(), last);
     }
-    if (capability == "fs" && fibril.box->least(Resource::store) != INT64_MAX) {
+    if (capability == "fs" && fibril.sandbox->least(Resource::store) != INT64_MAX) {
       std::string written;
       for (std::uint32_t i = 0; i < call.arg_count; ++i) data::encode(call.types[i], vm::read(call.types[i], call.args[i]), written);
       return charge(Resource::store, written.size(), last);
     }
     return HostStatus::done;
   };
-  for (Box* box = fibril.box; box; box = box->around()) {
-    if (std::shared_ptr<Callback> callback = box->callback(as_written(operation))) {
-      if (box->is_revoked()) return call.raise("Denied", box->refusal(capability));
-      if (const HostStatus charged = charge_all(box); charged != HostStatus::done) return charged;
+  for (Sandbox* sandbox = fibril.sandbox; sandbox; sandbox = sandbox->parent()) {
+    if (std::shared_ptr<Callback> callback = sandbox->callback(as_written(operation))) {
+      if (sandbox->is_revoked()) return call.raise("Denied", sandbox->refusal(capability));
+      if (const HostStatus charged = charge_all(sandbox); charged != HostStatus::done) return charged;
       return call_back(call, *callback, as_written(operation));
     }
     // Who sees all that is printed would not see this.
-    if (capability == "print" && operation != "print" && box->callback("print"))
-      return call.raise("Denied", "the sandbox /sandbox/" + std::to_string(box->identity()) + " has a `print` of its own, which takes text: print it");
-    if (const std::string_view basic = bypassed_by(operation); !basic.empty() && box->callback(basic))
-      return call.raise("Denied", "the sandbox /sandbox/" + std::to_string(box->identity()) + " has a function in the place of `" + std::string(basic) +
+    if (capability == "print" && operation != "print" && sandbox->callback("print"))
+      return call.raise("Denied", "the sandbox /sandbox/" + std::to_string(sandbox->identity()) + " has a `print` of its own, which takes text: print it");
+    if (const std::string_view basic = bypassed_by(operation); !basic.empty() && sandbox->callback(basic))
+      return call.raise("Denied", "the sandbox /sandbox/" + std::to_string(sandbox->identity()) + " has a function in the place of `" + std::string(basic) +
                                       "`, and none for `" + std::string(operation) + "`");
-    const Attenuation* less = nullptr;
-    if (std::string why = box->own_refusal(capability, &less); !why.empty()) return call.raise("Denied", why);
-    if (less)
-      if (std::string why = less->refusal(operation, subject); !why.empty())
-        return call.raise("Denied", "the sandbox /sandbox/" + std::to_string(box->identity()) + " grants `" + std::string(capability) + "` " + why);
+    const Attenuation* restriction = nullptr;
+    if (std::string why = sandbox->own_refusal(capability, &restriction); !why.empty()) return call.raise("Denied", why);
+    if (restriction)
+      if (std::string why = restriction->refusal(operation, subject); !why.empty())
+        return call.raise("Denied", "the sandbox /sandbox/" + std::to_string(sandbox->identity()) + " grants `" + std::string(capability) + "` " + why);
     if (starts_program(operation) && !call.args[call.arg_count - 1])
       return call.raise("Denied", "sh: in a sandbox programs run in a jail; `jail: False` is for the session's owner, outside");
-    if (Tape* tape = box->tape()) {
+    if (Tape* tape = sandbox->tape()) {
       if (!tape->is_recording()) return replay_from(call, *tape, operation);
-      if (const HostStatus refused = begin_recording(call, *box, operation); refused != HostStatus::done) return refused;
+      if (const HostStatus refused = begin_recording(call, *sandbox, operation); refused != HostStatus::done) return refused;
     }
   }
   if (operation.starts_with("env."))
@@ -251,10 +251,10 @@ HostStatus FibrilHost::admit(HostCall& call, std::string_view operation, bool& i
 
 HostStatus FibrilHost::after_queueing(HostCall& call) {
   FibrilRecord& fibril = record_of(call.fibril);
-  if (!fibril.box || !fibril.box->exceeded(Resource::memory)) [[likely]] return HostStatus::done;
+  if (!fibril.sandbox || !fibril.sandbox->exceeded(Resource::memory)) [[likely]] return HostStatus::done;
   vm::collect(vm::heap_of(call.fibril));
   processor_.charge_memory(fibril);
-  return fibril.box->exceeded(Resource::memory) ? end_offender(call, fibril.box->memory_message()) : HostStatus::done;
+  return fibril.sandbox->exceeded(Resource::memory) ? end_offender(call, fibril.sandbox->memory_message()) : HostStatus::done;
 }
 
 HostStatus FibrilHost::end_offender(HostCall& call, std::string message) {

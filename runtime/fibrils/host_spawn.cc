@@ -44,26 +44,26 @@ HostStatus FibrilHost::spawn(HostCall& call, const code::FnCode* code) {
 
   // One argument more than the function takes: the sandbox that the child runs in comes first.
   const bool is_boxed = code && call.arg_count == code->instance->parameter_count + 1;
-  Box* box = is_boxed ? static_cast<Box*>(vm::as<vm::Handle>(call.args[0])->object) : parent.box;
-  if (!is_boxed && box)
-    if (std::string why = box->refusal("sys"); !why.empty()) return call.raise("Denied", why);
+  Sandbox* sandbox = is_boxed ? static_cast<Sandbox*>(vm::as<vm::Handle>(call.args[0])->object) : parent.sandbox;
+  if (!is_boxed && sandbox)
+    if (std::string why = sandbox->refusal("sys"); !why.empty()) return call.raise("Denied", why);
   if (is_boxed) {
-    if (box->is_revoked()) return call.raise("Denied", box->refusal("sys"));
-    if (const Box* over = box->over()) return call.raise(over->end_kind(), over->end_message());
+    if (sandbox->is_revoked()) return call.raise("Denied", sandbox->refusal("sys"));
+    if (const Sandbox* over = sandbox->over()) return call.raise(over->end_kind(), over->end_message());
   }
   HostStatus asked = HostStatus::done;
-  if (parent.box && ask_to_spawn(call, parent.box, (code ? code : code_of(call.args[0]))->instance->name, asked)) return asked;
-  if (box)
-    if (const Box* refusing = box->take(Resource::fibrils, 1)) {
-      // Who is outside of the box that is full may catch it; who is inside is the offender.
-      if (!parent.box || !parent.box->is_inside(*refusing)) return call.raise("LimitExceeded", refusing->describe(Resource::fibrils));
+  if (parent.sandbox && ask_to_spawn(call, parent.sandbox, (code ? code : code_of(call.args[0]))->instance->name, asked)) return asked;
+  if (sandbox)
+    if (const Sandbox* refusing = sandbox->try_charge(Resource::fibrils, 1)) {
+      // Who is outside of the sandbox that is full may catch it; who is inside is the offender.
+      if (!parent.sandbox || !parent.sandbox->is_inside(*refusing)) return call.raise("LimitExceeded", refusing->describe(Resource::fibrils));
       return end_offender(call, refusing->describe(Resource::fibrils));
     }
 
   const std::uint64_t number = session.fibrils.fetch_add(1, std::memory_order_relaxed);
   if (number >= session.fibrils_max) {
     session.fibrils.fetch_sub(1, std::memory_order_relaxed);
-    if (box) box->give(Resource::fibrils, 1);
+    if (sandbox) sandbox->refund(Resource::fibrils, 1);
     // Not for the fibril alone, and not to be caught: its whole cell ends.
     const std::string message = "the limit of " + std::to_string(session.fibrils_max) + " fibrils (--fibrils) was reached: fibril " +
                                 name_of(parent) + " cannot spawn another";
@@ -73,7 +73,7 @@ HostStatus FibrilHost::spawn(HostCall& call, const code::FnCode* code) {
 
   const vm::Slot closure = code ? 0 : call.args[0];
   if (!code) code = code_of(closure);
-  Unborn child(session, box);
+  Unborn child(session, sandbox);
   child.vm = vm::make_fibril(code, {});
   {
     std::optional<DetachedSection> detached;     // while large values are copied
@@ -97,17 +97,17 @@ HostStatus FibrilHost::spawn(HostCall& call, const code::FnCode* code) {
   }
   fibril.parent = parent.id;
   if (parent.extra_) [[unlikely]] hand_down_tracing(parent, fibril);
-  if (box) {
-    processor_.put_in(fibril, *box);
-    if (std::string track = track_in(box, &parent); !track.empty()) fibril.extra().track = std::move(track);
+  if (sandbox) {
+    processor_.put_in(fibril, *sandbox);
+    if (std::string track = track_in(sandbox, &parent); !track.empty()) fibril.extra().track = std::move(track);
   }
   processor_.begin_log(fibril);
   if (processor_.traces_) processor_.trace(fibril, "spawned by", &parent);
   fibril.in = in;
   fibril.out = out;
-  if (box) {
-    fibril.in->charge_to(*box, false);
-    fibril.out->charge_to(*box, false);
+  if (sandbox) {
+    fibril.in->charge_to(*sandbox, false);
+    fibril.out->charge_to(*sandbox, false);
   }
   fibril.in->receiver_end.retain();
   fibril.out->sender_end.retain();

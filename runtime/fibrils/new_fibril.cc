@@ -25,7 +25,7 @@ Unborn::~Unborn() {
   if (is_born_) return;
   if (vm) vm::destroy(vm);
   session_.fibrils.fetch_sub(1, std::memory_order_relaxed);   // never the last: who makes it lives
-  if (box_) box_->give(Resource::fibrils, 1);
+  if (sandbox_) sandbox_->refund(Resource::fibrils, 1);
 }
 
 const code::FnCode* code_of(vm::Slot closure) { return static_cast<const code::FnCode*>(vm::as<vm::Closure>(closure)->code); }

@@ -10,7 +10,7 @@ namespace m31::runtime {
 // unless it gets as far as a record.
 class Unborn {
  public:
-  Unborn(SessionState& session, Box* box) : session_(session), box_(box) {}
+  Unborn(SessionState& session, Sandbox* sandbox) : session_(session), sandbox_(sandbox) {}
   ~Unborn();
   Unborn(const Unborn&) = delete;
   vm::Fibril* vm = nullptr;
@@ -21,7 +21,7 @@ class Unborn {
 
  private:
   SessionState& session_;
-  Box* box_;
+  Sandbox* sandbox_;
   bool is_born_ = false;
 };
 

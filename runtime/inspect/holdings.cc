@@ -30,8 +30,8 @@ void Holdings::keep(Channel& channel) {
   held.watched = 1;
 }
 
-void Holdings::keep(Box& box) {
-  if (boxes.try_emplace(&box, 0).second) box.retain();
+void Holdings::keep(Sandbox& sandbox) {
+  if (sandboxes.try_emplace(&sandbox, 0).second) sandbox.retain();
 }
 
 void Holdings::keep_handles(const vm::Fibril& fibril, const Scope& scope) {
@@ -45,8 +45,8 @@ void Holdings::keep_handles(const vm::Fibril& fibril, const Scope& scope) {
         auto& [holdings, scope] = *static_cast<Context*>(at);
         if (Channel* channel = channel_behind(object)) holdings.keep(*channel);
         if (!has_role(*object, vm::HandleRole::sandbox)) return;
-        auto& box = *static_cast<Box*>(object);
-        if (!scope.box || box.is_inside(*scope.box)) holdings.keep(box);
+        auto& sandbox = *static_cast<Sandbox*>(object);
+        if (!scope.sandbox || sandbox.is_inside(*scope.sandbox)) holdings.keep(sandbox);
       },
       &context);
 }
@@ -68,12 +68,12 @@ Holdings Holdings::found_on(Processor& processor, const Scope& scope) {
     if (fibril->state == FibrilState::at_channel) note(fibril->waiter);
     if (fibril->state == FibrilState::selecting)
       for (const Waiter& arm : fibril->extra_->select->arms) note(arm);
-    for (Box* box = fibril->box; box && (!scope.box || box->is_inside(*scope.box)); box = box->around()) {
-      found.keep(*box);
-      ++found.boxes[box];
+    for (Sandbox* sandbox = fibril->sandbox; sandbox && (!scope.sandbox || sandbox->is_inside(*scope.sandbox)); sandbox = sandbox->parent()) {
+      found.keep(*sandbox);
+      ++found.sandboxes[sandbox];
     }
   }
-  if (scope.session->home == &processor && !scope.box && scope.session->kept)
+  if (scope.session->home == &processor && !scope.sandbox && scope.session->kept)
     scope.session->kept->each_kept([&](vm::Fibril& fibril) { found.keep_handles(fibril, scope); });
   return found;
 }
@@ -84,22 +84,22 @@ void Holdings::add(Holdings&& others) {
     all.watched += held.watched;
     all.waiting.insert(all.waiting.end(), held.waiting.begin(), held.waiting.end());
   }
-  for (auto& [box, fibrils] : others.boxes) {
-    auto [at, is_new] = boxes.try_emplace(box, fibrils);
+  for (auto& [sandbox, fibrils] : others.sandboxes) {
+    auto [at, is_new] = sandboxes.try_emplace(sandbox, fibrils);
     if (is_new) continue;
     at->second += fibrils;
-    box->drop();
+    sandbox->drop();
   }
   others.channels.clear();
-  others.boxes.clear();
+  others.sandboxes.clear();
 }
 
 void Holdings::let_go() {
   for (auto& [channel, held] : channels)
     for (std::uint32_t i = 0; i < held.watched; ++i) channel->unwatch();
-  for (auto& [box, fibrils] : boxes) box->drop();
+  for (auto& [sandbox, fibrils] : sandboxes) sandbox->drop();
   channels.clear();
-  boxes.clear();
+  sandboxes.clear();
 }
 
 }  // namespace m31::runtime

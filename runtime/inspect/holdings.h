@@ -23,14 +23,14 @@ class Holdings {
     std::vector<std::string> waiting;                      // "work#1f2e to receive"
   };
   std::map<Channel*, Held> channels;
-  std::map<Box*, std::uint64_t> boxes;                     // and how many fibrils are in each, or in one inside
+  std::map<Sandbox*, std::uint64_t> sandboxes;             // and how many fibrils are in each, or in one inside
 
   void add(Holdings&& others);
   void let_go();                                           // on a processor
 
  private:
   void keep(Channel& channel);
-  void keep(Box& box);
+  void keep(Sandbox& sandbox);
   void keep_handles(const vm::Fibril& fibril, const Scope& scope);
 };
 

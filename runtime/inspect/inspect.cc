@@ -107,7 +107,7 @@ std::vector<Field> fields_of(const FibrilRecord& fibril, const Scope& scope, std
   fields.push_back({"since", whole_ms(now_ns > fibril.since_ns ? now_ns - fibril.since_ns : 0)});
   fields.push_back({"line", text(place_of(fibril))});
   fields.push_back({"parent", text(parent)});
-  fields.push_back({"sandbox", text(fibril.box ? "/sandbox/" + std::to_string(fibril.box->identity()) : std::string())});
+  fields.push_back({"sandbox", text(fibril.sandbox ? "/sandbox/" + std::to_string(fibril.sandbox->identity()) : std::string())});
   fields.push_back({"memory", Datum::of_int(static_cast<std::int64_t>((fibril.is_detached ? 0 : vm::memory_bytes(*fibril.vm)) + sizeof(FibrilRecord)))});
   fields.push_back({"time", whole_ms(fibril.busy_ns)});
   return fields;
@@ -185,17 +185,17 @@ Datum describe_channel(const types::Type* type, std::uint64_t id, const ChannelS
                        {"waiting", text(in_a_row(state.waiting))}});
 }
 
-Datum describe_box(const types::Type* type, const Box& box, std::uint64_t fibrils) {
+Datum describe_sandbox(const types::Type* type, const Sandbox& sandbox, std::uint64_t fibrils) {
   std::vector<std::string> limits;
   for (std::size_t i = 0; i < resource_count; ++i)
-    if (std::string limit = box.used_of(static_cast<Resource>(i)); !limit.empty()) limits.push_back(std::move(limit));
-  const Box* over = box.over();
-  return record(type, {{"uri", text("/sandbox/" + std::to_string(box.identity()))},
-                       {"grants", text(in_a_row(box.names_granted()))},
+    if (std::string limit = sandbox.used_of(static_cast<Resource>(i)); !limit.empty()) limits.push_back(std::move(limit));
+  const Sandbox* over = sandbox.over();
+  return record(type, {{"uri", text("/sandbox/" + std::to_string(sandbox.identity()))},
+                       {"grants", text(in_a_row(sandbox.names_granted()))},
                        {"limits", text(in_a_row(limits))},
                        {"fibrils", Datum::of_int(static_cast<std::int64_t>(fibrils))},
-                       {"state", text(over ? "over: " + over->end_message() : box.is_revoked() ? "revoked" : "open")},
-                       {"around", text(box.around() ? "/sandbox/" + std::to_string(box.around()->identity()) : std::string())}});
+                       {"state", text(over ? "over: " + over->end_message() : sandbox.is_revoked() ? "revoked" : "open")},
+                       {"around", text(sandbox.parent() ? "/sandbox/" + std::to_string(sandbox.parent()->identity()) : std::string())}});
 }
 
 }  // namespace m31::runtime

@@ -20,9 +20,9 @@ class Processor;
 // The fibrils that somebody may see and touch. Kept by who asks while processors look for them.
 struct Scope {
   SessionState* session = nullptr;
-  std::shared_ptr<Box> box;                      // null: the whole session
+  std::shared_ptr<Sandbox> sandbox;              // null: the whole session
   std::uint64_t asker = 0;                       // its id
-  bool holds(const FibrilRecord& fibril) const { return !box || (fibril.box && fibril.box->is_inside(*box)); }
+  bool holds(const FibrilRecord& fibril) const { return !sandbox || (fibril.sandbox && fibril.sandbox->is_inside(*sandbox)); }
 };
 
 std::string uri_of(const FibrilRecord& fibril);  // "/fibril/1f2e.."
@@ -38,7 +38,7 @@ std::string sentence_of(const FibrilRecord& fibril);   // "work#1f2e (file:12) w
 // Records of the type, whose fields are found by their names.
 data::Datum describe_fibril(const types::Type* type, const FibrilRecord& fibril, const Scope& scope, std::uint64_t now_ns);
 data::Datum describe_in_depth(const types::Type* type, const FibrilRecord& fibril, const Scope& scope, std::uint64_t now_ns);
-data::Datum describe_box(const types::Type* type, const Box& box, std::uint64_t fibrils);
+data::Datum describe_sandbox(const types::Type* type, const Sandbox& sandbox, std::uint64_t fibrils);
 
 struct ChannelState {
   std::uint32_t capacity = 0, queued = 0;

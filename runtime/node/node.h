@@ -24,7 +24,7 @@
 
 namespace m31::runtime {
 
-class Box;
+class Sandbox;
 class ParseClient;
 
 class Node {
@@ -56,8 +56,8 @@ class Node {
   StallMonitor& stall_monitor() { return stall_monitor_; }
   bool is_stopping() const { return stopping_.load(std::memory_order_relaxed); }
 
-  void end_box(Box& box, std::string kind, std::string message);   // with all that runs in it; any thread
-  void end_in_time(Box& box);                    // when the wall time that it may take is over
+  void end_sandbox(Sandbox& sandbox, std::string kind, std::string message);   // with all that runs in it; any thread
+  void end_in_time(Sandbox& sandbox);            // when the wall time that it may take is over
 
   bool traces(std::string_view category) const;
   const Torment& torment() const { return torment_; }

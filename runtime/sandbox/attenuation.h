@@ -1,7 +1,7 @@
 // Attenuation: a capability with something taken away: `fs.readonly()`, `fs.only("words")`, `http.only("//gutenberg.org")`.
 //
 // In a program it is a value of the type `Limited` of the capability's module, plain data: it can only take away, for what a sandbox
-// grants is asked of every box around it as well. Read once, when a sandbox is made; immutable then, any thread.
+// grants is asked of every sandbox around it as well. Read once, when a sandbox is made; immutable then, any thread.
 #pragma once
 
 #include <cstdint>

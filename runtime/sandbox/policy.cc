@@ -20,19 +20,19 @@ Datum texts(const std::vector<std::string>& all) {
 
 }  // namespace
 
-Datum policy_of(const Box& box) {
+Datum policy_of(const Sandbox& sandbox) {
   std::vector<Datum> grants, limits;
-  for (const std::string& name : box.names_granted()) {
+  for (const std::string& name : sandbox.names_granted()) {
     bool writes = true;
     std::vector<Datum> only;
-    for (const Attenuation* less : box.attenuations(name)) {
-      writes = writes && less->writes();
-      for (const std::vector<std::string>& names : less->only()) only.push_back(texts(names));
+    for (const Attenuation* restriction : sandbox.attenuations(name)) {
+      writes = writes && restriction->writes();
+      for (const std::vector<std::string>& names : restriction->only()) only.push_back(texts(names));
     }
     grants.push_back(Datum::of_items({Datum::of_text(std::string_view(name)), Datum::of_bool(writes), Datum::of_items(std::move(only))}));
   }
   for (std::size_t i = 0; i < resource_count; ++i) {
-    const std::int64_t least = box.least(static_cast<Resource>(i));
+    const std::int64_t least = sandbox.least(static_cast<Resource>(i));
     if (least == INT64_MAX) continue;
     limits.push_back(Datum::of_text(name_of(static_cast<Resource>(i))));
     limits.push_back(Datum::of_int(least));
@@ -48,9 +48,9 @@ std::expected<Policy, std::string> read_policy(const types::Type* type, const Da
   for (const Datum& each : value.items[0].items) {
     Grant& grant = policy.grants.emplace_back();
     grant.name = std::string(each.items[0].text.view());
-    auto less = Attenuation::read(grant.name, grant_type, each);
-    if (!less) return std::unexpected(less.error());
-    if (!(*less)->writes() || !(*less)->only().empty()) grant.less = std::move(*less);
+    auto restriction = Attenuation::read(grant.name, grant_type, each);
+    if (!restriction) return std::unexpected(restriction.error());
+    if (!(*restriction)->writes() || !(*restriction)->only().empty()) grant.restriction = std::move(*restriction);
   }
   std::ranges::sort(policy.grants, {}, &Grant::name);
   const auto twice = std::ranges::adjacent_find(policy.grants, {}, &Grant::name);

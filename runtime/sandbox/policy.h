@@ -1,4 +1,4 @@
-// Policy: what a sandbox allows, as data: the value of `sandbox.Policy` in programs. What a box and all around it allow together, so that a
+// Policy: what a sandbox allows, as data: the value of `sandbox.Policy` in programs. What a sandbox and all around it allow together, so that a
 // sandbox that is made of it elsewhere gives no more than the one it was read from.
 #pragma once
 
@@ -17,7 +17,7 @@ struct Policy {
   std::array<std::int64_t, resource_count> limits{};
 };
 
-data::Datum policy_of(const Box& box);
+data::Datum policy_of(const Sandbox& sandbox);
 // `type`: sandbox.Policy. The error names what cannot be.
 std::expected<Policy, std::string> read_policy(const types::Type* type, const data::Datum& value);
 

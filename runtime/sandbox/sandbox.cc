@@ -44,14 +44,18 @@ std::string shown_bytes(std::int64_t value) {
 
 std::string shown_ns(std::int64_t value) {
   constexpr std::int64_t second = 1'000'000'000;
-  return value % second == 0 ? fmt::format("{} s", value / second) : fmt::format("{} ms", static_cast<double>(value) / 1e6);
+  return value % second == 0 ? fmt::format("{} s", value / second)
+                             : fmt::format("{} ms", static_cast<double>(value) / 1e6);
 }
 
 std::string shown(Unit unit, std::int64_t value) {
   switch (unit) {
-    case Unit::bytes: return shown_bytes(value);
-    case Unit::ns: return shown_ns(value);
-    case Unit::number: return std::to_string(value);
+    case Unit::bytes:
+      return shown_bytes(value);
+    case Unit::ns:
+      return shown_ns(value);
+    case Unit::number:
+      return std::to_string(value);
   }
   __builtin_unreachable();
 }
@@ -69,205 +73,212 @@ std::string_view name_of(Resource resource) {
   return names[index(resource)];
 }
 
-Box::Box(Box* around, std::optional<std::vector<Grant>> granted, std::span<const std::int64_t, resource_count> limits, std::uint64_t now_ns)
+Sandbox::Sandbox(Sandbox* parent, std::optional<std::vector<Grant>> granted,
+                 std::span<const std::int64_t, resource_count> limits, std::uint64_t now_ns)
     : id_(next_id.fetch_add(1, std::memory_order_relaxed)),
-      around_(around),
-      depth_(around ? around->depth_ + 1 : 1),
+      parent_(parent),
+      depth_(parent ? parent->depth_ + 1 : 1),
       granted_(std::move(granted)),
       made_ns_(now_ns) {
   std::ranges::copy(limits, limits_.begin());
-  if (around_) around_->retain();
-  memory_message_ = message_of(Resource::memory, &Box::memory_message_);
-  stack_message_ = message_of(Resource::stack, &Box::stack_message_);
-  keep_bytes(sizeof(Box) + (granted_ ? granted_->size() * sizeof(Grant) : 0));
+  if (parent_) parent_->retain();
+  memory_message_ = message_of(Resource::memory, &Sandbox::memory_message_);
+  stack_message_ = message_of(Resource::stack, &Sandbox::stack_message_);
+  keep_bytes(sizeof(Sandbox) + (granted_ ? granted_->size() * sizeof(Grant) : 0));
 }
 
-Box::~Box() {
-  if (around_) around_->give(Resource::memory, kept_bytes_.load(std::memory_order_relaxed));
+Sandbox::~Sandbox() {
+  if (parent_) parent_->refund(Resource::memory, kept_bytes_.load(std::memory_order_relaxed));
 }
 
-void Box::keep_bytes(std::size_t bytes) {
-  if (!around_) return;
+void Sandbox::keep_bytes(std::size_t bytes) {
+  if (!parent_) return;
   kept_bytes_.fetch_add(static_cast<std::int64_t>(bytes), std::memory_order_relaxed);
-  around_->charge(Resource::memory, static_cast<std::int64_t>(bytes));
+  parent_->charge(Resource::memory, static_cast<std::int64_t>(bytes));
 }
 
-std::string Box::message_of(Resource resource, std::string Box::*inherited) const {
+std::string Sandbox::message_of(Resource resource, std::string Sandbox::*inherited) const {
   const std::int64_t own = limits_[index(resource)];
-  if (own != no_limit && (!around_ || own <= around_->least(resource))) return describe(resource);
-  return around_ ? around_->*inherited : std::string();
+  if (own != no_limit && (!parent_ || own <= parent_->least(resource))) return describe(resource);
+  return parent_ ? parent_->*inherited : std::string();
 }
 
-void Box::drop() {
-  for (Box* box = this; box;) {
-    Box* around = box->around_;
-    if (box->count_.fetch_sub(1, std::memory_order_acq_rel) != 1) return;
-    delete box;
-    box = around;
+void Sandbox::drop() {
+  for (Sandbox* sandbox = this; sandbox;) {
+    Sandbox* parent = sandbox->parent_;
+    if (sandbox->count_.fetch_sub(1, std::memory_order_acq_rel) != 1) return;
+    delete sandbox;
+    sandbox = parent;
   }
 }
 
-bool Box::is_inside(const Box& other) const {
-  for (const Box* box = this; box; box = box->around_)
-    if (box == &other) return true;
+bool Sandbox::is_inside(const Sandbox& other) const {
+  for (const Sandbox* sandbox = this; sandbox; sandbox = sandbox->parent_)
+    if (sandbox == &other) return true;
   return false;
 }
 
-std::string Box::own_refusal(std::string_view capability, const Attenuation** less) const {
+std::string Sandbox::own_refusal(std::string_view capability, const Attenuation** restriction) const {
   if (revoked_.load(std::memory_order_relaxed))
     return fmt::format("the sandbox /sandbox/{} was revoked: `{}` cannot be used in it any more", id_, capability);
   if (!granted_) return {};
   const auto found = std::ranges::lower_bound(*granted_, capability, {}, &Grant::name);
   if (found != granted_->end() && found->name == capability) {
-    if (less) *less = found->less.get();
+    if (restriction) *restriction = found->restriction.get();
     return {};
   }
   std::string all;
   for (const Grant& each : *granted_) all += (all.empty() ? "" : ", ") + each.name;
-  return fmt::format("the sandbox /sandbox/{} does not grant `{}`: it grants {}", id_, capability, all.empty() ? "nothing" : all);
+  return fmt::format("the sandbox /sandbox/{} does not grant `{}`: it grants {}", id_, capability,
+                     all.empty() ? "nothing" : all);
 }
 
-std::string Box::refusal(std::string_view capability) const {
-  for (const Box* box = this; box; box = box->around_)
-    if (std::string why = box->own_refusal(capability); !why.empty()) return why;
+std::string Sandbox::refusal(std::string_view capability) const {
+  for (const Sandbox* sandbox = this; sandbox; sandbox = sandbox->parent_)
+    if (std::string why = sandbox->own_refusal(capability); !why.empty()) return why;
   return {};
 }
 
-std::vector<std::string> Box::names_granted() const {
+std::vector<std::string> Sandbox::names_granted() const {
   std::optional<std::vector<std::string>> names;
-  for (const Box* box = this; box; box = box->around_) {
-    if (box->revoked_.load(std::memory_order_relaxed)) return {};
-    if (!box->granted_) continue;
+  for (const Sandbox* sandbox = this; sandbox; sandbox = sandbox->parent_) {
+    if (sandbox->revoked_.load(std::memory_order_relaxed)) return {};
+    if (!sandbox->granted_) continue;
     if (names) {
-      std::erase_if(*names, [&](const std::string& name) { return !std::ranges::binary_search(*box->granted_, name, {}, &Grant::name); });
+      std::erase_if(*names, [&](const std::string& name) {
+        return !std::ranges::binary_search(*sandbox->granted_, name, {}, &Grant::name);
+      });
       continue;
     }
     names.emplace();
-    for (const Grant& each : *box->granted_) names->push_back(each.name);
+    for (const Grant& each : *sandbox->granted_) names->push_back(each.name);
   }
   return names.value_or(std::vector<std::string>());
 }
 
-std::vector<const Attenuation*> Box::attenuations(std::string_view capability) const {
+std::vector<const Attenuation*> Sandbox::attenuations(std::string_view capability) const {
   std::vector<const Attenuation*> all;
-  for (const Box* box = this; box; box = box->around_) {
-    const Attenuation* less = nullptr;
-    box->own_refusal(capability, &less);
-    if (less) all.push_back(less);
+  for (const Sandbox* sandbox = this; sandbox; sandbox = sandbox->parent_) {
+    const Attenuation* restriction = nullptr;
+    sandbox->own_refusal(capability, &restriction);
+    if (restriction) all.push_back(restriction);
   }
   return all;
 }
 
-bool Box::has_functions() const {
-  for (const Box* box = this; box; box = box->around_)
-    if (box->has_callbacks_.load(std::memory_order_acquire)) return true;
+bool Sandbox::has_functions() const {
+  for (const Sandbox* sandbox = this; sandbox; sandbox = sandbox->parent_)
+    if (sandbox->has_callbacks_.load(std::memory_order_acquire)) return true;
   return false;
 }
 
-void Box::set_callback(std::string name, std::shared_ptr<Callback> callback) {
+void Sandbox::set_callback(std::string name, std::shared_ptr<Callback> callback) {
   std::lock_guard lock(callbacks_mutex_);
-  std::swap(callbacks_[std::move(name)], callback);      // the one before goes when the lock has been left
+  std::swap(callbacks_[std::move(name)], callback);  // the one before goes when the lock has been left
   has_callbacks_.store(true, std::memory_order_release);
 }
 
-std::shared_ptr<Callback> Box::callback(std::string_view name) const {
+std::shared_ptr<Callback> Sandbox::callback(std::string_view name) const {
   if (!has_callbacks_.load(std::memory_order_acquire)) return nullptr;
   std::lock_guard lock(callbacks_mutex_);
   const auto found = callbacks_.find(name);
   return found == callbacks_.end() ? nullptr : found->second;
 }
 
-void Box::forget_callbacks() {
+void Sandbox::forget_callbacks() {
   std::unique_lock lock(callbacks_mutex_);
   const auto before = std::move(callbacks_);
   callbacks_.clear();
   lock.unlock();
 }
 
-std::vector<std::pair<std::string, const types::Type*>> Box::functions() const {
+std::vector<std::pair<std::string, const types::Type*>> Sandbox::functions() const {
   std::vector<std::pair<std::string, const types::Type*>> all;
   for (const std::string& name : names_granted())
-    for (const Box* box = this; box; box = box->around_)
-      if (auto found = box->callback("env." + name)) {
+    for (const Sandbox* sandbox = this; sandbox; sandbox = sandbox->parent_)
+      if (auto found = sandbox->callback("env." + name)) {
         all.emplace_back(name, found->type());
         break;
       }
   return all;
 }
 
-bool Box::is_revoked() const {
-  for (const Box* box = this; box; box = box->around_)
-    if (box->revoked_.load(std::memory_order_relaxed)) return true;
+bool Sandbox::is_revoked() const {
+  for (const Sandbox* sandbox = this; sandbox; sandbox = sandbox->parent_)
+    if (sandbox->revoked_.load(std::memory_order_relaxed)) return true;
   return false;
 }
 
-const Box* Box::take(Resource resource, std::int64_t amount, const Box* last) {
-  for (Box* box = this; box; box = box == last ? nullptr : box->around_) {
-    const std::int64_t before = box->used_[index(resource)].fetch_add(amount, std::memory_order_relaxed);
-    const std::int64_t limit = box->limits_[index(resource)];
+const Sandbox* Sandbox::try_charge(Resource resource, std::int64_t amount, const Sandbox* last) {
+  for (Sandbox* sandbox = this; sandbox; sandbox = sandbox == last ? nullptr : sandbox->parent_) {
+    const std::int64_t before = sandbox->used_[index(resource)].fetch_add(amount, std::memory_order_relaxed);
+    const std::int64_t limit = sandbox->limits_[index(resource)];
     if (limit == no_limit || (before <= limit && amount <= limit - before)) continue;
-    for (Box* charged = this;; charged = charged->around_) {
+    for (Sandbox* charged = this;; charged = charged->parent_) {
       charged->used_[index(resource)].fetch_sub(amount, std::memory_order_relaxed);
-      if (charged == box) return box;
+      if (charged == sandbox) return sandbox;
     }
   }
   return nullptr;
 }
 
-void Box::give(Resource resource, std::int64_t amount, const Box* last) { charge(resource, -amount, last); }
+void Sandbox::refund(Resource resource, std::int64_t amount, const Sandbox* last) { charge(resource, -amount, last); }
 
-void Box::charge(Resource resource, std::int64_t amount, const Box* last) {
-  for (Box* box = this; box; box = box == last ? nullptr : box->around_) box->used_[index(resource)].fetch_add(amount, std::memory_order_relaxed);
+void Sandbox::charge(Resource resource, std::int64_t amount, const Sandbox* last) {
+  for (Sandbox* sandbox = this; sandbox; sandbox = sandbox == last ? nullptr : sandbox->parent_)
+    sandbox->used_[index(resource)].fetch_add(amount, std::memory_order_relaxed);
 }
 
-Box* Box::exceeded(Resource resource) {
-  for (Box* box = this; box; box = box->around_) {
-    const std::int64_t limit = box->limits_[index(resource)];
-    if (limit != no_limit && box->used_[index(resource)].load(std::memory_order_relaxed) > limit) return box;
+Sandbox* Sandbox::exceeded(Resource resource) {
+  for (Sandbox* sandbox = this; sandbox; sandbox = sandbox->parent_) {
+    const std::int64_t limit = sandbox->limits_[index(resource)];
+    if (limit != no_limit && sandbox->used_[index(resource)].load(std::memory_order_relaxed) > limit) return sandbox;
   }
   return nullptr;
 }
 
-const Box* Box::full(Resource resource) const {
-  for (const Box* box = this; box; box = box->around_) {
-    const std::int64_t limit = box->limits_[index(resource)];
-    if (limit != no_limit && box->used_[index(resource)].load(std::memory_order_relaxed) >= limit) return box;
+const Sandbox* Sandbox::full(Resource resource) const {
+  for (const Sandbox* sandbox = this; sandbox; sandbox = sandbox->parent_) {
+    const std::int64_t limit = sandbox->limits_[index(resource)];
+    if (limit != no_limit && sandbox->used_[index(resource)].load(std::memory_order_relaxed) >= limit) return sandbox;
   }
   return nullptr;
 }
 
-std::int64_t Box::left(Resource resource) const {
+std::int64_t Sandbox::left(Resource resource) const {
   std::int64_t least = INT64_MAX;
-  for (const Box* box = this; box; box = box->around_) {
-    const std::int64_t limit = box->limits_[index(resource)];
+  for (const Sandbox* sandbox = this; sandbox; sandbox = sandbox->parent_) {
+    const std::int64_t limit = sandbox->limits_[index(resource)];
     if (limit == no_limit) continue;
-    least = std::min(least, std::max<std::int64_t>(0, limit - box->used_[index(resource)].load(std::memory_order_relaxed)));
+    least = std::min(
+        least, std::max<std::int64_t>(0, limit - sandbox->used_[index(resource)].load(std::memory_order_relaxed)));
   }
   return least;
 }
 
-std::int64_t Box::least(Resource resource) const {
+std::int64_t Sandbox::least(Resource resource) const {
   std::int64_t least = INT64_MAX;
-  for (const Box* box = this; box; box = box->around_)
-    if (box->limits_[index(resource)] != no_limit) least = std::min(least, box->limits_[index(resource)]);
+  for (const Sandbox* sandbox = this; sandbox; sandbox = sandbox->parent_)
+    if (sandbox->limits_[index(resource)] != no_limit) least = std::min(least, sandbox->limits_[index(resource)]);
   return least;
 }
 
-std::string Box::describe(Resource resource) const {
+std::string Sandbox::describe(Resource resource) const {
   const Limit& limit = limits_by_resource[index(resource)];
-  return fmt::format("the limit of {}{} of the sandbox /sandbox/{} is used up", shown(limit.unit, limits_[index(resource)]), limit.words, id_);
+  return fmt::format("the limit of {}{} of the sandbox /sandbox/{} is used up",
+                     shown(limit.unit, limits_[index(resource)]), limit.words, id_);
 }
 
-std::string Box::used_of(Resource resource) const {
+std::string Sandbox::used_of(Resource resource) const {
   const std::int64_t most = limits_[index(resource)];
   if (most == no_limit) return {};
   const Limit& limit = limits_by_resource[index(resource)];
   const std::string all = shown(limit.unit, most) + std::string(limit.words);
-  if (resource == Resource::wall) return all;    // goes by itself
+  if (resource == Resource::wall) return all;  // goes by itself
   return shown(limit.unit, used_[index(resource)].load(std::memory_order_relaxed)) + " of " + all;
 }
 
-void Box::end(std::string kind, std::string message) {
+void Sandbox::end(std::string kind, std::string message) {
   std::lock_guard lock(end_mutex_);
   if (over_.load(std::memory_order_relaxed)) return;
   end_kind_ = std::move(kind);
@@ -275,9 +286,9 @@ void Box::end(std::string kind, std::string message) {
   over_.store(true, std::memory_order_release);
 }
 
-const Box* Box::over() const {
-  for (const Box* box = this; box; box = box->around_)
-    if (box->over_.load(std::memory_order_acquire)) return box;
+const Sandbox* Sandbox::over() const {
+  for (const Sandbox* sandbox = this; sandbox; sandbox = sandbox->parent_)
+    if (sandbox->over_.load(std::memory_order_acquire)) return sandbox;
   return nullptr;
 }
 

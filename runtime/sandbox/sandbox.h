@@ -1,10 +1,10 @@
-// Box: what a sandbox is while it lives: which capabilities the code in it holds, and how much it may use up. A box made in another
+// Sandbox: which capabilities the code in it holds, and how much it may use up. A sandbox made in another
 // one grants no more than that does, and what runs in it is charged to both.
 //
-// Each fibril knows the box it runs in (none: the session itself) and hands it down to its children; every act that leaves a fibril
-// is asked of it here. Enforced by the host, outside the interpreter: a loop in a box runs the same instructions as one that is in none.
+// Each fibril knows the sandbox it runs in (none: the session itself) and hands it down to its children; every act that leaves a fibril
+// is asked of it here. Enforced by the host, outside the interpreter: a loop in a sandbox runs the same instructions as one that is in none.
 //
-// Counted by handles, fibrils, channels and the boxes in it; any thread. What is used is counted by atomics: two processors that charge
+// Counted by handles, fibrils, channels and the sandboxes in it; any thread. What is used is counted by atomics: two processors that charge
 // at the same moment may together be one act over a limit, never more.
 #pragma once
 
@@ -48,16 +48,16 @@ class Tape;
 
 struct Grant {
   std::string name;                                      // a capability, or a function of its maker's
-  std::shared_ptr<const Attenuation> less{};             // null: all of it
+  std::shared_ptr<const Attenuation> restriction{};      // null: all of it
 };
 
-class Box final : public vm::HostObject {
+class Sandbox final : public vm::HostObject {
  public:
   static constexpr unsigned depth_max = 64;
 
-  // With one count. `around` may be null. limits[i]: of Resource i, or no_limit. `granted`: sorted by name; none: what the box around
+  // With one count. `parent` may be null. limits[i]: of Resource i, or no_limit. `granted`: sorted by name; none: what the sandbox around
   // grants, all of it.
-  Box(Box* around, std::optional<std::vector<Grant>> granted, std::span<const std::int64_t, resource_count> limits, std::uint64_t now_ns);
+  Sandbox(Sandbox* parent, std::optional<std::vector<Grant>> granted, std::span<const std::int64_t, resource_count> limits, std::uint64_t now_ns);
 
   void retain() override { count_.fetch_add(1, std::memory_order_relaxed); }
   void drop() override;
@@ -65,15 +65,15 @@ class Box final : public vm::HostObject {
   std::uint8_t role() const override { return static_cast<std::uint8_t>(vm::HandleRole::sandbox); }
 
   bool is_held_once() const { return count_.load(std::memory_order_acquire) == 1; }
-  bool is_inside(const Box& other) const;                // or the same
-  Box* around() const { return around_; }
+  bool is_inside(const Sandbox& other) const;            // or the same
+  Sandbox* parent() const { return parent_; }
   unsigned depth() const { return depth_; }
   // "12 of 100 fibrils"; empty where it has no limit of its own.
   std::string used_of(Resource resource) const;
   // Empty, or why this capability cannot be used here.
   std::string refusal(std::string_view capability) const;
-  // Likewise of this box alone; null: it inherits, or grants it. `less`: what it takes away from it.
-  std::string own_refusal(std::string_view capability, const Attenuation** less = nullptr) const;
+  // Likewise of this sandbox alone; null: it inherits, or grants it. `restriction`: what it takes away from it.
+  std::string own_refusal(std::string_view capability, const Attenuation** restriction = nullptr) const;
   std::vector<std::string> names_granted() const;        // by all around it too; sorted
   void revoke() { revoked_.store(true, std::memory_order_relaxed); }
   bool is_revoked() const;                               // this one or one around it
@@ -84,45 +84,45 @@ class Box final : public vm::HostObject {
 
   // ---- callbacks (callback.h): by the operation, function ("env.log") or event ("onSpawn") that they stand for
   void set_callback(std::string name, std::shared_ptr<Callback> callback);
-  std::shared_ptr<Callback> callback(std::string_view name) const;    // of this box alone; null: none
-  void forget_callbacks();                               // when its session ends: they may hold the box itself
+  std::shared_ptr<Callback> callback(std::string_view name) const;    // of this sandbox alone; null: none
+  void forget_callbacks();                               // when its session ends: they may hold the sandbox itself
   std::vector<std::pair<std::string, const types::Type*>> functions() const;   // of the environment, of all around it too, with their types
 
   // Records what operations give, or gives what was recorded (tape.h); set before it is known to anybody.
   void set_tape(std::shared_ptr<Tape> tape) { tape_ = std::move(tape); }
   Tape* tape() const { return tape_.get(); }
 
-  // Charges this box and those around it, up to and with `last` when that is not null. Gives the innermost that would be over its limit,
+  // Charges this sandbox and those around it, up to and with `last` when that is not null. Gives the innermost that would be over its limit,
   // and charges nothing then.
-  const Box* take(Resource resource, std::int64_t amount, const Box* last = nullptr);
-  void give(Resource resource, std::int64_t amount, const Box* last = nullptr);
-  void charge(Resource resource, std::int64_t amount, const Box* last = nullptr);   // what cannot be refused any more
-  // Bytes that this box itself is and keeps, outside of all heaps, until it goes: memory of those around it.
+  const Sandbox* try_charge(Resource resource, std::int64_t amount, const Sandbox* last = nullptr);
+  void refund(Resource resource, std::int64_t amount, const Sandbox* last = nullptr);
+  void charge(Resource resource, std::int64_t amount, const Sandbox* last = nullptr);   // what cannot be refused any more
+  // Bytes that this sandbox itself is and keeps, outside of all heaps, until it goes: memory of those around it.
   void keep_bytes(std::size_t bytes);
-  Box* exceeded(Resource resource);          // by what was charged; null: none
-  const Box* full(Resource resource) const;              // the innermost that has nothing left; null: none
+  Sandbox* exceeded(Resource resource);      // by what was charged; null: none
+  const Sandbox* full(Resource resource) const;          // the innermost that has nothing left; null: none
   std::int64_t left(Resource resource) const;            // the least of all; INT64_MAX without a limit
   std::int64_t least(Resource resource) const;           // the least limit of all; likewise
   // "the sandbox's limit of 64 MB of memory is used up"
   std::string describe(Resource resource) const;
-  // Of the least limit of all, as describe() says it; live as long as the box. Empty without a limit.
+  // Of the least limit of all, as describe() says it; live as long as the sandbox. Empty without a limit.
   const std::string& memory_message() const { return memory_message_; }
   const std::string& stack_message() const { return stack_message_; }
 
   // Ends what runs in it: from now on is_over, with this reason. The first counts.
   void end(std::string kind, std::string message);
-  const Box* over() const;                               // this one or one around it that was ended; null: none
+  const Sandbox* over() const;                           // this one or one around it that was ended; null: none
   std::string end_kind() const { return end_kind_; }     // REQUIRES: it was ended
   std::string end_message() const { return end_message_; }
   std::uint64_t own_wall_end_ns() const { return made_ns_ + static_cast<std::uint64_t>(limits_[static_cast<std::size_t>(Resource::wall)]); }
 
  private:
-  ~Box();
-  std::string message_of(Resource resource, std::string Box::*inherited) const;
+  ~Sandbox();
+  std::string message_of(Resource resource, std::string Sandbox::*inherited) const;
 
   std::atomic<std::uint64_t> count_{1};
   const std::uint64_t id_;
-  Box* const around_;
+  Sandbox* const parent_;
   const unsigned depth_;
   const std::optional<std::vector<Grant>> granted_;
   std::array<std::int64_t, resource_count> limits_;
@@ -140,9 +140,9 @@ class Box final : public vm::HostObject {
 };
 
 // Keeps it while others may still ask.
-inline std::shared_ptr<Box> hold(Box& box) {
-  box.retain();
-  return {&box, [](Box* held) { held->drop(); }};
+inline std::shared_ptr<Sandbox> hold(Sandbox& sandbox) {
+  sandbox.retain();
+  return {&sandbox, [](Sandbox* held) { held->drop(); }};
 }
 
 }  // namespace m31::runtime

@@ -1,4 +1,4 @@
-// Tape: what the operations that fibrils of a sandbox asked for gave them: `record(box)` makes one, and `replay(log)` gives the same
+// Tape: what the operations that fibrils of a sandbox asked for gave them: `record(sandbox)` makes one, and `replay(log)` gives the same
 // again without asking the world. Each fibril has its own track, named by its place among those that were spawned ("1", "1.2"), so
 // that fibrils which run side by side do not mix. What fibrils say to each other is not on it.
 //

@@ -178,7 +178,7 @@ bool FibrilHost::is_to_end(const vm::Fibril& vm) {
   const SessionState& session = *fibril.part->session;
   if (session.interrupted.load(std::memory_order_relaxed) || session.is_cancelled(fibril)) return true;
   if (fibril.kill_pending.load(std::memory_order_relaxed)) return true;
-  return fibril.box && (fibril.box->over() || time_of(this_driver_thread.box_clock) >= this_driver_thread.box_end_ns);
+  return fibril.sandbox && (fibril.sandbox->over() || time_of(this_driver_thread.sandbox_clock) >= this_driver_thread.sandbox_end_ns);
 }
 
 // ------------------------------------------------------------------------------- life of a fibril
@@ -262,7 +262,7 @@ void Processor::run_one(FibrilRecord& fibril) {
     if (fibril.extra_->pending_message) copy_in_pending_message(fibril);
     for (const Followed& each : fibril.extra_->followed) each.timeline->runs(each.lane, monotonic_ns());
   }
-  const vm::RunStatus status = fibril.box ? run_boxed(fibril) : run_slice(fibril, slice_fuel);
+  const vm::RunStatus status = fibril.sandbox ? run_sandboxed(fibril) : run_slice(fibril, slice_fuel);
   if (fibril.extra_)
     for (const Followed& each : fibril.extra_->followed) each.timeline->stops(each.lane, status, monotonic_ns());
   switch (status) {
@@ -373,7 +373,7 @@ namespace {
 bool was_ended(const FibrilRecord& fibril) {
   if (vm::is_killed(*fibril.vm)) return true;
   const vm::Slot error = vm::error(*fibril.vm);
-  return vm::is_error_kind(error, "Ended") || vm::is_error_kind(error, "Closed") || (fibril.box && vm::is_error_kind(error, "LimitExceeded"));
+  return vm::is_error_kind(error, "Ended") || vm::is_error_kind(error, "Closed") || (fibril.sandbox && vm::is_error_kind(error, "LimitExceeded"));
 }
 
 }  // namespace
@@ -385,7 +385,7 @@ void Processor::finish(FibrilRecord& fibril, bool failed) {
   fibril.failed = failed;
   if (!session.is_in_trouble.load(std::memory_order_relaxed) && flush_at_end(fibril)) return;   // comes back when the verdict is in
   const bool is_ended = failed && was_ended(fibril);
-  const bool is_heard = failed && fibril.box && host_.tell_failure(fibril);
+  const bool is_heard = failed && fibril.sandbox && host_.tell_failure(fibril);
   if (fibril.is_root) {
     fibril.state = FibrilState::ending;
     session.root_state = failed ? SessionState::Root::trapped : SessionState::Root::done;
@@ -467,7 +467,7 @@ void Processor::destroy(FibrilRecord& fibril) {
     answer(fibril, pack(heap, vm::make_error(heap, "Killed", "the function in the sandbox's place was ended"), true), true, true);
   }
   vm::destroy(fibril.vm);                        // drops every end it held
-  leave_box(fibril);
+  leave_sandbox(fibril);
   if (fibril.out) fibril.out->sender_end.drop();
   if (fibril.in) fibril.in->receiver_end.drop();
   release(fibril);
@@ -480,7 +480,7 @@ void Processor::destroy(FibrilRecord& fibril) {
 void Processor::terminate(FibrilRecord& fibril) {
   if (fibril.is_restarting) return restart(fibril);
   const bool is_unheard = fibril.part->session->is_cancelled(fibril);
-  const bool has_why = vm::is_killed(*fibril.vm) || (fibril.box && fibril.box->over());
+  const bool has_why = vm::is_killed(*fibril.vm) || (fibril.sandbox && fibril.sandbox->over());
   if (has_why && fibril.state != FibrilState::ending && !is_unheard) return make_runnable(fibril);   // it says why
   // A session ends all its fibrils at once, and freeing a hundred heaps lasts: each is freed when it is the fibril's turn.
   if (is_unheard && !fibril.is_root && !(fibril.extra_ && fibril.extra_->answers)) {
@@ -503,7 +503,7 @@ void Processor::terminate(FibrilRecord& fibril) {
 void Processor::forget_root(FibrilRecord& fibril) {
   ENSURE(fibril.is_root && fibril.state == FibrilState::ending, fibril.id);
   fibril.part->session->fibrils.fetch_sub(1, std::memory_order_acq_rel);
-  leave_box(fibril);
+  leave_sandbox(fibril);
   release(fibril);
   records_.destroy(&fibril);
 }

@@ -82,7 +82,7 @@ void Processor::finish_wait(Waiter& waiter) {
     case WaitOutcome::done: {
       vm::Slot value = 0;
       const bool is_ref = references && !waiter.sends;
-      if (is_select && waiter.sends && fibril.box) fibril.box->charge(Resource::messages, 1);   // the next one is refused
+      if (is_select && waiter.sends && fibril.sandbox) fibril.sandbox->charge(Resource::messages, 1);   // the next one is refused
       if (!waiter.sends && is_large_packed(waiter.value, is_ref)) {
         fibril.extra().pending_message.reset(new PendingMessage{waiter.value, arm, is_select});
         return make_runnable(fibril);

@@ -33,12 +33,12 @@ struct DriverThread {
   std::atomic<std::uint32_t> detach_count{0};
   bool is_spare = false;  // drives only while the processor's own thread is preempted
   Processor* processor = nullptr;
-  FibrilRecord* fibril = nullptr;  // whose slice it is, while detached
-  clockid_t clock = 0;             // its processor time
-  std::uint64_t preempted_ns = 0;  // when it was
-  std::uint64_t slice_end_ns = 0;  // known once the slice has lasted for some thousand steps; 0 before
-  clockid_t box_clock = 0;         // by which a slice in a sandbox is charged
-  std::uint64_t box_end_ns = 0;    // when the sandbox's time is used up, by that clock
+  FibrilRecord* fibril = nullptr;    // whose slice it is, while detached
+  clockid_t clock = 0;               // its processor time
+  std::uint64_t preempted_ns = 0;    // when it was
+  std::uint64_t slice_end_ns = 0;    // known once the slice has lasted for some thousand steps; 0 before
+  clockid_t sandbox_clock = 0;       // by which a slice in a sandbox is charged
+  std::uint64_t sandbox_end_ns = 0;  // when the sandbox's time is used up, by that clock
 
   void detach() {
     detach_count.store(detach_count.load(std::memory_order_relaxed) + 1, std::memory_order_relaxed);

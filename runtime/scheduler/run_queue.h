@@ -17,7 +17,7 @@ class RunQueue {
  public:
   static constexpr unsigned groups = 8;
   // Of a fibril in the sandbox, or in none, with that identity; not 0.
-  static std::uint8_t group_of(std::uint64_t outermost_box) { return static_cast<std::uint8_t>(1 + outermost_box % (groups - 1)); }
+  static std::uint8_t group_of(std::uint64_t outermost_sandbox) { return static_cast<std::uint8_t>(1 + outermost_sandbox % (groups - 1)); }
 
   bool empty() const { return size_ == 0; }
   std::size_t size() const { return size_; }

@@ -26,29 +26,29 @@ void SessionState::emit(Event event) {
   }
 }
 
-void SessionState::keep_until_end(Box& box) {
-  std::unique_lock lock(boxes_mutex);
-  if (const auto [at, is_new] = boxes.try_emplace(&box); is_new) at->second = hold(box);
-  if (boxes.size() < boxes_looked_at) return;
+void SessionState::keep_until_end(Sandbox& sandbox) {
+  std::unique_lock lock(sandboxes_mutex);
+  if (const auto [at, is_new] = sandboxes.try_emplace(&sandbox); is_new) at->second = hold(sandbox);
+  if (sandboxes.size() < sandboxes_looked_at) return;
   lock.unlock();
-  drop_unheld_boxes();
+  drop_unheld_sandboxes();
   lock.lock();
-  boxes_looked_at = std::max<std::size_t>(16, 2 * boxes.size());
+  sandboxes_looked_at = std::max<std::size_t>(16, 2 * sandboxes.size());
 }
 
-void SessionState::drop_unheld_boxes() {
-  std::vector<std::shared_ptr<Box>> gone;        // dropped when the lock has been left
-  std::lock_guard lock(boxes_mutex);
-  std::erase_if(boxes, [&](auto& each) {
+void SessionState::drop_unheld_sandboxes() {
+  std::vector<std::shared_ptr<Sandbox>> gone;    // dropped when the lock has been left
+  std::lock_guard lock(sandboxes_mutex);
+  std::erase_if(sandboxes, [&](auto& each) {
     if (!each.second->is_held_once()) return false;
     gone.push_back(std::move(each.second));
     return true;
   });
 }
 
-void SessionState::forget_boxes() {
-  for (const auto& [at, box] : boxes) box->forget_callbacks();
-  boxes.clear();
+void SessionState::forget_sandboxes() {
+  for (const auto& [at, sandbox] : sandboxes) sandbox->forget_callbacks();
+  sandboxes.clear();
 }
 
 void SessionState::watch(std::shared_ptr<Flow> flow) {

@@ -68,12 +68,12 @@ struct SessionState {
   std::mutex stdin_mutex;                        // guards the making of:
   vm::HostObject* stdin_stream = nullptr;
 
-  std::mutex boxes_mutex;                        // guards:
-  std::unordered_map<Box*, std::shared_ptr<Box>> boxes;   // with callbacks, which may hold the box itself
-  std::size_t boxes_looked_at = 16;              // when there are so many, those that nobody else holds go
-  void keep_until_end(Box& box);                 // any thread
-  void drop_unheld_boxes();                      // any thread
-  void forget_boxes();
+  std::mutex sandboxes_mutex;                    // guards:
+  std::unordered_map<Sandbox*, std::shared_ptr<Sandbox>> sandboxes;   // with callbacks, which may hold the sandbox itself
+  std::size_t sandboxes_looked_at = 16;          // when there are so many, those that nobody else holds go
+  void keep_until_end(Sandbox& sandbox);         // any thread
+  void drop_unheld_sandboxes();                  // any thread
+  void forget_sandboxes();
 
   ToldWarnings warnings;                         // any thread
 
@@ -90,7 +90,7 @@ struct SessionState {
 
   // ---- home processor only
   struct Entered {                               // a sandbox that the prompt is in
-    std::shared_ptr<Box> box;
+    std::shared_ptr<Sandbox> sandbox;
     std::string name;                            // as it was written
   };
   Entered entering;                              // by the cell that runs

@@ -17,9 +17,9 @@ void Processor::kill_before(SessionState& session, std::uint32_t generation) {
     termination_passes_.push_back({&part, part.first, generation});
 }
 
-void Processor::kill_in(Box& box) {
+void Processor::kill_in(Sandbox& sandbox) {
   for (const auto& part : parts_)
-    if (part->first) termination_passes_.push_back({part.get(), part->first, 0, hold(box)});
+    if (part->first) termination_passes_.push_back({part.get(), part->first, 0, hold(sandbox)});
 }
 
 void Processor::continue_terminating() {
@@ -33,7 +33,8 @@ void Processor::continue_terminating() {
     }
     pass.next = fibril->next;
     if (fibril->state == FibrilState::runnable) continue;
-    if (pass.box ? fibril->box && fibril->box->is_inside(*pass.box) : fibril->cell->generation < pass.generation)
+    if (pass.sandbox ? fibril->sandbox && fibril->sandbox->is_inside(*pass.sandbox)
+                     : fibril->cell->generation < pass.generation)
       kill(*fibril);
   } while (!termination_passes_.empty() && !budget.is_over());
 }

@@ -128,7 +128,7 @@ class SessionImplementation final : public Session, private CodeSource, private 
     globals_.clear();
     entered_.clear();
     state_.entering = {};
-    state_.forget_boxes();
+    state_.forget_sandboxes();
     if (state_.stdin_stream) state_.stdin_stream->drop();
     // No fibril of ours will ever flush again.
     if (Driver* fs = node_->driver_if_made("fs")) static_cast<FsDriver*>(fs)->retire(state_.incarnation_high, state_.incarnation_low);
@@ -168,7 +168,7 @@ class SessionImplementation final : public Session, private CodeSource, private 
   types::Checked check(const syntax::SourcePtr& text, std::string_view cell_id = {});
   void see_environment();                        // what is completed is seen from the place that the next cell runs in
   vm::Fibril* make_root(const types::Checked& checked);
-  void run_root(vm::Fibril* vm, const core::FnInstance* instance, Box* box);
+  void run_root(vm::Fibril* vm, const core::FnInstance* instance, Sandbox* sandbox);
   bool ask_to_import(const syntax::SourcePtr& text, const EventSink& sink);
   void drive_root();
   void hear_the_rest();
@@ -266,10 +266,10 @@ types::Environment SessionImplementation::environment() {
   environment.stream_value = options_.stream_value;
   environment.capabilities = options_.capabilities;
   if (!entered_.empty()) {
-    const Box& box = *entered_.back().box;
+    const Sandbox& sandbox = *entered_.back().sandbox;
     environment.sandbox = entered_.back().name;
-    environment.capabilities = box.names_granted();
-    environment.functions = box.functions();
+    environment.capabilities = sandbox.names_granted();
+    environment.functions = sandbox.functions();
   }
   environment.modules = &module_files_;
   // A program that does not name `fs` opens no store.
@@ -348,7 +348,7 @@ Outcome SessionImplementation::eval(std::string name, std::string source, const 
     sink({.kind = Event::Kind::done, .ok = false});
     return Outcome::failed;
   }
-  run_root(made, checked.cell, entered_.empty() ? nullptr : entered_.back().box.get());
+  run_root(made, checked.cell, entered_.empty() ? nullptr : entered_.back().sandbox.get());
   hear_the_rest();
 
   FibrilRecord& root = *state_.root;
@@ -398,7 +398,7 @@ Outcome SessionImplementation::eval(std::string name, std::string source, const 
   else state_.errors->tell_all(state_);
   state_.errors->tell_rest(state_);
   state_.forget_trouble();
-  if (SessionState::Entered entering = std::exchange(state_.entering, {}); entering.box && outcome == Outcome::ok) {
+  if (SessionState::Entered entering = std::exchange(state_.entering, {}); entering.sandbox && outcome == Outcome::ok) {
     entered_.push_back(std::move(entering));
     see_environment();
   }
@@ -437,8 +437,8 @@ vm::Fibril* SessionImplementation::make_root(const types::Checked& checked) {
 // Those who put an `onImport` into the sandboxes around this cell are asked for each module that it names, before it is read.
 bool SessionImplementation::ask_to_import(const syntax::SourcePtr& text, const EventSink& sink) {
   std::vector<std::shared_ptr<Callback>> asked;
-  for (Box* box = entered_.empty() ? nullptr : entered_.back().box.get(); box; box = box->around())
-    if (auto callback = box->callback("onImport")) asked.push_back(std::move(callback));
+  for (Sandbox* sandbox = entered_.empty() ? nullptr : entered_.back().sandbox.get(); sandbox; sandbox = sandbox->parent())
+    if (auto callback = sandbox->callback("onImport")) asked.push_back(std::move(callback));
   if (asked.empty()) return true;
   const syntax::Parsed parsed = syntax::parse(text);
   if (!parsed.ok()) return true;                 // the check says why
@@ -461,7 +461,7 @@ bool SessionImplementation::ask_to_import(const syntax::SourcePtr& text, const E
     state_.cells.back()->generation = state_.generation.fetch_add(1) + 1;
     vm::Fibril* vm = callback.make_call();
     vm::argument_slots(*vm)[0] = vm::make_string(vm::heap_of(*vm), names[i / asked.size()]);
-    run_root(vm, callback.instance(), callback.box());
+    run_root(vm, callback.instance(), callback.sandbox());
     may = state_.root_state == SessionState::Root::done;
     if (state_.root_state == SessionState::Root::trapped) {
       ErrorReport report = report_error(headline(vm::error_datum(*vm)), vm::trace(*vm));
@@ -478,13 +478,13 @@ bool SessionImplementation::ask_to_import(const syntax::SourcePtr& text, const E
   return may;
 }
 
-void SessionImplementation::run_root(vm::Fibril* vm, const core::FnInstance* instance, Box* box) {
+void SessionImplementation::run_root(vm::Fibril* vm, const core::FnInstance* instance, Sandbox* sandbox) {
   const Cell* cell = state_.cells.back().get();
   state_.fibrils.fetch_add(1);
   FibrilRecord* root = state_.home->make_record(vm, state_, cell, child_id(state_.incarnation_low, cell->generation));
   root->is_root = true;
   root->instance = instance;
-  if (box) state_.home->begin_in(*root, *box);
+  if (sandbox) state_.home->begin_in(*root, *sandbox);
   state_.root = root;
   state_.root_state = SessionState::Root::running;
   state_.home->make_runnable(*root);
