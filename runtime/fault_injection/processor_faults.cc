@@ -1,9 +1,9 @@
 // What torment builds add to a processor: slices in another process, deaths and restarts, late answers (torment.h).
 #include "runtime/drivers/write_buffer.h"
 #include "runtime/fault_injection/replay.h"
-#include "runtime/node/node.h"
 #include "runtime/offload/nucleus_peer.h"
 #include "runtime/scheduler/processor.h"
+#include "runtime/scheduler/scheduler.h"
 #include "runtime/scheduler/session_state.h"
 
 #include <cstdio>
@@ -35,7 +35,7 @@ bool holds_stream(vm::Fibril& fibril) {
 }  // namespace
 
 vm::RunStatus Processor::run_elsewhere(FibrilRecord& fibril, vm::Host& host, std::int64_t fuel) {
-  const Torment& torment = node_.torment();
+  const Torment& torment = scheduler_.torment();
   CodeSource* code = fibril.part->session->code;
   // That a fibril was killed is no part of what travels: its end is told here.
   if (torment.peer.empty() || !code || fibril.part->session->is_in_trouble.load(std::memory_order_relaxed)) return vm::run(*fibril.vm, host, fuel);
@@ -56,14 +56,14 @@ vm::RunStatus Processor::run_elsewhere(FibrilRecord& fibril, vm::Host& host, std
 }
 
 void Processor::begin_log(FibrilRecord& fibril) {
-  if (node_.torment().kill_seed == 0 || !fibril.part->session->code) return;
+  if (scheduler_.torment().kill_seed == 0 || !fibril.part->session->code) return;
   fibril.extra().log = std::make_unique<ReplayLog>(*fibril.vm);
 }
 
 // After a suspension: does it die here? Only where nothing of it is lent to another processor.
 bool Processor::injects_kill(FibrilRecord& fibril) {
   if (!fibril.extra_ || !fibril.extra_->log || fibril.state == FibrilState::colocating || leaving_ || error_to_raise_) return false;
-  if (mix(node_.torment().kill_seed + index_, suspensions_++) % one_death_in != 0) return false;
+  if (mix(scheduler_.torment().kill_seed + index_, suspensions_++) % one_death_in != 0) return false;
   if (fibril.state == FibrilState::at_channel && fibril.waiter.channel->home() != this) return false;
   return !holds_stream(*fibril.vm);
 }
@@ -88,10 +88,10 @@ void Processor::restart(FibrilRecord& fibril) {
 }
 
 void Processor::deliver(Mailbox::Task task) {
-  const std::uint64_t seed = node_.torment().delay_seed;
+  const std::uint64_t seed = scheduler_.torment().delay_seed;
   if (seed == 0) return mailbox_.post(std::move(task));
   const std::uint64_t delay_ms = mix(seed, answers_.fetch_add(1)) % (delay_ms_max + 1);
-  node_.io().after(std::chrono::milliseconds(delay_ms), [this, task = std::move(task)]() mutable { mailbox_.post(std::move(task)); });
+  scheduler_.options().run_after(std::chrono::milliseconds(delay_ms), [this, task = std::move(task)]() mutable { mailbox_.post(std::move(task)); });
 }
 
 }  // namespace m31::runtime

@@ -17,7 +17,7 @@ using vm::HostStatus;
 
 namespace {
 
-FsDriver& fs_driver(Node& node) { return static_cast<FsDriver&>(*node.driver("fs")); }
+FsDriver& fs_driver(const FibrilRecord& fibril) { return static_cast<FsDriver&>(*node_of(fibril).driver("fs")); }
 
 store::Token next_token(FibrilRecord& fibril) {
   const SessionState& session = *fibril.part->session;
@@ -60,7 +60,7 @@ bool has_writes(const FibrilRecord& fibril) {
 
 void FibrilHost::start_flush(FibrilRecord& fibril) {
   auto pending = processor_.open_call(fibril, FibrilState::flushing);
-  fs_driver(processor_.node())
+  fs_driver(fibril)
       .flush(next_token(fibril), fibril.extra().writes->take(), false, nullptr, [pending](Reply reply) {
         pending->processor->deliver([pending, reply = std::move(reply)] {
           FibrilRecord* waiting = pending->processor->close_call(*pending);
@@ -89,7 +89,7 @@ HostStatus FibrilHost::write(HostCall& call, bool replaces) {
     if (flush_first(call)) return HostStatus::blocked;
     buffer(*extra.writes, call, replaces);
     auto pending = processor_.open_call(fibril, FibrilState::calling);
-    fs_driver(processor_.node())
+    fs_driver(fibril)
         .flush(next_token(fibril), extra.writes->take(), true, call.result_type, [pending](Reply reply) {
           pending->processor->deliver([pending, reply = std::move(reply)] { pending->processor->on_reply(*pending, reply); });
         });
@@ -109,7 +109,7 @@ HostStatus FibrilHost::write(HostCall& call, bool replaces) {
 bool Processor::flush_at_end(FibrilRecord& fibril) {
   if (!has_writes(fibril)) return false;
   auto pending = open_call(fibril, FibrilState::ending);
-  fs_driver(node_).flush(next_token(fibril), fibril.extra().writes->take(), false, nullptr, [pending](Reply reply) {
+  fs_driver(fibril).flush(next_token(fibril), fibril.extra().writes->take(), false, nullptr, [pending](Reply reply) {
     pending->processor->deliver([pending, reply = std::move(reply)] {
       FibrilRecord* waiting = pending->processor->close_call(*pending);
       if (!waiting) return;

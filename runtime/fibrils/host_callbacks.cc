@@ -8,9 +8,9 @@
 #include "runtime/drivers/fs_call.h"
 #include "runtime/fibrils/fibril_host.h"
 #include "runtime/fibrils/new_fibril.h"
-#include "runtime/node/node.h"
 #include "runtime/sandbox/tape.h"
 #include "runtime/scheduler/processor.h"
+#include "runtime/scheduler/scheduler.h"
 #include "runtime/scheduler/session_state.h"
 
 namespace m31::runtime {

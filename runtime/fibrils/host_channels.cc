@@ -3,9 +3,9 @@
 #include "kernel/base/ensure.h"
 #include "runtime/channels/message_copy.h"
 #include "runtime/fibrils/fibril_host.h"
-#include "runtime/node/node.h"
 #include "runtime/sandbox/sandbox.h"
 #include "runtime/scheduler/processor.h"
+#include "runtime/scheduler/scheduler.h"
 #include "runtime/scheduler/session_state.h"
 
 namespace m31::runtime {

@@ -8,9 +8,9 @@
 #include "runtime/fibrils/fibril_host.h"
 #include "runtime/inspect/holdings.h"
 #include "runtime/inspect/survey.h"
-#include "runtime/node/node.h"
 #include "runtime/sandbox/sandbox.h"
 #include "runtime/scheduler/processor.h"
+#include "runtime/scheduler/scheduler.h"
 #include "runtime/scheduler/session_state.h"
 
 namespace m31::runtime {
@@ -136,7 +136,7 @@ void act_on(Processor& here, Pending pending, Scope scope, Target target, Act ac
         for (Done& done : answers)
           if (done) return here.on_reply(*pending, std::move(*done));
         // Its first worker may have come meanwhile, and be where it has gone.
-        if (here.node().has_workers() && tries < tries_max) return act_on(here, pending, scope, target, act, tries + 1);
+        if (here.scheduler().has_workers() && tries < tries_max) return act_on(here, pending, scope, target, act, tries + 1);
         here.on_reply(*pending, std::unexpected(Failure{"Stale", target.shown + " is no fibril of this session any more: it has ended. sys.fibrils() lists those that live"}));
       });
 }

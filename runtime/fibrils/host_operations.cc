@@ -93,7 +93,7 @@ std::uint64_t random_word() {
 }  // namespace
 
 vm::Helper helper_of(Node& node) {
-  if (node.workers_max() == 0) return nullptr;
+  if (node.scheduler().workers_max() == 0) return nullptr;
   return [&io = node.io()](std::function<void()> job) { return io.pool().submit(std::move(job)); };
 }
 
@@ -210,8 +210,8 @@ HostStatus FibrilHost::do_operation(HostCall& call, std::string_view name) {
     case Builtin::stdin_: {
       std::lock_guard lock(session.stdin_mutex);
       if (!session.stdin_stream) {
-        FlowSource* const source = make_fd_source(processor_.node().io(), session.stdin_fd, "standard input", make_wake);
-        source->lend(helper_of(processor_.node()));
+        FlowSource* const source = make_fd_source(node_of(record_of(call.fibril)).io(), session.stdin_fd, "standard input", make_wake);
+        source->lend(helper_of(node_of(record_of(call.fibril))));
         source->ask(refusal_to_read, "stdin");
         session.watch(source->flow());
         session.stdin_stream = source;
@@ -291,7 +291,7 @@ void FibrilHost::ask_driver(Driver& driver, FibrilRecord& fibril, Call question)
 
 HostStatus FibrilHost::call_driver(HostCall& call, std::string_view name) {
   if (flush_first(call)) return HostStatus::blocked;
-  Driver* driver = processor_.node().driver(name.substr(0, name.find('.')));
+  Driver* driver = node_of(record_of(call.fibril)).driver(name.substr(0, name.find('.')));
   if (!driver) return call.raise("Unknown", std::string(name) + ": nobody here serves this operation");
   Call question = question_of(call, name);
   for (std::uint32_t i = 0; i < call.arg_count; ++i) question.args.push_back(vm::read(call.types[i], call.args[i]));
@@ -304,15 +304,16 @@ HostStatus FibrilHost::call_driver(HostCall& call, std::string_view name) {
 // A flow over the files that match: the host driver finds them, the stream reads them one after the other.
 HostStatus FibrilHost::open_files(HostCall& call) {
   if (flush_first(call)) return HostStatus::blocked;
-  Driver* driver = processor_.node().driver("host");
+  Node& node = node_of(record_of(call.fibril));
+  Driver* driver = node.driver("host");
   if (!driver) return call.raise("Unknown", "host.files: nobody here serves this operation");
   FibrilRecord& fibril = record_of(call.fibril);
   Call question = question_of(call, "host.sized");
   question.args.push_back(vm::read(call.types[0], call.args[0]));
   const std::string pattern = data::show(call.types[0], question.args[0]);
   auto pending = processor_.open_call(fibril, FibrilState::calling);
-  driver->call(std::move(question), [pending, pattern](Reply reply) {
-    pending->processor->deliver([pending, pattern, reply = std::move(reply)] {
+  driver->call(std::move(question), [&node, pending, pattern](Reply reply) {
+    pending->processor->deliver([&node, pending, pattern, reply = std::move(reply)] {
       // Nothing to count looks like counting nothing: whoever mistyped a name wants to be told.
       if (reply && reply->items.empty()) return pending->processor->on_reply(*pending, std::unexpected(Failure{"NotFound", "no file matches " + pattern}));
       if (!reply) return pending->processor->on_reply(*pending, reply);
@@ -322,8 +323,8 @@ HostStatus FibrilHost::open_files(HostCall& call) {
         paths.emplace_back(each.items[0].text.view());
         bytes += static_cast<std::uint64_t>(each.items[1].integer);
       }
-      FlowSource* source = make_files_source(pending->processor->node().io(), std::move(paths), make_wake, bytes);
-      source->lend(helper_of(pending->processor->node()));
+      FlowSource* source = make_files_source(node.io(), std::move(paths), make_wake, bytes);
+      source->lend(helper_of(node));
       source->ask(refusal_to_read, "host");
       pending->processor->on_flow(*pending, source, source->flow());
     });
@@ -333,13 +334,14 @@ HostStatus FibrilHost::open_files(HostCall& call) {
 
 HostStatus FibrilHost::open_stored(HostCall& call) {
   if (flush_first(call)) return HostStatus::blocked;
-  auto& driver = static_cast<StoredDriver&>(*processor_.node().driver("stored"));
+  Node& node = node_of(record_of(call.fibril));
+  auto& driver = static_cast<StoredDriver&>(*node.driver("stored"));
   auto pending = processor_.open_call(record_of(call.fibril), FibrilState::calling);
-  driver.open_flow(std::string(vm::text_of(call.args[0])), [pending](std::expected<StoredFlow, Failure> opened) {
-    pending->processor->deliver([pending, opened = std::move(opened)] {
+  driver.open_flow(std::string(vm::text_of(call.args[0])), [&node, pending](std::expected<StoredFlow, Failure> opened) {
+    pending->processor->deliver([&node, pending, opened = std::move(opened)] {
       if (!opened) return pending->processor->on_reply(*pending, std::unexpected(opened.error()));
       FlowSource* source = make_source(opened->producer, opened->flow, make_wake);
-      source->lend(helper_of(pending->processor->node()));
+      source->lend(helper_of(node));
       source->ask(refusal_to_read, "fs");
       pending->processor->on_flow(*pending, source, opened->flow);
     });
@@ -349,7 +351,7 @@ HostStatus FibrilHost::open_stored(HostCall& call) {
 
 HostStatus FibrilHost::open_space(HostCall& call) {
   if (flush_first(call)) return HostStatus::blocked;
-  Driver* fs = processor_.node().driver("fs");
+  Driver* fs = node_of(record_of(call.fibril)).driver("fs");
   Call pages = question_of(call, "fs.page");
   pages.args.push_back(vm::read(call.types[0], call.args[0]));
   pages.result_type = types::list_of(call.result_type->args[0]);
@@ -385,7 +387,7 @@ HostStatus FibrilHost::import_files(HostCall& call) {
   stream->hand_on();
   question.args.push_back(data::Datum::of_items(std::move(paths)));
   question.args.push_back(data::Datum::of_text(vm::text_of(call.args[1])));
-  ask_driver(*processor_.node().driver("stored"), record_of(call.fibril), std::move(question));
+  ask_driver(*node_of(record_of(call.fibril)).driver("stored"), record_of(call.fibril), std::move(question));
   return HostStatus::blocked;
 }
 

@@ -45,7 +45,7 @@ std::shared_ptr<Sandbox> FibrilHost::sandbox_for_program(HostCall& call) {
 // args: command, jail. Result: the handle.
 HostStatus FibrilHost::open_program(HostCall& call) {
   if (flush_first(call)) return HostStatus::blocked;
-  auto& driver = static_cast<ShDriver&>(*processor_.node().driver("sh"));
+  auto& driver = static_cast<ShDriver&>(*node_of(record_of(call.fibril)).driver("sh"));
   ShCommand command{std::string(vm::text_of(call.args[0])), call.args[1] != 0};
   std::shared_ptr<Sandbox> sandbox = sandbox_for_program(call);
   auto pending = processor_.open_call(record_of(call.fibril), FibrilState::calling);
@@ -67,7 +67,7 @@ HostStatus FibrilHost::flow_through_program(HostCall& call) {
   words::TextStream* const stream = words::TextStream::behind(call.args[0]);
   if (!stream) return call.raise("TypeError", "sh: this stream is not one of text");
   if (!stream->can_use()) return call.raise("ValueError", "this stream was used before: a stream is used once");
-  auto& driver = static_cast<ShDriver&>(*processor_.node().driver("sh"));
+  auto& driver = static_cast<ShDriver&>(*node_of(record_of(call.fibril)).driver("sh"));
   auto input = std::make_shared<ProgramFlow::Input>(stream->stages(), stream->is_plain_text(), stream->hand_on());
   ShCommand command{std::string(vm::text_of(call.args[1])), call.args[2] != 0};
   std::shared_ptr<Sandbox> sandbox = sandbox_for_program(call);

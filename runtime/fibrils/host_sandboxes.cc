@@ -4,12 +4,12 @@
 #include "kernel/base/ensure.h"
 #include "runtime/fibrils/callback.h"
 #include "runtime/fibrils/fibril_host.h"
-#include "runtime/node/node.h"
 #include "runtime/sandbox/attenuation.h"
 #include "runtime/sandbox/policy.h"
 #include "runtime/sandbox/sandbox.h"
 #include "runtime/sandbox/tape.h"
 #include "runtime/scheduler/processor.h"
+#include "runtime/scheduler/scheduler.h"
 #include "runtime/scheduler/session_state.h"
 
 namespace m31::runtime {
@@ -74,7 +74,7 @@ HostStatus FibrilHost::put_sandbox(HostCall& call, std::optional<std::vector<Gra
   auto* sandbox = new Sandbox(around, std::move(granted), limits, monotonic_ns());
   if (tape) sandbox->set_tape(std::move(tape));
   *call.result = vm::make_handle(vm::heap_of(call.fibril), sandbox);
-  if (limits[static_cast<std::size_t>(Resource::wall)] != no_limit) processor_.node().end_in_time(*sandbox);
+  if (limits[static_cast<std::size_t>(Resource::wall)] != no_limit) processor_.scheduler().end_in_time(*sandbox);
   return HostStatus::done;
 }
 

@@ -5,9 +5,9 @@
 #include "runtime/fibrils/fibril_host.h"
 #include "runtime/fibrils/new_fibril.h"
 #include "runtime/inspect/tracing.h"
-#include "runtime/node/node.h"
 #include "runtime/sandbox/sandbox.h"
 #include "runtime/scheduler/processor.h"
+#include "runtime/scheduler/scheduler.h"
 #include "runtime/scheduler/session_state.h"
 
 #include <cstdio>
@@ -37,7 +37,7 @@ std::string name_of(const FibrilRecord& fibril) {
 
 HostStatus FibrilHost::spawn(HostCall& call, const code::FnCode* code) {
   const AttachedSection attached;
-  processor_.node().stall_monitor().begin();
+  processor_.scheduler().stall_monitor().begin();
   if (flush_first(call)) return HostStatus::blocked;
   FibrilRecord& parent = record_of(call.fibril);
   SessionState& session = *parent.part->session;
@@ -91,7 +91,7 @@ HostStatus FibrilHost::spawn(HostCall& call, const code::FnCode* code) {
   FibrilRecord& fibril = *processor_.make_record(child.born(), session, parent.cell, child_id(parent.id, parent.spawned++));
   fibril.instance = code->instance;
   fibril.is_unwatched = call.result_unused;
-  if (processor_.node().long_running_functions().contains(code->instance)) {
+  if (processor_.scheduler().long_running_functions().contains(code->instance)) {
     fibril.is_long_running = true;
     fibril.long_steps = FibrilRecord::long_steps_expected;
   }

@@ -1,13 +1,13 @@
 #include "runtime/inspect/survey.h"
 
-#include "runtime/node/node.h"
+#include "runtime/scheduler/scheduler.h"
 
 namespace m31::runtime {
 
 std::vector<Processor*> processors_of(const SessionState& session, const Processor& asker) {
   std::vector<Processor*> others;
-  for (std::uint16_t i = 0; i < session.node->processor_count(); ++i) {
-    Processor& each = session.node->processor(i);
+  for (std::uint16_t i = 0; i < session.home->scheduler().processor_count(); ++i) {
+    Processor& each = session.home->scheduler().processor(i);
     if (&each != &asker && (each.takes_work() || &each == session.home)) others.push_back(&each);
   }
   return others;

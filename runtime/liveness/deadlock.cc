@@ -9,8 +9,8 @@
 #include "runtime/inspect/holdings.h"
 #include "runtime/inspect/inspect.h"
 #include "runtime/inspect/survey.h"
-#include "runtime/node/node.h"
 #include "runtime/scheduler/processor.h"
+#include "runtime/scheduler/scheduler.h"
 #include "runtime/scheduler/session_state.h"
 
 namespace m31::runtime {
@@ -119,7 +119,7 @@ void DeadlockWatch::look(Processor& home, SessionState& session) {
   const std::uint64_t now_ns = monotonic_ns();
   if (next_ns_ == 0) {                           // others may yet send something
     pause_ns_ = first_pause_ns;
-    next_ns_ = home.node().has_workers() ? now_ns + pause_ns_ : now_ns;
+    next_ns_ = home.scheduler().has_workers() ? now_ns + pause_ns_ : now_ns;
     session.quiescence.forget();
   }
   if (now_ns < next_ns_) return;

@@ -1,7 +1,7 @@
 #include "runtime/liveness/quiescence.h"
 
-#include "runtime/node/node.h"
 #include "runtime/scheduler/processor.h"
+#include "runtime/scheduler/scheduler.h"
 #include "runtime/scheduler/session_state.h"
 
 namespace m31::runtime {
@@ -25,8 +25,8 @@ void Quiescence::begin_wave(Processor& home, SessionState& session) {
   all_at_rest_ = home.is_at_rest(session, collects);
   sent_ = received_ = 0;
   if (!all_at_rest_) return forget();
-  for (std::uint16_t i = 0; i < home.node().processor_count(); ++i) {
-    Processor& worker = home.node().processor(i);
+  for (std::uint16_t i = 0; i < home.scheduler().processor_count(); ++i) {
+    Processor& worker = home.scheduler().processor(i);
     if (!worker.takes_work()) continue;
     ++waiting_;
     home.post(worker, {.kind = MessageKind::probe, .number = number_, .subject = &session, .value = collects});

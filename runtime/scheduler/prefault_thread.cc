@@ -37,6 +37,6 @@ void call_toucher() {
 
 }  // namespace
 
-void start_prefault_thread() { call_for_slabs_with(call_toucher); }
+void enable_prefaulting() { call_for_slabs_with(call_toucher); }
 
 }  // namespace m31::runtime

@@ -3,6 +3,6 @@
 
 namespace m31::runtime {
 
-void start_prefault_thread();        // any thread, any number of times
+void enable_prefaulting();        // any thread, any number of times
 
 }  // namespace m31::runtime

@@ -10,9 +10,9 @@
 #include "runtime/fault_injection/replay.h"
 #include "runtime/inspect/timeline.h"
 #include "runtime/inspect/tracing.h"
-#include "runtime/node/node.h"
 #include "runtime/offload/nucleus_peer.h"
 #include "runtime/sandbox/sandbox.h"
+#include "runtime/scheduler/scheduler.h"
 #include "runtime/scheduler/session_state.h"
 
 namespace m31::runtime {
@@ -40,9 +40,10 @@ std::uint64_t child_id(std::uint64_t parent, std::uint32_t number) {
   return x ? x : 1;
 }
 
-Processor::Processor(Node& node, std::uint16_t index, WorkerKind worker_kind)
-    : node_(node), index_(index), worker_kind_(worker_kind), traces_(node.traces("fibril")), mailbox_(wakeup_), host_(*this), replay_host_(*this, host_), records_(node.fibril_slabs()), channels_(node.channel_slabs()) {
-  if (node.traces("turns")) stats_ = std::make_unique<LoopStats>();
+Processor::Processor(Scheduler& scheduler, std::uint16_t index, WorkerKind worker_kind)
+    : scheduler_(scheduler), index_(index), worker_kind_(worker_kind), traces_(scheduler.options().traces_fibrils), mailbox_(wakeup_),
+      host_(*this), replay_host_(*this, host_), records_(scheduler.slabs().fibrils), channels_(scheduler.slabs().channels) {
+  if (scheduler.options().keeps_loop_stats) stats_ = std::make_unique<LoopStats>();
 }
 
 // One line for each step in a fibril's life:  fibril: processor 0: work#1f2e spawned by main#03a1
@@ -61,7 +62,7 @@ Processor::~Processor() {
 void Processor::run_once() {
   interrupted_.store(false, std::memory_order_relaxed);
   if (lock_.is_wanted()) [[unlikely]] lock_.yield(this_driver_thread);
-  node_.stall_monitor().wake();
+  scheduler_.stall_monitor().wake();
   if (stats_) [[unlikely]] stats_->begin_iteration();
   now_ns_ = monotonic_ns();
   const std::uint64_t began_ns = now_ns_;
@@ -111,7 +112,7 @@ void Processor::run_batch() {
 bool Processor::is_idle() const {
   if (has_runnable() || !mailbox_.empty() || !termination_passes_.empty() || interrupted_.load(std::memory_order_seq_cst)) return false;
   if (const std::uint64_t timer_ns = timers_.next_deadline_ns(); timer_ns && timer_ns <= now_ns_) return false;
-  for (std::uint16_t i = 0; i < node_.processor_count(); ++i) {
+  for (std::uint16_t i = 0; i < scheduler_.processor_count(); ++i) {
     const ProcessorQueue* road = roads_in_[i].load(std::memory_order_acquire);
     if (road && !road->empty()) return false;
   }
@@ -122,7 +123,7 @@ void Processor::idle(std::uint64_t deadline_ns_max) {
   if (!is_idle()) return;
   update_surplus();
   if (holds_back_) return;                       // a full queue: its reader is at work, so look again soon
-  if (node_.others_are_awake(index_)) {
+  if (scheduler_.others_are_awake(index_)) {
     steal_work();
     for (unsigned i = 0; i < looks_before_sleep; ++i) {
       if (!is_idle()) return;
@@ -132,7 +133,7 @@ void Processor::idle(std::uint64_t deadline_ns_max) {
   std::uint64_t deadline_ns = timers_.next_deadline_ns();
   if (deadline_ns_max && (!deadline_ns || deadline_ns_max < deadline_ns)) deadline_ns = deadline_ns_max;
   wakeup_.prepare();
-  if (is_idle() && !node_.is_stopping())
+  if (is_idle() && !scheduler_.is_stopping())
     wakeup_.sleep(deadline_ns);
   else
     wakeup_.cancel();
@@ -532,7 +533,7 @@ void Processor::kill(FibrilRecord& fibril) {
     case FibrilState::flushing:
     case FibrilState::ending:
       if (!fibril.extra_ || !fibril.extra_->call) return;   // a root that has ended already
-      node_.cancel_calls(fibril.id);
+      scheduler_.options().cancel_calls(fibril.id);
       close_call(*std::shared_ptr<PendingCall>(fibril.extra_->call));
       break;
   }
@@ -565,7 +566,7 @@ bool Processor::call_back_waiter(FibrilRecord& fibril) {
   }
   // It is lent out, or on its way. The withdrawal takes the queue that it took.
   fibril.dying = FibrilRecord::Dying::waits_for_both;
-  post(node_.processor(waiter.lent_to), {.kind = MessageKind::withdraw, .subject = &waiter});
+  post(scheduler_.processor(waiter.lent_to), {.kind = MessageKind::withdraw, .subject = &waiter});
   return false;
 }
 

@@ -42,7 +42,7 @@ namespace m31::runtime {
 
 class Sandbox;
 struct Event;
-class Node;
+class Scheduler;
 class NucleusPeer;
 struct Flow;
 struct Trouble;
@@ -61,7 +61,7 @@ enum class WorkerKind : std::uint8_t { session, general, long_running };
 
 class Processor final : public ChannelHome {
  public:
-  Processor(Node& node, std::uint16_t index, WorkerKind worker_kind);
+  Processor(Scheduler& scheduler, std::uint16_t index, WorkerKind worker_kind);
   ~Processor();
 
   // ---- any thread
@@ -79,7 +79,7 @@ class Processor final : public ChannelHome {
   WorkerKind worker_kind() const { return worker_kind_; }
   bool is_driven() const { return lock_.is_taken(); }
   std::uint16_t index() const { return index_; }
-  Node& node() { return node_; }
+  Scheduler& scheduler() { return scheduler_; }
 
   // ---- driving
   void enter() {                                 // when those who came before have let go of it
@@ -178,7 +178,7 @@ class Processor final : public ChannelHome {
   std::uint64_t received() const { return received_; }
 
  private:
-  friend class Node;
+  friend class Scheduler;
   friend class FibrilHost;
   friend class ReplayHost;
 
@@ -229,7 +229,7 @@ class Processor final : public ChannelHome {
   void go_on_winding_up(Channel& channel);
   ProcessorQueue* road_from(std::uint16_t index);
 
-  Node& node_;
+  Scheduler& scheduler_;
   const std::uint16_t index_;
   const WorkerKind worker_kind_;
   const bool traces_;                            // --trace=fibril

@@ -4,8 +4,8 @@
 
 #include "kernel/base/ensure.h"
 #include "runtime/channels/message_copy.h"
-#include "runtime/node/node.h"
 #include "runtime/scheduler/processor.h"
+#include "runtime/scheduler/scheduler.h"
 #include "runtime/scheduler/session_state.h"
 
 namespace m31::runtime {
@@ -53,7 +53,7 @@ void Processor::settle(Waiter& waiter, WaitOutcome outcome) {
   if (waiter.processor == index_)
     finish_wait(waiter);
   else
-    post(node_.processor(waiter.processor), {.kind = MessageKind::settled, .subject = &waiter});
+    post(scheduler_.processor(waiter.processor), {.kind = MessageKind::settled, .subject = &waiter});
 }
 
 void Processor::finish_wait(Waiter& waiter) {

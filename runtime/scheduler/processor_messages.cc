@@ -2,8 +2,8 @@
 // they were posted; when a queue is full they wait on the sender's side, in order.
 #include "kernel/base/ensure.h"
 #include "runtime/liveness/quiescence.h"
-#include "runtime/node/node.h"
 #include "runtime/scheduler/processor.h"
+#include "runtime/scheduler/scheduler.h"
 #include "runtime/scheduler/session_state.h"
 
 namespace m31::runtime {
@@ -34,15 +34,15 @@ void Processor::tell_withdrawn(Waiter& waiter) {
   if (waiter.processor == index_)
     came_back(*waiter.fibril);
   else
-    post(node_.processor(waiter.processor), {.kind = MessageKind::withdrawn, .subject = &waiter});
+    post(scheduler_.processor(waiter.processor), {.kind = MessageKind::withdrawn, .subject = &waiter});
 }
 
 void Processor::post_held_back() {
   holds_back_ = false;
-  for (std::uint16_t i = 0; i < node_.processor_count(); ++i) {
+  for (std::uint16_t i = 0; i < scheduler_.processor_count(); ++i) {
     auto& held = held_back_[i];
     if (!held) continue;
-    Processor& to = node_.processor(i);
+    Processor& to = scheduler_.processor(i);
     while (!held->empty() && to.road_from(index_)->push(held->front())) held->pop_front();
     if (!held->empty()) holds_back_ = true;
     to.wake();
@@ -52,7 +52,7 @@ void Processor::post_held_back() {
 bool Processor::receive_messages() {
   if (holds_back_) post_held_back();
   TimeBudget budget(now_ns_, poll_budget_ns);
-  const std::uint16_t count = node_.processor_count();
+  const std::uint16_t count = scheduler_.processor_count();
   bool any = false;
   for (std::uint16_t n = 0; n < count; ++n) {
     if (next_road_ >= count) next_road_ = 0;
@@ -70,7 +70,7 @@ bool Processor::receive_messages() {
 
 void Processor::on_message(const ProcessorMessage& message) {
   if (is_work(message.kind)) ++received_;
-  Processor& from = node_.processor(message.from);
+  Processor& from = scheduler_.processor(message.from);
   auto* channel = static_cast<Channel*>(message.subject);
   auto* waiter = static_cast<Waiter*>(message.subject);
   auto* session = static_cast<SessionState*>(message.subject);

@@ -3,9 +3,9 @@
 #include <optional>
 #include <utility>
 
-#include "runtime/node/node.h"
 #include "runtime/sandbox/sandbox.h"
 #include "runtime/scheduler/processor.h"
+#include "runtime/scheduler/scheduler.h"
 #include "runtime/scheduler/session_state.h"
 
 namespace m31::runtime {
@@ -86,7 +86,7 @@ vm::RunStatus Processor::run_sandboxed(FibrilRecord& fibril) {
   if (const Sandbox* over = sandbox.over(); over && status == vm::RunStatus::trapped && !vm::is_killed(*fibril.vm))
     vm::replace_error(*fibril.vm, over->end_kind(), over->end_message());
   if (Sandbox* used_up = sandbox.exceeded(Resource::time); used_up && !used_up->over())
-    node_.end_sandbox(*used_up, "LimitExceeded", used_up->describe(Resource::time));
+    scheduler_.end_sandbox(*used_up, "LimitExceeded", used_up->describe(Resource::time));
   return status;
 }
 

@@ -3,9 +3,9 @@
 #include <algorithm>
 
 #include "runtime/drivers/stream_source.h"
-#include "runtime/node/node.h"
 #include "runtime/sandbox/sandbox.h"
 #include "runtime/scheduler/processor.h"
+#include "runtime/scheduler/scheduler.h"
 
 namespace m31::runtime {
 
@@ -100,8 +100,8 @@ void SessionState::stop_all() {
   const std::uint32_t next = generation.load() + 1;
   oldest_alive.store(next);
   if (has_something_out()) {
-    for (std::uint16_t i = 0; i < node->processor_count(); ++i)
-      if (Processor& other = node->processor(i); other.takes_work())
+    for (std::uint16_t i = 0; i < home->scheduler().processor_count(); ++i)
+      if (Processor& other = home->scheduler().processor(i); other.takes_work())
         home->post(other, {.kind = MessageKind::stop, .number = next, .subject = this});
     home->kill_before(*this, next);
     while (has_something_out()) {

@@ -128,4 +128,6 @@ struct SessionState {
   }
 };
 
+inline Node& node_of(const FibrilRecord& fibril) { return *fibril.part->session->node; }
+
 }  // namespace m31::runtime

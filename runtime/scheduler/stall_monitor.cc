@@ -8,8 +8,8 @@
 #include <system_error>
 
 #include "runtime/io/blocking_pool.h"
-#include "runtime/node/node.h"
 #include "runtime/scheduler/processor.h"
+#include "runtime/scheduler/scheduler.h"
 
 namespace m31::runtime {
 
@@ -51,10 +51,10 @@ void StallMonitor::begin() {
 void StallMonitor::monitor() {
   ask_for_short_slices();
   unsigned quiet = 0;
-  while (!node_.is_stopping()) {
+  while (!scheduler_.is_stopping()) {
     ++quiet;
-    for (std::uint16_t i = 0; i < node_.processor_count(); ++i) {
-      Processor& processor = node_.processor(i);
+    for (std::uint16_t i = 0; i < scheduler_.processor_count(); ++i) {
+      Processor& processor = scheduler_.processor(i);
       if (processor.is_driven() && !processor.is_asleep()) {
         quiet = 0;
         processor.processor_lock().preempt();
@@ -66,7 +66,7 @@ void StallMonitor::monitor() {
     const bool parks = quiet >= idle_checks_before_sleep;
     is_parked_.store(parks, std::memory_order_relaxed);
     wakeup_.prepare();
-    if (node_.is_stopping()) return wakeup_.cancel();
+    if (scheduler_.is_stopping()) return wakeup_.cancel();
     wakeup_.sleep(parks ? 0 : monotonic_ns() + look_every_ns);
     is_parked_.store(false, std::memory_order_relaxed);
   }
@@ -90,7 +90,7 @@ void StallMonitor::run_spare_thread() {
   std::unique_lock lock(mutex_);
   for (;;) {
     ++free_;
-    changed_.wait(lock, [&] { return !requests_.empty() || node_.is_stopping(); });
+    changed_.wait(lock, [&] { return !requests_.empty() || scheduler_.is_stopping(); });
     --free_;
     if (requests_.empty()) return;
     Processor& processor = *requests_.front();
@@ -98,7 +98,7 @@ void StallMonitor::run_spare_thread() {
     lock.unlock();
     processor.enter();
     while (processor.processor_lock().needs_spare_thread() && !processor.processor_lock().is_wanted() &&
-           !node_.is_stopping()) {
+           !scheduler_.is_stopping()) {
       processor.run_once();
       if (processor.processor_lock().needs_spare_thread() && !processor.processor_lock().is_wanted()) processor.idle();
     }

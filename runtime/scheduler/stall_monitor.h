@@ -18,12 +18,12 @@
 
 namespace m31::runtime {
 
-class Node;
+class Scheduler;
 class Processor;
 
 class StallMonitor {
  public:
-  explicit StallMonitor(Node& node) : node_(node) {}
+  explicit StallMonitor(Scheduler& scheduler) : scheduler_(scheduler) {}
   ~StallMonitor() { stop(); }
 
   void begin();  // any thread; at most once does something
@@ -32,14 +32,14 @@ class StallMonitor {
     if (is_parked_.load(std::memory_order_relaxed)) [[unlikely]]
       wakeup_.wake();
   }
-  void stop();  // REQUIRES: Node::is_stopping(), and its processors were woken
+  void stop();  // REQUIRES: Scheduler::is_stopping(), and its processors were woken
 
  private:
   void monitor();
   void request_spare_thread(Processor& processor);
   void run_spare_thread();
 
-  Node& node_;
+  Scheduler& scheduler_;
   std::once_flag begun_;
   std::thread monitor_thread_;
   EventCount wakeup_;

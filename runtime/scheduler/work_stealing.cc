@@ -14,8 +14,8 @@
 #include <utility>
 
 #include "kernel/base/ensure.h"
-#include "runtime/node/node.h"
 #include "runtime/scheduler/processor.h"
+#include "runtime/scheduler/scheduler.h"
 #include "runtime/scheduler/session_state.h"
 
 namespace m31::runtime {
@@ -27,16 +27,16 @@ constexpr std::size_t stolen_fibrils_max = 64, looked_at_max = 1000;
 void Processor::update_surplus() {
   const bool surplus = queue_.size() >= 2 && (cpu_bound_ > 0 || slices_are_long_);
   if (surplus != surplus_.load(std::memory_order_relaxed)) surplus_.store(surplus, std::memory_order_relaxed);
-  if (surplus) node_.offer_work(*this);
+  if (surplus) scheduler_.offer_work(*this);
 }
 
 void Processor::steal_work() {
   if (steal_pending_ || !takes_work()) return;
-  const std::uint16_t count = node_.processor_count();
+  const std::uint16_t count = scheduler_.processor_count();
   for (std::uint16_t n = 0; n < count; ++n) {
     const std::uint16_t i = static_cast<std::uint16_t>((next_victim_ + n) % count);
     if (i == index_) continue;
-    Processor& other = node_.processor(i);
+    Processor& other = scheduler_.processor(i);
     if (!other.has_surplus() ||
         (other.worker_kind_ == WorkerKind::long_running) != (worker_kind_ == WorkerKind::long_running))
       continue;
@@ -80,7 +80,7 @@ void Processor::detach(FibrilRecord& fibril, clockid_t clock) {
     stats_->end_iteration(clock);
   }
   if (!std::exchange(fibril.is_long_running, true) && !fibril.is_root)
-    node_.long_running_functions().add(fibril.instance);
+    scheduler_.long_running_functions().add(fibril.instance);
   next_timer_ns_.store(timers_.next_deadline_ns(), std::memory_order_relaxed);
   wakeup_.prepare();
   if (!is_idle()) wakeup_.cancel();
@@ -96,7 +96,7 @@ void Processor::reattached(FibrilRecord& fibril) {
   fibril.is_detached = false;
   --fibril.part->outside;
   --detached_;
-  node_.stall_monitor().wake();  // its slice goes on, and may last again
+  scheduler_.stall_monitor().wake();  // its slice goes on, and may last again
   if (stats_) {
     stats_->begin_iteration();
     stats_->begin_slice(fibril.instance);
@@ -110,8 +110,8 @@ void Processor::reattached(FibrilRecord& fibril) {
 bool Processor::move_to_matching_worker(FibrilRecord& fibril) {
   if (fibril.is_root || fibril.is_pinned || fibril.is_paused || fibril.part->session->is_cancelled(fibril))
     return false;
-  if (node_.workers_max() == 0) return false;
-  Processor* to = node_.worker(fibril.is_long_running ? WorkerKind::long_running : WorkerKind::general);
+  if (scheduler_.workers_max() == 0) return false;
+  Processor* to = scheduler_.worker(fibril.is_long_running ? WorkerKind::long_running : WorkerKind::general);
   if (!to || to == this) return false;
   send_away(fibril, *to, false);
   return true;

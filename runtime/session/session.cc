@@ -103,7 +103,7 @@ class SessionImplementation final : public Session, private CodeSource, private 
     state_.node = node_.get();
     state_.code = this;
     state_.kept = this;
-    state_.home = node_->claim_processor();
+    state_.home = node_->scheduler().claim_processor();
     state_.fibrils_max = node_->options().fibrils_max;
     state_.stdin_fd = options_.stdin_fd;
     state_.arguments = options_.arguments;
@@ -134,7 +134,7 @@ class SessionImplementation final : public Session, private CodeSource, private 
     if (Driver* fs = node_->driver_if_made("fs")) static_cast<FsDriver*>(fs)->retire(state_.incarnation_high, state_.incarnation_low);
     state_.home->forget_session(state_);
     state_.home->leave();
-    node_->give_back(*state_.home);
+    node_->scheduler().give_back(*state_.home);
   }
 
   Outcome eval(std::string name, std::string source, const EventSink& sink, std::string_view cell_id) override;

@@ -51,7 +51,7 @@ TEST_CASE("fibrils whose slices no fuel ends in time come to the long-running wo
   Conversation c(node);
   const auto long_running_workers = [&] {
     int found = 0;
-    for (std::uint16_t i = 0; i < node->processor_count(); ++i) found += node->processor(i).worker_kind() == WorkerKind::long_running;
+    for (std::uint16_t i = 0; i < node->scheduler().processor_count(); ++i) found += node->scheduler().processor(i).worker_kind() == WorkerKind::long_running;
     return found;
   };
   CHECK(c.eval("fn shown(n: Int) -> Int: len(show([x for x in 0..n]))\nsys.gather([sys.spawn(shown, [3]) for _ in 0..3])") == Outcome::ok);
@@ -79,5 +79,5 @@ TEST_CASE("with one processor everybody shares it", "[run_order]") {
   Conversation c(node);
   CHECK(c.eval("fn shown(n: Int) -> Int: len(show([x for x in 0..n]))\nprint(sys.gather([sys.spawn(shown, [20000]) for _ in 0..4]) | count)") == Outcome::ok);
   CHECK(c.output == "4\n");
-  CHECK(node->processor_count() == 1);
+  CHECK(node->scheduler().processor_count() == 1);
 }
