@@ -1,14 +1,11 @@
 #include "runtime/channels/channel.h"
 
-#include "runtime/sandbox/sandbox.h"
-#include "runtime/scheduler/processor_lock.h"
-
-#include "kernel/vm/message.h"
-
 #include <cstddef>
 #include <utility>
 
 #include "kernel/base/ensure.h"
+#include "kernel/vm/message.h"
+#include "runtime/sandbox/sandbox.h"
 
 namespace m31::runtime {
 
@@ -26,28 +23,21 @@ Channel& ReceiverEnd::channel() const {
 
 namespace {
 void retain_end(Channel& channel, bool sender) {
-  if (channel.home() == this_home && !this_driver_thread.is_detached.load(std::memory_order_relaxed))
+  if (channel.home() == this_home && this_home->is_attached())
     channel.retain_here(sender);
   else
     channel.retain_elsewhere(sender);
 }
 void drop_end(Channel& channel, bool sender) {
   // Without a processor (a node being torn down) nobody is left who could care.
-  if (!this_home) return;
-  const AttachedSection attached;
-  if (channel.home() == this_home)
-    this_home->dropped(channel, sender);
-  else
-    this_home->dropped_elsewhere(channel, sender);
+  if (this_home) this_home->end_dropped(channel, sender);
 }
 }  // namespace
 
 void SenderEnd::retain() { retain_end(channel(), true); }
 void SenderEnd::drop() { drop_end(channel(), true); }
 void Channel::unwatch() {
-  if (!this_home) return;
-  const AttachedSection attached;
-  this_home->unwatched(*this);
+  if (this_home) this_home->unwatched(*this);
 }
 
 std::uint64_t SenderEnd::identity() const { return channel().id(); }

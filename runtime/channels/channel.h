@@ -55,15 +55,20 @@ struct Waiter {
   bool is_linked() const { return next != nullptr; }
 };
 
-// What a processor is to its channels.
+// What a processor is to channels. Others address it by its index; the rest is asked of `this_home`, by its own thread.
 class ChannelHome {
  public:
-  virtual void dropped(Channel& channel, bool sender) = 0;      // called on the home
-  virtual void dropped_elsewhere(Channel& channel, bool sender) = 0;
-  virtual void unwatched(Channel& channel) = 0;                 // anywhere
+  std::uint16_t index() const { return index_; }
+  virtual bool is_attached() const = 0;                         // may the calling thread touch its channels now?
+  // Both for a channel of any home.
+  virtual void end_dropped(Channel& channel, bool sender) = 0;
+  virtual void unwatched(Channel& channel) = 0;
 
  protected:
+  explicit ChannelHome(std::uint16_t index) : index_(index) {}
   ~ChannelHome() = default;
+
+  const std::uint16_t index_;
 };
 
 // The processor whose thread this is; null on all other threads.

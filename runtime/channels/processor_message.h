@@ -8,7 +8,7 @@
 //   dropped        subject Channel, number 1 sender / 0 receiver: a handle elsewhere is gone
 //   unwatched      subject Channel: one looks at it no more
 //   exit_message   subject Channel, value message, number 1 an error / 0 a result: from a fibril that has ended; more
-//   SessionState*: it waits for this move_channel   subject Channel, value Processor*, more FibrilRecord*: move it
+//   SessionState*: it waits for this move_channel   subject Channel, number of a processor, more FibrilRecord*: move it
 //   there, a select waits for it channel_moved  subject Channel, more FibrilRecord*: here it is steal_request  give me
 //   work fibril         subject FibrilRecord, value SessionState*: run this one; number 1: it came to do its host call
 //   again here steal_refused  the answer to steal_request when there is none to give say            subject

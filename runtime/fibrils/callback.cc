@@ -40,4 +40,15 @@ vm::Fibril* Callback::make_call() {
   return child;
 }
 
+std::vector<std::pair<std::string, const types::Type*>> environment_functions(const Sandbox& innermost) {
+  std::vector<std::pair<std::string, const types::Type*>> all;
+  for (const std::string& name : innermost.names_granted())
+    for (const Sandbox* sandbox = &innermost; sandbox; sandbox = sandbox->parent())
+      if (auto found = sandbox->callback("env." + name)) {
+        all.emplace_back(name, found->type());
+        break;
+      }
+  return all;
+}
+
 }  // namespace m31::runtime

@@ -11,6 +11,8 @@
 #include <memory>
 #include <mutex>
 #include <string>
+#include <utility>
+#include <vector>
 
 #include "kernel/vm/fibril.h"
 #include "runtime/fibrils/fibril_record.h"
@@ -42,5 +44,8 @@ class Callback {
   std::mutex mutex_;                                     // guards:
   vm::Fibril* const kept_;
 };
+
+// The functions in the environment of a sandbox and of those around it, with their types.
+std::vector<std::pair<std::string, const types::Type*>> environment_functions(const Sandbox& innermost);
 
 }  // namespace m31::runtime

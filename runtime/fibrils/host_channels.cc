@@ -97,7 +97,7 @@ bool FibrilHost::goes_home(FibrilRecord& fibril, Channel& channel) {
   if (channel.home() == &processor_ || fibril.is_root) return false;
   if (++fibril.remote_channel_calls <= remote_channel_calls_max) return false;
   fibril.remote_channel_calls = 0;
-  processor_.move_to(fibril, *static_cast<Processor*>(channel.home()));
+  processor_.move_to(fibril, processor_.scheduler().home_of(channel));
   return true;
 }
 
@@ -109,7 +109,7 @@ void FibrilHost::park(FibrilRecord& fibril, Channel& channel) {
     channel.wait(waiter);
     return;
   }
-  auto& home = *static_cast<Processor*>(channel.home());
+  auto& home = processor_.scheduler().home_of(channel);
   waiter.lent_to = home.index();
   processor_.post(home, {.kind = MessageKind::operate, .subject = &waiter});
 }

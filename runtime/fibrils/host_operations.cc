@@ -100,7 +100,7 @@ vm::Helper helper_of(Node& node) {
 std::function<void()> make_wake(vm::Fibril& vm) {
   const AttachedSection attached;
   FibrilRecord& fibril = record_of(vm);
-  auto call = fibril.state == FibrilState::streaming ? fibril.extra().call : this_processor()->open_call(fibril, FibrilState::streaming);
+  auto call = fibril.state == FibrilState::streaming ? fibril.extra().call : this_driver_thread.processor->open_call(fibril, FibrilState::streaming);
   return [call] {
     call->processor->mailbox().post([call] {
       FibrilRecord* fibril = call->processor->close_call(*call);

@@ -145,15 +145,4 @@ HostStatus FibrilHost::keep_program(HostCall& call) {
   return HostStatus::done;
 }
 
-// To wherever the channel lives.
-void Processor::attach_lifetime(Channel& channel, bool is_sender, vm::HostObject* lifetime) {
-  auto* home = static_cast<Processor*>(channel.home());
-  home->mailbox().post([home, &channel, is_sender, lifetime] {
-    if (channel.home() != home) return home->attach_lifetime(channel, is_sender, lifetime);
-    channel.keep_while_held(is_sender, lifetime);
-    if (is_sender) channel.sender_end.drop();
-    else channel.receiver_end.drop();
-  });
-}
-
 }  // namespace m31::runtime

@@ -4,7 +4,6 @@
 
 #include <algorithm>
 
-#include "runtime/fibrils/callback.h"
 #include "runtime/sandbox/attenuation.h"
 #include "runtime/sandbox/tape.h"
 
@@ -190,17 +189,6 @@ void Sandbox::forget_callbacks() {
   const auto before = std::move(callbacks_);
   callbacks_.clear();
   lock.unlock();
-}
-
-std::vector<std::pair<std::string, const types::Type*>> Sandbox::functions() const {
-  std::vector<std::pair<std::string, const types::Type*>> all;
-  for (const std::string& name : names_granted())
-    for (const Sandbox* sandbox = this; sandbox; sandbox = sandbox->parent_)
-      if (auto found = sandbox->callback("env." + name)) {
-        all.emplace_back(name, found->type());
-        break;
-      }
-  return all;
 }
 
 bool Sandbox::is_revoked() const {

@@ -23,10 +23,6 @@
 
 #include "kernel/vm/value.h"
 
-namespace m31::types {
-struct Type;
-}
-
 namespace m31::runtime {
 
 enum class Resource : std::uint8_t {
@@ -86,7 +82,6 @@ class Sandbox final : public vm::HostObject {
   void set_callback(std::string name, std::shared_ptr<Callback> callback);
   std::shared_ptr<Callback> callback(std::string_view name) const;    // of this sandbox alone; null: none
   void forget_callbacks();                               // when its session ends: they may hold the sandbox itself
-  std::vector<std::pair<std::string, const types::Type*>> functions() const;   // of the environment, of all around it too, with their types
 
   // Records what operations give, or gives what was recorded (tape.h); set before it is known to anybody.
   void set_tape(std::shared_ptr<Tape> tape) { tape_ = std::move(tape); }

@@ -41,7 +41,7 @@ std::uint64_t child_id(std::uint64_t parent, std::uint32_t number) {
 }
 
 Processor::Processor(Scheduler& scheduler, std::uint16_t index, WorkerKind worker_kind)
-    : scheduler_(scheduler), index_(index), worker_kind_(worker_kind), traces_(scheduler.options().traces_fibrils), mailbox_(wakeup_),
+    : ChannelHome(index), scheduler_(scheduler), worker_kind_(worker_kind), traces_(scheduler.options().traces_fibrils), mailbox_(wakeup_),
       host_(*this), replay_host_(*this, host_), records_(scheduler.slabs().fibrils), channels_(scheduler.slabs().channels) {
   if (scheduler.options().keeps_loop_stats) stats_ = std::make_unique<LoopStats>();
 }

@@ -78,7 +78,6 @@ class Processor final : public ChannelHome {
   bool takes_work() const { return worker_kind_ != WorkerKind::session; }
   WorkerKind worker_kind() const { return worker_kind_; }
   bool is_driven() const { return lock_.is_taken(); }
-  std::uint16_t index() const { return index_; }
   Scheduler& scheduler() { return scheduler_; }
 
   // ---- driving
@@ -153,8 +152,8 @@ class Processor final : public ChannelHome {
 
   // ---- channels (processor_channels.cc)
   Channel* make_channel(std::uint32_t capacity, bool carries_references);
-  void dropped(Channel& channel, bool sender) override;
-  void dropped_elsewhere(Channel& channel, bool sender) override;
+  bool is_attached() const override { return !this_driver_thread.is_detached.load(std::memory_order_relaxed); }
+  void end_dropped(Channel& channel, bool sender) override;
   void unwatched(Channel& channel) override;
   void operate(Waiter& waiter);                  // on the home: does it, or lets it wait
   void settle(Waiter& waiter, WaitOutcome outcome);
@@ -224,13 +223,13 @@ class Processor final : public ChannelHome {
   void steal_work();
   bool move_to_matching_worker(FibrilRecord& fibril);
   void update_surplus();
+  void dropped_here(Channel& channel, bool sender);
   void dispose(Channel& channel);
   void wind_up(Channel& channel);
   void go_on_winding_up(Channel& channel);
   ProcessorQueue* road_from(std::uint16_t index);
 
   Scheduler& scheduler_;
-  const std::uint16_t index_;
   const WorkerKind worker_kind_;
   const bool traces_;                            // --trace=fibril
   ProcessorLock lock_{*this};
@@ -271,7 +270,5 @@ class Processor final : public ChannelHome {
   bool holds_back_ = false;
   std::uint16_t next_road_ = 0;
 };
-
-inline Processor* this_processor() { return static_cast<Processor*>(this_home); }
 
 }  // namespace m31::runtime

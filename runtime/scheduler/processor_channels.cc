@@ -139,7 +139,7 @@ void Processor::leave_select(FibrilRecord& fibril, const Waiter* chosen) {
 
 // ------------------------------------------------------------------------------------ ends and counts
 
-void Processor::dropped(Channel& channel, bool sender) {
+void Processor::dropped_here(Channel& channel, bool sender) {
   if (!channel.drop_here(sender)) return;
   // Waking those who wait may collect in their heaps and drop the other end: the outer call goes on with that, and frees the channel.
   const bool is_outer = !std::exchange(channel.is_closing, true);
@@ -172,7 +172,7 @@ void Processor::wind_up(Channel& channel) {
 }
 
 void Processor::go_on_winding_up(Channel& channel) {
-  if (Processor& home = *static_cast<Processor*>(channel.home()); &home != this)
+  if (Processor& home = scheduler_.home_of(channel); &home != this)
     return home.mailbox_.post([&home, &channel] { home.go_on_winding_up(channel); });
   channel.is_closing = true;
   wind_up(channel);
@@ -180,13 +180,16 @@ void Processor::go_on_winding_up(Channel& channel) {
   unwatched(channel);
 }
 
-void Processor::dropped_elsewhere(Channel& channel, bool sender) {
-  post(*static_cast<Processor*>(channel.home()), {.kind = MessageKind::dropped, .number = sender, .subject = &channel});
+void Processor::end_dropped(Channel& channel, bool sender) {
+  const AttachedSection attached;
+  if (channel.home() == this) return dropped_here(channel, sender);
+  post(scheduler_.home_of(channel), {.kind = MessageKind::dropped, .number = sender, .subject = &channel});
 }
 
 void Processor::unwatched(Channel& channel) {
+  const AttachedSection attached;
   if (channel.home() != this)
-    return post(*static_cast<Processor*>(channel.home()), {.kind = MessageKind::unwatched, .subject = &channel});
+    return post(scheduler_.home_of(channel), {.kind = MessageKind::unwatched, .subject = &channel});
   channel.unwatch_here();
   if (channel.is_dead() && !channel.is_closing) dispose(channel);
 }
@@ -199,7 +202,7 @@ void Processor::dispose(Channel& channel) {
 // The result or error of a fibril that has ended; there is always room for it.
 void Processor::deliver_exit_message(Channel& channel, std::uint64_t message, bool is_error, bool is_reference, SessionState* waits) {
   if (channel.home() != this)
-    return post(*static_cast<Processor*>(channel.home()),
+    return post(scheduler_.home_of(channel),
                 {.kind = MessageKind::exit_message, .number = is_error + 2u * is_reference, .subject = &channel, .value = message,
                  .more = reinterpret_cast<std::uint64_t>(waits)});
   if (!channel.has_receivers() || channel.is_failed()) {
@@ -213,6 +216,17 @@ void Processor::deliver_exit_message(Channel& channel, std::uint64_t message, bo
     channel.store(message);
   }
   if (waits) waits->messages_in_flight.fetch_sub(1, std::memory_order_release);
+}
+
+// To wherever the channel lives.
+void Processor::attach_lifetime(Channel& channel, bool is_sender, vm::HostObject* lifetime) {
+  auto* home = &scheduler_.home_of(channel);
+  home->mailbox().post([home, &channel, is_sender, lifetime] {
+    if (channel.home() != home) return home->attach_lifetime(channel, is_sender, lifetime);
+    channel.keep_while_held(is_sender, lifetime);
+    if (is_sender) channel.sender_end.drop();
+    else channel.receiver_end.drop();
+  });
 }
 
 }  // namespace m31::runtime

@@ -77,7 +77,7 @@ void Processor::on_message(const ProcessorMessage& message) {
   // A channel may have moved on; what concerns it follows by the same queue, so the order stays.
   const auto moved_on = [&](Channel& c) {
     if (c.home() == this) return false;
-    post(*static_cast<Processor*>(c.home()), message);
+    post(scheduler_.home_of(c), message);
     return true;
   };
   switch (message.kind) {
@@ -99,7 +99,7 @@ void Processor::on_message(const ProcessorMessage& message) {
       came_back(*waiter->fibril);
       break;
     case MessageKind::dropped:
-      if (!moved_on(*channel)) dropped(*channel, message.number == 1);
+      if (!moved_on(*channel)) dropped_here(*channel, message.number == 1);
       break;
     case MessageKind::unwatched:
       unwatched(*channel);
@@ -110,7 +110,7 @@ void Processor::on_message(const ProcessorMessage& message) {
       break;
     case MessageKind::move_channel:
       if (moved_on(*channel)) break;
-      move_channel(*channel, *reinterpret_cast<Processor*>(message.value),
+      move_channel(*channel, scheduler_.processor(static_cast<std::uint16_t>(message.number)),
                    *reinterpret_cast<FibrilRecord*>(message.more));
       break;
     case MessageKind::channel_moved:

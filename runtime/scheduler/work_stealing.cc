@@ -154,10 +154,10 @@ bool Processor::colocate_channel(FibrilRecord& fibril, Channel& channel) {
     return true;
   }
   fibril.state = FibrilState::colocating;
-  post(*static_cast<Processor*>(channel.home()), {.kind = MessageKind::move_channel,
-                                                  .subject = &channel,
-                                                  .value = reinterpret_cast<std::uint64_t>(this),
-                                                  .more = reinterpret_cast<std::uint64_t>(&fibril)});
+  post(scheduler_.home_of(channel), {.kind = MessageKind::move_channel,
+                                     .number = index_,
+                                     .subject = &channel,
+                                     .more = reinterpret_cast<std::uint64_t>(&fibril)});
   return true;
 }
 

@@ -269,7 +269,7 @@ types::Environment SessionImplementation::environment() {
     const Sandbox& sandbox = *entered_.back().sandbox;
     environment.sandbox = entered_.back().name;
     environment.capabilities = sandbox.names_granted();
-    environment.functions = sandbox.functions();
+    environment.functions = environment_functions(sandbox);
   }
   environment.modules = &module_files_;
   // A program that does not name `fs` opens no store.

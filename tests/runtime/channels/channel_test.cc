@@ -13,8 +13,14 @@ namespace {
 
 struct CountingHome final : ChannelHome {
   int lasts = 0, elsewhere = 0;
-  void dropped(Channel& channel, bool sender) override { lasts += channel.drop_here(sender); }
-  void dropped_elsewhere(Channel&, bool) override { ++elsewhere; }
+  CountingHome() : ChannelHome(0) {}
+  bool is_attached() const override { return true; }
+  void end_dropped(Channel& channel, bool sender) override {
+    if (channel.home() == this)
+      lasts += channel.drop_here(sender);
+    else
+      ++elsewhere;
+  }
   void unwatched(Channel& channel) override { channel.unwatch_here(); }
 };
 
@@ -135,10 +141,10 @@ TEST_CASE("ends that were cloned elsewhere are not forgotten when those at home 
   f.channel.sender_end.drop();
   CHECK(other.elsewhere == 1);          // told by ring; the home hears of it:
   this_home = &f.home;
-  f.home.dropped(f.channel, true);
+  f.home.end_dropped(f.channel, true);
   CHECK(f.home.lasts == 0);
   CHECK_FALSE(f.channel.is_closed());
-  f.home.dropped(f.channel, true);
+  f.home.end_dropped(f.channel, true);
   CHECK(f.home.lasts == 1);
   CHECK(f.channel.is_closed());
 }
