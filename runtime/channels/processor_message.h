@@ -21,8 +21,6 @@
 
 #include <cstdint>
 
-#include "runtime/concurrency/spsc_queue.h"
-
 namespace m31::runtime {
 
 enum class MessageKind : std::uint8_t {
@@ -81,7 +79,5 @@ struct ProcessorMessage {
   std::uint64_t value = 0;
   std::uint64_t more = 0;
 };
-
-using ProcessorQueue = SpscQueue<ProcessorMessage, 1024>;
 
 }  // namespace m31::runtime

@@ -53,9 +53,7 @@ void Processor::trace(const FibrilRecord& fibril, std::string_view what, const F
   std::fprintf(stderr, "%s\n", line.c_str());
 }
 
-Processor::~Processor() {
-  for (auto& road : roads_in_) delete road.load(std::memory_order_relaxed);
-}
+Processor::~Processor() = default;
 
 // ------------------------------------------------------------------------------------------ driving
 
@@ -112,17 +110,13 @@ void Processor::run_batch() {
 bool Processor::is_idle() const {
   if (has_runnable() || !mailbox_.empty() || !termination_passes_.empty() || interrupted_.load(std::memory_order_seq_cst)) return false;
   if (const std::uint64_t timer_ns = timers_.next_deadline_ns(); timer_ns && timer_ns <= now_ns_) return false;
-  for (std::uint16_t i = 0; i < scheduler_.processor_count(); ++i) {
-    const ProcessorQueue* road = roads_in_[i].load(std::memory_order_acquire);
-    if (road && !road->empty()) return false;
-  }
-  return true;
+  return queues_.empty(scheduler_.processor_count());
 }
 
 void Processor::idle(std::uint64_t deadline_ns_max) {
   if (!is_idle()) return;
   update_surplus();
-  if (holds_back_) return;                       // a full queue: its reader is at work, so look again soon
+  if (queues_.has_overflow()) return;            // a full queue: its reader is at work, so look again soon
   if (scheduler_.others_are_awake(index_)) {
     steal_work();
     for (unsigned i = 0; i < looks_before_sleep; ++i) {
@@ -326,7 +320,7 @@ bool Processor::is_at_rest(SessionState& session, bool collect_first) {
 void Processor::answer_probe(Processor& from, SessionState& session, const ProcessorMessage& question) {
   const bool rests = is_at_rest(session, question.value == 1);
   post(from, {.kind = rests ? MessageKind::at_rest : MessageKind::busy, .number = question.number,
-              .subject = &session, .value = sent_, .more = received_});
+              .subject = &session, .value = sent(), .more = received()});
 }
 
 void Processor::block_on_external(FibrilRecord& fibril, FibrilState state) {

@@ -13,17 +13,15 @@
 // resume.cc, flush.cc, termination_pass.cc, sandbox_accounting.cc, tracing.cc, processor_faults.cc.
 #pragma once
 
-#include <array>
 #include <atomic>
 #include <cstdint>
-#include <deque>
 #include <memory>
 #include <new>
 #include <vector>
 
 #include "kernel/vm/raise.h"
 #include "runtime/channels/channel.h"
-#include "runtime/channels/processor_message.h"
+#include "runtime/channels/processor_queues.h"
 #include "runtime/concurrency/event_count.h"
 #include "runtime/concurrency/mailbox.h"
 #include "runtime/concurrency/pool.h"
@@ -47,7 +45,6 @@ class NucleusPeer;
 struct Flow;
 struct Trouble;
 
-inline constexpr std::size_t processors_max = 64;
 inline constexpr std::uint64_t poll_budget_ns = 500'000;   // of an iteration, for each kind of what has to be heard before the fibrils run
 #ifdef M31_TORMENT
 inline constexpr std::int64_t slice_fuel = 1;
@@ -172,9 +169,9 @@ class Processor final : public ChannelHome {
   // ---- other processors
   bool is_at_rest(SessionState& session, bool collect_first);
   void answer_probe(Processor& from, SessionState& session, const ProcessorMessage& question);
-  void post(Processor& to, ProcessorMessage message);
-  std::uint64_t sent() const { return sent_; }
-  std::uint64_t received() const { return received_; }
+  void post(Processor& to, const ProcessorMessage& message) { queues_.send(to.queues_, message); }
+  std::uint64_t sent() const { return queues_.sent(); }
+  std::uint64_t received() const { return queues_.received(); }
 
  private:
   friend class Scheduler;
@@ -215,7 +212,6 @@ class Processor final : public ChannelHome {
   void on_message(const ProcessorMessage& message);
   void fire(FibrilRecord& fibril);
   void raise_in(FibrilRecord& fibril, vm::Slot boxed);
-  void post_held_back();
   void tell_withdrawn(Waiter& waiter);
   void answer_steal_request(Processor& to);
   void take_in(FibrilRecord& fibril, SessionState& session, bool calls_again);
@@ -227,7 +223,6 @@ class Processor final : public ChannelHome {
   void dispose(Channel& channel);
   void wind_up(Channel& channel);
   void go_on_winding_up(Channel& channel);
-  ProcessorQueue* road_from(std::uint16_t index);
 
   Scheduler& scheduler_;
   const WorkerKind worker_kind_;
@@ -251,7 +246,6 @@ class Processor final : public ChannelHome {
   std::uint64_t next_channel_ = 1;
   std::uint64_t now_ns_ = 0;
   bool skipped_batch_ = false;                   // in the last iteration
-  std::uint64_t sent_ = 0, received_ = 0;
   bool slice_used_up_ = false;                   // in this iteration, by some fibril
   std::uint32_t cpu_bound_ = 0;                  // movable fibrils in the queue that used up a slice
   std::uint32_t detached_ = 0;                   // fibrils that run without it
@@ -264,11 +258,7 @@ class Processor final : public ChannelHome {
   bool steal_pending_ = false;                   // an `ask` is under way
   std::uint16_t next_victim_ = 0;
   std::atomic<bool> surplus_{false};
-
-  std::array<std::atomic<ProcessorQueue*>, processors_max> roads_in_{};   // made by the sender, owned here
-  std::array<std::unique_ptr<std::deque<ProcessorMessage>>, processors_max> held_back_;   // when a queue was full
-  bool holds_back_ = false;
-  std::uint16_t next_road_ = 0;
+  alignas(64) ProcessorQueues queues_{index_, wakeup_};   // other processors read its first cache line
 };
 
 }  // namespace m31::runtime

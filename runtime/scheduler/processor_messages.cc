@@ -1,34 +1,10 @@
-// What other processors say, and saying something to them. Messages between two processors arrive in the order
-// they were posted; when a queue is full they wait on the sender's side, in order.
-#include "kernel/base/ensure.h"
+// What a processor does with the messages of others.
 #include "runtime/liveness/quiescence.h"
 #include "runtime/scheduler/processor.h"
 #include "runtime/scheduler/scheduler.h"
 #include "runtime/scheduler/session_state.h"
 
 namespace m31::runtime {
-
-ProcessorQueue* Processor::road_from(std::uint16_t sender) {
-  ProcessorQueue* road = roads_in_[sender].load(std::memory_order_acquire);
-  if (road) return road;
-  road = new ProcessorQueue;  // only `sender` makes this one
-  roads_in_[sender].store(road, std::memory_order_release);
-  return road;
-}
-
-void Processor::post(Processor& to, ProcessorMessage message) {
-  ENSURE(&to != this, index_);
-  message.from = index_;
-  const bool counts = is_work(message.kind);
-  if (counts) ++sent_;
-  auto& held = held_back_[to.index_];
-  if ((held && !held->empty()) || !to.road_from(index_)->push(message)) {
-    if (!held) held = std::make_unique<std::deque<ProcessorMessage>>();
-    held->push_back(message);
-    holds_back_ = true;
-  }
-  to.wake();
-}
 
 void Processor::tell_withdrawn(Waiter& waiter) {
   if (waiter.processor == index_)
@@ -37,39 +13,18 @@ void Processor::tell_withdrawn(Waiter& waiter) {
     post(scheduler_.processor(waiter.processor), {.kind = MessageKind::withdrawn, .subject = &waiter});
 }
 
-void Processor::post_held_back() {
-  holds_back_ = false;
-  for (std::uint16_t i = 0; i < scheduler_.processor_count(); ++i) {
-    auto& held = held_back_[i];
-    if (!held) continue;
-    Processor& to = scheduler_.processor(i);
-    while (!held->empty() && to.road_from(index_)->push(held->front())) held->pop_front();
-    if (!held->empty()) holds_back_ = true;
-    to.wake();
-  }
-}
-
 bool Processor::receive_messages() {
-  if (holds_back_) post_held_back();
+  if (queues_.has_overflow()) queues_.flush_overflow();
   TimeBudget budget(now_ns_, poll_budget_ns);
-  const std::uint16_t count = scheduler_.processor_count();
-  bool any = false;
-  for (std::uint16_t n = 0; n < count; ++n) {
-    if (next_road_ >= count) next_road_ = 0;
-    ProcessorQueue* road = roads_in_[next_road_++].load(std::memory_order_acquire);
-    ProcessorMessage message;
-    while (road && road->pop(message)) {
-      any = true;
-      on_message(message);
-      if (budget.is_over()) return true;  // the next iteration begins with the next queue
-    }
-  }
+  const bool any = queues_.receive(scheduler_.processor_count(), [&](const ProcessorMessage& message) {
+    on_message(message);
+    return !budget.is_over();
+  });
   if (any) now_ns_ = monotonic_ns();
   return any;
 }
 
 void Processor::on_message(const ProcessorMessage& message) {
-  if (is_work(message.kind)) ++received_;
   Processor& from = scheduler_.processor(message.from);
   auto* channel = static_cast<Channel*>(message.subject);
   auto* waiter = static_cast<Waiter*>(message.subject);
