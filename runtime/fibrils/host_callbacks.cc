@@ -10,6 +10,7 @@
 #include "runtime/fibrils/new_fibril.h"
 #include "runtime/sandbox/tape.h"
 #include "runtime/scheduler/processor.h"
+#include "runtime/scheduler/sandbox_accounting.h"
 #include "runtime/scheduler/scheduler.h"
 #include "runtime/scheduler/session_state.h"
 
@@ -61,7 +62,7 @@ FibrilRecord* FibrilHost::start_callback(FibrilRecord& caller, Callback& callbac
   FibrilRecord& fibril = *processor_.make_record(child.born(), session, cell, child_id(caller.id, caller.spawned++));
   fibril.instance = callback.instance();
   fibril.parent = caller.id;
-  if (callback.sandbox()) processor_.put_in(fibril, *callback.sandbox());
+  if (callback.sandbox()) SandboxAccounting(fibril).enter(*callback.sandbox());
   if (last) {
     caller.sandbox->charge(Resource::fibrils, 1, last);
     fibril.extra().caller_sandbox = hold(*caller.sandbox);

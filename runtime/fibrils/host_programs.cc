@@ -10,6 +10,7 @@
 #include "runtime/node/node.h"
 #include "runtime/sandbox/sandbox.h"
 #include "runtime/scheduler/processor.h"
+#include "runtime/scheduler/sandbox_accounting.h"
 #include "runtime/scheduler/session_state.h"
 
 namespace m31::runtime {
@@ -37,7 +38,7 @@ std::shared_ptr<Sandbox> FibrilHost::sandbox_for_program(HostCall& call) {
   if (!fibril.sandbox) return nullptr;
   if (fibril.sandbox->least(Resource::memory) != INT64_MAX) {
     vm::collect(vm::heap_of(call.fibril));
-    processor_.charge_memory(fibril);
+    SandboxAccounting(fibril).charge_memory();
   }
   return hold(*fibril.sandbox);
 }

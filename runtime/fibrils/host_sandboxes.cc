@@ -9,6 +9,7 @@
 #include "runtime/sandbox/sandbox.h"
 #include "runtime/sandbox/tape.h"
 #include "runtime/scheduler/processor.h"
+#include "runtime/scheduler/sandbox_accounting.h"
 #include "runtime/scheduler/scheduler.h"
 #include "runtime/scheduler/session_state.h"
 
@@ -253,7 +254,7 @@ HostStatus FibrilHost::after_queueing(HostCall& call) {
   FibrilRecord& fibril = record_of(call.fibril);
   if (!fibril.sandbox || !fibril.sandbox->exceeded(Resource::memory)) [[likely]] return HostStatus::done;
   vm::collect(vm::heap_of(call.fibril));
-  processor_.charge_memory(fibril);
+  SandboxAccounting(fibril).charge_memory();
   return fibril.sandbox->exceeded(Resource::memory) ? end_offender(call, fibril.sandbox->memory_message()) : HostStatus::done;
 }
 

@@ -7,6 +7,7 @@
 #include "runtime/inspect/tracing.h"
 #include "runtime/sandbox/sandbox.h"
 #include "runtime/scheduler/processor.h"
+#include "runtime/scheduler/sandbox_accounting.h"
 #include "runtime/scheduler/scheduler.h"
 #include "runtime/scheduler/session_state.h"
 
@@ -24,7 +25,7 @@ namespace {
 #ifdef M31_TORMENT
 constexpr std::uint32_t spawn_capacity = 1;
 #else
-constexpr std::uint32_t spawn_capacity = 64;   // messages before a sender to its parent or child has to wait
+constexpr std::uint32_t spawn_capacity = 64;  // messages before a sender to its parent or child has to wait
 #endif
 
 }  // namespace
@@ -52,11 +53,14 @@ HostStatus FibrilHost::spawn(HostCall& call, const code::FnCode* code) {
     if (const Sandbox* over = sandbox->over()) return call.raise(over->end_kind(), over->end_message());
   }
   HostStatus asked = HostStatus::done;
-  if (parent.sandbox && ask_to_spawn(call, parent.sandbox, (code ? code : code_of(call.args[0]))->instance->name, asked)) return asked;
+  if (parent.sandbox &&
+      ask_to_spawn(call, parent.sandbox, (code ? code : code_of(call.args[0]))->instance->name, asked))
+    return asked;
   if (sandbox)
     if (const Sandbox* refusing = sandbox->try_charge(Resource::fibrils, 1)) {
       // Who is outside of the sandbox that is full may catch it; who is inside is the offender.
-      if (!parent.sandbox || !parent.sandbox->is_inside(*refusing)) return call.raise("LimitExceeded", refusing->describe(Resource::fibrils));
+      if (!parent.sandbox || !parent.sandbox->is_inside(*refusing))
+        return call.raise("LimitExceeded", refusing->describe(Resource::fibrils));
       return end_offender(call, refusing->describe(Resource::fibrils));
     }
 
@@ -65,8 +69,8 @@ HostStatus FibrilHost::spawn(HostCall& call, const code::FnCode* code) {
     session.fibrils.fetch_sub(1, std::memory_order_relaxed);
     if (sandbox) sandbox->refund(Resource::fibrils, 1);
     // Not for the fibril alone, and not to be caught: its whole cell ends.
-    const std::string message = "the limit of " + std::to_string(session.fibrils_max) + " fibrils (--fibrils) was reached: fibril " +
-                                name_of(parent) + " cannot spawn another";
+    const std::string message = "the limit of " + std::to_string(session.fibrils_max) +
+                                " fibrils (--fibrils) was reached: fibril " + name_of(parent) + " cannot spawn another";
     processor_.report_trouble(session, {"LimitExceeded", message});
     return call.raise("LimitExceeded", message);
   }
@@ -76,8 +80,8 @@ HostStatus FibrilHost::spawn(HostCall& call, const code::FnCode* code) {
   Unborn child(session, sandbox);
   child.vm = vm::make_fibril(code, {});
   {
-    std::optional<DetachedSection> detached;     // while large values are copied
-    if (vm::used_bytes(call.fibril) > large_heap_bytes) detached.emplace(parent, false);   // perhaps there are none
+    std::optional<DetachedSection> detached;  // while large values are copied
+    if (vm::used_bytes(call.fibril) > large_heap_bytes) detached.emplace(parent, false);  // perhaps there are none
     std::uint32_t at = 0;
     for (std::uint32_t i = closure || is_boxed ? 1 : 0; i < call.arg_count; ++i, ++at)
       give_argument(*child.vm, at, call.args[i], call.types[i]->is_ref);
@@ -86,9 +90,10 @@ HostStatus FibrilHost::spawn(HostCall& call, const code::FnCode* code) {
   }
   Channel* const in = processor_.make_channel(spawn_capacity, code->instance->in && code->instance->in->is_ref);
   Channel* const out = processor_.make_channel(spawn_capacity, code->instance->out && code->instance->out->is_ref);
-  const vm::Slot ends = pair_of_handles(vm::heap_of(call.fibril), *in, *out);   // the last that may lack memory
+  const vm::Slot ends = pair_of_handles(vm::heap_of(call.fibril), *in, *out);  // the last that may lack memory
 
-  FibrilRecord& fibril = *processor_.make_record(child.born(), session, parent.cell, child_id(parent.id, parent.spawned++));
+  FibrilRecord& fibril =
+      *processor_.make_record(child.born(), session, parent.cell, child_id(parent.id, parent.spawned++));
   fibril.instance = code->instance;
   fibril.is_unwatched = call.result_unused;
   if (processor_.scheduler().long_running_functions().contains(code->instance)) {
@@ -96,9 +101,10 @@ HostStatus FibrilHost::spawn(HostCall& call, const code::FnCode* code) {
     fibril.long_steps = FibrilRecord::long_steps_expected;
   }
   fibril.parent = parent.id;
-  if (parent.extra_) [[unlikely]] hand_down_tracing(parent, fibril);
+  if (parent.extra_) [[unlikely]]
+    hand_down_tracing(parent, fibril);
   if (sandbox) {
-    processor_.put_in(fibril, *sandbox);
+    SandboxAccounting(fibril).enter(*sandbox);
     if (std::string track = track_in(sandbox, &parent); !track.empty()) fibril.extra().track = std::move(track);
   }
   processor_.begin_log(fibril);

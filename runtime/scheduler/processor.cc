@@ -12,6 +12,7 @@
 #include "runtime/inspect/tracing.h"
 #include "runtime/offload/nucleus_peer.h"
 #include "runtime/sandbox/sandbox.h"
+#include "runtime/scheduler/sandbox_accounting.h"
 #include "runtime/scheduler/scheduler.h"
 #include "runtime/scheduler/session_state.h"
 
@@ -296,6 +297,14 @@ void Processor::run_one(FibrilRecord& fibril) {
   }
 }
 
+vm::RunStatus Processor::run_sandboxed(FibrilRecord& fibril) {
+  SandboxAccounting accounting(fibril);
+  if (!accounting.begin_slice()) return vm::run(*fibril.vm, host_, 1);   // its last slice runs nothing
+  const vm::RunStatus status = run_slice(fibril, slice_fuel);
+  accounting.end_slice(status, scheduler_);
+  return status;
+}
+
 vm::RunStatus Processor::run_slice(FibrilRecord& fibril, std::int64_t fuel) {
   if (fibril.extra_ && fibril.extra_->profile && fuel == slice_fuel) [[unlikely]] return run_profiled(fibril);
   this_driver_thread.slice_end_ns = 0;
@@ -462,7 +471,7 @@ void Processor::destroy(FibrilRecord& fibril) {
     answer(fibril, pack(heap, vm::make_error(heap, "Killed", "the function in the sandbox's place was ended"), true), true, true);
   }
   vm::destroy(fibril.vm);                        // drops every end it held
-  leave_sandbox(fibril);
+  SandboxAccounting(fibril).leave();
   if (fibril.out) fibril.out->sender_end.drop();
   if (fibril.in) fibril.in->receiver_end.drop();
   release(fibril);
@@ -498,7 +507,7 @@ void Processor::terminate(FibrilRecord& fibril) {
 void Processor::forget_root(FibrilRecord& fibril) {
   ENSURE(fibril.is_root && fibril.state == FibrilState::ending, fibril.id);
   fibril.part->session->fibrils.fetch_sub(1, std::memory_order_acq_rel);
-  leave_sandbox(fibril);
+  SandboxAccounting(fibril).leave();
   release(fibril);
   records_.destroy(&fibril);
 }

@@ -126,11 +126,9 @@ class Processor final : public ChannelHome {
   // Both begin a pass (termination_pass.h) that ends in some iteration to come.
   void kill_before(SessionState& session, std::uint32_t generation);
   void kill_in(Sandbox& sandbox);                // that is over
-  void begin_in(FibrilRecord& root, Sandbox& sandbox);   // a cell in a sandbox: one whose fibrils are used up ends it
   // Ends it with an error of that kind, which it cannot catch and who waits for it gets; what it has not flushed is lost.
   void end(FibrilRecord& fibril, std::string_view kind, std::string_view message);
   void set_paused(FibrilRecord& fibril, bool paused);
-  void put_in(FibrilRecord& fibril, Sandbox& sandbox);   // REQUIRES: charged with one fibril already
   SessionPart& part_of(SessionState& session);
   FibrilRecord* first_of(SessionState& session) { return part_of(session).first; }   // then through `next`
   void block_on_external(FibrilRecord& fibril, FibrilState state);   // counts it as waiting for the world
@@ -186,9 +184,6 @@ class Processor final : public ChannelHome {
   void run_batch();
   void run_one(FibrilRecord& fibril);
   vm::RunStatus run_sandboxed(FibrilRecord& fibril);
-  void charge_memory(FibrilRecord& fibril);
-  void forgive_memory(FibrilRecord& fibril);
-  void leave_sandbox(FibrilRecord& fibril);
   vm::RunStatus run_slice(FibrilRecord& fibril, std::int64_t fuel);
   vm::RunStatus run_profiled(FibrilRecord& fibril);
   vm::RunStatus run_elsewhere(FibrilRecord& fibril, vm::Host& host, std::int64_t fuel);

@@ -1,6 +1,7 @@
 // Session::eval, step by step: check the text → generate code → a root fibril with the globals it reads → drive
 // this session's processor until the root has ended → stop what it left behind (a program) or let it be (a
 // prompt) → tell value or error. Globals live on in the root fibril that last touched them.
+#include "runtime/scheduler/sandbox_accounting.h"
 #include "runtime/session.h"
 
 #include <algorithm>
@@ -484,7 +485,7 @@ void SessionImplementation::run_root(vm::Fibril* vm, const core::FnInstance* ins
   FibrilRecord* root = state_.home->make_record(vm, state_, cell, child_id(state_.incarnation_low, cell->generation));
   root->is_root = true;
   root->instance = instance;
-  if (sandbox) state_.home->begin_in(*root, *sandbox);
+  if (sandbox) SandboxAccounting(*root).enter_as_root(*sandbox);
   state_.root = root;
   state_.root_state = SessionState::Root::running;
   state_.home->make_runnable(*root);
