@@ -36,7 +36,7 @@ class LoopStats {
   std::uint64_t iteration_began_ns_ = 0, slice_began_ns_ = 0;
   Iteration iteration_, longest_;
   std::string slice_name_, iteration_name_,
-      longest_name_;  // of the slice; of the longest in this iteration; of that in the longest turn
+      longest_name_;  // of the slice; of the longest in this iteration; of that in the longest one
   std::uint64_t iterations_ = 0, long_iterations_ = 0;
 };
 

@@ -70,7 +70,7 @@ void Processor::run_once() {
   if (!timers_.empty()) run_timers();
   if (!termination_passes_.empty()) [[unlikely]] continue_terminating();
   if (stats_) [[unlikely]] stats_->begin_slices();
-  // One thing alone may have lasted: then others are heard before the fibrils have their slices, but only once.
+  // One thing alone may have lasted: then it polls again before the fibrils run, but only once.
   skipped_batch_ = !skipped_batch_ && now_ns_ - began_ns > long_polling_ns;
   if (!skipped_batch_) run_batch();
   if (stats_) [[unlikely]] stats_->end_iteration();

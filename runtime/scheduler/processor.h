@@ -1,16 +1,15 @@
-// Processor: one strand of real time: a run queue, the fibrils on it, the channels that have their home
-// here, timers, and queues to the other processors of the node. Nothing mutable is shared between two.
+// Processor: a scheduling context, as Go's P (scheduler.md): a run queue, the fibrils on it, the channels that have
+// their home here, timers, and queues to the other processors. Nothing mutable is shared between two.
 //
 // A processor is driven by one thread at a time: a session's by the thread in Session::eval (so that
 // `1 + 2` starts none), a worker by its own. All member functions are for that thread, but for `mailbox`,
 // `wake` and what says otherwise.
 //
-//   drive:  tasks and messages → timers → a batch of fibrils → again; nothing left → idle
-//   idle:   look around for a moment, ask others for work, else sleep until woken or a timer is due
+//   run_once:  posted tasks → messages → timers → a batch of fibrils
+//   idle:      spin for a moment and try to steal work, then sleep until woken or a timer is due
 //
-// Code by theme: processor.cc (driving, life and death of fibrils), processor_channels.cc (what channels'
-// steps mean here), processor_messages.cc (what others say), work_stealing.cc (sharing work),
-// resume.cc, flush.cc, termination_pass.cc, sandbox_accounting.cc, tracing.cc, processor_faults.cc.
+// Code by theme: processor.cc (the loop, the life cycle of fibrils), processor_channels.cc, processor_messages.cc,
+// work_stealing.cc, preemption.cc, select_colocation.cc, resume.cc, termination_pass.cc.
 #pragma once
 
 #include <atomic>
@@ -45,15 +44,15 @@ class NucleusPeer;
 struct Flow;
 struct Trouble;
 
-inline constexpr std::uint64_t poll_budget_ns = 500'000;   // of an iteration, for each kind of what has to be heard before the fibrils run
+inline constexpr std::uint64_t poll_budget_ns = 500'000;   // in one iteration: for tasks, for messages, for timers
 #ifdef M31_TORMENT
 inline constexpr std::int64_t slice_fuel = 1;
 #else
 inline constexpr std::int64_t slice_fuel = 50'000;   // some 100 µs: the unit of fairness, of sharing and of Ctrl-C
 #endif
 
-// Whose fibrils a processor runs. A session's keeps to its own; workers ask others for fibrils. Those of the long-running workers have the fibrils that
-// were apart for long, and run one of them at a time, so that there are never many such slices at once.
+// Whose fibrils a processor runs. A session's keeps to its own; workers steal. Long-running workers have the fibrils
+// that were preempted, and run one of them at a time, so that there are never many such slices at once.
 enum class WorkerKind : std::uint8_t { session, general, long_running };
 
 class Processor final : public ChannelHome {
@@ -64,8 +63,8 @@ class Processor final : public ChannelHome {
   // ---- any thread
   Mailbox& mailbox() { return mailbox_; }
   void wake() noexcept { wakeup_.wake(); }
-  // Ends the rest that is or begins, so that whoever drives looks around; from a signal handler too.
   void deliver(Mailbox::Task task);              // an answer of a driver; late in torment builds
+  // Ends the idle() that is under way or about to begin; from a signal handler too.
   void interrupt() noexcept {
     interrupted_.store(true, std::memory_order_seq_cst);
     wakeup_.wake();
@@ -250,7 +249,7 @@ class Processor final : public ChannelHome {
   FibrilRecord* leaving_ = nullptr;              // has just blocked in a call that it will do elsewhere
   Processor* leaving_for_ = nullptr;
   std::atomic<std::uint64_t> next_timer_ns_{0};  // when its driver left it; 0: none
-  bool steal_pending_ = false;                   // an `ask` is under way
+  bool steal_pending_ = false;                   // a steal request is under way
   std::uint16_t next_victim_ = 0;
   std::atomic<bool> surplus_{false};
   alignas(64) ProcessorQueues queues_{index_, wakeup_};   // other processors read its first cache line
