@@ -20,6 +20,17 @@ MAY_INCLUDE = {
     "jupyter": {"kernel", "store", "runtime", "jupyter"},
 }
 
+# The folders of runtime/ (runtime/README.md): a file includes only its own folder and those before it.
+RUNTIME_ORDER = ["concurrency", "io", "parse", "jail", "plugins", "sandbox", "drivers", "offload", "channels", "fibrils",
+                 "fault_injection", "liveness", "scheduler", "node", "inspect", "session"]
+# But for these sources, never headers: a processor calls them, and they call it back. An entry that nothing needs must go.
+SOURCES_MAY_ALSO_INCLUDE = {
+    "fibrils": {"scheduler", "node", "inspect"},
+    "fault_injection": {"scheduler"},
+    "liveness": {"scheduler", "inspect"},
+    "scheduler": {"inspect"},
+}
+
 # Third-party header (regex) -> files that may include it (regex). None of them but json_fwd.hpp is for headers of ours.
 HOMES = [
     (r"lmdb\.h", r"store/[a-z_]+\.cc"),
@@ -53,11 +64,30 @@ SYSTEM = re.compile(
     r"spawn|strings|syslog|termios|ucontext|unistd|wchar|wctype)\.h|(sys|linux|netinet|arpa|sanitizer)/[a-z0-9_]+\.h")
 
 
+def runtime_folder(path):
+    """Gives "io" of runtime/io/a.h; "" of runtime/session.h, which comes before all; None outside of runtime/."""
+    parts = path.split("/")
+    return None if parts[0] != "runtime" else parts[1] if len(parts) > 2 else ""
+
+
+def runtime_complaints(path, text):
+    """What is against the order of the folders of runtime/."""
+    own, order = runtime_folder(path), ["", *RUNTIME_ORDER]
+    if own is None:
+        return []
+    if own not in RUNTIME_ORDER and path != "runtime/session.h":
+        return ["is in no folder of RUNTIME_ORDER"]
+    later = set(order[order.index(own) + 1:])
+    if path.endswith(".cc"):
+        later -= SOURCES_MAY_ALSO_INCLUDE.get(own, set())
+    return [f'"{name}" comes after runtime/{own} in RUNTIME_ORDER' for _, name in INCLUDE.findall(text) if runtime_folder(name) in later]
+
+
 def complaints(path, text):
     """What is wrong with the includes of one C++ file."""
     folder = path.split("/")[0]
     is_header = path.endswith(".h")
-    wrong = []
+    wrong = runtime_complaints(path, text)
     if is_header and "#pragma once" not in text:
         wrong.append("no #pragma once")
     if is_header and not text.lstrip().startswith(("//", "/*")):
@@ -103,6 +133,11 @@ class IncludeTable(unittest.TestCase):
                      and any(re.fullmatch(header, name) for _, name in INCLUDE.findall(text))]
             self.assertLessEqual(len(users), 1, f"{header}: {users}")
 
+    def test_every_exception_to_the_order_is_needed(self):
+        used = {(runtime_folder(path), runtime_folder(name)) for path, text in sources() for _, name in INCLUDE.findall(text)}
+        allowed = {(own, other) for own, others in SOURCES_MAY_ALSO_INCLUDE.items() for other in others}
+        self.assertEqual(allowed - used, set())
+
     def test_the_rules_can_fail(self):
         heading = "// What it is.\n#pragma once\n"
         for path, text, said in [
@@ -112,6 +147,11 @@ class IncludeTable(unittest.TestCase):
             ("kernel/a.cc", '#include "a.h"\n', "no path"),
             ("kernel/a.cc", "#include <thread>\n", "kernel has no"),
             ("kernel/a.cc", "#include <lmdb.h>\n", "lives in"),
+            ("runtime/fibrils/a.h", heading + '#include "runtime/scheduler/processor.h"\n', "comes after"),
+            ("runtime/channels/a.cc", '#include "runtime/scheduler/processor.h"\n', "comes after"),
+            ("runtime/scheduler/a.cc", '#include "runtime/node/node.h"\n', "comes after"),
+            ("runtime/session.h", heading + '#include "runtime/io/io_thread.h"\n', "comes after"),
+            ("runtime/a.cc", "", "no folder"),
             ("shell/a.cc", "#include <zmq/zmq.hpp>\n", "no row"),
             ("shell/a.cc", "#include <uv.h>\n", "no row"),
             ("shell/a.h", heading + "#include <iostream>\n", "too heavy"),
