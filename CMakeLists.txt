@@ -75,7 +75,7 @@ if(SANITIZE)
   add_link_options(-fsanitize=${SANITIZE})
 endif()
 
-# Mostly static, at a fixed address: this halves the start of a one-liner (docs/architecture.md).
+# Mostly static, at a fixed address: this halves the start of a one-liner.
 set(M31_STATIC OFF)
 if(CMAKE_BUILD_TYPE STREQUAL "Release" AND NOT SANITIZE)
   set(M31_STATIC ON)
