@@ -1,5 +1,5 @@
 // MessageQueue: what is buffered in a channel, first in, first out. There may be a million channels with nothing or one value in them, and one
-// with a million values: so the first costs no memory of its own, some thousands lie in a queue, and more in pieces, which are never
+// with a million values: so the first costs no memory of its own, some thousands lie in a ring, and more in pieces, which are never
 // copied and are given back as they empty.
 #pragma once
 

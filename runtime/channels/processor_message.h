@@ -1,47 +1,31 @@
 // ProcessorMessage: what processors of one node say to each other through queues. Whatever a message points to
 // belongs to its receiver from then on (a waiter that is lent comes back as `settled`).
-//
-//   operate        subject Waiter: do its send or receive at a channel that you are the home of
-//   settled        subject Waiter: its outcome is in
-//   withdraw       subject Waiter: its fibril is to die; settle it if it waits, and say withdrawn in any case
-//   withdrawn      subject Waiter: the withdrawal was seen; whatever has been settled is on its way
-//   dropped        subject Channel, number 1 sender / 0 receiver: a handle elsewhere is gone
-//   unwatched      subject Channel: one looks at it no more
-//   exit_message   subject Channel, value message, number 1 an error / 0 a result: from a fibril that has ended; more
-//   SessionState*: it waits for this move_channel   subject Channel, number of a processor, more FibrilRecord*: move it
-//   there, a select waits for it channel_moved  subject Channel, more FibrilRecord*: here it is steal_request  give me
-//   work fibril         subject FibrilRecord, value SessionState*: run this one; number 1: it came to do its host call
-//   again here steal_refused  the answer to steal_request when there is none to give say            subject
-//   SessionState, value Event*: what the face is to hear stop           subject SessionState, number: end its fibrils
-//   of generations before that probe          subject SessionState, number, value 1: collect first: is it at rest with
-//   you? (quiescence.h) at_rest        subject SessionState, number as asked, value sent, more received: it is busy
-//   subject SessionState, number: it is not trouble        subject SessionState, value Trouble*: the session as a whole
-//   has failed
 #pragma once
 
 #include <cstdint>
 
 namespace m31::runtime {
 
+// In brackets: the subject, then the object.
 enum class MessageKind : std::uint8_t {
-  operate,
-  settled,
-  withdraw,
-  withdrawn,
-  dropped,
-  unwatched,
-  exit_message,
-  move_channel,
-  channel_moved,
-  steal_request,
-  fibril,
-  steal_refused,
-  say,
-  stop,
-  probe,
-  at_rest,
-  busy,
-  trouble,
+  operate,        // (Waiter) do its send or receive at a channel that you are the home of
+  settled,        // (Waiter) its outcome is in
+  withdraw,       // (Waiter) its fibril is to die: settle it if it waits, and say `withdrawn` in any case
+  withdrawn,      // (Waiter) the withdrawal was seen; whatever has been settled is on its way
+  dropped,        // (Channel) a handle elsewhere is gone; number 1: a sender, 0: a receiver
+  unwatched,      // (Channel) a watcher is gone
+  exit_message,   // (Channel, SessionState that waits or null) in `value`; number: 1 for an error + 2 for a reference
+  move_channel,   // (Channel, FibrilRecord) to the processor `number`, where a select waits for it
+  channel_moved,  // (Channel, FibrilRecord) here it is
+  steal_request,  // give me work
+  fibril,         // (FibrilRecord, SessionState) run it; number 1: it came to do its host call again here
+  steal_refused,  // there is no work to give
+  say,            // (SessionState, Event) for the session's face
+  stop,           // (SessionState) end its fibrils of generations before `number`
+  probe,          // (SessionState) is it at rest with you (quiescence.h)? number: the wave; value 1: collect first
+  at_rest,        // (SessionState) it is; number as asked; value: messages sent; `received`
+  busy,           // (SessionState) it is not; likewise
+  trouble,        // (SessionState, Trouble) the session as a whole has failed
 };
 
 // Does it carry work, so that a session is not at rest while it is under way?
@@ -77,7 +61,10 @@ struct ProcessorMessage {
   std::uint32_t number = 0;
   void* subject = nullptr;
   std::uint64_t value = 0;
-  std::uint64_t more = 0;
+  union {
+    void* object = nullptr;
+    std::uint64_t received;  // of at_rest and busy
+  };
 };
 
 }  // namespace m31::runtime

@@ -1,5 +1,4 @@
-// SpscQueue: a bounded single-producer single-consumer queue with exactly one thread that
-// pushes and one that pops. After Lamport's single-producer queue, with each side remembering what it
+// SpscQueue: a bounded single-producer single-consumer queue, after Lamport's, with each side remembering what it
 // last saw of the other, so that a push or pop touches the other's cache line only when it must.
 //
 // Never blocks: push says false when full, and the sender keeps the message back for its next iteration.

@@ -38,7 +38,7 @@ void Quiescence::answer(Processor& home, SessionState& session, const ProcessorM
   if (message.number != number_ || waiting_ == 0) return;
   all_at_rest_ = all_at_rest_ && message.kind == MessageKind::at_rest;
   sent_ += message.value;
-  received_ += message.more;
+  received_ += message.received;
   if (--waiting_ == 0) end_wave(home, session);
 }
 

@@ -261,7 +261,7 @@ std::string Sandbox::used_of(Resource resource) const {
   const std::int64_t most = limits_[index(resource)];
   if (most == no_limit) return {};
   const Limit& limit = limits_by_resource[index(resource)];
-  const std::string all = shown(limit.unit, most) + std::string(limit.words);
+  std::string all = shown(limit.unit, most) + std::string(limit.words);
   if (resource == Resource::wall) return all;  // goes by itself
   return shown(limit.unit, used_[index(resource)].load(std::memory_order_relaxed)) + " of " + all;
 }

@@ -329,7 +329,7 @@ bool Processor::is_at_rest(SessionState& session, bool collect_first) {
 void Processor::answer_probe(Processor& from, SessionState& session, const ProcessorMessage& question) {
   const bool rests = is_at_rest(session, question.value == 1);
   post(from, {.kind = rests ? MessageKind::at_rest : MessageKind::busy, .number = question.number,
-              .subject = &session, .value = sent(), .more = received()});
+              .subject = &session, .value = sent(), .received = received()});
 }
 
 void Processor::block_on_external(FibrilRecord& fibril, FibrilState state) {

@@ -204,7 +204,7 @@ void Processor::deliver_exit_message(Channel& channel, std::uint64_t message, bo
   if (channel.home() != this)
     return post(scheduler_.home_of(channel),
                 {.kind = MessageKind::exit_message, .number = is_error + 2u * is_reference, .subject = &channel, .value = message,
-                 .more = reinterpret_cast<std::uint64_t>(waits)});
+                 .object = waits});
   if (!channel.has_receivers() || channel.is_failed()) {
     discard_packed(message, is_reference);
   } else if (Waiter* receiver = channel.next_receiver()) {

@@ -61,28 +61,28 @@ void Processor::on_message(const ProcessorMessage& message) {
       break;
     case MessageKind::exit_message:
       deliver_exit_message(*channel, message.value, message.number & 1, message.number & 2,
-                           reinterpret_cast<SessionState*>(message.more));
+                           static_cast<SessionState*>(message.object));
       break;
     case MessageKind::move_channel:
       if (moved_on(*channel)) break;
       move_channel(*channel, scheduler_.processor(static_cast<std::uint16_t>(message.number)),
-                   *reinterpret_cast<FibrilRecord*>(message.more));
+                   *static_cast<FibrilRecord*>(message.object));
       break;
     case MessageKind::channel_moved:
-      channel_colocated(*reinterpret_cast<FibrilRecord*>(message.more));
+      channel_colocated(*static_cast<FibrilRecord*>(message.object));
       break;
     case MessageKind::steal_request:
       answer_steal_request(from);
       break;
     case MessageKind::fibril:
-      take_in(*static_cast<FibrilRecord*>(message.subject), *reinterpret_cast<SessionState*>(message.value),
+      take_in(*static_cast<FibrilRecord*>(message.subject), *static_cast<SessionState*>(message.object),
               message.number);
       break;
     case MessageKind::steal_refused:
       steal_pending_ = false;
       break;
     case MessageKind::say: {
-      std::unique_ptr<Event> event(reinterpret_cast<Event*>(message.value));
+      std::unique_ptr<Event> event(static_cast<Event*>(message.object));
       session->emit(std::move(*event));
       session->messages_in_flight.fetch_sub(1, std::memory_order_relaxed);
       break;
@@ -98,7 +98,7 @@ void Processor::on_message(const ProcessorMessage& message) {
       session->quiescence.answer(*this, *session, message);
       break;
     case MessageKind::trouble: {
-      std::unique_ptr<Trouble> trouble(reinterpret_cast<Trouble*>(message.value));
+      std::unique_ptr<Trouble> trouble(static_cast<Trouble*>(message.object));
       report_trouble(*session, std::move(*trouble));
       session->messages_in_flight.fetch_sub(1, std::memory_order_relaxed);
       break;

@@ -14,10 +14,8 @@ bool Processor::colocate_channel(FibrilRecord& fibril, Channel& channel) {
     return true;
   }
   fibril.state = FibrilState::colocating;
-  post(scheduler_.home_of(channel), {.kind = MessageKind::move_channel,
-                                     .number = index_,
-                                     .subject = &channel,
-                                     .more = reinterpret_cast<std::uint64_t>(&fibril)});
+  post(scheduler_.home_of(channel),
+       {.kind = MessageKind::move_channel, .number = index_, .subject = &channel, .object = &fibril});
   return true;
 }
 
@@ -31,7 +29,7 @@ void Processor::move_channel(Channel& channel, Processor& to, FibrilRecord& fibr
     resume_again(follower);
   }
   channel.move_to(&to);
-  post(to, {.kind = MessageKind::channel_moved, .subject = &channel, .more = reinterpret_cast<std::uint64_t>(&fibril)});
+  post(to, {.kind = MessageKind::channel_moved, .subject = &channel, .object = &fibril});
 }
 
 void Processor::channel_colocated(FibrilRecord& fibril) {

@@ -116,7 +116,7 @@ void Processor::report_trouble(SessionState& session, Trouble trouble) {
   if (session.home != this) {
     session.messages_in_flight.fetch_add(1, std::memory_order_relaxed);
     post(*session.home, {.kind = MessageKind::trouble, .subject = &session,
-                         .value = reinterpret_cast<std::uint64_t>(new Trouble(std::move(trouble)))});
+                         .object = new Trouble(std::move(trouble))});
     return;
   }
   if (!session.next_trouble) session.next_trouble = std::make_unique<Trouble>(std::move(trouble));
@@ -128,7 +128,7 @@ void Processor::say(const FibrilRecord& fibril, Event event) {
   if (session.home == this) return session.emit(std::move(event));
   session.messages_in_flight.fetch_add(1, std::memory_order_relaxed);
   post(*session.home, {.kind = MessageKind::say, .subject = &session,
-                       .value = reinterpret_cast<std::uint64_t>(new Event(std::move(event)))});
+                       .object = new Event(std::move(event))});
 }
 
 }  // namespace m31::runtime

@@ -68,10 +68,7 @@ void Processor::send_away(FibrilRecord& fibril, Processor& to, bool calls_again)
   release(fibril);
   fibril.part = nullptr;
   fibril.state = FibrilState::runnable;
-  post(to, {.kind = MessageKind::fibril,
-            .number = calls_again,
-            .subject = &fibril,
-            .value = reinterpret_cast<std::uint64_t>(session)});
+  post(to, {.kind = MessageKind::fibril, .number = calls_again, .subject = &fibril, .object = session});
 }
 
 void Processor::take_in(FibrilRecord& fibril, SessionState& session, bool calls_again) {
