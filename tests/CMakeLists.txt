@@ -72,8 +72,11 @@ foreach(area architecture cli demo fuzz jupyter lang docs store tty)
     m31_test_settings(${test_name} ${area} 600)
   endforeach()
 endforeach()
+if(TEST architecture/lint_test) # grows with every file that is added
+  set_tests_properties(architecture/lint_test PROPERTIES TIMEOUT 1800)
+endif()
 
-# Torment: the same programs with every leg of every fibril in another process, and with fibrils that are killed at random
+# Torment: the same programs with every slice of every fibril in another process, and with fibrils that are killed at random
 # suspensions and restarted while the answers of drivers come late and in another order. Counts stay exact.
 if(TORMENT)
   foreach(script lang/programs_test demo/figure2_test)

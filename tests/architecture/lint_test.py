@@ -48,7 +48,8 @@ class Lint(unittest.TestCase):
         paths = [path for path in self.files if wanted(path)]
         with concurrent.futures.ThreadPoolExecutor(os.cpu_count()) as pool:
             said = pool.map(lambda path: run(*command, path, *after), paths)
-            self.assertEqual("".join(said), "")
+            if complaints := "".join(said):
+                self.fail(complaints)
 
     def test_clang_format(self):
         self.check(lambda path: path.endswith((".cc", ".h")),

@@ -94,16 +94,23 @@ def paste_is_one_cell(t):
 
 
 def progress_of_a_long_flow(t):
-    with tempfile.NamedTemporaryFile('w') as file:
-        file.write(('x' * 1023 + '\n') * 3072)
+    with tempfile.NamedTemporaryFile('w') as file, tempfile.NamedTemporaryFile('w') as enough:
+        file.write(('x' * 3071 + '\n') * 3072)
         file.flush()
-        t.line(f'n = 0; for l in files("{file.name}"): n += 1; sys.sleep(1ms)')
+        # The flow is slow until the bar was seen to move, however late this test gets to look.
+        t.line(f'fn pause(): (sys.sleep(5ms); host.size("{enough.name}") == 0)')
+        t.wait(')\nm31>')
+        t.line(f'n = 0; slow = True; path = "{file.name}"')
+        t.wait('"\nm31>')
+        t.line('for l in files(path): n += 1; slow = slow and pause()')
         seen = []                                      # how far, in tenths of MB
-        end = time.time() + 20 * SLOW
-        while 'sys.sleep(1ms)\nm31>' not in t.screen():   # it is erased, and the prompt where it was
-            found = re.search(r' \d+ %  (\d)\.(\d) of 3\.1 MB, ', t.screen())
+        end = time.time() + 40 * SLOW
+        while 'and pause()\nm31>' not in t.screen():   # it is erased, and the prompt where it was
+            found = re.search(r' \d+ %  (\d)\.(\d) of 9\.4 MB, ', t.screen())
             if found and (not seen or seen[-1] != int(found.group(1) + found.group(2))):
                 seen.append(int(found.group(1) + found.group(2)))
+            if len(seen) >= 2:
+                enough.truncate(1)
             if time.time() > end:
                 raise AssertionError(f'no end:\n{t.screen()}')
         if len(seen) < 2 or seen != sorted(seen):
@@ -115,7 +122,7 @@ def progress_of_a_long_flow(t):
         # Quick work shows none, and neither does a pipe.
         t.line(f'files("{file.name}") | count')
         t.wait('3072\nm31>')
-        code = f'for l in files("{file.name}"): sys.sleep(1ms)'
+        code = f'for l in files("{file.name}") | take(100): sys.sleep(10ms)'
         done = subprocess.run([f'{BUILD}/m31sh', '-c', code], stdout=subprocess.PIPE, stderr=subprocess.PIPE, check=True)
         if done.stdout or done.stderr:
             raise AssertionError(f'in a pipe: {done}')
