@@ -91,6 +91,7 @@ TEST_CASE("what others add while a history is cut is kept") {
   constexpr int writers = 3, added = 200;
   write_entries(path, 2 * History::entries_before_trim);
   std::vector<std::thread> others;
+  others.reserve(writers);
   for (int writer = 0; writer < writers; ++writer)
     others.emplace_back([&path, writer] {
       History history(path);
@@ -99,7 +100,7 @@ TEST_CASE("what others add while a history is cut is kept") {
   for (std::thread& other : others) other.join();
   const History history(path);
   CHECK(std::ranges::count_if(history.entries(), [](const std::string& each) { return each.contains(" adds "); }) ==
-        writers * added);
+        std::ptrdiff_t{writers} * added);
 }
 
 TEST_CASE("on a full disk a history loses nothing") {
