@@ -14,6 +14,7 @@ namespace {
 using Kind = RegexStep::Kind;
 using Steps = std::vector<RegexStep>;
 
+// Reading recurses so deep. What is no part of the recursion is not inlined into it: with a sanitizer the frames would overflow the stack.
 constexpr int depth_max = 1000;
 constexpr std::size_t steps_max = 1 << 18, classes_max = 256;
 
@@ -105,7 +106,7 @@ class PatternReader {
     return all;
   }
   // `*`, `+`, `?`, `{2,3}`, each with a `?` behind it or not.
-  Part repeated(Part part) {
+  [[gnu::noinline]] Part repeated(Part part) {
     int least = 0, most = -1;
     if (takes("+"))
       least = 1;
@@ -170,16 +171,16 @@ class PatternReader {
     if (left_[0] == '.') return one(std::string(take(1)));
     return character(take(character_size(left_)));
   }
-  static Part edge(Kind kind) { return {{{kind}}, true}; }
+  [[gnu::noinline]] static Part edge(Kind kind) { return {{{kind}}, true}; }
 
   // `(?i)`: they hold until the group around ends.
-  bool takes_flags() {
+  [[gnu::noinline]] bool takes_flags() {
     const std::size_t end = left_.find_first_not_of("imsU-", 2);
     if (!left_.starts_with("(?") || end == left_.npos || left_[end] != ')') return false;
     set_flags(take(end + 1));
     return true;
   }
-  void set_flags(std::string_view text) {
+  [[gnu::noinline]] void set_flags(std::string_view text) {
     bool on = true;
     for (const char c : text) {
       if (c == '-') on = false;
@@ -229,13 +230,13 @@ class PatternReader {
   }
 
   // The first of `text`, as it is.
-  Part character(std::string_view text) {
+  [[gnu::noinline]] Part character(std::string_view text) {
     const Decoded first = decode(text.data(), text.data() + text.size());
     if (flags_.folds_case) return one(re2::RE2::QuoteMeta({text.data(), first.size}));
     return {{{Kind::character, static_cast<std::int32_t>(first.cp)}}, false};
   }
 
-  Part one(const std::string& text) {
+  [[gnu::noinline]] Part one(const std::string& text) {
     const std::string pattern =
         std::string("(?") + (flags_.folds_case ? "i" : "") + (flags_.dot_is_all ? "s" : "") + ":" + text + ")";
     auto [at, is_new] = classes_.try_emplace(pattern, static_cast<std::int32_t>(program_.classes.size()));
