@@ -213,7 +213,14 @@ m31_library(m31_store SOURCES ${store_sources} LINK m31_kernel ${LMDB_WITH_OWN_L
 
 m31_sources(runtime_sources RECURSE IN runtime EXCLUDE "/runtime/plugins/" "/runtime/parse/" "/runtime/jail/" "_main\\.cc$")
 m31_batches(runtime_sources runtime)
-m31_library(m31_runtime SOURCES ${runtime_sources}
+file(GLOB_RECURSE build_id_files CONFIGURE_DEPENDS RELATIVE ${CMAKE_SOURCE_DIR}
+     kernel/* share/m31/* runtime/wire/* runtime/offload/* runtime/constellation/* runtime/drivers/write_buffer* agent/*)
+list(FILTER build_id_files INCLUDE REGEX "/[a-z0-9_]+\\.(cc|h|def|inc|m31)$")
+set(build_id_cc ${CMAKE_BINARY_DIR}/generated/build_id.cc)
+add_custom_command(OUTPUT ${build_id_cc} DEPENDS ${build_id_files} WORKING_DIRECTORY ${CMAKE_SOURCE_DIR} VERBATIM
+                   COMMAND ${CMAKE_COMMAND} -DVERSION=${PROJECT_VERSION} "-DFILES=${build_id_files}" -DOUTPUT=${build_id_cc}
+                           -P runtime/wire/build_id.cmake)
+m31_library(m31_runtime SOURCES ${runtime_sources} ${build_id_cc} runtime/parse/confine.cc
             LINK m31_store m31_kernel ${BOOST_CONTEXT_ARCHIVE} Threads::Threads ${CMAKE_DL_LIBS})
 target_compile_options(m31_runtime PRIVATE -Wno-maybe-uninitialized) # g++ 12 misreads the moves of std::expected
 
@@ -223,6 +230,11 @@ m31_library(m31_shell SOURCES ${shell_sources} LINK m31_runtime)
 m31_sources(shell_main IN shell)
 list(FILTER shell_main INCLUDE REGEX "main\\.cc$")
 m31_executable(m31sh SOURCES ${shell_main} LINK m31_shell)
+
+# The node agent. It needs nothing but libc, for `m31sh --connect ssh:HOST` copies it.
+m31_sources(agent_sources IN agent)
+m31_batches(agent_sources agent agent/main.cc)
+m31_executable(m31d SOURCES ${agent_sources} LINK m31_runtime)
 
 # The Jupyter kernel: the same session behind the protocol's messages.
 m31_sources(jupyter_sources RECURSE IN jupyter EXCLUDE "/main\\.cc$")
@@ -262,7 +274,7 @@ if(http_sources)
     target_link_options(m31_http PRIVATE -static-libstdc++ -static-libgcc)
   endif()
 endif()
-foreach(part m31-parse m31-jail m31_http)
+foreach(part m31d m31-parse m31-jail m31_http)
   foreach(face m31sh m31-kernel)
     if(TARGET ${part} AND TARGET ${face})
       add_dependencies(${face} ${part})
@@ -271,7 +283,7 @@ foreach(part m31-parse m31-jail m31_http)
 endforeach()
 
 include(GNUInstallDirs)
-foreach(face m31sh m31-kernel)
+foreach(face m31sh m31-kernel m31d)
   if(TARGET ${face})
     install(TARGETS ${face} DESTINATION ${CMAKE_INSTALL_BINDIR})
   endif()

@@ -14,7 +14,6 @@
 #include "jupyter/questions.h"
 #include "jupyter/wire.h"
 #include "runtime/drivers/driver.h"
-#include "runtime/offload/nucleus.h"
 #include "runtime/session.h"
 
 namespace {
@@ -24,7 +23,8 @@ using namespace m31;
 constexpr const char* usage =
     "usage: m31-kernel --install [--user | --prefix DIR]   makes the kernel `m31` known to Jupyter (for you alone; below DIR)\n"
     "       m31-kernel -f FILE                             serves the connection that FILE describes: Jupyter does this\n"
-    "       m31-kernel --version | --help\n";
+    "       m31-kernel --version | --help\n"
+    "It computes on the agents that $M31_CONNECT names, as `m31sh --connect` does.\n";
 constexpr std::size_t text_bytes_default = std::size_t{2} << 20;
 
 std::string this_executable() {
@@ -69,6 +69,7 @@ int serve(const std::string& connection_file) {
   jupyter::Kernel kernel(**wire, publisher, questions, comms);
 
   runtime::NodeOptions node_options;
+  if (const auto chosen = runtime::choose_agents({}, {}, node_options); !chosen) return wrong(chosen.error());
   node_options.make_driver = [&](std::string_view name, runtime::Node&) -> std::unique_ptr<runtime::Driver> {
     if (name == "stdin") return questions.make_driver();
     if (name == "comm") return comms.make_driver();
@@ -80,6 +81,7 @@ int serve(const std::string& connection_file) {
   // The stream `stdin` of a notebook is empty: whoever wants a line asks for it.
   session_options.stdin_fd = ::open("/dev/null", O_RDONLY | O_CLOEXEC);
   const auto node = runtime::make_node(node_options);
+  for (const std::string& problem : runtime::await_agents(*node).problems) std::fprintf(stderr, "m31-kernel: warning: %s\n", problem.c_str());
   const auto session = runtime::Session::make(node, session_options);
   return kernel.run(*session);
 }

@@ -26,7 +26,12 @@ namespace m31::runtime {
 class Driver;
 class Node;
 
+// Which turns run on agents: those that gain from it; all of spawned fibrils; those of the cell itself, too.
+enum class Place : std::uint8_t { automatic, agents, away };
+
 struct NodeOptions {
+  std::string connect;                // addresses of agents, with commas between them (docs/constellation.md); "": none
+  Place place = Place::automatic;
   unsigned processors = 0;            // 0: one per core
   std::string store_directory;        // "" : $XDG_DATA_HOME/m31/store
   std::string parse_helper;           // path of m31-parse; "": beside the executable
@@ -35,13 +40,21 @@ struct NodeOptions {
   std::size_t memory_bytes_max = 0;   // of the process; 0: what the machine has left
   std::uint32_t http_silence_ms = 30'000;   // a server that sends nothing for so long is given up
   std::size_t http_body_bytes_max = std::size_t{256} << 20;
-  std::vector<std::string> trace;     // "store", "fibril", "turns": lines to stderr
+  std::vector<std::string> trace;     // "store", "fibril", "turns", "nodes": lines to stderr
   // Makes the driver of a name, in place of the node's own where it gives one. For tests.
   std::function<std::unique_ptr<Driver>(std::string_view name, Node& node)> make_driver;
 };
 
 // Starts nothing by itself: threads, store and plugins come when first needed.
 std::shared_ptr<Node> make_node(NodeOptions options);
+
+// Sets `connect` and `place` from what a person wrote; where that is empty, from $M31_CONNECT and $M31_PLACE. Else says what is wrong.
+std::expected<void, std::string> choose_agents(std::string connect, std::string place, NodeOptions& options);
+struct Connected {
+  std::vector<std::string> problems;  // a sentence for each agent that is not ready; they are dialled on
+  bool has_agents = false;
+};
+Connected await_agents(Node& node);   // until each was tried once
 
 struct Event {
   enum class Kind {

@@ -7,7 +7,6 @@
 #include <optional>
 #include <unistd.h>
 
-#include "runtime/offload/nucleus.h"
 #include "runtime/session.h"
 #include "shell/face.h"
 #include "shell/late_events.h"
@@ -67,6 +66,13 @@ int exit_code(Outcome outcome) {
   return 1;
 }
 
+// One that answers is enough to begin with.
+bool reach_agents(m31::runtime::Node& node) {
+  const m31::runtime::Connected connected = m31::runtime::await_agents(node);
+  for (const std::string& problem : connected.problems) std::fprintf(stderr, "m31sh: %s%s\n", connected.has_agents ? "warning: " : "", problem.c_str());
+  return connected.has_agents;
+}
+
 int run(Options options) {
   const bool wants_prompt = options.input == Options::Input::prompt && ::isatty(0) == 1;
   if (options.input == Options::Input::prompt && !wants_prompt && !options.interactive)
@@ -82,6 +88,10 @@ int run(Options options) {
   node_options.trace = options.trace;
   if (options.fibrils_max > 0) node_options.fibrils_max = options.fibrils_max;
   node_options.memory_bytes_max = options.memory_bytes_max;
+  if (const auto chosen = m31::runtime::choose_agents(options.connect, options.place, node_options); !chosen) {
+    std::fprintf(stderr, "m31sh: %s\n", chosen.error().c_str());
+    return 2;
+  }
   m31::runtime::SessionOptions session_options;
   session_options.arguments = options.arguments;
   session_options.interactive = !program || options.interactive;
@@ -95,6 +105,7 @@ int run(Options options) {
   m31::shell::LateEvents late;
   if (session_options.interactive) session_options.lost_errors = [&late](m31::runtime::Event event) { late.post(std::move(event)); };
   const auto node = m31::runtime::make_node(node_options);
+  if (!node_options.connect.empty() && !reach_agents(*node)) return 1;
   const auto session = m31::runtime::Session::make(node, session_options);
 
   if (program && !options.dump.empty()) {
@@ -140,6 +151,5 @@ int main(int argc, char** argv) {
     std::fputs(options.error().text.c_str(), options.error().exit_code == 0 ? stdout : stderr);
     return m31::shell::close_stdout(options.error().exit_code);
   }
-  if (options->input == Options::Input::nucleus) return m31::runtime::nucleus_main(options->nucleus_fd);
   return run(std::move(*options));
 }

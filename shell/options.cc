@@ -17,6 +17,7 @@ constexpr const char* examples =
     "  m31sh -c '1..=10 | map(x => x * x) | sum'\n"
     "  m31sh script.m31 A B    a script; sys.args() gives A and B\n"
     "  m31sh -                 a program from standard input\n"
+    "  m31sh --connect ssh:big,ssh:old script.m31    on three machines\n"
     "Tools, each with its own --help:\n";
 
 std::vector<std::string> split_list(const std::string& text) {
@@ -27,6 +28,20 @@ std::vector<std::string> split_list(const std::string& text) {
     from = comma + 1;
   }
   return items;
+}
+
+// Spelt as nobody would, so that it can be told from what a person wrote.
+constexpr const char* connect_locally = "--connect=local,local";
+
+// `--connect` needs no value: the word behind it may be an option or the script.
+std::vector<const char*> with_default_agents(int argc, const char* const* argv) {
+  std::vector<const char*> words(argv, argv + argc);
+  for (int i = 1; i < argc; ++i) {
+    if (std::string_view(argv[i]) != "--connect") continue;
+    const std::string_view next = i + 1 < argc ? argv[i + 1] : "-";
+    if (next.starts_with('-') || (!next.contains(':') && (next.ends_with(".m31") || next.contains('/')))) words[i] = connect_locally;
+  }
+  return words;
 }
 
 }  // namespace
@@ -47,18 +62,21 @@ std::expected<Options, Usage> parse_options(int argc, const char* const* argv) {
   app.add_option("--dump", options.dump, "print a stage instead of running: tokens ast types bytecode")
       ->type_name("STAGE")
       ->check(CLI::IsMember({"tokens", "ast", "types", "bytecode"}));
-  app.add_option("--trace", trace, "trace to standard error: store,fibril,turns")->type_name("LIST");
+  app.add_option("--trace", trace, "trace to standard error: store,fibril,turns,nodes")->type_name("LIST");
   app.add_option("--processors", options.processors, "worker threads (default: one per core)")
       ->type_name("N")->check(CLI::Range(1U, 256U));
   app.add_option("--fibrils", options.fibrils_max, "how many fibrils may live (default 100000)")
       ->type_name("N")->check(CLI::PositiveNumber);
   app.add_option("--memory", options.memory_bytes_max, "how much memory to take at most, as in 4GB (default: what the machine has left)")
       ->type_name("SIZE")->transform(CLI::AsSizeValue(false))->check(CLI::PositiveNumber);
-  auto* nucleus = app.add_option("--nucleus", options.nucleus_fd)->group("");
+  app.add_option("--connect", options.connect, "compute on agents, too: ssh:HOST,m31://HOST/KEY,.. (default: this machine's)")
+      ->type_name("[AGENTS]")->join(',');
+  app.add_option("--place", options.place, "what runs on agents: auto (what gains), agents (all that is spawned), away (all)")
+      ->type_name("RULE");
   // Everything from the first word that is no option on belongs to the script.
   app.prefix_command();
   try {
-    app.parse(argc, argv);
+    app.parse(argc, with_default_agents(argc, argv).data());
   } catch (const CLI::CallForHelp&) {
     return std::unexpected(Usage{app.help(), 0});
   } catch (const CLI::CallForVersion&) {
@@ -67,6 +85,7 @@ std::expected<Options, Usage> parse_options(int argc, const char* const* argv) {
     return std::unexpected(Usage{std::string("m31sh: ") + error.what() + "\ntry: m31sh --help\n", 2});
   }
   std::vector<std::string> rest = app.remaining();
+  std::ranges::replace(rest, std::string(connect_locally), std::string("--connect"));   // the script's own
   if (!rest.empty() && rest[0] == "--") {
     rest.erase(rest.begin());
   } else if (!rest.empty() && rest[0].size() > 1 && rest[0][0] == '-') {
@@ -79,9 +98,7 @@ std::expected<Options, Usage> parse_options(int argc, const char* const* argv) {
   if (json) options.form = Form::json;
   if (m31) options.form = Form::m31;
   options.trace = split_list(trace);
-  if (nucleus->count() > 0) {
-    options.input = Options::Input::nucleus;
-  } else if (code->count() > 0) {
+  if (code->count() > 0) {
     options.input = Options::Input::code;
     options.arguments = rest;
   } else if (!rest.empty()) {

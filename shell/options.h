@@ -10,7 +10,7 @@ namespace m31::shell {
 enum class Form { automatic, tsv, csv, json, m31 };   // how the last value is printed
 
 struct Options {
-  enum class Input { prompt, code, file, standard_input, nucleus } input = Input::prompt;
+  enum class Input { prompt, code, file, standard_input } input = Input::prompt;
   std::string code;                             // of -c
   std::string file;                             // script
   std::vector<std::string> arguments;           // behind the script or --
@@ -21,7 +21,7 @@ struct Options {
   unsigned processors = 0;
   std::size_t fibrils_max = 0;                  // 0: the default
   std::size_t memory_bytes_max = 0;             // likewise
-  int nucleus_fd = -1;
+  std::string connect, place;                   // as they were written
 };
 
 struct Usage {

@@ -97,7 +97,7 @@ endif()
 # Every header compiles alone: one translation unit that holds nothing but the header, twice.
 file(GLOB_RECURSE headers CONFIGURE_DEPENDS
      ${CMAKE_SOURCE_DIR}/kernel/*.h ${CMAKE_SOURCE_DIR}/store/*.h ${CMAKE_SOURCE_DIR}/runtime/*.h
-     ${CMAKE_SOURCE_DIR}/shell/*.h ${CMAKE_SOURCE_DIR}/jupyter/*.h)
+     ${CMAKE_SOURCE_DIR}/shell/*.h ${CMAKE_SOURCE_DIR}/jupyter/*.h ${CMAKE_SOURCE_DIR}/agent/*.h)
 set(alone_sources)
 foreach(header ${headers})
   file(RELATIVE_PATH relative ${CMAKE_SOURCE_DIR} ${header})

@@ -19,6 +19,7 @@ constexpr std::size_t reserve_bytes = std::size_t{8} << 20, small_bytes_max = st
 std::atomic<bool (*)(std::size_t)> may_take_now{nullptr};
 std::atomic<std::size_t> taken_since_asked{0};
 std::atomic<void*> reserve{nullptr};
+std::atomic<std::size_t> failures{0};
 
 bool use_reserve() {
   void* const memory = reserve.exchange(nullptr);
@@ -29,11 +30,11 @@ bool use_reserve() {
 void ask_for(std::size_t bytes) {
   if (taken_since_asked.fetch_add(bytes, std::memory_order_relaxed) + bytes < asked_every_bytes) return;
   taken_since_asked.store(0, std::memory_order_relaxed);
-  if (bool (*may_take)(std::size_t) = may_take_now.load(std::memory_order_relaxed); may_take && !may_take(bytes)) throw std::bad_alloc();
+  if (bool (*may_take)(std::size_t) = may_take_now.load(std::memory_order_relaxed); may_take && !may_take(bytes)) fail_to_allocate();
 }
 
 void* or_throw(void* memory) {
-  if (!memory) throw std::bad_alloc();
+  if (!memory) fail_to_allocate();
   return memory;
 }
 
@@ -50,7 +51,7 @@ void* take_memory(std::size_t bytes) {
 void* take_huge_pages(std::size_t bytes) {
   // To whole pages, or the rest would come in small ones.
   const std::size_t whole = (bytes + huge_page_bytes - 1) & ~(huge_page_bytes - 1);
-  if (whole < bytes) throw std::bad_alloc();
+  if (whole < bytes) fail_to_allocate();
   ask_for(whole);
   void* const memory = or_throw(std::aligned_alloc(huge_page_bytes, whole));
   ::madvise(memory, whole, MADV_HUGEPAGE);
@@ -72,6 +73,13 @@ void* take_zeroed_memory(std::size_t bytes) {
 
 void ask_before_memory(bool (*may_take)(std::size_t bytes)) { may_take_now.store(may_take, std::memory_order_relaxed); }
 
+void fail_to_allocate() {
+  failures.fetch_add(1, std::memory_order_relaxed);
+  throw std::bad_alloc();
+}
+
+std::size_t allocation_failures() { return failures.load(std::memory_order_relaxed); }
+
 void keep_memory_reserve() {
   if (reserve.load(std::memory_order_relaxed)) return;
   void* const memory = ::mmap(nullptr, reserve_bytes, PROT_READ | PROT_WRITE, MAP_PRIVATE | MAP_ANONYMOUS | MAP_NORESERVE, -1, 0);
@@ -79,7 +87,7 @@ void keep_memory_reserve() {
   void* none = nullptr;
   if (!reserve.compare_exchange_strong(none, memory)) ::munmap(memory, reserve_bytes);
   std::set_new_handler([] {
-    if (!use_reserve()) throw std::bad_alloc();
+    if (!use_reserve()) fail_to_allocate();
   });
 }
 

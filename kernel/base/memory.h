@@ -23,5 +23,8 @@ void* take_zeroed_memory(std::size_t bytes);
 void ask_before_memory(bool (*may_take)(std::size_t bytes));
 // Sets the reserve aside, if it is not there: at the beginning, and after it was used.
 void keep_memory_reserve();
+[[noreturn]] void fail_to_allocate();   // throws std::bad_alloc, and counts it
+// How often there was no more so far, in this process; with those of `new` once the reserve was set aside.
+std::size_t allocation_failures();
 
 }  // namespace m31

@@ -33,7 +33,7 @@ std::byte* take_slab(std::size_t bytes) {
   if (bytes >= likely_from_bytes) call_for_slabs();
   if (bytes < slab_bytes_max) {
     auto* slab = static_cast<std::byte*>(std::aligned_alloc(64, bytes));
-    if (!slab) throw std::bad_alloc();
+    if (!slab) fail_to_allocate();
     return slab;
   }
   std::lock_guard lock(ready.mutex);

@@ -61,7 +61,7 @@ std::shared_ptr<const syntax::Tree> as_help(const std::shared_ptr<const syntax::
 
 }  // namespace
 
-Checked Program::Implementation::check(syntax::SourcePtr source, const Environment& environment) {
+Checked Program::Implementation::check(syntax::SourcePtr source, const Environment& environment, std::vector<UserModule> given) {
   syntax::Parsed parsed = syntax::parse(source);
   bool wrong = !parsed.ok() || std::any_of(parsed.diagnostics.begin(), parsed.diagnostics.end(), [](const syntax::Diagnostic& each) {
     return each.severity == syntax::Severity::error;
@@ -69,7 +69,7 @@ Checked Program::Implementation::check(syntax::SourcePtr source, const Environme
   Checked checked;
   if (wrong) syntax::add_hidden_errors(source, parsed.diagnostics);
   if (!wrong && environment.at_prompt) parsed.tree = as_help(parsed.tree);
-  if (!wrong) checked = check_tree(parsed.tree, source, environment);
+  if (!wrong) checked = check_tree(parsed.tree, source, environment, std::move(given));
   checked.diagnostics.insert(checked.diagnostics.begin(), parsed.diagnostics.begin(), parsed.diagnostics.end());
   return checked;
 }
@@ -127,8 +127,8 @@ Checked Program::Implementation::check_tree(std::shared_ptr<const syntax::Tree> 
       // Variables end with the check.
       for (auto& [name, global] : globals)
         global.type = checker.vars.is_open(global.type) ? checker.vars.runtime(global.type) : checker.vars.zonk(global.type);
-      cells.push_back({tree, environment.capabilities, checker.spaces_before_cell(), changes.modules, environment.functions, environment.stream_value,
-                       environment.cell_id});
+      last_cell = {source, environment, changes.modules};
+      last_cell.environment.spaces = checker.spaces_before_cell();
     }
     keep(checker);
   }

@@ -87,13 +87,10 @@ class Program {
   // Parses and checks `source` as the next cell. Commits its definitions only if it is right.
   Checked check(syntax::SourcePtr source, const Environment& environment);
 
-  // Code shipping. The code that `instance` and all it calls need, as compact AST of the user's own definitions by
-  // fingerprint (the library is known to every node), plus environment types, so that
-  // another Program makes the same instance from it with its own checker.
-  std::string bundle(const core::FnInstance& instance) const;
-  // The reverse: checks the bundle's code and gives the instance; a message when it is malformed,
-  // ill-typed or gives another identity. Nothing of the session's names changes.
-  std::expected<const core::FnInstance*, std::string> admit(std::string_view bundle);
+  // Code shipping. Another Program that imports every cell that was right, in order, has the same instances.
+  std::string export_last_cell() const;             // REQUIRES: there was one
+  // Checks it as the next cell, and gives its instance; a message when it is malformed or ill-typed.
+  std::expected<const core::FnInstance*, std::string> import_cell(std::string_view exported);
 
   // Names for completion and nearest-name advice; types for :type.
   std::vector<std::string> names() const;

@@ -17,7 +17,7 @@ namespace m31::types {
 struct UserModule {                        // as it was loaded
   std::string name;
   std::shared_ptr<const syntax::Tree> tree;
-  syntax::SourcePtr source;                // null: it came with a bundle
+  syntax::SourcePtr source;
 };
 
 struct ModuleChanges {                     // what the imports of a cell bring
@@ -27,13 +27,9 @@ struct ModuleChanges {                     // what the imports of a cell bring
 };
 
 struct Cell {                              // as it was given: what another node needs to make the same code
-  std::shared_ptr<const syntax::Tree> tree;
-  std::vector<std::string> capabilities;
-  std::vector<SpaceShape> spaces;          // known before it
+  syntax::SourcePtr source;
+  Environment environment;                 // with the spaces that were known before it
   std::vector<UserModule> modules;         // loaded for it
-  std::vector<std::pair<std::string, const Type*>> functions;   // of the sandbox around it
-  StreamValue stream_value;
-  std::string id;
 };
 
 struct Program::Implementation {
@@ -51,17 +47,16 @@ struct Program::Implementation {
   std::vector<UsedInstance> used;          // by the cells that were right, each once
   std::set<std::string> used_keys;
   std::set<std::tuple<syntax::SourcePtr, std::uint32_t, std::string>> warned;   // place and message
-  std::vector<Cell> cells;                 // those that were right, in order
+  Cell last_cell;                          // that was right
   std::vector<std::shared_ptr<const syntax::Tree>> trees;
   std::deque<std::string> symbols;
   std::deque<std::deque<FnDef>> nested;    // of past checks: contexts of templates point to them
   std::deque<std::deque<LocalFns>> local_fns;
-  std::unordered_map<std::string, std::unique_ptr<Program>> admitted;   // by the cells they were made from
 
-  Checked check(syntax::SourcePtr source, const Environment& environment);
-  // `given`: modules that came with the tree.
+  // `given`: modules that came with the cell.
+  Checked check(syntax::SourcePtr source, const Environment& environment, std::vector<UserModule> given = {});
   Checked check_tree(std::shared_ptr<const syntax::Tree> tree, const syntax::SourcePtr& source, const Environment& environment,
-                     std::vector<UserModule> given = {});
+                     std::vector<UserModule> given);
   ModuleChanges load_modules(const syntax::Node& root, const syntax::SourcePtr& source, ModuleLoader& loader);
   void keep(Checker& checker);
   void remember(std::vector<UsedInstance> more);

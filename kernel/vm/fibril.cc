@@ -6,6 +6,7 @@
 #include <algorithm>
 #include <cstdlib>
 #include <new>
+#include <utility>
 
 #include "kernel/base/memory.h"
 #include "kernel/code/call_site.h"
@@ -59,7 +60,7 @@ Fibril* make_fibril(const code::FnCode* code, const Limits& limits) {
   fibril->base = fibril->stack + frame_header_slots;
   fibril->base[-2] = fibril->base[-1] = 0;
   std::fill_n(fibril->base, code->parameter_count + code->capture_count, 0);
-  fibril->result_type = code->instance->result;
+  fibril->result_type = code->instance ? code->instance->result : nullptr;
   return fibril;
 }
 
@@ -129,6 +130,31 @@ bool set_stack_max(Fibril& fibril, std::size_t bytes, std::string_view message) 
 }
 
 bool is_killed(const Fibril& fibril) { return fibril.killed; }
+bool is_over_memory(const Fibril& fibril) { return fibril.over_memory; }
+
+RunStatus status_of(const Fibril& fibril) {
+  switch (fibril.state) {
+    case State::runnable: break;
+    case State::blocked: return RunStatus::blocked;
+    case State::done: return RunStatus::done;
+    case State::trapped: return RunStatus::trapped;
+  }
+  return RunStatus::yielded;
+}
+
+bool can_run(const Fibril& fibril) {
+  return fibril.state == State::runnable || (fibril.state == State::blocked && fibril.completed != Completion::none);
+}
+
+bool calls_host_next(const Fibril& fibril) {
+  return fibril.state == State::runnable && code::info(static_cast<code::Op>(fibril.pc->op)).calls_host;
+}
+
+void replace(Fibril*& fibril, Fibril* restored) {
+  restored->host_data = fibril->host_data;
+  restored->result_type = fibril->result_type;
+  destroy(std::exchange(fibril, restored));
+}
 
 void set_memory_max(Fibril& fibril, std::size_t bytes, std::string_view message) {
   fibril.heap.bytes_max = bytes;

@@ -53,6 +53,10 @@ Slot get_global(Fibril& fibril, std::string_view symbol);   // 0 when absent
 const types::Type* global_type(Fibril& fibril, std::string_view symbol);   // of the value it has; null when absent
 
 bool is_killed(const Fibril& fibril);
+bool is_over_memory(const Fibril& fibril);       // of set_memory_max
+RunStatus status_of(const Fibril& fibril);       // that its last run gave; of a new one: yielded
+bool can_run(const Fibril& fibril);              // it has not ended, and waits for nothing
+bool calls_host_next(const Fibril& fibril);      // its next instruction does
 RunStatus run(Fibril& fibril, Host& host, std::int64_t fuel);
 void interrupt(Fibril& fibril);                  // any thread: makes run yield at the next check (atomic flag)
 void kill(Fibril& fibril, std::string_view kind, std::string_view message);  // uncatchable: next run gives trapped
@@ -104,12 +108,17 @@ Slot copy_to(Heap& to, Slot value, bool is_ref);  // heap to heap, same thread; 
 Slot build(Heap& to, const types::Type* type, const data::Datum& value);
 data::Datum read(const types::Type* type, Slot value);
 
-// Serialised form of a whole suspended fibril (REQUIRES: blocked or new). Code is named by
-// instance identity + bytecode hash; `find_code` gives it on the other side, null refuses. (Also of a yielded one.)
-// Handles are written as their index in `handles` and given back from the same.
+// Serialised form of a whole fibril that does not run: new, suspended or ended. Code is named by
+// instance identity + bytecode hash; `find_code` gives it on the other side, null refuses.
+// Handles are written as their index in `handles` and given back from the same. Both ways can be cancelled (kernel/base/cancel.h).
 std::string serialise(Fibril& fibril, std::vector<HostObject*>& handles);
+// The same for another process, or why the fibril cannot go there.
+enum class Immobile : std::uint8_t { holds_stream, too_large };
+std::expected<std::string, Immobile> serialise_to_migrate(Fibril& fibril, std::vector<HostObject*>& handles, std::size_t bytes_max);
 using FindCode = const code::FnCode* (*)(void* context, std::string_view identity, std::uint64_t bytecode_hash);
 std::expected<Fibril*, std::string> restore(std::string_view bytes, FindCode find_code, void* context,
                                             const std::vector<HostObject*>& handles, const Limits& limits);
+// `restored`, a later state of `fibril`, takes its place; the earlier one is destroyed.
+void replace(Fibril*& fibril, Fibril* restored);
 
 }  // namespace m31::vm

@@ -3,6 +3,7 @@
 // bytecode hashes vouch for; boxes and globals say their types.)
 #include <algorithm>
 
+#include "kernel/base/cancel.h"
 #include "kernel/code/call_site.h"
 #include "kernel/code/opcodes.h"
 #include "kernel/code/symbols.h"
@@ -24,6 +25,7 @@ struct ReadObject {
   bool refs = false, ref_values = false;      // list; map
   std::vector<std::uint64_t> pointer_map;     // fixed
   bool wide = false;
+  std::uint32_t trace_number = 0;             // box
   std::vector<std::uint64_t> slots;           // map: hash, key, value
   std::uint64_t number = 0, word = 0;         // type, code, handle; is bytes
   std::string_view text;
@@ -78,6 +80,8 @@ class Reader {
   bool read_codes();
   bool read_object(ReadObject& o);
   bool read_frames();
+  bool read_trace();
+  bool has_ended() const { return state_ >= static_cast<std::uint64_t>(State::done); }
   bool check_state();
   bool check_references(const ReadObject& o);
   bool is_object(std::uint64_t n) { return n <= objects_.size() || fail("a reference to nothing"); }
@@ -88,6 +92,7 @@ class Reader {
   }
 
   void lay_out();
+  void write_frames(char* memory, Fibril& fibril);
   void write_object(char* memory, const ReadObject& o, Heap& heap);
   Slot reference(char* memory, std::uint64_t n) {
     return n ? reinterpret_cast<Slot>(memory + objects_[n - 1].offset) : 0;
@@ -105,6 +110,8 @@ class Reader {
   std::vector<ReadObject> objects_;
   std::vector<ReadGlobal> globals_;
   std::vector<ReadFrame> frames_;
+  std::uint64_t trace_number_ = 0;
+  std::vector<FrameInfo> trace_;
   std::size_t heap_bytes_ = 0;
 };
 
@@ -151,7 +158,8 @@ bool Reader::read_object(ReadObject& o) {
       return slots(o.slots, fields);
     }
     case SerialKind::box:
-      if (!number_below(o.number, types_.size()) || !slots(o.slots, 1) || !number_below(o.word, UINT16_MAX + 1)) return false;
+      if (!number_below(o.number, types_.size()) || !slots(o.slots, 1) || !number(n) || !number_below(o.word, UINT16_MAX + 1)) return false;
+      o.trace_number = static_cast<std::uint32_t>(n);
       if (o.word == data::kept_text) {
         const types::TypeKind held = types_[o.number]->kind;
         if (held != types::TypeKind::int_ && held != types::TypeKind::float_) return fail("the text of no number");
@@ -196,7 +204,7 @@ bool Reader::check_references(const ReadObject& o) {
 bool Reader::read_frames() {
   std::uint64_t n;
   if (!count(n)) return false;
-  if (n == 0) return fail("no frame");
+  if ((n == 0) != has_ended()) return fail(n == 0 ? "no frame" : "a frame after the end");
   for (std::uint64_t i = 0; i < n; ++i) {
     std::uint64_t code_number, pc, registers;
     if (!number_below(code_number, codes_.size())) return false;
@@ -228,6 +236,18 @@ bool Reader::read_frames() {
   return true;
 }
 
+bool Reader::read_trace() {
+  std::uint64_t n;
+  if (!number(trace_number_) || !count(n)) return false;
+  for (std::uint64_t i = 0; i < n; ++i) {
+    std::uint64_t code, pc;
+    bool is_outermost;
+    if (!number_below(code, codes_.size()) || !number_below(pc, codes_[code]->instructions.size()) || !flag(is_outermost)) return false;
+    trace_.push_back({.code = codes_[code], .pc = static_cast<std::uint32_t>(pc), .is_outermost = is_outermost});
+  }
+  return true;
+}
+
 // A blocked fibril stands at what it waits for.
 bool Reader::check_state() {
   bool blocked = state_ == static_cast<std::uint64_t>(State::blocked);
@@ -250,11 +270,13 @@ bool Reader::read() {
   std::uint64_t version, n;
   if (!number(version)) return false;
   if (version != serial_version) return fail("another version");
-  if (!number_below(state_, 2) || !number_below(completed_, 4) || !number_below(select_arm_, UINT32_MAX)) return false;
+  if (!number_below(state_, 4) || !number_below(completed_, 4) || !number_below(select_arm_, UINT32_MAX)) return false;
   if (!read_types() || !read_codes() || !count(n)) return false;
-  objects_.resize(n);
-  for (ReadObject& o : objects_)
-    if (!read_object(o)) return false;
+  objects_.reserve(n);
+  for (; n > 0; --n) {
+    if (!read_object(objects_.emplace_back())) return false;
+    cancellable_work(sizeof(ReadObject) + sizeof(Slot) * objects_.back().slots.size());
+  }
   for (const ReadObject& o : objects_)
     if (!check_references(o)) return false;
   if (!number(error_) || !is_object(error_) || !number(completion_) || !flag(completion_is_ref_)) return false;
@@ -269,7 +291,7 @@ bool Reader::read() {
     if (global.type->is_ref && !is_object(global.slot)) return false;
     globals_.push_back(global);
   }
-  if (!read_frames() || !check_state()) return false;
+  if (!read_frames() || !read_trace() || !check_state()) return false;
   return bytes_.empty() || fail("more than a fibril");
 }
 
@@ -317,7 +339,7 @@ void Reader::write_object(char* memory, const ReadObject& o, Heap& heap) {
     }
     case SerialKind::box: {
       const types::Type* type = types_[o.number];
-      header(ObjectKind::box, (type->is_ref ? flag_ref_items : 0) | (o.slots.size() > 1 ? flag_wide : 0), o.word);
+      header(ObjectKind::box, (type->is_ref ? flag_ref_items : 0) | (o.slots.size() > 1 ? flag_wide : 0), o.word, o.trace_number);
       static_cast<Box*>(at)->type_id = type->id;
       static_cast<Box*>(at)->value = slot(0, type->is_ref);
       if (o.slots.size() > 1) kept_text_slot(static_cast<Box*>(at)) = slot(1, true);
@@ -396,30 +418,8 @@ void Reader::write_object(char* memory, const ReadObject& o, Heap& heap) {
   }
 }
 
-Fibril* Reader::make(const Limits& limits) {
-  lay_out();
-  std::size_t stack_slots = frame_header_slots;
-  for (const ReadFrame& frame : frames_) stack_slots += frame.registers.size() + frame_header_slots;
-  if (stack_slots * 8 > limits.stack_bytes_max || heap_bytes_ > limits.heap_bytes_max) {
-    fail("larger than the limits allow");
-    return nullptr;
-  }
-  Fibril* fibril = make_fibril(frames_[0].code, limits);
-  Heap& heap = fibril->heap;
-  make_room(heap, heap_bytes_);
-  char* memory = heap.bump;
-  heap.bump += heap_bytes_;
-  char* limit = heap.limit;
-  for (const ReadObject& o : objects_) write_object(memory, o, heap);
-  heap.limit = std::max(limit, heap.bump);
-
-  auto more_slots = static_cast<std::uint32_t>(stack_slots + frames_.back().code->register_count);
-  if (fibril->base + more_slots > fibril->stack_end && !grow_stack(*fibril, fibril->base, more_slots)) {
-    destroy(fibril);
-    fail("larger than the limits allow");
-    return nullptr;
-  }
-  Slot* base = fibril->base;
+void Reader::write_frames(char* memory, Fibril& fibril) {
+  Slot* base = fibril.base;
   for (std::size_t i = 0; i < frames_.size(); ++i) {
     const ReadFrame& frame = frames_[i];
     bool under_way = i + 1 < frames_.size();
@@ -436,9 +436,46 @@ Fibril* Reader::make(const Limits& limits) {
       base[r] = is_ref ? reference(memory, frame.registers[r]) : frame.registers[r];
     }
   }
-  fibril->base = base;
-  fibril->code = frames_.back().code;
-  fibril->pc = fibril->code->instructions.data() + frames_.back().pc;
+  fibril.base = base;
+  fibril.code = frames_.back().code;
+  fibril.pc = fibril.code->instructions.data() + frames_.back().pc;
+}
+
+Fibril* Reader::make(const Limits& limits) {
+  const CancelScope whole(nullptr);
+  lay_out();
+  std::size_t stack_slots = frame_header_slots;
+  for (const ReadFrame& frame : frames_) stack_slots += frame.registers.size() + frame_header_slots;
+  if (stack_slots * 8 > limits.stack_bytes_max || heap_bytes_ > limits.heap_bytes_max) {
+    fail("larger than the limits allow");
+    return nullptr;
+  }
+  static const code::FnCode no_code;
+  std::unique_ptr<Fibril, void (*)(Fibril*)> fibril(make_fibril(has_ended() ? &no_code : frames_[0].code, limits), destroy);
+  fibril->code = nullptr;                     // until it has its frames
+  Heap& heap = fibril->heap;
+  make_room(heap, heap_bytes_);
+  char* memory = heap.bump;
+  heap.bump += heap_bytes_;
+  char* limit = heap.limit;
+  for (const ReadObject& o : objects_) write_object(memory, o, heap);
+  heap.limit = std::max(limit, heap.bump);
+
+  if (!has_ended()) {
+    // A frame below the innermost may need more registers than it has now.
+    std::uint32_t registers_max = 0;
+    for (const ReadFrame& frame : frames_) registers_max = std::max(registers_max, frame.code->register_count);
+    const auto more_slots = static_cast<std::uint32_t>(stack_slots + registers_max);
+    if (fibril->base + more_slots > fibril->stack_end && !grow_stack(*fibril, fibril->base, more_slots)) {
+      fail("larger than the limits allow");
+      return nullptr;
+    }
+    write_frames(memory, *fibril);
+  }
+  if (!trace_.empty()) {
+    fibril->rare_parts().trace = std::move(trace_);
+    fibril->rare->trace_number = static_cast<std::uint32_t>(trace_number_);
+  }
   fibril->error = reference(memory, error_);
   fibril->completion_is_ref = completion_is_ref_;
   fibril->completion = completion_is_ref_ ? reference(memory, completion_) : completion_;
@@ -448,7 +485,7 @@ Fibril* Reader::make(const Limits& limits) {
   for (const ReadGlobal& global : globals_)
     put_global(*fibril, code::symbol_id(global.name), global.type,
                global.type->is_ref ? reference(memory, global.slot) : global.slot);
-  return fibril;
+  return fibril.release();
 }
 
 }  // namespace

@@ -6,9 +6,10 @@
 //             n object*        values, numbered from 1; 0 is null
 //             error completion is-ref
 //             n global*        name, type number, slot
-//             n frame*         outermost first: code number, pc, n register*
+//             n frame*         outermost first: code number, pc, n register*; none once it has ended
+//             number n place*  where its last error was raised (unwind.h): code number, pc, is outermost
 //   object  = kind shared body
-//   body    = fixed:   n words* (pointer map) n slot*     box:  type number, slot, cell format, text slot if that is kept_text
+//   body    = fixed:   n words* (pointer map) n slot*     box:  type number, slot, trace number, cell format, text slot if that is kept_text
 //             closure: code number, slot*                 list: refs n slot*
 //             map:     ref keys, ref values, n (hash key value)*
 //             str:     is bytes, text                     handle: number in `handles`, word
@@ -21,7 +22,7 @@
 
 namespace m31::vm {
 
-inline constexpr std::uint64_t serial_version = 2;
+inline constexpr std::uint64_t serial_version = 3;
 enum class SerialKind : std::uint8_t { fixed, box, closure, list, map, str, handle };
 
 }  // namespace m31::vm

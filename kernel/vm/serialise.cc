@@ -1,6 +1,7 @@
 #include <algorithm>
 #include <unordered_map>
 
+#include "kernel/base/cancel.h"
 #include "kernel/code/symbols.h"
 #include "kernel/data/varint.h"
 #include "kernel/vm/cell_box.h"
@@ -14,6 +15,8 @@ namespace {
 
 using data::write_sized;
 using data::write_varint;
+
+constexpr std::size_t numbering_work = 64;   // as much as for so many bytes
 
 struct Writer {
   std::vector<HostObject*>& handles;
@@ -44,6 +47,7 @@ struct Writer {
   // A list's array and a map's entries are part of it and have no number.
   std::uint64_t reference(Slot slot) {
     if (!slot) return 0;
+    cancellable_work(numbering_work);
     auto [at, is_new] = numbers.try_emplace(object(slot), objects.size() + 1);
     if (is_new) objects.push_back(object(slot));
     return at->second;
@@ -77,6 +81,7 @@ struct Writer {
         const types::Type* type = types::by_id(static_cast<std::uint32_t>(static_cast<Box*>(o)->type_id));
         write_varint(type_number(type), to);
         write_varint(slot(static_cast<Box*>(o)->value, type->is_ref), to);
+        write_varint(o->high(), to);
         write_varint(cell_format(slot_of(o)), to);
         if (o->header & flag_wide) write_varint(reference(kept_text_slot(static_cast<Box*>(o))), to);
         break;
@@ -139,10 +144,24 @@ struct SavedFrame {
   std::uint32_t count;       // registers that are this frame's own
 };
 
-}  // namespace
+// What only the native word that made it can read counts as a stream, too.
+bool is_of_stream(Object* o) {
+  if (o->kind() == ObjectKind::array || o->kind() == ObjectKind::raw) return true;
+  return o->kind() == ObjectKind::handle && static_cast<Handle*>(o)->object->role() == static_cast<std::uint8_t>(HandleRole::stream);
+}
 
-std::string serialise(Fibril& fibril, std::vector<HostObject*>& handles) {
-  ENSURE(fibril.state == State::runnable || fibril.state == State::blocked, static_cast<std::uint64_t>(fibril.state));
+void write_trace(const Fibril& fibril, Writer& writer, std::string& to) {
+  write_varint(fibril.rare ? fibril.rare->trace_number : 0, to);
+  write_varint(fibril.rare ? fibril.rare->trace.size() : 0, to);
+  if (!fibril.rare) return;
+  for (const FrameInfo& place : fibril.rare->trace) {
+    write_varint(writer.code_number(place.code), to);
+    write_varint(place.pc, to);
+    write_varint(place.is_outermost, to);
+  }
+}
+
+std::expected<std::string, Immobile> write_fibril(Fibril& fibril, std::vector<HostObject*>& handles, bool migrates, std::size_t bytes_max) {
   Writer writer{handles, {}, {}, {}, {}, {}, {}, {}};
 
   // Roots first: they number the objects in an order that depends on the fibril alone.
@@ -180,9 +199,18 @@ std::string serialise(Fibril& fibril, std::vector<HostObject*>& handles) {
       write_varint(is_ref || is_scalar ? writer.slot(frame.base[r], is_ref) : 0, roots);
     }
   }
+  write_trace(fibril, writer, roots);
 
+  // Streams mostly stand in registers: those are found before anything large is written.
+  if (migrates && std::ranges::any_of(writer.objects, is_of_stream)) return std::unexpected(Immobile::holds_stream);
   std::string objects;
-  for (std::size_t i = 0; i < writer.objects.size(); ++i) writer.write_object(writer.objects[i], objects);
+  for (std::size_t i = 0; i < writer.objects.size(); ++i) {
+    if (migrates && is_of_stream(writer.objects[i])) return std::unexpected(Immobile::holds_stream);
+    const std::size_t before = objects.size();
+    writer.write_object(writer.objects[i], objects);
+    if (objects.size() + roots.size() > bytes_max) return std::unexpected(Immobile::too_large);
+    cancellable_work(objects.size() - before);
+  }
 
   std::string all;
   write_varint(serial_version, all);
@@ -200,6 +228,14 @@ std::string serialise(Fibril& fibril, std::vector<HostObject*>& handles) {
   all += objects;
   all += roots;
   return all;
+}
+
+}  // namespace
+
+std::string serialise(Fibril& fibril, std::vector<HostObject*>& handles) { return *write_fibril(fibril, handles, false, SIZE_MAX); }
+
+std::expected<std::string, Immobile> serialise_to_migrate(Fibril& fibril, std::vector<HostObject*>& handles, std::size_t bytes_max) {
+  return write_fibril(fibril, handles, true, bytes_max);
 }
 
 }  // namespace m31::vm

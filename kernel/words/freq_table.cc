@@ -5,6 +5,7 @@
 #include <new>
 #include <utility>
 
+#include "kernel/base/memory.h"
 #include "kernel/words/utf8.h"
 
 namespace m31::words {
@@ -52,7 +53,7 @@ uint64_t hash_long(std::string_view word) {
 // two cache lines. The word before the first slot says where the memory began.
 FreqTable::Slot* FreqTable::make_slots(size_t count) {
   auto* memory = static_cast<char*>(std::calloc(count + 2, sizeof(Slot)));
-  if (!memory) throw std::bad_alloc();
+  if (!memory) fail_to_allocate();
   const size_t past = (reinterpret_cast<uint64_t>(memory) + sizeof(void*)) % sizeof(Slot);
   char* aligned = memory + sizeof(void*) + (sizeof(Slot) - past);
   std::memcpy(aligned - sizeof(void*), &memory, sizeof memory);
@@ -143,7 +144,7 @@ const char* FreqTable::keep(std::string_view word, GrowingBytes* owner) {
     const size_t usual = blocks_.size() < 4 ? size_t{16} << 10 : size_t{256} << 10;
     const size_t size = word.size() >= usual / 4 ? word.size() : usual;  // a very long word has a block to itself
     auto* block = static_cast<char*>(std::malloc(size));
-    if (!block) throw std::bad_alloc();
+    if (!block) fail_to_allocate();
     blocks_.push_back(block);
     block_bytes_ += size;
     if (size == word.size()) return static_cast<char*>(std::memcpy(block, word.data(), word.size()));

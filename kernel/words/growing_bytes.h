@@ -10,6 +10,8 @@
 #include <string_view>
 #include <utility>
 
+#include "kernel/base/memory.h"
+
 namespace m31::words {
 
 class GrowingBytes {
@@ -70,7 +72,7 @@ class GrowingBytes {
     size_t capacity = capacity_ < 64 ? 64 : capacity_ * 2;
     if (capacity < needed) capacity = needed;
     auto* bytes = static_cast<char*>(std::realloc(bytes_, capacity));
-    if (!bytes) throw std::bad_alloc();
+    if (!bytes) fail_to_allocate();
     bytes_ = bytes;
     capacity_ = capacity;
   }

@@ -1,4 +1,5 @@
 #include "kernel/words/gunzip.h"
+#include "kernel/base/memory.h"
 
 #include <algorithm>
 #include <new>
@@ -15,7 +16,7 @@ z_stream* make_stream() {
   constexpr int gzip_alone = 16;
   if (inflateInit2(stream, gzip_alone + MAX_WBITS) == Z_OK) return stream;
   delete stream;
-  throw std::bad_alloc();
+  fail_to_allocate();
 }
 
 void drop_stream(z_stream* stream) {

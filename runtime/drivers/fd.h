@@ -1,6 +1,7 @@
 // A descriptor that is closed once.
 #pragma once
 
+#include <sys/socket.h>
 #include <unistd.h>
 
 #include <string>
@@ -32,5 +33,15 @@ class Fd {
  private:
   int fd_ = -1;
 };
+
+struct SocketPair {
+  Fd ours, theirs;
+};
+// For a child process. Neither is open when it fails.
+inline SocketPair make_socket_pair() {
+  int ends[2];
+  if (::socketpair(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0, ends) != 0) return {};
+  return {Fd(ends[0]), Fd(ends[1])};
+}
 
 }  // namespace m31::runtime

@@ -7,6 +7,7 @@
 #include <utility>
 
 #include "kernel/base/ensure.h"
+#include "kernel/vm/fibril.h"
 
 namespace m31::runtime {
 namespace {
@@ -222,6 +223,27 @@ Flush WriteBuffer::take() {
   bytes_ = 0;
   slots_.assign(slots_.size(), Slot());
   return flush;
+}
+
+void buffer_write(WriteBuffer& writes, const vm::HostCall& call, bool replaces) {
+  const std::uint32_t space = writes.space(vm::text_of(call.args[0]), call.types[1]);
+  std::string packed;
+  std::string_view key;
+  if (call.types[1]->kind == types::TypeKind::string) {
+    key = vm::text_of(call.args[1]);
+  } else {
+    data::encode(call.types[1], vm::read(call.types[1], call.args[1]), packed);
+    key = packed;
+  }
+  if (replaces) writes.replace(space, key);
+  else if (call.arg_count <= 2) writes.touch(space, key);
+  for (std::uint32_t i = 2; i + 2 < call.arg_count; i += 3) {
+    const std::uint32_t attribute = writes.attribute(space, vm::text_of(call.args[i]), call.types[i + 2]);
+    if (call.args[i + 1] == 1)
+      writes.add(space, key, attribute, static_cast<std::int64_t>(call.args[i + 2]));
+    else
+      writes.assign(space, key, attribute, vm::read(call.types[i + 2], call.args[i + 2]));
+  }
 }
 
 }  // namespace m31::runtime

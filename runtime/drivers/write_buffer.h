@@ -12,6 +12,7 @@
 #include <vector>
 
 #include "kernel/data/datum.h"
+#include "kernel/vm/host.h"
 #include "store/store.h"
 
 namespace m31::runtime {
@@ -57,6 +58,11 @@ class WriteBuffer {
   // Everything, leaving the buffer empty.
   Flush take();
 
+  // For the writes of a turn that ran in another process (write_buffer_codec.cc).
+  std::string encode() const;
+  // Makes the changes of an encoded buffer after its own. False: they are malformed, and some may have been made.
+  bool merge(std::string_view encoded);
+
  private:
   static constexpr std::uint32_t none = UINT32_MAX;
   struct Change {
@@ -99,5 +105,8 @@ class WriteBuffer {
   std::size_t chunk_used_ = 0;
   std::size_t bytes_ = 0;
 };
+
+// Key and changes of fs.invoke or fs.put: space name, key, then attribute name, operation, operand for each.
+void buffer_write(WriteBuffer& writes, const vm::HostCall& call, bool replaces);
 
 }  // namespace m31::runtime

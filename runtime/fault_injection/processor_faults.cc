@@ -1,7 +1,7 @@
 // What torment builds add to a processor: slices in another process, deaths and restarts, late answers (torment.h).
 #include "runtime/drivers/write_buffer.h"
 #include "runtime/fault_injection/replay.h"
-#include "runtime/offload/nucleus_peer.h"
+#include "runtime/fault_injection/slice_peer.h"
 #include "runtime/scheduler/processor.h"
 #include "runtime/scheduler/scheduler.h"
 #include "runtime/scheduler/session_state.h"
@@ -15,11 +15,6 @@ namespace {
 
 constexpr std::uint64_t one_death_in = 23;       // suspensions
 constexpr std::uint64_t delay_ms_max = 5;
-
-const code::FnCode* find_code(void* source, std::string_view identity, std::uint64_t hash) {
-  const code::FnCode* code = static_cast<CodeSource*>(source)->find(identity);
-  return code && code->hash == hash ? code : nullptr;
-}
 
 bool holds_stream(vm::Fibril& fibril) {
   bool found = false;
@@ -39,20 +34,11 @@ vm::RunStatus Processor::run_elsewhere(FibrilRecord& fibril, vm::Host& host, std
   CodeSource* code = fibril.part->session->code;
   // That a fibril was killed is no part of what travels: its end is told here.
   if (torment.peer.empty() || !code || fibril.part->session->is_in_trouble.load(std::memory_order_relaxed)) return vm::run(*fibril.vm, host, fuel);
-  if (!peer_) peer_ = NucleusPeer::start(torment.peer);
-  if (!peer_) {
-    std::fprintf(stderr, "m31: cannot start the nucleus process %s\n", torment.peer.c_str());
-    std::abort();
-  }
-  switch (peer_->run(fibril.vm, fuel, *code)) {
-    case NucleusPeer::Slice::stays: break;
-    case NucleusPeer::Slice::yielded: return vm::RunStatus::yielded;
-    case NucleusPeer::Slice::blocked:
-      vm::retry(*fibril.vm);                     // the call it waits in is done here
-      fuel = 1;
-      break;
-  }
-  return vm::run(*fibril.vm, host, fuel);
+  if (!peer_) peer_ = std::make_unique<SlicePeer>(torment.peer);
+  if (!peer_->run(fibril.vm, fibril.part->session->id(), *code)) return vm::run(*fibril.vm, host, fuel);
+  if (vm::status_of(*fibril.vm) == vm::RunStatus::yielded) return vm::RunStatus::yielded;
+  vm::retry(*fibril.vm);                         // the call it waits in is done here
+  return vm::run(*fibril.vm, host, 1);
 }
 
 void Processor::begin_log(FibrilRecord& fibril) {
@@ -70,7 +56,7 @@ bool Processor::injects_kill(FibrilRecord& fibril) {
 
 void Processor::restart(FibrilRecord& fibril) {
   FibrilExtra& extra = *fibril.extra_;
-  vm::Fibril* again = extra.log->restart(&find_code, fibril.part->session->code);
+  vm::Fibril* again = extra.log->restart(&CodeSource::find_in, fibril.part->session->code);
   if (!again) {
     std::fprintf(stderr, "m31: a fibril's first state cannot be read again\n");
     std::abort();

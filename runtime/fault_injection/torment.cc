@@ -2,6 +2,8 @@
 
 #include <cstdlib>
 
+#include "runtime/drivers/beside.h"
+
 namespace m31::runtime {
 
 std::uint64_t mix(std::uint64_t seed, std::uint64_t count) {
@@ -20,7 +22,7 @@ Torment Torment::from_environment() {
     return text ? std::strtoull(text, nullptr, 10) : 0;
   };
   if (const char* peer = std::getenv("M31_TORMENT_PEER"); peer && *peer && std::string(peer) != "0")
-    torment.peer = std::string(peer) == "1" ? "/proc/self/exe" : peer;
+    torment.peer = std::string(peer) == "1" ? beside_executable("m31d") : peer;
   torment.kill_seed = number("M31_TORMENT_KILL");
   torment.delay_seed = number("M31_TORMENT_DELAY");
 #endif

@@ -1,8 +1,8 @@
 // Torment: what a torment build (M31_TORMENT) does to fibrils to prove that any of them can be stopped,
 // moved or lost at any suspension. Told by the environment, read once for each node; in other builds all is off.
 //
-//   M31_TORMENT_PEER=1       each slice of each fibril runs in a separately started process (nucleus.h)
-//   M31_TORMENT_PEER=PATH    the same, with that program instead of this one
+//   M31_TORMENT_PEER=1       each slice of each fibril runs in a separately started process (slice_peer.h)
+//   M31_TORMENT_PEER=PATH    the same, with that program instead of the m31d beside this one
 //   M31_TORMENT_KILL=SEED    fibrils are killed at random suspensions and restarted (replay.h)
 //   M31_TORMENT_DELAY=SEED   answers of drivers are delayed and so come in another order
 #pragma once

@@ -28,6 +28,7 @@ class TraceBranch;
 struct SessionState;
 struct SessionPart;
 struct Cell;           // what all fibrils share that descend from one eval()
+struct OffloadRecord;
 struct PendingCall;
 struct Trouble;
 
@@ -40,6 +41,7 @@ enum class FibrilState : std::uint8_t {
   colocating,   // a select waits until its channels have been brought here
   sleeping,    // extra->timer
   calling,     // a driver has extra->call
+  offloaded,   // extra->call brings a slot of an agent, or the result of its turn there
   streaming,   // a native word waits for a chunk; extra->call is what wakes it
   flushing,    // extra->call brings the verdict on buffered writes; then the act that made it flush is done again
   ending,      // as flushing, after its last instruction
@@ -102,6 +104,7 @@ struct FibrilExtra {
   std::shared_ptr<PendingCall> call;
   std::unique_ptr<ReplayLog> log;      // torment only
   std::unique_ptr<WriteBuffer> writes;
+  std::unique_ptr<OffloadRecord> offload;
   std::unique_ptr<Answering> answers;
   std::shared_ptr<Sandbox> caller_sandbox;   // of the call of a callback: charged with one fibril more, up to
   const Sandbox* caller_last = nullptr;

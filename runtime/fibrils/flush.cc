@@ -30,28 +30,6 @@ std::string with_line(const FibrilRecord& fibril, const std::string& message) {
   return line ? message + " (of writes from line " + std::to_string(line) + " on)" : message;
 }
 
-// Key and changes of fs.invoke or fs.put: space name, key, then attribute name, operation, operand for each.
-void buffer(WriteBuffer& writes, const HostCall& call, bool replaces) {
-  const std::uint32_t space = writes.space(vm::text_of(call.args[0]), call.types[1]);
-  std::string packed;
-  std::string_view key;
-  if (call.types[1]->kind == types::TypeKind::string) {
-    key = vm::text_of(call.args[1]);
-  } else {
-    data::encode(call.types[1], vm::read(call.types[1], call.args[1]), packed);
-    key = packed;
-  }
-  if (replaces) writes.replace(space, key);
-  else if (call.arg_count <= 2) writes.touch(space, key);
-  for (std::uint32_t i = 2; i + 2 < call.arg_count; i += 3) {
-    const std::uint32_t attribute = writes.attribute(space, vm::text_of(call.args[i]), call.types[i + 2]);
-    if (call.args[i + 1] == 1)
-      writes.add(space, key, attribute, static_cast<std::int64_t>(call.args[i + 2]));
-    else
-      writes.assign(space, key, attribute, vm::read(call.types[i + 2], call.args[i + 2]));
-  }
-}
-
 }  // namespace
 
 bool has_writes(const FibrilRecord& fibril) {
@@ -87,7 +65,7 @@ HostStatus FibrilHost::write(HostCall& call, bool replaces) {
   if (!extra.writes) extra.writes = std::make_unique<WriteBuffer>();
   if (!call.result_unused) {
     if (flush_first(call)) return HostStatus::blocked;
-    buffer(*extra.writes, call, replaces);
+    buffer_write(*extra.writes, call, replaces);
     auto pending = processor_.open_call(fibril, FibrilState::calling);
     fs_driver(fibril)
         .flush(next_token(fibril), extra.writes->take(), true, call.result_type, [pending](Reply reply) {
@@ -100,7 +78,7 @@ HostStatus FibrilHost::write(HostCall& call, bool replaces) {
     const auto frames = vm::trace(call.fibril);
     extra.first_write_line = frames.empty() ? 0 : frames.front().line;
   }
-  buffer(*extra.writes, call, replaces);
+  buffer_write(*extra.writes, call, replaces);
   *call.result = 0;
   return HostStatus::done;
 }

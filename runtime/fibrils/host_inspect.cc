@@ -9,6 +9,7 @@
 #include "runtime/inspect/holdings.h"
 #include "runtime/inspect/survey.h"
 #include "runtime/sandbox/sandbox.h"
+#include "runtime/scheduler/offloader.h"
 #include "runtime/scheduler/processor.h"
 #include "runtime/scheduler/scheduler.h"
 #include "runtime/scheduler/session_state.h"
@@ -141,6 +142,26 @@ void act_on(Processor& here, Pending pending, Scope scope, Target target, Act ac
       });
 }
 
+// As act_on, but of a fibril that runs on an agent the present state is fetched first.
+void recall_and_act_on(Processor& here, Pending pending, Scope scope, Target target, Act act) {
+  const auto go_on = [&here, pending, scope, target, act] {
+    if (pending->fibril) act_on(here, pending, scope, target, act, 1);
+  };
+  survey<int>(
+      here, *scope.session,
+      [&here, scope, target, go_on](Processor& processor) {
+        for (FibrilRecord* fibril = processor.first_of(*scope.session); fibril; fibril = fibril->next) {
+          if (!target.is(*fibril) || !scope.holds(*fibril) || fibril->state != FibrilState::offloaded) continue;
+          processor.offloader()->recall(*fibril, [&here, go_on] { here.mailbox().post(go_on); });
+          return 1;
+        }
+        return 0;
+      },
+      [go_on](const std::vector<int>& recalled) {
+        if (std::ranges::count(recalled, 1) == 0) go_on();
+      });
+}
+
 }  // namespace
 
 HostStatus FibrilHost::inspect(HostCall& call, std::string_view name) {
@@ -148,6 +169,10 @@ HostStatus FibrilHost::inspect(HostCall& call, std::string_view name) {
   FibrilRecord& asker = record_of(call.fibril);
   Scope scope = scope_of(asker);
   const types::Type* result = call.result_type;
+  if (name == "sys.nodes") {
+    *call.result = vm::build(vm::heap_of(call.fibril), result, describe_nodes(result->args[0], scope));
+    return HostStatus::done;
+  }
   if (call.arg_count == 0) {
     Pending pending = processor_.open_call(asker, FibrilState::calling);
     const types::Type* row = result->args[0];
@@ -190,7 +215,10 @@ HostStatus FibrilHost::inspect(HostCall& call, std::string_view name) {
     act = [result, scope](Processor&, FibrilRecord& fibril) { return describe_in_depth(result, fibril, scope, monotonic_ns()); };
   }
   Pending pending = processor_.open_call(asker, FibrilState::calling);
-  act_on(processor_, std::move(pending), std::move(scope), std::move(target), std::move(act), 1);
+  if (processor_.offloader() && (name == "sys.pause" || name == "sys.inspect"))
+    recall_and_act_on(processor_, std::move(pending), std::move(scope), std::move(target), std::move(act));
+  else
+    act_on(processor_, std::move(pending), std::move(scope), std::move(target), std::move(act), 1);
   return HostStatus::blocked;
 }
 

@@ -2,20 +2,20 @@
 // waits for the reply.
 #include <algorithm>
 #include <ctime>
-#include <sys/random.h>
 
 #include <fmt/format.h>
 
 #include "kernel/base/ensure.h"
 #include "kernel/data/rows.h"
 #include "kernel/words/text_stream.h"
+#include "runtime/concurrency/random.h"
 #include "runtime/drivers/record_flow.h"
 #include "runtime/drivers/stored_driver.h"
 #include "runtime/drivers/stream_source.h"
 #include "runtime/fibrils/fibril_host.h"
 #include "runtime/fibrils/host_streams.h"
 #include "runtime/node/node.h"
-#include "runtime/offload/nucleus_peer.h"
+#include "runtime/offload/turn_state.h"
 #include "runtime/sandbox/attenuation.h"
 #include "runtime/sandbox/sandbox.h"
 #include "runtime/scheduler/processor.h"
@@ -51,8 +51,8 @@ constexpr BuiltinName builtins[] = {           // sorted by name
     {"stored.files", Builtin::stored_files}, {"stored.import", Builtin::stored_import},
     {"sys.args", Builtin::args},
     {"sys.channels", Builtin::inspect}, {"sys.fibrils", Builtin::inspect},     {"sys.inspect", Builtin::inspect},
-    {"sys.kill", Builtin::inspect},    {"sys.pause", Builtin::inspect},        {"sys.resume", Builtin::inspect},
-    {"sys.sandboxes", Builtin::inspect}, {"sys.sleep", Builtin::sleep},
+    {"sys.kill", Builtin::inspect},    {"sys.nodes", Builtin::inspect},        {"sys.pause", Builtin::inspect},
+    {"sys.resume", Builtin::inspect},  {"sys.sandboxes", Builtin::inspect}, {"sys.sleep", Builtin::sleep},
     {"trace.begin", Builtin::trace},   {"trace.end", Builtin::trace},          {"trace.enter", Builtin::trace},
     {"trace.follow", Builtin::trace},  {"trace.followed", Builtin::trace},
     {"trace.leave", Builtin::trace},   {"trace.received", Builtin::trace},     {"trace.sent", Builtin::trace},
@@ -63,31 +63,6 @@ std::int64_t clock_ns(clockid_t clock) {
   timespec t{};
   clock_gettime(clock, &t);
   return std::int64_t{t.tv_sec} * 1'000'000'000 + t.tv_nsec;
-}
-
-// xoshiro256** (Blackman, Vigna), one state per thread, seeded by the kernel.
-struct Random {
-  std::uint64_t s[4];
-  Random() {
-    if (getrandom(s, sizeof s, 0) != sizeof s)
-      for (auto& word : s) word = monotonic_ns() * 0x9e3779b97f4a7c15u + reinterpret_cast<std::uintptr_t>(&word);
-  }
-  std::uint64_t next() {
-    const auto rotate = [](std::uint64_t x, int k) { return (x << k) | (x >> (64 - k)); };
-    const std::uint64_t result = rotate(s[1] * 5, 7) * 9, t = s[1] << 17;
-    s[2] ^= s[0];
-    s[3] ^= s[1];
-    s[1] ^= s[2];
-    s[0] ^= s[3];
-    s[2] ^= t;
-    s[3] = rotate(s[3], 45);
-    return result;
-  }
-};
-
-std::uint64_t random_word() {
-  thread_local Random random;
-  return random.next();
 }
 
 }  // namespace
@@ -193,18 +168,11 @@ HostStatus FibrilHost::do_operation(HostCall& call, std::string_view name) {
     case Builtin::put: return write(call, true);
     case Builtin::clock_now: *call.result = static_cast<vm::Slot>(clock_ns(CLOCK_REALTIME)); return HostStatus::done;
     case Builtin::clock_ticks: *call.result = static_cast<vm::Slot>(clock_ns(CLOCK_MONOTONIC)); return HostStatus::done;
-    case Builtin::random_float:
-      *call.result = vm::slot_of_float(static_cast<double>(random_word() >> 11) * 0x1.0p-53);
-      return HostStatus::done;
+    case Builtin::random_float: *call.result = vm::slot_of_float(random_fraction()); return HostStatus::done;
     case Builtin::random_int: {
       const auto from = static_cast<std::int64_t>(call.args[0]), to = static_cast<std::int64_t>(call.args[1]);
       if (from >= to) return call.raise("ValueError", "random.int: nothing lies from " + std::to_string(from) + " up to " + std::to_string(to));
-      const std::uint64_t width = static_cast<std::uint64_t>(to) - static_cast<std::uint64_t>(from);
-      // Refuse the uneven rest, so that every number is equally likely.
-      const std::uint64_t rest = (0 - width) % width;
-      std::uint64_t word = random_word();
-      while (word < rest) word = random_word();
-      *call.result = static_cast<std::uint64_t>(from) + word % width;
+      *call.result = call.args[0] + random_below(call.args[1] - call.args[0]);
       return HostStatus::done;
     }
     case Builtin::stdin_: {

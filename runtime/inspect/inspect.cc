@@ -6,7 +6,10 @@
 
 #include "kernel/base/ensure.h"
 #include "kernel/vm/look.h"
+#include "runtime/constellation/constellation.h"
+#include "runtime/fibrils/offload_record.h"
 #include "runtime/inspect/error_report.h"
+#include "runtime/node/node.h"
 #include "runtime/scheduler/processor.h"
 #include "runtime/scheduler/session_state.h"
 
@@ -16,6 +19,7 @@ using data::Datum;
 
 namespace {
 
+constexpr std::string_view own_node_name = "here";
 constexpr std::size_t frames_max = 50, shown_bytes_max = 200;
 
 constexpr std::uint64_t told_ns = 1'000'000;    // times are told in whole milliseconds
@@ -72,6 +76,7 @@ std::string wait_of(const FibrilRecord& fibril, std::uint64_t now_ns) {
   switch (fibril.state) {
     case FibrilState::runnable: return "ready";
     case FibrilState::running: return "running";
+    case FibrilState::offloaded: return fibril.extra_->offload->slot ? "running" : "ready";
     case FibrilState::held: return "ready";
     case FibrilState::at_channel: return (fibril.waiter.sends ? "waits to send to " : "waits to receive from ") + chan(fibril.waiter);
     case FibrilState::colocating: return "waits for the channels of a select";
@@ -110,6 +115,8 @@ std::vector<Field> fields_of(const FibrilRecord& fibril, const Scope& scope, std
   fields.push_back({"sandbox", text(fibril.sandbox ? "/sandbox/" + std::to_string(fibril.sandbox->identity()) : std::string())});
   fields.push_back({"memory", Datum::of_int(static_cast<std::int64_t>((fibril.is_detached ? 0 : vm::memory_bytes(*fibril.vm)) + sizeof(FibrilRecord)))});
   fields.push_back({"time", whole_ms(fibril.busy_ns)});
+  const auto slot = fibril.state == FibrilState::offloaded ? fibril.extra_->offload->slot : std::nullopt;
+  fields.push_back({"node", slot ? text(node_of(fibril).constellation()->name_of(slot->worker)) : text(own_node_name)});
   return fields;
 }
 
@@ -174,6 +181,24 @@ Datum describe_in_depth(const types::Type* type, const FibrilRecord& fibril, con
   std::vector<Field> fields = fields_of(fibril, scope, now_ns);
   fields.push_back({"frames", Datum::of_items(std::move(frames))});
   return record(type, std::move(fields));
+}
+
+Datum describe_nodes(const types::Type* type, const Scope& scope) {
+  std::vector<Datum> rows;
+  const auto add = [&](std::string_view name, std::string_view address, std::string_view state, const AgentInfo& agent) {
+    // Where the machines are is none of a sandbox's business, and the reason of a state may tell it.
+    rows.push_back(record(type, {{"name", text(name)},
+                                 {"address", text(scope.sandbox ? "" : address)},
+                                 {"state", text(scope.sandbox ? state.substr(0, state.find(':')) : state)},
+                                 {"cores", Datum::of_int(agent.load.cores)},
+                                 {"running", Datum::of_int(agent.load.turns)},
+                                 {"turns", Datum::of_int(static_cast<std::int64_t>(agent.turns_run))}}));
+  };
+  Node& node = *scope.session->node;
+  add(own_node_name, "", "ready", {.load = {.cores = node.scheduler().workers_max() + 1}});
+  if (node.constellation())
+    for (const AgentInfo& agent : node.constellation()->agents()) add(agent.status.name, agent.status.address.text(), agent.status.text(), agent);
+  return Datum::of_items(std::move(rows));
 }
 
 Datum describe_channel(const types::Type* type, std::uint64_t id, const ChannelState& state) {

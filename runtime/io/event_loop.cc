@@ -117,10 +117,13 @@ void EventLoop::run_deferred() {
   }
 }
 
-void EventLoop::turn() {
+void EventLoop::turn(std::mutex* held) {
   std::array<epoll_event, 64> events;
-  int count = epoll_wait(epoll_fd_, events.data(), static_cast<int>(events.size()), wait_ms());
+  const int timeout_ms = wait_ms();
+  if (held) held->unlock();
+  int count = epoll_wait(epoll_fd_, events.data(), static_cast<int>(events.size()), timeout_ms);
   ENSURE(count >= 0 || errno == EINTR, static_cast<std::uint64_t>(errno));
+  if (held) held->lock();
   bool inbox = false;
   for (int i = 0; i < count; ++i) {
     auto generation = static_cast<std::uint32_t>(events[i].data.u64 >> 32);
@@ -143,9 +146,9 @@ void EventLoop::turn() {
   run_deferred();
 }
 
-void EventLoop::run_until(const std::function<bool()>& ended) {
+void EventLoop::run_until(const std::function<bool()>& ended, std::mutex* held) {
   run_deferred();
-  while (!ended()) turn();
+  while (!ended()) turn(held);
 }
 
 }  // namespace m31::runtime

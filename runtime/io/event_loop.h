@@ -40,7 +40,8 @@ class EventLoop {
   void post(Task task);
 
   // Runs until `ended` says so; it is asked after every turn. Wake it with post.
-  void run_until(const std::function<bool()>& ended);
+  // `held` is unlocked only while the loop waits: another thread that has it may watch and unwatch.
+  void run_until(const std::function<bool()>& ended, std::mutex* held = nullptr);
 
   // Runs in this turn, after the task that now runs: no system call.
   void defer(Task task) { deferred_.push_back(std::move(task)); }
@@ -60,7 +61,7 @@ class EventLoop {
     std::shared_ptr<FdTask> on_ready;
   };
 
-  void turn();
+  void turn(std::mutex* held);
   int wait_ms() const;
   void run_inbox();
   void run_timers();

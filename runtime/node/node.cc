@@ -1,9 +1,11 @@
 #include "runtime/node/node.h"
 
 #include <algorithm>
+#include <cstdlib>
 #include <utility>
 
 #include "kernel/base/memory.h"
+#include "runtime/constellation/constellation.h"
 #include "runtime/drivers/drivers.h"
 #include "runtime/node/driver_table.h"
 #include "runtime/node/free_memory.h"
@@ -12,20 +14,48 @@ namespace m31::runtime {
 
 namespace {
 constexpr std::size_t failed_drivers_max = 64;  // one that fails on and on is kept as it is
+
+std::unique_ptr<Constellation> connect_to(const std::string& addresses, bool traces) {
+  if (addresses.empty()) return nullptr;
+  return std::make_unique<Constellation>(parse_addresses(addresses).value_or(std::vector<Address>()), traces);
 }
+}  // namespace
 
 std::shared_ptr<Node> make_node(NodeOptions options) { return std::make_shared<Node>(std::move(options)); }
+
+std::expected<void, std::string> choose_agents(std::string connect, std::string place, NodeOptions& options) {
+  if (const char* set = std::getenv("M31_CONNECT"); set && connect.empty()) connect = set;
+  if (connect.empty() && !place.empty()) return std::unexpected("--place needs agents: name them with --connect");
+  if (connect.empty()) return {};
+  if (const char* set = std::getenv("M31_PLACE"); set && place.empty()) place = set;
+  if (const auto addresses = parse_addresses(connect); !addresses) return std::unexpected(addresses.error());
+  options.connect = std::move(connect);
+  options.place = place == "away" ? Place::away : place == "agents" ? Place::agents : Place::automatic;
+  if (options.place == Place::automatic && !place.empty() && place != "auto")
+    return std::unexpected("`" + printable(place) + "` is no placement: write auto, agents or away");
+  return {};
+}
+
+Connected await_agents(Node& node) {
+  Constellation* agents = node.constellation();
+  return agents ? Connected{agents->await_agents(), agents->slots() > 0} : Connected{};
+}
 
 SchedulerOptions Node::scheduler_options() {
   return {.processors = options_.processors,
           .traces_fibrils = traces("fibril"),
           .keeps_loop_stats = traces("turns"),
+          .constellation = constellation_.get(),
+          .place = options_.place,
           .cancel_calls = [this](std::uint64_t fibril) { cancel_calls(fibril); },
           .run_after = [this](std::chrono::milliseconds delay,
                               std::function<void()> task) { io_.after(delay, std::move(task)); }};
 }
 
-Node::Node(NodeOptions options) : options_(std::move(options)), scheduler_(scheduler_options(), slabs_) {
+Node::Node(NodeOptions options)
+    : options_(std::move(options)),
+      constellation_(connect_to(options_.connect, traces("nodes"))),
+      scheduler_(scheduler_options(), slabs_) {
   keep_memory_reserve();
   if (options_.memory_bytes_max > 0) limit_memory(options_.memory_bytes_max);
   ask_before_memory(has_free_memory);
@@ -33,6 +63,7 @@ Node::Node(NodeOptions options) : options_(std::move(options)), scheduler_(sched
 
 Node::~Node() {
   scheduler_.stop();
+  constellation_.reset();
   io_.stop();
   drivers_.clear();
   failed_drivers_.clear();

@@ -16,6 +16,7 @@
 
 namespace m31::runtime {
 
+class Constellation;
 class ParseClient;
 
 class Node {
@@ -26,6 +27,7 @@ class Node {
   const NodeOptions& options() const { return options_; }
   bool traces(std::string_view category) const;
   Scheduler& scheduler() { return scheduler_; }
+  Constellation* constellation() { return constellation_.get(); }  // null: it connects to nobody
   IoThread& io() { return io_; }
   Driver* driver(std::string_view name);   // made at first use, and anew once it has failed; null when there is none
   std::shared_ptr<ParseClient> parsers();  // for driver_table.cc, under the driver's lock
@@ -38,6 +40,7 @@ class Node {
   const NodeOptions options_;
   SchedulerSlabs slabs_;
   IoThread io_;
+  std::unique_ptr<Constellation> constellation_;
   Scheduler scheduler_;
   std::mutex mutex_;  // guards what follows
   std::vector<std::unique_ptr<Driver>> drivers_;

@@ -37,12 +37,12 @@ constexpr unsigned own_architecture = 0;
 #endif
 
 // All other calls fail with EPERM: libraries cope (no time zone file, say), and nothing leaves.
-void allow_only_bytes_and_memory() {
-  if (own_architecture == 0) return;
+bool allow_only_bytes_and_memory() {
+  if (own_architecture == 0) return false;
   static constexpr int allowed[] = {
       SYS_read, SYS_write, SYS_readv, SYS_writev, SYS_mmap, SYS_munmap, SYS_mremap, SYS_mprotect, SYS_madvise, SYS_brk,
       SYS_exit, SYS_exit_group, SYS_rt_sigreturn, SYS_rt_sigprocmask, SYS_futex, SYS_clock_gettime, SYS_getrusage,
-      SYS_getpid, SYS_gettid, SYS_getrandom,
+      SYS_getpid, SYS_gettid, SYS_getrandom, SYS_ppoll,
   };
   std::vector<sock_filter> program = {
       BPF_STMT(BPF_LD | BPF_W | BPF_ABS, offsetof(seccomp_data, arch)),
@@ -61,24 +61,25 @@ void allow_only_bytes_and_memory() {
   }
   program.push_back(BPF_STMT(BPF_RET | BPF_K, SECCOMP_RET_ERRNO | EPERM));
   sock_fprog filter{static_cast<unsigned short>(program.size()), program.data()};
-  prctl(PR_SET_SECCOMP, SECCOMP_MODE_FILTER, &filter);   // a kernel without it: the limits remain
+  return prctl(PR_SET_SECCOMP, SECCOMP_MODE_FILTER, &filter) == 0;
 }
 
 }  // namespace
 
-bool confine_process(int parent_pid) {
-  prctl(PR_SET_PDEATHSIG, SIGKILL);
-  if (getppid() != parent_pid) return false;
+bool has_seccomp() { return own_architecture != 0 && prctl(PR_SET_SECCOMP, SECCOMP_MODE_FILTER, nullptr) != 0 && errno == EFAULT; }
+
+Confined confine_process(int parent_pid, std::size_t memory_bytes_max) {
+  if (parent_pid != 0) prctl(PR_SET_PDEATHSIG, SIGKILL);
+  if (parent_pid != 0 && getppid() != parent_pid) return Confined::orphaned;
   prctl(PR_SET_DUMPABLE, 0);
   prctl(PR_SET_NO_NEW_PRIVS, 1, 0, 0, 0);
   limit(RLIMIT_CORE, 0);
   limit(RLIMIT_FSIZE, 0);
   limit(RLIMIT_NPROC, 0);
-  if (sanitized) return true;
-  limit(RLIMIT_NOFILE, 0);                               // those that are open stay
-  limit(RLIMIT_AS, rlim_t{2} << 30);
-  allow_only_bytes_and_memory();
-  return true;
+  if (sanitized) return Confined::wholly;
+  limit(RLIMIT_NOFILE, 1);                               // those that are open stay; ppoll takes no more than this
+  limit(RLIMIT_AS, memory_bytes_max);
+  return allow_only_bytes_and_memory() ? Confined::wholly : Confined::without_seccomp;
 }
 
 void limit_processor_time(unsigned seconds) {

@@ -1,11 +1,16 @@
-// What the helper gives up before it reads a hostile byte: memory, time, files, processes, and every system
-// call but those that move bytes and memory. A parser that is taken over has nothing to take.
+// What a helper process gives up before it reads a hostile byte: memory, time, files, processes, and every system
+// call but those that move bytes and memory. One that is taken over has nothing to take.
 #pragma once
+
+#include <cstddef>
 
 namespace m31::runtime {
 
-// Once, before the first request. Gives false if the parent has died already.
-bool confine_process(int parent_pid);
+enum class Confined { wholly, without_seccomp, orphaned };   // orphaned: not at all, for the parent has died already
+
+bool has_seccomp();
+// Once, before the first request. It dies with the thread that started it, unless `parent_pid` is 0.
+Confined confine_process(int parent_pid, std::size_t memory_bytes_max = std::size_t{2} << 30);
 // Before each request: the processor time that it may use.
 void limit_processor_time(unsigned seconds);
 

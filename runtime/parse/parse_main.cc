@@ -83,7 +83,7 @@ int main(int argc, char** argv) {
     std::fputs("m31-parse is started by m31 to parse HTML and archives; it is of no use by hand\n", stderr);
     return 2;
   }
-  if (!m31::runtime::confine_process(parent_pid)) return 1;
+  if (m31::runtime::confine_process(parent_pid) == m31::runtime::Confined::orphaned) return 1;
   try {
     while (m31::runtime::serve_one()) {
     }

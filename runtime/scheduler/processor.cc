@@ -8,10 +8,11 @@
 #include "runtime/channels/message_copy.h"
 #include "runtime/drivers/write_buffer.h"
 #include "runtime/fault_injection/replay.h"
+#include "runtime/fault_injection/slice_peer.h"
 #include "runtime/inspect/timeline.h"
 #include "runtime/inspect/tracing.h"
-#include "runtime/offload/nucleus_peer.h"
 #include "runtime/sandbox/sandbox.h"
+#include "runtime/scheduler/offloader.h"
 #include "runtime/scheduler/sandbox_accounting.h"
 #include "runtime/scheduler/scheduler.h"
 #include "runtime/scheduler/session_state.h"
@@ -45,6 +46,7 @@ Processor::Processor(Scheduler& scheduler, std::uint16_t index, WorkerKind worke
     : ChannelHome(index), scheduler_(scheduler), worker_kind_(worker_kind), traces_(scheduler.options().traces_fibrils), mailbox_(wakeup_),
       host_(*this), replay_host_(*this, host_), records_(scheduler.slabs().fibrils), channels_(scheduler.slabs().channels) {
   if (scheduler.options().keeps_loop_stats) stats_ = std::make_unique<LoopStats>();
+  if (Constellation* agents = scheduler.options().constellation) offloader_ = std::make_unique<Offloader>(*this, *agents, scheduler.options().place);
 }
 
 // One line for each step in a fibril's life:  fibril: processor 0: work#1f2e spawned by main#03a1
@@ -244,6 +246,8 @@ void Processor::requeue(FibrilRecord& fibril) {
 }
 
 void Processor::run_one(FibrilRecord& fibril) {
+  const std::int64_t fuel = offloader_ ? offloader_->before_slice(fibril) : slice_fuel;
+  if (fuel == 0) return;
   SessionState& session = *fibril.part->session;
   if (session.is_cancelled(fibril)) [[unlikely]] {
     if (!(fibril.is_root && session.trouble)) return terminate(fibril);   // in trouble the root still has to say why
@@ -258,7 +262,7 @@ void Processor::run_one(FibrilRecord& fibril) {
     if (fibril.extra_->pending_message) copy_in_pending_message(fibril);
     for (const Followed& each : fibril.extra_->followed) each.timeline->runs(each.lane, monotonic_ns());
   }
-  const vm::RunStatus status = fibril.sandbox ? run_sandboxed(fibril) : run_slice(fibril, slice_fuel);
+  const vm::RunStatus status = fibril.sandbox ? run_sandboxed(fibril, fuel) : run_slice(fibril, fuel);
   if (fibril.extra_)
     for (const Followed& each : fibril.extra_->followed) each.timeline->stops(each.lane, status, monotonic_ns());
   switch (status) {
@@ -297,10 +301,10 @@ void Processor::run_one(FibrilRecord& fibril) {
   }
 }
 
-vm::RunStatus Processor::run_sandboxed(FibrilRecord& fibril) {
+vm::RunStatus Processor::run_sandboxed(FibrilRecord& fibril, std::int64_t fuel) {
   SandboxAccounting accounting(fibril);
   if (!accounting.begin_slice()) return vm::run(*fibril.vm, host_, 1);   // its last slice runs nothing
-  const vm::RunStatus status = run_slice(fibril, slice_fuel);
+  const vm::RunStatus status = run_slice(fibril, fuel);
   accounting.end_slice(status, scheduler_);
   return status;
 }
@@ -531,6 +535,9 @@ void Processor::kill(FibrilRecord& fibril) {
       timers_.cancel(fibril.extra().timer);
       external_done(fibril);
       break;
+    case FibrilState::offloaded:
+      if (!offloader_->withdraw_to_kill(fibril)) return;
+      break;
     case FibrilState::calling:
     case FibrilState::streaming:
     case FibrilState::flushing:
@@ -558,6 +565,9 @@ void Processor::end(FibrilRecord& fibril, std::string_view kind, std::string_vie
 void Processor::set_paused(FibrilRecord& fibril, bool paused) {
   fibril.is_paused = paused;
   if (!paused && fibril.state == FibrilState::held) make_runnable(fibril);
+  if (!paused || fibril.state != FibrilState::offloaded) return;
+  offloader_->withdraw(fibril);
+  make_runnable(fibril);
 }
 
 // Who looks at a waiter owns it: the home first.

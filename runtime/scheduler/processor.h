@@ -40,7 +40,8 @@ namespace m31::runtime {
 class Sandbox;
 struct Event;
 class Scheduler;
-class NucleusPeer;
+class Offloader;
+class SlicePeer;
 struct Flow;
 struct Trouble;
 
@@ -128,6 +129,7 @@ class Processor final : public ChannelHome {
   // Ends it with an error of that kind, which it cannot catch and who waits for it gets; what it has not flushed is lost.
   void end(FibrilRecord& fibril, std::string_view kind, std::string_view message);
   void set_paused(FibrilRecord& fibril, bool paused);
+  Offloader* offloader() { return offloader_.get(); }   // null without agents
   SessionPart& part_of(SessionState& session);
   FibrilRecord* first_of(SessionState& session) { return part_of(session).first; }   // then through `next`
   void block_on_external(FibrilRecord& fibril, FibrilState state);   // counts it as waiting for the world
@@ -173,6 +175,7 @@ class Processor final : public ChannelHome {
  private:
   friend class Scheduler;
   friend class FibrilHost;
+  friend class Offloader;
   friend class ReplayHost;
 
   void complete(FibrilRecord& fibril, vm::Slot value);
@@ -182,7 +185,7 @@ class Processor final : public ChannelHome {
   void release(FibrilRecord& fibril);
   void run_batch();
   void run_one(FibrilRecord& fibril);
-  vm::RunStatus run_sandboxed(FibrilRecord& fibril);
+  vm::RunStatus run_sandboxed(FibrilRecord& fibril, std::int64_t fuel);
   vm::RunStatus run_slice(FibrilRecord& fibril, std::int64_t fuel);
   vm::RunStatus run_profiled(FibrilRecord& fibril);
   vm::RunStatus run_elsewhere(FibrilRecord& fibril, vm::Host& host, std::int64_t fuel);
@@ -227,7 +230,8 @@ class Processor final : public ChannelHome {
   Mailbox mailbox_;
   FibrilHost host_;
   ReplayHost replay_host_;
-  std::unique_ptr<NucleusPeer> peer_;            // torment
+  std::unique_ptr<Offloader> offloader_;
+  std::unique_ptr<SlicePeer> peer_;              // torment
   std::unique_ptr<LoopStats> stats_;             // --trace=turns
   std::uint64_t suspensions_ = 0;
   std::atomic<std::uint64_t> answers_{0};

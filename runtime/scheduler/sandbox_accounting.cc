@@ -66,8 +66,17 @@ bool SandboxAccounting::begin_slice() {
 }
 
 void SandboxAccounting::end_slice(vm::RunStatus status, Scheduler& scheduler) {
+  charge(time_of(clock_) - began_ns_, status, scheduler);
+}
+
+void SandboxAccounting::charge_turn(std::uint64_t busy_ns, vm::RunStatus status, Scheduler& scheduler) {
+  has_memory_limit_ = fibril_.sandbox->left(Resource::memory) != INT64_MAX;
+  charge(busy_ns, status, scheduler);
+}
+
+void SandboxAccounting::charge(std::uint64_t busy_ns, vm::RunStatus status, Scheduler& scheduler) {
   Sandbox& sandbox = *fibril_.sandbox;
-  sandbox.charge(Resource::time, static_cast<std::int64_t>(time_of(clock_) - began_ns_));
+  sandbox.charge(Resource::time, static_cast<std::int64_t>(busy_ns));
   if (has_memory_limit_) enforce_memory_limit(status);
   // It may have run into what the end of the sandbox did to others, while it was detached.
   if (const Sandbox* over = sandbox.over(); over && status == vm::RunStatus::trapped && !vm::is_killed(*fibril_.vm))

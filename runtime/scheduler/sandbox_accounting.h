@@ -27,8 +27,10 @@ class SandboxAccounting {
   // Its heap may grow by what the sandbox has left. False: the fibril is killed, and there is no slice to charge.
   bool begin_slice();
   void end_slice(vm::RunStatus status, Scheduler& scheduler);
+  void charge_turn(std::uint64_t busy_ns, vm::RunStatus status, Scheduler& scheduler);  // that ran on an agent
 
  private:
+  void charge(std::uint64_t busy_ns, vm::RunStatus status, Scheduler& scheduler);
   void refund_memory();
   void enforce_memory_limit(vm::RunStatus status);
 

@@ -90,6 +90,12 @@ bool Scheduler::others_are_awake(std::uint16_t index) const {
   return false;
 }
 
+bool Scheduler::has_idle_worker() const {
+  for (std::uint16_t i = 0; i < processor_count(); ++i)
+    if (processors_[i]->worker_kind() == WorkerKind::general && processors_[i]->is_asleep()) return true;
+  return !all_workers_started_.load(std::memory_order_relaxed);
+}
+
 void Scheduler::offer_work(Processor& from) {
   const unsigned workers = workers_.load(std::memory_order_relaxed);
   for (std::uint16_t i = 0; workers > 0 && i < processor_count(); ++i) {

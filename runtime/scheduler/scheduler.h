@@ -19,13 +19,18 @@
 #include "runtime/scheduler/long_running_functions.h"
 #include "runtime/scheduler/processor.h"
 #include "runtime/scheduler/stall_monitor.h"
+#include "runtime/session.h"
 
 namespace m31::runtime {
+
+class Constellation;
 
 struct SchedulerOptions {
   unsigned processors = 0;  // 0: one for each core that the process may use
   bool traces_fibrils = false;
   bool keeps_loop_stats = false;
+  Constellation* constellation = nullptr;  // null: there are no agents
+  Place place = Place::automatic;
   // Gives up the calls of drivers that a killed fibril waited for.
   std::function<void(std::uint64_t fibril)> cancel_calls;
   // Runs a function later, on a thread that drives no processor.
@@ -63,6 +68,7 @@ class Scheduler {
   bool has_workers() const { return workers_.load(std::memory_order_relaxed) > 0; }
   void offer_work(Processor& from);           // starts or wakes a worker that may steal from it
   Processor* worker(WorkerKind worker_kind);  // round robin, each made at first use; null: there can be none
+  bool has_idle_worker() const;               // a general one that sleeps, or is not started yet
   bool others_are_awake(std::uint16_t index) const;
 
   void end_sandbox(Sandbox& sandbox, std::string kind, std::string message);  // with all that runs in it

@@ -52,6 +52,7 @@ struct SessionState {
   Node* node = nullptr;
   Processor* home = nullptr;
   std::uint64_t incarnation_high = 0, incarnation_low = 0;   // of fibril ids: random, for tokens
+  std::uint64_t id() const { return incarnation_high; }      // to agents
   std::size_t fibrils_max = 0;
   std::vector<std::string> capabilities;         // of the session itself; sorted
   int stdin_fd = 0;
@@ -99,7 +100,7 @@ struct SessionState {
   std::unique_ptr<Trouble> trouble;              // why this cell is being ended; read on the home alone
   std::atomic<bool> is_in_trouble{false};        // whether it is, for other processors
   std::unique_ptr<Trouble> next_trouble;         // reported while some fibril runs; taken between two iterations
-  CodeSource* code = nullptr;                    // torment
+  CodeSource* code = nullptr;                    // any thread
   KeptRoots* kept = nullptr;
   const EventSink* sink = nullptr;               // while eval runs
   EventSink between_cells;                       // else

@@ -23,12 +23,13 @@
 #include "kernel/vm/look.h"
 #include "runtime/channels/message_copy.h"
 #include "runtime/concurrency/progress_text.h"
+#include "runtime/constellation/constellation.h"
 #include "runtime/drivers/fs.h"
 #include "runtime/drivers/stored_driver.h"
 #include "runtime/inspect/error_report.h"
 #include "runtime/liveness/deadlock.h"
 #include "runtime/node/node.h"
-#include "runtime/offload/nucleus_peer.h"
+#include "runtime/offload/turn_state.h"
 #include "runtime/scheduler/session_state.h"
 #include "runtime/session/background_driver.h"
 #include "runtime/session/module_files.h"
@@ -125,6 +126,7 @@ class SessionImplementation final : public Session, private CodeSource, private 
     background_driver_.end();
     state_.home->enter();
     state_.stop_all();
+    if (node_->constellation()) node_->constellation()->forget(state_.id());
     state_.errors->close();
     globals_.clear();
     entered_.clear();
@@ -160,7 +162,7 @@ class SessionImplementation final : public Session, private CodeSource, private 
   Dumped dump(std::string_view stage, std::string name, std::string source) override;
 
  private:
-  std::string bundle(std::string_view identity) override;
+  std::optional<std::string> exported_cell(std::size_t index) override;
   std::string listing(std::string_view name) override;
   const code::FnCode* find(std::string_view identity) override;
   void each_kept(const std::function<void(vm::Fibril&)>& visit) override;
@@ -186,8 +188,9 @@ class SessionImplementation final : public Session, private CodeSource, private 
   types::Program program_;
   assist::Assistant assistant_{program_};
   types::Environment seen_environment_;          // that of the last cell
+  std::vector<std::string> exported_cells_;
   code::Code code_;
-  std::mutex code_mutex_;                        // other processors ask for code in torment builds
+  std::mutex code_mutex_;                        // any processor restores fibrils
   SessionState state_;
   std::optional<int> exit_status_;
   std::vector<SessionState::Entered> entered_;   // the innermost last
@@ -206,11 +209,9 @@ const code::FnCode* SessionImplementation::find(std::string_view identity) {
   return code_.find(identity);
 }
 
-std::string SessionImplementation::bundle(std::string_view identity) {
-  const code::FnCode* code = find(identity);
-  if (!code) return {};
+std::optional<std::string> SessionImplementation::exported_cell(std::size_t index) {
   std::lock_guard lock(program_mutex_);
-  return program_.bundle(*code->instance);
+  return index < exported_cells_.size() ? std::optional(exported_cells_[index]) : std::nullopt;
 }
 
 void SessionImplementation::each_kept(const std::function<void(vm::Fibril&)>& visit) {
@@ -237,6 +238,8 @@ types::Checked SessionImplementation::check(const syntax::SourcePtr& text, std::
   seen_environment_ = environment;
   types::Checked checked = program_.check(text, environment);
   assistant_.forget();
+  if (checked.ok() && node_->constellation()) node_->constellation()->add_cell(state_.id(), program_.export_last_cell());
+  if (checked.ok() && !node_->scheduler().torment().peer.empty()) exported_cells_.push_back(program_.export_last_cell());
   return checked;
 }
 
@@ -463,6 +466,7 @@ bool SessionImplementation::ask_to_import(const syntax::SourcePtr& text, const E
     vm::Fibril* vm = callback.make_call();
     vm::argument_slots(*vm)[0] = vm::make_string(vm::heap_of(*vm), names[i / asked.size()]);
     run_root(vm, callback.instance(), callback.sandbox());
+    vm = state_.root->vm;                        // another one, if it ran on an agent
     may = state_.root_state == SessionState::Root::done;
     if (state_.root_state == SessionState::Root::trapped) {
       ErrorReport report = report_error(headline(vm::error_datum(*vm)), vm::trace(*vm));
@@ -548,13 +552,15 @@ void SessionImplementation::tell_progress(std::uint64_t elapsed_ns) {
   // It would be drawn over what a person types.
   const SessionState::Progress flows = state_.progress();
   if (state_.question_token.use_count() > 1 || (flows.reads_stdin && ::isatty(state_.stdin_fd) == 1)) return;
+  const std::size_t agents = node_->constellation() ? node_->constellation()->working_agents() : 0;
+  const std::string nodes = agents > 0 ? ", " + std::to_string(agents + 1) + " nodes" : "";
   if (flows.flows > 0)
     return state_.emit({.kind = Event::Kind::progress,
-                        .text = progress_text(flows.done, flows.total, flows.is_records, elapsed_ns),
+                        .text = progress_text(flows.done, flows.total, flows.is_records, elapsed_ns) + nodes,
                         .done = flows.done, .total = flows.total});
   const std::uint64_t fibrils = state_.fibrils.load();
   state_.emit({.kind = Event::Kind::progress,
-               .text = std::to_string(elapsed_ns / 1'000'000'000) + " s, " + std::to_string(fibrils) + (fibrils == 1 ? " fibril" : " fibrils")});
+               .text = std::to_string(elapsed_ns / 1'000'000'000) + " s, " + std::to_string(fibrils) + (fibrils == 1 ? " fibril" : " fibrils") + nodes});
 }
 
 void SessionImplementation::keep_globals(const types::Checked& checked, std::shared_ptr<Holder> holder) {

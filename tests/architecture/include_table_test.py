@@ -1,7 +1,7 @@
 #!/usr/bin/python3
 """The include table: who may include whom, and where each third-party header lives (docs/architecture.md).
 
-Dependencies run downwards only: kernel <- store <- runtime <- shell, jupyter; shell and jupyter never meet. A third-party
+Dependencies run downwards only: kernel <- store <- runtime <- shell, jupyter, agent; these three never meet. A third-party
 header that is in no row of HOMES is refused: adding a dependency means adding a row.
 """
 import os
@@ -17,12 +17,13 @@ MAY_INCLUDE = {
     "store": {"kernel", "store"},
     "runtime": {"kernel", "store", "runtime"},
     "shell": {"kernel", "store", "runtime", "shell"},
+    "agent": {"kernel", "store", "runtime", "agent"},
     "jupyter": {"kernel", "store", "runtime", "jupyter"},
 }
 
 # The folders of runtime/ (runtime/README.md): a file includes only its own folder and those before it.
-RUNTIME_ORDER = ["concurrency", "io", "parse", "jail", "plugins", "sandbox", "drivers", "offload", "channels", "fibrils",
-                 "fault_injection", "liveness", "scheduler", "node", "inspect", "session"]
+RUNTIME_ORDER = ["concurrency", "io", "parse", "jail", "plugins", "sandbox", "drivers", "wire", "offload", "constellation",
+                 "channels", "fibrils", "fault_injection", "liveness", "scheduler", "node", "inspect", "session"]
 # But for these sources, never headers: a processor calls them, and they call it back. An entry that nothing needs must go.
 SOURCES_MAY_ALSO_INCLUDE = {
     "fibrils": {"scheduler", "node", "inspect"},
@@ -41,12 +42,13 @@ HOMES = [
     (r"rapidjson/.*", r"kernel/data/json_events\.cc"),
     (r"utf8proc\.h", r"(kernel|shell)/.*\.cc"),
     (r"xxhash\.h", r"(kernel|store|runtime)/.*\.cc"),
-    (r"sodium/.*", r"kernel/words/.*\.cc"),
+    (r"sodium/.*", r"(kernel/words|runtime/(wire|constellation))/.*\.cc"),
     (r"re2/.*", r"kernel/words/.*\.cc"),
-    (r"CLI/.*", r"shell/.*\.cc"),
+    (r"CLI/.*", r"(shell|agent)/.*\.cc"),
     (r"nlohmann/.*", r"(shell/.*\.cc|jupyter/.*)"),
     (r"xeus/.*", r"jupyter/.*\.cc"),
     (r"zmq(_addon)?\.hpp", r"jupyter/[a-z_]+\.cc"),
+    (r"zmq\.h", r"runtime/wire/zmq_[a-z]+\.cc"),
     (r"fmt/.*", r".*\.cc"),
     (r"catch2/catch\.hpp", r"tests/.*"),
 ]

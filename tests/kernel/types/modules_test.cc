@@ -120,7 +120,7 @@ TEST_CASE("modules travel with the code that needs them") {
   types::Checked checked = prompt.check("import m\nm.f(1)");
   REQUIRE(checked.ok());
   types::Program other;
-  auto admitted = other.admit(prompt.program.bundle(*reached(checked.cell, "m.f")));
-  if (!admitted) FAIL(admitted.error());
-  CHECK((*admitted)->identity == reached(checked.cell, "m.f")->identity);
+  auto imported = other.import_cell(prompt.program.export_last_cell());
+  if (!imported) FAIL(imported.error());
+  CHECK(reached(*imported, "m.f")->identity == reached(checked.cell, "m.f")->identity);
 }

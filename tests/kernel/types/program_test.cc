@@ -56,39 +56,43 @@ TEST_CASE("the environment is asked for its spaces once, and only when fs is nam
 
 namespace {
 
-void admit_all(std::string_view text) {
+void import_all(std::string_view text) {
   INFO(text);
   types::Program program, other;
   types::Checked checked = test::check(program, text);
   INFO(test::rendered(checked));
   REQUIRE(checked.ok());
-  std::vector<const core::FnInstance*> all{checked.cell};
-  for (std::size_t i = 0; i < all.size(); ++i) {
-    for (const core::FnInstance* each : all[i]->callees)
-      if (std::find(all.begin(), all.end(), each) == all.end()) all.push_back(each);
-    auto admitted = other.admit(program.bundle(*all[i]));
-    INFO(all[i]->identity);
-    REQUIRE(admitted);
-    CHECK((*admitted)->identity == all[i]->identity);
-    CHECK(core::dump(**admitted) == core::dump(*all[i]));
-  }
+  const auto imported = other.import_cell(program.export_last_cell());
+  REQUIRE(imported);
+  const auto reached = [](const core::FnInstance* cell) {
+    std::vector<const core::FnInstance*> all{cell};
+    std::string dumps;
+    for (std::size_t i = 0; i < all.size(); ++i) {
+      for (const core::FnInstance* each : all[i]->callees)
+        if (std::find(all.begin(), all.end(), each) == all.end()) all.push_back(each);
+      dumps += all[i]->identity + core::dump(*all[i]);
+    }
+    return dumps;
+  };
+  CHECK(reached(*imported) == reached(checked.cell));
 }
 
 }  // namespace
 
-TEST_CASE("another program makes the same instances from a bundle", "[program_test]") {
-  admit_all(test::figure_2);
-  admit_all("n = 10\nfn f(g, x): g(x) + n\nprint(f(x => x * n, 2))\ns, r = sys.spawn(() => f(y => y, 1), [])");
-  admit_all("f: fn(Int) -> Int = x => x + 1\nfn outer(k: Int):\n  fn inner(x): x + k\n  [1, 2] | map(inner)\nprint(outer(f(3)))");
-  admit_all("type Shape = Circle(r: Float) | Dot()\nfn area(s): match s: Circle(r) => r; Dot() => 0.0\nfor x in [Dot()]:\n  print(area(x))");
+TEST_CASE("another program makes the same instances from an exported cell", "[program_test]") {
+  import_all(test::figure_2);
+  import_all("fn f(n: Int): assert(n  >  1)\nf(2)");
+  import_all("n = 10\nfn f(g, x): g(x) + n\nprint(f(x => x * n, 2))\ns, r = sys.spawn(() => f(y => y, 1), [])");
+  import_all("f: fn(Int) -> Int = x => x + 1\nfn outer(k: Int):\n  fn inner(x): x + k\n  [1, 2] | map(inner)\nprint(outer(f(3)))");
+  import_all("type Shape = Circle(r: Float) | Dot()\nfn area(s): match s: Circle(r) => r; Dot() => 0.0\nfor x in [Dot()]:\n  print(area(x))");
 }
 
-TEST_CASE("a damaged bundle is refused", "[program_test]") {
+TEST_CASE("a damaged cell is refused", "[program_test]") {
   types::Program program, other;
   types::Checked checked = test::check(program, "fn f(n: Int): n + 1\nf(1)");
   REQUIRE(checked.ok());
-  std::string bundle = program.bundle(*checked.cell->callees[0]);
-  for (std::size_t length = 0; length < bundle.size(); ++length) CHECK_FALSE(other.admit(bundle.substr(0, length)));
+  const std::string cell = program.export_last_cell();
+  for (std::size_t length = 0; length < cell.size(); ++length) CHECK_FALSE(other.import_cell(cell.substr(0, length)));
   // Other code than it was made from gives another identity.
   types::Program changed;
   types::Checked twin = test::check(changed, "fn f(n: Int): n + 2\nf(1)");

@@ -1,12 +1,13 @@
-// A suspended fibril goes on in a separately started process, which gets its code as compact AST, checks it and
-// compiles it again.
-#include "runtime/offload/nucleus_peer.h"
+// A suspended fibril goes on in a separately started process, which gets its cells, checks them and
+// compiles them again.
+#include "runtime/fault_injection/slice_peer.h"
 
 #include <catch2/catch.hpp>
 #include <cstdlib>
 #include <memory>
 
 #include "kernel/types/program.h"
+#include "runtime/fault_injection/torment.h"
 #include "tests/places.h"
 #include "tests/runtime/conversation.h"
 
@@ -15,24 +16,23 @@ using namespace m31::runtime;
 
 namespace {
 
-const std::string peer_program = tests::build_path("m31sh");
+const std::string peer_program = tests::build_path("m31d");
 
 struct Compiled final : CodeSource {
   types::Program program;
   code::Code code;
   const core::FnInstance* cell = nullptr;
-  int bundles = 0;
-  bool lies = false;
+  int exports = 0;
 
   explicit Compiled(std::string text) {
     auto checked = program.check(std::make_shared<const syntax::Source>("<test>", std::move(text)), {});
     REQUIRE(checked.ok());
     cell = checked.cell;
   }
-  std::string bundle(std::string_view identity) override {
-    ++bundles;
-    const code::FnCode* found = code.find(identity);
-    return found ? program.bundle(*found->instance) : std::string();
+  std::optional<std::string> exported_cell(std::size_t index) override {
+    if (index > 0) return std::nullopt;
+    ++exports;
+    return program.export_last_cell();
   }
   const code::FnCode* find(std::string_view identity) override { return code.find(identity); }
   std::string listing(std::string_view) override { return {}; }
@@ -40,16 +40,16 @@ struct Compiled final : CodeSource {
 
 }  // namespace
 
-TEST_CASE("a fibril's slices run in another process and its state comes back", "[nucleus_peer]") {
+TEST_CASE("a fibril's slices run in another process and its state comes back", "[slice_peer]") {
+  constexpr std::int64_t count = is_tormented ? 200 : 1'000'000;
   Compiled compiled("fn add(xs: List[Int], n: Int) -> Int: xs[0] + n\n"
-                    "total = 0\nxs = [1]\nfor i in 0..200: total = total + add(xs, i)\ntotal");
-  auto peer = NucleusPeer::start(peer_program);
-  REQUIRE(peer);
+                    "total = 0\nxs = [1]\nfor i in 0.." + std::to_string(count) + ": total = total + add(xs, i)\ntotal");
+  SlicePeer peer(peer_program);
   vm::Fibril* fibril = vm::make_fibril(compiled.code.generate(compiled.cell), {});
   int slices = 0;
-  while (peer->run(fibril, 20, compiled) == NucleusPeer::Slice::yielded) ++slices;
+  while (peer.run(fibril, 1, compiled)) ++slices;
   CHECK(slices > 5);
-  CHECK(compiled.bundles >= 1);
+  CHECK(compiled.exports == 1);
 
   struct NoHost final : vm::Host {
     vm::HostStatus make_channel(vm::HostCall&, std::uint32_t) override { return vm::HostStatus::blocked; }
@@ -64,7 +64,7 @@ TEST_CASE("a fibril's slices run in another process and its state comes back", "
   vm::RunStatus status = vm::RunStatus::yielded;
   while (status == vm::RunStatus::yielded) status = vm::run(*fibril, host, 1000);
   REQUIRE(status == vm::RunStatus::done);
-  CHECK(data::equal(vm::result_datum(*fibril), data::Datum::of_int(20100)));
+  CHECK(data::equal(vm::result_datum(*fibril), data::Datum::of_int(count * (count + 1) / 2)));
   vm::destroy(fibril);
 }
 
@@ -88,7 +88,7 @@ const char* programs[][2] = {
 
 }  // namespace
 
-TEST_CASE("programs give the same when every slice runs in another process", "[nucleus_peer]") {
+TEST_CASE("programs give the same when every slice runs in another process", "[slice_peer]") {
   Setting peer("M31_TORMENT_PEER", peer_program);
   for (const auto& [text, expected] : programs) {
     auto c = Conversation::alone();
@@ -98,7 +98,7 @@ TEST_CASE("programs give the same when every slice runs in another process", "[n
   }
 }
 
-TEST_CASE("programs give the same when their fibrils die and are started again", "[nucleus_peer]") {
+TEST_CASE("programs give the same when their fibrils die and are started again", "[slice_peer]") {
   for (int seed = 1; seed <= 20; ++seed) {
     Setting kill("M31_TORMENT_KILL", std::to_string(seed));
     Setting delay("M31_TORMENT_DELAY", std::to_string(seed));

@@ -1,0 +1,144 @@
+#include "runtime/constellation/worker.h"
+
+#include <algorithm>
+
+namespace m31::runtime {
+
+namespace {
+constexpr std::uint64_t hello_within_ns = 5'000'000'000, forget_after_ns = 30'000'000'000, active_for_ns = 500'000'000;
+constexpr std::size_t clients_max = 128;
+}  // namespace
+
+std::string Worker::Client::text() const {
+  return (link.peer_name().empty() ? "a shell" : link.peer_name()) +
+         (key.empty() ? "" : " (key " + key.substr(0, 12) + ")");
+}
+
+void Worker::tick() {
+  const std::uint64_t now_ns = options_.now_ns();
+  const bool was_paused = pauses_.was_paused(now_ns);
+  for (auto next = connections_.begin(); next != connections_.end();) {
+    auto& [id, connection] = *next++;
+    if (was_paused) connection.opened_ns = now_ns;
+    if (!connection.client && now_ns >= connection.opened_ns + hello_within_ns)
+      refuse(id, "no hello, or an unfinished one");
+  }
+  for (auto next = clients_.begin(); next != clients_.end();) {
+    Client& client = *next++;
+    if (was_paused) client.link.reset_silence(now_ns);
+    if (client.executor->turns() > 0) client.active_until_ns = now_ns + active_for_ns;
+    if (client.link.silence_ns(now_ns) >= forget_after_ns) forget(client, "it was silent for 30 s");
+  }
+  share_slots();
+}
+
+void Worker::say_bye() {
+  while (!clients_.empty()) forget(clients_.front(), "the agent was stopped");
+}
+
+std::size_t Worker::held_bytes() const {
+  std::size_t bytes = 0;
+  for (const Client& client : clients_) bytes += client.held_bytes();
+  return bytes;
+}
+
+void Worker::opened(ConnectionId id, std::string_view peer) {
+  connections_[id] = {std::string(peer), options_.now_ns()};
+}
+
+void Worker::came(ConnectionId id, std::string_view frame) {
+  Client* const known = connections_.at(id).client;
+  const auto client = known ? known : greet(id, frame);
+  if (!client) return refuse(id, client.error());
+  if (const auto received = receive(**client, frame); !received) {
+    const LinkEnd& end = received.error();
+    return forget(**client, end.kind == LinkEnd::Kind::bye ? "it said bye" : "refused: " + end.why);
+  }
+  if (known) {
+    flush(*known);
+  } else {
+    options_.log("link", (*client)->text() + " is connected");
+    share_slots();
+  }
+  while (held_bytes() > options_.held_bytes_max)
+    forget(*std::ranges::max_element(clients_, {}, &Client::held_bytes),
+           "refused: its messages and code are over the agent's --memory");
+}
+
+std::expected<Worker::Client*, std::string> Worker::greet(ConnectionId id, std::string_view hello) {
+  const auto incarnation = Link::incarnation_in(hello);
+  if (!incarnation) return std::unexpected("a frame that is no hello");
+  Connection& connection = connections_.at(id);
+  auto client = std::ranges::find_if(
+      clients_, [&](const Client& each) { return each.key == connection.key && each.incarnation == *incarnation; });
+  if (client == clients_.end()) {
+    if (clients_.size() >= clients_max)
+      return std::unexpected("the agent serves " + std::to_string(clients_max) + " shells already");
+    client =
+        clients_.insert(client, {connection.key, *incarnation, Link(random_() | 1, options_.name, options_.limits)});
+    client->executor = options_.make_executor([this, client](TurnResult result) {
+      client->link.send(encode(std::move(result)));
+      flush(*client);
+    });
+  }
+  close(std::exchange(client->connection, id));
+  client->link.opened(options_.now_ns());
+  return connection.client = &*client;
+}
+
+std::expected<void, LinkEnd> Worker::receive(Client& client, std::string_view frame) {
+  if (auto taken = client.link.came(frame, options_.now_ns()); !taken) return taken;
+  while (const auto bytes = client.link.next_message()) {
+    auto message = decode_to_worker(*bytes);
+    if (!message) return std::unexpected(LinkEnd{LinkEnd::Kind::refused, "a malformed message"});
+    if (std::holds_alternative<TurnOrder>(*message) &&
+        client.executor->turns() >= std::size_t{slots_per_core} * options_.cores)
+      return std::unexpected(LinkEnd{LinkEnd::Kind::refused, "more turns than slots"});
+    client.executor->handle(std::move(*message));
+  }
+  return {};
+}
+
+void Worker::closed(ConnectionId id, std::string_view why) {
+  Client* client = connections_.extract(id).mapped().client;
+  if (!client) return options_.log("wire", "a connection ended before its hello: " + std::string(why));
+  client->connection = 0;
+  client->link.closed();
+  if (client->key.empty()) return forget(*client, std::string(why));  // only over TCP does a link go on
+  options_.log("link", client->text() + " is disconnected: " + std::string(why));
+}
+
+void Worker::share_slots() {
+  const auto is_active = [now_ns = options_.now_ns()](const Client& client) { return now_ns < client.active_until_ns; };
+  const auto active = static_cast<unsigned>(std::ranges::count_if(clients_, is_active));
+  for (Client& client : clients_) {
+    const unsigned share = std::max(1U, slots_per_core * options_.cores / (active + !is_active(client)));
+    if (std::exchange(client.offered, share) != share)
+      client.link.send(
+          encode(OfferSlots{static_cast<std::uint16_t>(options_.cores), static_cast<std::uint16_t>(share)}));
+    flush(client);
+  }
+}
+
+void Worker::flush(Client& client) {
+  while (const auto frame = client.link.next_frame(options_.now_ns())) transport_.send(client.connection, *frame);
+}
+
+void Worker::refuse(ConnectionId id, const std::string& why) {
+  options_.log("wire", "refused a connection: " + why);
+  transport_.send(id, Link::bye(why));
+  close(id);
+}
+
+void Worker::close(ConnectionId id) {
+  if (connections_.erase(id)) transport_.close(id);
+}
+
+void Worker::forget(Client& client, const std::string& why) {
+  options_.log("link", client.text() + " is gone: " + why);
+  if (client.connection) transport_.send(client.connection, Link::bye(why));
+  close(client.connection);
+  clients_.remove_if([&](const Client& each) { return &each == &client; });
+}
+
+}  // namespace m31::runtime

@@ -1,0 +1,72 @@
+// Worker: the end of the protocol that has cores, and no say. It keeps a Link and an Executor for each coordinator, and
+// shares its slots among those that use them. Pure, but for its Transport and Executors.
+//
+// A coordinator is forgotten, with its turns and code, when it says bye, breaks the protocol or is silent for 30 s.
+#pragma once
+
+#include <list>
+#include <map>
+#include <memory>
+#include <random>
+
+#include "runtime/constellation/endpoint.h"
+#include "runtime/offload/executor.h"
+
+namespace m31::runtime {
+
+inline constexpr unsigned slots_per_core = 2;  // one turn runs while the next is on its way
+
+struct WorkerOptions : EndpointOptions {
+  unsigned cores = 1;
+  std::size_t held_bytes_max = SIZE_MAX;  // of all messages and code
+  std::function<std::unique_ptr<Executor>(Executor::Done)> make_executor;
+};
+
+class Worker final : public Transport::Events {
+ public:
+  Worker(Transport& transport, WorkerOptions options)
+      : transport_(transport), options_(std::move(options)), random_(options_.seed) {}
+
+  void tick();
+  void say_bye();
+  std::size_t held_bytes() const;
+
+  void opened(ConnectionId id, std::string_view peer) override;
+  void came(ConnectionId id, std::string_view frame) override;
+  void closed(ConnectionId id, std::string_view why) override;
+
+ private:
+  struct Client {  // a coordinator
+    std::string key;
+    std::uint64_t incarnation;
+    Link link;
+    std::unique_ptr<Executor> executor;
+    ConnectionId connection = 0;
+    unsigned offered = 0;
+    std::uint64_t active_until_ns = 0;
+    std::size_t held_bytes() const { return link.held_bytes() + executor->held_bytes(); }
+    std::string text() const;
+  };
+  struct Connection {
+    std::string key;
+    std::uint64_t opened_ns = 0;
+    Client* client = nullptr;  // after its hello
+  };
+
+  std::expected<Client*, std::string> greet(ConnectionId id, std::string_view hello);
+  std::expected<void, LinkEnd> receive(Client& client, std::string_view frame);
+  void share_slots();
+  void flush(Client& client);
+  void refuse(ConnectionId id, const std::string& why);
+  void close(ConnectionId id);
+  void forget(Client& client, const std::string& why);
+
+  Transport& transport_;
+  const WorkerOptions options_;
+  std::mt19937_64 random_;
+  PauseDetector pauses_;
+  std::list<Client> clients_;
+  std::map<ConnectionId, Connection> connections_;
+};
+
+}  // namespace m31::runtime

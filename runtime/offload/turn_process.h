@@ -1,0 +1,35 @@
+// A turn process runs the turns of one coordinator, one at a time. A forged state can take over the process that
+// restores it, so this one has nothing to take: no environment, no file, no socket but the one to its agent, and no
+// system call but those that move bytes and memory.
+//
+// It reads ToWorker messages in frames (frame_stream.h) and answers each order with a TurnResult.
+#pragma once
+
+#include <sys/types.h>
+
+#include <expected>
+#include <string>
+
+#include "runtime/drivers/fd.h"
+
+namespace m31::runtime {
+
+inline constexpr const char* turn_process_flag = "--turns";  // PROGRAM --turns PARENT MEMORY
+
+class TurnProcess {
+ public:
+  TurnProcess() = default;
+  ~TurnProcess() { end(); }
+  TurnProcess(const TurnProcess&) = delete;
+
+  // Gives the socket to it. `dies_with_thread`: with the calling one, even in the middle of a turn.
+  std::expected<Fd, std::string> start(const std::string& program, std::size_t memory_bytes_max, bool dies_with_thread);
+  int end();  // kills it if it lives; its wait status
+
+ private:
+  pid_t pid_ = 0;
+};
+
+[[noreturn]] void turn_process_main(int parent_pid, std::size_t memory_bytes_max);
+
+}  // namespace m31::runtime

@@ -1,0 +1,344 @@
+#include "runtime/scheduler/offloader.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "kernel/base/cancel.h"
+#include "runtime/constellation/constellation.h"
+#include "runtime/drivers/write_buffer.h"
+#include "runtime/offload/turn_state.h"
+#include "runtime/sandbox/sandbox.h"
+#include "runtime/scheduler/processor.h"
+#include "runtime/scheduler/sandbox_accounting.h"
+#include "runtime/scheduler/scheduler.h"
+#include "runtime/scheduler/session_state.h"
+
+namespace m31::runtime {
+
+namespace {
+
+constexpr auto recall_wait = std::chrono::milliseconds(50);
+constexpr std::uint64_t stay_ns_min = 1'000'000, sandbox_turn_ns_min = 1'000'000, clock_lead_ns_max = 1'000'000'000;
+constexpr std::size_t measured_state_bytes_min = std::size_t{64} << 10, known_functions_max = 1000;
+constexpr std::uint8_t crashes_max = 2;
+
+OffloadRecord* offload_if_any(const FibrilRecord& fibril) {
+  return fibril.extra_ ? fibril.extra_->offload.get() : nullptr;
+}
+
+OffloadRecord& offload_of(FibrilRecord& fibril) {
+  if (!fibril.extra().offload) fibril.extra_->offload = std::make_unique<OffloadRecord>();
+  return *fibril.extra_->offload;
+}
+
+// What observes a fibril does so in this process.
+bool is_observed(const FibrilRecord& fibril) {
+  const FibrilExtra* extra = fibril.extra_.get();
+  return extra && (extra->trace || extra->profile || !extra->followed.empty() || extra->log);
+}
+
+// Writes or reads a state, which may take long: others run meanwhile, and Ctrl-C ends it.
+template <class Step>
+TurnEnd convert_state(FibrilRecord& fibril, Step step) {
+  struct UnlessEnded final : Canceller {
+    explicit UnlessEnded(const FibrilRecord& of) : fibril(of), began_ns(monotonic_ns()) {}
+    bool is_cancelled(std::size_t) override {
+      const bool is_ended = fibril.kill_pending || fibril.part->session->interrupted;
+      return is_ended && std::chrono::nanoseconds(monotonic_ns() - began_ns) > recall_wait / 2;
+    }
+    const FibrilRecord& fibril;
+    const std::uint64_t began_ns;
+  } by(fibril);
+  fibril.state = FibrilState::running;
+  fibril.kill_pending = false;
+  try {
+    const DetachedSection detached(fibril, false);
+    const CancelScope cancels(&by);
+    return step();
+  } catch (const Cancelled&) {
+    return TurnEnd::lost;
+  } catch (const std::bad_alloc&) {
+    return TurnEnd::too_large;
+  }
+}
+
+}  // namespace
+
+std::int64_t Offloader::before_slice(FibrilRecord& fibril) {
+  if (OffloadRecord* record = offload_if_any(fibril); record && record->result && record->slot) {
+    const TurnResult result = std::move(*record->result);
+    const Reservation slot = *record->slot;
+    record->result.reset();
+    record->slot.reset();
+    take_result(fibril, result, slot);
+    return 0;
+  }
+  if (fibril.busy_ns > 0 || offload_if_any(fibril))
+    if (vm::status_of(*fibril.vm) == vm::RunStatus::blocked) {  // its wait is over
+      offload_of(fibril).busy_at_wait_ns = fibril.busy_ns;
+      offload_of(fibril).stays_for_ns = 0;
+    }
+  if ((place_ == Place::away || !fibril.is_root) && !is_to_stop(fibril)) {
+    if (vm::calls_host_next(*fibril.vm) || (fibril.extra_ && fibril.extra_->pending_message))
+      return place_ == Place::away && !is_observed(fibril) ? 1 : slice_fuel;
+    if (try_to_leave(fibril)) return 0;
+  }
+  give_back_slot(fibril);
+  return slice_fuel;
+}
+
+bool Offloader::is_to_stop(const FibrilRecord& fibril) const {
+  return fibril.is_paused || vm::is_killed(*fibril.vm) || vm::is_over_memory(*fibril.vm) ||
+         fibril.part->session->is_cancelled(fibril) || (fibril.sandbox && fibril.sandbox->over());
+}
+
+// ------------------------------------------------------------------------------------------ leaving
+
+TurnCost Offloader::cost_of(FibrilRecord& fibril) {
+  TurnCost cost{fibril.busy_ns, estimate_transfer_ns(vm::used_bytes(*fibril.vm)), processor_.queue_.size(),
+                place_ != Place::automatic};
+  if (const OffloadRecord* record = offload_if_any(fibril)) {
+    cost.computed_ns -= record->busy_at_wait_ns;
+    cost.transfer_ns = static_cast<std::uint64_t>(static_cast<double>(cost.transfer_ns) * record->transfer_factor);
+  } else if (fibril.slices == 0) {
+    if (const auto known = first_turn_ns_.find(fibril.instance); known != first_turn_ns_.end())
+      cost.computed_ns = known->second;
+  }
+  return cost;
+}
+
+bool Offloader::try_to_leave(FibrilRecord& fibril) {
+  const OffloadRecord* record = offload_if_any(fibril);
+  if (record && record->slot) return leave(fibril, Reservation(*record->slot));
+  if (place_ == Place::automatic && !constellation_.has_free_slot()) return false;
+  const TurnCost cost = cost_of(fibril);
+  if (!is_worth_moving(cost) || (record && cost.computed_ns < record->stays_for_ns)) return false;
+  if (!cost.is_forced && processor_.worker_kind() != WorkerKind::long_running &&
+      processor_.scheduler().has_idle_worker())
+    return false;
+  if (is_observed(fibril) || constellation_.slots() == 0 || (record && record->stays_for_good) ||
+      vm::used_bytes(*fibril.vm) > 2 * state_bytes_max) {
+    ++constellation_.turn_counts.stayed;
+    offload_of(fibril).stays_for_ns = cost.computed_ns + std::min(cost.computed_ns + stay_ns_min, heartbeat_ns);
+    return false;
+  }
+  if (const auto slot = constellation_.reserve(fibril.part->session->id(), cost)) return leave(fibril, *slot);
+  if (cost.is_forced) wait_for_slot(fibril, cost);
+  return cost.is_forced;
+}
+
+void Offloader::wait_for_slot(FibrilRecord& fibril, const TurnCost& cost) {
+  offload_of(fibril);
+  const auto call = processor_.open_call(fibril, FibrilState::offloaded);
+  constellation_.reserve_later(fibril.part->session->id(), cost, [this, call](std::optional<Reservation> slot) {
+    processor_.mailbox().post([this, call, slot] {
+      if (FibrilRecord* waiting = processor_.close_call(*call)) {
+        offload_of(*waiting).slot = slot;
+        processor_.make_runnable(*waiting);
+      } else if (slot) {
+        constellation_.withdraw(slot->turn);
+      }
+    });
+  });
+}
+
+bool Offloader::leave(FibrilRecord& fibril, const Reservation& slot) {
+  OffloadRecord& record = offload_of(fibril);
+  record.slot = slot;
+  record.left_ns = monotonic_ns();
+  TurnOrder order = order_for(fibril, slot);
+  record.handles.clear();
+  if (order.has_parent) record.handles = {&fibril.out->sender_end, &fibril.in->receiver_end};
+  const TurnEnd written = convert_state(fibril, [&] {
+    const auto done = write_state(*fibril.vm, record.handles, order);
+    return done ? TurnEnd::ran : done.error();
+  });
+  fibril.state = FibrilState::runnable;
+  if (written != TurnEnd::ran) keep_here(fibril, written, monotonic_ns() - record.left_ns);
+  if (written != TurnEnd::ran || is_to_stop(fibril)) return false;
+  if (processor_.traces_) processor_.trace(fibril, "runs on " + constellation_.name_of(slot.worker));
+  order.now_ns = time_of(CLOCK_REALTIME);
+  order.ticks_ns = fibril.since_ns = monotonic_ns();
+  const auto call = processor_.open_call(fibril, FibrilState::offloaded);
+  constellation_.start(std::move(order), [this, call](TurnResult result) { on_result(call, std::move(result)); });
+  return true;
+}
+
+TurnOrder Offloader::order_for(const FibrilRecord& fibril, const Reservation& slot) const {
+  const SessionState& session = *fibril.part->session;
+  TurnOrder order{.id = slot.turn,
+                  .session = session.id(),
+                  .has_parent = fibril.in && fibril.out,
+                  .checkpoint_ns = slot.checkpoint_ns};
+  const Sandbox* sandbox = fibril.sandbox;
+  if (!sandbox) {  // which would have to be asked at each call
+    order.calls = !has_writes(fibril)                ? WorkerCalls::empty_flush
+                  : fibril.extra_->writes->is_full() ? WorkerCalls::clock_and_random
+                                                     : WorkerCalls::writes;
+    return order;
+  }
+  const auto limit = [](std::int64_t amount, std::size_t more = 0) -> std::uint64_t {
+    return amount == INT64_MAX ? 0 : std::max<std::int64_t>(amount, 1) + more;
+  };
+  order.time_ns_max = limit(sandbox->left(Resource::time));
+  order.memory_bytes_max = limit(sandbox->left(Resource::memory), fibril.charged_bytes);
+  order.stack_bytes_max = limit(sandbox->least(Resource::stack));
+  // Time is charged when a turn is back, so each gets a share of what is left.
+  const std::uint64_t sharers = std::min<std::uint64_t>(session.fibrils, constellation_.slots()) + 1;
+  if (order.time_ns_max)
+    order.checkpoint_ns = std::min(order.checkpoint_ns, std::max(order.time_ns_max / sharers, sandbox_turn_ns_min));
+  return order;
+}
+
+// -------------------------------------------------------------------------------------- coming back
+
+// Any thread.
+void Offloader::on_result(const std::shared_ptr<PendingCall>& call, TurnResult result) {
+  // Where the agent's clock runs faster, the result waits until the time that it has seen has come here, too.
+  const std::uint64_t now_ns = monotonic_ns(), lead_ns = std::max(result.last_ticks_ns, now_ns) - now_ns;
+  if (lead_ns > clock_lead_ns_max) {
+    result = {result.id, TurnEnd::unreadable};
+  } else if (lead_ns > 0) {
+    return processor_.scheduler().options().run_after(
+        std::chrono::ceil<std::chrono::milliseconds>(std::chrono::nanoseconds(lead_ns)),
+        [this, call, result = std::move(result)]() mutable { on_result(call, std::move(result)); });
+  }
+  processor_.mailbox().post([this, call, now_ns, result = std::move(result)]() mutable {
+    FibrilRecord* fibril = processor_.close_call(*call);
+    if (!fibril) return;
+    OffloadRecord& record = offload_of(*fibril);
+    record.away_ns = now_ns - record.left_ns;
+    record.result = std::move(result);
+    processor_.make_runnable(*fibril);
+  });
+}
+
+void Offloader::take_result(FibrilRecord& fibril, const TurnResult& result, const Reservation& slot) {
+  OffloadRecord& record = offload_of(fibril);
+  const std::uint64_t began_ns = monotonic_ns();
+  const TurnEnd end = result.end == TurnEnd::ran ? apply(fibril, result) : result.end;
+  record.away_ns += monotonic_ns() - began_ns;
+  ++fibril.slices;
+  fibril.state = FibrilState::running;
+  const vm::RunStatus status = end == TurnEnd::ran ? vm::status_of(*fibril.vm) : vm::RunStatus::yielded;
+  end == TurnEnd::ran ? learn_costs(fibril, result, slot) : keep_here(fibril, end, result.busy_ns);
+  if (fibril.sandbox && (end == TurnEnd::ran || end == TurnEnd::out_of_time))
+    SandboxAccounting(fibril).charge_turn(result.busy_ns, status, processor_.scheduler());
+  for (const auto& then : std::exchange(record.on_return, {})) then();
+  if (status == vm::RunStatus::done || status == vm::RunStatus::trapped)
+    return processor_.finish(fibril, status == vm::RunStatus::trapped);
+  if (status == vm::RunStatus::blocked) vm::retry(*fibril.vm);
+  if (const auto& trouble = fibril.part->session->trouble; std::exchange(record.is_killed_on_return, false) && trouble)
+    vm::kill(*fibril.vm, trouble->kind, trouble->message);
+  processor_.make_runnable(fibril);
+}
+
+// All of a result, or nothing.
+TurnEnd Offloader::apply(FibrilRecord& fibril, const TurnResult& result) {
+  const auto is_unwanted = [&] {
+    return vm::is_killed(*fibril.vm) || (fibril.sandbox && fibril.sandbox->over()) ||
+           (!fibril.is_root && fibril.part->session->is_cancelled(fibril));
+  };
+  if (is_unwanted()) return TurnEnd::lost;
+  FibrilExtra& extra = *fibril.extra_;
+  std::unique_ptr<vm::Fibril, void (*)(vm::Fibril*)> restored(nullptr, vm::destroy);
+  std::unique_ptr<WriteBuffer> writes;
+  const TurnEnd end = convert_state(fibril, [&] {
+    if (!result.writes.empty()) writes = std::make_unique<WriteBuffer>();
+    if (writes && (fibril.sandbox || !writes->merge(result.writes))) return TurnEnd::unreadable;
+    restored.reset(read_state(result, extra.offload->handles, *fibril.part->session->code));
+    return restored ? TurnEnd::ran : TurnEnd::unreadable;
+  });
+  if (end != TurnEnd::ran) return end;
+  if (is_unwanted()) return TurnEnd::lost;
+  if (writes && has_writes(fibril)) {
+    extra.writes->merge(result.writes);
+  } else if (writes) {
+    extra.writes = std::move(writes);
+    extra.first_write_line = result.first_write_line;
+  }
+  vm::replace(fibril.vm, restored.release());
+  for (const std::string& warning : result.warnings) processor_.host_.warn(*fibril.vm, warning);
+  return TurnEnd::ran;
+}
+
+void Offloader::learn_costs(FibrilRecord& fibril, const TurnResult& result, const Reservation& slot) {
+  OffloadRecord& record = offload_of(fibril);
+  ++constellation_.turn_counts.ran;
+  const std::uint64_t computed_here_ns = fibril.busy_ns - record.busy_at_wait_ns,
+                      journey_ns = record.away_ns - result.elapsed_ns;
+  fibril.busy_ns += result.busy_ns;
+  record.crashes = 0;
+  if (first_turn_ns_.size() >= known_functions_max) first_turn_ns_.clear();
+  if (record.busy_at_wait_ns == 0) first_turn_ns_[fibril.instance] = fibril.busy_ns;
+  const std::size_t bytes = vm::used_bytes(*fibril.vm);
+  if (bytes >= measured_state_bytes_min)
+    record.transfer_factor = static_cast<double>(journey_ns - std::min(journey_ns, slot.round_trip_ns)) /
+                             static_cast<double>(estimate_transfer_ns(bytes));
+  if (vm::status_of(*fibril.vm) != vm::RunStatus::blocked) return;
+  // One that often calls the host without waiting there, to print, say, comes back too soon each time.
+  record.busy_at_wait_ns = fibril.busy_ns;
+  record.stays_for_ns = place_ == Place::automatic && !is_worth_moving({result.busy_ns, estimate_transfer_ns(bytes), 1})
+                            ? 2 * computed_here_ns
+                            : 0;
+}
+
+void Offloader::keep_here(FibrilRecord& fibril, TurnEnd why, std::uint64_t wasted_ns) {
+  if (is_to_stop(fibril)) return;
+  OffloadRecord& record = offload_of(fibril);
+  if (processor_.traces_) processor_.trace(fibril, "is here as before its turn: " + std::string(describe(why)));
+  auto& counts = constellation_.turn_counts;
+  ++(why == TurnEnd::lost || why == TurnEnd::crashed ? counts.lost
+     : why == TurnEnd::holds_stream                  ? counts.held_stream
+                                                     : counts.stayed);
+  // The loss of an agent says nothing of the fibril.
+  if (why == TurnEnd::lost || (why == TurnEnd::crashed && ++record.crashes < crashes_max)) return;
+  first_turn_ns_.erase(fibril.instance);
+  record.stays_for_good = why != TurnEnd::holds_stream;
+  record.stays_for_ns = 2 * (fibril.busy_ns - record.busy_at_wait_ns + wasted_ns) + stay_ns_min;
+}
+
+// ------------------------------------------------------------------------------------ taken back early
+
+void Offloader::give_back_slot(FibrilRecord& fibril) {
+  if (OffloadRecord* record = offload_if_any(fibril))
+    if (const auto slot = std::exchange(record->slot, std::nullopt)) constellation_.withdraw(slot->turn);
+}
+
+void Offloader::withdraw(FibrilRecord& fibril) {
+  give_back_slot(fibril);
+  processor_.close_call(*std::shared_ptr<PendingCall>(fibril.extra_->call));
+}
+
+void Offloader::recall(FibrilRecord& fibril, std::function<void()> then) {
+  OffloadRecord& record = offload_of(fibril);
+  const auto once = [&mailbox = processor_.mailbox(), left = std::make_shared<std::function<void()>>(std::move(then))] {
+    mailbox.post([left] {
+      if (const auto first = std::exchange(*left, nullptr)) first();
+    });
+  };
+  if (!record.slot) return once();
+  constellation_.recall(record.slot->turn);
+  record.on_return.emplace_back(once);
+  // A root is recalled by Ctrl-C, which cannot wait for a far agent.
+  const auto way = std::chrono::milliseconds(fibril.is_root ? 0 : record.slot->round_trip_ns / 1'000'000);
+  processor_.scheduler().options().run_after(fibril.is_root ? recall_wait : 10 * recall_wait + way, once);
+}
+
+// A root comes back first, for the names that it has bound outlive it.
+bool Offloader::withdraw_to_kill(FibrilRecord& fibril) {
+  OffloadRecord& record = offload_of(fibril);
+  if (!fibril.is_root || !record.slot || vm::is_killed(*fibril.vm)) {
+    withdraw(fibril);
+    return true;
+  }
+  if (std::exchange(record.is_killed_on_return, true)) return false;
+  recall(fibril, [this, call = fibril.extra_->call] {
+    if (!call->fibril) return;
+    give_back_slot(*call->fibril);
+    processor_.kill(*call->fibril);
+  });
+  return false;
+}
+
+}  // namespace m31::runtime

@@ -1,0 +1,59 @@
+// Offloader: how a fibril leaves a processor for one turn on an agent, and comes back
+// (runtime/constellation/README.md).
+//
+//   runnable ──► offloaded: waits for a slot, then for the result ──► runnable: takes the result, whole, in place of a
+//   slice
+//
+// Then the call that the fibril stands at is made here, as for one that never left.
+// Thread: the one that drives the processor.
+#pragma once
+
+#include <cstdint>
+#include <functional>
+#include <string>
+#include <unordered_map>
+
+#include "runtime/fibrils/fibril_record.h"
+#include "runtime/fibrils/offload_record.h"
+#include "runtime/session.h"
+
+namespace m31::runtime {
+
+class Constellation;
+
+class Offloader {
+ public:
+  Offloader(Processor& processor, Constellation& constellation, Place place)
+      : processor_(processor), constellation_(constellation), place_(place) {}
+
+  // Before each slice: the fuel that it gets here; 0: there is none, and the fibril is taken care of.
+  std::int64_t before_slice(FibrilRecord& fibril);
+
+  // The rest REQUIRES: the fibril is offloaded.
+  void withdraw(FibrilRecord& fibril);  // it is as before its turn, and in no queue
+  // `then` is called once: when its present state is here, or has not come soon enough.
+  void recall(FibrilRecord& fibril, std::function<void()> then);
+  bool withdraw_to_kill(FibrilRecord& fibril);  // false: not yet; Processor::kill will be called again
+
+ private:
+  bool is_to_stop(const FibrilRecord& fibril) const;
+  TurnCost cost_of(FibrilRecord& fibril);
+  bool try_to_leave(FibrilRecord& fibril);
+  void wait_for_slot(FibrilRecord& fibril, const TurnCost& cost);
+  bool leave(FibrilRecord& fibril, const Reservation& slot);
+  TurnOrder order_for(const FibrilRecord& fibril, const Reservation& slot) const;
+  void on_result(const std::shared_ptr<PendingCall>& call, TurnResult result);
+  void take_result(FibrilRecord& fibril, const TurnResult& result, const Reservation& slot);
+  TurnEnd apply(FibrilRecord& fibril, const TurnResult& result);
+  void learn_costs(FibrilRecord& fibril, const TurnResult& result, const Reservation& slot);
+  void keep_here(FibrilRecord& fibril, TurnEnd why, std::uint64_t wasted_ns);
+  void give_back_slot(FibrilRecord& fibril);
+
+  Processor& processor_;
+  Constellation& constellation_;
+  const Place place_;
+  // How long the last first turn of a function computed. Pointers are compared, never followed.
+  std::unordered_map<const core::FnInstance*, std::uint64_t> first_turn_ns_;
+};
+
+}  // namespace m31::runtime

@@ -1,0 +1,44 @@
+// Where an agent is, as people write it:
+//
+//   local, local:NAME      the agents of this user on this machine, or one of them
+//   ssh:[USER@]HOST        one that is started there for as long as the connection lasts
+//   m31://HOST[:PORT]/KEY  one that listens there, and its public key
+#pragma once
+
+#include <array>
+#include <cstdint>
+#include <expected>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+namespace m31::runtime {
+
+using Key = std::array<std::uint8_t, 32>;  // of Curve25519
+struct KeyPair {
+  Key public_key{}, secret_key{};
+};
+std::string key_text(const Key& key);  // 64 hexadecimal digits
+std::optional<Key> parse_key(std::string_view text);
+
+inline constexpr std::uint16_t default_port = 3131;
+
+struct Address {
+  enum class Kind : std::uint8_t { local, ssh, curve } kind = Kind::local;
+  std::string host;  // local: the agent's name, or empty
+  std::uint16_t port = default_port;
+  Key key{};
+
+  std::string text() const;  // without its key
+  bool operator==(const Address&) const = default;
+};
+
+std::expected<std::vector<Address>, std::string> parse_addresses(std::string_view list);  // separated by commas
+std::optional<Address> parse_host_and_port(std::string_view text);                        // IPv6 in brackets
+bool is_agent_name(std::string_view text);  // up to 64 letters, digits, `.`, `-` and `_`
+
+// What another machine said, fit for a terminal or a log: one line of ASCII, cut short.
+std::string printable(std::string_view text);
+
+}  // namespace m31::runtime

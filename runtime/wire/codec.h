@@ -1,0 +1,83 @@
+// The bytes of frames and messages. A structure lists its members once, in `fields()`, and is written and read by that.
+//
+// Numbers, flags and enumerations are varints; a text is its size and its bytes; a vector is its count and its items; a
+// variant is the index of its alternative and that. An enumeration names its greatest value `last`.
+// What is read may be hostile: no size is believed beyond the bytes that are there.
+#pragma once
+
+#include <cstdint>
+#include <limits>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <tuple>
+#include <variant>
+#include <vector>
+
+#include "kernel/data/varint.h"
+
+namespace m31::runtime::codec {
+
+inline constexpr std::uint64_t items_max = 1 << 20;  // of a vector
+
+template <class T>
+void write(const T& value, std::string& to) {
+  if constexpr (std::is_integral_v<T> || std::is_enum_v<T>) {
+    data::write_varint(static_cast<std::uint64_t>(value), to);
+  } else if constexpr (std::is_convertible_v<T, std::string_view>) {
+    data::write_sized(value, to);
+  } else if constexpr (requires { value.index(); }) {
+    data::write_varint(value.index(), to);
+    std::visit([&](const auto& held) { write(held, to); }, value);
+  } else if constexpr (requires { value.begin(); }) {
+    data::write_varint(value.size(), to);
+    for (const auto& item : value) write(item, to);
+  } else {
+    std::apply([&](const auto&... field) { (write(field, to), ...); }, const_cast<T&>(value).fields());
+  }
+}
+
+template <class T>
+bool read(std::string_view& bytes, T& value) {
+  [[maybe_unused]] std::uint64_t number = 0;
+  if constexpr (std::is_enum_v<T>) {
+    if (!data::read_varint(bytes, number) || number > static_cast<std::uint64_t>(T::last)) return false;
+    value = static_cast<T>(number);
+  } else if constexpr (std::is_integral_v<T>) {
+    if (!data::read_varint(bytes, number) || number > std::uint64_t{std::numeric_limits<T>::max()}) return false;
+    value = static_cast<T>(number);
+  } else if constexpr (std::is_convertible_v<T, std::string_view>) {
+    std::string_view text;
+    if (!data::read_sized(bytes, text)) return false;
+    value = text;
+  } else if constexpr (requires { value.index(); }) {
+    const auto read_alternative = [&]<std::size_t... index>(std::index_sequence<index...>) {
+      return ((number == index && read(bytes, value.template emplace<index>())) || ...);
+    };
+    return data::read_varint(bytes, number) && read_alternative(std::make_index_sequence<std::variant_size_v<T>>());
+  } else if constexpr (requires { value.begin(); }) {
+    if (!data::read_varint(bytes, number) || number > items_max) return false;
+    for (; number > 0; --number)
+      if (!read(bytes, value.emplace_back())) return false;
+  } else {
+    return std::apply([&](auto&... field) { return (read(bytes, field) && ...); }, value.fields());
+  }
+  return true;
+}
+
+template <class T>
+std::string encode(const T& value) {
+  std::string bytes;
+  write(value, bytes);
+  return bytes;
+}
+
+// Nothing unless all of `bytes` is one T.
+template <class T>
+std::optional<T> decode(std::string_view bytes) {
+  T value;
+  if (!read(bytes, value) || !bytes.empty()) return std::nullopt;
+  return value;
+}
+
+}  // namespace m31::runtime::codec

@@ -1,0 +1,64 @@
+#include "runtime/wire/fd_transport.h"
+
+#include <sys/epoll.h>
+#include <sys/socket.h>
+
+#include "runtime/wire/local_sockets.h"
+
+namespace m31::runtime {
+
+void FdTransport::accept_from(int listener) {
+  loop_.watch(listener, EPOLLIN, [this, listener](std::uint32_t) {
+    if (Fd socket(::accept4(listener, nullptr, nullptr, SOCK_CLOEXEC)); socket.is_open())
+      return adopt(std::move(socket), {});
+    // Out of descriptors, it would be told of the same connection again at once.
+    loop_.unwatch(listener);
+    loop_.add_timer(deadline_after(std::chrono::milliseconds(100)), [this, listener] { accept_from(listener); });
+  });
+}
+
+void FdTransport::adopt(Fd in, Fd out) { open(++last_id_, std::move(in), std::move(out)); }
+
+ConnectionId FdTransport::dial(const Address& to) {
+  const ConnectionId id = ++last_id_;
+  connections_.try_emplace(id);
+  loop_.post([this, id, to] {
+    if (connections_.contains(id)) connect(id, to);
+  });
+  return id;
+}
+
+void FdTransport::connect(ConnectionId id, const Address& to) {
+  const auto connected = [this, id](std::expected<Fd, std::string> socket) {
+    socket ? open(id, std::move(*socket), {}) : fail(id, socket.error());
+  };
+  if (to.kind == Address::Kind::local) return connected(connect_locally(to.host));
+  auto& ssh = connections_[id].ssh;
+  ssh = std::make_unique<SshSession>(loop_, to.host);
+  if (const auto started = ssh->start(connected); !started) fail(id, started.error());
+}
+
+void FdTransport::open(ConnectionId id, Fd in, Fd out) {
+  Connection& connection = connections_[id];
+  FrameStream::Handlers handlers;
+  handlers.came = [this, id](std::string_view frame) { events_.came(id, frame); };
+  handlers.ended = [this, id, ssh = connection.ssh.get()](const std::string& why) {
+    const std::string said = ssh ? ssh->last_error_line() : "";
+    fail(id, said.empty() ? why : why + "; ssh said last: " + said);
+  };
+  connection.stream =
+      std::make_unique<FrameStream>(loop_, std::move(in), std::move(out), frame_bytes_max, std::move(handlers));
+  events_.opened(id, {});
+}
+
+void FdTransport::fail(ConnectionId id, const std::string& why) {
+  connections_.erase(id);
+  events_.closed(id, why);
+}
+
+void FdTransport::send(ConnectionId id, std::string_view frame) {
+  if (const auto found = connections_.find(id); found != connections_.end() && found->second.stream)
+    found->second.stream->send(frame);
+}
+
+}  // namespace m31::runtime

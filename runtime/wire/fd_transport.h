@@ -1,0 +1,42 @@
+// FdTransport: connections that the system authenticates: Unix sockets of one user, and the pipes of ssh.
+#pragma once
+
+#include <map>
+#include <memory>
+
+#include "runtime/wire/frame_stream.h"
+#include "runtime/wire/ssh_session.h"
+#include "runtime/wire/transport.h"
+
+namespace m31::runtime {
+
+class FdTransport final : public Transport {
+ public:
+  // `last_id` is shared with the other transports of the same Events.
+  FdTransport(EventLoop& loop, Events& events, ConnectionId& last_id)
+      : loop_(loop), events_(events), last_id_(last_id) {}
+
+  void accept_from(int listener);  // which outlives the loop's run
+  void adopt(Fd in, Fd out);       // as a connection that somebody dialled
+  bool empty() const { return connections_.empty(); }
+
+  ConnectionId dial(const Address& to) override;
+  void send(ConnectionId id, std::string_view frame) override;
+  void close(ConnectionId id) override { connections_.erase(id); }
+
+ private:
+  struct Connection {
+    std::unique_ptr<SshSession> ssh;
+    std::unique_ptr<FrameStream> stream;
+  };
+  void connect(ConnectionId id, const Address& to);
+  void open(ConnectionId id, Fd in, Fd out);
+  void fail(ConnectionId id, const std::string& why);
+
+  EventLoop& loop_;
+  Events& events_;
+  ConnectionId& last_id_;
+  std::map<ConnectionId, Connection> connections_;
+};
+
+}  // namespace m31::runtime
