@@ -59,7 +59,21 @@ endif()
 
 m31_executable(m31_session_face SOURCES ${CMAKE_CURRENT_SOURCE_DIR}/lang/session_face.cc LINK m31_runtime)
 
-foreach(area architecture cli demo fuzz jupyter lang docs store tty)
+# The simulator, and one whose protocol has bugs to be found.
+m31_sources(sim_sources IN tests/sim)
+m31_batches(sim_sources sim)
+add_library(m31_sim_objects OBJECT ${sim_sources})
+m31_fixed_address(m31_sim_objects)
+m31_executable(m31_sim SOURCES $<TARGET_OBJECTS:m31_sim_objects> LINK m31_runtime)
+set(planted_in ${CMAKE_SOURCE_DIR}/runtime/wire/link.cc ${CMAKE_SOURCE_DIR}/runtime/offload/dispatcher.cc)
+set(planted_cc ${CMAKE_BINARY_DIR}/generated/planted_protocol.cc)
+add_custom_command(OUTPUT ${planted_cc} DEPENDS sim/plant.py ${planted_in}
+                   COMMAND ${python} ${CMAKE_CURRENT_SOURCE_DIR}/sim/plant.py ${planted_cc} ${planted_in})
+set_source_files_properties(${planted_cc} PROPERTIES COMPILE_OPTIONS -w)
+m31_executable(m31_sim_planted SOURCES $<TARGET_OBJECTS:m31_sim_objects> ${planted_cc} LINK m31_runtime)
+target_link_options(m31_sim_planted PRIVATE LINKER:--allow-multiple-definition) # the first counts
+
+foreach(area architecture cli constellation demo fuzz jupyter lang docs sim store tty)
   file(GLOB scripts CONFIGURE_DEPENDS ${CMAKE_CURRENT_SOURCE_DIR}/${area}/*_test.py)
   list(SORT scripts)
   if(SANITIZE) # what it reads is the same in every build
@@ -135,8 +149,11 @@ foreach(source ${bench_sources})
       target_link_options(${bench_name} PRIVATE -no-pie)
     endif()
   endif()
+  if(bench_name STREQUAL "yardstick_curve")
+    target_link_libraries(${bench_name} PRIVATE zmq)
+  endif()
   add_dependencies(m31_bench ${bench_name})
 endforeach()
 if(TARGET m31sh)
-  add_dependencies(m31_bench m31sh)
+  add_dependencies(m31_bench m31sh m31_sim)
 endif()

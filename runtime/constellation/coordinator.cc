@@ -94,7 +94,7 @@ void Coordinator::opened(ConnectionId id, std::string_view) {
 void Coordinator::came(ConnectionId id, std::string_view frame) {
   Peer& peer = peer_at(id);
   if (const auto received = receive(peer, frame); !received) {
-    transport_.send(id, Link::bye(received.error().why));
+    if (received.error().kind != LinkEnd::Kind::bye) transport_.send(id, Link::bye(received.error().why));
     if (received.error().kind == LinkEnd::Kind::replaced) peer.backoff_ns = 0;
     return disconnect(peer, received.error().why, true);
   }

@@ -52,6 +52,7 @@ void Worker::came(ConnectionId id, std::string_view frame) {
   if (!client) return refuse(id, client.error());
   if (const auto received = receive(**client, frame); !received) {
     const LinkEnd& end = received.error();
+    if (end.kind == LinkEnd::Kind::bye) close(std::exchange((*client)->connection, 0));
     return forget(**client, end.kind == LinkEnd::Kind::bye ? "it said bye" : "refused: " + end.why);
   }
   if (known) {

@@ -151,7 +151,7 @@ void recall_and_act_on(Processor& here, Pending pending, Scope scope, Target tar
       here, *scope.session,
       [&here, scope, target, go_on](Processor& processor) {
         for (FibrilRecord* fibril = processor.first_of(*scope.session); fibril; fibril = fibril->next) {
-          if (!target.is(*fibril) || !scope.holds(*fibril) || fibril->state != FibrilState::offloaded) continue;
+          if (!target.is(*fibril) || !scope.holds(*fibril) || !Offloader::is_away(*fibril)) continue;
           processor.offloader()->recall(*fibril, [&here, go_on] { here.mailbox().post(go_on); });
           return 1;
         }

@@ -25,7 +25,7 @@ struct OffloadRecord {
   std::uint64_t busy_at_wait_ns = 0;  // FibrilRecord::busy_ns when it last waited
   std::uint64_t stays_for_ns = 0;     // it has to compute for so long since then before it leaves again
   double transfer_factor = 1;         // of its last large state: what the way took, by what was estimated
-  std::uint8_t crashes = 0;
+  std::uint8_t crashes = 0, extra_sleeps = 0;
   bool stays_for_good = false;
 };
 

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "kernel/base/cancel.h"
+#include "kernel/vm/look.h"
 #include "runtime/constellation/constellation.h"
 #include "runtime/drivers/write_buffer.h"
 #include "runtime/offload/turn_state.h"
@@ -20,7 +21,7 @@ namespace {
 constexpr auto recall_wait = std::chrono::milliseconds(50);
 constexpr std::uint64_t stay_ns_min = 1'000'000, sandbox_turn_ns_min = 1'000'000, clock_lead_ns_max = 1'000'000'000;
 constexpr std::size_t measured_state_bytes_min = std::size_t{64} << 10, known_functions_max = 1000;
-constexpr std::uint8_t crashes_max = 2;
+constexpr std::uint8_t crashes_max = 2, extra_sleeps_max = 100, newest_fibrils = 64;
 
 OffloadRecord* offload_if_any(const FibrilRecord& fibril) {
   return fibril.extra_ ? fibril.extra_->offload.get() : nullptr;
@@ -81,10 +82,28 @@ std::int64_t Offloader::before_slice(FibrilRecord& fibril) {
   if ((place_ == Place::away || !fibril.is_root) && !is_to_stop(fibril)) {
     if (vm::calls_host_next(*fibril.vm) || (fibril.extra_ && fibril.extra_->pending_message))
       return place_ == Place::away && !is_observed(fibril) ? 1 : slice_fuel;
-    if (try_to_leave(fibril)) return 0;
+    if ((place_ == Place::away && sleeps_on(fibril)) || try_to_leave(fibril)) return 0;
   }
   give_back_slot(fibril);
   return slice_fuel;
+}
+
+// On one processor, fibrils that were just spawned run before a sleeper wakes. Place::away is there to show that a
+// program prints the same on agents, so it keeps that order for up to 100 ms.
+bool Offloader::sleeps_on(FibrilRecord& fibril) {
+  if (vm::operation_of(*fibril.vm) != "sys.sleep" || offload_of(fibril).slot) return false;
+  std::uint8_t& sleeps = offload_of(fibril).extra_sleeps;
+  const FibrilRecord* other = fibril.part->first;
+  for (unsigned i = 0; other && i < newest_fibrils && sleeps < extra_sleeps_max; ++i, other = other->next) {
+    const bool can_run = other->state == FibrilState::offloaded || other->state == FibrilState::runnable;
+    if (!can_run || other->parent != fibril.id || other->busy_ns > 10 * stay_ns_min) continue;
+    ++sleeps;
+    processor_.block_on_external(fibril, FibrilState::sleeping);
+    processor_.set_timer(fibril, monotonic_ns() + stay_ns_min);
+    return true;
+  }
+  sleeps = 0;
+  return false;
 }
 
 bool Offloader::is_to_stop(const FibrilRecord& fibril) const {
@@ -299,6 +318,11 @@ void Offloader::keep_here(FibrilRecord& fibril, TurnEnd why, std::uint64_t waste
 }
 
 // ------------------------------------------------------------------------------------ taken back early
+
+bool Offloader::is_away(const FibrilRecord& fibril) {
+  const OffloadRecord* record = offload_if_any(fibril);
+  return record && record->slot && (fibril.state == FibrilState::offloaded || record->result);
+}
 
 void Offloader::give_back_slot(FibrilRecord& fibril) {
   if (OffloadRecord* record = offload_if_any(fibril))

@@ -29,13 +29,16 @@ class Offloader {
   // Before each slice: the fuel that it gets here; 0: there is none, and the fibril is taken care of.
   std::int64_t before_slice(FibrilRecord& fibril);
 
-  // The rest REQUIRES: the fibril is offloaded.
+  static bool is_away(const FibrilRecord& fibril);  // or its result is not taken yet
+
+  // The rest REQUIRES: the fibril is offloaded; `recall`: that it is away.
   void withdraw(FibrilRecord& fibril);  // it is as before its turn, and in no queue
   // `then` is called once: when its present state is here, or has not come soon enough.
   void recall(FibrilRecord& fibril, std::function<void()> then);
   bool withdraw_to_kill(FibrilRecord& fibril);  // false: not yet; Processor::kill will be called again
 
  private:
+  bool sleeps_on(FibrilRecord& fibril);
   bool is_to_stop(const FibrilRecord& fibril) const;
   TurnCost cost_of(FibrilRecord& fibril);
   bool try_to_leave(FibrilRecord& fibril);

@@ -2,7 +2,7 @@
 """The measurements: m31sh beside the peers that are installed, as ratios of medians from interleaved runs.
 
     bench.py --build DIR [--rounds N] [start] [words] [fibrils] [calls] [interpreter] [compile] [oneliners]
-             [sandbox] [notebook] [bombs] [scaling]
+             [sandbox] [notebook] [bombs] [scaling] [constellation]
 
 Results are compared before times are: a peer that answers differently ends the benchmark with an error. Times alone mean
 little on a shared machine, so every line says how many times the reference's median it took.
@@ -20,6 +20,7 @@ import time
 HERE = os.path.dirname(os.path.abspath(__file__))
 sys.path[:0] = [HERE, os.path.join(os.path.dirname(HERE), "demo")]
 import books as texts  # noqa: E402
+import constellation  # noqa: E402
 import generate  # noqa: E402
 import instructions  # noqa: E402
 import neighbour  # noqa: E402
@@ -293,6 +294,7 @@ def main():
              "sandbox": lambda: instructions.measure(bench),
              "notebook": lambda: notebooks.compare(bench),
              "scaling": lambda: scaling.measure(bench.shell, bench.environment),
+             "constellation": lambda: constellation.measure(bench),
              "bombs": lambda: neighbour.measure(bench)}
     print(f"load of this machine: {os.getloadavg()[0]:.1f} on {os.cpu_count()} processors\n")
     unknown = set(options.names) - set(parts)

@@ -127,7 +127,8 @@ def run(m31sh, how, path, text, stdin):
 
 def parts(path):
     """(name, text) of each program in a file."""
-    text = open(path, encoding='utf-8', newline='').read()
+    with open(path, encoding='utf-8', newline='') as file:
+        text = file.read()
     found = re.split(r'^# program: (.*)\n', text, flags=re.M)
     name = os.path.basename(path)
     if len(found) == 1:

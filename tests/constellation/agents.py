@@ -1,0 +1,113 @@
+"""What the tests of the constellation share: agents in a test's own
+folders, and what can be seen of their processes."""
+import os
+import pathlib
+import re
+import subprocess
+import sys
+import tempfile
+import time
+
+TESTS = os.path.dirname(os.path.dirname(os.path.abspath(__file__)))
+sys.path += [os.path.join(TESTS, each) for each in ("cli", "demo", "lang")]
+import shell  # noqa: E402
+
+AGENT = os.path.join(shell.BUILD_DIR, "m31d")
+# A machine that was started a year ago, somewhere else.
+FOREIGN = ["unshare", "--map-root-user", "--uts", "--time", "--kill-child",
+           "--monotonic", "31000000", "--boottime", "31000000", "sh", "-c",
+           'hostname far && cd / && TZ=Asia/Kathmandu LANG=C HOME=/none'
+           ' exec "$@"', "sh"]
+SPIN = "fn spin() -> Int:\n  n = 0\n  while n >= 0: n += 1\n  n\n"
+# Computes for a time. True if no step of that was lost or done twice.
+COUNT = """fn count(time: Duration) -> Bool:
+  until = clock.ticks() + time
+  n = 0
+  total = 0
+  while clock.ticks() < until:
+    for _ in 0..1000:
+      n += 1
+      total = (total + n) % 1000003
+  total == (n % 1000003) * ((n + 1) % 1000003) * 500002 % 1000003
+"""
+
+
+def eventually(condition, what="", seconds=30):
+    """Gives the first true value of `condition`."""
+    deadline = time.monotonic() + seconds * min(shell.SLOW, 4)
+    while not (value := condition()):
+        if time.monotonic() > deadline:
+            raise AssertionError(f"in vain: {what}")
+        time.sleep(0.005)
+    return value
+
+
+def status_of(pid, field):
+    """The first word of a line of /proc/PID/status; "" of one that is gone."""
+    try:
+        text = pathlib.Path(f"/proc/{pid}/status").read_text()
+    except OSError:
+        return ""
+    return re.search(rf"^{field}:\s*(\S+)", text, re.M)[1]
+
+
+def children_of(pid):
+    found = subprocess.run(["pgrep", "-P", str(pid)], capture_output=True,
+                           check=False)
+    return [int(each) for each in found.stdout.split()]
+
+
+def turn_counts(trace):
+    """(ran, held a stream, stayed, lost, bytes) as --trace=nodes tells."""
+    line = re.search(r"^nodes: \d+ turns ran.*", trace, re.M)[0]
+    return tuple(map(int, re.findall(r"\d+", line)))
+
+
+class Agent:
+    """An m31d that is ready."""
+
+    def __init__(self, environment, *arguments, prefix=()):
+        self.file = tempfile.TemporaryFile("a+")
+        self.process = subprocess.Popen(
+            [*prefix, AGENT, *arguments], env=environment, stderr=self.file,
+            stdin=subprocess.DEVNULL, stdout=self.file)
+        self.pid = self.process.pid
+        self.address = self.await_log(r"--connect (\S+)\n")[1]
+
+    def __str__(self):
+        return os.pread(self.file.fileno(), 1 << 24, 0).decode()
+
+    def await_log(self, pattern):
+        return eventually(lambda: re.search(pattern, str(self)), self)
+
+    def computing(self):
+        return [pid for pid in children_of(self.pid)
+                if status_of(pid, "State") == "R"]
+
+    def kill(self):
+        self.process.kill()
+        self.process.wait()
+        self.file.close()
+
+
+class AgentTest(shell.ShellTest):
+    def setUp(self):
+        super().setUp()
+        self.environment["XDG_RUNTIME_DIR"] = self.folder
+
+    def agent(self, *arguments, prefix=(), **environment):
+        agent = Agent({**self.environment, **environment},
+                      *(arguments or ("--local", "1", "--cores", "1")),
+                      prefix=prefix)
+        self.addCleanup(agent.kill)
+        return agent
+
+    def m31d(self, *arguments, **environment):
+        return subprocess.run(
+            [AGENT, *arguments], env={**self.environment, **environment},
+            stdin=subprocess.DEVNULL, capture_output=True, text=True,
+            timeout=60, check=False)
+
+    def on_agents(self, code, place="agents", connect="local", **options):
+        return self.run_shell("--connect", connect, "--place", place,
+                              "--trace=nodes", "-c", code, **options)

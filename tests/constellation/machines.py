@@ -1,0 +1,108 @@
+"""Machines made of namespaces, on a network of the test's own. Each has its
+host name, address, uptime and home, and may have an ssh server.
+
+Nothing is skipped where namespaces are missing: the test fails.
+"""
+import os
+import pathlib
+import subprocess
+import sys
+
+import agents
+import shell
+
+
+def isolate():
+    """Starts this test anew in namespaces, with which all it made ends."""
+    if "M31_TEST_ISOLATED" not in os.environ:
+        os.environ["M31_TEST_ISOLATED"] = "1"
+        os.environ["PATH"] += ":/usr/sbin:/sbin"
+        os.execvp("unshare", [
+            "unshare", "--map-root-user", "--net", "--pid", "--mount-proc",
+            "--kill-child", "sh", "-c", '"$@"; exit', "sh", sys.executable,
+            *sys.argv])
+    sh("ip link set lo up; ip link add name lan type bridge;"
+       " ip link set lan up")
+
+
+def sh(script, prefix=()):
+    subprocess.run([*prefix, "sh", "-ec", script], check=True,
+                   stdout=subprocess.DEVNULL)
+
+
+class Machine:
+    count = 0
+
+    def __init__(self, test, name):
+        Machine.count += 1
+        self.test, self.name = test, name
+        self.ip = f"10.31.0.{Machine.count}"
+        self.home = pathlib.Path(test.path(name))
+        for folder in (".ssh", "run"):
+            (self.home / folder).mkdir(0o700, parents=True)
+        (self.home / ".passwd").write_text(
+            f"user:x:1000:1000::{self.home}:/bin/sh\n")
+        with open(test.path("hosts"), "a") as hosts:
+            hosts.write(f"{self.ip} {name}\n")
+        holder = self.keep(subprocess.Popen(
+            ["unshare", "--net", "--uts", "--mount", "--time", "--kill-child",
+             "--monotonic", str(100_000 * Machine.count), "sh", "-c",
+             "echo $$; exec sleep inf"], stdout=subprocess.PIPE, text=True))
+        pid = holder.stdout.readline().strip()
+        self.as_root = ["nsenter", "--target", pid, "--net", "--uts",
+                        "--mount", "--time", f"--wdns={self.home}"]
+        self.prefix = [
+            *self.as_root, "unshare", "--map-user=1000", "--map-group=1000",
+            "env", "-i", f"HOME={self.home}", "LANG=C.UTF-8",
+            f"XDG_RUNTIME_DIR={self.home}/run",
+            f"PATH={shell.BUILD_DIR}:/usr/bin:/usr/sbin"]
+        sh(f"ip link add name v{pid} type veth peer name eth0 netns {pid};"
+           f" ip link set v{pid} master lan up")
+        sh(f"hostname {name}; ip link set lo up; ip link set eth0 up;"
+           f" ip address add {self.ip}/24 dev eth0;"
+           " mount --bind .passwd /etc/passwd; mount -t tmpfs none /etc/ssh;"
+           " mount --bind ../hosts /etc/hosts", self.as_root)
+
+    def keep(self, process):
+        self.test.addCleanup(process.__exit__, None, None, None)
+        self.test.addCleanup(process.kill)
+        return process
+
+    def start(self, *command, **options):
+        options = {"stdin": subprocess.PIPE, "stdout": subprocess.PIPE,
+                   "stderr": subprocess.PIPE, **options}
+        return self.keep(subprocess.Popen([*self.prefix, *command], text=True,
+                                          **options))
+
+    def run(self, *command):
+        """(status, output, errors)"""
+        process = self.start(*command)
+        out, err = process.communicate(timeout=60 * shell.SLOW)
+        return process.returncode, out, err
+
+    def agent_for(self, client, *arguments):
+        self.run("m31d", "admit", client.run("m31d", "key")[1].strip())
+        return self.test.agent("--listen", "0.0.0.0", "--cores", "1",
+                               *arguments, prefix=self.prefix)
+
+    def serve_ssh(self, client):
+        """By dropbear, whose package starts no server on this machine."""
+        identity = client.home / ".ssh/id_ed25519.pub"
+        if not identity.exists():
+            sh("ssh-keygen -q -t ed25519 -N '' -f .ssh/id_ed25519; umask 077;"
+               " echo StrictHostKeyChecking accept-new > .ssh/config",
+               client.prefix)
+        sh(f"umask 077; chmod 700 .; cat {identity} > .ssh/authorized_keys;"
+           " dropbearkey -t ed25519 -f .ssh/host 2>&1", self.prefix)
+        sh("sysctl net.ipv4.ip_unprivileged_port_start=0", self.as_root)
+        self.start("dropbear", "-F", "-E", "-s", "-r", ".ssh/host",
+                   "-P", "run/dropbear.pid", stderr=subprocess.DEVNULL)
+        agents.eventually(lambda: client.run("ssh", self.name, "true")[0] == 0)
+
+    def cut(self, other):
+        """What this one sends to the other is lost, and nobody is told."""
+        sh(f"ip neighbour replace {other.ip} lladdr 02:00:00:00:00:01"
+           " dev eth0", self.as_root)
+
+    def heal(self):
+        sh("ip neighbour flush dev eth0 nud all", self.as_root)

@@ -1,0 +1,91 @@
+"""The protocol of runtime/wire and runtime/offload, written again from its
+headers, to say to an agent what no shell would."""
+import io
+import random
+import socket
+import struct
+
+HELLO, BYE, DATA, SEEN = range(4)
+ADD_CELL, FORGET, ORDER, RECALL, WITHDRAW = range(5)
+SLOTS, RESULT = range(2)
+ENDS = ["ran", "holds a stream", "too large", "out of time", "unreadable",
+        "crashed", "lost"]
+
+
+def encode(*fields):
+    out = bytearray()
+    for field in fields:
+        number = field if isinstance(field, int) else len(field)
+        while number >= 0x80:
+            out.append(number & 0x7f | 0x80)
+            number >>= 7
+        out.append(number)
+        if not isinstance(field, int):
+            out += field
+    return bytes(out)
+
+
+class Reader(io.BytesIO):
+    def number(self):
+        value = shift = 0
+        while (byte := self.read(1)[0]) >= 0x80:
+            value |= (byte & 0x7f) << shift
+            shift += 7
+        return value | byte << shift
+
+    def text(self):
+        return self.read(self.number())
+
+
+def framed(frame):
+    return struct.pack("<I", len(frame)) + frame
+
+
+def hello(build):
+    return encode(HELLO, b"m31", build, random.getrandbits(60) + 1, b"test",
+                  0, 0)
+
+
+def connect(path):
+    connection = socket.socket(socket.AF_UNIX)
+    connection.connect(path)
+    return connection
+
+
+class Link:
+    """Over a Unix socket. Raises EOFError when it has ended."""
+
+    def __init__(self, connection, build):
+        self.socket, self.sent, self.seen = connection, 0, 0
+        self.buffer = self.partial = b""
+        connection.sendall(framed(hello(build)))
+
+    def send(self, part, is_last=True):
+        self.socket.sendall(framed(
+            encode(DATA, self.sent, is_last, self.seen, part)))
+        self.sent += 1
+
+    def frame(self):
+        while len(self.buffer) < (
+                end := 4 + int.from_bytes(self.buffer[:4], "little")):
+            if not (more := self.socket.recv(1 << 17)):
+                raise EOFError
+            self.buffer += more
+        frame, self.buffer = self.buffer[4:end], self.buffer[end:]
+        return Reader(frame)
+
+    def receive(self):
+        while True:
+            frame = self.frame()
+            kind = frame.number()
+            if kind == BYE:
+                raise EOFError(frame.text().decode())
+            if kind != DATA:
+                continue
+            _, is_last, _ = (frame.number() for _ in range(3))
+            self.seen += 1
+            self.partial += frame.text()
+            if is_last:
+                message, self.partial = self.partial, b""
+                return message
+            self.socket.sendall(framed(encode(SEEN, self.seen)))

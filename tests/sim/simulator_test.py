@@ -1,0 +1,44 @@
+#!/usr/bin/python3
+"""The protocol holds under simulated faults, and the simulator would tell."""
+import os
+import subprocess
+import sys
+import unittest
+
+import plant
+
+sys.path.insert(0, os.path.join(os.path.dirname(__file__), "..", "cli"))
+import shell  # noqa: E402
+
+
+def simulate(*arguments, planted=None):
+    program = "m31_sim_planted" if planted else "m31_sim"
+    return subprocess.run(
+        [os.path.join(shell.BUILD_DIR, program), *arguments],
+        env={**os.environ, "M31_PLANTED": planted or ""},
+        stdout=subprocess.PIPE, text=True, check=False)
+
+
+class Simulator(unittest.TestCase):
+    def test_seeds_are_clean(self):
+        seeds = 1000 // shell.SLOW
+        self.assertEqual(simulate("--seeds", str(seeds)).stdout,
+                         f"{seeds} seeds are clean\n")
+
+    def test_planted_bugs_are_found_and_replay(self):
+        self.assertEqual(
+            simulate("--seeds", "20", planted="none").returncode, 0)
+        for bug in plant.BUGS:
+            with self.subTest(bug):
+                found = simulate("--seeds", "1000", planted=bug)
+                self.assertEqual(found.returncode, 1)
+                print(f"{bug}: {found.stdout}", end="")
+                first, second = (
+                    simulate(*found.stdout.split()[-2:], planted=bug).stdout
+                    for _ in range(2))
+                self.assertTrue(first.endswith(found.stdout))
+                self.assertEqual(first, second)
+
+
+if __name__ == "__main__":
+    unittest.main()
