@@ -20,6 +20,8 @@ using SessionId = std::uint64_t;
 
 inline constexpr std::size_t state_bytes_max = std::size_t{256} << 20, turn_message_bytes_max = std::size_t{320} << 20;
 
+inline constexpr std::size_t movable_heap_bytes_max = 2 * state_bytes_max;  // with its garbage
+
 // ---- from the coordinator
 
 struct AddCell {  // the next one of the session, as Program::export_last_cell gave it
@@ -51,10 +53,11 @@ struct TurnOrder {
   WorkerCalls calls = WorkerCalls::none;
   std::uint64_t checkpoint_ns = 0;  // it comes back after so long if it can; 0: after one slice
   std::uint64_t time_ns_max = 0, memory_bytes_max = 0, stack_bytes_max = 0;  // of its sandbox; 0: none
-  std::uint64_t now_ns = 0, ticks_ns = 0;                                    // the coordinator's clocks
+  bool may_grow = false;                   // beyond what can come back, in the hope that it shrinks again
+  std::uint64_t now_ns = 0, ticks_ns = 0;  // the coordinator's clocks
   auto fields() {
     return std::tie(id, session, state, handles, has_parent, calls, checkpoint_ns, time_ns_max, memory_bytes_max,
-                    stack_bytes_max, now_ns, ticks_ns);
+                    stack_bytes_max, may_grow, now_ns, ticks_ns);
   }
 };
 

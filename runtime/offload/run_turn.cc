@@ -34,7 +34,7 @@ class RunningTurn {
     for (checkpoint_ns_ = order_.checkpoint_ns;;) {
       const bool may_go_on =
           vm::run(*fibril_, host_, turn_slice_fuel) == vm::RunStatus::yielded && order_.checkpoint_ns > 0;
-      const bool is_over = is_stopped() || lacked_memory();
+      const bool is_over = is_stopped() || lacked_memory() || (may_go_on && has_outgrown());
       result.elapsed_ns = monotonic_ns() - began_ns_;
       if (!is_over && may_go_on && !is_checkpoint(result.elapsed_ns)) continue;
       result.busy_ns = busy_ns();
@@ -52,6 +52,8 @@ class RunningTurn {
   bool lacked_memory() const {
     return allocation_failures() != failures_before_ || vm::is_over_memory(*fibril_) || vm::is_killed(*fibril_);
   }
+
+  bool has_outgrown() const { return !order_.may_grow && vm::used_bytes(*fibril_) > movable_heap_bytes_max; }
 
   bool is_stopped() {
     if (const std::uint64_t now_ns = monotonic_ns(); !stop_ && now_ns >= polled_ns_ + poll_every_ns) {

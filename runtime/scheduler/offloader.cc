@@ -136,7 +136,7 @@ bool Offloader::try_to_leave(FibrilRecord& fibril) {
       processor_.scheduler().has_idle_worker())
     return false;
   if (is_observed(fibril) || constellation_.slots() == 0 || (record && record->stays_for_good) ||
-      vm::used_bytes(*fibril.vm) > 2 * state_bytes_max) {
+      vm::used_bytes(*fibril.vm) > movable_heap_bytes_max) {
     ++constellation_.turn_counts.stayed;
     offload_of(fibril).stays_for_ns = cost.computed_ns + std::min(cost.computed_ns + stay_ns_min, heartbeat_ns);
     return false;
@@ -188,7 +188,8 @@ TurnOrder Offloader::order_for(const FibrilRecord& fibril, const Reservation& sl
   TurnOrder order{.id = slot.turn,
                   .session = session.id(),
                   .has_parent = fibril.in && fibril.out,
-                  .checkpoint_ns = slot.checkpoint_ns};
+                  .checkpoint_ns = slot.checkpoint_ns,
+                  .may_grow = place_ != Place::automatic};
   const Sandbox* sandbox = fibril.sandbox;
   if (!sandbox) {  // which would have to be asked at each call
     order.calls = !has_writes(fibril)                ? WorkerCalls::empty_flush

@@ -43,12 +43,15 @@ void Processor::answer_steal_request(Processor& to) {
   if (queue_.size() < 2) movable = 0;
   std::size_t wanted = (movable + 1) / 2;
   if (wanted > stolen_fibrils_max) wanted = stolen_fibrils_max;
+  // Of thousands that were spawned at once, those that have computed stand behind all that have not begun.
+  const bool takes_new = cpu_bound_ >= stolen_fibrils_max;
   RunQueue kept;
   std::size_t given = 0;
   for (std::size_t i = 0; i < looked_at_max && given < wanted; ++i) {
     FibrilRecord* fibril = queue_.pop(now_ns_);
     if (!fibril) break;
-    const bool moves = !fibril->is_root && (fibril->used_full_slice || slices_are_long_) &&
+    const bool moves = !fibril->is_root &&
+                       (fibril->used_full_slice || slices_are_long_ || (takes_new && fibril->slices == 0)) &&
                        !fibril->part->session->is_cancelled(*fibril);
     if (!moves) {
       fibril->used_full_slice ? kept.push_busy(fibril) : kept.push(fibril);
