@@ -86,6 +86,7 @@ foreach(area architecture cli constellation demo fuzz jupyter lang docs sim stor
     m31_test_settings(${test_name} ${area} 600)
   endforeach()
 endforeach()
+set_property(TEST constellation/turns_test APPEND PROPERTY LABELS runtime) # under tsan, too
 if(TEST architecture/lint_test) # grows with every file that is added
   set_tests_properties(architecture/lint_test PROPERTIES TIMEOUT 1800)
 endif()

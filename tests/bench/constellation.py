@@ -89,8 +89,13 @@ class Measurement(contextlib.ExitStack):
         self.bench.goal("idle m31d, MB", resident_kb / 1000, 20)
 
     def spawns(self, agent):
-        commands = {"bare CURVE": [self.bench.tool("yardstick_curve")],
-                    "m31sh": [*self.shell(agent), "-c", SPAWNS]}
+        yardstick = self.bench.tool("yardstick_curve")
+        commands = {
+            "bare CURVE": [yardstick],
+            "m31sh": [*self.shell(agent), "-c", SPAWNS],
+            "bare CURVE with a process behind it": [yardstick, "relayed"],
+            "m31sh over the local socket": [
+                *self.shell(), "--connect", "--place=agents", "-c", SPAWNS]}
         if shutil.which("erlc"):
             self.environment["ERL_EPMD_PORT"] = "24369"
             self.keep("epmd", "-address", "127.0.0.1")

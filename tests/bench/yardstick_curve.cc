@@ -1,4 +1,6 @@
 // The bare round trip of ZeroMQ with CURVE between two processes on loopback: prints its mean, in microseconds.
+// With an argument, the server has a third process answer, as an agent does.
+#include <sys/socket.h>
 #include <unistd.h>
 
 #include <chrono>
@@ -15,26 +17,41 @@ struct Keys {
   Keys() { zmq_curve_keypair(open, secret); }
 };
 
-[[noreturn]] void echo(const Keys& keys, int tells_endpoint) {
+int start_echo_process() {
+  int ends[2];
+  ::socketpair(AF_UNIX, SOCK_STREAM, 0, ends);
+  if (::fork() != 0) return ends[0];
+  ::close(ends[0]);
+  for (char bytes[8]; ::recv(ends[1], bytes, sizeof bytes, 0) > 0;) ::send(ends[1], bytes, sizeof bytes, 0);
+  ::_exit(0);
+}
+
+[[noreturn]] void echo(const Keys& keys, int tells_endpoint, bool relays) {
+  const int third = relays ? start_echo_process() : -1;
   zmq::context_t context;
   zmq::socket_t router(context, zmq::socket_type::router);
   router.set(zmq::sockopt::curve_server, true);
   router.set(zmq::sockopt::curve_secretkey, keys.secret);
   router.bind("tcp://127.0.0.1:*");
   ::dprintf(tells_endpoint, "%s", router.get(zmq::sockopt::last_endpoint).c_str());
-  for (zmq::message_t part; router.recv(part);)
+  for (zmq::message_t part; router.recv(part);) {
+    if (relays && !part.more()) {
+      ::send(third, part.data(), part.size(), 0);
+      ::recv(third, part.data(), part.size(), 0);
+    }
     router.send(part, part.more() ? zmq::send_flags::sndmore : zmq::send_flags::none);
+  }
   ::_exit(0);
 }
 
 }  // namespace
 
-int main() {
+int main(int argc, char**) {
   const Keys server, client;
   int ends[2];
   char endpoint[64] = {};
   const pid_t child = ::pipe(ends) == 0 ? ::fork() : -1;
-  if (child == 0) echo(server, ends[1]);
+  if (child == 0) echo(server, ends[1], argc > 1);
   if (child < 0 || ::read(ends[0], endpoint, sizeof endpoint - 1) <= 0) return 1;
   zmq::context_t context;
   zmq::socket_t dealer(context, zmq::socket_type::dealer);

@@ -148,6 +148,17 @@ class Faults(agents.AgentTest):
         os.write(terminal, b"kept * 7\r")
         await_text(b"777")
 
+    def test_ctrl_c_keeps_what_a_cell_has_bound_on_an_agent(self):
+        self.agent()
+        run = self.start("--connect", "--place=away", "--trace=fibril", "-i",
+                         "-c", SPIN + "kept = 111; spin()",
+                         stdin=subprocess.PIPE)
+        for _ in range(2):
+            self.assertIn(b"runs on local", run.stderr.readline())
+        run.send_signal(signal.SIGINT)
+        self.assertIn(b"777", run.communicate(b"kept * 7\n")[0])
+        run.stdin = None
+
     def test_a_turn_that_crashes_twice_runs_here(self):
         agent = self.agent()
         run = self.start("--connect", "--place=agents", "--trace=fibril",
