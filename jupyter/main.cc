@@ -24,7 +24,7 @@ constexpr const char* usage =
     "usage: m31-kernel --install [--user | --prefix DIR]   makes the kernel `m31` known to Jupyter (for you alone; below DIR)\n"
     "       m31-kernel -f FILE                             serves the connection that FILE describes: Jupyter does this\n"
     "       m31-kernel --version | --help\n"
-    "It computes on the agents that $M31_CONNECT names, as `m31sh --connect` does.\n";
+    "It computes on the agents that $M31_CONSTELLATION names, as `m31sh --connect` does.\n";
 constexpr std::size_t text_bytes_default = std::size_t{2} << 20;
 
 std::string this_executable() {

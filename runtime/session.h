@@ -48,7 +48,7 @@ struct NodeOptions {
 // Starts nothing by itself: threads, store and plugins come when first needed.
 std::shared_ptr<Node> make_node(NodeOptions options);
 
-// Sets `connect` and `place` from what a person wrote; where that is empty, from $M31_CONNECT and $M31_PLACE. Else says what is wrong.
+// Sets `connect` and `place` from what a person wrote; where that is empty, from $M31_CONSTELLATION and $M31_PLACE. Else says what is wrong.
 std::expected<void, std::string> choose_agents(std::string connect, std::string place, NodeOptions& options);
 struct Connected {
   std::vector<std::string> problems;  // a sentence for each agent that is not ready; they are dialled on

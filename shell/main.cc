@@ -66,11 +66,12 @@ int exit_code(Outcome outcome) {
   return 1;
 }
 
-// One that answers is enough to begin with.
-bool reach_agents(m31::runtime::Node& node) {
+// One that answers is enough to begin with. Those that only the environment names are not even needed: a laptop may be away from them.
+bool reach_agents(m31::runtime::Node& node, bool are_needed) {
   const m31::runtime::Connected connected = m31::runtime::await_agents(node);
-  for (const std::string& problem : connected.problems) std::fprintf(stderr, "m31sh: %s%s\n", connected.has_agents ? "warning: " : "", problem.c_str());
-  return connected.has_agents;
+  const bool goes_on = connected.has_agents || !are_needed;
+  for (const std::string& problem : connected.problems) std::fprintf(stderr, "m31sh: %s%s\n", goes_on ? "warning: " : "", problem.c_str());
+  return goes_on;
 }
 
 int run(Options options) {
@@ -105,7 +106,7 @@ int run(Options options) {
   m31::shell::LateEvents late;
   if (session_options.interactive) session_options.lost_errors = [&late](m31::runtime::Event event) { late.post(std::move(event)); };
   const auto node = m31::runtime::make_node(node_options);
-  if (!node_options.connect.empty() && !reach_agents(*node)) return 1;
+  if (!reach_agents(*node, !options.connect.empty())) return 1;
   const auto session = m31::runtime::Session::make(node, session_options);
 
   if (program && !options.dump.empty()) {

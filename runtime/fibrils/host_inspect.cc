@@ -152,7 +152,13 @@ void recall_and_act_on(Processor& here, Pending pending, Scope scope, Target tar
       [&here, scope, target, go_on](Processor& processor) {
         for (FibrilRecord* fibril = processor.first_of(*scope.session); fibril; fibril = fibril->next) {
           if (!target.is(*fibril) || !scope.holds(*fibril) || !Offloader::is_away(*fibril)) continue;
-          processor.offloader()->recall(*fibril, [&here, go_on] { here.mailbox().post(go_on); });
+          scope.session->messages_in_flight.fetch_add(1, std::memory_order_relaxed);   // the session does not end before
+          processor.offloader()->recall(*fibril, [&here, go_on, session = scope.session] {
+            here.mailbox().post([go_on, session] {
+              go_on();
+              session->messages_in_flight.fetch_sub(1, std::memory_order_release);
+            });
+          });
           return 1;
         }
         return 0;

@@ -24,7 +24,7 @@ std::unique_ptr<Constellation> connect_to(const std::string& addresses, bool tra
 std::shared_ptr<Node> make_node(NodeOptions options) { return std::make_shared<Node>(std::move(options)); }
 
 std::expected<void, std::string> choose_agents(std::string connect, std::string place, NodeOptions& options) {
-  if (const char* set = std::getenv("M31_CONNECT"); set && connect.empty()) connect = set;
+  if (const char* set = std::getenv("M31_CONSTELLATION"); set && connect.empty()) connect = set;
   if (connect.empty() && !place.empty()) return std::unexpected("--place needs agents: name them with --connect");
   if (connect.empty()) return {};
   if (const char* set = std::getenv("M31_PLACE"); set && place.empty()) place = set;

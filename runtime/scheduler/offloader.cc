@@ -333,6 +333,7 @@ void Offloader::give_back_slot(FibrilRecord& fibril) {
 void Offloader::withdraw(FibrilRecord& fibril) {
   give_back_slot(fibril);
   processor_.close_call(*std::shared_ptr<PendingCall>(fibril.extra_->call));
+  for (const auto& then : std::exchange(offload_of(fibril).on_return, {})) then();
 }
 
 void Offloader::recall(FibrilRecord& fibril, std::function<void()> then) {

@@ -58,7 +58,7 @@ class ShellTest(unittest.TestCase):
         self.environment = {k: v for k, v in os.environ.items() if not k.lower().endswith("_proxy")}
         for name in ("DATA", "CONFIG", "STATE", "CACHE"):
             self.environment[f"XDG_{name}_HOME"] = os.path.join(self.folder, name.lower())
-        self.environment.pop("M31_CONNECT", None)
+        self.environment.pop("M31_CONSTELLATION", None)
 
     def path(self, name):
         return os.path.join(self.folder, name)

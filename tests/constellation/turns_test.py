@@ -198,6 +198,10 @@ sys.gather([spawn large()])""")
         self.assertEqual(self.assert_ok(done).text, "30000000\n")
         agent.await_log("refused a turn: it is too large")
 
+    def test_agents_of_the_environment_may_all_be_missing(self):
+        done = self.assert_ok(self.code("1", M31_CONSTELLATION="local:x"))
+        self.assertIn("warning: local:x", done.complaint)
+
     def test_mistakes_say_what_to_do(self):
         for arguments, status, said in [
                 (["--connect"], 1, "m31d --local"),
