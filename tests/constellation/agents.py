@@ -9,7 +9,8 @@ import tempfile
 import time
 
 TESTS = os.path.dirname(os.path.dirname(os.path.abspath(__file__)))
-sys.path += [os.path.join(TESTS, each) for each in ("cli", "demo", "lang")]
+sys.path += [os.path.join(TESTS, each)
+             for each in ("cli", "demo", "jupyter", "lang")]
 import shell  # noqa: E402
 
 AGENT = os.path.join(shell.BUILD_DIR, "m31d")

@@ -94,6 +94,27 @@ sys.resume(c)
         self.assertEqual(done.text, '[("here", "ready"), ("far", "ready")]\n'
                                     "True here 0\n0\n")
 
+    @unittest.skipUnless(shell.RELEASE, "torment moves smaller values")
+    def test_words_on_large_values_move_in_their_middle(self):
+        done = self.on_agents(r"""
+fn work() -> List[String]:
+  ns = [i * 7919 % 100_003 for i in 0..100_000]
+  texts = ns | map(n => "\u{e4}\(n)")
+  text = texts | sort | join(" ")
+  counts = text.split() | freq
+  for t in texts.drop(5).take(50_000): counts[t + "x"] = 1
+  for i in 0..50_000: text += texts[i]
+  [show(ns | sort | reverse), toJson(counts), text.upper().replace("1", ""),
+   show(ns | groupBy(n => n % 9)), show(json(toJson(texts)))] | map(sha256)
+c = spawn work()
+try:
+  while True:
+    _ = sys.inspect(c)
+    sys.sleep(20ms)
+catch (e: Stale): None
+print(c[1].recv() == work(), sys.nodes()[1].turns > 1)""")
+        self.assertEqual(self.assert_ok(done).text, "True True\n")
+
     def test_a_sandbox_runs_out_of_time_there(self):
         done = self.on_agents(
             SPIN + "sandbox({}, limits: {time: 100ms}).run(spin)")

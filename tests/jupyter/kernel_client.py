@@ -31,7 +31,7 @@ class Home:
         self.environment.update({"HOME": self.path, "JUPYTER_DATA_DIR": os.path.join(self.path, "jupyter"),
                                  "JUPYTER_RUNTIME_DIR": os.path.join(self.path, "runtime"), "JUPYTER_CONFIG_DIR": os.path.join(self.path, "config")})
         self.environment.update({f"XDG_{each}_HOME": os.path.join(self.path, each.lower()) for each in ("DATA", "STATE", "CONFIG", "CACHE")})
-        for name in ("JUPYTER_PATH", "JUPYTER_PREFER_ENV_PATH"):
+        for name in ("JUPYTER_PATH", "JUPYTER_PREFER_ENV_PATH", "M31_CONSTELLATION"):
             self.environment.pop(name, None)
         subprocess.run([KERNEL, "--install", "--user"], env=self.environment, check=True, stdout=subprocess.DEVNULL)
         self.kernels = os.path.join(self.path, "jupyter", "kernels")
