@@ -19,7 +19,7 @@ function(m31_test_settings name label timeout_s)
   if(SANITIZE) # instrumented, and in torment collecting at each allocation
     math(EXPR timeout_s "4 * ${timeout_s}")
   endif()
-  set_tests_properties(${name} PROPERTIES LABELS ${label} TIMEOUT ${timeout_s}
+  set_tests_properties(${name} PROPERTIES LABELS ${label} TIMEOUT ${timeout_s} PROCESSORS 2
                        ENVIRONMENT "M31_BUILD_DIR=${CMAKE_BINARY_DIR};M31_SOURCE_DIR=${CMAKE_SOURCE_DIR};${sanitizer_environment}")
 endfunction()
 
@@ -87,6 +87,7 @@ foreach(area architecture cli constellation demo fuzz jupyter lang docs sim stor
   endforeach()
 endforeach()
 set_property(TEST constellation/turns_test APPEND PROPERTY LABELS runtime) # under tsan, too
+set_tests_properties(constellation/network_test PROPERTIES PROCESSORS 1) # it mostly waits
 if(TEST architecture/lint_test) # grows with every file that is added
   set_tests_properties(architecture/lint_test PROPERTIES TIMEOUT 1800)
 endif()

@@ -2,6 +2,8 @@
 """Linters read the files that are newer than the first release."""
 import concurrent.futures
 import os
+import pathlib
+import re
 import subprocess
 import sys
 import unittest
@@ -39,15 +41,35 @@ def is_shell(path):
     return path.endswith(".sh") or first in (b"#!/bin/sh", b"#!/bin/bash")
 
 
+def batches(sources):
+    """Grouped as the build compiles them: most of clang-tidy's time goes
+    into the headers that they share."""
+    build = os.environ.get("M31_BUILD_DIR", tree.ROOT + "/build/release")
+    left = set(sources)
+    for unit in sorted(pathlib.Path(build).glob("generated/batches/*.cc")):
+        if batch := left & set(re.findall('"(.*)"', unit.read_text())):
+            left -= batch
+            yield sorted(batch)
+    yield from ([each] for each in sorted(left))
+
+
+def tidy_command(batch):
+    return [*CLANG_TIDY, r"--header-filter=\.cc$", batch[-1],
+            "--checks=-bugprone-suspicious-include", *COMPILED_WITH,
+            *("-include" + each for each in batch[:-1])]
+
+
 class Lint(unittest.TestCase):
     def setUp(self):
         self.files = added()
 
-    def check(self, wanted, *command, after=()):
-        """Runs a command for each file, as many at once as there are cores."""
-        paths = [path for path in self.files if wanted(path)]
+    def check(self, wanted, *command):
+        self.run_all([*command, path] for path in self.files if wanted(path))
+
+    def run_all(self, commands):
+        """As many at once as there are cores."""
         with concurrent.futures.ThreadPoolExecutor(os.cpu_count()) as pool:
-            said = pool.map(lambda path: run(*command, path, *after), paths)
+            said = pool.map(lambda command: run(*command), commands)
             if complaints := "".join(said):
                 self.fail(complaints)
 
@@ -56,8 +78,8 @@ class Lint(unittest.TestCase):
                    "clang-format", "--dry-run", "--Werror")
 
     def test_clang_tidy(self):
-        self.check(lambda path: path.endswith(".cc"),
-                   *CLANG_TIDY, after=COMPILED_WITH)
+        sources = [path for path in self.files if path.endswith(".cc")]
+        self.run_all(map(tidy_command, batches(sources)))
 
     def test_shellcheck(self):
         self.check(is_shell, "shellcheck")
