@@ -48,7 +48,8 @@ class Writes(shell.ShellTest):
         with open(self.path(name), "rb") as file:
             return file.read()
 
-    def test_one_that_is_killed_leaves_the_old_file_and_no_other(self):
+    def test_one_that_is_killed_leaves_the_old_file_and_no_part_of_the_new(self):
+        copies = 0
         size = 1_000_000 if shell.TORMENT else 40_000_000
         for old in None, b"old":
             for _ in range(4):
@@ -62,6 +63,12 @@ class Writes(shell.ShellTest):
                 process.kill()
                 process.wait()
                 left = os.listdir(self.path("out"))
+                # No system call replaces a file by a nameless one: between link and rename, the whole new file has another name.
+                for aside in set(left) - {"a"}:
+                    self.assertEqual(len(self.read_out("out/" + aside)), size)
+                    left.remove(aside)
+                    copies += 1
+                self.assertLessEqual(copies, 3)
                 self.assertIn(left, [["a"]] if old else [[], ["a"]])
                 if left:
                     self.assertIn(len(self.read_out()), [size, len(old or b"x" * size)])
