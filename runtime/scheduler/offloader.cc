@@ -244,8 +244,11 @@ void Offloader::take_result(FibrilRecord& fibril, const TurnResult& result, cons
   end == TurnEnd::ran ? learn_costs(fibril, result, slot) : keep_here(fibril, end, result.busy_ns);
   if (fibril.sandbox && (end == TurnEnd::ran || end == TurnEnd::out_of_time))
     SandboxAccounting(fibril).charge_turn(result.busy_ns, status, processor_.scheduler());
-  // Or it would be on its way again before whoever recalled it has had a look.
-  if (!record.on_return.empty()) record.stays_for_ns = fibril.busy_ns - record.busy_at_wait_ns + stay_ns_min;
+  // Whoever recalled it wants a look, and perhaps many: it must not spend all its time on the way.
+  if (!record.on_return.empty()) {
+    const TurnCost cost = cost_of(fibril);
+    record.stays_for_ns = cost.computed_ns + cost.transfer_ns + stay_ns_min;
+  }
   for (const auto& then : std::exchange(record.on_return, {})) then();
   if (status == vm::RunStatus::done || status == vm::RunStatus::trapped)
     return processor_.finish(fibril, status == vm::RunStatus::trapped);
