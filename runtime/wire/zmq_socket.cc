@@ -15,9 +15,10 @@ constexpr int zmq_sockets_max = 16384;  // a connection takes three
 
 struct ZmqLibrary {
   void* handle = ::dlopen("libzmq.so.5", RTLD_NOW | RTLD_LOCAL);
-// NOLINTNEXTLINE(bugprone-macro-parentheses): the name of a member
+// NOLINTBEGIN(bugprone-macro-parentheses): the name of a member
 #define M31_ZMQ(name) \
   decltype(&zmq_##name) name = reinterpret_cast<decltype(&zmq_##name)>(::dlsym(handle, "zmq_" #name))
+  // NOLINTEND(bugprone-macro-parentheses)
   M31_ZMQ(bind);
   M31_ZMQ(close);
   M31_ZMQ(connect);
