@@ -6,6 +6,7 @@ import pathlib
 import re
 import subprocess
 import sys
+import tempfile
 import unittest
 
 sys.path.insert(0, os.path.dirname(os.path.abspath(__file__)))
@@ -53,10 +54,14 @@ def batches(sources):
     yield from ([each] for each in sorted(left))
 
 
-def tidy_command(batch):
-    return [*CLANG_TIDY, r"--header-filter=\.cc$", batch[-1],
-            "--checks=-bugprone-suspicious-include", *COMPILED_WITH,
-            *("-include" + each for each in batch[:-1])]
+def tidy_command(batch, folder):
+    with tempfile.NamedTemporaryFile("w", suffix=".h", dir=folder,
+                                     delete=False) as others:
+        others.writelines(
+            f'#include "{each}"  // NOLINT(bugprone-suspicious-include)\n'
+            for each in batch[:-1])
+    return [*CLANG_TIDY, r"--header-filter=\.cc$", batch[-1], *COMPILED_WITH,
+            "-include", others.name]
 
 
 class Lint(unittest.TestCase):
@@ -79,7 +84,8 @@ class Lint(unittest.TestCase):
 
     def test_clang_tidy(self):
         sources = [path for path in self.files if path.endswith(".cc")]
-        self.run_all(map(tidy_command, batches(sources)))
+        folder = self.enterContext(tempfile.TemporaryDirectory())
+        self.run_all(tidy_command(each, folder) for each in batches(sources))
 
     def test_shellcheck(self):
         self.check(is_shell, "shellcheck")
