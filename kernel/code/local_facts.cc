@@ -180,7 +180,6 @@ void LocalFacts::walk(const Expr& expr, bool owned) {
     }
     case Op::native: {
       if (gives_item(expr)) {
-        gives_items_ = true;
         all(true);
         break;
       }

@@ -37,7 +37,7 @@ class LocalFacts {
   // Assigned, changed, or taken over by something, in that range.
   bool is_touched(const Root& root, Range range) const;
   bool has_finally() const { return has_finally_; }
-  bool gives_items() const { return gives_items_; }       // the function is a stream
+  bool gives_items() const { return function_.gives_items; }   // the function is a stream
 
   Range range_of(const core::Expr& expr) const;
   bool is_disturbed(const Root& root, Range range) const;
@@ -76,7 +76,7 @@ class LocalFacts {
   std::vector<Range> loops_;
   std::vector<std::uint32_t> loop_stack_;
   std::uint32_t position_ = 0;
-  bool has_finally_ = false, gives_items_ = false;
+  bool has_finally_ = false;
 };
 
 // Float, Int or Bool constants.
