@@ -214,7 +214,7 @@ m31_library(m31_store SOURCES ${store_sources} LINK m31_kernel ${LMDB_WITH_OWN_L
 m31_sources(runtime_sources RECURSE IN runtime EXCLUDE "/runtime/plugins/" "/runtime/parse/" "/runtime/jail/" "_main\\.cc$")
 m31_batches(runtime_sources runtime)
 file(GLOB_RECURSE build_id_files CONFIGURE_DEPENDS RELATIVE ${CMAKE_SOURCE_DIR}
-     kernel/* share/m31/* runtime/wire/* runtime/offload/* runtime/constellation/* runtime/drivers/write_buffer* agent/*)
+     kernel/* share/m31/* runtime/wire/* runtime/offload/* runtime/constellation/* runtime/remote/* runtime/drivers/write_buffer* agent/*)
 list(FILTER build_id_files INCLUDE REGEX "/[a-z0-9_]+\\.(cc|h|def|inc|m31)$")
 set(build_id_cc ${CMAKE_BINARY_DIR}/generated/build_id.cc)
 add_custom_command(OUTPUT ${build_id_cc} DEPENDS ${build_id_files} WORKING_DIRECTORY ${CMAKE_SOURCE_DIR} VERBATIM
@@ -233,7 +233,7 @@ m31_executable(m31sh SOURCES ${shell_main} LINK m31_shell)
 
 # The node agent. It needs nothing but libc, for `m31sh --connect ssh:HOST` copies it.
 m31_sources(agent_sources IN agent)
-m31_batches(agent_sources agent agent/main.cc)
+m31_batches(agent_sources agent agent/arguments.cc)
 m31_executable(m31d SOURCES ${agent_sources} LINK m31_runtime)
 
 # The Jupyter kernel: the same session behind the protocol's messages.

@@ -1,36 +1,33 @@
 #include "agent/log.h"
 
 #include <cstdio>
-#include <ctime>
-#include <map>
-#include <memory>
 
 namespace m31::agent {
 
 namespace {
+constexpr unsigned lines_per_second = 20, kept_lines_max = 1000;
+}
 
-constexpr unsigned lines_per_second = 20;
+void AgentLog::operator()(std::string_view category, const std::string& line) {
+  const std::lock_guard lock(mutex_);
+  const std::time_t now = std::time(nullptr);
+  auto& [kind, rate] = *rates_.try_emplace(std::string(category)).first;
+  if (rate.second != now) rate = {now};
+  if (rate.lines++ > lines_per_second) return;
+  std::tm parts{};
+  char time[32];
+  std::strftime(time, sizeof time, "%FT%TZ ", ::gmtime_r(&now, &parts));
+  if (kept_.size() == kept_lines_max) kept_.pop_front();
+  kept_.push_back(time + name_ + " " + kind + ": " +
+                  (rate.lines > lines_per_second ? "more lines of this second are left out" : line) + "\n");
+  std::fputs(kept_.back().c_str(), stderr);
+}
 
-struct Rate {
-  std::time_t second = 0;
-  unsigned lines = 0;
-};
-
-}  // namespace
-
-runtime::Log make_log(std::string agent_name) {
-  return [name = std::move(agent_name), rates = std::make_shared<std::map<std::string, Rate>>()](
-             std::string_view category, const std::string& line) {
-    const std::time_t now = std::time(nullptr);
-    auto& [kind, rate] = *rates->try_emplace(std::string(category)).first;
-    if (rate.second != now) rate = {now};
-    if (rate.lines++ > lines_per_second) return;
-    std::tm parts{};
-    char time[32];
-    std::strftime(time, sizeof time, "%FT%TZ", ::gmtime_r(&now, &parts));
-    std::fprintf(stderr, "%s %s %s: %s\n", time, name.c_str(), kind.c_str(),
-                 rate.lines > lines_per_second ? "more lines of this second are left out" : line.c_str());
-  };
+std::string AgentLog::last_lines() {
+  const std::lock_guard lock(mutex_);
+  std::string text;
+  for (const std::string& line : kept_) text += line;
+  return text;
 }
 
 }  // namespace m31::agent

@@ -1,13 +1,32 @@
-// The agent's log, on standard error:  2026-01-31T09:30:00Z big auth: refused the unknown key ..
-// Categories: agent, auth, wire, link, turn. Each has 20 lines a second, so that nobody can fill a disk.
+// The agent's log, on standard error: `TIME NAME CATEGORY: line`. Its last lines are kept for `m31d log`.
+// Categories: agent, auth, wire, link, turn, login, members, nodes. Each has 20 lines a second, so that nobody can fill
+// a disk. Thread: any.
 #pragma once
 
+#include <ctime>
+#include <deque>
+#include <map>
+#include <mutex>
 #include <string>
-
-#include "runtime/wire/transport.h"
 
 namespace m31::agent {
 
-runtime::Log make_log(std::string agent_name);
+class AgentLog {
+ public:
+  explicit AgentLog(std::string agent_name) : name_(std::move(agent_name)) {}
+  void operator()(std::string_view category, const std::string& line);
+  std::string last_lines();
+
+ private:
+  struct Rate {
+    std::time_t second = 0;
+    unsigned lines = 0;
+  };
+
+  const std::string name_;
+  std::mutex mutex_;  // guards:
+  std::map<std::string, Rate> rates_;
+  std::deque<std::string> kept_;
+};
 
 }  // namespace m31::agent

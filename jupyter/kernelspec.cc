@@ -26,13 +26,16 @@ std::string kernels_directory(const std::string& prefix) {
   return set("HOME") + "/.local/share/jupyter/kernels";
 }
 
-std::expected<std::string, std::string> install_kernelspec(const std::string& directory, const std::string& executable) {
-  const std::filesystem::path folder = std::filesystem::path(directory) / "m31";
+std::expected<std::string, std::string> install_kernelspec(const std::string& directory, const std::string& executable, const Agents& agents) {
+  const std::filesystem::path folder = std::filesystem::path(directory) / (agents.attach.empty() ? "m31" : "m31-" + agents.attach);
   std::error_code error;
   std::filesystem::create_directories(folder, error);
   if (error) return std::unexpected("cannot make " + folder.string() + ": " + error.message());
-  const nlohmann::json spec = {{"argv", {executable, "-f", "{connection_file}"}},
-                               {"display_name", "M31"},
+  std::vector<std::string> command = {executable, "-f", "{connection_file}"};
+  if (!agents.connect.empty()) command.insert(command.end(), {"--connect", agents.connect});
+  if (!agents.attach.empty()) command.insert(command.end(), {"--attach", agents.attach});
+  const nlohmann::json spec = {{"argv", command},
+                               {"display_name", agents.attach.empty() ? "M31" : "M31 (" + agents.attach + ")"},
                                {"language", "m31"},
                                {"interrupt_mode", "message"},
                                {"metadata", {{"debugger", false}}}};

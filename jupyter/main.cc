@@ -2,6 +2,7 @@
 #include <fcntl.h>
 #include <unistd.h>
 
+#include <algorithm>
 #include <cstdio>
 #include <cstdlib>
 #include <string>
@@ -14,7 +15,8 @@
 #include "jupyter/questions.h"
 #include "jupyter/wire.h"
 #include "runtime/drivers/driver.h"
-#include "runtime/session.h"
+#include "runtime/remote/remote_session.h"
+#include "runtime/wire/address.h"
 
 namespace {
 
@@ -24,7 +26,9 @@ constexpr const char* usage =
     "usage: m31-kernel --install [--user | --prefix DIR]   makes the kernel `m31` known to Jupyter (for you alone; below DIR)\n"
     "       m31-kernel -f FILE                             serves the connection that FILE describes: Jupyter does this\n"
     "       m31-kernel --version | --help\n"
-    "It computes on the agents that $M31_CONSTELLATION names, as `m31sh --connect` does.\n";
+    "Both take, as m31sh does:\n"
+    "       --connect AGENTS    computes on these, too (default: $M31_CONSTELLATION)\n"
+    "       --attach NAME       cells run in that session at the first of them; installed as the kernel `m31-NAME`\n";
 constexpr std::size_t text_bytes_default = std::size_t{2} << 20;
 
 std::string this_executable() {
@@ -39,23 +43,32 @@ int wrong(const std::string& what) {
   return 2;
 }
 
-int install(const std::vector<std::string>& options) {
+// Takes `--name VALUE` out of the options.
+std::string take_option(std::vector<std::string>& options, std::string_view name) {
+  const auto found = std::ranges::find(options, name);
+  if (options.end() - found < 2) return {};
+  std::string value = found[1];
+  options.erase(found, found + 2);
+  return value;
+}
+
+int install(const std::vector<std::string>& options, const jupyter::Agents& agents) {
   std::string prefix;
   for (std::size_t i = 0; i < options.size(); ++i) {
     if (options[i] == "--user") continue;
     if (options[i] != "--prefix" || i + 1 == options.size()) return wrong("--install takes --user or --prefix DIR");
     prefix = options[++i];
   }
-  const auto folder = jupyter::install_kernelspec(jupyter::kernels_directory(prefix), this_executable());
+  const auto folder = jupyter::install_kernelspec(jupyter::kernels_directory(prefix), this_executable(), agents);
   if (!folder) {
     std::fprintf(stderr, "m31-kernel: %s\n", folder.error().c_str());
     return 1;
   }
-  std::printf("installed the kernel m31 in %s\n", folder->c_str());
+  std::printf("installed the kernel %s in %s\n", folder->substr(folder->rfind('/') + 1).c_str(), folder->c_str());
   return 0;
 }
 
-int serve(const std::string& connection_file) {
+int serve(const std::string& connection_file, const jupyter::Agents& agents) {
   auto wire = jupyter::Wire::open(connection_file);
   if (!wire) {
     std::fprintf(stderr, "m31-kernel: %s\n", wire.error().c_str());
@@ -69,7 +82,7 @@ int serve(const std::string& connection_file) {
   jupyter::Kernel kernel(**wire, publisher, questions, comms);
 
   runtime::NodeOptions node_options;
-  if (const auto chosen = runtime::choose_agents({}, {}, node_options); !chosen) return wrong(chosen.error());
+  if (const auto chosen = runtime::choose_agents(agents.connect, {}, node_options); !chosen) return wrong(chosen.error());
   node_options.make_driver = [&](std::string_view name, runtime::Node&) -> std::unique_ptr<runtime::Driver> {
     if (name == "stdin") return questions.make_driver();
     if (name == "comm") return comms.make_driver();
@@ -80,6 +93,11 @@ int serve(const std::string& connection_file) {
   session_options.between_cells = [&](const runtime::Event& event) { kernel.on_late_event(event); };
   // The stream `stdin` of a notebook is empty: whoever wants a line asks for it.
   session_options.stdin_fd = ::open("/dev/null", O_RDONLY | O_CLOEXEC);
+  if (!agents.attach.empty()) {
+    const auto attached = runtime::attach_session(node_options, agents.attach, session_options);
+    if (!attached) std::fprintf(stderr, "m31-kernel: %s\n", attached.error().c_str());
+    return attached ? kernel.run(**attached) : 1;
+  }
   const auto node = runtime::make_node(node_options);
   for (const std::string& problem : runtime::await_agents(*node).problems) std::fprintf(stderr, "m31-kernel: warning: %s\n", problem.c_str());
   const auto session = runtime::Session::make(node, session_options);
@@ -89,11 +107,13 @@ int serve(const std::string& connection_file) {
 }  // namespace
 
 int main(int argc, char** argv) {
-  const std::vector<std::string> options(argv + 1, argv + argc);
+  std::vector<std::string> options(argv + 1, argv + argc);
+  const jupyter::Agents agents{take_option(options, "--connect"), take_option(options, "--attach")};
+  if (!agents.attach.empty() && !runtime::is_agent_name(agents.attach)) return wrong("--attach takes up to 64 letters, digits, `.`, `-` and `_`");
   if (options.empty()) return wrong("Jupyter starts it, with -f FILE; once it has to be installed");
   if (options[0] == "--help" || options[0] == "-h") return std::fputs(usage, stdout), 0;
   if (options[0] == "--version") return std::printf("m31-kernel %s\n", M31_VERSION), 0;
-  if (options[0] == "--install") return install({options.begin() + 1, options.end()});
-  if (options[0] == "-f" && options.size() >= 2) return serve(options[1]);
+  if (options[0] == "--install") return install({options.begin() + 1, options.end()}, agents);
+  if (options[0] == "-f" && options.size() >= 2) return serve(options[1], agents);
   return wrong("no such option: " + options[0]);
 }

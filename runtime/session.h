@@ -27,7 +27,7 @@ class Driver;
 class Node;
 
 // Which turns run on agents: those that gain from it; all of spawned fibrils; those of the cell itself, too.
-enum class Place : std::uint8_t { automatic, agents, away };
+enum class Place : std::uint8_t { automatic, agents, away, last = away };
 
 struct NodeOptions {
   std::string connect;                // addresses of agents, with commas between them (docs/constellation.md); "": none
@@ -43,6 +43,7 @@ struct NodeOptions {
   std::vector<std::string> trace;     // "store", "fibril", "turns", "nodes": lines to stderr
   // Makes the driver of a name, in place of the node's own where it gives one. For tests.
   std::function<std::unique_ptr<Driver>(std::string_view name, Node& node)> make_driver;
+  std::string name;                   // of the agent that has started this process: for `on:` the same as "here"
 };
 
 // Starts nothing by itself: threads, store and plugins come when first needed.
@@ -68,6 +69,7 @@ struct Event {
     clear,       // what the cell has shown is to go; done: 1 not before there is something else
     page,        // text that a person asked for: help
     pause,       // the program waits: what it said so far should be seen now
+    note,        // of a session at an agent: text, for standard error
     done,        // always last; ok
   } kind = Kind::done;
   std::string cell{};                   // whose fibril says it: the name that eval was given; of the session itself: empty
@@ -93,25 +95,40 @@ struct SessionOptions {
   EventSink between_cells;
   // Hears, as above, of errors that fibrils were ended by and nobody received: for a face that keeps all else for the next eval.
   EventSink lost_errors;
+  std::function<int()> open_stdin;      // in place of stdin_fd, when `stdin` is first used; the descriptor is duplicated
 };
+
+class LocalSession;
 
 class Session {
  public:
-  static std::unique_ptr<Session> make(std::shared_ptr<Node> node, SessionOptions options);
+  static std::unique_ptr<LocalSession> make(std::shared_ptr<Node> node, SessionOptions options);
   virtual ~Session() = default;                       // stops its fibrils
   // cell_id: as types::Environment has it.
   virtual Outcome eval(std::string name, std::string source, const EventSink& sink, std::string_view cell_id = {}) = 0;
+  // Of a session at an agent: tells what it has said without a face, and follows a cell that runs to its end. Else the first eval does.
+  virtual Outcome catch_up(const EventSink&) { return Outcome::ok; }
   // Ends the cell that runs; between two cells, what they left running. Async-signal-safe.
   virtual void interrupt() noexcept = 0;
+  // The face is about to end: eval returns soon. The cell of a session at an agent goes on. Any thread.
+  virtual void leave() { interrupt(); }
   virtual std::vector<std::string> names() const = 0;
   // How the word before a byte of `text`, a cell that is being written, may go on, and what the word there is (kernel/assist/assist.h). They read
   // what cells have defined; while one is being checked they wait for it, for a second at most, and then have nothing to say.
   virtual assist::Suggestions complete(std::string_view text, std::uint32_t offset) = 0;
   virtual std::optional<std::string> inspect(std::string_view text, std::uint32_t offset, int detail_level) = 0;
   // The sandbox that the next cell runs in, as `:enter` named it, with those around it: "box", "box/inner"; empty: none.
+  // Before that, of a session at an agent: "big:work".
   virtual std::string place() const = 0;
   // What shell.exit was given, once a cell has called it: the face ends with it.
   virtual std::optional<int> exit_status() const = 0;
+};
+
+// One that lives in this process.
+class LocalSession : public Session {
+ public:
+  // Between two cells: takes `arguments` and `stream_value`, and opens `stdin` anew.
+  virtual void change_face(const SessionOptions& options) = 0;
   // --dump=tokens,ast,types,bytecode: text of a stage for `source`, which is not run; what is wrong with it when it has none.
   using Dumped = std::expected<std::string, std::vector<syntax::Diagnostic>>;
   virtual Dumped dump(std::string_view stage, std::string name, std::string source) = 0;

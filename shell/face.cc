@@ -156,6 +156,12 @@ void Face::on(const runtime::Event& event) {
       out_.flush();
       for (const syntax::Diagnostic& diagnostic : event.diagnostics) report(diagnostic);
       break;
+    case Kind::note:
+      clear_progress();
+      out_.flush();
+      err_.write(event.text);
+      err_.flush();
+      break;
     case Kind::lost_error: has_lost_errors_ = true; [[fallthrough]];
     case Kind::error:
       clear_progress();

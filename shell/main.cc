@@ -4,10 +4,11 @@
 #include <csignal>
 #include <cstdio>
 #include <cstring>
+#include <fcntl.h>
 #include <optional>
 #include <unistd.h>
 
-#include "runtime/session.h"
+#include "runtime/remote/remote_session.h"
 #include "shell/face.h"
 #include "shell/late_events.h"
 #include "shell/options.h"
@@ -19,6 +20,7 @@
 namespace {
 
 using m31::runtime::Outcome;
+using m31::runtime::Session;
 using m31::shell::Options;
 
 // The session that Ctrl-C stops. Set before the handler is installed, never changed after.
@@ -74,6 +76,43 @@ bool reach_agents(m31::runtime::Node& node, bool are_needed) {
   return goes_on;
 }
 
+// A standard descriptor that is closed would be given to the next socket. This one fails as it does.
+void occupy_standard_descriptors() {
+  for (int fd = 0; fd <= STDERR_FILENO; ++fd)
+    if (::fcntl(fd, F_GETFD) < 0) ::open("/dev/null", O_PATH);
+}
+
+std::unique_ptr<Session> open_session(const Options& options, const m31::runtime::NodeOptions& node_options,
+                                      const m31::runtime::SessionOptions& session_options) {
+  if (options.attach || !node_options.connect.empty()) occupy_standard_descriptors();
+  if (options.attach) {
+    auto attached = m31::runtime::attach_session(node_options, *options.attach, session_options);
+    if (!attached) std::fprintf(stderr, "m31sh: %s\n", attached.error().c_str());
+    return std::move(attached).value_or(nullptr);
+  }
+  const auto node = m31::runtime::make_node(node_options);
+  return reach_agents(*node, !options.connect.empty()) ? Session::make(node, session_options) : nullptr;
+}
+
+// The exit code, if the shell is to end.
+std::optional<int> catch_up(Session& session, const Options& options, bool at_prompt) {
+  m31::shell::Face face(options, at_prompt);
+  face.on_write_error([&] { ::_exit(!face.finish()); });   // before the session hears that it was shown
+  const Outcome outcome = session.catch_up([&](const m31::runtime::Event& event) { face.on(event); });
+  return outcome == Outcome::ok || at_prompt ? session.exit_status() : exit_code(outcome);
+}
+
+int dump(m31::runtime::LocalSession& session, const Options& options, const Program& program) {
+  const auto dumped = session.dump(options.dump, program.name, program.text);
+  if (!dumped) {
+    m31::shell::Face face(options, false);
+    for (const auto& diagnostic : dumped.error()) face.report(diagnostic);
+    return 2;
+  }
+  std::fwrite(dumped->data(), 1, dumped->size(), stdout);
+  return m31::shell::close_stdout(0);
+}
+
 int run(Options options) {
   const bool wants_prompt = options.input == Options::Input::prompt && ::isatty(0) == 1;
   if (options.input == Options::Input::prompt && !wants_prompt && !options.interactive)
@@ -105,23 +144,16 @@ int run(Options options) {
                                                                                                          : StreamValue::list;
   m31::shell::LateEvents late;
   if (session_options.interactive) session_options.lost_errors = [&late](m31::runtime::Event event) { late.post(std::move(event)); };
-  const auto node = m31::runtime::make_node(node_options);
-  if (!reach_agents(*node, !options.connect.empty())) return 1;
-  const auto session = m31::runtime::Session::make(node, session_options);
-
-  if (program && !options.dump.empty()) {
-    const auto dumped = session->dump(options.dump, program->name, program->text);
-    if (!dumped) {
-      m31::shell::Face face(options, false);
-      for (const auto& diagnostic : dumped.error()) face.report(diagnostic);
-      return 2;
-    }
-    std::fwrite(dumped->data(), 1, dumped->size(), stdout);
-    return m31::shell::close_stdout(0);
-  }
+  if (program && !options.dump.empty()) return dump(*Session::make(m31::runtime::make_node({}), session_options), options, *program);
+  const auto session = open_session(options, node_options, session_options);
+  if (!session) return 1;
 
   running.store(session.get());
   install_signals();
+  if (const auto status = options.attach ? catch_up(*session, options, !program) : std::nullopt) {
+    running.store(nullptr);
+    return *status;
+  }
   int code = 0;
   if (program) {
     m31::shell::Face face(options, false);

@@ -18,6 +18,7 @@ constexpr const char* examples =
     "  m31sh script.m31 A B    a script; sys.args() gives A and B\n"
     "  m31sh -                 a program from standard input\n"
     "  m31sh --connect ssh:big,ssh:old script.m31    on three machines\n"
+    "  m31sh --connect ssh:big --attach work         in a session that stays there\n"
     "Tools, each with its own --help:\n";
 
 std::vector<std::string> split_list(const std::string& text) {
@@ -32,14 +33,17 @@ std::vector<std::string> split_list(const std::string& text) {
 
 // Spelt as nobody would, so that it can be told from what a person wrote.
 constexpr const char* connect_locally = "--connect=local,local";
+constexpr const char* attach_unnamed = "--attach=,";
 
-// `--connect` needs no value: the word behind it may be an option or the script.
-std::vector<const char*> with_default_agents(int argc, const char* const* argv) {
+// `--connect` and `--attach` need no value: the word behind them may be an option or the script.
+std::vector<const char*> with_default_values(int argc, const char* const* argv) {
   std::vector<const char*> words(argv, argv + argc);
   for (int i = 1; i < argc; ++i) {
-    if (std::string_view(argv[i]) != "--connect") continue;
+    const std::string_view word = argv[i];
+    if (word != "--connect" && word != "--attach") continue;
     const std::string_view next = i + 1 < argc ? argv[i + 1] : "-";
-    if (next.starts_with('-') || (!next.contains(':') && (next.ends_with(".m31") || next.contains('/')))) words[i] = connect_locally;
+    if (next.starts_with('-') || (!next.contains(':') && (next.ends_with(".m31") || next.contains('/'))))
+      words[i] = word == "--connect" ? connect_locally : attach_unnamed;
   }
   return words;
 }
@@ -69,14 +73,16 @@ std::expected<Options, Usage> parse_options(int argc, const char* const* argv) {
       ->type_name("N")->check(CLI::PositiveNumber);
   app.add_option("--memory", options.memory_bytes_max, "how much memory to take at most, as in 4GB (default: what the machine has left)")
       ->type_name("SIZE")->transform(CLI::AsSizeValue(false))->check(CLI::PositiveNumber);
-  app.add_option("--connect", options.connect, "compute on agents, too: ssh:HOST,m31://HOST/KEY,.. (default: this machine's)")
+  app.add_option("--connect", options.connect, "compute on agents, too: MEMBER,ssh:HOST,m31://HOST/KEY,.. (default: this machine's)")
       ->type_name("[AGENTS]")->join(',');
+  app.add_option("--attach", options.attach, "run in a session at the first agent; one with a name goes on without this shell")
+      ->type_name("[NAME]");
   app.add_option("--place", options.place, "what runs on agents: auto (what gains), agents (all that is spawned), away (all)")
       ->type_name("RULE");
   // Everything from the first word that is no option on belongs to the script.
   app.prefix_command();
   try {
-    app.parse(argc, with_default_agents(argc, argv).data());
+    app.parse(argc, with_default_values(argc, argv).data());
   } catch (const CLI::CallForHelp&) {
     return std::unexpected(Usage{app.help(), 0});
   } catch (const CLI::CallForVersion&) {
@@ -86,6 +92,9 @@ std::expected<Options, Usage> parse_options(int argc, const char* const* argv) {
   }
   std::vector<std::string> rest = app.remaining();
   std::ranges::replace(rest, std::string(connect_locally), std::string("--connect"));   // the script's own
+  std::ranges::replace(rest, std::string(attach_unnamed), std::string("--attach"));
+  if (options.attach == ",") options.attach = "";
+  if (options.connect == "local,local") options.connect = "local";
   if (!rest.empty() && rest[0] == "--") {
     rest.erase(rest.begin());
   } else if (!rest.empty() && rest[0].size() > 1 && rest[0][0] == '-') {

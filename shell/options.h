@@ -2,6 +2,7 @@
 #pragma once
 
 #include <expected>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -22,6 +23,7 @@ struct Options {
   std::size_t fibrils_max = 0;                  // 0: the default
   std::size_t memory_bytes_max = 0;             // likewise
   std::string connect, place;                   // as they were written
+  std::optional<std::string> attach;            // the name of a session at an agent; empty: it ends with the shell
 };
 
 struct Usage {

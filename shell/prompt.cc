@@ -14,7 +14,7 @@ namespace m31::shell {
 
 namespace {
 
-// It says which sandbox the prompt is in.
+// It says which session at an agent, and which sandbox, the prompt is in.
 std::string prompt_text(const std::string& place) { return place.empty() ? "m31> " : "m31 " + place + "> "; }
 constexpr const char* more_text = "...> ";
 
@@ -32,6 +32,7 @@ int run_prompt(runtime::Session& session, const Options& options, LateEvents& la
   face.on_write_error([&] { session.interrupt(); });
   const auto reader = make_reader(history, {late.fd(), [&] {
                                               for (const runtime::Event& event : late.take()) face.on(event);
+                                              face.on({.kind = runtime::Event::Kind::pause});
                                             }});
   std::string cell;
   for (unsigned number = 1;;) {

@@ -60,12 +60,12 @@ class FileTests {
   unsigned passed = 0, failed = 0;
 
  private:
-  std::unique_ptr<runtime::Session> session() {
+  std::unique_ptr<runtime::LocalSession> session() {
     runtime::SessionOptions options;
     options.stdin_fd = input_;
     return runtime::Session::make(node_, options);
   }
-  Ran eval(runtime::Session& session, const std::string& name, const std::string& text);
+  Ran eval(runtime::LocalSession& session, const std::string& name, const std::string& text);
   void keep_definitions(const Node& statements);
   std::string only(const std::vector<Span>& spans) const;
   void run_test(const Node& test);
@@ -81,7 +81,7 @@ class FileTests {
   std::string definitions_text_;
 };
 
-Ran FileTests::eval(runtime::Session& session, const std::string& name, const std::string& text) {
+Ran FileTests::eval(runtime::LocalSession& session, const std::string& name, const std::string& text) {
   Ran ran;
   ran.outcome = session.eval(name, text, [&](const Event& event) {
     switch (event.kind) {
@@ -96,6 +96,7 @@ Ran FileTests::eval(runtime::Session& session, const std::string& name, const st
       case Event::Kind::page: ran.output += event.text + "\n"; break;
       case Event::Kind::view:
       case Event::Kind::clear:
+      case Event::Kind::note:
       case Event::Kind::pause:
       case Event::Kind::progress:
       case Event::Kind::done: break;

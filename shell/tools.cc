@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <cstdio>
+#include <filesystem>
 
 namespace m31::shell {
 
@@ -12,6 +13,7 @@ constexpr Tool tools[] = {
     {"doc", "[NAME...]", "what a word, type or module of the library is; no name: all there is", run_doc},
     {"fmt", "[--check] FILE...|-", "programs in the house's layout; --check: says which are not, and exits 1", run_fmt},
     {"lsp", "", "the language server, for editors: speaks over standard input and output", run_lsp},
+    {"sessions", "[--connect AGENTS] [--end NAME]", "lists the sessions at agents, or ends one", run_sessions},
     {"test", "FILE...", "runs `test \"name\": ..` blocks and the examples of doc comments", run_test},
 };
 
@@ -25,6 +27,8 @@ std::string line_of(const Tool& tool) {
 
 const Tool* find_tool(std::string_view name) {
   const auto found = std::find_if(std::begin(tools), std::end(tools), [&](const Tool& tool) { return tool.name == name; });
+  std::error_code ignored;
+  if (name == "sessions" && std::filesystem::is_regular_file(name, ignored)) return nullptr;   // such a script runs in every release
   return found == std::end(tools) ? nullptr : found;
 }
 

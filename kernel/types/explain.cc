@@ -81,14 +81,20 @@ Expr* Inference::explain(std::vector<Arg> args, const Node& node) {
   }
   std::reverse(steps.begin(), steps.end());
 
-  Expr* head = looked_at(*steps[0]);
+  std::size_t first_here = 1;
+  for (std::size_t i = 1; i < steps.size(); ++i)
+    if (steps[i] == last_pushed_down_) first_here = i + 1;
+
+  Expr* head = looked_at(*steps[first_here - 1]);
   const Type* type = known(vars.zonk(head->type), steps[0]->span);
   std::string plan;
   Expr* source = explained_source(head, node.span);
   const auto line = [&](std::string text) { plan += "\n" + std::move(text); };
   if (!source) plan = "source   " + on_one_line(syntax::print(*steps[0])) + ": " + show(type) + ", computed first, in memory";
+  if (first_here > 1 || is_remote_files(*steps[0]))
+    plan = "there    " + on_one_line(syntax::print(*steps[first_here - 1])) + "; sent: " + show(type);
   Pass pass;
-  for (std::size_t i = 1; i < steps.size(); ++i) {
+  for (std::size_t i = first_here; i < steps.size(); ++i) {
     Expr* value = looked_at(*steps[i]);
     const Type* result = known(vars.zonk(value->type), steps[i]->span);
     const bool is_native = last_of(*value).op == Op::native;

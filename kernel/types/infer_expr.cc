@@ -101,8 +101,10 @@ Expr* Inference::infer_node(const Node& node, const Type* expected, bool wanted)
     case Kind::field_fn:
     case Kind::lambda: return infer_lambda(node);
     case Kind::call: return infer_call(node);
-    case Kind::method_call: return infer_method_call(node);
-    case Kind::pipe: return infer_pipe(node);
+    case Kind::method_call:
+    case Kind::pipe:
+      if (Expr* pushed = push_down(node)) return pushed;
+      return node.is(Kind::method_call) ? infer_method_call(node) : infer_pipe(node);
     case Kind::tuple: return infer_tuple(node, expected);
     case Kind::list: return infer_list(node, member_of_kind(expected, TypeKind::list));
     case Kind::map: return infer_map(node, member_of_kind(expected, TypeKind::map));

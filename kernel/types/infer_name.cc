@@ -130,7 +130,7 @@ std::vector<Capture> Inference::captures_of(const Node& body, const std::vector<
   return captures;
 }
 
-Expr* Inference::infer_lambda(const Node& node) {
+Expr* Inference::infer_lambda(const Node& node, const Node* made_for) {
   Template made;
   made.kind = node.is(Kind::lambda) ? Template::Kind::lambda : Template::Kind::field_fn;
   made.node = &node;
@@ -153,7 +153,7 @@ Expr* Inference::infer_lambda(const Node& node) {
   std::erase_if(made.captures, [](const Capture& capture) { return capture.type->kind == TypeKind::never; });
   std::size_t count = 0;
   std::function<bool(const Node&)> find = [&](const Node& at) {
-    if (&at == &node) return true;
+    if (&at == (made_for ? made_for : &node)) return true;
     ++count;
     for (const Node* kid : at.kids)
       if (find(*kid)) return true;

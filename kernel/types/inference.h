@@ -211,7 +211,7 @@ class Inference {
   Expr* infer_record(const Node& node, const Type* expected);
   Expr* infer_comprehension(const Node& node, const Type* expected);
   Expr* infer_range(const Node& node);
-  Expr* infer_lambda(const Node& node);
+  Expr* infer_lambda(const Node& node, const Node* made_for = nullptr);   // made_for: what stands in the text in its place
   Expr* infer_move(const Node& node);
   Expr* template_value(Template made, Span span);
   std::vector<Capture> captures_of(const Node& body, const std::vector<std::string_view>& bound);
@@ -415,6 +415,9 @@ class Inference {
 
   // ---- spawn.cc
   Expr* infer_spawn(const Node& node);
+  Expr* spawn_written(const Node& node, std::vector<Arg> args, Expr* wish);
+  Expr* wish_of(Arg& option);
+  // `box`: a sandbox to run in, or the name or label of a node to run on.
   // Of all three: in `box`, when it is not null.
   Expr* call_spawn(std::vector<Arg> args, const Node& node, Expr* box = nullptr);
   Expr* spawn_call(const Node& callee, std::vector<Arg> args, const Node& node, Expr* box = nullptr);
@@ -491,6 +494,17 @@ class Inference {
   Expr* shell_word(std::string_view name, std::vector<Arg> args, const Node& node);
   Expr* print_text(std::string_view text, Span span);
   Expr* tell(std::string_view operation, Expr* text, Span span);
+
+  // ---- pushdown.cc
+  struct Trial {                           // of an expression and all that it calls
+    const Type* type = nullptr;
+    bool has_errors = false, has_effects = false;
+    std::vector<const Type*> globals;
+  };
+  Trial try_inferring(const std::function<Expr*()>& step);   // and forgets what it has found
+  Expr* push_down(const Node& chain);      // null: its last word runs here
+  bool is_remote_files(const Node& node);
+  bool hides_operation(std::string_view name);
 
   // ---- explain.cc
   Expr* explain(std::vector<Arg> args, const Node& node);
@@ -626,6 +640,7 @@ class Inference {
   std::vector<bool> breaks_;               // per loop: a break was seen
   std::uint32_t caught_local_ = UINT32_MAX;
   const Node* call_statement_ = nullptr;   // the call whose value nobody uses
+  const Node* last_pushed_down_ = nullptr;
   const LocalFns* local_fns_ = nullptr;
   bool into_any_ = false;                  // the collection that is read becomes an Any: its functions need no common type
   bool unpacks_ = false;                   // the pattern that is read has to fit: it takes a list apart as if it were a tuple

@@ -64,6 +64,17 @@ void Inference::use_parent_of(Instance* callee, Span span) {
   }
 }
 
+// `on: "gpu"` or `{on: "gpu"}`. Other wishes are checked and left out: none is ever needed.
+Expr* Inference::wish_of(Arg& option) {
+  Expr* value = value_of(option);
+  const Type* type = vars.zonk(value->type);
+  if (type->kind == TypeKind::record && field_index(type, "on") >= 0) value = member_of(value, "on", *option.node, option.span);
+  else if (option.name != "on") return nullptr;
+  if (vars.resolve(value->type)->kind == TypeKind::string) return value;
+  if (!is_poison(value)) warn(option.span, "`on` is left out: it is no String", "write the name or a label of a node, as in `on: \"gpu\"`");
+  return nullptr;
+}
+
 Expr* Inference::call_spawn(std::vector<Arg> args, const Node& node, Expr* box) {
   if (args.empty()) return error(node.span, "sys.spawn takes a function and the list of its arguments", "write `sys.spawn(f, [x])`");
   std::vector<Arg> inner;
@@ -80,7 +91,8 @@ Expr* Inference::call_spawn(std::vector<Arg> args, const Node& node, Expr* box) 
       inner.push_back(arg);
     }
   }
-  for (std::size_t i = 2; i < args.size(); ++i) value_of(args[i]);   // wishes: none is ever needed
+  for (std::size_t i = 2; i < args.size(); ++i)
+    if (Expr* wish = wish_of(args[i]); wish && !box) box = wish;
   if (args[0].value) {
     Node* none = checker.arena.make<Node>();
     none->span = args[0].span;
@@ -109,10 +121,21 @@ Expr* Inference::spawn_call(const Node& callee, std::vector<Arg> args, const Nod
 
 Expr* Inference::infer_spawn(const Node& node) {
   if (!use_capability("sys", {node.span.begin, node.span.begin + 5})) return poison(node.span);
+  std::vector<Arg> args = args_of(node[0], 1);
+  const auto on = std::ranges::find(args, "on", &Arg::name);
+  // A function that has a parameter `on` gets it.
+  const std::size_t box_uses = box_uses_.size();
+  const bool is_wish = on != args.end() && try_inferring([&] { return spawn_written(node, args, nullptr); }).has_errors;
+  box_uses_.resize(box_uses);
+  Expr* wish = is_wish ? wish_of(*on) : nullptr;
+  if (is_wish) args.erase(on);
+  return spawn_written(node, std::move(args), wish);
+}
+
+Expr* Inference::spawn_written(const Node& node, std::vector<Arg> args, Expr* wish) {
   const Node& call = node[0];
-  std::vector<Arg> args = args_of(call, 1);
-  if (call.is(Kind::call)) return spawn_call(call[0], std::move(args), node);
-  if (Qualifier qualifier = qualifier_of(call[0])) return spawn_value(qualified(qualifier, call.text, call, call.span), std::move(args), node, call.span);
+  if (call.is(Kind::call)) return spawn_call(call[0], std::move(args), node, wish);
+  if (Qualifier qualifier = qualifier_of(call[0])) return spawn_value(qualified(qualifier, call.text, call, call.span), std::move(args), node, call.span, wish);
   Arg first;
   first.node = &call[0];
   first.span = call[0].span;
@@ -123,7 +146,7 @@ Expr* Inference::infer_spawn(const Node& node) {
   made.identity = "fn " + context.module->name + "." + std::string(call.text);
   made.context = context;
   made.context.local_fns = local_fns_;
-  return spawn_value(template_value(std::move(made), call.span), std::move(args), node, call.span);
+  return spawn_value(template_value(std::move(made), call.span), std::move(args), node, call.span, wish);
 }
 
 // The child runs `callee(args)`. When that is one plain call, its instance is spawned; else one around it.
@@ -186,6 +209,11 @@ Expr* Inference::spawn_value(Expr* callee, std::vector<Arg> args, const Node& no
   add_type_key(key, type);
   for (const Type* each : params) add_type_key(key, each);
   std::string local_identity = is_template(type) ? template_of(type)->identity : encode_type(type);
+  for (std::size_t i = 0; i < args.size(); ++i) {
+    const std::string named = args[i].name.empty() ? "" : " " + std::to_string(i) + std::string(args[i].name);
+    key += named;
+    local_identity += named;
+  }
   for (const Type* each : params)
     local_identity += "," + (is_template(each) ? template_of(each)->identity : encode_type(vars.runtime(each)));
   // A literal stands in the instance around the call: as what the call makes of it, an Int or a Float.
@@ -289,6 +317,8 @@ Expr* Inference::spawn_value(Expr* callee, std::vector<Arg> args, const Node& no
     out = join(out, result);
   }
   if (!check_sent(*this, result, callee_span, target->shown)) return poison(node.span);
+  if (box) kids.insert(kids.begin(), box);
+  if (box && vars.resolve(box->type)->kind == TypeKind::string) box = nullptr;
   instance.uses.resize(uses_before);
   if (std::find(instance.uses.begin(), instance.uses.end(), target) == instance.uses.end()) {
     instance.uses.push_back(target);
@@ -299,7 +329,6 @@ Expr* Inference::spawn_value(Expr* callee, std::vector<Arg> args, const Node& no
   for (const syntax::Diagnostic& each : made->diagnostics)
     if (target != made) instance.diagnostics.push_back(each);
   const Type* ends[] = {unary_of(TypeKind::sender, vars.runtime(in)), unary_of(TypeKind::receiver, vars.runtime(out))};
-  if (box) kids.insert(kids.begin(), box);
   Expr* spawn = make_with(Op::spawn, tuple_of(ends), node.span, kids);
   spawn->callee = target->core;
   before.push_back(spawn);

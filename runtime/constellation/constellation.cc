@@ -6,24 +6,16 @@
 
 #include "runtime/concurrency/event_count.h"
 #include "runtime/concurrency/random.h"
-#include "runtime/constellation/key_files.h"
 #include "runtime/io/blocking_pool.h"
+#include "runtime/wire/host_names.h"
 #include "runtime/wire/local_sockets.h"
 
 namespace m31::runtime {
 
 namespace {
 
-constexpr std::uint64_t discover_every_ticks = 4;
 // `m31d --local 3 & m31sh --connect` starts both at once.
 constexpr auto first_local_agent_within = std::chrono::milliseconds(500);
-
-EndpointOptions coordinator_options(bool traces) {
-  const auto log = [traces](std::string_view category, const std::string& line) {
-    if (traces) std::fputs(fmt::format("{}: {}\n", category, line).c_str(), stderr);
-  };
-  return {.name = machine_name(), .now_ns = monotonic_ns, .seed = random_word(), .log = log};
-}
 
 }  // namespace
 
@@ -38,13 +30,16 @@ class Constellation::Update {
   const std::lock_guard<std::mutex> lock_;
 };
 
-Constellation::Constellation(const std::vector<Address>& addresses, bool traces)
-    : traces_(traces), network_(loop_, coordinator_), coordinator_(network_, coordinator_options(traces)) {
-  for (const Address& address : addresses) add(address);
+Constellation::Constellation(const DirectoryOptions& options)
+    : log_(options.log),
+      network_(loop_, coordinator_),
+      coordinator_(network_, {.name = machine_name(), .now_ns = monotonic_ns, .seed = random_word(), .log = log_}),
+      directory_(loop_, network_, coordinator_, options) {
   tick();
   thread_ = start_quiet_thread([this] {
     const std::lock_guard lock(mutex_);
     const auto has_ended = [this] {
+      directory_.settle();
       settle();
       changed_.notify_all();
       return is_stopping_;
@@ -57,87 +52,142 @@ Constellation::~Constellation() {
   loop_.post([this] { is_stopping_ = true; });
   thread_.join();
   coordinator_.say_bye();
-  if (!traces_) return;
+}
+
+void Constellation::log_counts() {
+  const std::lock_guard lock(mutex_);
   const auto& [ran, held_stream, stayed, lost] = turn_counts;
-  std::fputs(
-      fmt::format("nodes: {} turns ran on agents, {} held a stream, {} stayed otherwise, {} were lost; {} bytes sent\n",
-                  ran.load(), held_stream.load(), stayed.load(), lost.load(), coordinator_.sent_bytes())
-          .c_str(),
-      stderr);
-}
-
-void Constellation::add(const Address& address) {
-  if (address == Address{}) {
-    discovers_ = true;
-    return;
-  }
-  for (WorkerId worker = 0; worker < coordinator_.worker_count(); ++worker)
-    if (coordinator_.status(worker).address == address) return;
-  if (address.kind == Address::Kind::curve && !network_.curve()) {
-    const auto keys = load_own_keys();
-    const auto enabled = keys ? network_.enable_curve(*keys) : std::unexpected(keys.error());
-    if (!enabled) return setup_errors_.push_back(address.text() + ": " + enabled.error());
-  }
-  coordinator_.add_worker(address);
-}
-
-void Constellation::discover_local_agents() {
-  WorkerId added = coordinator_.worker_count();
-  for (std::string& name : local_agent_names()) add({.host = std::move(name)});
-  while (added < coordinator_.worker_count()) discovered_.insert(added++);
+  log_("nodes",
+       fmt::format("{} turns ran on agents, {} held a stream, {} stayed otherwise, {} were lost; {} bytes sent",
+                   ran.load(), held_stream.load(), stayed.load(), lost.load(), coordinator_.sent_bytes()));
 }
 
 void Constellation::tick() {
-  if (discovers_ && (ticks_++ % discover_every_ticks == 0 || slots() == 0)) discover_local_agents();
+  directory_.tick();
   coordinator_.tick();
   loop_.add_timer(std::chrono::steady_clock::now() + std::chrono::nanoseconds(tick_ns), [this] { tick(); });
 }
 
 void Constellation::settle() {
   Dispatcher& dispatcher = coordinator_.dispatcher();
-  for (; !waiting_.empty(); waiting_.pop_front()) {
-    const auto reservation = dispatcher.reserve(waiting_.front().session, waiting_.front().cost);
-    if (!reservation && dispatcher.slots() > 0) break;
-    waiting_.front().granted(reservation);
+  for (auto& [wish, queue] : waiting_) {
+    const std::vector<WorkerId> among = wish.empty() ? std::vector<WorkerId>() : with_slots(wish);
+    const bool has_slots = wish.empty() ? dispatcher.slots() > 0 : !among.empty();
+    for (; !queue.empty(); queue.pop_front()) {
+      const auto slot = has_slots ? dispatcher.reserve(queue.front().session, queue.front().cost, among) : std::nullopt;
+      if (!slot && has_slots) break;
+      queue.front().granted(slot);
+    }
   }
+  std::erase_if(waiting_, [](const auto& each) { return each.second.empty(); });
   slots_.store(dispatcher.slots(), std::memory_order_relaxed);
   has_free_slot_.store(dispatcher.open_turns() < dispatcher.slots(), std::memory_order_relaxed);
 }
 
-std::vector<std::string> Constellation::await_agents() {
-  const auto some_is = [this](WorkerStatus::State state, bool only_local) {
+std::vector<std::string> Constellation::await_agents(std::chrono::milliseconds patience) {
+  using State = WorkerStatus::State;
+  using Origin = Directory::Entry::Origin;
+  const auto some_is = [this](State state, bool counts_members) {
     for (WorkerId worker = 0; worker < coordinator_.worker_count(); ++worker)
-      if (const WorkerStatus& status = coordinator_.status(worker);
-          status.state == state && (!only_local || status.address.kind == Address::Kind::local))
+      if (coordinator_.status(worker).state == state &&
+          (counts_members || directory_.entry(worker).origin != Origin::member))
         return true;
     return false;
   };
-  const auto has_local = [&] { return !discovers_ || some_is(WorkerStatus::State::ready, true); };
+  const auto now = std::chrono::system_clock::now;
   std::unique_lock lock(mutex_);
-  changed_.wait_until(lock, std::chrono::system_clock::now() + first_local_agent_within, has_local);
-  changed_.wait(lock, [&] { return !some_is(WorkerStatus::State::connecting, false); });
-  std::vector<std::string> problems = setup_errors_;
+  std::vector<std::string> problems = directory_.setup_errors();
+  changed_.wait_until(lock, now() + first_local_agent_within, [&] { return !directory_.lacks_local_agent(); });
+  changed_.wait(lock, [&] { return !some_is(State::connecting, problems.empty() && !some_is(State::ready, true)); });
+  changed_.wait_until(lock, now() + patience, [&] { return !some_is(State::connecting, true); });
+  std::vector<std::pair<WorkerStatus, Address>> failed;
   for (WorkerId worker = 0; worker < coordinator_.worker_count(); ++worker) {
     const WorkerStatus& status = coordinator_.status(worker);
-    const bool is_stale = discovered_.contains(worker) && status.why.starts_with(no_such_agent);
-    if (status.state == WorkerStatus::State::unreachable && !is_stale)
-      problems.push_back(status.address.text() + ": " + status.why);
+    const bool is_missed = directory_.entry(worker).origin == Origin::discovered
+                               ? !status.why.starts_with(no_such_agent)
+                               : directory_.is_listed(worker);
+    if (status.state == State::unreachable && is_missed) failed.emplace_back(status, coordinator_.first_route(worker));
   }
-  if (!has_local()) problems.emplace_back("no agent runs on this machine: start some with  m31d --local 2 &");
+  const bool lacks_local_agent = directory_.lacks_local_agent();
+  lock.unlock();
+  for (const auto& [status, route] : failed) {
+    const bool may_be_host = route.kind == Address::Kind::curve && !status.why.starts_with(unknown_key);
+    const std::string advice = may_be_host ? advice_on_host(route.host) : "";
+    problems.push_back(status.title() + ": " + status.why);
+    if (!advice.empty()) problems.back() += "\n  " + advice + (status.is_member ? ", there:  m31d --advertise IP" : "");
+  }
+  if (lacks_local_agent) problems.emplace_back("no agent runs on this machine: start some with  m31d --local 2 &");
   return problems;
+}
+
+void Constellation::await_each(const std::function<bool(const AgentInfo&)>& holds, std::chrono::milliseconds at_most) {
+  const SteadyTime deadline = deadline_after(at_most);
+  while (!std::ranges::all_of(agents(), holds) && std::chrono::steady_clock::now() < deadline) {
+    std::unique_lock lock(mutex_);
+    changed_.wait(lock);  // for a tick at most
+  }
+}
+
+bool Constellation::has_agents() {
+  return std::ranges::any_of(agents(),
+                             [](const AgentInfo& agent) { return agent.status.state == WorkerStatus::State::ready; });
 }
 
 std::vector<AgentInfo> Constellation::agents() {
   Update dispatcher(*this);
   std::vector<AgentInfo> all;
-  for (WorkerId worker = 0; worker < coordinator_.worker_count(); ++worker) {
-    const WorkerStatus& status = coordinator_.status(worker);
-    if (discovered_.contains(worker) && status.state != WorkerStatus::State::ready &&
-        status.state != WorkerStatus::State::silent)
-      continue;
-    all.push_back({status, dispatcher->load(worker), dispatcher->turns_run(worker)});
+  for (const WorkerId worker : directory_.matching({})) {
+    const Directory::Entry& entry = directory_.entry(worker);
+    all.push_back({coordinator_.status(worker), dispatcher->load(worker), dispatcher->turns_run(worker), entry.labels,
+                   entry.member, entry.told, directory_.is_this_machine(worker), directory_.is_draining(worker)});
   }
   return all;
+}
+
+std::expected<WorkerId, std::string> Constellation::find(std::string_view node) {
+  const std::vector<WorkerId> found = directory_.matching(node);
+  if (!found.empty()) return found.front();
+  std::string names = "here";
+  for (const WorkerId worker : directory_.matching({})) names += ", " + coordinator_.status(worker).name;
+  return std::unexpected("no node has the name or label `" + printable(node) + "`: there are " + names);
+}
+
+std::expected<std::string, std::string> Constellation::resolve(std::string_view node) {
+  const std::lock_guard lock(mutex_);
+  const auto worker = find(node);
+  if (!worker) return std::unexpected(worker.error());
+  return coordinator_.status(*worker).name;
+}
+
+TunnelEnd Constellation::open(std::string_view node, Service service, std::string_view argument) {
+  const std::lock_guard lock(mutex_);
+  const auto worker = find(node);
+  return worker ? directory_.open(*worker, service, argument) : TunnelEnd::refused(worker.error());
+}
+
+std::expected<std::string, std::string> Constellation::ask(std::string_view node, Service service,
+                                                           std::string_view argument) {
+  const TunnelEnd end = open(node, service, argument);
+  const TunnelClosing& closing = end.closing.get();
+  if (closing.kind != TunnelClosing::Kind::done) return std::unexpected(printable(closing.text));
+  return closing.text;
+}
+
+std::vector<WorkerId> Constellation::with_slots(std::string_view node) {
+  std::vector<WorkerId> found = directory_.matching(node);
+  std::erase_if(found, [this](WorkerId worker) { return coordinator_.dispatcher().load(worker).slots == 0; });
+  return found;
+}
+
+bool Constellation::takes_turns(std::string_view node) {
+  const std::lock_guard lock(mutex_);
+  return !with_slots(node).empty();
+}
+
+std::vector<std::string> Constellation::cells(SessionId session, std::size_t from) {
+  Update dispatcher(*this);
+  const std::vector<std::string>& all = dispatcher->cells(session);
+  return {all.begin() + static_cast<std::ptrdiff_t>(std::min(from, all.size())), all.end()};
 }
 
 std::size_t Constellation::working_agents() {
@@ -153,7 +203,8 @@ void Constellation::add_cell(SessionId session, std::string cell) { Update(*this
 
 void Constellation::forget(SessionId session) {
   Update dispatcher(*this);
-  std::erase_if(waiting_, [&](const Waiting& each) { return each.session == session; });
+  for (auto& [wish, queue] : waiting_)
+    std::erase_if(queue, [&](const Waiting& each) { return each.session == session; });
   dispatcher->forget(session);
 }
 
@@ -161,9 +212,9 @@ std::optional<Reservation> Constellation::reserve(SessionId session, const TurnC
   return Update(*this)->reserve(session, cost);
 }
 
-void Constellation::reserve_later(SessionId session, const TurnCost& cost, Granted granted) {
+void Constellation::reserve_later(SessionId session, const TurnCost& cost, const std::string& wish, Granted granted) {
   const Update update(*this);
-  waiting_.push_back({session, cost, std::move(granted)});
+  waiting_[wish].push_back({session, cost, std::move(granted)});
 }
 
 void Constellation::start(TurnOrder order, Dispatcher::Done done) {

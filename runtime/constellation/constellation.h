@@ -9,11 +9,9 @@
 #include <condition_variable>
 #include <deque>
 #include <mutex>
-#include <set>
 #include <thread>
 
-#include "runtime/constellation/coordinator.h"
-#include "runtime/wire/network.h"
+#include "runtime/constellation/directory.h"
 
 namespace m31::runtime {
 
@@ -21,15 +19,26 @@ struct AgentInfo {
   WorkerStatus status;
   WorkerLoad load;
   std::uint64_t turns_run = 0;
+  std::vector<std::string> labels;
+  std::optional<Key> member;
+  std::shared_ptr<const Membership> told;
+  bool is_this_machine = false, is_draining = false;  // of a member
+
+  std::string state_text() const {
+    return is_draining && status.state == WorkerStatus::State::ready ? "draining" : status.text();
+  }
 };
 
 class Constellation {
  public:
-  Constellation(const std::vector<Address>& addresses, bool traces);
+  explicit Constellation(const DirectoryOptions& options);
   ~Constellation();
 
-  // Waits until each agent was tried once. Gives a sentence for each that is not ready.
-  std::vector<std::string> await_agents();
+  // Waits until each agent was tried once; once one answers, only so long for members that were not named.
+  // Gives a sentence for each that is not ready.
+  std::vector<std::string> await_agents(std::chrono::milliseconds patience = std::chrono::seconds(1));
+  void await_each(const std::function<bool(const AgentInfo&)>& holds, std::chrono::milliseconds at_most);
+  bool has_agents();
   std::vector<AgentInfo> agents();
   std::size_t working_agents();
   std::string name_of(WorkerId worker);
@@ -37,7 +46,15 @@ class Constellation {
   std::size_t slots() const { return slots_.load(std::memory_order_relaxed); }
   bool has_free_slot() const { return has_free_slot_.load(std::memory_order_relaxed); }
 
+  // `node` is a name or a label; empty: the first that was named.
+  TunnelEnd open(std::string_view node, Service service, std::string_view argument);
+  std::expected<std::string, std::string> ask(std::string_view node, Service service,
+                                              std::string_view argument);  // waits
+  std::expected<std::string, std::string> resolve(std::string_view node);  // to a name
+  bool takes_turns(std::string_view node);
+
   // As the Dispatcher's.
+  std::vector<std::string> cells(SessionId session, std::size_t from);
   void add_cell(SessionId session, std::string cell);
   void forget(SessionId session);
   std::optional<Reservation> reserve(SessionId session, const TurnCost& cost);
@@ -45,14 +62,16 @@ class Constellation {
   void recall(TurnId id);
   void withdraw(TurnId id);
 
-  // Reserves when a slot is free, first come, first served; with nothing when no agent is left.
+  // Reserves when a slot is free, first come, first served; with nothing when no agent is left
+  // that `wish`, a name or a label, stands for. Empty: any.
   using Granted = std::function<void(std::optional<Reservation>)>;
-  void reserve_later(SessionId session, const TurnCost& cost, Granted granted);
+  void reserve_later(SessionId session, const TurnCost& cost, const std::string& wish, Granted granted);
 
   // For --trace=nodes: turns that were to go to an agent.
   struct {
     std::atomic<std::uint64_t> ran{0}, held_stream{0}, stayed{0}, lost{0};
   } turn_counts;
+  void log_counts();
 
  private:
   struct Waiting {
@@ -62,22 +81,20 @@ class Constellation {
   };
   class Update;  // holds the mutex, and ends with `settle`
 
-  void add(const Address& address);
-  void discover_local_agents();
+  std::expected<WorkerId, std::string> find(std::string_view node);
+  std::vector<WorkerId> with_slots(std::string_view node);
   void tick();
   void settle();
 
-  const bool traces_;
+  const Log log_;
   std::mutex mutex_;
   std::condition_variable changed_;
   EventLoop loop_;
   Network network_;
   Coordinator coordinator_;
-  std::vector<std::string> setup_errors_;
-  bool discovers_ = false, is_stopping_ = false;
-  std::set<WorkerId> discovered_;  // not missed when they are gone
-  std::uint64_t ticks_ = 0;
-  std::deque<Waiting> waiting_;
+  Directory directory_;
+  bool is_stopping_ = false;
+  std::map<std::string, std::deque<Waiting>> waiting_;  // by wish
   std::atomic<std::size_t> slots_{0};
   std::atomic<bool> has_free_slot_{false};
   std::thread thread_;

@@ -19,7 +19,7 @@ Timeouts timeouts_of(const Address& address) {
       return {1'000'000'000, 3'000'000'000, 200'000'000};
     case Address::Kind::ssh:
       return {300'000'000'000, 30'000'000'000, 60'000'000'000};
-    case Address::Kind::curve:
+    default:
       break;
   }
   return {5'000'000'000, 5'000'000'000, 2'000'000'000};
@@ -31,21 +31,42 @@ Coordinator::Coordinator(Transport& transport, EndpointOptions options)
     : transport_(transport),
       options_(std::move(options)),
       random_(options_.seed),
-      dispatcher_([this](WorkerId worker, const ToWorker& message) {
-        peers_[worker].link.send(encode(message));
-        flush(peers_[worker]);
-      }) {}
+      dispatcher_([this](WorkerId worker, const ToWorker& message) { sender_to(worker)(encode(message)); }) {}
 
 WorkerId Coordinator::add_worker(const Address& address) {
-  peers_.push_back({dispatcher_.add_worker(), make_link(), {.address = address, .name = address.host}});
-  dial(peers_.back());
+  peers_.push_back({dispatcher_.add_worker(),
+                    make_link(),
+                    {.address = address, .name = address.host, .is_member = address.kind == Address::Kind::member}});
+  if (address.kind != Address::Kind::member) set_routes(peers_.back().id, {address});
   return peers_.back().id;
 }
 
-void Coordinator::dial(Peer& peer) {
+void Coordinator::set_routes(WorkerId worker, std::vector<Address> routes) {
+  Peer& peer = peers_[worker];
+  const bool had_none = std::exchange(peer.routes, std::move(routes)).empty();
+  if (had_none && !peer.routes.empty()) dial(peer);
+  if (!peer.routes.empty() || (had_none && peer.status.state != WorkerStatus::State::connecting)) return;
+  if (peer.is_opened) transport_.send(peer.connection, Link::bye("it is not used any more"));
+  peer.tried.clear();
+  disconnect(peer, "it has no agent with an open port, and no member relays to it: run there  m31d status", true);
+}
+
+Multiplexer::Send Coordinator::sender_to(WorkerId worker) {
+  return [this, &peer = peers_[worker]](std::string_view message) {
+    peer.link.send(message);
+    flush(peer);
+  };
+}
+
+bool Coordinator::dial(Peer& peer) {
+  const auto route =
+      std::ranges::find_if(peer.routes, [&](const Address& each) { return !std::ranges::count(peer.tried, each); });
+  if (route == peer.routes.end()) return false;
+  peer.status.address = peer.tried.emplace_back(*route);
   peer.connection = transport_.dial(peer.status.address);
   peer.since_ns = options_.now_ns();
   connections_[peer.connection] = peer.id;
+  return true;
 }
 
 void Coordinator::tick() {
@@ -112,6 +133,7 @@ std::expected<void, LinkEnd> Coordinator::receive(Peer& peer, std::string_view f
     dispatcher_.set_round_trip(peer.id, now_ns - peer.since_ns);
   }
   while (const auto bytes = peer.link.next_message()) {
+    if (bytes->starts_with(Multiplexer::tag) && peer.multiplexer && peer.multiplexer->handle(*bytes)) continue;
     auto message = decode_from_worker(*bytes);
     if (!message) return std::unexpected(LinkEnd{LinkEnd::Kind::refused, "a malformed message"});
     if (auto* result = std::get_if<TurnResult>(&*message))
@@ -136,21 +158,29 @@ void Coordinator::flush(Peer& peer) {
 void Coordinator::set_state(Peer& peer, WorkerStatus::State state) {
   const bool is_ready = state == WorkerStatus::State::ready;
   if (is_ready) peer.backoff_ns = 0;
+  peer.tried.clear();
   dispatcher_.set_slots(peer.id, is_ready ? peer.offer.value_or(OfferSlots{}) : OfferSlots{});
   if (std::exchange(peer.status.state, state) != state)
-    options_.log("nodes", peer.status.address.text() + " is " + peer.status.text());
+    options_.log("nodes", peer.status.title() + " is " + peer.status.text());
 }
 
 void Coordinator::disconnect(Peer& peer, std::string_view why, bool ends_link) {
   // Only over TCP does an agent wait for the next connection. Its turns stay open until dialling fails.
   ends_link = ends_link || peer.status.address.kind != Address::Kind::curve;
   const bool keeps_turns = peer.link.is_open() && !ends_link;
-  peer.status.why = why;
+  if (peer.tried.size() <= 1) peer.status.why = why;  // the first route is the one to mend
   transport_.close(peer.connection);
   connections_.erase(std::exchange(peer.connection, 0));
   peer.is_opened = false;
   peer.link.closed();
+  const bool was_greeted = !peer.link.peer_name().empty();
+  if (!was_greeted && !peer.tried.empty() && dial(peer)) return;
   set_state(peer, WorkerStatus::State::unreachable);
+  // What was sent through a tunnel must not arrive after its sender was told that it is lost.
+  if (!keeps_turns && peer.multiplexer && !peer.multiplexer->empty()) {
+    peer.multiplexer->abort(peer.status.why);
+    ends_link = true;
+  }
   if (!keeps_turns) dispatcher_.give_up_turns(peer.id);
   if (ends_link) {
     dispatcher_.forget_cells(peer.id);

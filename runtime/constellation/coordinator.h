@@ -7,6 +7,7 @@
 
 #include <deque>
 #include <map>
+#include <memory>
 #include <random>
 
 #include "runtime/constellation/endpoint.h"
@@ -16,9 +17,11 @@ namespace m31::runtime {
 
 struct WorkerStatus {
   enum class State : std::uint8_t { connecting, ready, silent, unreachable } state = State::connecting;
-  Address address;
+  Address address;   // of the route that was dialled last
   std::string name;  // its own, once it has said it
   std::string why;   // it was last unreachable
+  bool is_member = false;
+  std::string title() const { return is_member ? name : address.text(); }
   std::string text() const;
 };
 
@@ -26,7 +29,14 @@ class Coordinator final : public Transport::Events {
  public:
   Coordinator(Transport& transport, EndpointOptions options);
 
-  WorkerId add_worker(const Address& address);
+  WorkerId add_worker(const Address& address);                    // a member is dialled once it has routes
+  void set_routes(WorkerId worker, std::vector<Address> routes);  // tried in turn; none: it is given up
+  void set_multiplexer(WorkerId worker, std::shared_ptr<Multiplexer> it) { peers_[worker].multiplexer = std::move(it); }
+  Multiplexer::Send sender_to(WorkerId worker);
+  Address first_route(WorkerId worker) const {
+    return peers_[worker].routes.empty() ? Address{} : peers_[worker].routes[0];
+  }
+  bool has_link(WorkerId worker) const { return peers_[worker].offer.has_value(); }
   void tick();
   void say_bye();
 
@@ -45,6 +55,8 @@ class Coordinator final : public Transport::Events {
     Link link;
     WorkerStatus status;
     std::optional<OfferSlots> offer;  // on this link
+    std::shared_ptr<Multiplexer> multiplexer;
+    std::vector<Address> routes, tried;  // tried: since it was last ready or unreachable
     ConnectionId connection = 0;
     bool is_opened = false;
     std::uint64_t since_ns = 0;  // it was dialled, then opened
@@ -53,7 +65,7 @@ class Coordinator final : public Transport::Events {
 
   Link make_link() { return {random_() | 1, options_.name, options_.limits}; }
   Peer& peer_at(ConnectionId id) { return peers_[connections_.at(id)]; }
-  void dial(Peer& peer);
+  bool dial(Peer& peer);  // false: all of its routes were tried
   void check_timeouts(Peer& peer, std::uint64_t now_ns);
   std::expected<void, LinkEnd> receive(Peer& peer, std::string_view frame);
   void flush(Peer& peer);

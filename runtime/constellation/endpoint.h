@@ -7,6 +7,7 @@
 #include <utility>
 
 #include "runtime/wire/link.h"
+#include "runtime/wire/multiplexer.h"
 
 namespace m31::runtime {
 

@@ -6,7 +6,7 @@ namespace m31::runtime {
 
 namespace {
 constexpr std::uint64_t hello_within_ns = 5'000'000'000, forget_after_ns = 30'000'000'000, active_for_ns = 500'000'000;
-constexpr std::size_t clients_max = 128;
+constexpr int clients_max = 128;  // of one key
 }  // namespace
 
 std::string Worker::Client::text() const {
@@ -34,6 +34,20 @@ void Worker::tick() {
 
 void Worker::say_bye() {
   while (!clients_.empty()) forget(clients_.front(), "the agent was stopped");
+}
+
+void Worker::check_roles() {
+  for (auto next = clients_.begin(); next != clients_.end();) {
+    Client& client = *next++;
+    const auto roles = options_.roles_of(client.key);
+    if (!roles || (std::exchange(client.roles, *roles) & ~*roles)) forget(client, "its key has lost its rights");
+  }
+  share_slots();
+}
+
+bool Worker::is_connected(const Multiplexer& client) const {
+  return std::ranges::any_of(clients_,
+                             [&](const Client& each) { return each.multiplexer.get() == &client && each.connection; });
 }
 
 std::size_t Worker::held_bytes() const {
@@ -73,14 +87,19 @@ std::expected<Worker::Client*, std::string> Worker::greet(ConnectionId id, std::
   auto client = std::ranges::find_if(
       clients_, [&](const Client& each) { return each.key == connection.key && each.incarnation == *incarnation; });
   if (client == clients_.end()) {
-    if (clients_.size() >= clients_max)
-      return std::unexpected("the agent serves " + std::to_string(clients_max) + " shells already");
+    const auto roles = options_.roles_of(connection.key);  // its connection may be older than its removal
+    if (!roles) return std::unexpected("it does not admit this key: run there  m31d status");
+    if (std::ranges::count(clients_, connection.key, &Client::key) >= clients_max)
+      return std::unexpected("the agent serves " + std::to_string(clients_max) + " shells of this key already");
     client =
         clients_.insert(client, {connection.key, *incarnation, Link(random_() | 1, options_.name, options_.limits)});
-    client->executor = options_.make_executor([this, client](TurnResult result) {
-      client->link.send(encode(std::move(result)));
+    const auto send = [this, client](std::string_view message) {
+      client->link.send(message);
       flush(*client);
-    });
+    };
+    client->roles = *roles;
+    client->executor = options_.make_executor([send](TurnResult result) { send(encode(std::move(result))); });
+    if (options_.make_multiplexer) client->multiplexer = options_.make_multiplexer(client->key, send);
   }
   close(std::exchange(client->connection, id));
   client->link.opened(options_.now_ns());
@@ -90,8 +109,11 @@ std::expected<Worker::Client*, std::string> Worker::greet(ConnectionId id, std::
 std::expected<void, LinkEnd> Worker::receive(Client& client, std::string_view frame) {
   if (auto taken = client.link.came(frame, options_.now_ns()); !taken) return taken;
   while (const auto bytes = client.link.next_message()) {
+    if (bytes->starts_with(Multiplexer::tag) && client.multiplexer && client.multiplexer->handle(*bytes)) continue;
     auto message = decode_to_worker(*bytes);
     if (!message) return std::unexpected(LinkEnd{LinkEnd::Kind::refused, "a malformed message"});
+    if (!(client.roles & run_role))
+      return std::unexpected(LinkEnd{LinkEnd::Kind::refused, "its key lacks the role run"});
     if (std::holds_alternative<TurnOrder>(*message) &&
         client.executor->turns() >= std::size_t{slots_per_core} * options_.cores)
       return std::unexpected(LinkEnd{LinkEnd::Kind::refused, "more turns than slots"});
@@ -113,7 +135,9 @@ void Worker::share_slots() {
   const auto is_active = [now_ns = options_.now_ns()](const Client& client) { return now_ns < client.active_until_ns; };
   const auto active = static_cast<unsigned>(std::ranges::count_if(clients_, is_active));
   for (Client& client : clients_) {
-    const unsigned share = std::max(1U, slots_per_core * options_.cores / (active + !is_active(client)));
+    const unsigned share = is_draining_ || !(client.roles & run_role)
+                               ? 0
+                               : std::max(1U, slots_per_core * options_.cores / (active + !is_active(client)));
     if (std::exchange(client.offered, share) != share)
       client.link.send(
           encode(OfferSlots{static_cast<std::uint16_t>(options_.cores), static_cast<std::uint16_t>(share)}));

@@ -10,6 +10,7 @@
 #include <random>
 
 #include "runtime/constellation/endpoint.h"
+#include "runtime/constellation/membership.h"
 #include "runtime/offload/executor.h"
 
 namespace m31::runtime {
@@ -20,6 +21,9 @@ struct WorkerOptions : EndpointOptions {
   unsigned cores = 1;
   std::size_t held_bytes_max = SIZE_MAX;  // of all messages and code
   std::function<std::unique_ptr<Executor>(Executor::Done)> make_executor;
+  // Of a peer, as the transport names it. Nothing: it is refused.
+  std::function<std::optional<Roles>(std::string_view peer)> roles_of = [](std::string_view) { return run_role; };
+  std::function<std::shared_ptr<Multiplexer>(std::string_view peer, Multiplexer::Send)> make_multiplexer;
 };
 
 class Worker final : public Transport::Events {
@@ -29,6 +33,9 @@ class Worker final : public Transport::Events {
 
   void tick();
   void say_bye();
+  void check_roles();  // forgets who has lost one
+  void set_draining(bool is) { is_draining_ = is; }
+  bool is_connected(const Multiplexer& client) const;
   std::size_t held_bytes() const;
 
   void opened(ConnectionId id, std::string_view peer) override;
@@ -42,9 +49,13 @@ class Worker final : public Transport::Events {
     Link link;
     std::unique_ptr<Executor> executor;
     ConnectionId connection = 0;
-    unsigned offered = 0;
+    std::shared_ptr<Multiplexer> multiplexer;
+    Roles roles = 0;
+    std::optional<unsigned> offered;
     std::uint64_t active_until_ns = 0;
-    std::size_t held_bytes() const { return link.held_bytes() + executor->held_bytes(); }
+    std::size_t held_bytes() const {
+      return link.held_bytes() + executor->held_bytes() + (multiplexer ? multiplexer->held_bytes() : 0);
+    }
     std::string text() const;
   };
   struct Connection {
@@ -65,6 +76,7 @@ class Worker final : public Transport::Events {
   const WorkerOptions options_;
   std::mt19937_64 random_;
   PauseDetector pauses_;
+  bool is_draining_ = false;
   std::list<Client> clients_;
   std::map<ConnectionId, Connection> connections_;
 };

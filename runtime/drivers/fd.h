@@ -34,6 +34,16 @@ class Fd {
   int fd_ = -1;
 };
 
+// To a descriptor that blocks. False: errno says why not.
+inline bool write_all(int fd, std::string_view bytes) {
+  while (!bytes.empty()) {
+    const ssize_t count = ::write(fd, bytes.data(), bytes.size());
+    if (count < 0 && errno != EINTR) return false;
+    if (count > 0) bytes.remove_prefix(static_cast<std::size_t>(count));
+  }
+  return true;
+}
+
 struct SocketPair {
   Fd ours, theirs;
 };

@@ -9,6 +9,6 @@ namespace m31::runtime {
 
 // Descriptors from `close_from` on are closed; `actions` is used up. 0, or errno.
 int spawn_process(pid_t& pid, const char* path, posix_spawn_file_actions_t& actions, char* const arguments[], char* const environment[],
-                  int close_from = 3);
+                  int close_from = 3, bool leads_session = false);
 
 }  // namespace m31::runtime

@@ -79,6 +79,7 @@ class FibrilHost final : public vm::Host {
   vm::HostStatus do_operation(vm::HostCall& call, std::string_view name);   // that may be done
   vm::HostStatus inspect(vm::HostCall& call, std::string_view name);      // sys.fibrils, sys.kill, ..
   vm::HostStatus trace(vm::HostCall& call, std::string_view name);        // trace.begin, trace.enter, profile.end, ..
+  vm::HostStatus remote(vm::HostCall& call, std::string_view name);       // `on:`
   vm::HostStatus call_driver(vm::HostCall& call, std::string_view name);
   vm::HostStatus sleep(vm::HostCall& call);
   vm::HostStatus show(vm::HostCall& call, std::string_view name);

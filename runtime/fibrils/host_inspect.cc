@@ -176,7 +176,7 @@ HostStatus FibrilHost::inspect(HostCall& call, std::string_view name) {
   Scope scope = scope_of(asker);
   const types::Type* result = call.result_type;
   if (name == "sys.nodes") {
-    *call.result = vm::build(vm::heap_of(call.fibril), result, describe_nodes(result->args[0], scope));
+    *call.result = vm::build(vm::heap_of(call.fibril), result, describe_nodes(result->args[0], scope, call.arg_count ? vm::text_of(call.args[0]) : ""));
     return HostStatus::done;
   }
   if (call.arg_count == 0) {

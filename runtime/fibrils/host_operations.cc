@@ -105,6 +105,7 @@ void FibrilHost::warn(const vm::Fibril& vm, std::string_view message) {
 HostStatus FibrilHost::operation(HostCall& call, std::string_view name) {
   const AttachedSection attached;
   if (name.starts_with("sandbox.")) return sandbox_operation(call, name);
+  if (name.starts_with("remote.")) return remote(call, name);
   if (record_of(call.fibril).sandbox) [[unlikely]] {
     bool is_done = false;
     HostStatus status = admit(call, name, is_done);
@@ -126,6 +127,7 @@ HostStatus FibrilHost::do_operation(HostCall& call, std::string_view name) {
       return HostStatus::done;
     case Builtin::args: {
       std::vector<data::Datum> texts;
+      const std::lock_guard lock(session.face_mutex);
       for (const std::string& each : session.arguments) texts.push_back(data::Datum::of_text(std::string_view(each)));
       *call.result = vm::build(vm::heap_of(call.fibril), call.result_type, data::Datum::of_items(std::move(texts)));
       return HostStatus::done;
@@ -176,9 +178,10 @@ HostStatus FibrilHost::do_operation(HostCall& call, std::string_view name) {
       return HostStatus::done;
     }
     case Builtin::stdin_: {
-      std::lock_guard lock(session.stdin_mutex);
+      std::lock_guard lock(session.face_mutex);
       if (!session.stdin_stream) {
-        FlowSource* const source = make_fd_source(node_of(record_of(call.fibril)).io(), session.stdin_fd, "standard input", make_wake);
+        const int fd = session.open_stdin ? session.open_stdin() : session.stdin_fd;
+        FlowSource* const source = make_fd_source(node_of(record_of(call.fibril)).io(), fd, "standard input", make_wake);
         source->lend(helper_of(node_of(record_of(call.fibril))));
         source->ask(refusal_to_read, "stdin");
         session.watch(source->flow());

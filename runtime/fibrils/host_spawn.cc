@@ -4,7 +4,9 @@
 #include "runtime/channels/message_copy.h"
 #include "runtime/fibrils/fibril_host.h"
 #include "runtime/fibrils/new_fibril.h"
+#include "runtime/fibrils/offload_record.h"
 #include "runtime/inspect/tracing.h"
+#include "runtime/node/node.h"
 #include "runtime/sandbox/sandbox.h"
 #include "runtime/scheduler/processor.h"
 #include "runtime/scheduler/sandbox_accounting.h"
@@ -43,8 +45,10 @@ HostStatus FibrilHost::spawn(HostCall& call, const code::FnCode* code) {
   FibrilRecord& parent = record_of(call.fibril);
   SessionState& session = *parent.part->session;
 
-  // One argument more than the function takes: the sandbox that the child runs in comes first.
-  const bool is_boxed = code && call.arg_count == code->instance->parameter_count + 1;
+  // Beyond what the function takes: first the sandbox that the child runs in, or the node that it is to run on.
+  const bool has_more = code && call.arg_count == code->instance->parameter_count + 1;
+  const bool has_wish = has_more && call.types[0]->kind == types::TypeKind::string, is_boxed = has_more && !has_wish;
+  const std::string wish(has_wish ? vm::text_of(call.args[0]) : "");
   Sandbox* sandbox = is_boxed ? static_cast<Sandbox*>(vm::as<vm::Handle>(call.args[0])->object) : parent.sandbox;
   if (!is_boxed && sandbox)
     if (std::string why = sandbox->refusal("sys"); !why.empty()) return call.raise("Denied", why);
@@ -83,7 +87,7 @@ HostStatus FibrilHost::spawn(HostCall& call, const code::FnCode* code) {
     std::optional<DetachedSection> detached;  // while large values are copied
     if (vm::used_bytes(call.fibril) > large_heap_bytes) detached.emplace(parent, false);  // perhaps there are none
     std::uint32_t at = 0;
-    for (std::uint32_t i = closure || is_boxed ? 1 : 0; i < call.arg_count; ++i, ++at)
+    for (std::uint32_t i = closure || has_more ? 1 : 0; i < call.arg_count; ++i, ++at)
       give_argument(*child.vm, at, call.args[i], call.types[i]->is_ref);
     if (closure) give_captures(*child.vm, closure);
     give_globals(*child.vm, call.fibril, *code->instance, *parent.cell);
@@ -101,6 +105,11 @@ HostStatus FibrilHost::spawn(HostCall& call, const code::FnCode* code) {
     fibril.long_steps = FibrilRecord::long_steps_expected;
   }
   fibril.parent = parent.id;
+  if (has_wish && node_of(parent).constellation()) {
+    fibril.extra().offload = std::make_unique<OffloadRecord>();
+    fibril.extra().offload->wish = wish;
+    fibril.extra().offload->stays_for_good = wish == "here";
+  }
   if (parent.extra_) [[unlikely]]
     hand_down_tracing(parent, fibril);
   if (sandbox) {

@@ -22,6 +22,7 @@ struct OffloadRecord {
   bool is_killed_on_return = false;
 
   // ---- for placement
+  std::string wish;                   // the `on:` of its spawn
   std::uint64_t busy_at_wait_ns = 0;  // FibrilRecord::busy_ns when it last waited
   std::uint64_t stays_for_ns = 0;     // it has to compute for so long since then before it leaves again
   double transfer_factor = 1;         // of its last large state: what the way took, by what was estimated

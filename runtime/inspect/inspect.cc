@@ -183,9 +183,10 @@ Datum describe_in_depth(const types::Type* type, const FibrilRecord& fibril, con
   return record(type, std::move(fields));
 }
 
-Datum describe_nodes(const types::Type* type, const Scope& scope) {
+Datum describe_nodes(const types::Type* type, const Scope& scope, std::string_view label) {
   std::vector<Datum> rows;
   const auto add = [&](std::string_view name, std::string_view address, std::string_view state, const AgentInfo& agent) {
+    if (!label.empty() && !std::ranges::count(agent.labels, label)) return;
     // Where the machines are is none of a sandbox's business, and the reason of a state may tell it.
     rows.push_back(record(type, {{"name", text(name)},
                                  {"address", text(scope.sandbox ? "" : address)},
@@ -195,9 +196,15 @@ Datum describe_nodes(const types::Type* type, const Scope& scope) {
                                  {"turns", Datum::of_int(static_cast<std::int64_t>(agent.turns_run))}}));
   };
   Node& node = *scope.session->node;
-  add(own_node_name, "", "ready", {.load = {.cores = node.scheduler().workers_max() + 1}});
-  if (node.constellation())
-    for (const AgentInfo& agent : node.constellation()->agents()) add(agent.status.name, agent.status.address.text(), agent.status.text(), agent);
+  std::vector<AgentInfo> agents = node.constellation() ? node.constellation()->agents() : std::vector<AgentInfo>();
+  std::ranges::stable_sort(agents, {}, [](const AgentInfo& each) { return each.member ? each.status.name : ""; });
+  // A member is listed once, or who reads the files of each node would count its twice.
+  const auto own = std::ranges::find_if(agents, &AgentInfo::is_this_machine);
+  AgentInfo here = own == agents.end() ? AgentInfo() : *own;
+  here.load.cores = node.scheduler().workers_max() + 1;
+  add(own_node_name, "", "ready", here);
+  for (const AgentInfo& agent : agents)
+    if (!agent.is_this_machine) add(agent.status.name, agent.status.address.text(), agent.state_text(), agent);
   return Datum::of_items(std::move(rows));
 }
 

@@ -5,10 +5,11 @@
 #include <utility>
 
 #include "kernel/base/memory.h"
-#include "runtime/constellation/constellation.h"
+#include "runtime/constellation/remote_calls.h"
 #include "runtime/drivers/drivers.h"
 #include "runtime/node/driver_table.h"
 #include "runtime/node/free_memory.h"
+#include "runtime/wire/local_sockets.h"
 
 namespace m31::runtime {
 
@@ -17,7 +18,21 @@ constexpr std::size_t failed_drivers_max = 64;  // one that fails on and on is k
 
 std::unique_ptr<Constellation> connect_to(const std::string& addresses, bool traces) {
   if (addresses.empty()) return nullptr;
-  return std::make_unique<Constellation>(parse_addresses(addresses).value_or(std::vector<Address>()), traces);
+  DirectoryOptions options{parse_addresses(addresses).value_or(std::vector<Address>())};
+  if (traces)
+    options.log = [](std::string_view category, const std::string& line) {
+      std::fputs((std::string(category) + ": " + line + "\n").c_str(), stderr);
+    };
+  return std::make_unique<Constellation>(options);
+}
+
+std::expected<void, std::string> check_member_name(const std::string& name) {
+  const MemberFile members;
+  if ((members.self() && members.list().named(name)) || std::ranges::count(local_agent_names(), name)) return {};
+  if (!members.self() && members.list().named(name)) return std::unexpected(members.why_no_member());
+  return std::unexpected("`" + name +
+                         "` is no address of an agent, and no member that  m31d status  lists: write ssh:" + name +
+                         ", local, or m31://HOST:PORT/KEY as m31d prints it");
 }
 }  // namespace
 
@@ -28,7 +43,11 @@ std::expected<void, std::string> choose_agents(std::string connect, std::string 
   if (connect.empty() && !place.empty()) return std::unexpected("--place needs agents: name them with --connect");
   if (connect.empty()) return {};
   if (const char* set = std::getenv("M31_PLACE"); set && place.empty()) place = set;
-  if (const auto addresses = parse_addresses(connect); !addresses) return std::unexpected(addresses.error());
+  const auto addresses = parse_addresses(connect);
+  if (!addresses) return std::unexpected(addresses.error());
+  for (const Address& address : *addresses)
+    if (address.kind == Address::Kind::member)
+      if (auto known = check_member_name(address.host); !known) return known;
   options.connect = std::move(connect);
   options.place = place == "away" ? Place::away : place == "agents" ? Place::agents : Place::automatic;
   if (options.place == Place::automatic && !place.empty() && place != "auto")
@@ -38,7 +57,7 @@ std::expected<void, std::string> choose_agents(std::string connect, std::string 
 
 Connected await_agents(Node& node) {
   Constellation* agents = node.constellation();
-  return agents ? Connected{agents->await_agents(), agents->slots() > 0} : Connected{};
+  return agents ? Connected{agents->await_agents(), agents->has_agents()} : Connected{};
 }
 
 SchedulerOptions Node::scheduler_options() {
@@ -55,6 +74,7 @@ SchedulerOptions Node::scheduler_options() {
 Node::Node(NodeOptions options)
     : options_(std::move(options)),
       constellation_(connect_to(options_.connect, traces("nodes"))),
+      remote_calls_(constellation_ ? std::make_unique<RemoteCalls>(io_, *constellation_) : nullptr),
       scheduler_(scheduler_options(), slabs_) {
   keep_memory_reserve();
   if (options_.memory_bytes_max > 0) limit_memory(options_.memory_bytes_max);
@@ -63,8 +83,9 @@ Node::Node(NodeOptions options)
 
 Node::~Node() {
   scheduler_.stop();
-  constellation_.reset();
   io_.stop();
+  if (constellation_) constellation_->log_counts();
+  constellation_.reset();
   drivers_.clear();
   failed_drivers_.clear();
 }

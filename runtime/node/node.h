@@ -18,6 +18,7 @@ namespace m31::runtime {
 
 class Constellation;
 class ParseClient;
+class RemoteCalls;
 
 class Node {
  public:
@@ -28,6 +29,7 @@ class Node {
   bool traces(std::string_view category) const;
   Scheduler& scheduler() { return scheduler_; }
   Constellation* constellation() { return constellation_.get(); }  // null: it connects to nobody
+  RemoteCalls* remote_calls() { return remote_calls_.get(); }      // likewise
   IoThread& io() { return io_; }
   Driver* driver(std::string_view name);   // made at first use, and anew once it has failed; null when there is none
   std::shared_ptr<ParseClient> parsers();  // for driver_table.cc, under the driver's lock
@@ -41,6 +43,7 @@ class Node {
   SchedulerSlabs slabs_;
   IoThread io_;
   std::unique_ptr<Constellation> constellation_;
+  std::unique_ptr<RemoteCalls> remote_calls_;
   Scheduler scheduler_;
   std::mutex mutex_;  // guards what follows
   std::vector<std::unique_ptr<Driver>> drivers_;

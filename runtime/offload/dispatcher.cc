@@ -28,9 +28,13 @@ void Dispatcher::forget(SessionId session) {
   cells_.erase(session);
 }
 
-std::optional<Reservation> Dispatcher::reserve(SessionId session, const TurnCost& cost) {
-  const std::optional<WorkerId> worker = place(cost, loads_);
+std::optional<Reservation> Dispatcher::reserve(SessionId session, const TurnCost& cost,
+                                               std::span<const WorkerId> among) {
+  std::vector<WorkerLoad> some;
+  for (const WorkerId each : among) some.push_back(loads_[each]);
+  std::optional<WorkerId> worker = place(cost, among.empty() ? loads_ : some);
   if (!worker) return std::nullopt;
+  if (!among.empty()) worker = among[*worker];
   WorkerLoad& load = loads_[*worker];
   ++load.turns;
   turns_[++last_turn_] = {*worker, session};

@@ -35,7 +35,8 @@ class Dispatcher {
   void add_cell(SessionId session, std::string cell);  // sent at once, so that workers check it before it is needed
   void forget(SessionId session);                      // withdraws its turns
 
-  std::optional<Reservation> reserve(SessionId session, const TurnCost& cost);
+  std::optional<Reservation> reserve(SessionId session, const TurnCost& cost,
+                                     std::span<const WorkerId> among = {});  // empty: all
   void start(TurnOrder order, Done done, std::uint64_t now_ns);
   void recall(TurnId id);
   void withdraw(TurnId id);
@@ -49,6 +50,7 @@ class Dispatcher {
 
   const WorkerLoad& load(WorkerId worker) const { return loads_[worker]; }
   std::uint64_t turns_run(WorkerId worker) const { return workers_[worker].turns_run; }
+  const std::vector<std::string>& cells(SessionId session) { return cells_[session]; }
   std::size_t slots() const { return slots_; }
   std::size_t open_turns() const { return turns_.size(); }
 

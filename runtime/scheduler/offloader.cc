@@ -129,8 +129,10 @@ TurnCost Offloader::cost_of(FibrilRecord& fibril) {
 bool Offloader::try_to_leave(FibrilRecord& fibril) {
   const OffloadRecord* record = offload_if_any(fibril);
   if (record && record->slot) return leave(fibril, Reservation(*record->slot));
-  if (place_ == Place::automatic && !constellation_.has_free_slot()) return false;
-  const TurnCost cost = cost_of(fibril);
+  const bool has_wish = record && !record->wish.empty() && !record->stays_for_good && can_grant_wish(fibril);
+  if (place_ == Place::automatic && !has_wish && !constellation_.has_free_slot()) return false;
+  TurnCost cost = cost_of(fibril);
+  cost.is_forced |= has_wish;
   if (!is_worth_moving(cost) || (record && cost.computed_ns < record->stays_for_ns)) return false;
   if (!cost.is_forced && processor_.worker_kind() != WorkerKind::long_running &&
       processor_.scheduler().has_idle_worker())
@@ -141,15 +143,24 @@ bool Offloader::try_to_leave(FibrilRecord& fibril) {
     offload_of(fibril).stays_for_ns = cost.computed_ns + std::min(cost.computed_ns + stay_ns_min, heartbeat_ns);
     return false;
   }
-  if (const auto slot = constellation_.reserve(fibril.part->session->id(), cost)) return leave(fibril, *slot);
-  if (cost.is_forced) wait_for_slot(fibril, cost);
+  if (!has_wish)
+    if (const auto slot = constellation_.reserve(fibril.part->session->id(), cost)) return leave(fibril, *slot);
+  if (cost.is_forced) wait_for_slot(fibril, cost, has_wish ? record->wish : "");
   return cost.is_forced;
 }
 
-void Offloader::wait_for_slot(FibrilRecord& fibril, const TurnCost& cost) {
+bool Offloader::can_grant_wish(FibrilRecord& fibril) {
+  const std::string& wish = offload_of(fibril).wish;
+  if (constellation_.takes_turns(wish)) return true;
+  processor_.host_.warn(*fibril.vm, "no node with the name or label `" + wish +
+                                        "` takes turns now, so its fibrils run elsewhere: see sys.nodes()");
+  return false;
+}
+
+void Offloader::wait_for_slot(FibrilRecord& fibril, const TurnCost& cost, const std::string& wish) {
   offload_of(fibril);
   const auto call = processor_.open_call(fibril, FibrilState::offloaded);
-  constellation_.reserve_later(fibril.part->session->id(), cost, [this, call](std::optional<Reservation> slot) {
+  constellation_.reserve_later(fibril.part->session->id(), cost, wish, [this, call](std::optional<Reservation> slot) {
     processor_.mailbox().post([this, call, slot] {
       if (FibrilRecord* waiting = processor_.close_call(*call)) {
         offload_of(*waiting).slot = slot;
@@ -189,7 +200,7 @@ TurnOrder Offloader::order_for(const FibrilRecord& fibril, const Reservation& sl
                   .session = session.id(),
                   .has_parent = fibril.in && fibril.out,
                   .checkpoint_ns = slot.checkpoint_ns,
-                  .may_grow = place_ != Place::automatic};
+                  .may_grow = place_ != Place::automatic || !offload_if_any(fibril)->wish.empty()};
   const Sandbox* sandbox = fibril.sandbox;
   if (!sandbox) {  // which would have to be asked at each call
     order.calls = !has_writes(fibril)                ? WorkerCalls::empty_flush
@@ -303,7 +314,8 @@ void Offloader::learn_costs(FibrilRecord& fibril, const TurnResult& result, cons
   if (vm::status_of(*fibril.vm) != vm::RunStatus::blocked) return;
   // One that often calls the host without waiting there, to print, say, comes back too soon each time.
   record.busy_at_wait_ns = fibril.busy_ns;
-  record.stays_for_ns = place_ == Place::automatic && !is_worth_moving({result.busy_ns, estimate_transfer_ns(bytes), 1})
+  record.stays_for_ns = place_ == Place::automatic && record.wish.empty() &&
+                                !is_worth_moving({result.busy_ns, estimate_transfer_ns(bytes), 1})
                             ? 2 * computed_here_ns
                             : 0;
 }

@@ -42,7 +42,8 @@ class Offloader {
   bool is_to_stop(const FibrilRecord& fibril) const;
   TurnCost cost_of(FibrilRecord& fibril);
   bool try_to_leave(FibrilRecord& fibril);
-  void wait_for_slot(FibrilRecord& fibril, const TurnCost& cost);
+  void wait_for_slot(FibrilRecord& fibril, const TurnCost& cost, const std::string& wish);
+  bool can_grant_wish(FibrilRecord& fibril);
   bool leave(FibrilRecord& fibril, const Reservation& slot);
   TurnOrder order_for(const FibrilRecord& fibril, const Reservation& slot) const;
   void on_result(const std::shared_ptr<PendingCall>& call, TurnResult result);

@@ -13,6 +13,20 @@ namespace {
 constexpr std::size_t unheard_max = 10'000;     // events kept while nobody is in eval
 }
 
+FibrilRecord& SessionState::make_root(vm::Fibril* vm, const Cell& cell) {
+  fibrils.fetch_add(1);
+  root = home->make_record(vm, *this, &cell, child_id(incarnation_low, cell.generation));
+  root->is_root = true;
+  root_state = Root::running;
+  return *root;
+}
+
+void SessionState::kill_running_cell() {
+  const std::uint32_t next = generation.load() + 1;     // a cell that was only checked at the time, too
+  oldest_alive.store(next);
+  home->kill_before(*this, next);
+}
+
 void SessionState::emit(Event event) {
   if (sink) {
     has_spoken = event.kind != Event::Kind::pause;

@@ -56,7 +56,7 @@ struct SessionState {
   std::size_t fibrils_max = 0;
   std::vector<std::string> capabilities;         // of the session itself; sorted
   int stdin_fd = 0;
-  std::vector<std::string> arguments;            // sys.args()
+  std::function<int()> open_stdin;
   // Each call of `ask` holds a copy while it waits for its answer.
   const std::shared_ptr<const bool> question_token = std::make_shared<const bool>();
 
@@ -66,7 +66,8 @@ struct SessionState {
   std::atomic<bool> interrupted{false};
   std::atomic<std::uint64_t> messages_in_flight{0};   // output and troubles on their way home
 
-  std::mutex stdin_mutex;                        // guards the making of:
+  std::mutex face_mutex;                         // guards:
+  std::vector<std::string> arguments;            // sys.args()
   vm::HostObject* stdin_stream = nullptr;
 
   std::mutex sandboxes_mutex;                    // guards:
@@ -117,6 +118,8 @@ struct SessionState {
   bool has_something_out() const {
     return fibrils.load(std::memory_order_acquire) > 0 || messages_in_flight.load(std::memory_order_acquire) > 0 || quiescence.is_asking();
   }
+  FibrilRecord& make_root(vm::Fibril* vm, const Cell& cell);   // not yet runnable
+  void kill_running_cell();                      // and what earlier ones have left
   void stop_all();                               // ends every fibril of this session, here and elsewhere; on the home, between two iterations
 
   void emit(Event event);

@@ -23,7 +23,7 @@
 #include "kernel/vm/look.h"
 #include "runtime/channels/message_copy.h"
 #include "runtime/concurrency/progress_text.h"
-#include "runtime/constellation/constellation.h"
+#include "runtime/constellation/remote_calls.h"
 #include "runtime/drivers/fs.h"
 #include "runtime/drivers/stored_driver.h"
 #include "runtime/inspect/error_report.h"
@@ -98,7 +98,7 @@ ModuleFiles::ReadStored stored_modules(Node& node, const SessionOptions& options
   };
 }
 
-class SessionImplementation final : public Session, private CodeSource, private KeptRoots {
+class SessionImplementation final : public LocalSession, private CodeSource, private KeptRoots {
  public:
   SessionImplementation(std::shared_ptr<Node> node, SessionOptions options)
       : node_(std::move(node)), options_(std::move(options)), module_files_(stored_modules(*node_, options_)) {
@@ -108,6 +108,7 @@ class SessionImplementation final : public Session, private CodeSource, private 
     state_.home = node_->scheduler().claim_processor();
     state_.fibrils_max = node_->options().fibrils_max;
     state_.stdin_fd = options_.stdin_fd;
+    state_.open_stdin = options_.open_stdin;
     state_.arguments = options_.arguments;
     state_.between_cells = options_.between_cells;
     state_.lost_errors = options_.lost_errors;
@@ -133,6 +134,7 @@ class SessionImplementation final : public Session, private CodeSource, private 
     state_.entering = {};
     state_.forget_sandboxes();
     if (state_.stdin_stream) state_.stdin_stream->drop();
+    if (node_->remote_calls()) node_->remote_calls()->forget(state_.id());
     // No fibril of ours will ever flush again.
     if (Driver* fs = node_->driver_if_made("fs")) static_cast<FsDriver*>(fs)->retire(state_.incarnation_high, state_.incarnation_low);
     state_.home->forget_session(state_);
@@ -141,6 +143,13 @@ class SessionImplementation final : public Session, private CodeSource, private 
   }
 
   Outcome eval(std::string name, std::string source, const EventSink& sink, std::string_view cell_id) override;
+
+  void change_face(const SessionOptions& options) override {
+    options_.stream_value = options.stream_value;
+    const std::lock_guard lock(state_.face_mutex);
+    state_.arguments = options.arguments;
+    if (state_.stdin_stream) std::exchange(state_.stdin_stream, nullptr)->drop();
+  }
 
   void interrupt() noexcept override {
     state_.interrupted.store(true);
@@ -484,15 +493,10 @@ bool SessionImplementation::ask_to_import(const syntax::SourcePtr& text, const E
 }
 
 void SessionImplementation::run_root(vm::Fibril* vm, const core::FnInstance* instance, Sandbox* sandbox) {
-  const Cell* cell = state_.cells.back().get();
-  state_.fibrils.fetch_add(1);
-  FibrilRecord* root = state_.home->make_record(vm, state_, cell, child_id(state_.incarnation_low, cell->generation));
-  root->is_root = true;
-  root->instance = instance;
-  if (sandbox) SandboxAccounting(*root).enter_as_root(*sandbox);
-  state_.root = root;
-  state_.root_state = SessionState::Root::running;
-  state_.home->make_runnable(*root);
+  FibrilRecord& root = state_.make_root(vm, *state_.cells.back());
+  root.instance = instance;
+  if (sandbox) SandboxAccounting(root).enter_as_root(*sandbox);
+  state_.home->make_runnable(root);
   drive_root();
 }
 
@@ -520,11 +524,7 @@ void SessionImplementation::drive_root() {
     if (state_.root_state != SessionState::Root::running) break;
     if (state_.next_trouble) state_.fail_all(std::move(*std::exchange(state_.next_trouble, nullptr)));
     state_.reclaim.look_if_due(processor, state_);
-    if (state_.interrupted.load(std::memory_order_relaxed)) {
-      const std::uint32_t generation = state_.generation.load() + 1;     // of a cell that was only checked at the time, too
-      state_.oldest_alive.store(generation);
-      processor.kill_before(state_, generation);
-    }
+    if (state_.interrupted.load(std::memory_order_relaxed)) state_.kill_running_cell();
     if (!processor.is_idle()) {
       deadlock_watch_.forget();
       continue;
@@ -593,7 +593,7 @@ void SessionImplementation::forget_old_values() {
   });
 }
 
-Session::Dumped SessionImplementation::dump(std::string_view stage, std::string name, std::string source) {
+LocalSession::Dumped SessionImplementation::dump(std::string_view stage, std::string name, std::string source) {
   const auto text = std::make_shared<const syntax::Source>(std::move(name), std::move(source));
   if (stage == "tokens") return syntax::dump_tokens(*text);
   if (stage == "ast") {
@@ -616,7 +616,7 @@ Session::Dumped SessionImplementation::dump(std::string_view stage, std::string 
 
 }  // namespace
 
-std::unique_ptr<Session> Session::make(std::shared_ptr<Node> node, SessionOptions options) {
+std::unique_ptr<LocalSession> Session::make(std::shared_ptr<Node> node, SessionOptions options) {
   return std::make_unique<SessionImplementation>(std::move(node), std::move(options));
 }
 

@@ -8,7 +8,7 @@ namespace m31::runtime {
 
 namespace {
 
-constexpr std::size_t agent_name_bytes_max = 64, printable_bytes_max = 300;
+constexpr std::size_t agent_name_bytes_max = 64, host_bytes_max = 255, printable_bytes_max = 300;
 
 bool is_word_with(std::string_view text, std::string_view marks) {
   const auto fits = [&](unsigned char c) {
@@ -31,6 +31,7 @@ std::expected<Address, std::string> parse_address(std::string_view text) {
     return has_it;
   };
   if (text == "local") return Address{};
+  if (is_agent_name(text)) return Address{Address::Kind::member, std::string(text)};
   if (skip("local:")) {
     if (is_agent_name(text)) return Address{.host = std::string(text)};
   } else if (skip("ssh:")) {
@@ -38,6 +39,8 @@ std::expected<Address, std::string> parse_address(std::string_view text) {
   } else if (skip("m31://")) {
     const std::size_t slash = text.find('/');
     const auto key = slash == text.npos ? std::nullopt : parse_key(text.substr(slash + 1));
+    if (std::ranges::count(text, '/') == 2)
+      return std::unexpected("that is an invitation: first run  m31d join INVITATION");
     if (!key) return std::unexpected(quoted + " does not end in the agent's key: `m31d key` prints it there");
     if (auto address = parse_host_and_port(text.substr(0, slash))) {
       address->key = *key;
@@ -72,7 +75,11 @@ std::string Address::text() const {
     case Kind::ssh:
       return "ssh:" + host;
     case Kind::curve:
-      return "m31://" + host + ":" + std::to_string(port);
+      return "m31://" + host_and_port();
+    case Kind::member:
+      return host;
+    case Kind::relay:
+      return "via " + host;
   }
   return {};
 }
@@ -89,13 +96,13 @@ std::expected<std::vector<Address>, std::string> parse_addresses(std::string_vie
   return all;
 }
 
-std::optional<Address> parse_host_and_port(std::string_view text) {
-  Address address{.kind = Address::Kind::curve};
+std::optional<Address> parse_host_and_port(std::string_view text, std::uint16_t port) {
+  Address address{.kind = Address::Kind::curve, .port = port};
   if (const std::size_t colon = text.rfind(':'); colon != text.npos && !text.ends_with(']')) {
     if (!parse_whole(text.substr(colon + 1), address.port, 10)) return std::nullopt;
     text = text.substr(0, colon);
   }
-  if (!is_word_with(text, text.starts_with('[') ? "[]:.%" : ".-_")) return std::nullopt;
+  if (text.size() > host_bytes_max || !is_word_with(text, text.starts_with('[') ? "[]:.%" : ".-_")) return std::nullopt;
   address.host = text;
   return address;
 }

@@ -3,6 +3,7 @@
 //   local, local:NAME      the agents of this user on this machine, or one of them
 //   ssh:[USER@]HOST        one that is started there for as long as the connection lasts
 //   m31://HOST[:PORT]/KEY  one that listens there, and its public key
+//   NAME                   a member of this machine's constellation, and with it all others
 #pragma once
 
 #include <array>
@@ -25,17 +26,20 @@ std::optional<Key> parse_key(std::string_view text);
 inline constexpr std::uint16_t default_port = 3131;
 
 struct Address {
-  enum class Kind : std::uint8_t { local, ssh, curve } kind = Kind::local;
-  std::string host;  // local: the agent's name, or empty
+  enum class Kind : std::uint8_t { local, ssh, curve, member, relay } kind = Kind::local;
+  std::string host;  // local, member: the agent's name, or empty; relay: that of the agent that relays
   std::uint16_t port = default_port;
   Key key{};
+  std::size_t via = 0;  // relay: which worker that is
 
+  std::string host_and_port() const { return host + ":" + std::to_string(port); }
   std::string text() const;  // without its key
   bool operator==(const Address&) const = default;
 };
 
 std::expected<std::vector<Address>, std::string> parse_addresses(std::string_view list);  // separated by commas
-std::optional<Address> parse_host_and_port(std::string_view text);                        // IPv6 in brackets
+std::optional<Address> parse_host_and_port(std::string_view text,
+                                           std::uint16_t port = default_port);  // IPv6 in brackets
 bool is_agent_name(std::string_view text);  // up to 64 letters, digits, `.`, `-` and `_`
 
 // What another machine said, fit for a terminal or a log: one line of ASCII, cut short.

@@ -17,7 +17,7 @@ void FdTransport::accept_from(int listener) {
   });
 }
 
-void FdTransport::adopt(Fd in, Fd out) { open(++last_id_, std::move(in), std::move(out)); }
+void FdTransport::adopt(Fd in, Fd out, std::string_view peer) { open(++last_id_, std::move(in), std::move(out), peer); }
 
 ConnectionId FdTransport::dial(const Address& to) {
   const ConnectionId id = ++last_id_;
@@ -33,22 +33,28 @@ void FdTransport::connect(ConnectionId id, const Address& to) {
     socket ? open(id, std::move(*socket), {}) : fail(id, socket.error());
   };
   if (to.kind == Address::Kind::local) return connected(connect_locally(to.host));
+  if (to.kind == Address::Kind::relay) {
+    TunnelEnd end = open_relay(to);
+    connections_[id].relay_closing = end.closing;
+    return end.socket.is_open() ? connected(std::move(end.socket)) : fail(id, end.closing.get().text);
+  }
   auto& ssh = connections_[id].ssh;
   ssh = std::make_unique<SshSession>(loop_, to.host);
   if (const auto started = ssh->start(connected); !started) fail(id, started.error());
 }
 
-void FdTransport::open(ConnectionId id, Fd in, Fd out) {
+void FdTransport::open(ConnectionId id, Fd in, Fd out, std::string_view peer) {
   Connection& connection = connections_[id];
   FrameStream::Handlers handlers;
   handlers.came = [this, id](std::string_view frame) { events_.came(id, frame); };
-  handlers.ended = [this, id, ssh = connection.ssh.get()](const std::string& why) {
+  handlers.ended = [this, id, ssh = connection.ssh.get(), relay = connection.relay_closing](const std::string& why) {
+    if (const std::string said = relay.valid() ? closing_or(relay, why).text : ""; !said.empty()) return fail(id, said);
     const std::string said = ssh ? ssh->last_error_line() : "";
     fail(id, said.empty() ? why : why + "; ssh said last: " + said);
   };
   connection.stream =
       std::make_unique<FrameStream>(loop_, std::move(in), std::move(out), frame_bytes_max, std::move(handlers));
-  events_.opened(id, {});
+  events_.opened(id, peer);
 }
 
 void FdTransport::fail(ConnectionId id, const std::string& why) {

@@ -7,6 +7,7 @@
 #include "runtime/wire/frame_stream.h"
 #include "runtime/wire/ssh_session.h"
 #include "runtime/wire/transport.h"
+#include "runtime/wire/tunnels.h"
 
 namespace m31::runtime {
 
@@ -16,21 +17,24 @@ class FdTransport final : public Transport {
   FdTransport(EventLoop& loop, Events& events, ConnectionId& last_id)
       : loop_(loop), events_(events), last_id_(last_id) {}
 
-  void accept_from(int listener);  // which outlives the loop's run
-  void adopt(Fd in, Fd out);       // as a connection that somebody dialled
+  void accept_from(int listener);                         // which outlives the loop's run
+  void adopt(Fd in, Fd out, std::string_view peer = {});  // as a connection that somebody dialled
   bool empty() const { return connections_.empty(); }
 
   ConnectionId dial(const Address& to) override;
   void send(ConnectionId id, std::string_view frame) override;
   void close(ConnectionId id) override { connections_.erase(id); }
 
+  std::function<TunnelEnd(const Address&)> open_relay;
+
  private:
   struct Connection {
     std::unique_ptr<SshSession> ssh;
+    std::shared_future<TunnelClosing> relay_closing;
     std::unique_ptr<FrameStream> stream;
   };
   void connect(ConnectionId id, const Address& to);
-  void open(ConnectionId id, Fd in, Fd out);
+  void open(ConnectionId id, Fd in, Fd out, std::string_view peer = {});
   void fail(ConnectionId id, const std::string& why);
 
   EventLoop& loop_;

@@ -33,7 +33,11 @@ std::expected<void, std::string> FrameReader::read_some(int fd) {
   const ssize_t count = ::read(fd, some.data(), some.size());
   if (count == 0) return std::unexpected(empty() ? "the connection was closed" : "an unfinished frame");
   if (count < 0 && errno != EINTR && errno != EAGAIN) return std::unexpected(system_message(errno));
-  if (count > 0) bytes_.append(some.data(), static_cast<std::size_t>(count));
+  try {
+    if (count > 0) bytes_.append(some.data(), static_cast<std::size_t>(count));
+  } catch (const std::bad_alloc&) {
+    return std::unexpected("there is no memory for a frame");
+  }
   return {};
 }
 
@@ -66,12 +70,7 @@ std::optional<std::string_view> await_frame(int fd, FrameReader& reader) {
 bool write_frame(int fd, std::string_view frame) {
   std::string bytes;
   append_frame(frame, bytes);
-  for (std::string_view rest = bytes; !rest.empty();) {
-    const ssize_t count = ::write(fd, rest.data(), rest.size());
-    if (count < 0 && errno != EINTR) return false;
-    if (count > 0) rest.remove_prefix(static_cast<std::size_t>(count));
-  }
-  return true;
+  return write_all(fd, bytes);
 }
 
 FrameStream::FrameStream(EventLoop& loop, Fd in, Fd out, std::size_t bytes_max, Handlers handlers)
@@ -90,7 +89,12 @@ FrameStream::~FrameStream() {
   loop_.unwatch(out_.get());
 }
 
+void FrameStream::pause(bool is_paused) {
+  if (std::exchange(is_paused_, is_paused) != is_paused) watch();
+}
+
 void FrameStream::watch() {
+  if (is_paused_) return loop_.unwatch(in_.get());
   const bool is_socket = !out_.is_open();
   loop_.watch(in_.get(), is_socket && waits_to_send_ ? EPOLLIN | EPOLLOUT : EPOLLIN, [this](std::uint32_t events) {
     if (events & EPOLLOUT) flush();

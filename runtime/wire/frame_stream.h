@@ -48,6 +48,7 @@ class FrameStream {
   FrameStream(const FrameStream&) = delete;
 
   void send(std::string_view frame);
+  void pause(bool is_paused);  // its socket; frames that were read already still come
   std::size_t held_bytes() const { return unsent_.size() + receiving_->reader.held_bytes(); }
 
  private:
@@ -66,7 +67,7 @@ class FrameStream {
   std::shared_ptr<Receiving> receiving_;
   std::string unsent_;
   std::size_t sent_ = 0;
-  bool waits_to_send_ = false;
+  bool waits_to_send_ = false, is_paused_ = false;
 };
 
 }  // namespace m31::runtime

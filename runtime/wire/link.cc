@@ -72,7 +72,7 @@ std::expected<void, LinkEnd> Link::on(const Hello& hello) {
     return refuse_frame("a malformed hello");
   if (hello.build != build_id())
     return refuse_frame(name_ + " has m31 " + std::string(build_id()) + ", " + std::string(hello.name) + " has " +
-                        printable(hello.build) + ": install the same build on both");
+                        printable(hello.build) + ": install the same build on both, and start  m31d  again");
   if (peer_incarnation_ != 0 && hello.incarnation != peer_incarnation_)
     return std::unexpected(LinkEnd{LinkEnd::Kind::replaced, "it was started anew"});
   peer_incarnation_ = hello.incarnation;

@@ -23,17 +23,22 @@ constexpr std::size_t kept_text_bytes = 4096;
 constexpr const char* ssh_command =
     R"(eval "exec ${M31_SSH:-ssh}" -T -o BatchMode=yes -o ConnectTimeout=10 -o ClearAllForwardings=yes -- '"$@"')";
 
-// One line without `'`, `!` or backslashes: any login shell hands it to sh as it is.
-std::string bootstrap_script(off_t program_bytes) {
+constexpr const char* copied_files[] = {"m31d", "m31-jail", "m31-parse", "m31_http.so"};
+
+// One line without `'`, `!` or backslashes: any login shell hands it to sh as it is. `files` is "NAME:SIZE ..". Each is
+// asked for by itself, for `head` may read beyond what it gives; the folder gets its name when it is whole.
+std::string bootstrap_script(const std::string& files, off_t total_bytes) {
   utsname system{};
   ::uname(&system);
   return fmt::format(
-      R"sh(sh -c 'set -e; umask 077; d=${{XDG_CACHE_HOME:-$HOME/.cache}}/m31; f=$d/m31d-{0}-{1}; )sh"
+      R"sh(sh -c 'set -e; d=${{XDG_CACHE_HOME:-$HOME/.cache}}/m31; f=$d/m31d-{0}-{1}; )sh"
       R"sh([ "$(uname -sm)" = "{2} {3}" ] || {{ echo "it is $(uname -sm), and this m31d is for {2} {3}" >&2; exit 1; }}; )sh"
-      R"sh([ -x "$f" ] || {{ mkdir -p "$d"; find "$d" -name "m31d-*" -atime +30 -delete || true; t=$(mktemp "$f.XXXXXX"); )sh"
-      R"sh(echo m31:upload; head -c {1} >"$t" && [ $(wc -c <"$t") = {1} ] || {{ rm "$t"; exit 1; }}; chmod +x "$t"; mv "$t" "$f"; }}; )sh"
-      R"sh(echo m31:ready; exec "$f" --stdio')sh",
-      build_id(), program_bytes, system.sysname, system.machine);
+      R"sh([ -x "$f/m31d" ] || {{ mkdir -p -m 700 "$d"; )sh"
+      R"sh(find "$d" -maxdepth 1 -name "m31d-*" -mtime +30 -exec rm -r {{}} + || true; t=$(mktemp -d "$f.XXXXXX"); )sh"
+      R"sh(for p in {4}; do n=${{p#*:}}; p=$t/${{p%:*}}; echo m31:upload; )sh"
+      R"sh(head -c $n >"$p" && [ $(wc -c <"$p") = $n ] || {{ rm -r "$t"; exit 1; }}; chmod +x "$p"; done; )sh"
+      R"sh(mv -T "$t" "$f" || rm -r "$t"; }}; touch "$f"; echo m31:ready; exec "$f/m31d" --stdio')sh",
+      build_id(), total_bytes, system.sysname, system.machine, files);
 }
 
 }  // namespace
@@ -48,11 +53,19 @@ SshSession::~SshSession() {
 
 std::expected<void, std::string> SshSession::start(Ready ready) {
   ready_ = std::move(ready);
-  const std::string program = beside_executable("m31d");
-  program_.reset(::open(program.c_str(), O_RDONLY | O_CLOEXEC));
-  if (!program_.is_open())
-    return std::unexpected("cannot read " + program + " to copy it there: " + system_message(errno));
-  program_bytes_ = ::lseek(program_.get(), 0, SEEK_END);
+  std::string files;
+  off_t total_bytes = 0;
+  for (const char* name : copied_files) {
+    const std::string path = beside_executable(name);
+    Fd file(::open(path.c_str(), O_RDONLY | O_CLOEXEC));
+    if (!file.is_open() && uploads_.empty())
+      return std::unexpected("cannot read " + path + " to copy it there: " + system_message(errno));
+    if (!file.is_open()) continue;  // turns need no helper
+    const off_t bytes = ::lseek(file.get(), 0, SEEK_END);
+    files += fmt::format(" {}:{}", name, bytes);
+    total_bytes += bytes;
+    uploads_.emplace_back(std::move(file), bytes);
+  }
   auto data = make_socket_pair(), errors = make_socket_pair();
   if (!data.ours.is_open() || !errors.ours.is_open()) return std::unexpected(system_message(errno));
   posix_spawn_file_actions_t actions;
@@ -60,7 +73,7 @@ std::expected<void, std::string> SshSession::start(Ready ready) {
   posix_spawn_file_actions_adddup2(&actions, data.theirs.get(), STDIN_FILENO);
   posix_spawn_file_actions_adddup2(&actions, data.theirs.get(), STDOUT_FILENO);
   posix_spawn_file_actions_adddup2(&actions, errors.theirs.get(), STDERR_FILENO);
-  const std::string script = bootstrap_script(program_bytes_);
+  const std::string script = bootstrap_script(files, total_bytes);
   const char* arguments[] = {"sh", "-c", ssh_command, "sh", host_.c_str(), script.c_str(), nullptr};
   if (const int error = spawn_process(process_, "/bin/sh", actions, const_cast<char**>(arguments), environ))
     return std::unexpected("cannot start ssh: " + system_message(error));
@@ -85,18 +98,21 @@ void SshSession::read_lines() {
     if (count <= 0) return finish(false);
     line_ += c;
     if (line_.ends_with("m31:ready\n")) return finish(true);
-    if (line_.ends_with("m31:upload\n")) watch_socket(true);
+    if (line_.ends_with("m31:upload\n")) watch_socket(!uploads_.empty());
     if (line_.size() > kept_text_bytes) line_.erase(0, kept_text_bytes / 2);
   }
 }
 
 void SshSession::upload() {
   std::array<char, std::size_t{64} << 10> bytes;
-  const ssize_t count = ::pread(program_.get(), bytes.data(), bytes.size(), uploaded_bytes_);
+  const ssize_t count = ::pread(uploads_.front().first.get(), bytes.data(), bytes.size(), uploaded_bytes_);
   if (count <= 0) return finish(false);
   uploaded_bytes_ += std::max<ssize_t>(
       ::send(socket_.get(), bytes.data(), static_cast<std::size_t>(count), MSG_DONTWAIT | MSG_NOSIGNAL), 0);
-  if (uploaded_bytes_ >= program_bytes_) watch_socket(false);
+  if (uploaded_bytes_ < uploads_.front().second) return;
+  uploads_.pop_front();
+  uploaded_bytes_ = 0;
+  watch_socket(false);
 }
 
 void SshSession::read_errors() {
@@ -115,7 +131,7 @@ std::string SshSession::last_error_line() {
 
 void SshSession::finish(bool is_ready) {
   loop_.unwatch(socket_.get());
-  program_.reset();
+  uploads_.clear();
   const Ready ready = std::move(ready_);
   if (is_ready) return ready(std::move(socket_));
   const std::string said = last_error_line();

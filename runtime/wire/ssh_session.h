@@ -1,5 +1,5 @@
 // SshSession: an agent on a machine where nothing is installed. One `ssh` runs a script there that asks for the program
-// `m31d` unless ~/.cache/m31 has this build, and then starts it on the same standard input and output.
+// `m31d` and its helpers unless ~/.cache/m31 has this build, and then starts it on the same standard input and output.
 //
 // $M31_SSH is the command in place of `ssh`, read by sh. It has a process group of its own, so that Ctrl-C does not end
 // it; so it cannot ask for a password.
@@ -39,8 +39,9 @@ class SshSession {
   const std::string host_;
   Ready ready_;
   pid_t process_ = 0;
-  Fd socket_, errors_, program_;
-  off_t program_bytes_ = 0, uploaded_bytes_ = 0;
+  Fd socket_, errors_;
+  std::deque<std::pair<Fd, off_t>> uploads_;  // with their sizes
+  off_t uploaded_bytes_ = 0;
   std::string line_, error_text_;
 };
 

@@ -62,7 +62,8 @@ std::expected<std::uint16_t, std::string> ZmqTransport::bind_router() {
   return listens_at_.port = static_cast<std::uint16_t>(std::stoi(bound->substr(bound->rfind(':') + 1)));
 }
 
-void ZmqTransport::restart_listener() {
+void ZmqTransport::restart_listener(const Address& at) {
+  listens_at_ = at;
   if (!router_) return;
   while (!routing_ids_.empty()) fail(routing_ids_.begin()->first, "the listener was restarted");
   heard_fds_.clear();
@@ -132,7 +133,8 @@ void ZmqTransport::on_dealer_event(ConnectionId id, int event) {
     case ZMQ_EVENT_HANDSHAKE_SUCCEEDED:
       return events_.opened(id, {});
     case ZMQ_EVENT_HANDSHAKE_FAILED_AUTH:
-      return fail(id, "it does not know this key: run there  m31d admit " + key_text(keys_.public_key));
+      return fail(id,
+                  std::string(unknown_key) + ": run there  m31d invite  or  m31d admit " + key_text(keys_.public_key));
     case ZMQ_EVENT_CLOSED:
       return fail(id, "nothing listens there: check host and port, or run there  m31d --listen 0.0.0.0");
     case ZMQ_EVENT_DISCONNECTED:

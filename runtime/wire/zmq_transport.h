@@ -14,6 +14,8 @@
 
 namespace m31::runtime {
 
+inline constexpr std::string_view unknown_key = "it does not know this key";  // how that error begins
+
 class ZmqTransport final : public Transport {
  public:
   ZmqTransport(EventLoop& loop, Events& events, ConnectionId& last_id, ZmqContext context, const KeyPair& keys)
@@ -22,7 +24,7 @@ class ZmqTransport final : public Transport {
   // Gives the port, which is chosen where `at` has 0.
   std::expected<std::uint16_t, std::string> listen(const Address& at, std::function<bool(const Key&)> admits, Log log);
   // Closes all that was accepted, and so frees what libzmq holds for it.
-  void restart_listener();
+  void restart_listener(const Address& at);
 
   ConnectionId dial(const Address& to) override;
   void send(ConnectionId id, std::string_view frame) override;

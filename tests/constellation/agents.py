@@ -64,6 +64,15 @@ def turn_counts(trace):
     return tuple(map(int, re.findall(r"\d+", line)))
 
 
+def printed(kernel, code):
+    """By a cell of a notebook."""
+    messages = []
+    kernel.client.execute_interactive(code, output_hook=messages.append,
+                                      timeout=60 * shell.SLOW)
+    return "".join(each["content"]["text"] for each in messages
+                   if each["content"].get("name") == "stdout")
+
+
 class Agent:
     """An m31d that is ready."""
 
@@ -108,6 +117,13 @@ class AgentTest(shell.ShellTest):
             [AGENT, *arguments], env={**self.environment, **environment},
             stdin=subprocess.DEVNULL, capture_output=True, text=True,
             timeout=60, check=False)
+
+    def other_build(self, program):
+        """A copy that has another build id."""
+        own = self.m31d("-V").stdout[-13:-1].encode()
+        image = pathlib.Path(shell.BUILD_DIR, program).read_bytes()
+        os.chmod(self.write(program, image.replace(own, b"0" * 12)), 0o755)
+        return self.path(program)
 
     def on_agents(self, code, place="agents", connect="local", **options):
         return self.run_shell("--connect", connect, "--place", place,

@@ -22,7 +22,7 @@ def isolate():
             "--kill-child", "sh", "-c", '"$@"; exit', "sh", sys.executable,
             *sys.argv])
     sh("ip link set lo up; ip link add name lan type bridge;"
-       " ip link set lan up")
+       " ip link set lan up; ip address add 10.31.0.254/24 dev lan")
 
 
 def sh(script, prefix=()):
@@ -79,6 +79,37 @@ class Machine:
         process = self.start(*command)
         out, err = process.communicate(timeout=60 * shell.SLOW)
         return process.returncode, out, err
+
+    def output(self, *command):
+        status, out, err = self.run(*command)
+        self.test.assertEqual(status, 0, err)
+        return out.strip()
+
+    def complaint(self, *command):
+        status, out, err = self.run(*command)
+        self.test.assertIn(status, (1, 2), out + err)
+        return err
+
+    def start_agent(self, *arguments):
+        self.agent = self.test.agent("--cores", "1", *arguments,
+                                     prefix=self.prefix)
+        return self
+
+    def invite(self, *arguments):
+        return self.output("m31d", "invite", *arguments)
+
+    def join(self, inviter, *arguments):
+        self.start_agent("--join", inviter.invite(), *arguments)
+        self.agent.await_log(f"nodes: {inviter.name} is ready")
+        return self
+
+    def join_as_shell(self, inviter, *arguments):
+        self.output("m31d", "join", inviter.invite(*arguments))
+        return self
+
+    def network_bytes(self):
+        counts = self.output("grep", "eth0", "/proc/net/dev").split()
+        return int(counts[1]) + int(counts[9])
 
     def agent_for(self, client, *arguments):
         self.run("m31d", "admit", client.run("m31d", "key")[1].strip())

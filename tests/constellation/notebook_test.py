@@ -1,5 +1,7 @@
 #!/usr/bin/python3
-"""A notebook computes on the agents of $M31_CONSTELLATION."""
+"""A notebook computes on agents, or has its session at one."""
+import functools
+import subprocess
 import unittest
 
 import agents
@@ -16,14 +18,7 @@ class Notebook(agents.AgentTest):
             M31_PLACE="agents")
         self.addCleanup(kernel.stop)
 
-        def printed(code):
-            messages = []
-            kernel.client.execute_interactive(
-                code, output_hook=messages.append,
-                timeout=kernel_client.TIMEOUT_S)
-            return "".join(each["content"]["text"] for each in messages
-                           if each["content"].get("name") == "stdout")
-
+        printed = functools.partial(agents.printed, kernel)
         use = "print(sys.gather([spawn g(2)]), sys.nodes()[1].turns)"
         printed("base = 10\nfn f(n: Int): n + base\nfn g(n: Int): 2 * f(n)")
         self.assertEqual(printed(use), "[24] 1\n")
@@ -35,6 +30,28 @@ class Notebook(agents.AgentTest):
         printed('''while (sys.nodes() | map(.name)) != ["here", "late"]:
                      sys.sleep(10ms)''')
         self.assertEqual(printed(use), "[40] 1\n")
+
+    def test_attached(self):
+        self.agent()
+        self.addCleanup(self.run_shell, "sessions", "--end", "work")
+        home = kernel_client.Home()
+        self.addCleanup(home.remove)
+        subprocess.run([kernel_client.KERNEL, "--install", "--attach", "work"],
+                       env=home.environment, check=True)
+        self.assert_ok(self.run_shell("--attach", "work", "-c", "answer = 42"))
+        kernel = kernel_client.Kernel(home, name="m31-work",
+                                      XDG_RUNTIME_DIR=self.folder)
+        self.addCleanup(kernel.stop)
+        self.assertEqual(agents.printed(kernel, "print(answer)"), "42\n")
+        reply = kernel.reply_to(kernel.client.complete("answ"))
+        self.assertEqual(reply["content"]["matches"], ["answer"])
+        self.assertIn("<table", str(kernel.outputs_of(
+            kernel.client.execute("[{a: answer}]"))))
+        kernel.client.execute('name = ask("who? ")', allow_stdin=True)
+        kernel.client.get_stdin_msg(timeout=kernel_client.TIMEOUT_S)
+        kernel.reply_to(kernel.client.shutdown(), channel="control")
+        done = self.run_shell("--attach", "work", "-c", "name", stdin=b"me\n")
+        self.assertEqual(done.text, "me\n", done.complaint)
 
 
 if __name__ == "__main__":

@@ -57,7 +57,7 @@ class Watchdog {
     ends_ = true;
     thread_.join();
   }
-  void begin(runtime::Session& session) {
+  void begin(runtime::LocalSession& session) {
     began_ = Clock::now().time_since_epoch().count();
     session_ = &session;
   }

@@ -41,9 +41,9 @@ class Home:
 
 
 class Kernel:
-    def __init__(self, home, key=None, **environment):
+    def __init__(self, home, key=None, name="m31", **environment):
         specs = KernelSpecManager(kernel_dirs=[home.kernels], ensure_native_kernel=False)
-        self.manager = KernelManager(kernel_name="m31", kernel_spec_manager=specs)
+        self.manager = KernelManager(kernel_name=name, kernel_spec_manager=specs)
         if key is not None:
             self.manager.session.key = key
         self.manager.connection_file = os.path.join(home.path, f"connection-{time.monotonic_ns()}.json")

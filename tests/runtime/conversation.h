@@ -11,7 +11,7 @@
 namespace m31::runtime {
 
 struct Conversation {
-  std::unique_ptr<Session> session;
+  std::unique_ptr<LocalSession> session;
   std::string output;              // printed, of the last eval
   std::string value;               // shown, of the last eval; empty for None
   std::string error;
@@ -42,6 +42,7 @@ struct Conversation {
         case Event::Kind::view: output += data::show(event.type, event.value) + "\n"; break;
         case Event::Kind::page: output += event.text + "\n"; break;
         case Event::Kind::clear:
+        case Event::Kind::note:
         case Event::Kind::pause:
         case Event::Kind::progress:
         case Event::Kind::done: break;

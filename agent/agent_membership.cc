@@ -1,0 +1,105 @@
+// The agent as a member: it keeps its own line right, tells its clients of each change, invites and lets join.
+#include "agent/agent.h"
+#include "runtime/wire/codec.h"
+
+namespace m31::agent {
+
+using namespace runtime;
+
+// One that has just been removed is still told, so that it knows.
+void Agent::announce(Client& to) {
+  const bool is_peer = is_member() && members_.peer(to.identity.key);
+  const bool is_told = std::exchange(to.is_member, is_peer) || is_peer;
+  if (const auto tunnels = to.tunnels.lock())
+    tunnels->notify(codec::encode(Announcement{is_told, options_.labels, is_told ? members_.list().text() : ""}));
+}
+
+bool Agent::on_announcement(Client& from, std::string_view bytes) {
+  const auto said = codec::decode<Announcement>(bytes);
+  const auto told = said ? Membership::parse(said->members) : std::nullopt;
+  if (!said || !told) return false;
+  if (from.identity.relay) return true;  // the relay could say anything in its name, and tells what is new itself
+  from.is_member_agent = said->is_member_agent;
+  if (const auto merged = members_.merge(*told, from.identity.key); !merged) log_("members", merged.error());
+  loop_.defer([this] { follow_members(); });
+  return true;
+}
+
+void Agent::follow_members() {
+  clients_.remove_if([](const Client& client) { return client.tunnels.expired(); });
+  if (!options_.listen || !members_.take_change()) return;
+  if (is_member())
+    if (const auto described = describe_self(); !described) log_("members", described.error());
+  for (const auto& [key, member] : members_.list().all())
+    if (const auto& logged = logged_members_.all(); !logged.contains(key) || logged.at(key).state != member.state)
+      log_("members", member.name + " (key " + key_text(key).substr(0, 12) + "): " + std::string(member.state_text()));
+  logged_members_ = members_.list();
+  for (Client& client : clients_) announce(client);
+  worker_.set_draining(is_member() && members_.self()->state == Member::State::draining);
+  worker_.check_roles();
+  if (!is_member() || peers_) return;
+  const auto serve = [this](const Key& by, Service service, const std::string& argument) {
+    return service == Service::relayed ? accept_relayed(by, argument) : std::unexpected("dial this agent for that");
+  };
+  peers_ = std::make_unique<Constellation>(DirectoryOptions{.serve = serve, .log = std::ref(log_)});
+}
+
+// Begins a constellation where there is none.
+std::expected<void, std::string> Agent::describe_self() {
+  if (member_address_.empty() && (!options_.listens_by_default || !options_.advertise.empty())) {
+    member_address_ = public_address().host_and_port();
+    if (auto kept = write_state_file("listen", listens_at_.host_and_port() + " " + options_.advertise + "\n"); !kept)
+      return kept;
+  }
+  std::expected<void, std::string> joined;
+  const auto written = members_.update([&](Membership& list) {
+    if (list.all().empty()) joined = list.join({.key = own_key_, .name = options_.name, .roles = all_roles});
+    if (!list.find(own_key_)) return;
+    Member self = *list.find(own_key_);
+    if (!list.named(options_.name)) self.name = options_.name;
+    self.address = member_address_;
+    self.has_agent = true;
+    self.labels = options_.labels;
+    list.change(std::move(self));
+  });
+  return joined ? written : joined;
+}
+
+Agent::Served Agent::invite(const InviteRequest& request) {
+  if (!options_.member_lock.is_open()) return std::string();  // another agent of this machine is asked next
+  if (const Member* self = members_.self(); self && ((request.roles | run_role | work_role) & ~self->roles))
+    return std::unexpected("this machine has the roles " + roles_text(self->roles) +
+                           " and cannot hand on more: invite on a member that has them (m31d status)");
+  if (std::exchange(options_.listens_by_default, false)) {
+    listens_at_.host = "0.0.0.0";
+    network_.curve()->restart_listener(listens_at_);
+    log_("agent", "listens at " + listens_at_.host_and_port() + " from now on");
+  }
+  if (!request.advertise.empty()) options_.advertise = request.advertise;
+  member_address_.clear();
+  auto done = members_.update([this](Membership& list) {
+    if (!list.find(own_key_)) list = {};
+  });
+  if (done) done = describe_self();
+  if (done && (request.roles & login_role)) done = allow_login();
+  if (!done) return std::unexpected(done.error());
+  log_("members", "made an invitation for " + roles_text(request.roles));
+  const Key secret = access_.invite(request.roles, std::chrono::seconds(request.seconds));
+  return "m31://" + member_address_ + "/" + key_text(own_key_) + "/" + key_text(secret);
+}
+
+Agent::Served Agent::join(const Identity& peer, const std::string& line) {
+  const auto roles = access_.invited_roles(peer);
+  auto member = Member::parse(line);
+  if (!roles || !member || !is_member()) return std::unexpected(std::string(invitation_is_over));
+  member->roles = *roles;
+  std::expected<void, std::string> joined;
+  const auto written = members_.update([&, joining = *member](Membership& list) { joined = list.join(joining); });
+  if (!joined) return std::unexpected(joined.error());
+  access_.use_invitation(peer);
+  if (!written) return std::unexpected(written.error());
+  loop_.defer([this] { follow_members(); });
+  return members_.list().text();
+}
+
+}  // namespace m31::agent

@@ -1,0 +1,26 @@
+// The command line of m31d.
+#pragma once
+
+#include <cstdint>
+#include <expected>
+#include <optional>
+#include <string>
+#include <vector>
+
+namespace m31::agent {
+
+struct Arguments {
+  std::string command;  // empty: it serves
+  std::string subject;  // of the command: a key or a name
+  std::string name, listen, advertise, invitation, only;
+  std::optional<std::vector<std::string>> labels;
+  unsigned local = 0, cores = 0;
+  std::uint32_t seconds = 600;
+  std::size_t memory_bytes = 0;
+  bool stdio = false, login = false, allow_login = false, undo = false;
+};
+
+// Else the exit status, after it has printed help or what is wrong.
+std::expected<Arguments, int> parse_arguments(int argc, char** argv);
+
+}  // namespace m31::agent

@@ -1,0 +1,200 @@
+#include "agent/commands.h"
+
+#include <fmt/format.h>
+
+#include <iostream>
+#include <set>
+#include <sstream>
+
+#include "runtime/concurrency/text_columns.h"
+#include "runtime/constellation/key_files.h"
+#include "runtime/wire/codec.h"
+
+namespace m31::agent {
+
+using namespace runtime;
+
+namespace {
+
+constexpr const char* no_agent_here = "no agent runs on this machine: start it with  m31d &";
+constexpr auto gossip_wait = std::chrono::seconds(2);
+
+DirectoryOptions all_members() { return {.addresses = {{.kind = Address::Kind::member}}}; }
+DirectoryOptions local_agents() { return {.addresses = {Address{}}}; }
+bool is_ready(const AgentInfo& agent) { return agent.status.state == WorkerStatus::State::ready; }
+
+std::expected<DirectoryOptions, std::string> parse_invitation(const std::string& text) {
+  const std::size_t slash = text.rfind('/');
+  const auto addresses = parse_addresses(text.substr(0, slash));
+  const auto secret = parse_key(text.substr(slash + 1));
+  if (!addresses || !secret || addresses->size() != 1 || addresses->front().kind != Address::Kind::curve)
+    return std::unexpected(
+        "that is no whole invitation: `m31d invite` prints one on a member, m31://HOST:PORT/KEY/SECRET");
+  return DirectoryOptions{*addresses, key_pair_of(*secret)};
+}
+
+std::expected<Membership, std::string> ask_to_join(const DirectoryOptions& invitation, const Member& self) {
+  Constellation inviter(invitation);
+  inviter.await_each(is_ready, std::chrono::milliseconds(500));  // it may still be opening its port
+  if (const auto problems = inviter.await_agents(); !problems.empty())
+    return std::unexpected(problems[0].contains(unknown_key) ? std::string(invitation_is_over) : problems[0]);
+  const auto answer = inviter.ask("", Service::join, self.line());
+  if (!answer) return std::unexpected(answer.error());
+  auto list = Membership::parse(*answer);
+  if (!list || !list->find(self.key)) return std::unexpected("its answer is malformed");
+  return *list;
+}
+
+std::vector<std::string> status_row(const Member& member, const AgentInfo* agent) {
+  const bool answers = agent && is_ready(*agent);
+  return {member.name,
+          !agent    ? "shell"
+          : answers ? agent->state_text()
+                    : "unreachable",
+          answers ? std::to_string(agent->load.cores) : "-",
+          roles_text(member.roles),
+          member.labels.empty() ? "-" : fmt::format("{}", fmt::join(member.labels, ",")),
+          answers && (member.address.empty() || agent->status.address.kind == Address::Kind::relay)
+              ? agent->status.address.text()
+          : member.address.empty() ? "-"
+                                   : member.address};
+}
+
+}  // namespace
+
+Done print_key() {
+  const auto keys = load_own_keys();
+  if (!keys) return std::unexpected(keys.error());
+  std::puts(key_text(keys->public_key).c_str());
+  return {};
+}
+
+Done admit(const Key& key, const std::string& name, bool may_log_in) {
+  if (MemberFile().list().is_removed(key))
+    return std::unexpected("that key was removed from the constellation: only  m31d invite  brings it back");
+  if (auto admitted = admit_key(key, name, may_log_in); !admitted) return admitted;
+  fmt::print("admitted: it stands in {}\n", state_path("keys"));
+  return {};
+}
+
+Done invite(const InviteRequest& request) {
+  Constellation local(local_agents());
+  const std::vector<std::string> problems = local.await_agents();
+  for (const AgentInfo& agent : local.agents()) {
+    if (agent.status.address.kind != Address::Kind::local) continue;
+    const auto invitation = local.ask(agent.status.name, Service::invite, codec::encode(request));
+    if (!invitation) return std::unexpected(invitation.error());
+    if (invitation->empty()) continue;
+    std::puts(invitation->c_str());
+    if (::isatty(STDOUT_FILENO) == 1)
+      fmt::print(
+          "This invitation ({}) holds once, for {} s. On the other machine:\n"
+          "  m31d --join INVITATION &    lends its cores; with --allow-login its programs and files, too\n"
+          "  m31d join INVITATION        only uses the others\n",
+          roles_text(request.roles), request.seconds);
+    return {};
+  }
+  return std::unexpected(problems.size() > 1 ? problems[0] : no_agent_here);
+}
+
+Done join(std::string invitation, const std::string& name, bool starts_agent) {
+  if (invitation == "-") std::cin >> invitation;
+  const auto options = parse_invitation(invitation);
+  const auto keys = load_own_keys();
+  if (!options || !keys) return std::unexpected(!options ? options.error() : keys.error());
+  const Key& inviter = options->addresses[0].key;
+  if (inviter == keys->public_key)
+    return std::unexpected(
+        "this machine has the key of the one that invites: where a home folder is shared, set XDG_STATE_HOME to a "
+        "folder of each machine's own");
+  MemberFile members;
+  if (members.self() && members.list().all().size() > 1 && !members.list().all().contains(inviter))
+    return std::unexpected("this machine is a member of another constellation: first run  m31d leave");
+  const auto told = ask_to_join(*options, {.key = keys->public_key, .name = name, .has_agent = starts_agent});
+  if (!told && starts_agent && members.peer(inviter)) return {};  // the same command again, after a restart
+  if (!told) return std::unexpected(told.error());
+  if (auto kept = members.update([&](Membership& list) { list = *told; }); !kept || starts_agent) return kept;
+  Constellation(all_members()).await_each(is_ready, gossip_wait);
+  const Member* known = told->find(inviter);
+  fmt::print("joined as {}:  m31sh --connect {}\n", members.self()->name, known ? known->name : "NAME");
+  return {};
+}
+
+Done set_state(const std::string& name, Member::State state) {
+  MemberFile members;
+  if (!members.self()) return std::unexpected(members.why_no_member());
+  if (!name.empty() && name != members.self()->name && (~members.self()->roles & (run_role | work_role)))
+    return std::unexpected("only a member with the roles run and work can do that to another: see  m31d status");
+  Constellation peers(all_members());
+  peers.await_agents();
+  Member member;
+  auto written = members.update([&](Membership& list) {
+    const Member* found = name.empty() ? list.find(members.own_key()) : list.named(name);
+    if (!found) return;
+    member = *found;
+    member.state = state;
+    list.change(member);
+  });
+  if (!written) return written;
+  if (member.name.empty()) return std::unexpected("no member is called " + printable(name) + ": see  m31d status");
+  const auto has_heard = [&](const AgentInfo& agent) {
+    const auto told = agent.told->all().find(member.key);
+    return told != agent.told->all().end() && told->second.state == state;
+  };
+  // One that is reached through a relay hears it from there, even after this machine has left.
+  std::set<std::string> unreached;
+  for (const AgentInfo& agent : peers.agents())
+    if (!is_ready(agent) && !has_heard(agent)) unreached.insert(agent.status.name);
+  peers.await_each([&](const AgentInfo& agent) { return has_heard(agent) || !is_ready(agent); }, gossip_wait);
+  for (const AgentInfo& agent : peers.agents())
+    if (!has_heard(agent) && (state != Member::State::left || is_ready(agent))) unreached.insert(agent.status.name);
+  unreached.erase(member.name);
+  if (state == Member::State::left)
+    for (const char* file : {"listen", "allow-login"}) ::unlink(state_path(file).c_str());
+  fmt::print("{}: {}\n", member.name, member.state_text());
+  if (!unreached.empty())
+    fmt::print(stderr, "m31d: warning: not told yet: {}. Each hears of it from the first member that it meets\n",
+               fmt::join(unreached, ", "));
+  return {};
+}
+
+Done remove(const std::string& name) {
+  const auto was_admitted = remove_admitted(name);
+  if (!was_admitted) return std::unexpected(was_admitted.error());
+  if (!*was_admitted || MemberFile().list().named(name)) return set_state(name, Member::State::removed);
+  fmt::print("{}: removed\n", name);
+  return {};
+}
+
+Done print_log(const std::string& name) {
+  Constellation agents(name.empty() || !MemberFile().self() ? local_agents() : all_members());
+  agents.await_agents();
+  const auto text = agents.has_agents() ? agents.ask(name, Service::log, {}) : std::unexpected(no_agent_here);
+  if (!text) return std::unexpected(text.error());
+  std::istringstream lines(*text);
+  for (std::string line; std::getline(lines, line);) std::puts(printable(line).c_str());
+  return {};
+}
+
+Done print_status() {
+  const bool is_member = MemberFile().self();
+  Constellation constellation(is_member ? all_members() : local_agents());
+  std::vector<std::string> problems = constellation.await_agents(std::chrono::seconds(12));
+  const std::vector<AgentInfo> agents = constellation.agents();
+  const MemberFile members;
+  std::vector<std::vector<std::string>> rows;
+  for (const auto& [key, member] : members.list().all()) {
+    const auto agent = std::ranges::find(agents, std::optional(key), &AgentInfo::member);
+    if (is_member && !member.is_gone()) rows.push_back(status_row(member, agent == agents.end() ? nullptr : &*agent));
+  }
+  for (const AgentInfo& agent : agents)
+    if (!is_member) rows.push_back(status_row({.name = agent.status.name, .labels = agent.labels}, &agent));
+  std::ranges::sort(rows);
+  fmt::print("{}", text_columns({"name", "state", "cores", "roles", "labels", "address"}, rows));
+  if (!members.self()) std::puts(members.why_no_member().c_str());
+  std::fflush(stdout);
+  if (problems.empty()) return {};
+  return std::unexpected(fmt::format("{}", fmt::join(problems, "\nm31d: ")));
+}
+
+}  // namespace m31::agent

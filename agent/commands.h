@@ -1,0 +1,20 @@
+// The commands of m31d. Each prints what it has to say, and gives what went wrong.
+#pragma once
+
+#include "agent/agent.h"
+
+namespace m31::agent {
+
+using Done = std::expected<void, std::string>;
+
+Done print_key();
+Done admit(const runtime::Key& key, const std::string& name, bool may_log_in);
+Done invite(const InviteRequest& request);
+Done join(std::string invitation, const std::string& name, bool starts_agent);  // "-": from standard input
+// Of the member of that name; empty: of this machine. Waits until those that answer have heard of it.
+Done set_state(const std::string& name, runtime::Member::State state);
+Done remove(const std::string& name);  // a member, or an admitted key
+Done print_log(const std::string& name);
+Done print_status();
+
+}  // namespace m31::agent

@@ -1,0 +1,103 @@
+// What a tunnel to an agent leads to, and who may open it.
+//
+//   service      for              argument              gives
+//   invite       this user        InviteRequest         the invitation
+//   join         an invitation    Member::line          Membership::text
+//   log          members          -                     the last lines
+//   relay        members          the key of a member   a connection to its agent
+//   relayed      members          the key of who asked  a connection to this agent
+//   call         logins           -                     a process for `on:`
+//   attach       logins           SessionRequest        the session's socket
+//   sessions     logins           -                     SessionInfo of each
+//   end_session  logins           its name              -
+#include "agent/agent.h"
+#include "runtime/remote/session_folder.h"
+#include "runtime/wire/codec.h"
+
+namespace m31::agent {
+
+using namespace runtime;
+
+std::shared_ptr<Multiplexer> Agent::accept(std::string_view peer, Multiplexer::Send send) {
+  Client& client = clients_.emplace_back(Identity(peer, own_key_));
+  Tunnels::Handlers handlers{[this, &client](Service service, const std::string& argument) {
+                               return serve(client.identity, service, argument);
+                             },
+                             [this, &client](std::string_view notice) { return on_announcement(client, notice); }};
+  const auto tunnels = std::make_shared<Tunnels>(loop_, false, std::move(send), std::move(handlers));
+  client.tunnels = tunnels;
+  announce(client);
+  return tunnels;
+}
+
+Agent::Served Agent::serve(const Identity& peer, Service service, const std::string& argument) {
+  const bool is_peer = is_member() && members_.peer(peer.key);
+  switch (service) {
+    case Service::invite:
+      if (const auto request = codec::decode<InviteRequest>(argument); request && access_.is_owner(peer))
+        return invite(*request);
+      break;
+    case Service::join:
+      return join(peer, argument);
+    case Service::log:
+      if (is_peer || access_.is_owner(peer)) return log_.last_lines();
+      break;
+    case Service::relay:
+      if (is_peer && !peer.relay) return relay(peer, argument);
+      break;
+    case Service::relayed:
+      if (is_peer && !peer.relay) return accept_relayed(peer.key, argument);
+      break;
+    case Service::call:
+    case Service::attach:
+    case Service::sessions:
+    case Service::end_session:
+      return log_in(peer, service, argument);
+  }
+  log_("auth", "refused a request of the key " + key_text(peer.key));
+  return std::unexpected(options_.name + " does not do that for this key");
+}
+
+// Over the link that the other has dialled, or else over the one to it.
+Agent::Served Agent::relay(const Identity& peer, const std::string& to) {
+  const Member* member = members_.list().named(to);
+  if (!member) return std::unexpected("it is no member");
+  std::shared_ptr<Tunnels> latest;
+  for (const Client& client : clients_)
+    if (client.is_member_agent && client.identity.key == member->key) latest = client.tunnels.lock();
+  TunnelEnd end;
+  if (latest && worker_.is_connected(*latest))
+    end = latest->open(Service::relayed, key_text(peer.key));
+  else if (peers_)
+    end = peers_->open(member->name, Service::relayed, key_text(peer.key));
+  if (end.socket.is_open()) return std::move(end.socket);
+  return std::unexpected("its agent is not connected to " + options_.name + ": run there  m31d status");
+}
+
+Agent::Served Agent::accept_relayed(const Key& relay, const std::string& from) {
+  const auto key = parse_key(from);
+  SocketPair sockets = make_socket_pair();
+  if (!key || !sockets.ours.is_open()) return std::unexpected("it cannot be relayed");
+  loop_.post([this, socket = std::move(sockets.ours), peer = Identity::relayed(*key, relay)]() mutable {
+    network_.fds().adopt(std::move(socket), {}, peer);
+  });
+  return std::move(sockets.theirs);
+}
+
+Agent::Served Agent::log_in(const Identity& peer, Service service, const std::string& argument) {
+  const std::string who = access_.is_owner(peer) ? "this user" : "the key " + key_text(peer.key);
+  if (!(access_.roles_of(peer).value_or(0) & login_role)) {
+    log_("auth", "refused a login of " + who);
+    return std::unexpected(access_.why_no_login(peer));
+  }
+  if (service == Service::sessions) return codec::encode(list_sessions());
+  const LoginOptions options{options_.name, options_.memory_bytes_max, is_member()};
+  log_("login", who + (service == Service::call     ? " uses programs and files"
+                       : service == Service::attach ? " attaches a session"
+                                                    : " ends a session"));
+  if (service == Service::call) return logins_.start_for_calls(options);
+  if (service == Service::attach) return logins_.open_session(argument, options);
+  return end_session(argument);
+}
+
+}  // namespace m31::agent

@@ -1,0 +1,181 @@
+#include "runtime/constellation/directory.h"
+
+#include <algorithm>
+
+#include "runtime/constellation/key_files.h"
+#include "runtime/wire/codec.h"
+#include "runtime/wire/local_sockets.h"
+
+namespace m31::runtime {
+
+namespace {
+constexpr std::uint64_t discover_every_ticks = 4;
+constexpr std::size_t routes_max = 5;
+
+bool answers(const WorkerStatus& status) {
+  return status.state == WorkerStatus::State::ready || status.state == WorkerStatus::State::silent;
+}
+}  // namespace
+
+Directory::Directory(EventLoop& loop, Network& network, Coordinator& coordinator, DirectoryOptions options)
+    : loop_(loop), network_(network), coordinator_(coordinator), options_(std::move(options)) {
+  network_.fds().open_relay = [this](const Address& to) { return open(to.via, Service::relay, key_text(to.key)); };
+  follows_members_ = options_.serve != nullptr;
+  for (const Address& address : options_.addresses) add_named(address);
+}
+
+void Directory::add_named(const Address& address) {
+  const Member* member = members_.self() ? members_.list().named(address.host) : nullptr;
+  if (address == Address{}) {
+    discovers_ = true;
+  } else if (address.kind != Address::Kind::member) {
+    add(address, Entry::Origin::named);
+  } else if (member || (address.host.empty() && members_.self())) {
+    follows_members_ = true;
+    if (member) add_member(*member);
+  } else {
+    add({.host = address.host}, Entry::Origin::named);
+  }
+}
+
+bool Directory::enable_curve() {
+  if (network_.curve() || !setup_errors_.empty()) return network_.curve();
+  const auto keys = options_.keys ? *options_.keys : load_own_keys();
+  const auto enabled = keys ? network_.enable_curve(*keys) : std::unexpected(keys.error());
+  if (!enabled) setup_errors_.push_back(enabled.error());
+  return enabled.has_value();
+}
+
+std::optional<WorkerId> Directory::add(const Address& address, Entry::Origin origin) {
+  if (const auto known = std::ranges::find(entries_, address, &Entry::address); known != entries_.end())
+    return known - entries_.begin();
+  if (address.kind == Address::Kind::curve && !enable_curve()) return std::nullopt;
+  const WorkerId worker = coordinator_.add_worker(address);
+  Entry& entry = entries_.emplace_back(origin, address);
+  Tunnels::Handlers handlers;
+  handlers.noticed = [this, worker](std::string_view bytes) { return on_announcement(worker, bytes); };
+  handlers.serve = [this, &entry](Service service, const std::string& argument) -> Tunnels::Served {
+    if (!options_.serve || !entry.member) return std::unexpected("this is no agent");
+    return options_.serve(*entry.member, service, argument);
+  };
+  entry.tunnels = std::make_shared<Tunnels>(loop_, true, coordinator_.sender_to(worker), std::move(handlers));
+  coordinator_.set_multiplexer(worker, entry.tunnels);
+  return worker;
+}
+
+WorkerId Directory::add_member(const Member& member) {
+  auto found = std::ranges::find(entries_, std::optional(member.key), &Entry::member);
+  if (found == entries_.end())
+    found = std::ranges::find(entries_, member.key, [](const Entry& each) { return each.address.key; });
+  const Address address = member.key == members_.own_key()
+                              ? Address{.host = member.name}
+                              : Address{.kind = Address::Kind::member, .host = member.name, .key = member.key};
+  const WorkerId worker =
+      found != entries_.end() ? found - entries_.begin() : add(address, Entry::Origin::member).value_or(0);
+  entries_[worker].member = member.key;
+  return worker;
+}
+
+bool Directory::on_announcement(WorkerId worker, std::string_view bytes) {
+  auto said = codec::decode<Announcement>(bytes);
+  auto told = said ? Membership::parse(said->members) : std::nullopt;
+  if (!said || !told || !std::ranges::all_of(said->labels, is_agent_name)) return false;
+  Entry& entry = entries_[worker];
+  entry.labels = std::move(said->labels);
+  if (!told->all().empty()) entry.told = std::make_shared<Membership>(std::move(*told));
+  const Key& key = entry.address.kind == Address::Kind::local ? members_.own_key() : entry.address.key;
+  if (!said->is_member_agent || options_.keys || !members_.peer(key)) return true;
+  entry.member = key;
+  follows_members_ = is_outdated_ = true;
+  if (coordinator_.status(worker).address.kind != Address::Kind::relay)  // which could say anything in its name
+    if (const auto merged = members_.merge(*entry.told, key); !merged) options_.log("members", merged.error());
+  announce(entry);
+  return true;
+}
+
+void Directory::announce(Entry& to) {
+  to.tunnels->notify(codec::encode(Announcement{.is_member_agent = options_.serve != nullptr,
+                                                .members = *to.told == members_.list() ? "" : members_.list().text()}));
+}
+
+void Directory::tick() {
+  if (discovers_ && (ticks_++ % discover_every_ticks == 0 || coordinator_.dispatcher().slots() == 0))
+    for (std::string& name : local_agent_names()) add({.host = std::move(name)}, Entry::Origin::discovered);
+  is_outdated_ = true;
+  settle();
+}
+
+void Directory::settle() {
+  if (!std::exchange(is_outdated_, false)) return;
+  if (members_.take_change())
+    for (WorkerId worker = 0; worker < entries_.size(); ++worker)
+      if (entries_[worker].member && coordinator_.has_link(worker)) announce(entries_[worker]);
+  if (follows_members_ && enable_curve()) follow_members();
+}
+
+void Directory::follow_members() {
+  for (const auto& [key, member] : members_.list().all())
+    if (members_.self() && member.works() && !(options_.serve && key == members_.own_key())) add_member(member);
+  for (WorkerId worker = 0; worker < entries_.size(); ++worker) {
+    const Entry& entry = entries_[worker];
+    if (!entry.member || is_this_machine(worker)) continue;
+    const Member* member = options_.serve ? members_.peer(*entry.member) : members_.list().find(*entry.member);
+    coordinator_.set_routes(worker, member && member->works() ? routes_to(entry, *member) : std::vector<Address>());
+  }
+}
+
+std::vector<Address> Directory::routes_to(const Entry& entry, const Member& member) const {
+  std::vector<Address> routes;
+  if (entry.origin == Entry::Origin::named) {
+    routes.push_back(entry.address);
+  } else if (auto address = parse_host_and_port(member.address)) {
+    address->key = member.key;
+    routes.push_back(*address);
+  }
+  // Relays that may log in come first, for a login needs that of its relay, too.
+  for (const Roles login : {login_role, Roles{0}})
+    for (WorkerId via = 0; !options_.serve && via < entries_.size() && routes.size() < routes_max; ++via) {
+      const Member* relay = members_.peer(entries_[via].member.value_or(Key{}));
+      const WorkerStatus& status = coordinator_.status(via);
+      if (relay && relay != &member && !relay->address.empty() && (relay->roles & login_role) == login &&
+          status.address.kind != Address::Kind::relay && status.state != WorkerStatus::State::unreachable)
+        routes.push_back({.kind = Address::Kind::relay, .host = relay->name, .key = member.key, .via = via});
+    }
+  return routes;
+}
+
+bool Directory::is_listed(WorkerId worker) const {
+  const Entry& entry = entries_[worker];
+  if (entry.origin == Entry::Origin::discovered) return answers(coordinator_.status(worker));
+  return !entry.member || members_.list().find(*entry.member);
+}
+
+bool Directory::is_draining(WorkerId worker) const {
+  const Member* member = members_.list().find(entries_[worker].member.value_or(Key{}));
+  return member && member->state == Member::State::draining;
+}
+
+bool Directory::lacks_local_agent() const {
+  for (WorkerId worker = 0; worker < entries_.size(); ++worker)
+    if (entries_[worker].address.kind == Address::Kind::local && answers(coordinator_.status(worker))) return false;
+  return discovers_;
+}
+
+std::vector<WorkerId> Directory::matching(std::string_view wanted) const {
+  std::vector<WorkerId> named, labelled;
+  for (WorkerId worker = 0; worker < entries_.size(); ++worker) {
+    if (!is_listed(worker)) continue;
+    if (wanted.empty() || coordinator_.status(worker).name == wanted) named.push_back(worker);
+    if (std::ranges::count(entries_[worker].labels, wanted) && answers(coordinator_.status(worker)))
+      labelled.push_back(worker);
+  }
+  return named.empty() ? labelled : named;
+}
+
+TunnelEnd Directory::open(WorkerId worker, Service service, std::string_view argument) {
+  const WorkerStatus& status = coordinator_.status(worker);
+  if (status.state == WorkerStatus::State::unreachable) return TunnelEnd::refused(status.name + " is " + status.text());
+  return entries_[worker].tunnels->open(service, argument);
+}
+
+}  // namespace m31::runtime

@@ -1,0 +1,80 @@
+// RemoteCalls: what `on:` does. A function of the session runs once in a process on another machine, with that
+// machine's files and programs (runtime/remote/call_server.h), and the items that it gives come back in batches.
+//
+// A call is never repeated: when its link breaks, it fails with Unknown. A process has one call at a time and is kept
+// for the next. Closing its tunnel ends it.
+//
+// Thread: any; the work is done on the I/O thread.
+#pragma once
+
+#include <list>
+
+#include "kernel/data/datum.h"
+#include "runtime/constellation/constellation.h"
+#include "runtime/drivers/driver.h"
+#include "runtime/io/io_thread.h"
+
+namespace m31::runtime {
+
+inline constexpr std::size_t call_message_bytes_max = std::size_t{1} << 30;
+
+struct CallRequest {
+  std::vector<std::string> cells;  // that this process has not had
+  std::string state;               // of a fibril that has not begun
+  auto fields() { return std::tie(cells, state); }
+};
+
+struct CallBatch {
+  std::string items;  // ValueWriter's
+  std::vector<std::string> warnings;
+  bool is_last = false;
+  std::string raised;  // after the items: encode_value of an Any; empty: nothing
+  auto fields() { return std::tie(items, warnings, is_last, raised); }
+};
+
+class RemoteCalls {
+ public:
+  using CallId = std::uint64_t;
+  using Batch = std::expected<CallBatch, Failure>;
+
+  RemoteCalls(IoThread& io, Constellation& constellation) : io_(io), constellation_(constellation) {}
+
+  CallId start(SessionId session, std::string node, std::string state);
+  void next(CallId id, std::function<void(Batch)> take);  // one at a time, and none after the last or a failure
+  void end(CallId id);
+  void forget(SessionId session);
+
+ private:
+  struct Process {
+    SessionId session = 0;
+    std::string node;
+    std::shared_future<TunnelClosing> closing;
+    std::unique_ptr<FrameStream> stream;
+    std::size_t cells = 0;
+    CallId call = 0;  // 0: it is idle
+    bool has_answered = false;
+  };
+  struct OpenCall {
+    SessionId session = 0;
+    std::string node, state;
+    std::deque<Batch> batches;
+    std::function<void(Batch)> take;
+    Process* process = nullptr;
+  };
+
+  void start_waiting(const std::string& node);
+  std::expected<Process*, Failure> process_for(const OpenCall& call);
+  void on_frame(Process& process, std::string_view frame);
+  void on_end(Process& process, const std::string& why);
+  void remove(Process& process);
+  void deliver(OpenCall& call);
+
+  IoThread& io_;
+  Constellation& constellation_;
+  std::atomic<CallId> last_id_{0};
+  std::map<CallId, OpenCall> calls_;
+  std::map<std::string, std::deque<CallId>> waiting_;  // by node
+  std::list<Process> processes_;
+};
+
+}  // namespace m31::runtime

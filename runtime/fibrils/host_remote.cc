@@ -1,0 +1,123 @@
+// The operations behind `on:` (share/m31/host.m31): remote.start(node, function) gives a handle, and each
+// remote.next(handle, _) some of the items that the function gives there; none at their end.
+#include "runtime/constellation/remote_calls.h"
+#include "runtime/fibrils/callback.h"
+#include "runtime/fibrils/fibril_host.h"
+#include "runtime/node/node.h"
+#include "runtime/offload/turn_state.h"
+#include "runtime/scheduler/processor.h"
+#include "runtime/scheduler/session_state.h"
+#include "runtime/wire/value_codec.h"
+
+namespace m31::runtime {
+
+namespace {
+
+class RemoteCallHandle final : public vm::HostObject {
+ public:
+  RemoteCallHandle(RemoteCalls& calls, RemoteCalls::CallId id, const std::string& node)
+      : calls_(calls), id_(id), prefix_("on " + node + ": ") {}
+  void retain() override { count_.fetch_add(1, std::memory_order_relaxed); }
+  void drop() override {
+    if (count_.fetch_sub(1, std::memory_order_acq_rel) != 1) return;
+    calls_.end(id_);
+    delete this;
+  }
+  std::uint64_t identity() const override { return id_; }
+  std::uint8_t role() const override { return static_cast<std::uint8_t>(vm::HandleRole::stream); }  // so it stays here
+
+  // The fibril of `pending` holds this for as long as it waits.
+  void answer(const std::shared_ptr<PendingCall>& pending, vm::Host& host) {
+    const auto take = [this, pending, &host](RemoteCalls::Batch batch) {
+      pending->processor->deliver([this, pending, &host, batch = std::move(batch)] {
+        if (pending->fibril) on_batch(pending, host, batch);
+      });
+    };
+    end_ ? take(*end_) : calls_.next(id_, take);
+  }
+
+ private:
+  ~RemoteCallHandle() = default;
+
+  void on_batch(const std::shared_ptr<PendingCall>& pending, vm::Host& host, const RemoteCalls::Batch& batch) try {
+    if (!batch) return fail(*pending, batch.error());
+    if (batch->is_last) end_ = CallBatch{.is_last = true, .raised = batch->raised};
+    for (const std::string& warning : batch->warnings) host.warn(*pending->fibril->vm, prefix_ + warning);
+    if (batch->items.empty() && !batch->is_last) return answer(pending, host);
+    const bool raises = batch->items.empty() && !batch->raised.empty();
+    std::vector<data::Datum> items;
+    for (ValueReader reader(raises ? batch->raised : batch->items); !reader.empty();)
+      if (!reader.read(items.emplace_back())) return fail(*pending, {"Unknown", "its answer is unreadable"});
+    raises ? raise(*pending, items[0])
+           : pending->processor->on_reply(*pending, data::Datum::of_items(std::move(items)));
+  } catch (const std::bad_alloc&) {
+    fail(*pending, {"LimitExceeded", "there is not enough memory here for its answer"});
+  }
+
+  void fail(PendingCall& pending, Failure failure) {
+    end_ = std::unexpected(failure);
+    failure.message.insert(0, prefix_);
+    pending.processor->on_reply(pending, std::unexpected(std::move(failure)));
+  }
+
+  void raise(PendingCall& pending, data::Datum& error) const {
+    if (error.type && error.type->decl && error.type->decl->is_error) {
+      data::Datum& message = error.items.at(0).items.at(0);
+      message = data::Datum::of_text(std::string_view(prefix_ + std::string(message.text.view())));
+    }
+    const vm::Slot boxed = vm::build(vm::heap_of(*pending.fibril->vm), types::basic(types::TypeKind::any), error);
+    pending.processor->resume_error(*pending.processor->close_call(pending), boxed);
+  }
+
+  std::atomic<std::size_t> count_{1};
+  RemoteCalls& calls_;
+  const RemoteCalls::CallId id_;
+  const std::string prefix_;
+  std::optional<RemoteCalls::Batch> end_;  // the answer from now on
+};
+
+vm::HostStatus start_remote_call(vm::HostCall& call) {
+  FibrilRecord& fibril = record_of(call.fibril);
+  Node& node = node_of(fibril);
+  const std::string wanted(vm::text_of(call.args[0]));
+  if (!node.constellation() || wanted.empty())
+    return call.raise("NotFound",
+                      "no node is called `" + printable(wanted) + "`: sys.nodes() lists those of  m31sh --connect");
+  const auto name = node.constellation()->resolve(wanted);
+  if (!name) return call.raise("NotFound", name.error());
+  const std::unique_ptr<vm::Fibril, void (*)(vm::Fibril*)> child(
+      Callback(fibril, call.args[1], call.types[1]).make_call(), vm::destroy);
+  std::vector<vm::HostObject*> handles;
+  auto state = vm::serialise_to_migrate(*child, handles, state_bytes_max);
+  if (!state && state.error() == vm::Immobile::too_large)
+    return call.raise("LimitExceeded", "on " + *name + ": a call takes at most 256 MiB with it");
+  if (!state || !handles.empty())
+    return call.raise("ValueError", "on " + *name +
+                                        ": a word of this flow holds a channel or a sandbox, which stay here: give the "
+                                        "flow a name before that word");
+  RemoteCalls& calls = *node.remote_calls();
+  const auto id = calls.start(fibril.part->session->id(), *name, std::move(*state));
+  *call.result = vm::make_handle(vm::heap_of(call.fibril), new RemoteCallHandle(calls, id, *name));
+  return vm::HostStatus::done;
+}
+
+}  // namespace
+
+vm::HostStatus FibrilHost::remote(vm::HostCall& call, std::string_view name) {
+  FibrilRecord& fibril = record_of(call.fibril);
+  if (fibril.sandbox)
+    return call.raise("Denied", "`on:` is for the session's owner: no sandbox grants another machine");
+  if (name == "remote.isHere") {
+    const std::string& own = node_of(fibril).options().name;
+    *call.result = !own.empty() && vm::text_of(call.args[0]) == own;
+    return vm::HostStatus::done;
+  }
+  if (flush_first(call)) return vm::HostStatus::blocked;
+  if (name == "remote.start") return start_remote_call(call);
+  auto* handle = dynamic_cast<RemoteCallHandle*>(vm::as<vm::Handle>(call.args[0])->object);
+  if (!handle) return call.raise("TypeError", "this is no call on another node");
+  handle->answer(processor_.open_call(fibril, FibrilState::calling), *this);
+  return vm::HostStatus::blocked;
+}
+
+}  // namespace m31::runtime

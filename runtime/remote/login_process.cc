@@ -1,0 +1,114 @@
+#include "runtime/remote/login_process.h"
+
+#include <fcntl.h>
+#include <sys/prctl.h>
+#include <sys/wait.h>
+
+#include <csignal>
+#include <fstream>
+
+#include "runtime/constellation/state_files.h"
+#include "runtime/drivers/spawn_process.h"
+#include "runtime/remote/call_server.h"
+#include "runtime/remote/session_folder.h"
+#include "runtime/remote/session_server.h"
+#include "runtime/wire/address.h"
+#include "runtime/wire/codec.h"
+
+namespace m31::runtime {
+
+struct LoginStart {  // its standard input
+  LoginOptions options;
+  bool is_session = false, has_died_before = false;
+  SessionRequest request;
+  auto fields() { return std::tie(options, is_session, has_died_before, request); }
+};
+
+namespace {
+
+constexpr int login_client_fd = 3, login_listener_fd = 4;
+constexpr std::size_t login_start_bytes_max = std::size_t{64} << 10;  // a socket takes it without a reader
+
+NodeOptions node_options_of(const LoginStart& start) {
+  const auto& [agent_name, memory_bytes_max, is_member] = start.options;
+  const SessionRequest& request = start.request;
+  NodeOptions node{.connect = request.connect,
+                   .place = request.place,
+                   .processors = request.processors,
+                   .trace = request.trace,
+                   .name = agent_name};
+  if (start.is_session && is_member)
+    node.connect = "local:" + agent_name + (node.connect.empty() ? "" : ",") + node.connect;
+  if (request.fibrils_max > 0) node.fibrils_max = request.fibrils_max;
+  node.memory_bytes_max =
+      request.memory_bytes_max ? std::min(request.memory_bytes_max, memory_bytes_max) : memory_bytes_max;
+  return node;
+}
+
+}  // namespace
+
+std::expected<Fd, std::string> LoginProcesses::spawn(const LoginStart& start, const Fd& listener) {
+  SocketPair client = make_socket_pair(), input = make_socket_pair();
+  if (!client.ours.is_open() || !write_frame(input.ours.get(), codec::encode(start)))
+    return std::unexpected(system_message(errno));
+  posix_spawn_file_actions_t actions;
+  posix_spawn_file_actions_init(&actions);
+  posix_spawn_file_actions_adddup2(&actions, input.theirs.get(), STDIN_FILENO);
+  posix_spawn_file_actions_adddup2(&actions, client.theirs.get(), login_client_fd);
+  if (listener.is_open()) posix_spawn_file_actions_adddup2(&actions, listener.get(), login_listener_fd);
+  for (const int fd : {STDOUT_FILENO, STDERR_FILENO})
+    posix_spawn_file_actions_addopen(&actions, fd, "/dev/null", O_WRONLY, 0);
+  const char* arguments[] = {"m31d", login_process_flag, nullptr};
+  pid_t pid = 0;
+  if (const int error = spawn_process(pid, "/proc/self/exe", actions, const_cast<char**>(arguments), environ,
+                                      login_listener_fd + listener.is_open(), true))
+    return std::unexpected("cannot start a process: " + system_message(error));
+  children_.push_back(pid);
+  return std::move(client.ours);
+}
+
+void LoginProcesses::reap(const Log& log) {
+  std::erase_if(children_, [&](pid_t child) {
+    int status = 0;
+    if (::waitpid(child, &status, WNOHANG) == 0) return false;
+    if (WIFSIGNALED(status)) log("login", "a process died of signal " + std::to_string(WTERMSIG(status)));
+    return true;
+  });
+}
+
+std::expected<Fd, std::string> LoginProcesses::start_for_calls(const LoginOptions& options) {
+  return spawn({options}, {});
+}
+
+std::expected<Fd, std::string> LoginProcesses::open_session(std::string_view bytes, const LoginOptions& options) {
+  const auto request = bytes.size() < login_start_bytes_max / 2 ? codec::decode<SessionRequest>(bytes) : std::nullopt;
+  if (!request) return std::unexpected("a malformed request");
+  if (request->name.empty()) return spawn({options, true, false, *request}, {});
+  const auto files = SessionFiles::of(request->name);
+  if (!files) return std::unexpected(files.error());
+  const Fd lock = lock_state_file("sessions");
+  if (Fd socket = files->connect(); socket.is_open()) return socket;
+  if (errno != ENOENT && errno != ECONNREFUSED) return std::unexpected(system_message(errno));
+  const bool has_died_before = files->read_info().has_value();
+  if (request->must_exist) return std::unexpected(std::string(has_died_before ? session_has_died : "it was ended"));
+  const auto listener = files->listen();
+  if (!listener) return std::unexpected(listener.error());
+  return spawn({options, true, has_died_before, *request}, *listener);
+}
+
+void login_process_main() {
+  std::signal(SIGPIPE, SIG_IGN);
+  FrameReader reader(login_start_bytes_max);
+  const auto start = codec::decode<LoginStart>(await_frame(STDIN_FILENO, reader).value_or(""));
+  if (!start || !std::freopen("/dev/null", "r", stdin)) ::_exit(2);
+  ::prctl(PR_SET_NAME, start->is_session ? "m31d-session" : "m31d-call");
+  std::ofstream("/proc/self/oom_score_adj") << 200;  // before the agent, after its turns
+  if (start->is_session)
+    SessionServer(start->request, start->has_died_before)
+        .run(node_options_of(*start), Fd(login_client_fd), Fd(start->request.name.empty() ? -1 : login_listener_fd));
+  else
+    serve_calls(login_client_fd, node_options_of(*start));
+  ::_exit(0);
+}
+
+}  // namespace m31::runtime

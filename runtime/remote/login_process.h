@@ -1,0 +1,40 @@
+// The processes that an agent starts for a login, as sshd does: unconfined, with its user, folder and environment. Each
+// leads a session of its own, so neither's end is the other's.
+#pragma once
+
+#include <expected>
+
+#include "runtime/drivers/fd.h"
+#include "runtime/remote/session_protocol.h"
+#include "runtime/wire/transport.h"
+
+namespace m31::runtime {
+
+inline constexpr const char* login_process_flag = "--login-process";
+
+struct LoginOptions {
+  std::string agent_name;
+  std::size_t memory_bytes_max = 0;
+  bool is_member = false;
+  auto fields() { return std::tie(agent_name, memory_bytes_max, is_member); }
+};
+
+struct LoginStart;
+
+class LoginProcesses {
+ public:
+  // Both give a socket to it.
+  std::expected<Fd, std::string> start_for_calls(const LoginOptions& options);
+  // `request`: a SessionRequest. The session is started unless it runs.
+  std::expected<Fd, std::string> open_session(std::string_view request, const LoginOptions& options);
+  void reap(const Log& log);
+
+ private:
+  std::expected<Fd, std::string> spawn(const LoginStart& start, const Fd& listener);
+
+  std::vector<pid_t> children_;
+};
+
+[[noreturn]] void login_process_main();
+
+}  // namespace m31::runtime

@@ -1,0 +1,337 @@
+// RemoteSession: hands what a SessionClient receives to the face, in order, and acknowledges what the face has shown.
+#include "runtime/remote/remote_session.h"
+
+#include <fmt/format.h>
+#include <sys/epoll.h>
+#include <sys/eventfd.h>
+
+#include <set>
+
+#include "kernel/base/cancel.h"
+#include "runtime/constellation/constellation.h"
+#include "runtime/drivers/terminal_loan.h"
+#include "runtime/node/node.h"
+#include "runtime/remote/face_terminal.h"
+#include "runtime/remote/session_client.h"
+#include "runtime/wire/codec.h"
+
+namespace m31::runtime {
+
+namespace {
+
+constexpr std::uint64_t acknowledge_every_ns = 20'000'000;
+constexpr auto session_answer_wait = std::chrono::seconds(3);
+
+class RemoteSession final : public Session, private Canceller {
+ public:
+  RemoteSession(std::shared_ptr<Node> node, const std::string& agent, const SessionRequest& request,
+                SessionOptions options)
+      : title_(request.name.empty() ? agent : agent + ":" + request.name),
+        options_(std::move(options)),
+        node_(std::move(node)),
+        client_(io_, *node_, agent, request, options_,
+                {[this](attach::FromSession message) { came(std::move(message)); },
+                 [this](const std::string& text) {
+                   terminal_->lend(false);
+                   push(note(text));
+                 }}) {}
+
+  ~RemoteSession() override {
+    std::unique_lock lock(mutex_);
+    is_face_reading_ = true;
+    leave();
+    changed_.wait_until(lock, std::chrono::system_clock::now() + session_answer_wait,
+                        [this] { return goodbye_.has_value(); });
+    lock.unlock();
+    io_.stop();
+  }
+
+  std::expected<void, std::string> connect() {
+    io_.post([this] {
+      terminal_ =
+          std::make_unique<FaceTerminal>(io_.loop(), [this](attach::Keys keys) { client_.send(std::move(keys)); });
+      io_.loop().watch(interrupts_.get(), EPOLLIN, [this](std::uint32_t) {
+        if (eventfd_t count = 0; ::eventfd_read(interrupts_.get(), &count) == 0) client_.interrupt();
+      });
+      client_.connect();
+    });
+    std::unique_lock lock(mutex_);
+    changed_.wait(lock, [this] { return welcome_.first > 0 || goodbye_; });
+    if (welcome_.first == 0) return std::unexpected(title_ + ": " + goodbye_.value_or(""));
+    shown_ = acknowledged_ = welcome_.first;
+    cells_ = welcome_.cells;
+    ended_ = {.number = cells_ - welcome_.is_running, .place = welcome_.place};
+    return {};
+  }
+
+  Outcome catch_up(const EventSink& sink) override {
+    if (std::exchange(has_caught_up_, true)) return Outcome::ok;
+    if (welcome_.is_running) sink(note("a cell is running (Ctrl-C stops it): " + printable(welcome_.cell)));
+    if (shown_ < welcome_.unsent) {
+      sink(note(fmt::format("events {} to {} may have been shown before", shown_, welcome_.unsent - 1)));
+      read_until(sink, [this] { return shown_ >= welcome_.unsent; });
+      sink(note(fmt::format("new from event {} on", shown_)));
+    }
+    read_until(sink, [this] { return shown_ >= welcome_.end && ended_.number == cells_; });
+    read_between_cells();
+    return is_interrupted_ ? Outcome::interrupted : Outcome::ok;
+  }
+
+  Outcome eval(std::string name, std::string source, const EventSink& sink, std::string_view cell_id) override {
+    is_interrupted_ = false;
+    on_loop([&] {
+      const std::lock_guard lock(mutex_);
+      is_face_reading_ = true;
+      own_cells_.insert(last_cell_ = name);
+    });
+    const Outcome before = catch_up([&](Event event) {  // as output of this cell, not as its result
+      if (event.kind == Event::Kind::value) event.kind = Event::Kind::view;
+      if (event.kind == Event::Kind::error) event.kind = Event::Kind::note;
+      event.cell = name;
+      event.ok = true;
+      if (event.kind != Event::Kind::done) sink(std::move(event));
+    });
+    if (before != Outcome::ok || ended_.exits) {
+      sink({.kind = Event::Kind::done, .ok = false});
+      return ended_.exits ? Outcome::failed : before;
+    }
+    read_until(
+        sink, [this] { return ended_.number == cells_; },
+        attach::Eval{++cells_, std::move(name), std::move(source), std::string(cell_id)});
+    read_between_cells();
+    return std::exchange(was_cut_short_, false) ? Outcome::interrupted : static_cast<Outcome>(ended_.outcome);
+  }
+
+  void leave() override {
+    io_.post([this] { client_.detach(); });
+  }
+
+  void interrupt() noexcept override {
+    is_interrupted_ = true;
+    ::eventfd_write(interrupts_.get(), 1);
+  }
+
+  std::vector<std::string> names() const override {
+    return const_cast<RemoteSession*>(this)->ask({attach::Query::Kind::names}).texts;
+  }
+
+  assist::Suggestions complete(std::string_view text, std::uint32_t offset) override {
+    const auto [id, begin, end, texts] = ask({attach::Query::Kind::complete, std::string(text), offset});
+    assist::Suggestions found{begin, end};
+    for (std::size_t i = 0; i + 4 <= texts.size(); i += 4)
+      found.items.push_back({texts[i], texts[i + 1], texts[i + 2], texts[i + 3]});
+    return found;
+  }
+
+  std::optional<std::string> inspect(std::string_view text, std::uint32_t offset, int detail_level) override {
+    const auto texts =
+        ask({attach::Query::Kind::inspect, std::string(text), offset, static_cast<std::uint8_t>(detail_level)}).texts;
+    return texts.empty() ? std::nullopt : std::optional(texts[0]);
+  }
+
+  std::string place() const override { return title_ + (ended_.place.empty() ? "" : " ") + ended_.place; }
+  std::optional<int> exit_status() const override {
+    return ended_.exits ? std::optional<int>(ended_.exit_status) : std::nullopt;
+  }
+
+ private:
+  using Item = std::variant<std::string, attach::DriverCall, Event>;  // an entry, a call, or a note of this side
+
+  bool is_cancelled(std::size_t) override { return is_interrupted_; }
+  Event note(const std::string& text) const { return note_event(title_ + ": " + text); }
+
+  void on_loop(const std::function<void()>& task) {
+    if (io_.is_current()) return task();
+    std::packaged_task<void()> packaged(task);
+    const auto done = packaged.get_future();
+    io_.post(std::move(packaged));
+    done.wait();
+  }
+
+  attach::QueryAnswer ask(attach::Query query) {
+    std::unique_lock lock(mutex_);
+    query.id = ++last_query_;
+    io_.post([this, query] { client_.send(query); });
+    changed_.wait_until(lock, std::chrono::system_clock::now() + session_answer_wait,
+                        [&] { return answer_.id >= query.id; });
+    return answer_.id == query.id ? answer_ : attach::QueryAnswer{0, query.offset, query.offset};
+  }
+
+  // ---- on the loop
+  void came(attach::FromSession message) {
+    std::unique_lock lock(mutex_);
+    if (auto* welcome = std::get_if<attach::Welcome>(&message)) welcome_ = *welcome;
+    if (auto* answer = std::get_if<attach::QueryAnswer>(&message)) answer_ = std::move(*answer);
+    if (auto* call = std::get_if<attach::DriverCall>(&message)) items_.emplace_back(std::move(*call));
+    if (auto* some = std::get_if<attach::Entries>(&message))
+      std::ranges::move(some->entries, std::back_inserter(items_));
+    if (auto* goodbye = std::get_if<attach::Goodbye>(&message)) {
+      goodbye_ = goodbye->why;
+      if (!is_face_reading_) items_.emplace_back(note(goodbye->why));
+    }
+    lock.unlock();
+    hand_over();
+  }
+
+  void push(Item item) {
+    std::unique_lock lock(mutex_);
+    items_.push_back(std::move(item));
+    lock.unlock();
+    hand_over();
+  }
+
+  void hand_over() {
+    changed_.notify_all();
+    const EventSink& sink = options_.between_cells ? options_.between_cells : options_.lost_errors;
+    std::unique_lock lock(mutex_);
+    if (is_face_reading_ || !sink) return;
+    std::deque<Item> items = std::exchange(items_, {});
+    lock.unlock();
+    for (Item& item : items) show(item, sink);
+    needs_flush_ = false;
+    acknowledge(sink);
+  }
+
+  // ---- on the face's thread
+  template <class Done>
+  void read_until(const EventSink& sink, Done is_done, attach::Eval cell = {}) {
+    on_loop([&] {
+      const std::lock_guard lock(mutex_);
+      is_face_reading_ = true;
+    });
+    io_.post([this, cell = std::move(cell)]() mutable {
+      client_.set_in_cell(true);
+      terminal_->send_size();
+      if (cell.number > 0) client_.eval(std::move(cell));
+      if (is_interrupted_) client_.interrupt();
+    });
+    while (!is_done() && !ended_.exits) {
+      std::unique_lock lock(mutex_);
+      changed_.wait(lock, [this] { return !items_.empty() || goodbye_; });
+      if (items_.empty()) {
+        ended_ = {cells_, static_cast<std::uint8_t>(Outcome::failed), {}, true, 1};
+        const std::string text = "error: " + title_ + ": " + goodbye_.value_or("") + "\n";
+        lock.unlock();
+        sink({.kind = Event::Kind::error, .text = text, .ok = false});
+        return sink({.kind = Event::Kind::done, .ok = false});
+      }
+      Item item = std::move(items_.front());
+      items_.pop_front();
+      const bool is_last = items_.empty();
+      lock.unlock();
+      show(item, sink);
+      if (is_last || monotonic_ns() >= acknowledged_ns_ + acknowledge_every_ns) acknowledge(sink);
+    }
+    acknowledge(sink);
+  }
+
+  void read_between_cells() {
+    on_loop([this] {
+      client_.set_in_cell(false);
+      terminal_->lend(false);
+      std::unique_lock lock(mutex_);
+      is_face_reading_ = ended_.exits;
+      lock.unlock();
+      hand_over();
+    });
+  }
+
+  // ---- on whichever of the two reads
+  void show(Item& item, const EventSink& sink) {
+    if (auto* own = std::get_if<Event>(&item)) return show_event(std::move(*own), sink);
+    if (const auto* call = std::get_if<attach::DriverCall>(&item)) return on_loop([&] { client_.serve(*call); });
+    const auto entry = codec::decode<attach::Entry>(std::get<std::string>(item)).value_or(attach::Said{});
+    ++shown_;
+    if (const auto* said = std::get_if<attach::Said>(&entry)) return show_said(*said, sink);
+    if (const auto* ended = std::get_if<attach::CellEnded>(&entry); ended && !io_.is_current()) ended_ = *ended;
+    if (const auto* output = std::get_if<attach::TerminalOutput>(&entry); output && !io_.is_current()) {
+      sink({.kind = Event::Kind::pause});
+      is_terminal_lent_ = output->is_lent;
+      on_loop([&] { terminal_->show(*output); });
+    }
+  }
+
+  void show_said(const attach::Said& said, const EventSink& sink) try {
+    constexpr std::size_t long_bytes = std::size_t{64} << 10;
+    const CancelScope cancels(said.event.size() > long_bytes && !io_.is_current() ? this : nullptr);
+    auto event = attach::decode_event(said.event);
+    show_event(event ? std::move(*event) : note("an event is unreadable"), sink);
+  } catch (const Cancelled&) {
+    was_cut_short_ = true;
+  } catch (const std::bad_alloc&) {
+    sink(note("there is not enough memory here to show a value"));
+  }
+
+  void show_event(Event event, const EventSink& sink) {
+    using Kind = Event::Kind;
+    if (event.kind == Kind::progress && (is_terminal_lent_ || client_.reads_terminal())) return;
+    if (event.kind != Kind::progress) needs_flush_ = event.kind != Kind::done && event.kind != Kind::pause;
+    if (!own_cells_.contains(event.cell)) event.cell = last_cell_;
+    sink(std::move(event));
+  }
+
+  void acknowledge(const EventSink& sink) {
+    if (std::exchange(needs_flush_, false)) sink({.kind = Event::Kind::pause});
+    acknowledged_ns_ = monotonic_ns();
+    if (std::exchange(acknowledged_, shown_) != shown_) io_.post([this, next = shown_] { client_.heard(next); });
+  }
+
+  const std::string title_;
+  const SessionOptions options_;
+  IoThread io_;  // outlives the node, whose drivers post their last answers to it
+  const std::shared_ptr<Node> node_;
+  SessionClient client_;
+  std::unique_ptr<FaceTerminal> terminal_;
+  const Fd interrupts_{::eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK)};
+  std::atomic<bool> is_interrupted_{false};
+
+  std::mutex mutex_;  // guards:
+  std::condition_variable changed_;
+  std::deque<Item> items_;
+  bool is_face_reading_ = true;  // else the loop does
+  attach::Welcome welcome_;
+  std::optional<std::string> goodbye_;
+  attach::QueryAnswer answer_;
+  std::uint64_t last_query_ = 0;
+
+  std::uint64_t shown_ = 0, acknowledged_ = 0, acknowledged_ns_ = 0, cells_ = 0;
+  attach::CellEnded ended_;
+  std::set<std::string> own_cells_;
+  std::string last_cell_;
+  bool has_caught_up_ = false, needs_flush_ = false, was_cut_short_ = false, is_terminal_lent_ = false;
+};
+
+SessionRequest request_for(const std::string& name, const NodeOptions& node, const SessionOptions& options) {
+  const std::size_t comma = node.connect.find(',');
+  const char* terminal_type = std::getenv("TERM");
+  return {.name = name,
+          .is_interactive = !name.empty() || options.interactive,
+          .hears_between_cells = !name.empty() || options.between_cells,
+          .has_terminal = !name.empty() || TerminalLoan::is_possible(),
+          .terminal_type = terminal_type ? terminal_type : "",
+          .connect = comma == std::string::npos ? "" : node.connect.substr(comma + 1),
+          .place = node.place,
+          .processors = static_cast<std::uint16_t>(node.processors),
+          .fibrils_max = node.fibrils_max,
+          .memory_bytes_max = node.memory_bytes_max,
+          .trace = node.trace};
+}
+
+}  // namespace
+
+std::expected<std::unique_ptr<Session>, std::string> attach_session(NodeOptions node_options, const std::string& name,
+                                                                    SessionOptions options) {
+  const SessionRequest request = request_for(name, node_options, options);
+  const std::string address =
+      node_options.connect.empty() ? "local" : node_options.connect.substr(0, node_options.connect.find(','));
+  auto node = make_node({.connect = address, .make_driver = std::move(node_options.make_driver)});
+  const std::vector<std::string> problems = node->constellation()->await_agents(std::chrono::milliseconds(0));
+  const std::vector<AgentInfo> agents = node->constellation()->agents();
+  if (agents.empty() || agents[0].status.state == WorkerStatus::State::unreachable)
+    return std::unexpected(problems.empty() ? "that agent is no member any more: see  m31d status" : problems[0]);
+  auto session = std::make_unique<RemoteSession>(std::move(node), agents[0].status.name, request, std::move(options));
+  if (const auto connected = session->connect(); !connected) return std::unexpected(connected.error());
+  return session;
+}
+
+}  // namespace m31::runtime

@@ -1,0 +1,93 @@
+// SessionServer: a session in a process of its own, for one face at a time. A face that attaches takes it over.
+//
+// Thread: cells run on the one that calls `run`; all else is done on `io_`.
+#pragma once
+
+#include <list>
+#include <map>
+
+#include "runtime/io/io_thread.h"
+#include "runtime/remote/event_log.h"
+#include "runtime/remote/session_console.h"
+#include "runtime/remote/session_folder.h"
+#include "runtime/wire/frame_stream.h"
+
+namespace m31::runtime {
+
+class SessionServer {
+ public:
+  SessionServer(SessionRequest request, bool has_died_before);
+  // Until shell.exit was heard of, SIGTERM, or, without a name, the end of its face.
+  void run(NodeOptions options, Fd first_face, Fd listener);
+
+ private:
+  class FaceDriver;
+  struct NextCell {
+    attach::Eval eval;
+    std::optional<SessionOptions> options;  // of a new face
+  };
+  struct OpenDriverCall {
+    attach::DriverCall call;
+    Answer answer;
+    std::uint64_t after = 0;  // the end of the log when it was made
+    bool is_sent = false;
+  };
+  using Connection = std::unique_ptr<FrameStream>;
+
+  SessionOptions session_options();
+  void run_cells(LocalSession& session);
+  void say(const Event& event);
+  void append(const attach::Entry& entry);
+  int open_input();
+
+  void begin(Session& session);
+  void add_connection(Fd socket);
+  void on_frame(Connection& from, std::string_view frame);
+  void close(Connection& connection, const std::string& why = {});
+  void welcome(Connection& connection, const attach::Attach& attach);
+  void send(const attach::FromSession& message);
+  void flush();
+  void set_state(std::string state);
+  void interrupt(std::uint64_t cell);
+  void write_input();
+  void lose_input();
+  void on_cell_ended(const attach::CellEnded& ended);
+  void end();
+  void on(attach::Attach&) {}
+  void on(attach::Eval& eval);
+  void on(attach::Interrupt&);
+  void on(attach::Detach&);
+  void on(attach::Heard& heard);
+  void on(attach::Query& query);
+  void on(attach::Input& input);
+  void on(attach::Keys& keys) { console_.type(keys); }
+  void on(attach::DriverReply& reply);
+
+  const SessionRequest request_;
+  const std::expected<SessionFiles, std::string> files_;  // none without a name
+  IoThread io_;
+  EventLog log_;
+  std::atomic<bool> is_flush_due_{false};
+  SessionConsole console_;
+
+  std::mutex mutex_;  // guards:
+  std::condition_variable changed_;
+  std::optional<NextCell> next_cell_;
+  bool is_ending_ = false;
+
+  Session* session_ = nullptr;
+  Fd listener_, signals_;
+  std::list<Connection> connections_;
+  Connection* face_ = nullptr;
+  std::uint64_t face_id_ = 0, cells_ = 0, last_call_ = 0;
+  std::optional<SessionOptions> face_options_;
+  bool is_running_ = false;
+  std::string place_;
+  std::uint64_t exited_at_ = UINT64_MAX;  // the end of the log after shell.exit
+  SessionInfo info_;
+  std::map<std::uint64_t, OpenDriverCall> calls_;
+  Fd input_reader_, input_;
+  std::string unwritten_input_;
+};
+
+}  // namespace m31::runtime

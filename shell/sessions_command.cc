@@ -1,0 +1,56 @@
+// m31sh sessions: lists the sessions at agents, or ends one.
+#include <cstdio>
+
+#include "runtime/concurrency/text_columns.h"
+#include "runtime/remote/remote_session.h"
+#include "runtime/wire/address.h"
+#include "shell/tools.h"
+
+namespace m31::shell {
+
+namespace {
+
+std::string rough_time(std::uint64_t seconds) {
+  constexpr std::pair<std::uint64_t, const char*> units[] = {{86'400, "d"}, {3600, "h"}, {60, "min"}};
+  for (const auto& [size, unit] : units)
+    if (seconds >= 2 * size) return std::to_string(seconds / size) + unit;
+  return std::to_string(seconds) + "s";
+}
+
+int complain(const std::string& why, int status) {
+  std::fprintf(stderr, "m31sh: %s\n", why.c_str());
+  return status;
+}
+
+int print_sessions(const runtime::SessionList& list) {
+  std::vector<std::vector<std::string>> rows;
+  for (const auto& [agent, info] : list.sessions) {
+    rows.push_back({agent + ":" + info.name, info.state, rough_time(info.since_s), info.client,
+                    std::to_string(info.memory_bytes / 1'000'000) + "MB", info.cell});
+    for (std::string& cell : rows.back()) cell = cell.empty() ? "-" : runtime::printable(cell);
+  }
+  std::fputs(runtime::text_columns({"session", "state", "for", "attached", "memory", "cell"}, rows).c_str(), stdout);
+  std::fflush(stdout);
+  for (const std::string& problem : list.problems) complain("warning: " + problem, 0);
+  if (!rows.empty()) return 0;
+  return complain("no session was found: begin one with  m31sh --connect AGENT --attach NAME", !list.problems.empty());
+}
+
+}  // namespace
+
+int run_sessions(const Arguments& arguments) {
+  if (const int code = answer_options("sessions", arguments, {"--connect", "--end"}); code >= 0) return code;
+  std::string connect, to_end;
+  for (std::size_t i = 0; i < arguments.size(); i += 2) {
+    if ((arguments[i] != "--connect" && arguments[i] != "--end") || i + 1 == arguments.size())
+      return complain("sessions takes --connect AGENTS and --end NAME", 2);
+    (arguments[i] == "--end" ? to_end : connect) = arguments[i + 1];
+  }
+  runtime::NodeOptions options;
+  if (const auto chosen = runtime::choose_agents(connect, {}, options); !chosen) return complain(chosen.error(), 2);
+  if (to_end.empty()) return print_sessions(runtime::find_sessions(options.connect));
+  const auto ended = runtime::end_found_session(options.connect, to_end);
+  return ended ? 0 : complain(ended.error(), 1);
+}
+
+}  // namespace m31::shell

@@ -1,0 +1,186 @@
+#!/usr/bin/python3
+"""Sessions at an agent outlive shells, links and agents.
+
+M31_TEST_SECONDS=600 lets a cell run for so long without a shell.
+"""
+import os
+import pathlib
+import random
+import re
+import signal
+import subprocess
+import time
+import unittest
+
+import agents
+import machines
+import shell
+
+# Numbered lines with their times in ms, until the file `stop` is there.
+TALK = """began = clock.ticks()
+n = 0
+while not host.exists("stop"):
+  n += 1
+  print(n, toInt((clock.ticks() - began) / 1ms), repeat(".", 500))
+  sys.sleep(500us)
+"""
+
+
+def numbered(text):
+    return [(int(n), int(ms))
+            for n, ms in re.findall(r"^(\d+) (\d+) \.+\n", text, re.M)]
+
+
+class Sessions(agents.AgentTest):
+    def setUp(self):
+        super().setUp()
+        self.big = machines.Machine(self, "big").start_agent()
+        self.laptop = machines.Machine(self, "laptop").join_as_shell(
+            self.big, "--login")
+        self.addCleanup(subprocess.run, ["pkill", "-9", "m31d-session"])
+
+    def cell(self, code, name="work", *options):
+        return ("m31sh", "--connect", "big", "--attach", name, *options,
+                "-c", code)
+
+    def stop(self):
+        (self.big.home / "stop").touch()
+
+    def assert_whole(self, text):
+        count = int(self.laptop.output(*self.cell("n")))
+        self.assertTrue([n for n, _ in numbered(text)]
+                        == list(range(1, count + 1)))
+
+    def test_names_fibrils_and_store_stay_there(self):
+        self.laptop.output(*self.cell('''
+c = sys.spawn(() => PARENT.recv() + 1, [])
+fs.write("/a", sh("hostname"))'''))
+        self.assertEqual(self.big.output(*self.cell(
+            "c[0].send(1); print(c[1].recv(), sys.args())"), "x"), '2 ["x"]')
+        self.assertEqual(self.big.output("m31sh", "-c", 'fs.read("/a")'), "big")
+        self.assertRegex(self.laptop.output("m31sh", "sessions"),
+                         r"big:work +idle .* c\[0\]")
+        self.assertEqual(self.laptop.run(*self.cell("shell.exit(3)"))[0], 3)
+        self.assertEqual(self.laptop.output("m31sh", "sessions"), "")
+
+    def test_killed_and_attached_again(self):
+        rng, last, longest_ms = random.Random(1), (0, 0), 0
+        for kill in range(100 if shell.RELEASE else 3):
+            with open(self.path("out"), "w+") as out:
+                process = self.laptop.start(*self.cell("" if kill else TALK),
+                                            stdout=out, stderr=out)
+                read = pathlib.Path(out.name).read_text
+                agents.eventually(lambda: numbered(read())[-1:] > [last])
+                time.sleep(rng.random() / 20)
+                process.kill()
+                process.wait()
+            lines = numbered(read())
+            first = lines[0]
+            self.assertLessEqual(first[0], last[0] + 1)
+            self.assertEqual(lines[-1][0] - first[0] + 1, len(lines))
+            if first <= last:
+                marked = read().split("shown before]")[1].split("new from")[0]
+                self.assertGreaterEqual(numbered(marked)[-1], last)
+                longest_ms = max(longest_ms, last[1] - first[1])
+            last = lines[-1]
+        print(f"{last[0]} lines; at most {longest_ms} ms were repeated")
+
+    def test_output_without_a_shell_is_kept(self):
+        process = self.laptop.start(*self.cell(
+            'print("on")\nwhile not host.exists("go"): sys.sleep(5ms)\n' + TALK))
+        process.stdout.readline()
+        process.kill()
+        self.big.agent.kill()
+        (self.big.home / "go").touch()
+        time.sleep(int(os.environ.get("M31_TEST_SECONDS", 3)))
+        self.stop()
+        self.big.start_agent()
+        agents.eventually(
+            lambda: "idle" in self.laptop.output("m31sh", "sessions"))
+        text = self.laptop.run(*self.cell(""))[1]
+        self.assert_whole(text)
+        print(f"{len(text)} bytes of {numbered(text)[-1][1]} ms were kept")
+
+    def test_the_link_breaks_and_the_agent_is_started_anew(self):
+        with open(self.path("out"), "w") as out:
+            process = self.laptop.start(*self.cell(TALK), stdout=out)
+        agents.eventually(lambda: os.path.getsize(out.name))
+        call = self.laptop.start("m31sh", "--connect", "big", "-c", '''
+sh("echo x >> once; sleep 600", jail: False, on: "big")''')
+        agents.eventually((self.big.home / "once").exists)
+        for harm, mend in [
+                (lambda: (self.laptop.cut(self.big), call.wait()),
+                 self.laptop.heal),
+                (self.big.agent.kill, self.big.start_agent)]:
+            harm()
+            self.assertIn("the link is lost", process.stderr.readline())
+            mend()
+            self.assertIn("attached again", process.stderr.readline())
+        self.stop()
+        self.assertEqual(process.wait(), 0)
+        self.assert_whole(pathlib.Path(out.name).read_text())
+        self.assertIn("Unknown", call.stderr.read())
+        self.assertEqual((self.big.home / "once").read_text(), "x\n")
+
+    def test_a_newer_build_finds_the_sessions(self):
+        self.laptop.output(*self.cell("x = [{a: 1}]"))
+        self.big.agent.process.terminate()
+        self.big.agent.process.wait()
+        self.big.start(self.other_build("m31d")).stderr.readline()
+        self.assertIn("same build", self.laptop.complaint(*self.cell("x")))
+        self.assertEqual(self.laptop.output(
+            self.other_build("m31sh"), *self.cell("x")[1:]), "1")
+
+    @unittest.skipIf(shell.SANITIZED, "its memory cannot be limited")
+    def test_memory_and_death_are_a_sessions_own(self):
+        self.big.agent.kill()
+        self.big.start_agent("--memory", "300MB")
+        self.laptop.output(*self.cell("x = 1"))
+        self.assertIn("LimitExceeded", self.laptop.complaint(*self.cell(
+            "x = [list(i..10**6) for i in 0..200]", "greedy")))
+        self.assertIn("has died", self.laptop.complaint(*self.cell(
+            'sh("pkill -9 -n m31d-session", jail: False)', "greedy")))
+        self.assertRegex(self.laptop.output("m31sh", "sessions"),
+                         "greedy +died")
+        self.assertIn("is new", self.laptop.run(*self.cell("", "greedy"))[2])
+        self.assertEqual(self.laptop.output(*self.cell("x")), "1")
+
+    def test_taken_over_interrupted_and_ended(self):
+        wait = self.cell("x = 7; print(x); sys.sleep(1h)")
+        first = self.laptop.start(*wait)
+        first.stdout.readline()
+        second = self.big.start(*self.cell("x = 8"))
+        self.assertIn("taken over by big", first.communicate()[1])
+        self.assertIn("a cell is running", second.stderr.readline())
+        second.send_signal(signal.SIGINT)
+        self.assertEqual(second.wait(), 130)
+        self.assertEqual(self.laptop.output(*self.cell("x")), "7")
+        third = self.laptop.start(*wait)
+        third.stdout.readline()
+        self.laptop.output("m31sh", "sessions", "--end", "work")
+        self.assertNotEqual(third.wait(), 0)
+        self.assertEqual(self.big.output("m31sh", "sessions"), "")
+
+    def test_input_that_breaks_off_is_an_error(self):
+        process = self.laptop.start(*self.cell(
+            'for l in stdin: print(l)\nprint("whole")'))
+        print("a", file=process.stdin, flush=True)
+        process.stdout.readline()
+        process.kill()
+        out, err = self.laptop.start(
+            *self.cell("stdin | count")).communicate("a\nb\n")
+        self.assertIn(out, ("2\n", "a\n2\n"))
+        self.assertIn("cannot read standard input", err)
+
+    def test_by_ssh_alone(self):
+        machines.Machine(self, "old").serve_ssh(self.laptop)
+        attach = ("m31sh", "--connect", "ssh:old", "--attach", "w", "-c")
+        self.laptop.output(*attach, 'x = sh("hostname")')
+        self.assertEqual(self.laptop.output(*attach, "x"), "old")
+        self.assertIn("old:w", self.laptop.output(
+            "m31sh", "sessions", "--connect", "ssh:old"))
+
+
+if __name__ == "__main__":
+    machines.isolate()
+    unittest.main()
