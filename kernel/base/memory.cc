@@ -18,6 +18,7 @@ constexpr std::size_t reserve_bytes = std::size_t{8} << 20, small_bytes_max = st
 
 std::atomic<bool (*)(std::size_t)> may_take_now{nullptr};
 std::atomic<std::size_t> taken_since_asked{0};
+std::atomic<bool> was_refused{false};
 std::atomic<void*> reserve{nullptr};
 std::atomic<std::size_t> failures{0};
 
@@ -30,7 +31,11 @@ bool use_reserve() {
 void ask_for(std::size_t bytes) {
   if (taken_since_asked.fetch_add(bytes, std::memory_order_relaxed) + bytes < asked_every_bytes) return;
   taken_since_asked.store(0, std::memory_order_relaxed);
-  if (bool (*may_take)(std::size_t) = may_take_now.load(std::memory_order_relaxed); may_take && !may_take(bytes)) fail_to_allocate();
+  bool (*const may_take)(std::size_t) = may_take_now.load(std::memory_order_relaxed);
+  const bool is_refused = may_take && !may_take(bytes);
+  // After one refusal there is room to collect. Not after each, or who tries again would get all that it wants.
+  if (was_refused.exchange(is_refused) && is_refused) taken_since_asked.store(asked_every_bytes, std::memory_order_relaxed);
+  if (is_refused) fail_to_allocate();
 }
 
 void* or_throw(void* memory) {
