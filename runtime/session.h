@@ -118,8 +118,8 @@ class Session {
   virtual assist::Suggestions complete(std::string_view text, std::uint32_t offset) = 0;
   virtual std::optional<std::string> inspect(std::string_view text, std::uint32_t offset, int detail_level) = 0;
   // The sandbox that the next cell runs in, as `:enter` named it, with those around it: "box", "box/inner"; empty: none.
-  // Before that, of a session at an agent: "big:work".
   virtual std::string place() const = 0;
+  virtual std::string location() const { return {}; }   // of a session at an agent: "big:work"
   // What shell.exit was given, once a cell has called it: the face ends with it.
   virtual std::optional<int> exit_status() const = 0;
 };

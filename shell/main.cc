@@ -94,6 +94,13 @@ std::unique_ptr<Session> open_session(const Options& options, const m31::runtime
   return reach_agents(*node, !options.connect.empty()) ? Session::make(node, session_options) : nullptr;
 }
 
+// Ctrl-\ leaves the cell of an attached session running.
+void on_quit(int) {
+  constexpr std::string_view note = "\r\x1b[K[detached: the session goes on]\n";
+  [[maybe_unused]] const ssize_t written = ::write(STDERR_FILENO, note.data(), note.size());
+  ::_exit(128 + SIGQUIT);
+}
+
 // The exit code, if the shell is to end.
 std::optional<int> catch_up(Session& session, const Options& options, bool at_prompt) {
   m31::shell::Face face(options, at_prompt);
@@ -150,6 +157,7 @@ int run(Options options) {
 
   running.store(session.get());
   install_signals();
+  if (options.attach && !options.attach->empty()) ::signal(SIGQUIT, on_quit);
   if (const auto status = options.attach ? catch_up(*session, options, !program) : std::nullopt) {
     running.store(nullptr);
     return *status;

@@ -14,8 +14,13 @@ namespace m31::shell {
 
 namespace {
 
-// It says which session at an agent, and which sandbox, the prompt is in.
-std::string prompt_text(const std::string& place) { return place.empty() ? "m31> " : "m31 " + place + "> "; }
+// It says which sandbox the prompt is in, and to a person also which session at an agent.
+std::string prompt_text(const runtime::Session& session) {
+  std::string text = "m31";
+  for (const std::string& part : {::isatty(0) == 1 ? session.location() : "", session.place()})
+    if (!part.empty()) text += " " + part;
+  return text + "> ";
+}
 constexpr const char* more_text = "...> ";
 
 std::unique_ptr<LineReader> make_reader(runtime::History& history, Aside aside) {
@@ -37,7 +42,7 @@ int run_prompt(runtime::Session& session, const Options& options, LateEvents& la
   std::string cell;
   for (unsigned number = 1;;) {
     std::string line;
-    const auto got = reader->read(cell.empty() ? prompt_text(session.place()) : more_text, line);
+    const auto got = reader->read(cell.empty() ? prompt_text(session) : more_text, line);
     if (got == LineReader::Got::cancelled) {
       cell.clear();
       continue;

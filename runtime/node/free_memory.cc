@@ -90,16 +90,22 @@ struct Groups {
   }
 };
 
+std::atomic<bool> limit_heeds_machine{false};
+
 }  // namespace
 
-void limit_memory(std::size_t bytes_max) { process_bytes_max.store(bytes_max); }
+void limit_memory(std::size_t bytes_max, bool heeds_machine) {
+  limit_heeds_machine.store(heeds_machine);
+  process_bytes_max.store(bytes_max);
+}
 
 bool has_free_memory(std::size_t bytes) {
   if (const std::size_t bytes_max = process_bytes_max.load()) {
     const SmallFile pages("/proc/self/statm");
     const std::uint64_t resident = pages.number(" ");  // the second
-    return resident == unknown ||
-           bytes <= minus(bytes_max, resident * static_cast<std::uint64_t>(::sysconf(_SC_PAGESIZE)));
+    const bool fits = resident == unknown ||
+                      bytes <= minus(bytes_max, resident * static_cast<std::uint64_t>(::sysconf(_SC_PAGESIZE)));
+    if (!fits || !limit_heeds_machine.load()) return fits;
   }
   static const Groups groups;
   const SmallFile machine("/proc/meminfo");

@@ -77,7 +77,7 @@ Node::Node(NodeOptions options)
       remote_calls_(constellation_ ? std::make_unique<RemoteCalls>(io_, *constellation_) : nullptr),
       scheduler_(scheduler_options(), slabs_) {
   keep_memory_reserve();
-  if (options_.memory_bytes_max > 0) limit_memory(options_.memory_bytes_max);
+  if (options_.memory_bytes_max > 0) limit_memory(options_.memory_bytes_max, !options_.name.empty());
   ask_before_memory(has_free_memory);
 }
 

@@ -4,6 +4,8 @@
 #include <sys/epoll.h>
 #include <sys/ioctl.h>
 
+#include <csignal>
+
 namespace m31::runtime {
 
 FaceTerminal::FaceTerminal(EventLoop& loop, std::function<void(attach::Keys)> send)
@@ -17,12 +19,18 @@ void FaceTerminal::show(const attach::TerminalOutput& output) {
 
 void FaceTerminal::lend(bool is_lent) {
   const int fd = terminal_.get();
-  if (is_lent == is_lent_ || (is_lent && (::tcgetpgrp(fd) != ::getpgrp() || ::tcgetattr(fd, &settings_) != 0))) return;
+  if (is_lent && is_lent_) return;
+  loop_.cancel_timer(timer_);
+  if (is_lent == is_lent_ || (is_lent && ::tcgetattr(fd, &settings_) != 0)) return;
+  if (is_lent && ::tcgetpgrp(fd) != ::getpgrp()) {  // stopped as any job in the background, until `fg`
+    ::kill(0, SIGTTIN);
+    timer_ = loop_.add_timer(deadline_after(std::chrono::milliseconds(50)), [this] { lend(true); });
+    return;
+  }
   is_lent_ = is_lent;
   termios settings = settings_;
   if (is_lent) ::cfmakeraw(&settings);
   ::tcsetattr(fd, TCSADRAIN, &settings);
-  loop_.cancel_timer(size_timer_);
   if (!is_lent) return loop_.unwatch(fd);
   follow_size();
   loop_.watch(fd, EPOLLIN, [this, fd](std::uint32_t) {
@@ -34,7 +42,7 @@ void FaceTerminal::lend(bool is_lent) {
 
 void FaceTerminal::follow_size() {
   send_size();
-  size_timer_ = loop_.add_timer(deadline_after(std::chrono::milliseconds(250)), [this] { follow_size(); });
+  timer_ = loop_.add_timer(deadline_after(std::chrono::milliseconds(250)), [this] { follow_size(); });
 }
 
 void FaceTerminal::send_keys(std::string bytes) {

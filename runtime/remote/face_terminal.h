@@ -30,7 +30,7 @@ class FaceTerminal {
   const Fd terminal_;
   bool is_lent_ = false;
   termios settings_{};
-  EventLoop::TimerId size_timer_;
+  EventLoop::TimerId timer_;
 };
 
 }  // namespace m31::runtime

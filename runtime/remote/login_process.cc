@@ -100,7 +100,7 @@ void login_process_main() {
   std::signal(SIGPIPE, SIG_IGN);
   FrameReader reader(login_start_bytes_max);
   const auto start = codec::decode<LoginStart>(await_frame(STDIN_FILENO, reader).value_or(""));
-  if (!start || !std::freopen("/dev/null", "r", stdin)) ::_exit(2);
+  if (!start) ::_exit(2);  // the socket stays, so that /dev/stdin cannot be opened, and does not seem empty
   ::prctl(PR_SET_NAME, start->is_session ? "m31d-session" : "m31d-call");
   std::ofstream("/proc/self/oom_score_adj") << 200;  // before the agent, after its turns
   if (start->is_session)

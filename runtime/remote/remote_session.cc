@@ -129,7 +129,8 @@ class RemoteSession final : public Session, private Canceller {
     return texts.empty() ? std::nullopt : std::optional(texts[0]);
   }
 
-  std::string place() const override { return title_ + (ended_.place.empty() ? "" : " ") + ended_.place; }
+  std::string place() const override { return ended_.place; }
+  std::string location() const override { return title_; }
   std::optional<int> exit_status() const override {
     return ended_.exits ? std::optional<int>(ended_.exit_status) : std::nullopt;
   }
@@ -247,7 +248,10 @@ class RemoteSession final : public Session, private Canceller {
     if (const auto* output = std::get_if<attach::TerminalOutput>(&entry); output && !io_.is_current()) {
       sink({.kind = Event::Kind::pause});
       is_terminal_lent_ = output->is_lent;
-      on_loop([&] { terminal_->show(*output); });
+      on_loop([&] {
+        client_.set_terminal_lent(output->is_lent);
+        terminal_->show(*output);
+      });
     }
   }
 

@@ -140,9 +140,14 @@ void SessionClient::set_in_cell(bool is_in_cell) {
   watch_input();
 }
 
+void SessionClient::set_terminal_lent(bool is_lent) {
+  is_terminal_lent_ = is_lent;
+  watch_input();
+}
+
 void SessionClient::watch_input() {
   reads_terminal_ = wants_input_ && ::isatty(input_fd_) == 1;
-  if (!wants_input_ || !is_in_cell_) return io_.loop().unwatch(input_fd_);
+  if (!wants_input_ || !is_in_cell_ || (reads_terminal_ && is_terminal_lent_)) return io_.loop().unwatch(input_fd_);
   ::fcntl(input_fd_, F_SETPIPE_SZ, input_chunk_bytes);  // each chunk costs a round trip
   if (io_.loop().watch(input_fd_, EPOLLIN, [this](std::uint32_t) { read_input(); }) != 0) read_input();  // a file
 }

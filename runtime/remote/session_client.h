@@ -26,7 +26,8 @@ class SessionClient {
   void connect();
   void send(const attach::ToSession& message);  // lost while the link is broken
   void eval(attach::Eval cell);
-  void set_in_cell(bool is_in_cell);  // only then is standard input read
+  void set_in_cell(bool is_in_cell);     // only then is standard input read
+  void set_terminal_lent(bool is_lent);  // then what is typed is not for `stdin`
   void interrupt();
   void heard(std::uint64_t next);
   void serve(const attach::DriverCall& call);
@@ -53,6 +54,7 @@ class SessionClient {
   const Handlers handlers_;
   std::unique_ptr<FrameStream> stream_;
   bool is_attached_ = false, is_leaving_ = false, has_ended_ = false, is_in_cell_ = false, wants_input_ = false;
+  bool is_terminal_lent_ = false;
   std::uint64_t heard_ = 0;
   attach::Eval cell_;
   struct ServedCall {

@@ -18,6 +18,9 @@ class SessionConsole {
   ~SessionConsole();
 
   void drain();  // says all that was written so far
+  void drain_if_lent() {
+    if (is_lent_) drain();
+  }
   void type(const attach::Keys& keys) const;
   void tell_loan_again() { is_lent_ = false; }  // to a new face
 

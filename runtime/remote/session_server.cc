@@ -107,6 +107,7 @@ void SessionServer::run_cells(LocalSession& session) {
 
 void SessionServer::say(const Event& event) {
   if ((event.kind == Event::Kind::progress || event.kind == Event::Kind::pause) && !log_.is_attached()) return;
+  console_.drain_if_lent();
   std::string bytes = attach::encode_event(event);
   if (bytes.size() > session_message_bytes_max / 2) throw std::bad_alloc();
   append(attach::Said{std::move(bytes)});

@@ -105,6 +105,7 @@ class Writes(shell.ShellTest):
 
     @unittest.skipIf(shell.SANITIZED, "sanitizers read /proc")
     @unittest.skipUnless(shutil.which("unshare"), "wants unshare")
+    @unittest.skipIf(shell.ATTACHED, "an agent needs /proc")
     def test_where_every_file_has_a_name(self):
         """Without /proc a file without a name cannot get one."""
         hidden = ["unshare", "-m"] + ([] if os.geteuid() == 0 else ["-Ur"]) + ["sh", "-c", 'mount -t tmpfs none /proc && exec "$0" "$@"']

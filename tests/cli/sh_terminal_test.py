@@ -50,6 +50,8 @@ class Terminal:
 
     def is_asked(self):
         """Whether the program that asks is in the foreground."""
+        if shell.ATTACHED:  # there; here the terminal is raw meanwhile
+            return not termios.tcgetattr(self.fd)[3] & termios.ISIG
         try:
             with open(f"/proc/{os.tcgetpgrp(self.fd)}/cmdline", "rb") as file:
                 return file.read().startswith(b"sh\0-c\0")
@@ -163,6 +165,7 @@ for line in stdin:
         terminal.wait_for(b"caught on")
         self.assertEqual(terminal.status(), 0)
 
+    @unittest.skipIf(shell.ATTACHED, "the program is no job of this bash")
     def test_control_z_stops_both_and_fg_lets_them_go_on(self):
         terminal = Terminal(self, "/bin/bash", "--norc", "-i")
         terminal.wait_for(b"$ ")
@@ -213,6 +216,11 @@ class WithoutATerminal(shell.ShellTest):
         terminal.wait_for(b"$ ")
         code = f'sh("{ASKS}", jail: False)'
         terminal.type(f"{shell.SHELL} -c '{code}' &\r".encode())
+        if shell.ATTACHED:
+            terminal.type(b"wait; fg\r")
+            terminal.wait_for_question()
+            terminal.type(b"it\r")
+            return terminal.wait_for(b"got it")
         terminal.wait_for(b"wants the terminal, and this process runs in the "
                           b"background of it")
 

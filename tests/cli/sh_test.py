@@ -196,6 +196,7 @@ print(open(os.environ["TMPDIR"] + "/fine").read(), open(here + "/a.txt").read())
         self.assertEqual(done.returncode, 0, done.stderr.decode())
         self.assertLess(int(done.stdout), 600)
 
+    @unittest.skipIf(shell.ATTACHED, "it moves the shell, not the agent")
     def test_where_there_is_no_jail(self):
         lone = os.path.join(self.folder, "lone")
         os.mkdir(lone)

@@ -31,6 +31,7 @@ def cached(name):
 TORMENT = cached("TORMENT") == "ON"
 SANITIZED = cached("SANITIZE") != ""
 RELEASE = cached("CMAKE_BUILD_TYPE") == "Release" and not SANITIZED and not TORMENT
+ATTACHED = "M31_TEST_ATTACHED" in os.environ      # by tests/constellation/attached_test.py
 SLOW = 20 if TORMENT else 5 if SANITIZED or not RELEASE else 1
 
 

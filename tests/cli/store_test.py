@@ -264,6 +264,7 @@ print(fs.get({word: "w1"})?.freq)""")
 
 
 class SystemCalls(shell.ShellTest):
+    @unittest.skipIf(shell.ATTACHED, "it would count those of the link")
     def test_a_million_local_messages_make_few(self):
         rounds = 1_000_000 if shell.RELEASE else 2_000
         code = ("fn feed(s: Sender[Int], n: Int):\n  for i in 0..n: s.send(i)\n  s.close()\n"

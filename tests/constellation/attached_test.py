@@ -35,6 +35,7 @@ def main():
     names = sys.argv[1:] or (["cli/*", "lang/*"] if shell.RELEASE
                              else ["cli/ask", "cli/sh_terminal"])
     with tempfile.TemporaryDirectory(os.path.basename(shell.BUILD_DIR)) as to:
+        os.chmod(to, 0o755)
         for each in pathlib.Path(shell.BUILD_DIR).iterdir():
             if each.name != "m31sh":
                 pathlib.Path(to, each.name).symlink_to(each)

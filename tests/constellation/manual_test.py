@@ -1,5 +1,5 @@
 #!/usr/bin/python3
-"""The transcripts of docs/constellation.md, typed on three machines.
+"""The transcripts of the manual, typed on three machines.
 
 In what a command prints, `...` is any text, and a NAME_LIKE_THIS is a word
 that later commands use. After a command with `&`, its first line is awaited.
@@ -13,29 +13,35 @@ import agents
 import machines
 import shell
 
-PAGE = pathlib.Path(shell.SOURCE_DIR, "docs/constellation.md").read_text()
 NAME = r"\b[A-Z]+_[A-Z]+\b"
 
 
-def commands():
+def commands(page):
     """(machine, command, output)"""
-    for block in re.findall(r"^```console\n(.*?)^```", PAGE, re.M | re.S):
+    for block in re.findall(r"^```console\n(.*?)^```", page, re.M | re.S):
         parts = re.split(r"^(\w+)\$ (.*)\n", block, flags=re.M)
         yield from zip(parts[1::3], parts[2::3], parts[3::3])
 
 
 @unittest.skipUnless(shell.RELEASE, "its programs compute for too long")
 class Manual(agents.AgentTest):
-    def test_transcripts(self):
+    def test_constellation(self):
+        self.type_page("constellation.md")
+
+    def test_members(self):
+        self.type_page("members.md")
+
+    def type_page(self, file):
+        page = pathlib.Path(shell.SOURCE_DIR, "docs", file).read_text()
         hosts = {name: machines.Machine(self, name)
                  for name in ("laptop", "big", "old")}
         for name in ("big", "old"):
             hosts[name].serve_ssh(hosts["laptop"])
-        for name, text in re.findall(r"^```text (\S+)\n(.*?)^```", PAGE,
+        for name, text in re.findall(r"^```text (\S+)\n(.*?)^```", page,
                                      re.M | re.S):
             (hosts["laptop"].home / name).write_text(text)
         words = {}
-        for host, command, expected in commands():
+        for host, command, expected in commands(page):
             command = re.sub(NAME, lambda name: words[name[0]], command)
             stays = command.endswith("&")
             process = hosts[host].start(
@@ -43,7 +49,8 @@ class Manual(agents.AgentTest):
             output = process.stdout.readline() if stays else \
                 process.communicate(timeout=120)[0]
             pattern = re.sub(NAME, r"(?P<\g<0>>\\S+)", re.escape(expected))
-            found = re.fullmatch(pattern.replace(r"\.\.\.", ".*"), output)
+            found = re.fullmatch(re.sub(r"(\\\.){3}(\\ )*", ".*", pattern),
+                                 output)
             self.assertTrue(found, f"{host}$ {command}\n{output}")
             words.update(found.groupdict())
         self.assertTrue(words)

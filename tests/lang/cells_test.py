@@ -79,6 +79,8 @@ class Cells(unittest.TestCase):
             for program in ("stdin | csv", "stdin | csv | list",
                             "csv(host.read(\"/dev/stdin\"))",
                             "stdin | csv | sortBy(.x) | sortBy(.i)"):
+                if "/dev/" in program and "M31_TEST_ATTACHED" in os.environ:
+                    continue  # a file of the agent's machine
                 self.assertEqual(run(["--csv", "-c", program], text),
                                  (0, text, ""), program)
 

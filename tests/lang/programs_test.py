@@ -48,7 +48,7 @@ def home_in(home):
 
 # What the checker says before a cell runs is on standard error, which a terminal shows too.
 WARNINGS = re.compile(r'\A(?:\[1\]:\d+:\d+: (?:warning|note): .*\n(?: +\d* \| .*\n|  try: .*\n)*)+')
-PROMPT = b'\x1b[?2004h\rm31> '                                 # reading keys begins, and ends by 2004l
+PROMPT = b'\x1b[?2004h\r' + (b'm31 far> ' if 'M31_TEST_ATTACHED' in os.environ else b'm31> ')   # reading keys begins, and ends by 2004l
 
 
 def at_prompt(m31sh, text):
