@@ -8,6 +8,7 @@ import struct
 HELLO, BYE, DATA, SEEN = range(4)
 ADD_CELL, FORGET, ORDER, RECALL, WITHDRAW = range(5)
 SLOTS, RESULT = range(2)
+TUNNELS = 0x7f
 ENDS = ["ran", "holds a stream", "too large", "out of time", "unreadable",
         "crashed", "lost"]
 
@@ -87,5 +88,6 @@ class Link:
             self.partial += frame.text()
             if is_last:
                 message, self.partial = self.partial, b""
-                return message
+                if message[0] != TUNNELS:
+                    return message
             self.socket.sendall(framed(encode(SEEN, self.seen)))
