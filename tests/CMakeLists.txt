@@ -86,8 +86,10 @@ foreach(area architecture cli constellation demo fuzz jupyter lang docs sim stor
     m31_test_settings(${test_name} ${area} 600)
   endforeach()
 endforeach()
-set_property(TEST constellation/turns_test APPEND PROPERTY LABELS runtime) # under tsan, too
-set_tests_properties(constellation/network_test PROPERTIES PROCESSORS 1) # it mostly waits
+set_property(TEST constellation/turns_test constellation/remote_calls_test constellation/attached_test
+             APPEND PROPERTY LABELS runtime) # under tsan, too
+set_tests_properties(constellation/network_test constellation/sessions_test PROPERTIES PROCESSORS 1) # they mostly wait
+set_tests_properties(constellation/attached_test PROPERTIES TIMEOUT 1800) # two whole suites
 if(TEST architecture/lint_test) # grows with every file that is added
   set_tests_properties(architecture/lint_test PROPERTIES TIMEOUT 1800)
 endif()

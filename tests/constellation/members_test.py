@@ -101,7 +101,8 @@ sh("touch began; sleep 600", jail: False, on: "{each.name}")'''))
     def test_a_login_has_to_be_asked_for_and_allowed(self):
         old = self.machine("old").join(self.big)
         self.assertIn("Denied: on old: it allows no logins: run there  m31d "
-                      "--allow-login", self.laptop.complaint(*on("big", NAMES)))
+                      "--allow-login",
+                      self.laptop.complaint(*on("big", NAMES)))
         old.output("m31d", "--allow-login")
         self.laptop.output(*on("big", NAMES))
         self.assertIn("cannot hand on more",

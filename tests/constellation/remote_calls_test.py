@@ -35,7 +35,8 @@ host.append("d/f", "!", on: "gpu")
 print(host.list("d/*", on: "b"), host.size("d/f", on: "b"), host.exists("d"))
 print(host.env("WHO", on: "b"), host.env("WHO", "me", on: "here"))
 print(sh("cat d/f", on: "b"), ["y", "x"] | sh("sort", on: "b") | lines)
-sh.run("touch x", on: "b").status''', '["d/f"] 5 False\nb me\ntext! ["x", "y"]\n1')
+sh.run("touch x", on: "b").status''',
+                           '["d/f"] 5 False\nb me\ntext! ["x", "y"]\n1')
 
     def test_errors(self):
         self.assert_fails(self.code('host.read("no", on: "b")'),
@@ -63,7 +64,8 @@ catch (e: Mine): print(e)''', '3\none two\nMine(line: "")')
                 'files("t"@) | map(l => (print(l); len(l))) | sum',
                 'files("t"@) | filter(l => host.exists("b")) | count',
                 'n = 2; files("t"@) | words | take(n) | enumerate',
-                'fn f(n): files("t"@) | map(l => (l, n)) | list\n(f(1), f(""))',
+                'fn f(n): files("t"@) | map(l => (l, n)) | list\n'
+                '(f(1), f(""))',
                 'files("t"@) | zip(files("t"@) | words)',
                 'fn f(s): files("t"@) | zip(s) | count\nf(files("t"@))',
                 's, r = chan(Int); files("t"@) | map(_ => s) | count',

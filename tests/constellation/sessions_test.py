@@ -57,7 +57,8 @@ c = sys.spawn(() => PARENT.recv() + 1, [])
 fs.write("/a", sh("hostname"))'''))
         self.assertEqual(self.big.output(*self.cell(
             "c[0].send(1); print(c[1].recv(), sys.args())"), "x"), '2 ["x"]')
-        self.assertEqual(self.big.output("m31sh", "-c", 'fs.read("/a")'), "big")
+        self.assertEqual(self.big.output("m31sh", "-c", 'fs.read("/a")'),
+                         "big")
         self.assertRegex(self.laptop.output("m31sh", "sessions"),
                          r"big:work +idle .* c\[0\]")
         self.assertEqual(self.laptop.run(*self.cell("shell.exit(3)"))[0], 3)
@@ -87,7 +88,8 @@ fs.write("/a", sh("hostname"))'''))
 
     def test_output_without_a_shell_is_kept(self):
         process = self.laptop.start(*self.cell(
-            'print("on")\nwhile not host.exists("go"): sys.sleep(5ms)\n' + TALK))
+            'print("on")\nwhile not host.exists("go"): sys.sleep(5ms)\n'
+            + TALK))
         process.stdout.readline()
         process.kill()
         self.big.agent.kill()
