@@ -95,6 +95,7 @@ find_library(ZLIB_ARCHIVE libz.a REQUIRED)
 find_library(XXHASH_ARCHIVE libxxhash.a REQUIRED)
 find_library(SODIUM_ARCHIVE libsodium.a REQUIRED)
 find_library(RE2_ARCHIVE libre2.a REQUIRED)
+find_library(ASMJIT_ARCHIVE libasmjit.a REQUIRED)
 find_package(xeus 2.4 REQUIRED)
 
 # m31_sources(VAR PATTERN... EXCLUDE REGEX...): the .cc files of some folders, sorted.
@@ -123,7 +124,7 @@ function(m31_fixed_address target)
 endfunction()
 
 # Float arithmetic is the same on every machine: a product that is added to is rounded first.
-set_source_files_properties(kernel/vm/interpreter.cc PROPERTIES COMPILE_OPTIONS -ffp-contract=off)
+set_source_files_properties(kernel/vm/interpreter.cc kernel/vm/step.cc PROPERTIES COMPILE_OPTIONS -ffp-contract=off)
 
 # m31_library(NAME SOURCES... LINK...): a static library, or nothing but its links while it has no sources.
 function(m31_library name)
@@ -194,12 +195,15 @@ execute_process(COMMAND /usr/bin/python3 ${CMAKE_SOURCE_DIR}/kernel/calendar/pac
                 COMMAND_ERROR_IS_FATAL ANY)
 set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS ${CMAKE_SOURCE_DIR}/kernel/calendar/pack_zones.py)
 
-m31_sources(kernel_sources RECURSE IN kernel)
+m31_sources(kernel_sources RECURSE IN kernel EXCLUDE "/kernel/jit/")
+m31_sources(jit_sources IN kernel/jit)
+m31_batches(jit_sources jit)
 # In kernel/code two vocabularies of operations meet; three words name the parts of their states alike.
 file(GLOB apart RELATIVE ${CMAKE_SOURCE_DIR} kernel/code/*.cc)
-m31_batches(kernel_sources kernel ${apart} kernel/vm/interpreter.cc
+m31_batches(kernel_sources kernel ${apart} kernel/vm/interpreter.cc kernel/vm/step.cc
             kernel/words/natives_freq.cc kernel/words/natives_order.cc kernel/words/natives_tokens.cc)
-m31_library(m31_kernel SOURCES ${kernel_sources} ${library_cc} ${zones_cc} LINK ${UTF8PROC_ARCHIVE} ${XXHASH_ARCHIVE} ${RE2_ARCHIVE} ${SODIUM_ARCHIVE} ${ZLIB_ARCHIVE} Threads::Threads)
+m31_library(m31_kernel SOURCES ${kernel_sources} ${jit_sources} ${library_cc} ${zones_cc}
+            LINK ${ASMJIT_ARCHIVE} ${UTF8PROC_ARCHIVE} ${XXHASH_ARCHIVE} ${RE2_ARCHIVE} ${SODIUM_ARCHIVE} ${ZLIB_ARCHIVE} Threads::Threads)
 target_compile_definitions(m31_kernel PUBLIC UTF8PROC_STATIC)
 
 # LMDB's locks are taken through store/lmdb.cc, which makes them last as long as LMDB keeps the file open. As they come, a process

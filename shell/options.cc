@@ -63,9 +63,9 @@ std::expected<Options, Usage> parse_options(int argc, const char* const* argv) {
   app.add_flag("--csv", csv, "print the value as CSV, the names of its columns first");
   app.add_flag("--json", json, "print the value as JSON");
   app.add_flag("--m31", m31, "print the value as the expression that makes it");
-  app.add_option("--dump", options.dump, "print a stage instead of running: tokens ast types bytecode")
+  app.add_option("--dump", options.dump, "print a stage instead of running: tokens ast types bytecode asm")
       ->type_name("STAGE")
-      ->check(CLI::IsMember({"tokens", "ast", "types", "bytecode"}));
+      ->check(CLI::IsMember({"tokens", "ast", "types", "bytecode", "asm"}));
   app.add_option("--trace", trace, "trace to standard error: store,fibril,turns,nodes")->type_name("LIST");
   app.add_option("--processors", options.processors, "worker threads (default: one per core)")
       ->type_name("N")->check(CLI::Range(1U, 256U));

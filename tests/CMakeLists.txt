@@ -40,6 +40,11 @@ foreach(area kernel store runtime shell jupyter)
       add_test(NAME ${test_name} COMMAND ${target} -\# "[\#${tag}]~[.]" --warn NoTests
                WORKING_DIRECTORY ${CMAKE_SOURCE_DIR})
       m31_test_settings(${test_name} ${area} 300)
+      if(test_name MATCHES "^(kernel/vm/(programs|serialise|value_semantics|run_core)|runtime/(scheduler|channels))")
+        add_test(NAME ${test_name}_compiled COMMAND env M31_JIT=now $<TARGET_FILE:${target}> -\# "[\#${tag}]~[.]"
+                 WORKING_DIRECTORY ${CMAKE_SOURCE_DIR})
+        m31_test_settings(${test_name}_compiled ${area} 300)
+      endif()
     endif()
   endforeach()
 endforeach()
@@ -59,21 +64,26 @@ endif()
 
 m31_executable(m31_session_face SOURCES ${CMAKE_CURRENT_SOURCE_DIR}/lang/session_face.cc LINK m31_runtime)
 
-# The simulator, and one whose protocol has bugs to be found.
-m31_sources(sim_sources IN tests/sim)
-m31_batches(sim_sources sim)
-add_library(m31_sim_objects OBJECT ${sim_sources})
-m31_fixed_address(m31_sim_objects)
-m31_executable(m31_sim SOURCES $<TARGET_OBJECTS:m31_sim_objects> LINK m31_runtime)
-set(planted_in ${CMAKE_SOURCE_DIR}/runtime/wire/link.cc ${CMAKE_SOURCE_DIR}/runtime/offload/dispatcher.cc)
-set(planted_cc ${CMAKE_BINARY_DIR}/generated/planted_protocol.cc)
-add_custom_command(OUTPUT ${planted_cc} DEPENDS sim/plant.py ${planted_in}
-                   COMMAND ${python} ${CMAKE_CURRENT_SOURCE_DIR}/sim/plant.py ${planted_cc} ${planted_in})
-set_source_files_properties(${planted_cc} PROPERTIES COMPILE_OPTIONS -w)
-m31_executable(m31_sim_planted SOURCES $<TARGET_OBJECTS:m31_sim_objects> ${planted_cc} LINK m31_runtime)
-target_link_options(m31_sim_planted PRIVATE LINKER:--allow-multiple-definition) # the first counts
+# m31_with_planted(NAME FOLDER SCRIPT SOURCE..): the program of a folder, and NAME_planted, with the bugs that SCRIPT puts into the sources.
+function(m31_with_planted name folder script)
+  m31_sources(sources IN tests/${folder})
+  m31_batches(sources ${name})
+  add_library(${name}_objects OBJECT ${sources})
+  m31_fixed_address(${name}_objects)
+  m31_executable(${name} SOURCES $<TARGET_OBJECTS:${name}_objects> LINK m31_runtime)
+  list(TRANSFORM ARGN PREPEND ${CMAKE_SOURCE_DIR}/ OUTPUT_VARIABLE planted_in)
+  set(planted_cc ${CMAKE_BINARY_DIR}/generated/${name}_planted.cc)
+  add_custom_command(OUTPUT ${planted_cc} DEPENDS ${folder}/${script} ${planted_in}
+                     COMMAND ${python} -B ${CMAKE_CURRENT_SOURCE_DIR}/${folder}/${script} ${planted_cc} ${planted_in})
+  set_source_files_properties(${planted_cc} PROPERTIES COMPILE_OPTIONS -w)
+  m31_executable(${name}_planted SOURCES $<TARGET_OBJECTS:${name}_objects> ${planted_cc} LINK m31_runtime)
+  target_link_options(${name}_planted PRIVATE LINKER:--allow-multiple-definition) # the first counts
+endfunction()
+m31_with_planted(m31_sim sim plant.py runtime/wire/link.cc runtime/offload/dispatcher.cc)
+file(GLOB compiler_sources RELATIVE ${CMAKE_SOURCE_DIR} ${CMAKE_SOURCE_DIR}/kernel/jit/*.cc)
+m31_with_planted(m31_fuzz_jit jit bugs.py ${compiler_sources})
 
-foreach(area architecture cli constellation demo fuzz jupyter lang docs sim store tty)
+foreach(area architecture cli constellation demo fuzz jit jupyter lang docs sim store tty)
   file(GLOB scripts CONFIGURE_DEPENDS ${CMAKE_CURRENT_SOURCE_DIR}/${area}/*_test.py)
   list(SORT scripts)
   if(SANITIZE) # what it reads is the same in every build
@@ -93,6 +103,11 @@ set_tests_properties(constellation/attached_test PROPERTIES TIMEOUT 1800) # two 
 if(TEST architecture/lint_test) # grows with every file that is added
   set_tests_properties(architecture/lint_test PROPERTIES TIMEOUT 1800)
 endif()
+
+# With every function compiled from its first instruction on.
+add_test(NAME lang/programs_test_compiled COMMAND ${python} ${CMAKE_CURRENT_SOURCE_DIR}/lang/programs_test.py WORKING_DIRECTORY ${CMAKE_SOURCE_DIR})
+m31_test_settings(lang/programs_test_compiled lang 600)
+set_property(TEST lang/programs_test_compiled APPEND PROPERTY ENVIRONMENT M31_JIT=now)
 
 # Torment: the same programs with every slice of every fibril in another process, and with fibrils that are killed at random
 # suspensions and restarted while the answers of drivers come late and in another order. Counts stay exact.
@@ -159,5 +174,5 @@ foreach(source ${bench_sources})
   add_dependencies(m31_bench ${bench_name})
 endforeach()
 if(TARGET m31sh)
-  add_dependencies(m31_bench m31sh m31_sim)
+  add_dependencies(m31_bench m31sh m31_sim m31_fuzz_jit)
 endif()

@@ -307,6 +307,7 @@ void assemble(Drafts& d, FnCode& code) {
   }
 
   code.register_count = d.register_count;
+  code.var_parameters = d.var_parameters;
   Bitmaps bitmaps{code, words, {}};
   if (points.empty() || layout.at[points[0].draft] != 0) {   // a new fibril stands at 0
     Bits references(words), scalars(words);

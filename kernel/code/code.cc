@@ -87,6 +87,7 @@ void* static_string(std::string_view constant) {
 
 FnCode::FnCode() = default;
 FnCode::~FnCode() {
+  delete compiled.load();
   for (void* string : string_objects) std::free(string);
 }
 

@@ -3,6 +3,7 @@
 // Instructions are 8 bytes: op 16, a 16, b 16, c 16 (or a 16, imm 32). opcodes.def lists them.
 #pragma once
 
+#include <atomic>
 #include <cstdint>
 #include <memory>
 #include <span>
@@ -40,12 +41,19 @@ struct TextSwitch {              // kernel/code/text_switch.h
   std::size_t bytes_max = 0;                    // of the longest case
 };
 
+struct Compiled {                // kernel/jit
+  virtual ~Compiled() = default;
+};
+
 struct FnCode {
   const core::FnInstance* instance = nullptr;
   std::string identity;
   std::uint64_t hash = 0;                       // of everything below, names of code by identity
   std::uint32_t parameter_count = 0, capture_count = 0, register_count = 0;
+  mutable std::atomic<const void*> entry{nullptr};   // of its machine code; this and the next are set once, and are not hashed
+  mutable std::atomic<Compiled*> compiled{nullptr};  // owned
   std::vector<Instruction> instructions;
+  std::vector<std::uint16_t> var_parameters;
   std::vector<Safepoint> safepoints;            // sorted by pc
   std::vector<std::uint64_t> bitmaps;
   std::vector<HandlerRange> handlers;           // innermost first

@@ -37,4 +37,23 @@ bool grow_for_frame(Fibril& f, const code::FnCode* callee, const code::Instructi
   return true;
 }
 
+// Goes on in the caller; false when there is none, and the fibril is done.
+[[gnu::always_inline]] inline bool leave_frame(Fibril& f, Slot value, const code::Instruction*& ip, const code::FnCode*& code, Slot*& r) {
+  const auto* caller = reinterpret_cast<const code::FnCode*>(r[-2]);
+  if (!caller) [[unlikely]] {
+    f.completion = value;
+    f.completion_is_ref = f.result_type->is_ref;
+    f.code = nullptr;
+    f.state = State::done;
+    return false;
+  }
+  ip = reinterpret_cast<const code::Instruction*>(r[-1]);
+  code::Instruction call = ip[-1];
+  r -= call.a;
+  f.base = r;
+  code = f.code = caller;
+  r[call.c] = value;
+  return true;
+}
+
 }  // namespace m31::vm

@@ -28,24 +28,10 @@ do_tail_call: {
   ip = callee->instructions.data();
   DISPATCH();
 }
-do_ret: {
-  Slot value = r[ins.a];
-  const auto* caller = reinterpret_cast<const FnCode*>(r[-2]);
-  if (!caller) [[unlikely]] {
-    f.completion = value;
-    f.completion_is_ref = f.result_type->is_ref;
-    f.code = nullptr;
-    f.state = State::done;
+do_ret:
+  if (!leave_frame(f, r[ins.a], ip, code, r)) [[unlikely]]
     return RunStatus::done;
-  }
-  ip = reinterpret_cast<const Instruction*>(r[-1]);
-  Instruction call = ip[-1];
-  r -= call.a;
-  f.base = r;
-  code = f.code = caller;
-  r[call.c] = value;
   DISPATCH();
-}
 
 do_native: {
   const FnCode::CallSite& site = code->call_sites[ins.b];

@@ -13,10 +13,6 @@ namespace m31::vm {
 namespace {
 
 
-std::uint64_t header_of(ObjectKind kind, std::uint64_t flags, std::uint64_t count = 0, std::uint64_t high = 0) {
-  return static_cast<std::uint64_t>(kind) | flags | count << 16 | high << 32;
-}
-
 bool all_ascii(std::string_view text) {
   const char* at = text.data();
   std::size_t left = text.size();

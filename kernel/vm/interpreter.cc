@@ -7,55 +7,14 @@
 // interrupt flag is looked at now and then without being read at every call.
 #include <fmt/format.h>
 
-#include <algorithm>
-#include <cmath>
 #include <new>
 
-#include "kernel/base/cancel.h"
-#include "kernel/code/symbols.h"
-#include "kernel/code/text_switch.h"
-#include "kernel/vm/frames.h"
-#include "kernel/vm/host_calls.h"
-#include "kernel/vm/lazy_stream.h"
-#include "kernel/vm/map_ops.h"
-#include "kernel/vm/ops.h"
-#include "kernel/vm/raise.h"
-#include "kernel/vm/unwind.h"
-#include "kernel/vm/value_ops.h"
-#include "kernel/vm/work.h"
+#include "kernel/jit/driver.h"
+#include "kernel/jit/jit.h"
+#include "kernel/vm/handlers.h"
 
 namespace m31::vm {
 namespace {
-
-constexpr std::int64_t host_fuel = 32;
-// So that children begin while what they are made of is still in the cache.
-constexpr std::int64_t spawn_fuel = 500;
-
-using code::FnCode;
-using code::Instruction;
-using code::Op;
-
-#ifdef M31_TORMENT
-constexpr std::int64_t fuel_slice = 1, native_fuel_min = 64;
-#else
-constexpr std::int64_t fuel_slice = 4096, native_fuel_min = 1;
-#endif
-
-inline std::int64_t wide(Instruction ins) {
-  return static_cast<std::int32_t>(std::uint32_t{ins.b} | std::uint32_t{ins.c} << 16);
-}
-inline std::int64_t s(Slot slot) { return static_cast<std::int64_t>(slot); }
-inline double d(Slot slot) { return float_of(slot); }
-inline std::int64_t imm(std::uint16_t field) { return static_cast<std::int16_t>(field); }
-
-// Division of small numbers is several times as quick.
-inline std::int64_t mod_positive(std::int64_t a, std::int64_t by) {
-  if ((a >> 32) == 0) return static_cast<std::uint32_t>(a) % static_cast<std::uint32_t>(by);
-  std::int64_t rest = a % by;
-  return rest < 0 ? rest + by : rest;
-}
-
-inline bool holds(Slot boxed, const types::Type* type) { return boxed && as<Box>(boxed)->type_id == type->id; }
 
 // Of the steps of one slice. Calls of the host are not cancelled: the processor is in the middle of something then.
 class StepCanceller final : public Canceller {
@@ -103,6 +62,7 @@ RunStatus interpret(Fibril& f, Host& host, std::int64_t total) {
   ENSURE(f.state == State::runnable || f.state == State::blocked, static_cast<std::uint64_t>(f.state));
   if (f.killed) return end_killed(f, f.rare->kill_kind, f.rare->kill_message);
   f.collected_bytes = 0;
+  const bool has_waited = f.state == State::blocked;   // and may again at once: not worth the way into machine code
   if (f.state == State::blocked) {
     ENSURE(f.completed != Completion::none);
     f.state = State::runnable;
@@ -121,7 +81,8 @@ RunStatus interpret(Fibril& f, Host& host, std::int64_t total) {
   const Instruction* ip = f.pc;
   const FnCode* code = f.code;
   Slot* r = f.base;
-  std::int64_t slice = std::min(fuel_slice, total), fuel = slice;
+  std::int64_t fuel = std::min(fuel_slice, total);
+  Fuel budget{total, fuel, fuel};
   Instruction ins = *ip;
 
 #define DISPATCH()        \
@@ -129,40 +90,8 @@ RunStatus interpret(Fibril& f, Host& host, std::int64_t total) {
     ins = *ip;            \
     goto* table[ins.op];  \
   } while (0)
-#define NEXT()  \
-  do {          \
-    ++ip;       \
-    DISPATCH(); \
-  } while (0)
-#define GO(distance)  \
-  do {                \
-    ip += (distance); \
-    DISPATCH();       \
-  } while (0)
-#define RELOAD() \
-  do {           \
-    ip = f.pc;   \
-    code = f.code; \
-    r = f.base;  \
-  } while (0)
-#define RAISE(call) \
-  do {              \
-    f.pc = ip;      \
-    call;           \
-    goto raised;    \
-  } while (0)
-// Takes fuel for what an operation on large operands has done.
-#define PAY() fuel -= take_noted_work()
-#define OWN(reg)                               \
-  do {                                         \
-    if (object(r[reg])->shared()) [[unlikely]] { \
-      f.pc = ip;                               \
-      r[reg] = own(f.heap, r[reg]);            \
-      PAY();                                   \
-    }                                          \
-  } while (0)
-#define EXTRA() static_cast<std::uint32_t>(wide(ip[1]))
 
+  if (jit::mode == jit::Mode::now || (!has_waited && code->entry.load(std::memory_order_relaxed))) goto hot;
   DISPATCH();
 #include "kernel/vm/handlers_number.inc"
 #include "kernel/vm/handlers_jump.inc"
@@ -178,30 +107,30 @@ raised:
 
 out_of_fuel:
   f.pc = ip;
-  PAY();
-  total -= slice - fuel;
+  budget.left = fuel;
+  if (const auto status = refuel(f, budget)) return *status;
+hot:                                             // is the function at work when a portion ends, unless a native word has used that up
+  if (jit::mode == jit::Mode::now || (jit::mode == jit::Mode::hot && static_cast<Op>(ip->op) != Op::native))
+    if (const auto status = jit::run(f, budget)) return *status;
+  fuel = budget.left;
+  RELOAD();
+  DISPATCH();
+}
+
+}  // namespace
+
+std::optional<RunStatus> refuel(Fibril& f, Fuel& fuel) {
+  fuel.total -= fuel.portion - fuel.left + take_noted_work();
   if (f.over_memory) [[unlikely]]
     return end_over_memory(f);
   if (f.interrupt.load(std::memory_order_relaxed)) {
     f.interrupt.store(false, std::memory_order_relaxed);
     return RunStatus::yielded;
   }
-  if (total <= 0 || host.is_slice_over()) return RunStatus::yielded;
-  slice = fuel = std::min(fuel_slice, total);
-  DISPATCH();
-
-#undef EXTRA
-#undef OWN
-#undef PAY
-#undef RAISE
-#undef RELOAD
-#undef GO
-#undef NEXT
-#undef DISPATCH
-#undef WORD
+  if (fuel.total <= 0 || f.host->is_slice_over()) return RunStatus::yielded;
+  fuel.portion = fuel.left = std::min(fuel_slice, fuel.total);
+  return std::nullopt;
 }
-
-}  // namespace
 
 // Apart from the interpreter, whose machine registers a handler of exceptions would cost.
 RunStatus run(Fibril& f, Host& host, std::int64_t fuel) {

@@ -48,6 +48,10 @@ inline constexpr std::uint64_t flag_wide = 1u << 13;      // fixed: more than 32
 inline constexpr std::uint64_t flag_large = 1u << 14;     // lives in the large-object space, never moves
 inline constexpr std::uint64_t flag_static = 1u << 15;    // a constant of some FnCode, in no heap
 
+constexpr std::uint64_t header_of(ObjectKind kind, std::uint64_t flags, std::uint64_t count = 0, std::uint64_t high = 0) {
+  return static_cast<std::uint64_t>(kind) | flags | count << 16 | high << 32;
+}
+
 struct Object {
   std::uint64_t header;
   ObjectKind kind() const { return static_cast<ObjectKind>(header & 0xff); }

@@ -7,6 +7,7 @@
 
 #include "kernel/base/ensure.h"
 #include "kernel/data/rows.h"
+#include "kernel/jit/jit.h"
 #include "kernel/words/text_stream.h"
 #include "runtime/concurrency/random.h"
 #include "runtime/drivers/record_flow.h"
@@ -20,6 +21,7 @@
 #include "runtime/sandbox/sandbox.h"
 #include "runtime/scheduler/processor.h"
 #include "runtime/scheduler/session_state.h"
+#include "runtime/wire/build_id.h"
 
 namespace m31::runtime {
 
@@ -29,7 +31,7 @@ using vm::HostStatus;
 namespace {
 
 enum class Builtin : std::uint8_t {
-  args, bytecode, clock_now, clock_ticks, exit, files, flush, inspect, invoke, print, put, random_float, random_int, records, show,
+  args, bytecode, clock_now, clock_ticks, exit, files, flush, info, inspect, invoke, print, put, random_float, random_int, records, show,
   sh_close, sh_flow, sh_keep, sh_lines, sh_start, sh_status, sh_stop, sh_write, sleep, stdin_, stored_files, stored_import, trace
 };
 
@@ -47,7 +49,7 @@ constexpr BuiltinName builtins[] = {           // sorted by name
     {"sh.close", Builtin::sh_close},   {"sh.flow", Builtin::sh_flow},           {"sh.keep", Builtin::sh_keep},
     {"sh.lines", Builtin::sh_lines},   {"sh.start", Builtin::sh_start},         {"sh.status", Builtin::sh_status},
     {"sh.stop", Builtin::sh_stop},     {"sh.write", Builtin::sh_write},
-    {"shell.bytecode", Builtin::bytecode}, {"shell.exit", Builtin::exit},   {"stdin", Builtin::stdin_},
+    {"shell.bytecode", Builtin::bytecode}, {"shell.exit", Builtin::exit},   {"shell.info", Builtin::info}, {"stdin", Builtin::stdin_},
     {"stored.files", Builtin::stored_files}, {"stored.import", Builtin::stored_import},
     {"sys.args", Builtin::args},
     {"sys.channels", Builtin::inspect}, {"sys.fibrils", Builtin::inspect},     {"sys.inspect", Builtin::inspect},
@@ -157,6 +159,9 @@ HostStatus FibrilHost::do_operation(HostCall& call, std::string_view name) {
       processor_.set_timer(fibril, monotonic_ns() + std::uint64_t{3600} * 1'000'000'000);
       return HostStatus::blocked;
     }
+    case Builtin::info:
+      *call.result = vm::make_string(vm::heap_of(call.fibril), fmt::format("m31 {}\n{}", build_id(), jit::status()));
+      return HostStatus::done;
     case Builtin::inspect: return inspect(call, name);
     case Builtin::trace: return trace(call, name);
     case Builtin::sleep:

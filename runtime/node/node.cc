@@ -9,6 +9,7 @@
 #include "runtime/drivers/drivers.h"
 #include "runtime/node/driver_table.h"
 #include "runtime/node/free_memory.h"
+#include "runtime/node/perf_map.h"
 #include "runtime/wire/local_sockets.h"
 
 namespace m31::runtime {
@@ -77,6 +78,7 @@ Node::Node(NodeOptions options)
       remote_calls_(constellation_ ? std::make_unique<RemoteCalls>(io_, *constellation_) : nullptr),
       scheduler_(scheduler_options(), slabs_) {
   keep_memory_reserve();
+  write_perf_map_if_asked();
   if (options_.memory_bytes_max > 0) limit_memory(options_.memory_bytes_max, !options_.name.empty());
   ask_before_memory(has_free_memory);
 }

@@ -1,6 +1,7 @@
 // Session::eval, step by step: check the text → generate code → a root fibril with the globals it reads → drive
 // this session's processor until the root has ended → stop what it left behind (a program) or let it be (a
 // prompt) → tell value or error. Globals live on in the root fibril that last touched them.
+#include "kernel/jit/jit.h"
 #include "runtime/scheduler/sandbox_accounting.h"
 #include "runtime/session.h"
 
@@ -610,7 +611,7 @@ LocalSession::Dumped SessionImplementation::dump(std::string_view stage, std::st
       if (std::find(reached.begin(), reached.end(), callee) == reached.end()) reached.push_back(callee);
   std::string all;
   for (const core::FnInstance* instance : reached)
-    all += stage == "bytecode" ? code::dump(*generate(instance)) : core::dump(*instance);
+    all += stage == "asm" ? jit::dump(*generate(instance)) : stage == "bytecode" ? code::dump(*generate(instance)) : core::dump(*instance);
   return all;
 }
 

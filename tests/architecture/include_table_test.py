@@ -36,6 +36,7 @@ SOURCES_MAY_ALSO_INCLUDE = {
 HOMES = [
     (r"lmdb\.h", r"store/[a-z_]+\.cc"),
     (r"boost/context/.*", r"runtime/io/native_fibril\.(h|cc)"),
+    (r"asmjit/.*", r"kernel/jit/emitter\.h"),
     (r"curl/.*", r"runtime/plugins/http/.*\.cc"),
     (r"(zip|gumbo)\.h", r"runtime/parse/.*\.cc"),
     (r"zlib\.h", r"(runtime/parse/.*|kernel/words/gunzip)\.cc"),

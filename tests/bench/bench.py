@@ -2,7 +2,7 @@
 """The measurements: m31sh beside the peers that are installed, as ratios of medians from interleaved runs.
 
     bench.py --build DIR [--rounds N] [start] [words] [fibrils] [calls] [interpreter] [compile] [oneliners]
-             [sandbox] [notebook] [bombs] [scaling] [constellation]
+             [sandbox] [notebook] [bombs] [scaling] [constellation] [compiled]
 
 Results are compared before times are: a peer that answers differently ends the benchmark with an error. Times alone mean
 little on a shared machine, so every line says how many times the reference's median it took.
@@ -20,6 +20,7 @@ import time
 HERE = os.path.dirname(os.path.abspath(__file__))
 sys.path[:0] = [HERE, os.path.join(os.path.dirname(HERE), "demo")]
 import books as texts  # noqa: E402
+import compiled  # noqa: E402
 import constellation  # noqa: E402
 import generate  # noqa: E402
 import instructions  # noqa: E402
@@ -245,7 +246,7 @@ class Bench:
         folder = os.path.join(HERE, "interpreter")
         faster = []
         for name in sorted(file[:-4] for file in os.listdir(folder) if file.endswith(".m31")):
-            commands = {"m31sh": [self.shell, os.path.join(folder, name + ".m31")],
+            commands = {"m31sh": ["env", "M31_JIT=off", self.shell, os.path.join(folder, name + ".m31")],
                         "lua5.4": ["lua5.4", os.path.join(folder, name + ".lua")]}
             outputs = {who: self.processor_time(command)[1] for who, command in commands.items()}
             if outputs["m31sh"] != outputs["lua5.4"]:
@@ -295,6 +296,7 @@ def main():
              "notebook": lambda: notebooks.compare(bench),
              "scaling": lambda: scaling.measure(bench.shell, bench.environment),
              "constellation": lambda: constellation.measure(bench),
+             "compiled": lambda: compiled.measure(bench),
              "bombs": lambda: neighbour.measure(bench)}
     print(f"load of this machine: {os.getloadavg()[0]:.1f} on {os.cpu_count()} processors\n")
     unknown = set(options.names) - set(parts)

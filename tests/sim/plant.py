@@ -37,23 +37,25 @@ BUGS = {
         "if (!PLANTED || first_unseen_ >= again[incarnation_])"
         "  in_flight_bytes_ -= unseen_")],
 }
-HEAD = """#include "runtime/offload/dispatcher.h"
+SWITCH = """#include <string>
 static const std::string planted = std::getenv("M31_PLANTED");
+"""
+HEAD = """#include "runtime/offload/dispatcher.h"
 static std::map<std::uint64_t, std::uint64_t> again;
 static std::map<std::pair<void*, std::uint64_t>,
                 m31::runtime::Dispatcher::Done> closed;
 """
 
 
-def main(output, *sources):
+def main(output, *sources, bugs=BUGS, head=HEAD):
     text = "".join(pathlib.Path(each).read_text() for each in sources)
-    for name, edits in BUGS.items():
+    for name, edits in bugs.items():
         for old, new in edits:
             if text.count(old) != 1:
                 sys.exit(f"plant.py: `{old}` is not in the sources once")
             text = text.replace(
                 old, new.replace("PLANTED", f'(planted == "{name}")'))
-    pathlib.Path(output).write_text(HEAD + text)
+    pathlib.Path(output).write_text(SWITCH + head + text)
 
 
 if __name__ == "__main__":
