@@ -124,6 +124,13 @@ struct Code::Implementation {
 Code::Code() : implementation_(std::make_unique<Implementation>()) {}
 Code::~Code() = default;
 
+void Code::drop_machine_code() {
+  for (const auto& [identity, code] : implementation_->by_identity) {
+    code->entry.store(nullptr);
+    delete code->compiled.exchange(nullptr);
+  }
+}
+
 const FnCode* Code::generate(const core::FnInstance* instance, bool is_traced) {
   Implementation& all = *implementation_;
   const FnCode* result = all.entry(instance, is_traced);

@@ -90,6 +90,7 @@ class Code {
   ~Code();
   const FnCode* generate(const core::FnInstance* instance, bool is_traced = false);   // traced.h
   const FnCode* find(std::string_view identity) const;
+  void drop_machine_code();                     // REQUIRES: no fibril runs any of this
 
  private:
   struct Implementation;

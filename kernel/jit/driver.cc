@@ -13,7 +13,7 @@ namespace {
 using Outcome = vm::Stepper::Outcome;
 
 // In fuel. Code that is left more often than it gets on, as by streams that take turns, is quicker interpreted.
-constexpr std::int64_t entry_cost = 8, first_credit = 128, credit_max = 4096;
+constexpr std::int64_t entry_cost = 4, first_credit = 64, credit_max = 4096;
 constexpr std::ptrdiff_t native_stack_bytes_max = 64 << 10;  // looked at with each portion; a call takes 8 bytes
 
 const MachineCode& compiled(const code::FnCode& code) {
@@ -58,7 +58,9 @@ const void* prepare_entry(Activation& activation, const MachineCode& machine) {
 void step_once(Activation& activation) {
   const vm::Fibril& f = *activation.stepper.fibril;
   const auto op = static_cast<Op>(f.pc->op);
+  const std::int64_t before = activation.fuel.left;
   activation.fuel.left = vm::step_for(op)(activation.stepper, f.pc, f.code, f.base, activation.fuel.left).fuel;
+  activation.credited_at -= before - activation.fuel.left;  // no gain of machine code
   if (op == Op::set_global) find_globals(activation);
 }
 
@@ -84,6 +86,13 @@ std::optional<vm::RunStatus> take_outcome(Activation& activation) {
 
 std::int64_t remaining(const vm::Fuel& fuel) { return fuel.total - (fuel.portion - fuel.left); }
 
+// Charges one way out of machine code and back. False: that does not pay any more.
+bool pay_for_entry(Activation& activation) {
+  const std::int64_t left = remaining(activation.fuel), spent = std::exchange(activation.credited_at, left) - left;
+  activation.credit = std::min(activation.credit + spent - entry_cost, credit_max);
+  return activation.credit > 0 || mode == Mode::now;
+}
+
 }  // namespace
 
 const void* take_slow_path(Activation& activation, const code::FnCode& code, std::uint32_t pc) noexcept {
@@ -102,7 +111,7 @@ const void* take_slow_path(Activation& activation, const code::FnCode& code, std
     stepper.outcome = vm::refuel(f, activation.fuel) ? Outcome::ended : Outcome::goes_on;
   }
   const bool stays = stepper.outcome == Outcome::goes_on && f.base == activation.frame && f.code == &code;
-  return stays ? prepare_entry(activation, machine) : nullptr;
+  return stays && pay_for_entry(activation) ? prepare_entry(activation, machine) : nullptr;
 }
 
 std::optional<vm::RunStatus> run(vm::Fibril& f, vm::Fuel& fuel) {
@@ -114,10 +123,11 @@ std::optional<vm::RunStatus> run(vm::Fibril& f, vm::Fuel& fuel) {
   activation.fuel = fuel;
   activation.cell = nullptr;
   find_globals(activation);
-  for (std::int64_t credit = first_credit; credit > 0 || mode == Mode::now;) {
+  activation.credit = first_credit;
+  activation.credited_at = remaining(fuel);
+  while (pay_for_entry(activation)) {
     const MachineCode* machine = machine_code_of(*f.code);
-    if (!machine) break;
-    const std::int64_t before = remaining(activation.fuel);
+    if (!machine || (mode == Mode::hot && machine->positions[f.pc_index()].is_among_steps)) break;
     if (const void* address = prepare_entry(activation, *machine); !address) {
       step_once(activation);
     } else if (ways.enter(&activation, address)) {
@@ -125,7 +135,6 @@ std::optional<vm::RunStatus> run(vm::Fibril& f, vm::Fuel& fuel) {
       if (!vm::leave_frame(f, activation.result, f.pc, f.code, f.base)) return vm::RunStatus::done;
     }
     if (const auto status = take_outcome(activation)) return status;
-    credit = std::min(credit + (before - remaining(activation.fuel)) - entry_cost, credit_max);
   }
   fuel = activation.fuel;
   return std::nullopt;

@@ -185,10 +185,12 @@ void Emitter::call() {
     return;
   }
   a_.add(frame_reg, 8 * node.a);
-  a_.mov_address(rcx, &code_);
-  a_.mov(slot_at(frame_reg, -2), rcx);
-  a_.mov_address(rcx, code_.instructions.data() + node.pc + 1);
-  a_.mov(slot_at(frame_reg, -1), rcx);
+  const Label header = cold([this, pc = node.pc] {
+    a_.embedUInt64(a_.bits_of(&code_));
+    a_.embedUInt64(a_.bits_of(code_.instructions.data() + pc + 1));
+  });
+  a_.vmovups(xmm0, x86::ptr(header));
+  a_.vmovups(x86::ptr(frame_reg, -16), xmm0);
   is_self ? a_.call(entry_) : a_.call(rax);
   a_.sub(frame_reg, 8 * node.a);
   set_result(rax);

@@ -44,7 +44,8 @@ std::string_view Emitter::emit(MachineCode& to) {
     if (node_->is_loop_head) a_.align(asmjit::AlignMode::kCode, 32);
     if (node_->is_target || labels_[index_].isValid()) a_.bind(label_of(index_));
     if (function_.node_at[node_->pc] == index_)
-      to.positions[node_->pc] = {node_->map, static_cast<std::uint32_t>(a_.offset()), !node_->needs_item};
+      to.positions[node_->pc] = {node_->map, static_cast<std::uint32_t>(a_.offset()), !node_->needs_item,
+                                 node_->is_among_steps};
     if (a_.logger()) a_.commentf("  ; %u %s", node_->pc, std::string(code::info(node_->op).name).c_str());
     emit_node();
   }

@@ -44,9 +44,8 @@ class Assembly : public x86::Assembler, private asmjit::ErrorHandler {
     is_general(home) ? mov(general_reg(home), from) : vmovsd(real_reg(home), from);
   }
   void store(const Mem& to, Home home) { is_general(home) ? mov(to, general_reg(home)) : vmovsd(to, real_reg(home)); }
-  void mov_address(const Gp& to, const void* address) {
-    mov(to, logger() ? 0 : reinterpret_cast<std::uintptr_t>(address));
-  }
+  std::uintptr_t bits_of(const void* address) const { return logger() ? 0 : reinterpret_cast<std::uintptr_t>(address); }
+  void mov_address(const Gp& to, const void* address) { mov(to, bits_of(address)); }
   void call_native(const void* function);  // with the Activation first, and the stack aligned
 
  private:

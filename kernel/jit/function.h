@@ -48,6 +48,7 @@ struct Node {
   std::uint32_t pc = 0;
   Reg result = no_reg;
   bool is_target = false, is_loop_head = false;
+  bool is_among_steps = false;  // its innermost loop has so many that the interpreter is quicker
   std::uint32_t successors_begin = 0, successors_end = 0;  // where it jumps to comes first
   float weight = 1;                                        // how often it is thought to run
 

@@ -75,6 +75,23 @@ void weigh_nodes(const Function& function, std::vector<Node>& nodes) {
   }
 }
 
+// A step costs about as much more than in the interpreter as four other instructions save.
+void mark_loops_of_steps(const Function& function, std::vector<Node>& nodes) {
+  for (std::size_t last = nodes.size(); last-- > 0;)  // outer loops first
+    for (const std::uint32_t pc : function.successors(nodes[last])) {
+      if (function.node_at[pc] > last) continue;
+      const std::span loop(&nodes[function.node_at[pc]], &nodes[last] + 1);
+      float gain = 0;
+      std::uint32_t skipped_until = 0;  // a step that may be jumped over may be rare, as a print of progress is
+      for (const Node& node : loop) {
+        gain += node.kind != Node::Kind::step ? node.weight : node.pc < skipped_until ? 0 : -4 * node.weight;
+        for (const std::uint32_t next : function.successors(node))
+          if (next <= loop.back().pc) skipped_until = std::max(skipped_until, next);
+      }
+      for (Node& node : loop) node.is_among_steps = gain < 0;
+    }
+}
+
 class ItemCache {
  public:
   explicit ItemCache(Function& function) : function_(function) {}
@@ -136,6 +153,7 @@ bool lower(Function& function) {
     decoded.push_back(decode_node(function, pc));
   }
   weigh_nodes(function, decoded);
+  mark_loops_of_steps(function, decoded);
   const std::size_t edges_by_pc = function.edges.size();
   function.nodes.reserve(words);
   for (ItemCache items(function); const Node& node : decoded) {

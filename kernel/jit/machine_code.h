@@ -13,7 +13,7 @@ struct MachineCode final : code::Compiled {
   struct Position {
     RegisterMap map;
     std::uint32_t offset = 0;
-    bool is_entry = false;
+    bool is_entry = false, is_among_steps = false;
   };
   CodeMemory memory;                // a call enters at its beginning
   std::vector<Position> positions;  // by pc
@@ -32,6 +32,7 @@ struct Activation {
   std::uint64_t globals_mask;
   vm::Slot items[item_regs];
   vm::Fuel fuel;
+  std::int64_t credit, credited_at;  // in fuel: what machine code has gained; what was left then
   vm::Slot* frame;
   vm::Slot result;
   vm::Slot homes[all_homes];

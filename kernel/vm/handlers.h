@@ -29,9 +29,9 @@ using code::Instruction;
 using code::Op;
 
 #ifdef M31_TORMENT
-inline constexpr std::int64_t fuel_slice = 1, native_fuel_min = 64;
+inline constexpr std::int64_t fuel_portion = 1, native_fuel_min = 64;
 #else
-inline constexpr std::int64_t fuel_slice = 4096, native_fuel_min = 1;
+inline constexpr std::int64_t fuel_portion = 4096, native_fuel_min = 1;
 #endif
 
 inline std::int64_t wide(Instruction ins) {

@@ -1,4 +1,4 @@
-// Part of run() in interpreter.cc: calls, returns, native words, the host. Every call spends fuel before its frame is made.
+// Handlers (handlers.h): calls, returns, native words, the host. Every call spends fuel before its frame is made.
 do_call:
   if (--fuel < 0) [[unlikely]]
     goto out_of_fuel;

@@ -1,4 +1,4 @@
-// Part of run() in interpreter.cc: jumps, comparisons that jump, and the steps of loops. A jump backwards spends fuel.
+// Handlers (handlers.h): jumps, comparisons that jump, and the steps of loops. A jump backwards spends fuel.
 do_jump:
   GO(wide(ins));
 do_jump_loop:

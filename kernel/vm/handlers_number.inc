@@ -1,4 +1,4 @@
-// Part of run() in interpreter.cc: moves, constants, globals, arithmetic and comparison.
+// Handlers (handlers.h): moves, constants, globals, arithmetic and comparison.
 do_move:
   r[ins.a] = r[ins.b];
   NEXT();

@@ -1,4 +1,4 @@
-// Part of run() in interpreter.cc: values are made, taken apart and changed.
+// Handlers (handlers.h): values are made, taken apart and changed.
 do_make_fixed:
   f.pc = ip;
   op_make_fixed(f, code->shapes[ins.c], r + ins.b, r + ins.a);

@@ -3,7 +3,7 @@
 // handlers_*.inc: parts of the one function, for their labels are.
 //
 // `r` is the current frame's register 0, `ip` the instruction at work. fibril.code and fibril.base follow every call and return;
-// fibril.pc is written before whatever may collect, raise or suspend. Fuel is handed out in slices, so that the
+// fibril.pc is written before whatever may collect, raise or suspend. Fuel is handed out in portions, so that the
 // interrupt flag is looked at now and then without being read at every call.
 #include <fmt/format.h>
 
@@ -81,7 +81,7 @@ RunStatus interpret(Fibril& f, Host& host, std::int64_t total) {
   const Instruction* ip = f.pc;
   const FnCode* code = f.code;
   Slot* r = f.base;
-  std::int64_t fuel = std::min(fuel_slice, total);
+  std::int64_t fuel = std::min(fuel_portion, total);
   Fuel budget{total, fuel, fuel};
   Instruction ins = *ip;
 
@@ -128,7 +128,7 @@ std::optional<RunStatus> refuel(Fibril& f, Fuel& fuel) {
     return RunStatus::yielded;
   }
   if (fuel.total <= 0 || f.host->is_slice_over()) return RunStatus::yielded;
-  fuel.portion = fuel.left = std::min(fuel_slice, fuel.total);
+  fuel.portion = fuel.left = std::min(fuel_portion, fuel.total);
   return std::nullopt;
 }
 

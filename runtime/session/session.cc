@@ -41,6 +41,7 @@ namespace {
 
 constexpr auto assist_wait_max = std::chrono::seconds(1);
 constexpr std::uint64_t first_progress_ns = 500'000'000, progress_every_ns = 200'000'000;
+constexpr std::size_t kept_machine_code_bytes = std::size_t{1} << 20;
 constexpr std::uint64_t pause_after_ns = 2'000'000;
 constexpr std::uint64_t rest_heard_for_ns = 50'000'000;
 
@@ -211,6 +212,8 @@ class SessionImplementation final : public LocalSession, private CodeSource, pri
 
 const code::FnCode* SessionImplementation::generate(const core::FnInstance* instance) {
   std::lock_guard lock(code_mutex_);
+  // What is still hot is compiled again in microseconds.
+  if (jit::code_bytes() > kept_machine_code_bytes && state_.fibrils.load() == 0) code_.drop_machine_code();
   return code_.generate(instance);
 }
 

@@ -80,12 +80,15 @@ while True:
         process.stdin = None
 
     @unittest.skipUnless(shell.RELEASE, "takes too long")
-    def test_code_memory_has_a_limit(self):
-        cells = "".join(f"{n} + 1\n" for n in range(10_000))
-        done = self.run_shell("-i", stdin=f"{cells}:info\n".encode(),
-                              M31_JIT="now")
-        self.assertIn("> 10000\n", done.text)
-        self.assertLessEqual(int(re.search(r"(\d+) KiB", done.text)[1]), 32768)
+    def test_code_memory_stays_flat_and_has_a_limit(self):
+        cells = "".join(f"(fn f(n: Int): n + {n}); f(1)\n"
+                        for n in range(10_000))
+        for first, kib in [("", 1100), ("c = spawn sys.sleep(1h)", 32768)]:
+            done = self.run_shell("-i", M31_JIT="now",
+                                  stdin=f"{first}\n{cells}:info\n".encode())
+            self.assertIn("> 10000\n", done.text)
+            self.assertLessEqual(int(re.search(r"(\d+) KiB", done.text)[1]),
+                                 kib)
 
     def test_tools(self):
         self.assertRegex(self.run_shell("--dump=asm", "-c", HOT).text,

@@ -59,4 +59,4 @@ function fannkuch(n) {
   }
 }
 const [a, b] = fannkuch(10);
-console.log(a + ' ' + b)
+console.log(a + ' ' + b);

@@ -1,4 +1,4 @@
 function fib(n) {
   return n < 2 ? n : fib(n - 1) + fib(n - 2)
 }
-console.log(fib(38))
+console.log(fib(38));

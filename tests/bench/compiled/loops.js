@@ -26,4 +26,4 @@ function longest(limit) {
 }
 console.log(remainders(100000000));
 const [b, s] = longest(1000000);
-console.log(b + ' ' + s)
+console.log(b + ' ' + s);

@@ -17,4 +17,4 @@ function inside(n, limit) {
   }
   return found
 }
-console.log(inside(1000, 200))
+console.log(inside(1000, 200));

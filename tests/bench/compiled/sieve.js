@@ -9,4 +9,4 @@ function primes(limit) {
     }
   return found
 }
-console.log(primes(20000000))
+console.log(primes(20000000));

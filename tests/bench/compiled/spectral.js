@@ -30,4 +30,4 @@ for (let i = 0; i < 1000; i++) {
   a += u[i] * v[i];
   b += v[i] * v[i]
 }
-console.log(Math.floor(Math.sqrt(a / b) * 1e9))
+console.log(Math.floor(Math.sqrt(a / b) * 1e9));

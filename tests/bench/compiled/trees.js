@@ -11,4 +11,4 @@ for (let d = 4; d <= depth; d += 2) {
   for (let i = 0; i < rounds; i++) nodes += size(grow(d));
   console.log(`${rounds} trees of depth ${d}: ${nodes}`)
 }
-console.log('kept: ' + size(kept))
+console.log('kept: ' + size(kept));
