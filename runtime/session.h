@@ -95,6 +95,8 @@ struct SessionOptions {
   EventSink between_cells;
   // Hears, as above, of errors that fibrils were ended by and nobody received: for a face that keeps all else for the next eval.
   EventSink lost_errors;
+  // A session at an agent tells all of that to `lost_errors`, too, and waits while this says that some of it is not shown yet.
+  std::function<bool()> has_backlog;
   std::function<int()> open_stdin;      // in place of stdin_fd, when `stdin` is first used; the descriptor is duplicated
 };
 

@@ -29,6 +29,11 @@ void LateEvents::post(runtime::Event event) {
   ::eventfd_write(fd_, 1);
 }
 
+bool LateEvents::empty() {
+  const std::lock_guard lock(mutex_);
+  return events_.empty();
+}
+
 std::vector<runtime::Event> LateEvents::take() {
   const std::lock_guard lock(mutex_);
   eventfd_t count = 0;

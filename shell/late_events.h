@@ -18,6 +18,7 @@ class LateEvents {
   void post(runtime::Event event);  // any thread
   int fd() const { return fd_; }    // can be read when there are some; -1: there is none
   std::vector<runtime::Event> take();
+  bool empty();
 
  private:
   int fd_ = -1;

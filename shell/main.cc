@@ -151,6 +151,7 @@ int run(Options options) {
                                                                                                          : StreamValue::list;
   m31::shell::LateEvents late;
   if (session_options.interactive) session_options.lost_errors = [&late](m31::runtime::Event event) { late.post(std::move(event)); };
+  session_options.has_backlog = [&late] { return !late.empty(); };
   if (program && !options.dump.empty()) return dump(*Session::make(m31::runtime::make_node({}), session_options), options, *program);
   const auto session = open_session(options, node_options, session_options);
   if (!session) return 1;

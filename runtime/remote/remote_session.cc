@@ -188,9 +188,13 @@ class RemoteSession final : public Session, private Canceller {
     if (is_face_reading_ || !sink) return;
     std::deque<Item> items = std::exchange(items_, {});
     lock.unlock();
+    const auto has_backlog = [this] { return options_.has_backlog && options_.has_backlog(); };
+    if (!has_backlog()) acknowledge(sink);
     for (Item& item : items) show(item, sink);
     needs_flush_ = false;
-    acknowledge(sink);
+    if (!has_backlog()) return acknowledge(sink);
+    io_.loop().cancel_timer(backlog_timer_);
+    backlog_timer_ = io_.loop().add_timer(deadline_after(std::chrono::milliseconds(10)), [this] { hand_over(); });
   }
 
   // ---- on the face's thread
@@ -286,6 +290,7 @@ class RemoteSession final : public Session, private Canceller {
   const std::shared_ptr<Node> node_;
   SessionClient client_;
   std::unique_ptr<FaceTerminal> terminal_;
+  EventLoop::TimerId backlog_timer_;
   const Fd interrupts_{::eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK)};
   std::atomic<bool> is_interrupted_{false};
 

@@ -174,6 +174,18 @@ sh("echo x >> once; sleep 600", jail: False, on: "big")''')
         self.assertIn(out, ("2\n", "a\n2\n"))
         self.assertIn("cannot read standard input", err)
 
+    @unittest.skipUnless(shell.RELEASE, "counts memory")
+    def test_a_fibril_waits_for_a_prompt_that_is_not_read(self):
+        process = self.laptop.start(*self.cell("""fn talk():
+  sys.sleep(200ms)
+  while True: print(repeat(".", 10000))
+c = spawn talk()""", "work", "-i"))
+        process.stdout.readline()
+        time.sleep(2)
+        self.assertLess(int(agents.status_of(process.pid, "VmHWM")), 50_000)
+        for _ in range(1000):
+            self.assertTrue(process.stdout.readline())
+
     def test_by_ssh_alone(self):
         machines.Machine(self, "old").serve_ssh(self.laptop)
         attach = ("m31sh", "--connect", "ssh:old", "--attach", "w", "-c")
