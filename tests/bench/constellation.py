@@ -3,6 +3,7 @@ import contextlib
 import os
 import re
 import shutil
+import signal
 import statistics
 import subprocess
 import time
@@ -111,12 +112,29 @@ class Measurement(contextlib.ExitStack):
         self.bench.goal("spawn with reply / bare round trip",
                         medians[1] / medians[0], 1.5)
 
+    def interrupt(self, agent):
+        def once():
+            shell = self.keep(*self.shell(agent), "-c", FIB + """
+cs = [spawn fib(60) for _ in 0..2]; sys.sleep(200ms); print(); sys.gather(cs)
+""", stdout=subprocess.PIPE)
+            shell.stdout.readline()
+            began = time.perf_counter()
+            shell.send_signal(signal.SIGINT)
+            shell.wait()
+            while subprocess.run(["pgrep", "-P", str(agent.pid)], check=False,
+                                 capture_output=True).stdout:
+                continue
+            return 1000 * (time.perf_counter() - began)
+
+        self.bench.goal("Ctrl-C until shell and turns have ended, ms",
+                        max(once() for _ in range(10)), 100)
+
     def speedup(self):
         held = [self.agent("taskset", "-c", str(core))
                 for core in sorted(os.sched_getaffinity(0))[:2]]
         what = "two agents of one core / one"
         self.bench.goal(what, self.ratio(
-            what, FIB + "sys.gather([spawn fib(32) for _ in 0..40])",
+            what, FIB + "sys.gather([spawn fib(35) for _ in 0..40])",
             self.shell(*held), self.shell(held[0]), 7), 1 / 1.6)
 
     def overheads(self, agent):
@@ -162,6 +180,7 @@ def measure(bench):
         agent = measurement.agent()
         measurement.start(agent)
         measurement.spawns(agent)
+        measurement.interrupt(agent)
         measurement.cells(agent)
         measurement.simulated()
         measurement.speedup()

@@ -102,5 +102,14 @@ class OutOfMemory(shell.ShellTest):
         self.assertIn("-1 gathered", done.text)
 
 
+@unittest.skipUnless(shell.RELEASE, "counts memory")
+class Option(shell.ShellTest):
+    def test_lists_that_grow_do_not_pass_the_limit_by_trying_again(self):
+        done = self.run_shell("--memory", "300MB", "-i", stdin=(
+            b"x = [list(i..10**6) for i in 0..200]\n6 * 7\n"))
+        self.assertIn("LimitExceeded", done.complaint)
+        self.assertIn("42", done.text)
+
+
 if __name__ == "__main__":
     unittest.main()

@@ -102,7 +102,7 @@ class Network(agents.AgentTest):
             self.assertEqual((status, out), (0, "True\n"), err)
             self.assertRegex(err, "warning: ssh:old: .*refused.*ssh old true")
             copies += [each.stat().st_mtime_ns
-                       for each in self.big.home.glob(".cache/m31/*")]
+                       for each in self.big.home.glob(".cache/m31/*/m31d")]
         self.assertEqual(copies, [copies[0]] * 2)
         agents.eventually(
             lambda: self.big.run("pgrep", "-f", f"^{self.big.home}")[0] == 1)
