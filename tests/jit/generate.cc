@@ -96,8 +96,8 @@ const std::map<char, Rules> grammar = {
        "$i, $f = ($I, $F)",
        "u = if $B: $I else: s",
        "qs[$k] = ps[$k]",
-       "$i = ps[i].a\n$S\n$i += ps[i].a",
-       "ps[j].x += 1.0\n$S\nps[j].a = $I",
+       "$U\n$W\n$U",
+       "$U\n$W\n$U\n$W\n$U",
        "if $B:{$T}",
        "if $B:{$T}\nelse:{$S}",
        "for k# in 0..$i % 5:{$T\n$i += k#}",
@@ -111,6 +111,12 @@ const std::map<char, Rules> grammar = {
        "match v:{Num(n#) => $i = n#\nReal(r#) => $f = r#\n_ => $i = 1}",
        "match u:{n#: Int => $i = n#\n_ => $i = 2}",
        "match s:{\"0\" => $i = 4\n\"1\" => $i = 5\n\"2\" => $i = 6\n\"3\" => $i = 7\n\"4\" => $i = 8\n_ => $i = 9}"}}},
+    // Uses of one item, and what may come between them.
+    {'U', {5, {"seen = seen +% ps[i].a", "seen = seen -% ps[j].a", "ps[i].a = $i", "ps[j].x += 1.0", "$f = ps[i].x"}}},
+    {'W',
+     {6,
+      {"ps[$k] = P($i, $f, xs)", "r# = P($i, $f, [1])\n$U\nps[$k] = r#", "ps[i] = q; q = P($i, $f, xs)", "qs = ps",
+       "q = ps[$k]", "i = j", "$S"}}},
     {'T', {1, {"$S", "$S\n$S", "$S\n$S\n$S"}}},
     {'L', {2, {"$T\n$T", "try:{$T}\ncatch error: said = show(error)\ntry:{$T}\ncatch error: j = 0"}}},
     {'M',
@@ -118,8 +124,8 @@ const std::map<char, Rules> grammar = {
       {"a = $n; b = $n; c = $d; d = $n; e = 5; g = -3; i = 0; j = 1; x = $r; y = $r; z = 0.5; t = True; s = \"\"; said "
        "= s\n"
        "xs = [$d, 2, 3]; ys = xs; ps = [P(1, x, xs), P(2, y, xs), P(3, z, xs)]; qs = ps; m = [1: 2]; v = Nil()\n"
-       "o: Int? = None\nu: Int | String = 1\nfor _ in 0..12:{$L}\n"
-       "($i, $i, $i, a, b, $f, x, t, said, $l, ps, $p, o, v)"}}},
+       "o: Int? = None\nu: Int | String = 1\nq = ps[0]; seen = 0\nfor _ in 0..12:{$L\nseen = seen *% 31 +% $i +% $i}\n"
+       "(seen, q, $i, $i, a, b, $f, x, t, said, $l, ps, $p, o, v)"}}},
     {'A', {2, {"$M", "fn main():{$M}\nmain()"}}},
 };
 
