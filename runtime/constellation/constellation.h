@@ -23,6 +23,7 @@ struct AgentInfo {
   std::optional<Key> member;
   std::shared_ptr<const Membership> told;
   bool is_this_machine = false, is_draining = false;  // of a member
+  bool is_requested = false;
 
   std::string state_text() const {
     return is_draining && status.state == WorkerStatus::State::ready ? "draining" : status.text();

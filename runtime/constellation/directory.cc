@@ -32,7 +32,7 @@ void Directory::add_named(const Address& address) {
     add(address, Entry::Origin::named);
   } else if (member || (address.host.empty() && members_.self())) {
     follows_members_ = true;
-    if (member) add_member(*member);
+    if (member) entries_[add_member(*member)].is_requested = true;
   } else {
     add({.host = address.host}, Entry::Origin::named);
   }
@@ -52,6 +52,7 @@ std::optional<WorkerId> Directory::add(const Address& address, Entry::Origin ori
   if (address.kind == Address::Kind::curve && !enable_curve()) return std::nullopt;
   const WorkerId worker = coordinator_.add_worker(address);
   Entry& entry = entries_.emplace_back(origin, address);
+  entry.is_requested = origin != Entry::Origin::member;
   Tunnels::Handlers handlers;
   handlers.noticed = [this, worker](std::string_view bytes) { return on_announcement(worker, bytes); };
   handlers.serve = [this, &entry](Service service, const std::string& argument) -> Tunnels::Served {

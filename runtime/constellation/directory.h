@@ -30,6 +30,7 @@ class Directory {
     std::vector<std::string> labels;
     std::shared_ptr<const Membership> told = std::make_shared<Membership>();  // by it, last
     std::shared_ptr<Tunnels> tunnels;
+    bool is_requested = false;  // by one of the addresses, not only as another member
   };
 
   Directory(EventLoop& loop, Network& network, Coordinator& coordinator, DirectoryOptions options);

@@ -336,7 +336,7 @@ std::expected<std::unique_ptr<Session>, std::string> attach_session(NodeOptions 
   auto node = make_node({.connect = address, .make_driver = std::move(node_options.make_driver)});
   const std::vector<std::string> problems = node->constellation()->await_agents(std::chrono::milliseconds(0));
   const std::vector<AgentInfo> agents = node->constellation()->agents();
-  if (agents.empty() || agents[0].status.state == WorkerStatus::State::unreachable)
+  if (agents.empty() || !agents[0].is_requested || agents[0].status.state == WorkerStatus::State::unreachable)
     return std::unexpected(problems.empty() ? "that agent is no member any more: see  m31d status" : problems[0]);
   auto session = std::make_unique<RemoteSession>(std::move(node), agents[0].status.name, request, std::move(options));
   if (const auto connected = session->connect(); !connected) return std::unexpected(connected.error());

@@ -115,6 +115,13 @@ sh("touch began; sleep 600", jail: False, on: "{each.name}")'''))
         self.big.output(*advice.split())
         self.assertEqual(old.output(*on("big", NAMES)), "old big")
 
+    def test_no_other_member_is_attached_for_one_that_is_gone(self):
+        self.machine("old").join(self.big, "--allow-login")
+        self.laptop.output("m31d", "status")
+        self.big.output("m31d", "remove", "old")
+        self.assertIn("m31d status", self.laptop.complaint(
+            *on("old", 'sh("hostname")'), "--attach"))
+
     def test_single_roles(self):
         lent, user = (self.machine(role).start_agent(
             "--join", self.big.invite("--only", role))
