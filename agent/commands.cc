@@ -108,11 +108,14 @@ Done join(std::string invitation, const std::string& name, bool starts_agent) {
         "this machine has the key of the one that invites: where a home folder is shared, set XDG_STATE_HOME to a "
         "folder of each machine's own");
   MemberFile members;
-  if (members.self() && members.list().all().size() > 1 && !members.list().all().contains(inviter))
+  const bool is_another = !members.list().all().contains(inviter);
+  if (members.self() && members.list().all().size() > 1 && is_another)
     return std::unexpected("this machine is a member of another constellation: first run  m31d leave");
   const auto told = ask_to_join(*options, {.key = keys->public_key, .name = name, .has_agent = starts_agent});
   if (!told && starts_agent && members.peer(inviter)) return {};  // the same command again, after a restart
   if (!told) return std::unexpected(told.error());
+  if (is_another && (members.self() || members.list().is_removed(keys->public_key)))
+    ::unlink(state_path("allow-login").c_str());  // it was given to the former constellation
   if (auto kept = members.update([&](Membership& list) { list = *told; }); !kept || starts_agent) return kept;
   Constellation(all_members()).await_each(is_ready, gossip_wait);
   const Member* known = told->find(inviter);

@@ -122,6 +122,15 @@ sh("touch began; sleep 600", jail: False, on: "{each.name}")'''))
         self.assertIn("m31d status", self.laptop.complaint(
             *on("old", 'sh("hostname")'), "--attach"))
 
+    def test_consent_to_logins_is_for_one_constellation(self):
+        old = self.machine("old").join(self.big, "--allow-login")
+        self.big.output("m31d", "remove", "old")
+        old.agent.await_log("members: old .*: removed")
+        other = self.machine("other").start_agent()
+        old.output("m31d", "--join", other.invite())
+        old.agent.await_log("nodes: other is ready")
+        self.assertIn("allows no logins", other.complaint(*on("old", NAMES)))
+
     def test_single_roles(self):
         lent, user = (self.machine(role).start_agent(
             "--join", self.big.invite("--only", role))
