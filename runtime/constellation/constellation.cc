@@ -114,9 +114,12 @@ std::vector<std::string> Constellation::await_agents(std::chrono::milliseconds p
     const bool may_be_host = route.kind == Address::Kind::curve && !status.why.starts_with(unknown_key);
     const std::string advice = may_be_host ? advice_on_host(route.host) : "";
     problems.push_back(status.title() + ": " + status.why);
-    if (!advice.empty()) problems.back() += "\n  " + advice + (status.is_member ? ", there:  m31d --advertise IP" : "");
+    if (!advice.empty())
+      problems.back() +=
+          "\n  " + advice + (status.is_member ? ". There, end the agent and run  m31d --advertise IP &" : "");
   }
-  if (lacks_local_agent) problems.emplace_back("no agent runs on this machine: start some with  m31d --local 2 &");
+  if (lacks_local_agent)
+    problems.emplace_back("no agent runs on this machine: start one with  m31d &  or several with  m31d --local 2 &");
   return problems;
 }
 

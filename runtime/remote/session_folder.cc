@@ -31,6 +31,8 @@ Fd session_socket(const std::string& path, Use use) {
 }  // namespace
 
 std::expected<SessionFiles, std::string> SessionFiles::of(const std::string& name) {
+  if (name.contains(':'))
+    return std::unexpected("name the agent apart from its session:  --connect AGENT --attach NAME");
   if (!is_agent_name(name))
     return std::unexpected("the name of a session has up to 64 letters, digits, `.`, `-` and `_`");
   if (const auto made = make_state_folder(); !made) return std::unexpected(made.error());

@@ -157,6 +157,7 @@ sh("touch began; sleep 600", jail: False, on: "{each.name}")'''))
         new, invitation = self.machine("new"), self.big.invite()
         for command, advice in [
                 (("m31d", "invite"), "m31d &"),
+                (("m31d", "status"), "m31d &"),
                 (("m31d", "leave"), "m31d invite"),
                 (("m31d", "join", invitation[:-1]), "m31d invite"),
                 (("m31d", "join", invitation.replace(":3131", ":3132")),
@@ -165,6 +166,8 @@ sh("touch began; sleep 600", jail: False, on: "{each.name}")'''))
                 (on(invitation, "1"), "m31d join"),
                 (on("big", "1"), "ssh:big")]:
             self.assertIn(advice, new.complaint(*command))
+        self.assertIn("--connect AGENT --attach NAME", self.laptop.complaint(
+            *on("big", "1"), "--attach", "big:work"))
         other = self.other_build("m31d")
         self.assertIn("install the same build",
                       self.laptop.complaint(other, "status"))
