@@ -39,7 +39,6 @@ class Directory {
   void settle();  // after each iteration of the loop
 
   const Entry& entry(WorkerId worker) const { return entries_[worker]; }
-  const MemberFile& members() const { return members_; }
   bool is_listed(WorkerId worker) const;
   bool is_this_machine(WorkerId worker) const { return entries_[worker].member == members_.own_key(); }
   bool is_draining(WorkerId worker) const;
