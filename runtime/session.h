@@ -131,7 +131,7 @@ class LocalSession : public Session {
  public:
   // Between two cells: takes `arguments` and `stream_value`, and opens `stdin` anew.
   virtual void change_face(const SessionOptions& options) = 0;
-  // --dump=tokens,ast,types,bytecode: text of a stage for `source`, which is not run; what is wrong with it when it has none.
+  // --dump=tokens,ast,types,bytecode,asm: text of a stage for `source`, which is not run; what is wrong with it when it has none.
   using Dumped = std::expected<std::string, std::vector<syntax::Diagnostic>>;
   virtual Dumped dump(std::string_view stage, std::string name, std::string source) = 0;
   // What a cell is checked against: for tools that check and do not run. Names the store's spaces when it is asked for them.

@@ -50,7 +50,7 @@ struct FnCode {
   std::string identity;
   std::uint64_t hash = 0;                       // of everything below, names of code by identity
   std::uint32_t parameter_count = 0, capture_count = 0, register_count = 0;
-  mutable std::atomic<const void*> entry{nullptr};   // of its machine code; this and the next are set once, and are not hashed
+  mutable std::atomic<const void*> entry{nullptr};   // of its machine code; this and the next are set by the compiler, and are not hashed
   mutable std::atomic<Compiled*> compiled{nullptr};  // owned
   std::vector<Instruction> instructions;
   std::vector<std::uint16_t> var_parameters;

@@ -1,5 +1,5 @@
-// CodeMemory: the pages of one function, written once and then made executable. They have no writable alias, as with
-// asmjit's dual mapping, whose memfd a confined turn process could not make.
+// CodeMemory: the pages of one function, written once and then made executable. They have no writable alias:
+// asmjit's dual mapping needs a memfd, which a confined turn process cannot make.
 #pragma once
 
 #include <memory>

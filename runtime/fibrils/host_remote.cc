@@ -1,4 +1,4 @@
-// The operations behind `on:` (share/m31/host.m31): remote.start(node, function) gives a handle, and each
+// The operations behind `on:` (share/m31/output.m31): remote.start(node, function) gives a handle, and each
 // remote.next(handle, _) some of the items that the function gives there; none at their end.
 #include "runtime/constellation/remote_calls.h"
 #include "runtime/fibrils/callback.h"
