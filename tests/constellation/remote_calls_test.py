@@ -109,6 +109,17 @@ for _ in files("t", on: "b") | flatMap(_ => 0..10**15):
   break''', "other")
         agents.eventually(lambda: not agents.children_of(self.b.pid))
 
+    @unittest.skipUnless(shell.RELEASE, "counts memory")
+    def test_what_is_not_read_does_not_pile_up(self):
+        process = self.start("-c", '''
+long = repeat(".", 10000)
+for _ in files("t", on: "b") | flatMap(_ => 0..10**15) | map(_ => long):
+  sys.sleep(2s)
+  print("slept")
+  sys.sleep(1h)''')
+        self.assertEqual(process.stdout.readline(), b"slept\n")
+        self.assertLess(int(agents.status_of(process.pid, "VmHWM")), 50_000)
+
     def test_many_at_once_and_each_once(self):
         count = 200 if shell.RELEASE else 6
         self.assert_prints(f'''
