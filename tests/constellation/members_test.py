@@ -94,6 +94,9 @@ sh("touch began; sleep 600", jail: False, on: "{each.name}")'''))
         said = self.laptop.complaint("m31d", "status")
         self.assertEqual(said.count("does not know this key"), 2)
         self.assertIn("m31d: old: ", said)
+        members.unlink()
+        self.assertIn("does not know this key", self.laptop.complaint(
+            *on(f"m31://far/{far.output('m31d', 'key')}", "1")))
         self.laptop.join_as_shell(self.big, "--login")
         self.assertEqual(self.laptop.output(*on("big", NAMES)),
                          "laptop big far old")
@@ -130,6 +133,15 @@ sh("touch began; sleep 600", jail: False, on: "{each.name}")'''))
         old.output("m31d", "--join", other.invite())
         old.agent.await_log("nodes: other is ready")
         self.assertIn("allows no logins", other.complaint(*on("old", NAMES)))
+
+    def test_no_login_through_a_relay_that_may_not_log_in(self):
+        self.machine("hub").join(self.big, "--listen", "0.0.0.0")
+        old = self.machine("old").join(self.big, "--allow-login")
+        old.agent.await_log("nodes: hub is ready")
+        self.laptop.output("m31d", "status")
+        self.big.agent.kill()
+        self.assertIn("relays to it may not log in", self.laptop.complaint(
+            *on("hub", 'sh("hostname", on: "old")')))
 
     def test_single_roles(self):
         lent, user = (self.machine(role).start_agent(
