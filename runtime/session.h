@@ -69,7 +69,7 @@ struct Event {
     clear,       // what the cell has shown is to go; done: 1 not before there is something else
     page,        // text that a person asked for: help
     pause,       // the program waits: what it said so far should be seen now
-    note,        // of a session at an agent: text, for standard error
+    note,        // text, for standard error
     done,        // always last; ok
   } kind = Kind::done;
   std::string cell{};                   // whose fibril says it: the name that eval was given; of the session itself: empty

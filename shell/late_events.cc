@@ -1,6 +1,5 @@
 #include "shell/late_events.h"
 
-#include <fcntl.h>
 #include <sys/eventfd.h>
 #include <unistd.h>
 
@@ -8,16 +7,7 @@
 
 namespace m31::shell {
 
-// A standard descriptor that is closed stays so.
-LateEvents::LateEvents() {
-  const int made = ::eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK);
-  if (made > STDERR_FILENO || made < 0) {
-    fd_ = made;
-    return;
-  }
-  fd_ = ::fcntl(made, F_DUPFD_CLOEXEC, STDERR_FILENO + 1);
-  ::close(made);
-}
+LateEvents::LateEvents() : fd_(::eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK)) {}
 
 LateEvents::~LateEvents() {
   if (fd_ >= 0) ::close(fd_);

@@ -9,6 +9,7 @@
 #include <unistd.h>
 
 #include "runtime/remote/remote_session.h"
+#include "shell/config.h"
 #include "shell/face.h"
 #include "shell/late_events.h"
 #include "shell/options.h"
@@ -76,7 +77,7 @@ bool reach_agents(m31::runtime::Node& node, bool are_needed) {
   return goes_on;
 }
 
-// A standard descriptor that is closed would be given to the next socket. This one fails as it does.
+// A standard descriptor that is closed would be given to the next file. This one fails as it does.
 void occupy_standard_descriptors() {
   for (int fd = 0; fd <= STDERR_FILENO; ++fd)
     if (::fcntl(fd, F_GETFD) < 0) ::open("/dev/null", O_PATH);
@@ -84,7 +85,6 @@ void occupy_standard_descriptors() {
 
 std::unique_ptr<Session> open_session(const Options& options, const m31::runtime::NodeOptions& node_options,
                                       const m31::runtime::SessionOptions& session_options) {
-  if (options.attach || !node_options.connect.empty()) occupy_standard_descriptors();
   if (options.attach) {
     auto attached = m31::runtime::attach_session(node_options, *options.attach, session_options);
     if (!attached) std::fprintf(stderr, "m31sh: %s\n", attached.error().c_str());
@@ -121,6 +121,7 @@ int dump(m31::runtime::LocalSession& session, const Options& options, const Prog
 }
 
 int run(Options options) {
+  occupy_standard_descriptors();
   const bool wants_prompt = options.input == Options::Input::prompt && ::isatty(0) == 1;
   if (options.input == Options::Input::prompt && !wants_prompt && !options.interactive)
     options.input = Options::Input::standard_input;
@@ -163,16 +164,21 @@ int run(Options options) {
     running.store(nullptr);
     return *status;
   }
+  if (session_options.interactive && !options.no_config && ::isatty(0) == 1) {
+    m31::shell::Face face(options, true);
+    m31::shell::run_config(*session, [&](const m31::runtime::Event& event) { face.on(event); });
+  }
   int code = 0;
   if (program) {
     m31::shell::Face face(options, false);
     face.on_write_error([&] { session->interrupt(); });
     code = exit_code(session->eval(program->name, std::move(program->text),
                                    [&](const m31::runtime::Event& event) { face.on(event); }));
-    if (!face.finish() || (code == 0 && face.has_lost_errors())) code = 1;
+    const bool is_written = face.finish();
+    if (!is_written || (code == 0 && face.has_lost_errors())) code = 1;
     if (const auto status = session->exit_status()) {
       running.store(nullptr);
-      return *status;
+      return *status == 0 && !is_written ? 1 : *status;
     }
   }
   if (!program || options.interactive) code = m31::shell::run_prompt(*session, options, late);

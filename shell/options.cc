@@ -59,26 +59,27 @@ std::expected<Options, Usage> parse_options(int argc, const char* const* argv) {
   std::string trace;
   auto* code = app.add_option("-c,-e,--code", options.code, "run CODE")->type_name("CODE");
   app.add_flag("-i,--interactive", options.interactive, "open the prompt after CODE or FILE");
+  app.add_flag("--no-config", options.no_config, "do not run ~/.config/m31/config.m31 before the prompt");
   app.add_flag("--tsv", tsv, "print the value tab-separated, as in a pipe");
   app.add_flag("--csv", csv, "print the value as CSV, the names of its columns first");
   app.add_flag("--json", json, "print the value as JSON");
   app.add_flag("--m31", m31, "print the value as the expression that makes it");
-  app.add_option("--dump", options.dump, "print a stage instead of running: tokens ast types bytecode asm")
+  app.add_option("--dump", options.dump, "print a stage instead of running")
       ->type_name("STAGE")
       ->check(CLI::IsMember({"tokens", "ast", "types", "bytecode", "asm"}));
   app.add_option("--trace", trace, "trace to standard error: store,fibril,turns,nodes")->type_name("LIST");
   app.add_option("--processors", options.processors, "worker threads (default: one per core)")
-      ->type_name("N")->check(CLI::Range(1U, 256U));
+      ->type_name("N")->check(CLI::Range(1U, 256U).description(""));
   app.add_option("--fibrils", options.fibrils_max, "how many fibrils may live (default 100000)")
-      ->type_name("N")->check(CLI::PositiveNumber);
+      ->type_name("N")->check(CLI::PositiveNumber.description(""));
   app.add_option("--memory", options.memory_bytes_max, "how much memory to take at most, as in 4GB (default: what the machine has left)")
-      ->type_name("SIZE")->transform(CLI::AsSizeValue(false))->check(CLI::PositiveNumber);
+      ->type_name("SIZE")->transform(CLI::AsSizeValue(false).description(""))->check(CLI::PositiveNumber.description(""));
   app.add_option("--connect", options.connect, "compute on agents, too: MEMBER,ssh:HOST,m31://HOST/KEY,.. (default: this machine's)")
       ->type_name("[AGENTS]")->join(',');
   app.add_option("--attach", options.attach, "run in a session at the first agent; one with a name goes on without this shell")
       ->type_name("[NAME]");
   app.add_option("--place", options.place, "what runs on agents: auto (what gains), agents (all that is spawned), away (all)")
-      ->type_name("RULE");
+      ->type_name("RULE:{auto,agents,away}");
   // Everything from the first word that is no option on belongs to the script.
   app.prefix_command();
   try {

@@ -16,6 +16,7 @@ struct Options {
   std::string file;                             // script
   std::vector<std::string> arguments;           // behind the script or --
   bool interactive = false;                     // -i: the prompt after code or file
+  bool no_config = false;
   Form form = Form::automatic;
   std::string dump;                             // stage, or empty
   std::vector<std::string> trace;

@@ -167,8 +167,7 @@ Expr* Inference::foreign_function(std::string_view name, std::vector<Arg>& args,
                                            {"parseFloat", "Float.parse"},
                                            {"atof", "Float.parse"},
                                            {"basename", "path.base"},
-                                           {"dirname", "path.dir"},
-                                           {"exit", "shell.exit"}});
+                                           {"dirname", "path.dir"}});
   return word.empty() || node.is(Kind::method_call) ? nullptr : error_rewrite(name_span, message, name_span, word);
 }
 

@@ -102,7 +102,8 @@ Expr* Inference::call_name(std::string_view name, std::vector<Arg> args, const N
       for (Arg& arg : args) value_of(arg);
     callable = functions_named(name, context, nullptr, args);
   }
-  if (!callable.empty()) {
+  const bool holds_any = (var || is_global) && vars.resolve(var ? var->type : global->second.type)->kind == TypeKind::any;
+  if (!callable.empty() && !(callable.is_fallback && (holds_any || context.module->constants.contains(name)))) {
     warn_of_file_name(name, args);
     return call_overloads(callable, args, node, name_span);
   }
@@ -265,7 +266,7 @@ Expr* Inference::call_method(std::string_view name, Expr* object, const Node* ob
   if (callable.empty() && find_constructor(name, context, constructor, module))
     return apply_constructor(*constructor.type, constructor.index, *module, std::move(args), node, name_span);
   if (Expr* said = missing_lambda(name, args)) return said;
-  if (!callable.empty()) return call_overloads(callable, args, node, name_span);
+  if (!callable.empty() && !(callable.is_fallback && (type->kind == TypeKind::any || index >= 0))) return call_overloads(callable, args, node, name_span);
   // No function has that name: a field of an Any, or one that is an Any.
   const bool is_any_field = index >= 0 && vars.resolve(type->kind == TypeKind::named ? type->constructors[0].types[static_cast<std::size_t>(index)]
                                                                                      : type->args[static_cast<std::size_t>(index)])->kind == TypeKind::any;

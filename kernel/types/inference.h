@@ -59,6 +59,7 @@ struct Arg {
 struct Callable {                          // a set of overloads, level by level, innermost first
   std::string_view name;
   std::vector<std::vector<const FnDef*>> levels;
+  bool is_fallback = false;                // all are of Library::is_fallback modules
   bool empty() const { return levels.empty(); }
 };
 

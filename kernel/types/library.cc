@@ -185,6 +185,7 @@ Module& Library::add(std::string name, std::shared_ptr<const syntax::Tree> tree,
 }
 
 bool Library::is_open(std::string_view name) { return std::ranges::find(open_names, name) != std::end(open_names); }
+bool Library::is_fallback(std::string_view module) { return std::find(open_names + first_fallback, std::end(open_names), module) != std::end(open_names); }
 bool Library::has_open_types(std::string_view name) { return std::ranges::find(open_type_names, name) != std::end(open_type_names); }
 
 bool Library::holds(std::size_t open_module, std::string_view name) const {

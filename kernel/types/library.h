@@ -40,7 +40,11 @@ class Library {
   static std::vector<std::string_view> module_names();
 
   static constexpr std::string_view open_names[] = {"text",     "collections", "streams", "numbers", "statistics", "coding",
-                                                      "channels", "output",      "drawing", "view",       "interchange"};
+                                                      "channels", "output",      "drawing", "view",       "interchange",
+                                                      "script_words"};
+  // The words of the modules from here on came after the first release: whatever else a program means by such a name comes first.
+  static constexpr std::size_t first_fallback = 11;
+  static bool is_fallback(std::string_view module);
   static constexpr std::size_t open_count = std::size(open_names);
   static constexpr std::string_view open_type_names[] = {"errors", "shown", "set_words"};
   static constexpr std::string_view by_type_names[] = {"range_words", "set_words"};   // nobody names these: their words are found by arguments

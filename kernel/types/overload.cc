@@ -58,10 +58,10 @@ Callable Inference::functions_named(std::string_view name, const Context& where,
     add(level);
   }
   add(of_module(*where.module));
-  std::vector<const FnDef*> library;
+  std::vector<const FnDef*> library, fallbacks;
   checker.library.open_modules(name, [&](Module& module) {
     if (&module == where.module) return;
-    for (const FnDef* def : of_module(module)) library.push_back(def);
+    for (const FnDef* def : of_module(module)) (Library::is_fallback(module.name) ? fallbacks : library).push_back(def);
   });
   add(library);
   std::vector<const FnDef*> of_types;
@@ -75,6 +75,10 @@ Callable Inference::functions_named(std::string_view name, const Context& where,
           if (std::find(of_types.begin(), of_types.end(), def) == of_types.end()) of_types.push_back(def);
   }
   add(of_types);
+  // Overloads of an older word join it; beside a program's own functions they would change what an Any or a failed call does.
+  if (fallbacks.empty() || (!callable.empty() && library.empty() && !where.module->is_library)) return callable;
+  callable.is_fallback = callable.empty();
+  add(fallbacks);
   return callable;
 }
 

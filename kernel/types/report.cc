@@ -102,7 +102,6 @@ constexpr std::pair<std::string_view, std::string_view> elsewhere[] = {
     {"isinstance", "`match x:` with arms `_: Int => ..` asks for a type"},
     {"typeof", "`reflect(x).type` is the type of a value, `:type x` shows it"},
     {"input", "`ask(\"question\")` asks for a line; `stdin` is the stream of all that come in: `for line in stdin: ..`"},
-    {"exit", "`shell.exit(status)` ends the session; a function ends by `return`, and by `raise`"},
     {"end", "a block ends where its lines are indented less"},
     {"then", "a block follows `:`"},
     {"lambda", "a function as a value is written `x => ..`"},

@@ -87,8 +87,8 @@ std::optional<Granted> Inference::granted_function(const Node& field, Granted gr
   } else if (is_capability(granted.name)) {
     error(field.span, "`" + granted.name + "` is a capability of many operations", "put a function in the place of one: `box.on(\"" + granted.name + "...\", f)`");
     return std::nullopt;
-  } else if (std::vector<Arg> none; lookup(granted.name) || checker.globals.contains(granted.name) || granted.name == "sandbox" ||
-             !functions_named(granted.name, context, nullptr, none).empty() || checker.library.has(granted.name)) {
+  } else if (const Callable known = functions_named(granted.name, context, nullptr, {}); lookup(granted.name) || checker.globals.contains(granted.name) || granted.name == "sandbox" ||
+             (!known.empty() && !known.is_fallback) || checker.library.has(granted.name)) {
     error(field.span, "`" + granted.name + "` is known here without a sandbox, and what runs in it would call that with what the sandbox grants",
           "put it in under a name of its own: `" + granted.name + "It: " + source_text(value.span) + "`");
     return std::nullopt;
@@ -119,10 +119,10 @@ std::optional<Granted> Inference::granted_function(const Node& field, Granted gr
 }
 
 const Type* Inference::environment_function(std::string_view name) {
-  std::vector<Arg> none;
-  if (lookup(name) || checker.globals.contains(name) || !functions_named(name, context, nullptr, none).empty()) return nullptr;
   const auto found = checker.environment_functions->find(name);
-  return found == checker.environment_functions->end() ? nullptr : found->second;
+  if (found == checker.environment_functions->end() || lookup(name) || checker.globals.contains(name)) return nullptr;
+  const Callable known = functions_named(name, context, nullptr, {});
+  return known.empty() || (known.is_fallback && !context.module->is_library) ? found->second : nullptr;
 }
 
 // A function that the sandbox around whoever runs this got from its maker.

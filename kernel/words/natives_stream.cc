@@ -85,6 +85,29 @@ NativeStatus next(NativeCall& call) {
   return done(call, 0);
 }
 
+// Whether no word was put on a stream and nothing taken from it, so that next_bytes may read it.
+NativeStatus is_plain(NativeCall& call) {
+  const TextStream* const stream = vm::as<vm::Handle>(call.args[0])->object->items() ? nullptr : TextStream::behind(call.args[0]);
+  return done(call, stream && stream->is_plain_text() && stream->can_use());
+}
+
+// The next bytes of its source; none at the end.
+NativeStatus next_bytes(NativeCall& call) {
+  TextStream* const stream = TextStream::behind(call.args[0]);
+  if (!stream) return not_text(call);
+  if (!stream->can_use()) return used_twice(call);
+  data::Text part;
+  switch (stream->pull_text(call.fibril, part)) {
+    case TextStream::Pull::wait: return NativeStatus::blocked;
+    case TextStream::Pull::again: return NativeStatus::again;
+    case TextStream::Pull::failed: return call.raise(stream->failure());
+    case TextStream::Pull::item:
+    case TextStream::Pull::end: break;
+  }
+  spent(call, part.view().size());
+  return done(call, vm::make_string(call.heap, std::move(part)));
+}
+
 // ---- counting, which runs the whole pipeline ----
 class CountJob final : public NativeObject {
  public:
@@ -123,7 +146,7 @@ NativeStatus plan_of_stream(NativeCall& call) {
 }
 
 constexpr vm::NativeEntry stream_entries[] = {
-    {"explain.stream", plan_of_stream},
+    {"explain.stream", plan_of_stream},     {"stream.isPlain", is_plain},           {"stream.bytes", next_bytes},
     {"words.stream", staged<Stage::words>}, {"split.stream", staged<Stage::split>}, {"lines.stream", staged<Stage::lines>},
     {"lower.stream", staged<Stage::lower>}, {"upper.stream", staged<Stage::upper>}, {"trim.stream", staged<Stage::trim>},
     {"words.text", of_text<Stage::words>},  {"split.text", of_text<Stage::split>},  {"lines.text", of_text<Stage::lines>},

@@ -31,7 +31,7 @@ using vm::HostStatus;
 namespace {
 
 enum class Builtin : std::uint8_t {
-  args, bytecode, clock_now, clock_ticks, exit, files, flush, info, inspect, invoke, print, put, random_float, random_int, records, show,
+  args, bytecode, clock_now, clock_ticks, exit, files, flush, info, inspect, invoke, print, put, random_float, random_int, records, script, show,
   sh_close, sh_flow, sh_keep, sh_lines, sh_start, sh_status, sh_stop, sh_write, sleep, stdin_, stored_files, stored_import, trace
 };
 
@@ -43,8 +43,9 @@ constexpr BuiltinName builtins[] = {           // sorted by name
     {"clock.now", Builtin::clock_now}, {"clock.ticks", Builtin::clock_ticks},   {"fs.flush", Builtin::flush},
     {"fs.invoke", Builtin::invoke},    {"fs.put", Builtin::put},                {"fs.records", Builtin::records},
     {"host.files", Builtin::files},
-    {"print", Builtin::print},         {"print.clear", Builtin::show},          {"print.page", Builtin::show},
-    {"print.place", Builtin::show},    {"print.row", Builtin::show},          {"print.view", Builtin::show},           {"profile.begin", Builtin::trace},       {"profile.end", Builtin::trace},
+    {"print", Builtin::print},         {"print.clear", Builtin::show},          {"print.error", Builtin::show}, {"print.page", Builtin::show},
+    {"print.place", Builtin::show},    {"print.row", Builtin::show},          {"print.view", Builtin::show},
+    {"print.write", Builtin::show},    {"profile.begin", Builtin::trace},       {"profile.end", Builtin::trace},
     {"random.float", Builtin::random_float}, {"random.int", Builtin::random_int},
     {"sh.close", Builtin::sh_close},   {"sh.flow", Builtin::sh_flow},           {"sh.keep", Builtin::sh_keep},
     {"sh.lines", Builtin::sh_lines},   {"sh.start", Builtin::sh_start},         {"sh.status", Builtin::sh_status},
@@ -54,7 +55,7 @@ constexpr BuiltinName builtins[] = {           // sorted by name
     {"sys.args", Builtin::args},
     {"sys.channels", Builtin::inspect}, {"sys.fibrils", Builtin::inspect},     {"sys.inspect", Builtin::inspect},
     {"sys.kill", Builtin::inspect},    {"sys.nodes", Builtin::inspect},        {"sys.pause", Builtin::inspect},
-    {"sys.resume", Builtin::inspect},  {"sys.sandboxes", Builtin::inspect}, {"sys.sleep", Builtin::sleep},
+    {"sys.resume", Builtin::inspect},  {"sys.sandboxes", Builtin::inspect}, {"sys.script", Builtin::script}, {"sys.sleep", Builtin::sleep},
     {"trace.begin", Builtin::trace},   {"trace.end", Builtin::trace},          {"trace.enter", Builtin::trace},
     {"trace.follow", Builtin::trace},  {"trace.followed", Builtin::trace},
     {"trace.leave", Builtin::trace},   {"trace.received", Builtin::trace},     {"trace.sent", Builtin::trace},
@@ -134,6 +135,9 @@ HostStatus FibrilHost::do_operation(HostCall& call, std::string_view name) {
       *call.result = vm::build(vm::heap_of(call.fibril), call.result_type, data::Datum::of_items(std::move(texts)));
       return HostStatus::done;
     }
+    case Builtin::script:
+      *call.result = vm::make_string(vm::heap_of(call.fibril), record_of(call.fibril).cell->name);
+      return HostStatus::done;
     case Builtin::show: return show(call, name);
     case Builtin::bytecode: {
       // The session's own code is read by the thread that checks it.
@@ -222,6 +226,8 @@ HostStatus FibrilHost::show(HostCall& call, std::string_view name) {
   Event event;
   if (name == "print.page")
     event = {.kind = Event::Kind::page, .text = std::string(vm::text_of(call.args[0]))};
+  else if (name == "print.write" || name == "print.error")
+    event = {.kind = name == "print.write" ? Event::Kind::output : Event::Kind::note, .text = std::string(vm::text_of(call.args[0]))};
   else if (name == "print.clear")
     event = {.kind = Event::Kind::clear, .done = call.args[0]};
   else if (name == "print.row")

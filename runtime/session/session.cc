@@ -33,6 +33,7 @@
 #include "runtime/offload/turn_state.h"
 #include "runtime/scheduler/session_state.h"
 #include "runtime/session/background_driver.h"
+#include "runtime/session/cell_result.h"
 #include "runtime/session/module_files.h"
 
 namespace m31::runtime {
@@ -382,7 +383,7 @@ Outcome SessionImplementation::eval(std::string name, std::string source, const 
     if (type->kind != types::TypeKind::none && type->kind != types::TypeKind::never) {
       last = {.kind = Event::Kind::value, .type = type};
       try {
-        if (!unless_interrupted(state_, [&] { last.value = vm::result_datum(*root.vm); })) outcome = Outcome::interrupted;
+        if (!unless_interrupted(state_, [&] { last.value = read_result(*root.vm, type, options_, sink); })) outcome = Outcome::interrupted;
         const data::Datum* value = &last.value;
         if (value->kind == data::DatumKind::boxed && !value->items.empty()) value = &value->items[0];
         has_last = value->kind != data::DatumKind::none;

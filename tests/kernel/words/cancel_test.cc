@@ -101,6 +101,8 @@ const std::set<std::string_view> short_words = {
     "regex.names",
     // One item or a few; or a stream that has read nothing yet.
     "stream.next",
+    "stream.isPlain",
+    "stream.bytes",
     "explain.stream",
     "words.stream",
     "split.stream",
