@@ -77,8 +77,11 @@ void add_commands(CLI::App& app, Arguments& arguments) {
   auto* invite = app.add_subcommand("invite", "print an invitation for one more machine, and open the agent's port");
   invite->add_flag("--login", arguments.login, login);
   invite->add_option("--only", arguments.only, "it may only use others (run), or only be used (work)")
+      ->type_name("ROLE")
       ->check(CLI::IsMember({"run", "work"}));
-  invite->add_option("--seconds", arguments.seconds, "how long it holds (default 600)")->check(CLI::Range(1U, 600U));
+  invite->add_option("--seconds", arguments.seconds, "how long it holds (default 600)")
+      ->type_name("N")
+      ->check(CLI::Range(1U, 600U).description(""));
   add_advertise(*invite, arguments);
   auto* join = app.add_subcommand("join", "become a member without starting an agent");
   join->add_option("INVITATION", arguments.invitation, "-: read it from standard input")->required();

@@ -23,12 +23,18 @@ namespace {
 using namespace m31;
 
 constexpr const char* usage =
-    "usage: m31-kernel --install [--user | --prefix DIR]   makes the kernel `m31` known to Jupyter (for you alone; below DIR)\n"
-    "       m31-kernel -f FILE                             serves the connection that FILE describes: Jupyter does this\n"
-    "       m31-kernel --version | --help\n"
-    "Both take, as m31sh does:\n"
-    "       --connect AGENTS    computes on these, too (default: $M31_CONSTELLATION)\n"
-    "       --attach NAME       cells run in that session at the first of them; installed as the kernel `m31-NAME`\n";
+    "usage: m31-kernel --install [OPTIONS]\n"
+    "       m31-kernel -f FILE [OPTIONS]\n"
+    "\n"
+    "Options:\n"
+    "  -h,--help           print this text\n"
+    "  --version           print the version\n"
+    "  --install           make the kernel `m31` known to Jupyter\n"
+    "  --user              for you alone (the default)\n"
+    "  --prefix DIR        below DIR\n"
+    "  -f FILE             serve the connection that FILE describes: Jupyter does this\n"
+    "  --connect AGENTS    compute on these, too (default: $M31_CONSTELLATION)\n"
+    "  --attach NAME       run cells in that session at the first agent; installed as the kernel `m31-NAME`\n";
 constexpr std::size_t text_bytes_default = std::size_t{2} << 20;
 
 std::string this_executable() {

@@ -1,6 +1,5 @@
 # Each folder of C++ tests is one executable; each of its files is one test of ctest, labelled by the folder.
 # Python tests (architecture, cli, demo) run beside the binaries of this build: M31_BUILD_DIR names them.
-find_package(Catch2 2.13 REQUIRED)
 set(python /usr/bin/python3)
 
 # Catch's main takes seconds to compile: one object for all suites.
@@ -83,11 +82,11 @@ m31_with_planted(m31_sim sim plant.py runtime/wire/link.cc runtime/offload/dispa
 file(GLOB compiler_sources RELATIVE ${CMAKE_SOURCE_DIR} ${CMAKE_SOURCE_DIR}/kernel/jit/*.cc)
 m31_with_planted(m31_fuzz_jit jit bugs.py ${compiler_sources})
 
-foreach(area architecture cli constellation demo fuzz jit jupyter lang docs sim store tty)
+foreach(area architecture cli constellation demo fuzz jit jupyter lang docs packaging sim store tty)
   file(GLOB scripts CONFIGURE_DEPENDS ${CMAKE_CURRENT_SOURCE_DIR}/${area}/*_test.py)
   list(SORT scripts)
   if(SANITIZE) # what it reads is the same in every build
-    list(FILTER scripts EXCLUDE REGEX "/lint_test\\.py$")
+    list(FILTER scripts EXCLUDE REGEX "/(lint|install)_test\\.py$")
   endif()
   foreach(script ${scripts})
     get_filename_component(test_name ${script} NAME_WE)

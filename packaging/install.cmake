@@ -1,0 +1,25 @@
+# What `cmake --install` puts below a prefix, and the Debian package of it.
+install(TARGETS m31sh m31d m31-kernel DESTINATION bin)
+install(TARGETS m31-parse m31-jail m31_http DESTINATION lib/m31)
+install(DIRECTORY share/examples DESTINATION share/m31
+        REGEX "/scripts/.*m31$" PERMISSIONS OWNER_READ OWNER_WRITE OWNER_EXECUTE GROUP_READ GROUP_EXECUTE WORLD_READ WORLD_EXECUTE)
+install(DIRECTORY docs DESTINATION share/doc/m31)
+install(FILES README.md NOTICE DESTINATION share/doc/m31)
+install(CODE "set(source [[${CMAKE_SOURCE_DIR}]])\nset(build [[${CMAKE_BINARY_DIR}]])")
+install(SCRIPT packaging/install_for_prefix.cmake)
+
+set(CPACK_GENERATOR DEB)
+set(CPACK_PACKAGE_CONTACT "The M31 authors <maintainers@m31.invalid>")
+set(CPACK_PACKAGE_DESCRIPTION_SUMMARY "distributed shell and Jupyter kernel for questions about data")
+set(CPACK_DEBIAN_PACKAGE_DESCRIPTION "M31 is a small statically typed language with streams, fibrils, channels
+and a store. It runs at a prompt, in scripts, in pipes and in notebooks, on
+one machine or, over ssh, on many.")
+set(CPACK_DEBIAN_PACKAGE_SECTION shells)
+set(CPACK_DEBIAN_FILE_NAME DEB-DEFAULT)
+set(CPACK_DEBIAN_COMPRESSION_TYPE xz)
+set(CPACK_DEBIAN_PACKAGE_SHLIBDEPS ON)
+set(CPACK_DEBIAN_PACKAGE_RECOMMENDS "ca-certificates, openssh-client")
+set(CPACK_DEBIAN_PACKAGE_SUGGESTS jupyter-notebook)
+set(CPACK_DEBIAN_PACKAGE_CONTROL_STRICT_PERMISSION ON)
+set(CPACK_STRIP_FILES ON)
+include(CPack)

@@ -1,0 +1,51 @@
+# Generated from the option table by packaging/generate.py.
+_m31d() {
+  local cur prev words cword split flags files names=
+  _init_completion -s || return
+  case ${words[cword > 1]} in
+    status)
+      flags='-h --help' files=0 ;;
+    invite)
+      case $prev in
+        --only) mapfile -t COMPREPLY < <(compgen -W 'run work' -- "$cur"); return ;;
+        --seconds) return ;;
+        --advertise) return ;;
+      esac
+      flags='-h --help --login --only --seconds --advertise' files=0 ;;
+    join)
+      case $prev in
+        --name) return ;;
+      esac
+      flags='-h --help --name' files=0 ;;
+    drain)
+      flags='-h --help --undo' files=0 ;;
+    leave)
+      flags='-h --help' files=0 ;;
+    remove)
+      flags='-h --help' files=0 ;;
+    log)
+      flags='-h --help' files=0 ;;
+    key)
+      flags='-h --help' files=0 ;;
+    admit)
+      flags='-h --help --login' files=0 ;;
+    *)
+      case $prev in
+        --listen) return ;;
+        --advertise) return ;;
+        --join) return ;;
+        --local) return ;;
+        --name) return ;;
+        --label) return ;;
+        --cores) return ;;
+        --memory) return ;;
+      esac
+      ((cword == 1)) && names='status invite join drain leave remove log key admit'
+      flags='-h --help -V --version --listen --advertise --join --allow-login --local --stdio --name --label --cores --memory' files=0 ;;
+  esac
+  [[ $split == true ]] && return
+  [[ $cur == -* ]] && names=$flags files=0
+  mapfile -t COMPREPLY < <(compgen -W "$names" -- "$cur")
+  ((files == 0)) || _filedir
+}
+complete -F _m31d m31d

@@ -1,0 +1,40 @@
+# Generated from the option table by packaging/generate.py.
+_m31sh() {
+  local cur prev words cword split flags files names=
+  _init_completion -s || return
+  case ${words[cword > 1]} in
+    check)
+      flags='--json --help' files=1 ;;
+    doc)
+      flags='--help' files=0 ;;
+    fmt)
+      flags='--check --help' files=1 ;;
+    lsp)
+      flags='--help' files=0 ;;
+    sessions)
+      case $prev in
+        --connect) return ;;
+        --end) return ;;
+      esac
+      flags='--connect --end --help' files=0 ;;
+    test)
+      flags='--help' files=1 ;;
+    *)
+      case $prev in
+        -c|-e|--code) return ;;
+        --dump) mapfile -t COMPREPLY < <(compgen -W 'tokens ast types bytecode asm' -- "$cur"); return ;;
+        --trace) return ;;
+        --processors) return ;;
+        --fibrils) return ;;
+        --memory) return ;;
+        --place) mapfile -t COMPREPLY < <(compgen -W 'auto agents away' -- "$cur"); return ;;
+      esac
+      ((cword == 1)) && names='check doc fmt lsp sessions test'
+      flags='-h --help -V --version -c -e --code -i --interactive --no-config --tsv --csv --json --m31 --dump --trace --processors --fibrils --memory --connect --attach --place' files=1 ;;
+  esac
+  [[ $split == true ]] && return
+  [[ $cur == -* ]] && names=$flags files=0
+  mapfile -t COMPREPLY < <(compgen -W "$names" -- "$cur")
+  ((files == 0)) || _filedir
+}
+complete -F _m31sh m31sh
