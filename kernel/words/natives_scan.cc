@@ -143,6 +143,13 @@ NativeStatus copied(NativeCall& call, std::size_t first, std::size_t count, bool
     if (const Slot view = vm::view_list(call.heap, call.types[0], call.args[0], first, count)) return done(call, view);
   const bool references = vm::object(first_argument(call))->header & vm::flag_ref_items;
   vm::Root list(call.heap, resumed(call) ? state_slot(call, 1) : vm::make_list(call.heap, references, count));
+  // A list that was serialised has lost its spare room.
+  if (const std::size_t has = vm::list_count(list.get()); list.as<vm::List>()->room() < count - has) {
+    const Slot longer = vm::make_list(call.heap, references, count);
+    std::copy_n(items_of(list.get()), has, items_of(longer));
+    vm::as<vm::List>(longer)->count = has;
+    list.set(longer);
+  }
   for (;;) {
     const std::size_t at = vm::list_count(list.get()), to = std::min(count, at + items_at_once);
     if (at == to) return done(call, list.get());

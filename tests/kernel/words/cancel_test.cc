@@ -215,7 +215,7 @@ const std::map<std::string_view, std::string_view> long_words = {
     {"contains.list", "contains([i for i in 0..300000], -1)"},
     {"take.list", "count(take([i for i in 0..300000], 299999))"},
     {"drop.list", "count(drop([i for i in 0..300000], 1))"},
-    {"reverse.list", "count(reverse([i for i in 0..300000]))"},
+    {"reverse.list", "xs = reverse([i for i in 0..300000])\n(len([x for x in xs]), sum(xs))"},
     {"spread.list", "count(spread([i for i in 0..100000]))"},
     {"plot.text", "len(display(plot([toFloat(i) for i in 0..100000])))"},
     {"plot.svg", "svg(plot([toFloat(i) for i in 0..100000]))"},
@@ -289,6 +289,33 @@ TEST_CASE("what takes long stops and goes on, or asks whether it is to end, and 
     CHECK((stopped || host.asked.contains(word)));
     CHECK(status == (host.asked.contains(word) ? vm::RunStatus::trapped : vm::RunStatus::done));
     vm::destroy(fibril);
+  }
+}
+
+TEST_CASE("a word that has stopped goes on in a fibril that was restored from its bytes") {
+  struct Move {
+    m31::test::Programs programs;
+    std::string_view word;
+    int stops = 0;
+  };
+  const auto move_once = [](void* context, vm::Fibril* fibril, vm::RunStatus) {
+    Move& move = *static_cast<Move*>(context);
+    if (word_at(*fibril) != move.word || ++move.stops != 2) return fibril;
+    std::vector<vm::HostObject*> handles;
+    const auto bytes = vm::serialise_to_migrate(*fibril, handles, SIZE_MAX);
+    if (!bytes) return fibril;
+    const auto find = [](void* in, std::string_view identity, std::uint64_t) {
+      return static_cast<m31::code::Code*>(in)->find(identity);
+    };
+    vm::Fibril* const restored = vm::restore(*bytes, find, &move.programs.code, handles, {}).value();
+    vm::destroy(fibril);
+    return restored;
+  };
+  for (const auto& [word, program] : long_words) {
+    INFO(word);
+    Move move{.word = word};
+    CHECK(move.programs.run(std::string(program), 2000, move_once, &move).text ==
+          m31::test::Programs().run(std::string(program)).text);
   }
 }
 #endif
