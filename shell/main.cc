@@ -9,12 +9,12 @@
 #include <unistd.h>
 
 #include "runtime/remote/remote_session.h"
-#include "shell/config.h"
+#include "shell/prompt/config.h"
 #include "shell/face.h"
-#include "shell/late_events.h"
+#include "shell/prompt/late_events.h"
 #include "shell/options.h"
 #include "shell/output.h"
-#include "shell/prompt.h"
+#include "shell/prompt/prompt.h"
 #include "shell/text_file.h"
 #include "shell/tools.h"
 

@@ -1,4 +1,4 @@
-#include "shell/config.h"
+#include "shell/prompt/config.h"
 
 #include <cstdlib>
 #include <filesystem>

@@ -1,4 +1,4 @@
-#include "shell/prompt.h"
+#include "shell/prompt/prompt.h"
 
 #include <cstdlib>
 #include <cstring>
@@ -8,7 +8,7 @@
 #include "kernel/syntax/parser.h"
 #include "shell/face.h"
 #include "runtime/session/history.h"
-#include "shell/line_reader.h"
+#include "shell/prompt/line_reader.h"
 
 namespace m31::shell {
 

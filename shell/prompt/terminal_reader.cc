@@ -6,7 +6,7 @@
 
 #include "runtime/session/history.h"
 #include "kernel/data/width.h"
-#include "shell/line_reader.h"
+#include "shell/prompt/line_reader.h"
 
 namespace m31::shell {
 

@@ -2,7 +2,7 @@
 #include <unistd.h>
 #include <utility>
 
-#include "shell/line_reader.h"
+#include "shell/prompt/line_reader.h"
 
 namespace m31::shell {
 

@@ -1,4 +1,4 @@
-#include "shell/line_reader.h"
+#include "shell/prompt/line_reader.h"
 
 #include <poll.h>
 

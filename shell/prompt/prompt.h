@@ -2,7 +2,7 @@
 #pragma once
 
 #include "runtime/session.h"
-#include "shell/late_events.h"
+#include "shell/prompt/late_events.h"
 #include "shell/options.h"
 
 namespace m31::shell {

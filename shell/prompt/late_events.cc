@@ -1,4 +1,4 @@
-#include "shell/late_events.h"
+#include "shell/prompt/late_events.h"
 
 #include <sys/eventfd.h>
 #include <unistd.h>
