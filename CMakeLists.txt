@@ -228,8 +228,10 @@ m31_library(m31_runtime SOURCES ${runtime_sources} ${build_id_cc} runtime/parse/
             LINK m31_store m31_kernel ${BOOST_CONTEXT_ARCHIVE} Threads::Threads ${CMAKE_DL_LIBS})
 target_compile_options(m31_runtime PRIVATE -Wno-maybe-uninitialized) # g++ 12 misreads the moves of std::expected
 
-m31_sources(shell_sources RECURSE IN shell EXCLUDE "/main\\.cc$" "_main\\.cc$")
-m31_library(m31_shell SOURCES ${shell_sources} LINK m31_runtime)
+m31_sources(shell_sources RECURSE IN shell EXCLUDE "/main\\.cc$" "_main\\.cc$" "/shell/(editor|prompt)/")
+m31_sources(prompt_sources IN shell/editor shell/prompt)
+m31_batches(prompt_sources prompt)
+m31_library(m31_shell SOURCES ${shell_sources} ${prompt_sources} LINK m31_runtime)
 
 m31_sources(shell_main IN shell)
 list(FILTER shell_main INCLUDE REGEX "main\\.cc$")

@@ -1,14 +1,10 @@
-// Rows as an HTML table: <table class="m31">, numbers to the right, at most 60 rows and 30 columns. Everything is escaped. Pure.
+// A table as HTML. Every text in it is escaped. Pure.
 #pragma once
 
-#include <optional>
-#include <string>
-
-#include "kernel/data/columns.h"
+#include "kernel/data/grid.h"
 
 namespace m31::jupyter {
 
-// Nothing where there are no rows with cells: of a list of numbers, say, or an empty one.
-std::optional<std::string> html_table(data::Typed value);
+std::string html_table(const data::Grid& grid);   // REQUIRES: it has columns
 
 }  // namespace m31::jupyter

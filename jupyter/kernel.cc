@@ -10,6 +10,7 @@
 #include "jupyter/error_content.h"
 #include "jupyter/mime.h"
 #include "kernel/assist/assist.h"
+#include "runtime/session/typed_lines.h"
 
 namespace m31::jupyter {
 
@@ -289,7 +290,7 @@ void Kernel::help_out() {
 
 void Kernel::on_event(const std::string& cell, int number, const Event& event) {
   if (event.kind == Event::Kind::value && is_pair_of_ends(*event.type)) return;
-  if (event.kind == Event::Kind::value) return publisher_.result(cell, number, mime_bundle(event.type, event.value));
+  if (event.kind == Event::Kind::value) return publisher_.result(cell, number, mime_bundle(event.type, event.value, tables_, event.total));
   if (event.kind == Event::Kind::page) return payload_.push_back({{"source", "page"}, {"data", {{"text/plain", event.text}}}, {"start", 0}});
   if (event.kind == Event::Kind::error || (event.kind == Event::Kind::diagnostics && !event.ok)) reply_ = error_content(event);
   show(event.cell.empty() ? cell : event.cell, event);
@@ -301,7 +302,7 @@ void Kernel::show(const std::string& cell, const Event& event) {
   switch (event.kind) {
     case Event::Kind::page:
     case Event::Kind::output: return publisher_.text(cell, "stdout", event.text);
-    case Event::Kind::view: return publisher_.view(cell, mime_bundle(event.type, event.value), event.text);
+    case Event::Kind::view: return publisher_.view(cell, mime_bundle(event.type, event.value, tables_, event.total), event.text);
     case Event::Kind::clear: return publisher_.clear(cell, event.done != 0);
     case Event::Kind::diagnostics:
       if (event.ok) return publisher_.text(cell, "stderr", warnings_text(event));
@@ -312,6 +313,7 @@ void Kernel::show(const std::string& cell, const Event& event) {
     case Event::Kind::progress:                    // of what is read; that a cell runs is seen beside it
       if (event.done > 0 || event.total > 0) publisher_.progress(cell, event.done, event.total, event.text);
       return;
+    case Event::Kind::setting: tables_.read(event.text); return;
     case Event::Kind::value:
     case Event::Kind::pause:
     case Event::Kind::done: return;
@@ -324,7 +326,7 @@ Json Kernel::evaluate_expressions(const Json& expressions) {
   for (const auto& [name, code] : expressions.items()) {
     Json said = {{"status", "ok"}, {"data", Json::object()}, {"metadata", Json::object()}};
     const Outcome outcome = session_.load()->eval("[*" + std::to_string(++unnumbered_) + "]", code.is_string() ? code.get<std::string>() : std::string(), [&](const Event& event) {
-      if (event.kind == Event::Kind::value) said["data"] = mime_bundle(event.type, event.value);
+      if (event.kind == Event::Kind::value) said["data"] = mime_bundle(event.type, event.value, tables_, event.total);
       if (event.kind == Event::Kind::error || (event.kind == Event::Kind::diagnostics && !event.ok)) said = error_content(event);
     });
     if (outcome == Outcome::interrupted) said = interrupted_content();
@@ -360,7 +362,11 @@ void Kernel::evaluate(Request& request) {
     reply_ = Json::object();
     payload_ = Json::array();
     const Json id = request.metadata.value("cellId", Json());
-    const Outcome outcome = session_.load()->eval(cell, std::move(code), [&](const Event& event) { on_event(cell, executed_, event); },
+    const auto sink = [&](Event event) {
+      runtime::advise_on_habit(event);
+      on_event(cell, executed_, event);
+    };
+    const Outcome outcome = session_.load()->eval(cell, runtime::expand_line(*session_.load(), code, false), sink,
                                                   id.is_string() ? id.get<std::string>() : std::string());
     if (outcome == Outcome::interrupted) {
       reply_ = interrupted_content();

@@ -24,6 +24,7 @@
 #include "jupyter/publisher.h"
 #include "jupyter/questions.h"
 #include "jupyter/wire.h"
+#include "kernel/data/grid.h"
 #include "runtime/session.h"
 #include "runtime/session/history.h"
 
@@ -61,6 +62,7 @@ class Kernel final : public Listener {
   Publisher& publisher_;
   Questions& questions_;
   Comms& comms_;
+  data::TableSettings tables_;
   std::atomic<runtime::Session*> session_{nullptr};
   runtime::History history_;
   const int parent_process_;

@@ -8,7 +8,6 @@
 #include "kernel/data/plot_svg.h"
 #include "kernel/data/plot_text.h"
 #include "kernel/data/rich.h"
-#include "kernel/data/text_table.h"
 
 namespace m31::jupyter {
 
@@ -19,7 +18,7 @@ using types::TypeKind;
 
 namespace {
 
-constexpr std::size_t text_bytes_max = 20'000, text_rows_max = 60, rich_bytes_max = 32 << 20, levels_max = 500;
+constexpr std::size_t text_bytes_max = 20'000, rich_bytes_max = 32 << 20, levels_max = 500;
 
 // Its beginning, and how much there is of the rest. Cuts where a character begins.
 std::string cut(std::string_view text) {
@@ -37,7 +36,7 @@ std::string shown_text(Typed value) {
 }
 
 // Items as they are written, while there is room.
-std::string shown_items(Typed list) {
+std::string shown_items(Typed list, std::size_t all_rows) {
   std::string text = "[";
   std::size_t done = 0;
   for (const Datum& each : list.value->items) {
@@ -46,22 +45,15 @@ std::string shown_items(Typed list) {
     const Typed item = data::unboxed({list.type->args[0], &each});
     text += item.value->kind == data::DatumKind::text ? shown_text(item) : cut(data::one_line(item));
   }
-  const std::size_t all = list.value->items.size();
+  const std::size_t all = std::max(all_rows, list.value->items.size());
   if (done < all) text += ", ... " + data::grouped(all - done) + " more";
   return data::well_formed(text + "]");
 }
 
-std::string table_text(Typed value) {
-  std::string text;
-  data::write_table(value, {.columns = 120, .rows_max = text_rows_max}, [&](std::string_view line) { text += line; });
-  text.pop_back();
-  return cut(text);
-}
-
-std::string plain_text(Typed value, bool has_rows) {
+std::string plain_text(Typed value, std::size_t all_rows) {
+  if (const auto lines = value.type->kind == TypeKind::string ? data::as_lines(value.value->text.view()) : std::nullopt) return cut(*lines);
   if (value.value->kind == data::DatumKind::text) return shown_text(value);
-  if (has_rows) return table_text(value);
-  if (value.type->kind == TypeKind::list) return shown_items(value);
+  if (value.type->kind == TypeKind::list) return shown_items(value, all_rows);
   return cut(data::one_line(value));
 }
 
@@ -115,15 +107,18 @@ json of_rich(const data::Rich& rich) {
 
 }  // namespace
 
-json mime_bundle(const types::Type* type, const Datum& value) {
+json mime_bundle(const types::Type* type, const Datum& value, const data::TableSettings& settings, std::size_t all_rows) {
   if (const auto plot = data::plot_of(type, value))
     return with_svg_as_html({{"text/plain", data::well_formed(data::draw_text(*plot))}, {"image/svg+xml", data::draw_svg(*plot)}});
   if (const auto rich = data::rich_of(type, value)) return with_svg_as_html(of_rich(*rich));
   const Typed whole = data::unboxed({type, &value});
-  const std::optional<std::string> html = html_table(whole);
-  json bundle = {{"text/plain", plain_text(whole, html.has_value())}};
-  if (html) bundle["text/html"] = *html;
-  return bundle;
+  data::Grid grid;
+  if (whole.type->kind == TypeKind::list || whole.type->kind == TypeKind::map)
+    grid = data::make_grid(whole, {.width = 120, .whole_rows = 60, .rows = 20, .all_rows = all_rows, .settings = settings});
+  if (!grid.has_cells) return {{"text/plain", plain_text(whole, all_rows)}};
+  std::string text = data::grid_text(grid);
+  text.pop_back();
+  return {{"text/plain", cut(text)}, {"text/html", html_table(grid)}};
 }
 
 }  // namespace m31::jupyter

@@ -10,10 +10,10 @@
 
 #include <nlohmann/json_fwd.hpp>
 
-#include "kernel/data/datum.h"
+#include "kernel/data/grid.h"
 
 namespace m31::jupyter {
 
-nlohmann::json mime_bundle(const types::Type* type, const data::Datum& value);
+nlohmann::json mime_bundle(const types::Type* type, const data::Datum& value, const data::TableSettings& settings = {}, std::size_t all_rows = 0);
 
 }  // namespace m31::jupyter

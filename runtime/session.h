@@ -4,7 +4,7 @@
 //
 // Thread: eval() is called by one thread (the face's) and blocks until the cell has ended, handing
 // events to the sink on that same thread as they come. interrupt() may be called from any thread or
-// from a signal handler; complete(), inspect() and names() from any thread with a stack of the usual size, also while a cell runs.
+// from a signal handler; complete(), inspect(), first_problem() and names() from any thread with a stack of the usual size, also while a cell runs.
 #pragma once
 
 #include <cstdint>
@@ -60,17 +60,18 @@ Connected await_agents(Node& node);   // until each was tried once
 struct Event {
   enum class Kind {
     output,      // text printed by print(): text
-    value,       // value of the last expression, unless None: type, value
+    value,       // value of the last expression, unless None: type, value; total: its rows, if it is abridged
     diagnostics, // refused before running, or warnings: diagnostics
     error,       // an error left the program: text (rendered with trace), diagnostics hold places
     lost_error,  // an error ended a fibril, and nobody received it: likewise
-    progress,    // text, done, total (0 unknown)
+    progress,    // text, done, total (0 unknown); or type, value: more rows of the stream that the value will list, none if no more are told
     view,        // view(x): type, value; text: the place, which what this cell shows there later is to take; empty: none
     clear,       // what the cell has shown is to go; done: 1 not before there is something else
     page,        // text that a person asked for: help
     pause,       // the program waits: what it said so far should be seen now
     note,        // text, for standard error
     done,        // always last; ok
+    setting,     // text: for the face, as "keymap vi"
   } kind = Kind::done;
   std::string cell{};                   // whose fibril says it: the name that eval was given; of the session itself: empty
   std::string text{};
@@ -89,6 +90,7 @@ struct SessionOptions {
   std::vector<std::string> arguments;   // of the script: sys.args()
   int stdin_fd = 0;
   bool interactive = false;
+  bool abridges = false;                // of a long table only the first and last rows are wanted
   types::StreamValue stream_value = types::StreamValue::texts;
   // Hears what fibrils say that outlive their cells while nothing is in eval, on a thread of the session's; not before a cell has ended and
   // never beside eval's sink. Empty: it is kept for the next eval.
@@ -114,11 +116,12 @@ class Session {
   virtual void interrupt() noexcept = 0;
   // The face is about to end: eval returns soon. The cell of a session at an agent goes on. Any thread.
   virtual void leave() { interrupt(); }
-  virtual std::vector<std::string> names() const = 0;
+  virtual std::vector<std::string> names() const = 0;   // that cells have defined
   // How the word before a byte of `text`, a cell that is being written, may go on, and what the word there is (kernel/assist/assist.h). They read
   // what cells have defined; while one is being checked they wait for it, for a second at most, and then have nothing to say.
   virtual assist::Suggestions complete(std::string_view text, std::uint32_t offset) = 0;
   virtual std::optional<std::string> inspect(std::string_view text, std::uint32_t offset, int detail_level) = 0;
+  virtual std::optional<syntax::Diagnostic> first_problem(std::string_view text) = 0;   // that it is unfinished is none
   // The sandbox that the next cell runs in, as `:enter` named it, with those around it: "box", "box/inner"; empty: none.
   virtual std::string place() const = 0;
   virtual std::string location() const { return {}; }   // of a session at an agent: "big:work"

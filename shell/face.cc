@@ -25,20 +25,10 @@ std::uint64_t now_ms() {
   return static_cast<std::uint64_t>(t.tv_sec) * 1000 + static_cast<std::uint64_t>(t.tv_nsec) / 1'000'000;
 }
 
-bool is_dumb() {
-  const char* term = std::getenv("TERM");
-  return term && std::strcmp(term, "dumb") == 0;
-}
-
 // Not while a program has it that `sh` runs, and not from the background.
 bool has_terminal() {
   const pid_t group = ::tcgetpgrp(2);
   return group < 0 || group == ::getpgrp();
-}
-
-bool may_color(bool is_terminal) {
-  const char* no_color = std::getenv("NO_COLOR");
-  return is_terminal && !(no_color && *no_color) && !is_dumb();
 }
 
 // "[████▌     ]  45 % ", of twenty columns; nothing when the whole is not known.
@@ -61,6 +51,21 @@ std::string progress_bar(std::uint64_t done, std::uint64_t total) {
 unsigned terminal_columns(int fd) {
   winsize size{};
   return ::ioctl(fd, TIOCGWINSZ, &size) == 0 && size.ws_col > 0 ? size.ws_col : 80;
+}
+
+bool is_dumb() {
+  const char* term = std::getenv("TERM");
+  return term && std::strcmp(term, "dumb") == 0;
+}
+
+bool may_color(bool is_terminal) {
+  const char* no_color = std::getenv("NO_COLOR");
+  return is_terminal && !(no_color && *no_color) && !is_dumb();
+}
+
+unsigned terminal_rows(int fd) {
+  winsize size{};
+  return ::ioctl(fd, TIOCGWINSZ, &size) == 0 && size.ws_row > 0 ? size.ws_row : 24;
 }
 
 Face::Face(const Options& options, bool at_prompt)
@@ -112,10 +117,17 @@ void Face::value(const runtime::Event& event) {
   if (const auto rich = data::rich_of(event.type, event.value))
     return render_tsv(types::basic(types::TypeKind::string), data::Datum::of_text(rich->plain), out_);
   if (!out_is_terminal_) return render_tsv(event.type, event.value, head_.columns, out_);
-  render_table(event.type, event.value,
-               {.width_columns = terminal_columns(1), .rows_max = at_prompt_ ? 50U : SIZE_MAX,
-                .color = color_out_, .quote_strings = at_prompt_},
-               out_);
+  render_table(event.type, event.value, {terminal_columns(1), terminal_rows(1), event.total, tables_, color_out_, at_prompt_}, out_);
+}
+
+void Face::preview(const runtime::Event& event) {
+  if (!out_is_terminal_) return;
+  if (event.type) preview_.add({event.type, &event.value}, now_ms());
+  const std::string rows = preview_.take(now_ms(), {.width = terminal_columns(1), .settings = {.digits = tables_.digits}}, color_out_);
+  if (rows.empty()) return;
+  clear_progress();
+  out_.write(rows);
+  out_.flush();
 }
 
 void Face::on(const runtime::Event& event) {
@@ -132,7 +144,7 @@ void Face::on(const runtime::Event& event) {
       break;
     case Kind::value:                            // of a stream that is written as rows, one for each
       clear_progress();
-      value(event);
+      if (!preview_.has_begun()) value(event);
       break;
     case Kind::view: {                           // also what takes another's place: a terminal has scrolled on
       clear_progress();
@@ -152,6 +164,7 @@ void Face::on(const runtime::Event& event) {
       out_.flush();
       break;
     case Kind::clear: break;
+    case Kind::setting: tables_.read(event.text); break;
     case Kind::diagnostics:
       out_.flush();
       for (const syntax::Diagnostic& diagnostic : event.diagnostics) report(diagnostic);
@@ -173,13 +186,15 @@ void Face::on(const runtime::Event& event) {
       err_.flush();
       break;
     case Kind::progress:
-      if (!err_is_terminal_ || is_dumb() || !has_terminal()) break;
+      preview(event);
+      if (event.type || !err_is_terminal_ || is_dumb() || !has_terminal()) break;
       err_.write("\r" + data::cut_to_width(progress_bar(event.done, event.total) + event.text, terminal_columns(2) - 1) + "\x1b[K");
       err_.flush();
       progress_shown_ = true;
       break;
     case Kind::done:
       head_ = new_head();
+      preview_ = {};
       clear_progress();
       out_.flush();
       break;

@@ -11,6 +11,7 @@
 #include "runtime/session.h"
 #include "shell/options.h"
 #include "shell/output.h"
+#include "shell/row_preview.h"
 
 namespace m31::shell {
 
@@ -27,10 +28,13 @@ class Face {
  private:
   void value(const runtime::Event& event);
   void exchanged(const std::expected<std::string, std::string>& text, std::string_view end);
+  void preview(const runtime::Event& event);
   void clear_progress();
   data::TableHead new_head() const { return {.columns = data::Columns(form_ != Form::automatic)}; }
   Form form_;
   data::TableHead head_;                // of the rows that this cell has shown
+  data::TableSettings tables_;
+  RowPreview preview_;
   bool at_prompt_;
   bool out_is_terminal_, err_is_terminal_, color_out_, color_err_;
   bool progress_shown_ = false, reported_ = false, failed_ = false, has_lost_errors_ = false;
@@ -40,5 +44,8 @@ class Face {
 };
 
 unsigned terminal_columns(int fd);
+unsigned terminal_rows(int fd);
+bool is_dumb();
+bool may_color(bool is_terminal);
 
 }  // namespace m31::shell

@@ -152,6 +152,8 @@ int run(Options options) {
                                                                                                          : StreamValue::list;
   m31::shell::LateEvents late;
   if (session_options.interactive) session_options.lost_errors = [&late](m31::runtime::Event event) { late.post(std::move(event)); };
+  if (session_options.interactive && ::isatty(0) == 1) session_options.between_cells = session_options.lost_errors;
+  session_options.abridges = session_options.stream_value == StreamValue::texts && !(program && options.interactive);
   session_options.has_backlog = [&late] { return !late.empty(); };
   if (program && !options.dump.empty()) return dump(*Session::make(m31::runtime::make_node({}), session_options), options, *program);
   const auto session = open_session(options, node_options, session_options);
@@ -164,10 +166,8 @@ int run(Options options) {
     running.store(nullptr);
     return *status;
   }
-  if (session_options.interactive && !options.no_config && ::isatty(0) == 1) {
-    m31::shell::Face face(options, true);
-    m31::shell::run_config(*session, [&](const m31::runtime::Event& event) { face.on(event); });
-  }
+  const auto prompt = session_options.interactive ? std::make_unique<m31::shell::Prompt>(*session, options, late) : nullptr;
+  if (prompt && !options.no_config && ::isatty(0) == 1) m31::shell::run_config(*session, [&](const m31::runtime::Event& event) { prompt->on(event); });
   int code = 0;
   if (program) {
     m31::shell::Face face(options, false);
@@ -181,7 +181,7 @@ int run(Options options) {
       return *status == 0 && !is_written ? 1 : *status;
     }
   }
-  if (!program || options.interactive) code = m31::shell::run_prompt(*session, options, late);
+  if (prompt) code = prompt->run();
   running.store(nullptr);
   return code;
 }

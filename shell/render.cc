@@ -3,7 +3,7 @@
 #include <string>
 #include <vector>
 
-#include "kernel/data/text_table.h"
+#include "kernel/data/width.h"
 
 namespace m31::shell {
 
@@ -72,9 +72,11 @@ void render_table(const Type* type, const Datum& value, const TableOptions& opti
   if (whole.type->kind == TypeKind::none) return;
   const bool is_collection = whole.type->kind == TypeKind::list || whole.type->kind == TypeKind::map;
   if (!is_collection) {
-    if (whole.type->kind == TypeKind::string && !options.quote_strings) {
+    if (whole.type->kind == TypeKind::string && !options.at_prompt) {
       to.write(whole.value->text.view());
       if (!whole.value->text.view().ends_with('\n')) to.put('\n');
+    } else if (const auto lines = whole.type->kind == TypeKind::string ? data::as_lines(whole.value->text.view()) : std::nullopt) {
+      to.write(*lines + "\n");
     } else {
       to.write(whole.type->kind == TypeKind::string ? data::show(whole.type, *whole.value) : data::one_line(whole));
       to.put('\n');
@@ -85,8 +87,18 @@ void render_table(const Type* type, const Datum& value, const TableOptions& opti
     to.write(whole.type->kind == TypeKind::map ? "[:]\n" : "[]\n");
     return;
   }
-  data::write_table(whole, {.columns = options.width_columns, .rows_max = options.rows_max, .color = options.color, .quote_strings = options.quote_strings},
-                    [&](std::string_view line) { to.write(line); });
+  // Beside the rows stand the names and the next prompt; beside a part of them also a line of dots, and the count.
+  const std::size_t height = std::max<std::size_t>(options.height_rows, 6), count = data::row_count(whole);
+  data::GridLimits limits{options.width_columns, height - 2, height - 4, options.all_rows, options.settings, options.at_prompt};
+  data::Grid grid = data::make_grid(whole, limits);
+  if (!options.at_prompt && !grid.has_names && !grid.count.empty()) {   // the lines that a program gives, which has no :page
+    limits.whole_rows = SIZE_MAX;
+    grid = data::make_grid(whole, limits);
+  }
+  if ((options.at_prompt && !grid.has_cells && count <= options.width_columns / 3) || grid.columns.empty())
+    if (const std::string line = data::one_line(whole); count == 1 || grid.columns.empty() || data::display_width(line) <= options.width_columns)
+      return to.write(data::cut_to_width(line, options.width_columns) + "\n");
+  to.write(data::grid_text(grid, options.color, options.width_columns));
 }
 
 }  // namespace m31::shell

@@ -2,12 +2,11 @@
 //   tsv    one row a line, cells separated by tabs; tab, newline, carriage return and backslash in
 //          a string are written \t \n \r \\ ; composite cells in constructor form
 //   m31    constructor form: evaluated, it gives an equal value
-//   table  for a terminal: columns aligned, numbers to the right, cut to the width with an ellipsis;
-//          what is left out is counted
+//   table  for a terminal: kernel/data/grid.h
 // Rows are a list's items, a map's entries, or the value itself; their cells are what kernel/data/columns.h says.
 #pragma once
 
-#include "kernel/data/columns.h"
+#include "kernel/data/grid.h"
 #include "shell/output.h"
 
 namespace m31::shell {
@@ -18,10 +17,11 @@ void render_tsv(const types::Type* type, const data::Datum& value, data::Columns
 void render_m31(const types::Type* type, const data::Datum& value, Output& to);
 
 struct TableOptions {
-  unsigned width_columns = 80;
-  std::size_t rows_max = 200;
+  std::size_t width_columns = 80, height_rows = 24;
+  std::size_t all_rows = 0;       // as in data::GridLimits
+  data::TableSettings settings;
   bool color = false;
-  bool quote_strings = false;     // at the prompt a string shows as "text"
+  bool at_prompt = false;         // a string shows as "text", a short list as [1, 2], a long one in part
 };
 void render_table(const types::Type* type, const data::Datum& value, const TableOptions& options, Output& to);
 

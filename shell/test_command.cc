@@ -97,6 +97,7 @@ Ran FileTests::eval(runtime::LocalSession& session, const std::string& name, con
       case Event::Kind::view:
       case Event::Kind::clear:
       case Event::Kind::note:
+      case Event::Kind::setting:
       case Event::Kind::pause:
       case Event::Kind::progress:
       case Event::Kind::done: break;

@@ -40,6 +40,7 @@ class Assistant {
   // Of the word at the offset, or else of the function whose arguments stand there. Detail 0: signatures, type, first sentences;
   // 1: all there is, with the source of the session's functions.
   std::optional<Inspection> inspect(std::string_view text, std::uint32_t offset, int detail, const types::Environment& environment);
+  std::optional<syntax::Diagnostic> first_error(const syntax::SourcePtr& source, const types::Environment& environment);
   void forget();                         // the program has another cell
 
  private:

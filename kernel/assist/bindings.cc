@@ -47,7 +47,7 @@ std::span<const std::string_view> built_in_names() {
 }
 
 std::span<const std::string_view> commands() {
-  static constexpr std::string_view all[] = {"bytecode", "effects", "enter", "exit", "explain", "forget", "help", "profile", "quit", "trace", "type"};
+  static constexpr std::string_view all[] = {"bytecode", "effects", "enter", "exit", "explain", "forget", "help", "history", "keys", "profile", "quit", "save", "trace", "type", "undo"};
   return all;
 }
 

@@ -131,6 +131,7 @@ class Completion {
       case Place::Kind::nothing: break;
       case Place::Kind::command:
         for (std::string_view each : commands()) add(each, "command");
+        for (const std::string& each : program_.members("shell")) add(each, "command", "shell." + each);
         break;
       case Place::Kind::import: add_modules(); break;
       case Place::Kind::member: add_members(); break;
@@ -273,7 +274,7 @@ class Completion {
     for (Item& each : items_) {
       if (!each.described.empty() && made.items.size() < described_max) {
         const Assistant::Told& told = assistant_.told(each.described);
-        if (each.suggestion.kind != "method" && !told.kind.empty()) each.suggestion.kind = told.kind;
+        if (each.suggestion.kind != "method" && each.suggestion.kind != "command" && !told.kind.empty()) each.suggestion.kind = told.kind;
         if (each.suggestion.signature.empty()) each.suggestion.signature = told.signature;
         each.suggestion.doc = told.doc;
       }
@@ -292,6 +293,19 @@ class Completion {
   std::vector<Item> items_, items_by_letters_;   // the second: alike but for letter case
   std::set<std::string> seen_;
 };
+
+std::optional<syntax::Diagnostic> Assistant::first_error(const syntax::SourcePtr& source, const types::Environment& environment) {
+  constexpr std::size_t checked_bytes_max = 8 << 10;   // what was checked stays in the program
+  const std::string text(source->text());
+  if (syntax::is_incomplete(text + "\n\n\n")) return std::nullopt;
+  std::vector<syntax::Diagnostic> found = syntax::parse(source).diagnostics;
+  // Neither modules nor spaces are loaded for this, and a question for help is no expression.
+  if (found.empty() && text.size() <= checked_bytes_max && !text.contains("import ") && !text.contains("fs.") && !text.ends_with('?') && text != "help")
+    program_.foresee(source, environment, 0, &found);
+  for (syntax::Diagnostic& each : found)
+    if (each.severity == syntax::Severity::error && each.source == source) return std::move(each);
+  return std::nullopt;
+}
 
 Suggestions Assistant::complete(std::string_view text, std::uint32_t offset, const types::Environment& environment) {
   const Place place = place_at(text, offset);

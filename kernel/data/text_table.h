@@ -1,12 +1,11 @@
-// Rows and columns as aligned text: numbers to the right, columns that have names under them, each line ended by \n. What word `table`, the
-// shell and the notebook show. Pure.
+// Rows and columns as aligned text: numbers to the right, columns that have names under them, each line ended by \n. All of them, with all digits:
+// what the word `table` gives. Pure.
 //
 // Widths are known when all rows are, so a table is made in two passes: rows are added cell by cell, then lines are written one by one. Who may
 // be interrupted stops between two of either.
 #pragma once
 
 #include <cstdint>
-#include <functional>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -15,14 +14,6 @@
 #include "kernel/words/growing_bytes.h"
 
 namespace m31::data {
-
-struct TableLayout {
-  std::size_t columns = SIZE_MAX;        // of a line; the widest cells give way, with an ellipsis
-  std::size_t rows_max = SIZE_MAX;       // "... 12 more rows"
-  bool color = false;                    // of the names: bold
-  bool quote_strings = false;            // of items without cells
-};
-void write_table(Typed value, const TableLayout& layout, const std::function<void(std::string_view)>& write);
 
 class TextTable {
  public:
@@ -36,8 +27,8 @@ class TextTable {
   std::size_t row_count() const { return ends_.size(); }
   std::size_t bytes() const;             // that it takes
 
-  // When all rows are there: names of the columns, if they have any, and widths that fit.
-  void finish(std::span<const std::string> names, const TableLayout& layout = {});
+  // When all rows are there: names of the columns, if they have any.
+  void finish(std::span<const std::string> names);
   // Appends the next line, that of the names first; false: there are no more. REQUIRES: finished.
   bool write_line(std::string& to);
 
@@ -59,7 +50,7 @@ class TextTable {
   std::size_t column_ = 0;               // of the next cell
   std::string names_;
   std::vector<Cell> name_cells_;
-  bool has_names_ = false, color_ = false;
+  bool has_names_ = false;
   std::size_t next_row_ = 0, next_byte_ = 0;
 };
 

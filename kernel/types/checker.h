@@ -144,6 +144,7 @@ class Checker {
   // What sandboxes got from their makers, by name: of cells before too, and those of this cell.
   std::map<std::string, const Type*, std::less<>>* environment_functions = nullptr;
   std::set<std::string> environment_functions_of_cell;
+  const Type* last_result = nullptr;       // of `_` after this cell, if it sets it
   bool redefines = false;                  // the cell replaces a function, type or module
   std::vector<std::string_view> forgotten; // by the cell's `:forget`
   const std::vector<UsedInstance>* used_before = nullptr;   // by cells before

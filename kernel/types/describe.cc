@@ -270,7 +270,7 @@ std::string overview(Library& library) {
     for (std::string_view name : Library::module_names()) {
       if (Library::is_open(name) != open) continue;
       const Description module = describe_module(library, name);
-      text += "  " + module.name + std::string(name.size() < 12 ? 12 - name.size() : 1, ' ') + first_sentence(module.doc) + "\n";
+      text += "  " + module.name + std::string(name.size() < 13 ? 13 - name.size() : 1, ' ') + first_sentence(module.doc) + "\n";
     }
   };
   text += "Modules whose words are always in scope:\n";
@@ -284,6 +284,12 @@ std::string overview(Library& library) {
       "  :effects f  what a function may do to the world\n"
       "  :bytecode f what it is compiled to\n"
       "  :forget x   takes a name away: a value, a type, all functions of that name\n"
+      "  :undo       takes the last definition back\n"
+      "  :bench e    how long an expression takes\n"
+      "  :page       all of the last result, `_`, in a pager\n"
+      "  :save file  the session as a script, or as an .ipynb\n"
+      "  :keys       what keys do; :history what was typed\n"
+      "  !command    runs a program; ls and cd need no `!`\n"
       "  :exit n     ends the session; so do :quit and Ctrl-D\n";
   return text;
 }

@@ -22,7 +22,8 @@ const Environment& of_everything() {
 
 }  // namespace
 
-std::vector<Foreseen> Program::foresee(const syntax::SourcePtr& source, const Environment& environment, std::uint32_t offset) {
+std::vector<Foreseen> Program::foresee(const syntax::SourcePtr& source, const Environment& environment, std::uint32_t offset,
+                                       std::vector<syntax::Diagnostic>* diagnostics) {
   Implementation& all = *implementation_;
   const syntax::Parsed parsed = syntax::parse(source);
   if (!parsed.ok()) return {};
@@ -47,6 +48,7 @@ std::vector<Foreseen> Program::foresee(const syntax::SourcePtr& source, const En
     for (const auto& [name, type] : seen.functions) all.environment_functions[name] = type;
     checker.environment_functions = &all.environment_functions;
     checker.check_cell(*parsed.tree->root, source);
+    if (diagnostics) *diagnostics = checker.diagnostics();
     const auto add = [&](std::string_view name, const Type* type) {
       if (!type || name.empty() || std::ranges::find(found, name, &Foreseen::name) != found.end()) return;
       const Type* known = checker.vars.zonk(type);

@@ -506,6 +506,9 @@ Expr* Inference::infer_nested_fns(const std::vector<const Node*>& nodes) {
 // :name a, b at a line's start is shell.name(a, b).
 Expr* Inference::infer_command(const Node& node) {
   if (node.text == "forget") return infer_forget(node);
+  if (node.text == "undo")                       // Program::check has done it
+    return checker.environment.at_prompt && is_cell_ && context.root->size() == 1 && context.root->kids[0] == &node && node.size() == 0
+               ? none_const(node.span) : error(node.span, "`:undo` is a cell by itself", "type it alone, at a prompt");
   Qualifier qualifier;
   qualifier.module = checker.library.find("shell");
   Span name_span{node.span.begin + 1, std::min<std::uint32_t>(node.span.end, node.span.begin + 1 + static_cast<std::uint32_t>(node.text.size()))};

@@ -548,6 +548,7 @@ class Inference {
   Expr* table_behind(Expr* rows) const;
   Expr* take_columns(Expr* table, bool of_all, std::vector<Expr*>& before);
   Expr* with_columns(Expr* rows);
+  Expr* as_last_result(Expr* value);
   Expr* as_table(Expr* value);
 
   // A word of the library.

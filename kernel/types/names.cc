@@ -405,9 +405,24 @@ Expr* Inference::call_word(std::string_view word, const std::vector<Expr*>& valu
   return call_overloads(functions_named(word, context, module.empty() ? nullptr : checker.library.find(module), args), args, call, span);
 }
 
+// `_`. Not what holds a channel, which would stay open.
+Expr* Inference::as_last_result(Expr* value) {
+  const Type* type = vars.zonk(value->type);
+  if (!checker.environment.at_prompt || type->kind == TypeKind::none || type->kind == TypeKind::never || is_template(type) || vars.is_open(type) ||
+      type != vars.runtime(type) || may_hold_handles(type))
+    return value;
+  const Span span = value->span;
+  const std::uint32_t kept = fresh_local(type);
+  Expr* set = make(Op::set_global, basic(TypeKind::none), span, {read_local(kept, type, span)});
+  set->text = "_";
+  checker.last_result = type;
+  return block_of({set_local(kept, value, span), set, read_local(kept, type, span)}, span);
+}
+
 void Inference::run_cell(const Node& root) {
   is_cell_ = true;
   checker.begin_cell_round();
+  checker.last_result = nullptr;
   core_fn.parameter_count = core_fn.capture_count = 0;
   std::vector<Expr*> parts = empty_globals(root);
   parts.push_back(infer_block(root, nullptr, true));
@@ -428,6 +443,7 @@ void Inference::run_cell(const Node& root) {
   for (Module* module : checker.new_modules) check_module(*module);
   check_again(root);
   check_cell_reach();
+  body = as_last_result(body);
   // Faces show these as rows.
   if (const Type* last = vars.zonk(body->type); is_steps(last) || (is_set(last) && !vars.is_open(last)))
     body = call_word("list", {body}, body->span, "collections");
@@ -448,7 +464,9 @@ void Inference::run_cell(const Node& root) {
   } else if (type->kind == TypeKind::stream) {
     // What can be shown as it comes is, for it may be larger than any memory; the columns of a table need all of them.
     const bool is_text = vars.resolve(type->args[0])->kind == TypeKind::string;
-    body = call_word(how == StreamValue::list ? "list" : is_text ? "printLines" : how == StreamValue::rows ? "_printRows" : "list", {body}, body->span);
+    const bool previews = checker.environment.sandbox.empty() && std::ranges::count(checker.environment.capabilities, "print");
+    const char* const word = how == StreamValue::list ? "list" : is_text ? "printLines" : how == StreamValue::rows ? "_printRows" : previews ? "_previewed" : "list";
+    body = as_last_result(call_word(word, {body}, body->span));
   }
   set_result(body, nullptr);
 }

@@ -87,6 +87,13 @@ Checked Program::Implementation::check_tree(std::shared_ptr<const syntax::Tree> 
     checked.diagnostics = std::move(changes.diagnostics);
     return checked;
   }
+  checked.undoes = environment.at_prompt && root.size() == 1 && root[0].is(Kind::command) && root[0].text == "undo" && root[0].size() == 0;
+  if (checked.undoes && (undo_steps.empty() || !environment.may_undo)) {
+    checked.diagnostics.push_back({.source = source, .span = root[0].span, .message = "there is nothing to take back here",
+                                   .advice = "earlier values are kept up to 64 MB, and none with channels; `:forget name` takes a name away"});
+    return checked;
+  }
+  if (checked.undoes) undo();
   // Nothing of the session changes until the cell is known to be right.
   std::map<std::string, Global, std::less<>> globals_before = globals;
   std::vector<SpaceShape> spaces_before = spaces;
@@ -124,6 +131,10 @@ Checked Program::Implementation::check_tree(std::shared_ptr<const syntax::Tree> 
         symbols.push_back(name);
         checked.defined.push_back({symbols.back(), checker.vars.runtime(globals[name].type)});
       }
+      if (checker.last_result) {
+        globals["_"] = {checker.last_result};
+        checked.defined.push_back({"_", checker.last_result});
+      }
       // Variables end with the check.
       for (auto& [name, global] : globals)
         global.type = checker.vars.is_open(global.type) ? checker.vars.runtime(global.type) : checker.vars.zonk(global.type);
@@ -137,9 +148,27 @@ Checked Program::Implementation::check_tree(std::shared_ptr<const syntax::Tree> 
     globals = std::move(globals_before);
     spaces = std::move(spaces_before);
     library.restore(modules_before);
+  } else if (environment.at_prompt) {
+    std::set<std::string_view> changed(change.removed.begin(), change.removed.end());
+    for (const Node* each : definitions_in(root)) changed.insert(each->text);
+    for (const GlobalBinding& each : checked.defined) changed.insert(each.symbol);
+    changed.erase("_");
+    checked.changed.assign(changed.begin(), changed.end());
+    if (!changed.empty()) undo_steps.push_back({std::move(change)});
+    for (const std::string& name : checked.changed) undo_steps.back().globals.emplace_back(name, globals_before[name]);
+    if (undo_steps.size() > undo_steps_max) undo_steps.pop_front();
   }
   checked.diagnostics.insert(checked.diagnostics.begin(), changes.diagnostics.begin(), changes.diagnostics.end());
   return checked;
+}
+
+void Program::Implementation::undo() {
+  undo_steps.back().definitions.undo();
+  for (const auto& [name, before] : undo_steps.back().globals) {
+    if (before.type) globals[name] = before;
+    else globals.erase(name);
+  }
+  undo_steps.pop_back();
 }
 
 void Program::Implementation::remember(std::vector<UsedInstance> more) {
@@ -233,12 +262,17 @@ std::vector<const core::FnInstance*> Program::instances_named(std::string_view n
   return all;
 }
 
-std::vector<std::string> Program::names() const {
+std::vector<std::string> Program::own_names() const {
   std::vector<std::string> all;
   for (const auto& [name, global] : implementation_->globals) all.push_back(name);
   for (const auto& [name, fns] : implementation_->session.fns) all.emplace_back(name);
   for (const auto& [name, def] : implementation_->session.types) all.emplace_back(name);
   for (const auto& [name, def] : implementation_->session.constructors) all.emplace_back(name);
+  return all;
+}
+
+std::vector<std::string> Program::names() const {
+  std::vector<std::string> all = own_names();
   for (std::string_view name : implementation_->library.names()) all.emplace_back(name);
   std::sort(all.begin(), all.end());
   all.erase(std::unique(all.begin(), all.end()), all.end());

@@ -48,6 +48,7 @@ struct Environment {
   std::vector<std::pair<std::string, const Type*>> functions;
   // A line that is nothing but a dotted name and `?`, or `help`, asks for help.
   bool at_prompt = false;
+  bool may_undo = true;                    // the values that `:undo` would bring back are there
   std::string cell_id;                     // what a notebook calls the cell, the same when it is edited and run again; may be empty
   StreamValue stream_value = StreamValue::texts;
   ModuleLoader* modules = nullptr;         // null: there are none but the library's
@@ -58,11 +59,15 @@ struct GlobalBinding {
   const Type* type = nullptr;
 };
 
+inline constexpr std::size_t undo_steps_max = 100;
+
 struct Checked {
   std::vector<syntax::Diagnostic> diagnostics;      // errors, then warnings and hints
   const core::FnInstance* cell = nullptr;           // null when there are errors
   std::vector<GlobalBinding> defined;               // globals that the cell sets
   std::vector<std::string_view> forgotten;          // names that `:forget` took away before that
+  std::vector<std::string> changed;                 // at a prompt: all that it defines or forgets, which `:undo` takes back
+  bool undoes = false;
   bool ok() const { return cell != nullptr; }
 };
 
@@ -94,13 +99,15 @@ class Program {
 
   // Names for completion and nearest-name advice; types for :type.
   std::vector<std::string> names() const;
+  std::vector<std::string> own_names() const;       // of cells
   // What there is to say about a name: `map`, `float.parse`, `Point`, a module's.
   Description describe(std::string_view name);
   std::string overview();                           // the modules and commands
   std::vector<KnownName> known_names();             // those of the session first: values, functions, types; by name
   // The names of `source`, were it the next cell, with their types as far as they can be told, errors or not: locals of the functions around
   // `offset`, the innermost first, then what it sets at top level. Nothing is added, and no module is loaded.
-  std::vector<Foreseen> foresee(const syntax::SourcePtr& source, const Environment& environment, std::uint32_t offset);
+  std::vector<Foreseen> foresee(const syntax::SourcePtr& source, const Environment& environment, std::uint32_t offset,
+                                std::vector<syntax::Diagnostic>* diagnostics = nullptr);
   // Functions that take a value of this type first, as describe() knows them: `map`, `duration.seconds`.
   std::vector<std::string> functions_on(const Type* type);
   // Fields of a record, declared or not, in their order.

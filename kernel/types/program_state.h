@@ -11,6 +11,7 @@
 
 #include "kernel/types/checker.h"
 #include "kernel/types/program.h"
+#include "kernel/types/session_change.h"
 
 namespace m31::types {
 
@@ -32,6 +33,11 @@ struct Cell {                              // as it was given: what another node
   std::vector<UserModule> modules;         // loaded for it
 };
 
+struct UndoStep {
+  SessionChange definitions;
+  std::vector<std::pair<std::string, Global>> globals;   // as they were; without a type: there was none
+};
+
 struct Program::Implementation {
   Arena arena;
   Library library;
@@ -47,6 +53,7 @@ struct Program::Implementation {
   std::vector<UsedInstance> used;          // by the cells that were right, each once
   std::set<std::string> used_keys;
   std::set<std::tuple<syntax::SourcePtr, std::uint32_t, std::string>> warned;   // place and message
+  std::deque<UndoStep> undo_steps;         // the latest last
   Cell last_cell;                          // that was right
   std::vector<std::shared_ptr<const syntax::Tree>> trees;
   std::deque<std::string> symbols;
@@ -58,6 +65,7 @@ struct Program::Implementation {
   Checked check_tree(std::shared_ptr<const syntax::Tree> tree, const syntax::SourcePtr& source, const Environment& environment,
                      std::vector<UserModule> given);
   ModuleChanges load_modules(const syntax::Node& root, const syntax::SourcePtr& source, ModuleLoader& loader);
+  void undo();
   void keep(Checker& checker);
   void remember(std::vector<UsedInstance> more);
 };

@@ -14,7 +14,7 @@ using syntax::Span;
 
 namespace {
 
-constexpr std::string_view commands[] = {"bytecode", "effects", "enter", "explain", "help", "profile", "trace", "type"};
+constexpr std::string_view commands[] = {"bench", "bytecode", "effects", "enter", "explain", "help", "profile", "trace", "type"};
 
 constexpr std::string_view this_node = "/node/local";
 
@@ -250,10 +250,10 @@ Expr* Inference::shell_word(std::string_view name, std::vector<Arg> args, const 
     return vars.resolve(plan->type)->kind == TypeKind::never ? poison(span) : tell("print", plan, span);
   }
   if (name == "enter") return enter_sandbox(args, node);
-  const bool takes_expression = name == "type" || name == "trace" || name == "profile";
+  const bool takes_expression = name == "type" || name == "trace" || name == "profile" || name == "bench";
   if (args.size() != 1 || !args[0].node)
     return error(span, "`:" + std::string(name) + "` takes one " + (takes_expression ? "expression" : "function"));
-  if (name == "trace" || name == "profile") {    // trace(() => e)
+  if (name == "trace" || name == "profile" || name == "bench") {    // trace(() => e)
     Node* lambda = checker.arena.make<Node>();
     lambda->kind = Kind::lambda;
     lambda->span = args[0].span;
@@ -262,7 +262,7 @@ Expr* Inference::shell_word(std::string_view name, std::vector<Arg> args, const 
     std::vector<Arg> wrapped(1);
     wrapped[0].node = lambda;
     wrapped[0].span = args[0].span;
-    return call_overloads(functions_named(name, context, nullptr, wrapped), wrapped, node, span);
+    return call_overloads(functions_named(name == "bench" ? "_printBench" : name, context, nullptr, wrapped), wrapped, node, span);
   }
   std::vector<const FnDef*> defs;
   const Description of = described(*args[0].node, &defs);

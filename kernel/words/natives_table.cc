@@ -1,4 +1,4 @@
-// table(x): rows and columns as text, as data::write_table writes them. Rows are read from the heap a few at a time.
+// table(x): rows and columns as text. Rows are read from the heap a few at a time.
 #include <memory>
 #include <string>
 

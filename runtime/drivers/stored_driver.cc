@@ -91,6 +91,17 @@ std::expected<std::vector<store::FileRecord>, Failure> StoredDriver::matching(co
   return std::move(*found);
 }
 
+std::vector<std::string> StoredDriver::next_parts(std::string_view start) {
+  std::vector<std::string> paths;
+  if (store::Files* here = files(false).value_or(nullptr))
+    (void)here->list(start.empty() ? "/" : start, [&](std::string_view path) {
+      path = path.substr(0, std::min(path.find('/', std::max<std::size_t>(start.size(), 1)), path.size()) + 1);
+      if (paths.empty() || paths.back() != path) paths.emplace_back(path);
+      return false;
+    });
+  return paths;
+}
+
 void StoredDriver::open_flow(std::string pattern, FlowAnswer answer) {
   const bool accepted = io_.pool().submit([this, pattern = std::move(pattern), answer] {
     auto read = pattern_of(pattern);

@@ -36,6 +36,8 @@ class StoredDriver final : public Driver {
 
   // The text of a stored module, for who checks programs. Blocks.
   std::expected<std::optional<std::string>, Failure> text_of(const std::string& path, std::size_t bytes_max);
+  // The paths that begin so, each up to its next slash. Blocks.
+  std::vector<std::string> next_parts(std::string_view start);
 
  private:
   Reply perform(NativeFibril& self, const Call& call);

@@ -81,6 +81,7 @@ class FibrilHost final : public vm::Host {
   vm::HostStatus trace(vm::HostCall& call, std::string_view name);        // trace.begin, trace.enter, profile.end, ..
   vm::HostStatus remote(vm::HostCall& call, std::string_view name);       // `on:`
   vm::HostStatus call_driver(vm::HostCall& call, std::string_view name);
+  vm::HostStatus after_output(vm::HostCall& call);
   vm::HostStatus sleep(vm::HostCall& call);
   vm::HostStatus show(vm::HostCall& call, std::string_view name);
   Call question_of(vm::HostCall& call, std::string_view name);   // without its arguments

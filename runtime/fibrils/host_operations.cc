@@ -10,6 +10,7 @@
 #include "kernel/jit/jit.h"
 #include "kernel/words/text_stream.h"
 #include "runtime/concurrency/random.h"
+#include "runtime/drivers/host_files.h"
 #include "runtime/drivers/record_flow.h"
 #include "runtime/drivers/stored_driver.h"
 #include "runtime/drivers/stream_source.h"
@@ -31,7 +32,7 @@ using vm::HostStatus;
 namespace {
 
 enum class Builtin : std::uint8_t {
-  args, bytecode, clock_now, clock_ticks, exit, files, flush, info, inspect, invoke, print, put, random_float, random_int, records, script, show,
+  args, bytecode, cd, clock_now, clock_ticks, exit, files, flush, info, inspect, invoke, print, put, random_float, random_int, records, script, show,
   sh_close, sh_flow, sh_keep, sh_lines, sh_start, sh_status, sh_stop, sh_write, sleep, stdin_, stored_files, stored_import, trace
 };
 
@@ -44,13 +45,14 @@ constexpr BuiltinName builtins[] = {           // sorted by name
     {"fs.invoke", Builtin::invoke},    {"fs.put", Builtin::put},                {"fs.records", Builtin::records},
     {"host.files", Builtin::files},
     {"print", Builtin::print},         {"print.clear", Builtin::show},          {"print.error", Builtin::show}, {"print.page", Builtin::show},
-    {"print.place", Builtin::show},    {"print.row", Builtin::show},          {"print.view", Builtin::show},
+    {"print.place", Builtin::show},    {"print.preview", Builtin::show}, {"print.row", Builtin::show},          {"print.view", Builtin::show},
     {"print.write", Builtin::show},    {"profile.begin", Builtin::trace},       {"profile.end", Builtin::trace},
     {"random.float", Builtin::random_float}, {"random.int", Builtin::random_int},
     {"sh.close", Builtin::sh_close},   {"sh.flow", Builtin::sh_flow},           {"sh.keep", Builtin::sh_keep},
     {"sh.lines", Builtin::sh_lines},   {"sh.start", Builtin::sh_start},         {"sh.status", Builtin::sh_status},
     {"sh.stop", Builtin::sh_stop},     {"sh.write", Builtin::sh_write},
-    {"shell.bytecode", Builtin::bytecode}, {"shell.exit", Builtin::exit},   {"shell.info", Builtin::info}, {"stdin", Builtin::stdin_},
+    {"shell.bytecode", Builtin::bytecode}, {"shell.cd", Builtin::cd}, {"shell.exit", Builtin::exit}, {"shell.info", Builtin::info},
+    {"shell.set", Builtin::show},      {"stdin", Builtin::stdin_},
     {"stored.files", Builtin::stored_files}, {"stored.import", Builtin::stored_import},
     {"sys.args", Builtin::args},
     {"sys.channels", Builtin::inspect}, {"sys.fibrils", Builtin::inspect},     {"sys.inspect", Builtin::inspect},
@@ -126,8 +128,18 @@ HostStatus FibrilHost::do_operation(HostCall& call, std::string_view name) {
     case Builtin::print:
       if (flush_first(call)) return HostStatus::blocked;
       processor_.say(record_of(call.fibril), {.kind = Event::Kind::output, .text = std::string(vm::text_of(call.args[0])) + "\n"});
+      return after_output(call);
+    case Builtin::cd: {
+      const std::lock_guard lock(session.face_mutex);
+      const std::string given(vm::text_of(call.args[0])), folder = given == "-" ? session.last_folder : given, here = working_folder().value_or(".");
+      if (::chdir(folder.c_str()) != 0) {
+        const Failure failure = file_failure("enter", folder, errno);
+        return call.raise(failure.kind, failure.message);
+      }
+      session.last_folder = here;
       *call.result = 0;
       return HostStatus::done;
+    }
     case Builtin::args: {
       std::vector<data::Datum> texts;
       const std::lock_guard lock(session.face_mutex);
@@ -230,13 +242,26 @@ HostStatus FibrilHost::show(HostCall& call, std::string_view name) {
     event = {.kind = name == "print.write" ? Event::Kind::output : Event::Kind::note, .text = std::string(vm::text_of(call.args[0]))};
   else if (name == "print.clear")
     event = {.kind = Event::Kind::clear, .done = call.args[0]};
-  else if (name == "print.row")
-    event = {.kind = Event::Kind::value, .type = call.types[0], .value = vm::read(call.types[0], call.args[0])};
+  else if (name == "shell.set")
+    event = {.kind = Event::Kind::setting, .text = std::string(vm::text_of(call.args[0]))};
+  else if (name == "print.row" || name == "print.preview")
+    event = {.kind = name == "print.row" ? Event::Kind::value : Event::Kind::progress, .type = call.types[0], .value = vm::read(call.types[0], call.args[0])};
   else
     event = {.kind = Event::Kind::view, .text = std::string(vm::text_of(call.args[1])), .type = call.types[0], .value = vm::read(call.types[0], call.args[0])};
   processor_.say(record_of(call.fibril), std::move(event));
+  return after_output(call);
+}
+
+// Backpressure: on another processor, a fibril may print faster than the session's shows it.
+HostStatus FibrilHost::after_output(HostCall& call) {
+  constexpr std::uint64_t backlog_max = 4096, wait_ns = 10'000'000;
+  FibrilRecord& fibril = record_of(call.fibril);
+  const SessionState& session = *fibril.part->session;
   *call.result = 0;
-  return HostStatus::done;
+  if (session.home == &processor_ || session.messages_in_flight.load(std::memory_order_relaxed) < backlog_max) return HostStatus::done;
+  processor_.block_on_external(fibril, FibrilState::sleeping);
+  processor_.set_timer(fibril, monotonic_ns() + wait_ns);
+  return HostStatus::blocked;
 }
 
 HostStatus FibrilHost::sleep(HostCall& call) {

@@ -129,6 +129,14 @@ class RemoteSession final : public Session, private Canceller {
     return texts.empty() ? std::nullopt : std::optional(texts[0]);
   }
 
+  std::optional<syntax::Diagnostic> first_problem(std::string_view text) override {
+    const auto [id, begin, end, texts] =
+        ask({attach::Query::Kind::inspect, std::string(text), 0, attach::Query::problem});
+    return texts.size() == 2
+               ? std::optional(syntax::Diagnostic{.span = {begin, end}, .message = texts[0], .advice = texts[1]})
+               : std::nullopt;
+  }
+
   std::string place() const override { return ended_.place; }
   std::string location() const override { return title_; }
   std::optional<int> exit_status() const override {

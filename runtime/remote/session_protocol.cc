@@ -66,7 +66,7 @@ std::string encode_event(const Event& event) {
 
 std::optional<Event> decode_event(std::string_view bytes) {
   const auto wire = codec::decode<WireEvent>(bytes);
-  if (!wire || wire->kind > static_cast<std::uint8_t>(Event::Kind::done)) return std::nullopt;
+  if (!wire || wire->kind > static_cast<std::uint8_t>(Event::Kind::setting)) return std::nullopt;
   Event event{.kind = static_cast<Event::Kind>(wire->kind),
               .cell = std::string(wire->cell),
               .text = std::string(wire->text),

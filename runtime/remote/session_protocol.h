@@ -77,6 +77,8 @@ struct Query {
   std::string text;
   std::uint32_t offset = 0;
   std::uint8_t detail_level = 0;
+  // As detail_level: the first problem, as two texts. An older session would close at another kind, and gives one text.
+  static constexpr std::uint8_t problem = 255;
   std::uint64_t id = 0;
   auto fields() { return std::tie(kind, text, offset, detail_level, id); }
 };

@@ -255,6 +255,9 @@ void SessionServer::on(attach::Query& query) {
     answer = {query.id, found.begin, found.end};
     for (const auto& [text, kind, signature, doc] : found.items)
       answer.texts.insert(answer.texts.end(), {text, kind, signature, doc});
+  } else if (query.detail_level == attach::Query::problem) {
+    if (const auto found = session_->first_problem(query.text))
+      answer = {query.id, found->span.begin, found->span.end, {found->message, found->advice}};
   } else if (const auto text = session_->inspect(query.text, query.offset, query.detail_level)) {
     answer.texts = {*text};
   }

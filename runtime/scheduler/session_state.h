@@ -68,6 +68,7 @@ struct SessionState {
 
   std::mutex face_mutex;                         // guards:
   std::vector<std::string> arguments;            // sys.args()
+  std::string last_folder = ".";                 // for `cd -`
   vm::HostObject* stdin_stream = nullptr;
 
   std::mutex sandboxes_mutex;                    // guards:

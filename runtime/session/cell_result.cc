@@ -14,21 +14,30 @@ bool has_fixed_columns(const types::Type* row) { return !vm::is_boxed(row) && ro
 
 }  // namespace
 
-data::Datum read_result(vm::Fibril& root, const types::Type* type, const SessionOptions& options,
-                        const EventSink& sink) {
-  if (options.stream_value != types::StreamValue::rows || type->kind != types::TypeKind::list ||
-      !has_fixed_columns(type->args[0]))
-    return vm::result_datum(root);
-  const vm::Slot list = vm::result(root);
+void read_result(vm::Fibril& root, const SessionOptions& options, const EventSink& sink, Event& last) {
+  const auto [type, list] = vm::held(last.type, vm::result(root));
+  const std::size_t count = type->kind == types::TypeKind::list ? vm::list_count(list) : 0;
+  const bool is_long = count > part_rows;
+  const bool abridges =
+      is_long && options.abridges &&
+      (options.interactive || vm::held(type->args[0], vm::list_at(list, 0)).type->kind == types::TypeKind::record);
+  if (!abridges && !(is_long && options.stream_value == types::StreamValue::rows && has_fixed_columns(type->args[0]))) {
+    last.value = vm::result_datum(root);
+    return;
+  }
   std::vector<data::Datum> rows;
-  for (std::size_t i = 0; i < vm::list_count(list); ++i) {
+  for (std::size_t i = 0; i < count; ++i) {
+    if (abridges && i == part_rows / 2) i = count - i;
     if (rows.size() == part_rows) {
       sink({.kind = Event::Kind::value, .type = type, .value = data::Datum::of_items(std::exchange(rows, {}))});
       cancellation_point();
     }
     rows.push_back(vm::read(type->args[0], vm::list_at(list, i)));
   }
-  return data::Datum::of_items(std::move(rows));
+  last = {.kind = Event::Kind::value,
+          .type = type,
+          .value = data::Datum::of_items(std::move(rows)),
+          .total = abridges ? count : 0};
 }
 
 }  // namespace m31::runtime

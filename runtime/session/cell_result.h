@@ -6,8 +6,7 @@
 
 namespace m31::runtime {
 
-// A face that writes rows hears a long list in parts: all but the last go to `sink`.
-data::Datum read_result(vm::Fibril& root, const types::Type* type, const SessionOptions& options,
-                        const EventSink& sink);
+// Into `last`, which has its type. A face that writes rows hears a long list in parts: the others go to `sink`.
+void read_result(vm::Fibril& root, const SessionOptions& options, const EventSink& sink, Event& last);
 
 }  // namespace m31::runtime

@@ -87,18 +87,23 @@ bool write_all(int fd, std::string_view bytes) {
   return true;
 }
 
+std::string history_line(const std::string& entry, History::Run run) {
+  const std::string numbers =
+      std::to_string(run.began_s) + " " + std::to_string(run.took_ms) + " " + std::to_string(run.outcome);
+  return escape_entry(entry) + (run.began_s ? "\\#" + numbers : "");
+}
+
 }  // namespace
 
 History::History(std::string path) : path_(std::move(path)) {
   if (path_.empty()) return;
-  read();
-  if (entries_.size() > entries_before_trim) {
+  refresh();
+  if (entries_.size() > entries_before_trim || read_lines_ > 2 * entries_before_trim) {
     const LockedFile file(path_, O_RDWR);
-    entries_.clear();
-    read();  // what came while this one waited for the lock
+    refresh();  // what came while this one waited for the lock
     forget_oldest();
     std::string kept;
-    for (const std::string& entry : entries_) kept += escape_entry(entry) + "\n";
+    for (std::size_t i = 0; i < entries_.size(); ++i) kept += history_line(entries_[i], runs_[i]) + "\n";
     std::string shorter = path_ + ".XXXXXX";
     const int fd = !file.is_locked() ? -1 : ::mkostemp(shorter.data(), O_CLOEXEC);
     if (fd >= 0) {
@@ -110,29 +115,67 @@ History::History(std::string path) : path_(std::move(path)) {
   forget_oldest();
 }
 
-void History::read() {
+void History::refresh() {
+  struct stat now {};
+  if (::stat(path_.c_str(), &now) != 0) return;
+  if (std::exchange(inode_, now.st_ino) != now.st_ino || std::cmp_less(now.st_size, read_bytes_)) {
+    entries_.clear();
+    runs_.clear();
+    read_bytes_ = 0;
+  }
+  if (std::cmp_equal(now.st_size, read_bytes_)) return;
   std::ifstream file(path_);
-  for (std::string line; std::getline(file, line);) entries_.push_back(unescape_entry(line));
+  file.seekg(static_cast<std::streamoff>(read_bytes_));
+  for (std::string line; std::getline(file, line) && !file.eof(); ++read_lines_) {
+    read_bytes_ += line.size() + 1;
+    take(line);
+  }
+}
+
+void History::take(const std::string& line) {
+  constexpr std::size_t running_max = 100;  // entries of other shells that may have come while one ran
+  std::size_t mark = line.find('\\');
+  while (mark != std::string::npos && line[mark + 1] != '#') mark = line.find('\\', mark + 2);
+  std::string entry = unescape_entry(line.substr(0, mark));
+  Run run;
+  if (mark != std::string::npos) {
+    char* rest = nullptr;
+    run = {static_cast<std::uint32_t>(std::strtoll(&line[mark + 2], &rest, 10)), std::strtoll(rest, &rest, 10),
+           static_cast<unsigned>(std::strtoul(rest, nullptr, 10))};
+    for (std::size_t i = entries_.size(); i-- > 0 && entries_.size() - i < running_max;)
+      if ((runs_[i].began_s == 0 || i + 1 == entries_.size()) && entries_[i] == entry) return void(runs_[i] = run);
+  }
+  entries_.push_back(std::move(entry));
+  runs_.push_back(run);
 }
 
 void History::forget_oldest() {
-  if (entries_.size() > entries_max) entries_.erase(entries_.begin(), entries_.end() - entries_max);
+  if (entries_.size() <= entries_max) return;
+  entries_.erase(entries_.begin(), entries_.end() - entries_max);
+  runs_.erase(runs_.begin(), runs_.end() - entries_max);
 }
 
 void History::add(const std::string& entry) {
   if (entry.find_first_not_of(" \t\n") == std::string::npos) return;
-  if (!entries_.empty() && entries_.back() == entry) return;
-  entries_.push_back(entry);
-  if (entries_.size() > entries_before_trim) forget_oldest();
-  if (!path_.empty()) write(escape_entry(entry) + "\n");
+  if (entries_.empty() || entries_.back() != entry) write(escape_entry(entry));
 }
 
+void History::add_run(const std::string& entry, Run run) { write(history_line(entry, run)); }
+
+// A read-only home costs the file, not the session.
 void History::write(const std::string& line) {
+  append(line + "\n") ? refresh() : take(line);
+  if (entries_.size() > entries_before_trim) forget_oldest();
+}
+
+bool History::append(const std::string& line) {
   const LockedFile file(path_, O_WRONLY | O_CREAT | O_APPEND);
-  if (file.fd() < 0) return;  // a read-only home costs the history, not the session
+  if (file.fd() < 0) return false;
   const off_t before = ::lseek(file.fd(), 0, SEEK_END);
+  if (write_all(file.fd(), line)) return ::lseek(file.fd(), 0, SEEK_CUR) > before;  // not into /dev/null
   // Half an entry would become part of the next one.
-  if (!write_all(file.fd(), line) && before >= 0 && ::ftruncate(file.fd(), before) != 0) path_.clear();
+  if (before >= 0 && ::ftruncate(file.fd(), before) != 0) path_.clear();
+  return false;
 }
 
 std::string history_path() {

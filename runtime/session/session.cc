@@ -1,6 +1,7 @@
 // Session::eval, step by step: check the text → generate code → a root fibril with the globals it reads → drive
 // this session's processor until the root has ended → stop what it left behind (a program) or let it be (a
 // prompt) → tell value or error. Globals live on in the root fibril that last touched them.
+#include "kernel/assist/place.h"
 #include "kernel/jit/jit.h"
 #include "runtime/scheduler/sandbox_accounting.h"
 #include "runtime/session.h"
@@ -12,7 +13,6 @@
 #include <new>
 #include <sys/random.h>
 #include <unistd.h>
-#include <unordered_set>
 
 #include "kernel/base/cancel.h"
 #include "kernel/base/ensure.h"
@@ -22,7 +22,6 @@
 #include "runtime/fibrils/callback.h"
 #include "runtime/sandbox/sandbox.h"
 #include "kernel/vm/look.h"
-#include "runtime/channels/message_copy.h"
 #include "runtime/concurrency/progress_text.h"
 #include "runtime/constellation/remote_calls.h"
 #include "runtime/drivers/fs.h"
@@ -34,6 +33,7 @@
 #include "runtime/scheduler/session_state.h"
 #include "runtime/session/background_driver.h"
 #include "runtime/session/cell_result.h"
+#include "runtime/session/globals.h"
 #include "runtime/session/module_files.h"
 
 namespace m31::runtime {
@@ -45,13 +45,6 @@ constexpr std::uint64_t first_progress_ns = 500'000'000, progress_every_ns = 200
 constexpr std::size_t kept_machine_code_bytes = std::size_t{1} << 20;
 constexpr std::uint64_t pause_after_ns = 2'000'000;
 constexpr std::uint64_t rest_heard_for_ns = 50'000'000;
-
-// A root fibril that has ended, kept for the globals in its heap.
-struct Holder {
-  vm::Fibril* vm;
-  explicit Holder(vm::Fibril* fibril) : vm(fibril) {}
-  ~Holder() { vm::destroy(vm); }                 // on the session's processor
-};
 
 // Of what a cell gave, which may take long to read and to show. False: somebody interrupted it.
 template <class Step>
@@ -87,11 +80,6 @@ bool is_exit(std::string_view source) {
   return source == ":exit";
 }
 
-struct Global {
-  const types::Type* type = nullptr;
-  std::shared_ptr<Holder> holder;
-};
-
 // Code in the store is for who may use the store; one that cannot be read is none, and the import says so.
 ModuleFiles::ReadStored stored_modules(Node& node, const SessionOptions& options) {
   if (std::ranges::find(options.capabilities, "fs") == options.capabilities.end()) return nullptr;
@@ -122,7 +110,7 @@ class SessionImplementation final : public LocalSession, private CodeSource, pri
     state_.incarnation_low = random[1];
     std::sort(options_.capabilities.begin(), options_.capabilities.end());
     state_.capabilities = options_.capabilities;
-    seen_environment_ = environment();
+    see_environment();
   }
 
   ~SessionImplementation() override {
@@ -161,10 +149,11 @@ class SessionImplementation final : public LocalSession, private CodeSource, pri
 
   std::vector<std::string> names() const override {
     std::lock_guard lock(program_mutex_);
-    return program_.names();
+    return program_.own_names();
   }
   assist::Suggestions complete(std::string_view text, std::uint32_t offset) override;
   std::optional<std::string> inspect(std::string_view text, std::uint32_t offset, int detail_level) override;
+  std::optional<syntax::Diagnostic> first_problem(std::string_view text) override;
   std::optional<int> exit_status() const override { return exit_status_; }
   std::string place() const override {
     std::string names;
@@ -177,7 +166,7 @@ class SessionImplementation final : public LocalSession, private CodeSource, pri
   std::optional<std::string> exported_cell(std::size_t index) override;
   std::string listing(std::string_view name) override;
   const code::FnCode* find(std::string_view identity) override;
-  void each_kept(const std::function<void(vm::Fibril&)>& visit) override;
+  void each_kept(const std::function<void(vm::Fibril&)>& visit) override { globals_.each_holder(visit); }
   const code::FnCode* generate(const core::FnInstance* instance);
   types::Environment environment() override;
   types::Checked check(const syntax::SourcePtr& text, std::string_view cell_id = {});
@@ -188,8 +177,6 @@ class SessionImplementation final : public LocalSession, private CodeSource, pri
   void drive_root();
   void hear_the_rest();
   void tell_progress(std::uint64_t elapsed_ns);
-  void keep_globals(const types::Checked& checked, std::shared_ptr<Holder> holder);
-  void forget_old_values();
 
   const std::shared_ptr<Node> node_;
   SessionOptions options_;
@@ -206,7 +193,8 @@ class SessionImplementation final : public LocalSession, private CodeSource, pri
   SessionState state_;
   std::optional<int> exit_status_;
   std::vector<SessionState::Entered> entered_;   // the innermost last
-  std::map<std::string, Global, std::less<>> globals_;
+  DataCompletion data_completion_{*node_};
+  Globals globals_{options_.interactive, data_completion_};
   DeadlockWatch deadlock_watch_;
   BackgroundDriver background_driver_{state_};
 };
@@ -228,12 +216,6 @@ std::optional<std::string> SessionImplementation::exported_cell(std::size_t inde
   return index < exported_cells_.size() ? std::optional(exported_cells_[index]) : std::nullopt;
 }
 
-void SessionImplementation::each_kept(const std::function<void(vm::Fibril&)>& visit) {
-  std::unordered_set<const Holder*> seen;
-  for (const auto& [symbol, global] : globals_)
-    if (seen.insert(global.holder.get()).second) visit(*global.holder->vm);
-}
-
 std::string SessionImplementation::listing(std::string_view name) {
   std::vector<const core::FnInstance*> instances;
   {
@@ -248,6 +230,7 @@ std::string SessionImplementation::listing(std::string_view name) {
 types::Checked SessionImplementation::check(const syntax::SourcePtr& text, std::string_view cell_id) {
   types::Environment environment = this->environment();
   environment.cell_id = cell_id;
+  environment.may_undo = globals_.can_undo() && entered_.empty();
   std::lock_guard lock(program_mutex_);
   seen_environment_ = environment;
   types::Checked checked = program_.check(text, environment);
@@ -259,12 +242,14 @@ types::Checked SessionImplementation::check(const syntax::SourcePtr& text, std::
 
 void SessionImplementation::see_environment() {
   types::Environment now = environment();
+  data_completion_.set_environment(now);
   std::lock_guard lock(program_mutex_);
   seen_environment_ = std::move(now);
   assistant_.forget();
 }
 
 assist::Suggestions SessionImplementation::complete(std::string_view text, std::uint32_t offset) {
+  if (auto of_data = data_completion_.complete(text.substr(0, assist::at_character(text, offset)))) return std::move(*of_data);
   std::unique_lock lock(program_mutex_, std::defer_lock);
   // (By the system's clock, as thread sanitizers do not know of waiting by the steady one.)
   if (!lock.try_lock_until(std::chrono::system_clock::now() + assist_wait_max)) return {offset, offset, {}};
@@ -276,6 +261,14 @@ std::optional<std::string> SessionImplementation::inspect(std::string_view text,
   if (!lock.try_lock_until(std::chrono::system_clock::now() + assist_wait_max)) return std::nullopt;
   auto found = assistant_.inspect(text, offset, detail_level, seen_environment_);
   return found ? std::optional(std::move(found->text)) : std::nullopt;
+}
+
+std::optional<syntax::Diagnostic> SessionImplementation::first_problem(std::string_view text) {
+  const auto source = std::make_shared<const syntax::Source>("", std::string(text));
+  if (auto columns = data_completion_.misspelt_columns(source); !columns.empty()) return std::move(columns[0]);
+  std::unique_lock lock(program_mutex_, std::defer_lock);
+  if (!lock.try_lock_until(std::chrono::system_clock::now() + assist_wait_max)) return std::nullopt;
+  return assistant_.first_error(source, seen_environment_);
 }
 
 types::Environment SessionImplementation::environment() {
@@ -334,6 +327,7 @@ Outcome SessionImplementation::eval(std::string name, std::string source, const 
   types::Checked checked;
   try {
     checked = check(text, cell_id);
+    if (checked.ok() && options_.interactive) std::ranges::move(data_completion_.misspelt_columns(text), std::back_inserter(checked.diagnostics));
   } catch (const std::bad_alloc&) {
     sink(lacks_memory("to check this cell"));
     sink({.kind = Event::Kind::done, .ok = false});
@@ -354,7 +348,12 @@ Outcome SessionImplementation::eval(std::string name, std::string source, const 
     sink(std::move(state_.unheard.front()));
     state_.unheard.pop_front();
   }
-  for (std::string_view forgotten : checked.forgotten) globals_.erase(std::string(forgotten));
+  globals_.begin_cell(checked, text->name());
+  if (checked.undoes) {
+    const auto [cell, names] = globals_.undo();
+    sink({.kind = Event::Kind::setting, .text = "undone " + cell});
+    sink({.kind = Event::Kind::note, .text = "took back " + cell + ": " + names + "\n"});
+  }
   vm::Fibril* made = nullptr;
   try {
     made = make_root(checked);
@@ -371,7 +370,7 @@ Outcome SessionImplementation::eval(std::string name, std::string source, const 
 
   FibrilRecord& root = *state_.root;
   const auto ended = state_.root_state;
-  auto holder = std::make_shared<Holder>(root.vm);
+  Globals::Holder holder(root.vm, &vm::destroy);
   Outcome outcome = Outcome::ok;
   Event last;
   bool has_last = false;
@@ -383,7 +382,7 @@ Outcome SessionImplementation::eval(std::string name, std::string source, const 
     if (type->kind != types::TypeKind::none && type->kind != types::TypeKind::never) {
       last = {.kind = Event::Kind::value, .type = type};
       try {
-        if (!unless_interrupted(state_, [&] { last.value = read_result(*root.vm, type, options_, sink); })) outcome = Outcome::interrupted;
+        if (!unless_interrupted(state_, [&] { read_result(*root.vm, options_, sink, last); })) outcome = Outcome::interrupted;
         const data::Datum* value = &last.value;
         if (value->kind == data::DatumKind::boxed && !value->items.empty()) value = &value->items[0];
         has_last = value->kind != data::DatumKind::none;
@@ -411,7 +410,7 @@ Outcome SessionImplementation::eval(std::string name, std::string source, const 
   // What a program leaves running ends with it; at a prompt it goes on.
   const bool has_run_away = state_.trouble && state_.trouble->kind != "Deadlock";
   if (!options_.interactive || outcome == Outcome::interrupted || has_run_away) state_.stop_all();
-  keep_globals(checked, std::move(holder));
+  globals_.keep(checked, std::exchange(holder, nullptr));
   if (options_.interactive) state_.errors->tell(state_, monotonic_ns());
   else state_.errors->tell_all(state_);
   state_.errors->tell_rest(state_);
@@ -439,15 +438,7 @@ vm::Fibril* SessionImplementation::make_root(const types::Checked& checked) {
   auto cell = std::make_unique<Cell>();
   cell->generation = state_.generation.fetch_add(1) + 1;
   cell->name = checked.cell->source ? checked.cell->source->name() : std::string();
-  for (const types::GlobalBinding& defined : checked.defined) cell->global_types[std::string(defined.symbol)] = defined.type;
-  for (std::string_view symbol : checked.cell->globals) {
-    auto known = globals_.find(symbol);
-    if (known == globals_.end()) continue;
-    const auto& [type, holder] = known->second;
-    cell->global_types.try_emplace(std::string(symbol), type);   // not before those that it defines
-    const vm::Slot value = vm::get_global(*holder->vm, symbol);
-    vm::set_global(*vm, symbol, type, copy_across(vm::heap_of(*vm), value, type->is_ref));
-  }
+  globals_.copy_into(*vm, checked, *cell);
   state_.cells.push_back(std::move(cell));
   return made.release();
 }
@@ -566,36 +557,6 @@ void SessionImplementation::tell_progress(std::uint64_t elapsed_ns) {
   const std::uint64_t fibrils = state_.fibrils.load();
   state_.emit({.kind = Event::Kind::progress,
                .text = std::to_string(elapsed_ns / 1'000'000'000) + " s, " + std::to_string(fibrils) + (fibrils == 1 ? " fibril" : " fibrils") + nodes});
-}
-
-void SessionImplementation::keep_globals(const types::Checked& checked, std::shared_ptr<Holder> holder) {
-  for (const types::GlobalBinding& defined : checked.defined) {
-    // A cell that failed may not have come to it. An older value stays if it has the type that the name has now.
-    auto known = globals_.find(defined.symbol);
-    if (vm::global_type(*holder->vm, defined.symbol) == defined.type) globals_[std::string(defined.symbol)] = {defined.type, holder};
-    else if (known != globals_.end() && known->second.type != defined.type) globals_.erase(known);
-  }
-  for (std::string_view symbol : checked.cell->globals)
-    if (auto known = globals_.find(symbol); known != globals_.end()) known->second.holder = holder;
-  if (!options_.interactive) return;
-  if (vm::holds_handles(*holder->vm)) vm::collect(vm::heap_of(*holder->vm));   // ends that the cell does not hold any more
-  forget_old_values();
-}
-
-// What a root has left behind and nobody can name any more must not keep channels open: a result, the old value of a name.
-void SessionImplementation::forget_old_values() {
-  each_kept([this](vm::Fibril& vm) {
-    struct Context {
-      const SessionImplementation& session;
-      const vm::Fibril& vm;
-    } context{*this, vm};
-    const auto keeps = [](void* at, std::string_view symbol) {
-      const auto& [session, kept] = *static_cast<Context*>(at);
-      const auto known = session.globals_.find(symbol);
-      return known != session.globals_.end() && known->second.holder->vm == &kept;
-    };
-    vm::forget_all_but(vm, keeps, &context);
-  });
 }
 
 LocalSession::Dumped SessionImplementation::dump(std::string_view stage, std::string name, std::string source) {

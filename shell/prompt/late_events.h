@@ -2,6 +2,7 @@
 // that reads the line.
 #pragma once
 
+#include <condition_variable>
 #include <mutex>
 #include <vector>
 
@@ -19,11 +20,15 @@ class LateEvents {
   int fd() const { return fd_; }    // can be read when there are some; -1: there is none
   std::vector<runtime::Event> take();
   bool empty();
+  void set_slowing(bool slows);  // only while the reader waits for nothing of the session
 
  private:
   int fd_ = -1;
   std::mutex mutex_;  // guards:
   std::vector<runtime::Event> events_;
+  std::size_t bytes_ = 0;
+  bool slows_ = false;
+  std::condition_variable taken_;
 };
 
 }  // namespace m31::shell

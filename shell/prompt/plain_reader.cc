@@ -1,59 +1,64 @@
-#include <cerrno>
+#include <poll.h>
 #include <unistd.h>
+
+#include <cerrno>
 #include <utility>
 
-#include "shell/prompt/line_reader.h"
+#include "shell/prompt/cell_reader.h"
+#include "shell/prompt/language.h"
 
 namespace m31::shell {
 
 namespace {
 
-class PlainReader : public LineReader {
+class PlainReader : public CellReader {
  public:
-  PlainReader(int in_fd, int out_fd, bool show_prompt, Aside aside)
-      : in_fd_(in_fd), out_fd_(out_fd), show_prompt_(show_prompt), aside_(std::move(aside)) {}
+  explicit PlainReader(Aside aside) : aside_(std::move(aside)) {}
 
-  Got read(std::string_view prompt, std::string& line) override {
-    if (show_prompt_ && ::write(out_fd_, prompt.data(), prompt.size()) < 0) return Got::end;
-    for (;;) {
-      const std::size_t newline = pending_.find('\n');
-      if (newline != std::string::npos) {
-        line = pending_.substr(0, newline);
-        pending_.erase(0, newline + 1);
-        return Got::line;
-      }
-      if (aside_.comes_before(in_fd_)) {
-        if (show_prompt_ && ::write(out_fd_, "\n", 1) < 0) return Got::end;
-        aside_.show();
-        if (show_prompt_ && ::write(out_fd_, prompt.data(), prompt.size()) < 0) return Got::end;
-        continue;
-      }
-      char bytes[4096];
-      const ssize_t n = ::read(in_fd_, bytes, sizeof bytes);
-      if (n > 0) {
-        pending_.append(bytes, static_cast<std::size_t>(n));
-      } else if (n < 0 && errno == EINTR) {
-        pending_.clear();
-        return Got::cancelled;
-      } else {
-        if (pending_.empty()) return Got::end;
-        line = std::exchange(pending_, {});
-        return Got::line;
-      }
-    }
+  Got read(const std::string& prompt, const std::string&, std::string& cell) override {
+    do {
+      // Ctrl-D drops an unfinished cell, as Ctrl-C does.
+      if (const Got got = add_line(cell.empty() ? prompt : "...> ", cell); got != Got::cell)
+        return cell.empty() ? got : Got::cancelled;
+    } while (!is_whole_cell(cell));
+    return Got::cell;
   }
 
  private:
-  int in_fd_, out_fd_;
-  bool show_prompt_;
+  static bool put(std::string_view text) { return ::write(STDOUT_FILENO, text.data(), text.size()) >= 0; }
+
+  Got add_line(std::string_view prompt, std::string& cell) {
+    if (!put(prompt)) return Got::end;
+    while (!pending_.contains('\n')) {
+      pollfd both[] = {{STDIN_FILENO, POLLIN, 0}, {aside_.fd, POLLIN, 0}};
+      const bool is_ready = ::poll(both, 2, -1) > 0;
+      if (is_ready && both[1].revents) {
+        put("\n");
+        aside_.show();
+        if (!put(prompt)) return Got::end;
+        if (!both[0].revents) continue;
+      }
+      char bytes[4096];
+      const ssize_t size = is_ready ? ::read(STDIN_FILENO, bytes, sizeof bytes) : -1;
+      if (size < 0 && errno == EINTR) {
+        pending_.clear();
+        return Got::cancelled;
+      }
+      if (size <= 0 && pending_.empty()) return Got::end;
+      pending_ += size > 0 ? std::string_view(bytes, size) : "\n";
+    }
+    const std::size_t end = pending_.find('\n') + 1;
+    cell.append(pending_, 0, end);
+    pending_.erase(0, end);
+    return Got::cell;
+  }
+
   const Aside aside_;
   std::string pending_;
 };
 
 }  // namespace
 
-std::unique_ptr<LineReader> make_plain_reader(int in_fd, int out_fd, bool show_prompt, Aside aside) {
-  return std::make_unique<PlainReader>(in_fd, out_fd, show_prompt, std::move(aside));
-}
+std::unique_ptr<CellReader> make_plain_reader(Aside aside) { return std::make_unique<PlainReader>(std::move(aside)); }
 
 }  // namespace m31::shell

@@ -1,74 +1,189 @@
 #include "shell/prompt/prompt.h"
 
-#include <cstdlib>
-#include <cstring>
+#include <fcntl.h>
+#include <fmt/chrono.h>
 #include <unistd.h>
-#include <utility>
 
-#include "kernel/syntax/parser.h"
-#include "shell/face.h"
-#include "runtime/session/history.h"
-#include "shell/prompt/line_reader.h"
+#include "kernel/data/width.h"
+#include "kernel/words/utf8.h"
+#include "runtime/drivers/fd.h"
+#include "runtime/session/typed_lines.h"
 
 namespace m31::shell {
 
 namespace {
 
+using namespace std::chrono_literals;
+using runtime::Event;
+using runtime::Outcome;
+using std::chrono::steady_clock;
+
 // It says which sandbox the prompt is in, and to a person also which session at an agent.
-std::string prompt_text(const runtime::Session& session) {
+std::string prompt_text(const runtime::Session& session, bool has_person) {
   std::string text = "m31";
-  for (const std::string& part : {::isatty(0) == 1 ? session.location() : "", session.place()})
+  for (const std::string& part : {has_person ? session.location() : "", session.place()})
     if (!part.empty()) text += " " + part;
   return text + "> ";
 }
-constexpr const char* more_text = "...> ";
 
-std::unique_ptr<LineReader> make_reader(runtime::History& history, Aside aside) {
-  const char* term = std::getenv("TERM");
-  const bool editable = ::isatty(0) == 1 && ::isatty(1) == 1 && term && std::strcmp(term, "dumb") != 0;
-  return editable ? make_terminal_reader(0, 1, history, std::move(aside)) : make_plain_reader(0, 1, true, std::move(aside));
+std::string duration_text(std::int64_t ms) {
+  return ms < 1000     ? fmt::format("{}ms", ms)
+         : ms < 60'000 ? fmt::format("{:.1f}s", ms / 1e3)
+                       : fmt::format("{}min {}s", ms / 60'000, ms / 1000 % 60);
 }
+
+bool is_editable() { return ::isatty(0) == 1 && ::isatty(1) == 1 && std::getenv("TERM") && !is_dumb(); }
 
 }  // namespace
 
-int run_prompt(runtime::Session& session, const Options& options, LateEvents& late) {
-  runtime::History history(runtime::history_path());
-  Face face(options, true);
-  face.on_write_error([&] { session.interrupt(); });
-  const auto reader = make_reader(history, {late.fd(), [&] {
-                                              for (const runtime::Event& event : late.take()) face.on(event);
-                                              face.on({.kind = runtime::Event::Kind::pause});
-                                            }});
-  std::string cell;
-  for (unsigned number = 1;;) {
-    std::string line;
-    const auto got = reader->read(cell.empty() ? prompt_text(session) : more_text, line);
-    if (got == LineReader::Got::cancelled) {
-      cell.clear();
-      continue;
-    }
-    if (got == LineReader::Got::end) {
-      // Ctrl-D on an unfinished cell drops it, as Ctrl-C does; on an empty prompt it leaves.
-      if (cell.empty()) break;
-      cell.clear();
-      continue;
-    }
-    cell += line;
-    cell += '\n';
-    if (cell.find_first_not_of(" \t\r\n") == std::string::npos) {
-      cell.clear();
-      continue;
-    }
-    if (reader->in_paste() || syntax::is_incomplete(cell)) continue;
-    history.add(cell.substr(0, cell.find_last_not_of(" \t\n") + 1));
-    const auto outcome = session.eval("[" + std::to_string(number++) + "]", std::exchange(cell, {}),
-                                      [&](const runtime::Event& event) { face.on(event); });
-    if (outcome == runtime::Outcome::interrupted)
-      face.on({.kind = runtime::Event::Kind::error, .text = "interrupted: the cell was stopped, its names are kept"});
-    if (!face.finish()) return 1;
-    if (const auto status = session.exit_status()) return *status;
+Prompt::Prompt(runtime::Session& session, const Options& options, LateEvents& late)
+    : session_(session),
+      late_(late),
+      face_(options, true),
+      history_(runtime::history_path()),
+      has_person_(::isatty(0) == 1) {
+  face_.on_write_error([this] { session_.interrupt(); });
+}
+
+void Prompt::on(const Event& event) {
+  if (event.kind == Event::Kind::setting) apply(event.text);
+  face_.on(event);
+}
+
+void Prompt::tell(const std::string& text) { face_.on({.kind = Event::Kind::note, .text = text}); }
+
+void Prompt::apply(const std::string& setting) {
+  if (setting.starts_with("keymap ")) keymap_.is_vi = setting == "keymap vi";
+  if (setting.starts_with("undone ")) transcript_.take_back(setting.substr(7));
+  if (const std::size_t blank = setting.rfind(' '); setting.starts_with("bind "))
+    if (const auto bound = keymap_.bind(setting.substr(5, blank - 5), setting.substr(blank + 1)); !bound)
+      tell("shell.bind: " + bound.error() + "\n");
+}
+
+void Prompt::greet() {
+  const std::string mark = runtime::history_path();
+  if (mark.empty() ||
+      runtime::Fd(::open((mark.substr(0, mark.rfind('/')) + "/greeted").c_str(), O_CREAT | O_EXCL | O_CLOEXEC, 0600))
+              .get() < 0)
+    return;
+  tell(
+      "Welcome to M31. Tab completes, Ctrl-D leaves. Three things to try:\n"
+      "  \"to be or not to be\" | words | freq | bar\n"
+      "  0..63 | map(x => sin(x / 10)) | line\n"
+      "  help\n");
+}
+
+void Prompt::show_late() {
+  for (const Event& event : late_.take()) {
+    if (event.kind == Event::Kind::output || event.kind == Event::Kind::view) late_output_at_ = steady_clock::now();
+    on(event);
   }
-  return 0;
+  face_.on({.kind = Event::Kind::pause});
+}
+
+// Ctrl-C at an empty prompt is a habit, and ends nothing that is quiet.
+void Prompt::stop_printing_fibrils() {
+  if (steady_clock::now() - std::exchange(late_output_at_, {}) > 1s) return;
+  session_.interrupt();
+  tell("interrupted: all fibrils were stopped\n");
+}
+
+void Prompt::show_history(const std::string& part) {
+  constexpr const char* outcomes[] = {"ok", "refused", "failed", "stopped"};
+  std::string text;
+  for (std::size_t i = history_.entries().size(), left = 20; i-- > 0 && left > 0;) {
+    const auto& [began_s, took_ms, outcome] = history_.runs()[i];
+    if (!history_.entries()[i].contains(part) || (i + 1 == history_.entries().size() && began_s == 0)) continue;
+    const std::string run = began_s ? fmt::format("{:%F %R} {:>7} {}", fmt::localtime(began_s), duration_text(took_ms),
+                                                  outcomes[outcome % std::size(outcomes)])
+                                    : "";
+    text.insert(0, data::cut_to_width(fmt::format("{:33}{}", run, data::without_controls(history_.entries()[i])),
+                                      std::max(terminal_columns(1), 60U)) +
+                       "\n");
+    --left;
+  }
+  tell(text);
+}
+
+bool Prompt::run_command(const std::string& line) {
+  const std::string name = line.substr(0, line.find(' ')),
+                    operand = runtime::unquoted(words::trim(line.substr(name.size())));
+  if (line.contains('\n')) return false;
+  if (line == ":keys") {
+    for (const auto& [keys, action, meaning] : keymap_.rows())
+      tell(fmt::format("{:19} {:15} {}\n", keys, action, meaning));
+  } else if (line == ":clear") {
+    if (is_editable()) tell("\x1b[H\x1b[2J");
+  } else if (name == ":history") {
+    show_history(operand);
+  } else if (name == ":save") {
+    const char* home = std::getenv("HOME");
+    tell(!session_.place().empty() ? "not saved: leave the sandbox first\n"
+                                   : transcript_.save(operand.empty()                     ? "session.m31"
+                                                      : operand.starts_with("~/") && home ? home + operand.substr(1)
+                                                                                          : operand));
+  } else {
+    return false;
+  }
+  return true;
+}
+
+Outcome Prompt::run_cell(const std::string& typed, const std::string& code) {
+  Transcript::Cell cell{"[" + std::to_string(++cells_) + "]", typed, std::string(words::trim(code))};
+  // In a script, what was typed into a sandbox would run outside of it.
+  bool is_for_script = has_person_ && session_.place().empty() && !cell.code.starts_with(':');
+  const Outcome outcome = session_.eval(cell.name, code, [&](Event event) {
+    if (has_person_ && !late_.empty()) show_late();
+    runtime::advise_on_habit(event);
+    if (event.kind == Event::Kind::diagnostics) proposed_ = runtime::corrected_cell(event.diagnostics, cell.name);
+    cell.is_stream |= event.kind == Event::Kind::progress && event.type;
+    cell.has_value |= event.kind == Event::Kind::value;
+    is_for_script &= event.kind != Event::Kind::page;
+    on(event);
+  });
+  if (outcome == Outcome::interrupted)
+    face_.on({.kind = Event::Kind::error, .text = "interrupted: the cell was stopped, its names are kept"});
+  if (outcome == Outcome::ok) proposed_.clear();
+  if (outcome == Outcome::ok && is_for_script) transcript_.add(std::move(cell));
+  return outcome;
+}
+
+void Prompt::run_typed(const std::string& text) {
+  const std::string typed = text.substr(0, text.find_last_not_of(" \t\r\n") + 1);
+  if (typed.empty()) return;
+  const bool is_kept = !typed.starts_with(' ');
+  if (is_kept) history_.add(typed);
+  const std::time_t began_s = std::time(nullptr);
+  const auto began = steady_clock::now();
+  const std::string code = runtime::expand_line(
+      session_, typed.contains('\n') ? text : text.substr(text.find_first_not_of(' ')), has_person_);
+  const Outcome outcome = run_command(std::string(words::trim(code))) ? Outcome::ok : run_cell(typed, code);
+  const std::int64_t took_ms = (steady_clock::now() - began) / 1ms;
+  if (is_kept) history_.add_run(typed, {began_s, took_ms, static_cast<unsigned>(outcome)});
+  if (took_ms > 1000 && has_person_ && outcome != Outcome::interrupted && !session_.exit_status())
+    tell(fmt::format(fmt::runtime(may_color(::isatty(2) == 1) ? "\x1b[2mtook {}\x1b[0m\n" : "took {}\n"),
+                     duration_text(took_ms)));
+}
+
+int Prompt::run() {
+  if (has_person_) greet();
+  const Aside aside{late_.fd(), [this] { show_late(); }};
+  const auto reader =
+      is_editable() ? make_terminal_reader(session_, history_, keymap_, aside) : make_plain_reader(aside);
+  while (!session_.exit_status()) {
+    history_.refresh();
+    std::string text;
+    late_.set_slowing(true);
+    const auto got = reader->read(prompt_text(session_, has_person_), std::exchange(proposed_, {}), text);
+    late_.set_slowing(false);
+    if (got == CellReader::Got::end) break;
+    if (got == CellReader::Got::cell)
+      run_typed(text);
+    else if (text.empty())
+      stop_printing_fibrils();
+    if (!face_.finish()) return 1;
+  }
+  return session_.exit_status().value_or(0);
 }
 
 }  // namespace m31::shell

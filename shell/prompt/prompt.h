@@ -1,13 +1,42 @@
-// The prompt: reads cells (one line, a block, or a paste) and runs them until Ctrl-D.
+// Prompt: reads cells and runs them until the input ends.
 #pragma once
 
-#include "runtime/session.h"
+#include <chrono>
+
+#include "shell/face.h"
+#include "shell/prompt/cell_reader.h"
 #include "shell/prompt/late_events.h"
-#include "shell/options.h"
+#include "shell/prompt/transcript.h"
 
 namespace m31::shell {
 
-// `late`: what the session says between cells.
-int run_prompt(runtime::Session& session, const Options& options, LateEvents& late);
+class Prompt {
+ public:
+  Prompt(runtime::Session& session, const Options& options, LateEvents& late);
+  void on(const runtime::Event& event);
+  int run();  // the exit status
+
+ private:
+  void greet();
+  void show_late();
+  void stop_printing_fibrils();
+  void run_typed(const std::string& text);
+  runtime::Outcome run_cell(const std::string& typed, const std::string& code);
+  bool run_command(const std::string& line);  // false: it is none of the prompt's own
+  void show_history(const std::string& part);
+  void apply(const std::string& setting);
+  void tell(const std::string& text);
+
+  runtime::Session& session_;
+  LateEvents& late_;
+  Face face_;
+  runtime::History history_;
+  Keymap keymap_;
+  Transcript transcript_;
+  const bool has_person_;
+  std::string proposed_;
+  unsigned cells_ = 0;
+  std::chrono::steady_clock::time_point late_output_at_;
+};
 
 }  // namespace m31::shell

@@ -1,269 +1,260 @@
-// The editable line. Redraws the whole line after each key: simple, and lines are short.
-#include <cerrno>
+// The editor on a terminal: waits for keys, output of fibrils, answers of the session and a new size, and draws.
+#include <poll.h>
 #include <sys/ioctl.h>
 #include <termios.h>
 #include <unistd.h>
 
-#include "runtime/session/history.h"
-#include "kernel/data/width.h"
-#include "shell/prompt/line_reader.h"
+#include <chrono>
+#include <csignal>
+
+#include "runtime/session/typed_lines.h"
+#include "shell/face.h"
+#include "shell/prompt/assist_thread.h"
+#include "shell/prompt/cell_reader.h"
+#include "shell/prompt/language.h"
 
 namespace m31::shell {
 
 namespace {
 
-enum Key : int {
-  key_end_of_file = -1, key_interrupted = -2,
-  key_up = 0x110000, key_down, key_left, key_right, key_home, key_end, key_delete, key_word_left,
-  key_word_right, key_paste_begin, key_paste_end, key_unknown,
-};
+using namespace std::chrono_literals;
+using Clock = std::chrono::steady_clock;
 
-constexpr int control(char c) { return c & 0x1f; }
+constexpr auto escape_wait = 30ms, paste_wait = 5000ms, rest_before_check = 400ms, answer_deadline = 1500ms;
+constexpr auto output_interval = 16ms;  // between two drawings for what fibrils print
+constexpr int quick_answer_ms = 40;     // keys behind Tab wait so long for its completion
+constexpr Clock::time_point never = Clock::time_point::max();
 
+// Output is still processed, so that others may write lines. A new size ends a wait with `unblocked`, and nothing else.
 class RawMode {
  public:
-  explicit RawMode(int fd) : fd_(fd) {
-    if (::tcgetattr(fd_, &saved_) != 0) return;
-    termios raw = saved_;
-    raw.c_iflag &= ~static_cast<tcflag_t>(BRKINT | ICRNL | INPCK | ISTRIP | IXON);
-    raw.c_lflag &= ~static_cast<tcflag_t>(ECHO | ICANON | IEXTEN | ISIG);
+  explicit RawMode(Output& out) : out_(out) {
+    ::tcgetattr(STDIN_FILENO, &cooked_);
+    termios raw = cooked_;
+    raw.c_iflag &= ~(BRKINT | ICRNL | INLCR | ISTRIP | IXON);
+    raw.c_lflag &= ~(ECHO | ICANON | IEXTEN | ISIG);
     raw.c_cc[VMIN] = 1;
     raw.c_cc[VTIME] = 0;
-    active_ = ::tcsetattr(fd_, TCSADRAIN, &raw) == 0;
+    ::tcsetattr(STDIN_FILENO, TCSADRAIN, &raw);
+    struct sigaction action {};
+    action.sa_handler = [](int) {};
+    sigaddset(&action.sa_mask, SIGWINCH);
+    ::pthread_sigmask(SIG_BLOCK, &action.sa_mask, &unblocked);
+    ::sigaction(SIGWINCH, &action, &on_resize_);
+    out_.write("\x1b[?2004h");
   }
   ~RawMode() {
-    if (active_) ::tcsetattr(fd_, TCSADRAIN, &saved_);
+    out_.write("\x1b[?2004l");
+    ::tcsetattr(STDIN_FILENO, TCSADRAIN, &cooked_);
+    out_.flush();
+    ::sigaction(SIGWINCH, &on_resize_, nullptr);
+    ::pthread_sigmask(SIG_SETMASK, &unblocked, nullptr);
   }
   RawMode(const RawMode&) = delete;
 
+  sigset_t unblocked{};
+
  private:
-  int fd_;
-  termios saved_{};
-  bool active_ = false;
+  Output& out_;
+  termios cooked_{};
+  struct sigaction on_resize_ {};
 };
 
-class TerminalReader : public LineReader {
+bool is_readable(int fd, int wait_ms = 0) {
+  pollfd one{fd, POLLIN, 0};
+  return ::poll(&one, 1, wait_ms) > 0;
+}
+
+class TerminalReader : public CellReader {
  public:
-  TerminalReader(int in_fd, int out_fd, runtime::History& history, Aside aside)
-      : in_fd_(in_fd), out_fd_(out_fd), history_(history), aside_(std::move(aside)) {}
+  TerminalReader(runtime::Session& session, const runtime::History& history, const Keymap& keymap, Aside aside)
+      : session_(session), aside_(std::move(aside)), editor_(m31_syntax(), keymap, history.entries()) {}
 
-  bool in_paste() const override { return in_paste_; }
-
-  Got read(std::string_view prompt, std::string& line) override {
-    const RawMode raw(in_fd_);
-    prompt_ = prompt;
-    text_.clear();
-    cursor_ = 0;
-    history_at_ = history_.entries().size();
-    put("\x1b[?2004h");  // bracketed paste on
-    if (!in_paste_) redraw();
-    const Got got = edit();
-    put("\x1b[?2004l");
-    line = text_;
-    return got;
+  Got read(const std::string& prompt, const std::string& proposed, std::string& cell) override {
+    editor_.begin(prompt, proposed);
+    raw_ = std::make_unique<RawMode>(out_);
+    std::optional<Got> got = take_keys(false);
+    while (!got) got = step();
+    leave_screen(*got == Got::cancelled ? "^C" : "");
+    cell = editor_.buffer().text();
+    if (*got == Got::cell) cell += '\n';
+    return *got;
   }
 
  private:
-  Got edit() {
-    for (;;) {
-      const int key = next_key();
-      if (in_paste_ && key >= 0 && key < key_up && key != '\r' && key != '\n') {
-        if (key == '\t') insert("  ");
-        else if (key >= 0x20) insert_key(key);
-        continue;
-      }
-      switch (key) {
-        case key_end_of_file: return text_.empty() ? Got::end : finish(Got::line);
-        case key_interrupted: break;
-        case '\r': case '\n': return finish(Got::line);
-        case control('c'): put("^C"); return finish(Got::cancelled);
-        case control('d'):
-          if (text_.empty()) return finish(Got::end);
-          erase_forward();
+  std::optional<Got> step() {
+    if (!keys_.is_in_paste() && !is_readable(STDIN_FILENO)) draw();
+    const auto now = Clock::now(),
+               rested_at = keys_.has_begun() ? typed_at_ + (keys_.is_in_paste() ? paste_wait : escape_wait) : never;
+    const auto until = std::min({rested_at, check_at_, answer_by_, now < output_at_ ? output_at_ : never});
+    const auto wait = std::max<Clock::duration>(until - now, 0ns);
+    const timespec timeout{wait / 1s, wait % 1s / 1ns};
+    pollfd all[] = {
+        {STDIN_FILENO, POLLIN, 0}, {assist_.fd(), POLLIN, 0}, {now < output_at_ ? -1 : aside_.fd, POLLIN, 0}};
+    ::ppoll(all, std::size(all), until == never ? nullptr : &timeout, &raw_->unblocked);
+    if (out_.error() != 0) return Got::end;
+    if (all[2].revents) show_output();
+    if (all[1].revents) take_answer();
+    if (all[0].revents) return read_keys();
+    if (Clock::now() >= rested_at) return take_keys(true);
+    if (Clock::now() >= check_at_) check();
+    if (Clock::now() >= answer_by_) {
+      forget_question();
+      editor_.remark("the session has not answered in time");
+    }
+    return std::nullopt;
+  }
+
+  // Byte by byte: what follows the end of the cell may be for the program.
+  std::optional<Got> read_keys() {
+    char bytes[4096];
+    const ssize_t size = ::read(STDIN_FILENO, bytes, keys_.is_in_paste() ? sizeof bytes : 1);
+    if (size <= 0) return size < 0 && (errno == EINTR || errno == EAGAIN) ? std::nullopt : std::optional(Got::end);
+    keys_.feed(std::string_view(bytes, size));
+    typed_at_ = Clock::now();
+    return take_keys(false);
+  }
+
+  std::optional<Got> take_keys(bool has_rested) {
+    using Wants = Editor::Wants;
+    while (const auto key = keys_.next(has_rested)) {
+      forget_question();
+      check_at_ = Clock::now() + rest_before_check;
+      switch (editor_.on(*key, is_readable(STDIN_FILENO))) {
+        case Wants::nothing:
           break;
-        case key_paste_begin: in_paste_ = true; break;
-        case key_paste_end: in_paste_ = false; redraw(); break;
-        case 0x7f: case control('h'): erase_back(); break;
-        case key_delete: erase_forward(); break;
-        case key_left: case control('b'): move(data::previous_character(text_, cursor_)); break;
-        case key_right: case control('f'): move(data::next_character(text_, cursor_)); break;
-        case key_home: case control('a'): move(0); break;
-        case key_end: case control('e'): move(text_.size()); break;
-        case key_word_left: move(word_left()); break;
-        case key_word_right: move(word_right()); break;
-        case key_up: case control('p'): recall(-1); break;
-        case key_down: case control('n'): recall(+1); break;
-        case control('k'): cut(cursor_, text_.size()); break;
-        case control('u'): cut(0, cursor_); break;
-        case control('w'): cut(word_left(), cursor_); break;
-        case control('y'): insert(cut_); redraw(); break;
-        case control('l'): put("\x1b[H\x1b[2J"); redraw(); break;
-        case '\t': insert("  "); redraw(); break;
-        default:
-          if (key >= 0x20 && key < key_up) {
-            insert_key(key);
-            redraw();
-          }
+        case Wants::submit:
+          return Got::cell;
+        case Wants::cancel:
+          return Got::cancelled;
+        case Wants::exit:
+          return Got::end;
+        case Wants::choices:
+          complete();
+          break;
+        case Wants::description:
+          describe();
+          break;
+        case Wants::clear:
+          out_.write(screen_.erase(columns_) + "\x1b[H\x1b[2J");
+          break;
+        case Wants::suspend:
+          leave_screen("");
+          ::kill(0, SIGTSTP);
+          raw_ = std::make_unique<RawMode>(out_);
       }
     }
+    return std::nullopt;
   }
 
-  Got finish(Got got) {
-    cursor_ = text_.size();
-    redraw();
-    put("\r\n");
-    return got;
+  void forget_question() {
+    assist_.cancel();
+    check_at_ = answer_by_ = never;
   }
 
-  int read_byte() {
-    if (at_ < have_) return static_cast<unsigned char>(bytes_[at_++]);
-    while (aside_.comes_before(in_fd_)) {
-      put("\r\x1b[K");
-      aside_.show();
-      if (!in_paste_) redraw();
-    }
-    const ssize_t n = ::read(in_fd_, bytes_, sizeof bytes_);
-    if (n < 0 && errno == EINTR) return key_interrupted;
-    if (n <= 0) return key_end_of_file;
-    have_ = static_cast<std::size_t>(n);
-    at_ = 1;
-    return static_cast<unsigned char>(bytes_[0]);
+  void take_answer() {
+    const AssistThread::Answer answer = assist_.take();
+    if (!answer) return;
+    answer_by_ = never;
+    answer();
   }
 
-  // A key: a byte of text (multi-byte characters come byte by byte and are joined in insert_key), a
-  // control character, or an escape sequence's meaning.
-  int next_key() {
-    const int byte = read_byte();
-    if (byte != 0x1b) return byte;
-    int c = read_byte();
-    if (c == 'b') return key_word_left;
-    if (c == 'f') return key_word_right;
-    if (c != '[' && c != 'O') return key_unknown;
-    std::string parameters;
-    for (c = read_byte(); c >= 0 && (c < 0x40 || c > 0x7e); c = read_byte())
-      if (parameters.size() < 16) parameters += static_cast<char>(c);
-    switch (c) {
-      case 'A': return key_up;
-      case 'B': return key_down;
-      case 'C': return parameters == "1;5" ? key_word_right : key_right;
-      case 'D': return parameters == "1;5" ? key_word_left : key_left;
-      case 'H': return key_home;
-      case 'F': return key_end;
-      case '~':
-        if (parameters == "200") return key_paste_begin;
-        if (parameters == "201") return key_paste_end;
-        if (parameters == "3") return key_delete;
-        if (parameters == "1" || parameters == "7") return key_home;
-        if (parameters == "4" || parameters == "8") return key_end;
-    }
-    return key_unknown;
+  void ask(AssistThread::Question question) {
+    assist_.ask(std::move(question));
+    check_at_ = never;
+    answer_by_ = Clock::now() + answer_deadline;
+    if (is_readable(assist_.fd(), quick_answer_ms)) take_answer();
   }
 
-  void insert_key(int first) {
-    std::string character(1, static_cast<char>(first));
-    const int more = first >= 0xf0 ? 3 : first >= 0xe0 ? 2 : first >= 0xc0 ? 1 : 0;
-    for (int i = 0; i < more; ++i) {
-      const int byte = read_byte();
-      if (byte < 0) break;
-      character += static_cast<char>(byte);
-    }
-    insert(character);
+  void complete() {
+    ask([this, text = editor_.buffer().text(), at = editor_.buffer().cursor] {
+      const assist::Suggestions found = session_.complete(text, at);
+      std::vector<Choice> choices;
+      for (const auto& [name, kind, signature, doc] : found.items)
+        choices.push_back({name,
+                           signature.empty() && kind != "path"
+                               ? kind
+                               : signature.substr(signature.starts_with(name) && kind != "type" ? name.size() : 0),
+                           doc});
+      return [this, from = found.begin, choices] { editor_.offer(from, choices); };
+    });
   }
 
-  void insert(std::string_view text) {
-    text_.insert(cursor_, text);
-    cursor_ += text.size();
-  }
-  void erase_back() {
-    const std::size_t from = data::previous_character(text_, cursor_);
-    text_.erase(from, cursor_ - from);
-    move(from);
-  }
-  void erase_forward() {
-    text_.erase(cursor_, data::next_character(text_, cursor_) - cursor_);
-    redraw();
-  }
-  void cut(std::size_t from, std::size_t to) {
-    cut_ = text_.substr(from, to - from);
-    text_.erase(from, to - from);
-    move(from);
-  }
-  void move(std::size_t to) {
-    cursor_ = to;
-    redraw();
-  }
-  std::size_t word_left() const {
-    std::size_t at = cursor_;
-    while (at > 0 && text_[at - 1] == ' ') --at;
-    while (at > 0 && text_[at - 1] != ' ') --at;
-    return at;
-  }
-  std::size_t word_right() const {
-    std::size_t at = cursor_;
-    while (at < text_.size() && text_[at] == ' ') ++at;
-    while (at < text_.size() && text_[at] != ' ') ++at;
-    return at;
-  }
-  void recall(int step) {
-    const auto& entries = history_.entries();
-    if ((step < 0 && history_at_ == 0) || (step > 0 && history_at_ >= entries.size())) return;
-    if (history_at_ == entries.size()) draft_ = text_;
-    history_at_ += static_cast<std::size_t>(step);
-    text_ = history_at_ == entries.size() ? draft_ : entries[history_at_];
-    move(text_.size());
+  void describe() {
+    ask([this, text = editor_.buffer().text(), at = editor_.buffer().cursor] {
+      return
+          [this, found = session_.inspect(text, at, 0)] { editor_.remark(found.value_or("nothing is known of it")); };
+    });
   }
 
-  // Draws prompt and text from the column 0 of the row where the prompt stands. A line longer than
-  // the terminal scrolls sideways around the cursor; newlines of recalled cells show as ⏎.
-  void redraw() {
-    winsize size{};
-    const std::size_t columns =
-        ::ioctl(out_fd_, TIOCGWINSZ, &size) == 0 && size.ws_col > 20 ? size.ws_col : 80;
-    const std::size_t room = columns - data::display_width(prompt_) - 1;
-    std::string shown;
-    std::size_t shown_cursor = 0;
-    for (std::size_t i = 0; i < text_.size(); ++i) {
-      if (i == cursor_) shown_cursor = shown.size();
-      if (text_[i] == '\n') shown += "⏎";
-      else shown += text_[i];
-    }
-    if (cursor_ == text_.size()) shown_cursor = shown.size();
-    std::size_t from = 0;
-    while (data::display_width(std::string_view(shown).substr(from, shown_cursor - from)) >= room)
-      from = data::next_character(shown, from);
-    std::size_t to = shown_cursor;
-    while (to < shown.size()) {
-      const std::size_t next = data::next_character(shown, to);
-      if (data::display_width(std::string_view(shown).substr(from, next - from)) > room) break;
-      to = next;
-    }
-    const std::size_t column = data::display_width(prompt_) +
-                               data::display_width(std::string_view(shown).substr(from, shown_cursor - from));
-    put("\r" + prompt_ + shown.substr(from, to - from) + "\x1b[K\r\x1b[" + std::to_string(column) + "C");
+  void check() {
+    check_at_ = never;
+    if (editor_.has_list() ||
+        std::exchange(checked_revision_, editor_.buffer().revision()) == editor_.buffer().revision())
+      return;
+    assist_.ask([this, text = editor_.buffer().text()]() -> AssistThread::Answer {
+      if (text.starts_with(':') || runtime::expand_line(session_, text, true) != text) return nullptr;
+      const auto found = session_.first_problem(text);
+      if (!found) return nullptr;
+      return [this, problem = *found] {
+        editor_.remark(problem.message + "\n" + problem.advice, problem.span.begin,
+                       std::max(problem.span.end, problem.span.begin + 1));
+      };
+    });
   }
 
-  void put(std::string_view text) {
-    while (!text.empty()) {
-      const ssize_t n = ::write(out_fd_, text.data(), text.size());
-      if (n < 0 && errno != EINTR) return;
-      if (n > 0) text.remove_prefix(static_cast<std::size_t>(n));
-    }
+  void show_output() {
+    out_.write(screen_.erase(terminal_columns(STDOUT_FILENO)));
+    out_.flush();
+    aside_.show();
+    output_at_ = Clock::now() + output_interval;
   }
 
-  int in_fd_, out_fd_;
-  runtime::History& history_;
+  void draw() {
+    const std::size_t columns = terminal_columns(STDOUT_FILENO), rows = terminal_rows(STDOUT_FILENO);
+    if (columns != columns_ || rows != rows_) out_.write(screen_.erase(columns));
+    columns_ = columns;
+    rows_ = rows;
+    show_mode(editor_.is_normal_mode());
+    out_.write(screen_.draw(editor_.frame(std::max<std::size_t>(columns, 5) - 1, rows),
+                            columns));  // terminals differ in the last column
+    out_.flush();
+  }
+
+  void show_mode(bool is_normal) {
+    if (std::exchange(shows_normal_mode_, is_normal) != is_normal) out_.write(is_normal ? "\x1b[4 q" : "\x1b[0 q");
+  }
+
+  // The terminal wraps these lines itself, so that they can be copied.
+  void leave_screen(std::string_view mark) {
+    forget_question();
+    show_mode(false);
+    out_.write(screen_.erase(terminal_columns(STDOUT_FILENO)));
+    std::vector<Row> lines = editor_.all_lines();
+    lines.back().add(mark, {.dim = true});
+    for (const Row& line : lines) out_.write(screen_.bytes_of(line) + "\n");
+    raw_.reset();
+  }
+
+  runtime::Session& session_;
   const Aside aside_;
-  std::string prompt_, text_, cut_, draft_;
-  std::size_t cursor_ = 0, history_at_ = 0;
-  bool in_paste_ = false;
-  char bytes_[256];
-  std::size_t at_ = 0, have_ = 0;
+  Editor editor_;
+  KeyDecoder keys_;
+  Screen screen_{may_color(true)};
+  Output out_{STDOUT_FILENO};
+  std::unique_ptr<RawMode> raw_;
+  std::size_t columns_ = 80, rows_ = 0;
+  bool shows_normal_mode_ = false;
+  std::uint64_t checked_revision_ = 0;
+  Clock::time_point typed_at_, output_at_, check_at_ = never, answer_by_ = never;
+  AssistThread assist_;  // last: it ends first
 };
 
 }  // namespace
 
-std::unique_ptr<LineReader> make_terminal_reader(int in_fd, int out_fd, runtime::History& history, Aside aside) {
-  return std::make_unique<TerminalReader>(in_fd, out_fd, history, std::move(aside));
+std::unique_ptr<CellReader> make_terminal_reader(runtime::Session& session, const runtime::History& history,
+                                                 const Keymap& keymap, Aside aside) {
+  return std::make_unique<TerminalReader>(session, history, keymap, std::move(aside));
 }
 
 }  // namespace m31::shell

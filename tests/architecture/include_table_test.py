@@ -44,7 +44,7 @@ HOMES = [
     (r"utf8proc\.h", r"(kernel|shell)/.*\.cc"),
     (r"xxhash\.h", r"(kernel|store|runtime)/.*\.cc"),
     (r"sodium/.*", r"(kernel/words|runtime/(wire|constellation))/.*\.cc"),
-    (r"re2/.*", r"kernel/words/.*\.cc"),
+    (r"re2/.*", r"(kernel/words/.*|runtime/session/typed_lines)\.cc"),
     (r"CLI/.*", r"(shell|agent)/.*\.cc"),
     (r"nlohmann/.*", r"(shell/.*\.cc|jupyter/.*)"),
     (r"xeus/.*", r"jupyter/.*\.cc"),

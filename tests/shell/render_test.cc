@@ -82,8 +82,8 @@ TEST_CASE("records have a header") {
 TEST_CASE("rows that are left out are counted") {
   std::vector<Datum> rows;
   for (int i = 0; i < 12; ++i) rows.push_back(pair("w", i));
-  const std::string text = table(pairs_type(), Datum::of_items(std::move(rows)), {.rows_max = 10});
-  REQUIRE(text.ends_with("... 2 more rows\n"));
+  const std::string text = table(pairs_type(), Datum::of_items(std::move(rows)), {.height_rows = 10, .at_prompt = true});
+  REQUIRE(text.ends_with("12 rows, 2 columns (6 rows, 2 columns shown)\n"));
 }
 
 TEST_CASE("wide cells are cut to the terminal, control characters do not reach it") {

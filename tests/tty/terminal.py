@@ -4,28 +4,30 @@ import re
 import subprocess
 import time
 
-BUILD = os.environ['M31_BUILD_DIR']
+BUILD = os.path.abspath(os.environ['M31_BUILD_DIR'])
 SLOW = 6 if 'torment' in BUILD or 'asan' in BUILD else 1
+TOOK = re.compile(r'^took \d.*\n', re.M)   # any cell may take a second on a busy machine
 
 
 class Terminal:
-    def __init__(self, home, name='tmux'):
+    def __init__(self, home, name='tmux', size=(100, 30), environment='NO_COLOR=1', arguments=''):
         self.socket = os.path.join(home, name)
-        env = (f'env XDG_DATA_HOME={home} XDG_STATE_HOME={home}/{name}.state XDG_CONFIG_HOME={home} NO_COLOR=1 '
-               'TERM=xterm ASAN_OPTIONS=detect_leaks=0')
-        self.tmux('new-session', '-d', '-x', '100', '-y', '30', f'{env} {BUILD}/m31sh; echo "exit=$?"; sleep 60')
-        self.wait('m31>')
+        env = (f'env -u NO_COLOR -u M31_CONSTELLATION XDG_DATA_HOME={home} XDG_STATE_HOME={home}/{name}.state XDG_CONFIG_HOME={home} '
+               f'TERM=xterm ASAN_OPTIONS=detect_leaks=0 {environment}')
+        self.tmux('new-session', '-d', '-c', home, '-x', str(size[0]), '-y', str(size[1]),
+                  f'trap : INT; {env} {BUILD}/m31sh {arguments}; echo "exit=$?"; sleep 60')
+        self.wait('exit=' if arguments.startswith('-c') else 'm31>')
 
     def tmux(self, *arguments):
-        return subprocess.run(['tmux', '-S', self.socket, '-f', '/dev/null'] + list(arguments), check=True,
+        return subprocess.run(['tmux', '-u', '-S', self.socket, '-f', '/dev/null'] + list(arguments), check=True,
                               stdout=subprocess.PIPE).stdout.decode()
 
     def screen(self):
-        return self.tmux('capture-pane', '-p')
+        return TOOK.sub('', self.tmux('capture-pane', '-p'))
 
     def all_lines(self):
         """What stands on the screen and above it, from the first line on; long lines whole."""
-        lines = [line.rstrip() for line in self.tmux('capture-pane', '-p', '-J', '-S', '-').split('\n')]
+        lines = [line.rstrip() for line in TOOK.sub('', self.tmux('capture-pane', '-p', '-J', '-S', '-')).split('\n')]
         while lines and not lines[-1]:
             lines.pop()
         return lines
@@ -34,7 +36,7 @@ class Terminal:
         self.tmux('send-keys', *keys)
 
     def line(self, text):
-        self.tmux('send-keys', '-l', text)
+        self.tmux('send-keys', '-l', '--', text)
         self.type('Enter')
 
     def wait(self, text, seconds=10):
@@ -53,7 +55,7 @@ class Terminal:
         end = time.time() + seconds * SLOW
         while time.time() < end:
             lines = self.all_lines()[len(before) - 1:]
-            if len(lines) > 1 and re.fullmatch(r'm31( \S+)?>', lines[-1]):
+            if len(lines) > 1 and re.fullmatch(r'm31( \S+)?>( .*)?', lines[-1]):
                 return lines[0].split('>')[0] + '>', lines[1:-1]
             time.sleep(0.02)
         raise AssertionError(f'no prompt after {text!r}:\n{self.screen()}')

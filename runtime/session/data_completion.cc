@@ -1,0 +1,194 @@
+#include "runtime/session/data_completion.h"
+
+#include <strings.h>
+
+#include <filesystem>
+#include <fstream>
+
+#include "kernel/assist/place.h"
+#include "kernel/vm/held.h"
+#include "kernel/vm/map_ops.h"
+#include "kernel/words/table_form.h"
+#include "runtime/drivers/fs.h"
+#include "runtime/drivers/host_files.h"
+#include "runtime/drivers/stored_driver.h"
+#include "runtime/node/node.h"
+
+namespace m31::runtime {
+
+namespace {
+
+constexpr std::size_t sampled_rows = 100;
+
+assist::KnownColumns columns_of_rows(vm::Held rows) {
+  if (rows.type->kind != types::TypeKind::list || !vm::is_boxed(rows.type->args[0]) || vm::list_count(rows.value) == 0)
+    return {};
+  assist::KnownColumns columns{.are_all = true};
+  const auto add = [&](std::string_view name) {
+    if (columns.names.size() == assist::suggestions_max)
+      columns.are_all = false;
+    else if (!std::ranges::count(columns.names, name))
+      columns.names.emplace_back(name);
+  };
+  const types::Type* last = nullptr;
+  for (std::size_t i = 0; i < vm::list_count(rows.value) && (columns.are_all || i < sampled_rows); ++i) {
+    const vm::Held row = vm::held(vm::list_at(rows.value, i));
+    if (row.type->kind == types::TypeKind::record) {
+      if (std::exchange(last, row.type) != row.type) std::ranges::for_each(row.type->names, add);
+    } else if (row.type->kind == types::TypeKind::map && row.type->args[0]->kind == types::TypeKind::string &&
+               i < sampled_rows) {
+      for (const vm::MapEntry& entry : vm::entries_of(row.value))
+        if (entry.hash) add(vm::text_of(entry.key));
+    } else {
+      columns.are_all = false;
+    }
+  }
+  return columns;
+}
+
+// To read from a pipe would take from it.
+assist::KnownColumns columns_of_files(const std::string& pattern, std::string_view reader) {
+  const auto paths =
+      pattern.contains("**") ? std::vector<std::string>() : list_files(pattern).value_or(std::vector<std::string>());
+  if (std::error_code ignored; paths.empty() || !std::filesystem::is_regular_file(paths[0], ignored)) return {};
+  std::string block(words::form_bytes_max, '\0');
+  block.resize(std::ifstream(paths[0]).read(block.data(), block.size()).gcount());
+  if (block.size() == words::form_bytes_max && block.contains('\n')) block.resize(block.rfind('\n') + 1);
+  assist::KnownColumns columns = assist::columns_in_text(block, reader);
+  columns.are_all &= paths.size() == 1;
+  return columns;
+}
+
+std::vector<std::string> host_paths(const std::string& typed) {
+  const std::string folder = typed.substr(0, typed.rfind('/') + 1), start = typed.substr(folder.size());
+  const char* home = std::getenv("HOME");
+  std::vector<std::string> paths;
+  std::error_code error, ignored;
+  for (std::filesystem::directory_iterator each(folder.empty()                     ? "."
+                                                : folder.starts_with("~/") && home ? home + folder.substr(1)
+                                                                                   : folder,
+                                                error),
+       end;
+       !error && each != end; each.increment(error))
+    if (const std::string name = each->path().filename();
+        name.starts_with(start) && (name[0] != '.' || !start.empty()) && !name.contains('\n'))
+      paths.push_back(folder + name + (each->is_directory(ignored) ? "/" : ""));
+  std::ranges::sort(paths);
+  return paths;
+}
+
+// The word of a command, or the string, that a text ends in.
+struct OpenText {
+  std::size_t begin = 0;
+  char quote = 0;
+  std::string value;
+};
+
+OpenText open_text(std::string_view before, bool is_command) {
+  OpenText open;
+  for (std::size_t at = before.rfind('\n') + 1; at < before.size(); ++at) {
+    const char c = before[at];
+    if (!is_command && !open.quote && c == '#') return {};
+    if (c == '\\' && at + 1 < before.size())
+      open.value += before[++at];
+    else if (open.quote ? c == open.quote : c == '"' || c == '\'')
+      open = {at + 1, open.quote ? '\0' : c};
+    else if (c == ' ' && !open.quote)
+      open = {at + 1};
+    else
+      open.value += c;
+  }
+  return open;
+}
+
+assist::Suggestions suggested(const std::vector<std::string>& names, const OpenText& open, std::size_t end,
+                              const char* kind, std::string_view special) {
+  assist::Suggestions made{static_cast<std::uint32_t>(open.begin), static_cast<std::uint32_t>(end)};
+  for (const std::string& name : names) {
+    if (::strncasecmp(name.c_str(), open.value.c_str(), open.value.size()) != 0) continue;
+    // The last one stays, so that the list has no longer a common beginning than all have.
+    if (made.items.size() == assist::suggestions_max) made.items.pop_back();
+    std::string text;
+    for (const char c : name) text.append(special.contains(c) || c == open.quote, '\\') += c;
+    made.items.push_back({text, kind});
+  }
+  return made;
+}
+
+}  // namespace
+
+void DataCompletion::set_environment(const types::Environment& environment) {
+  const std::lock_guard lock(mutex_);
+  capabilities_ = environment.sandbox.empty() ? environment.capabilities : std::vector<std::string>();
+}
+
+bool DataCompletion::may_use(std::string_view capability) {
+  const std::lock_guard lock(mutex_);
+  return std::ranges::count(capabilities_, capability) > 0;
+}
+
+void DataCompletion::note_value(const std::string& name, const types::Type* type, vm::Slot value) {
+  assist::KnownColumns columns = value ? columns_of_rows(vm::held(type, value)) : assist::KnownColumns();
+  if (columns.names.empty()) return forget(name);
+  const std::lock_guard lock(mutex_);
+  columns_[name] = std::move(columns);
+}
+
+void DataCompletion::forget(const std::string& name) {
+  const std::lock_guard lock(mutex_);
+  columns_.erase(name);
+}
+
+assist::TableSources DataCompletion::sources() {
+  return {[this](std::string_view name) {
+            const std::lock_guard lock(mutex_);
+            const auto known = columns_.find(name);
+            return known == columns_.end() ? assist::KnownColumns() : known->second;
+          },
+          [this](std::string_view pattern, std::string_view reader) {
+            return may_use("host") ? columns_of_files(std::string(pattern), reader) : assist::KnownColumns();
+          }};
+}
+
+std::vector<syntax::Diagnostic> DataCompletion::misspelt_columns(const syntax::SourcePtr& source) {
+  return assist::misspelt_columns(source, sources());
+}
+
+std::vector<std::string> DataCompletion::stored_names(std::string_view word, const std::string& typed) {
+  constexpr std::string_view take_paths[] = {"exists", "files", "list", "ls", "read", "readBytes", "remove", "write"};
+  if (!may_use("fs")) return {};
+  if (std::ranges::count(take_paths, word))
+    return static_cast<StoredDriver*>(node_.driver("stored"))->next_parts(typed);
+  std::vector<std::string> names;
+  if (const auto spaces = static_cast<FsDriver*>(node_.driver("fs"))->spaces())
+    for (const store::Space& space : *spaces) names.push_back(space.name);
+  return names;
+}
+
+std::optional<assist::Suggestions> DataCompletion::complete(std::string_view before) {
+  constexpr std::string_view commands[] = {"!", "cd ", "ls ", ":save "};
+  const bool is_command =
+      std::ranges::any_of(commands, [&](std::string_view each) { return before.starts_with(each); });
+  const OpenText open = open_text(before, is_command);
+  const auto paths = [&] { return may_use("host") ? host_paths(open.value) : std::vector<std::string>(); };
+  if (is_command) return suggested(paths(), open, before.size(), "path", "\\\"$` '&;|()<>*?[]{}#!\t");
+  if (const assist::Place place = assist::place_at(before, before.size());
+      place.kind == assist::Place::Kind::field || place.kind == assist::Place::Kind::member) {
+    std::vector<std::string> names = assist::columns_at(before.substr(0, place.word.begin), 0, sources());
+    std::erase_if(names, [](const std::string& name) {
+      return !std::ranges::all_of(name, assist::is_word_byte) || (name[0] <= '9' && name[0] >= 0);
+    });
+    auto found = suggested(names, {place.word.begin, 0, std::string(before.substr(place.word.begin))}, before.size(),
+                           "column", "");
+    return found.items.empty() ? std::nullopt : std::optional(std::move(found));
+  } else if (!open.quote || place.kind != assist::Place::Kind::nothing) {
+    return std::nullopt;
+  }
+  if (const auto names = assist::columns_at(before.substr(0, open.begin), open.quote, sources()); !names.empty())
+    return suggested(names, open, before.size(), "column", "\\");
+  const std::string callee = assist::qualified(before, assist::place_at(before, open.begin - 1).callee);
+  return suggested(callee.starts_with("fs.") ? stored_names(callee.substr(3), open.value) : paths(), open,
+                   before.size(), "path", "\\");
+}
+
+}  // namespace m31::runtime

@@ -1,0 +1,36 @@
+// DataCompletion: what only a look at the data can complete: columns, paths, spaces. Any thread; it reads files, and
+// holds no lock meanwhile.
+#pragma once
+
+#include <mutex>
+
+#include "kernel/assist/table_columns.h"
+#include "kernel/vm/value.h"
+
+namespace m31::runtime {
+
+class Node;
+
+class DataCompletion {
+ public:
+  explicit DataCompletion(Node& node) : node_(node) {}
+
+  void set_environment(const types::Environment& environment);  // a sandbox sees neither files nor the store
+  void note_value(const std::string& name, const types::Type* type, vm::Slot value);
+  void forget(const std::string& name);
+
+  std::optional<assist::Suggestions> complete(std::string_view before);  // nothing: no data is meant there
+  std::vector<syntax::Diagnostic> misspelt_columns(const syntax::SourcePtr& source);
+
+ private:
+  assist::TableSources sources();
+  bool may_use(std::string_view capability);
+  std::vector<std::string> stored_names(std::string_view word, const std::string& typed);
+
+  Node& node_;
+  std::mutex mutex_;  // guards:
+  std::vector<std::string> capabilities_;
+  std::map<std::string, assist::KnownColumns, std::less<>> columns_;
+};
+
+}  // namespace m31::runtime

@@ -1,0 +1,102 @@
+#include "runtime/session/globals.h"
+
+#include <unordered_set>
+
+#include "kernel/vm/look.h"
+#include "runtime/channels/message_copy.h"
+#include "runtime/scheduler/session_state.h"
+
+namespace m31::runtime {
+
+void Globals::set(const std::string& name, const Value& value) {
+  if (value.holder)
+    values_[name] = value;
+  else
+    values_.erase(name);
+  if (is_interactive_) completion_.note_value(name, value.type, value.holder ? vm::get_global(*value.holder, name) : 0);
+}
+
+void Globals::begin_cell(const types::Checked& checked, const std::string& name) {
+  constexpr std::size_t kept_bytes_max = 64'000'000;
+  if (!checked.changed.empty()) steps_.push_back({name});
+  for (const std::string& changed : checked.changed) {
+    Value& before = steps_.back().before[changed];
+    const auto known = values_.find(changed);
+    if (known == values_.end()) continue;
+    before = known->second;
+    // An end that is kept would hold its channel open.
+    steps_.back().bytes += vm::holds_handles(*before.holder) ? kept_bytes_max + 1 : vm::used_bytes(*before.holder);
+  }
+  std::size_t bytes = 0;
+  for (const Step& step : steps_) bytes += step.bytes;
+  for (; bytes > kept_bytes_max || steps_.size() > types::undo_steps_max; steps_.pop_front())
+    bytes -= steps_.front().bytes;
+  for (const std::string_view forgotten : checked.forgotten) set(std::string(forgotten), {});
+}
+
+Globals::Undone Globals::undo() {
+  Undone undone{steps_.back().cell};
+  for (const auto& [name, value] : steps_.back().before) {
+    set(name, value);
+    undone.names += (undone.names.empty() ? "" : ", ") + name;
+  }
+  steps_.pop_back();
+  return undone;
+}
+
+void Globals::copy_into(vm::Fibril& root, const types::Checked& checked, Cell& cell) const {
+  for (const types::GlobalBinding& defined : checked.defined)
+    cell.global_types[std::string(defined.symbol)] = defined.type;
+  for (const std::string_view symbol : checked.cell->globals) {
+    const auto known = values_.find(symbol);
+    if (known == values_.end()) continue;
+    const auto& [type, holder] = known->second;
+    if (symbol == "_") cell.global_types["_"] = type;          // which is set only when all else has run
+    cell.global_types.try_emplace(std::string(symbol), type);  // not before those that it defines
+    vm::set_global(root, symbol, type, copy_across(vm::heap_of(root), vm::get_global(*holder, symbol), type->is_ref));
+  }
+}
+
+void Globals::keep(const types::Checked& checked, const Holder& root) {
+  for (const auto& [symbol, type] : checked.defined) {
+    // A cell that failed may not have come to it. An older value stays if it has the type that the name has now.
+    const auto known = values_.find(symbol);
+    if (vm::global_type(*root, symbol) == type)
+      set(std::string(symbol), {type, root});
+    else if (known != values_.end() && known->second.type != type)
+      set(std::string(symbol), {});
+  }
+  for (const std::string_view symbol : checked.cell->globals)
+    if (const auto known = values_.find(symbol); known != values_.end()) known->second.holder = root;
+  if (!is_interactive_) return;
+  if (vm::holds_handles(*root)) vm::collect(vm::heap_of(*root));  // ends that the cell does not hold any more
+  forget_old_values();
+}
+
+void Globals::each_holder(const std::function<void(vm::Fibril&)>& visit) const {
+  std::unordered_set<const vm::Fibril*> seen;
+  for (const auto& [symbol, value] : values_)
+    if (seen.insert(value.holder.get()).second) visit(*value.holder);
+}
+
+// What a root has left behind and nobody can name any more must not keep channels open: a result, the old value of a
+// name.
+void Globals::forget_old_values() {
+  each_holder([this](vm::Fibril& holder) {
+    if (!vm::holds_handles(holder)) return;
+    auto keeps = [&](std::string_view symbol) {
+      const auto known = values_.find(symbol);
+      return known != values_.end() && known->second.holder.get() == &holder;
+    };
+    vm::forget_all_but(
+        holder, [](void* test, std::string_view symbol) { return (*static_cast<decltype(keeps)*>(test))(symbol); },
+        &keeps);
+  });
+}
+
+void Globals::clear() {
+  values_.clear();
+  steps_.clear();
+}
+
+}  // namespace m31::runtime

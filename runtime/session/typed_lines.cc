@@ -1,0 +1,123 @@
+#include "runtime/session/typed_lines.h"
+
+#include <re2/re2.h>
+#include <unistd.h>
+
+#include <algorithm>
+#include <ranges>
+
+#include "kernel/assist/bindings.h"
+#include "kernel/words/utf8.h"
+
+namespace m31::runtime {
+
+namespace {
+
+struct Habit {
+  const char *pattern, *message, *instead;
+};
+constexpr Habit habits[] = {
+    {R"((?:import|from) (?:pandas|numpy|csv|statistics)\b.*|(?:library|require)\(\w+\))",
+     "tables and statistics need no import", "help"},
+    {R"((?:import|from) matplotlib\b.*)", "plots need no import", "help(plot)"},
+    {R"((?:import|from) math\b.*)", "its functions need no import", "help(numbers)"},
+    {R"(import os|(?:const \w+ = )?require\(.fs.\);?)", "files are reached through `host`", "help(host)"},
+    {R"((\w+) *(?:=|<-) *(?:pd\.read_csv|read[._]csv)\(([^,]+)\))", "`csv` reads tables",
+     R"(\1 = files(\2) | csv | list)"},
+    {R"((?:pd\.read_csv|read[._]csv)\(([^,]+)\))", "`csv` reads tables", R"(files(\1) | csv)"},
+    {R"(open\(([^,]+)\)\.read\(\))", "files are read through `host`", R"(host.read(\1))"},
+    {R"((?:type|class|typeof)\((.+)\)|typeof (.+))", "a command tells types", R"(:type \1\2)"},
+    {R"((?:dir|ls|globals)\(\))", "Tab lists the names, and `help` the modules", "help"},
+    {R"(getwd\(\)|os\.getcwd\(\))", "this is called otherwise", "pwd"},
+    {R"((\d+):(\d+))", "a range is written with dots", R"(\1..=\2)"},
+    {R"(echo ([\w ,.!]+))", "`print` writes a line", R"(print("\1"))"},
+    {R"(echo \$(\w+))", "`host` has the environment", R"(host.env("\1"))"},
+    {R"(%time(?:it)? (.+))", "a command measures", R"(:bench \1)"},
+};
+
+std::string literal(std::string_view text) {
+  return data::show(types::basic(types::TypeKind::string), data::Datum::of_text(text));
+}
+
+bool is_program(const std::string& name) {
+  const char* path = std::getenv("PATH");
+  return std::ranges::any_of(std::views::split(std::string_view(path ? path : ""), ':'), [&](const auto& folder) {
+    return ::access((std::string(folder.begin(), folder.end()) + "/" + name).c_str(), X_OK) == 0;
+  });
+}
+
+}  // namespace
+
+std::string unquoted(std::string_view word) {
+  if (word.size() > 1 && (word[0] == '"' || word[0] == '\'') && word.back() == word[0])
+    return std::string(word.substr(1, word.size() - 2));
+  std::string plain;
+  for (std::size_t i = 0; i < word.size(); ++i) plain += word[i += word[i] == '\\' && i + 1 < word.size()];
+  return plain;
+}
+
+std::string expand_line(Session& session, const std::string& text, bool has_terminal) {
+  const std::string line(words::trim(text)), word = line.substr(0, line.find_first_of(" ("));
+  const std::string rest(words::trim(std::string_view(line).substr(word.size())));
+  const auto command = [&](const std::string& words) {
+    return "shell.run(" + literal(words) + (has_terminal ? ")" : ", terminal: False)");
+  };
+  if (line.contains('\n')) return text;
+  if (line.starts_with('!')) return command(line.substr(1));
+  if (line.starts_with('?')) return ":help " + line.substr(1);
+  if (line == ":page") return ":page _";
+  if (line == ":tables") return "shell.tables()";
+  if (word == ":tables") return "shell.tables(" + rest + ")";
+  const bool has_operands = rest.find_first_of("=:,(") != 0;
+  std::string cell;
+  if (line == "exit" || line == "exit()") cell = ":exit";
+  if (line == "quit" || line == "quit()" || line == "q()" || line == ".exit") cell = ":quit";
+  if (line == "pwd") cell = "host.folder()";
+  if (has_terminal && (line == "clear" || line == "history")) cell = ":" + line;
+  if (word == "ls" && has_operands) cell = command(line);
+  if (word == "cd" && has_operands) cell = "shell.cd(" + (rest.empty() ? "" : literal(unquoted(rest))) + ")";
+  if ((word == "help" || word == "man") && has_operands && !rest.empty()) cell = ":help " + rest;
+  return cell.empty() || std::ranges::count(session.names(), word) ? text : cell;
+}
+
+void advise_on_habit(Event& event) {
+  if (event.kind != Event::Kind::diagnostics || event.ok || event.diagnostics.empty() || !event.diagnostics[0].source)
+    return;
+  const syntax::SourcePtr source = event.diagnostics[0].source;
+  const std::string line(words::trim(source->text()));
+  if (line.contains('\n')) return;
+  const auto advise = [&](const std::string& message, const std::string& instead) {
+    const syntax::Span all{0, static_cast<std::uint32_t>(source->text().find(line) + line.size())};
+    event.diagnostics = {{syntax::Severity::error, source, all, message, "write `" + instead + "`", {{all, instead}}}};
+  };
+  for (const auto& [pattern, message, instead] : habits)
+    if (std::string made; RE2::Extract(line, RE2(std::string("^(?:") + pattern + ")$"), instead, &made))
+      return advise(message, made);
+  std::string word;
+  if (RE2::FullMatch(line, RE2(R"(([a-z][\w-]+)(?: +(?:--?)?[\w.~"'][^()]*| +/\w.*)?)"), &word) && word != "print" &&
+      word != "test" && !std::ranges::count(assist::keywords(), word) &&
+      (line != word || event.diagnostics[0].edits.empty()) && is_program(word))
+    advise("`" + word + "` is a program of this machine", "!" + line);
+}
+
+std::string corrected_cell(const std::vector<syntax::Diagnostic>& diagnostics, std::string_view name) {
+  std::vector<syntax::Edit> edits;
+  for (const syntax::Diagnostic& each : diagnostics) {
+    if (!each.source || each.source->name() != name || (each.edits.empty() && each.severity == syntax::Severity::error))
+      return {};
+    edits.insert(edits.end(), each.edits.begin(), each.edits.end());
+  }
+  if (edits.empty()) return {};
+  std::ranges::stable_sort(edits, {}, [](const syntax::Edit& edit) { return edit.span.begin; });
+  const std::string_view text = diagnostics[0].source->text();
+  std::string made;
+  std::size_t at = 0;
+  for (const auto& [span, with] : edits) {
+    if (span.begin < at || span.end > text.size()) continue;
+    made.append(text.substr(at, span.begin - at)) += with;
+    at = span.end;
+  }
+  return std::string(words::trim(made.append(text.substr(at))));
+}
+
+}  // namespace m31::runtime

@@ -1,0 +1,21 @@
+// What people type at a prompt or into a notebook that is not the language: `exit`, `!make`, `cd`, `ls`, and the first
+// lines of those who come from a shell, Python, R or JavaScript.
+#pragma once
+
+#include "runtime/session.h"
+
+namespace m31::runtime {
+
+// The cell that a line stands for; any other text as it is. A name of the session comes first.
+std::string expand_line(Session& session, const std::string& text, bool has_terminal);
+
+// One word of a shell, without its quotes and backslashes.
+std::string unquoted(std::string_view word);
+
+// Where a refused line is such a habit, one error that says what to type takes the place of its errors.
+void advise_on_habit(Event& event);
+
+// The cell of that name with the edits of its diagnostics; empty if an error has none.
+std::string corrected_cell(const std::vector<syntax::Diagnostic>& diagnostics, std::string_view name);
+
+}  // namespace m31::runtime

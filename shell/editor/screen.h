@@ -1,0 +1,53 @@
+// Screen: the bytes that turn one frame on a terminal into the next. All moves are relative, so that what stands above
+// scrolls as ever. Pure.
+#pragma once
+
+#include <cstdint>
+#include <string>
+#include <string_view>
+#include <vector>
+
+namespace m31::shell {
+
+enum class Color : std::uint8_t { plain, red, green, yellow, blue, magenta, cyan };
+struct Style {
+  Color color;
+  bool bold : 1, dim : 1, underline : 1, reverse : 1;
+  bool operator==(const Style&) const = default;
+};
+
+struct Row {
+  struct Run {
+    std::string text;
+    Style style;
+    bool operator==(const Run&) const = default;
+  };
+  std::vector<Run> runs;
+  std::size_t width = 0;
+
+  // As many characters as fit into a row of `columns`; gives their bytes. Control characters are made visible.
+  std::size_t add(std::string_view text, Style style, std::size_t columns = SIZE_MAX);
+  bool operator==(const Row&) const = default;
+};
+
+struct Frame {
+  std::vector<Row> rows;
+  std::size_t cursor_row = 0, cursor_column = 0;
+};
+
+class Screen {
+ public:
+  explicit Screen(bool has_color) : has_color_(has_color) {}
+  std::string draw(Frame next, std::size_t columns);
+  // The cursor goes to where the frame began. A terminal that has become narrower has wrapped its rows.
+  std::string erase(std::size_t columns);
+  std::string bytes_of(const Row& row) const;
+
+ private:
+  std::string move_to(std::size_t row, std::size_t column);
+
+  bool has_color_;
+  Frame shown_;
+};
+
+}  // namespace m31::shell

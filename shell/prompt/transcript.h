@@ -1,0 +1,31 @@
+// Transcript: the cells of a prompt that have run well and were not taken back, for `:save`.
+#pragma once
+
+#include <expected>
+#include <set>
+#include <string>
+#include <vector>
+
+namespace m31::shell {
+
+class Transcript {
+ public:
+  struct Cell {
+    std::string name, typed, code;  // `code`: in the language
+    bool has_value = false, is_stream = false;
+  };
+  void add(Cell cell) { cells_.push_back(std::move(cell)); }
+  void take_back(const std::string& name);
+
+  // As a notebook if the name ends so, else as a script. Replaces no file but its own. Gives what to tell.
+  std::string save(const std::string& path);
+
+ private:
+  std::string script() const;
+  std::string notebook() const;
+
+  std::vector<Cell> cells_;
+  std::set<std::string> saved_;
+};
+
+}  // namespace m31::shell
