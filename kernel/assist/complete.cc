@@ -297,7 +297,7 @@ class Completion {
 std::optional<syntax::Diagnostic> Assistant::first_error(const syntax::SourcePtr& source, const types::Environment& environment) {
   constexpr std::size_t checked_bytes_max = 8 << 10;   // what was checked stays in the program
   const std::string text(source->text());
-  if (syntax::is_incomplete(text + "\n\n\n")) return std::nullopt;
+  if (syntax::is_incomplete(text + "\n\n\n") || (text.contains('"') && !text.contains('#') && completeness(text + '"') != Completeness::invalid)) return std::nullopt;
   std::vector<syntax::Diagnostic> found = syntax::parse(source).diagnostics;
   // Neither modules nor spaces are loaded for this, and a question for help is no expression.
   if (found.empty() && text.size() <= checked_bytes_max && !text.contains("import ") && !text.contains("fs.") && !text.ends_with('?') && text != "help")

@@ -94,6 +94,7 @@ std::optional<std::size_t> Editor::target_of(Action motion) {
     case Action::cell_end:
       return buffer_.text().size();
     case Action::bracket:
+      highlight_around(SIZE_MAX);
       return brackets_at_cursor().value_or(std::pair(at, at)).second;
     default:
       return std::nullopt;

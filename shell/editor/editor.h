@@ -13,13 +13,14 @@
 namespace m31::shell {
 
 struct Highlights {
-  std::vector<Style> styles;  // of each byte
+  std::size_t from = 0;
+  std::vector<Style> styles;  // of each byte from there on
   std::vector<std::pair<std::size_t, std::size_t>> brackets;
 };
 
 struct Syntax {
   static constexpr std::size_t indent_step = 2;
-  std::function<Highlights(std::string_view text)> highlight;
+  std::function<Highlights(std::string_view text, std::size_t from)> highlight;  // from a line's start, or earlier
   std::function<bool(std::string_view lines)> is_whole;
   std::function<std::string(std::string_view before)> next_indent;
   // Of the last line, if what was just typed on it ends a block.
@@ -48,6 +49,7 @@ class Editor {
   void remark(std::string text, std::size_t from = 0, std::size_t to = 0);
 
   const Buffer& buffer() const { return buffer_; }
+  std::string_view suggestion() const;
   bool has_list() const { return list_.kind != List::Kind::none; }
   bool is_normal_mode() const { return vi_.is_normal; }
   Frame frame(std::size_t columns, std::size_t rows);
@@ -69,7 +71,6 @@ class Editor {
   void change_case(bool is_upper);
 
   // lists.cc
-  std::string_view suggestion() const;
   void take_suggestion(bool one_word);
   void recall(bool is_older);
   void set_text(const std::string& text);
@@ -88,7 +89,7 @@ class Editor {
   void vi_put(bool is_behind);
 
   // frame.cc
-  const Highlights& highlights();
+  void highlight_around(std::size_t lines);                                 // on each side of the cursor
   std::optional<std::pair<std::size_t, std::size_t>> brackets_at_cursor();  // that one, and its partner
   Row prompt_row(std::size_t line, std::size_t columns) const;
   Frame wrapped(std::size_t line, std::size_t columns, bool has_aids);
@@ -135,7 +136,7 @@ class Editor {
   std::vector<Key> last_change_;
 
   Highlights highlights_;
-  std::uint64_t highlights_revision_ = 0;
+  std::array<std::uint64_t, 3> highlighted_{};  // revision, from, to
 };
 
 }  // namespace m31::shell

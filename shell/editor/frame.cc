@@ -23,15 +23,19 @@ void pad(Row& row, std::size_t columns, Style style = {}) {
 
 }  // namespace
 
-const Highlights& Editor::highlights() {
-  if (highlights_revision_ != buffer_.revision()) highlights_ = syntax_.highlight(buffer_.text());
-  highlights_revision_ = buffer_.revision();
-  return highlights_;
+void Editor::highlight_around(std::size_t lines) {
+  const std::string_view text = buffer_.text();
+  std::size_t from = buffer_.line_start(buffer_.cursor), to = buffer_.line_end(buffer_.cursor);
+  for (std::size_t i = 0; i < lines && from > 0; ++i) from = buffer_.line_start(from - 1);
+  for (std::size_t i = 0; i < lines && to < text.size(); ++i) to = buffer_.line_end(to + 1);
+  const std::array<std::uint64_t, 3> wanted = {buffer_.revision(), from, to};
+  if (highlighted_ != wanted) highlights_ = syntax_.highlight(text.substr(0, to), from);
+  highlighted_ = wanted;
 }
 
 std::optional<std::pair<std::size_t, std::size_t>> Editor::brackets_at_cursor() {
   for (const std::size_t at : {buffer_.cursor, buffer_.cursor - 1})
-    for (const auto& [open, close] : highlights().brackets)
+    for (const auto& [open, close] : highlights_.brackets)
       if (at == open || at == close) return std::pair(at, open + close - at);
   return std::nullopt;
 }
@@ -69,7 +73,7 @@ Frame Editor::wrapped(std::size_t line, std::size_t columns, bool has_aids) {
   };
   for (std::size_t next = 0; at < end; at = next) {
     next = std::min(buffer_.after(at), end);
-    Style style = highlights().styles[at];
+    Style style = highlights_.styles[at - highlights_.from];
     if (brackets && (at == brackets->first || at == brackets->second)) style = {.color = Color::cyan, .bold = true};
     if (has_remark && at >= remark_.from && at < remark_.to) style = {.color = Color::red, .underline = true};
     put(text.substr(at, next - at), style, at <= cursor && cursor < next);
@@ -127,6 +131,7 @@ std::vector<Row> Editor::remark_rows(std::size_t columns, std::size_t rows) cons
 }
 
 Frame Editor::frame(std::size_t columns, std::size_t rows) {
+  highlight_around(rows);
   const std::size_t below_max = std::min(rows - 1, list_rows_max);
   const std::vector<Row> below =
       has_list() ? list_rows(columns, below_max) : remark_rows(columns, std::min(below_max, rows / 2));
@@ -157,6 +162,7 @@ Frame Editor::frame(std::size_t columns, std::size_t rows) {
 }
 
 std::vector<Row> Editor::all_lines() {
+  highlight_around(SIZE_MAX);
   std::vector<Row> rows;
   for (std::size_t line = 0; line <= buffer_.text().size(); line = buffer_.line_end(line) + 1)
     rows.push_back(std::move(wrapped(line, SIZE_MAX / 2, false).rows[0]));

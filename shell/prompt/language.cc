@@ -34,8 +34,17 @@ Style style_of(const syntax::Token& token, Tok before, Tok behind) {
   return {};
 }
 
-Highlights highlight(std::string_view text) {
-  Highlights made{std::vector<Style>(text.size())};
+// Only a string in three quotes goes over lines, so that a part of a cell can be lexed by itself.
+Highlights highlight(std::string_view text, std::size_t first) {
+  for (std::size_t open = text.find(R"(""")"); open < first;) {
+    const std::size_t close = text.find(R"(""")", open + 3);
+    if (close >= first)
+      first = text.rfind('\n', open) + 1;
+    else
+      open = text.find(R"(""")", close + 3);
+  }
+  text.remove_prefix(first);
+  Highlights made{first, std::vector<Style>(text.size())};
   if (is_command(text) || text.size() > highlighted_bytes_max) return made;
   const auto source = std::make_shared<const syntax::Source>("", std::string(text));
   Arena arena;
@@ -51,7 +60,7 @@ Highlights highlight(std::string_view text) {
     paint(token.begin, token.end, style_of(token, i > 0 ? tokens[i - 1].kind : Tok::newline, tokens[i + 1].kind));
     if (syntax::is_opener(token.kind) && token.kind != Tok::string_open && token.match > i &&
         tokens[token.match].end > tokens[token.match].begin)
-      made.brackets.emplace_back(token.begin, tokens[token.match].begin);
+      made.brackets.emplace_back(first + token.begin, first + tokens[token.match].begin);
   }
   return made;
 }

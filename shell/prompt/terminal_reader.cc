@@ -189,7 +189,7 @@ class TerminalReader : public CellReader {
 
   void check() {
     check_at_ = never;
-    if (editor_.has_list() ||
+    if (editor_.has_list() || !editor_.suggestion().empty() ||
         std::exchange(checked_revision_, editor_.buffer().revision()) == editor_.buffer().revision())
       return;
     assist_.ask([this, text = editor_.buffer().text()]() -> AssistThread::Answer {
