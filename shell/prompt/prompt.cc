@@ -2,6 +2,7 @@
 
 #include <fcntl.h>
 #include <fmt/chrono.h>
+#include <poll.h>
 #include <unistd.h>
 
 #include "kernel/data/width.h"
@@ -83,8 +84,13 @@ void Prompt::show_late() {
 
 // Ctrl-C at an empty prompt is a habit, and ends nothing that is quiet.
 void Prompt::stop_printing_fibrils() {
-  if (steady_clock::now() - std::exchange(late_output_at_, {}) > 1s) return;
+  if (steady_clock::now() - late_output_at_ > 1s) return;
   session_.interrupt();
+  // Until they are quiet: a cell that began at once would take the interrupt back.
+  pollfd more{late_.fd(), POLLIN, 0};
+  for (const auto until = steady_clock::now() + 5s; ::poll(&more, 1, 200) > 0 && steady_clock::now() < until;)
+    show_late();
+  late_output_at_ = {};
   tell("interrupted: all fibrils were stopped\n");
 }
 

@@ -109,7 +109,7 @@ class Basics(KernelCase):
     def test_time_bench_and_sh_are_functions(self):
         self.assertRegex(self.kernel.text_of("time(() => 1 + 1)"), r"(?s)^.*\d.*\n2\n$")
         self.assertRegex(self.kernel.text_of("bench(() => 1 + 1)"), r"median")
-        self.assertEqual(self.kernel.text_of('sh("echo here")'), '"here\\n"\n')
+        self.assertEqual(self.kernel.text_of('sh("echo here")'), 'here\n')
 
 
 class Views(KernelCase):

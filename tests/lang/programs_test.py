@@ -48,7 +48,7 @@ def home_in(home):
 
 # What the checker says before a cell runs is on standard error, which a terminal shows too.
 WARNINGS = re.compile(r'\A(?:\[1\]:\d+:\d+: (?:warning|note): .*\n(?: +\d* \| .*\n|  try: .*\n)*)+')
-PROMPT = b'\x1b[?2004h\r' + (b'm31 far> ' if 'M31_TEST_ATTACHED' in os.environ else b'm31> ')   # reading keys begins, and ends by 2004l
+PROMPT = b'\x1b[?2004h'   # reading keys begins, and ends by 2004l
 
 
 def at_prompt(m31sh, text):
@@ -76,12 +76,11 @@ def at_prompt(m31sh, text):
                     take(0)
                 if writable:
                     keys = keys[os.write(terminal, keys[:256]):]
-            # A line of the paste is followed by a prompt that continues it, the last one by what the cell prints.
             run_of = re.compile(rb'\x1b\[\?2004l((?:(?!\x1b\[\?2004[lh]).)*)' + re.escape(PROMPT), re.S)
             while not (found := run_of.search(seen)):
                 take(60)
             # On a slow machine it is shown meanwhile that it runs, and that is wiped out.
-            return re.sub(rb'\r(?!\n)[^\r\n]*\x1b\[K', b'', found.group(1)).replace(b'\r\n', b'\n')
+            return re.sub(rb'\r(?!\n)[^\r\n]*\x1b\[K|took \d.*\n\Z', b'', found.group(1)).replace(b'\r\n', b'\n')
         except OSError:                                           # it ended
             return seen
         finally:
