@@ -54,10 +54,10 @@ function(m31_batches var name)
   set(${var} ${units} PARENT_SCOPE)
 endfunction()
 
-# -Wrestrict misfires on std::string concatenation in g++ 12 (PR105651).
+# -Wrestrict misfires on std::string concatenation in g++ 12 (PR105651), -Wdangling-pointer on vm::Root, which unlinks itself.
 # Designated initialisers leave out what has a zero to begin with, on purpose.
 # `??)` is text of ours, not a trigraph (which C++23 does not have).
-add_compile_options(-Wall -Wextra -Werror -Wno-restrict -Wno-trigraphs -Wno-missing-field-initializers)
+add_compile_options(-Wall -Wextra -Werror -Wno-restrict -Wno-dangling-pointer -Wno-trigraphs -Wno-missing-field-initializers)
 add_compile_definitions(M31_VERSION="${PROJECT_VERSION}")
 include_directories(${CMAKE_SOURCE_DIR})
 
@@ -86,6 +86,8 @@ find_package(Threads REQUIRED)
 find_package(PkgConfig REQUIRED)
 pkg_check_modules(ZIP REQUIRED IMPORTED_TARGET libzip)
 pkg_check_modules(GUMBO REQUIRED IMPORTED_TARGET gumbo)
+pkg_check_modules(TABLES REQUIRED IMPORTED_TARGET expat sqlite3)
+find_library(XLSXWRITER xlsxwriter REQUIRED)
 pkg_check_modules(CURL REQUIRED IMPORTED_TARGET libcurl)
 find_package(ZLIB REQUIRED)
 find_library(LMDB_ARCHIVE liblmdb.a REQUIRED)
@@ -201,7 +203,7 @@ m31_batches(jit_sources jit)
 # In kernel/code two vocabularies of operations meet; three words name the parts of their states alike.
 file(GLOB apart RELATIVE ${CMAKE_SOURCE_DIR} kernel/code/*.cc)
 m31_batches(kernel_sources kernel ${apart} kernel/vm/interpreter.cc kernel/vm/step.cc
-            kernel/words/natives_freq.cc kernel/words/natives_order.cc kernel/words/natives_tokens.cc)
+            kernel/words/natives_columnar.cc kernel/words/natives_freq.cc kernel/words/natives_order.cc kernel/words/natives_tokens.cc)
 m31_library(m31_kernel SOURCES ${kernel_sources} ${jit_sources} ${library_cc} ${zones_cc}
             LINK ${ASMJIT_ARCHIVE} ${UTF8PROC_ARCHIVE} ${XXHASH_ARCHIVE} ${RE2_ARCHIVE} ${SODIUM_ARCHIVE} ${ZLIB_ARCHIVE} Threads::Threads)
 target_compile_definitions(m31_kernel PUBLIC UTF8PROC_STATIC)
@@ -254,10 +256,11 @@ if(EXISTS ${CMAKE_SOURCE_DIR}/jupyter/main.cc)
   m31_executable(m31-kernel SHARED_RUNTIME SOURCES ${CMAKE_SOURCE_DIR}/jupyter/main.cc LINK m31_jupyter)
 endif()
 
-# Parses hostile input (HTML, zip, gzip) on behalf of a node, in a process of its own.
+# Parses hostile input (HTML, zip, gzip, xlsx, SQL) on behalf of a node, in a process of its own.
 m31_sources(parse_sources RECURSE IN runtime/parse)
 list(APPEND parse_sources ${CMAKE_SOURCE_DIR}/runtime/concurrency/url.cc)
-m31_executable(m31-parse SOURCES ${parse_sources} LINK m31_kernel PkgConfig::ZIP PkgConfig::GUMBO ZLIB::ZLIB)
+m31_executable(m31-parse SOURCES ${parse_sources} LINK m31_kernel PkgConfig::ZIP PkgConfig::GUMBO PkgConfig::TABLES ${XLSXWRITER} ZLIB::ZLIB)
+m31_executable(m31-duck SHARED_RUNTIME SOURCES runtime/plugins/duck/duck_main.cc LINK ${CMAKE_DL_LIBS})
 
 # Runs programs of the machine for `sh`, in a jail; static, for it starts with each of them.
 m31_sources(jail_sources RECURSE IN runtime/jail)
@@ -280,7 +283,7 @@ if(http_sources)
     target_link_options(m31_http PRIVATE -static-libstdc++ -static-libgcc)
   endif()
 endif()
-foreach(part m31d m31-parse m31-jail m31_http)
+foreach(part m31d m31-duck m31-parse m31-jail m31_http)
   foreach(face m31sh m31-kernel)
     if(TARGET ${part} AND TARGET ${face})
       add_dependencies(${face} ${part})

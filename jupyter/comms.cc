@@ -47,7 +47,11 @@ class Comms::CommDriver final : public runtime::Driver {
 
 std::unique_ptr<runtime::Driver> Comms::make_driver() { return std::make_unique<CommDriver>(*this); }
 
-void Comms::publish(const char* type, Json content) { publisher_.message({}, {.type = type, .content = std::move(content)}); }
+void Comms::publish(const char* type, Json content) {
+  // Front ends refuse a widget that does not say its protocol.
+  Json metadata = content.value("target_name", "") == "jupyter.widget" ? Json{{"version", "2.1.0"}} : Json::object();
+  publisher_.message({}, {.type = type, .content = std::move(content), .metadata = std::move(metadata)});
+}
 
 void Comms::perform(Call call, Answer answer) {
   const std::string operation = call.operation.substr(call.operation.find('.') + 1);

@@ -82,7 +82,7 @@ m31_with_planted(m31_sim sim plant.py runtime/wire/link.cc runtime/offload/dispa
 file(GLOB compiler_sources RELATIVE ${CMAKE_SOURCE_DIR} ${CMAKE_SOURCE_DIR}/kernel/jit/*.cc)
 m31_with_planted(m31_fuzz_jit jit bugs.py ${compiler_sources})
 
-foreach(area architecture cli constellation demo fuzz jit jupyter lang docs packaging sim store tty)
+foreach(area architecture cli constellation demo fuzz jit jupyter lang docs packaging sim store tables tty)
   file(GLOB scripts CONFIGURE_DEPENDS ${CMAKE_CURRENT_SOURCE_DIR}/${area}/*_test.py)
   list(SORT scripts)
   if(SANITIZE) # what it reads is the same in every build

@@ -56,6 +56,26 @@ void align(Plot& plot) {
   plot.series = std::move(aligned);
 }
 
+// The words behind the kind (share/m31/shown.m31).
+void apply_options(Plot& plot, std::string_view words) {
+  if (plot.kind == PlotKind::plot && words.contains(' ')) plot.kind = PlotKind::line;
+  plot.x_axis = words.contains(" time") ? Axis::time : words.contains(" logX") ? Axis::log : Axis::linear;
+  plot.y_axis = words.contains(" logY") ? Axis::log : Axis::linear;
+  if (const std::size_t half = plot.series.size() / 2; words.contains(" errors")) {
+    for (std::size_t i = 0; i < half; ++i) (plot.series[i].errors = plot.series[half + i].y).resize(plot.series[i].y.size());
+    plot.series.resize(half);
+  }
+  if (plot.kind == PlotKind::bar || plot.kind == PlotKind::hist) return;
+  std::size_t lost = 0;
+  for (PlotSeries& each : plot.series)
+    for (std::size_t i = 0; i < each.y.size(); ++i)
+      if ((plot.x_axis == Axis::log && each.x[i] <= 0) || (plot.y_axis == Axis::log && each.y[i] <= 0)) {
+        each.y[i] = std::numeric_limits<double>::quiet_NaN();
+        ++lost;
+      }
+  if (lost > 0) plot.note += "not above 0, and so not on a log axis: " + std::to_string(lost);
+}
+
 }  // namespace
 
 bool Plot::has_places() const {
@@ -80,13 +100,15 @@ std::optional<Plot> plot_of(const types::Type* type, const Datum& value) {
   const Typed whole = unboxed({type, &value});
   if (!is_plot(whole.type) || whole.value->kind != DatumKind::items || whole.value->items.size() != 8) return std::nullopt;
   const std::vector<Datum>& parts = whole.value->items;
-  const auto* const kind = std::ranges::find(kinds, parts[0].text.view());
+  const std::string_view words = parts[0].text.view();
+  const auto* const kind = std::ranges::find(kinds, words.substr(0, words.find(' ')));
   if (kind == std::end(kinds)) return std::nullopt;
   Plot made{.kind = static_cast<PlotKind>(kind - kinds), .title = std::string(parts[1].text.view()), .x_label = std::string(parts[2].text.view()),
             .y_label = std::string(parts[3].text.view()), .note = std::string(parts[6].text.view()), .width_cells = cells(parts[4]),
             .height_cells = cells(parts[5]), .series = {}};
   for (const Datum& each : parts[7].items) made.series.push_back(series_of(each, made.kind));
   if (made.has_places() && made.series.size() > 1) align(made);
+  apply_options(made, words);
   return made;
 }
 

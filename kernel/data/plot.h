@@ -13,10 +13,13 @@ namespace m31::data {
 
 enum class PlotKind : std::uint8_t { bar, plot, line, scatter, hist, timeline };
 
+enum class Axis : std::uint8_t { linear, log, time };   // time: seconds since 1970 on the clock of its zone
+
 struct PlotSeries {
   std::string name;
   std::vector<std::string> labels;     // of a timeline what each span says; else names of places, or empty
   std::vector<double> x, y;            // x is never empty where y is not, but of a hist, of which it has one number more
+  std::vector<double> errors;          // to both sides of each y; or empty
 };
 
 struct Plot {
@@ -24,6 +27,7 @@ struct Plot {
   std::string title, x_label, y_label, note;
   std::size_t width_cells = 0, height_cells = 0;   // of the area that is drawn in; 0: as who draws it likes
   std::vector<PlotSeries> series;
+  Axis x_axis = Axis::linear, y_axis = Axis::linear;
 
   bool has_places() const;             // names along the x axis in place of numbers
   std::size_t place_count() const;

@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <chrono>
 #include <span>
 
 namespace m31::data {
@@ -26,20 +27,65 @@ std::string without_zeros(std::string digits) {
   return digits;
 }
 
+constexpr double day_s = 86400, month_s = 30 * day_s;
+
+std::chrono::year_month_day day_at(double seconds) { return std::chrono::sys_days(std::chrono::days(std::lround(std::floor(seconds / day_s)))); }
+
+// Ticks where hours, days, weeks, months and years begin.
+Scale time_scale(Range range, unsigned ticks_wanted) {
+  constexpr double steps[] = {1, 5, 15, 60, 300, 900, 1800, 3600, 3 * 3600, 6 * 3600, 12 * 3600, day_s, 2 * day_s, 7 * day_s, 14 * day_s, month_s, 2 * month_s, 3 * month_s, 6 * month_s, 12 * month_s};
+  const double wanted = (range.high - range.low) / ticks_wanted, *const fits = std::ranges::lower_bound(steps, wanted);
+  Scale made{range.low, range.high, fits < std::end(steps) ? *fits : 12 * month_s * static_cast<double>(round_step(wanted / 12 / month_s)), {}, Axis::time};
+  const double monday = 4 * day_s, first = std::ceil((range.low - monday) / made.step) * made.step + monday;
+  const int months = static_cast<int>(made.step / month_s), year = int(day_at(range.low).year());
+  for (int i = 0;; ++i) {
+    const auto month = std::chrono::year(year - year % std::max(months / 12, 1)) / 1 / 1 + std::chrono::months(i * months);
+    const double tick = months > 0 ? static_cast<double>(std::chrono::sys_days(month).time_since_epoch().count()) * day_s : first + i * made.step;
+    if (tick > range.high) return made;
+    if (tick >= range.low) made.ticks.push_back(tick);
+  }
+}
+
+Scale log_scale(Range range, unsigned ticks_wanted) {
+  const int first = static_cast<int>(std::clamp(std::floor(std::log10(range.low)), -307.0, 307.0));
+  const int last = std::clamp(static_cast<int>(std::ceil(std::log10(range.high))), first + 1, 308), wanted = static_cast<int>(ticks_wanted);
+  Scale made{std::pow(10.0, first), std::pow(10.0, last), 1, {}, Axis::log};
+  for (int power = first; power <= last; power += (last - first + wanted - 1) / wanted)
+    for (const double factor : {1, 2, 5})
+      if (factor == 1 || (power < last && 3 * (last - first) <= wanted)) made.ticks.push_back(factor * std::pow(10.0, power));
+  return made;
+}
+
 std::string special(double value) { return std::isnan(value) ? "NaN" : value < 0 ? "-inf" : "inf"; }
 
 }  // namespace
 
 void Range::add(double value) {
-  if (!std::isfinite(value)) return;
+  if (!std::isfinite(value) || (axis == Axis::log && value <= 0)) return;
   low = std::min(low, value);
   high = std::max(high, value);
 }
 
-double Scale::part(double value) const { return !(low < high) ? 0.5 : static_cast<double>(std::clamp<Wide>((Wide{value} - low) / (Wide{high} - low), 0, 1)); }
+std::string Scale::text(double tick) const { return axis == Axis::time ? time_text(tick, step) : tick_text(tick, axis == Axis::log ? tick : step); }
+
+std::string time_text(double seconds, double step) {
+  const std::chrono::year_month_day day = day_at(seconds);
+  const auto within = static_cast<int>(seconds - std::floor(seconds / day_s) * day_s);
+  const std::string date = fmt::format("{:04}-{:02}-{:02}", int(day.year()), unsigned(day.month()), unsigned(day.day()));
+  const std::string clock = fmt::format("{:02}:{:02}:{:02}", within / 3600, within / 60 % 60, within % 60).substr(0, within % 60 ? 8 : 5);
+  if (within > 0) return step > 0 ? clock : date + " " + clock;
+  return date.substr(0, date.size() - (step >= 12 * month_s ? 6 : step >= month_s ? 3 : 0));
+}
+
+double Scale::part(double value) const {
+  if (axis == Axis::log) return value > 0 ? Scale{std::log(low), std::log(high)}.part(std::log(value)) : 0;
+  return !(low < high) ? 0.5 : static_cast<double>(std::clamp<Wide>((Wide{value} - low) / (Wide{high} - low), 0, 1));
+}
 
 Scale scale_of(Range range, unsigned ticks_wanted, bool to_ticks) {
   constexpr double most = std::numeric_limits<double>::max();
+  if (range.axis == Axis::log && !range.is_empty()) return log_scale(range, std::max(ticks_wanted, 1U));
+  if (range.axis == Axis::time && !range.is_empty() && range.low > -1e11 && range.high < 1e11) return time_scale(range, std::max(ticks_wanted * 7 / 8, 2U));
   if (range.is_empty()) range = {0, 1};
   const double size = std::max(std::abs(range.low), std::abs(range.high));
   if (Wide{range.high} - range.low <= std::max(Wide{size} * 1e-12L, 1e-290L)) {
@@ -63,7 +109,7 @@ Scale scale_of(Range range, unsigned ticks_wanted, bool to_ticks) {
 }
 
 Range x_range(const Plot& plot, std::size_t count) {
-  Range all;
+  Range all{.axis = plot.x_axis};
   for (const PlotSeries& each : std::span(plot.series).first(std::min(count, plot.series.size()))) {
     for (std::size_t i = 0; i < each.x.size(); ++i)
       if (plot.kind == PlotKind::hist || plot.kind == PlotKind::timeline || std::isfinite(each.y[i])) all.add(each.x[i]);
@@ -74,11 +120,14 @@ Range x_range(const Plot& plot, std::size_t count) {
 }
 
 Range y_range(const Plot& plot, std::size_t count) {
-  Range all;
+  Range all{.axis = plot.y_axis};
   for (const PlotSeries& each : std::span(plot.series).first(std::min(count, plot.series.size())))
     for (std::size_t i = 0; i < each.y.size(); ++i)
-      if (plot.kind == PlotKind::hist || plot.kind == PlotKind::bar || std::isfinite(each.x[i])) all.add(each.y[i]);
-  if (plot.kind == PlotKind::bar || plot.kind == PlotKind::hist) all.add(0);
+      if (plot.kind == PlotKind::hist || plot.kind == PlotKind::bar || std::isfinite(each.x[i])) {
+        all.add(each.y[i]);
+        if (!each.errors.empty()) all.add(each.y[i] - each.errors[i]), all.add(each.y[i] + each.errors[i]);
+      }
+  if (plot.kind == PlotKind::bar || plot.kind == PlotKind::hist) all.add(all.axis == Axis::log ? all.low / 2 : 0);
   return all;
 }
 

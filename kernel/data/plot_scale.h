@@ -12,6 +12,7 @@ namespace m31::data {
 
 struct Range {                          // of the finite ones among what is added
   double low = std::numeric_limits<double>::infinity(), high = -std::numeric_limits<double>::infinity();
+  Axis axis = Axis::linear;             // log: only those above 0
   void add(double value);
   bool is_empty() const { return low > high; }
 };
@@ -19,6 +20,8 @@ struct Range {                          // of the finite ones among what is adde
 struct Scale {
   double low = 0, high = 1, step = 1;
   std::vector<double> ticks;            // round numbers within, few; 0 is exact
+  Axis axis = Axis::linear;
+  std::string text(double tick) const;
   double part(double value) const;      // 0 at low, 1 at high; what lies outside is moved to the edge
 };
 // About as many ticks as wanted. `to_ticks`: the ends become round as well. An empty range is taken as 0 to 1, and one of a single number
@@ -33,6 +36,7 @@ std::size_t not_finite(const Plot& plot, std::size_t count);   // points that ha
 
 std::string number_text(double value);                // whole numbers exactly, others with 6 digits
 std::string tick_text(double value, double step);     // as many digits as the step has; 20k, 1.5M
+std::string time_text(double seconds, double step);   // as exact as the step
 std::string grouped(std::size_t count);               // 1,234,567
 
 // The indexes of at most about `most` points that look like all of them, ascending: of each stretch of a line the lowest and the highest and a gap, if

@@ -88,6 +88,18 @@ class Picture {
   }
   void frame(double left_labels, double height) { frame(left_labels, height, plot_.x_label, plot_.y_label); }
 
+  // At `across` on the other axis.
+  void error_bar(std::size_t s, std::size_t i, const Scale& scale, double across, bool is_lying = false) {
+    const PlotSeries& each = plot_.series[s];
+    if (each.errors.empty() || !std::isfinite(each.y[i] + each.errors[i] + across)) return;
+    const auto end = [&](double sign, double aside) {
+      const double value = each.y[i] + sign * each.errors[i];
+      return is_lying ? SvgPage::point(area_.x(scale, value), across + aside) : SvgPage::point(across + aside, area_.y(scale, value));
+    };
+    page_.path("M" + end(-1, 0) + "L" + end(1, 0) + "M" + end(-1, -3) + "L" + end(-1, 3) + "M" + end(1, -3) + "L" + end(1, 3),
+               plot_.kind == PlotKind::bar ? "#555" : svg_color(s), number_text(each.y[i]) + " ± " + number_text(each.errors[i]));
+  }
+
   // ---- bars
 
   void bars() {
@@ -116,6 +128,7 @@ class Picture {
         const double zero = area_.y(y, 0), end = area_.y(y, value);
         page_.bar(area_.left + (static_cast<double>(i) + 0.5) * room - group / 2 + wide * static_cast<double>(s), std::min(zero, end), wide * (count_ > 1 && wide > 4 ? 0.94 : 1),
                   std::abs(end - zero), svg_color(s), 1, bar_tip(s, i));
+        error_bar(s, i, y, area_.left + (static_cast<double>(i) + 0.5) * room - group / 2 + wide * (static_cast<double>(s) + 0.5));
       }
     draw_x_places(page_, area_, plot_, drawn, [](const SvgArea& area, std::size_t i, std::size_t count) {
       return area.left + (static_cast<double>(i) + 0.5) * area.width() / static_cast<double>(count);
@@ -136,6 +149,7 @@ class Picture {
         if (i >= plot_.series[s].y.size() || !std::isfinite(plot_.series[s].y[i])) continue;
         const double zero = area_.x(x, 0), end = area_.x(x, plot_.series[s].y[i]);
         page_.bar(std::min(zero, end), area_.top + (static_cast<double>(i) + 0.5) * step - group / 2 + high * static_cast<double>(s), std::abs(end - zero), high, svg_color(s), 1, bar_tip(s, i));
+        error_bar(s, i, x, area_.top + (static_cast<double>(i) + 0.5) * step - group / 2 + high * (static_cast<double>(s) + 0.5), true);
       }
     }
     page_.rule(area_.x(x, 0), area_.top, area_.x(x, 0), area_.bottom, true);
@@ -170,7 +184,7 @@ class Picture {
     const bool is_cloud = plot_.kind == PlotKind::scatter, has_places = plot_.has_places();
     legend_of_series();
     Range xs = x_range(plot_, count_);
-    if (!xs.is_empty() && !has_places && is_cloud) {       // no point on the frame
+    if (!xs.is_empty() && !has_places && is_cloud && xs.axis != Axis::log) {  // no point on the frame
       const double room = xs.high / 40 - xs.low / 40;
       xs.add(xs.low - room);
       xs.add(xs.high + room);
@@ -191,6 +205,7 @@ class Picture {
       const PlotSeries& each = plot_.series[s];
       const auto kept = is_cloud ? thinned_cloud(each, marks_max / count_, x, y) : thinned_line(each, marks_max / count_);
       drawn += kept.size();
+      for (std::size_t i : kept) error_bar(s, i, y, area_.x(x, each.x[i]));
       if (!is_cloud) line(s, kept, x, y);
       if (is_cloud || kept.size() <= (plot_.kind == PlotKind::plot ? 200U : 60U)) dots(s, kept, x, y, points);
     }
@@ -225,7 +240,7 @@ class Picture {
     for (std::size_t i : kept) {
       if (!std::isfinite(each.x[i]) || !std::isfinite(each.y[i])) continue;
       std::string tip;
-      if (points <= tips_max) tip = before_tip(s) + (i < each.labels.size() ? each.labels[i] : number_text(each.x[i])) + (is_cloud ? ", " : ": ") + number_text(each.y[i]);
+      if (points <= tips_max) tip = before_tip(s) + (i < each.labels.size() ? each.labels[i] : x.axis == Axis::time ? time_text(each.x[i], 0) : number_text(each.x[i])) + (is_cloud ? ", " : ": ") + number_text(each.y[i]);
       page_.dot(area_.x(x, each.x[i]), area_.y(y, each.y[i]), radius, svg_color(s), is_cloud ? 0.7 : 1, tip);
     }
   }

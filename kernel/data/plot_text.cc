@@ -89,10 +89,12 @@ class Drawing {
         const double value = plot_.series[s].y[i];
         std::string row = padded(s == 0 ? labels[i] : "", wide, is_hist) + "  ";
         if (count > 1) row += padded(name_of(s), name_wide) + "  ";
-        row += in_color(negative_part(value, range, left), s, options_.color);
+        const bool is_log = plot_.y_axis == Axis::log;
+        const std::string error = plot_.series[s].errors.empty() ? "" : " ± " + number_text(plot_.series[s].errors[i]);
+        if (!is_log) row += in_color(negative_part(value, range, left), s, options_.color);
         if (left > 0) row += "│";
-        row += in_color(positive_part(value, range, area - left), s, options_.color);
-        out_ += row + " " + (count > 1 && std::isnan(value) ? "–" : number_text(value)) + "\n";   // most likely there is none
+        row += in_color(is_log ? positive_part(scale_of(range, 1, true).part(value), {0, 1}, area) : positive_part(value, range, area - left), s, options_.color);
+        out_ += row + " " + (count > 1 && std::isnan(value) ? "–" : number_text(value) + error) + "\n";   // most likely there is none
 
       }
     left_out(places - drawn, is_hist ? "bins" : "bars");
@@ -167,7 +169,7 @@ class Drawing {
     const std::size_t rows = plot_.height_cells ? plot_.height_cells : 15;
     const Scale y = scale_of(y_range(plot_, series_count()), static_cast<unsigned>(std::clamp<std::size_t>(rows / 3, 2, 8)), true);
     std::size_t wide = 0;
-    for (double tick : y.ticks) wide = std::max(wide, tick_text(tick, y.step).size());
+    for (double tick : y.ticks) wide = std::max(wide, y.text(tick).size());
     const std::size_t likes = options_.columns - std::min(options_.columns, wide + 2);
     const std::size_t columns = plot_.width_cells ? plot_.width_cells : std::clamp<std::size_t>(likes, 10, area_max);
     const bool has_places = plot_.has_places();
@@ -179,7 +181,7 @@ class Drawing {
     TextCanvas canvas(columns, rows, is_braille);
     for (std::size_t s = 0; s < series_count(); ++s) draw(canvas, plot_.series[s], s, x, y);
     std::vector<std::string> ticks(rows);
-    for (double tick : y.ticks) ticks[static_cast<std::size_t>(std::lround(y.part(tick) * static_cast<double>(rows - 1)))] = tick_text(tick, y.step);
+    for (double tick : y.ticks) ticks[static_cast<std::size_t>(std::lround(y.part(tick) * static_cast<double>(rows - 1)))] = y.text(tick);
     if (!plot_.y_label.empty()) line(without_controls(plot_.y_label));
     for (std::size_t row = rows; row-- > 0;) line(padded(ticks[row], wide, true) + (ticks[row].empty() ? " │" : " ┤") + canvas.row(row, options_.color));
     std::vector<Mark> marks = marks_of(x, columns);
@@ -207,7 +209,9 @@ class Drawing {
         continue;
       }
       const auto column = static_cast<std::size_t>(std::lround(x.part(series.x[i]) * static_cast<double>(canvas.dot_columns() - 1)));
-      const auto row = static_cast<std::size_t>(std::lround(y.part(series.y[i]) * static_cast<double>(canvas.dot_rows() - 1)));
+      const auto row_at = [&](double above) { return static_cast<std::size_t>(std::lround(y.part(series.y[i] + above) * static_cast<double>(canvas.dot_rows() - 1))); };
+      const std::size_t row = row_at(0);
+      if (!series.errors.empty() && std::isfinite(series.errors[i])) canvas.stroke(column, row_at(-series.errors[i]), column, row_at(series.errors[i]), s);
       if (plot_.kind == PlotKind::line && has_before) canvas.stroke(before_column, before_row, column, row, s);
       else canvas.dot(column, row, s);
       has_before = true;

@@ -73,7 +73,7 @@ std::string SvgPage::finish(double height, std::string_view title) const {
 
 double tick_width(const Scale& scale) {
   std::size_t wide = 1;
-  for (double tick : scale.ticks) wide = std::max(wide, tick_text(tick, scale.step).size());
+  for (double tick : scale.ticks) wide = std::max(wide, scale.text(tick).size());
   return static_cast<double>(wide) * letter_width;
 }
 
@@ -83,7 +83,7 @@ void draw_x_axis(SvgPage& page, const SvgArea& area, const Scale& scale, bool ha
     const double x = area.x(scale, tick);
     if (has_grid) page.rule(x, area.top, x, area.bottom, false);
     page.rule(x, area.bottom, x, area.bottom + 4, true);
-    page.text(x, area.bottom + 16, tick_text(tick, scale.step), SvgPage::Anchor::middle);
+    page.text(x, area.bottom + 16, scale.text(tick), SvgPage::Anchor::middle);
   }
 }
 
@@ -91,7 +91,7 @@ void draw_y_axis(SvgPage& page, const SvgArea& area, const Scale& scale) {
   for (double tick : scale.ticks) {
     const double y = area.y(scale, tick);
     if (y < area.bottom - 0.5) page.rule(area.left, y, area.right, y, false);
-    page.text(area.left - 6, y + 4, tick_text(tick, scale.step), SvgPage::Anchor::end);
+    page.text(area.left - 6, y + 4, scale.text(tick), SvgPage::Anchor::end);
   }
 }
 

@@ -65,7 +65,7 @@ std::string TextCanvas::row(std::size_t row, bool has_color) const {
 std::vector<Mark> marks_of(const Scale& scale, std::size_t columns) {
   std::vector<Mark> marks;
   for (double tick : scale.ticks)
-    marks.push_back({static_cast<std::size_t>(std::lround(scale.part(tick) * static_cast<double>(columns - 1))), tick_text(tick, scale.step)});
+    marks.push_back({static_cast<std::size_t>(std::lround(scale.part(tick) * static_cast<double>(columns - 1))), scale.text(tick)});
   return marks;
 }
 

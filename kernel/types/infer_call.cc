@@ -81,6 +81,7 @@ Expr* Inference::call_name(std::string_view name, std::vector<Arg> args, const N
   }
   if (const Type* function = environment_function(name)) return call_environment(name, function, args, node, name_span);
   if (is_reflection(name)) return reflection(name, std::move(args), node);
+  if (name == "_keyFields" && context.module->is_library) return key_fields(value_of(args[0])->type, node.span);
   if (Expr* said = missing_lambda(name, args)) return said;
   // Arguments are read once, before the functions of their types are sought.
   Callable callable = functions_named(name, context, nullptr, args);

@@ -549,6 +549,7 @@ class Inference {
   Expr* take_columns(Expr* table, bool of_all, std::vector<Expr*>& before);
   Expr* with_columns(Expr* rows);
   Expr* as_last_result(Expr* value);
+  Expr* key_fields(const Type* function, Span span);
   Expr* as_table(Expr* value);
 
   // A word of the library.

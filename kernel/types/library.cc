@@ -225,9 +225,9 @@ const std::vector<FnDef*>& Library::fns_of(Module& module, std::string_view name
 }
 
 Module* Library::find(std::string_view name) {
+  if (auto user = user_.find(name); user != user_.end()) return user->second;
   auto known = modules_.find(name);
   if (known != modules_.end()) return &known->second;
-  if (auto user = user_.find(name); user != user_.end()) return user->second;
   const LibrarySource* text = source_of(name);
   if (!text) return nullptr;
   Module& module = modules_[std::string(name)];

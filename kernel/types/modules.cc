@@ -51,7 +51,7 @@ class Loading {
 
   void load(const Node& node, const syntax::SourcePtr& from) {
     const std::string name(node.text);
-    if (Inference::is_capability(name) || Library::is_standard(name)) return;
+    if (Inference::is_capability(name) || (Library::is_standard(name) && name != "duck")) return;   // newer than the first release: a file comes first
     if (auto at = std::find(under_way_.begin(), under_way_.end(), name); at != under_way_.end()) {
       std::string path;
       for (; at != under_way_.end(); ++at) path += *at + " -> ";

@@ -57,10 +57,11 @@ Callable Inference::functions_named(std::string_view name, const Context& where,
       if (def->name == name) level.push_back(def);
     add(level);
   }
-  add(of_module(*where.module));
+  const bool is_in_fallback = where.module->is_library && Library::is_fallback(where.module->name);
+  if (!is_in_fallback) add(of_module(*where.module));
   std::vector<const FnDef*> library, fallbacks;
   checker.library.open_modules(name, [&](Module& module) {
-    if (&module == where.module) return;
+    if (&module == where.module && !is_in_fallback) return;
     for (const FnDef* def : of_module(module)) (Library::is_fallback(module.name) ? fallbacks : library).push_back(def);
   });
   add(library);

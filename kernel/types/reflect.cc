@@ -207,6 +207,24 @@ Expr* Inference::reflect(std::vector<Arg> args, const Node& node) {
                                        {"provenance", told("reflect.provenance")}}, span)}, span);
 }
 
+// For joinBy, the fields that a function gives as they are: `.id` has ["id"], `r => (r.a, r.b + 1)` ["a", ""].
+Expr* Inference::key_fields(const Type* function, Span span) {
+  function = vars.resolve(function);
+  const Template* known = is_template(function) ? template_of(function) : nullptr;
+  const Node* written = known ? known->node : nullptr;
+  if (known && known->kind == Template::Kind::named)
+    if (const Callable named = functions_named(known->name, known->context, known->qualifier, {}); !named.empty()) written = named.levels[0][0]->node;
+  std::vector<std::string> names;
+  if (!written || written->size() == 0) return text_list(names, span);
+  const Node* body = written->kids.back();
+  while ((body->is(Kind::block) || body->is(Kind::expr_stmt)) && body->size() == 1) body = body->kids[0];
+  for (const Node* part : body->is(Kind::tuple) ? body->kids : std::span(&body, 1)) {
+    const bool is_field = part->is(Kind::member) || (part->is(Kind::index) && part->kids.back()->is(Kind::string_lit));
+    names.emplace_back(!is_field || !(*part)[0].is(Kind::name) ? "" : part->is(Kind::member) ? part->text : part->kids.back()->text);
+  }
+  return text_list(names, span);
+}
+
 Expr* Inference::print_text(std::string_view text, Span span) {
   while (text.ends_with('\n')) text.remove_suffix(1);
   return tell("print", string_const(text, span), span);

@@ -142,6 +142,7 @@ const Type* intern(TypeKind kind, std::string_view name, const TypeDecl* decl, s
     parts = parts == 0 || more == 0 ? 0 : added(parts, more);
   }
   chunk->parts[type->id % chunk_types] = parts;
+  if (type->id < std::size(early_types)) early_types[type->id].store(type, std::memory_order_release);
   chunk->types[type->id % chunk_types].store(type, std::memory_order_release);
   return type;
 }
@@ -181,13 +182,9 @@ bool holds_throughout(const Type* type, Test test, std::unordered_set<const Type
 
 }  // namespace
 
-const Type* basic(TypeKind kind) {
-  static std::atomic<const Type*> known[64] = {};
-  auto index = static_cast<std::size_t>(kind);
-  ENSURE(index < std::size(known), index);
-  if (const Type* type = known[index].load(std::memory_order_acquire)) return type;
+const Type* intern_basic(TypeKind kind) {
   const Type* type = intern(kind, {});
-  known[index].store(type, std::memory_order_release);
+  basic_types[static_cast<int>(kind)].store(type, std::memory_order_release);
   return type;
 }
 
@@ -257,7 +254,7 @@ const Type* named_of(const TypeDecl* decl, std::span<const Type* const> args) {
   return intern(TypeKind::named, {}, decl, args, {});
 }
 
-const Type* by_id(std::uint32_t id) {
+const Type* by_late_id(std::uint32_t id) {
   Chunk* chunk = id / chunk_types < chunks_max ? pool().chunks[id / chunk_types].load(std::memory_order_acquire) : nullptr;
   const Type* type = chunk ? chunk->types[id % chunk_types].load(std::memory_order_acquire) : nullptr;
   ENSURE(type != nullptr, id);

@@ -7,6 +7,7 @@
 // collector whether the slot is a heap pointer (or null).
 #pragma once
 
+#include <atomic>
 #include <cstdint>
 #include <expected>
 #include <span>
@@ -78,7 +79,12 @@ struct Type {
 };
 
 // The pool. All functions are thread-safe.
-const Type* basic(TypeKind kind);                        // never .. any, range, fibril
+const Type* intern_basic(TypeKind kind);
+inline constinit std::atomic<const Type*> basic_types[32] = {};
+inline const Type* basic(TypeKind kind) {                // never .. any, range, fibril
+  const Type* known = basic_types[static_cast<int>(kind)].load(std::memory_order_acquire);
+  return known ? known : intern_basic(kind);
+}
 const Type* tuple_of(std::span<const Type* const> items);
 const Type* list_of(const Type* item);
 const Type* map_of(const Type* key, const Type* value);
@@ -91,7 +97,11 @@ const Type* unary_of(TypeKind kind, const Type* item);       // type_value strea
 const Type* capability_of(std::string_view name);
 const Type* module_of(std::string_view name);
 const Type* named_of(const TypeDecl* decl, std::span<const Type* const> args);
-const Type* by_id(std::uint32_t id);                         // REQUIRES: an id of this process
+const Type* by_late_id(std::uint32_t id);
+inline constinit std::atomic<const Type*> early_types[4096] = {};   // every look into a box asks for one
+inline const Type* by_id(std::uint32_t id) {                 // REQUIRES: an id of this process
+  return id < std::size(early_types) ? early_types[id].load(std::memory_order_acquire) : by_late_id(id);
+}
 // Interns a declaration: an equal fingerprint, module and name gives the same pointer. Its
 // constructors are set on each named Type by the checker (or decode_type) through set_constructors.
 const TypeDecl* declare(const TypeDecl& decl);

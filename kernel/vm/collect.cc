@@ -15,12 +15,14 @@ namespace {
 struct Walk {
   Heap& heap;
   char* bump;
+  std::size_t large_visited = 0;      // bytes
   LargeObject* to_visit = nullptr;    // marked ones whose slots are still to be visited
 
   void mark(Object* o) {
     LargeObject* large = LargeObject::of(o);
     if (large->marked) return;
     large->marked = true;
+    if (o->kind() == ObjectKind::raw || (o->header & flag_ref_items)) large_visited += large->bytes;
     if (o->kind() == ObjectKind::str || o->kind() == ObjectKind::raw) return;
     large->next_to_visit = std::exchange(to_visit, large);
   }
@@ -113,7 +115,7 @@ char* take_space(std::size_t used, std::size_t request, std::size_t& capacity) {
 
 void collect_for(Heap& heap, std::size_t request) {
   Fibril& fibril = fibril_of(heap);
-  std::size_t used = static_cast<std::size_t>(heap.bump - heap.begin);
+  std::size_t used = static_cast<std::size_t>(heap.bump - heap.begin) + (fibril.rare ? fibril.rare->full_bytes : 0);
   expect_work(4 * used);                         // most of it lives, mostly
   std::size_t capacity = 0;
   char* to = take_space(used, request, capacity);
@@ -143,18 +145,20 @@ void collect_for(Heap& heap, std::size_t request) {
   External* dead = nullptr;
   std::size_t outside = sweep_externals(heap, dead) + sweep_large(heap);
   char* from = heap.in_block ? nullptr : heap.begin;
+  std::vector<Space> full_spaces;
+  if (fibril.rare) full_spaces.swap(fibril.rare->full_spaces), fibril.rare->full_bytes = 0;
   heap.in_block = false;
   heap.begin = to;
   heap.bump = walk.bump;
   std::size_t live = static_cast<std::size_t>(walk.bump - to);
   note_work(4 * live);
-  // Room for as much again as lives (and for the stack, which is walked each time), but not more than was asked of malloc.
+  // Room for as much again as lives (and for the stack and large arrays, which are walked each time), but not more than was asked of malloc.
   std::size_t stack = static_cast<std::size_t>(reinterpret_cast<char*>(fibril.base) - reinterpret_cast<char*>(fibril.stack));
-  std::size_t room = live + std::max({live, stack / 2, std::size_t{256}}) + request;
+  std::size_t room = live + std::max({live, stack / 2, walk.large_visited / 2, std::size_t{256}}) + request;
   if (capacity > 65536) room = std::max(room, std::size_t{65536} + request);
   heap.limit = to + std::min(capacity, round8(room));
   heap.outside_bytes = outside;
-  heap.collect_at_bytes = std::max(std::size_t{1} << 20, 2 * outside);
+  heap.collect_at_bytes = std::max(std::size_t{1} << 20, 2 * outside + live);
   if (live + outside > heap.bytes_max) {
     fibril.over_memory = true;
     fibril.interrupt.store(true, std::memory_order_relaxed);
@@ -192,6 +196,22 @@ void make_room(Heap& heap, std::size_t bytes) {
   if (lives_little(heap)) return collect_for(heap, bytes);
 #endif
   if (bytes > static_cast<std::size_t>(heap.limit - heap.bump)) collect_for(heap, bytes);
+}
+
+void make_room_to_keep(Heap& heap, std::size_t bytes, std::size_t kept_bytes) {
+  constexpr std::size_t small_bytes = std::size_t{4} << 20;
+  const auto used = static_cast<std::size_t>(heap.bump - heap.begin);
+  if (bytes <= static_cast<std::size_t>(heap.limit - heap.bump) || used < small_bytes) return;
+  RareParts& rare = fibril_of(heap).rare_parts();
+  const std::size_t capacity = round8(rare.full_bytes + used + 2 * bytes);
+  if (2 * capacity > room_bytes(heap) || rare.full_bytes + used > 3 * (kept_bytes + bytes)) return;
+  Space next(static_cast<char*>(take_memory(capacity)));
+  rare.full_spaces.emplace_back(heap.begin);
+  rare.full_bytes += used;
+  heap.outside_bytes += used;
+  heap.collect_at_bytes = std::max(heap.collect_at_bytes, heap.outside_bytes + capacity * 2);
+  heap.begin = heap.bump = next.release();
+  heap.limit = heap.begin + capacity;
 }
 
 void free_heap(Heap& heap) {

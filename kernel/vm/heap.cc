@@ -98,9 +98,6 @@ Slot view_string(Heap& heap, Slot string, std::size_t from, std::size_t length, 
   return make_outside_string(heap, buffer, text_of(string).substr(from, length), flags, 0);
 }
 
-Root::Root(Heap& heap, Slot slot) : heap_(heap), next_(heap.roots), slot_(slot) { heap.roots = this; }
-Root::~Root() { heap_.roots = next_; }
-
 Object* allocate_slow(Heap& heap, std::size_t bytes, bool zeroed) {
 #ifdef M31_TORMENT
   // At each allocation while little lives, else at every 64th: a torment that ends.

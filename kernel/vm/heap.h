@@ -40,6 +40,29 @@ class Root {
   Slot slot_;
 };
 
+struct LargeObject;
+
+// Its fields are for the VM's own files.
+class Heap {
+ public:
+  char* bump = nullptr;
+  char* limit = nullptr;
+  char* begin = nullptr;
+  LargeObject* large = nullptr;
+  External* externals = nullptr;
+  Root* roots = nullptr;
+  std::size_t outside_bytes = 0;     // large objects and what lies in buffers
+  std::size_t collect_at_bytes = std::size_t{1} << 20;   // of outside_bytes
+  std::size_t bytes_max = 0;
+  bool in_block = true;              // `begin` is part of the fibril's block
+
+  static Root* next(Root* root) { return root->next_; }
+  static Slot& slot(Root* root) { return root->slot_; }
+};
+
+inline Root::Root(Heap& heap, Slot slot) : heap_(heap), next_(heap.roots), slot_(slot) { heap.roots = this; }
+inline Root::~Root() { heap_.roots = next_; }
+
 // Construction. All may collect. Arguments that are slots are taken by value and kept alive inside.
 Slot make_string(Heap& heap, std::string_view copied, bool bytes = false);
 Slot make_string(Heap& heap, data::Text text, bool bytes = false);        // outside when large, no copy

@@ -42,23 +42,6 @@ struct LargeObject {                 // the Object follows
 };
 static_assert(sizeof(LargeObject) % 8 == 0);
 
-class Heap {
- public:
-  char* bump = nullptr;
-  char* limit = nullptr;
-  char* begin = nullptr;
-  LargeObject* large = nullptr;
-  External* externals = nullptr;
-  Root* roots = nullptr;
-  std::size_t outside_bytes = 0;     // large objects and what lies in buffers
-  std::size_t collect_at_bytes = std::size_t{1} << 20;   // of outside_bytes
-  std::size_t bytes_max = 0;
-  bool in_block = true;              // `begin` is part of the fibril's block
-
-  static Root* next(Root* root) { return root->next_; }
-  static Slot& slot(Root* root) { return root->slot_; }
-};
-
 class LazyStream;
 
 enum class State : std::uint8_t { runnable, blocked, done, trapped };
@@ -75,9 +58,16 @@ struct Globals {                     // open addressing by symbol, power of two,
   std::size_t count = 0;
 };
 
+struct FreeSpace {
+  void operator()(char* space) const { std::free(space); }
+};
+using Space = std::unique_ptr<char, FreeSpace>;
+
 struct RareParts {                   // what most fibrils never have
   std::vector<FrameInfo> trace;
   std::uint32_t trace_number = 0;    // the error that it is of has the same in its box's header (unwind.h); 0: none
+  std::vector<Space> full_spaces;    // of the heap, since its last collection; counted in outside_bytes
+  std::size_t full_bytes = 0;
   std::string kill_kind, kill_message;
   std::string_view memory_message;   // why it ends when it needs too much; empty: its own limit
   std::string_view stack_message;    // likewise, of stack
@@ -150,6 +140,9 @@ Slot make_closure(Heap& heap, const code::FnCode* code);                        
 Slot make_outside_string(Heap& heap, data::Buffer* buffer, std::string_view view, std::uint64_t flags, std::size_t new_bytes);
 void note_outside(Heap& heap, External* external, std::size_t bytes);  // links a new StrExt or Handle
 void make_room(Heap& heap, std::size_t bytes);   // may collect; then `bytes` fit without a collection
+// For a word that keeps all it allocates: `bytes` now, `kept_bytes` so far. Where that is much of a large heap, a collection would find little,
+// and the heap gets one more space instead. Never collects, and may do nothing.
+void make_room_to_keep(Heap& heap, std::size_t bytes, std::size_t kept_bytes = 0);
 void free_heap(Heap& heap);
 
 // Makes room for `slots` more slots from `base` on; false at stack_bytes_max. Moves the stack.

@@ -355,6 +355,8 @@ NativeStatus joined_lists(NativeCall& call, const Type* type) {
 
 bool is_nan(Held number) { return number.type->kind == TypeKind::float_ && std::isnan(float_of(number.value)); }
 
+bool is_gap(Slot boxed) { return !boxed || is_missing_cell(boxed); }
+
 NativeStatus binary(NativeCall& call) {
   std::string op(text_of(call.args[0]));
   Held a = held(call.args[1]), b = held(call.args[2]);
@@ -366,7 +368,7 @@ NativeStatus binary(NativeCall& call) {
     if (numbers && (is_nan(a) || is_nan(b))) return result_of(call, types::basic(TypeKind::boolean), false);
     if (a.type == b.type) order = compare(a.type, a.value, b.value);
     else if (numbers) order = compare(types::basic(TypeKind::any), call.args[1], call.args[2]);
-    else if ((is_number(a) && is_missing_cell(call.args[2])) || (is_number(b) && is_missing_cell(call.args[1])))
+    else if ((is_number(a) && is_gap(call.args[2])) || (is_number(b) && is_gap(call.args[1])))
       return result_of(call, types::basic(TypeKind::boolean), false);          // neither less nor greater
     else if (texts.of(call.args[1], call.args[2])) order = texts.a.compare(texts.b);
     else return call.raise("TypeError", fmt::format("{} and {} have no order{}", types::show(a.type), types::show(b.type), about_one(call)));

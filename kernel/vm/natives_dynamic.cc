@@ -43,7 +43,7 @@ NativeStatus any_refuse(NativeCall& call) {
 NativeStatus any_summand(NativeCall& call) {
   const Slot boxed = call.args[0];
   const Held x = held(boxed);
-  if (is_missing_cell(boxed)) return done(call, make_box(call.heap, types::basic(TypeKind::int_)->id, 0, false));
+  if (!boxed || is_missing_cell(boxed)) return done(call, make_box(call.heap, types::basic(TypeKind::int_)->id, 0, false));
   if (x.type->kind == TypeKind::string) return call.raise("TypeError", refused_in_sum(boxed));
   return done(call, cell_format(boxed) ? make_box(call.heap, x.type->id, x.value, false) : boxed);
 }
@@ -89,8 +89,33 @@ NativeStatus any_entries(NativeCall& call) {
   return done(call, list.get());
 }
 
+// The types of the last two records that were merged, and where their fields went: the next are mostly alike.
+struct MergePlan {
+  const Type *parts[2], *whole;
+  std::uint8_t places[2][31];
+};
+thread_local constinit MergePlan last_merge{};
+
+bool merge_as_before(NativeCall& call) {
+  const auto part = [&](std::size_t i) { return held(list_at(call.args[0], i)); };
+  const MergePlan plan = last_merge;
+  if (list_count(call.args[0]) != 2 || part(0).type != plan.parts[0] || part(1).type != plan.parts[1]) return false;
+  const auto width = static_cast<std::uint32_t>(plan.whole->args.size());
+  Root whole(call.heap, make_fixed(call.heap, width, (1U << width) - 1));
+  for (std::size_t i = 0; i < 2; ++i)
+    for (std::uint32_t f = 0; const Type* field : field_types(plan.parts[i], 0)) {
+      const Slot boxed = boxed_part(call.heap, field, field_slot(part(i).value, f));
+      share(boxed);
+      whole.as<Fixed>()->slots[plan.places[i][f++]] = boxed;
+    }
+  call.fuel -= width;
+  *call.result = make_box(call.heap, plan.whole->id, whole.get(), true);
+  return true;
+}
+
 // A List[Any] of records and maps: one value with the fields of all, a later one in the place of an earlier. Beside a map it is a map.
 NativeStatus any_merge(NativeCall& call) {
+  if (merge_as_before(call)) return NativeStatus::done;
   const Type *any = types::basic(TypeKind::any), *string = types::basic(TypeKind::string);
   const std::size_t count = list_count(call.args[0]);
   const auto part = [&](std::size_t i) { return held(list_at(call.args[0], i)); };
@@ -107,6 +132,11 @@ NativeStatus any_merge(NativeCall& call) {
       if (std::ranges::find(names, name) == names.end()) names.push_back(name);
   }
   const Type* const type = has_map ? types::map_of(string, any) : types::record_of(names, std::vector<const Type*>(names.size(), any));
+  if (count == 2 && !has_map && names.size() <= std::size(last_merge.places[0])) {
+    last_merge = {{part(0).type, part(1).type}, type};
+    for (std::size_t i = 0; i < 2; ++i)
+      std::ranges::transform(types::field_names(part(i).type), last_merge.places[i], [&](std::string_view name) { return types::field_index(type, name); });
+  }
   Root whole(call.heap, has_map ? make_map(call.heap, true, true, names.size()) : make_record(call.heap, type, 0));
   const auto set = [&](std::string_view name, const Type* of, Slot value) {
     Root boxed(call.heap, boxed_part(call.heap, of, value));

@@ -334,7 +334,48 @@ int step(Pair pair, bool ordering, std::vector<Pair>& pending) {
 // What looking at a pair is worth, in bytes.
 constexpr std::size_t pair_bytes = 64;
 
-int run(Pair pair, bool ordering) {
+bool is_record(const Type* type) { return type->kind == TypeKind::tuple || type->kind == TypeKind::record || (type->kind == TypeKind::named && !is_sum(type)); }
+
+// Keys are mostly numbers, texts and a few records of such, which need no list of what is pending.
+constexpr int small_parts = 16, is_not_small = 2;
+
+int small_order(const Type* type, Slot a, Slot b, bool ordering, int& parts_left) {
+  if (is_boxed(type)) {
+    if (!a || !b || as<Box>(a)->type_id != as<Box>(b)->type_id) return is_not_small;
+    type = held(a).type, a = as<Box>(a)->value, b = as<Box>(b)->value;
+  }
+  if (type->kind == TypeKind::int_) return three_way(static_cast<std::int64_t>(a), static_cast<std::int64_t>(b));
+  if (type->kind == TypeKind::float_) return ordering ? compare_floats(float_of(a), float_of(b)) : float_of(a) != float_of(b);
+  if (type->kind == TypeKind::string) return a == b ? 0 : three_way(compare_texts(text_of(a), text_of(b)), 0);
+  if (!is_record(type) || --parts_left < 0) return is_not_small;
+  for (std::uint32_t i = 0; const Type* field : field_types(type, 0)) {
+    if (const int order = small_order(field, field_slot(a, i), field_slot(b, i), ordering, parts_left)) return order;
+    ++i;
+  }
+  return 0;
+}
+
+void mix_into(std::uint64_t& hash, std::uint64_t word) { hash = (hash ^ hash_scalar(word)) * 0x9fb21c651e98df25u + (hash >> 31); }
+
+// As hash_value; false: it is not small.
+bool mix_small(std::uint64_t& hash, Held x, int& parts_left) {
+  if (x.type->kind == TypeKind::string) {
+    Slot bits = 0;
+    mix_into(hash, number_bits(text_of(x.value), bits) ? bits : hash_text(text_of(x.value)));
+  } else if (key_kind(x.type) == KeyKind::scalar) {
+    mix_into(hash, x.type->kind == TypeKind::float_ ? hashed_bits(float_of(x.value)) : x.value);
+  } else {
+    if (!is_record(x.type) || --parts_left < 0) return false;
+    for (std::uint32_t i = 0; const Type* field : field_types(x.type, 0))
+      if (!mix_small(hash, held(field, field_slot(x.value, i++)), parts_left)) return false;
+  }
+  return true;
+}
+
+int run(const Pair& first, bool ordering) {
+  int parts_left = small_parts;
+  if (const int order = first.type_b ? is_not_small : small_order(first.type, first.a, first.b, ordering, parts_left); order != is_not_small) return order;
+  Pair pair = first;
   std::vector<Pair> pending;
   if (int order = step(pair, ordering, pending)) return order;
   while (!pending.empty()) {
@@ -419,7 +460,9 @@ std::uint64_t hash_value(const Type* boxed_type, Slot boxed) {
     std::uint64_t next = 0;
   };
   std::uint64_t hash = 0x2545f4914f6cdd1du;
-  auto mix = [&](std::uint64_t word) { hash = (hash ^ hash_scalar(word)) * 0x9fb21c651e98df25u + (hash >> 31); };
+  int parts_left = small_parts;
+  if (std::uint64_t small = hash; mix_small(small, {type, value}, parts_left)) return small | 1;
+  auto mix = [&](std::uint64_t word) { mix_into(hash, word); };
   std::vector<Part> pending{{type, value}};
   while (!pending.empty()) {
     Part part = pending.back();

@@ -2,7 +2,9 @@
 #include <algorithm>
 
 #include "kernel/base/cancel.h"
+#include "kernel/vm/held.h"
 #include "kernel/vm/map_ops.h"
+#include "kernel/words/radix_order.h"
 #include "kernel/words/slot_order.h"
 
 namespace m31::words {
@@ -20,8 +22,8 @@ Slot picked(NativeCall& call, const std::vector<std::uint32_t>& order, std::size
   for (std::size_t i = 0; i < count; ++i) {
     cancellable_work(sizeof(Slot));
     to[i] = from[order[i]];
-    if (references) vm::share(to[i]);
   }
+  if (references) vm::share_items(list.get());   // in their own order, which the cache likes
   vm::as<vm::List>(made)->count = count;
   return made;
 }
@@ -41,6 +43,8 @@ NativeStatus sort_list(NativeCall& call) {
     spent(call, 16 * count);
     return done(call, list);
   }
+  if (const auto order = resumed(call) ? std::nullopt : radix_order(type, {items_of(call.args[0]), vm::list_count(call.args[0])}))
+    return done(call, picked(call, *order, order->size()));
   OrderJob& job = job_of<OrderJob>(call, [&] {
     const Slot list = first_argument(call);
     return new OrderJob(vm::list_count(list), CellOrder(type, items_of(list), vm::list_count(list), is_missing_first(call, 1)));
@@ -58,10 +62,13 @@ NativeStatus sort_keys(NativeCall& call) {
   const std::size_t count = vm::list_count(first_argument(call));
   if (vm::list_count(call.args[1]) != count) return call.raise("ValueError", "as many keys as items are wanted");
   const types::Type* const type = call.types[1]->args[0];
+  const bool none_is_last = vm::is_boxed(type) && !is_missing_first(call, 2);
+  if (const auto order = resumed(call) ? std::nullopt : radix_order(type, {items_of(call.args[1]), count}, none_is_last))
+    return done(call, picked(call, *order, count));
   OrderJob& job = job_of<OrderJob>(call, [&] { return new OrderJob(count, CellOrder(type, items_of(call.args[1]), count, is_missing_first(call, 2))); });
   const bool sorted = with_less(type, job.cells, [&](auto less) {
     const Slot* const keys = items_of(call.args[1]);
-    return job.run(call, [&](std::uint32_t a, std::uint32_t b) { return less(keys[a], keys[b]); });
+    return job.run(call, [&](std::uint32_t a, std::uint32_t b) { return none_is_last && !(keys[a] && keys[b]) ? keys[a] != 0 : less(keys[a], keys[b]); });
   });
   if (!sorted) return NativeStatus::again;
   return done(call, picked(call, job.order(), job.order().size()));

@@ -74,7 +74,7 @@ bool is_number(TypeKind kind) { return kind == TypeKind::int_ || kind == TypeKin
 
 // sums[key] += value, on Anys that do not move meanwhile: on the stack, or in a heap in which nothing is made here before they are read.
 NativeStatus add(NativeCall& call, const Cell* key_cell, Slot key, const Cell* value_cell, Slot value) {
-  if (vm::is_missing_cell(value)) [[unlikely]] {             // its key is there all the same
+  if (!value || vm::is_missing_cell(value)) [[unlikely]] {   // its key is there all the same
     static constexpr Cell zero{.state = Cell::State::integer};
     const CellOnStack nothing(zero);
     return add(call, key_cell, key, &zero, nothing.slot());

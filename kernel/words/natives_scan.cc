@@ -77,6 +77,7 @@ struct Search {
 
   // Is `x` to be preferred to the best so far? Where there are numbers, what stands for a missing one is passed over.
   bool prefers(Slot x, Slot best) {
+    if (vm::is_boxed(type) && (!x || !best)) return x != 0;
     if (type->kind == types::TypeKind::any) {
       const vm::Held a = vm::held(x), b = vm::held(best);
       const bool is_a = is_number(a), is_b = is_number(b);

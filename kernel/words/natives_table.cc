@@ -2,6 +2,7 @@
 #include <memory>
 #include <string>
 
+#include "kernel/data/grid.h"
 #include "kernel/data/text_table.h"
 #include "kernel/vm/cell_box.h"
 #include "kernel/vm/held.h"
@@ -122,7 +123,14 @@ NativeStatus table(NativeCall& call) {
   });
 }
 
-constexpr vm::NativeEntry table_entries[] = {{"table", table}};
+// args: the value, how many rows, how many digits.
+NativeStatus table_as_grid(NativeCall& call) {
+  const data::Datum value = vm::read(call.types[0], call.args[0]);
+  const data::TableSettings settings{call.args[1], static_cast<int>(std::clamp<std::int64_t>(call.args[2], -1, 17))};
+  return done(call, vm::make_string(call.heap, data::grid_text(data::make_grid({call.types[0], &value}, {.settings = settings}))));
+}
+
+constexpr vm::NativeEntry table_entries[] = {{"table.grid", table_as_grid}, {"table", table}};
 
 }  // namespace
 }  // namespace m31::words

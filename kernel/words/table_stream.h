@@ -37,10 +37,12 @@ class TableStream final : public RowStream {
   NativeStatus next_row(NativeCall& call, std::span<const std::string> wanted, Row& row) override;
   std::span<const Cell> cells() const override { return given_; }
   NativeStatus read_type(NativeCall& call, const types::Type*& row, bool& may_grow) override;
-
- private:
   // The cells of the next row; not found: there is none, or the type of the rows was wanted.
   NativeStatus read_next(NativeCall& call, bool& found);
+  const types::Type* row_type() const { return shape_->type(); }  // REQUIRES: one was found
+  std::span<const Cell> all_cells() const { return cells_; }
+
+ private:
   // Its cells are known, as many as there are columns, and in UTF-8.
   bool is_usual_row(std::string_view record) const {
     if (!is_regular_ || !cells_of_->cuts() || cells_of_->cuts()->size() + 1 != place_.size() || record.empty())

@@ -1,4 +1,6 @@
-// The driver `jam`: packed data, unpacked by the parse helper.
+// The driver `jam`: packed data, unpacked by the parse helper, which also serves workbooks, sql and host.sql.
+#include <filesystem>
+
 #include "runtime/drivers/call_queue.h"
 #include "runtime/drivers/drivers.h"
 #include "runtime/drivers/parse_client.h"
@@ -20,11 +22,28 @@ class JamDriver final : public Driver {
   }
 
   void cancel(std::uint64_t fibril) override {
-    io_.post([this, fibril] { parsers_->cancel(fibril); });
+    io_.post([this, fibril] {
+      for (ParseClient* each : {parsers_.get(), queries_.get(), with_files_.get()}) each->cancel(fibril);
+    });
   }
 
  private:
+  void start_table_task(const Call& call, Answer answer) {
+    const ParseTask task = call.operation == "jam.xlsx" ? ParseTask::read_xlsx : call.operation == "jam.toXlsx" ? ParseTask::write_xlsx : ParseTask::sql;
+    const bool is_of_file = call.operation == "host.sql";
+    std::error_code ignored;
+    // The helper may have started in another folder; and SQLite takes no absolute path for a URI.
+    data::Text base = is_of_file ? data::Text(std::filesystem::absolute(call.args[0].text.view(), ignored).native())
+                      : task == ParseTask::read_xlsx ? call.args[0].text : data::Text();
+    auto done = [answer = std::move(answer)](std::expected<data::Text, Failure> payload) {
+      answer(payload ? Reply(data::Datum::of_text(std::move(*payload))) : std::unexpected(payload.error()));
+    };
+    ParseClient& client = task == ParseTask::read_xlsx ? *parsers_ : is_of_file || task == ParseTask::write_xlsx ? *with_files_ : *queries_;
+    client.submit({task, std::move(base), call.args[1].text, call.fibril, std::move(done), task != ParseTask::read_xlsx && !call.sandbox});
+  }
+
   void start(Call call, Answer answer) {
+    if (call.args.size() == 2 && (call.operation.ends_with(".sql") || call.operation == "jam.xlsx" || call.operation == "jam.toXlsx")) return start_table_task(call, std::move(answer));
     ParseTask task = call.operation == "jam.unzip" ? ParseTask::unzip
                      : call.operation == "jam.gunzip" ? ParseTask::gunzip
                                                       : ParseTask::files;
@@ -44,6 +63,8 @@ class JamDriver final : public Driver {
 
   IoThread& io_;
   std::shared_ptr<ParseClient> parsers_;
+  // A long query holds up no page or archive.
+  std::unique_ptr<ParseClient> queries_ = parsers_->another(false), with_files_ = parsers_->another(true);
 };
 
 }  // namespace

@@ -26,6 +26,9 @@ std::string mib(std::uint64_t bytes) { return std::to_string(bytes >> 20) + " Mi
 
 const char* noun(ParseTask task) {
   switch (task) {
+    case ParseTask::read_xlsx: return "workbook";
+    case ParseTask::write_xlsx: return "table";
+    case ParseTask::sql: return "query";
     case ParseTask::links: return "page";
     case ParseTask::unzip:
     case ParseTask::files: return "archive";
@@ -125,7 +128,7 @@ ParseClient::Payload ParseClient::perform(NativeFibril& self, Helper& helper, co
     if (int error = start(helper))
       return std::unexpected(Failure{"IoError", "cannot start " + helper_path_ + ", which parses what comes from outside: " +
                                                     system_message(error), error});
-  SteadyTime deadline = deadline_after(limits_.deadline);
+  SteadyTime deadline = deadline_after(job.may_take_long ? std::chrono::seconds(long_task_s + 10) : limits_.deadline);
   std::string_view base = job.base.view(), body = job.body.view();
   ParseRequestHead head{parse_magic, job.task, limits_.payload_bytes_max, limits_.entries_max, base.size(), body.size()};
   Io status = write_all(self, helper.fd, {reinterpret_cast<const char*>(&head), sizeof head}, deadline);
@@ -218,7 +221,7 @@ int ParseClient::start(Helper& helper) {
   posix_spawn_file_actions_addopen(&actions, 1, "/dev/null", O_WRONLY, 0);
   posix_spawn_file_actions_addopen(&actions, 2, "/dev/null", O_WRONLY, 0);
   std::string parent = std::to_string(getpid());
-  std::array<char*, 3> arguments = {const_cast<char*>(helper_path_.c_str()), parent.data(), nullptr};
+  std::array<char*, 4> arguments = {const_cast<char*>(helper_path_.c_str()), parent.data(), const_cast<char*>(limits_.opens_files ? "files" : nullptr), nullptr};
   char* environment[] = {nullptr};
   const int error = spawn_process(helper.pid, helper_path_.c_str(), actions, arguments.data(), environment);
   close(ends[1]);
@@ -242,6 +245,12 @@ int ParseClient::end(NativeFibril& self, Helper& helper) {
   };
   if (!self.run_blocking(io_.pool(), reap)) reap();
   return wait_status;
+}
+
+std::unique_ptr<ParseClient> ParseClient::another(bool opens_files) const {
+  ParseLimits limits = limits_;
+  limits.opens_files = opens_files;
+  return std::make_unique<ParseClient>(io_, helper_path_, limits);
 }
 
 std::shared_ptr<ParseClient> make_parse_client(IoThread& io, const NodeOptions& options) {

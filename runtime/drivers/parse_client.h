@@ -33,6 +33,7 @@ struct ParseLimits {
   std::uint64_t payload_bytes_max = std::uint64_t{256} << 20;
   std::uint64_t entries_max = 65'536;
   unsigned helpers_max = 2;
+  bool opens_files = false;                               // its helpers have no seccomp filter
 };
 
 class ParseClient {
@@ -45,6 +46,7 @@ class ParseClient {
     data::Text body;
     std::uint64_t fibril = 0;                             // for cancel
     Done done;                                            // called once, on the I/O thread
+    bool may_take_long = false;                           // long_task_s in place of the deadline
   };
 
   ParseClient(IoThread& io, std::string helper_path, ParseLimits limits);
@@ -52,6 +54,7 @@ class ParseClient {
   ParseClient(const ParseClient&) = delete;
   ParseClient& operator=(const ParseClient&) = delete;
 
+  std::unique_ptr<ParseClient> another(bool opens_files) const;   // with helpers of its own
   void submit(Job job);
   void cancel(std::uint64_t fibril);                      // its jobs end soon, as Killed
   std::vector<pid_t> helpers() const;                     // that live; for tests

@@ -10,6 +10,7 @@
 #include "kernel/jit/jit.h"
 #include "kernel/words/text_stream.h"
 #include "runtime/concurrency/random.h"
+#include "runtime/drivers/beside.h"
 #include "runtime/drivers/host_files.h"
 #include "runtime/drivers/record_flow.h"
 #include "runtime/drivers/stored_driver.h"
@@ -32,7 +33,7 @@ using vm::HostStatus;
 namespace {
 
 enum class Builtin : std::uint8_t {
-  args, bytecode, cd, clock_now, clock_ticks, exit, files, flush, info, inspect, invoke, print, put, random_float, random_int, records, script, show,
+  args, bytecode, cd, clock_now, clock_ticks, duck, exit, files, flush, info, inspect, invoke, print, progress, put, random_float, random_int, records, script, show,
   sh_close, sh_flow, sh_keep, sh_lines, sh_start, sh_status, sh_stop, sh_write, sleep, stdin_, stored_files, stored_import, trace
 };
 
@@ -45,10 +46,11 @@ constexpr BuiltinName builtins[] = {           // sorted by name
     {"fs.invoke", Builtin::invoke},    {"fs.put", Builtin::put},                {"fs.records", Builtin::records},
     {"host.files", Builtin::files},
     {"print", Builtin::print},         {"print.clear", Builtin::show},          {"print.error", Builtin::show}, {"print.page", Builtin::show},
-    {"print.place", Builtin::show},    {"print.preview", Builtin::show}, {"print.row", Builtin::show},          {"print.view", Builtin::show},
+    {"print.place", Builtin::show},    {"print.preview", Builtin::show}, {"print.progress", Builtin::progress},
+    {"print.row", Builtin::show},          {"print.view", Builtin::show},
     {"print.write", Builtin::show},    {"profile.begin", Builtin::trace},       {"profile.end", Builtin::trace},
     {"random.float", Builtin::random_float}, {"random.int", Builtin::random_int},
-    {"sh.close", Builtin::sh_close},   {"sh.flow", Builtin::sh_flow},           {"sh.keep", Builtin::sh_keep},
+    {"sh.close", Builtin::sh_close},   {"sh.duck", Builtin::duck}, {"sh.flow", Builtin::sh_flow},           {"sh.keep", Builtin::sh_keep},
     {"sh.lines", Builtin::sh_lines},   {"sh.start", Builtin::sh_start},         {"sh.status", Builtin::sh_status},
     {"sh.stop", Builtin::sh_stop},     {"sh.write", Builtin::sh_write},
     {"shell.bytecode", Builtin::bytecode}, {"shell.cd", Builtin::cd}, {"shell.exit", Builtin::exit}, {"shell.info", Builtin::info},
@@ -147,6 +149,12 @@ HostStatus FibrilHost::do_operation(HostCall& call, std::string_view name) {
       *call.result = vm::build(vm::heap_of(call.fibril), call.result_type, data::Datum::of_items(std::move(texts)));
       return HostStatus::done;
     }
+    case Builtin::duck: *call.result = vm::make_string(vm::heap_of(call.fibril), beside_executable("m31-duck")); return HostStatus::done;
+    case Builtin::progress:
+      session.counted.store(call.args[0], std::memory_order_relaxed);
+      session.to_count.store(call.args[1], std::memory_order_relaxed);
+      *call.result = 0;
+      return HostStatus::done;
     case Builtin::script:
       *call.result = vm::make_string(vm::heap_of(call.fibril), record_of(call.fibril).cell->name);
       return HostStatus::done;
@@ -298,12 +306,13 @@ void FibrilHost::ask_driver(Driver& driver, FibrilRecord& fibril, Call question)
 
 HostStatus FibrilHost::call_driver(HostCall& call, std::string_view name) {
   if (flush_first(call)) return HostStatus::blocked;
-  Driver* driver = node_of(record_of(call.fibril)).driver(name.substr(0, name.find('.')));
+  Driver* driver = node_of(record_of(call.fibril)).driver(name == "host.sql" ? "jam" : name.substr(0, name.find('.')));
   if (!driver) return call.raise("Unknown", std::string(name) + ": nobody here serves this operation");
   Call question = question_of(call, name);
   for (std::uint32_t i = 0; i < call.arg_count; ++i) question.args.push_back(vm::read(call.types[i], call.args[i]));
   if (name.starts_with("stdin.")) processor_.say(record_of(call.fibril), {.kind = Event::Kind::pause});
   if (name.starts_with("sh.")) question.sandbox = sandbox_for_program(call);
+  if (Sandbox* around = record_of(call.fibril).sandbox; around && driver->name() == "jam") question.sandbox = hold(*around);
   ask_driver(*driver, record_of(call.fibril), std::move(question));
   return HostStatus::blocked;
 }

@@ -61,6 +61,7 @@ std::string_view as_written(std::string_view operation) {
 // Who has put a function in the place of that operation counts on seeing all requests, or all changes of files.
 std::string_view bypassed_by(std::string_view operation) {
   if (operation == "http.send") return "http.req";
+  if (operation == "host.sql") return "host.read";
   return operation == "host.append" || operation == "host.mkdir" || operation == "host.remove" ? "host.write" : "";
 }
 

@@ -1,5 +1,6 @@
 #include "runtime/parse/archive.h"
 
+#include <strings.h>
 #include <sys/stat.h>
 #include <zip.h>
 #include <zlib.h>
@@ -116,6 +117,14 @@ ParseResult unzip(std::string_view bytes, std::uint64_t entries_max, Payload& te
     if (auto read = zip->read(i, name, text); !read) return read;
   }
   return {};
+}
+
+ParseResult unzip_file(std::string_view bytes, std::uint64_t entries_max, const std::string& wanted, Payload& to) {
+  auto zip = Zip::open(bytes, entries_max);
+  if (!zip) return std::unexpected(zip.error());
+  for (std::uint64_t i = 0; i < zip->count(); ++i)
+    if (const char* name = zip->file_name(i); name && ::strcasecmp(name, wanted.c_str()) == 0) return zip->read(i, name, to);
+  return std::unexpected(bad_data("the archive has no " + shown(wanted)));
 }
 
 ParseResult unzip_files(std::string_view bytes, std::uint64_t entries_max, Payload& items) {

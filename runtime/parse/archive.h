@@ -17,6 +17,7 @@ inline constexpr std::uint64_t suspected_ratio = 200;
 ParseResult unzip(std::string_view zip, std::uint64_t entries_max, Payload& text);
 // Their names and bytes, as items. A name that stands twice is a refusal.
 ParseResult unzip_files(std::string_view zip, std::uint64_t entries_max, Payload& items);
+ParseResult unzip_file(std::string_view zip, std::uint64_t entries_max, const std::string& name, Payload& bytes);
 // All members of a gzip file.
 ParseResult gunzip(std::string_view gzip, Payload& bytes);
 

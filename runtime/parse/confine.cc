@@ -68,17 +68,22 @@ bool allow_only_bytes_and_memory() {
 
 bool has_seccomp() { return own_architecture != 0 && prctl(PR_SET_SECCOMP, SECCOMP_MODE_FILTER, nullptr) != 0 && errno == EFAULT; }
 
-Confined confine_process(int parent_pid, std::size_t memory_bytes_max) {
+Confined bind_to_parent(int parent_pid, std::size_t memory_bytes_max) {
   if (parent_pid != 0) prctl(PR_SET_PDEATHSIG, SIGKILL);
   if (parent_pid != 0 && getppid() != parent_pid) return Confined::orphaned;
-  prctl(PR_SET_DUMPABLE, 0);
   prctl(PR_SET_NO_NEW_PRIVS, 1, 0, 0, 0);
   limit(RLIMIT_CORE, 0);
+  if (!sanitized) limit(RLIMIT_AS, memory_bytes_max);
+  return Confined::without_seccomp;
+}
+
+Confined confine_process(int parent_pid, std::size_t memory_bytes_max) {
+  if (bind_to_parent(parent_pid, memory_bytes_max) == Confined::orphaned) return Confined::orphaned;
+  prctl(PR_SET_DUMPABLE, 0);
   limit(RLIMIT_FSIZE, 0);
   limit(RLIMIT_NPROC, 0);
   if (sanitized) return Confined::wholly;
   limit(RLIMIT_NOFILE, 1);                               // those that are open stay; ppoll takes no more than this
-  limit(RLIMIT_AS, memory_bytes_max);
   return allow_only_bytes_and_memory() ? Confined::wholly : Confined::without_seccomp;
 }
 

@@ -11,6 +11,8 @@ enum class Confined { wholly, without_seccomp, orphaned };   // orphaned: not at
 bool has_seccomp();
 // Once, before the first request. It dies with the thread that started it, unless `parent_pid` is 0.
 Confined confine_process(int parent_pid, std::size_t memory_bytes_max = std::size_t{2} << 30);
+// Less than that, for a helper that opens files: it ends with its parent, and has so much memory.
+Confined bind_to_parent(int parent_pid, std::size_t memory_bytes_max = std::size_t{2} << 30);
 // Before each request: the processor time that it may use.
 void limit_processor_time(unsigned seconds);
 

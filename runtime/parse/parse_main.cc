@@ -1,4 +1,4 @@
-// m31-parse: parses hostile input (HTML, zip, gzip) for a node, one request after the other on
+// m31-parse: parses hostile input (HTML, zip, gzip, xlsx, SQL) for a node, one request after the other on
 // descriptor 0, until it is closed. Started by runtime/drivers/parse_client, killed by it when a deadline
 // passes; whatever happens to this process, the caller gets an error value and the node goes on.
 #include <errno.h>
@@ -15,6 +15,7 @@
 #include "runtime/parse/confine.h"
 #include "runtime/parse/links.h"
 #include "runtime/parse/parse_frame.h"
+#include "runtime/parse/tables.h"
 
 namespace m31::runtime {
 namespace {
@@ -54,6 +55,9 @@ ParseResult perform(const ParseRequestHead& head, std::string_view base, std::st
     case ParseTask::unzip: return unzip(body, head.entries_max, payload);
     case ParseTask::files: return unzip_files(body, head.entries_max, payload);
     case ParseTask::gunzip: return gunzip(body, payload);
+    case ParseTask::read_xlsx: return read_xlsx(base, body, head.entries_max, payload);
+    case ParseTask::write_xlsx: return write_xlsx(body, payload);
+    case ParseTask::sql: return run_sql(base, body, payload);
   }
   return std::unexpected(Refusal{ParseVerdict::bad_data, "unknown task"});
 }
@@ -62,7 +66,7 @@ ParseResult perform(const ParseRequestHead& head, std::string_view base, std::st
 bool serve_one() {
   ParseRequestHead head;
   if (!read_all(reinterpret_cast<char*>(&head), sizeof head) || head.magic != parse_magic) return false;
-  limit_processor_time(processor_time_s);
+  limit_processor_time(head.task >= ParseTask::write_xlsx ? long_task_s : processor_time_s);
   std::size_t size_bytes = head.base_bytes + head.body_bytes;
   std::unique_ptr<char[]> input(new char[size_bytes]);
   if (!read_all(input.get(), size_bytes)) return false;
@@ -77,13 +81,14 @@ bool serve_one() {
 }  // namespace m31::runtime
 
 int main(int argc, char** argv) {
-  std::string_view parent = argc == 2 ? argv[1] : "";
+  std::string_view parent = argc >= 2 ? argv[1] : "";
   int parent_pid = 0;
   if (std::from_chars(parent.data(), parent.data() + parent.size(), parent_pid).ec != std::errc()) {
     std::fputs("m31-parse is started by m31 to parse HTML and archives; it is of no use by hand\n", stderr);
     return 2;
   }
-  if (m31::runtime::confine_process(parent_pid) == m31::runtime::Confined::orphaned) return 1;
+  const bool opens_files = argc == 3;
+  if ((opens_files ? m31::runtime::bind_to_parent(parent_pid) : m31::runtime::confine_process(parent_pid)) == m31::runtime::Confined::orphaned) return 1;
   try {
     while (m31::runtime::serve_one()) {
     }

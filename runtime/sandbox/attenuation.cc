@@ -11,7 +11,7 @@ constexpr std::string_view reads[] = {
     "fs.count",      "fs.explain",    "fs.get",        "fs.getAny",     "fs.page",       "fs.records",    "fs.search",  "fs.searchAny",
     "fs.spaces",     "host.env",      "host.exists",   "host.files",    "host.folder",   "host.list",     "host.mtime", "host.read",
     "host.readBytes", "host.size",
-    "host.sized",    "host.zone",     "stored.entries", "stored.exists", "stored.files",  "stored.list",   "stored.read", "stored.readBytes",
+    "host.sized",    "host.sql",      "host.zone",     "stored.entries", "stored.exists", "stored.files",  "stored.list",   "stored.read", "stored.readBytes",
 };
 static_assert(std::ranges::is_sorted(reads));
 
@@ -21,7 +21,7 @@ static_assert(std::ranges::is_sorted(of_a_space));
 // A file, or a pattern of files, of the store or of this machine.
 constexpr std::string_view of_files[] = {
     "host.append",   "host.exists",  "host.files",  "host.list",   "host.mkdir",       "host.mtime",     "host.read",
-    "host.readBytes", "host.remove", "host.size",   "host.sized",  "host.write",
+    "host.readBytes", "host.remove", "host.size",   "host.sized",  "host.sql",    "host.write",
     "stored.exists", "stored.files", "stored.list", "stored.read", "stored.readBytes", "stored.remove",  "stored.write",
 };
 static_assert(std::ranges::is_sorted(of_files));

@@ -64,6 +64,7 @@ struct SessionState {
   std::atomic<std::uint32_t> oldest_alive{0};    // fibrils of cells before this generation are to end
   std::atomic<std::uint32_t> generation{0};      // of the cell that runs or ran last
   std::atomic<bool> interrupted{false};
+  std::atomic<std::uint64_t> counted{0}, to_count{0};   // by the word `progress`
   std::atomic<std::uint64_t> messages_in_flight{0};   // output and troubles on their way home
 
   std::mutex face_mutex;                         // guards:

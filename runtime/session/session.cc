@@ -508,6 +508,7 @@ void SessionImplementation::hear_the_rest() {
 void SessionImplementation::drive_root() {
   Processor& processor = *state_.home;
   deadlock_watch_.forget();
+  state_.counted = state_.to_count = 0;
   const std::uint64_t began_ns = monotonic_ns();
   std::uint64_t progress_ns = began_ns + first_progress_ns, pause_ns = 0;
   while (state_.root_state == SessionState::Root::running) {
@@ -546,10 +547,11 @@ void SessionImplementation::drive_root() {
 // Of what is read, if anything is; else that something goes on.
 void SessionImplementation::tell_progress(std::uint64_t elapsed_ns) {
   // It would be drawn over what a person types.
-  const SessionState::Progress flows = state_.progress();
+  SessionState::Progress flows = state_.progress();
   if (state_.question_token.use_count() > 1 || (flows.reads_stdin && ::isatty(state_.stdin_fd) == 1)) return;
   const std::size_t agents = node_->constellation() ? node_->constellation()->working_agents() : 0;
   const std::string nodes = agents > 0 ? ", " + std::to_string(agents + 1) + " nodes" : "";
+  if (state_.counted > 0 || state_.to_count > 0) std::tie(flows.flows, flows.done, flows.total, flows.is_records) = std::tuple(1, state_.counted.load(), state_.to_count.load(), true);
   if (flows.flows > 0)
     return state_.emit({.kind = Event::Kind::progress,
                         .text = progress_text(flows.done, flows.total, flows.is_records, elapsed_ns) + nodes,

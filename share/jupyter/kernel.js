@@ -194,6 +194,43 @@ define(['base/js/namespace', 'codemirror/lib/codemirror'], function (Jupyter, Co
     order.splice(order.indexOf('text/html'), 0, 'image/svg+xml');
   }
 
+  function control(widget) {
+    var labels = widget.state._options_labels, isSlider = widget.state._view_name === 'SelectionSliderView';
+    var box = document.createElement('label'), input = document.createElement(isSlider ? 'input' : 'select'), shown = document.createElement('span');
+    if (isSlider) Object.assign(input, {type: 'range', min: 0, max: labels.length - 1});
+    else labels.forEach(function (label, i) { input.add(new Option(label, i)); });
+    function tell() { shown.textContent = isSlider ? labels[input.value] : ''; }
+    input.value = widget.state.index;
+    input.oninput = function () {
+      tell();
+      widget.comm.send({method: 'update', state: {index: Number(input.value)}});
+    };
+    tell();
+    input.style.width = '16em';
+    box.style.cssText = 'display: flex; gap: 1em; align-items: center; font-weight: normal';
+    box.append(widget.state.description, input, shown);
+    return box;
+  }
+
+  // `slider` and `choice`. Debian's extension for widgets speaks an older protocol, and may be loaded after this file.
+  function drawControls(OutputArea) {
+    var mime = 'application/vnd.jupyter.widget-view+json', widgets = {};
+    function append(view, metadata, element) {
+      var area = this.create_output_subarea(metadata, 'm31-control', mime);
+      area.append(widgets[view.model_id] ? control(widgets[view.model_id]) : 'Run the cell to get this control.');
+      this.keyboard_manager.register_events(area);
+      element.append(area);
+      return area;
+    }
+    Jupyter.notebook.events.on('execute.CodeCell', function () {
+      if (!/^m31/.test(Jupyter.notebook.kernel.name)) return;
+      if (OutputArea.append_map[mime] !== append) OutputArea.prototype.register_mime_type(mime, append, {safe: true, index: 0});
+      Jupyter.notebook.kernel.comm_manager.register_target('jupyter.widget', function (comm, message) {
+        widgets[comm.comm_id] = {comm: comm, state: message.content.data.state};
+      });
+    });
+  }
+
   return {
     onload: function () {
       require(['notebook/js/codecell', 'notebook/js/completer', 'notebook/js/outputarea'], function (codecell, completer, outputarea) {
@@ -202,6 +239,7 @@ define(['base/js/namespace', 'codemirror/lib/codemirror'], function (Jupyter, Co
         renew();
         preferSvg(outputarea.OutputArea.display_order);
         completeWhileBusy(completer);
+        drawControls(outputarea.OutputArea);
       });
     }
   };

@@ -87,6 +87,11 @@ class Examples(Notebook):
             self.browser.screenshot(os.path.join(shots, name + ".png"))
         return code
 
+    def test_stations(self):
+        cells = self.run_example("stations")
+        self.assertIn("Main Street", self.with_source(cells, "describe")["text"])
+        self.assertIn("2025-07", self.with_source(cells, "weekly")["text"])
+
     def with_source(self, cells, part):
         return next(cell for cell in cells if part in cell["source"])
 
@@ -195,6 +200,13 @@ class Cells(Notebook):
         self.assertEqual(self.browser.cell(1)["kinds"][-1:], ["error"])
         self.assertIn("interrupt", self.browser.cell(1)["errors"][0].lower())
         self.assertIn("7", self.browser.run(0, "kept")["text"])
+
+    def test_controls_run_a_function_again(self):
+        self.browser.run(0, 'live((n, s) => repeat(s, n), slider(1..=3, "n"), choice(["<a>", "b"]))')
+        for control, key, shown in (("input", "End", '"<a><a><a>"'), ("select", "ArrowDown", '"bbb"')):
+            self.browser.ask("evaluate", code=f"document.querySelector('.m31-control {control}').focus()")
+            self.browser.press(key)
+            self.browser.ask("wait_true", code=f"document.querySelector('.output').innerText.includes('{shown}')")
 
     def test_restart_forgets(self):
         self.browser.run(0, "forgotten = 1")

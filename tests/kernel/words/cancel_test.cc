@@ -101,6 +101,9 @@ const std::set<std::string_view> short_words = {
     "regex.names",
     // One item or a few; or a stream that has read nothing yet.
     "stream.next",
+    "columns.isCsv",
+    "columns.isMissing",
+    "columns.types",
     "stream.isPlain",
     "stream.bytes",
     "explain.stream",
@@ -136,6 +139,13 @@ const std::set<std::string_view> short_words = {
 
 // Each program gives its word so much that it would take some ten milliseconds at once.
 const std::map<std::string_view, std::string_view> long_words = {
+    {"columns.split", "len(typed([{a: i} for i in 0..50000]))"},
+    {"columns.zip", "len(typed([{a: i} for i in 0..50000]))"},
+    {"columns.as", "len(typed([{a: \"1\"} for i in 0..50000]))"},
+    {"columns.read", "len(spread([\"a,b\"] + [\"1,2\" for _ in 0..30000]) | csv | typed)"},
+    {"columns.pack", "len(_pack([\"t\": [\"a\": _cells(0..50000)]]))"},
+    {"columns.unpack", "len(_unpacked(unhex(\"0100\" + repeat(\"0107\", 50000))))"},
+    {"table.grid", "len(table([{a: i} for i in 0..50000], digits: 2))"},
     {"any.binary", "x: Any = [i for i in 0..200000]\nlen(x + x)"},
     {"any.items", "x: Any = [i for i in 0..200000]\nn = 0\nfor y in x: n += 1\nn"},
     {"any.count", "import any\nx: Any = repeat(\"ab\", 1000000)\nany.count(x)"},

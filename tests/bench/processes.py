@@ -1,0 +1,27 @@
+"""Whole processes that take turns: their time, memory and output."""
+import collections
+import os
+import statistics
+import subprocess
+import time
+
+Measured = collections.namedtuple("Measured", "seconds megabytes output")
+
+
+def once(bench, command):
+    began = time.perf_counter()
+    with subprocess.Popen(command, cwd=bench.folder, env=bench.environment,
+                          stdout=subprocess.PIPE, text=True) as process:
+        output = process.stdout.read()
+        _, status, used = os.wait4(process.pid, 0)
+    if status:
+        raise SystemExit(f"failed: {command}")
+    return Measured(time.perf_counter() - began, used.ru_maxrss / 1024, output)
+
+
+def in_turns(bench, commands):
+    """Of each command by its name, the run with the median time."""
+    rounds = [{name: once(bench, each) for name, each in commands.items()}
+              for _ in range(bench.rounds)]
+    return {name: statistics.median_low(each[name] for each in rounds)
+            for name in commands}
