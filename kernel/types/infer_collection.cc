@@ -10,9 +10,21 @@ using syntax::Node;
 using syntax::Span;
 
 Expr* Inference::infer_interpolation(const Node& node) {
-  std::vector<Expr*> parts;
-  for (const Node* part : node.kids) parts.push_back(display(infer(*part), part->span));
-  return make_with(Op::concat, basic(TypeKind::string), node.span, parts);
+  std::vector<Expr*> values, parts;
+  for (const Node* part : node.kids) {
+    values.push_back(infer(*part));
+    parts.push_back(display(values.back(), part->span));
+  }
+  // Among literals, Ints need no texts of their own.
+  const auto is_int = [&](const Expr* part) { return part->op == Op::native && part->text == "display" && vars.resolve(part->kids[0]->type)->kind == TypeKind::int_; };
+  const auto is_small = [&](const Expr* part) { return is_int(part) || (part->op == Op::string && part->text.size() <= 256); };
+  if (parts.size() > 12 || std::ranges::none_of(parts, is_int) || !std::ranges::all_of(parts, is_small))
+    return make_with(Op::concat, basic(TypeKind::string), node.span, parts);
+  for (std::size_t i = 0; i < parts.size(); ++i)
+    if (is_int(parts[i]) && parts[i]->kids[0] == values[i]) parts[i] = values[i];
+  Expr* call = make_with(Op::native, basic(TypeKind::string), node.span, parts);
+  call->text = "text.interpolate";
+  return call;
 }
 
 Expr* Inference::infer_tuple(const Node& node, const Type* expected) {

@@ -18,7 +18,7 @@ struct Walk {
   std::size_t large_visited = 0;      // bytes
   LargeObject* to_visit = nullptr;    // marked ones whose slots are still to be visited
 
-  void mark(Object* o) {
+  [[gnu::noinline]] void mark(Object* o) {
     LargeObject* large = LargeObject::of(o);
     if (large->marked) return;
     large->marked = true;
@@ -27,7 +27,7 @@ struct Walk {
     large->next_to_visit = std::exchange(to_visit, large);
   }
 
-  void forward(Slot& slot) {
+  [[gnu::always_inline]] void forward(Slot& slot) {
     if (!slot) return;
     Object* o = object(slot);
     std::uint64_t header = o->header;
@@ -42,12 +42,17 @@ struct Walk {
     std::size_t bytes = size_bytes(o);
     auto* to = reinterpret_cast<Object*>(bump);
     bump += bytes;
-    std::memcpy(static_cast<void*>(to), o, bytes);
+    if (bytes - 16 <= 16) {                      // most are, and need no call
+      std::memcpy(static_cast<void*>(to), o, 16);
+      std::memcpy(bump - 16, reinterpret_cast<char*>(o) + bytes - 16, 16);
+    } else {
+      std::memcpy(static_cast<void*>(to), o, bytes);
+    }
     o->header = slot_of(to) | 1;
     slot = slot_of(to);
   }
 
-  void visit(Object* o) {
+  [[gnu::flatten]] void visit(Object* o) {
     visit_slots(o, [this](Slot& slot) { forward(slot); });
   }
 };
@@ -113,6 +118,14 @@ char* take_space(std::size_t used, std::size_t request, std::size_t& capacity) {
   }
 }
 
+// A fibril that fills its heap again and again, with no other collected on its thread between, gets more room: a 32nd of what it has gone through.
+std::size_t room_earned(const Heap& heap, std::size_t used) {
+  static thread_local constinit const Heap* last = nullptr;
+  static thread_local constinit std::size_t gone_through = 0;
+  gone_through = used + (std::exchange(last, &heap) == &heap && !heap.in_block ? gone_through : 0);
+  return std::min(gone_through / 32, heap.bytes_max / 32);
+}
+
 void collect_for(Heap& heap, std::size_t request) {
   Fibril& fibril = fibril_of(heap);
   std::size_t used = static_cast<std::size_t>(heap.bump - heap.begin) + (fibril.rare ? fibril.rare->full_bytes : 0);
@@ -156,6 +169,8 @@ void collect_for(Heap& heap, std::size_t request) {
   std::size_t stack = static_cast<std::size_t>(reinterpret_cast<char*>(fibril.base) - reinterpret_cast<char*>(fibril.stack));
   std::size_t room = live + std::max({live, stack / 2, walk.large_visited / 2, std::size_t{256}}) + request;
   if (capacity > 65536) room = std::max(room, std::size_t{65536} + request);
+  constexpr std::size_t cached_bytes = std::size_t{256} << 10, earned_bytes_max = std::size_t{16} << 20;
+  if (request > 0) room += std::min(room_earned(heap, used), std::clamp(4 * (live + walk.large_visited), cached_bytes, earned_bytes_max));
   heap.limit = to + std::min(capacity, round8(room));
   heap.outside_bytes = outside;
   heap.collect_at_bytes = std::max(std::size_t{1} << 20, 2 * outside + live);

@@ -3,6 +3,7 @@
 #include "kernel/data/datum.h"
 #include "kernel/vm/cell_box.h"
 #include "kernel/vm/convert.h"
+#include "kernel/vm/direct_cast.h"
 #include "kernel/vm/layout.h"
 #include "kernel/vm/map_ops.h"
 #include "kernel/vm/object_walk.h"
@@ -240,6 +241,7 @@ Slot build(Heap& to, const Type* type, const Datum& value) { return build_value(
 
 bool convert_boxed(Heap& heap, Slot boxed, const Type* to, Slot* result, std::string* misfit) {
   const Root kept_box(heap, boxed);
+  if (Slot made = 0; cast_directly(heap, {types::basic(TypeKind::any), boxed}, to, made)) return *result = made, true;
   const auto whole = [&](std::vector<Slot>& handles) {
     Reading reading{&handles};
     return read_value(types::basic(TypeKind::any), kept_box.get(), 0, reading);

@@ -7,6 +7,7 @@
 
 #include "kernel/base/memory.h"
 #include "kernel/vm/layout.h"
+#include "kernel/vm/short_text.h"
 #include "kernel/vm/work.h"
 
 namespace m31::vm {
@@ -125,6 +126,7 @@ void note_outside(Heap& heap, External* external, std::size_t bytes) {
 }
 
 Slot make_string(Heap& heap, std::string_view copied, bool bytes) {
+  if (ShortText::fits(copied.size())) return ShortText::of(copied).make(heap, bytes ? flag_is_bytes : 0);
   std::uint64_t flags = text_flags(copied, bytes);
   if (copied.size() <= outside_min_bytes) {   // the view must not point into this heap: it may move
     return new_str(heap, copied, flags);
@@ -145,6 +147,8 @@ Slot make_string(Heap& heap, data::Text text, bool bytes) {
 Slot slice_string(Heap& heap, Slot string, std::size_t from, std::size_t length) {
   std::string_view view = text_of(string).substr(from, length);
   const Object* o = object(string);
+  if (ShortText::fits(view.size()))
+    return (from + ShortText::bytes_max <= text_of(string).size() ? ShortText::at(view.data(), view.size()) : ShortText::of(view)).make(heap, o->header & flag_is_bytes);
   std::uint64_t flags = (o->header & flag_is_bytes) |
                         (o->header & flag_ascii || all_ascii(view) ? flag_ascii : 0);
   if (o->kind() == ObjectKind::str_ext && view.size() > outside_min_bytes) return view_string(heap, string, from, length, flags);

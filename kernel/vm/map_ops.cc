@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "kernel/vm/layout.h"
+#include "kernel/vm/short_text.h"
 #include "kernel/vm/value_ops.h"
 #include "kernel/vm/work.h"
 
@@ -15,12 +16,14 @@ std::uint32_t* index_of(const Map* map, std::uint64_t& mask) {
   return reinterpret_cast<std::uint32_t*>(raw->words);
 }
 
-std::uint64_t place_of(std::uint64_t hash, std::uint64_t mask) { return (hash ^ hash >> 32) >> 1 & mask; }
+std::uint64_t place_of(std::uint64_t hash, std::uint64_t mask) { return hash >> __builtin_clzll(mask); }
+// Stands in the bits that an entry's number leaves free, so that a probe seldom reads an entry of another key.
+std::uint32_t tag_of(std::uint64_t hash, std::uint64_t mask) { return static_cast<std::uint32_t>(hash >> 4 & ~mask); }
 
 std::uint64_t capacity_of(const Map* map) { return map->entries ? as<Raw>(map->entries)->high() / 3 : 0; }
 
 template <class Same>
-MapEntry* find(Slot map, std::uint64_t hash, Same same) {
+[[gnu::always_inline]] inline MapEntry* find(Slot map, std::uint64_t hash, Same same) {
   const Map* m = as<Map>(map);
   std::span<MapEntry> entries = entries_of(map);
   if (!m->index) {
@@ -33,9 +36,24 @@ MapEntry* find(Slot map, std::uint64_t hash, Same same) {
   for (std::uint64_t at = place_of(hash, mask);; at = (at + 1) & mask) {
     std::uint32_t number = index[at];
     if (number == 0) return nullptr;
+    number ^= tag_of(hash, mask);
+    if (number > mask) continue;
     MapEntry& entry = entries[number - 1];
     if (entry.hash == hash && same(entry.key)) return &entry;
   }
+}
+
+[[gnu::cold]] bool has_text(Slot string, std::uint64_t low, std::uint64_t high, std::size_t size) {
+  return text_of(string).size() == size && ShortText::of(text_of(string)) == ShortText{low, high, size};
+}
+
+bool is_short_key(const types::Type* key_type, Slot key) { return key_type->kind == types::TypeKind::string && ShortText::is_one(key); }
+
+[[gnu::always_inline]] inline MapEntry* find_short(Slot map, ShortText key) {
+  return find(map, key.hash(), [key](Slot other) __attribute__((always_inline)) {
+    if (key.size <= ShortText::exact_bytes_max) return true;
+    return ShortText::is_one(other) ? ShortText::of(other) == key : has_text(other, key.low, key.high, key.size);
+  });
 }
 
 // The entry that was found last, if its key is this one: `m[k] += 1` and its like look for the same key two or three times, and comparing is
@@ -64,7 +82,7 @@ void enter(Map* map, std::uint64_t hash, std::uint64_t number) {
   std::uint32_t* index = index_of(map, mask);
   std::uint64_t at = place_of(hash, mask);
   while (index[at]) at = (at + 1) & mask;
-  index[at] = static_cast<std::uint32_t>(number + 1);
+  index[at] = static_cast<std::uint32_t>(number + 1) | tag_of(hash, mask);
 }
 
 // Entries moved to a new Raw without the removed ones, index made anew.
@@ -87,7 +105,7 @@ void rebuild(Heap& heap, Root& map, std::uint64_t capacity) {
 void append_entry(Heap& heap, Root& map, std::uint64_t hash, Root& key, Root& value, Slot scalar_key, Slot scalar_value) {
   Map* m = map.as<Map>();
   std::uint64_t capacity = capacity_of(m);
-  if (m->used == capacity) {
+  if (m->used == capacity || (!m->index && m->used == small_map_entries)) {   // make_map makes no index
     std::uint64_t grown = std::max<std::uint64_t>(4, m->live * 4 > capacity * 3 ? capacity * 2 : capacity);
     ENSURE(grown < UINT32_MAX / 4, grown);
     rebuild(heap, map, grown);
@@ -106,7 +124,8 @@ void append_entry(Heap& heap, Root& map, std::uint64_t hash, Root& key, Root& va
 std::size_t map_index_words(std::uint64_t entry_count) {
   if (entry_count <= small_map_entries) return 0;
   std::uint64_t places = 16;
-  while (places < 2 * entry_count) places *= 2;
+  // A second probe is a mispredicted branch: while the index fits the cache, it is kept emptier.
+  while (places < 2 * entry_count || (entry_count > 32 && places < 4 * entry_count && places < 1 << 16)) places *= 2;
   return places / 2;
 }
 
@@ -118,6 +137,7 @@ void fill_map_index(Map* map) {
 }
 
 MapEntry* map_find_text(Slot map, std::string_view key) {
+  if (ShortText::fits(key.size())) return find_short(map, ShortText::of(key));
   return find(map, hash_text(key), [&](Slot other) { return text_of(other) == key; });
 }
 
@@ -140,22 +160,34 @@ MapEntry* map_find_across(Slot map, const types::Type* key_type, std::uint64_t h
   return find(map, hash, [&](Slot other) { return equal(key_type, other, type, key); });
 }
 
-MapEntry* map_find(Slot map, const types::Type* key_type, Slot key) {
+[[gnu::noinline]] static MapEntry* find_other(Slot map, const types::Type* key_type, Slot key) {
+  if (key_type->kind == types::TypeKind::int_) return find(map, hash_scalar(key), [&](Slot other) { return other == key; });
   if (as<Map>(map)->live == 0) return nullptr;
   if (key_kind(key_type) == KeyKind::scalar) return map_find_hashed(map, key_type, hash_value(key_type, key), key);
   if (MapEntry* entry = found_before(map, key_type, key)) return entry;
   return found(map, map_find_hashed(map, key_type, hash_value(key_type, key), key));
 }
 
+MapEntry* map_find(Slot map, const types::Type* key_type, Slot key) {
+  if (is_short_key(key_type, key)) return found(map, find_short(map, ShortText::of(key)));
+  return find_other(map, key_type, key);
+}
+
+MapEntry* map_find_again(Slot map, const types::Type* key_type, Slot key) {
+  const Map* const m = as<Map>(map);
+  if (m->high() >= m->used || !is_short_key(key_type, key)) return nullptr;
+  MapEntry& entry = entries_of(map)[m->high()];
+  const ShortText text = ShortText::of(key);
+  if (text.size <= ShortText::exact_bytes_max) return entry.hash == text.hash() ? &entry : nullptr;
+  return entry.hash && ShortText::is_one(entry.key) && ShortText::of(entry.key) == text ? &entry : nullptr;
+}
+
 void map_set(Heap& heap, Root& map, const types::Type* key_type, Slot key, Slot value) {
-  if (key_kind(key_type) != KeyKind::scalar) {
-    if (MapEntry* entry = found_before(map.get(), key_type, key)) {
-      entry->value = value;
-      return;
-    }
-  }
-  std::uint64_t hash = hash_value(key_type, key);
-  if (MapEntry* entry = map_find_hashed(map.get(), key_type, hash, key)) {
+  const bool is_short = is_short_key(key_type, key);
+  MapEntry* entry = is_short || !key_type->is_ref ? nullptr : found_before(map.get(), key_type, key);
+  const std::uint64_t hash = is_short ? ShortText::of(key).hash() : entry ? 0 : hash_value(key_type, key);
+  if (!entry) entry = is_short ? find_short(map.get(), ShortText::of(key)) : map_find_hashed(map.get(), key_type, hash, key);
+  if (entry) {
     entry->value = value;
     return;
   }

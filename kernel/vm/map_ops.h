@@ -21,6 +21,7 @@ inline std::span<MapEntry> entries_of(Slot map) {
 }
 
 MapEntry* map_find(Slot map, const types::Type* key_type, Slot key);       // null when absent; until the next allocation
+MapEntry* map_find_again(Slot map, const types::Type* key_type, Slot key); // if it is a short text that map_find has found last
 MapEntry* map_find_hashed(Slot map, const types::Type* key_type, std::uint64_t hash, Slot key);
 // The entry whose key equals `key` of another type.
 MapEntry* map_find_across(Slot map, const types::Type* key_type, std::uint64_t hash, const types::Type* type, Slot key);

@@ -4,6 +4,7 @@
 #include <span>
 
 #include "kernel/vm/ops.h"
+#include "kernel/vm/short_text.h"
 #include "kernel/vm/work.h"
 #include "kernel/words/utf8.h"
 
@@ -74,9 +75,28 @@ bool op_concat(Fibril& f, const Slot* window, std::uint32_t count, Slot* result)
   }
   if (bytes > outside_min_bytes) [[unlikely]]
     return concat_long(f, parts, bytes, ascii, result);
-  auto* str = static_cast<Str*>(allocate(f.heap, sizeof(Str) + round8(bytes)));
+  if (count == 2 && bytes <= ShortText::bytes_max && ShortText::is_one(parts[0]) && ShortText::is_one(parts[1])) {
+    const ShortText a = ShortText::of(parts[0]), b = ShortText::of(parts[1]);
+    const unsigned __int128 behind = (static_cast<unsigned __int128>(b.high) << 64 | b.low) << 8 * a.size;
+    *result =
+        ShortText{a.low | static_cast<std::uint64_t>(behind), a.high | static_cast<std::uint64_t>(behind >> 64), bytes}
+            .make(f.heap);
+    return true;
+  }
+  // Short parts are copied as two words, for which there is room behind the end meanwhile.
+  auto* str = static_cast<Str*>(allocate(f.heap, sizeof(Str) + round8(bytes) + ShortText::bytes_max));
+  f.heap.bump -= ShortText::bytes_max;
   str->header = static_cast<std::uint64_t>(ObjectKind::str) | ascii | std::uint64_t{bytes} << 32;
-  copy_texts(parts, str->bytes);
+  for (char* to = str->bytes; const Slot part : parts) {
+    const std::string_view text = text_of(part);
+    if (ShortText::is_one(part)) {
+      std::memcpy(to, text.data(), 8);
+      std::memcpy(to + 8, text.data() + (text.size() > 8 ? 8 : 0), 8);
+    } else {
+      text.copy(to, text.size());
+    }
+    to += text.size();
+  }
   *result = slot_of(str);
   return true;
 }

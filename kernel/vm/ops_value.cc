@@ -159,7 +159,7 @@ void op_list_append(Fibril& f, Slot* list, Slot item) {
 }
 
 bool op_map_get(Fibril& f, const Type* key_type, Slot map, Slot key, Slot* result) {
-  if (const MapEntry* entry = map_find(map, key_type, key)) {
+  if (const MapEntry* entry = map_find_again(map, key_type, key) ?: map_find(map, key_type, key)) {
     *result = entry->value;
     return true;
   }
@@ -169,6 +169,7 @@ bool op_map_get(Fibril& f, const Type* key_type, Slot map, Slot key, Slot* resul
 }
 
 void op_map_set(Fibril& f, const Type* key_type, Slot* map, Slot key, Slot value) {
+  if (MapEntry* entry = map_find_again(*map, key_type, key)) return void(entry->value = value);
   Root root(f.heap, *map);
   map_set(f.heap, root, key_type, key, value);
   *map = root.get();

@@ -11,6 +11,7 @@
 #include "kernel/vm/cell_box.h"
 #include "kernel/vm/held.h"
 #include "kernel/vm/map_ops.h"
+#include "kernel/vm/short_text.h"
 #include "kernel/vm/work.h"
 
 namespace m31::vm {
@@ -431,8 +432,9 @@ int compare(const Type* type, Slot a, Slot b) {
 }
 
 std::uint64_t hash_text(std::string_view text) {
+  if (ShortText::fits(text.size())) return ShortText::of(text).hash();
   note_work(text.size());
-  return XXH3_64bits(text.data(), text.size()) | 1;
+  return XXH3_64bits(text.data(), text.size()) | 3;
 }
 
 std::uint64_t hash_scalar(std::uint64_t word) {

@@ -139,7 +139,7 @@ Slot cached_cell(vm::Heap& heap, Root& cache, const Cell& cell) {
                    static_cast<std::uint64_t>(cell.integer) >= shared_boxes / 2))
     return boxed_cell(heap, cell);
   const std::size_t place =
-      is_text ? shared_boxes / 2 + (vm::hash_text(cell.text) >> 1) % (shared_boxes / 2) : cell.integer;
+      is_text ? shared_boxes / 2 + (vm::hash_text(cell.text) >> 50) % (shared_boxes / 2) : cell.integer;
   Slot box = vm::list_at(cache.get(), place);
   if (box &&
       (!is_text || (vm::cell_format(box) == cell.format && vm::text_of(vm::as<vm::Box>(box)->value) == cell.text)))

@@ -9,6 +9,8 @@
 #include "kernel/vm/fibril.h"
 #include "kernel/vm/held.h"
 #include "kernel/vm/map_ops.h"
+#include "kernel/vm/short_text.h"
+#include "kernel/words/direct_json.h"
 #include "kernel/words/row_columns.h"
 #include "kernel/words/text_job.h"
 #include "kernel/words/utf8.h"
@@ -91,8 +93,10 @@ bool is_one_part(NativeCall& call, bool cuts_texts) {
 
 // As `write` writes args[0]: a long value part by part, each without the brackets or quotes around it, and with `between` between them.
 template <class Write>
-NativeStatus write_value(NativeCall& call, std::string_view between, Write write) {
+NativeStatus write_value(NativeCall& call, std::string_view between, Write write, bool is_json = false) {
   const Type* const type = call.types[0];
+  std::string direct;
+  if (is_json && is_one_part(call, true) && (direct.reserve(256), write_json_directly({type, call.args[0]}, direct))) return wrote(call, std::move(direct));
   if (is_one_part(call, true)) return wrote(call, write(type, vm::read(type, call.args[0])));
   std::string fault;
   const NativeStatus status = run_text_job(call, [&](TextJob& job) {
@@ -100,6 +104,13 @@ NativeStatus write_value(NativeCall& call, std::string_view between, Write write
     const bool is_of_text = is_text(value.type);
     const std::size_t whole = parts_of(value);
     for (const std::size_t before = job.out.size(); job.at < whole && job.out.size() - before < quantum_bytes;) {
+      direct = job.out.empty() ? '[' : ',';
+      if (is_json && value.type->kind == TypeKind::list && write_json_directly({value.type->args[0], vm::list_at(value.value, job.at)}, direct)) {
+        job.out.append(direct);
+        job.part = ']';
+        ++job.at;
+        continue;
+      }
       const data::Datum part = next_part(value, job.at);
       if (part.items.empty() && !is_of_text) continue;                 // removed from a map
       const Written written = write(value.type, part);
@@ -122,7 +133,51 @@ NativeStatus write_value(NativeCall& call, std::string_view between, Write write
   return fault.empty() ? status : call.raise("ValueError", fault);
 }
 
-NativeStatus show(NativeCall& call) {
+// Eight digits at once: two halves of four, then of each two of two, then single ones, side by side in one word. REQUIRES: below 10^8.
+[[gnu::always_inline]] inline vm::ShortText digits_of(std::uint64_t number) {
+  std::uint64_t lanes = number / 10'000 | number % 10'000 << 32, tops = lanes * 10'486 >> 20 & 0x7f'0000'007f;
+  lanes = tops | (lanes - 100 * tops) << 16;
+  tops = lanes * 103 >> 10 & 0xf'000f'000f'000f;
+  lanes = tops | (lanes - 10 * tops) << 8;
+  const std::size_t zeros = static_cast<std::size_t>(__builtin_ctzll(lanes | std::uint64_t{1} << 56)) / 8;
+  return {(lanes + '0' * vm::ShortText::each_byte) >> 8 * zeros, 0, 8 - zeros};
+}
+
+// Short literals and Ints in turn, which the checker has counted: the digits are written straight into the text.
+NativeStatus interpolate(NativeCall& call) {
+  constexpr std::size_t digits_max = 24;
+  const std::span parts(call.args, call.arg_count);
+  std::size_t room = sizeof(vm::Str);
+  for (std::size_t i = 0; i < parts.size(); ++i) room += call.types[i]->is_ref ? vm::round8(vm::text_of(parts[i]).size()) : digits_max;
+  auto* const made = static_cast<vm::Str*>(vm::allocate(call.heap, room));
+  std::uint64_t ascii = vm::flag_ascii;
+  char* to = made->bytes;
+  for (std::size_t i = 0; i < parts.size(); ++i) {
+    if (call.types[i]->is_ref) {
+      const std::string_view text = vm::text_of(parts[i]);
+      ascii &= vm::object(parts[i])->header;
+      if (text.size() <= 8 && vm::ShortText::is_one(parts[i])) std::memcpy(to, text.data(), 8);
+      else text.copy(to, text.size());
+      to += text.size();
+    } else if (parts[i] < 100'000'000) {
+      const vm::ShortText digits = digits_of(parts[i]);
+      std::memcpy(to, &digits.low, 8);
+      to += digits.size;
+    } else {
+      to = std::to_chars(to, to + digits_max, static_cast<std::int64_t>(parts[i])).ptr;
+    }
+  }
+  made->header = vm::header_of(vm::ObjectKind::str, ascii, 0, static_cast<std::size_t>(to - made->bytes));
+  call.heap.bump = made->bytes + vm::round8(made->high());
+  return done(call, vm::slot_of(made));
+}
+
+template <vm::NativeFunction other>
+NativeStatus small_int_or(NativeCall& call) {
+  return call.types[0]->kind == TypeKind::int_ && call.args[0] < 100'000'000 ? done(call, digits_of(call.args[0]).make(call.heap)) : other(call);
+}
+
+[[gnu::noinline]] NativeStatus show(NativeCall& call) {
   if (call.types[0]->kind == TypeKind::int_) {
     char digits[24];
     const char* const end = std::to_chars(digits, digits + sizeof digits, static_cast<std::int64_t>(call.args[0])).ptr;
@@ -134,7 +189,7 @@ NativeStatus show(NativeCall& call) {
 NativeStatus iso(NativeCall& call) { return done(call, vm::make_string(call.heap, data::iso_of(call.types[0], vm::read(call.types[0], call.args[0])))); }
 
 // Text as it is, days and times as people read them, also inside a box.
-NativeStatus display(NativeCall& call) {
+[[gnu::noinline]] NativeStatus display(NativeCall& call) {
   if (call.types[0]->kind == TypeKind::string) return done(call, call.args[0]);
   if (vm::is_boxed(call.types[0]) && call.args[0] && !resumed(call)) {
     const vm::Held value = vm::held(call.args[0]);
@@ -148,7 +203,7 @@ NativeStatus display(NativeCall& call) {
   return write_value(call, ", ", [](const Type* type, const data::Datum& value) { return Written(data::display(type, value)); });
 }
 
-NativeStatus write_json(NativeCall& call) { return write_value(call, ",", data::to_json); }
+NativeStatus write_json(NativeCall& call) { return write_value(call, ",", data::to_json, true); }
 
 template <data::Table form>
 NativeStatus write_table(NativeCall& call) {
@@ -179,7 +234,8 @@ NativeStatus write_table(NativeCall& call) {
 }
 
 constexpr vm::NativeEntry data_entries[] = {
-    {"show", show}, {"display", display}, {"time.iso", iso}, {"data.read", read_data}, {"json.write", write_json},
+    {"show", small_int_or<show>}, {"display", small_int_or<display>}, {"text.interpolate", interpolate},
+    {"time.iso", iso}, {"data.read", read_data}, {"json.write", write_json},
     {"csv.write", write_table<data::Table::csv>}, {"tsv.write", write_table<data::Table::tsv>},
 };
 

@@ -7,6 +7,7 @@
 #include "kernel/data/json_events.h"
 #include "kernel/vm/convert.h"
 #include "kernel/vm/fibril.h"
+#include "kernel/vm/layout.h"
 #include "kernel/vm/map_ops.h"
 #include "kernel/vm/value_ops.h"
 #include "kernel/words/json_documents.h"
@@ -56,8 +57,7 @@ const Type* asked_of_entry(const Type* type, std::string_view name) {
 class HeapJson final : public data::JsonEvents {
  public:
   HeapJson(vm::Heap& heap, Slot stack, std::vector<std::size_t>& begins, const Type* asked = dynamic())
-      : heap_(heap), stack_(heap, stack), begins_(begins), is_typed_(asked != dynamic()), here_(asked), any_list_(types::list_of(types::basic(TypeKind::any))),
-        any_map_(types::map_of(types::basic(TypeKind::string), types::basic(TypeKind::any))) {}
+      : heap_(heap), stack_(heap, stack), begins_(begins), is_typed_(asked != dynamic()), here_(asked) {}
 
   bool over_memory() const { return over_; }
   Slot value() const { return vm::list_at(stack_.get(), 0); }
@@ -102,7 +102,8 @@ class HeapJson final : public data::JsonEvents {
     for (std::size_t i = begin; i + 1 < count(); i += 2)
       vm::map_set(heap_, map, types::basic(TypeKind::string), vm::list_at(stack_.get(), i), vm::list_at(stack_.get(), i + 1));
     drop_to(begin);
-    push(vm::make_box(heap_, any_map_->id, map.get(), true));
+    static const Type* const type = types::map_of(types::basic(TypeKind::string), dynamic());
+    push(vm::make_box(heap_, type->id, map.get(), true));
   }
   void end_list() override {
     const std::size_t begin = begins_.back();
@@ -112,7 +113,8 @@ class HeapJson final : public data::JsonEvents {
     vm::Root list(heap_, vm::make_list(heap_, true, count() - begin));
     for (std::size_t i = begin; i < count(); ++i) vm::list_append(heap_, list, vm::list_at(stack_.get(), i));
     drop_to(begin);
-    push(vm::make_box(heap_, any_list_->id, list.get(), true));
+    static const Type* const type = types::list_of(dynamic());
+    push(vm::make_box(heap_, type->id, list.get(), true));
   }
 
  private:
@@ -145,8 +147,6 @@ class HeapJson final : public data::JsonEvents {
   const bool is_typed_;
   const Type* here_;                       // what is asked of the next value; null: nothing
   std::vector<const Type*> around_;        // of the objects, and of the items of the lists, that have not ended
-  const Type* any_list_;
-  const Type* any_map_;
   std::size_t events_ = 0;
   bool over_ = false;
 };
@@ -176,6 +176,7 @@ NativeStatus read_long(NativeCall& call) {
   LongJson& json = *native_object<LongJson>(state_slot(call, kept));
   HeapJson events(call.heap, state_slot(call, stack), json.begins);
   for (;;) {
+    vm::make_room_to_keep(call.heap, 32 * quantum_bytes, 8 * vm::text_of(state_slot(call, argument)).size());
     const auto goes_on = json.parts.read_part(events);
     if (events.over_memory()) return call.raise("LimitExceeded", too_much);
     if (!goes_on) return call.raise("BadData", refusal(goes_on.error(), events.name(), vm::text_of(state_slot(call, argument))));

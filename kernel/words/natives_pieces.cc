@@ -20,7 +20,7 @@ NativeStatus give(NativeCall& call, TokenSpans::Position at, vm::Root& pieces, s
 
 template <Tokens tokens>
 NativeStatus some_tokens(NativeCall& call) {
-  vm::Root text(call.heap, call.args[0]), pieces(call.heap, vm::make_list(call.heap, true, 0));
+  vm::Root text(call.heap, call.args[0]), pieces(call.heap, vm::make_list(call.heap, true, call.args[1] == 0 ? 16 : 0));
   TokenSpans::Position at{static_cast<std::size_t>(call.args[1]), static_cast<std::size_t>(call.args[2])};
   const std::size_t before = at.at;
   if (before == 0) warn_if_encoded(call.fibril, vm::text_of(text.get()));

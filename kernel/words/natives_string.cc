@@ -59,6 +59,8 @@ NativeStatus index_string(NativeCall& call) {
 
 // s[a..b]: negative ends count from the end.
 NativeStatus slice_native(NativeCall& call) {
+  if (vm::object(call.args[0])->header & vm::flag_ascii && call.args[1] <= call.args[2] && call.args[2] <= vm::text_of(call.args[0]).size())
+    return done(call, vm::slice_string(call.heap, call.args[0], call.args[1], call.args[2] - call.args[1]));
   auto from = static_cast<std::int64_t>(call.args[1]), to = static_cast<std::int64_t>(call.args[2]);
   std::int64_t count = -1;
   const auto length = [&] { return count < 0 ? count = static_cast<std::int64_t>(code_points(call.args[0])) : count; };
@@ -94,9 +96,27 @@ NativeStatus slice_bytes(NativeCall& call) {
   return done(call, vm::slice_string(call.heap, call.args[0], static_cast<std::size_t>(from), static_cast<std::size_t>(to - from)));
 }
 
+constexpr std::size_t line_bytes = 512;
+
+NativeStatus split_line(NativeCall& call, char separator) {
+  std::uint16_t ends[line_bytes], size = 0;
+  std::size_t count = 0;
+  for (const char byte : vm::text_of(call.args[0])) {
+    ends[count] = size++;
+    count += byte == separator;
+  }
+  ends[count++] = size;
+  const vm::Root list(call.heap, vm::make_list(call.heap, true, count));
+  list.as<vm::List>()->count = count;
+  for (std::size_t i = 0, from = 0; i < count; from = ends[i++] + 1) list.as<vm::List>()->slots()[i] = vm::slice_string(call.heap, call.args[0], from, ends[i] - from);
+  spent(call, size + 16 * count);
+  return done(call, list.get());
+}
+
 // args: the text, the separator. As Python has it: n separators make n + 1 parts, some of them empty.
 NativeStatus split_separator(NativeCall& call) {
   if (text_at(call, 1).empty()) return call.raise("ValueError", "split wants a separator that is not empty");
+  if (!resumed(call) && text_at(call, 1).size() == 1 && vm::text_of(call.args[0]).size() < line_bytes) return split_line(call, text_at(call, 1)[0]);
   enum : std::uint32_t { argument, out, position, slot_count };
   std::size_t at = 0;
   vm::Root list(call.heap, 0);

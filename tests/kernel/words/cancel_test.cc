@@ -101,6 +101,7 @@ const std::set<std::string_view> short_words = {
     "regex.names",
     // One item or a few; or a stream that has read nothing yet.
     "stream.next",
+    "text.interpolate",
     "columns.isCsv",
     "columns.isMissing",
     "columns.types",

@@ -1,0 +1,66 @@
+#include "kernel/vm/direct_cast.h"
+
+#include "kernel/vm/cell_box.h"
+#include "kernel/vm/map_ops.h"
+#include "kernel/vm/ops.h"
+#include "kernel/vm/value_ops.h"
+#include "kernel/vm/work.h"
+
+namespace m31::vm {
+
+namespace {
+
+bool cast_items(Heap& heap, Held list, const types::Type* item, Slot& made, unsigned levels_left) {
+  const Root from(heap, list.value);
+  Root to(heap, make_list(heap, item->is_ref, list_count(from.get())));
+  for (std::size_t i = 0; i < list_count(from.get()); ++i) {
+    if (!cast_directly(heap, {list.type->args[0], list_at(from.get(), i)}, item, made, levels_left)) return false;
+    list_append(heap, to, made);
+  }
+  made = to.get();
+  return true;
+}
+
+bool cast_entries(Heap& heap, Held map, const types::Type* record, Slot& made, unsigned levels_left) {
+  const auto names = types::field_names(record);
+  const Root from(heap, map.value), to(heap, make_record(heap, record, 0));
+  for (std::uint32_t i = 0; i < names.size(); ++i) {
+    const types::Type* const field = field_types(record, 0)[i];
+    const MapEntry* const entry = map_find_text(from.get(), names[i]);
+    if (!entry && field->kind != types::TypeKind::union_) return false;
+    if (!cast_directly(heap, entry ? Held{map.type->args[1], entry->value} : held(0), field, made, levels_left))
+      return false;
+    field_slot(to.get(), i) = made;
+  }
+  made = to.get();
+  return true;
+}
+
+}  // namespace
+
+bool cast_directly(Heap& heap, Held from, const types::Type* to, Slot& made, unsigned levels_left) {
+  using types::TypeKind;
+  note_cancellable_work(sizeof(Box));
+  const Held x = held(from.type, from.value);
+  if (is_boxed(to)) {
+    if (to->kind == TypeKind::union_ &&
+        (!types::is_subset(x.type, to) || (is_boxed(from.type) && cell_format(from.value))))
+      return false;
+    share(made = boxed_part(heap, from.type, from.value));
+    return true;
+  }
+  if (x.type == to || (x.type->kind == TypeKind::int_ && to->kind == TypeKind::float_)) {
+    made = x.type == to ? x.value : slot_of_float(static_cast<double>(static_cast<std::int64_t>(x.value)));
+    if (to->is_ref) share(made);
+    return true;
+  }
+  if (levels_left == 0) return false;
+  if (x.type->kind == TypeKind::list && to->kind == TypeKind::list)
+    return cast_items(heap, x, to->args[0], made, levels_left - 1);
+  const bool is_own_record =
+      to->kind == TypeKind::record || (to->kind == TypeKind::named && !to->decl->is_sum && to->decl->module.empty());
+  return is_own_record && x.type->kind == TypeKind::map && x.type->args[0]->kind == TypeKind::string &&
+         cast_entries(heap, x, to, made, levels_left - 1);
+}
+
+}  // namespace m31::vm

@@ -1,0 +1,70 @@
+// Texts of up to 16 bytes, as most keys and words are, as two machine words: made, compared and hashed without a call
+// and without a branch on their length. A Str is padded to whole words, with anything.
+#pragma once
+
+#include <algorithm>
+
+#include "kernel/vm/layout.h"
+
+namespace m31::vm {
+
+inline std::uint64_t word_at(const char* bytes) {
+  std::uint64_t word = 0;
+  std::memcpy(&word, bytes, sizeof word);
+  return word;
+}
+
+struct ShortText {
+  static constexpr std::size_t bytes_max = 16;
+  static constexpr std::size_t exact_bytes_max = 7;  // no other text has the hash of such a one
+  static constexpr std::uint64_t each_byte = 0x0101010101010101;
+
+  std::uint64_t low, high;  // zero behind the text
+  std::size_t size;
+
+  static bool fits(std::size_t size) { return size - 1 < bytes_max; }
+  static bool is_one(Slot string) { return object(string)->kind() == ObjectKind::str && fits(object(string)->high()); }
+  // REQUIRES: fits, and the bytes can be read up to a multiple of 8.
+  static ShortText at(const char* bytes, std::size_t size) {
+    const std::uint64_t last = ~std::uint64_t{0} >> (-size % 8 * 8), has_two = -std::uint64_t{size > 8};
+    return {word_at(bytes) & (last | has_two), word_at(bytes + (has_two & 8)) & last & has_two, size};
+  }
+  static ShortText of(Slot string) { return at(as<Str>(string)->bytes, object(string)->high()); }  // REQUIRES: is_one
+  // REQUIRES: fits.
+  static ShortText of(std::string_view text) {
+    const std::size_t size = text.size();
+    if (size > 8) return {word_at(text.data()), word_at(&text[size - 8]) >> (128 - 8 * size), size};
+    const auto byte = [&](std::size_t i) { return std::uint64_t{static_cast<unsigned char>(text[i])} << 8 * i; };
+    if (size < 4) return {byte(0) | byte(size / 2) | byte(size - 1), 0, size};
+    std::uint32_t first = 0, last = 0;
+    std::memcpy(&first, text.data(), 4);
+    std::memcpy(&last, &text[size - 4], 4);
+    return {first | std::uint64_t{last} << 8 * (size - 4), 0, size};
+  }
+
+  bool operator==(const ShortText&) const = default;
+  bool is_ascii() const { return ((low | high) & 0x80 * each_byte) == 0; }
+
+  // Of exact ones each step can be undone, and bit 1 is clear, which all other texts have set.
+  std::uint64_t hash() const {
+    const auto product = static_cast<unsigned __int128>(low ^ 0xa0761d6478bd642f) * (high ^ 0xe7037ed1a0b428db);
+    const std::uint64_t is_exact = -std::uint64_t{size <= exact_bytes_max};
+    std::uint64_t bits =
+        (low << 3 & is_exact) +
+        ((static_cast<std::uint64_t>(product) ^ static_cast<std::uint64_t>(product >> 64)) & ~is_exact) + size;
+    bits = bits * 0xbf58476d1ce4e5b9 << 2 >> 2;
+    bits ^= bits >> 31;
+    return bits * (std::uint64_t{0x9e3779b97f4a7c15} << 2) | (~is_exact & 2) | 1;
+  }
+
+  Slot make(Heap& heap, std::uint64_t flags = 0) const {
+    const std::size_t second = size > 8 ? 8 : 0;
+    auto* str = static_cast<Str*>(allocate(heap, sizeof(Str) + 8 + second));
+    str->header = header_of(ObjectKind::str, flags | (is_ascii() ? flag_ascii : 0), 0, size);
+    std::memcpy(str->bytes + second, &high, 8);
+    std::memcpy(str->bytes, &low, 8);
+    return slot_of(str);
+  }
+};
+
+}  // namespace m31::vm
