@@ -74,16 +74,18 @@ bool is_number(TypeKind kind) { return kind == TypeKind::int_ || kind == TypeKin
 
 // sums[key] += value, on Anys that do not move meanwhile: on the stack, or in a heap in which nothing is made here before they are read.
 NativeStatus add(NativeCall& call, const Cell* key_cell, Slot key, const Cell* value_cell, Slot value) {
-  if (!value || vm::is_missing_cell(value)) [[unlikely]] {   // its key is there all the same
+  if (vm::is_missing_cell(value)) [[unlikely]] {             // its key is there all the same
     static constexpr Cell zero{.state = Cell::State::integer};
     const CellOnStack nothing(zero);
     return add(call, key_cell, key, &zero, nothing.slot());
   }
   const Slot map = state_slot(call, sums_slot);
   vm::MapEntry* const entry = vm::map_find(map, any(), key);
+  if (entry && !value) return NativeStatus::done;
   const Held b = held(value);
-  if (b.type->kind == TypeKind::string && (!entry || vm::cell_format(value))) return call.raise("TypeError", vm::refused_in_sum(value));
-  if (!entry) {
+  const bool is_first = !entry || !entry->value;
+  if (b.type->kind == TypeKind::string && (is_first || vm::cell_format(value))) return call.raise("TypeError", vm::refused_in_sum(value));
+  if (is_first) {
     vm::Root new_key(call.heap, key_cell ? 0 : key), new_value(call.heap, value_cell ? 0 : value);
     if (key_cell) new_key.set(boxed_cell(call.heap, *key_cell));
     if (value_cell) new_value.set(boxed_cell(call.heap, *value_cell));

@@ -30,7 +30,8 @@ std::string plain(const std::string& code) { return bundle_of(code).at("text/pla
 
 TEST_CASE("a value is the expression that makes it") {
   CHECK(bundle_of("42") == json{{"text/plain", "42"}});
-  CHECK(plain("\"a\\nb\"") == "\"a\\nb\"");
+  CHECK(plain("\"a\\tb\"") == "\"a\\tb\"");
+  CHECK(plain("\"a\\nb\"") == "a\nb");
   CHECK(plain("[1, 2]") == "[1, 2]");
   CHECK(plain("{name: \"x\", age: 3}") == "{name: \"x\", age: 3}");
   CHECK(plain("x: List[Int] = []\nx") == "[]");
@@ -80,14 +81,14 @@ TEST_CASE("columns keep their names where rows differ") {
 
 TEST_CASE("what is left out is counted") {
   const json rows = bundle_of("[(i, i) for i in 0..12_405]");
-  CHECK_THAT(rows.at("text/plain").get<std::string>(), Catch::EndsWith("... 12345 more rows\n") || Catch::EndsWith("... 12345 more rows"));
-  CHECK_THAT(rows.at("text/html").get<std::string>(), Catch::Contains("<p>… 12,345 more rows</p>"));
+  CHECK_THAT(rows.at("text/plain").get<std::string>(), Catch::EndsWith("12,405 rows, 2 columns (20 rows, 2 columns shown)"));
+  CHECK_THAT(rows.at("text/html").get<std::string>(), Catch::Contains("<p>12,405 rows"));
   CHECK_THAT(plain("[i for i in 0..1_000_000]"), Catch::Contains("... ") && Catch::EndsWith(" more]"));
   CHECK(plain("[i for i in 0..1_000_000]").size() < 10'000);
   CHECK_THAT(plain("repeat(\"ä\", 1_000_000)"), Catch::EndsWith(" more bytes"));
   CHECK(plain("repeat(\"x\", 1_000_000)").size() < 21'000);
   CHECK(bundle_of("[{text: repeat(\"<\", 100_000)}]").dump().size() < 30'000);
-  CHECK_THAT(bundle_of("[[\"k\\(i)\": i for i in 0..40]]").at("text/html").get<std::string>(), Catch::Contains("<p>… 10 more columns</p>"));
+  CHECK_THAT(bundle_of("[[\"k\\(i)\": i for i in 0..40]]").at("text/html").get<std::string>(), Catch::Contains("<p>1 row, 40 columns (1 row, 25 columns shown)</p>"));
 }
 
 TEST_CASE("ill-formed text comes as U+FFFD") {

@@ -321,7 +321,7 @@ TEST_CASE("sort, sort by keys, uniq") {
   for (const char* word : {"sort.list", "uniq.list"}) {
     Caller caller;
     const Slot list = caller.with(numbers).run(word, numbers_type);
-    REQUIRE(caller.again > 0);
+    REQUIRE((caller.again > 0) == (word == std::string_view("uniq.list")));   // the radix sort is cancellable work instead
     std::vector<std::int64_t> got;
     for (std::size_t i = 0; i < vm::list_count(list); ++i) got.push_back(static_cast<std::int64_t>(vm::list_at(list, i)));
     if (word == std::string("uniq.list")) {
