@@ -14,6 +14,7 @@ constexpr Tool tools[] = {
     {"fmt", "[--check] FILE...|-", "programs in the house's layout; --check: says which are not, and exits 1", run_fmt},
     {"lsp", "", "the language server, for editors: speaks over standard input and output", run_lsp},
     {"sessions", "[--connect AGENTS] [--end NAME]", "lists the sessions at agents, or ends one", run_sessions},
+    {"store", "check|stats|backup|restore|export [FILE] [--store PATH] [--replace]", "looks after the store, also while it is in use", run_store},
     {"test", "FILE...", "runs `test \"name\": ..` blocks and the examples of doc comments", run_test},
 };
 
@@ -28,7 +29,7 @@ std::string line_of(const Tool& tool) {
 const Tool* find_tool(std::string_view name) {
   const auto found = std::find_if(std::begin(tools), std::end(tools), [&](const Tool& tool) { return tool.name == name; });
   std::error_code ignored;
-  if (name == "sessions" && std::filesystem::is_regular_file(name, ignored)) return nullptr;   // such a script runs in every release
+  if ((name == "sessions" || name == "store") && std::filesystem::is_regular_file(name, ignored)) return nullptr;   // such a script runs in every release
   return found == std::end(tools) ? nullptr : found;
 }
 

@@ -29,6 +29,7 @@ int run_doc(const Arguments& arguments);
 int run_fmt(const Arguments& arguments);
 int run_lsp(const Arguments& arguments);
 int run_sessions(const Arguments& arguments);
+int run_store(const Arguments& arguments);
 int run_test(const Arguments& arguments);
 
 }  // namespace m31::shell

@@ -14,13 +14,33 @@
 namespace m31::store {
 namespace {
 
-// The partition and the first bytes of the key, past the branch, as a number that orders alike.
 std::uint64_t head_of(std::string_view record_key) {
   char head[8] = {};
-  std::memcpy(head, record_key.data(), 4);
-  std::size_t rest = std::min<std::size_t>(4, record_key.size() - record_key_prefix_bytes);
-  std::memcpy(head + 4, record_key.data() + record_key_prefix_bytes, rest);
+  record_key.copy(head, sizeof head, record_key_prefix_bytes);
   return read_u64({head, 8});
+}
+
+// By partition first, with a counting sort: keys that came in order are then in order.
+void sort_steps(Prepared& prepared) {
+  std::vector<std::size_t> ends;
+  for (const Step& step : prepared.steps) {
+    if (ends.size() <= step.partition) ends.resize(step.partition + 1);
+    ++ends[step.partition];
+  }
+  std::size_t count = 0;
+  for (std::size_t& end : ends) count += std::exchange(end, count);
+  std::vector<Step> sorted(count);
+  for (const Step& step : prepared.steps) sorted[ends[step.partition]++] = step;
+  const auto before = [&](const Step& a, const Step& b) {
+    if (a.key_head != b.key_head) return a.key_head < b.key_head;
+    const int order = prepared.key_of(a).compare(prepared.key_of(b));
+    return order != 0 ? order < 0 : a.place < b.place;
+  };
+  for (std::size_t begin = 0; const std::size_t end : ends) {
+    const std::span part(sorted.data() + std::exchange(begin, end), sorted.data() + end);
+    if (!std::ranges::is_sorted(part, before)) std::ranges::sort(part, before);
+  }
+  prepared.steps = std::move(sorted);
 }
 
 std::string fault_of(const KnownSpace& space, const Command& command) {
@@ -35,6 +55,16 @@ std::string fault_of(const KnownSpace& space, const Command& command) {
     if (!fault.empty()) return attribute.name + ": " + fault;
   }
   return {};
+}
+
+// Sorted by key, commands lie all over memory: each link to their bytes is asked for some steps ahead.
+[[gnu::always_inline]] inline void prefetch_commands(const std::vector<Step>& steps, std::size_t at) {
+  if (at + 6 >= steps.size()) return;
+  __builtin_prefetch(steps[at + 6].command);
+  __builtin_prefetch(&steps[at + 6].command->changes);
+  __builtin_prefetch(&steps[at + 6].command->if_version);
+  for (const AttributeChange& change : steps[at + 4].command->changes) __builtin_prefetch(&change), __builtin_prefetch(&change.operand.text);
+  for (const AttributeChange& change : steps[at + 2].command->changes) __builtin_prefetch(change.operand.text.view().data());
 }
 
 Error in_space(const KnownSpace& space, ErrorCode code, std::string what) {
@@ -68,6 +98,7 @@ Prepared prepare(const Catalogue& catalogue, const std::vector<Batch>& batches, 
       append_record_key(space->first_partition, space->space.options.partitions, space->space.key.type, command.key, prepared.keys);
       step.key_size = static_cast<std::uint32_t>(prepared.keys.size() - step.key_at);
       step.key_head = head_of(prepared.key_of(step));
+      step.partition = read_u32(prepared.key_of(step));
       step.batch = i;
       step.place = place++;
       step.space = space;
@@ -77,11 +108,7 @@ Prepared prepare(const Catalogue& catalogue, const std::vector<Batch>& batches, 
     }
     if (verdicts[i]) prepared.steps.resize(steps_before);
   }
-  std::sort(prepared.steps.begin(), prepared.steps.end(), [&](const Step& a, const Step& b) {
-    if (a.key_head != b.key_head) return a.key_head < b.key_head;
-    int order = prepared.key_of(a).compare(prepared.key_of(b));
-    return order != 0 ? order < 0 : a.place < b.place;
-  });
+  sort_steps(prepared);
   return prepared;
 }
 
@@ -91,6 +118,7 @@ struct Applier::Group {
   const KnownSpace* space = nullptr;
   const Step* last = nullptr;
   std::uint64_t version = 0;
+  bool exists = false;
 };
 
 std::optional<Stop> Applier::load(Group& group, std::string_view old_bytes) {
@@ -113,13 +141,23 @@ std::optional<Stop> Applier::change(Group& group, const Step& step) {
   auto refuse = [&](ErrorCode code, const std::string& what) {
     return Stop{0, step.batch, in_space(*group.space, code, data::show(space.key.type, command.key) + ": " + what)};
   };
-  if (command.if_version && *command.if_version != group.version)
-    return refuse(ErrorCode::conflict, "has version " + std::to_string(group.version) + ", not " + std::to_string(*command.if_version));
-  if (command.replace)
+  const std::uint64_t version = group.exists ? group.version : 0;
+  if (command.if_version && *command.if_version != version)
+    return refuse(ErrorCode::conflict, "has version " + std::to_string(version) + ", not " + std::to_string(*command.if_version));
+  if (command.deletes) {
+    if (!group.exists) return std::nullopt;
+    if (step.is_wanted) remember(group, step.batch);
+    group.exists = false;
+    group.version = space.options.versioning ? group.version + 1 : 0;
+    group.last = &step;
+    return std::nullopt;
+  }
+  if (!std::exchange(group.exists, true) || command.replace)
     for (std::size_t i = 0; i < space.attributes.size(); ++i) fields_[i + 1] = group.space->zeros[i];
   for (const AttributeChange& change : command.changes) {
     std::size_t field = change.attribute + 1;
-    std::string bytes;
+    std::string& bytes = field_;
+    bytes.clear();
     if (change.operation == Operation::assign) {
       data::encode(space.attributes[change.attribute].type, change.operand, bytes);
     } else {
@@ -136,6 +174,7 @@ std::optional<Stop> Applier::change(Group& group, const Step& step) {
   }
   ++group.version;
   group.last = &step;
+  if (step.is_wanted) remember(group, step.batch);
   return std::nullopt;
 }
 
@@ -179,16 +218,46 @@ std::optional<Stop> Applier::store(Group& group, lmdb::Cursor& records, lmdb::Cu
     if (code == lmdb::not_found) code = behind.put(group.key, noted_);
     if (code) return Stop{code};
   }
-  if (existed && space.options.versioning) {
-    RecordView old;
-    ENSURE(read_record(old_copy_, old) == nullptr);
-    std::string key(group.key);
-    append_u64(~old.stamp, key);
-    if (int code = txn_.put(lmdb::Database::history, key, old_copy_)) return Stop{code};
-  }
+  if (existed && space.options.versioning)
+    if (int code = keep_version(group.key, old_copy_)) return Stop{code};
   int code = existed ? records.replace(group.key, record_) : records.put(group.key, record_);
   if (code) return Stop{code};
   if (!existed) ++new_records_[space.id];
+  return std::nullopt;
+}
+
+int Applier::keep_version(std::string_view key, std::string_view record) {
+  RecordView view;
+  ENSURE(read_record(record, view) == nullptr);
+  std::string stamped(key);
+  append_u64(~view.stamp, stamped);
+  return txn_.put(lmdb::Database::history, stamped, record);
+}
+
+// Of a record that is not there; 0 if it never was.
+std::uint64_t Applier::version_at_delete(std::string_view key) {
+  auto history = txn_.cursor(lmdb::Database::history);
+  RecordView latest;
+  const bool found = history && history->seek_at_least(key) == 0 && history->key().starts_with(key) && !read_record(history->value(), latest);
+  return found ? latest.version : 0;
+}
+
+// Takes away the record that the cursor stands on, with what the index has of it.
+std::optional<Stop> Applier::erase(Group& group, lmdb::Cursor& records, lmdb::Cursor& behind) {
+  const KnownSpace& space = *group.space;
+  const int noted = behind.seek(group.key);
+  if (noted != 0 && noted != lmdb::not_found) return Stop{noted};
+  fields_.clear();
+  for (std::uint32_t attribute : space.indexed) fields_.push_back(fields_before_[attribute + 1]);
+  bool is_sound = noted != 0 || read_noted(space, behind.value(), fields_);
+  for (std::size_t i = 0; is_sound && i < fields_.size(); ++i) is_sound = unindexed_.add(space, space.indexed[i], fields_[i], group.key, false);
+  if (!is_sound) return Stop{0, group.last->batch, in_space(space, ErrorCode::damaged, "what is noted of a record is malformed")};
+  int code = 0;
+  if (space.space.options.versioning) code = keep_version(group.key, old_copy_.assign(records.value()));
+  if (code == 0 && noted == 0) code = behind.remove();
+  if (code == 0) code = records.remove();
+  if (code) return Stop{code};
+  --new_records_[space.space.id];
   return std::nullopt;
 }
 
@@ -203,21 +272,23 @@ std::optional<Stop> Applier::run(const Prepared& prepared, const std::vector<Ste
         ++i;
         continue;
       }
+      prefetch_commands(steps, i);
       Group group;
       group.key = prepared.key_of(steps[i]);
       group.space = steps[i].space;
       group.last = &steps[i];
       int code = records->seek_forward(group.key);
       if (code != 0 && code != lmdb::not_found) return Stop{code};
-      bool existed = code == 0;
+      const bool existed = group.exists = code == 0, is_versioned = group.space->space.options.versioning;
       std::string_view old_bytes = existed ? records->value() : std::string_view();
       if (existed) {
         if (auto stop = load(group, old_bytes)) return stop;
         fields_ = fields_before_;
       } else {
-        fields_.assign(1, {});
-        for (const std::string& zero : group.space->zeros) fields_.push_back(zero);
+        fields_.resize(group.space->field_types.size());
+        if (is_versioned) group.version = version_at_delete(group.key);
       }
+      const std::uint64_t version_before = group.version;
       if (made_.size() < fields_.size()) made_.resize(fields_.size());
       key_field.clear();
       data::encode(group.space->space.key.type, steps[i].command->key, key_field);
@@ -225,11 +296,15 @@ std::optional<Stop> Applier::run(const Prepared& prepared, const std::vector<Ste
       for (; i < steps.size() && prepared.key_of(steps[i]) == group.key; ++i) {
         if (!active[steps[i].batch]) continue;
         if (auto stop = change(group, steps[i])) return stop;
-        if (steps[i].is_wanted) remember(group, steps[i].batch);
       }
-      if (auto stop = store(group, *records, *behind, existed, old_bytes)) return stop;
+      if (group.exists || existed)
+        if (auto stop = group.exists ? store(group, *records, *behind, existed, old_bytes) : erase(group, *records, *behind)) return stop;
+      if (group.exists || !is_versioned || group.version == version_before) continue;
+      write_record({group.space->type_fingerprint, group.version, first_stamp_ + group.last->batch, {}, true}, record_);
+      if (int failed = keep_version(group.key, record_)) return Stop{failed};
     }
   }
+  if (int code = unindexed_.write(txn_)) return Stop{code};
   if (int code = write_counts()) return Stop{code};
   return std::nullopt;
 }

@@ -15,6 +15,7 @@
 #include <vector>
 
 #include "store/catalogue.h"
+#include "store/index.h"
 #include "store/lmdb.h"
 
 namespace m31::store {
@@ -22,7 +23,8 @@ namespace m31::store {
 using Verdict = std::optional<Result<BatchResult>>;   // empty: not decided yet
 
 struct Step {                       // one command, in the order of its key
-  std::uint64_t key_head = 0;       // of [part][key]: orders most pairs without a look at the bytes
+  std::uint64_t key_head = 0;       // its first bytes: orders most pairs of a partition
+  std::uint32_t partition = 0;
   std::uint32_t key_at = 0;         // in Prepared::keys
   std::uint32_t key_size = 0;
   std::uint32_t batch = 0;
@@ -67,15 +69,19 @@ class Applier {
   std::optional<Stop> change(Group& group, const Step& step);
   void remember(const Group& group, std::uint32_t batch);
   std::optional<Stop> store(Group& group, lmdb::Cursor& records, lmdb::Cursor& behind, bool existed, std::string_view old_bytes);
+  std::optional<Stop> erase(Group& group, lmdb::Cursor& records, lmdb::Cursor& behind);
+  int keep_version(std::string_view key, std::string_view record);
+  std::uint64_t version_at_delete(std::string_view key);
   int write_counts();
 
   lmdb::Transaction& txn_;
   std::uint64_t first_stamp_;
-  std::string record_, body_, noted_, old_copy_;
+  std::string record_, body_, field_, noted_, old_copy_;
   std::vector<std::string_view> fields_before_, fields_;
   std::vector<std::string> made_;                    // new fields' bytes, one string for each field
   std::map<std::uint32_t, std::int64_t> new_records_;   // by space
   std::map<std::uint32_t, Record> wanted_;
+  IndexChanges unindexed_;                           // entries of deleted records
 };
 
 }  // namespace m31::store

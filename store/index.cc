@@ -41,7 +41,8 @@ int IndexChanges::write(lmdb::Transaction& txn) {
   std::sort(changes_.begin(), changes_.end(), [&](const Change& a, const Change& b) {
     if (int order = prefix_of(a).compare(prefix_of(b))) return order < 0;
     if (a.head != b.head) return a.head < b.head;
-    return key_of(a) < key_of(b);
+    const int order = key_of(a).compare(key_of(b));
+    return order != 0 ? order < 0 : a.is_added < b.is_added;   // -0.0 that becomes 0.0 keeps its entry
   });
   auto index = txn.cursor(lmdb::Database::index);
   if (!index) return lmdb::unreadable;
@@ -78,7 +79,9 @@ std::size_t count_behind(lmdb::Transaction& txn, const KnownSpace& space, std::s
   return count;
 }
 
-int catch_up(lmdb::Transaction& txn, const KnownSpace& space) {
+int index_slice(lmdb::Transaction& txn, const KnownSpace& space, std::string& next) {
+  const std::string from = std::exchange(next, {});
+  std::size_t left = slice_records_max * 2 / std::max<std::size_t>(2, space.indexed.size());   // the time goes by entries
   IndexChanges changes;
   std::vector<std::string> done;
   {
@@ -87,6 +90,10 @@ int catch_up(lmdb::Transaction& txn, const KnownSpace& space) {
     std::vector<std::string_view> before, now;
     int failed = 0;
     int code = visit_behind(txn, space, [&](std::string_view key, std::string_view noted) {
+      if (left-- == 0) {
+        next = key;
+        return false;
+      }
       int found = records->seek_forward(key);
       if (found != 0 && found != lmdb::not_found) failed = found;
       RecordView view;
@@ -103,7 +110,7 @@ int catch_up(lmdb::Transaction& txn, const KnownSpace& space) {
       }
       if (well_formed) done.emplace_back(key);
       return true;
-    });
+    }, from);
     if (failed) return failed;
     if (code) return code;
   }

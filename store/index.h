@@ -1,10 +1,10 @@
 // The index (database `x`): for each queryable attribute of each record an entry [space][branch][attribute][value][part][key],
-// so that equality is one range.
+// so that a value, or a range of values, is one range of entries.
 //
 // Counters change all the time and are hardly ever searched by, so a flush does not touch the index: for a record whose queryable
 // fields it changes, database `y` notes under the record's key the fields as the index has them, once, however often the record
 // changes. `y` is in the order in which a flush walks anyway. A search by attribute also looks at the records noted in
-// `y`; when they are many, it first brings the index up to date (catch_up), sorted, in one write transaction.
+// `y`; when they are many, the index is brought up to date in slices, each sorted and one write transaction.
 #pragma once
 
 #include <cstdint>
@@ -18,7 +18,8 @@
 
 namespace m31::store {
 
-inline constexpr std::size_t behind_max = 1000;   // more records than this behind the index: a search catches up first
+inline constexpr std::size_t behind_max = 1000;   // more records than this behind the index: a search begins to catch up
+inline constexpr std::size_t slice_records_max = 20'000;
 
 // Changes of the index, applied sorted.
 class IndexChanges {
@@ -50,17 +51,19 @@ bool read_noted(const KnownSpace& space, std::string_view noted, std::vector<std
 
 // Calls `visit(record_key, noted)` for the records of `space` that the index is behind on, until it gives false. A code of LMDB.
 template <class Visit>
-int visit_behind(lmdb::Transaction& txn, const KnownSpace& space, Visit visit);
+int visit_behind(lmdb::Transaction& txn, const KnownSpace& space, Visit visit, std::string_view from = {});
 std::size_t count_behind(lmdb::Transaction& txn, const KnownSpace& space, std::size_t count_max);
 
-// Brings the index of one space up to date. REQUIRES: a write transaction. A code of LMDB; a record that is damaged stays noted.
-int catch_up(lmdb::Transaction& txn, const KnownSpace& space);
+// Indexes the next records of a space that are noted, from the key `next` on (empty: the first), and moves that on (empty: done).
+// REQUIRES: a write transaction. A code of LMDB; a record that is damaged stays noted.
+int index_slice(lmdb::Transaction& txn, const KnownSpace& space, std::string& next);
 
 template <class Visit>
-int visit_behind(lmdb::Transaction& txn, const KnownSpace& space, Visit visit) {
+int visit_behind(lmdb::Transaction& txn, const KnownSpace& space, Visit visit, std::string_view from) {
+  if (txn.entry_count(lmdb::Database::behind) == 0) return 0;
   auto cursor = txn.cursor(lmdb::Database::behind);
   if (!cursor) return lmdb::unreadable;
-  int code = cursor->seek_at_least(partition_prefix(space.first_partition));
+  int code = cursor->seek_at_least(from.empty() ? partition_prefix(space.first_partition) : from);
   std::string end = partition_prefix(space.first_partition + space.space.options.partitions);
   for (; code == 0 && cursor->key() < end; code = cursor->next())
     if (!visit(cursor->key(), cursor->value())) return 0;

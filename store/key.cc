@@ -138,6 +138,36 @@ void append_key(const Type* type, const Datum& value, std::string& to) {
   }
 }
 
+std::size_t component_bytes(const Type* type, std::string_view bytes) {
+  bytes = bytes.substr(0, component_prefix_bytes);
+  const auto followed_by = [&](std::size_t size, std::span<const Type* const> parts) -> std::size_t {
+    for (const Type* part : parts) {
+      const std::size_t more = size < bytes.size() ? component_bytes(part, bytes.substr(size)) : 0;
+      if (more == 0) return 0;
+      size += more;
+    }
+    return size <= bytes.size() ? size : 0;
+  };
+  switch (type->kind) {
+    case TypeKind::boolean: return followed_by(1, {});
+    case TypeKind::int_:
+    case TypeKind::duration:
+    case TypeKind::float_: return followed_by(8, {});
+    case TypeKind::string:
+    case TypeKind::bytes: {
+      const std::size_t end = bytes.find(std::string_view("\0\1", 2));
+      return end == bytes.npos ? 0 : end + 2;
+    }
+    case TypeKind::named: return type->constructors.size() == 1 ? followed_by(4, type->constructors[0].types) : 0;
+    case TypeKind::union_: {
+      if (bytes.starts_with('\0')) return 1;
+      const Type* const parts[] = {types::basic(TypeKind::string), types::without_none(type)};
+      return parts[1]->kind == TypeKind::union_ ? 0 : followed_by(1, parts);
+    }
+    default: return 0;
+  }
+}
+
 void apply_budget(std::string& key, std::size_t begin) {
   if (key.size() - begin <= component_bytes_max) return;
   XXH128_hash_t hash = XXH3_128bits(key.data() + begin, key.size() - begin);

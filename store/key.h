@@ -34,6 +34,10 @@ void append_text_key(std::string_view text, std::string& to);
 // Without a budget. REQUIRES: data::fits(type, value).
 void append_key(const types::Type* type, const data::Datum& value, std::string& to);
 
+// The length of the component that `bytes` begin with. 0 where that cannot be told: it may have been cut to its budget, or is of a
+// type that has no ranges.
+std::size_t component_bytes(const types::Type* type, std::string_view bytes);
+
 // Cuts what was appended to `key` from `begin` on to the budget of a component.
 void apply_budget(std::string& key, std::size_t begin);
 

@@ -36,7 +36,6 @@ namespace {
 static_assert(not_found == MDB_NOTFOUND && map_full == MDB_MAP_FULL && unreadable == EIO);
 
 constexpr unsigned readers_max = 510;
-constexpr std::size_t lock_file_bytes = 32'768;   // what LMDB needs for these
 constexpr std::size_t map_bytes_min = std::size_t{64} << 20;
 constexpr std::size_t spare_bytes = std::size_t{64} << 20;   // of address space, that a larger map leaves to the rest of the program
 
@@ -46,6 +45,19 @@ constexpr const char* database_names[database_count] = {"d", "h", "x", "y", "m",
 
 MDB_val value_of(std::string_view bytes) { return {bytes.size(), const_cast<char*>(bytes.data())}; }
 std::string_view view_of(const MDB_val& value) { return {static_cast<const char*>(value.mv_data), value.mv_size}; }
+
+// The order of memcmp, which is LMDB's own, without a call for the few words that keys have.
+int compare_keys(const MDB_val* a, const MDB_val* b) {
+  const std::size_t size = std::min(a->mv_size, b->mv_size);
+  if (size < 8) return view_of(*a).compare(view_of(*b));
+  for (std::size_t at = 0;; at = std::min(at + 8, size - 8)) {
+    std::uint64_t x = 0, y = 0;
+    std::memcpy(&x, static_cast<const char*>(a->mv_data) + at, 8);
+    std::memcpy(&y, static_cast<const char*>(b->mv_data) + at, 8);
+    if (x != y) return __builtin_bswap64(x) < __builtin_bswap64(y) ? -1 : 1;
+    if (at == size - 8) return static_cast<int>(a->mv_size) - static_cast<int>(b->mv_size);
+  }
+}
 
 // The environments of this process, by the directory's identity.
 struct Known {
@@ -116,6 +128,24 @@ Result<std::shared_ptr<Environment>> Environment::open(const std::string& direct
   return made;
 }
 
+Result<std::shared_ptr<Environment>> Environment::open_file(const std::string& path) {
+  std::shared_ptr<Environment> made(new Environment);
+  made->directory_ = path;
+  made->refusal_ = EROFS;
+  int code = made->open_library(path, MDB_NOSUBDIR | MDB_RDONLY | MDB_NOLOCK);
+  struct stat status{};
+  if (code == 0 && stat(path.c_str(), &status) == 0 && static_cast<std::size_t>(status.st_size) < made->used_bytes())
+    return std::unexpected(Error{ErrorCode::damaged, path + " is cut off: it has " + std::to_string(status.st_size) + " of " + std::to_string(made->used_bytes()) + " bytes"});
+  if (code == 0) code = made->open_databases(MDB_RDONLY);
+  if (code == MDB_INVALID || code == MDB_NOTFOUND || code == EBADF) return std::unexpected(Error{ErrorCode::damaged, path + " is no backup of a store, or is damaged"});
+  if (code) return std::unexpected(error_of(code, "cannot open", path));
+  return made;
+}
+
+int Environment::copy_to(int fd) {
+  return mdb_env_copyfd2(env_, fd, MDB_CP_COMPACT);
+}
+
 // LMDB writes the first two pages of a new data.mdb, and does not know its own file again when the disk had room for one. So the room is taken
 // before, and such a file begins anew: there was never anything in it.
 int Environment::prepare_data_file() {
@@ -149,6 +179,11 @@ Result<void> Environment::open_files() {
                                                              "cannot share one: give this one a directory of its own (XDG_DATA_HOME), or run both in one PID namespace"});
   if (code == 0) code = prepare_data_file();
   if (code == 0) code = open_library(directory_, 0);
+  // After a restore that this process waited for, the first one to be alone makes lock.mdb anew.
+  for (int attempt = 0; code == MDB_INVALID && attempt < 5; ++attempt) {
+    usleep(1000 + 100 * static_cast<unsigned>(getpid() % 100));
+    code = open_library(directory_, 0);
+  }
   refusal_ = 0;
   if (code == EACCES || code == EPERM || code == EROFS || code == ENOSPC || code == EDQUOT) {
     refusal_ = code;
@@ -259,8 +294,10 @@ int Environment::open_databases(unsigned read_only) {
     code = mdb_txn_begin(env_, nullptr, read_only, &txn);
   }
   if (code) return code;
-  for (unsigned i = 0; i < database_count && !code; ++i)
+  for (unsigned i = 0; i < database_count && !code; ++i) {
     code = mdb_dbi_open(txn, database_names[i], read_only ? 0 : MDB_CREATE, &databases_[i]);
+    if (code == 0) code = mdb_set_compare(txn, databases_[i], compare_keys);
+  }
   if (code) {
     mdb_txn_abort(txn);
     return code;
@@ -381,16 +418,16 @@ int Cursor::seek_at_least(std::string_view key) { return move(key, key.empty() ?
 
 int Cursor::seek_forward(std::string_view key) {
   constexpr int steps_max = 3;
-  for (int step = 0; stands_ && step < steps_max; ++step) {
-    if (move({}, MDB_NEXT) != 0) break;
-    int order = key_.compare(key);
-    if (order == 0) return 0;
-    if (order > 0) {
-      stands_ = false;
-      return not_found;
-    }
+  if (key < gap_end_) return not_found;
+  int code = 0, order = -1;
+  for (int step = 0; code == 0 && order < 0; ++step) {
+    code = stands_ && step < steps_max ? next() : seek_at_least(key);
+    if (code == 0) order = key_.compare(key);
   }
-  return seek(key);
+  if (order == 0 || (code != 0 && code != not_found)) return code;
+  stands_ = false;
+  gap_end_ = code == 0 ? key_ : "\xff";
+  return not_found;
 }
 
 int Cursor::next() { return move({}, MDB_NEXT); }
@@ -443,6 +480,13 @@ int Transaction::put(Database database, std::string_view key, std::string_view v
   return mdb_put(txn_, environment_->databases_[static_cast<unsigned>(database)], &k, &v, 0);
 }
 
+int Transaction::append(Database database, std::string_view key, std::string_view value) {
+  MDB_val k = value_of(key), v = value_of(value);
+  return mdb_put(txn_, environment_->databases_[static_cast<unsigned>(database)], &k, &v, MDB_APPEND);
+}
+
+int Transaction::clear(Database database) { return mdb_drop(txn_, environment_->databases_[static_cast<unsigned>(database)], 0); }
+
 int Transaction::remove(Database database, std::string_view key) {
   MDB_val k = value_of(key);
   return mdb_del(txn_, environment_->databases_[static_cast<unsigned>(database)], &k, nullptr);
@@ -456,9 +500,15 @@ Result<Cursor> Transaction::cursor(Database database) {
 }
 
 std::uint64_t Transaction::entry_count(Database database) const {
-  MDB_stat stat;
+  MDB_stat stat{};
   mdb_stat(txn_, environment_->databases_[static_cast<unsigned>(database)], &stat);
   return stat.ms_entries;
+}
+
+std::uint64_t Transaction::used_bytes(Database database) const {
+  MDB_stat stat{};
+  mdb_stat(txn_, environment_->databases_[static_cast<unsigned>(database)], &stat);
+  return (stat.ms_branch_pages + stat.ms_leaf_pages + stat.ms_overflow_pages) * stat.ms_psize;
 }
 
 Result<Transaction> Transaction::nested() {

@@ -35,11 +35,13 @@ inline constexpr int not_found = -30798;   // checked against lmdb.h in lmdb.cc
 inline constexpr int map_full = -30792;
 inline constexpr int unreadable = 5;       // EIO: for cursors that cannot be opened
 inline constexpr std::size_t key_bytes_max = 511;
+inline constexpr std::size_t lock_file_bytes = 32'768;   // what LMDB needs for its table of readers
 
 // The fixed databases: d records, h older versions, x index, y records it is behind on, m everything else, o objects (stored
 // files), b their chunks (store/format.md).
 enum class Database : unsigned { records, history, index, behind, meta, objects, chunks };
 inline constexpr unsigned database_count = 7;
+inline constexpr std::string_view database_titles[database_count] = {"records", "history", "index", "unindexed", "catalogue", "files", "chunks"};
 
 Error error_of(int code, std::string_view doing, const std::string& directory);
 
@@ -48,6 +50,8 @@ class Transaction;
 class Environment : public std::enable_shared_from_this<Environment> {
  public:
   static Result<std::shared_ptr<Environment>> open(const std::string& directory, std::size_t map_bytes);
+  // A backup, which nobody writes to: for reading.
+  static Result<std::shared_ptr<Environment>> open_file(const std::string& path);
   ~Environment();
   Environment(const Environment&) = delete;
 
@@ -55,6 +59,8 @@ class Environment : public std::enable_shared_from_this<Environment> {
   Result<Transaction> write();             // blocks while another process or thread writes
   // Makes the map twice as large. REQUIRES: the calling thread has no transaction.
   Result<void> grow();
+  // Writes the store as it is at one moment, without its free pages; writers go on. Gives a code. REQUIRES: a transaction is open.
+  int copy_to(int fd);
   const std::string& directory() const { return directory_; }
   std::size_t map_bytes() const;
   std::size_t used_bytes() const;
@@ -97,7 +103,7 @@ class Cursor {
   Cursor& operator=(Cursor&&) = delete;
   ~Cursor();
   int seek(std::string_view key);             // exactly there
-  // The same, and cheap when the entry is among the few after the last one found or put. REQUIRES: `key` is after that one.
+  // The same, and cheap when the entry is among the few after the last one found or put. REQUIRES: `key` is after all that were sought or put.
   int seek_forward(std::string_view key);
   int seek_at_least(std::string_view key);    // there, or the next after it
   int next();
@@ -114,6 +120,7 @@ class Cursor {
   int move(std::string_view key, int operation);
   MDB_cursor* cursor_ = nullptr;
   std::string_view key_, value_;
+  std::string gap_end_;                       // seek_forward has seen that there is nothing before this key
   bool stands_ = false;                       // next() leads to the entry after the last one found or put
 };
 
@@ -125,9 +132,12 @@ class Transaction {
 
   int get(Database database, std::string_view key, std::string_view& value) const;
   int put(Database database, std::string_view key, std::string_view value);
+  int append(Database database, std::string_view key, std::string_view value);   // after all that it has
   int remove(Database database, std::string_view key);
+  int clear(Database database);
   Result<Cursor> cursor(Database database);   // must end before the transaction
   std::uint64_t entry_count(Database database) const;
+  std::uint64_t used_bytes(Database database) const;
   // A transaction inside this write transaction; this one is not used while it lives.
   Result<Transaction> nested();
   int commit();                               // on disk when it returns 0; ended either way
@@ -141,6 +151,16 @@ class Transaction {
   std::shared_lock<std::shared_mutex> open_;  // before txn_ in every order of ending
   std::optional<StopSignalsDeferred> deferred_;
 };
+
+// Calls `visit(key, value)` for the entries whose key begins with `prefix`, until it gives a code other than 0.
+template <class Visit>
+int for_each(Transaction& txn, Database database, std::string_view prefix, Visit visit) {
+  auto cursor = txn.cursor(database);
+  int code = cursor ? cursor->seek_at_least(prefix) : unreadable;
+  for (; code == 0 && cursor->key().starts_with(prefix); code = cursor->next())
+    if (const int stop = visit(cursor->key(), cursor->value())) return stop;
+  return code == not_found ? 0 : code;
+}
 
 // Runs `body`, which gives a code of LMDB, in write transactions until one commits, enlarging the map when it is full.
 Result<void> write_whole(Environment& environment, const std::function<int(Transaction&)>& body);

@@ -6,7 +6,7 @@
 #include <algorithm>
 #include <cerrno>
 #include <cstring>
-#include <deque>
+#include <thread>
 
 #include "kernel/data/shape.h"
 #include "store/index.h"
@@ -20,7 +20,8 @@ namespace {
 
 constexpr std::size_t commands_max = 1'000'000;  // of one transaction
 
-// Makes the directory and those above it.
+}  // namespace
+
 int make_directory(const std::string& path) {
   for (std::size_t slash = path.find('/', 1);; slash = path.find('/', slash + 1)) {
     std::string part = path.substr(0, slash);
@@ -35,8 +36,6 @@ int make_directory(const std::string& path) {
   if (stat(path.c_str(), &status) != 0) return errno;
   return S_ISDIR(status.st_mode) ? 0 : ENOTDIR;
 }
-
-}  // namespace
 
 bool is_network_file_system(std::uint64_t magic) {
   constexpr std::uint64_t known[] = {
@@ -296,50 +295,64 @@ Result<std::optional<Record>> LmdbStore::get(std::uint32_t space, const data::Da
   return get_record(*txn, **where, key, environment_->directory());
 }
 
-Result<void> LmdbStore::catch_up_for(std::uint32_t space, const std::vector<Condition>& conditions) {
-  const KnownSpace* behind = nullptr;
+bool LmdbStore::write_slice(std::uint32_t space) {
+  // LMDB's lock is not fair: who takes it again at once is quicker than who was woken.
+  if (catching_up_.contains(space)) std::this_thread::sleep_for(std::chrono::milliseconds(5));
+  std::string next;
+  const auto written = write([&](lmdb::Transaction& txn) {
+    next = catching_up_[space];
+    return index_slice(txn, *catalogue_.find(space), next);
+  });
+  // Where nothing can be written (a full disk), searches are slower and as right.
+  const bool has_more = written && !next.empty();
+  if (has_more) catching_up_[space] = next;
+  else catching_up_.erase(space);
+  return has_more;
+}
+
+void LmdbStore::catch_up() {
+  if (is_behind()) write_slice(catching_up_.begin()->first);
+}
+
+template <class T, class Body>
+Result<T> LmdbStore::searched(std::uint32_t space, const std::vector<Condition>& conditions, bool may_catch_up, Body body) {
   {
     auto txn = read();
     if (!txn) return std::unexpected(txn.error());
     auto where = known(space);
     if (!where) return std::unexpected(where.error());
-    if (uses_index(**where, conditions) && count_behind(*txn, **where, behind_max + 1) > behind_max) behind = *where;
+    auto predicate = Predicate::of(**where, conditions);
+    if (!predicate) return std::unexpected(predicate.error());
+    if (!may_catch_up || !predicate->can_use_index() || count_behind(*txn, **where, behind_max + 1) <= behind_max)
+      return body(Search(*txn, **where, *predicate, environment_->directory()));
   }
-  // Where nothing can be written (a full disk), the search is slower and as right.
-  if (behind && !environment_->is_read_only()) (void)write([&](lmdb::Transaction& txn) { return catch_up(txn, *behind); });
-  return {};
+  // One slice for each search: so the index gets written also where no process lives long enough to be idle.
+  if (!environment_->is_read_only()) write_slice(space);
+  return searched<T>(space, conditions, false, body);
 }
 
 Result<std::vector<Record>> LmdbStore::search(std::uint32_t space, const std::vector<Condition>& conditions, std::size_t records_max) {
-  if (auto ready = catch_up_for(space, conditions); !ready) return std::unexpected(ready.error());
+  return searched<std::vector<Record>>(space, conditions, true, [&](Search search) { return search.records(records_max); });
+}
+
+Result<Page> LmdbStore::page(std::uint32_t space, const std::vector<Condition>& conditions, const std::string& from) {
+  return searched<Page>(space, conditions, from.empty(), [&](Search search) { return search.page(from); });
+}
+
+Result<std::uint64_t> LmdbStore::count(std::uint32_t space, const std::vector<Condition>& conditions) {
+  return searched<std::uint64_t>(space, conditions, true, [&](Search search) { return search.count(); });
+}
+
+Result<std::string> LmdbStore::explain(std::uint32_t space, const std::vector<Condition>& conditions, Reading reading) {
+  return searched<std::string>(space, conditions, true, [&](Search search) { return search.explain(reading); });
+}
+
+Result<std::uint64_t> LmdbStore::count_unindexed(std::uint32_t space) {
   auto txn = read();
   if (!txn) return std::unexpected(txn.error());
   auto where = known(space);
   if (!where) return std::unexpected(where.error());
-  return search_records(*txn, **where, conditions, records_max, environment_->directory());
-}
-
-Result<Page> LmdbStore::page(std::uint32_t space, const std::string& from, std::size_t records_max) {
-  auto txn = read();
-  if (!txn) return std::unexpected(txn.error());
-  auto where = known(space);
-  if (!where) return std::unexpected(where.error());
-  return page_of_records(*txn, **where, from, records_max, environment_->directory());
-}
-
-Result<std::uint64_t> LmdbStore::count(std::uint32_t space) {
-  auto txn = read();
-  if (!txn) return std::unexpected(txn.error());
-  return read_number(*txn, count_key(space), environment_->directory());
-}
-
-Result<std::string> LmdbStore::explain(std::uint32_t space, const std::vector<Condition>& conditions) {
-  if (auto ready = catch_up_for(space, conditions); !ready) return std::unexpected(ready.error());
-  auto txn = read();
-  if (!txn) return std::unexpected(txn.error());
-  auto where = known(space);
-  if (!where) return std::unexpected(where.error());
-  return explain_search(*txn, **where, conditions, environment_->directory());
+  return count_behind(*txn, **where, SIZE_MAX);
 }
 
 Result<void> LmdbStore::retire(std::uint64_t incarnation_high, std::uint64_t incarnation_low) {

@@ -17,6 +17,8 @@ struct OpenOptions {
   std::size_t map_bytes = std::size_t{4} << 30;   // address space, not disk; grows when full
 };
 
+// Makes the directory and those above it. Gives an errno.
+int make_directory(const std::string& path);
 // The environment of a directory, which is made when missing, with its format checked.
 Result<std::shared_ptr<lmdb::Environment>> open_environment(const std::string& directory, const OpenOptions& options);
 Result<std::unique_ptr<Store>> open_lmdb_store(const std::string& directory, const OpenOptions& options);
@@ -33,9 +35,12 @@ class LmdbStore final : public Store {
   std::vector<Result<BatchResult>> apply(const std::vector<Batch>& batches) override;
   Result<std::optional<Record>> get(std::uint32_t space, const data::Datum& key) override;
   Result<std::vector<Record>> search(std::uint32_t space, const std::vector<Condition>& conditions, std::size_t records_max) override;
-  Result<Page> page(std::uint32_t space, const std::string& from, std::size_t records_max) override;
-  Result<std::uint64_t> count(std::uint32_t space) override;
-  Result<std::string> explain(std::uint32_t space, const std::vector<Condition>& conditions) override;
+  Result<Page> page(std::uint32_t space, const std::vector<Condition>& conditions, const std::string& from) override;
+  Result<std::uint64_t> count(std::uint32_t space, const std::vector<Condition>& conditions) override;
+  Result<std::string> explain(std::uint32_t space, const std::vector<Condition>& conditions, Reading reading) override;
+  Result<std::uint64_t> count_unindexed(std::uint32_t space) override;
+  bool is_behind() const override { return !catching_up_.empty(); }
+  void catch_up() override;
   Result<void> retire(std::uint64_t incarnation_high, std::uint64_t incarnation_low) override;
   Result<bool> retire_killed() override;
 
@@ -45,7 +50,10 @@ class LmdbStore final : public Store {
   Result<void> write(Body body);
   Result<lmdb::Transaction> read();                        // with the catalogue up to date
   Result<const KnownSpace*> known(std::uint32_t space);    // after read()
-  Result<void> catch_up_for(std::uint32_t space, const std::vector<Condition>& conditions);
+  // Gives `body` a Search, after some work on the index if that is behind and could serve.
+  template <class T, class Body>
+  Result<T> searched(std::uint32_t space, const std::vector<Condition>& conditions, bool may_catch_up, Body body);
+  bool write_slice(std::uint32_t space);                   // true: more are to come
   void apply_some(const std::vector<Batch>& batches, std::vector<Verdict>& verdicts);
   int apply_together(lmdb::Transaction& txn, const Prepared& prepared, const std::vector<Batch>& batches,
                      std::vector<Verdict>& verdicts, std::uint64_t first_stamp, bool& stopped);
@@ -54,6 +62,7 @@ class LmdbStore final : public Store {
 
   std::shared_ptr<lmdb::Environment> environment_;
   Catalogue catalogue_;
+  std::map<std::uint32_t, std::string> catching_up_;       // by space: the key at which the next slice begins
 };
 
 }  // namespace m31::store

@@ -51,7 +51,7 @@ std::uint64_t fingerprint_of(const Type* type) {
 void write_record(const RecordView& record, std::string& to) {
   to.clear();
   to += static_cast<char>(record_format);
-  to += '\0';
+  to += static_cast<char>(record.is_tombstone);
   write_u64(0, to);
   write_u64(record.type_fingerprint, to);
   data::write_varint(record.version, to);
@@ -64,7 +64,8 @@ void write_record(const RecordView& record, std::string& to) {
 const char* read_record(std::string_view bytes, RecordView& record) {
   if (bytes.size() < summed_at + 8) return "a record is cut off";
   if (sum_of(bytes) != load_u64(bytes.data() + sum_at)) return "a record's checksum does not match";
-  if (static_cast<unsigned char>(bytes[0]) != record_format || bytes[1] != 0) return "a record has a newer format";
+  if (static_cast<unsigned char>(bytes[0]) != record_format || (bytes[1] & ~1) != 0) return "a record has a newer format";
+  record.is_tombstone = bytes[1] == 1;
   record.type_fingerprint = load_u64(bytes.data() + summed_at);
   bytes.remove_prefix(summed_at + 8);
   if (!data::read_varint(bytes, record.version) || bytes.size() < 8) return "a record is cut off";

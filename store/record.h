@@ -27,6 +27,7 @@ struct RecordView {
   std::uint64_t version = 0;
   std::uint64_t stamp = 0;
   std::string_view body;
+  bool is_tombstone = false;   // flag 1, only in `h`: deleted at this stamp; no body
 };
 
 std::uint64_t fingerprint_of(const types::Type* type);

@@ -1,6 +1,8 @@
 #include "store/search.h"
 
 #include <algorithm>
+#include <cmath>
+#include <cstring>
 
 #include "kernel/data/shape.h"
 #include "store/index.h"
@@ -10,50 +12,9 @@
 namespace m31::store {
 namespace {
 
-constexpr std::size_t sample_max = 1000;   // index entries counted to choose what drives
-constexpr int by_scan = -2;
-constexpr int by_key = -1;
-
-struct Resolved {                // a condition
-  std::size_t field = 0;         // 0 is the key
-  const data::Datum* value = nullptr;
-  std::string index_prefix;      // empty: cannot drive
-  std::size_t entries = 0;       // counted, up to sample_max
-};
-
-struct Counts {
-  std::size_t index_entries = 0;
-  std::size_t behind = 0;
-  std::size_t records_read = 0;
-  std::size_t returned = 0;
-};
-
-class Search {
- public:
-  Search(lmdb::Transaction& txn, const KnownSpace& space, const std::string& directory)
-      : txn_(txn), space_(space), directory_(directory) {}
-
-  std::optional<Error> run(const std::vector<Condition>& conditions, std::size_t records_max);
-  // Without conditions, from the record key `from` on; then `next` is where the rest begins.
-  std::optional<Error> through_all(std::size_t records_max, std::string_view from = {});
-
-  std::vector<Record> records;
-  std::vector<Resolved> resolved;
-  Counts counts;
-  int driver = by_scan;          // or by_key, or a condition's number
-  std::string next;
-
- private:
-  std::optional<Error> resolve(const std::vector<Condition>& conditions);
-  std::optional<Error> choose();
-  std::optional<Error> through_index(std::size_t records_max);
-  std::optional<Error> consider(std::string_view bytes);   // adds the record if it matches
-  Error broken(int code) const { return lmdb::error_of(code, "cannot read", directory_); }
-
-  lmdb::Transaction& txn_;
-  const KnownSpace& space_;
-  const std::string& directory_;
-};
+constexpr std::size_t few_places = 1000;          // so many are never too many for the index
+constexpr std::size_t page_reads_max = 200'000;   // so that a page takes no longer where nothing matches
+constexpr char by_index = 'x', by_keys = 'k';     // the first byte of Page::next
 
 Error damaged(const KnownSpace& space, std::string_view what, const std::string& directory) {
   return {ErrorCode::damaged, "the store in " + directory + " is damaged: space " + space.space.name + ": " + std::string(what)};
@@ -68,174 +29,7 @@ std::expected<Record, const char*> decode_record(const KnownSpace& space, std::s
   return Record{std::move(*value), view.version, view.stamp};
 }
 
-std::optional<Error> Search::resolve(const std::vector<Condition>& conditions) {
-  for (const Condition& condition : conditions) {
-    Resolved each;
-    each.value = &condition.value;
-    const Attribute* attribute = nullptr;
-    if (condition.attribute == space_.space.key.name) {
-      attribute = &space_.space.key;
-    } else {
-      for (std::size_t i = 0; i < space_.space.attributes.size(); ++i)
-        if (space_.space.attributes[i].name == condition.attribute) {
-          attribute = &space_.space.attributes[i];
-          each.field = i + 1;
-        }
-    }
-    if (!attribute) {
-      std::string names = space_.space.key.name;
-      for (const Attribute& known : space_.space.attributes) names += ", " + known.name;
-      return Error{ErrorCode::bad_record, "space " + space_.space.name + " has no attribute " + condition.attribute + "; it has " + names};
-    }
-    if (std::string fault = data::misfit(attribute->type, condition.value); !fault.empty())
-      return Error{ErrorCode::bad_record, "space " + space_.space.name + ": " + condition.attribute + ": " + fault};
-    if (each.field > 0 && attribute->queryable) {
-      append_index_prefix(space_.space.id, static_cast<std::uint16_t>(each.field - 1), each.index_prefix);
-      std::size_t begin = each.index_prefix.size();
-      append_key(attribute->type, condition.value, each.index_prefix);
-      apply_budget(each.index_prefix, begin);
-    }
-    resolved.push_back(std::move(each));
-  }
-  return std::nullopt;
-}
-
-std::optional<Error> Search::choose() {
-  for (std::size_t i = 0; i < resolved.size(); ++i)
-    if (resolved[i].field == 0) {
-      driver = by_key;
-      return std::nullopt;
-    }
-  for (std::size_t i = 0; i < resolved.size(); ++i) {
-    Resolved& each = resolved[i];
-    if (each.index_prefix.empty()) continue;
-    auto cursor = txn_.cursor(lmdb::Database::index);
-    if (!cursor) return cursor.error();
-    int code = cursor->seek_at_least(each.index_prefix);
-    for (; code == 0 && cursor->key().starts_with(each.index_prefix) && each.entries < sample_max; code = cursor->next()) ++each.entries;
-    if (code != 0 && code != lmdb::not_found) return broken(code);
-    if (driver == by_scan || each.entries < resolved[static_cast<std::size_t>(driver)].entries) driver = static_cast<int>(i);
-  }
-  return std::nullopt;
-}
-
-std::optional<Error> Search::consider(std::string_view bytes) {
-  ++counts.records_read;
-  auto record = decode_record(space_, bytes);
-  if (!record) return damaged(space_, record.error(), directory_);
-  for (const Resolved& each : resolved)
-    if (!data::equal(record->value.items[each.field], *each.value)) return std::nullopt;
-  ++counts.returned;
-  records.push_back(std::move(*record));
-  return std::nullopt;
-}
-
-std::optional<Error> Search::through_index(std::size_t records_max) {
-  const std::string& prefix = resolved[static_cast<std::size_t>(driver)].index_prefix;
-  std::vector<std::string> found;   // [key][part 4], to be sorted by key
-  {
-    auto cursor = txn_.cursor(lmdb::Database::index);
-    if (!cursor) return cursor.error();
-    int code = cursor->seek_at_least(prefix);
-    for (; code == 0 && cursor->key().starts_with(prefix); code = cursor->next()) {
-      std::string_view rest = cursor->key().substr(prefix.size());
-      if (rest.size() < 4) return damaged(space_, "an index entry is cut off", directory_);
-      found.push_back(std::string(rest.substr(4)).append(rest.substr(0, 4)));
-    }
-    if (code != 0 && code != lmdb::not_found) return broken(code);
-  }
-  counts.index_entries = found.size();
-  int code = visit_behind(txn_, space_, [&](std::string_view key, std::string_view) {
-    found.push_back(std::string(key.substr(record_key_prefix_bytes)).append(key.substr(0, 4)));
-    return true;
-  });
-  if (code) return broken(code);
-  counts.behind = found.size() - counts.index_entries;
-  std::sort(found.begin(), found.end());
-  found.erase(std::unique(found.begin(), found.end()), found.end());
-  auto cursor = txn_.cursor(lmdb::Database::records);
-  if (!cursor) return cursor.error();
-  for (const std::string& each : found) {
-    if (records.size() >= records_max) break;
-    std::string key = each.substr(each.size() - 4);
-    append_u32(0, key);
-    key.append(each, 0, each.size() - 4);
-    int code = cursor->seek(key);
-    if (code == lmdb::not_found) return damaged(space_, "an index entry leads nowhere", directory_);
-    if (code != 0) return broken(code);
-    if (auto error = consider(cursor->value())) return error;
-  }
-  return std::nullopt;
-}
-
-// Merges the partitions by key, so that the first records come first and the rest is not read.
-std::optional<Error> Search::through_all(std::size_t records_max, std::string_view first_key) {
-  struct Front {
-    lmdb::Cursor cursor;
-    std::uint32_t partition;
-    std::string_view key() const { return cursor.key().substr(record_key_prefix_bytes); }
-  };
-  std::vector<Front> fronts;
-  auto stands = [](const lmdb::Cursor& cursor, std::uint32_t partition) {
-    return cursor.key().size() >= record_key_prefix_bytes && read_u32(cursor.key()) == partition;
-  };
-  for (std::uint32_t i = 0; i < space_.space.options.partitions; ++i) {
-    std::string from;
-    append_u32(space_.first_partition + i, from);
-    append_u32(0, from);
-    from += first_key;
-    auto cursor = txn_.cursor(lmdb::Database::records);
-    if (!cursor) return cursor.error();
-    int code = cursor->seek_at_least(from);
-    if (code != 0 && code != lmdb::not_found) return broken(code);
-    if (code == 0 && stands(*cursor, space_.first_partition + i)) fronts.push_back({std::move(*cursor), space_.first_partition + i});
-  }
-  auto later = [&](std::size_t a, std::size_t b) { return fronts[a].key() > fronts[b].key(); };
-  std::vector<std::size_t> heap;   // the smallest key first
-  for (std::size_t i = 0; i < fronts.size(); ++i) heap.push_back(i);
-  std::make_heap(heap.begin(), heap.end(), later);
-  while (!heap.empty() && records.size() < records_max) {
-    std::pop_heap(heap.begin(), heap.end(), later);
-    Front& first = fronts[heap.back()];
-    if (auto error = consider(first.cursor.value())) return error;
-    int code = first.cursor.next();
-    if (code != 0 && code != lmdb::not_found) return broken(code);
-    if (code == 0 && stands(first.cursor, first.partition))
-      std::push_heap(heap.begin(), heap.end(), later);
-    else
-      heap.pop_back();
-  }
-  next = heap.empty() ? std::string() : std::string(fronts[heap.front()].key());
-  return std::nullopt;
-}
-
-std::optional<Error> Search::run(const std::vector<Condition>& conditions, std::size_t records_max) {
-  if (auto error = resolve(conditions)) return error;
-  if (auto error = choose()) return error;
-  if (driver == by_scan) return through_all(records_max);
-  if (driver != by_key) return through_index(records_max);
-  const Resolved* key = nullptr;
-  for (const Resolved& each : resolved)
-    if (each.field == 0) key = &each;
-  std::string_view bytes;
-  int code = txn_.get(lmdb::Database::records,
-                      record_key(space_.first_partition, space_.space.options.partitions, space_.space.key.type, *key->value), bytes);
-  if (code == lmdb::not_found || records_max == 0) return std::nullopt;
-  if (code != 0) return broken(code);
-  return consider(bytes);
-}
-
 }  // namespace
-
-bool uses_index(const KnownSpace& space, const std::vector<Condition>& conditions) {
-  bool can_drive = false;
-  for (const Condition& condition : conditions) {
-    if (condition.attribute == space.space.key.name) return false;
-    for (std::uint32_t attribute : space.indexed)
-      can_drive = can_drive || space.space.attributes[attribute].name == condition.attribute;
-  }
-  return can_drive;
-}
 
 Result<std::optional<Record>> get_record(const lmdb::Transaction& txn, const KnownSpace& space, const data::Datum& key,
                                          const std::string& directory) {
@@ -253,48 +47,220 @@ Result<std::optional<Record>> get_record(const lmdb::Transaction& txn, const Kno
   return std::optional<Record>(std::move(*record));
 }
 
-Result<std::vector<Record>> search_records(lmdb::Transaction& txn, const KnownSpace& space, const std::vector<Condition>& conditions,
-                                           std::size_t records_max, const std::string& directory) {
-  Search search(txn, space, directory);
-  if (auto error = search.run(conditions, records_max)) return std::unexpected(std::move(*error));
-  return std::move(search.records);
+bool Search::stands(int code) {
+  if (code != 0 && code != lmdb::not_found) error_ = lmdb::error_of(code, "cannot read", directory_);
+  return code == 0;
 }
 
-Result<Page> page_of_records(lmdb::Transaction& txn, const KnownSpace& space, const std::string& from, std::size_t records_max,
-                             const std::string& directory) {
-  Search search(txn, space, directory);
-  if (auto error = search.through_all(records_max, from)) return std::unexpected(std::move(*error));
-  return Page{std::move(search.records), std::move(search.next)};
-}
-
-Result<std::string> explain_search(lmdb::Transaction& txn, const KnownSpace& space, const std::vector<Condition>& conditions,
-                                   const std::string& directory) {
-  Search search(txn, space, directory);
-  if (auto error = search.run(conditions, SIZE_MAX)) return std::unexpected(std::move(*error));
-  auto count = read_number(txn, count_key(space.space.id), directory);
-  if (!count) return std::unexpected(count.error());
-  std::string text = "explain: search " + space.space.name;
-  std::string filters;
-  for (std::size_t i = 0; i < conditions.size(); ++i) {
-    text += (i ? ", " : "  ") + conditions[i].attribute + " == " +
-            data::show(space.field_types[search.resolved[i].field], conditions[i].value);
-    bool drives = search.driver == by_key ? search.resolved[i].field == 0 : static_cast<int>(i) == search.driver;
-    if (!drives) filters += ", filter " + conditions[i].attribute;
+// Calls `visit(key, record)` in the range of keys until it gives false. Merges the partitions, so that the first records come first.
+template <class Visit>
+void Search::scan(Visit visit) {
+  const FieldRange& range = predicate_.keys();
+  const auto key_of = [](const lmdb::Cursor* cursor) { return cursor->key().substr(record_key_prefix_bytes); };
+  const auto is_within = [&](const lmdb::Cursor& cursor, std::uint32_t partition) {
+    return cursor.key().size() >= record_key_prefix_bytes && read_u32(cursor.key()) == partition && (range.to.empty() || key_of(&cursor) < range.to);
+  };
+  std::vector<lmdb::Cursor> cursors;
+  for (std::uint32_t i = 0; i < space_.space.options.partitions; ++i) {
+    std::string from = partition_prefix(space_.first_partition + i);
+    append_u32(0, from);
+    from += std::max<std::string_view>(first_key_, range.from);
+    auto cursor = txn_.cursor(lmdb::Database::records);
+    if (stands(cursor ? cursor->seek_at_least(from) : lmdb::unreadable) && is_within(*cursor, space_.first_partition + i)) cursors.push_back(std::move(*cursor));
   }
-  std::string partitions = std::to_string(space.space.options.partitions);
-  text += "\n plan     ";
-  if (search.driver == by_key)
-    text += "get by key " + space.space.key.name + filters + "\n regions  1 of " + partitions + " partitions visited";
-  else if (search.driver == by_scan)
-    text += "read the whole space (" + std::to_string(*count) + " records)" + filters + "\n regions  all " + partitions + " partitions visited";
-  else
-    text += "drive " + conditions[static_cast<std::size_t>(search.driver)].attribute + " (" +
-            std::to_string(search.counts.index_entries) + " rows)" + filters + "\n regions  one index range, for all " + partitions + " partitions";
-  text += "\n rows     " + std::to_string(search.counts.index_entries) + " index, " +
-          (search.counts.behind ? std::to_string(search.counts.behind) + " newer than the index, " : "") +
-          std::to_string(search.counts.records_read) +
-          " records read, " + std::to_string(search.counts.returned) + " returned";
-  return text;
+  const auto later = [&](const lmdb::Cursor* a, const lmdb::Cursor* b) { return key_of(a) > key_of(b); };
+  std::vector<lmdb::Cursor*> heap;   // the smallest key first
+  for (lmdb::Cursor& cursor : cursors) heap.push_back(&cursor);
+  std::ranges::make_heap(heap, later);
+  while (!heap.empty()) {
+    std::ranges::pop_heap(heap, later);
+    lmdb::Cursor& first = *heap.back();
+    const std::uint32_t partition = read_u32(first.key());
+    if (!visit(key_of(&first), first.value())) return;
+    if (stands(first.next()) && is_within(first, partition)) std::ranges::push_heap(heap, later);
+    else heap.pop_back();
+  }
+}
+
+bool Search::has_fewer_keys_than(std::size_t count) {
+  if (count == 0 || (predicate_.keys().from.empty() && predicate_.keys().to.empty())) return false;
+  scan([&](std::string_view, std::string_view) { return --count > 0; });
+  return count > 0;
+}
+
+bool Search::collect(const FieldRange& range, std::size_t places_max, std::vector<Place>& places) {
+  std::string from;
+  append_index_prefix(space_.space.id, static_cast<std::uint16_t>(range.field - 1), from);
+  from += range.from;
+  const std::string_view prefix = std::string_view(from).substr(0, range.point ? from.size() : index_prefix_bytes);
+  places.reserve(16);
+  auto cursor = txn_.cursor(lmdb::Database::index);
+  for (int code = cursor ? cursor->seek_at_least(from) : lmdb::unreadable; stands(code) && cursor->key().starts_with(prefix); code = cursor->next()) {
+    const std::string_view entry = cursor->key().substr(index_prefix_bytes);
+    if (!range.point && !range.to.empty() && entry >= range.to) break;
+    const std::size_t value_bytes = range.point ? range.from.size() : component_bytes(space_.field_types[range.field], entry);
+    if (places.size() == places_max || value_bytes == 0 || entry.size() < value_bytes + 4) return false;
+    places.push_back({entry.substr(value_bytes + 4), entry.substr(value_bytes, 4)});
+  }
+  return true;
+}
+
+// A seek costs about as much as eight records in a row. Each page walks the whole range of the index again, at a third of a record an entry.
+std::size_t Search::places_max(Reading reading) {
+  const std::size_t total = read_number(txn_, count_key(space_.space.id), directory_).value_or(0);
+  const auto for_pages = static_cast<std::size_t>(std::sqrt(static_cast<double>(3 * page_records_max * total)));
+  return reading == Reading::in_pages ? std::min(total / 8, for_pages) : total / 8;
+}
+
+// Tries all ranges under a limit that grows, so that choosing costs in proportion to the shortest.
+void Search::choose(Reading reading) {
+  for (std::size_t limit = few_places;; limit = std::min(limit * 4, places_max(reading))) {
+    for (const FieldRange& range : predicate_.index_ranges()) {
+      std::vector<Place> places;
+      if (!collect(range, driver_ ? places_.size() : limit, places) || (driver_ && places.size() == places_.size())) continue;
+      driver_ = &range;
+      places_ = std::move(places);
+    }
+    if (driver_) break;
+    if (limit >= places_max(reading) || has_fewer_keys_than(limit)) return;
+  }
+  const std::size_t entries = places_.size();
+  std::size_t limit = 0;
+  stands(visit_behind(txn_, space_, [&](std::string_view key, std::string_view) {
+    if (limit == 0) limit = entries + std::max(behind_max, places_max(reading));
+    if (key.size() >= record_key_prefix_bytes) places_.push_back({key.substr(record_key_prefix_bytes), key.substr(0, 4)});
+    return places_.size() <= limit;
+  }));
+  if ((limit > 0 && places_.size() > limit) || has_fewer_keys_than(places_.size())) {
+    driver_ = nullptr;
+    return;
+  }
+  index_entries_ = entries;
+  behind_ = places_.size() - entries;
+}
+
+bool Search::consider(std::string_view key, std::string_view bytes) {
+  if (matches_ == matches_max_ || reads_ == reads_max_) {
+    found_.next.assign(1, driver_ ? by_index : by_keys).append(key);
+    return false;
+  }
+  const auto refuse = [&](const char* fault) {
+    error_ = damaged(space_, fault, directory_);
+    return false;
+  };
+  ++reads_;
+  RecordView view;
+  if (const char* fault = read_record(bytes, view)) return refuse(fault);
+  if (view.type_fingerprint != space_.type_fingerprint) return refuse("a record has another type");
+  if (!predicate_.terms().empty()) {
+    if (!split_fields(space_.field_types, view.body, fields_)) return refuse("a record's body is malformed");
+    if (!predicate_.matches(fields_)) return true;
+  }
+  ++matches_;
+  if (!keeps_records_) return true;
+  auto value = data::decode(space_.record_type, view.body, decoded_bytes_max);
+  if (!value || !view.body.empty()) return refuse("a record's body is malformed");
+  found_.records.emplace_back(std::move(*value), view.version, view.stamp);
+  return true;
+}
+
+void Search::read_places() {
+  if (!first_key_.empty()) std::erase_if(places_, [&](const Place& place) { return place.key < first_key_; });
+  if (reads_max_ != SIZE_MAX && places_.size() > 2 * page_records_max + 2) {   // a key may be there twice
+    reads_max_ = page_records_max;
+    std::ranges::nth_element(places_, places_.begin() + 2 * page_records_max + 2, {}, &Place::key);
+    places_.resize(2 * page_records_max + 2);
+  }
+  std::ranges::sort(places_, {}, &Place::key);
+  if (behind_ > 0) places_.erase(std::ranges::unique(places_, {}, &Place::key).begin(), places_.end());
+  if (keeps_records_) found_.records.reserve(std::min(places_.size(), few_places));
+  // Some at a time, so that their bytes are on the way while the next are sought.
+  char key[lmdb::key_bytes_max + record_key_prefix_bytes];
+  std::string_view records[16];
+  for (std::size_t first = 0; first < places_.size(); first += std::size(records)) {
+    const std::size_t count = std::min(std::size(records), places_.size() - first);
+    for (std::size_t i = 0; i < count; ++i) {
+      std::memset(key, 0, record_key_prefix_bytes);
+      std::memcpy(key, places_[first + i].partition.data(), 4);
+      const std::size_t size = record_key_prefix_bytes + places_[first + i].key.copy(key + record_key_prefix_bytes, lmdb::key_bytes_max);
+      const int code = txn_.get(lmdb::Database::records, {key, size}, records[i]);
+      if (code == lmdb::not_found) error_ = damaged(space_, "an index entry leads nowhere", directory_);
+      if (!stands(code)) return;
+      __builtin_prefetch(records[i].data() + records[i].size() / 2);
+      __builtin_prefetch(records[i].data() + records[i].size());
+    }
+    for (std::size_t i = 0; i < count; ++i)
+      if (!consider(places_[first + i].key, records[i])) return;
+  }
+}
+
+void Search::run(Reading reading) {
+  fields_.reserve(space_.field_types.size());
+  if (const data::Datum* key = predicate_.keys().point) {
+    std::string_view bytes;
+    if (stands(txn_.get(lmdb::Database::records, record_key(space_.first_partition, space_.space.options.partitions, space_.space.key.type, *key), bytes)))
+      consider({}, bytes);
+    return;
+  }
+  if (may_use_index_ && predicate_.can_use_index()) choose(reading);
+  if (driver_) read_places();
+  else scan([this](std::string_view key, std::string_view bytes) { return consider(key, bytes); });
+}
+
+Result<std::vector<Record>> Search::records(std::size_t records_max) {
+  keeps_records_ = true;
+  matches_max_ = records_max;
+  run(Reading::at_once);
+  if (error_) return std::unexpected(std::move(*error_));
+  return std::move(found_.records);
+}
+
+Result<Page> Search::page(std::string_view from) {
+  keeps_records_ = true;
+  matches_max_ = page_records_max;
+  reads_max_ = page_reads_max;
+  may_use_index_ = !from.starts_with(by_keys);
+  first_key_ = from.substr(from.empty() ? 0 : 1);
+  run(Reading::in_pages);
+  if (error_) return std::unexpected(std::move(*error_));
+  return std::move(found_);
+}
+
+Result<std::uint64_t> Search::count() {
+  if (predicate_.terms().empty()) return read_number(txn_, count_key(space_.space.id), directory_);
+  run(Reading::at_once);
+  if (error_) return std::unexpected(std::move(*error_));
+  return matches_;
+}
+
+Result<std::string> Search::explain(Reading reading) {
+  run(reading);
+  if (error_) return std::unexpected(std::move(*error_));
+  const auto total = read_number(txn_, count_key(space_.space.id), directory_);
+  if (!total) return std::unexpected(total.error());
+  std::string asked, filters;
+  bool has_key = false;
+  for (const auto& [field, condition] : predicate_.terms()) {
+    asked += (asked.empty() ? "  " : ", ") + condition->attribute + " " + std::string(comparison_signs[static_cast<std::size_t>(condition->comparison)]) + " " +
+             data::show(space_.field_types[field], condition->value);
+    has_key |= field == 0;
+    const std::string filter = ", filter " + condition->attribute;
+    if (field != (driver_ ? driver_->field : 0) && !filters.ends_with(filter)) filters += filter;
+  }
+  const std::string partitions = std::to_string(space_.space.options.partitions);
+  std::string text = "explain: search " + space_.space.name + asked + "\n plan     ";
+  if (predicate_.keys().point) {
+    text += "get by key " + space_.space.key.name + filters + "\n regions  1 of " + partitions + " partitions visited";
+  } else if (driver_) {
+    text += "drive " + space_.space.attributes[driver_->field - 1].name + " (" + std::to_string(index_entries_) + " rows)" + filters +
+            "\n regions  one index range, for all " + partitions + " partitions";
+  } else {
+    text += (has_key ? "read a range of keys" : "read the whole space (" + std::to_string(*total) + " records)") + filters + "\n regions  all " + partitions +
+            " partitions visited";
+    if (predicate_.can_use_index()) behind_ = count_behind(txn_, space_, SIZE_MAX);
+  }
+  return text + "\n rows     " + std::to_string(index_entries_) + " index, " + (behind_ ? std::to_string(behind_) + " newer than the index, " : "") +
+         std::to_string(reads_) + " records read, " + std::to_string(matches_) + " returned";
 }
 
 }  // namespace m31::store

@@ -1,6 +1,6 @@
-// Reading records: by key, and by equality of attributes. One condition drives (the key itself, or the queryable attribute with the
-// fewest index entries of that value); the others are checked on the records it leads to. Index keys hold the partition after the
-// value, so one seek serves all partitions; records that the index is behind on are looked at beside it. Without a condition that can drive, every record of the space is read.
+// Reading records. One range drives a search: of keys, or of the index of one attribute, whichever is shortest; every condition is
+// checked on the records that it leads to. Index keys hold the partition after the value, so one seek serves all partitions; records that the
+// index is behind on are looked at beside it. Where the index would lead to much of a space, reading all of it is quicker.
 #pragma once
 
 #include <optional>
@@ -9,21 +9,54 @@
 
 #include "store/catalogue.h"
 #include "store/lmdb.h"
+#include "store/predicate.h"
 
 namespace m31::store {
 
-// True when a search for these is driven by the index.
-bool uses_index(const KnownSpace& space, const std::vector<Condition>& conditions);
-
 Result<std::optional<Record>> get_record(const lmdb::Transaction& txn, const KnownSpace& space, const data::Datum& key,
                                          const std::string& directory);
-// In key order; the first `records_max`.
-Result<std::vector<Record>> search_records(lmdb::Transaction& txn, const KnownSpace& space, const std::vector<Condition>& conditions,
-                                           std::size_t records_max, const std::string& directory);
-Result<Page> page_of_records(lmdb::Transaction& txn, const KnownSpace& space, const std::string& from, std::size_t records_max,
-                             const std::string& directory);
-// Makes the search, and says what it did.
-Result<std::string> explain_search(lmdb::Transaction& txn, const KnownSpace& space, const std::vector<Condition>& conditions,
-                                   const std::string& directory);
+
+// For one question. What it is given must outlive it.
+class Search {
+ public:
+  Search(lmdb::Transaction& txn, const KnownSpace& space, const Predicate& predicate, const std::string& directory)
+      : txn_(txn), space_(space), predicate_(predicate), directory_(directory) {}
+
+  Result<std::vector<Record>> records(std::size_t records_max);   // the first ones in key order
+  Result<Page> page(std::string_view from);
+  Result<std::uint64_t> count();
+  Result<std::string> explain(Reading reading);                   // makes the search, and says what it did
+
+ private:
+  struct Place {                                  // of a record; views into the store
+    std::string_view key, partition;
+  };
+
+  void run(Reading reading);
+  void choose(Reading reading);
+  std::size_t places_max(Reading reading);
+  bool collect(const FieldRange& range, std::size_t places_max, std::vector<Place>& places);   // false: there are more
+  bool has_fewer_keys_than(std::size_t count);
+  template <class Visit>
+  void scan(Visit visit);
+  void read_places();
+  bool consider(std::string_view key, std::string_view bytes);   // false: the search ends here
+  bool stands(int code);                                         // false at the end, and after an error
+
+  lmdb::Transaction& txn_;
+  const KnownSpace& space_;
+  const Predicate& predicate_;
+  const std::string& directory_;
+  std::size_t matches_max_ = SIZE_MAX, reads_max_ = SIZE_MAX;
+  bool keeps_records_ = false, may_use_index_ = true;
+  std::string_view first_key_;
+
+  const FieldRange* driver_ = nullptr;            // null: the keys
+  std::vector<Place> places_;
+  std::vector<std::string_view> fields_;
+  std::size_t index_entries_ = 0, behind_ = 0, reads_ = 0, matches_ = 0;
+  Page found_;
+  std::optional<Error> error_;
+};
 
 }  // namespace m31::store

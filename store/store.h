@@ -35,7 +35,7 @@ using Result = std::expected<T, Error>;
 struct Attribute {
   std::string name;
   const types::Type* type = nullptr;
-  bool queryable = true;                       // indexed for equality search
+  bool queryable = true;                       // indexed
 };
 
 struct SpaceOptions {
@@ -70,6 +70,7 @@ struct Command {                               // on one record; missing records
   data::Datum key;
   std::vector<AttributeChange> changes;
   bool replace = false;                        // put: attributes not named get their zero
+  bool deletes = false;                        // instead of any change
   std::optional<std::uint64_t> if_version;     // refused with conflict otherwise; 0 = must not exist
 };
 
@@ -96,15 +97,22 @@ struct Record {
 
 struct BatchResult {
   bool applied_before = false;                 // the token was known: nothing was done now
-  std::optional<Record> last;                  // the last command's record right after the batch; as it is now if applied_before
+  std::optional<Record> last;                  // the last command's record right after the batch (of a delete: before it); as it is now if applied_before
 };
 
-struct Condition {                             // attribute (or key) == value
+enum class Comparison : std::uint8_t { equal, less, less_equal, greater, greater_equal };
+inline constexpr std::string_view comparison_signs[] = {"==", "<", "<=", ">", ">="};
+
+struct Condition {                             // attribute (or key), comparison, value. None and NaN are neither less nor greater
   std::string attribute;
   data::Datum value;
+  Comparison comparison = Comparison::equal;
 };
 
-// Some records in key order, and where those after them begin: empty at the end.
+inline constexpr std::size_t page_records_max = 1000;
+enum class Reading : std::uint8_t { at_once, in_pages };
+
+// Some records in key order, perhaps none, and where those after them begin: empty at the end.
 struct Page {
   std::vector<Record> records;
   std::string next;
@@ -123,11 +131,15 @@ class Store {
   virtual Result<std::optional<Record>> get(std::uint32_t space, const data::Datum& key) = 0;
   // Records for which all conditions hold, in key order; visits only the index ranges that can match.
   virtual Result<std::vector<Record>> search(std::uint32_t space, const std::vector<Condition>& conditions, std::size_t records_max) = 0;
-  // All records of a space, page by page, each as it is when its page is read; `from` is the `next` of the page before, or empty. (Keys over
+  // The same page by page, each as it is when its page is read; `from` is the `next` of the page before, or empty. (Keys over
   // 224 bytes that begin alike come in the order of their hashes.)
-  virtual Result<Page> page(std::uint32_t space, const std::string& from, std::size_t records_max) = 0;
-  virtual Result<std::uint64_t> count(std::uint32_t space) = 0;
-  virtual Result<std::string> explain(std::uint32_t space, const std::vector<Condition>& conditions) = 0;
+  virtual Result<Page> page(std::uint32_t space, const std::vector<Condition>& conditions, const std::string& from) = 0;
+  virtual Result<std::uint64_t> count(std::uint32_t space, const std::vector<Condition>& conditions) = 0;
+  virtual Result<std::string> explain(std::uint32_t space, const std::vector<Condition>& conditions, Reading reading) = 0;
+  virtual Result<std::uint64_t> count_unindexed(std::uint32_t space) = 0;
+  // Whether a search has found an index behind and left it so; catch_up() writes the next slice of it.
+  virtual bool is_behind() const = 0;
+  virtual void catch_up() = 0;
   // Forgets tokens of `incarnation` once its session's results are in.
   virtual Result<void> retire(std::uint64_t incarnation_high, std::uint64_t incarnation_low) = 0;
   // Forgets tokens of sessions that were killed, some thousand at a time: true while there may be more.

@@ -1,7 +1,5 @@
 #include "store/store_dump.h"
 
-#include <sys/stat.h>
-
 #include <map>
 
 #include "kernel/data/datum.h"
@@ -9,21 +7,22 @@
 #include "store/file_check.h"
 #include "store/index.h"
 #include "store/key.h"
-#include "store/lmdb_store.h"
 #include "store/record.h"
 #include "store/search.h"
+#include "store/snapshot.h"
 
 namespace m31::store {
 namespace {
 
 constexpr std::size_t faults_max = 100;
 
-// The directory must hold a store already: a dump makes nothing.
-Result<std::shared_ptr<lmdb::Environment>> open_existing(const std::string& directory) {
-  struct stat status;
-  if (stat((directory + "/data.mdb").c_str(), &status) != 0)
-    return std::unexpected(Error{ErrorCode::cannot_open, "there is no store in " + directory});
-  return lmdb::Environment::open(directory, OpenOptions().map_bytes);
+// As far as it can be told without the record.
+std::string key_text(const KnownSpace& space, std::string_view record_key) {
+  const types::Type* const type = space.space.key.type;
+  const std::string_view key = record_key.substr(record_key_prefix_bytes);
+  if (type->kind == types::TypeKind::int_ && key.size() >= 8) return std::to_string(static_cast<std::int64_t>(read_u64(key) ^ (1ull << 63)));
+  if (type->kind == types::TypeKind::string) return data::show(type, data::Datum::of_text(key.substr(0, std::min(key.find('\0'), component_prefix_bytes))));
+  return data::show(types::basic(types::TypeKind::bytes), data::Datum::of_text(key));
 }
 
 std::string space_text(const KnownSpace& known, std::uint64_t records) {
@@ -58,6 +57,9 @@ class Verifier {
   void fault(std::string what) {
     if (result_.faults.size() < faults_max) result_.faults.push_back(std::move(what));
   }
+  void fault(const KnownSpace& space, std::string_view key, const std::string& what) {
+    fault("space " + space.space.name + ": " + what + " at key " + key_text(space, key));
+  }
   const KnownSpace* owner(std::uint32_t partition) const {
     for (const auto& known : catalogue_.spaces())
       if (partition >= known->first_partition && partition - known->first_partition < known->space.options.partitions) return known.get();
@@ -65,6 +67,8 @@ class Verifier {
   }
   void check_record(std::string_view key, std::string_view bytes);
   void check_index(const KnownSpace& space, std::string_view key, const std::vector<std::string_view>& fields);
+  void check_version(std::string_view key, std::string_view bytes);
+  void check_tree(lmdb::Database database);
   void check_counts();
 
   lmdb::Transaction& txn_;
@@ -85,16 +89,16 @@ void Verifier::check_index(const KnownSpace& space, std::string_view key, const 
   int code = txn_.get(lmdb::Database::behind, key, noted);
   if (code == 0) {
     ++result_.behind;
-    if (!read_noted(space, noted, expected)) return fault("space " + space.space.name + ": what is noted of a record is malformed");
+    if (!read_noted(space, noted, expected)) return fault(space, key, "what is noted of a record is malformed");
   }
   for (std::size_t i = 0; i < expected.size(); ++i) {
     std::string entry;
-    if (!append_index_key(space, space.indexed[i], expected[i], key, entry)) return fault("space " + space.space.name + ": a field is malformed");
+    if (!append_index_key(space, space.indexed[i], expected[i], key, entry)) return fault(space, key, "a field is malformed");
     std::string_view nothing;
     ++expected_entries_;
     if (txn_.get(lmdb::Database::index, entry, nothing) != 0) {
       ++missing_entries_;
-      fault("space " + space.space.name + ": the index of " + space.space.attributes[space.indexed[i]].name + " lacks a record");
+      fault(space, key, "the index of " + space.space.attributes[space.indexed[i]].name + " lacks a record");
     }
   }
 }
@@ -109,14 +113,14 @@ void Verifier::check_record(std::string_view key, std::string_view bytes) {
   const char* wrong = read_record(bytes, view);
   if (!wrong && view.type_fingerprint != space->type_fingerprint) wrong = "a record has another type";
   if (!wrong && !split_fields(space->field_types, view.body, fields)) wrong = "a record's body is malformed";
-  if (wrong) return fault("space " + space->space.name + ": " + wrong);
+  if (wrong) return fault(*space, key, wrong);
   std::string_view key_field = fields[0];
   auto key_value = data::decode(space->space.key.type, key_field, decoded_bytes_max);
   if (!key_value || record_key(space->first_partition, space->space.options.partitions, space->space.key.type, *key_value) != key)
-    return fault("space " + space->space.name + ": a record stands under another's key");
+    return fault(*space, key, "a record stands under another's key");
   for (std::size_t i = 1; i < fields.size(); ++i) {
     std::string_view field = fields[i];
-    if (!data::decode(space->field_types[i], field, decoded_bytes_max)) return fault("space " + space->space.name + ": a field is malformed");
+    if (!data::decode(space->field_types[i], field, decoded_bytes_max)) return fault(*space, key, "a field is malformed");
   }
   check_index(*space, key, fields);
 }
@@ -124,9 +128,10 @@ void Verifier::check_record(std::string_view key, std::string_view bytes) {
 void Verifier::check_counts() {
   result_.index_entries = txn_.entry_count(lmdb::Database::index);
   std::uint64_t present = expected_entries_ - missing_entries_;
-  if (result_.index_entries != present)
+  const bool are_all_known = result_.faults.empty();   // a damaged record does not tell its entries
+  if (are_all_known && result_.index_entries != present)
     fault("the index has " + std::to_string(result_.index_entries - present) + " entries too many");
-  if (result_.behind != txn_.entry_count(lmdb::Database::behind)) fault("records are noted that are not there");
+  if (are_all_known && result_.behind != txn_.entry_count(lmdb::Database::behind)) fault("records are noted that are not there");
   for (const auto& known : catalogue_.spaces()) {
     auto count = read_number(txn_, count_key(known->space.id), directory_);
     std::uint64_t found = records_by_space_[known->space.id];
@@ -136,14 +141,35 @@ void Verifier::check_counts() {
   }
 }
 
+void Verifier::check_version(std::string_view key, std::string_view bytes) {
+  const KnownSpace* space = key.size() >= record_key_prefix_bytes + 8 ? owner(read_u32(key)) : nullptr;
+  if (!space) return fault("an earlier version belongs to no space");
+  RecordView view;
+  if (read_record(bytes, view) || ~view.stamp != read_u64(key.substr(key.size() - 8))) fault(*space, key, "an earlier version is damaged");
+}
+
+// LMDB's pages have no checksums: every entry must be in order, be found from the root, and be counted.
+void Verifier::check_tree(lmdb::Database database) {
+  std::uint64_t entries = 0;
+  std::string_view before;
+  const std::string title(lmdb::database_titles[static_cast<unsigned>(database)]);
+  bool is_ordered = true;
+  const int code = lmdb::for_each(txn_, database, {}, [&](std::string_view key, std::string_view value) {
+    if (database == lmdb::Database::records) check_record(key, value);
+    if (database == lmdb::Database::history) check_version(key, value);
+    if (is_ordered && (key <= before || txn_.get(database, key, value) != 0)) {
+      fault(title + ": entry " + std::to_string(entries) + " is out of order");
+      is_ordered = false;
+    }
+    before = key;
+    return ++entries > txn_.entry_count(database) ? lmdb::unreadable : 0;
+  });
+  if (code || entries != txn_.entry_count(database))
+    fault(title + ": a page is damaged; " + std::to_string(entries) + " entries are found, " + std::to_string(txn_.entry_count(database)) + " were written");
+}
+
 Result<Verification> Verifier::run() {
-  {
-    auto records = txn_.cursor(lmdb::Database::records);
-    if (!records) return std::unexpected(records.error());
-    int code = records->seek_at_least({});
-    for (; code == 0; code = records->next()) check_record(records->key(), records->value());
-    if (code != lmdb::not_found) return std::unexpected(lmdb::error_of(code, "cannot read", directory_));
-  }
+  for (unsigned i = 0; i < lmdb::database_count; ++i) check_tree(static_cast<lmdb::Database>(i));
   check_counts();
   auto meta = txn_.cursor(lmdb::Database::meta);
   if (!meta) return std::unexpected(meta.error());
@@ -163,40 +189,22 @@ Result<Verification> Verifier::run() {
   return std::move(result_);
 }
 
-struct Opened {
-  std::shared_ptr<lmdb::Environment> environment;
-  lmdb::Transaction txn;
-  Catalogue catalogue;
-};
-
-Result<Opened> open(const std::string& directory) {
-  auto environment = open_existing(directory);
-  if (!environment) return std::unexpected(environment.error());
-  auto txn = (*environment)->read();
-  if (!txn) return std::unexpected(txn.error());
-  auto formatted = check_format(*txn, false, directory);
-  if (!formatted) return std::unexpected(formatted.error());
-  Catalogue catalogue;
-  if (auto refreshed = catalogue.refresh(*txn, directory); !refreshed) return std::unexpected(refreshed.error());
-  return Opened{std::move(*environment), std::move(*txn), std::move(catalogue)};
-}
-
 }  // namespace
 
 Result<Verification> verify(const std::string& directory) {
-  auto opened = open(directory);
+  auto opened = Snapshot::open(directory);
   if (!opened) return std::unexpected(opened.error());
   return Verifier(opened->txn, opened->catalogue, directory, 0).run();
 }
 
 Result<std::string> dump(const std::string& directory, const DumpOptions& options) {
-  auto opened = open(directory);
+  auto opened = Snapshot::open(directory);
   if (!opened) return std::unexpected(opened.error());
   std::string text = "store format " + std::to_string(store_format) + ", " + std::to_string(opened->environment->used_bytes()) + " bytes used\n";
   for (const auto& known : opened->catalogue.spaces()) {
     auto count = read_number(opened->txn, count_key(known->space.id), directory);
     text += space_text(*known, count ? *count : 0);
-    auto records = search_records(opened->txn, *known, {}, options.records_max, directory);
+    auto records = Search(opened->txn, *known, {}, directory).records(options.records_max);
     if (!records) {
       text += "  " + records.error().message + "\n";
       continue;

@@ -1,4 +1,5 @@
 #include "kernel/assist/bindings.h"
+#include "kernel/types/store_words.h"
 
 #include <algorithm>
 
@@ -56,7 +57,7 @@ std::vector<std::string> members_of(types::Program& program, std::string name) {
   std::vector<std::string> all = program.members(name);
   if (name == "sys") all.push_back("spawn");
   if (name == "fs")
-    for (const char* each : {"addSpace", "explain", "get", "invoke", "put", "search", "space"}) all.emplace_back(each);
+    for (const auto& each : types::store_words) all.emplace_back(each.name);
   return all;
 }
 

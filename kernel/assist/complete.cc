@@ -47,12 +47,6 @@ std::string_view kind_of(Description::Kind kind) {
   return "variable";
 }
 
-const Type* without_none(const Type* type) {
-  if (!type || type->kind != TypeKind::union_ || type->args.size() != 2) return type;
-  if (type->args[0]->kind == TypeKind::none) return type->args[1];
-  return type->args[1]->kind == TypeKind::none ? type->args[0] : type;
-}
-
 // Of what walks through it.
 const Type* item_of(const Type* type) {
   if (!type) return nullptr;

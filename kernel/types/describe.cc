@@ -5,6 +5,7 @@
 #include "kernel/syntax/parser.h"
 #include "kernel/syntax/printer.h"
 #include "kernel/types/inference.h"
+#include "kernel/types/store_words.h"
 
 namespace m31::types {
 
@@ -215,14 +216,17 @@ Description describe_built_in(std::string_view name) {
   };
   Description made;
   made.name = name;
-  for (const BuiltIn& each : all) {
-    if (!(" " + std::string(each.name) + " ").contains(" " + made.name + " ")) continue;
+  const auto add = [&](std::string_view signature, std::string_view doc, const char* effect) {
     made.kind = Description::Kind::function;
     FnDescription& fn = made.functions.emplace_back();
-    fn.signature = each.signature;
-    fn.doc = made.doc = each.doc;
-    if (each.prints) fn.effects = {"print"};
-  }
+    fn.signature = signature;
+    fn.doc = made.doc = doc;
+    if (effect) fn.effects = {effect};
+  };
+  for (const BuiltIn& each : all)
+    if ((" " + std::string(each.name) + " ").contains(" " + made.name + " ")) add(each.signature, each.doc, each.prints ? "print" : nullptr);
+  for (const StoreWord& each : store_words)
+    if (name.starts_with("fs.") && name.substr(3) == each.name) add(each.signature, each.doc, "fs");
   return made;
 }
 

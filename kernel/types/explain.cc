@@ -51,7 +51,7 @@ struct Pass {
 Expr* Inference::explained_source(Expr* value, Span span) {
   const Expr& head = last_of(*value);
   const Type* text = basic(TypeKind::string);
-  if (head.op == Op::host && head.text == "fs.search") {
+  if (head.op == Op::host && (head.text == "fs.search" || head.text == "fs.count")) {
     std::vector<Expr*> kids;
     if (value->op == Op::block)
       for (const Expr* each : value->kids.first(value->kids.size() - 1)) kids.push_back(const_cast<Expr*>(each));
@@ -73,6 +73,7 @@ Expr* Inference::explain(std::vector<Arg> args, const Node& node) {
     flow_ = before;
     return value;
   };
+  const std::size_t filters_before = space_filters_.size();
   if (known(vars.zonk(looked_at(*args[0].node)->type), args[0].span)->kind == TypeKind::never) return poison(node.span);
   std::vector<const Node*> steps;          // the head, then each longer pipe
   for (const Node* each = args[0].node;; each = &(*each)[0]) {
@@ -89,6 +90,11 @@ Expr* Inference::explain(std::vector<Arg> args, const Node& node) {
   const Type* type = known(vars.zonk(head->type), steps[0]->span);
   std::string plan;
   Expr* source = explained_source(head, node.span);
+  if (source && space_filters_.size() > filters_before) {
+    const SpaceFilter& filter = space_filters_[filters_before];
+    if (filter.arguments.size() > 1 && std::ranges::find(steps, filter.call) != steps.end())
+      source = make(Op::concat, source->type, node.span, {source, host("fs.explainPages", source->type, node.span, filter.arguments)});
+  }
   const auto line = [&](std::string text) { plan += "\n" + std::move(text); };
   if (!source) plan = "source   " + on_one_line(syntax::print(*steps[0])) + ": " + show(type) + ", computed first, in memory";
   if (first_here > 1 || is_remote_files(*steps[0]))

@@ -2,6 +2,7 @@
 #include <algorithm>
 
 #include "kernel/types/inference.h"
+#include "kernel/types/store_words.h"
 
 namespace m31::types {
 
@@ -168,7 +169,7 @@ Expr* Inference::call_qualified(const Qualifier& qualifier, std::string_view nam
   }
   if (qualifier.capability == "sys") names.emplace_back("spawn");
   if (qualifier.capability == "fs")
-    for (const char* each : {"addSpace", "invoke", "put", "get", "search", "space", "explain"}) names.emplace_back(each);
+    for (const auto& each : store_words) names.emplace_back(each.name);
   std::string near = nearest(name, names);
   std::string of_what = qualifier.type ? show(qualifier.type) : !qualifier.capability.empty() ? qualifier.capability : module->name;
   std::string advice = near.empty() ? "" : "did you mean `" + near + "`?";

@@ -457,6 +457,11 @@ class Inference {
   Expr* fs_add_space(std::vector<Arg>& args, const Node& node);
   Expr* fs_record(std::string_view name, std::vector<Arg>& args, const Node& node);
   Expr* fs_space(std::vector<Arg>& args, const Node& node);
+  // space_filter.cc
+  static bool has_store_ranges(const Type* type);
+  void add_store_condition(std::vector<Expr*>& kids, std::string_view attribute, std::string_view sign, Expr* value);
+  void note_space_filter(const std::vector<Arg>& args, const Node& call);
+  void narrow_spaces(const Node& consumer, const Expr& value);
   const Node* constant_of(const Node& node, syntax::SourcePtr& source);
 
   // ---- effects.cc
@@ -644,6 +649,13 @@ class Inference {
   std::uint32_t caught_local_ = UINT32_MAX;
   const Node* call_statement_ = nullptr;   // the call whose value nobody uses
   const Node* last_pushed_down_ = nullptr;
+  struct SpaceFilter {
+    const Node* call = nullptr;            // of the last filter in a row
+    Expr* records = nullptr;
+    std::vector<Expr*> arguments;          // that fs.records can be given
+    bool is_whole = true;                  // the filters do nothing but compare
+  };
+  std::vector<SpaceFilter> space_filters_;
   const LocalFns* local_fns_ = nullptr;
   bool into_any_ = false;                  // the collection that is read becomes an Any: its functions need no common type
   bool unpacks_ = false;                   // the pattern that is read has to fit: it takes a list apart as if it were a tuple

@@ -25,13 +25,6 @@ bool is_below(std::string_view key, std::string_view path) {
   return key.starts_with(path) && (key.size() == path.size() || key[path.size()] == '.');
 }
 
-const Type* without_none(const Type* type) {
-  std::vector<const Type*> rest;
-  for (const Type* each : type->args)
-    if (each->kind != TypeKind::none) rest.push_back(each);
-  return union_of(rest);
-}
-
 }  // namespace
 
 std::string Inference::key_of(const Var& var) { return var.is_global ? "$" + var.name : "v" + std::to_string(var.number); }

@@ -291,6 +291,7 @@ Expr* Inference::call_overloads(const Callable& callable, std::vector<Arg>& args
       if (!fits[0].def->host.empty()) fits.resize(1);      // `http.req(x)` is the plain one, also where x is an Any
     }
     if (has_any && fits[0].score >= score_cast && fits.size() > 1 && fits[0].score != score_any) return any_call(callable, args, node, name_span);
+    if (callable.name == "filter" && fits[0].def->context.module->is_library) note_space_filter(args, node);
     return call_match(fits[0], args, node, name_span);
   };
   for (const auto& level : callable.levels)

@@ -223,7 +223,7 @@ Description Program::describe(std::string_view name) {
   if (dot != std::string_view::npos) {
     std::string of(name.substr(0, dot));
     if (of == "Int" || of == "Float" || of == "String") of[0] = static_cast<char>(of[0] + 32);
-    if (Module* module = all.library.find(of)) in_module(*module);
+    if (Module* module = all.library.find(of); module && !in_module(*module) && of == "fs") made = describe_built_in(name);
   } else if (auto global = all.globals.find(name); global != all.globals.end() && !is_template(global->second.type)) {
     made.kind = Description::Kind::value;
     made.type = checker.vars.show(global->second.type);

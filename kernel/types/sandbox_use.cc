@@ -25,7 +25,7 @@ constexpr Event events[] = {
 };
 
 // Operations that the checker makes itself: what they take depends on the space.
-constexpr std::string_view dynamic_operations[] = {"addSpace", "get", "invoke", "put", "search"};
+constexpr std::string_view dynamic_operations[] = {"addSpace", "count", "delete", "get", "invoke", "put", "search", "version"};
 
 std::string listed(std::span<const std::string_view> names) {
   std::string all;

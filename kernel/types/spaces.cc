@@ -1,7 +1,8 @@
-// fs: operations on spaces that are known when the program is checked. What the host gets is said in share/m31/fs.m31.
+// fs: operations on spaces that are known when the program is checked. What the host gets is said in runtime/drivers/fs_call.h.
 #include <algorithm>
 
 #include "kernel/types/inference.h"
+#include "kernel/types/store_words.h"
 
 namespace m31::types {
 
@@ -26,6 +27,14 @@ const Type* attribute_type(const SpaceShape& space, std::string_view name) {
   for (std::size_t i = 0; i < space.attributes.size(); ++i)
     if (space.attributes[i] == name) return space.attribute_types[i];
   return nullptr;
+}
+
+const Type* result_of(std::string_view operation, const Type* record) {
+  if (operation == "search") return list_of(record);
+  if (operation == "explain") return basic(TypeKind::string);
+  if (operation == "delete") return basic(TypeKind::boolean);
+  if (operation == "count" || operation == "version") return basic(TypeKind::int_);
+  return operation == "get" && record->kind != TypeKind::any ? optional_of(record) : record;
 }
 
 const Node* field_of(const Node& record, std::string_view name) {
@@ -174,7 +183,13 @@ Expr* Inference::fs_add_space(std::vector<Arg>& args, const Node& node) {
 }
 
 Expr* Inference::fs_record(std::string_view name, std::vector<Arg>& args, const Node& node) {
-  if (args.size() != 1) return error(node.span, "fs." + std::string(name) + " takes one record", "write `fs." + std::string(name) + "({word: \"pi\"})`");
+  const bool writes = name == "invoke" || name == "put" || name == "delete", is_statement = call_statement_ == &node;
+  const bool has_version = writes && args.size() == 2 && args[1].name == "version";
+  const auto call_with = [&](std::vector<Expr*> kids, const Type* result, std::string_view suffix) {
+    if (has_version) kids.push_back(coerce(value_of(args[1]), basic(TypeKind::int_), args[1].span, "a version"));
+    return host("fs." + std::string(name) + (has_version ? "If" : "") + std::string(suffix), result, node.span, kids);
+  };
+  if (args.size() != 1u + has_version) return error(node.span, "fs." + std::string(name) + " takes one record", "write `fs." + std::string(name) + "({word: \"pi\"})`");
   Span at = args[0].span;
   struct Field {
     std::string_view name;
@@ -192,6 +207,7 @@ Expr* Inference::fs_record(std::string_view name, std::vector<Arg>& args, const 
     Expr* value = value_of(args[0]);
     const Type* type = known(value->type, at);
     if (type->kind == TypeKind::never) return poison(node.span);
+    if (name == "count" && type->kind == TypeKind::string) return call_with({value}, basic(TypeKind::int_), "");
     bool declared = type->kind == TypeKind::named && !type->decl->is_sum && !type->constructors.empty();
     if (type->kind != TypeKind::record && !declared) {
       if (type->kind != TypeKind::any) return error(at, "fs." + std::string(name) + " takes a record, found " + show(type));
@@ -207,8 +223,9 @@ Expr* Inference::fs_record(std::string_view name, std::vector<Arg>& args, const 
       }
     }
   }
-  bool needs_key = name != "search" && name != "explain";
+  bool needs_key = name != "search" && name != "explain" && name != "count";
   std::vector<const SpaceShape*> fits, keyed;
+  const SpaceShape* keyless = nullptr;
   for (const SpaceShape& space : checker.spaces) {
     bool has_key = false, all = !fields.empty();
     for (const Field& field : fields) {
@@ -216,6 +233,7 @@ Expr* Inference::fs_record(std::string_view name, std::vector<Arg>& args, const 
       all &= attribute_type(space, field.name) != nullptr;
     }
     if (has_key) keyed.push_back(&space);
+    if (all && !has_key) keyless = &space;
     if (all && (has_key || !needs_key)) fits.push_back(&space);
   }
   if (fits.size() > 1) {
@@ -223,6 +241,8 @@ Expr* Inference::fs_record(std::string_view name, std::vector<Arg>& args, const 
     for (const SpaceShape* each : fits) all += (all.empty() ? "" : ", ") + each->name + " " + show(record_of_space(*each));
     return error(at, "several spaces have these fields: " + all, "name more fields, or the space: `fs.space(\"" + fits[0]->name + "\")`");
   }
+  if (fits.empty() && keyless && name == "delete")
+    return error(at, "fs.delete takes a record by its key, `" + keyless->key + "`", "for all that match: `for r in fs.search(" + source_text(at) + "): fs.delete(r)`");
   if (fits.empty()) {
     for (Field& field : fields) {
       if (field.node && addition_of(*field.node).is) {
@@ -246,13 +266,11 @@ Expr* Inference::fs_record(std::string_view name, std::vector<Arg>& args, const 
     const Type* any = basic(TypeKind::any);
     Expr* value = literal ? value_of(args[0]) : args[0].value;
     if (vars.resolve(value->type)->kind == TypeKind::never) return poison(node.span);
-    const Type* result = name == "search" ? list_of(any) : name == "explain" ? basic(TypeKind::string) : any;
-    return host("fs." + std::string(name) + "Any", result, node.span, {coerce(value, any, at)});
+    return call_with({coerce(value, any, at)}, result_of(name, any), "Any");
   }
   const SpaceShape space = *fits[0];
   const Type* record = record_of_space(space);
   const Type* integer = basic(TypeKind::int_);
-  bool writes = name == "invoke" || name == "put";
   std::vector<Expr*> kids{string_const(space.name, node.span)};
   std::size_t key_at = kids.size();
   if (needs_key) kids.push_back(nullptr);
@@ -271,7 +289,18 @@ Expr* Inference::fs_record(std::string_view name, std::vector<Arg>& args, const 
       kids.push_back(by);
       continue;
     }
+    if (!is_key && (name == "delete" || name == "version")) {
+      if (literal) return error(field.span, "fs." + std::string(name) + " takes the key only", "leave `" + std::string(field.name) + "` out");
+      continue;
+    }
+    const Type* const held = without_none(type);
+    if (!needs_key && field.node && field.node->is(Kind::range) && has_store_ranges(held)) {
+      add_store_condition(kids, field.name, ">=", infer_as((*field.node)[0], held, what));
+      add_store_condition(kids, field.name, field.node->number == 1 ? "<=" : "<", infer_as((*field.node)[1], held, what));
+      continue;
+    }
     Expr* value = field.value ? field.value : infer(*field.node, type);
+    if (!needs_key && held == integer && vars.resolve(value->type)->kind == TypeKind::range) type = basic(TypeKind::range);
     value = coerce(value, type, field.node ? field.node->span : field.span, what);
     if (vars.resolve(value->type)->kind == TypeKind::never) return poison(node.span);
     if (is_key && needs_key) {
@@ -283,14 +312,9 @@ Expr* Inference::fs_record(std::string_view name, std::vector<Arg>& args, const 
     if (writes) kids.push_back(int_const(0, field.span));
     kids.push_back(value);
   }
-  const Type* result = record;
-  if (name == "search") result = list_of(record);
-  else if (name == "get") result = optional_of(record);
-  else if (name == "explain") result = basic(TypeKind::string);
-  bool unused = writes && call_statement_ == &node;
-  if (unused) result = basic(TypeKind::none);
-  Expr* call = host("fs." + std::string(name), result, node.span, kids);
-  call->integer = unused;
+  const bool unused = writes && is_statement;
+  Expr* call = call_with(kids, unused ? basic(TypeKind::none) : result_of(name, record), "");
+  call->integer = unused && !has_version;
   before.push_back(call);
   return block_of(before, node.span);
 }
@@ -313,9 +337,9 @@ Expr* Inference::fs_space(std::vector<Arg>& args, const Node& node) {
 Expr* Inference::call_fs(std::string_view name, std::vector<Arg>& args, const Node& node, Span) {
   if (name == "addSpace") return fs_add_space(args, node);
   if (name == "space") return fs_space(args, node);
-  for (std::string_view each : {"invoke", "put", "get", "search", "explain"})
-    if (name == each) return fs_record(name, args, node);
-  return nullptr;
+  if (name == "remove" && args.size() == 1 && args[0].node && args[0].node->is(Kind::record))
+    return error_rewrite(node.span, "fs.remove is for stored files", node.span, "fs.delete(" + source_text(args[0].span) + ")");
+  return std::ranges::find(store_words, name, &StoreWord::name) == std::end(store_words) ? nullptr : fs_record(name, args, node);
 }
 
 }  // namespace m31::types

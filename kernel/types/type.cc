@@ -233,6 +233,16 @@ const Type* union_of(std::span<const Type* const> members) {
   return intern(TypeKind::union_, flat);
 }
 
+const Type* without_none(const Type* type) {
+  if (!type || type->kind != TypeKind::union_) return type;
+  const auto none = std::ranges::find(type->args, TypeKind::none, &Type::kind);
+  if (none == type->args.end()) return type;
+  if (type->args.size() == 2) return type->args[none == type->args.begin()];
+  std::vector<const Type*> rest(type->args.begin(), type->args.end());
+  std::erase(rest, *none);
+  return union_of(rest);
+}
+
 const Type* optional_of(const Type* type) {
   const Type* members[] = {type, basic(TypeKind::none)};
   return union_of(members);

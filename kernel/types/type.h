@@ -93,6 +93,7 @@ const Type* fn_of(std::span<const Type* const> parameters, const Type* result,
                   std::span<const std::string_view> effects);
 const Type* union_of(std::span<const Type* const> members);  // flattens, sorts, one member -> itself, never drops out, any absorbs
 const Type* optional_of(const Type* type);                   // T | None
+const Type* without_none(const Type* type);                  // the other members of a union; what is no union, or null, as it is
 const Type* unary_of(TypeKind kind, const Type* item);       // type_value stream sender receiver space sandbox
 const Type* capability_of(std::string_view name);
 const Type* module_of(std::string_view name);

@@ -32,11 +32,6 @@ bool read_unusual(std::string_view number, double& value) {
 
 const Type* dynamic() { return types::basic(TypeKind::any); }
 
-const Type* without_none(const Type* type) {
-  if (!type || type->kind != TypeKind::union_ || type->args.size() != 2 || !types::is_subset(types::basic(TypeKind::none), type)) return type;
-  return type->args[type->args[0]->kind == TypeKind::none ? 1 : 0];
-}
-
 // What a type wants to know: of the items of a list, and of the entry of this name. Null: nothing, nobody will look at it.
 const Type* asked_of_items(const Type* type) {
   type = without_none(type);

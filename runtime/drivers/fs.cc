@@ -14,6 +14,7 @@ namespace {
 
 constexpr std::size_t commands_of_a_turn_max = 500'000;
 constexpr std::chrono::minutes forgetting_interval{1};
+constexpr std::chrono::milliseconds idle_time{200};   // after which indexes are caught up: a request may have to wait for a slice
 
 }  // namespace
 
@@ -158,7 +159,13 @@ void FsDriver::serve() {
     std::deque<Request> turn;
     {
       std::unique_lock lock(mutex_);
-      wake_.wait(lock, [&] { return stopping_ || forgets_ || !queue_.empty(); });
+      const auto has_work = [&] { return stopping_ || forgets_ || !queue_.empty(); };
+      for (auto pause = idle_time; store_ && store_->is_behind() && !wake_.wait_for(lock, pause, has_work); pause = {}) {
+        lock.unlock();
+        store_->catch_up();
+        lock.lock();
+      }
+      wake_.wait(lock, has_work);
       if (queue_.empty() && stopping_) return;
       turn.swap(queue_);
     }
@@ -197,7 +204,7 @@ void FsDriver::answer_read(Request& request) {
   if (!open()) return request.answer(std::unexpected(open_failure_));
   Reply reply = std::unexpected(Failure{"StoreError", request.call.operation + " failed: its result takes more memory than there is"});
   try {
-    reply = read_or_declare(*store_, directory_, request.call);
+    reply = read_or_declare(*store_, request.call);
   } catch (const std::bad_alloc&) {
   }
   request.answer(std::move(reply));
@@ -253,6 +260,8 @@ void FsDriver::write(std::vector<Request>& writes) {
       askers[i]->answer(std::unexpected(failure_of(results[i].error())));
     else if (!batches[i].wants_last)
       askers[i]->answer(data::Datum());
+    else if (batches[i].commands.back().deletes)
+      askers[i]->answer(data::Datum::of_bool(results[i]->last.has_value()));
     else
       askers[i]->answer(record_reply((*spaces)[last_spaces[i]], askers[i]->call.result_type, std::move(results[i]->last)));
   }

@@ -1,4 +1,4 @@
-// The driver `fs`: the embedded store, behind a thread of its own. Operations, arguments and results stand in share/m31/fs.m31.
+// The driver `fs`: the embedded store, behind a thread of its own. Operations, arguments and results stand in fs_call.h.
 //
 // Nothing starts before the first call: then the thread, and by it the store. Whatever has come while one transaction was
 // written goes into the next together (group commit): one fsync for many fibrils. A fibril's requests are served in order.

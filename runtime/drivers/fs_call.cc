@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "kernel/data/cell_text.h"
+#include "kernel/data/moment.h"
 
 namespace m31::runtime {
 namespace {
@@ -43,14 +44,29 @@ std::string attribute_names(const store::Space& space) {
   return names;
 }
 
-std::expected<store::Condition, Failure> condition_of(const store::Space& space, std::string_view name, const Type* type, const Datum& value) {
+struct Query {
+  const store::Space* space = nullptr;
+  std::vector<store::Condition> conditions;
+};
+
+std::optional<Failure> add_condition(Query& query, std::string_view name, store::Comparison comparison, const Type* type, const Datum& value) {
+  using enum store::Comparison;
   std::uint32_t number = 0;
-  const store::Attribute* attribute = find_attribute(space, name, number);
+  const store::Attribute* attribute = find_attribute(*query.space, name, number);
   if (!attribute)
-    return fail("StoreError", "space " + space.name + " has no attribute " + std::string(name) + "; it has " + attribute_names(space));
-  auto converted = convert(attribute->type, type, value, std::string(name));
-  if (!converted) return std::unexpected(converted.error());
-  return store::Condition{std::string(name), std::move(*converted)};
+    return Failure{"StoreError", "space " + query.space->name + " has no attribute " + std::string(name) + "; it has " + attribute_names(*query.space)};
+  const Type* const held = types::without_none(attribute->type);
+  if (type->kind == TypeKind::range && held->kind == TypeKind::int_) {
+    add_condition(query, name, greater_equal, held, value.items[0]);
+    return add_condition(query, name, less, held, value.items[1]);
+  }
+  Datum bound = value;
+  // The store orders times by their zone too: the bound takes in, or leaves out, its moment in every zone.
+  if (comparison != equal && data::is_moment(type) && types::field_index(type, "zone") == 1) bound.items[1] = Datum::of_text(comparison == less || comparison == greater_equal ? "" : "~");
+  auto converted = convert(attribute->type, type, bound, std::string(name));
+  if (!converted) return converted.error();
+  query.conditions.push_back({std::string(name), std::move(*converted), comparison});
+  return std::nullopt;
 }
 
 // The record behind an Any, or the record itself.
@@ -60,7 +76,7 @@ struct RecordView {
 };
 
 std::expected<RecordView, Failure> record_argument(const Call& call) {
-  if (call.args.size() != 1 || call.types.size() != 1) return wrong_arguments(call);
+  if (call.args.empty() || call.types.empty()) return wrong_arguments(call);
   RecordView view{call.types[0], &call.args[0]};
   if (view.value->kind == DatumKind::boxed) view = {view.value->type, &view.value->items[0]};
   if (view.type->kind != TypeKind::record) return fail("TypeError", call.operation + " needs a record, not " + types::show(view.type));
@@ -71,14 +87,12 @@ std::expected<const store::Space*, Failure> space_of_record(const std::vector<st
   return space_of_fields(spaces, {record.type->names.begin(), record.type->names.end()});
 }
 
-std::expected<store::Command, Failure> command_of_record(const std::vector<store::Space>& spaces, const Call& call, bool replace) {
+std::expected<store::Command, Failure> command_of_record(const std::vector<store::Space>& spaces, const Call& call, store::Command command) {
   auto record = record_argument(call);
   if (!record) return std::unexpected(record.error());
   auto space = space_of_record(spaces, *record);
   if (!space) return std::unexpected(space.error());
-  store::Command command;
   command.space = (*space)->id;
-  command.replace = replace;
   bool has_key = false;
   for (std::size_t i = 0; i < record->type->names.size(); ++i) {
     std::string_view name = record->type->names[i];
@@ -114,12 +128,10 @@ Reply records_reply(const store::Space& space, const Type* result_type, std::vec
 }
 
 // Of fs.page: the records and where the next page begins.
-Reply page_reply(store::Store& store, const store::Space& space, const Call& call) {
-  constexpr std::size_t page_records = 1000;
-  if (!has_text(call, 1)) return wrong_arguments(call);
-  auto page = store.page(space.id, std::string(call.args[1].text.view()), page_records);
+Reply page_reply(store::Store& store, const Query& query, const Call& call) {
+  auto page = store.page(query.space->id, query.conditions, std::string(call.args.back().text.view()));
   if (!page) return std::unexpected(failure_of(page.error()));
-  auto records = records_reply(space, call.result_type, std::move(page->records));
+  auto records = records_reply(*query.space, call.result_type, std::move(page->records));
   if (!records) return records;
   return Datum::of_items({std::move(*records), Datum::of_text(std::string_view(page->next))});
 }
@@ -168,54 +180,75 @@ Reply add_space(store::Store& store, const Call& call) {
   return Datum();
 }
 
-std::string status_text(const std::string& directory, const std::vector<store::Space>& spaces) {
-  std::string text = "store in " + directory + ", one node\n";
+Reply number_reply(const store::Result<std::uint64_t>& number) {
+  if (!number) return std::unexpected(failure_of(number.error()));
+  return Datum::of_int(static_cast<std::int64_t>(*number));
+}
+
+Reply status_reply(store::Store& store, const std::vector<store::Space>& spaces) {
+  std::vector<Datum> rows;
   for (const store::Space& space : spaces) {
-    text += space.name + ": " + types::show(space.record_type()) + ", " + std::to_string(space.options.partitions) + " partitions";
-    if (space.options.failures) text += ", degraded: tolerates 0 failures of " + std::to_string(space.options.failures);
-    text += "\n";
+    const Reply records = number_reply(store.count(space.id, {})), unindexed = number_reply(store.count_unindexed(space.id));
+    if (!records || !unindexed) return records ? unindexed : records;
+    const std::string state = space.options.failures ? "degraded: tolerates 0 failures of " + std::to_string(space.options.failures) : "ok";
+    rows.push_back(Datum::of_items({Datum::of_text(space.name), *records, *unindexed, Datum::of_int(1), Datum::of_text(state)}));
   }
-  return text;
+  return Datum::of_items(std::move(rows));
 }
 
-Reply search(store::Store& store, const std::vector<store::Space>& spaces, const Call& call, bool explains) {
-  if (!has_text(call, 0) || call.args.size() % 2 != 1) return wrong_arguments(call);
-  auto space = find_space(spaces, call.args[0].text.view());
-  if (!space) return std::unexpected(space.error());
-  std::vector<store::Condition> conditions;
-  for (std::size_t i = 1; i < call.args.size(); i += 2) {
-    if (!has_text(call, i)) return wrong_arguments(call);
-    auto condition = condition_of(**space, call.args[i].text.view(), call.types[i + 1], call.args[i + 1]);
-    if (!condition) return std::unexpected(condition.error());
-    conditions.push_back(std::move(*condition));
-  }
-  if (explains) {
-    auto text = store.explain((*space)->id, conditions);
-    if (!text) return std::unexpected(failure_of(text.error()));
-    return Datum::of_text(std::string_view(*text));
-  }
-  auto records = store.search((*space)->id, conditions, SIZE_MAX);
-  if (!records) return std::unexpected(failure_of(records.error()));
-  return records_reply(**space, call.result_type, std::move(*records));
-}
-
-Reply read_any(store::Store& store, const std::vector<store::Space>& spaces, const Call& call, bool is_get) {
+std::expected<Query, Failure> query_of_record(const std::vector<store::Space>& spaces, const Call& call) {
   auto record = record_argument(call);
   if (!record) return std::unexpected(record.error());
   auto space = space_of_record(spaces, *record);
   if (!space) return std::unexpected(space.error());
-  std::vector<store::Condition> conditions;
-  for (std::size_t i = 0; i < record->type->names.size(); ++i) {
-    auto condition = condition_of(**space, record->type->names[i], record->type->args[i], record->value->items[i]);
-    if (!condition) return std::unexpected(condition.error());
-    conditions.push_back(std::move(*condition));
+  Query query{*space};
+  for (std::size_t i = 0; i < record->type->names.size(); ++i)
+    if (auto failure = add_condition(query, record->type->names[i], store::Comparison::equal, record->type->args[i], record->value->items[i]))
+      return std::unexpected(*failure);
+  if (call.operation == "fs.versionAny") std::erase_if(query.conditions, [&](const auto& each) { return each.attribute != query.space->key.name; });
+  return query;
+}
+
+std::expected<Query, Failure> query_of(const std::vector<store::Space>& spaces, const Call& call) {
+  if (call.operation.ends_with("Any")) return query_of_record(spaces, call);
+  if (!has_text(call, 0)) return wrong_arguments(call);
+  auto space = find_space(spaces, call.args[0].text.view());
+  if (!space) return std::unexpected(space.error());
+  Query query{*space};
+  if (call.args.size() == 2 && (call.operation == "fs.get" || call.operation == "fs.version")) {
+    if (auto failure = add_condition(query, query.space->key.name, store::Comparison::equal, call.types[1], call.args[1])) return std::unexpected(*failure);
+    return query;
   }
-  if (is_get && (conditions.size() != 1 || conditions[0].attribute != (*space)->key.name))
-    return fail("StoreError", "space " + (*space)->name + ": fs.get needs the key " + (*space)->key.name + " alone");
-  auto records = store.search((*space)->id, conditions, SIZE_MAX);
-  if (!records) return std::unexpected(failure_of(records.error()));
-  if (!is_get) return records_reply(**space, call.result_type, std::move(*records));
-  return record_reply(**space, call.result_type, records->empty() ? std::nullopt : std::optional(std::move((*records)[0])));
+  if (call.args.size() % 2 != (call.operation == "fs.page" ? 0 : 1)) return wrong_arguments(call);
+  for (std::size_t i = 1; i + 1 < call.args.size(); i += 2) {
+    const Datum& name = call.args[i];
+    const bool has_sign = name.items.size() == 2;
+    const auto* const sign = std::ranges::find(store::comparison_signs, has_sign ? name.items[1].text.view() : "==");
+    if (sign == std::end(store::comparison_signs) || (!has_sign && !has_text(call, i))) return wrong_arguments(call);
+    const auto comparison = static_cast<store::Comparison>(sign - store::comparison_signs);
+    if (auto failure = add_condition(query, (has_sign ? name.items[0] : name).text.view(), comparison, call.types[i + 1], call.args[i + 1]))
+      return std::unexpected(*failure);
+  }
+  return query;
+}
+
+// fs.get and fs.version.
+Reply reply_by_key(store::Store& store, const Query& query, std::string_view operation, const Type* result_type) {
+  const store::Space& space = *query.space;
+  if (query.conditions.size() != 1 || query.conditions[0].attribute != space.key.name)
+    return fail("StoreError", "space " + space.name + ": fs." + std::string(operation) + " needs the key " + space.key.name + " alone");
+  auto record = store.get(space.id, query.conditions[0].value);
+  if (!record) return std::unexpected(failure_of(record.error()));
+  return operation == "get" ? record_reply(space, result_type, std::move(*record)) : number_reply(*record ? (*record)->version : 0);
+}
+
+// Of a flow these are lines under that of its source, and none for a space that is one page anyway.
+Reply plan_reply(store::Store& store, const Query& query, store::Reading reading) {
+  const bool is_flow = reading == store::Reading::in_pages;
+  if (is_flow && store.count(query.space->id, {}).value_or(0) <= store::page_records_max) return Datum::of_text("");
+  auto text = store.explain(query.space->id, query.conditions, reading);
+  if (!text) return std::unexpected(failure_of(text.error()));
+  return Datum::of_text(std::string_view(*text).substr(is_flow ? text->find('\n') : 0));
 }
 
 }  // namespace
@@ -286,22 +319,28 @@ std::expected<const store::Space*, Failure> space_of_fields(const std::vector<st
 }
 
 bool is_write(std::string_view operation) {
-  return operation == "fs.invoke" || operation == "fs.put" || operation == "fs.invokeAny" || operation == "fs.putAny";
+  return operation.starts_with("fs.invoke") || operation.starts_with("fs.put") || operation.starts_with("fs.delete");
 }
 
 std::expected<store::Command, Failure> command_of(const std::vector<store::Space>& spaces, const Call& call) {
-  if (call.operation == "fs.invokeAny" || call.operation == "fs.putAny")
-    return command_of_record(spaces, call, call.operation == "fs.putAny");
-  if (!has_text(call, 0) || call.args.size() < 2 || call.args.size() % 3 != 2) return wrong_arguments(call);
+  store::Command command;
+  command.replace = call.operation.starts_with("fs.put");
+  command.deletes = call.operation.starts_with("fs.delete");
+  std::size_t count = call.args.size();
+  if (count > 1 && call.operation.contains("If")) {
+    const std::int64_t version = call.args[--count].integer;
+    if (version < 0) return fail("ValueError", "version: " + std::to_string(version) + " is negative; 0 means that the record must not be there");
+    command.if_version = version;
+  }
+  if (call.operation.ends_with("Any")) return command_of_record(spaces, call, std::move(command));
+  if (!has_text(call, 0) || count % 3 != 2) return wrong_arguments(call);
   auto space = find_space(spaces, call.args[0].text.view());
   if (!space) return std::unexpected(space.error());
-  store::Command command;
   command.space = (*space)->id;
-  command.replace = call.operation == "fs.put";
   auto key = convert((*space)->key.type, call.types[1], call.args[1], (*space)->key.name);
   if (!key) return std::unexpected(key.error());
   command.key = std::move(*key);
-  for (std::size_t i = 2; i < call.args.size(); i += 3) {
+  for (std::size_t i = 2; i < count; i += 3) {
     if (!has_text(call, i) || call.args[i + 1].kind != DatumKind::integer) return wrong_arguments(call);
     std::uint32_t number = 0;
     std::string name(call.args[i].text.view());
@@ -365,7 +404,7 @@ Reply record_reply(const store::Space& space, const Type* result_type, std::opti
   return fail("TypeError", "records of space " + space.name + " are " + types::show(own) + ", expected " + types::show(result_type));
 }
 
-Reply read_or_declare(store::Store& store, const std::string& directory, const Call& call) {
+Reply read_or_declare(store::Store& store, const Call& call) {
   std::string_view operation = std::string_view(call.operation).substr(3);
   if (operation == "addSpace") return add_space(store, call);
   auto spaces = store.spaces();
@@ -375,27 +414,18 @@ Reply read_or_declare(store::Store& store, const std::string& directory, const C
     for (const store::Space& space : *spaces) names.push_back(Datum::of_text(std::string_view(space.name)));
     return Datum::of_items(std::move(names));
   }
-  if (operation == "status") return Datum::of_text(std::string_view(status_text(directory, *spaces)));
-  if (operation == "search" || operation == "explain") return search(store, *spaces, call, operation == "explain");
-  if (operation == "searchAny" || operation == "getAny") return read_any(store, *spaces, call, operation == "getAny");
-  if (!has_text(call, 0)) return wrong_arguments(call);
-  auto space = find_space(*spaces, call.args[0].text.view());
-  if (operation == "page") return space ? page_reply(store, **space, call) : std::unexpected(space.error());
-  if (operation == "count") {
-    if (!space) return std::unexpected(space.error());
-    auto count = store.count((*space)->id);
-    if (!count) return std::unexpected(failure_of(count.error()));
-    return Datum::of_int(static_cast<std::int64_t>(*count));
-  }
-  if (operation == "get" && call.args.size() == 2) {
-    if (!space) return std::unexpected(space.error());
-    auto key = convert((*space)->key.type, call.types[1], call.args[1], (*space)->key.name);
-    if (!key) return std::unexpected(key.error());
-    auto record = store.get((*space)->id, *key);
-    if (!record) return std::unexpected(failure_of(record.error()));
-    return record_reply(**space, call.result_type, std::move(*record));
-  }
-  return wrong_arguments(call);
+  if (operation == "status") return status_reply(store, *spaces);
+  if (operation.ends_with("Any")) operation.remove_suffix(3);
+  const auto query = query_of(*spaces, call);
+  if (!query) return std::unexpected(query.error());
+  if (operation == "get" || operation == "version") return reply_by_key(store, *query, operation, call.result_type);
+  if (operation == "page") return page_reply(store, *query, call);
+  if (operation == "count") return number_reply(store.count(query->space->id, query->conditions));
+  if (operation.starts_with("explain")) return plan_reply(store, *query, operation == "explain" ? store::Reading::at_once : store::Reading::in_pages);
+  if (operation != "search") return wrong_arguments(call);
+  auto records = store.search(query->space->id, query->conditions, SIZE_MAX);
+  if (!records) return std::unexpected(failure_of(records.error()));
+  return records_reply(*query->space, call.result_type, std::move(*records));
 }
 
 }  // namespace m31::runtime

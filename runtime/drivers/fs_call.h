@@ -1,5 +1,16 @@
 // What the operations of `fs` mean, apart from threads and queues: from a Call's arguments to the store's terms, and from the
 // store's answers to the Datum that the caller's static type asks for.
+// The checker (kernel/types/spaces.cc) gives them these arguments:
+//
+//   fs.addSpace                      {name, key, columns: List[(String, Bytes)], partitions, failures, versioning, strict}; the first
+//                                    column is the key; Bytes = types::encode_type
+//   fs.invoke, fs.put, fs.delete     space, key, then for each change: attribute, operation (0 assign, 1 add), operand
+//   the same with `If` appended      and the version that the record must have
+//   fs.get, fs.version               space, key
+//   fs.search, fs.count, fs.explain, fs.records, fs.explainPages
+//                                    space, then for each condition: attribute or (attribute, sign), value
+//   fs.page                          the same, and where it begins; gives (records, where the next one begins)
+//   with `Any` appended              of a space that the checker does not know: the record as Any, and the version if there is one
 //
 // Pure but for the Store that reads are given. Any thread that may use the store.
 #pragma once
@@ -26,15 +37,14 @@ std::expected<const store::Space*, Failure> find_space(const std::vector<store::
 std::expected<const store::Space*, Failure> space_of_fields(const std::vector<store::Space>& spaces,
                                                             const std::vector<std::string_view>& fields);
 
-bool is_write(std::string_view operation);   // fs.invoke, fs.put, fs.invokeAny, fs.putAny
+bool is_write(std::string_view operation);
 // The command of such a call. Spaces and attributes are the store's.
 std::expected<store::Command, Failure> command_of(const std::vector<store::Space>& spaces, const Call& call);
 // The same of a flush: renumbers its spaces and attributes and converts its values.
 std::expected<std::vector<store::Command>, Failure> commands_of(const std::vector<store::Space>& spaces, Flush flush);
 
-// fs.addSpace, fs.get, fs.search, fs.explain, their ...Any forms, fs.spaces, fs.status; for flows of records fs.count(space) and
-// fs.page(space, from) -> (records, from).
-Reply read_or_declare(store::Store& store, const std::string& directory, const Call& call);
+// All operations that are no writes.
+Reply read_or_declare(store::Store& store, const Call& call);
 
 // A record for a caller that expects `result_type` (the space's record type, an optional of it, None or Any).
 Reply record_reply(const store::Space& space, const types::Type* result_type, std::optional<store::Record> record);

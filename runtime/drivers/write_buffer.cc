@@ -92,7 +92,9 @@ WriteBuffer::Entry& WriteBuffer::entry_of(std::uint32_t space, std::string_view 
   for (; slots_[at].entry; at = (at + 1) & mask) {
     if (slots_[at].tag != tag) continue;
     Entry& entry = entries_[slots_[at].entry - 1];
-    if (entry.space == space && entry.key() == key) return entry;
+    if (entry.space != space || entry.key() != key) continue;
+    entry.deletes = false;
+    return entry;
   }
   Entry& entry = entries_.emplace_back();
   entry.hash = hash;
@@ -163,6 +165,11 @@ void WriteBuffer::replace(std::uint32_t space, std::string_view key) {
   entry.first = Change();
 }
 
+void WriteBuffer::remove(std::uint32_t space, std::string_view key) {
+  replace(space, key);
+  entry_of(space, key).deletes = true;
+}
+
 Flush WriteBuffer::take() {
   Flush flush;
   flush.spaces = std::move(spaces_);
@@ -184,6 +191,7 @@ Flush WriteBuffer::take() {
     store::Command command;
     command.space = entry.space;
     command.replace = entry.replaces;
+    command.deletes = entry.deletes;
     if (names.key_type->kind == types::TypeKind::string) {
       data::Buffer* chunk = chunks_[entry.chunk];
       chunk->retain();
@@ -194,7 +202,7 @@ Flush WriteBuffer::take() {
       ENSURE(key.has_value());
       command.key = std::move(*key);
     }
-    hash_number(entry.space * 2 + (entry.replaces ? 1 : 0));
+    hash_number(entry.space * 4 + entry.replaces + entry.deletes);
     hash_text(entry.key());
     for (const Change* change = &entry.first; change->attribute != none; change = &changes_[change->next]) {
       bool is_add = change->value == none;
@@ -225,7 +233,7 @@ Flush WriteBuffer::take() {
   return flush;
 }
 
-void buffer_write(WriteBuffer& writes, const vm::HostCall& call, bool replaces) {
+void buffer_write(WriteBuffer& writes, const vm::HostCall& call, std::string_view operation) {
   const std::uint32_t space = writes.space(vm::text_of(call.args[0]), call.types[1]);
   std::string packed;
   std::string_view key;
@@ -235,7 +243,8 @@ void buffer_write(WriteBuffer& writes, const vm::HostCall& call, bool replaces) 
     data::encode(call.types[1], vm::read(call.types[1], call.args[1]), packed);
     key = packed;
   }
-  if (replaces) writes.replace(space, key);
+  if (operation == "fs.put") writes.replace(space, key);
+  else if (operation == "fs.delete") writes.remove(space, key);
   else if (call.arg_count <= 2) writes.touch(space, key);
   for (std::uint32_t i = 2; i + 2 < call.arg_count; i += 3) {
     const std::uint32_t attribute = writes.attribute(space, vm::text_of(call.args[i]), call.types[i + 2]);

@@ -51,6 +51,7 @@ class WriteBuffer {
   void assign(std::uint32_t space, std::string_view key, std::uint32_t attribute, data::Datum value);
   void touch(std::uint32_t space, std::string_view key);      // makes the record if it is missing
   void replace(std::uint32_t space, std::string_view key);    // put: all attributes to zero; assignments follow
+  void remove(std::uint32_t space, std::string_view key);
 
   bool empty() const { return entries_.empty(); }
   bool is_full() const { return entries_.size() >= limits_.entries_max || bytes_ >= limits_.bytes_max; }
@@ -78,6 +79,7 @@ class WriteBuffer {
     std::uint32_t chunk = 0;
     std::uint32_t space = 0;
     bool replaces = false;
+    bool deletes = false;               // and replaces, if a change follows
     Change first;
     std::string_view key() const { return {key_bytes, key_size}; }
   };
@@ -106,7 +108,9 @@ class WriteBuffer {
   std::size_t bytes_ = 0;
 };
 
-// Key and changes of fs.invoke or fs.put: space name, key, then attribute name, operation, operand for each.
-void buffer_write(WriteBuffer& writes, const vm::HostCall& call, bool replaces);
+// fs.invoke, fs.put and fs.delete.
+inline bool is_bufferable(std::string_view operation) { return operation == "fs.invoke" || operation == "fs.put" || operation == "fs.delete"; }
+// Such a call: space name, key, then attribute name, operation, operand for each change.
+void buffer_write(WriteBuffer& writes, const vm::HostCall& call, std::string_view operation);
 
 }  // namespace m31::runtime

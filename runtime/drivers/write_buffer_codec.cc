@@ -2,7 +2,7 @@
 //
 //   buffer = n space* entry*
 //   space  = name type n (name type)*       of its key; of its attributes
-//   entry  = space replaces key change* 0
+//   entry  = space replaces key change* 0    replaces: 0 no, 1 yes, 2 deletes
 //   change = 1 attribute sum | 2 attribute value
 #include "kernel/data/varint.h"
 #include "runtime/drivers/write_buffer.h"
@@ -53,6 +53,7 @@ bool merge_entry(std::string_view& bytes, WriteBuffer& into, const Numbered& spa
       space.type->kind != types::TypeKind::string && !data::decode(space.type, rest, decoded_bytes_max))
     return false;
   replaces ? into.replace(space.number, key) : into.touch(space.number, key);
+  if (replaces == 2) into.remove(space.number, key);
   while (data::read_varint(bytes, tag)) {
     if (tag == no_more_changes) return true;
     if (!data::read_varint(bytes, index) || index >= space.attributes.size()) return false;
@@ -82,7 +83,7 @@ std::string WriteBuffer::encode() const {
   }
   for (const Entry& entry : entries_) {
     data::write_varint(entry.space, bytes);
-    data::write_varint(entry.replaces, bytes);
+    data::write_varint(entry.deletes ? 2 : entry.replaces, bytes);
     data::write_sized(entry.key(), bytes);
     for (const Change* change = &entry.first; change->attribute != none; change = &changes_[change->next]) {
       data::write_varint(change->value == none ? change_adds : change_assigns, bytes);

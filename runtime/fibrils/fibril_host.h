@@ -50,7 +50,7 @@ class FibrilHost final : public vm::Host {
   // Buffered writes go out before an act that others can see. True: the fibril waits, and will ask again.
   bool flush_first(vm::HostCall& call);
   void start_flush(FibrilRecord& fibril);
-  vm::HostStatus write(vm::HostCall& call, bool replaces);   // fs.invoke, fs.put
+  vm::HostStatus write(vm::HostCall& call, std::string_view operation);
   vm::Slot pair_of_handles(vm::Heap& heap, Channel& to, Channel& from);
   bool goes_home(FibrilRecord& fibril, Channel& channel);
   void park(FibrilRecord& fibril, Channel& channel);

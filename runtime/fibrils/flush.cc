@@ -1,6 +1,6 @@
-// Buffered writes: an fs.invoke or fs.put whose result is not used changes the fibril's buffer only. What is
+// Buffered writes: an fs.invoke, fs.put or fs.delete whose result is not used changes the fibril's buffer only. What is
 // buffered leaves as one flush with one token before any act that others can see (send, spawn, print, a driver's call),
-// at the end of every `try`, and at the fibril's end, by a raise too; a kill loses it. The store knows the tokens it has seen, so
+// at the end of a `try` that catches StoreError, and at the fibril's end, by a raise too; a kill loses it. The store knows the tokens it has seen, so
 // a fibril that is started again and flushes the same again changes nothing.
 #include "kernel/vm/raise.h"
 #include "runtime/channels/message_copy.h"
@@ -59,13 +59,13 @@ bool FibrilHost::flush_first(HostCall& call) {
   return true;
 }
 
-HostStatus FibrilHost::write(HostCall& call, bool replaces) {
+HostStatus FibrilHost::write(HostCall& call, std::string_view operation) {
   FibrilRecord& fibril = record_of(call.fibril);
   FibrilExtra& extra = fibril.extra();
   if (!extra.writes) extra.writes = std::make_unique<WriteBuffer>();
   if (!call.result_unused) {
     if (flush_first(call)) return HostStatus::blocked;
-    buffer_write(*extra.writes, call, replaces);
+    buffer_write(*extra.writes, call, operation);
     auto pending = processor_.open_call(fibril, FibrilState::calling);
     fs_driver(fibril)
         .flush(next_token(fibril), extra.writes->take(), true, call.result_type, [pending](Reply reply) {
@@ -78,7 +78,7 @@ HostStatus FibrilHost::write(HostCall& call, bool replaces) {
     const auto frames = vm::trace(call.fibril);
     extra.first_write_line = frames.empty() ? 0 : frames.front().line;
   }
-  buffer_write(*extra.writes, call, replaces);
+  buffer_write(*extra.writes, call, operation);
   *call.result = 0;
   return HostStatus::done;
 }

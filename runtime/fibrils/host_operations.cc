@@ -33,8 +33,8 @@ using vm::HostStatus;
 namespace {
 
 enum class Builtin : std::uint8_t {
-  args, bytecode, cd, clock_now, clock_ticks, duck, exit, files, flush, info, inspect, invoke, print, progress, put, random_float, random_int, records, script, show,
-  sh_close, sh_flow, sh_keep, sh_lines, sh_start, sh_status, sh_stop, sh_write, sleep, stdin_, stored_files, stored_import, trace
+  args, bytecode, cd, clock_now, clock_ticks, duck, exit, files, flush, info, inspect, print, progress, random_float, random_int, records, script, show,
+  sh_close, sh_flow, sh_keep, sh_lines, sh_start, sh_status, sh_stop, sh_write, sleep, stdin_, stored_files, stored_import, trace, write
 };
 
 struct BuiltinName {
@@ -42,8 +42,9 @@ struct BuiltinName {
   Builtin builtin;
 };
 constexpr BuiltinName builtins[] = {           // sorted by name
-    {"clock.now", Builtin::clock_now}, {"clock.ticks", Builtin::clock_ticks},   {"fs.flush", Builtin::flush},
-    {"fs.invoke", Builtin::invoke},    {"fs.put", Builtin::put},                {"fs.records", Builtin::records},
+    {"clock.now", Builtin::clock_now}, {"clock.ticks", Builtin::clock_ticks},   {"fs.delete", Builtin::write},
+    {"fs.flush", Builtin::flush},
+    {"fs.invoke", Builtin::write},     {"fs.put", Builtin::write},              {"fs.records", Builtin::records},
     {"host.files", Builtin::files},
     {"print", Builtin::print},         {"print.clear", Builtin::show},          {"print.error", Builtin::show}, {"print.page", Builtin::show},
     {"print.place", Builtin::show},    {"print.preview", Builtin::show}, {"print.progress", Builtin::progress},
@@ -195,8 +196,7 @@ HostStatus FibrilHost::do_operation(HostCall& call, std::string_view name) {
       if (flush_first(call)) return HostStatus::blocked;
       *call.result = 0;
       return HostStatus::done;
-    case Builtin::invoke: return write(call, false);
-    case Builtin::put: return write(call, true);
+    case Builtin::write: return write(call, name);
     case Builtin::clock_now: *call.result = static_cast<vm::Slot>(clock_ns(CLOCK_REALTIME)); return HostStatus::done;
     case Builtin::clock_ticks: *call.result = static_cast<vm::Slot>(clock_ns(CLOCK_MONOTONIC)); return HostStatus::done;
     case Builtin::random_float: *call.result = vm::slot_of_float(random_fraction()); return HostStatus::done;
@@ -373,6 +373,7 @@ HostStatus FibrilHost::open_space(HostCall& call) {
   pages.result_type = types::list_of(call.result_type->args[0]);
   Call count = pages;
   count.operation = "fs.count";
+  for (std::uint32_t i = 1; i < call.arg_count; ++i) pages.args.push_back(vm::read(call.types[i], call.args[i]));
   auto pending = processor_.open_call(record_of(call.fibril), FibrilState::calling);
   fs->call(std::move(count), [pending, fs, pages = std::move(pages)](Reply reply) {
     pending->processor->deliver([pending, fs, pages, reply = std::move(reply)] {

@@ -58,12 +58,12 @@ std::string_view as_written(std::string_view operation) {
   return operation;
 }
 
-// Who has put a function in the place of that operation counts on seeing all requests, or all changes of files.
-std::string_view bypassed_by(std::string_view operation) {
-  if (operation == "http.send") return "http.req";
-  if (operation == "host.sql") return "host.read";
-  return operation == "host.append" || operation == "host.mkdir" || operation == "host.remove" ? "host.write" : "";
-}
+// An operation, and one that it would bypass: who has put a function in the place of that counts on seeing all requests, or all changes.
+constexpr std::pair<std::string_view, std::string_view> bypasses[] = {
+    {"http.send", "http.req"}, {"host.sql", "host.read"},  {"host.append", "host.write"}, {"host.mkdir", "host.write"}, {"host.remove", "host.write"},
+    {"fs.delete", "fs.put"},   {"fs.delete", "fs.invoke"}, {"fs.deleteIf", "fs.put"},     {"fs.deleteIf", "fs.invoke"}, {"fs.deleteIf", "fs.delete"},
+    {"fs.putIf", "fs.put"},    {"fs.invokeIf", "fs.invoke"}, {"fs.count", "fs.search"},   {"fs.version", "fs.get"},
+};
 
 Sandbox& sandbox_of(const HostCall& call) { return *static_cast<Sandbox*>(vm::as<vm::Handle>(call.args[0])->object); }
 
@@ -195,12 +195,12 @@ HostStatus FibrilHost::admit(HostCall& call, std::string_view operation, bool& i
   FibrilRecord& fibril = record_of(call.fibril);
   is_done = true;
   const std::string_view capability = capability_of(operation);
-  if (capability.empty()) {
+  if (capability.empty() || operation == "fs.flush") {
     is_done = false;
     return HostStatus::done;
   }
   // What is kept back goes out before anything is charged, for then the call is done again.
-  const bool is_kept_back = call.result_unused && (operation == "fs.invoke" || operation == "fs.put");
+  const bool is_kept_back = call.result_unused && is_bufferable(operation);
   if (!is_kept_back && flush_first(call)) return HostStatus::blocked;
   const std::string_view subject = subject_of(call, operation);
   const auto charge = [&](Resource resource, std::size_t bytes, const Sandbox* last) {
@@ -231,8 +231,9 @@ HostStatus FibrilHost::admit(HostCall& call, std::string_view operation, bool& i
     // Who sees all that is printed would not see this.
     if (capability == "print" && operation != "print" && sandbox->callback("print"))
       return call.raise("Denied", "the sandbox /sandbox/" + std::to_string(sandbox->identity()) + " has a `print` of its own, which takes text: print it");
-    if (const std::string_view basic = bypassed_by(operation); !basic.empty() && sandbox->callback(basic))
-      return call.raise("Denied", "the sandbox /sandbox/" + std::to_string(sandbox->identity()) + " has a function in the place of `" + std::string(basic) +
+    for (const auto& [bypassing, basic] : bypasses)
+      if (bypassing == as_written(operation) && sandbox->callback(basic))
+        return call.raise("Denied", "the sandbox /sandbox/" + std::to_string(sandbox->identity()) + " has a function in the place of `" + std::string(basic) +
                                       "`, and none for `" + std::string(operation) + "`");
     const Attenuation* restriction = nullptr;
     if (std::string why = sandbox->own_refusal(capability, &restriction); !why.empty()) return call.raise("Denied", why);

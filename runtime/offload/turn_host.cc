@@ -44,10 +44,10 @@ vm::HostStatus TurnHost::operation(vm::HostCall& call, std::string_view name) {
 
 std::optional<vm::Slot> TurnHost::answer(vm::HostCall& call, std::string_view name) {
   if (order_.calls == WorkerCalls::none) return std::nullopt;
-  if (name == "fs.invoke" || name == "fs.put") {
+  if (is_bufferable(name)) {
     if (order_.calls < WorkerCalls::writes || !call.result_unused || writes_.is_full()) return std::nullopt;
     if (writes_.empty()) first_write_line_ = vm::trace(call.fibril).front().line;
-    buffer_write(writes_, call, name == "fs.put");
+    buffer_write(writes_, call, name);
     return 0;
   }
   if (name == "fs.flush" && order_.calls == WorkerCalls::empty_flush && writes_.empty()) return 0;

@@ -8,15 +8,17 @@ namespace {
 
 // What changes nothing. All others of `fs`, `stored` and `host` are writes.
 constexpr std::string_view reads[] = {
-    "fs.count",      "fs.explain",    "fs.get",        "fs.getAny",     "fs.page",       "fs.records",    "fs.search",  "fs.searchAny",
-    "fs.spaces",     "host.env",      "host.exists",   "host.files",    "host.folder",   "host.list",     "host.mtime", "host.read",
+    "fs.count",      "fs.countAny",   "fs.explain",    "fs.explainAny", "fs.explainPages", "fs.get",      "fs.getAny",  "fs.page",
+    "fs.records",    "fs.search",     "fs.searchAny",  "fs.spaces",     "fs.status",     "fs.version",    "fs.versionAny",
+    "host.env",      "host.exists",   "host.files",    "host.folder",   "host.list",     "host.mtime", "host.read",
     "host.readBytes", "host.size",
     "host.sized",    "host.sql",      "host.zone",     "stored.entries", "stored.exists", "stored.files",  "stored.list",   "stored.read", "stored.readBytes",
 };
 static_assert(std::ranges::is_sorted(reads));
 
 // Whose first argument names a space.
-constexpr std::string_view of_a_space[] = {"fs.addSpace", "fs.count", "fs.explain", "fs.get", "fs.invoke", "fs.page", "fs.put", "fs.records", "fs.search"};
+constexpr std::string_view of_a_space[] = {"fs.addSpace", "fs.count", "fs.delete", "fs.deleteIf", "fs.explain", "fs.explainPages", "fs.get", "fs.invoke",
+                                           "fs.invokeIf", "fs.page", "fs.put", "fs.putIf", "fs.records", "fs.search", "fs.version"};
 static_assert(std::ranges::is_sorted(of_a_space));
 // A file, or a pattern of files, of the store or of this machine.
 constexpr std::string_view of_files[] = {

@@ -17,6 +17,12 @@ _m31sh() {
         --end) return ;;
       esac
       flags='--connect --end --help' files=0 ;;
+    store)
+      case $prev in
+        --store) return ;;
+      esac
+      ((cword == 2)) && names='check stats backup restore export'
+      flags='--store --replace --help' files=1 ;;
     test)
       flags='--help' files=1 ;;
     *)
@@ -29,7 +35,7 @@ _m31sh() {
         --memory) return ;;
         --place) mapfile -t COMPREPLY < <(compgen -W 'auto agents away' -- "$cur"); return ;;
       esac
-      ((cword == 1)) && names='check doc fmt lsp sessions test'
+      ((cword == 1)) && names='check doc fmt lsp sessions store test'
       flags='-h --help -V --version -c -e --code -i --interactive --no-config --tsv --csv --json --m31 --dump --trace --processors --fibrils --memory --connect --attach --place' files=1 ;;
   esac
   [[ $split == true ]] && return

@@ -2,7 +2,7 @@
 """The measurements: m31sh beside the peers that are installed, as ratios of medians from interleaved runs.
 
     bench.py --build DIR [--rounds N] [start] [words] [fibrils] [calls] [interpreter] [compile] [oneliners]
-             [sandbox] [notebook] [bombs] [scaling] [constellation] [compiled] [prompt] [tables] [strings]
+             [sandbox] [notebook] [bombs] [scaling] [constellation] [compiled] [prompt] [tables] [strings] [store]
 
 Results are compared before times are: a peer that answers differently ends the benchmark with an error. Times alone mean
 little on a shared machine, so every line says how many times the reference's median it took.
@@ -29,6 +29,7 @@ import notebooks  # noqa: E402
 import oneliners  # noqa: E402
 import prompt  # noqa: E402
 import scaling  # noqa: E402
+import store  # noqa: E402
 import tables  # noqa: E402
 import texts_and_maps  # noqa: E402
 
@@ -303,6 +304,7 @@ def main():
              "prompt": lambda: prompt.measure(bench),
              "tables": lambda: tables.measure(bench),
              "strings": lambda: texts_and_maps.measure(bench),
+             "store": lambda: store.measure(bench),
              "bombs": lambda: neighbour.measure(bench)}
     print(f"load of this machine: {os.getloadavg()[0]:.1f} on {os.cpu_count()} processors\n")
     unknown = set(options.names) - set(parts)

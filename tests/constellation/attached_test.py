@@ -14,7 +14,7 @@ import agents
 import shell
 
 WRAPPER = f"""#!/bin/sh
-case $1 in check|doc|fmt|lsp|test) exec '{shell.SHELL}' "$@";; esac
+case $1 in check|doc|fmt|lsp|store|test) exec '{shell.SHELL}' "$@";; esac
 export M31_SSH="/bin/sh -c 'echo m31:ready; exec \\"{agents.AGENT}\\" --stdio'"
 exec '{shell.SHELL}' --attach --connect ssh:far "$@"
 """

@@ -41,6 +41,14 @@ class Format1(shell.ShellTest):
         self.assertEqual(self.look(), changed)
         verify(self)
 
+    def test_it_is_backed_up_emptied_and_restored(self):
+        self.assert_ok(self.run_shell("store", "backup", "b"))
+        self.assert_prints(
+            'for r in fs.space("id"): fs.delete(r)\nfs.count("id")', "0")
+        verify(self)
+        self.assert_ok(self.run_shell("store", "restore", "--replace", "b"))
+        self.assertEqual(self.look(), self.expected)
+
 
 if __name__ == "__main__":
     unittest.main()

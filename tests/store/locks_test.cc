@@ -164,5 +164,5 @@ TEST_CASE("tokens stay while a program has the store open that cannot say whose 
   }
   CHECK(store->retire_killed() == false);
   CHECK(store::verify(directory.path())->tokens == 0);
-  CHECK(store->count(words) == 0);
+  CHECK(store->count(words, {}) == 0);
 }

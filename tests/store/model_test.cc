@@ -102,6 +102,12 @@ TEST_CASE("random spaces and batches agree with a map, and survive opening anew"
         command.space = model.space.id;
         command.key = key_near(random, model);
         command.replace = random.below(6) == 0;
+        if (random.below(5) == 0) {
+          command.deletes = true;
+          if (model.records.erase(command.key)) model.versions[command.key] = model.space.options.versioning ? model.versions[command.key] + 1 : 0;
+          batch.commands.push_back(std::move(command));
+          continue;
+        }
         auto [at, is_new] = model.records.try_emplace(command.key);
         std::vector<Datum>& values = at->second;
         if (is_new || command.replace) {

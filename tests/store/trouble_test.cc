@@ -104,7 +104,7 @@ TEST_CASE("a damaged record is an error that names it, and the others stay reada
   auto verified = store::verify(directory.path());
   REQUIRE(verified.has_value());
   REQUIRE(verified->faults.size() >= 1);
-  CHECK(verified->faults[0] == "space word: a record's checksum does not match");
+  CHECK(verified->faults[0] == "space word: a record's checksum does not match at key \"bad\"");
   CHECK(store::dump(directory.path(), {})->find("DAMAGED") != std::string::npos);
 }
 
@@ -185,7 +185,7 @@ TEST_CASE("writes with little address space", "[.child]") {
   }
   REQUIRE(acknowledged > 0);
   CHECK(count_of(*store, words, "r0/0") == 1);    // the session goes on
-  CHECK(store->count(words) == acknowledged * 10'000);
+  CHECK(store->count(words, {}) == acknowledged * 10'000);
   REQUIRE(write(ChildProcess::child_output, &acknowledged, sizeof acknowledged) == sizeof acknowledged);
 }
 

@@ -120,7 +120,7 @@ TEST_CASE("operations on a known space") {
   CHECK(shown(optional, ask_fs(fs, "fs.get", {text("word"), text("pi")}, optional)) == "{word: \"pi\", freq: 7}");
   CHECK(shown(optional, ask_fs(fs, "fs.get", {text("word"), text("tau")}, optional)) == "None");
   CHECK(ask_fs(fs, "fs.explain", {text("word"), text("word"), text("pi")}, string_type())->text.view().find("get by key word") != std::string::npos);
-  CHECK(ask_fs(fs, "fs.status", {}, string_type())->text.view().find("degraded: tolerates 0 failures of 2") != std::string::npos);
+  CHECK(ask_fs(fs, "fs.status", {}, nullptr)->items[0].items[4].text.view() == "degraded: tolerates 0 failures of 2");
 }
 
 TEST_CASE("what is wrong comes back as a failure, and the driver goes on") {

@@ -1,0 +1,198 @@
+// `m31sh store check | stats | backup | restore | export`.
+#include <fmt/format.h>
+#include <unistd.h>
+
+#include <algorithm>
+#include <cerrno>
+#include <csignal>
+#include <cstdio>
+#include <cstring>
+#include <filesystem>
+
+#include "kernel/data/rows.h"
+#include "runtime/drivers/stored_driver.h"
+#include "shell/tools.h"
+#include "store/backup.h"
+#include "store/export.h"
+#include "store/index.h"
+#include "store/store_dump.h"
+
+namespace m31::shell {
+namespace {
+
+constexpr std::string_view store_usage = R"(usage:
+  m31sh store check           reads everything, and names what is damaged
+  m31sh store stats           spaces, records, and what takes the room
+  m31sh store backup FILE     the store at one moment; - is standard output
+  m31sh store restore FILE    makes the store what the backup has
+  m31sh store export [SPACE]  everything, or the records of a space, as JSON Lines
+
+  --store PATH   another store, or a backup (default: $XDG_DATA_HOME/m31/store)
+  --replace      backup and restore may replace what is there)";
+
+struct StoreRequest {
+  std::string store = runtime::default_store_directory();
+  std::string operand;
+  bool may_replace = false;
+};
+
+int store_failure(const std::string& message, int status = 1) {
+  std::fprintf(stderr, "m31sh: %s\n", message.c_str());
+  return status;
+}
+
+int status_of(const store::Result<void>& done) { return done ? 0 : store_failure(done.error().message); }
+
+[[noreturn]] void end_for_output() {
+  _exit(store_failure(fmt::format("cannot write to standard output: {}", std::strerror(errno))));
+}
+
+void put_line(std::string_view line) {
+  if (std::fwrite(line.data(), 1, line.size(), stdout) != line.size() || std::fputc('\n', stdout) == EOF)
+    end_for_output();
+}
+
+// LMDB trusts the headers of its pages: a damaged one makes it read outside its map, or fail an assertion.
+extern "C" void on_damaged_page(int /*signal*/) {
+  constexpr std::string_view said = "m31sh: the store or backup is damaged: one of its pages cannot be read\n";
+  std::ignore = ::write(STDERR_FILENO, said.data(), said.size());
+  _exit(1);
+}
+
+int check_store(const StoreRequest& request) {
+  const auto found = store::verify(request.store);
+  if (!found) return store_failure(found.error().message);
+  for (const std::string& fault : found->faults) put_line(data::without_controls(fault));
+  if (!found->faults.empty()) {
+    std::fflush(stdout);
+    return store_failure(request.store + " is damaged\ntry: m31sh store restore --replace EARLIER_BACKUP");
+  }
+  put_line(fmt::format("{} is sound: {} records, {} index entries, {} files", request.store, found->records,
+                       found->index_entries, found->files));
+  return 0;
+}
+
+int show_stats(const StoreRequest& request) {
+  auto now = store::Snapshot::open(request.store);
+  if (!now) return store_failure(now.error().message);
+  const auto row = [](std::string_view name, const auto& first, const auto& second) {
+    put_line(fmt::format("{:<20} {:>12} {:>14}", name, first, second));
+  };
+  std::uint64_t rest = now->environment->used_bytes();
+  put_line(fmt::format("{}: format {}, {} bytes\n", request.store, store::store_format, rest));
+  row("space", "records", "unindexed");
+  for (const auto& known : now->catalogue.spaces()) {
+    const auto records = store::read_number(now->txn, store::count_key(known->space.id), request.store);
+    if (!records) return store_failure(records.error().message);
+    row(data::without_controls(known->space.name), *records, store::count_behind(now->txn, *known, SIZE_MAX));
+  }
+  put_line("");
+  row("part", "entries", "bytes");
+  for (unsigned i = 0; i < store::lmdb::database_count; ++i) {
+    const auto database = static_cast<store::lmdb::Database>(i);
+    row(store::lmdb::database_titles[i], now->txn.entry_count(database), now->txn.used_bytes(database));
+    rest -= std::min(rest, now->txn.used_bytes(database));
+  }
+  row("free", "", rest);
+  return 0;
+}
+
+// The store's directory, or a file that belongs to it.
+bool is_part_of_store(const StoreRequest& request) {
+  std::error_code ignored;
+  return std::ranges::any_of(
+      std::array{"", "/data.mdb", "/lock.mdb", "/uploads.lock", "/readers.lock"},
+      [&](const char* part) { return std::filesystem::equivalent(request.operand, request.store + part, ignored); });
+}
+
+int back_up_store(const StoreRequest& request) {
+  if (request.operand == "-")
+    return isatty(STDOUT_FILENO) ? store_failure("a backup is not for a terminal: name a file")
+                                 : status_of(store::back_up(request.store, STDOUT_FILENO));
+  std::error_code ignored;
+  if (const auto there = std::filesystem::status(request.operand, ignored); exists(there)) {
+    if (!is_regular_file(there) || is_part_of_store(request))
+      return store_failure(request.operand + " cannot be replaced by a backup: name a new file");
+    if (!request.may_replace)
+      return store_failure(request.operand + " is there already\ntry: another name, or --replace");
+  }
+  return status_of(store::back_up(request.store, request.operand));
+}
+
+int restore_store(const StoreRequest& request) {
+  std::error_code ignored;
+  if (is_part_of_store(request)) return store_failure(request.operand + " is the store itself: name a backup");
+  if (!request.may_replace && std::filesystem::exists(request.store + "/data.mdb", ignored))
+    return store_failure("there is a store in " + request.store +
+                         "\ntry: --replace, which loses what it has now, or --store with another directory");
+  if (const int status = check_store({.store = request.operand})) return status;
+  if (const int status = status_of(store::restore(request.operand, request.store))) return status;
+  put_line("restored to " + request.store);
+  return 0;
+}
+
+int export_store(const StoreRequest& request) {
+  auto now = store::Snapshot::open(request.store);
+  if (!now) return store_failure(now.error().message);
+  if (request.operand.empty()) return status_of(store::export_all(*now, put_line));
+  const store::KnownSpace* const space = now->catalogue.find(request.operand);
+  return space ? status_of(store::export_space(*now, *space, put_line))
+               : store_failure("there is no space " + request.operand + "\ntry: m31sh store stats");
+}
+
+struct StoreVerb {
+  std::string_view name;
+  std::size_t operands_min, operands_max;
+  int (*run)(const StoreRequest&);
+};
+constexpr StoreVerb store_verbs[] = {{"check", 0, 0, check_store},
+                                     {"stats", 0, 0, show_stats},
+                                     {"backup", 1, 1, back_up_store},
+                                     {"restore", 1, 1, restore_store},
+                                     {"export", 0, 1, export_store}};
+
+int wrong_store_usage(const std::string& what) { return store_failure(what + "\n" + std::string(store_usage), 2); }
+
+int run_store_verb(const Arguments& words, StoreRequest request) {
+  if (words.empty()) return wrong_store_usage("store: say what to do");
+  const auto* const verb = std::ranges::find(store_verbs, words[0], &StoreVerb::name);
+  if (verb == std::end(store_verbs)) return wrong_store_usage("store has no command " + words[0]);
+  if (words.size() - 1 < verb->operands_min) return wrong_store_usage("store " + words[0] + " needs a file");
+  if (words.size() - 1 > verb->operands_max)
+    return wrong_store_usage("store " + words[0] + " does not take " + words.back());
+  if (request.store.empty())
+    return wrong_store_usage("neither XDG_DATA_HOME nor HOME is set: name the store with --store");
+  if (words.size() > 1) request.operand = words[1];
+  for (const int signal : {SIGSEGV, SIGBUS, SIGABRT, SIGFPE}) std::signal(signal, on_damaged_page);
+  std::signal(SIGPIPE, SIG_DFL);
+  std::signal(SIGXFSZ, SIG_IGN);
+  const int status = verb->run(request);
+  if (std::fflush(stdout) != 0) end_for_output();
+  return status;
+}
+
+}  // namespace
+
+int run_store(const Arguments& arguments) {
+  StoreRequest request;
+  Arguments words;
+  for (auto at = arguments.begin(); at != arguments.end(); ++at) {
+    if (*at == "-h" || *at == "--help") {
+      put_line(store_usage);
+      return 0;
+    }
+    if (*at == "--replace")
+      request.may_replace = true;
+    else if (at->starts_with("--store="))
+      request.store = at->substr(at->find('=') + 1);
+    else if (*at == "--store" && at + 1 != arguments.end())
+      request.store = *++at;
+    else if (at->size() > 1 && at->starts_with('-'))
+      return wrong_store_usage(*at == "--store" ? "--store needs a path" : "store has no option " + *at);
+    else
+      words.push_back(*at);
+  }
+  return run_store_verb(words, std::move(request));
+}
+
+}  // namespace m31::shell

@@ -1,0 +1,111 @@
+#include "store/predicate.h"
+
+#include <algorithm>
+#include <cmath>
+
+#include "kernel/data/order.h"
+#include "kernel/data/shape.h"
+#include "kernel/data/varint.h"
+#include "store/key.h"
+#include "store/record.h"
+
+namespace m31::store {
+namespace {
+
+// The least bytes after all that begin with `prefix`; empty when there are none.
+std::string successor(std::string prefix) {
+  while (prefix.ends_with('\xff')) prefix.pop_back();
+  if (!prefix.empty()) prefix.back() = static_cast<char>(prefix.back() + 1);
+  return prefix;
+}
+
+bool is_unordered(const data::Datum& value) {
+  if (value.kind == data::DatumKind::boxed) return is_unordered(value.items[0]);
+  return value.kind == data::DatumKind::none || (value.kind == data::DatumKind::real && std::isnan(value.real));
+}
+
+bool satisfies(std::strong_ordering order, Comparison comparison) {
+  switch (comparison) {
+    case Comparison::equal:
+      return std::is_eq(order);
+    case Comparison::less:
+      return std::is_lt(order);
+    case Comparison::less_equal:
+      return std::is_lteq(order);
+    case Comparison::greater:
+      return std::is_gt(order);
+    case Comparison::greater_equal:
+      return std::is_gteq(order);
+  }
+  return false;
+}
+
+bool holds(const Condition& condition, const types::Type* type, std::string_view field) {
+  const data::Datum& wanted = condition.value;
+  if (std::uint64_t number = 0; type->kind == types::TypeKind::int_ && data::read_varint(field, number))
+    return satisfies(data::unzigzag(number) <=> wanted.integer, condition.comparison);
+  if (std::string_view text; type->kind == types::TypeKind::string && data::read_sized(field, text))
+    return satisfies(text <=> wanted.text.view(), condition.comparison);
+  const auto value = data::decode(type, field, decoded_bytes_max);
+  if (!value) return false;
+  if (condition.comparison == Comparison::equal) return data::equal(*value, wanted);
+  return !is_unordered(*value) && !is_unordered(wanted) &&
+         satisfies(data::compare(*value, wanted) <=> 0, condition.comparison);
+}
+
+Error unknown_attribute(const Space& space, const std::string& name) {
+  std::string names = space.key.name;
+  for (const Attribute& known : space.attributes) names += ", " + known.name;
+  return {ErrorCode::bad_record, "space " + space.name + " has no attribute " + name + "; it has " + names};
+}
+
+}  // namespace
+
+Result<Predicate> Predicate::of(const KnownSpace& space, const std::vector<Condition>& conditions) {
+  Predicate made;
+  made.space_ = &space;
+  for (const Condition& condition : conditions) {
+    const int index = types::field_index(space.record_type, condition.attribute);
+    if (index < 0) return std::unexpected(unknown_attribute(space.space, condition.attribute));
+    const auto field = static_cast<std::size_t>(index);
+    if (const std::string fault = data::misfit(space.field_types[field], condition.value); !fault.empty())
+      return std::unexpected(
+          Error{ErrorCode::bad_record, "space " + space.space.name + ": " + condition.attribute + ": " + fault});
+    made.terms_.push_back({field, &condition});
+    if (field == 0 || space.space.attributes[field - 1].queryable) made.narrow(made.terms_.back());
+  }
+  return made;
+}
+
+void Predicate::narrow(const Term& term) {
+  auto found = std::ranges::find(index_ranges_, term.field, &FieldRange::field);
+  if (term.field > 0 && found == index_ranges_.end()) found = index_ranges_.insert(found, {.field = term.field});
+  FieldRange& range = term.field == 0 ? keys_ : *found;
+  if (range.point) return;
+  const Comparison comparison = term.condition->comparison;
+  std::string bound;
+  append_key(space_->field_types[term.field], term.condition->value, bound);
+  if (comparison == Comparison::equal) {
+    apply_budget(bound, 0);
+    range = {term.field, bound, successor(bound), &term.condition->value};
+    return;
+  }
+  // Long values are in order only as far as they are kept.
+  const bool is_exact = bound.size() <= component_prefix_bytes;
+  if (!is_exact) bound.resize(component_prefix_bytes);
+  if (comparison == Comparison::greater || comparison == Comparison::greater_equal) {
+    range.from =
+        std::max({range.from, bound, is_exact && comparison == Comparison::greater ? successor(bound) : bound});
+    return;
+  }
+  if (!is_exact || comparison == Comparison::less_equal) bound = successor(bound);
+  if (range.to.empty() || (!bound.empty() && bound < range.to)) range.to = bound;
+}
+
+bool Predicate::matches(std::span<const std::string_view> fields) const {
+  return std::ranges::all_of(terms_, [&](const Term& term) {
+    return holds(*term.condition, space_->field_types[term.field], fields[term.field]);
+  });
+}
+
+}  // namespace m31::store
