@@ -1,7 +1,9 @@
 // Comparisons, jumps, loops, calls and steps. They spend the fuel that the interpreter does.
 #include <algorithm>
 
+#include "kernel/code/call_site.h"
 #include "kernel/jit/emitter.h"
+#include "kernel/vm/fast_paths.h"
 
 namespace m31::jit {
 
@@ -197,14 +199,35 @@ void Emitter::call() {
   for (const std::uint32_t next : function_.successors(node)) load_homes(next, node.result_home);
 }
 
+void Emitter::try_fast_path(const Label& done) {
+  const vm::FastPath path = vm::fast_path_for(code_, node_->pc);
+  if (!path) return;
+  const bool is_native = node_->op == Op::native;
+  const std::array<Gp, 3> operands{rdx, rcx, x86::r8};
+  a_.lea(rsi, memory(is_native ? node_->c : node_->a));
+  if (is_native) {
+    for (std::uint32_t i = 0; i < code_.call_sites[node_->b].arg_count; ++i)
+      a_.mov(operands.at(i), memory(node_->a + i));
+  } else {
+    a_.mov(operands[0], memory(node_->b));
+    a_.mov(operands[1], memory(node_->c));
+  }
+  a_.call_native(reinterpret_cast<const void*>(path));
+  a_.test(rax, rax);
+  a_.jnz(done);
+}
+
 void Emitter::step() {
+  const Label done = a_.newLabel();
   save_homes();
+  try_fast_path(done);
   a_.mov_address(rsi, &code_.instructions[node_->pc]);
   a_.mov_address(rdx, &code_);
   a_.mov(rcx, frame_reg);
   a_.mov(x86::r8, fuel_reg);
   a_.call_native(reinterpret_cast<const void*>(vm::step_for(node_->op)));
   a_.mov(fuel_reg, rdx);
+  a_.bind(done);
   std::vector<std::uint32_t> next(function_.successors(*node_).begin(), function_.successors(*node_).end());
   std::ranges::sort(next);
   go_on_at({next.begin(), std::unique(next.begin(), next.end())}, true);

@@ -102,6 +102,7 @@ class Emitter {
   void call();
   void find_callee();
   void copy_captures();
+  void try_fast_path(const Label& done);
   void step();
   void go_on_at(std::span<const std::uint32_t> nodes, bool is_last);
 

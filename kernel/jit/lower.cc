@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "kernel/jit/function.h"
+#include "kernel/vm/fast_paths.h"
 
 namespace m31::jit {
 
@@ -84,7 +85,8 @@ void mark_loops_of_steps(const Function& function, std::vector<Node>& nodes) {
       float gain = 0;
       std::uint32_t skipped_until = 0;  // a step that may be jumped over may be rare, as a print of progress is
       for (const Node& node : loop) {
-        gain += node.kind != Node::Kind::step ? node.weight : node.pc < skipped_until ? 0 : -4 * node.weight;
+        const bool is_quicker = node.kind != Node::Kind::step || vm::fast_path_for(function.code, node.pc);
+        gain += is_quicker ? node.weight : node.pc < skipped_until ? 0 : -4 * node.weight;
         for (const std::uint32_t next : function.successors(node))
           if (next <= loop.back().pc) skipped_until = std::max(skipped_until, next);
       }

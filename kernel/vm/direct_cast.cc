@@ -1,6 +1,5 @@
 #include "kernel/vm/direct_cast.h"
 
-#include "kernel/vm/cell_box.h"
 #include "kernel/vm/map_ops.h"
 #include "kernel/vm/ops.h"
 #include "kernel/vm/value_ops.h"
@@ -43,9 +42,7 @@ bool cast_directly(Heap& heap, Held from, const types::Type* to, Slot& made, uns
   note_cancellable_work(sizeof(Box));
   const Held x = held(from.type, from.value);
   if (is_boxed(to)) {
-    if (to->kind == TypeKind::union_ &&
-        (!types::is_subset(x.type, to) || (is_boxed(from.type) && cell_format(from.value))))
-      return false;
+    if (to->kind == TypeKind::union_ && !types::is_subset(x.type, to)) return false;
     share(made = boxed_part(heap, from.type, from.value));
     return true;
   }

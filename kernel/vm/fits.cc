@@ -6,6 +6,7 @@
 #include "kernel/vm/cell_box.h"
 #include "kernel/vm/convert.h"
 #include "kernel/vm/value_ops.h"
+#include "kernel/vm/work.h"
 
 namespace m31::vm {
 
@@ -32,6 +33,17 @@ bool fits(NativeCall& call, Slot boxed, const Type* to, std::string* misfit) {
   const Type* const type = held(boxed).type;
   if (type == to || to->kind == TypeKind::any) return true;
   if (!cell_format(boxed) && !is_of_form(type, to)) return false;
+  // A column of a table is not copied to be looked at.
+  if (type->kind == TypeKind::list && to->kind == TypeKind::list && to->args[0]->kind == TypeKind::any) return true;
+  if (!misfit && type->kind == TypeKind::list && to->kind == TypeKind::list && is_boxed(type->args[0]) && !types::without_none(to->args[0])->is_ref) {
+    const Slot list = held(boxed).value;
+    for (std::size_t i = 0; i < list_count(list); ++i) {
+      note_cancellable_work(sizeof(Box));
+      const Slot item = list_at(list, i);
+      if (!types::is_subset(held(item).type, to->args[0]) && !fits(call, item, to->args[0], nullptr)) return false;
+    }
+    return true;
+  }
   const Type* const any = types::basic(TypeKind::any);
   data::Datum value = read(any, boxed), made;
   if (!value.items.empty()) call.fuel -= static_cast<std::int64_t>(value.items[0].items.size());

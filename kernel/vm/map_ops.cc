@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "kernel/vm/layout.h"
+#include "kernel/vm/map_probe.h"
 #include "kernel/vm/short_text.h"
 #include "kernel/vm/value_ops.h"
 #include "kernel/vm/work.h"
@@ -10,51 +11,9 @@
 namespace m31::vm {
 namespace {
 
-std::uint32_t* index_of(const Map* map, std::uint64_t& mask) {
-  Raw* raw = as<Raw>(map->index);
-  mask = std::uint64_t{raw->high()} * 2 - 1;
-  return reinterpret_cast<std::uint32_t*>(raw->words);
-}
-
-std::uint64_t place_of(std::uint64_t hash, std::uint64_t mask) { return hash >> __builtin_clzll(mask); }
-// Stands in the bits that an entry's number leaves free, so that a probe seldom reads an entry of another key.
-std::uint32_t tag_of(std::uint64_t hash, std::uint64_t mask) { return static_cast<std::uint32_t>(hash >> 4 & ~mask); }
-
 std::uint64_t capacity_of(const Map* map) { return map->entries ? as<Raw>(map->entries)->high() / 3 : 0; }
 
-template <class Same>
-[[gnu::always_inline]] inline MapEntry* find(Slot map, std::uint64_t hash, Same same) {
-  const Map* m = as<Map>(map);
-  std::span<MapEntry> entries = entries_of(map);
-  if (!m->index) {
-    for (MapEntry& entry : entries)
-      if (entry.hash == hash && same(entry.key)) return &entry;
-    return nullptr;
-  }
-  std::uint64_t mask;
-  const std::uint32_t* index = index_of(m, mask);
-  for (std::uint64_t at = place_of(hash, mask);; at = (at + 1) & mask) {
-    std::uint32_t number = index[at];
-    if (number == 0) return nullptr;
-    number ^= tag_of(hash, mask);
-    if (number > mask) continue;
-    MapEntry& entry = entries[number - 1];
-    if (entry.hash == hash && same(entry.key)) return &entry;
-  }
-}
-
-[[gnu::cold]] bool has_text(Slot string, std::uint64_t low, std::uint64_t high, std::size_t size) {
-  return text_of(string).size() == size && ShortText::of(text_of(string)) == ShortText{low, high, size};
-}
-
 bool is_short_key(const types::Type* key_type, Slot key) { return key_type->kind == types::TypeKind::string && ShortText::is_one(key); }
-
-[[gnu::always_inline]] inline MapEntry* find_short(Slot map, ShortText key) {
-  return find(map, key.hash(), [key](Slot other) __attribute__((always_inline)) {
-    if (key.size <= ShortText::exact_bytes_max) return true;
-    return ShortText::is_one(other) ? ShortText::of(other) == key : has_text(other, key.low, key.high, key.size);
-  });
-}
 
 // The entry that was found last, if its key is this one: `m[k] += 1` and its like look for the same key two or three times, and comparing is
 // cheaper than hashing. Its number stands in the header's upper half, and is never trusted.
@@ -79,10 +38,10 @@ MapEntry* found(Slot map, MapEntry* entry) {
 
 void enter(Map* map, std::uint64_t hash, std::uint64_t number) {
   std::uint64_t mask;
-  std::uint32_t* index = index_of(map, mask);
-  std::uint64_t at = place_of(hash, mask);
+  std::uint32_t* index = probe::index_of(map, mask);
+  std::uint64_t at = probe::place_of(hash, mask);
   while (index[at]) at = (at + 1) & mask;
-  index[at] = static_cast<std::uint32_t>(number + 1) | tag_of(hash, mask);
+  index[at] = static_cast<std::uint32_t>(number + 1) | probe::tag_of(hash, mask);
 }
 
 // Entries moved to a new Raw without the removed ones, index made anew.
@@ -137,8 +96,8 @@ void fill_map_index(Map* map) {
 }
 
 MapEntry* map_find_text(Slot map, std::string_view key) {
-  if (ShortText::fits(key.size())) return find_short(map, ShortText::of(key));
-  return find(map, hash_text(key), [&](Slot other) { return text_of(other) == key; });
+  if (ShortText::fits(key.size())) return probe::find_short(map, ShortText::of(key));
+  return probe::find(map, hash_text(key), [&](Slot other) { return text_of(other) == key; });
 }
 
 MapEntry* map_find_hashed(Slot map, const types::Type* key_type, std::uint64_t hash, Slot key) {
@@ -146,22 +105,22 @@ MapEntry* map_find_hashed(Slot map, const types::Type* key_type, std::uint64_t h
     case KeyKind::text: {
       std::string_view text = text_of(key);
       note_work(text.size());
-      return find(map, hash, [&](Slot other) { return other == key || text_of(other) == text; });
+      return probe::find(map, hash, [&](Slot other) { return other == key || text_of(other) == text; });
     }
     case KeyKind::scalar:
       if (key_type->kind == types::TypeKind::float_) break;
-      return find(map, hash, [&](Slot other) { return other == key; });
+      return probe::find(map, hash, [&](Slot other) { return other == key; });
     case KeyKind::structural: break;
   }
-  return find(map, hash, [&](Slot other) { return equal(key_type, other, key); });
+  return probe::find(map, hash, [&](Slot other) { return equal(key_type, other, key); });
 }
 
 MapEntry* map_find_across(Slot map, const types::Type* key_type, std::uint64_t hash, const types::Type* type, Slot key) {
-  return find(map, hash, [&](Slot other) { return equal(key_type, other, type, key); });
+  return probe::find(map, hash, [&](Slot other) { return equal(key_type, other, type, key); });
 }
 
 [[gnu::noinline]] static MapEntry* find_other(Slot map, const types::Type* key_type, Slot key) {
-  if (key_type->kind == types::TypeKind::int_) return find(map, hash_scalar(key), [&](Slot other) { return other == key; });
+  if (key_type->kind == types::TypeKind::int_) return probe::find(map, hash_scalar(key), [&](Slot other) { return other == key; });
   if (as<Map>(map)->live == 0) return nullptr;
   if (key_kind(key_type) == KeyKind::scalar) return map_find_hashed(map, key_type, hash_value(key_type, key), key);
   if (MapEntry* entry = found_before(map, key_type, key)) return entry;
@@ -169,7 +128,7 @@ MapEntry* map_find_across(Slot map, const types::Type* key_type, std::uint64_t h
 }
 
 MapEntry* map_find(Slot map, const types::Type* key_type, Slot key) {
-  if (is_short_key(key_type, key)) return found(map, find_short(map, ShortText::of(key)));
+  if (is_short_key(key_type, key)) return found(map, probe::find_short(map, ShortText::of(key)));
   return find_other(map, key_type, key);
 }
 
@@ -186,7 +145,7 @@ void map_set(Heap& heap, Root& map, const types::Type* key_type, Slot key, Slot 
   const bool is_short = is_short_key(key_type, key);
   MapEntry* entry = is_short || !key_type->is_ref ? nullptr : found_before(map.get(), key_type, key);
   const std::uint64_t hash = is_short ? ShortText::of(key).hash() : entry ? 0 : hash_value(key_type, key);
-  if (!entry) entry = is_short ? find_short(map.get(), ShortText::of(key)) : map_find_hashed(map.get(), key_type, hash, key);
+  if (!entry) entry = is_short ? probe::find_short(map.get(), ShortText::of(key)) : map_find_hashed(map.get(), key_type, hash, key);
   if (entry) {
     entry->value = value;
     return;
@@ -198,7 +157,7 @@ void map_set(Heap& heap, Root& map, const types::Type* key_type, Slot key, Slot 
 
 void map_put_text(Heap& heap, Root& map, std::string_view key, Slot value) {
   std::uint64_t hash = hash_text(key);
-  if (MapEntry* entry = find(map.get(), hash, [&](Slot other) { return text_of(other) == key; })) {
+  if (MapEntry* entry = probe::find(map.get(), hash, [&](Slot other) { return text_of(other) == key; })) {
     entry->value = value;
     return;
   }

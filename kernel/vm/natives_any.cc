@@ -148,6 +148,10 @@ Held unless_set(Held x) { return types::is_set(x.type) ? Held{field_types(x.type
 
 NativeStatus items(NativeCall& call) {
   Held x = unless_set(held(call.args[0]));
+  if (x.type == call.result_type) {
+    share(x.value);
+    return done(call, x.value);
+  }
   std::size_t count = 0;
   switch (x.type->kind) {
     case TypeKind::list: count = list_count(x.value); break;

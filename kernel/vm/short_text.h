@@ -25,7 +25,7 @@ struct ShortText {
   static bool fits(std::size_t size) { return size - 1 < bytes_max; }
   static bool is_one(Slot string) { return object(string)->kind() == ObjectKind::str && fits(object(string)->high()); }
   // REQUIRES: fits, and the bytes can be read up to a multiple of 8.
-  static ShortText at(const char* bytes, std::size_t size) {
+  [[gnu::always_inline]] static ShortText at(const char* bytes, std::size_t size) {
     const std::uint64_t last = ~std::uint64_t{0} >> (-size % 8 * 8), has_two = -std::uint64_t{size > 8};
     return {word_at(bytes) & (last | has_two), word_at(bytes + (has_two & 8)) & last & has_two, size};
   }
@@ -45,6 +45,15 @@ struct ShortText {
   bool operator==(const ShortText&) const = default;
   bool is_ascii() const { return ((low | high) & 0x80 * each_byte) == 0; }
 
+  // With the case of the 26 letters from `first` on flipped. REQUIRES: is_ascii.
+  ShortText with_case_flipped(char first) const {
+    const auto flipped = [first](std::uint64_t word) {
+      return word ^
+             ((word + (0x80 - first) * each_byte) & ~(word + (0x80 - first - 26) * each_byte) & 0x80 * each_byte) >> 2;
+    };
+    return {flipped(low), flipped(high), size};
+  }
+
   // Of exact ones each step can be undone, and bit 1 is clear, which all other texts have set.
   std::uint64_t hash() const {
     const auto product = static_cast<unsigned __int128>(low ^ 0xa0761d6478bd642f) * (high ^ 0xe7037ed1a0b428db);
@@ -57,7 +66,7 @@ struct ShortText {
     return bits * (std::uint64_t{0x9e3779b97f4a7c15} << 2) | (~is_exact & 2) | 1;
   }
 
-  Slot make(Heap& heap, std::uint64_t flags = 0) const {
+  [[gnu::always_inline]] Slot make(Heap& heap, std::uint64_t flags = 0) const {
     const std::size_t second = size > 8 ? 8 : 0;
     auto* str = static_cast<Str*>(allocate(heap, sizeof(Str) + 8 + second));
     str->header = header_of(ObjectKind::str, flags | (is_ascii() ? flag_ascii : 0), 0, size);
@@ -66,5 +75,14 @@ struct ShortText {
     return slot_of(str);
   }
 };
+
+// As slice_string, without a call where the slice is short. REQUIRES: a String.
+[[gnu::always_inline]] inline Slot slice_in_line(Heap& heap, Slot string, std::size_t from, std::size_t size) {
+  const std::string_view whole = text_of(string);
+  if (!ShortText::fits(size) || from + size < 8) return slice_string(heap, string, from, size);
+  // Reads backwards from its end, so that nothing behind the text is touched.
+  const std::uint64_t last = word_at(&whole[from + size - 8]) >> (-size % 8 * 8), has_two = -std::uint64_t{size > 8};
+  return ShortText{(word_at(&whole[from & has_two]) & has_two) | (last & ~has_two), last & has_two, size}.make(heap);
+}
 
 }  // namespace m31::vm

@@ -46,6 +46,7 @@ Stepped step(Stepper& stepper, const Instruction* ip, const FnCode* code, Slot* 
   f.pc = ip;
   f.code = code;
   f.base = r;
+  stepper.found_key = 0;
   try {
     if (const auto status = execute<known>(stepper, ip, code, r, fuel)) {
       stepper.outcome = Stepper::Outcome::ended;

@@ -24,6 +24,9 @@ struct Stepper {
   Slot* stack_end = nullptr;           // the fibril's, after each step
   Outcome outcome = Outcome::goes_on;  // a step that goes on does not write it
   RunStatus status = RunStatus::yielded;
+  // Of the last look-up of a fast path (fast_paths.h). A step may move objects, and forgets the key.
+  Slot found_map = 0, found_key = 0;
+  MapEntry* found = nullptr;
   std::exception_ptr thrown;  // machine code has no unwind tables
 };
 

@@ -350,7 +350,8 @@ int small_order(const Type* type, Slot a, Slot b, bool ordering, int& parts_left
   if (type->kind == TypeKind::string) return a == b ? 0 : three_way(compare_texts(text_of(a), text_of(b)), 0);
   if (!is_record(type) || --parts_left < 0) return is_not_small;
   for (std::uint32_t i = 0; const Type* field : field_types(type, 0)) {
-    if (const int order = small_order(field, field_slot(a, i), field_slot(b, i), ordering, parts_left)) return order;
+    const Slot x = field_slot(a, i), y = field_slot(b, i);
+    if (const int order = field->kind == TypeKind::int_ && x == y ? 0 : small_order(field, x, y, ordering, parts_left)) return order;
     ++i;
   }
   return 0;

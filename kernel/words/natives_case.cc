@@ -87,17 +87,11 @@ NativeStatus map_list(NativeCall& call, Append append) {
   return done(call, list.get());
 }
 
-// Flips the case of the 26 letters from `first` on, eight at a time, if the text is short and ASCII.
 template <char first, Append append>
 NativeStatus change_case(NativeCall& call) {
   using vm::ShortText;
   if (!ShortText::is_one(call.args[0]) || !ShortText::of(call.args[0]).is_ascii()) return map_text(call, append);
-  const auto flipped = [](std::uint64_t word) {
-    constexpr std::uint64_t each = ShortText::each_byte;
-    return word ^ ((word + (0x80 - first) * each) & ~(word + (0x80 - first - 26) * each) & 0x80 * each) >> 2;
-  };
-  const auto [low, high, size] = ShortText::of(call.args[0]);
-  return done(call, ShortText{flipped(low), flipped(high), size}.make(call.heap));
+  return done(call, ShortText::of(call.args[0]).with_case_flipped(first).make(call.heap));
 }
 
 NativeStatus lower_string(NativeCall& call) { return change_case<'A', append_lower>(call); }

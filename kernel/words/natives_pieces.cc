@@ -2,6 +2,7 @@
 // it is, and the pieces of the stripe it is at), so its fibril may suspend, be serialised and go on elsewhere.
 //
 //   args: text, var at (Int, 0 first), var open (Int, -1 first), var pieces (List[String]) -> whether there are any more
+#include "kernel/vm/short_text.h"
 #include "kernel/words/line_spans.h"
 #include "kernel/words/native_state.h"
 #include "kernel/words/text_source.h"
@@ -34,7 +35,9 @@ NativeStatus some_tokens(NativeCall& call) {
     TokenSpans spans(tokens, at);
     const std::string_view view = vm::text_of(text.get());
     spans.scan(view, 1, [&](std::size_t offset, std::size_t size) {
-      vm::list_append(call.heap, pieces, vm::slice_string(call.heap, text.get(), offset, size));
+      const Slot piece = vm::slice_in_line(call.heap, text.get(), offset, size);
+      if (auto* list = pieces.as<vm::List>(); list->room() > 0) list->slots()[list->count++] = piece;
+      else vm::list_append(call.heap, pieces, piece);
     });
     at = spans.position();
   }

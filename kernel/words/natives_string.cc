@@ -8,6 +8,7 @@
 #include <string>
 
 #include "kernel/vm/fibril.h"
+#include "kernel/vm/short_text.h"
 #include "kernel/words/native_state.h"
 #include "kernel/words/text_index.h"
 #include "kernel/words/text_job.h"
@@ -108,7 +109,7 @@ NativeStatus split_line(NativeCall& call, char separator) {
   ends[count++] = size;
   const vm::Root list(call.heap, vm::make_list(call.heap, true, count));
   list.as<vm::List>()->count = count;
-  for (std::size_t i = 0, from = 0; i < count; from = ends[i++] + 1) list.as<vm::List>()->slots()[i] = vm::slice_string(call.heap, call.args[0], from, ends[i] - from);
+  for (std::size_t i = 0, from = 0; i < count; from = ends[i++] + 1) list.as<vm::List>()->slots()[i] = vm::slice_in_line(call.heap, call.args[0], from, ends[i] - from);
   spent(call, size + 16 * count);
   return done(call, list.get());
 }

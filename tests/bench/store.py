@@ -20,7 +20,7 @@ assert(count(fs.search({group: 5})) == 10)
 first = clock.ticks() - began
 while fs.status()[0].unindexed > 1000: sys.sleep(1s)
 print(first / 1s, (clock.ticks() - began) / 1s)
-fs.put({id: -2})
+_ = fs.put({id: -2})
 """
 PUTS = """
 longest = 0s
