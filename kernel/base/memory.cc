@@ -38,6 +38,12 @@ void ask_for(std::size_t bytes) {
   if (is_refused) fail_to_allocate();
 }
 
+void advise_huge_pages(void* memory, std::size_t bytes, int advice) {
+  const std::uintptr_t begin = (reinterpret_cast<std::uintptr_t>(memory) + huge_page_bytes - 1) & ~(huge_page_bytes - 1);
+  const std::uintptr_t end = (reinterpret_cast<std::uintptr_t>(memory) + bytes) & ~(huge_page_bytes - 1);
+  if (begin < end) ::madvise(reinterpret_cast<void*>(begin), end - begin, advice);
+}
+
 void* or_throw(void* memory) {
   if (!memory) fail_to_allocate();
   return memory;
@@ -70,11 +76,11 @@ void* take_zeroed_memory(std::size_t bytes) {
   ask_for(bytes);
   void* const memory = or_throw(std::calloc(bytes, 1));
   // calloc aligns to nothing large: what lies between whole pages is advised.
-  const std::uintptr_t begin = (reinterpret_cast<std::uintptr_t>(memory) + huge_page_bytes - 1) & ~(huge_page_bytes - 1);
-  const std::uintptr_t end = (reinterpret_cast<std::uintptr_t>(memory) + bytes) & ~(huge_page_bytes - 1);
-  ::madvise(reinterpret_cast<void*>(begin), end - begin, MADV_HUGEPAGE);
+  advise_huge_pages(memory, bytes, MADV_HUGEPAGE);
   return memory;
 }
+
+void discard_pages(void* memory, std::size_t bytes) { advise_huge_pages(memory, bytes, MADV_DONTNEED); }
 
 void ask_before_memory(bool (*may_take)(std::size_t bytes)) { may_take_now.store(may_take, std::memory_order_relaxed); }
 

@@ -218,13 +218,13 @@ void make_room_to_keep(Heap& heap, std::size_t bytes, std::size_t kept_bytes) {
   const auto used = static_cast<std::size_t>(heap.bump - heap.begin);
   if (bytes <= static_cast<std::size_t>(heap.limit - heap.bump) || used < small_bytes) return;
   RareParts& rare = fibril_of(heap).rare_parts();
-  const std::size_t capacity = round8(rare.full_bytes + used + 2 * bytes);
+  const std::size_t capacity = round8(rare.full_bytes + used + 4 * bytes);   // a collection soon after would only copy it all
   if (2 * capacity > room_bytes(heap) || rare.full_bytes + used > 3 * (kept_bytes + bytes)) return;
   Space next(static_cast<char*>(take_memory(capacity)));
   rare.full_spaces.emplace_back(heap.begin);
   rare.full_bytes += used;
   heap.outside_bytes += used;
-  heap.collect_at_bytes = std::max(heap.collect_at_bytes, heap.outside_bytes + capacity * 2);
+  heap.collect_at_bytes = std::max(heap.collect_at_bytes, heap.outside_bytes + capacity * 8);   // the arrays that hold it grow too
   heap.begin = heap.bump = next.release();
   heap.limit = heap.begin + capacity;
 }

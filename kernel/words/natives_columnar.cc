@@ -3,6 +3,7 @@
 // see.
 #include <fmt/format.h>
 
+#include "kernel/base/memory.h"
 #include "kernel/data/moment.h"
 #include "kernel/data/packed_table.h"
 #include "kernel/data/rows.h"
@@ -50,7 +51,10 @@ void append_cell(vm::Heap& heap, Slot column, Slot cell) {
     return;
   }
   Root kept(heap, column);
+  const Root before(heap, kept.as<vm::List>()->items);
   vm::list_append(heap, kept, cell);
+  // Nobody else has a column that is being made, and the next collection is far off.
+  if (before.get()) discard_pages(before.as<vm::Array>()->slots, sizeof(Slot) * before.as<vm::Array>()->high());
 }
 
 Slot shared_box(vm::Heap& heap, const Type* type, Slot value) {

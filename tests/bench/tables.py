@@ -53,7 +53,8 @@ def commands(bench, task, query, verbs):
     duck = bench.tool("m31-duck")
     if subprocess.run([duck], capture_output=True).returncode == 0:
         made["DuckDB"] = [
-            duck, *(f"create view {t} as from '{t}.csv'" for t in names),
+            duck, *(f"create view {t} as from read_csv('{t}.csv', header=1)"
+                    for t in names),
             f"create table r as {query}",
             "copy (select count(*) from r) to '/dev/stdout' (header false)"]
     if verbs and shutil.which("mlr"):

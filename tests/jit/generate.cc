@@ -126,7 +126,22 @@ const std::map<char, Rules> grammar = {
        "xs = [$d, 2, 3]; ys = xs; ps = [P(1, x, xs), P(2, y, xs), P(3, z, xs)]; qs = ps; m = [1: 2]; v = Nil()\n"
        "o: Int? = None\nu: Int | String = 1\nq = ps[0]; seen = 0\nfor _ in 0..12:{$L\nseen = seen *% 31 +% $i +% $i}\n"
        "(seen, q, $i, $i, a, b, $f, x, t, said, $l, ps, $p, o, v)"}}},
-    {'A', {2, {"$M", "fn main():{$M}\nmain()"}}},
+    // Texts as keys of maps that are copied, for the fast paths.
+    {'m', {2, {"m", "n"}}},
+    {'K', {6, {"k", "k", "k", "lower(k)", "upper(k)", "text[i..i + $d % 19]", "k + $K"}}},
+    {'X',
+     {10,
+      {"$m[$K] = $m.get($K, 0) + 1", "$m[k] += i", "$m[$K] = i", "if k in $m: n = m", "k = $K",
+       "k = text[i % 3..i % 21]", "if $K in $m: $m.remove(k)", "if k in g: g[k].append(i)\nelse: g[k] = [i]",
+       "if k in g: h = g", "xs = g.get(k, xs)"}}},
+    {'Y',
+     {1,
+      {"text = \"aB@[`zZ_a1aB@[`zZ_a1aBcdefghijKLMnopqrstuvwxyz\"; k = \"a\"; said = k; xs = [0]\n"
+       "m = [k: 1]; n = m; g = [k: xs]; h = g\n"
+       "for i in 0..40:{try:{$X\n$X\n$X\n$X\n$X\n$X}\ncatch error: said = show(error)\nif len(k) > 40: k = \"b\"}\n(m, "
+       "n, g, h, xs, k, said)"}}},
+    {'Z', {6, {"$M", "$M", "$M", "$M", "$M", "$Y"}}},
+    {'A', {2, {"$Z", "fn main():{$Z}\nmain()"}}},
 };
 
 struct Generator {
@@ -136,7 +151,7 @@ struct Generator {
 
   // `{` and `}` are around a block; `#` is a number of this use of the rule.
   void expand(char name, int depth) {
-    constexpr int depth_max = 7;
+    constexpr int depth_max = 8;
     const Rules& rules = grammar.at(name);
     const std::string_view rule = rules.all[random() % (depth < depth_max ? rules.all.size() : rules.leaves)];
     const std::size_t number = ++names;
