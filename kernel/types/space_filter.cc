@@ -109,6 +109,7 @@ const Expr& root_variable(const Expr& value) { return value.kids.empty() ? value
 
 bool sets_global(const Expr& code, std::string_view symbol) {
   if (code.op == Op::set_global && code.text == symbol) return true;
+  if (code.place && code.place->is_global && code.place->symbol == symbol) return true;
   return std::ranges::any_of(code.kids, [&](const Expr* each) { return each && sets_global(*each, symbol); });
 }
 
