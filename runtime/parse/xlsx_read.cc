@@ -79,7 +79,7 @@ struct XmlReader {
     });
     constexpr std::size_t block = 1 << 20;
     for (; xml.size() > block; xml.remove_prefix(block))
-      if (XML_Parse(parser.get(), xml.data(), block, false) != XML_STATUS_OK) return false;
+      if (XML_Parse(parser.get(), &xml.front(), block, false) != XML_STATUS_OK) return false;
     return XML_Parse(parser.get(), xml.data(), xml.size(), true) == XML_STATUS_OK;
   }
 };

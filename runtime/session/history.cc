@@ -142,8 +142,10 @@ void History::take(const std::string& line) {
     char* rest = nullptr;
     run = {static_cast<std::uint32_t>(std::strtoll(&line[mark + 2], &rest, 10)), std::strtoll(rest, &rest, 10),
            static_cast<unsigned>(std::strtoul(rest, nullptr, 10))};
-    for (std::size_t i = entries_.size(); i-- > 0 && entries_.size() - i < running_max;)
-      if ((runs_[i].began_s == 0 || i + 1 == entries_.size()) && entries_[i] == entry) return void(runs_[i] = run);
+    for (std::size_t back = 1; back <= std::min(entries_.size(), running_max); ++back) {
+      const std::size_t i = entries_.size() - back;
+      if ((runs_[i].began_s == 0 || back == 1) && entries_[i] == entry) return void(runs_[i] = run);
+    }
   }
   entries_.push_back(std::move(entry));
   runs_.push_back(run);

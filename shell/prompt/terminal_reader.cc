@@ -170,6 +170,7 @@ class TerminalReader : public CellReader {
     ask([this, text = editor_.buffer().text(), at = editor_.buffer().cursor] {
       const assist::Suggestions found = session_.complete(text, at);
       std::vector<Choice> choices;
+      choices.reserve(found.items.size());
       for (const auto& [name, kind, signature, doc] : found.items)
         choices.push_back({name,
                            signature.empty() && kind != "path"

@@ -30,7 +30,7 @@ OTHERS = [
     ("select age // 20 * 20, count(*) from c group by 1",
      "put '$b=$age//20*20' then fill-empty then count -g b c.csv"),
     ("select customer, min(day), max(day) from o group by 1",
-     "sort -f day then stats1 -a first,last -f day -g customer o.csv"),
+     "stats1 -a min,max -f day -g customer o.csv"),
     ("select distinct on (customer) * from o order by day desc, id desc",
      "sort -f day then tail -n 1 -g customer o.csv"),
     ("select *, amount - lag(amount) over (order by id) step from o", None),

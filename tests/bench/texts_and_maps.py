@@ -17,7 +17,8 @@ import processes
 
 HERE = pathlib.Path(__file__).resolve().parent
 LARGER = {"strhash": ("1_?000_?000", "5000000"), "trees": (r"\b14\b", "17"),
-          "knucleotide": ("200_?000", "1000000"), "json": ("50_?000", "200000")}
+          "knucleotide": ("200_?000", "1000000"),
+          "json": ("50_?000", "200000")}
 SCRIPT = {"earlier": 0.5, "python": 1, "node": 1}
 GOALS = {"strhash": {"C++": 1.5}, "knucleotide": {"C++": 1.5},
          "json": {"node": 1}, "trees": {"C++": 1.2},

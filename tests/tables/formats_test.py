@@ -99,7 +99,8 @@ class Workbooks(shell.ShellTest):
                 '<!DOCTYPE a [<!ENTITY b "c">]><a>&b;</a>', "<a><b>",
                 sheet(cell("A0")), sheet(cell("ZZZZZZZ1")),
                 sheet(cell("A1") + cell("XFD1048576")),
-                sheet('<c r="A1" t="s"><v>7</v></c>'), sheet(" " * (80 << 20))]:
+                sheet('<c r="A1" t="s"><v>7</v></c>'),
+                sheet(" " * (80 << 20))]:
             with self.subTest(text[:70]):
                 self.book(text)
                 self.assert_fails(self.code(READ), "BadData: xlsx")

@@ -11,8 +11,9 @@ PAGE = pathlib.Path(__file__).resolve().parents[2] / "docs/tables.md"
 
 def tasks():
     """(name, M31, pandas, the tables that it reads)"""
-    for name, ours, theirs in re.findall(r"(?m)^\| (\w.*?) \| `(.*)` \| `(.*)`",
-                                         PAGE.read_text()):
+    for name, ours, theirs in re.findall(
+            r"(?m)^\| (\w.*?) \| `(.*)` \| `(.*)`",
+            PAGE.read_text()):
         yield (name, ours.replace(r"\|", "|"), theirs,
                sorted(set(re.findall(r"\b[ocwab]\b", ours))))
 
