@@ -1,9 +1,12 @@
 #!/usr/bin/python3
 """Linters read the files that are newer than the first release."""
 import concurrent.futures
+import contextlib
+import hashlib
 import os
 import pathlib
 import re
+import shutil
 import subprocess
 import sys
 import tempfile
@@ -64,17 +67,42 @@ def tidy_command(batch, folder):
             "-include", others.name]
 
 
+def tidy_key(batch):
+    """Of all that clang-tidy's answer depends on."""
+    rules = subprocess.check_output(["g++", "-M", *COMPILED_WITH[1:], *batch],
+                                    cwd=tree.ROOT, text=True).split()
+    read = {word for word in rules if not word.endswith((":", "\\"))}
+    key = hashlib.sha256(repr(batch).encode())
+    for path in (*sorted(read), ".clang-tidy", os.path.abspath(__file__),
+                 shutil.which(CLANG_TIDY[0])):
+        key.update(pathlib.Path(tree.ROOT, path).read_bytes())
+    return key.hexdigest()
+
+
+def tidy(batch, folder):
+    """What was clean is not read again, as ccache does not compile again."""
+    cache = os.environ.get("XDG_CACHE_HOME") or pathlib.Path.home() / ".cache"
+    stamp = pathlib.Path(cache, "m31-clang-tidy", tidy_key(batch))
+    said = "" if stamp.exists() else run(*tidy_command(batch, folder))
+    if not said:
+        with contextlib.suppress(OSError):
+            stamp.parent.mkdir(parents=True, exist_ok=True)
+            stamp.touch()
+    return said
+
+
 class Lint(unittest.TestCase):
     def setUp(self):
         self.files = added()
 
     def check(self, wanted, *command):
-        self.run_all([*command, path] for path in self.files if wanted(path))
+        self.run_all(lambda path: run(*command, path),
+                     filter(wanted, self.files))
 
-    def run_all(self, commands):
+    def run_all(self, linter, inputs):
         """As many at once as there are cores."""
         with concurrent.futures.ThreadPoolExecutor(os.cpu_count()) as pool:
-            said = pool.map(lambda command: run(*command), commands)
+            said = pool.map(linter, inputs)
             if complaints := "".join(said):
                 self.fail(complaints)
 
@@ -85,7 +113,7 @@ class Lint(unittest.TestCase):
     def test_clang_tidy(self):
         sources = [path for path in self.files if path.endswith(".cc")]
         folder = self.enterContext(tempfile.TemporaryDirectory())
-        self.run_all(tidy_command(each, folder) for each in batches(sources))
+        self.run_all(lambda batch: tidy(batch, folder), batches(sources))
 
     def test_shellcheck(self):
         self.check(is_shell, "shellcheck")
