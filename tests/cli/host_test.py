@@ -62,6 +62,7 @@ class Writes(shell.ShellTest):
                 time.sleep(random.uniform(0, 0.05) * shell.SLOW)
                 process.kill()
                 process.wait()
+                self.await_end_of_sessions()
                 left = os.listdir(self.path("out"))
                 # No system call replaces a file by a nameless one: between link and rename, the whole new file has another name.
                 for aside in set(left) - {"a"}:

@@ -86,6 +86,18 @@ class ShellTest(unittest.TestCase):
         self.addCleanup(end, process)
         return process
 
+    def await_end_of_sessions(self):
+        """An attached session outlives its killed shell by a moment."""
+        def works_here(pid):
+            try:
+                return os.path.samefile(f"/proc/{pid}/cwd", self.folder)
+            except OSError:
+                return False
+        deadline_s = time.monotonic() + 10 * SLOW
+        while ATTACHED and any(map(works_here, filter(str.isdigit, os.listdir("/proc")))):
+            self.assertLess(time.monotonic(), deadline_s, "a session outlives its shell")
+            time.sleep(0.01)
+
     def assert_ok(self, done):
         self.assertEqual(done.status, 0, f"status {done.status}\n{done.complaint[-2000:]}")
         return done
