@@ -1,6 +1,7 @@
 #include "runtime/scheduler/offloader.h"
 
 #include <algorithm>
+#include <thread>
 #include <utility>
 
 #include "kernel/base/cancel.h"
@@ -191,6 +192,7 @@ bool Offloader::leave(FibrilRecord& fibril, const Reservation& slot) {
   order.ticks_ns = fibril.since_ns = monotonic_ns();
   const auto call = processor_.open_call(fibril, FibrilState::offloaded);
   constellation_.start(std::move(order), [this, call](TurnResult result) { on_result(call, std::move(result)); });
+  polling_.turn_left(fibril.since_ns);
   return true;
 }
 
@@ -223,6 +225,16 @@ TurnOrder Offloader::order_for(const FibrilRecord& fibril, const Reservation& sl
 
 // -------------------------------------------------------------------------------------- coming back
 
+bool Offloader::poll_for_result() {
+  for (std::uint64_t now_ns = monotonic_ns(); polling_.polls(now_ns);) {
+    std::this_thread::yield();
+    const std::uint64_t before_ns = std::exchange(now_ns, monotonic_ns());
+    polling_.yielded(before_ns, now_ns);
+    if (!processor_.is_idle()) return true;
+  }
+  return false;
+}
+
 // Any thread.
 void Offloader::on_result(const std::shared_ptr<PendingCall>& call, TurnResult result) {
   // Where the agent's clock runs faster, the result waits until the time that it has seen has come here, too.
@@ -239,6 +251,7 @@ void Offloader::on_result(const std::shared_ptr<PendingCall>& call, TurnResult r
     if (!fibril) return;
     OffloadRecord& record = offload_of(*fibril);
     record.away_ns = now_ns - record.left_ns;
+    polling_.turn_came_back(record.away_ns);
     record.result = std::move(result);
     processor_.make_runnable(*fibril);
   });

@@ -15,6 +15,7 @@
 
 #include "runtime/fibrils/fibril_record.h"
 #include "runtime/fibrils/offload_record.h"
+#include "runtime/scheduler/result_polling.h"
 #include "runtime/session.h"
 
 namespace m31::runtime {
@@ -28,6 +29,9 @@ class Offloader {
 
   // Before each slice: the fuel that it gets here; 0: there is none, and the fibril is taken care of.
   std::int64_t before_slice(FibrilRecord& fibril);
+
+  // In place of sleeping, while a result is due soon. True: the processor has something to do.
+  bool poll_for_result();
 
   static bool is_away(const FibrilRecord& fibril);  // or its result is not taken yet
 
@@ -56,6 +60,7 @@ class Offloader {
   Processor& processor_;
   Constellation& constellation_;
   const Place place_;
+  ResultPolling polling_;
   // How long the last first turn of a function computed. Pointers are compared, never followed.
   std::unordered_map<const core::FnInstance*, std::uint64_t> first_turn_ns_;
 };

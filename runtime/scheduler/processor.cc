@@ -127,6 +127,7 @@ void Processor::idle(std::uint64_t deadline_ns_max) {
       __builtin_ia32_pause();
     }
   }
+  if (offloader_ && offloader_->poll_for_result()) return;
   std::uint64_t deadline_ns = timers_.next_deadline_ns();
   if (deadline_ns_max && (!deadline_ns || deadline_ns_max < deadline_ns)) deadline_ns = deadline_ns_max;
   wakeup_.prepare();
