@@ -266,8 +266,10 @@ m31_executable(m31-duck SHARED_RUNTIME SOURCES runtime/plugins/duck/duck_main.cc
 m31_sources(jail_sources RECURSE IN runtime/jail)
 m31_executable(m31-jail SOURCES ${jail_sources})
 if(SANITIZE) # what it takes from a program, addresses among them, a sanitizer in itself could not do without
-  target_compile_options(m31-jail PRIVATE -fno-sanitize=all)
-  target_link_options(m31-jail PRIVATE -fno-sanitize=all)
+  foreach(jailed m31-jail m31-duck)
+    target_compile_options(${jailed} PRIVATE -fno-sanitize=all)
+    target_link_options(${jailed} PRIVATE -fno-sanitize=all)
+  endforeach()
 endif()
 if(M31_STATIC)
   target_link_options(m31-jail PRIVATE -static)
