@@ -35,8 +35,8 @@ OTHERS = [
      "sort -f day then tail -n 1 -g customer o.csv"),
     ("select *, amount - lag(amount) over (order by id) step from o", None),
     ("select date_trunc('week', day), sum(amount) from o group by 1",
-     "put '$w=(gmt2sec($day)//86400+3)//7' then stats1 -a sum -f amount "
-     "-g w o.csv"),
+     "put '$w=strftime(strptime($day,\"%F\"),\"%W\")' "
+     "then stats1 -a sum -f amount -g w o.csv"),
     ("select unnest(quantile_cont(amount, [0.25, 0.5, 0.9])) from o",
      "stats1 -i -a p25,p50,p90 -f amount then reshape -r p -o p,v o.csv"),
     ("unpivot w on * exclude city", "reshape -r '^2' -o name,value w.csv"),
