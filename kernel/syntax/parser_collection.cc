@@ -134,7 +134,14 @@ bool Parser::field_key(std::string_view& key) {
   return true;
 }
 
-// {a: 1, "b": 2, c, ...r}
+// At `r.a` or `r.a.b` that is a whole field of a record.
+bool Parser::sees_selected_field() {
+  std::uint32_t last = at_;
+  while (token_at(last + 1).kind == Tok::dot && token_at(last + 2).kind == Tok::name) last += 2;
+  return see(Tok::name) && last > at_ && (token_at(last + 1).kind == Tok::comma || token_at(last + 1).kind == Tok::close_brace);
+}
+
+// {a: 1, "b": 2, c, r.d, ...r}
 const Node* Parser::record() {
   Keep keep(*this);
   std::uint32_t first = at_;
@@ -146,6 +153,9 @@ const Node* Parser::record() {
     if (take(Tok::spread)) {
       const Node* value = expression();
       fields.push_back(make(Kind::spread, from(field), {}, {value}));
+    } else if (sees_selected_field()) {
+      const Node* value = expression();
+      fields.push_back(make(Kind::record_field, from(field), value->text, {value}));
     } else {
       bool is_name = see(Tok::name);
       std::string_view key;

@@ -219,6 +219,7 @@ class Parser {
   // --- brackets (parser_collection.cc)
   const Node* parenthesised();
   const Node* square();
+  bool sees_selected_field();
   const Node* record();
   const Node* comprehension(const Node* element, std::uint32_t first);
   bool field_key(std::string_view& key);   // reads a record's key

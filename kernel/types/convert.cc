@@ -137,6 +137,9 @@ Expr* Inference::coerce(Expr* value, const Type* to, Span span, std::string_view
   else if (given == TypeKind::string && is_quoted_number(text, target)) wrapped = text.substr(1, text.size() - 2);
   else if (target == TypeKind::int_ && given == TypeKind::string) wrapped = "Int.parse(" + text + ")";
   else if (target == TypeKind::float_ && given == TypeKind::string) wrapped = "Float.parse(" + text + ")";
+  else if (target == TypeKind::bytes && text.starts_with("files(") && text.find(')') + 1 == text.size()) wrapped = "host.readBytes" + text.substr(5);
+  else if (target == TypeKind::bytes && given == TypeKind::string)
+    advice = "`host.readBytes(" + text + ")` reads the file of that name; `bytes(" + text + ")` gives the text's own";
   else if (may_be_none && !is_subset(basic(TypeKind::none), to)) advice = "it may be None: give a default with `??`, or test it: `if " + text + " != None:`";
   else if (given == TypeKind::union_) advice = "say what happens for each of its types with `match`";
   else if (target == TypeKind::never) advice = "write the type where the value is made: `x: T = ..`";

@@ -4,6 +4,7 @@
 #include <cmath>
 
 #include "kernel/base/cancel.h"
+#include "kernel/data/moment.h"
 #include "kernel/vm/cell_box.h"
 #include "kernel/vm/held.h"
 #include "kernel/vm/held_errors.h"
@@ -305,6 +306,9 @@ NativeStatus membership(NativeCall& call, Slot item, Held in) {
 // Of a number and a text: the operands of any.binary.
 std::string about_one(const NativeCall& call) {
   const Slot a = call.args[1], b = call.args[2];
+  for (const auto& [one, other] : {std::pair(held(a), held(b)), std::pair(held(b), held(a))})
+    if (data::is_moment(one.type) && other.type->kind == TypeKind::string)
+      return "; a day is written time.date(2026, 1, 31), a time time.at(2026, 1, 31, 12, 30)";
   return is_number(held(a)) ? about_text(b) : is_number(held(b)) ? about_text(a) : "";
 }
 
@@ -359,6 +363,8 @@ NativeStatus joined_lists(NativeCall& call, const Type* type) {
 
 bool is_nan(Held number) { return number.type->kind == TypeKind::float_ && std::isnan(float_of(number.value)); }
 
+bool is_quantity(Held x) { return is_number(x) || x.type->kind == TypeKind::duration || data::is_moment(x.type); }
+
 bool is_gap(Slot boxed) { return !boxed || is_missing_cell(boxed); }
 
 NativeStatus binary(NativeCall& call) {
@@ -372,7 +378,7 @@ NativeStatus binary(NativeCall& call) {
     if (numbers && (is_nan(a) || is_nan(b))) return result_of(call, types::basic(TypeKind::boolean), false);
     if (a.type == b.type) order = compare(a.type, a.value, b.value);
     else if (numbers) order = compare(types::basic(TypeKind::any), call.args[1], call.args[2]);
-    else if ((is_number(a) && is_gap(call.args[2])) || (is_number(b) && is_gap(call.args[1])))
+    else if ((is_quantity(a) && is_gap(call.args[2])) || (is_quantity(b) && is_gap(call.args[1])))
       return result_of(call, types::basic(TypeKind::boolean), false);          // neither less nor greater
     else if (texts.of(call.args[1], call.args[2])) order = texts.a.compare(texts.b);
     else return call.raise("TypeError", fmt::format("{} and {} have no order{}", types::show(a.type), types::show(b.type), about_one(call)));

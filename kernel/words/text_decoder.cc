@@ -16,14 +16,14 @@ struct NoText {
   std::string_view mark, name;
 };
 constexpr NoText no_texts[] = {
-    {"PK\x03\x04", "a zip archive, as .xlsx, .ods and .docx are"},
+    {"PK\x03\x04", "a zip archive, as .xlsx, .ods and .docx are (a workbook is read by `host.readBytes(path) | xlsx`)"},
     {"\xd0\xcf\x11\xe0", "an Office document of the old kind"},
     {"%PDF-", "a PDF document"},
     {"\xfd\x37zXZ", "packed by xz"},
     {"\x28\xb5\x2f\xfd", "packed by zstd"},
     {"BZh91AY&SY", "packed by bzip2"},
-    {"PAR1\x15", "a Parquet file"},
-    {"SQLite format 3", "an SQLite database"},
+    {"PAR1\x15", "a Parquet file (`duck.query` reads it)"},
+    {"SQLite format 3", "an SQLite database (`host.sql` reads it)"},
 };
 
 data::Text part_of(const data::Text& text, std::size_t from, std::size_t size = std::string_view::npos) {

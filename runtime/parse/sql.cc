@@ -87,12 +87,26 @@ PackedCell result_cell(sqlite3_stmt* query, int i, Kind declared) {
           std::string_view(static_cast<const char*>(bytes), sqlite3_column_bytes(query, i))};
 }
 
+// SQLite's own, and the names that would have been right.
+std::string complaint(sqlite3* database) {
+  std::string said = sqlite3_errmsg(database);
+  const bool lacks_table = said.starts_with("no such table");
+  if (!lacks_table && !said.starts_with("no such column")) return said;
+  const Statement names = prepare(
+      database, lacks_table ? "select name from sqlite_schema where type in ('table', 'view') limit 20"
+                            : "select distinct c.name from sqlite_schema t, pragma_table_info(t.name) c limit 20");
+  for (const char* before = "; there is "; sqlite3_step(names.get()) == SQLITE_ROW; before = ", ")
+    if (const unsigned char* name = sqlite3_column_text(names.get(), 0))
+      said.append(before).append(reinterpret_cast<const char*>(name));
+  return said;
+}
+
 ParseResult answer_query(sqlite3* database, std::string_view request, Payload& table) {
   const std::vector<std::string> text = data::read_column_names(request);
   if (text.size() != 1) return refused("sql: there is no query");
   const char* rest = "";
   const Statement query = prepare(database, text[0].c_str(), &rest);
-  if (!query && sqlite3_errcode(database) != SQLITE_OK) return refused(std::string("sql: ") + sqlite3_errmsg(database));
+  if (!query && sqlite3_errcode(database) != SQLITE_OK) return refused("sql: " + complaint(database));
   if (!query || prepare(database, rest) || sqlite3_errcode(database) != SQLITE_OK ||
       !sqlite3_stmt_readonly(query.get()))
     return refused("sql takes one query, which changes nothing");
