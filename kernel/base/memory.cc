@@ -1,5 +1,6 @@
 #include "kernel/base/memory.h"
 
+#include <malloc.h>
 #include <sys/mman.h>
 
 #include <atomic>
@@ -78,6 +79,14 @@ void* take_zeroed_memory(std::size_t bytes) {
   // calloc aligns to nothing large: what lies between whole pages is advised.
   advise_huge_pages(memory, bytes, MADV_HUGEPAGE);
   return memory;
+}
+
+void prefer_huge_pages(void* memory, std::size_t bytes) {
+  if (bytes < 2 * huge_page_bytes) return;
+  // All of malloc's mapping: advice for a part would split it, and realloc could not move it any more.
+  constexpr std::uintptr_t page_bytes = 4096;
+  const auto at = reinterpret_cast<std::uintptr_t>(memory);
+  ::madvise(reinterpret_cast<void*>(at & ~(page_bytes - 1)), at % page_bytes + ::malloc_usable_size(memory), MADV_HUGEPAGE);
 }
 
 void discard_pages(void* memory, std::size_t bytes) { advise_huge_pages(memory, bytes, MADV_DONTNEED); }

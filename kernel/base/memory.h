@@ -20,6 +20,7 @@ void* take_huge_pages(std::size_t bytes);
 void* take_zeroed_memory(std::size_t bytes);
 // Gives the whole huge pages in this range back to the system; they read as zeros from then on.
 void discard_pages(void* memory, std::size_t bytes);
+void prefer_huge_pages(void* memory, std::size_t bytes);   // for what malloc or realloc gave, if it is large
 
 // Whether so much may be taken now; asked when it is large, and once for many that are small. Null: nobody is.
 void ask_before_memory(bool (*may_take)(std::size_t bytes));

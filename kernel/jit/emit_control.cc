@@ -206,8 +206,8 @@ void Emitter::try_fast_path(const Label& done) {
   const std::array<Gp, 3> operands{rdx, rcx, x86::r8};
   a_.lea(rsi, memory(is_native ? node_->c : node_->a));
   if (is_native) {
-    for (std::uint32_t i = 0; i < code_.call_sites[node_->b].arg_count; ++i)
-      a_.mov(operands.at(i), memory(node_->a + i));
+    for (std::uint32_t i = 0; i < code_.call_sites[node_->b].arg_count && i < operands.size(); ++i)
+      a_.mov(operands[i], memory(node_->a + i));
   } else {
     a_.mov(operands[0], memory(node_->b));
     a_.mov(operands[1], memory(node_->c));

@@ -7,6 +7,7 @@
 
 #include "kernel/base/memory.h"
 #include "kernel/vm/layout.h"
+#include "kernel/vm/spare_space.h"
 #include "kernel/vm/work.h"
 
 namespace m31::vm {
@@ -110,6 +111,7 @@ std::size_t sweep_externals(Heap& heap, External*& dead) {
 // Room for as much again as lives, or, where memory is short, for the request alone.
 char* take_space(std::size_t used, std::size_t request, std::size_t& capacity) {
   capacity = round8(used + std::max(used, std::size_t{256}) + request);
+  if (char* const spare = take_spare_space(used + request, capacity)) return spare;
   try {
     return static_cast<char*>(take_memory(capacity));
   } catch (const std::bad_alloc&) {
@@ -184,7 +186,10 @@ void collect_for(Heap& heap, std::size_t request) {
     note_work(64);
     release(std::exchange(dead, dead->next));
   }
-  std::free(from);
+  // Where most has survived, the heap grows, and the next space has to be larger anyway.
+  if (request > 0 && used >= spare_space_bytes_min && live < used / 2) keep_spare_space(from);
+  else std::free(from);
+  if (request == 0) keep_spare_space(nullptr);
   keep_memory_reserve();
 }
 
@@ -240,7 +245,9 @@ void free_heap(Heap& heap) {
     heap.large = large->next;
     std::free(large);
   }
-  if (!heap.in_block) std::free(heap.begin);
+  if (heap.in_block) return;
+  if (static_cast<std::size_t>(heap.limit - heap.begin) >= spare_space_bytes_min) keep_spare_space(nullptr);
+  std::free(heap.begin);
 }
 
 }  // namespace m31::vm

@@ -8,34 +8,40 @@
 namespace m31::vm {
 namespace {
 
-// Into stepper.found. So `m[k] = m.get(k, 0) + 1` and its like hash their key once.
-[[gnu::always_inline]] inline bool look_up_short(Stepper& stepper, Slot map, Slot key) {
-  if (stepper.found_key == key && stepper.found_map == map) return true;
-  if (!ShortText::is_one(key)) return false;
-  stepper.found_key = key;
-  stepper.found_map = map;
-  stepper.found = probe::find_short(map, ShortText::of(key));
-  return true;
-}
-
 template <code::Op op>
-std::int64_t fast_map_read(Stepper& stepper, Slot& result, Slot map, Slot key, Slot) noexcept {
-  if (!look_up_short(stepper, map, key)) return 0;
-  const MapEntry* const entry = stepper.found;
+[[gnu::always_inline]] inline std::int64_t use_entry(MapEntry* entry, Slot& result, Slot map, Slot value) {
   if (op == code::Op::map_has) {
     result = entry != nullptr;
     return 2;
   }
   if (!entry) return op == code::Op::map_find ? 2 : 0;
-  if (op == code::Op::own_entry && (object(map)->shared() || object(entry->value)->shared())) return 0;
-  result = entry->value;
+  if ((op == code::Op::own_entry || op == code::Op::map_set) && object(map)->shared()) return 0;
+  if (op == code::Op::own_entry && object(entry->value)->shared()) return 0;
+  op == code::Op::map_set ? entry->value = value : result = entry->value;
   return op == code::Op::map_find ? 3 : 2;
 }
 
-std::int64_t fast_map_set(Stepper& stepper, Slot& map, Slot key, Slot value, Slot) noexcept {
-  if (stepper.found_key != key || stepper.found_map != map || !stepper.found || object(map)->shared()) return 0;
-  stepper.found->value = value;
-  return 2;
+// So `m[k] = m.get(k, 0) + 1` and its like hash their key once.
+[[gnu::always_inline]] inline MapEntry* remember(Stepper& stepper, Slot map, Slot key, MapEntry* entry) {
+  stepper.found_key = key;
+  stepper.found_map = map;
+  return stepper.found = entry;
+}
+
+// Apart, so that the path of exact keys saves no registers.
+template <code::Op op>
+[[gnu::noinline]] std::int64_t with_longer_key(Stepper& stepper, Slot& result, Slot map, Slot key, Slot value) {
+  if (!ShortText::is_one(key)) return 0;
+  return use_entry<op>(remember(stepper, map, key, probe::find_short(map, ShortText::of(key))), result, map, value);
+}
+
+template <code::Op op>
+std::int64_t fast_map(Stepper& stepper, Slot& a, Slot b, Slot c, Slot) noexcept {
+  const auto [map, key] = op == code::Op::map_set ? std::pair(a, b) : std::pair(b, c);
+  if (stepper.found_key == key && stepper.found_map == map) return use_entry<op>(stepper.found, a, map, c);
+  if (!ShortText::is_exact_one(key)) return with_longer_key<op>(stepper, a, map, key, c);
+  MapEntry* const entry = probe::find(map, ShortText::exact_hash(key), [](Slot) { return true; });
+  return use_entry<op>(remember(stepper, map, key, entry), a, map, c);
 }
 
 bool has_room_for_short_text([[maybe_unused]] const Heap& heap) {
@@ -59,14 +65,44 @@ std::int64_t fast_slice(Stepper& stepper, Slot& result, Slot string, Slot from, 
 template <char first>
 std::int64_t fast_change_case(Stepper& stepper, Slot& result, Slot string, Slot, Slot) noexcept {
   Heap& heap = stepper.fibril->heap;
-  if (!ShortText::is_one(string) || !(object(string)->header & flag_ascii) || !has_room_for_short_text(heap)) return 0;
+  if (!(object(string)->header & flag_ascii)) return 0;
+  if (ShortText::is_exact_one(string) &&
+      ShortText::letters_in(word_at(as<Str>(string)->bytes), first) << (64 - 8 * object(string)->high()) == 0) {
+    result = string;
+    return 1;
+  }
+  if (!ShortText::is_one(string) || !has_room_for_short_text(heap)) return 0;
   result = ShortText::of(string).with_case_flipped(first).make(heap, flag_ascii);
   return 1;
 }
 
-// Of a row of a table, whose cells are boxed already.
+std::int64_t fast_parse_int(Stepper&, Slot& result, Slot string, Slot, Slot) noexcept {
+  if (!ShortText::is_one(string)) return 0;
+  std::uint64_t number = 0;
+  for (const unsigned char digit : text_of(string)) {
+    if (digit < '0' || digit > '9') return 0;
+    number = 10 * number + (digit - '0');
+  }
+  result = number;
+  return 1;
+}
+
+// Each loop over the pieces of a text asks once more at its end.
+std::int64_t fast_no_more_pieces(Stepper&, Slot& result, Slot text, Slot at, Slot) noexcept {
+  if (at < text_of(text).size()) return 0;
+  result = false;
+  return 1;
+}
+
+// Of a row of a table or an object of JSON, whose parts are boxed already.
 std::int64_t fast_field(Stepper&, Slot& result, Slot row, Slot name, Slot) noexcept {
   const Held x = held(row);
+  if (x.type->kind == types::TypeKind::map && x.type->args[0]->kind == types::TypeKind::string &&
+      is_boxed(x.type->args[1])) {
+    const MapEntry* const entry = map_find_text(x.value, text_of(name));
+    if (entry) result = entry->value;
+    return entry != nullptr;
+  }
   if (x.type->kind != types::TypeKind::record) return 0;
   const auto index = static_cast<std::uint32_t>(types::field_index(x.type, text_of(name)));
   if (index >= x.type->args.size() || !is_boxed(x.type->args[index])) return 0;
@@ -78,15 +114,15 @@ std::int64_t fast_field(Stepper&, Slot& result, Slot row, Slot name, Slot) noexc
 
 FastPath fast_path_for(const code::FnCode& code, std::uint32_t pc) {
   using enum code::Op;
-  constexpr std::pair<std::string_view, FastPath> of_natives[] = {{"slice.string", fast_slice},
-                                                                  {"lower.string", fast_change_case<'A'>},
-                                                                  {"upper.string", fast_change_case<'a'>},
-                                                                  {"any.field", fast_field}};
-  constexpr std::pair<code::Op, FastPath> of_maps[] = {{map_find, fast_map_read<map_find>},
-                                                       {map_get, fast_map_read<map_get>},
-                                                       {map_has, fast_map_read<map_has>},
-                                                       {own_entry, fast_map_read<own_entry>},
-                                                       {map_set, fast_map_set}};
+  constexpr std::pair<std::string_view, FastPath> of_natives[] = {
+      {"slice.string", fast_slice},  {"lower.string", fast_change_case<'A'>}, {"upper.string", fast_change_case<'a'>},
+      {"parse.int", fast_parse_int}, {"words.some", fast_no_more_pieces},     {"split.some", fast_no_more_pieces},
+      {"any.field", fast_field}};
+  constexpr std::pair<code::Op, FastPath> of_maps[] = {{map_find, fast_map<map_find>},
+                                                       {map_get, fast_map<map_get>},
+                                                       {map_has, fast_map<map_has>},
+                                                       {own_entry, fast_map<own_entry>},
+                                                       {map_set, fast_map<map_set>}};
   const code::Instruction* const at = &code.instructions[pc];
   const auto op = static_cast<code::Op>(at->op);
   for (const auto& [name, path] : of_natives)

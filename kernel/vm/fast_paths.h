@@ -7,7 +7,7 @@
 namespace m31::vm {
 
 // Gives the distance to the next instruction, or 0, with nothing changed, for a case that it does not know. Of a native
-// word it gets the result's register and the arguments; else register a, and the values of b and c.
+// word it gets the result's register and the first three arguments; else register a, and the values of b and c.
 using FastPath = std::int64_t (*)(Stepper&, Slot&, Slot, Slot, Slot) noexcept;
 FastPath fast_path_for(const code::FnCode& code, std::uint32_t pc);  // null: there is none
 

@@ -51,4 +51,16 @@ template <class Same>
       });
 }
 
+// As map_set with a String key, for who fills a map of references that make_map has made with room for all. False:
+// nothing was done.
+[[gnu::always_inline]] inline bool put_in_small(Slot map, Slot key, Slot value) {
+  Map* const m = as<Map>(map);
+  if (m->used >= small_map_entries || !ShortText::is_one(key)) return false;
+  const std::uint64_t hash = ShortText::is_exact_one(key) ? ShortText::exact_hash(key) : ShortText::of(key).hash();
+  if (find(map, hash, [](Slot) { return true; })) return false;
+  ++m->live, ++m->used;
+  entries_of(map).back() = {hash, key, value};
+  return true;
+}
+
 }  // namespace m31::vm::probe

@@ -47,23 +47,32 @@ struct ShortText {
 
   // With the case of the 26 letters from `first` on flipped. REQUIRES: is_ascii.
   ShortText with_case_flipped(char first) const {
-    const auto flipped = [first](std::uint64_t word) {
-      return word ^
-             ((word + (0x80 - first) * each_byte) & ~(word + (0x80 - first - 26) * each_byte) & 0x80 * each_byte) >> 2;
-    };
-    return {flipped(low), flipped(high), size};
+    return {low ^ letters_in(low, first) >> 2, high ^ letters_in(high, first) >> 2, size};
+  }
+  // The top bit of each byte that is one of them. Bytes from 0x80 on spoil those behind them.
+  static std::uint64_t letters_in(std::uint64_t word, char first) {
+    return (word + (0x80 - first) * each_byte) & ~(word + (0x80 - first - 26) * each_byte) & 0x80 * each_byte;
   }
 
   // Of exact ones each step can be undone, and bit 1 is clear, which all other texts have set.
   std::uint64_t hash() const {
     const auto product = static_cast<unsigned __int128>(low ^ 0xa0761d6478bd642f) * (high ^ 0xe7037ed1a0b428db);
     const std::uint64_t is_exact = -std::uint64_t{size <= exact_bytes_max};
-    std::uint64_t bits =
-        (low << 3 & is_exact) +
-        ((static_cast<std::uint64_t>(product) ^ static_cast<std::uint64_t>(product >> 64)) & ~is_exact) + size;
+    const auto folded = static_cast<std::uint64_t>(product) ^ static_cast<std::uint64_t>(product >> 64);
+    return mixed((low << 3 & is_exact) + (folded & ~is_exact) + size) | (~is_exact & 2);
+  }
+  static std::uint64_t mixed(std::uint64_t bits) {
     bits = bits * 0xbf58476d1ce4e5b9 << 2 >> 2;
     bits ^= bits >> 31;
-    return bits * (std::uint64_t{0x9e3779b97f4a7c15} << 2) | (~is_exact & 2) | 1;
+    return bits * (std::uint64_t{0x9e3779b97f4a7c15} << 2) | 1;
+  }
+  static bool is_exact_one(Slot string) {
+    return object(string)->kind() == ObjectKind::str && object(string)->high() - 1 < exact_bytes_max;
+  }
+  // As of(string).hash(), in fewer steps. REQUIRES: is_exact_one.
+  static std::uint64_t exact_hash(Slot string) {
+    const std::uint64_t size = object(string)->high();
+    return mixed((word_at(as<Str>(string)->bytes) << (64 - 8 * size) >> (61 - 8 * size)) + size);
   }
 
   [[gnu::always_inline]] Slot make(Heap& heap, std::uint64_t flags = 0) const {

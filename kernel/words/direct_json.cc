@@ -30,7 +30,7 @@ bool write_json_text(std::string_view text, std::string& to) {
 
 }  // namespace
 
-bool write_json_directly(vm::Held declared, std::string& to, unsigned levels_left) {
+[[gnu::flatten]] bool write_json_directly(vm::Held declared, std::string& to, unsigned levels_left) {
   using types::TypeKind;
   const auto [type, value] = vm::held(declared.type, declared.value);
   if (levels_left == 0 || to.size() > direct_bytes_max) return false;

@@ -73,6 +73,7 @@ class GrowingBytes {
     if (capacity < needed) capacity = needed;
     auto* bytes = static_cast<char*>(std::realloc(bytes_, capacity));
     if (!bytes) fail_to_allocate();
+    prefer_huge_pages(bytes, capacity);
     bytes_ = bytes;
     capacity_ = capacity;
   }

@@ -8,7 +8,7 @@
 #include "kernel/vm/convert.h"
 #include "kernel/vm/fibril.h"
 #include "kernel/vm/layout.h"
-#include "kernel/vm/map_ops.h"
+#include "kernel/vm/map_probe.h"
 #include "kernel/vm/value_ops.h"
 #include "kernel/words/json_documents.h"
 #include "kernel/words/json_pattern.h"
@@ -94,8 +94,10 @@ class HeapJson final : public data::JsonEvents {
     leave();
     if (!has_room()) return;
     vm::Root map(heap_, vm::make_map(heap_, true, true, (count() - begin) / 2));
-    for (std::size_t i = begin; i + 1 < count(); i += 2)
-      vm::map_set(heap_, map, types::basic(TypeKind::string), vm::list_at(stack_.get(), i), vm::list_at(stack_.get(), i + 1));
+    for (std::size_t i = begin; i + 1 < count(); i += 2) {
+      const Slot key = vm::list_at(stack_.get(), i), value = vm::list_at(stack_.get(), i + 1);
+      if (!vm::probe::put_in_small(map.get(), key, value)) vm::map_set(heap_, map, types::basic(TypeKind::string), key, value);
+    }
     drop_to(begin);
     static const Type* const type = types::map_of(types::basic(TypeKind::string), dynamic());
     push(vm::make_box(heap_, type->id, map.get(), true));
@@ -124,7 +126,9 @@ class HeapJson final : public data::JsonEvents {
     return !over_;
   }
   void push(Slot value) {
-    if (!over_) vm::list_append(heap_, stack_, value);
+    if (over_) return;
+    if (vm::List* stack = stack_.as<vm::List>(); stack->room() > 0) stack->slots()[stack->count++] = value;
+    else vm::list_append(heap_, stack_, value);
   }
   void push_boxed(TypeKind kind, Slot value) {
     if (has_room()) push(vm::make_box(heap_, types::basic(kind)->id, value, false));
@@ -418,8 +422,8 @@ class JsonLines final : public RowStream {
 
   std::optional<NativeStatus> give_any(NativeCall& call) {
     text_.assign(documents_.text());
-    std::vector<std::size_t> begins;
-    HeapJson events(call.heap, vm::make_list(call.heap, true, 16), begins, shape_ ? shape_->type() : item_);
+    begins_.clear();
+    HeapJson events(call.heap, vm::make_list(call.heap, true, 16), begins_, shape_ ? shape_->type() : item_);
     auto read = data::read_json(text_.data(), text_.size(), events);
     if (events.over_memory()) return call.raise("LimitExceeded", too_much);
     if (!read) {
@@ -436,6 +440,7 @@ class JsonLines final : public RowStream {
   JsonDocuments documents_;
   const Type* item_;
   std::string text_;
+  std::vector<std::size_t> begins_;
   data::JsonError error_;                  // of the text that was parsed last
   std::unique_ptr<RowShape> shape_;
   std::unique_ptr<RowJson> row_;

@@ -5,6 +5,7 @@
 #include "kernel/vm/short_text.h"
 #include "kernel/words/line_spans.h"
 #include "kernel/words/native_state.h"
+#include "kernel/words/slice_list.h"
 #include "kernel/words/text_source.h"
 #include "kernel/words/token_spans.h"
 
@@ -19,12 +20,24 @@ NativeStatus give(NativeCall& call, TokenSpans::Position at, vm::Root& pieces, s
   return done(call, vm::list_count(pieces.get()) > 0);
 }
 
+// Most texts are lines: one stripe, whose tokens are counted before their list is made.
+NativeStatus all_tokens(NativeCall& call, Tokens tokens) {
+  const std::size_t size = vm::text_of(call.args[0]).size();
+  Stripe stripe;
+  stripe.cut(byte_scan(), tokens, false, false, vm::text_of(call.args[0]));
+  stripe.find_edges(byte_scan());
+  vm::Root pieces(call.heap, make_slice_list(call.heap, call.args[0], stripe.text, {stripe.edges, stripe.edges_count}));
+  return give(call, {size}, pieces, 0);
+}
+
 template <Tokens tokens>
 NativeStatus some_tokens(NativeCall& call) {
-  vm::Root text(call.heap, call.args[0]), pieces(call.heap, vm::make_list(call.heap, true, call.args[1] == 0 ? 16 : 0));
   TokenSpans::Position at{static_cast<std::size_t>(call.args[1]), static_cast<std::size_t>(call.args[2])};
   const std::size_t before = at.at;
-  if (before == 0) warn_if_encoded(call.fibril, vm::text_of(text.get()));
+  if (before >= vm::text_of(call.args[0]).size()) return done(call, false);
+  if (before == 0) warn_if_encoded(call.fibril, vm::text_of(call.args[0]));
+  if (before == 0 && vm::text_of(call.args[0]).size() <= Stripe::bytes_max) return all_tokens(call, tokens);
+  vm::Root text(call.heap, call.args[0]), pieces(call.heap, vm::make_list(call.heap, true, 0));
   // A stripe without an end of a token gives none: another one, for about a quantum.
   while (vm::list_count(pieces.get()) == 0 && at.at < vm::text_of(text.get()).size()) {
     if (at.at - before > quantum_bytes) {

@@ -2,14 +2,16 @@
 // a text is by bytes, which in UTF-8 comes to the same for well-formed ones.
 //
 // Those that make texts do so in parts (text_job.h); those that only look are quick.
+#include <emmintrin.h>
+
 #include <algorithm>
 #include <charconv>
 #include <cstring>
 #include <string>
 
 #include "kernel/vm/fibril.h"
-#include "kernel/vm/short_text.h"
 #include "kernel/words/native_state.h"
+#include "kernel/words/slice_list.h"
 #include "kernel/words/text_index.h"
 #include "kernel/words/text_job.h"
 #include "kernel/words/utf8.h"
@@ -100,21 +102,24 @@ NativeStatus slice_bytes(NativeCall& call) {
 constexpr std::size_t line_bytes = 512;
 
 NativeStatus split_line(NativeCall& call, char separator) {
-  std::uint16_t ends[line_bytes], size = 0;
+  char line[line_bytes + 16];
+  std::uint16_t edges[2 * line_bytes];
+  const std::size_t size = vm::text_of(call.args[0]).copy(line, line_bytes);
+  std::memset(line + size, ~separator, 16);
   std::size_t count = 0;
-  for (const char byte : vm::text_of(call.args[0])) {
-    ends[count] = size++;
-    count += byte == separator;
+  edges[count++] = 0;
+  for (std::size_t at = 0; at < size; at += 16) {
+    const __m128i bytes = _mm_loadu_si128(reinterpret_cast<const __m128i*>(line + at));
+    for (unsigned found = _mm_movemask_epi8(_mm_cmpeq_epi8(bytes, _mm_set1_epi8(separator))); found; found &= found - 1) {
+      edges[count++] = at + __builtin_ctz(found);
+      edges[count++] = at + __builtin_ctz(found) + 1;
+    }
   }
-  ends[count++] = size;
-  const vm::Root list(call.heap, vm::make_list(call.heap, true, count));
-  list.as<vm::List>()->count = count;
-  for (std::size_t i = 0, from = 0; i < count; from = ends[i++] + 1) list.as<vm::List>()->slots()[i] = vm::slice_in_line(call.heap, call.args[0], from, ends[i] - from);
-  spent(call, size + 16 * count);
-  return done(call, list.get());
+  edges[count++] = size;
+  spent(call, size + 8 * count);
+  return done(call, make_slice_list(call.heap, call.args[0], line, {edges, count}));
 }
 
-// args: the text, the separator. As Python has it: n separators make n + 1 parts, some of them empty.
 NativeStatus split_separator(NativeCall& call) {
   if (text_at(call, 1).empty()) return call.raise("ValueError", "split wants a separator that is not empty");
   if (!resumed(call) && text_at(call, 1).size() == 1 && vm::text_of(call.args[0]).size() < line_bytes) return split_line(call, text_at(call, 1)[0]);
