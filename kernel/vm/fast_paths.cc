@@ -63,16 +63,19 @@ std::int64_t fast_slice(Stepper& stepper, Slot& result, Slot string, Slot from, 
 }
 
 template <char first>
-std::int64_t fast_change_case(Stepper& stepper, Slot& result, Slot string, Slot, Slot) noexcept {
-  Heap& heap = stepper.fibril->heap;
-  if (!(object(string)->header & flag_ascii)) return 0;
-  if (ShortText::is_exact_one(string) &&
-      ShortText::letters_in(word_at(as<Str>(string)->bytes), first) << (64 - 8 * object(string)->high()) == 0) {
-    result = string;
-    return 1;
-  }
+[[gnu::noinline]] std::int64_t copy_with_case_flipped(Heap& heap, Slot& result, Slot string) {
   if (!ShortText::is_one(string) || !has_room_for_short_text(heap)) return 0;
   result = ShortText::of(string).with_case_flipped(first).make(heap, flag_ascii);
+  return 1;
+}
+
+template <char first>
+std::int64_t fast_change_case(Stepper& stepper, Slot& result, Slot string, Slot, Slot) noexcept {
+  if (!(object(string)->header & flag_ascii)) return 0;
+  if (!ShortText::is_exact_one(string) ||
+      ShortText::letters_in(word_at(as<Str>(string)->bytes), first) << (64 - 8 * object(string)->high()) != 0)
+    return copy_with_case_flipped<first>(stepper.fibril->heap, result, string);
+  result = string;
   return 1;
 }
 

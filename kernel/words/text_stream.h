@@ -15,6 +15,8 @@
 #include <string>
 #include <string_view>
 #include <utility>
+#include <type_traits>
+#include <typeinfo>
 #include <vector>
 
 #include "kernel/vm/native.h"
@@ -81,7 +83,10 @@ class NativeObject : public vm::HostObject {
 // The object of a native word behind a handle; null if it is another kind of object.
 template <class T>
 T* native_object(vm::Slot handle) {
-  return dynamic_cast<T*>(vm::as<vm::Handle>(handle)->object);
+  vm::HostObject* const object = vm::as<vm::Handle>(handle)->object;
+  if constexpr (std::is_final_v<T>)   // asked once for each item of a stream
+    if (object && &typeid(*object) == &typeid(T)) return static_cast<T*>(object);
+  return dynamic_cast<T*>(object);
 }
 
 class TextStream final : public NativeObject {
