@@ -242,6 +242,8 @@ void list_append(Heap& heap, Root& list, Slot item) {
     Slot grown = make_larger_array(heap, refs, l->count);
     l = list.as<List>();
     if (l->count) std::memcpy(as<Array>(grown)->slots, l->slots(), 8 * l->count);
+    // The next collection may be far off, and only views of the list can have its array, which is marked then.
+    if (l->count > large_bytes && !object(l->items)->shared() && object(l->items)->header & flag_large) discard_pages(l->slots(), 8 * l->count);
     l->items = grown;
     l->set_first(0);
     if (refs) item = keep.get();

@@ -25,7 +25,7 @@ using vm::Held;
 using vm::Root;
 using Packed = data::PackedCell;
 
-constexpr std::size_t cell_work = 64, shared_boxes = 1 << 15;
+constexpr std::size_t cell_work = 64, shared_boxes = 1 << 15, discarded_cells = 1 << 18;
 
 Slot& column_at(Slot table, std::size_t i) { return vm::entries_of(table)[i].value; }
 
@@ -51,10 +51,7 @@ void append_cell(vm::Heap& heap, Slot column, Slot cell) {
     return;
   }
   Root kept(heap, column);
-  const Root before(heap, kept.as<vm::List>()->items);
   vm::list_append(heap, kept, cell);
-  // Nobody else has a column that is being made, and the next collection is far off.
-  if (before.get()) discard_pages(before.as<vm::Array>()->slots, sizeof(Slot) * before.as<vm::Array>()->high());
 }
 
 Slot shared_box(vm::Heap& heap, const Type* type, Slot value) {
@@ -107,7 +104,8 @@ NativeStatus split_rows(NativeCall& call) {
   return done(call, table.get());
 }
 
-// REQUIRES: no entry was removed.
+// REQUIRES: no entry was removed. If it `consumes` them, nobody reads the columns afterwards: their pages become rows.
+template <bool consumes>
 NativeStatus zip_columns(NativeCall& call) {
   std::vector<std::string_view> names;
   for (const vm::MapEntry& entry : vm::entries_of(call.args[0])) {
@@ -130,6 +128,9 @@ NativeStatus zip_columns(NativeCall& call) {
     for (const vm::MapEntry& column : vm::entries_of(call.args[0])) vm::share(*field++ = vm::list_at(column.value, i));
     const Slot box = vm::make_box(call.heap, type->id, row, true);
     vm::items_of(rows.get())[i] = box;
+    if (consumes && (i + 1) % discarded_cells == 0)
+      for (const vm::MapEntry& column : vm::entries_of(call.args[0]))
+        discard_pages(vm::items_of(column.value), sizeof(Slot) * i);
   }
   return done(call, rows.get());
 }
@@ -355,9 +356,10 @@ NativeStatus unpack_table(NativeCall& call) {
 }
 
 constexpr vm::NativeEntry columns_entries[] = {
-    {"columns.split", split_rows},     {"columns.zip", zip_columns},        {"columns.isCsv", is_csv},
-    {"columns.read", read_columns},    {"columns.types", field_type_names}, {"columns.as", column_as},
-    {"columns.isMissing", is_missing}, {"columns.pack", pack_tables},       {"columns.unpack", unpack_table}};
+    {"columns.split", split_rows},   {"columns.zip", zip_columns<false>}, {"columns.consume", zip_columns<true>},
+    {"columns.isCsv", is_csv},       {"columns.read", read_columns},      {"columns.types", field_type_names},
+    {"columns.as", column_as},       {"columns.isMissing", is_missing},   {"columns.pack", pack_tables},
+    {"columns.unpack", unpack_table}};
 
 }  // namespace
 }  // namespace m31::words

@@ -141,7 +141,8 @@ const std::set<std::string_view> short_words = {
 // Each program gives its word so much that it would take some ten milliseconds at once.
 const std::map<std::string_view, std::string_view> long_words = {
     {"columns.split", "len(typed([{a: i} for i in 0..50000]))"},
-    {"columns.zip", "len(typed([{a: i} for i in 0..50000]))"},
+    {"columns.zip", "len(columns([{a: i} for i in 0..50000], t => t))"},
+    {"columns.consume", "len(typed([{a: i} for i in 0..50000]))"},
     {"columns.as", "len(typed([{a: \"1\"} for i in 0..50000]))"},
     {"columns.read", "len(spread([\"a,b\"] + [\"1,2\" for _ in 0..30000]) | csv | typed)"},
     {"columns.pack", "len(_pack([\"t\": [\"a\": _cells(0..50000)]]))"},
