@@ -9,6 +9,8 @@
 #include <cstring>
 #include <new>
 
+#include "kernel/base/prefault.h"
+
 namespace m31 {
 
 namespace {
@@ -73,7 +75,11 @@ void* take_huge_pages(std::size_t bytes) {
 void* take_zeroed_memory(std::size_t bytes) {
   // From here on malloc asks the kernel each time; smaller memory may have been used before.
   constexpr std::size_t fresh_bytes_min = std::size_t{33} << 20;
-  if (bytes < fresh_bytes_min) return std::memset(take_memory(bytes), 0, bytes);
+  if (bytes < fresh_bytes_min) {
+    void* const memory = take_memory(bytes);
+    if (bytes >= 2 * huge_page_bytes) prefault(memory, bytes);
+    return std::memset(memory, 0, bytes);
+  }
   ask_for(bytes);
   void* const memory = or_throw(std::calloc(bytes, 1));
   // calloc aligns to nothing large: what lies between whole pages is advised.

@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "kernel/base/memory.h"
+#include "kernel/base/prefault.h"
 #include "kernel/vm/layout.h"
 #include "kernel/vm/spare_space.h"
 #include "kernel/vm/work.h"
@@ -128,12 +129,36 @@ std::size_t room_earned(const Heap& heap, std::size_t used) {
   return std::min(gone_through / 32, heap.bytes_max / 32);
 }
 
+constexpr std::size_t part_bytes = std::size_t{8} << 20;
+
+// False: the space has no room for `bytes`.
+bool open_next_part(Heap& heap, std::size_t bytes) {
+  RareParts* const rare = fibril_of(heap).rare.get();
+  if (!rare || rare->held_back_bytes < bytes || heap.outside_bytes > std::min(heap.collect_at_bytes, heap.bytes_max)) return false;
+  const std::size_t opened = std::min(rare->held_back_bytes, round8(std::max(bytes, part_bytes)));
+  rare->held_back_bytes -= opened;
+  // With the last two megabytes of this part, which the hint before left out as no whole huge page.
+  prefault(heap.limit + opened - std::min(opened, part_bytes / 4), std::min(rare->held_back_bytes, part_bytes + part_bytes / 4));
+  heap.limit += opened;
+  return true;
+}
+
+// Of a space that has just got its limit.
+void hold_back(Heap& heap, std::size_t request) {
+  const auto room = static_cast<std::size_t>(heap.limit - heap.bump);
+  if (room < 2 * part_bytes + request) return;
+  fibril_of(heap).rare_parts().held_back_bytes = room;
+  heap.limit = heap.bump;
+  if (!open_next_part(heap, request)) heap.limit += std::exchange(fibril_of(heap).rare->held_back_bytes, 0);
+}
+
 void collect_for(Heap& heap, std::size_t request) {
   Fibril& fibril = fibril_of(heap);
   std::size_t used = static_cast<std::size_t>(heap.bump - heap.begin) + (fibril.rare ? fibril.rare->full_bytes : 0);
   expect_work(4 * used);                         // most of it lives, mostly
   std::size_t capacity = 0;
   char* to = take_space(used, request, capacity);
+  if (request > 0 && used >= part_bytes) prefault(to, used / 2);
   Walk walk{heap, to};
 
   for_each_frame_slot(fibril, [&](Slot& slot) { walk.forward(slot); });
@@ -161,7 +186,7 @@ void collect_for(Heap& heap, std::size_t request) {
   std::size_t outside = sweep_externals(heap, dead) + sweep_large(heap);
   char* from = heap.in_block ? nullptr : heap.begin;
   std::vector<Space> full_spaces;
-  if (fibril.rare) full_spaces.swap(fibril.rare->full_spaces), fibril.rare->full_bytes = 0;
+  if (fibril.rare) full_spaces.swap(fibril.rare->full_spaces), fibril.rare->full_bytes = fibril.rare->held_back_bytes = 0;
   heap.in_block = false;
   heap.begin = to;
   heap.bump = walk.bump;
@@ -191,6 +216,7 @@ void collect_for(Heap& heap, std::size_t request) {
   else std::free(from);
   if (request == 0) keep_spare_space(nullptr);
   keep_memory_reserve();
+  hold_back(heap, request);
 }
 
 }  // namespace
@@ -215,7 +241,7 @@ void make_room(Heap& heap, std::size_t bytes) {
 #ifdef M31_TORMENT
   if (lives_little(heap)) return collect_for(heap, bytes);
 #endif
-  if (bytes > static_cast<std::size_t>(heap.limit - heap.bump)) collect_for(heap, bytes);
+  if (bytes > static_cast<std::size_t>(heap.limit - heap.bump) && !open_next_part(heap, bytes)) collect_for(heap, bytes);
 }
 
 void make_room_to_keep(Heap& heap, std::size_t bytes, std::size_t kept_bytes) {
@@ -223,6 +249,7 @@ void make_room_to_keep(Heap& heap, std::size_t bytes, std::size_t kept_bytes) {
   const auto used = static_cast<std::size_t>(heap.bump - heap.begin);
   if (bytes <= static_cast<std::size_t>(heap.limit - heap.bump) || used < small_bytes) return;
   RareParts& rare = fibril_of(heap).rare_parts();
+  if (bytes <= rare.held_back_bytes) return;
   const std::size_t capacity = round8(rare.full_bytes + used + 4 * bytes);   // a collection soon after would only copy it all
   if (2 * capacity > room_bytes(heap) || rare.full_bytes + used > 3 * (kept_bytes + bytes)) return;
   Space next(static_cast<char*>(take_memory(capacity)));
@@ -232,6 +259,8 @@ void make_room_to_keep(Heap& heap, std::size_t bytes, std::size_t kept_bytes) {
   heap.collect_at_bytes = std::max(heap.collect_at_bytes, heap.outside_bytes + capacity * 8);   // the arrays that hold it grow too
   heap.begin = heap.bump = next.release();
   heap.limit = heap.begin + capacity;
+  rare.held_back_bytes = 0;
+  hold_back(heap, 0);
 }
 
 void free_heap(Heap& heap) {

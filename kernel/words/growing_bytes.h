@@ -3,6 +3,7 @@
 // Value type, moved and never copied; not shared between threads.
 #pragma once
 
+#include <algorithm>
 #include <cstddef>
 #include <cstdlib>
 #include <cstring>
@@ -11,6 +12,7 @@
 #include <utility>
 
 #include "kernel/base/memory.h"
+#include "kernel/base/prefault.h"
 
 namespace m31::words {
 
@@ -66,7 +68,7 @@ class GrowingBytes {
   }
 
  private:
-  static constexpr size_t kept_bytes_max = 1 << 20;
+  static constexpr size_t kept_bytes_max = 1 << 20, prefaulted_bytes_min = 4 << 20, prefaulted_bytes_max = 32 << 20;
 
   void grow(size_t needed) {
     size_t capacity = capacity_ < 64 ? 64 : capacity_ * 2;
@@ -74,6 +76,7 @@ class GrowingBytes {
     auto* bytes = static_cast<char*>(std::realloc(bytes_, capacity));
     if (!bytes) fail_to_allocate();
     prefer_huge_pages(bytes, capacity);
+    if (size_ >= prefaulted_bytes_min) prefault(bytes + size_, std::min(size_ / 2, prefaulted_bytes_max));
     bytes_ = bytes;
     capacity_ = capacity;
   }

@@ -3,6 +3,7 @@
 #include <mutex>
 #include <system_error>
 
+#include "kernel/base/prefault.h"
 #include "kernel/base/slab.h"
 #include "runtime/concurrency/event_count.h"
 #include "runtime/io/blocking_pool.h"
@@ -15,9 +16,9 @@ EventCount& toucher = *new EventCount;           // lives as long as its thread,
 
 void touch() {
   for (;;) {
-    while (touch_slab_ahead()) {}
+    while (touch_slab_ahead() || prefault_some()) {}
     toucher.prepare();
-    if (touch_slab_ahead())
+    if (touch_slab_ahead() || prefault_some())
       toucher.cancel();
     else
       toucher.sleep(0);
@@ -37,6 +38,9 @@ void call_toucher() {
 
 }  // namespace
 
-void enable_prefaulting() { call_for_slabs_with(call_toucher); }
+void enable_prefaulting() {
+  call_for_slabs_with(call_toucher);
+  call_for_prefaults_with(call_toucher);
+}
 
 }  // namespace m31::runtime

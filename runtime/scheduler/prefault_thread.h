@@ -1,4 +1,4 @@
-// A thread for the process that touches slabs (kernel/base/slab.h) before they are wanted. It begins when they are likely to be.
+// A thread for the process that touches slabs (kernel/base/slab.h) and large memory (prefault.h) before they are wanted. It begins when they are likely to be.
 #pragma once
 
 namespace m31::runtime {
