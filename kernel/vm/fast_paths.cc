@@ -90,6 +90,18 @@ std::int64_t fast_parse_int(Stepper&, Slot& result, Slot string, Slot, Slot) noe
   return 1;
 }
 
+template <std::uint64_t flags>
+std::int64_t fast_empty_list(Stepper& stepper, Slot& result, Slot, Slot, Slot) noexcept {
+  Heap& heap = stepper.fibril->heap;
+  static_assert(sizeof(List) <= sizeof(Str) + ShortText::bytes_max);
+  if (!has_room_for_short_text(heap)) return 0;
+  auto* const list = static_cast<List*>(allocate(heap, sizeof(List)));
+  list->header = header_of(ObjectKind::list, flags);
+  list->count = list->items = 0;
+  result = slot_of(list);
+  return 1;
+}
+
 // Each loop over the pieces of a text asks once more at its end.
 std::int64_t fast_no_more_pieces(Stepper&, Slot& result, Slot text, Slot at, Slot) noexcept {
   if (at < text_of(text).size()) return 0;
@@ -130,6 +142,8 @@ FastPath fast_path_for(const code::FnCode& code, std::uint32_t pc) {
   const auto op = static_cast<code::Op>(at->op);
   for (const auto& [name, path] : of_natives)
     if (op == native && code.call_sites[at->b].name == name) return path;
+  if ((op == code::Op::make_list || op == make_list_refs) && at->c == 0 && at->b < code.register_count)
+    return op == code::Op::make_list ? fast_empty_list<0> : fast_empty_list<flag_ref_items>;
   for (const auto& [known, path] : of_maps)
     if (op == known && code.types[at[1].b | std::uint32_t{at[1].c} << 16]->kind == types::TypeKind::string) return path;
   return nullptr;
