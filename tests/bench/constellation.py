@@ -142,11 +142,12 @@ cs = [spawn fib(60) for _ in 0..2]; sys.sleep(200ms); print(); sys.gather(cs)
             *self.shell(), "-c", LOOP + "t = clock.ticks(); n = work(10**8)\n"
             "1e8 * (1ms / (clock.ticks() - t))").stdout))
         many = f"sys.gather([spawn work({steps}) for _ in 0..50_000]) | sum"
-        for what, code in [("50,000 fibrils of 1 ms", LOOP + many),
-                           ("a fibril with 3 GB", LARGE)]:
+        # What 3 GB of fresh pages cost differs twofold from run to run.
+        for what, code, rounds in [("50,000 fibrils of 1 ms", LOOP + many, 3),
+                                   ("a fibril with 3 GB", LARGE, 15)]:
             self.bench.goal(f"{what}, with an agent / without", self.ratio(
-                what, code, self.shell(agent, place="auto"), self.shell(), 3),
-                1.1)
+                what, code, self.shell(agent, place="auto"), self.shell(),
+                rounds), 1.1)
 
     def cells(self, agent):
         def session(count):
