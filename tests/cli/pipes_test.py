@@ -22,6 +22,7 @@ class Pipes(shell.ShellTest):
         self.check("yes | m31sh -c 'stdin | take(3)'", "y\ny\ny\n", "141 0")
         self.check("yes | m31sh -c 'stdin | stdout' | head -1", "y\n",
                    "141 141 0")
+        self.check("m31sh -c '0..10**15 | spread' | head -1", "0\n", "141 0")
         self.check("m31sh -c '0..100000000' | head -1", "0..100000000\n",
                    "0 0")
 
