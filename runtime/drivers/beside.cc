@@ -11,7 +11,7 @@ std::string beside_executable(std::string_view name) {
   std::string folder(path, size > 0 ? static_cast<std::size_t>(size) : 0);
   folder.resize(folder.rfind('/') + 1);      // npos + 1 is 0
   std::string beside = folder + std::string(name);
-  std::string installed = folder + "../lib/m31/" + std::string(name);
+  std::string installed = folder + "../libexec/m31/" + std::string(name);
   return access(beside.c_str(), F_OK) != 0 && access(installed.c_str(), F_OK) == 0 ? installed : beside;
 }
 

@@ -6,7 +6,7 @@
 
 namespace m31::runtime {
 
-// The path of `name` in the folder of the executable (a build) or in ../lib/m31 (installed); in the first, if
+// The path of `name` in the folder of the executable (a build) or in ../libexec/m31 (installed); in the first, if
 // it is in neither.
 std::string beside_executable(std::string_view name);
 

@@ -105,6 +105,7 @@ class Installed(unittest.TestCase):
                     umask=0o022)
         package, = glob.glob(folder + "/*.deb")
         self.output("lintian", "--fail-on", "error", package)
+        self.assertNotIn("postrm", self.output("dpkg", "--info", package))
         self.assertIn("libzmq5", self.output("dpkg", "-f", package, "Depends"))
 
 
