@@ -132,6 +132,7 @@ sh("touch began; sleep 600", jail: False, on: "{each.name}")'''))
         other = self.machine("other").start_agent()
         old.output("m31d", "--join", other.invite())
         old.agent.await_log("nodes: other is ready")
+        old.agent.await_log("members: other ")  # from then on it admits it
         self.assertIn("allows no logins", other.complaint(*on("old", NAMES)))
 
     def test_no_login_through_a_relay_that_may_not_log_in(self):
