@@ -11,10 +11,11 @@ namespace m31 {
 
 namespace {
 
-constexpr std::uintptr_t prefault_step_bytes = std::uintptr_t{2} << 20;
+constexpr std::size_t prefault_step_bytes = std::size_t{2} << 20;
 
 struct Hint {
-  std::uintptr_t at = 0, end = 0;
+  char* begin = nullptr;
+  std::size_t steps = 0;
 };
 
 std::atomic<void (*)()> wake_prefaulter{nullptr};
@@ -25,13 +26,12 @@ std::size_t next_hint = 0;
 }  // namespace
 
 void prefault(void* memory, std::size_t bytes) {
-  const auto at = reinterpret_cast<std::uintptr_t>(memory);
-  const Hint hint{(at + prefault_step_bytes - 1) & -prefault_step_bytes, (at + bytes) & -prefault_step_bytes};
+  const std::size_t skipped = -reinterpret_cast<std::uintptr_t>(memory) % prefault_step_bytes;
   void (*const wake)() = wake_prefaulter.load(std::memory_order_relaxed);
-  if (!wake || hint.at >= hint.end) return;
+  if (!wake || bytes < skipped + prefault_step_bytes) return;
   {
     const std::lock_guard lock(hints_mutex);
-    hints[next_hint++ % hints.size()] = hint;
+    hints[next_hint++ % hints.size()] = {static_cast<char*>(memory) + skipped, (bytes - skipped) / prefault_step_bytes};
   }
   wake();
 }
@@ -42,10 +42,9 @@ bool prefault_some() {
   std::unique_lock lock(hints_mutex);
   for (std::size_t i = 0; i < hints.size(); ++i) {
     Hint& hint = hints[(next_hint + i) % hints.size()];
-    if (hint.at == hint.end) continue;
+    if (hint.steps == 0) continue;
     // From its end: who fills it begins at the other, and a page that both fault in is cleared twice.
-    hint.end -= prefault_step_bytes;
-    void* const pages = reinterpret_cast<void*>(hint.end);
+    char* const pages = hint.begin + --hint.steps * prefault_step_bytes;
     lock.unlock();
     ::madvise(pages, prefault_step_bytes, MADV_POPULATE_WRITE);
     return true;

@@ -1,7 +1,9 @@
 #include "kernel/vm/spare_space.h"
 
 #include <malloc.h>
+#ifdef __SANITIZE_ADDRESS__
 #include <sanitizer/asan_interface.h>
+#endif
 
 #include "kernel/vm/layout.h"
 
@@ -19,14 +21,18 @@ char* take_spare_space(std::size_t bytes_min, std::size_t& capacity) {
     spare_space.reset();
     return nullptr;
   }
+#ifdef __SANITIZE_ADDRESS__
   ASAN_UNPOISON_MEMORY_REGION(spare_space.get(), bytes);
+#endif
   capacity = bytes / sizeof(Slot) * sizeof(Slot);
   return spare_space.release();
 }
 
 void keep_spare_space(char* space) {
   const std::size_t bytes = ::malloc_usable_size(space);
+#ifdef __SANITIZE_ADDRESS__
   ASAN_POISON_MEMORY_REGION(space, bytes);
+#endif
   spare_space.reset(space);
   if (bytes > spare_space_bytes_max) spare_space.reset();
 }

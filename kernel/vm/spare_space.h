@@ -6,7 +6,7 @@
 
 namespace m31::vm {
 
-inline constexpr std::size_t spare_space_bytes_min = std::size_t{128} << 10;
+inline constexpr std::size_t spare_space_bytes_min = std::size_t{32} << 10;
 
 // Null, unless it has `bytes_min` and not far more; `capacity` is then its size.
 char* take_spare_space(std::size_t bytes_min, std::size_t& capacity);
