@@ -76,7 +76,7 @@ int compare(std::uint64_t first, std::uint64_t count) {
       const Ran got = run(checked, programs, mode, fuel);
       // The work of a collection may be paid for later, so slices count calls and turns only where each has one.
       // Native words on short texts cost fuel when interpreted, and none by their fast paths.
-      const bool counts_slices = fuel == 1 && !text.starts_with("text = ");
+      const bool counts_slices = fuel == 1 && !text.contains("text = \"");
       if (got.text == expected.text && (!counts_slices || 2 * got.slices + 4 > expected.slices)) continue;
       for (const Ran& each : {expected, got}) at_work += std::to_string(each.slices) + " slices: " + each.text + "\n";
       report_and_exit(0);
