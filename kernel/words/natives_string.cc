@@ -120,6 +120,7 @@ NativeStatus split_line(NativeCall& call, char separator) {
   return done(call, make_slice_list(call.heap, call.args[0], line, {edges, count}));
 }
 
+// args: the text, the separator. As Python has it: n separators make n + 1 parts, some of them empty.
 NativeStatus split_separator(NativeCall& call) {
   if (text_at(call, 1).empty()) return call.raise("ValueError", "split wants a separator that is not empty");
   if (!resumed(call) && text_at(call, 1).size() == 1 && vm::text_of(call.args[0]).size() < line_bytes) return split_line(call, text_at(call, 1)[0]);
