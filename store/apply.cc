@@ -4,7 +4,6 @@
 #include <cstring>
 
 #include "kernel/base/ensure.h"
-#include "kernel/data/shape.h"
 #include "kernel/data/varint.h"
 #include "store/index.h"
 #include "store/key.h"
@@ -14,103 +13,20 @@
 namespace m31::store {
 namespace {
 
-std::uint64_t head_of(std::string_view record_key) {
-  char head[8] = {};
-  record_key.copy(head, sizeof head, record_key_prefix_bytes);
-  return read_u64({head, 8});
+[[gnu::always_inline]] inline void prefetch_steps(const Prepared& prepared, std::span<const std::uint32_t> order) {
+  if (order.size() <= 16) return;
+  __builtin_prefetch(&prepared.steps[order[16]]);
+  const Step& later = prepared.steps[order[8]];
+  __builtin_prefetch(prepared.key_of(later).data());
+  __builtin_prefetch(prepared.body_of(later).end());
+  if (later.body_size == 0) prefetch_commands(order.size(), [&](std::size_t ahead) { return prepared.steps[order[ahead]].command; });
 }
 
-// By partition first, with a counting sort: keys that came in order are then in order.
-void sort_steps(Prepared& prepared) {
-  std::vector<std::size_t> ends;
-  for (const Step& step : prepared.steps) {
-    if (ends.size() <= step.partition) ends.resize(step.partition + 1);
-    ++ends[step.partition];
-  }
-  std::size_t count = 0;
-  for (std::size_t& end : ends) count += std::exchange(end, count);
-  std::vector<Step> sorted(count);
-  for (const Step& step : prepared.steps) sorted[ends[step.partition]++] = step;
-  const auto before = [&](const Step& a, const Step& b) {
-    if (a.key_head != b.key_head) return a.key_head < b.key_head;
-    const int order = prepared.key_of(a).compare(prepared.key_of(b));
-    return order != 0 ? order < 0 : a.place < b.place;
-  };
-  for (std::size_t begin = 0; const std::size_t end : ends) {
-    const std::span part(sorted.data() + std::exchange(begin, end), sorted.data() + end);
-    if (!std::ranges::is_sorted(part, before)) std::ranges::sort(part, before);
-  }
-  prepared.steps = std::move(sorted);
-}
-
-std::string fault_of(const KnownSpace& space, const Command& command) {
-  std::string fault = data::misfit(space.space.key.type, command.key);
-  if (!fault.empty()) return "key " + space.space.key.name + ": " + fault;
-  for (const AttributeChange& change : command.changes) {
-    if (change.attribute >= space.space.attributes.size()) return "there is no attribute " + std::to_string(change.attribute);
-    const Attribute& attribute = space.space.attributes[change.attribute];
-    if (change.operation == Operation::add && attribute.type->kind != types::TypeKind::int_)
-      return attribute.name + " is a " + types::show(attribute.type) + ": only an Int can be added to";
-    fault = data::misfit(attribute.type, change.operand);
-    if (!fault.empty()) return attribute.name + ": " + fault;
-  }
-  return {};
-}
-
-// Sorted by key, commands lie all over memory: each link to their bytes is asked for some steps ahead.
-[[gnu::always_inline]] inline void prefetch_commands(const std::vector<Step>& steps, std::size_t at) {
-  if (at + 6 >= steps.size()) return;
-  __builtin_prefetch(steps[at + 6].command);
-  __builtin_prefetch(&steps[at + 6].command->changes);
-  __builtin_prefetch(&steps[at + 6].command->if_version);
-  for (const AttributeChange& change : steps[at + 4].command->changes) __builtin_prefetch(&change), __builtin_prefetch(&change.operand.text);
-  for (const AttributeChange& change : steps[at + 2].command->changes) __builtin_prefetch(change.operand.text.view().data());
-}
-
-Error in_space(const KnownSpace& space, ErrorCode code, std::string what) {
-  return {code, "space " + space.space.name + ": " + std::move(what)};
+Stop refusal(const Step& step, ErrorCode code, const std::string& what) {
+  return {0, step.batch, in_space(*step.space, code, data::show(step.space->space.key.type, step.command->key) + ": " + what)};
 }
 
 }  // namespace
-
-Prepared prepare(const Catalogue& catalogue, const std::vector<Batch>& batches, std::vector<Verdict>& verdicts) {
-  Prepared prepared;
-  std::size_t commands = 0;
-  for (const Batch& batch : batches) commands += batch.commands.size();
-  prepared.steps.reserve(commands);
-  prepared.keys.reserve(commands * 24);
-  std::uint32_t place = 0;
-  for (std::uint32_t i = 0; i < batches.size(); ++i) {
-    if (verdicts[i]) continue;
-    std::size_t steps_before = prepared.steps.size();
-    for (const Command& command : batches[i].commands) {
-      const KnownSpace* space = catalogue.find(command.space);
-      if (!space) {
-        verdicts[i] = std::unexpected(Error{ErrorCode::no_space, "there is no space number " + std::to_string(command.space)});
-        break;
-      }
-      if (std::string fault = fault_of(*space, command); !fault.empty()) {
-        verdicts[i] = std::unexpected(in_space(*space, ErrorCode::bad_record, std::move(fault)));
-        break;
-      }
-      Step step;
-      step.key_at = static_cast<std::uint32_t>(prepared.keys.size());
-      append_record_key(space->first_partition, space->space.options.partitions, space->space.key.type, command.key, prepared.keys);
-      step.key_size = static_cast<std::uint32_t>(prepared.keys.size() - step.key_at);
-      step.key_head = head_of(prepared.key_of(step));
-      step.partition = read_u32(prepared.key_of(step));
-      step.batch = i;
-      step.place = place++;
-      step.space = space;
-      step.command = &command;
-      step.is_wanted = batches[i].wants_last && &command == &batches[i].commands.back();
-      prepared.steps.push_back(step);
-    }
-    if (verdicts[i]) prepared.steps.resize(steps_before);
-  }
-  sort_steps(prepared);
-  return prepared;
-}
 
 // One record under change.
 struct Applier::Group {
@@ -119,6 +35,8 @@ struct Applier::Group {
   const Step* last = nullptr;
   std::uint64_t version = 0;
   bool exists = false;
+  bool is_begun = false;   // a step has given it its key
+  std::string_view body;   // as a put made it; empty: the record is in fields_
 };
 
 std::optional<Stop> Applier::load(Group& group, std::string_view old_bytes) {
@@ -135,25 +53,47 @@ std::optional<Stop> Applier::load(Group& group, std::string_view old_bytes) {
   return std::nullopt;
 }
 
-std::optional<Stop> Applier::change(Group& group, const Step& step) {
+std::optional<Stop> Applier::change(Group& group, const Step& step, std::string_view body) {
+  if (group.is_begun) body = {};   // -0.0 and 0.0 are one key, written as it came first
+  if (body.empty()) {
+    const Command& command = *step.command;
+    if (!group.is_begun) begin_fields(group, command.key);
+    const std::uint64_t version = group.exists ? group.version : 0;
+    if (command.if_version && *command.if_version != version)
+      return refusal(step, ErrorCode::conflict, "has version " + std::to_string(version) + ", not " + std::to_string(*command.if_version));
+    if (command.deletes) {
+      if (!group.exists) return std::nullopt;
+      if (step.is_wanted) remember(group, step.batch);
+      group.exists = false;
+      group.version = group.space->space.options.versioning ? group.version + 1 : 0;
+      group.last = &step;
+      return std::nullopt;
+    }
+    if (auto stop = change_fields(group, step)) return stop;
+  }
+  group.body = body;
+  group.is_begun = true;
+  group.exists = true;
+  ++group.version;
+  group.last = &step;
+  if (step.is_wanted) remember(group, step.batch);
+  return std::nullopt;
+}
+
+void Applier::begin_fields(Group& group, const data::Datum& key) {
+  key_field_.clear();
+  data::encode(group.space->space.key.type, key, key_field_);
+  fields_.resize(group.space->field_types.size());
+  fields_[0] = key_field_;
+  group.is_begun = true;
+}
+
+std::optional<Stop> Applier::change_fields(Group& group, const Step& step) {
   const Command& command = *step.command;
   const Space& space = group.space->space;
-  auto refuse = [&](ErrorCode code, const std::string& what) {
-    return Stop{0, step.batch, in_space(*group.space, code, data::show(space.key.type, command.key) + ": " + what)};
-  };
-  const std::uint64_t version = group.exists ? group.version : 0;
-  if (command.if_version && *command.if_version != version)
-    return refuse(ErrorCode::conflict, "has version " + std::to_string(version) + ", not " + std::to_string(*command.if_version));
-  if (command.deletes) {
-    if (!group.exists) return std::nullopt;
-    if (step.is_wanted) remember(group, step.batch);
-    group.exists = false;
-    group.version = space.options.versioning ? group.version + 1 : 0;
-    group.last = &step;
-    return std::nullopt;
-  }
-  if (!std::exchange(group.exists, true) || command.replace)
-    for (std::size_t i = 0; i < space.attributes.size(); ++i) fields_[i + 1] = group.space->zeros[i];
+  split_body(group);
+  if (made_.size() < fields_.size()) made_.resize(fields_.size());
+  if (!group.exists || command.replace) std::ranges::copy(group.space->zeros, fields_.begin() + 1);
   for (const AttributeChange& change : command.changes) {
     std::size_t field = change.attribute + 1;
     std::string& bytes = field_;
@@ -164,33 +104,40 @@ std::optional<Stop> Applier::change(Group& group, const Step& step) {
       std::uint64_t number = 0;
       std::string_view before = fields_[field];
       std::int64_t sum = 0;
-      if (!data::read_varint(before, number)) return refuse(ErrorCode::damaged, "an Int is malformed");
+      if (!data::read_varint(before, number)) return refusal(step, ErrorCode::damaged, "an Int is malformed");
       if (__builtin_add_overflow(data::unzigzag(number), change.operand.integer, &sum))
-        return refuse(ErrorCode::bad_record, space.attributes[change.attribute].name + " would overflow");
+        return refusal(step, ErrorCode::bad_record, space.attributes[change.attribute].name + " would overflow");
       data::write_varint(data::zigzag(sum), bytes);
     }
     made_[field].swap(bytes);
     fields_[field] = made_[field];
   }
-  ++group.version;
-  group.last = &step;
-  if (step.is_wanted) remember(group, step.batch);
   return std::nullopt;
+}
+
+void Applier::split_body(Group& group) {
+  if (!group.body.empty()) ENSURE(split_fields(group.space->field_types, std::exchange(group.body, {}), fields_));
+}
+
+std::string_view Applier::body_of(const Group& group) {
+  if (!group.body.empty()) return group.body;
+  body_.clear();
+  for (std::string_view field : fields_) body_ += field;
+  return body_;
 }
 
 // A batch's own later steps on this key have been taken: steps of one key are in the batches' order.
 void Applier::remember(const Group& group, std::uint32_t batch) {
-  std::string body;
-  for (std::string_view field : fields_) body += field;
-  std::string_view rest = body;
-  auto value = data::decode(group.space->record_type, rest, decoded_bytes_max);
+  std::string_view body = body_of(group);
+  auto value = data::decode(group.space->record_type, body, decoded_bytes_max);
   ENSURE(value.has_value());
   wanted_[batch] = {std::move(*value), group.version, first_stamp_ + batch};
 }
 
-std::optional<Stop> Applier::store(Group& group, lmdb::Cursor& records, lmdb::Cursor& behind, bool existed,
+std::optional<Stop> Applier::store(Group& group, SortedCursor& records, SortedCursor& behind, bool existed,
                                    std::string_view old_bytes) {
   const Space& space = group.space->space;
+  if (existed) split_body(group);
   if (existed && fields_before_[0] != fields_[0]) {   // -0.0 and 0.0 are one key, written as it came first
     std::string_view before = fields_before_[0];
     auto key = data::decode(space.key.type, before, decoded_bytes_max);
@@ -198,9 +145,7 @@ std::optional<Stop> Applier::store(Group& group, lmdb::Cursor& records, lmdb::Cu
       return Stop{0, group.last->batch, in_space(*group.space, ErrorCode::bad_record, "two long keys have one hash")};
     fields_[0] = fields_before_[0];
   }
-  body_.clear();
-  for (std::string_view field : fields_) body_ += field;
-  write_record({group.space->type_fingerprint, group.version, first_stamp_ + group.last->batch, body_}, record_);
+  write_record({group.space->type_fingerprint, group.version, first_stamp_ + group.last->batch, body_of(group)}, record_);
   if (record_.size() > record_bytes_max)
     return Stop{0, group.last->batch,
                 in_space(*group.space, ErrorCode::too_large, "a record of " + std::to_string(record_.size()) +
@@ -214,13 +159,13 @@ std::optional<Stop> Applier::store(Group& group, lmdb::Cursor& records, lmdb::Cu
 
   // From here on the store is written, and no view into it is used any more.
   if (changes_index) {
-    int code = behind.seek_forward(group.key);
-    if (code == lmdb::not_found) code = behind.put(group.key, noted_);
+    int code = behind.find(group.key);
+    if (code == lmdb::not_found) code = behind.insert(group.key, noted_);
     if (code) return Stop{code};
   }
   if (existed && space.options.versioning)
     if (int code = keep_version(group.key, old_copy_)) return Stop{code};
-  int code = existed ? records.replace(group.key, record_) : records.put(group.key, record_);
+  int code = existed ? records.replace(group.key, record_) : records.insert(group.key, record_);
   if (code) return Stop{code};
   if (!existed) ++new_records_[space.id];
   return std::nullopt;
@@ -243,9 +188,11 @@ std::uint64_t Applier::version_at_delete(std::string_view key) {
 }
 
 // Takes away the record that the cursor stands on, with what the index has of it.
-std::optional<Stop> Applier::erase(Group& group, lmdb::Cursor& records, lmdb::Cursor& behind) {
+std::optional<Stop> Applier::erase(Group& group, SortedCursor& records, SortedCursor& behind) {
   const KnownSpace& space = *group.space;
-  const int noted = behind.seek(group.key);
+  old_copy_.assign(records.value());   // find() may write
+  for (std::string_view& field : fields_before_) field = {old_copy_.data() + (field.data() - records.value().data()), field.size()};
+  const int noted = behind.find(group.key);
   if (noted != 0 && noted != lmdb::not_found) return Stop{noted};
   fields_.clear();
   for (std::uint32_t attribute : space.indexed) fields_.push_back(fields_before_[attribute + 1]);
@@ -253,7 +200,7 @@ std::optional<Stop> Applier::erase(Group& group, lmdb::Cursor& records, lmdb::Cu
   for (std::size_t i = 0; is_sound && i < fields_.size(); ++i) is_sound = unindexed_.add(space, space.indexed[i], fields_[i], group.key, false);
   if (!is_sound) return Stop{0, group.last->batch, in_space(space, ErrorCode::damaged, "what is noted of a record is malformed")};
   int code = 0;
-  if (space.space.options.versioning) code = keep_version(group.key, old_copy_.assign(records.value()));
+  if (space.space.options.versioning) code = keep_version(group.key, old_copy_);
   if (code == 0 && noted == 0) code = behind.remove();
   if (code == 0) code = records.remove();
   if (code) return Stop{code};
@@ -261,48 +208,43 @@ std::optional<Stop> Applier::erase(Group& group, lmdb::Cursor& records, lmdb::Cu
   return std::nullopt;
 }
 
-std::optional<Stop> Applier::run(const Prepared& prepared, const std::vector<Step>& steps, const std::vector<bool>& active) {
+std::optional<Stop> Applier::run(const Prepared& prepared, std::span<const std::uint32_t> order, const std::vector<bool>& active) {
+  const auto step = [&](std::size_t i) -> const Step& { return prepared.steps[order[i]]; };
   {
-    auto records = txn_.cursor(lmdb::Database::records);
-    auto behind = txn_.cursor(lmdb::Database::behind);
-    if (!records || !behind) return Stop{lmdb::unreadable};
-    std::string key_field;
-    for (std::size_t i = 0; i < steps.size();) {
-      if (!active[steps[i].batch]) {
+    auto on_records = txn_.cursor(lmdb::Database::records);
+    auto on_behind = txn_.cursor(lmdb::Database::behind);
+    if (!on_records || !on_behind) return Stop{lmdb::unreadable};
+    SortedCursor records(std::move(*on_records)), behind(std::move(*on_behind));
+    for (std::size_t i = 0; i < order.size();) {
+      if (!active[step(i).batch]) {
         ++i;
         continue;
       }
-      prefetch_commands(steps, i);
-      Group group;
-      group.key = prepared.key_of(steps[i]);
-      group.space = steps[i].space;
-      group.last = &steps[i];
-      int code = records->seek_forward(group.key);
+      prefetch_steps(prepared, order.subspan(i));
+      Group group{.key = prepared.key_of(step(i)), .space = step(i).space, .last = &step(i)};
+      int code = records.find(group.key);
       if (code != 0 && code != lmdb::not_found) return Stop{code};
       const bool existed = group.exists = code == 0, is_versioned = group.space->space.options.versioning;
-      std::string_view old_bytes = existed ? records->value() : std::string_view();
+      std::string_view old_bytes = existed ? records.value() : std::string_view();
       if (existed) {
         if (auto stop = load(group, old_bytes)) return stop;
         fields_ = fields_before_;
-      } else {
-        fields_.resize(group.space->field_types.size());
-        if (is_versioned) group.version = version_at_delete(group.key);
+      } else if (is_versioned) {
+        group.version = version_at_delete(group.key);
       }
       const std::uint64_t version_before = group.version;
-      if (made_.size() < fields_.size()) made_.resize(fields_.size());
-      key_field.clear();
-      data::encode(group.space->space.key.type, steps[i].command->key, key_field);
-      fields_[0] = key_field;
-      for (; i < steps.size() && prepared.key_of(steps[i]) == group.key; ++i) {
-        if (!active[steps[i].batch]) continue;
-        if (auto stop = change(group, steps[i])) return stop;
-      }
+      do {
+        if (!active[step(i).batch]) continue;
+        if (auto stop = change(group, step(i), prepared.body_of(step(i)))) return stop;
+      } while (++i < order.size() && prepared.key_of(step(i)) == group.key);
       if (group.exists || existed)
-        if (auto stop = group.exists ? store(group, *records, *behind, existed, old_bytes) : erase(group, *records, *behind)) return stop;
+        if (auto stop = group.exists ? store(group, records, behind, existed, old_bytes) : erase(group, records, behind)) return stop;
       if (group.exists || !is_versioned || group.version == version_before) continue;
       write_record({group.space->type_fingerprint, group.version, first_stamp_ + group.last->batch, {}, true}, record_);
       if (int failed = keep_version(group.key, record_)) return Stop{failed};
     }
+    if (int code = records.flush()) return Stop{code};
+    if (int code = behind.flush()) return Stop{code};
   }
   if (int code = unindexed_.write(txn_)) return Stop{code};
   if (int code = write_counts()) return Stop{code};

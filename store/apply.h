@@ -1,8 +1,6 @@
 // Applying batches: the only code that changes records. Deterministic in the state before, the batches and the stamp.
-//
-//   prepare   outside any transaction: checks shapes, makes keys, sorts all commands of all batches by key
-//   Applier   inside a write transaction: one pass over the sorted commands, with a cursor on the records and one on what
-//             the index is behind on (store/index.h); so a page is visited once, not once for each command
+// One pass over the sorted commands (store/prepare.h), with a cursor on the records and one on what the index is behind on
+// (store/index.h); so a page is visited once, not once for each command.
 //
 // A batch that cannot be applied fails as a whole and leaves nothing: the caller gives up the (nested) transaction.
 #pragma once
@@ -10,39 +8,17 @@
 #include <cstdint>
 #include <map>
 #include <optional>
-#include <set>
+#include <span>
 #include <string>
 #include <vector>
 
 #include "store/catalogue.h"
 #include "store/index.h"
 #include "store/lmdb.h"
+#include "store/prepare.h"
+#include "store/sorted_cursor.h"
 
 namespace m31::store {
-
-using Verdict = std::optional<Result<BatchResult>>;   // empty: not decided yet
-
-struct Step {                       // one command, in the order of its key
-  std::uint64_t key_head = 0;       // its first bytes: orders most pairs of a partition
-  std::uint32_t partition = 0;
-  std::uint32_t key_at = 0;         // in Prepared::keys
-  std::uint32_t key_size = 0;
-  std::uint32_t batch = 0;
-  std::uint32_t place = 0;          // in the batches' order: settles ties
-  bool is_wanted = false;           // the record after this step is a part of the result
-  const KnownSpace* space = nullptr;
-  const Command* command = nullptr;
-};
-
-struct Prepared {
-  std::vector<Step> steps;
-  std::string keys;
-  std::string_view key_of(const Step& step) const { return std::string_view(keys).substr(step.key_at, step.key_size); }
-};
-
-// Decides the verdict of each batch that cannot be applied to any state; the others' commands are in the result. The batches
-// and the catalogue must outlive it.
-Prepared prepare(const Catalogue& catalogue, const std::vector<Batch>& batches, std::vector<Verdict>& verdicts);
 
 // What stopped an Applier: LMDB (code), or one batch that cannot be applied to this state.
 struct Stop {
@@ -58,25 +34,29 @@ class Applier {
 
   // True when the batch's token is new here, and remembers it; false when it was applied before.
   std::expected<bool, Stop> admit(const Batch& batch, std::uint32_t number);
-  // Applies the steps of the batches whose `active` is set. REQUIRES: sorted as prepare() sorts.
-  std::optional<Stop> run(const Prepared& prepared, const std::vector<Step>& steps, const std::vector<bool>& active);
+  // Applies the steps of the batches whose `active` is set. REQUIRES: `order` is a part of prepared.order.
+  std::optional<Stop> run(const Prepared& prepared, std::span<const std::uint32_t> order, const std::vector<bool>& active);
   // The records that batches want back, by batch.
   std::map<std::uint32_t, Record>& wanted() { return wanted_; }
 
  private:
   struct Group;
   std::optional<Stop> load(Group& group, std::string_view old_bytes);
-  std::optional<Stop> change(Group& group, const Step& step);
+  std::optional<Stop> change(Group& group, const Step& step, std::string_view body);
+  void begin_fields(Group& group, const data::Datum& key);
+  std::optional<Stop> change_fields(Group& group, const Step& step);
+  void split_body(Group& group);
+  std::string_view body_of(const Group& group);
   void remember(const Group& group, std::uint32_t batch);
-  std::optional<Stop> store(Group& group, lmdb::Cursor& records, lmdb::Cursor& behind, bool existed, std::string_view old_bytes);
-  std::optional<Stop> erase(Group& group, lmdb::Cursor& records, lmdb::Cursor& behind);
+  std::optional<Stop> store(Group& group, SortedCursor& records, SortedCursor& behind, bool existed, std::string_view old_bytes);
+  std::optional<Stop> erase(Group& group, SortedCursor& records, SortedCursor& behind);
   int keep_version(std::string_view key, std::string_view record);
   std::uint64_t version_at_delete(std::string_view key);
   int write_counts();
 
   lmdb::Transaction& txn_;
   std::uint64_t first_stamp_;
-  std::string record_, body_, field_, noted_, old_copy_;
+  std::string record_, body_, key_field_, field_, noted_, old_copy_;
   std::vector<std::string_view> fields_before_, fields_;
   std::vector<std::string> made_;                    // new fields' bytes, one string for each field
   std::map<std::uint32_t, std::int64_t> new_records_;   // by space

@@ -5,6 +5,7 @@
 
 #include "store/key.h"
 #include "store/record.h"
+#include "store/sorted_cursor.h"
 
 namespace m31::store {
 
@@ -25,10 +26,7 @@ bool IndexChanges::add(const KnownSpace& space, std::uint32_t attribute, std::st
     return false;
   }
   change.size = static_cast<std::uint32_t>(keys_.size() - change.at);
-  std::string_view value = std::string_view(keys_).substr(change.at + index_prefix_bytes);
-  char head[8] = {};
-  std::memcpy(head, value.data(), std::min<std::size_t>(8, value.size()));
-  change.head = read_u64({head, 8});
+  change.head = head_of(std::string_view(keys_).substr(change.at + index_prefix_bytes));
   change.is_added = is_added;
   changes_.push_back(change);
   return true;
@@ -85,8 +83,9 @@ int index_slice(lmdb::Transaction& txn, const KnownSpace& space, std::string& ne
   IndexChanges changes;
   std::vector<std::string> done;
   {
-    auto records = txn.cursor(lmdb::Database::records);
-    if (!records) return lmdb::unreadable;
+    auto cursor = txn.cursor(lmdb::Database::records);
+    if (!cursor) return lmdb::unreadable;
+    SortedCursor records(std::move(*cursor));
     std::vector<std::string_view> before, now;
     int failed = 0;
     int code = visit_behind(txn, space, [&](std::string_view key, std::string_view noted) {
@@ -94,10 +93,10 @@ int index_slice(lmdb::Transaction& txn, const KnownSpace& space, std::string& ne
         next = key;
         return false;
       }
-      int found = records->seek_forward(key);
+      int found = records.find(key);
       if (found != 0 && found != lmdb::not_found) failed = found;
       RecordView view;
-      if (found != 0 || read_record(records->value(), view) != nullptr || view.type_fingerprint != space.type_fingerprint ||
+      if (found != 0 || read_record(records.value(), view) != nullptr || view.type_fingerprint != space.type_fingerprint ||
           !split_fields(space.field_types, view.body, now) || !read_noted(space, noted, before))
         return failed == 0;
       bool well_formed = true;

@@ -62,18 +62,6 @@ void append_u64(std::uint64_t value, std::string& to) {
   to.append(reinterpret_cast<const char*>(&value), sizeof value);
 }
 
-std::uint32_t read_u32(std::string_view bytes) {
-  std::uint32_t value = 0;
-  std::memcpy(&value, bytes.data(), sizeof value);
-  return __builtin_bswap32(value);
-}
-
-std::uint64_t read_u64(std::string_view bytes) {
-  std::uint64_t value = 0;
-  std::memcpy(&value, bytes.data(), sizeof value);
-  return __builtin_bswap64(value);
-}
-
 void append_int_key(std::int64_t value, std::string& to) {
   append_u64(static_cast<std::uint64_t>(value) ^ (1ull << 63), to);
 }

@@ -10,7 +10,9 @@
 // the record holds the whole, and whoever finds it by such a key compares that.
 #pragma once
 
+#include <bit>
 #include <cstdint>
+#include <cstring>
 #include <string>
 #include <string_view>
 
@@ -26,8 +28,24 @@ void append_u32(std::uint32_t value, std::string& to);
 void append_u64(std::uint64_t value, std::string& to);
 // As it lies in memory: for what is no key.
 inline void write_u64(std::uint64_t value, std::string& to) { to.append(reinterpret_cast<const char*>(&value), sizeof value); }
-std::uint32_t read_u32(std::string_view bytes);   // REQUIRES: 4 bytes
-std::uint64_t read_u64(std::string_view bytes);   // REQUIRES: 8 bytes
+
+// REQUIRES: as many bytes.
+template <class Number>
+Number read_big_endian(std::string_view bytes) {
+  Number value = 0;
+  std::memcpy(&value, bytes.data(), sizeof value);
+  return std::byteswap(value);
+}
+inline std::uint32_t read_u32(std::string_view bytes) { return read_big_endian<std::uint32_t>(bytes); }
+inline std::uint64_t read_u64(std::string_view bytes) { return read_big_endian<std::uint64_t>(bytes); }
+
+// The first bytes as a number: keys whose heads differ are in the order of those.
+inline std::uint64_t head_of(std::string_view key) {
+  if (key.size() >= 8) return read_u64(key);
+  char head[8] = {};
+  key.copy(head, sizeof head);
+  return read_u64({head, sizeof head});
+}
 
 void append_int_key(std::int64_t value, std::string& to);
 void append_text_key(std::string_view text, std::string& to);

@@ -15,6 +15,7 @@
 #include <mutex>
 
 #include "kernel/base/ensure.h"
+#include "store/key.h"
 #include "store/temporary_copy.h"
 
 // What LMDB calls instead of fcntl (CMakeLists.txt). The locks that it asks for belong to a process, which loses them when it closes any
@@ -46,17 +47,26 @@ constexpr const char* database_names[database_count] = {"d", "h", "x", "y", "m",
 MDB_val value_of(std::string_view bytes) { return {bytes.size(), const_cast<char*>(bytes.data())}; }
 std::string_view view_of(const MDB_val& value) { return {static_cast<const char*>(value.mv_data), value.mv_size}; }
 
-// The order of memcmp, which is LMDB's own, without a call for the few words that keys have.
+MDB_stat stat_of(MDB_cursor* cursor) {
+  MDB_stat stat{};
+  mdb_stat(mdb_cursor_txn(cursor), mdb_cursor_dbi(cursor), &stat);
+  return stat;
+}
+
+[[gnu::noinline]] int compare_from(std::size_t at, const MDB_val* a, const MDB_val* b) { return view_of(*a).substr(at).compare(view_of(*b).substr(at)); }
+
+// The order of memcmp, which is LMDB's own, without a call where the first three words decide, as they mostly do.
 int compare_keys(const MDB_val* a, const MDB_val* b) {
   const std::size_t size = std::min(a->mv_size, b->mv_size);
-  if (size < 8) return view_of(*a).compare(view_of(*b));
-  for (std::size_t at = 0;; at = std::min(at + 8, size - 8)) {
-    std::uint64_t x = 0, y = 0;
-    std::memcpy(&x, static_cast<const char*>(a->mv_data) + at, 8);
-    std::memcpy(&y, static_cast<const char*>(b->mv_data) + at, 8);
-    if (x != y) return __builtin_bswap64(x) < __builtin_bswap64(y) ? -1 : 1;
-    if (at == size - 8) return static_cast<int>(a->mv_size) - static_cast<int>(b->mv_size);
+  if (size < 8) return compare_from(0, a, b);
+#pragma GCC unroll 3
+  for (std::size_t end = 8; end <= 24; end += 8) {
+    const std::size_t at = std::min(end, size) - 8;
+    const std::uint64_t x = read_u64({static_cast<const char*>(a->mv_data) + at, 8}), y = read_u64({static_cast<const char*>(b->mv_data) + at, 8});
+    if (x != y) return x < y ? -1 : 1;
+    if (size <= end) return static_cast<int>(a->mv_size) - static_cast<int>(b->mv_size);
   }
+  return compare_from(24, a, b);
 }
 
 // The environments of this process, by the directory's identity.
@@ -409,34 +419,23 @@ int Cursor::move(std::string_view key, int operation) {
     key_ = view_of(k);
     value_ = view_of(v);
   }
-  stands_ = code == 0;
   return code;
 }
 
 int Cursor::seek(std::string_view key) { return move(key, MDB_SET_KEY); }
 int Cursor::seek_at_least(std::string_view key) { return move(key, key.empty() ? MDB_FIRST : MDB_SET_RANGE); }
 
-int Cursor::seek_forward(std::string_view key) {
-  constexpr int steps_max = 3;
-  if (key < gap_end_) return not_found;
-  int code = 0, order = -1;
-  for (int step = 0; code == 0 && order < 0; ++step) {
-    code = stands_ && step < steps_max ? next() : seek_at_least(key);
-    if (code == 0) order = key_.compare(key);
-  }
-  if (order == 0 || (code != 0 && code != not_found)) return code;
-  stands_ = false;
-  gap_end_ = code == 0 ? key_ : "\xff";
-  return not_found;
-}
-
 int Cursor::next() { return move({}, MDB_NEXT); }
+int Cursor::previous() { return move({}, MDB_PREV); }
 
 int Cursor::put(std::string_view key, std::string_view value) {
   MDB_val k = value_of(key), v = value_of(value);
-  int code = mdb_cursor_put(cursor_, &k, &v, 0);
-  stands_ = code == 0;
-  return code;
+  return mdb_cursor_put(cursor_, &k, &v, 0);
+}
+
+int Cursor::append(std::string_view key, std::string_view value) {
+  MDB_val k = value_of(key), v = value_of(value);
+  return mdb_cursor_put(cursor_, &k, &v, MDB_APPEND);
 }
 
 int Cursor::replace(std::string_view key, std::string_view value) {
@@ -444,10 +443,10 @@ int Cursor::replace(std::string_view key, std::string_view value) {
   return mdb_cursor_put(cursor_, &k, &v, MDB_CURRENT);
 }
 
-int Cursor::remove() {
-  stands_ = false;
-  return mdb_cursor_del(cursor_, 0);
-}
+int Cursor::remove() { return mdb_cursor_del(cursor_, 0); }
+
+std::size_t Cursor::page_bytes() const { return stat_of(cursor_).ms_psize; }
+std::size_t Cursor::leaf_pages() const { return stat_of(cursor_).ms_leaf_pages; }
 
 Transaction::Transaction(Transaction&& other) noexcept
     : environment_(std::move(other.environment_)), txn_(std::exchange(other.txn_, nullptr)), open_(std::move(other.open_)) {

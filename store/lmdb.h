@@ -36,6 +36,10 @@ inline constexpr int map_full = -30792;
 inline constexpr int unreadable = 5;       // EIO: for cursors that cannot be opened
 inline constexpr std::size_t key_bytes_max = 511;
 inline constexpr std::size_t lock_file_bytes = 32'768;   // what LMDB needs for its table of readers
+inline constexpr std::size_t page_header_bytes = 16;
+
+// What a row with so many bytes of key and value takes of a leaf page: a header, alignment, and its place in the page's table.
+constexpr std::size_t node_bytes(std::size_t row_bytes) { return 8 + row_bytes + row_bytes % 2 + 2; }
 
 // The fixed databases: d records, h older versions, x index, y records it is behind on, m everything else, o objects (stored
 // files), b their chunks (store/format.md).
@@ -98,21 +102,22 @@ class Environment : public std::enable_shared_from_this<Environment> {
 
 class Cursor {
  public:
-  Cursor(Cursor&& other) noexcept
-      : cursor_(std::exchange(other.cursor_, nullptr)), key_(other.key_), value_(other.value_), stands_(other.stands_) {}
+  Cursor(Cursor&& other) noexcept : cursor_(std::exchange(other.cursor_, nullptr)), key_(other.key_), value_(other.value_) {}
   Cursor& operator=(Cursor&&) = delete;
   ~Cursor();
   int seek(std::string_view key);             // exactly there
-  // The same, and cheap when the entry is among the few after the last one found or put. REQUIRES: `key` is after all that were sought or put.
-  int seek_forward(std::string_view key);
   int seek_at_least(std::string_view key);    // there, or the next after it
   int next();
+  int previous();
   std::string_view key() const { return key_; }
   std::string_view value() const { return value_; }
   int put(std::string_view key, std::string_view value);
+  int append(std::string_view key, std::string_view value);   // after all that its database has
   // Of the entry the cursor stands on. REQUIRES: `key` equals key() and is not a view into the store.
   int replace(std::string_view key, std::string_view value);
   int remove();                               // the entry the cursor stands on
+  std::size_t page_bytes() const;
+  std::size_t leaf_pages() const;             // of its database
 
  private:
   friend class Transaction;
@@ -120,8 +125,6 @@ class Cursor {
   int move(std::string_view key, int operation);
   MDB_cursor* cursor_ = nullptr;
   std::string_view key_, value_;
-  std::string gap_end_;                       // seek_forward has seen that there is nothing before this key
-  bool stands_ = false;                       // next() leads to the entry after the last one found or put
 };
 
 class Transaction {

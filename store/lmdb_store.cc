@@ -149,7 +149,7 @@ Result<Space> LmdbStore::add_space(const Space& asked) {
   return *existing();
 }
 
-int LmdbStore::apply_together(lmdb::Transaction& txn, const Prepared& prepared, const std::vector<Batch>& batches,
+int LmdbStore::apply_together(lmdb::Transaction& txn, const std::vector<Batch>& batches,
                               std::vector<Verdict>& verdicts, std::uint64_t first_stamp, bool& stopped) {
   Applier applier(txn, first_stamp);
   std::vector<bool> active(batches.size(), false);
@@ -165,7 +165,7 @@ int LmdbStore::apply_together(lmdb::Transaction& txn, const Prepared& prepared, 
     active[i] = *is_new;
     decided[i] = BatchResult{.applied_before = !*is_new, .last = {}};
   }
-  if (auto stop = applier.run(prepared, prepared.steps, active)) {
+  if (auto stop = applier.run(prepared_, prepared_.order, active)) {
     if (stop->code) return stop->code;
     stopped = true;
     return 0;
@@ -176,10 +176,10 @@ int LmdbStore::apply_together(lmdb::Transaction& txn, const Prepared& prepared, 
 }
 
 // One nested transaction for each batch, so that one that fails leaves nothing and the others go on.
-int LmdbStore::apply_each(lmdb::Transaction& txn, const Prepared& prepared, const std::vector<Batch>& batches,
+int LmdbStore::apply_each(lmdb::Transaction& txn, const std::vector<Batch>& batches,
                           std::vector<Verdict>& verdicts, std::uint64_t first_stamp) {
-  std::vector<std::vector<Step>> steps(batches.size());
-  for (const Step& step : prepared.steps) steps[step.batch].push_back(step);
+  std::vector<std::vector<std::uint32_t>> steps(batches.size());
+  for (const std::uint32_t step : prepared_.order) steps[prepared_.steps[step].batch].push_back(step);
   std::vector<bool> active(batches.size(), true);
   for (std::uint32_t i = 0; i < batches.size(); ++i) {
     if (verdicts[i]) continue;
@@ -194,7 +194,7 @@ int LmdbStore::apply_each(lmdb::Transaction& txn, const Prepared& prepared, cons
     if (!is_new)
       stop = is_new.error();
     else if (*is_new)
-      stop = applier.run(prepared, steps[i], active);
+      stop = applier.run(prepared_, steps[i], active);
     if (stop && stop->code) return stop->code;
     if (stop) {
       verdicts[i] = std::unexpected(stop->error);
@@ -213,7 +213,7 @@ void LmdbStore::apply_some(const std::vector<Batch>& batches, std::vector<Verdic
       if (!verdict) verdict = std::unexpected(error);
   };
   if (auto txn = read(); !txn) return fail_undecided(txn.error());
-  Prepared prepared = prepare(catalogue_, batches, verdicts);
+  prepare(catalogue_, batches, verdicts, prepared_);
   if (std::all_of(verdicts.begin(), verdicts.end(), [](const Verdict& verdict) { return verdict.has_value(); })) return;
 
   const std::vector<Verdict> before = verdicts;
@@ -235,9 +235,9 @@ void LmdbStore::apply_some(const std::vector<Batch>& batches, std::vector<Verdic
       std::uint64_t first_stamp = *stamp;
       int code = 0;
       if (careful) {
-        code = apply_each(txn, prepared, batches, verdicts, first_stamp);
+        code = apply_each(txn, batches, verdicts, first_stamp);
       } else {
-        code = apply_together(txn, prepared, batches, verdicts, first_stamp, stopped);
+        code = apply_together(txn, batches, verdicts, first_stamp, stopped);
         if (stopped) return ECANCELED;
       }
       if (code) return code;
@@ -259,7 +259,9 @@ std::vector<Result<BatchResult>> LmdbStore::apply(const std::vector<Batch>& batc
   std::vector<Result<BatchResult>> results;
   auto apply_part = [&](const std::vector<Batch>& part) {
     std::vector<Verdict> verdicts(part.size());
+    prepared_.clear();   // an exception may have left it filled
     apply_some(part, verdicts);
+    prepared_.clear();
     for (std::size_t i = 0; i < part.size(); ++i) {
       if (!part[i].wants_last || !*verdicts[i] || !(*verdicts[i])->applied_before || part[i].commands.empty()) continue;
       auto now = get(part[i].commands.back().space, part[i].commands.back().key);

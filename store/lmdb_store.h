@@ -55,13 +55,14 @@ class LmdbStore final : public Store {
   Result<T> searched(std::uint32_t space, const std::vector<Condition>& conditions, bool may_catch_up, Body body);
   bool write_slice(std::uint32_t space);                   // true: more are to come
   void apply_some(const std::vector<Batch>& batches, std::vector<Verdict>& verdicts);
-  int apply_together(lmdb::Transaction& txn, const Prepared& prepared, const std::vector<Batch>& batches,
+  int apply_together(lmdb::Transaction& txn, const std::vector<Batch>& batches,
                      std::vector<Verdict>& verdicts, std::uint64_t first_stamp, bool& stopped);
-  int apply_each(lmdb::Transaction& txn, const Prepared& prepared, const std::vector<Batch>& batches,
+  int apply_each(lmdb::Transaction& txn, const std::vector<Batch>& batches,
                  std::vector<Verdict>& verdicts, std::uint64_t first_stamp);
 
   std::shared_ptr<lmdb::Environment> environment_;
   Catalogue catalogue_;
+  Prepared prepared_;                                      // the batches being applied
   std::map<std::uint32_t, std::string> catching_up_;       // by space: the key at which the next slice begins
 };
 

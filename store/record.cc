@@ -49,14 +49,15 @@ std::uint64_t fingerprint_of(const Type* type) {
 }
 
 void write_record(const RecordView& record, std::string& to) {
-  to.clear();
-  to += static_cast<char>(record_format);
-  to += static_cast<char>(record.is_tombstone);
-  write_u64(0, to);
-  write_u64(record.type_fingerprint, to);
-  data::write_varint(record.version, to);
-  write_u64(record.stamp, to);
-  to += record.body;
+  constexpr std::size_t header_bytes_max = summed_at + 8 + data::varint_bytes_max + 8;
+  to.resize_and_overwrite(header_bytes_max + record.body.size(), [&](char* bytes, std::size_t) {
+    bytes[0] = static_cast<char>(record_format);
+    bytes[1] = static_cast<char>(record.is_tombstone);
+    std::memcpy(bytes + summed_at, &record.type_fingerprint, 8);
+    char* const stamp = data::write_varint(record.version, bytes + summed_at + 8);
+    std::memcpy(stamp, &record.stamp, 8);
+    return static_cast<std::size_t>(stamp + 8 - bytes) + record.body.copy(stamp + 8, record.body.size());
+  });
   std::uint64_t sum = sum_of(to);
   std::memcpy(to.data() + sum_at, &sum, sizeof sum);
 }

@@ -18,6 +18,15 @@ inline void write_varint(std::uint64_t value, std::string& to) {
   to += static_cast<char>(value);
 }
 
+inline constexpr std::size_t varint_bytes_max = 10;
+
+// Gives its end.
+inline char* write_varint(std::uint64_t value, char* to) {
+  for (; value >= 0x80; value >>= 7) *to++ = static_cast<char>(value | 0x80);
+  *to++ = static_cast<char>(value);
+  return to;
+}
+
 inline bool read_varint(std::string_view& bytes, std::uint64_t& value) {
   std::uint64_t result = 0;
   for (std::size_t i = 0; i < 10 && i < bytes.size(); ++i) {
