@@ -99,6 +99,8 @@ const types::Type* Space::record_type() const {
   return types::record_of(names, types);
 }
 
+Error in_space(const KnownSpace& space, ErrorCode code, const std::string& what) { return {code, "space " + space.space.name + ": " + what}; }
+
 std::string number_bytes(std::uint64_t value) {
   std::string bytes;
   append_u64(value, bytes);

@@ -27,6 +27,8 @@ struct KnownSpace {
   std::vector<const types::Type*> indexed_types;
 };
 
+Error in_space(const KnownSpace& space, ErrorCode code, const std::string& what);
+
 class Catalogue {
  public:
   // Reads again what another process added since the last time.

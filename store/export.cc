@@ -52,7 +52,7 @@ Result<void> export_space(Snapshot& snapshot, const KnownSpace& space, const Lin
   for (std::string from;;) {
     auto page = Search(snapshot.txn, space, {}, snapshot.environment->directory()).page(from);
     if (!page) return std::unexpected(page.error());
-    for (const Record& record : page->records) write(json_record(space.record_type, record.value));
+    for (const data::Datum& record : page->records.decoded()) write(json_record(space.record_type, record));
     if (page->next.empty()) return {};
     from = std::move(page->next);
   }

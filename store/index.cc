@@ -11,7 +11,9 @@ namespace m31::store {
 
 bool append_index_key(const KnownSpace& space, std::uint32_t attribute, std::string_view field, std::string_view record_key,
                       std::string& to) {
-  append_index_prefix(space.space.id, static_cast<std::uint16_t>(attribute), to);
+  char prefix[index_prefix_bytes];
+  write_index_prefix(space.space.id, static_cast<std::uint16_t>(attribute), prefix);
+  to.append(prefix, sizeof prefix);
   if (!append_field_key(space.space.attributes[attribute].type, field, to)) return false;
   to.append(record_key.substr(0, 4)).append(record_key.substr(record_key_prefix_bytes));
   return true;
@@ -27,6 +29,7 @@ bool IndexChanges::add(const KnownSpace& space, std::uint32_t attribute, std::st
   }
   change.size = static_cast<std::uint32_t>(keys_.size() - change.at);
   change.head = head_of(std::string_view(keys_).substr(change.at + index_prefix_bytes));
+  change.attribute = std::uint64_t{space.space.id} << 32 | attribute;
   change.is_added = is_added;
   changes_.push_back(change);
   return true;
@@ -35,26 +38,22 @@ bool IndexChanges::add(const KnownSpace& space, std::uint32_t attribute, std::st
 int IndexChanges::write(lmdb::Transaction& txn) {
   std::string_view keys = keys_;
   auto key_of = [&](const Change& change) { return keys.substr(change.at, change.size); };
-  auto prefix_of = [&](const Change& change) { return keys.substr(change.at, index_prefix_bytes); };
   std::sort(changes_.begin(), changes_.end(), [&](const Change& a, const Change& b) {
-    if (int order = prefix_of(a).compare(prefix_of(b))) return order < 0;
+    if (a.attribute != b.attribute) return a.attribute < b.attribute;
     if (a.head != b.head) return a.head < b.head;
     const int order = key_of(a).compare(key_of(b));
     return order != 0 ? order < 0 : a.is_added < b.is_added;   // -0.0 that becomes 0.0 keeps its entry
   });
-  auto index = txn.cursor(lmdb::Database::index);
-  if (!index) return lmdb::unreadable;
+  auto cursor = txn.cursor(lmdb::Database::index);
+  if (!cursor) return lmdb::unreadable;
+  SortedCursor index(std::move(*cursor));
   for (const Change& change : changes_) {
-    int code = 0;
-    if (change.is_added) {
-      code = index->put(key_of(change), {});
-    } else {
-      code = index->seek(key_of(change));
-      if (code == 0) code = index->remove();
-      if (code == lmdb::not_found) code = 0;   // a damaged index: verify() tells
-    }
+    int code = index.find(key_of(change));
+    if (code == 0 && !change.is_added) code = index.remove();
+    if (code == lmdb::not_found) code = change.is_added ? index.insert(key_of(change), {}) : 0;   // a damaged index: verify() tells
     if (code) return code;
   }
+  if (const int code = index.flush()) return code;
   changes_.clear();
   keys_.clear();
   return 0;

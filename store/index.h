@@ -31,6 +31,7 @@ class IndexChanges {
 
  private:
   struct Change {
+    std::uint64_t attribute = 0;       // after its space
     std::uint64_t head = 0;            // of the value: orders most pairs
     std::size_t at = 0;
     std::uint32_t size = 0;

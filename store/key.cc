@@ -47,11 +47,6 @@ void append_map_key(const Type* type, const Datum& value, std::string& to) {
 
 }  // namespace
 
-void append_u16(std::uint16_t value, std::string& to) {
-  to += static_cast<char>(value >> 8);
-  to += static_cast<char>(value);
-}
-
 void append_u32(std::uint32_t value, std::string& to) {
   value = __builtin_bswap32(value);
   to.append(reinterpret_cast<const char*>(&value), sizeof value);
@@ -188,10 +183,11 @@ std::string partition_prefix(std::uint32_t partition) {
   return prefix;
 }
 
-void append_index_prefix(std::uint32_t space, std::uint16_t attribute, std::string& to) {
-  append_u32(space, to);
-  append_u32(0, to);
-  append_u16(attribute, to);
+void write_index_prefix(std::uint32_t space, std::uint16_t attribute, char* to) {
+  const std::uint64_t space_and_branch = std::byteswap(std::uint64_t{space} << 32);
+  attribute = std::byteswap(attribute);
+  std::memcpy(to, &space_and_branch, sizeof space_and_branch);
+  std::memcpy(to + sizeof space_and_branch, &attribute, sizeof attribute);
 }
 
 }  // namespace m31::store

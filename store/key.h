@@ -23,7 +23,6 @@ namespace m31::store {
 inline constexpr std::size_t component_bytes_max = 240;
 inline constexpr std::size_t component_prefix_bytes = 224;
 
-void append_u16(std::uint16_t value, std::string& to);
 void append_u32(std::uint32_t value, std::string& to);
 void append_u64(std::uint64_t value, std::string& to);
 // As it lies in memory: for what is no key.
@@ -68,7 +67,7 @@ inline constexpr std::size_t record_key_prefix_bytes = 8;
 std::string partition_prefix(std::uint32_t partition);   // what its record keys begin with
 
 // [space 4][branch 4][attribute 2][value]: what index entries of one value begin with; [part 4][key] follows.
-void append_index_prefix(std::uint32_t space, std::uint16_t attribute, std::string& to);
+void write_index_prefix(std::uint32_t space, std::uint16_t attribute, char* to);
 inline constexpr std::size_t index_prefix_bytes = 10;
 
 }  // namespace m31::store

@@ -53,20 +53,26 @@ MDB_stat stat_of(MDB_cursor* cursor) {
   return stat;
 }
 
-[[gnu::noinline]] int compare_from(std::size_t at, const MDB_val* a, const MDB_val* b) { return view_of(*a).substr(at).compare(view_of(*b).substr(at)); }
+std::uint64_t word_of(const MDB_val* key, std::size_t at) { return read_u64({static_cast<const char*>(key->mv_data) + at, 8}); }
 
-// The order of memcmp, which is LMDB's own, without a call where the first three words decide, as they mostly do.
-int compare_keys(const MDB_val* a, const MDB_val* b) {
+// REQUIRES: the bytes before `from` are equal.
+[[gnu::noinline]] int compare_rest(const MDB_val* a, const MDB_val* b, std::size_t from) {
   const std::size_t size = std::min(a->mv_size, b->mv_size);
-  if (size < 8) return compare_from(0, a, b);
-#pragma GCC unroll 3
-  for (std::size_t end = 8; end <= 24; end += 8) {
-    const std::size_t at = std::min(end, size) - 8;
-    const std::uint64_t x = read_u64({static_cast<const char*>(a->mv_data) + at, 8}), y = read_u64({static_cast<const char*>(b->mv_data) + at, 8});
-    if (x != y) return x < y ? -1 : 1;
-    if (size <= end) return static_cast<int>(a->mv_size) - static_cast<int>(b->mv_size);
+  if (size < 8) return view_of(*a).compare(view_of(*b));
+  for (; from < size; from += 8) {
+    const std::size_t at = std::min(from, size - 8);
+    if (const std::uint64_t x = word_of(a, at), y = word_of(b, at); x != y) return x < y ? -1 : 1;
   }
-  return compare_from(24, a, b);
+  return static_cast<int>(a->mv_size) - static_cast<int>(b->mv_size);
+}
+
+// The order of memcmp, which is LMDB's own, by words: the first two decide most pairs.
+int compare_keys(const MDB_val* a, const MDB_val* b) {
+  if (a->mv_size < 16 || b->mv_size < 16) return compare_rest(a, b, 0);
+  const std::size_t at = word_of(a, 0) == word_of(b, 0) ? 8 : 0;
+  const std::uint64_t x = word_of(a, at), y = word_of(b, at);
+  if (x == y) return compare_rest(a, b, 16);
+  return x < y ? -1 : 1;
 }
 
 // The environments of this process, by the directory's identity.

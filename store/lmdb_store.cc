@@ -102,7 +102,10 @@ Result<lmdb::Transaction> LmdbStore::read() {
   return txn;
 }
 
-Result<const KnownSpace*> LmdbStore::known(std::uint32_t space) {
+// A space never changes, so the catalogue is read only for one that is new here.
+Result<const KnownSpace*> LmdbStore::known(const lmdb::Transaction& txn, std::uint32_t space) {
+  if (const KnownSpace* found = catalogue_.find(space)) return found;
+  if (auto refreshed = catalogue_.refresh(txn, environment_->directory()); !refreshed) return std::unexpected(refreshed.error());
   if (const KnownSpace* found = catalogue_.find(space)) return found;
   return std::unexpected(Error{ErrorCode::no_space, "there is no space number " + std::to_string(space)});
 }
@@ -290,9 +293,9 @@ std::vector<Result<BatchResult>> LmdbStore::apply(const std::vector<Batch>& batc
 }
 
 Result<std::optional<Record>> LmdbStore::get(std::uint32_t space, const data::Datum& key) {
-  auto txn = read();
+  auto txn = environment_->read();
   if (!txn) return std::unexpected(txn.error());
-  auto where = known(space);
+  auto where = known(*txn, space);
   if (!where) return std::unexpected(where.error());
   return get_record(*txn, **where, key, environment_->directory());
 }
@@ -319,9 +322,9 @@ void LmdbStore::catch_up() {
 template <class T, class Body>
 Result<T> LmdbStore::searched(std::uint32_t space, const std::vector<Condition>& conditions, bool may_catch_up, Body body) {
   {
-    auto txn = read();
+    auto txn = environment_->read();
     if (!txn) return std::unexpected(txn.error());
-    auto where = known(space);
+    auto where = known(*txn, space);
     if (!where) return std::unexpected(where.error());
     auto predicate = Predicate::of(**where, conditions);
     if (!predicate) return std::unexpected(predicate.error());
@@ -333,8 +336,8 @@ Result<T> LmdbStore::searched(std::uint32_t space, const std::vector<Condition>&
   return searched<T>(space, conditions, false, body);
 }
 
-Result<std::vector<Record>> LmdbStore::search(std::uint32_t space, const std::vector<Condition>& conditions, std::size_t records_max) {
-  return searched<std::vector<Record>>(space, conditions, true, [&](Search search) { return search.records(records_max); });
+Result<Records> LmdbStore::search(std::uint32_t space, const std::vector<Condition>& conditions, std::size_t records_max) {
+  return searched<Records>(space, conditions, true, [&](Search search) { return search.records(records_max); });
 }
 
 Result<Page> LmdbStore::page(std::uint32_t space, const std::vector<Condition>& conditions, const std::string& from) {
@@ -350,9 +353,9 @@ Result<std::string> LmdbStore::explain(std::uint32_t space, const std::vector<Co
 }
 
 Result<std::uint64_t> LmdbStore::count_unindexed(std::uint32_t space) {
-  auto txn = read();
+  auto txn = environment_->read();
   if (!txn) return std::unexpected(txn.error());
-  auto where = known(space);
+  auto where = known(*txn, space);
   if (!where) return std::unexpected(where.error());
   return count_behind(*txn, **where, SIZE_MAX);
 }

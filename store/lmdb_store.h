@@ -34,7 +34,7 @@ class LmdbStore final : public Store {
   Result<Space> add_space(const Space& wanted) override;
   std::vector<Result<BatchResult>> apply(const std::vector<Batch>& batches) override;
   Result<std::optional<Record>> get(std::uint32_t space, const data::Datum& key) override;
-  Result<std::vector<Record>> search(std::uint32_t space, const std::vector<Condition>& conditions, std::size_t records_max) override;
+  Result<Records> search(std::uint32_t space, const std::vector<Condition>& conditions, std::size_t records_max) override;
   Result<Page> page(std::uint32_t space, const std::vector<Condition>& conditions, const std::string& from) override;
   Result<std::uint64_t> count(std::uint32_t space, const std::vector<Condition>& conditions) override;
   Result<std::string> explain(std::uint32_t space, const std::vector<Condition>& conditions, Reading reading) override;
@@ -49,7 +49,7 @@ class LmdbStore final : public Store {
   template <class Body>
   Result<void> write(Body body);
   Result<lmdb::Transaction> read();                        // with the catalogue up to date
-  Result<const KnownSpace*> known(std::uint32_t space);    // after read()
+  Result<const KnownSpace*> known(const lmdb::Transaction& txn, std::uint32_t space);
   // Gives `body` a Search, after some work on the index if that is behind and could serve.
   template <class T, class Body>
   Result<T> searched(std::uint32_t space, const std::vector<Condition>& conditions, bool may_catch_up, Body body);

@@ -40,17 +40,21 @@ bool satisfies(std::strong_ordering order, Comparison comparison) {
   return false;
 }
 
-bool holds(const Condition& condition, const types::Type* type, std::string_view field) {
+[[gnu::noinline]] bool holds_decoded(const Condition& condition, const types::Type* type, std::string_view field) {
   const data::Datum& wanted = condition.value;
-  if (std::uint64_t number = 0; type->kind == types::TypeKind::int_ && data::read_varint(field, number))
-    return satisfies(data::unzigzag(number) <=> wanted.integer, condition.comparison);
-  if (std::string_view text; type->kind == types::TypeKind::string && data::read_sized(field, text))
-    return satisfies(text <=> wanted.text.view(), condition.comparison);
   const auto value = data::decode(type, field, decoded_bytes_max);
   if (!value) return false;
   if (condition.comparison == Comparison::equal) return data::equal(*value, wanted);
   return !is_unordered(*value) && !is_unordered(wanted) &&
          satisfies(data::compare(*value, wanted) <=> 0, condition.comparison);
+}
+
+bool holds(const Condition& condition, const types::Type* type, std::string_view field) {
+  if (std::uint64_t number = 0; type->kind == types::TypeKind::int_ && data::read_varint(field, number))
+    return satisfies(data::unzigzag(number) <=> condition.value.integer, condition.comparison);
+  if (std::string_view text; type->kind == types::TypeKind::string && data::read_sized(field, text))
+    return satisfies(text <=> condition.value.text.view(), condition.comparison);
+  return holds_decoded(condition, type, field);
 }
 
 Error unknown_attribute(const Space& space, const std::string& name) {
@@ -68,9 +72,10 @@ Result<Predicate> Predicate::of(const KnownSpace& space, const std::vector<Condi
     const int index = types::field_index(space.record_type, condition.attribute);
     if (index < 0) return std::unexpected(unknown_attribute(space.space, condition.attribute));
     const auto field = static_cast<std::size_t>(index);
-    if (const std::string fault = data::misfit(space.field_types[field], condition.value); !fault.empty())
+    if (!data::fits(space.field_types[field], condition.value))
       return std::unexpected(
-          Error{ErrorCode::bad_record, "space " + space.space.name + ": " + condition.attribute + ": " + fault});
+          in_space(space, ErrorCode::bad_record,
+                   condition.attribute + ": " + data::misfit(space.field_types[field], condition.value)));
     made.terms_.push_back({field, &condition});
     if (field == 0 || space.space.attributes[field - 1].queryable) made.narrow(made.terms_.back());
   }
@@ -87,7 +92,9 @@ void Predicate::narrow(const Term& term) {
   append_key(space_->field_types[term.field], term.condition->value, bound);
   if (comparison == Comparison::equal) {
     apply_budget(bound, 0);
-    range = {term.field, bound, successor(bound), &term.condition->value};
+    range.to = successor(bound);
+    range.from = std::move(bound);
+    range.point = &term.condition->value;
     return;
   }
   // Long values are in order only as far as they are kept.
@@ -102,7 +109,7 @@ void Predicate::narrow(const Term& term) {
   if (range.to.empty() || (!bound.empty() && bound < range.to)) range.to = bound;
 }
 
-bool Predicate::matches(std::span<const std::string_view> fields) const {
+[[gnu::flatten]] bool Predicate::matches(std::span<const std::string_view> fields) const {
   return std::ranges::all_of(terms_, [&](const Term& term) {
     return holds(*term.condition, space_->field_types[term.field], fields[term.field]);
   });

@@ -16,13 +16,15 @@ constexpr std::size_t kept_bytes_max = std::size_t{16} << 20;
 
 std::string fault_of(const KnownSpace& known, const Command& command) {
   const Space& space = known.space;
-  if (!data::fits(space.key.type, command.key)) return "key " + space.key.name + ": " + data::misfit(space.key.type, command.key);
+  if (!data::fits(space.key.type, command.key))
+    return "key " + space.key.name + ": " + data::misfit(space.key.type, command.key);
   for (const AttributeChange& change : command.changes) {
     if (change.attribute >= space.attributes.size()) return "there is no attribute " + std::to_string(change.attribute);
     const Attribute& attribute = space.attributes[change.attribute];
     if (change.operation == Operation::add && attribute.type->kind != types::TypeKind::int_)
       return attribute.name + " is a " + types::show(attribute.type) + ": only an Int can be added to";
-    if (!data::fits(attribute.type, change.operand)) return attribute.name + ": " + data::misfit(attribute.type, change.operand);
+    if (!data::fits(attribute.type, change.operand))
+      return attribute.name + ": " + data::misfit(attribute.type, change.operand);
   }
   return {};
 }
@@ -92,23 +94,21 @@ std::optional<Error> add_steps(const Catalogue& catalogue, const Batch& batch, s
     const Command& command = batch.commands[i];
     const KnownSpace* space = catalogue.find(command.space);
     if (!space) return Error{ErrorCode::no_space, "there is no space number " + std::to_string(command.space)};
-    if (std::string fault = fault_of(*space, command); !fault.empty())
-      return in_space(*space, ErrorCode::bad_record, std::move(fault));
+    if (const std::string fault = fault_of(*space, command); !fault.empty())
+      return in_space(*space, ErrorCode::bad_record, fault);
     Step& step = to.steps.emplace_back();
     step = {.command = &command, .space = space, .batch = number, .at = static_cast<std::uint32_t>(to.bytes.size())};
-    append_record_key(space->first_partition, space->space.options.partitions, space->space.key.type, command.key, to.bytes);
+    append_record_key(space->first_partition, space->space.options.partitions, space->space.key.type, command.key,
+                      to.bytes);
     step.key_size = static_cast<std::uint16_t>(to.bytes.size() - step.at);
-    if (step.at < bodies_bytes_max) step.body_size = static_cast<std::uint16_t>(append_body(*space, command, operands, to.bytes));
+    if (step.at < bodies_bytes_max)
+      step.body_size = static_cast<std::uint16_t>(append_body(*space, command, operands, to.bytes));
     step.is_wanted = batch.wants_last && i + 1 == batch.commands.size();
   }
   return std::nullopt;
 }
 
 }  // namespace
-
-Error in_space(const KnownSpace& space, ErrorCode code, std::string what) {
-  return {code, "space " + space.space.name + ": " + std::move(what)};
-}
 
 void Prepared::clear() {
   steps.clear();
@@ -120,7 +120,8 @@ void Prepared::clear() {
   bytes.shrink_to_fit();
 }
 
-void prepare(const Catalogue& catalogue, const std::vector<Batch>& batches, std::vector<Verdict>& verdicts, Prepared& prepared) {
+void prepare(const Catalogue& catalogue, const std::vector<Batch>& batches, std::vector<Verdict>& verdicts,
+             Prepared& prepared) {
   constexpr std::size_t usual_bytes = 128;  // of a key and a body
   std::size_t commands = 0;
   for (const Batch& batch : batches) commands += batch.commands.size();

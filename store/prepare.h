@@ -1,5 +1,5 @@
-// The part of applying batches that needs no transaction, and so keeps no other writer waiting: shapes are checked, keys
-// and the records of puts are encoded, and the commands of all batches are sorted by key.
+// The part of applying batches that needs no transaction, and so keeps no other writer waiting: shapes are checked,
+// keys and the records of puts are encoded, and the commands of all batches are sorted by key.
 #pragma once
 
 #include <cstdint>
@@ -35,8 +35,8 @@ struct Prepared {
   void clear();
 };
 
-// The bytes of commands lie all over memory: each link to them is asked for some commands ahead. `command(n)` is the nth
-// of those `left`.
+// The bytes of commands lie all over memory: each link to them is asked for some commands ahead. `command(n)` is the
+// nth of those `left`.
 [[gnu::always_inline]] inline void prefetch_commands(std::size_t left, auto command) {
   constexpr std::size_t stride = 4;
   if (left <= 3 * stride) return;
@@ -54,7 +54,5 @@ struct Prepared {
 // which is valid as long as the batches and the catalogue live. REQUIRES: it is empty.
 void prepare(const Catalogue& catalogue, const std::vector<Batch>& batches, std::vector<Verdict>& verdicts,
              Prepared& prepared);
-
-Error in_space(const KnownSpace& space, ErrorCode code, std::string what);
 
 }  // namespace m31::store

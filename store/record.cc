@@ -29,16 +29,13 @@ std::uint64_t sum_of(std::string_view record) {
   return XXH64(record.data() + summed_at, record.size() - summed_at, seed);
 }
 
-bool skip(const Type* type, std::string_view& bytes) {
-  std::uint64_t number = 0;
-  std::string_view text;
-  switch (type->kind) {
-    case TypeKind::int_:
-    case TypeKind::duration: return data::read_varint(bytes, number);
-    case TypeKind::string:
-    case TypeKind::bytes: return data::read_sized(bytes, text);
-    default: return data::decode(type, bytes, decoded_bytes_max).has_value();
-  }
+bool skip_field(const Type* type, std::string_view& bytes) {
+  if (std::uint64_t number = 0; type->kind == TypeKind::int_) return data::read_varint(bytes, number);
+  if (std::string_view text; type->kind == TypeKind::string) return data::read_sized(bytes, text);
+  std::string_view rest = bytes;   // so that `bytes` can stay in registers
+  const bool is_sound = data::skip(type, rest, decoded_bytes_max);
+  bytes = rest;
+  return is_sound;
 }
 
 }  // namespace
@@ -62,7 +59,7 @@ void write_record(const RecordView& record, std::string& to) {
   std::memcpy(to.data() + sum_at, &sum, sizeof sum);
 }
 
-const char* read_record(std::string_view bytes, RecordView& record) {
+[[gnu::flatten]] const char* read_record(std::string_view bytes, RecordView& record) {
   if (bytes.size() < summed_at + 8) return "a record is cut off";
   if (sum_of(bytes) != load_u64(bytes.data() + sum_at)) return "a record's checksum does not match";
   if (static_cast<unsigned char>(bytes[0]) != record_format || (bytes[1] & ~1) != 0) return "a record has a newer format";
@@ -75,13 +72,13 @@ const char* read_record(std::string_view bytes, RecordView& record) {
   return nullptr;
 }
 
-bool split_fields(std::span<const Type* const> types, std::string_view body, std::vector<std::string_view>& fields) {
-  fields.clear();
+[[gnu::flatten]] bool split_fields(std::span<const Type* const> types, std::string_view body, std::vector<std::string_view>& fields) {
+  if (fields.size() != types.size()) [[unlikely]] fields.assign(types.size(), {});
+  std::string_view* field = fields.data();
   for (const Type* type : types) {
-    std::string_view rest = body;
-    if (!skip(type, rest)) return false;
-    fields.push_back(body.substr(0, body.size() - rest.size()));
-    body = rest;
+    const char* const begin = body.data();
+    if (!skip_field(type, body)) return false;
+    *field++ = {begin, body.data()};
   }
   return body.empty();
 }

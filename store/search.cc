@@ -13,6 +13,7 @@ namespace m31::store {
 namespace {
 
 constexpr std::size_t few_places = 1000;          // so many are never too many for the index
+constexpr std::size_t few_bytes = 1000;           // of a record: no more are reserved before it is known to match
 constexpr std::size_t page_reads_max = 200'000;   // so that a page takes no longer where nothing matches
 constexpr char by_index = 'x', by_keys = 'k';     // the first byte of Page::next
 
@@ -31,6 +32,16 @@ std::expected<Record, const char*> decode_record(const KnownSpace& space, std::s
 
 }  // namespace
 
+std::vector<data::Datum> Records::decoded() const {
+  std::vector<data::Datum> values(count, data::Datum::of_items({}));
+  std::string_view rest = bodies;
+  for (data::Datum& value : values) {
+    value.items.reserve(type->args.size());
+    for (const types::Type* field : type->args) value.items.push_back(data::decode(field, rest, decoded_bytes_max).value());
+  }
+  return values;
+}
+
 Result<std::optional<Record>> get_record(const lmdb::Transaction& txn, const KnownSpace& space, const data::Datum& key,
                                          const std::string& directory) {
   if (std::string fault = data::misfit(space.space.key.type, key); !fault.empty())
@@ -47,10 +58,7 @@ Result<std::optional<Record>> get_record(const lmdb::Transaction& txn, const Kno
   return std::optional<Record>(std::move(*record));
 }
 
-bool Search::stands(int code) {
-  if (code != 0 && code != lmdb::not_found) error_ = lmdb::error_of(code, "cannot read", directory_);
-  return code == 0;
-}
+void Search::fail(int code) { error_ = lmdb::error_of(code, "cannot read", directory_); }
 
 // Calls `visit(key, record)` in the range of keys until it gives false. Merges the partitions, so that the first records come first.
 template <class Visit>
@@ -89,18 +97,20 @@ bool Search::has_fewer_keys_than(std::size_t count) {
 }
 
 bool Search::collect(const FieldRange& range, std::size_t places_max, std::vector<Place>& places) {
-  std::string from;
-  append_index_prefix(space_.space.id, static_cast<std::uint16_t>(range.field - 1), from);
-  from += range.from;
-  const std::string_view prefix = std::string_view(from).substr(0, range.point ? from.size() : index_prefix_bytes);
+  char bytes[index_prefix_bytes + component_bytes_max];
+  write_index_prefix(space_.space.id, static_cast<std::uint16_t>(range.field - 1), bytes);
+  const std::string_view from(bytes, index_prefix_bytes + range.from.copy(bytes + index_prefix_bytes, component_bytes_max));
+  const std::string_view prefix = from.substr(0, range.point ? from.size() : index_prefix_bytes);
   places.reserve(16);
   auto cursor = txn_.cursor(lmdb::Database::index);
   for (int code = cursor ? cursor->seek_at_least(from) : lmdb::unreadable; stands(code) && cursor->key().starts_with(prefix); code = cursor->next()) {
-    const std::string_view entry = cursor->key().substr(index_prefix_bytes);
+    std::string_view entry = cursor->key();
+    entry.remove_prefix(index_prefix_bytes);
     if (!range.point && !range.to.empty() && entry >= range.to) break;
     const std::size_t value_bytes = range.point ? range.from.size() : component_bytes(space_.field_types[range.field], entry);
-    if (places.size() == places_max || value_bytes == 0 || entry.size() < value_bytes + 4) return false;
-    places.push_back({entry.substr(value_bytes + 4), entry.substr(value_bytes, 4)});
+    if (places.size() == places_max || value_bytes == 0 || entry.size() < value_bytes + 4 || entry.size() > lmdb::key_bytes_max) return false;
+    entry.remove_prefix(value_bytes);
+    places.push_back({read_u32(entry), {entry.begin() + 4, entry.end()}});
   }
   return true;
 }
@@ -128,7 +138,7 @@ void Search::choose(Reading reading) {
   std::size_t limit = 0;
   stands(visit_behind(txn_, space_, [&](std::string_view key, std::string_view) {
     if (limit == 0) limit = entries + std::max(behind_max, places_max(reading));
-    if (key.size() >= record_key_prefix_bytes) places_.push_back({key.substr(record_key_prefix_bytes), key.substr(0, 4)});
+    if (key.size() >= record_key_prefix_bytes && key.size() <= lmdb::key_bytes_max) places_.emplace_back(read_u32(key), key.substr(record_key_prefix_bytes));
     return places_.size() <= limit;
   }));
   if ((limit > 0 && places_.size() > limit) || has_fewer_keys_than(places_.size())) {
@@ -139,8 +149,8 @@ void Search::choose(Reading reading) {
   behind_ = places_.size() - entries;
 }
 
-bool Search::consider(std::string_view key, std::string_view bytes) {
-  if (matches_ == matches_max_ || reads_ == reads_max_) {
+[[gnu::always_inline]] inline bool Search::consider(std::string_view key, std::string_view bytes) {
+  if (matches_ == matches_max_ || reads_ == reads_max_ || found_.records.bodies.size() >= bytes_max_) {
     found_.next.assign(1, driver_ ? by_index : by_keys).append(key);
     return false;
   }
@@ -152,15 +162,12 @@ bool Search::consider(std::string_view key, std::string_view bytes) {
   RecordView view;
   if (const char* fault = read_record(bytes, view)) return refuse(fault);
   if (view.type_fingerprint != space_.type_fingerprint) return refuse("a record has another type");
-  if (!predicate_.terms().empty()) {
-    if (!split_fields(space_.field_types, view.body, fields_)) return refuse("a record's body is malformed");
-    if (!predicate_.matches(fields_)) return true;
-  }
+  if (!split_fields(space_.field_types, view.body, fields_)) return refuse("a record's body is malformed");
+  if (!predicate_.matches(fields_)) return true;
   ++matches_;
   if (!keeps_records_) return true;
-  auto value = data::decode(space_.record_type, view.body, decoded_bytes_max);
-  if (!value || !view.body.empty()) return refuse("a record's body is malformed");
-  found_.records.emplace_back(std::move(*value), view.version, view.stamp);
+  found_.records.bodies += view.body;
+  ++found_.records.count;
   return true;
 }
 
@@ -168,34 +175,37 @@ void Search::read_places() {
   if (!first_key_.empty()) std::erase_if(places_, [&](const Place& place) { return place.key < first_key_; });
   if (reads_max_ != SIZE_MAX && places_.size() > 2 * page_records_max + 2) {   // a key may be there twice
     reads_max_ = page_records_max;
-    std::ranges::nth_element(places_, places_.begin() + 2 * page_records_max + 2, {}, &Place::key);
-    places_.resize(2 * page_records_max + 2);
+    const auto end = places_.begin() + 2 * page_records_max + 2;
+    std::nth_element(places_.begin(), end, places_.end());
+    places_.erase(end, places_.end());
   }
-  std::ranges::sort(places_, {}, &Place::key);
+  std::sort(places_.begin(), places_.end());
   if (behind_ > 0) places_.erase(std::ranges::unique(places_, {}, &Place::key).begin(), places_.end());
-  if (keeps_records_) found_.records.reserve(std::min(places_.size(), few_places));
   // Some at a time, so that their bytes are on the way while the next are sought.
-  char key[lmdb::key_bytes_max + record_key_prefix_bytes];
   std::string_view records[16];
+  char keys[std::size(records)][lmdb::key_bytes_max + record_key_prefix_bytes];
   for (std::size_t first = 0; first < places_.size(); first += std::size(records)) {
     const std::size_t count = std::min(std::size(records), places_.size() - first);
     for (std::size_t i = 0; i < count; ++i) {
-      std::memset(key, 0, record_key_prefix_bytes);
-      std::memcpy(key, places_[first + i].partition.data(), 4);
-      const std::size_t size = record_key_prefix_bytes + places_[first + i].key.copy(key + record_key_prefix_bytes, lmdb::key_bytes_max);
-      const int code = txn_.get(lmdb::Database::records, {key, size}, records[i]);
+      const Place& place = places_[first + i];
+      const std::uint64_t prefix = std::byteswap(std::uint64_t{place.partition} << 32);   // of branch 0
+      std::memcpy(keys[i], &prefix, record_key_prefix_bytes);
+      std::memcpy(keys[i] + record_key_prefix_bytes, place.key.data(), place.key.size());
+    }
+    for (std::size_t i = 0; i < count; ++i) {
+      const int code = txn_.get(lmdb::Database::records, {keys[i], record_key_prefix_bytes + places_[first + i].key.size()}, records[i]);
       if (code == lmdb::not_found) error_ = damaged(space_, "an index entry leads nowhere", directory_);
       if (!stands(code)) return;
       __builtin_prefetch(records[i].data() + records[i].size() / 2);
       __builtin_prefetch(records[i].data() + records[i].size());
     }
+    if (first == 0 && keeps_records_) found_.records.bodies.reserve(count * std::min(records[0].size(), few_bytes));
     for (std::size_t i = 0; i < count; ++i)
       if (!consider(places_[first + i].key, records[i])) return;
   }
 }
 
 void Search::run(Reading reading) {
-  fields_.reserve(space_.field_types.size());
   if (const data::Datum* key = predicate_.keys().point) {
     std::string_view bytes;
     if (stands(txn_.get(lmdb::Database::records, record_key(space_.first_partition, space_.space.options.partitions, space_.space.key.type, *key), bytes)))
@@ -207,7 +217,7 @@ void Search::run(Reading reading) {
   else scan([this](std::string_view key, std::string_view bytes) { return consider(key, bytes); });
 }
 
-Result<std::vector<Record>> Search::records(std::size_t records_max) {
+Result<Records> Search::records(std::size_t records_max) {
   keeps_records_ = true;
   matches_max_ = records_max;
   run(Reading::at_once);
@@ -219,6 +229,7 @@ Result<Page> Search::page(std::string_view from) {
   keeps_records_ = true;
   matches_max_ = page_records_max;
   reads_max_ = page_reads_max;
+  bytes_max_ = page_bytes_max;
   may_use_index_ = !from.starts_with(by_keys);
   first_key_ = from.substr(from.empty() ? 0 : 1);
   run(Reading::in_pages);

@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "store/catalogue.h"
+#include "store/key.h"
 #include "store/lmdb.h"
 #include "store/predicate.h"
 
@@ -20,16 +21,20 @@ Result<std::optional<Record>> get_record(const lmdb::Transaction& txn, const Kno
 class Search {
  public:
   Search(lmdb::Transaction& txn, const KnownSpace& space, const Predicate& predicate, const std::string& directory)
-      : txn_(txn), space_(space), predicate_(predicate), directory_(directory) {}
+      : txn_(txn), space_(space), predicate_(predicate), directory_(directory), found_{.records = {.type = space.record_type}} {}
 
-  Result<std::vector<Record>> records(std::size_t records_max);   // the first ones in key order
+  Result<Records> records(std::size_t records_max);               // the first ones in key order
   Result<Page> page(std::string_view from);
   Result<std::uint64_t> count();
   Result<std::string> explain(Reading reading);                   // makes the search, and says what it did
 
  private:
   struct Place {                                  // of a record; views into the store
-    std::string_view key, partition;
+    Place(std::uint32_t its_partition, std::string_view its_key) : head(head_of(its_key)), key(its_key), partition(its_partition) {}
+    bool operator<(const Place& other) const { return head != other.head ? head < other.head : key < other.key; }
+    std::uint64_t head;
+    std::string_view key;
+    std::uint32_t partition;
   };
 
   void run(Reading reading);
@@ -41,13 +46,17 @@ class Search {
   void scan(Visit visit);
   void read_places();
   bool consider(std::string_view key, std::string_view bytes);   // false: the search ends here
-  bool stands(int code);                                         // false at the end, and after an error
+  void fail(int code);
+  bool stands(int code) {                                        // false at the end, and after an error
+    if (code != 0 && code != lmdb::not_found) fail(code);
+    return code == 0;
+  }
 
   lmdb::Transaction& txn_;
   const KnownSpace& space_;
   const Predicate& predicate_;
   const std::string& directory_;
-  std::size_t matches_max_ = SIZE_MAX, reads_max_ = SIZE_MAX;
+  std::size_t matches_max_ = SIZE_MAX, reads_max_ = SIZE_MAX, bytes_max_ = SIZE_MAX;
   bool keeps_records_ = false, may_use_index_ = true;
   std::string_view first_key_;
 

@@ -109,12 +109,21 @@ struct Condition {                             // attribute (or key), comparison
   Comparison comparison = Comparison::equal;
 };
 
+// What a search found, as it was stored: a fibril makes its values from that, with no Datum between.
+struct Records {
+  const types::Type* type = nullptr;           // the space's record_type
+  std::size_t count = 0;
+  std::string bodies;                          // one after the other, in compact form that has been checked
+  std::vector<data::Datum> decoded() const;
+};
+
 inline constexpr std::size_t page_records_max = 1000;
+inline constexpr std::size_t page_bytes_max = std::size_t{4} << 20;   // the record that passes it is a page's last
 enum class Reading : std::uint8_t { at_once, in_pages };
 
 // Some records in key order, perhaps none, and where those after them begin: empty at the end.
 struct Page {
-  std::vector<Record> records;
+  Records records;
   std::string next;
 };
 
@@ -130,7 +139,7 @@ class Store {
   virtual std::vector<Result<BatchResult>> apply(const std::vector<Batch>& batches) = 0;
   virtual Result<std::optional<Record>> get(std::uint32_t space, const data::Datum& key) = 0;
   // Records for which all conditions hold, in key order; visits only the index ranges that can match.
-  virtual Result<std::vector<Record>> search(std::uint32_t space, const std::vector<Condition>& conditions, std::size_t records_max) = 0;
+  virtual Result<Records> search(std::uint32_t space, const std::vector<Condition>& conditions, std::size_t records_max) = 0;
   // The same page by page, each as it is when its page is read; `from` is the `next` of the page before, or empty. (Keys over
   // 224 bytes that begin alike come in the order of their hashes.)
   virtual Result<Page> page(std::uint32_t space, const std::vector<Condition>& conditions, const std::string& from) = 0;

@@ -209,9 +209,11 @@ Result<std::string> dump(const std::string& directory, const DumpOptions& option
       text += "  " + records.error().message + "\n";
       continue;
     }
-    for (const Record& record : *records)
-      text += "  " + data::show(known->record_type, record.value) + "  version " + std::to_string(record.version) + "\n";
-    if (count && *count > records->size()) text += "  and " + std::to_string(*count - records->size()) + " more\n";
+    for (const data::Datum& value : records->decoded()) {
+      const auto record = get_record(opened->txn, *known, value.items[0], directory).value_or(std::nullopt);
+      text += "  " + data::show(known->record_type, value) + "  version " + (record ? std::to_string(record->version) : "unknown") + "\n";
+    }
+    if (count && *count > records->count) text += "  and " + std::to_string(*count - records->count) + " more\n";
   }
   {
     auto meta = opened->txn.cursor(lmdb::Database::meta);

@@ -55,6 +55,8 @@ void write_boxed(const Type* type, const Datum& value, std::string& to) {
   if (!is_none) encode(held, value.items[0], to);
 }
 
+// Without `keeps` it only checks: all parts of a value are read into one Datum, and nothing is allocated.
+template <bool keeps>
 struct Decoder {
   std::string_view bytes;
   std::size_t limit_bytes;
@@ -71,6 +73,8 @@ struct Decoder {
     return true;
   }
 
+  static Datum& new_part(Datum& whole) { return keeps ? whole.items.emplace_back() : whole; }
+
   bool read_integer(std::int64_t& value) {
     std::uint64_t word = 0;
     if (!read_varint(bytes, word)) return fail("a number is cut off or malformed");
@@ -83,16 +87,16 @@ struct Decoder {
     if (!read_sized(bytes, text)) return fail("a text is cut off");
     if (!charge(text.size() + (text.empty() ? 0 : sizeof(Buffer)))) return false;
     to.kind = kind;
-    to.text = Text(text);
+    if (keeps) to.text = Text(text);
     return true;
   }
 
   bool read_fields(std::span<const Type* const> types, Datum& to, std::size_t level) {
     to.kind = DatumKind::items;
     if (!charge(types.size() * sizeof(Datum))) return false;
-    to.items.resize(types.size());
+    if (keeps) to.items.resize(types.size());
     for (std::size_t i = 0; i < types.size(); ++i)
-      if (!read(types[i], to.items[i], level)) return false;
+      if (!read(types[i], keeps ? to.items[i] : to, level)) return false;
     return true;
   }
 
@@ -107,7 +111,7 @@ struct Decoder {
     if (!read_count(count, 1)) return false;
     to.kind = DatumKind::items;
     for (std::uint64_t i = 0; i < count; ++i)
-      if (!read(item, to.items.emplace_back(), level)) return false;
+      if (!read(item, new_part(to), level)) return false;
     return true;
   }
 
@@ -116,7 +120,7 @@ struct Decoder {
     if (!read_count(count, 2)) return false;
     to.kind = DatumKind::pairs;
     for (std::uint64_t i = 0; i < count; ++i)
-      if (!read(type->args[0], to.items.emplace_back(), level) || !read(type->args[1], to.items.emplace_back(), level))
+      if (!read(type->args[0], new_part(to), level) || !read(type->args[1], new_part(to), level))
         return false;
     return true;
   }
@@ -146,7 +150,7 @@ struct Decoder {
     if (!charge(sizeof(Datum))) return false;
     to.kind = DatumKind::boxed;
     to.type = held;
-    return read(held, to.items.emplace_back(), level);
+    return read(held, new_part(to), level);
   }
 
   bool read(const Type* type, Datum& to, std::size_t level) {
@@ -176,11 +180,8 @@ struct Decoder {
       case TypeKind::string:
       case TypeKind::bytes: return read_text(to, DatumKind::text);
       case TypeKind::range: {
-        if (!charge(2 * sizeof(Datum))) return false;
-        to.kind = DatumKind::items;
-        to.items.resize(2);
-        to.items[0].kind = to.items[1].kind = DatumKind::integer;
-        return read_integer(to.items[0].integer) && read_integer(to.items[1].integer);
+        const Type* const ends[] = {types::basic(TypeKind::int_), types::basic(TypeKind::int_)};
+        return read_fields(ends, to, level - 1);
       }
       case TypeKind::tuple:
       case TypeKind::record: return read_fields(type->args, to, level);
@@ -254,11 +255,19 @@ void encode(const types::Type* type, const Datum& value, std::string& to) {
 }
 
 std::expected<Datum, std::string> decode(const types::Type* type, std::string_view& bytes, std::size_t limit_bytes) {
-  Decoder decoder{bytes, limit_bytes};
+  Decoder<true> decoder{bytes, limit_bytes};
   Datum value;
   if (!decoder.read(type, value, 0)) return std::unexpected(std::string(decoder.fault));
   bytes = decoder.bytes;
   return value;
+}
+
+bool skip(const types::Type* type, std::string_view& bytes, std::size_t limit_bytes) {
+  Decoder<false> decoder{bytes, limit_bytes};
+  Datum unused;
+  if (!decoder.read(type, unused, 0)) return false;
+  bytes = decoder.bytes;
+  return true;
 }
 
 }  // namespace m31::data

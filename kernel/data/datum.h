@@ -17,6 +17,7 @@ enum class DatumKind : std::uint8_t {
   none, boolean, integer, real, text /* String or Bytes */, items /* tuple, list, record, range, constructor's fields */,
   pairs /* map: items = key, value, key, value... in order */, boxed /* type + items[0] */,
   handle /* shown as <...>; text = how it is shown */,
+  compact_list /* for vm::build alone: `integer` items in `text`, in compact form that has been checked */,
 };
 
 struct Datum {
@@ -50,5 +51,7 @@ std::string display(const types::Type* type, const Datum& value);
 void encode(const types::Type* type, const Datum& value, std::string& to);
 std::expected<Datum, std::string> decode(const types::Type* type, std::string_view& bytes,
                                          std::size_t limit_bytes);
+// Advances `bytes` as decode does, and makes nothing. False where decode fails.
+bool skip(const types::Type* type, std::string_view& bytes, std::size_t limit_bytes);
 
 }  // namespace m31::data

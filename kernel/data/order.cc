@@ -56,6 +56,7 @@ int compare(const Datum& a, const Datum& b) {
     case DatumKind::integer: return three_way(a.integer, b.integer);
     case DatumKind::real: return compare_floats(a.real, b.real);
     case DatumKind::text:
+    case DatumKind::compact_list:
     case DatumKind::handle: return compare_bytes(a.text.view(), b.text.view());
     case DatumKind::items: return a.tag != b.tag ? three_way(a.tag, b.tag) : compare_items(a.items, b.items);
     case DatumKind::pairs: return compare_maps(a, b);

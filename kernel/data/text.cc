@@ -34,4 +34,16 @@ Buffer* Buffer::copy(std::string_view text) {
   return buffer;
 }
 
+Buffer* Buffer::adopt(std::string text) {
+  struct Owner : Buffer {
+    std::string text;
+  };
+  auto* const owner = new Owner;
+  owner->text = std::move(text);
+  owner->size_bytes = owner->text.size();
+  owner->bytes = owner->text.data();
+  owner->release = [](Buffer* dead) { delete static_cast<Owner*>(dead); };
+  return owner;
+}
+
 }  // namespace m31::data

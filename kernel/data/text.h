@@ -6,6 +6,7 @@
 #include <atomic>
 #include <cstddef>
 #include <cstdint>
+#include <string>
 #include <string_view>
 #include <utility>
 
@@ -24,6 +25,7 @@ struct Buffer {
   char* claim(const char* end, std::size_t more);
   static Buffer* make(std::size_t size_bytes);              // bytes uninitialised; count 1
   static Buffer* copy(std::string_view text);
+  static Buffer* adopt(std::string text);
   void retain() { count.fetch_add(1, std::memory_order_relaxed); }
   void drop() {
     if (count.fetch_sub(1, std::memory_order_acq_rel) == 1) release(this);

@@ -29,16 +29,16 @@ inline char* write_varint(std::uint64_t value, char* to) {
 
 inline bool read_varint(std::string_view& bytes, std::uint64_t& value) {
   std::uint64_t result = 0;
-  for (std::size_t i = 0; i < 10 && i < bytes.size(); ++i) {
-    auto byte = static_cast<unsigned char>(bytes[i]);
-    if (i == 9 && byte > 1) return false;
+#pragma GCC unroll 10
+  for (std::size_t i = 0; i < varint_bytes_max; ++i) {
+    if (i == bytes.size()) return false;
+    const auto byte = static_cast<unsigned char>(bytes[i]);
     result |= static_cast<std::uint64_t>(byte & 0x7f) << (7 * i);
-    if (byte < 0x80) {
-      if (i > 0 && byte == 0) return false;   // one way to write each number
-      value = result;
-      bytes.remove_prefix(i + 1);
-      return true;
-    }
+    if (byte >= 0x80) continue;
+    if (i > 0 && (byte == 0 || (i == varint_bytes_max - 1 && byte > 1))) return false;   // one way to write each number
+    value = result;
+    bytes.remove_prefix(i + 1);
+    return true;
   }
   return false;
 }
@@ -60,8 +60,8 @@ inline bool read_sized(std::string_view& bytes, std::string_view& text) {
   std::string_view rest = bytes;
   std::uint64_t size = 0;
   if (!read_varint(rest, size) || size > rest.size()) return false;
-  text = rest.substr(0, size);
-  bytes = rest.substr(size);
+  text = {rest.data(), size};
+  bytes = {rest.data() + size, rest.size() - size};
   return true;
 }
 

@@ -1,6 +1,7 @@
 // Values in a heap <-> Datum.
 #include "kernel/base/cancel.h"
 #include "kernel/data/datum.h"
+#include "kernel/data/varint.h"
 #include "kernel/vm/cell_box.h"
 #include "kernel/vm/convert.h"
 #include "kernel/vm/direct_cast.h"
@@ -197,9 +198,12 @@ Slot build_value(Heap& heap, const Type* type, const Datum& value, unsigned leve
       return record.get();
     }
     case TypeKind::list: {
-      Root list(heap, make_list(heap, type->args[0]->is_ref, value.items.size()));
-      for (std::size_t i = 0; i < value.items.size(); ++i) {
-        Slot item = build_value(heap, type->args[0], value.items[i], level + 1, handles);
+      const bool is_compact = value.kind == DatumKind::compact_list;
+      const std::size_t count = is_compact ? static_cast<std::size_t>(value.integer) : value.items.size();
+      std::string_view bytes = value.text.view();
+      Root list(heap, make_list(heap, type->args[0]->is_ref, count));
+      for (std::size_t i = 0; i < count; ++i) {
+        Slot item = is_compact ? build_compact(heap, type->args[0], bytes) : build_value(heap, type->args[0], value.items[i], level + 1, handles);
         as<Array>(list.as<List>()->items)->slots[i] = item;
         list.as<List>()->count = i + 1;
       }
@@ -238,6 +242,22 @@ Datum read(const Type* type, Slot value) {
   return read_value(type, value, 0, reading);
 }
 Slot build(Heap& to, const Type* type, const Datum& value) { return build_value(to, type, value, 0, nullptr); }
+
+Slot build_compact(Heap& to, const Type* type, std::string_view& bytes) {
+  if (std::uint64_t number = 0; type->kind == TypeKind::int_ && data::read_varint(bytes, number)) return static_cast<Slot>(data::unzigzag(number));
+  if (std::string_view text; type->kind == TypeKind::string && data::read_sized(bytes, text)) return make_string(to, text);
+  if (type->kind == TypeKind::record) {
+    Root record(to, make_record(to, type, 0));
+    for (std::uint32_t i = 0; i < type->args.size(); ++i) {
+      const Slot field = build_compact(to, type->args[i], bytes);
+      field_slot(record.get(), i) = field;
+    }
+    return record.get();
+  }
+  const auto value = data::decode(type, bytes, SIZE_MAX);
+  ENSURE(value.has_value(), type->id);
+  return build(to, type, *value);
+}
 
 bool convert_boxed(Heap& heap, Slot boxed, const Type* to, Slot* result, std::string* misfit) {
   const Root kept_box(heap, boxed);

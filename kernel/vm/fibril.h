@@ -106,6 +106,8 @@ Slot copy_to(Heap& to, Slot value, bool is_ref);  // heap to heap, same thread; 
 
 // Values <-> Datum
 Slot build(Heap& to, const types::Type* type, const data::Datum& value);
+// Of the compact form that `bytes` begin with, which advance. REQUIRES: data::skip accepts it, or each field of a record.
+Slot build_compact(Heap& to, const types::Type* type, std::string_view& bytes);
 data::Datum read(const types::Type* type, Slot value);
 
 // Serialised form of a whole fibril that does not run: new, suspended or ended. Code is named by

@@ -117,13 +117,15 @@ std::expected<store::Command, Failure> command_of_record(const std::vector<store
   return command;
 }
 
-Reply records_reply(const store::Space& space, const Type* result_type, std::vector<store::Record> records) {
+Reply records_reply(const Type* result_type, const store::Space& space, store::Records records) {
   const Type* item = result_type && result_type->kind == TypeKind::list ? result_type->args[0] : nullptr;
-  const Type* own = space.record_type();
-  if (!item || (item != own && !is_boxed(item))) return fail("TypeError", "records of space " + space.name + " are " + types::show(own));
-  std::vector<Datum> items;
-  items.reserve(records.size());
-  for (store::Record& record : records) items.push_back(item == own ? std::move(record.value) : Datum::of_box(own, std::move(record.value)));
+  if (item == records.type) {
+    data::Buffer* const bodies = data::Buffer::adopt(std::move(records.bodies));
+    return Datum{.kind = DatumKind::compact_list, .integer = static_cast<std::int64_t>(records.count), .text = {bodies, {bodies->bytes, bodies->size_bytes}}};
+  }
+  if (!item || !is_boxed(item)) return fail("TypeError", "records of space " + space.name + " are " + types::show(records.type));
+  std::vector<Datum> items = records.decoded();
+  for (Datum& record : items) record = Datum::of_box(records.type, std::move(record));
   return Datum::of_items(std::move(items));
 }
 
@@ -131,7 +133,7 @@ Reply records_reply(const store::Space& space, const Type* result_type, std::vec
 Reply page_reply(store::Store& store, const Query& query, const Call& call) {
   auto page = store.page(query.space->id, query.conditions, std::string(call.args.back().text.view()));
   if (!page) return std::unexpected(failure_of(page.error()));
-  auto records = records_reply(*query.space, call.result_type, std::move(page->records));
+  auto records = records_reply(call.result_type, *query.space, std::move(page->records));
   if (!records) return records;
   return Datum::of_items({std::move(*records), Datum::of_text(std::string_view(page->next))});
 }
@@ -425,7 +427,7 @@ Reply read_or_declare(store::Store& store, const Call& call) {
   if (operation != "search") return wrong_arguments(call);
   auto records = store.search(query->space->id, query->conditions, SIZE_MAX);
   if (!records) return std::unexpected(failure_of(records.error()));
-  return records_reply(*query->space, call.result_type, std::move(*records));
+  return records_reply(call.result_type, *query->space, std::move(*records));
 }
 
 }  // namespace m31::runtime

@@ -12,6 +12,8 @@
 //   fs.page                          the same, and where it begins; gives (records, where the next one begins)
 //   with `Any` appended              of a space that the checker does not know: the record as Any, and the version if there is one
 //
+// A list of records of their own type is given as a compact_list, one of Any as items.
+//
 // Pure but for the Store that reads are given. Any thread that may use the store.
 #pragma once
 

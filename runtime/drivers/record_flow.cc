@@ -37,7 +37,7 @@ void RecordFlow::ask() {
 vm::NativeStatus RecordFlow::next(vm::NativeCall& call) {
   if (refusal_)
     if (const std::string why = refusal_(call.fibril, "fs"); !why.empty()) return call.raise("Denied", why);
-  while (given_ == records_.size()) {
+  while (given_ == count_) {
     if (is_last_ && !is_asked_) {
       flow_->has_ended.store(true, std::memory_order_relaxed);
       call.args[1] = 0;
@@ -57,16 +57,21 @@ vm::NativeStatus RecordFlow::next(vm::NativeCall& call) {
     is_asked_ = false;
     is_last_ = true;
     if (!*reply) return call.raise(reply->error().kind, reply->error().message);
-    records_ = std::move((*reply)->items[0].items);
+    page_ = std::move((*reply)->items[0]);
+    rest_ = page_.text.view();
+    count_ = page_.kind == data::DatumKind::compact_list ? static_cast<std::size_t>(page_.integer) : page_.items.size();
     given_ = 0;
     from_ = (*reply)->items[1].text.view();
     is_last_ = from_.empty();
     if (!is_last_) ask();
   }
-  data::Datum record = std::move(records_[given_++]);
   flow_->done.fetch_add(1, std::memory_order_relaxed);
   call.fuel -= 16;
-  *call.result = vm::build(call.heap, question_.result_type->args[0], record);
+  const types::Type* const type = question_.result_type->args[0];
+  std::string_view rest = rest_;   // stays whole if the heap has no room
+  *call.result = page_.items.empty() ? vm::build_compact(call.heap, type, rest) : vm::build(call.heap, type, page_.items[given_]);
+  rest_ = rest;
+  ++given_;
   call.args[1] = 1;
   return vm::NativeStatus::done;
 }

@@ -35,8 +35,9 @@ class RecordFlow final : public words::ItemStream {
   const std::shared_ptr<Answered> answered_;
   std::string from_;
   bool is_asked_ = false, is_last_ = false;
-  std::vector<data::Datum> records_;             // of the page that is given
-  std::size_t given_ = 0;
+  data::Datum page_;                             // the list of records that is being given
+  std::string_view rest_;                        // of a compact_list
+  std::size_t count_ = 0, given_ = 0;
 };
 
 }  // namespace m31::runtime

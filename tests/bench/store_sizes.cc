@@ -11,11 +11,12 @@
 #include <span>
 #include <stdexcept>
 
+#include "kernel/data/varint.h"
 #include "store/store.h"
 
 namespace {
 
-using m31::data::Datum;
+using namespace m31::data;
 namespace store = m31::store;
 
 constexpr std::int64_t batch_rows = 50'000, lookups = 20'000, rows_of_a_group = 10;
@@ -54,8 +55,10 @@ class Ours {
     conditions_[0].value.integer = group;
     const auto found = store_->search(0, conditions_, SIZE_MAX);
     std::int64_t sum = 0;
-    for (const store::Record& each : found.value())
-      sum += each.value.items[0].integer + each.value.items[2].text.view().back();
+    std::string_view bodies = found.value().bodies, text;
+    for (std::uint64_t id = 0, in_group = 0;
+         read_varint(bodies, id) && read_varint(bodies, in_group) && read_sized(bodies, text);)
+      sum += unzigzag(id) + text.back();
     return sum;
   }
 

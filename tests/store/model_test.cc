@@ -47,12 +47,13 @@ Datum key_near(RandomData& random, const Modelled& model) {
 void compare(store::Store& store, Modelled& model, RandomData& random) {
   auto all = store.search(model.space.id, {}, SIZE_MAX);
   if (!all) FAIL(all.error().message);
-  REQUIRE(all->size() == model.records.size());
+  REQUIRE(all->count == model.records.size());
   auto expected = model.records.begin();
-  for (const store::Record& record : *all) {
-    REQUIRE(data::equal(record.value.items[0], expected->first));
-    for (std::size_t i = 0; i < expected->second.size(); ++i) REQUIRE(data::equal(record.value.items[i + 1], expected->second[i]));
-    REQUIRE(record.version == model.versions[expected->first]);
+  const std::vector<Datum> records = all->decoded();
+  for (const Datum& record : records) {
+    REQUIRE(data::equal(record.items[0], expected->first));
+    for (std::size_t i = 0; i < expected->second.size(); ++i) REQUIRE(data::equal(record.items[i + 1], expected->second[i]));
+    REQUIRE(store.get(model.space.id, expected->first).value().value().version == model.versions[expected->first]);
     ++expected;
   }
   for (int i = 0; i < 5; ++i) {
@@ -62,12 +63,12 @@ void compare(store::Store& store, Modelled& model, RandomData& random) {
     REQUIRE(found->has_value() == (model.records.count(key) == 1));
   }
   for (std::size_t attribute = 0; attribute < model.space.attributes.size() && !model.records.empty(); ++attribute) {
-    Datum wanted = model.records.at(all->at(random.below(static_cast<std::uint32_t>(all->size()))).value.items[0])[attribute];
+    Datum wanted = model.records.at(records.at(random.below(static_cast<std::uint32_t>(records.size()))).items[0])[attribute];
     std::size_t matches = 0;
     for (const auto& [key, values] : model.records) matches += data::equal(values[attribute], wanted);
     auto found = store.search(model.space.id, {{model.space.attributes[attribute].name, wanted}}, SIZE_MAX);
     if (!found) FAIL(found.error().message);
-    REQUIRE(found->size() == matches);
+    REQUIRE(found->count == matches);
   }
 }
 

@@ -60,8 +60,8 @@ class SearchModel {
   std::vector<std::string> faults() const { return store::verify(directory_.path())->faults; }
 
  private:
-  static void add_ids(const std::vector<store::Record>& records, std::vector<std::int64_t>& to) {
-    for (const store::Record& record : records) to.push_back(record.value.items[0].integer);
+  static void add_ids(const store::Records& records, std::vector<std::int64_t>& to) {
+    for (const Datum& record : records.decoded()) to.push_back(record.items[0].integer);
   }
 
   static bool fits(const Datum& field, const store::Condition& condition) {
@@ -116,9 +116,33 @@ TEST_CASE("the index is written a slice at a time, and searches are right meanwh
   CHECK(seen == std::vector<std::uint64_t>{4500, 25'000, 5000});
 
   seen.clear();
-  for (store::Page page{.next = "x"}; !page.next.empty(); seen.push_back(page.records.size()))
+  for (store::Page page{.next = "x"}; !page.next.empty(); seen.push_back(page.records.count))
     page = store->page(words, conditions, page.next).value();
   CHECK(seen == std::vector<std::uint64_t>{1000, 1000, 1000, 1000, 500});
   CHECK(store->explain(words, conditions, store::Reading::in_pages)
             ->ends_with("4500 index, 4500 records read, 4500 returned"));
+}
+
+TEST_CASE("a page of large records ends by their bytes, read by keys or by the index") {
+  const TemporaryDirectory directory;
+  const auto store = opened(directory.path());
+  store::Space wanted = words_space();
+  wanted.attributes.push_back({"text", string_type(), false});
+  const std::uint32_t words = store->add_space(wanted)->id;
+  const Datum text = Datum::of_text(std::string(store::page_bytes_max / 4, 't'));
+  store::Batch batch;
+  for (int i = 0; i < 10; ++i) {
+    batch.commands.push_back(increment(words, std::to_string(i)));
+    batch.commands.back().changes.push_back({.attribute = 1, .operand = text});
+  }
+  apply_one(*store, batch).value();
+  for (const std::vector<store::Condition>& conditions :
+       {std::vector<store::Condition>{}, {{"freq", Datum::of_int(1)}}}) {
+    std::string keys;
+    for (store::Page page{.next = "x"}; !page.next.empty(); keys += '|') {
+      page = store->page(words, conditions, page.next).value();
+      for (const Datum& record : page.records.decoded()) keys += record.items[0].text.view();
+    }
+    CHECK(keys == "0123|4567|89|");
+  }
 }

@@ -35,10 +35,10 @@ store::Command person(std::uint32_t space, std::int64_t id, std::string_view nam
   return command;
 }
 
-std::vector<std::int64_t> ids(const store::Result<std::vector<store::Record>>& records) {
+std::vector<std::int64_t> ids(const store::Result<store::Records>& records) {
   if (!records) FAIL(records.error().message);
   std::vector<std::int64_t> all;
-  for (const store::Record& record : *records) all.push_back(record.value.items[0].integer);
+  for (const Datum& record : records->decoded()) all.push_back(record.items[0].integer);
   return all;
 }
 
@@ -378,7 +378,7 @@ TEST_CASE("long keys and values are kept whole and found") {
   REQUIRE(apply_one(*store, batch).has_value());
   auto found = store->search(pages, {{"text", Datum::of_text(std::string(100'000, 't') + "1")}}, 100);
   REQUIRE(found.has_value());
-  CHECK(found->size() == 10);
+  CHECK(found->count == 10);
   auto one = store->get(pages, batch.commands[3].key);
   REQUIRE(one.has_value());
   REQUIRE(one->has_value());
@@ -423,4 +423,25 @@ TEST_CASE("the dump shows spaces, records, tokens, and says whether all is sound
         "2 records, 0 index entries, 2 newer than the index, 1 tokens: sound\n");
   TemporaryDirectory empty;
   CHECK_FALSE(store::dump(empty.path(), {}).has_value());
+}
+
+TEST_CASE("commands after a put of the same batch see its record, and the key stays as it came first") {
+  TemporaryDirectory directory;
+  auto store = opened(directory.path());
+  store::Space wanted;
+  wanted.key = {"at", types::basic(types::TypeKind::float_)};
+  wanted.attributes = {{"freq", int_type()}, {"name", string_type()}};
+  const store::Space space = store->add_space(wanted).value();
+  const store::AttributeChange named{1, store::Operation::assign, Datum::of_text("a")}, five{0, store::Operation::assign, Datum::of_int(5)},
+      more{0, store::Operation::add, Datum::of_int(2)};
+  const auto after = [&](std::vector<store::Command> commands) {
+    const store::Record last = apply_one(*store, {.commands = std::move(commands), .wants_last = true}).value().last.value();
+    return data::show(space.record_type(), last.value) + " " + std::to_string(last.version);
+  };
+  const Datum zero = Datum::of_float(0.0), minus_zero = Datum::of_float(-0.0);
+  CHECK(after({{.key = minus_zero, .changes = {named, five}, .replace = true}, {.key = zero, .changes = {more}}}) == R"({at: -0.0, freq: 7, name: "a"} 2)");
+  CHECK(after({{.key = minus_zero, .changes = {five}, .replace = true}, {.key = zero, .changes = {named}, .replace = true}}) == R"({at: -0.0, freq: 0, name: "a"} 4)");
+  after({{.key = zero, .changes = {five}, .replace = true}});
+  CHECK(data::show(space.record_type(), store->get(space.id, zero).value().value().value) == R"({at: -0.0, freq: 5, name: ""})");
+  require_sound(directory.path());
 }

@@ -86,6 +86,9 @@ TEST_CASE("hostile bytes never crash, and what they give is whole") {
     }
     std::string_view rest = bytes;
     auto value = data::decode(type, rest, limit_bytes);
+    std::string_view skipped = bytes;
+    REQUIRE(data::skip(type, skipped, limit_bytes) == value.has_value());
+    REQUIRE(skipped.size() == rest.size());
     if (!value) {
       REQUIRE_FALSE(value.error().empty());
       continue;

@@ -5,6 +5,7 @@
 #include <random>
 
 #include "kernel/vm/map_ops.h"
+#include "tests/kernel/data/random_data.h"
 #include "tests/kernel/vm/core_builder.h"
 #include "tests/kernel/vm/lone_host.h"
 
@@ -183,4 +184,18 @@ TEST_CASE("maps: insertion order, removal, growth, against a model") {
 TEST_CASE("a new fibril is one block of 512 bytes") {
   Idle idle;
   CHECK(vm::memory_bytes(*idle.fibril) == 512);
+}
+
+TEST_CASE("a list in compact form is built as its Datum is") {
+  tests::RandomData random(Catch::rngSeed());
+  Idle idle;
+  for (int round = 0; round < 500; ++round) {
+    const types::Type* const list = types::list_of(random.type());
+    const data::Datum value = random.value(list);
+    std::string items;
+    for (const data::Datum& item : value.items) data::encode(list->args[0], item, items);
+    const data::Datum compact{.kind = data::DatumKind::compact_list, .integer = std::ssize(value.items), .text = data::Text(items)};
+    const std::string expected = data::show(list, vm::read(list, vm::build(idle.heap(), list, value)));
+    REQUIRE(data::show(list, vm::read(list, vm::build(idle.heap(), list, compact))) == expected);
+  }
 }

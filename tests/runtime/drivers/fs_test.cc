@@ -74,6 +74,10 @@ Reply flush(FsDriver& fs, store::Token token, Flush what, const types::Type* res
 }
 
 std::string shown(const types::Type* type, const Reply& reply) {
+  if (reply && reply->kind == data::DatumKind::compact_list) {
+    const store::Records records{type->args[0], static_cast<std::size_t>(reply->integer), std::string(reply->text.view())};
+    return data::show(type, data::Datum::of_items(records.decoded()));
+  }
   return reply ? data::show(type, *reply) : reply.error().kind + ": " + reply.error().message;
 }
 
