@@ -48,6 +48,7 @@ void FsDriver::push(Request request) {
     queue_.push_back(std::move(request));
     if (!thread_.joinable()) thread_ = std::thread([this] { serve(); });
   }
+  has_requests_.store(true, std::memory_order_relaxed);
   wake_.notify_one();
 }
 
@@ -157,6 +158,9 @@ bool FsDriver::open() {
 void FsDriver::serve() {
   for (;;) {
     std::deque<Request> turn;
+    const std::uint64_t idle_since_ns = monotonic_ns();
+    polling_.wait_began(idle_since_ns);
+    if (!forgets_) polling_.poll([this] { return has_requests_.load(std::memory_order_relaxed); });
     {
       std::unique_lock lock(mutex_);
       const auto has_work = [&] { return stopping_ || forgets_ || !queue_.empty(); };
@@ -168,7 +172,9 @@ void FsDriver::serve() {
       wake_.wait(lock, has_work);
       if (queue_.empty() && stopping_) return;
       turn.swap(queue_);
+      has_requests_.store(false, std::memory_order_relaxed);
     }
+    polling_.wait_ended(monotonic_ns() - idle_since_ns);
     // Writes first, together. A fibril waits for each of its requests, so its order is kept.
     std::vector<Request> writes;
     std::size_t commands = 0;

@@ -6,6 +6,7 @@
 // Thread: any, for all functions; answers come on the store's thread. spaces() blocks; the others do not.
 #pragma once
 
+#include <atomic>
 #include <chrono>
 #include <condition_variable>
 #include <deque>
@@ -15,6 +16,7 @@
 #include <thread>
 #include <vector>
 
+#include "runtime/concurrency/polling.h"
 #include "runtime/drivers/driver.h"
 #include "runtime/drivers/write_buffer.h"
 #include "store/store.h"
@@ -58,10 +60,12 @@ class FsDriver final : public Driver {
   std::deque<Request> queue_;
   std::thread thread_;
   bool stopping_ = false;
+  std::atomic<bool> has_requests_ = false;      // a hint for polling, which takes no mutex
 
   // The store's thread only.
   std::unique_ptr<store::Store> store_;
   Failure open_failure_;
+  Polling polling_{store_polling_ns_max};       // for the next request of a loop
   bool forgets_ = false;                        // killed sessions have left something, perhaps
   std::chrono::steady_clock::time_point forgets_next_{};
 };

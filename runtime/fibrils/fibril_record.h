@@ -59,6 +59,7 @@ struct SessionPart {
 struct PendingCall {
   Processor* processor = nullptr;
   FibrilRecord* fibril = nullptr;
+  std::uint64_t polled_since_ns = 0;   // 0: its reply is not polled for
 };
 
 struct Select {

@@ -298,6 +298,7 @@ Call FibrilHost::question_of(HostCall& call, std::string_view name) {
 
 void FibrilHost::ask_driver(Driver& driver, FibrilRecord& fibril, Call question) {
   auto pending = processor_.open_call(fibril, FibrilState::calling);
+  if (driver.name() == "fs") processor_.poll_for_reply(*pending);
   const auto asking = driver.name() == "stdin" ? fibril.part->session->question_token : nullptr;
   driver.call(std::move(question), [pending, asking](Reply reply) {
     pending->processor->deliver([pending, reply = std::move(reply)] { pending->processor->on_reply(*pending, reply); });

@@ -1,7 +1,6 @@
 #include "runtime/scheduler/offloader.h"
 
 #include <algorithm>
-#include <thread>
 #include <utility>
 
 #include "kernel/base/cancel.h"
@@ -192,7 +191,7 @@ bool Offloader::leave(FibrilRecord& fibril, const Reservation& slot) {
   order.ticks_ns = fibril.since_ns = monotonic_ns();
   const auto call = processor_.open_call(fibril, FibrilState::offloaded);
   constellation_.start(std::move(order), [this, call](TurnResult result) { on_result(call, std::move(result)); });
-  polling_.turn_left(fibril.since_ns);
+  polling_.wait_began(fibril.since_ns);
   return true;
 }
 
@@ -226,13 +225,7 @@ TurnOrder Offloader::order_for(const FibrilRecord& fibril, const Reservation& sl
 // -------------------------------------------------------------------------------------- coming back
 
 bool Offloader::poll_for_result() {
-  for (std::uint64_t now_ns = monotonic_ns(); polling_.polls(now_ns);) {
-    std::this_thread::yield();
-    const std::uint64_t before_ns = std::exchange(now_ns, monotonic_ns());
-    polling_.yielded(before_ns, now_ns);
-    if (!processor_.is_idle()) return true;
-  }
-  return false;
+  return polling_.poll([this] { return !processor_.is_idle(); });
 }
 
 // Any thread.
@@ -251,7 +244,7 @@ void Offloader::on_result(const std::shared_ptr<PendingCall>& call, TurnResult r
     if (!fibril) return;
     OffloadRecord& record = offload_of(*fibril);
     record.away_ns = now_ns - record.left_ns;
-    polling_.turn_came_back(record.away_ns);
+    polling_.wait_ended(record.away_ns);
     record.result = std::move(result);
     processor_.make_runnable(*fibril);
   });

@@ -13,9 +13,9 @@
 #include <string>
 #include <unordered_map>
 
+#include "runtime/concurrency/polling.h"
 #include "runtime/fibrils/fibril_record.h"
 #include "runtime/fibrils/offload_record.h"
-#include "runtime/scheduler/result_polling.h"
 #include "runtime/session.h"
 
 namespace m31::runtime {
@@ -60,7 +60,7 @@ class Offloader {
   Processor& processor_;
   Constellation& constellation_;
   const Place place_;
-  ResultPolling polling_;
+  Polling polling_{turn_polling_ns_max};
   // How long the last first turn of a function computed. Pointers are compared, never followed.
   std::unordered_map<const core::FnInstance*, std::uint64_t> first_turn_ns_;
 };

@@ -128,6 +128,7 @@ void Processor::idle(std::uint64_t deadline_ns_max) {
     }
   }
   if (offloader_ && offloader_->poll_for_result()) return;
+  if (reply_polling_.poll([this] { return !is_idle(); })) return;
   std::uint64_t deadline_ns = timers_.next_deadline_ns();
   if (deadline_ns_max && (!deadline_ns || deadline_ns_max < deadline_ns)) deadline_ns = deadline_ns_max;
   wakeup_.prepare();
@@ -344,36 +345,6 @@ void Processor::block_on_external(FibrilRecord& fibril, FibrilState state) {
 
 void Processor::external_done(FibrilRecord& fibril) {
   --fibril.part->outside;
-}
-
-std::shared_ptr<PendingCall> Processor::open_call(FibrilRecord& fibril, FibrilState state) {
-  block_on_external(fibril, state);
-  auto call = std::make_shared<PendingCall>();
-  call->processor = this;
-  call->fibril = &fibril;
-  fibril.extra().call = call;
-  return call;
-}
-
-FibrilRecord* Processor::close_call(PendingCall& call) {
-  FibrilRecord* fibril = call.fibril;
-  if (!fibril) return nullptr;
-  call.fibril = nullptr;
-  fibril->extra().call.reset();
-  external_done(*fibril);
-  return fibril;
-}
-
-void Processor::on_reply(PendingCall& call, const Reply& reply) {
-  FibrilRecord* fibril = close_call(call);
-  if (!fibril) return;
-  if (reply) return resume(*fibril, *reply);
-  if (reply.error().ends_caller) {
-    vm::kill(*fibril->vm, reply.error().kind, reply.error().message);
-    make_runnable(*fibril);                      // its next run is its end
-  } else {
-    resume_error(*fibril, reply.error().kind, reply.error().message, reply.error().code);
-  }
 }
 
 namespace {

@@ -23,6 +23,7 @@
 #include "runtime/channels/processor_queues.h"
 #include "runtime/concurrency/event_count.h"
 #include "runtime/concurrency/mailbox.h"
+#include "runtime/concurrency/polling.h"
 #include "runtime/concurrency/pool.h"
 #include "runtime/concurrency/time_budget.h"
 #include "runtime/concurrency/timer_heap.h"
@@ -136,6 +137,7 @@ class Processor final : public ChannelHome {
   void external_done(FibrilRecord& fibril);                     // and as back
   std::shared_ptr<PendingCall> open_call(FibrilRecord& fibril, FibrilState state);
   FibrilRecord* close_call(PendingCall& call);   // null when nobody waits for it any more
+  void poll_for_reply(PendingCall& call);        // when idle, if the last such one came soon
   void on_reply(PendingCall& call, const Reply& reply);   // of a driver, to the fibril that still waits for it
   void on_flow(PendingCall& call, vm::HostObject* adopted, std::shared_ptr<Flow> flow);   // likewise: the stream that it opened
   void answer(FibrilRecord& fibril, std::uint64_t packed, bool is_ref, bool is_error);   // host_callbacks.cc; REQUIRES: it answers
@@ -243,6 +245,7 @@ class Processor final : public ChannelHome {
   std::vector<TerminationPass> termination_passes_;   // under way
   std::uint64_t next_channel_ = 1;
   std::uint64_t now_ns_ = 0;
+  Polling reply_polling_{store_polling_ns_max};
   bool skipped_batch_ = false;                   // in the last iteration
   bool slice_used_up_ = false;                   // in this iteration, by some fibril
   std::uint32_t cpu_bound_ = 0;                  // movable fibrils in the queue that used up a slice

@@ -17,6 +17,42 @@ void note(FibrilRecord& fibril, const types::Type* type, vm::Slot value, bool fa
 }
 }  // namespace
 
+std::shared_ptr<PendingCall> Processor::open_call(FibrilRecord& fibril, FibrilState state) {
+  block_on_external(fibril, state);
+  auto call = std::make_shared<PendingCall>();
+  call->processor = this;
+  call->fibril = &fibril;
+  fibril.extra().call = call;
+  return call;
+}
+
+FibrilRecord* Processor::close_call(PendingCall& call) {
+  FibrilRecord* fibril = call.fibril;
+  if (!fibril) return nullptr;
+  call.fibril = nullptr;
+  fibril->extra().call.reset();
+  external_done(*fibril);
+  return fibril;
+}
+
+void Processor::poll_for_reply(PendingCall& call) {
+  call.polled_since_ns = monotonic_ns();
+  reply_polling_.wait_began(call.polled_since_ns);
+}
+
+void Processor::on_reply(PendingCall& call, const Reply& reply) {
+  if (call.polled_since_ns) reply_polling_.wait_ended(monotonic_ns() - call.polled_since_ns);
+  FibrilRecord* fibril = close_call(call);
+  if (!fibril) return;
+  if (reply) return resume(*fibril, *reply);
+  if (reply.error().ends_caller) {
+    vm::kill(*fibril->vm, reply.error().kind, reply.error().message);
+    make_runnable(*fibril);                      // its next run is its end
+  } else {
+    resume_error(*fibril, reply.error().kind, reply.error().message, reply.error().code);
+  }
+}
+
 void Processor::resume(FibrilRecord& fibril, vm::Slot value) {
   complete(fibril, value);
   make_runnable(fibril);
