@@ -167,7 +167,7 @@ std::optional<Stop> Applier::store(Group& group, SortedCursor& records, SortedCu
     if (int code = keep_version(group.key, old_copy_)) return Stop{code};
   int code = existed ? records.replace(group.key, record_) : records.insert(group.key, record_);
   if (code) return Stop{code};
-  if (!existed) ++new_records_[space.id];
+  if (!existed) ++new_records_of(space);
   return std::nullopt;
 }
 
@@ -204,7 +204,7 @@ std::optional<Stop> Applier::erase(Group& group, SortedCursor& records, SortedCu
   if (code == 0 && noted == 0) code = behind.remove();
   if (code == 0) code = records.remove();
   if (code) return Stop{code};
-  --new_records_[space.space.id];
+  --new_records_of(space.space);
   return std::nullopt;
 }
 
@@ -249,6 +249,12 @@ std::optional<Stop> Applier::run(const Prepared& prepared, std::span<const std::
   if (int code = unindexed_.write(txn_)) return Stop{code};
   if (int code = write_counts()) return Stop{code};
   return std::nullopt;
+}
+
+// Steps come space by space.
+std::int64_t& Applier::new_records_of(const Space& space) {
+  if (new_records_.empty() || new_records_.back().first != space.id) new_records_.emplace_back(space.id, 0);
+  return new_records_.back().second;
 }
 
 int Applier::write_counts() {

@@ -52,6 +52,7 @@ class Applier {
   std::optional<Stop> erase(Group& group, SortedCursor& records, SortedCursor& behind);
   int keep_version(std::string_view key, std::string_view record);
   std::uint64_t version_at_delete(std::string_view key);
+  std::int64_t& new_records_of(const Space& space);
   int write_counts();
 
   lmdb::Transaction& txn_;
@@ -59,7 +60,7 @@ class Applier {
   std::string record_, body_, key_field_, field_, noted_, old_copy_;
   std::vector<std::string_view> fields_before_, fields_;
   std::vector<std::string> made_;                    // new fields' bytes, one string for each field
-  std::map<std::uint32_t, std::int64_t> new_records_;   // by space
+  std::vector<std::pair<std::uint32_t, std::int64_t>> new_records_;   // by space
   std::map<std::uint32_t, Record> wanted_;
   IndexChanges unindexed_;                           // entries of deleted records
 };

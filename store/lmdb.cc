@@ -430,7 +430,6 @@ int Cursor::move(std::string_view key, int operation) {
 
 int Cursor::seek(std::string_view key) { return move(key, MDB_SET_KEY); }
 int Cursor::seek_at_least(std::string_view key) { return move(key, key.empty() ? MDB_FIRST : MDB_SET_RANGE); }
-
 int Cursor::next() { return move({}, MDB_NEXT); }
 int Cursor::previous() { return move({}, MDB_PREV); }
 

@@ -326,10 +326,9 @@ Result<T> LmdbStore::searched(std::uint32_t space, const std::vector<Condition>&
     if (!txn) return std::unexpected(txn.error());
     auto where = known(*txn, space);
     if (!where) return std::unexpected(where.error());
-    auto predicate = Predicate::of(**where, conditions);
-    if (!predicate) return std::unexpected(predicate.error());
-    if (!may_catch_up || !predicate->can_use_index() || count_behind(*txn, **where, behind_max + 1) <= behind_max)
-      return body(Search(*txn, **where, *predicate, environment_->directory()));
+    if (auto fits = predicate_.assign(**where, conditions); !fits) return std::unexpected(fits.error());
+    if (!may_catch_up || !predicate_.can_use_index() || count_behind(*txn, **where, behind_max + 1) <= behind_max)
+      return body(Search(*txn, **where, predicate_, environment_->directory()));
   }
   // One slice for each search: so the index gets written also where no process lives long enough to be idle.
   if (!environment_->is_read_only()) write_slice(space);

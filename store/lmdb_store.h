@@ -9,6 +9,7 @@
 #include "store/apply.h"
 #include "store/catalogue.h"
 #include "store/lmdb.h"
+#include "store/predicate.h"
 #include "store/store.h"
 
 namespace m31::store {
@@ -63,6 +64,7 @@ class LmdbStore final : public Store {
   std::shared_ptr<lmdb::Environment> environment_;
   Catalogue catalogue_;
   Prepared prepared_;                                      // the batches being applied
+  Predicate predicate_;                                    // of the search being made
   std::map<std::uint32_t, std::string> catching_up_;       // by space: the key at which the next slice begins
 };
 

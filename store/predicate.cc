@@ -65,9 +65,11 @@ Error unknown_attribute(const Space& space, const std::string& name) {
 
 }  // namespace
 
-Result<Predicate> Predicate::of(const KnownSpace& space, const std::vector<Condition>& conditions) {
-  Predicate made;
-  made.space_ = &space;
+Result<void> Predicate::assign(const KnownSpace& space, const std::vector<Condition>& conditions) {
+  space_ = &space;
+  terms_.clear();
+  keys_ = {};
+  index_ranges_.clear();
   for (const Condition& condition : conditions) {
     const int index = types::field_index(space.record_type, condition.attribute);
     if (index < 0) return std::unexpected(unknown_attribute(space.space, condition.attribute));
@@ -76,27 +78,28 @@ Result<Predicate> Predicate::of(const KnownSpace& space, const std::vector<Condi
       return std::unexpected(
           in_space(space, ErrorCode::bad_record,
                    condition.attribute + ": " + data::misfit(space.field_types[field], condition.value)));
-    made.terms_.push_back({field, &condition});
-    if (field == 0 || space.space.attributes[field - 1].queryable) made.narrow(made.terms_.back());
+    terms_.push_back({field, &condition});
+    if (field == 0 || space.space.attributes[field - 1].queryable) narrow(terms_.back());
   }
-  return made;
+  return {};
 }
 
 void Predicate::narrow(const Term& term) {
   auto found = std::ranges::find(index_ranges_, term.field, &FieldRange::field);
-  if (term.field > 0 && found == index_ranges_.end()) found = index_ranges_.insert(found, {.field = term.field});
-  FieldRange& range = term.field == 0 ? keys_ : *found;
+  FieldRange& range = term.field == 0 ? keys_ : found == index_ranges_.end() ? index_ranges_.emplace_back() : *found;
+  range.field = term.field;
   if (range.point) return;
   const Comparison comparison = term.condition->comparison;
-  std::string bound;
-  append_key(space_->field_types[term.field], term.condition->value, bound);
   if (comparison == Comparison::equal) {
-    apply_budget(bound, 0);
-    range.to = successor(bound);
-    range.from = std::move(bound);
+    range.from.clear();
+    append_key(space_->field_types[term.field], term.condition->value, range.from);
+    apply_budget(range.from, 0);
+    range.to.clear();
     range.point = &term.condition->value;
     return;
   }
+  std::string bound;
+  append_key(space_->field_types[term.field], term.condition->value, bound);
   // Long values are in order only as far as they are kept.
   const bool is_exact = bound.size() <= component_prefix_bytes;
   if (!is_exact) bound.resize(component_prefix_bytes);

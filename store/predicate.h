@@ -14,7 +14,7 @@ namespace m31::store {
 struct FieldRange {
   std::size_t field = 0;               // 0 is the key
   std::string from, to;                // without `to`; empty: no bound
-  const data::Datum* point = nullptr;  // its only value; then `from` is that, with its budget
+  const data::Datum* point = nullptr;  // its only value; then `from` is that, with its budget, and `to` empty
 };
 
 class Predicate {
@@ -24,8 +24,8 @@ class Predicate {
     const Condition* condition = nullptr;
   };
 
-  // The space and the conditions must outlive it.
-  static Result<Predicate> of(const KnownSpace& space, const std::vector<Condition>& conditions);
+  // Keeps its memory. The space and the conditions must outlive its use.
+  Result<void> assign(const KnownSpace& space, const std::vector<Condition>& conditions);
 
   // `fields`: of a record, in compact form.
   bool matches(std::span<const std::string_view> fields) const;

@@ -110,7 +110,7 @@ bool Search::collect(const FieldRange& range, std::size_t places_max, std::vecto
     const std::size_t value_bytes = range.point ? range.from.size() : component_bytes(space_.field_types[range.field], entry);
     if (places.size() == places_max || value_bytes == 0 || entry.size() < value_bytes + 4 || entry.size() > lmdb::key_bytes_max) return false;
     entry.remove_prefix(value_bytes);
-    places.push_back({read_u32(entry), {entry.begin() + 4, entry.end()}});
+    places.emplace_back(read_u32(entry), std::string_view(entry.begin() + 4, entry.end()));
   }
   return true;
 }

@@ -10,14 +10,6 @@
 
 namespace m31::data {
 
-inline void write_varint(std::uint64_t value, std::string& to) {
-  while (value >= 0x80) {
-    to += static_cast<char>(value | 0x80);
-    value >>= 7;
-  }
-  to += static_cast<char>(value);
-}
-
 inline constexpr std::size_t varint_bytes_max = 10;
 
 // Gives its end.
@@ -25,6 +17,12 @@ inline char* write_varint(std::uint64_t value, char* to) {
   for (; value >= 0x80; value >>= 7) *to++ = static_cast<char>(value | 0x80);
   *to++ = static_cast<char>(value);
   return to;
+}
+
+inline void write_varint(std::uint64_t value, std::string& to) {
+  if (value < 0x80) return to.push_back(static_cast<char>(value));
+  char bytes[varint_bytes_max];
+  to.append(bytes, static_cast<std::size_t>(write_varint(value, bytes) - bytes));
 }
 
 inline bool read_varint(std::string_view& bytes, std::uint64_t& value) {
