@@ -9,6 +9,9 @@ import tempfile
 import processes
 
 ENGINES = ("lmdb", "m31", "sqlite")
+# Records, and runs for each round (0: one in all).
+SIZES = ((10**4, 10), (10**5, 4), (10**6, 2), (10**7, 0))
+BATCH = 50_000  # about what a fibril buffers
 FILL = """
 fs.addSpace({key: {id: Int}, value: {group: Int, text: String}})
 for id in 0..1000000:
@@ -22,6 +25,13 @@ while fs.status()[0].unindexed > 1000: sys.sleep(1s)
 print(first / 1s, (clock.ticks() - began) / 1s)
 _ = fs.put({id: -2})
 """
+READS = """
+began = clock.ticks()
+for group in 0..20000: assert(count(fs.search({group})) == 10)
+looked_up = clock.ticks()
+assert((fs.space("id") | map(.group) | sum) == 49999500000)
+print((looked_up - began) / 20000 / 1s, (clock.ticks() - looked_up) / 1s)
+"""
 PUTS = """
 longest = 0s
 while fs.get({id: -2}) == None:
@@ -33,20 +43,29 @@ print(longest / 1s)
 """
 
 
-def one_size(bench, engine, count):
+def one_size(bench, engine, count, batch):
     with tempfile.TemporaryDirectory(dir=bench.folder) as folder:
-        done = processes.once(
-            bench, [bench.tool("store_sizes"), engine, folder, str(count)])
+        done = processes.once(bench, [bench.tool("store_sizes"), engine,
+                                      folder, str(count), str(batch)])
         size = sum(f.stat().st_size for f in pathlib.Path(folder).iterdir())
     return *map(float, done.output.split()), done.megabytes, size / 2**20
+
+
+def in_turns(bench, count, batch, times):
+    return [[one_size(bench, engine, count, batch) for engine in ENGINES]
+            for _ in range(max(1, bench.rounds * times))]
+
+
+def ratio(rounds, column):
+    return statistics.median(
+        ours[column] / raw[column] for raw, ours, _ in rounds)
 
 
 def sizes(bench):
     print("  records  engine   k puts/s  index s  look-up us  "
           "memory and map MB  disk MB")
-    for count in (10**4, 10**5, 10**6, 10**7):
-        rounds = [[one_size(bench, engine, count) for engine in ENGINES]
-                  for _ in range(bench.rounds if count < 10**7 else 1)]
+    for count, times in SIZES:
+        rounds = in_turns(bench, count, BATCH, times)
         rows = [list(map(statistics.median, zip(*runs)))
                 for runs in zip(*rounds)]
         if len({row[3] for row in rows}) != 1:
@@ -54,10 +73,25 @@ def sizes(bench):
         for engine, (put, index, find, _, memory, disk) in zip(ENGINES, rows):
             print(f" {count:8}  {engine:7}{count / put / 1e3:10.0f}"
                   f"{index:9.2f}{find * 1e6:12.1f}{memory:19.0f}{disk:9.0f}")
-        raw, ours, _ = rows
-        bench.goal(f"puts of {count}, in times of LMDB", ours[0] / raw[0], 2)
+        bench.goal(f"puts of {count}, in times of LMDB", ratio(rounds, 0), 2)
         bench.goal(f"look-up in {count}, in times of LMDB",
-                   ours[2] / raw[2], 1.5)
+                   ratio(rounds, 2), 1.5)
+
+
+def small_batches(bench):
+    for batch in (100, 1000):
+        times = ratio(in_turns(bench, 10**5, batch, 2), 0)
+        print(f"  puts of 100000, {batch} to a transaction, "
+              f"in times of LMDB: {times:.2f}")
+
+
+def counters(bench):
+    for increments, flushes in ((100, 300), (1000, 300), (400_000, 15)):
+        done = processes.once(bench, [
+            bench.tool("store_bench"), "counters", "60000", str(increments),
+            str(flushes)])
+        print(f"  flushes of {increments} increments,",
+              done.output.splitlines()[-1])
 
 
 def first_search(bench):
@@ -70,6 +104,16 @@ def first_search(bench):
               f"search {first:.2f} s, all indexed after {whole:.0f} s")
         bench.goal("the longest put meanwhile, s",
                    float(writer.stdout.read()), 1)
+
+
+def reads(bench):
+    processes.once(bench, [bench.shell, "-c",
+                           "for id in [-1, -2]: fs.delete({id})"])
+    runs = [processes.once(bench, [bench.shell, "-c", READS]).output.split()
+            for _ in range(bench.rounds)]
+    look_up, scan = (statistics.median(map(float, c)) for c in zip(*runs))
+    print(f"  m31sh: a look-up {look_up * 1e6:.0f} us, "
+          f"all records as a flow {scan:.2f} s")
 
 
 def backup(bench):
@@ -94,9 +138,10 @@ def backup(bench):
 
 
 def measure(bench):
-    print("store: durable puts in batches of 50,000; a look-up finds ten")
+    print(f"store: durable puts in batches of {BATCH}; a look-up finds ten")
     sizes(bench)
-    counters = processes.once(bench, [bench.tool("store_bench"), "counters"])
-    print("  flushes of counters,", counters.output.splitlines()[-1])
+    small_batches(bench)
+    counters(bench)
     first_search(bench)
+    reads(bench)
     backup(bench)

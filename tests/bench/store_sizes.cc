@@ -1,5 +1,6 @@
 // One engine and one size: durable puts of new records in batches, an index over one attribute, look-ups by it.
-// Usage: store_sizes m31|lmdb|sqlite DIRECTORY RECORDS. Prints the three times in seconds, and a sum of what it found.
+// Usage: store_sizes m31|lmdb|sqlite DIRECTORY RECORDS BATCH
+// Prints the three times in seconds, and a sum of what it found.
 #include <lmdb.h>
 #include <sqlite3.h>
 
@@ -19,7 +20,7 @@ namespace {
 using namespace m31::data;
 namespace store = m31::store;
 
-constexpr std::int64_t batch_rows = 50'000, lookups = 20'000, rows_of_a_group = 10;
+constexpr std::int64_t lookups = 20'000, rows_of_a_group = 10;
 
 struct Row {
   std::int64_t id, group;
@@ -179,7 +180,7 @@ double seconds_of(const auto& work) {
 }
 
 // Ids ascend, as those of events do; the records of a group are spread over all.
-void measure(auto engine, std::int64_t count) {
+void measure(auto engine, std::int64_t count, std::int64_t batch_rows) {
   const std::int64_t groups = std::max<std::int64_t>(1, count / rows_of_a_group);
   double writing = 0;
   for (std::int64_t id = 0; id < count;) {
@@ -201,10 +202,10 @@ void measure(auto engine, std::int64_t count) {
 
 int main(int argc, char** argv) try {
   const std::vector<std::string> arguments(argv + 1, argv + argc);
-  const std::int64_t count = std::stoll(arguments.at(2));
-  if (arguments[0] == "m31") measure(Ours(arguments[1]), count);
-  if (arguments[0] == "lmdb") measure(Lmdb(arguments[1]), count);
-  if (arguments[0] == "sqlite") measure(Sqlite(arguments[1]), count);
+  const std::int64_t count = std::stoll(arguments.at(2)), batch_rows = std::stoll(arguments.at(3));
+  if (arguments[0] == "m31") measure(Ours(arguments[1]), count, batch_rows);
+  if (arguments[0] == "lmdb") measure(Lmdb(arguments[1]), count, batch_rows);
+  if (arguments[0] == "sqlite") measure(Sqlite(arguments[1]), count, batch_rows);
 } catch (const std::exception& error) {
   std::fprintf(stderr, "store_sizes: %s\n", error.what());
   return 1;
