@@ -88,6 +88,7 @@ Expr* Inference::infer_node(const Node& node, const Type* expected, bool wanted)
     case Kind::slice: return infer_slice(node);
     case Kind::optional:
       if (const Type* type = type_of_expr(node)) return make(Op::type_const, unary_of(TypeKind::type_value, type), span);
+      if (report_unknown_type(node)) return poison(span);
       return error(span, "`?` after an expression makes a type optional, and this is no type",
                    node[0].is(Kind::name) || node[0].is(Kind::member) ? "`help(" + source_text(node[0].span) + ")` tells what it is; `??` gives a default, `?.` goes on unless None"
                                                                       : "`??` gives a default, `?.` goes on unless None");

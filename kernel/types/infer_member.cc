@@ -261,6 +261,7 @@ Expr* Inference::infer_safe(const Node& node) {
 
 Expr* Inference::infer_index(const Node& node) {
   if (const Type* type = type_of_expr(node)) return make(Op::type_const, unary_of(TypeKind::type_value, type), node.span);
+  if (report_unknown_type(node)) return poison(node.span);
   Expr* object = infer(node[0]);
   const Type* type = known(object->type, object->span);
   if (type->kind == TypeKind::never) {

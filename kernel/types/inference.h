@@ -483,6 +483,8 @@ class Inference {
   TypeDef* find_type(std::string_view name, const Context& context);
   bool find_constructor(std::string_view name, const Context& context, ConstructorDef& found, Module*& module);
   const Type* type_of_expr(const Node& node);             // null when the expression is no type; nothing is reported
+  bool is_generic_type(const Node& node);                 // List, Map, or a declared one with parameters
+  bool report_unknown_type(const Node& node);             // of such an expression; false when no name in it is to blame
   const Type* library_type(std::string_view module, std::string_view name);   // REQUIRES: the library declares it, without parameters
   const Type* instance_of(TypeDef& def, const std::vector<const Type*>& args);
 

@@ -88,6 +88,8 @@ constexpr std::string_view about_matches = "`matches(s, pattern)` asks whether i
 
 // Names of other languages that stand for no name here: what is done instead.
 constexpr std::pair<std::string_view, std::string_view> elsewhere[] = {
+    {"Date", "the type of a day is `time.Date`"}, {"Day", "the type of a day is `time.Date`"},
+    {"Time", "the type of a moment is `time.Time`"}, {"DateTime", "the type of a moment is `time.Time`"},
     {"self", "a function names what it works on: `fn f(p: Point): p.x`, called as `p.f()`"},
     {"this", "a function names what it works on: `fn f(p: Point): p.x`, called as `p.f()`"},
     {"console", "write `print(..)`"},

@@ -229,6 +229,24 @@ const Type* Inference::resolve_type(const Node& node, const Context& where, cons
 }
 
 // An expression that names a type: Int, List[Int], http.Response, T?, A | B.
+bool Inference::is_generic_type(const Node& node) {
+  if (!node.is(Kind::name) || lookup(node.text)) return false;
+  if (const Builtin* found = builtin(node.text)) return found->arity > 0;
+  const TypeDef* def = find_type(node.text, context);
+  return def && !def->params.empty();
+}
+
+bool Inference::report_unknown_type(const Node& node) {
+  if (node.is(Kind::optional)) return report_unknown_type(node[0]);
+  if (node.is(Kind::index) && is_generic_type(node[0]))
+    for (std::size_t i = 1; i < node.size(); ++i)
+      if (!type_of_expr(node[i])) return report_unknown_type(node[i]);
+  if (!node.is(Kind::name) || node.text.empty() || node.text[0] < 'A' || node.text[0] > 'Z' || lookup(node.text)) return false;
+  const std::size_t errors = error_count();
+  named_type(node.text, {}, context, context.type_args, node.span, true);
+  return error_count() > errors;
+}
+
 const Type* Inference::type_of_expr(const Node& node) {
   switch (node.kind) {
     case Kind::name: {
@@ -245,18 +263,14 @@ const Type* Inference::type_of_expr(const Node& node) {
       return found && found->arity == 0 ? plain(*found) : nullptr;
     }
     case Kind::index: {
-      if (!node[0].is(Kind::name) || lookup(node[0].text)) return nullptr;
-      std::string_view name = node[0].text;
-      const Builtin* found = builtin(name);
-      TypeDef* def = found ? nullptr : find_type(name, context);
-      if (!(found && found->arity > 0) && !(def && !def->params.empty())) return nullptr;
+      if (!is_generic_type(node[0])) return nullptr;
       std::vector<const Type*> args;
       for (std::size_t i = 1; i < node.size(); ++i) {
         const Type* arg = type_of_expr(node[i]);
         if (!arg) return nullptr;
         args.push_back(arg);
       }
-      return named_type(name, std::move(args), context, context.type_args, node.span, true);
+      return named_type(node[0].text, std::move(args), context, context.type_args, node.span, true);
     }
     case Kind::member: {
       if (!node[0].is(Kind::name) || node.text.empty() || node.text[0] < 'A' || node.text[0] > 'Z' || lookup(node[0].text)) return nullptr;
