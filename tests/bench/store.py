@@ -80,9 +80,8 @@ def sizes(bench):
 
 def small_batches(bench):
     for batch in (100, 1000):
-        times = ratio(in_turns(bench, 10**5, batch, 2), 0)
-        print(f"  puts of 100000, {batch} to a transaction, "
-              f"in times of LMDB: {times:.2f}")
+        bench.goal(f"puts of 100000 by {batch}, in times of LMDB",
+                   ratio(in_turns(bench, 10**5, batch, 2), 0), 2)
 
 
 def counters(bench):
