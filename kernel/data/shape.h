@@ -12,7 +12,7 @@ namespace m31::data {
 // Nothing when `value` has the shape that `type` asks for, at most `levels_max` deep; else what does not fit, for a person.
 std::string misfit(const types::Type* type, const Datum& value, std::size_t levels_max = 1'000);
 
-// The same without a call for numbers and texts.
+// Whether misfit finds nothing; quick for an Int or a String.
 inline bool fits(const types::Type* type, const Datum& value) {
   if (type->kind == types::TypeKind::int_) return value.kind == DatumKind::integer;
   if (type->kind == types::TypeKind::string) return value.kind == DatumKind::text;

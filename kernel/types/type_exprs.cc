@@ -228,7 +228,6 @@ const Type* Inference::resolve_type(const Node& node, const Context& where, cons
   return basic(TypeKind::never);
 }
 
-// An expression that names a type: Int, List[Int], http.Response, T?, A | B.
 bool Inference::is_generic_type(const Node& node) {
   if (!node.is(Kind::name) || lookup(node.text)) return false;
   if (const Builtin* found = builtin(node.text)) return found->arity > 0;
@@ -247,6 +246,7 @@ bool Inference::report_unknown_type(const Node& node) {
   return error_count() > errors;
 }
 
+// An expression that names a type: Int, List[Int], http.Response, T?, A | B.
 const Type* Inference::type_of_expr(const Node& node) {
   switch (node.kind) {
     case Kind::name: {
