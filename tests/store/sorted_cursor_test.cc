@@ -32,9 +32,9 @@ class CursorModel {
     auto txn = environment_->read().value();
     auto row = rows_.begin();
     const int code = store::lmdb::for_each(txn, database, {}, [&](std::string_view key, std::string_view value) {
-      const bool is_equal = row != rows_.end() && row->first == key && row->second == value;
+      if (row == rows_.end() || row->first != key || row->second != value) return 1;
       ++row;
-      return is_equal ? 0 : 1;
+      return 0;
     });
     return code == 0 && row == rows_.end();
   }
