@@ -47,8 +47,8 @@ void FsDriver::push(Request request) {
     std::lock_guard lock(mutex_);
     queue_.push_back(std::move(request));
     if (!thread_.joinable()) thread_ = std::thread([this] { serve(); });
+    has_requests_.store(true, std::memory_order_relaxed);
   }
-  has_requests_.store(true, std::memory_order_relaxed);
   wake_.notify_one();
 }
 

@@ -60,7 +60,7 @@ class FsDriver final : public Driver {
   std::deque<Request> queue_;
   std::thread thread_;
   bool stopping_ = false;
-  std::atomic<bool> has_requests_ = false;      // a hint for polling, which takes no mutex
+  std::atomic<bool> has_requests_ = false;      // polling reads it without the mutex
 
   // The store's thread only.
   std::unique_ptr<store::Store> store_;
