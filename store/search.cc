@@ -45,7 +45,7 @@ std::vector<data::Datum> Records::decoded() const {
 Result<std::optional<Record>> get_record(const lmdb::Transaction& txn, const KnownSpace& space, const data::Datum& key,
                                          const std::string& directory) {
   if (std::string fault = data::misfit(space.space.key.type, key); !fault.empty())
-    return std::unexpected(Error{ErrorCode::bad_record, "space " + space.space.name + ": key " + space.space.key.name + ": " + fault});
+    return std::unexpected(in_space(space, ErrorCode::bad_record, "key " + space.space.key.name + ": " + fault));
   std::string_view bytes;
   int code = txn.get(lmdb::Database::records,
                      record_key(space.first_partition, space.space.options.partitions, space.space.key.type, key), bytes);
