@@ -484,7 +484,7 @@ class Inference {
   bool find_constructor(std::string_view name, const Context& context, ConstructorDef& found, Module*& module);
   const Type* type_of_expr(const Node& node);             // null when the expression is no type; nothing is reported
   bool is_generic_type(const Node& node);                 // List, Map, or a declared one with parameters
-  bool report_unknown_type(const Node& node);             // of such an expression; false when no name in it is to blame
+  bool report_unknown_type(const Node& node, bool is_type_argument = false);   // of an expression that is no type; false when no name in it is to blame
   const Type* library_type(std::string_view module, std::string_view name);   // REQUIRES: the library declares it, without parameters
   const Type* instance_of(TypeDef& def, const std::vector<const Type*>& args);
 

@@ -235,12 +235,13 @@ bool Inference::is_generic_type(const Node& node) {
   return def && !def->params.empty();
 }
 
-bool Inference::report_unknown_type(const Node& node) {
-  if (node.is(Kind::optional)) return report_unknown_type(node[0]);
+bool Inference::report_unknown_type(const Node& node, bool is_type_argument) {
+  if (node.is(Kind::optional)) return report_unknown_type(node[0], is_type_argument);
   if (node.is(Kind::index) && is_generic_type(node[0]))
     for (std::size_t i = 1; i < node.size(); ++i)
-      if (!type_of_expr(node[i])) return report_unknown_type(node[i]);
-  if (!node.is(Kind::name) || node.text.empty() || node.text[0] < 'A' || node.text[0] > 'Z' || lookup(node.text)) return false;
+      if (!type_of_expr(node[i])) return report_unknown_type(node[i], true);
+  if (!node.is(Kind::name) || node.text.empty() || lookup(node.text)) return false;
+  if (!is_type_argument && (node.text[0] < 'A' || node.text[0] > 'Z')) return false;
   const std::size_t errors = error_count();
   named_type(node.text, {}, context, context.type_args, node.span, true);
   return error_count() > errors;
