@@ -135,7 +135,8 @@ class StoredFiles(shell.ShellTest):
         with open(self.path("corpus/huge"), "wb") as file:
             file.truncate(3 << 30)                                # a hole
         importing = self.start("-c", 'fs.import(files("corpus/huge"))')
-        time.sleep(0.5 * min(shell.SLOW, 6))                      # it has begun
+        data = self.path("data/m31/store/data.mdb")
+        self.await_true(lambda: os.path.exists(data) and os.path.getsize(data) > 8 << 20, "the import has not begun")
         importing.send_signal(signal.SIGINT)
         began = time.monotonic()
         importing.communicate(timeout=60)

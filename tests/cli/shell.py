@@ -86,6 +86,12 @@ class ShellTest(unittest.TestCase):
         self.addCleanup(end, process)
         return process
 
+    def await_true(self, condition, what):
+        deadline_s = time.monotonic() + 10 * SLOW
+        while not condition():
+            self.assertLess(time.monotonic(), deadline_s, what)
+            time.sleep(0.01)
+
     def await_end_of_sessions(self):
         """An attached session outlives its killed shell by a moment."""
         def works_here(pid):
@@ -93,10 +99,8 @@ class ShellTest(unittest.TestCase):
                 return os.path.samefile(f"/proc/{pid}/cwd", self.folder)
             except OSError:
                 return False
-        deadline_s = time.monotonic() + 10 * SLOW
-        while ATTACHED and any(map(works_here, filter(str.isdigit, os.listdir("/proc")))):
-            self.assertLess(time.monotonic(), deadline_s, "a session outlives its shell")
-            time.sleep(0.01)
+        if ATTACHED:
+            self.await_true(lambda: not any(map(works_here, filter(str.isdigit, os.listdir("/proc")))), "a session outlives its shell")
 
     def assert_ok(self, done):
         self.assertEqual(done.status, 0, f"status {done.status}\n{done.complaint[-2000:]}")

@@ -169,6 +169,8 @@ while True:
                     writers[word] = subprocess.Popen([programs[i % 2], "-c", code], env=self.environment, stdout=said,
                                                      stderr=subprocess.PIPE), open(self.path("said"), "rb")
                 os.unlink(self.path("said"))
+            if number % 2:  # in the other rounds they may be killed while they start
+                self.await_true(lambda: any(os.fstat(said.fileno()).st_size for _, said in writers.values()), "no writer has written")
             time.sleep(rng.uniform(0.05, 0.6) * min(shell.SLOW, 10))
             for writer, _ in rng.sample(list(writers.values()), len(writers)):
                 self.assertIsNone(writer.poll(), f"seed {seed}")

@@ -8,6 +8,7 @@ so the table after a kill says which flushes are in, and has to be exactly their
 """
 import os
 import random
+import signal
 import subprocess
 import sys
 import threading
@@ -123,14 +124,19 @@ class Kill(unittest.TestCase):
         marks = marks_of(flushes)
         self.assertNotIn(None, marks, f"seed {seed}")
 
+        # Only a run that was cut short counts. One that ended first says how long a run takes now: the machine may have been busy before.
         cut_short = 0
-        for kill in range(KILLS):
+        for kill in range(KILLS * 10):
             after_s = rng.uniform(0, whole_s * 1.1)
-            with self.subTest(seed=seed, kill=kill, after_s=round(after_s, 4)):
-                acknowledged, table, _, status = self.run_once(server.port, after_s)
-                cut_short += status != 0
-                self.assertIsNone(complaint(flushes, marks, acknowledged, table))
-        self.assertGreater(cut_short, KILLS // 4, "most runs ended before they could be killed")
+            where = f"seed {seed}, run {kill}, killed after {after_s:.4f} s"
+            acknowledged, table, took_s, status = self.run_once(server.port, after_s)
+            self.assertIn(status, (0, -signal.SIGKILL), where)
+            self.assertIsNone(complaint(flushes, marks, acknowledged, table), where)
+            if status == 0:
+                whole_s = took_s
+            elif (cut_short := cut_short + 1) == KILLS:
+                break
+        self.assertEqual(cut_short, KILLS, "most runs ended before they could be killed")
 
 
 if __name__ == "__main__":
