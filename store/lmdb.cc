@@ -368,6 +368,11 @@ int Environment::enlarge_map(std::size_t bytes_min) {
   return ENOMEM;
 }
 
+void Environment::preallocate() {
+  int data = -1;
+  if (mdb_env_get_fd(env_, &data) == 0) preallocation_.before_commit(data, used_bytes());
+}
+
 Result<void> Environment::grow() {
   int code = 0;
   {
@@ -527,6 +532,7 @@ Result<Transaction> Transaction::nested() {
 
 int Transaction::commit() {
   ENSURE(txn_ != nullptr);
+  if (deferred_) environment_->preallocate();   // it writes, and is not nested
   int code = mdb_txn_commit(txn_);
   end();
   return code;

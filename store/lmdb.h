@@ -21,6 +21,7 @@
 #include <string_view>
 #include <utility>
 
+#include "store/preallocation.h"
 #include "store/process_locks.h"
 #include "store/stop_signals.h"
 #include "store/store.h"
@@ -84,6 +85,7 @@ class Environment : public std::enable_shared_from_this<Environment> {
   Result<void> reopen(bool is_write);
   void close_files();
   int enlarge_map(std::size_t bytes_min);
+  void preallocate();
 
   std::string directory_;
   std::pair<std::uint64_t, std::uint64_t> identity_;   // device, inode
@@ -98,6 +100,7 @@ class Environment : public std::enable_shared_from_this<Environment> {
   MDB_env* copied_ = nullptr;              // of which env_ is a copy
   std::chrono::steady_clock::time_point copy_serves_until_;
   unsigned databases_[database_count] = {};
+  Preallocation preallocation_;            // guarded by LMDB's write lock
 };
 
 class Cursor {

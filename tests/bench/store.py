@@ -79,7 +79,7 @@ def sizes(bench):
 
 
 def small_batches(bench):
-    for batch in (100, 1000):
+    for batch in (100, 1000, 3000, 10_000):
         bench.goal(f"puts of 100000 by {batch}, in times of LMDB",
                    ratio(in_turns(bench, 10**5, batch, 2), 0), 2)
 
