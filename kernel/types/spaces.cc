@@ -12,6 +12,14 @@ using syntax::Span;
 
 namespace {
 
+// Of the record that an operation is given: `node` in a literal, else `value`.
+struct Field {
+  std::string_view name;
+  const Node* node = nullptr;
+  Expr* value = nullptr;
+  Span span;
+};
+
 const Type* record_of_space(const SpaceShape& space) {
   std::vector<std::string_view> names{space.key};
   std::vector<const Type*> types{space.key_type};
@@ -41,6 +49,37 @@ const Node* field_of(const Node& record, std::string_view name) {
   for (const Node* each : record.kids)
     if (each->is(Kind::record_field) && each->text == name) return each->kids[0];
   return nullptr;
+}
+
+Expr* refuse_as_record(Inference& in, std::string_view operation, const Type* type, Span at) {
+  std::string message = "fs." + std::string(operation) + " takes a record, found " + show(type);
+  const std::string value = in.source_text(at);
+  if (operation == "delete" && value.starts_with("\"/")) return in.error(at, std::move(message), "for a stored file: `fs.remove(" + value + ")`");
+  if (without_none(type)->kind == TypeKind::record)
+    return in.error(at, std::move(message), "it may be None: give it a name, then `if r != None: fs." + std::string(operation) + "(r)`");
+  if ((type->kind == TypeKind::list || type->kind == TypeKind::stream) && type->args[0]->kind == TypeKind::record)
+    return in.error(at, std::move(message), "for each of them: `for r in " + value + ": fs." + std::string(operation) + "(r)`");
+  std::vector<std::string> keys;
+  for (const SpaceShape& space : in.checker.spaces)
+    if (space.key_type == type) keys.push_back(space.key);
+  if (keys.size() == 1) return in.error_rewrite(at, std::move(message), at, "{" + keys[0] + ": " + value + "}");
+  return in.error(at, std::move(message), "the names of its fields say which space is meant, as in `{task: \"milk\"}`; `fs.status()` lists the spaces");
+}
+
+// Only a warning: a space with these very attributes may be there when the call runs.
+void warn_of_misspelt_attribute(Inference& in, std::span<const Field> fields) {
+  for (const SpaceShape& space : in.checker.spaces) {
+    const auto is_unknown = [&](const Field& field) { return !attribute_type(space, field.name); };
+    if (std::ranges::count_if(fields, is_unknown) != 1) continue;
+    const Field& unknown = *std::ranges::find_if(fields, is_unknown);
+    std::vector<std::string> names = space.attributes;
+    names.push_back(space.key);
+    std::erase_if(names, [&](const std::string& name) { return std::ranges::find(fields, name, &Field::name) != fields.end(); });
+    const std::string near = nearest(unknown.name, names);
+    if (near.empty()) continue;
+    in.warn(unknown.span, "no space that is known has these fields", "for the space `" + space.name + "`, write `" + near + "` in place of `" + std::string(unknown.name) + "`");
+    return;
+  }
 }
 
 // Int.incr, Int.incr(n), Int.decr: an addition that happens in the store.
@@ -191,12 +230,6 @@ Expr* Inference::fs_record(std::string_view name, std::vector<Arg>& args, const 
   };
   if (args.size() != 1u + has_version) return error(node.span, "fs." + std::string(name) + " takes one record", "write `fs." + std::string(name) + "({word: \"pi\"})`");
   Span at = args[0].span;
-  struct Field {
-    std::string_view name;
-    const Node* node = nullptr;
-    Expr* value = nullptr;
-    Span span;
-  };
   std::vector<Field> fields;
   std::vector<Expr*> before;
   bool literal = args[0].node && args[0].node->is(Kind::record) && !args[0].value &&
@@ -210,7 +243,7 @@ Expr* Inference::fs_record(std::string_view name, std::vector<Arg>& args, const 
     if (name == "count" && type->kind == TypeKind::string) return call_with({value}, basic(TypeKind::int_), "");
     bool declared = type->kind == TypeKind::named && !type->decl->is_sum && !type->constructors.empty();
     if (type->kind != TypeKind::record && !declared) {
-      if (type->kind != TypeKind::any) return error(at, "fs." + std::string(name) + " takes a record, found " + show(type));
+      if (type->kind != TypeKind::any) return refuse_as_record(*this, name, type, at);
     } else {
       std::uint32_t local = 0;
       before.push_back(copy_to_temp(value, local));
@@ -263,6 +296,7 @@ Expr* Inference::fs_record(std::string_view name, std::vector<Arg>& args, const 
         }
     }
     // A space that is not known: checked when it runs.
+    warn_of_misspelt_attribute(*this, fields);
     const Type* any = basic(TypeKind::any);
     Expr* value = literal ? value_of(args[0]) : args[0].value;
     if (vars.resolve(value->type)->kind == TypeKind::never) return poison(node.span);

@@ -32,6 +32,13 @@ void add_calls(std::span<const vm::FrameInfo> trace, std::string& to) {
   }
 }
 
+// Advice is no part of an error's message, which programs print and compare.
+std::string advice_on(std::string_view headline) {
+  if (headline.starts_with("NotFound: no space has the attributes"))
+    return "`fs.status()` lists the spaces; a new one is made as in `fs.addSpace({key: \"task\", value: {due: Int}})`";
+  return {};
+}
+
 }  // namespace
 
 // Of a value that is no declared error, how it is shown.
@@ -67,6 +74,7 @@ ErrorReport report_error(const std::string& headline, const std::vector<vm::Fram
     place.source = frame.function->source;
     place.span = {frame.offset, frame.offset + 1};
     place.message = headline;
+    place.advice = advice_on(headline);
     report.text = syntax::render(place, {});
     report.places.push_back(std::move(place));
     break;
