@@ -73,6 +73,10 @@ if(SANITIZE)
   add_compile_options(-fsanitize=${SANITIZE} -fno-omit-frame-pointer -fno-sanitize-recover=all ${unchecked} -O1 -g1
                       -Wno-maybe-uninitialized -Wno-array-bounds -Wno-stringop-overflow -Wno-tsan)
   add_link_options(-fsanitize=${SANITIZE})
+  if(SANITIZE MATCHES "undefined")
+    # Each check has a record with pointers in it: to relocate them is half of a process's start, and the tests start thousands.
+    add_link_options($<$<STREQUAL:$<TARGET_PROPERTY:TYPE>,EXECUTABLE>:-no-pie>)
+  endif()
 endif()
 
 # Mostly static, at a fixed address: this halves the start of a one-liner.

@@ -14,9 +14,9 @@ def archive(path, entries, compression=zipfile.ZIP_DEFLATED):
             out.writestr(name, data)
 
 
-def central(name, packed, size, offset):
+def central(name, checksum, packed, size, offset):
     """The entry of a central directory for a deflated file."""
-    return struct.pack("<IHHHHHHIIIHHHHHII", 0x02014b50, 20, 20, 0, 8, 0, 0, zlib.crc32(bytes(size)), packed, size, len(name), 0, 0, 0, 0, 0,
+    return struct.pack("<IHHHHHHIIIHHHHHII", 0x02014b50, 20, 20, 0, 8, 0, 0, checksum, packed, size, len(name), 0, 0, 0, 0, 0,
                        offset) + name
 
 
@@ -24,9 +24,9 @@ def overlapping(path, count, size):
     """Each of `count` entries is the same packed bytes: much comes of little, though no single file is out of proportion to the whole."""
     packer = zlib.compressobj(9, zlib.DEFLATED, -15)
     packed = packer.compress(bytes(size)) + packer.flush()
-    name = b"a"
-    local = struct.pack("<IHHHHHIIIHH", 0x04034b50, 20, 0, 8, 0, 0, zlib.crc32(bytes(size)), len(packed), size, len(name), 0) + name + packed
-    directory = b"".join(central(b"%d" % i, len(packed), size, 0) for i in range(count))
+    name, checksum = b"a", zlib.crc32(bytes(size))
+    local = struct.pack("<IHHHHHIIIHH", 0x04034b50, 20, 0, 8, 0, 0, checksum, len(packed), size, len(name), 0) + name + packed
+    directory = b"".join(central(b"%d" % i, checksum, len(packed), size, 0) for i in range(count))
     end = struct.pack("<IHHHHIIH", 0x06054b50, 0, 0, min(count, 0xffff), min(count, 0xffff), len(directory), len(local), 0)
     open(path, "wb").write(local + directory + end)
 
