@@ -75,6 +75,7 @@ int install(const std::vector<std::string>& options, const jupyter::Agents& agen
 }
 
 int serve(const std::string& connection_file, const jupyter::Agents& agents) {
+  runtime::prepare_process();
   auto wire = jupyter::Wire::open(connection_file);
   if (!wire) {
     std::fprintf(stderr, "m31-kernel: %s\n", wire.error().c_str());

@@ -46,6 +46,9 @@ struct NodeOptions {
   std::string name;                   // of the agent that has started this process: for `on:` the same as "here"
 };
 
+// For a program that starts a thread before its first session, before that thread: it spares the session a wait of some 15 ms.
+void prepare_process();
+
 // Starts nothing by itself: threads, store and plugins come when first needed.
 std::shared_ptr<Node> make_node(NodeOptions options);
 

@@ -10,6 +10,7 @@
 #include "runtime/node/driver_table.h"
 #include "runtime/node/free_memory.h"
 #include "runtime/node/perf_map.h"
+#include "runtime/scheduler/processor_lock.h"
 #include "runtime/wire/local_sockets.h"
 
 namespace m31::runtime {
@@ -36,6 +37,9 @@ std::expected<void, std::string> check_member_name(const std::string& name) {
                          ", local, or m31://HOST:PORT/KEY as m31d prints it");
 }
 }  // namespace
+
+// Registering for membarrier(2) waits for an RCU grace period, unless there is only one thread.
+void prepare_process() { can_order_threads(); }
 
 std::shared_ptr<Node> make_node(NodeOptions options) { return std::make_shared<Node>(std::move(options)); }
 

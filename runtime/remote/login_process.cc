@@ -98,6 +98,7 @@ std::expected<Fd, std::string> LoginProcesses::open_session(std::string_view byt
 
 void login_process_main() {
   std::signal(SIGPIPE, SIG_IGN);
+  prepare_process();
   FrameReader reader(login_start_bytes_max);
   const auto start = codec::decode<LoginStart>(await_frame(STDIN_FILENO, reader).value_or(""));
   if (!start) ::_exit(2);  // the socket stays, so that /dev/stdin cannot be opened, and does not seem empty
