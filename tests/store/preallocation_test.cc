@@ -17,7 +17,7 @@ struct GrowingStore {
   void add_words(int count) {
     store::Batch batch;
     for (int i = 0; i < count; ++i) batch.commands.push_back(increment(space, std::to_string(1'000'000 + words++)));
-    REQUIRE(apply_one(*store, std::move(batch)).has_value());
+    REQUIRE(apply_one(*store, batch).has_value());
   }
   std::size_t file_bytes() const { return std::filesystem::file_size(directory.path() + "/data.mdb"); }
   std::size_t used_bytes() const { return store::open_environment(directory.path(), {}).value()->used_bytes(); }
