@@ -51,14 +51,16 @@ const Node* field_of(const Node& record, std::string_view name) {
   return nullptr;
 }
 
-Expr* refuse_as_record(Inference& in, std::string_view operation, const Type* type, Span at) {
+Expr* refuse_as_record(Inference& in, std::string_view operation, const Type* type, std::span<const Arg> args) {
+  const Span at = args[0].span;
   std::string message = "fs." + std::string(operation) + " takes a record, found " + show(type);
   const std::string value = in.source_text(at);
-  if (operation == "delete" && value.starts_with("\"/")) return in.error(at, std::move(message), "for a stored file: `fs.remove(" + value + ")`");
-  if (without_none(type)->kind == TypeKind::record)
-    return in.error(at, std::move(message), "it may be None: give it a name, then `if r != None: fs." + std::string(operation) + "(r)`");
+  if ((operation == "delete" || operation == "get") && value.starts_with("\"/"))
+    return in.error(at, std::move(message), std::string("for a stored file: `fs.") + (operation == "get" ? "read(" : "remove(") + value + ")`");
+  const std::string call = "fs." + std::string(operation) + "(r" + (args.size() > 1 ? ", version: " + in.source_text(args[1].span) : "") + ")";
+  if (without_none(type)->kind == TypeKind::record) return in.error(at, std::move(message), "it may be None: give it a name, then `if r != None: " + call + "`");
   if ((type->kind == TypeKind::list || type->kind == TypeKind::stream) && type->args[0]->kind == TypeKind::record)
-    return in.error(at, std::move(message), "for each of them: `for r in " + value + ": fs." + std::string(operation) + "(r)`");
+    return in.error(at, std::move(message), "for each of them: `for r in " + value + ": " + call + "`");
   std::vector<std::string> keys;
   for (const SpaceShape& space : in.checker.spaces)
     if (space.key_type == type) keys.push_back(space.key);
@@ -243,7 +245,7 @@ Expr* Inference::fs_record(std::string_view name, std::vector<Arg>& args, const 
     if (name == "count" && type->kind == TypeKind::string) return call_with({value}, basic(TypeKind::int_), "");
     bool declared = type->kind == TypeKind::named && !type->decl->is_sum && !type->constructors.empty();
     if (type->kind != TypeKind::record && !declared) {
-      if (type->kind != TypeKind::any) return refuse_as_record(*this, name, type, at);
+      if (type->kind != TypeKind::any) return refuse_as_record(*this, name, type, args);
     } else {
       std::uint32_t local = 0;
       before.push_back(copy_to_temp(value, local));
