@@ -136,7 +136,7 @@ class StoredFiles(shell.ShellTest):
             file.truncate(3 << 30)                                # a hole
         importing = self.start("-c", 'fs.import(files("corpus/huge"))')
         data = self.path("data/m31/store/data.mdb")
-        self.await_true(lambda: os.path.exists(data) and os.path.getsize(data) > 8 << 20, "the import has not begun")
+        shell.eventually(lambda: os.path.exists(data) and os.path.getsize(data) > 8 << 20, "the import begins", seconds=10)
         importing.send_signal(signal.SIGINT)
         began = time.monotonic()
         importing.communicate(timeout=60)

@@ -35,6 +35,16 @@ ATTACHED = "M31_TEST_ATTACHED" in os.environ      # by tests/constellation/attac
 SLOW = 20 if TORMENT else 5 if SANITIZED or not RELEASE else 1
 
 
+def eventually(condition, what="", seconds=30):
+    """Gives the first true value of `condition`."""
+    deadline = time.monotonic() + seconds * min(SLOW, 4)
+    while not (value := condition()):
+        if time.monotonic() > deadline:
+            raise AssertionError(f"in vain: {what}")
+        time.sleep(0.005)
+    return value
+
+
 class Done:
     """How a run ended: status (negative: the signal), out and err as bytes, seconds."""
 
@@ -86,12 +96,6 @@ class ShellTest(unittest.TestCase):
         self.addCleanup(end, process)
         return process
 
-    def await_true(self, condition, what):
-        deadline_s = time.monotonic() + 10 * SLOW
-        while not condition():
-            self.assertLess(time.monotonic(), deadline_s, what)
-            time.sleep(0.01)
-
     def await_end_of_sessions(self):
         """An attached session outlives its killed shell by a moment."""
         def works_here(pid):
@@ -100,7 +104,7 @@ class ShellTest(unittest.TestCase):
             except OSError:
                 return False
         if ATTACHED:
-            self.await_true(lambda: not any(map(works_here, filter(str.isdigit, os.listdir("/proc")))), "a session outlives its shell")
+            eventually(lambda: not any(map(works_here, filter(str.isdigit, os.listdir("/proc")))), "a session ends with its shell", seconds=10)
 
     def assert_ok(self, done):
         self.assertEqual(done.status, 0, f"status {done.status}\n{done.complaint[-2000:]}")

@@ -170,7 +170,7 @@ while True:
                                                      stderr=subprocess.PIPE), open(self.path("said"), "rb")
                 os.unlink(self.path("said"))
             if number % 2:  # in the other rounds they may be killed while they start
-                self.await_true(lambda: any(os.fstat(said.fileno()).st_size for _, said in writers.values()), "no writer has written")
+                shell.eventually(lambda: any(os.fstat(said.fileno()).st_size for _, said in writers.values()), "a writer writes", seconds=10)
             time.sleep(rng.uniform(0.05, 0.6) * min(shell.SLOW, 10))
             for writer, _ in rng.sample(list(writers.values()), len(writers)):
                 self.assertIsNone(writer.poll(), f"seed {seed}")

@@ -6,12 +6,12 @@ import re
 import subprocess
 import sys
 import tempfile
-import time
 
 TESTS = os.path.dirname(os.path.dirname(os.path.abspath(__file__)))
 sys.path += [os.path.join(TESTS, each)
              for each in ("cli", "demo", "jupyter", "lang")]
 import shell  # noqa: E402
+from shell import eventually  # noqa: E402
 
 AGENT = os.path.join(shell.BUILD_DIR, "m31d")
 # A machine that was started a year ago, somewhere else.
@@ -31,16 +31,6 @@ COUNT = """fn count(time: Duration) -> Bool:
       total = (total + n) % 1000003
   total == (n % 1000003) * ((n + 1) % 1000003) * 500002 % 1000003
 """
-
-
-def eventually(condition, what="", seconds=30):
-    """Gives the first true value of `condition`."""
-    deadline = time.monotonic() + seconds * min(shell.SLOW, 4)
-    while not (value := condition()):
-        if time.monotonic() > deadline:
-            raise AssertionError(f"in vain: {what}")
-        time.sleep(0.005)
-    return value
 
 
 def status_of(pid, field):
