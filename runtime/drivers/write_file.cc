@@ -21,26 +21,13 @@ namespace {
 
 using Status = struct stat;
 
-int write_all(int fd, std::string_view bytes) {
-  while (!bytes.empty()) {
-    const ssize_t put = write(fd, bytes.data(), bytes.size());
-    if (put < 0 && errno == EINTR) continue;
-    if (put < 0) return errno;
-    bytes.remove_prefix(static_cast<std::size_t>(put));
-  }
-  return 0;
-}
-
 // Some file systems tell of a full disk only when a descriptor is closed; any of the file will do.
 int late_error(int fd) {
   const int copy = fcntl(fd, F_DUPFD_CLOEXEC, 3);
   return copy >= 0 && close(copy) != 0 ? errno : 0;
 }
 
-int write_whole_to(int fd, std::string_view bytes) {
-  const int error = write_all(fd, bytes);
-  return error ? error : late_error(fd);
-}
+int write_whole_to(int fd, std::string_view bytes) { return write_all(fd, bytes) ? late_error(fd) : errno; }
 
 int write_in_place(const std::string& path, std::string_view bytes) {
   const Fd fd(open(path.c_str(), O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC | O_NOCTTY, 0666));

@@ -10,6 +10,8 @@
 #include <string_view>
 #include <utility>
 
+#include "runtime/drivers/fd.h"
+
 namespace m31::runtime {
 
 std::string escape_entry(const std::string& entry) {
@@ -77,15 +79,6 @@ class LockedFile {
   int fd_ = -1;
   bool is_locked_ = false;
 };
-
-bool write_all(int fd, std::string_view bytes) {
-  while (!bytes.empty()) {
-    const ssize_t size = ::write(fd, bytes.data(), bytes.size());
-    if (size <= 0) return false;
-    bytes.remove_prefix(static_cast<std::size_t>(size));
-  }
-  return true;
-}
 
 std::string history_line(const std::string& entry, History::Run run) {
   const std::string numbers =
