@@ -25,34 +25,7 @@ if(CCACHE AND NOT CMAKE_CXX_COMPILER_LAUNCHER)
   set(CMAKE_CXX_COMPILER_LAUNCHER env CCACHE_BASEDIR=${CMAKE_SOURCE_DIR} CCACHE_NOHASHDIR=1 ${CCACHE})
 endif()
 
-# Files of a folder are compiled several at a time, which takes a third of the time: names in them are the folder's. The debug preset
-# compiles each by itself, which shows what one forgot to include.
-option(M31_BATCHES "Compile several files at a time" ON)
-
-# m31_batches(VAR NAME EXCEPT...): puts files that include up to eight of the sources in VAR in their place.
-function(m31_batches var name)
-  if(NOT M31_BATCHES)
-    return()
-  endif()
-  set(apart ${ARGN})
-  list(TRANSFORM apart PREPEND ${CMAKE_SOURCE_DIR}/)
-  set(rest ${${var}})
-  list(REMOVE_ITEM rest ${apart})
-  set(units ${${var}})
-  list(REMOVE_ITEM units ${rest})
-  set(number 0)
-  while(rest)
-    list(SUBLIST rest 0 8 batch)
-    list(REMOVE_ITEM rest ${batch})
-    list(JOIN batch "\"\n#include \"" text)
-    string(REPLACE ${CMAKE_SOURCE_DIR}/ "" text "#include \"${text}\"\n")   # relative: every checkout compiles the same text
-    set(unit ${CMAKE_BINARY_DIR}/generated/batches/${name}_${number}.cc)
-    file(CONFIGURE OUTPUT ${unit} CONTENT "${text}" @ONLY)
-    list(APPEND units ${unit})
-    math(EXPR number "${number} + 1")
-  endwhile()
-  set(${var} ${units} PARENT_SCOPE)
-endfunction()
+include(cmake/batches.cmake)
 
 # -Wrestrict misfires on std::string concatenation in g++ 12 (PR105651), -Wdangling-pointer on vm::Root, which unlinks itself.
 # Designated initialisers leave out what has a zero to begin with, on purpose.
@@ -203,10 +176,10 @@ set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS ${CMAKE_SOURCE_DI
 
 m31_sources(kernel_sources RECURSE IN kernel EXCLUDE "/kernel/jit/")
 m31_sources(jit_sources IN kernel/jit)
-m31_batches(jit_sources jit)
+m31_batches(jit_sources)
 # In kernel/code two vocabularies of operations meet; three words name the parts of their states alike.
 file(GLOB apart RELATIVE ${CMAKE_SOURCE_DIR} kernel/code/*.cc)
-m31_batches(kernel_sources kernel ${apart} kernel/vm/interpreter.cc kernel/vm/step.cc
+m31_batches(kernel_sources ${apart} kernel/vm/interpreter.cc kernel/vm/step.cc
             kernel/words/natives_columnar.cc kernel/words/natives_freq.cc kernel/words/natives_order.cc kernel/words/natives_tokens.cc)
 m31_library(m31_kernel SOURCES ${kernel_sources} ${jit_sources} ${library_cc} ${zones_cc}
             LINK ${ASMJIT_ARCHIVE} ${UTF8PROC_ARCHIVE} ${XXHASH_ARCHIVE} ${RE2_ARCHIVE} ${SODIUM_ARCHIVE} ${ZLIB_ARCHIVE} Threads::Threads)
@@ -218,11 +191,11 @@ set(LMDB_WITH_OWN_LOCKS ${CMAKE_BINARY_DIR}/generated/liblmdb.a)
 execute_process(COMMAND ${CMAKE_OBJCOPY} --redefine-sym fcntl=m31_lmdb_fcntl
                         ${LMDB_ARCHIVE} ${LMDB_WITH_OWN_LOCKS} COMMAND_ERROR_IS_FATAL ANY)
 m31_sources(store_sources IN store)
-m31_batches(store_sources store)
+m31_batches(store_sources)
 m31_library(m31_store SOURCES ${store_sources} LINK m31_kernel ${LMDB_WITH_OWN_LOCKS} Threads::Threads)
 
 m31_sources(runtime_sources RECURSE IN runtime EXCLUDE "/runtime/plugins/" "/runtime/parse/" "/runtime/jail/" "_main\\.cc$")
-m31_batches(runtime_sources runtime)
+m31_batches(runtime_sources)
 file(GLOB_RECURSE build_id_files CONFIGURE_DEPENDS RELATIVE ${CMAKE_SOURCE_DIR}
      kernel/* share/m31/* runtime/wire/* runtime/offload/* runtime/constellation/* runtime/remote/* runtime/drivers/write_buffer* agent/*)
 list(FILTER build_id_files INCLUDE REGEX "/[a-z0-9_]+\\.(cc|h|def|inc|m31)$")
@@ -236,7 +209,7 @@ target_compile_options(m31_runtime PRIVATE -Wno-maybe-uninitialized) # g++ 12 mi
 
 m31_sources(shell_sources RECURSE IN shell EXCLUDE "/main\\.cc$" "_main\\.cc$" "/shell/(editor|prompt)/")
 m31_sources(prompt_sources IN shell/editor shell/prompt)
-m31_batches(prompt_sources prompt)
+m31_batches(prompt_sources)
 m31_library(m31_shell SOURCES ${shell_sources} ${prompt_sources} LINK m31_runtime)
 
 m31_sources(shell_main IN shell)
@@ -245,7 +218,7 @@ m31_executable(m31sh SOURCES ${shell_main} LINK m31_shell)
 
 # The node agent. It needs nothing but libc, for `m31sh --connect ssh:HOST` copies it.
 m31_sources(agent_sources IN agent)
-m31_batches(agent_sources agent agent/arguments.cc)
+m31_batches(agent_sources agent/arguments.cc)
 m31_executable(m31d SOURCES ${agent_sources} LINK m31_runtime)
 
 # The Jupyter kernel: the same session behind the protocol's messages.
@@ -304,3 +277,4 @@ if(Catch2_FOUND) # installing needs no tests
   enable_testing()
   add_subdirectory(tests)
 endif()
+m31_remove_stale_batches()
