@@ -3,9 +3,9 @@
 #include <algorithm>
 
 #include "kernel/assist/place.h"
+#include "kernel/base/utf8.h"
 #include "kernel/data/rows.h"
-#include "kernel/words/table_cells.h"
-#include "kernel/words/utf8.h"
+#include "kernel/words/csv/table_cells.h"
 
 namespace m31::assist {
 

@@ -2,7 +2,7 @@
 
 #include <cstdint>
 
-#include "kernel/words/utf8.h"
+#include "kernel/base/utf8.h"
 
 namespace m31::data {
 

@@ -5,10 +5,10 @@
 
 #include "kernel/base/cancel.h"
 #include "kernel/base/ensure.h"
+#include "kernel/base/utf8.h"
 #include "kernel/data/cell_text.h"
 #include "kernel/data/moment.h"
 #include "kernel/data/set.h"
-#include "kernel/words/utf8.h"
 
 namespace m31::data {
 namespace {

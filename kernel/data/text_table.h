@@ -10,8 +10,8 @@
 #include <string_view>
 #include <vector>
 
+#include "kernel/base/growing_bytes.h"
 #include "kernel/data/columns.h"
-#include "kernel/words/growing_bytes.h"
 
 namespace m31::data {
 

@@ -5,7 +5,7 @@
 //
 // An item is wanted by a native word: stream.next, behind a loop, or one that reads text. It returns `again` (or `blocked`), as for any source,
 // and the VM puts the frame above the word's own, runs it like any other, and when it gives, takes it off and calls the word again. The stream is
-// the word's first argument, or in slot 0 of the Fixed that took that one's place (kernel/words/native_state.h). So no bytecode runs on the
+// the word's first argument, or in slot 0 of the Fixed that took that one's place (kernel/words/streams/native_state.h). So no bytecode runs on the
 // C++ stack, and the function may raise (to who reads), wait, be interrupted and collected. A stream that a word makes of such a
 // one names the same frame: make_stream_over.
 //

@@ -105,7 +105,7 @@ class ChunkSource : public HostObject {
   virtual data::Text take() = 0;                 // REQUIRES: poll gave ready
   virtual SourceFailure failure() const = 0;     // of failed; lives as long as the source
   virtual bool is_of_several() const { return false; }   // texts one after the other, as files are
-  virtual bool gives_bytes() const { return false; }     // as files have them: kernel/words/text_source.h makes text of them
+  virtual bool gives_bytes() const { return false; }     // as files have them: kernel/words/text/text_source.h makes text of them
   // Of several: where texts begin in the chunk that was taken last, in its order.
   struct TextBegin {
     std::size_t offset;

@@ -3,10 +3,10 @@
 // byte of an existing text changes, so it does not matter who else holds it.
 #include <span>
 
+#include "kernel/base/utf8.h"
 #include "kernel/vm/ops.h"
 #include "kernel/vm/short_text.h"
 #include "kernel/vm/work.h"
-#include "kernel/words/utf8.h"
 
 namespace m31::vm {
 namespace {

@@ -66,7 +66,7 @@ struct FnCodeRef;                                                  // kernel/cod
 struct Closure : Object { const void* code; Slot captures[]; };   // code: const code::FnCode*
 struct Str : Object { char bytes[]; };                             // length = high()
 struct External : Object { External* next; };                      // linked so that the collector can release what died
-// code_points, offsets (a Raw): caches of kernel/words/text_index.h; 0 until they are needed.
+// code_points, offsets (a Raw): caches of kernel/words/text/text_index.h; 0 until they are needed.
 struct StrExt : External { data::Buffer* buffer; const char* bytes; std::uint64_t length_bytes, code_points; Slot offsets; };
 struct Array : Object { Slot slots[]; };                           // capacity = high(); flag_shared: several lists have it
 struct List : Object {                                             // `count` slots of `items` (an Array or null) from high() on

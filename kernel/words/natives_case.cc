@@ -2,10 +2,10 @@
 #include <algorithm>
 #include <string>
 
+#include "kernel/base/utf8.h"
 #include "kernel/vm/fibril.h"
 #include "kernel/vm/short_text.h"
-#include "kernel/words/native_state.h"
-#include "kernel/words/utf8.h"
+#include "kernel/words/streams/native_state.h"
 
 namespace m31::words {
 namespace {

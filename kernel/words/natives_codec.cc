@@ -8,8 +8,8 @@
 #include <string>
 
 #include "kernel/vm/fibril.h"
-#include "kernel/words/native_state.h"
-#include "kernel/words/text_job.h"
+#include "kernel/words/streams/native_state.h"
+#include "kernel/words/streams/text_job.h"
 
 namespace m31::words {
 namespace {

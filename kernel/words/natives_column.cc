@@ -2,8 +2,8 @@
 // behind it (freq, count, ..) read like any other, with nothing made for each line.
 #include <cstring>
 
-#include "kernel/words/item_limit.h"
-#include "kernel/words/record_stream.h"
+#include "kernel/words/streams/record_stream.h"
+#include "kernel/words/text/item_limit.h"
 
 namespace m31::words {
 namespace {

@@ -13,8 +13,8 @@
 #include "kernel/vm/ops.h"
 #include "kernel/vm/value_ops.h"
 #include "kernel/vm/work.h"
-#include "kernel/words/native_state.h"
-#include "kernel/words/table_stream.h"
+#include "kernel/words/csv/table_stream.h"
+#include "kernel/words/streams/native_state.h"
 
 namespace m31::words {
 namespace {

@@ -2,6 +2,7 @@
 #include <algorithm>
 #include <charconv>
 
+#include "kernel/base/utf8.h"
 #include "kernel/data/exchange.h"
 #include "kernel/data/moment.h"
 #include "kernel/data/read_text.h"
@@ -10,10 +11,9 @@
 #include "kernel/vm/held.h"
 #include "kernel/vm/map_ops.h"
 #include "kernel/vm/short_text.h"
-#include "kernel/words/direct_json.h"
-#include "kernel/words/row_columns.h"
-#include "kernel/words/text_job.h"
-#include "kernel/words/utf8.h"
+#include "kernel/words/json/direct_json.h"
+#include "kernel/words/streams/row_columns.h"
+#include "kernel/words/streams/text_job.h"
 
 namespace m31::words {
 namespace {

@@ -3,9 +3,9 @@
 #include <cmath>
 #include <string>
 
+#include "kernel/base/utf8.h"
 #include "kernel/vm/fibril.h"
-#include "kernel/words/native_state.h"
-#include "kernel/words/utf8.h"
+#include "kernel/words/streams/native_state.h"
 
 namespace m31::words {
 namespace {

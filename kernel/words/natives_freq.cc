@@ -1,10 +1,10 @@
 // freq: how often each item of a list or stream occurs, as a map in the order of the keys.
 #include "kernel/vm/fibril.h"
 #include "kernel/vm/map_ops.h"
-#include "kernel/words/native_state.h"
-#include "kernel/words/ranking.h"
 #include "kernel/words/slot_order.h"
-#include "kernel/words/stream_pass.h"
+#include "kernel/words/streams/native_state.h"
+#include "kernel/words/streams/ranking.h"
+#include "kernel/words/streams/stream_pass.h"
 
 namespace m31::words {
 namespace {

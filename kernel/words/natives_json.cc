@@ -10,11 +10,11 @@
 #include "kernel/vm/layout.h"
 #include "kernel/vm/map_probe.h"
 #include "kernel/vm/value_ops.h"
-#include "kernel/words/json_documents.h"
-#include "kernel/words/json_pattern.h"
-#include "kernel/words/record_stream.h"
-#include "kernel/words/row_shape.h"
-#include "kernel/words/text_decoder.h"
+#include "kernel/words/json/json_documents.h"
+#include "kernel/words/json/json_pattern.h"
+#include "kernel/words/streams/record_stream.h"
+#include "kernel/words/streams/row_shape.h"
+#include "kernel/words/text/text_decoder.h"
 
 namespace m31::words {
 namespace {

@@ -3,11 +3,11 @@
 //
 //   args: text, var at (Int, 0 first), var open (Int, -1 first), var pieces (List[String]) -> whether there are any more
 #include "kernel/vm/short_text.h"
-#include "kernel/words/line_spans.h"
-#include "kernel/words/native_state.h"
-#include "kernel/words/slice_list.h"
-#include "kernel/words/text_source.h"
-#include "kernel/words/token_spans.h"
+#include "kernel/words/streams/native_state.h"
+#include "kernel/words/streams/slice_list.h"
+#include "kernel/words/text/line_spans.h"
+#include "kernel/words/text/text_source.h"
+#include "kernel/words/text/token_spans.h"
 
 namespace m31::words {
 namespace {

@@ -3,7 +3,7 @@
 #include "kernel/data/plot_text.h"
 #include "kernel/data/rich.h"
 #include "kernel/vm/fibril.h"
-#include "kernel/words/text_job.h"
+#include "kernel/words/streams/text_job.h"
 
 namespace m31::words {
 namespace {

@@ -5,12 +5,12 @@
 #include <atomic>
 #include <vector>
 
+#include "kernel/base/utf8.h"
 #include "kernel/vm/fibril.h"
-#include "kernel/words/native_state.h"
-#include "kernel/words/regex_cache.h"
-#include "kernel/words/regex_search.h"
-#include "kernel/words/text_job.h"
-#include "kernel/words/utf8.h"
+#include "kernel/words/regex/regex_cache.h"
+#include "kernel/words/regex/regex_search.h"
+#include "kernel/words/streams/native_state.h"
+#include "kernel/words/streams/text_job.h"
 
 namespace m31::words {
 namespace {

@@ -9,7 +9,7 @@
 #include "kernel/vm/map_ops.h"
 #include "kernel/vm/ops.h"
 #include "kernel/vm/value_ops.h"
-#include "kernel/words/record_stream.h"
+#include "kernel/words/streams/record_stream.h"
 
 namespace m31::words {
 namespace {

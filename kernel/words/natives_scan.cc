@@ -7,8 +7,8 @@
 #include "kernel/vm/held.h"
 #include "kernel/vm/held_errors.h"
 #include "kernel/vm/value_ops.h"
-#include "kernel/words/native_state.h"
 #include "kernel/words/slot_order.h"
+#include "kernel/words/streams/native_state.h"
 
 namespace m31::words {
 namespace {

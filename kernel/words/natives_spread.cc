@@ -2,7 +2,7 @@
 // wherever it is taken from.
 #include "kernel/data/shape.h"
 #include "kernel/vm/fibril.h"
-#include "kernel/words/record_stream.h"
+#include "kernel/words/streams/record_stream.h"
 
 namespace m31::words {
 namespace {

@@ -1,9 +1,9 @@
 // Words on streams of text: those that add a stage, those that make a stream of one text, and the loop's own (stream.next).
 #include "kernel/vm/fibril.h"
-#include "kernel/words/native_state.h"
-#include "kernel/words/record_stream.h"
-#include "kernel/words/stream_pass.h"
-#include "kernel/words/text_source.h"
+#include "kernel/words/streams/native_state.h"
+#include "kernel/words/streams/record_stream.h"
+#include "kernel/words/streams/stream_pass.h"
+#include "kernel/words/text/text_source.h"
 
 namespace m31::words {
 namespace {

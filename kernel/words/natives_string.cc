@@ -9,12 +9,12 @@
 #include <cstring>
 #include <string>
 
+#include "kernel/base/utf8.h"
 #include "kernel/vm/fibril.h"
-#include "kernel/words/native_state.h"
-#include "kernel/words/slice_list.h"
-#include "kernel/words/text_index.h"
-#include "kernel/words/text_job.h"
-#include "kernel/words/utf8.h"
+#include "kernel/words/streams/native_state.h"
+#include "kernel/words/streams/slice_list.h"
+#include "kernel/words/streams/text_job.h"
+#include "kernel/words/text/text_index.h"
 
 namespace m31::words {
 namespace {

@@ -7,8 +7,8 @@
 #include "kernel/vm/cell_box.h"
 #include "kernel/vm/held.h"
 #include "kernel/vm/map_ops.h"
-#include "kernel/words/row_columns.h"
-#include "kernel/words/text_job.h"
+#include "kernel/words/streams/row_columns.h"
+#include "kernel/words/streams/text_job.h"
 
 namespace m31::words {
 namespace {

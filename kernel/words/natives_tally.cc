@@ -11,7 +11,7 @@
 #include "kernel/vm/held_errors.h"
 #include "kernel/vm/ops.h"
 #include "kernel/vm/raise.h"
-#include "kernel/words/native_state.h"
+#include "kernel/words/streams/native_state.h"
 
 namespace m31::words {
 namespace {

@@ -1,8 +1,8 @@
 // words, split and lines of a String or of a List of them: a List of slices.
-#include "kernel/words/line_spans.h"
-#include "kernel/words/native_state.h"
-#include "kernel/words/text_source.h"
-#include "kernel/words/token_spans.h"
+#include "kernel/words/streams/native_state.h"
+#include "kernel/words/text/line_spans.h"
+#include "kernel/words/text/text_source.h"
+#include "kernel/words/text/token_spans.h"
 
 namespace m31::words {
 namespace {

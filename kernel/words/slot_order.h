@@ -8,8 +8,8 @@
 #include <vector>
 
 #include "kernel/vm/value_ops.h"
-#include "kernel/words/native_state.h"
-#include "kernel/words/step_sort.h"
+#include "kernel/words/streams/native_state.h"
+#include "kernel/words/streams/step_sort.h"
 
 namespace m31::words {
 

@@ -3,8 +3,8 @@
 #include <algorithm>
 #include <unordered_map>
 
+#include "kernel/base/utf8.h"
 #include "kernel/data/rows.h"
-#include "kernel/words/utf8.h"
 
 namespace m31::runtime {
 namespace {

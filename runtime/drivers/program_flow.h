@@ -10,7 +10,7 @@
 #include <memory>
 #include <string>
 
-#include "kernel/words/text_stream.h"
+#include "kernel/words/streams/text_stream.h"
 #include "runtime/drivers/open_program.h"
 #include "runtime/drivers/stream_source.h"
 

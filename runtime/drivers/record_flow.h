@@ -7,7 +7,7 @@
 
 #include <memory>
 
-#include "kernel/words/record_stream.h"
+#include "kernel/words/streams/record_stream.h"
 #include "runtime/drivers/driver.h"
 #include "runtime/drivers/stream_source.h"
 

@@ -15,8 +15,8 @@
 #include <optional>
 #include <utility>
 
-#include "kernel/words/growing_bytes.h"
-#include "kernel/words/native_state.h"
+#include "kernel/base/growing_bytes.h"
+#include "kernel/words/streams/native_state.h"
 #include "runtime/drivers/drivers.h"
 
 namespace m31::runtime {

@@ -8,7 +8,7 @@
 #include "kernel/base/ensure.h"
 #include "kernel/data/rows.h"
 #include "kernel/jit/jit.h"
-#include "kernel/words/text_stream.h"
+#include "kernel/words/streams/text_stream.h"
 #include "runtime/concurrency/random.h"
 #include "runtime/drivers/beside.h"
 #include "runtime/drivers/host_files.h"

@@ -7,8 +7,8 @@
 #include <unordered_set>
 #include <vector>
 
-#include "kernel/words/utf8.h"
-#include "kernel/words/windows_1252.h"
+#include "kernel/base/utf8.h"
+#include "kernel/words/text/windows_1252.h"
 #include "runtime/concurrency/url.h"
 
 namespace m31::runtime {

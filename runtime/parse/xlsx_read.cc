@@ -12,7 +12,7 @@
 #include <memory>
 #include <utility>
 
-#include "kernel/words/utf8.h"
+#include "kernel/base/utf8.h"
 #include "runtime/parse/archive.h"
 #include "runtime/parse/tables.h"
 

@@ -8,7 +8,7 @@
 #include "kernel/assist/place.h"
 #include "kernel/vm/held.h"
 #include "kernel/vm/map_ops.h"
-#include "kernel/words/table_form.h"
+#include "kernel/words/csv/table_form.h"
 #include "runtime/drivers/fs.h"
 #include "runtime/drivers/host_files.h"
 #include "runtime/drivers/stored_driver.h"

@@ -7,7 +7,7 @@
 #include <ranges>
 
 #include "kernel/assist/bindings.h"
-#include "kernel/words/utf8.h"
+#include "kernel/base/utf8.h"
 
 namespace m31::runtime {
 

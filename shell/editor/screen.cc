@@ -1,7 +1,7 @@
 #include "shell/editor/screen.h"
 
+#include "kernel/base/utf8.h"
 #include "kernel/data/width.h"
-#include "kernel/words/utf8.h"
 
 namespace m31::shell {
 

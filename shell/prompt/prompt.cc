@@ -5,8 +5,8 @@
 #include <poll.h>
 #include <unistd.h>
 
+#include "kernel/base/utf8.h"
 #include "kernel/data/width.h"
-#include "kernel/words/utf8.h"
 #include "runtime/drivers/fd.h"
 #include "runtime/session/typed_lines.h"
 

@@ -39,7 +39,7 @@ HOMES = [
     (r"asmjit/.*", r"kernel/jit/emitter\.h"),
     (r"curl/.*", r"runtime/plugins/http/.*\.cc"),
     (r"(zip|gumbo|expat|sqlite3|xlsxwriter)\.h", r"runtime/parse/.*\.cc"),
-    (r"zlib\.h", r"(runtime/parse/.*|kernel/words/gunzip)\.cc"),
+    (r"zlib\.h", r"(runtime/parse/.*|kernel/words/text/gunzip)\.cc"),
     (r"rapidjson/.*", r"kernel/data/json_events\.cc"),
     (r"utf8proc\.h", r"(kernel|shell|runtime/parse)/.*\.cc"),
     (r"xxhash\.h", r"(kernel|store|runtime)/.*\.cc"),

@@ -8,7 +8,7 @@
 #include <string_view>
 #include <vector>
 
-#include "kernel/words/stages.h"
+#include "kernel/words/streams/stages.h"
 
 namespace naive {
 

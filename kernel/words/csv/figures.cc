@@ -1,0 +1,84 @@
+#include "kernel/words/csv/figures.h"
+
+#include <cstring>
+
+#include "kernel/base/utf8.h"
+
+namespace m31::words {
+namespace {
+
+bool is_digit_at(std::string_view text, std::size_t at) {
+  return at < text.size() && static_cast<unsigned char>(text[at] - '0') <= 9;
+}
+
+// What stands between thousands at `at`: its bytes; 0: nothing does.
+std::size_t grouping_mark(std::string_view cell, std::size_t at, char decimal) {
+  const char c = cell[at];
+  if (c == ' ' || c == '\'' || (c == (decimal == ',' ? '.' : ','))) return 1;
+  if (cell.substr(at).starts_with("\u00a0")) return 2;
+  if (cell.substr(at).starts_with("\u202f") || cell.substr(at).starts_with("\u2019")) return 3;
+  return 0;
+}
+
+}  // namespace
+
+Figure read_figure(std::string_view cell, char decimal, std::string& number) {
+  cell = trim(cell);
+  number.clear();
+  std::size_t at = 0;
+  if (!cell.empty() && (cell[0] == '-' || cell[0] == '+')) number += cell[at++];
+  const std::size_t first = at;
+  std::size_t digits = 0, groups = 0;
+  std::string_view mark;
+  while (at < cell.size()) {
+    if (is_digit_at(cell, at)) {
+      number += cell[at++];
+      ++digits;
+      continue;
+    }
+    const std::size_t size = grouping_mark(cell, at, decimal);
+    if (size == 0 || !is_digit_at(cell, at + size)) break;
+    const bool fits =
+        groups == 0 ? digits > 0 && digits <= 3 && cell[first] != '0' : digits == 3 && mark == cell.substr(at, size);
+    if (!fits) return Figure::none;
+    mark = cell.substr(at, size);
+    at += size;
+    ++groups;
+    digits = 0;
+  }
+  if (digits == 0 || (groups > 0 && digits != 3)) return Figure::none;
+  const bool has_decimals = at < cell.size() && cell[at] == decimal;
+  if (has_decimals) {
+    number += '.';
+    const std::size_t behind = ++at;
+    while (is_digit_at(cell, at)) number += cell[at++];
+    if (at == behind) return Figure::none;
+  }
+  if (at < cell.size() && (cell[at] == 'e' || cell[at] == 'E')) {
+    number += cell.substr(at);
+    at = cell.size();
+  }
+  if (at != cell.size()) return Figure::none;
+  if (groups == 0) return Figure::plain;
+  const bool may_be_decimals = mark == "." || mark == "," || mark == " ";
+  return has_decimals || groups > 1 || !may_be_decimals ? Figure::grouped : Figure::unknown;
+}
+
+bool is_figure(std::string_view cell) {
+  bool has_digit = false;
+  for (std::size_t i = 0; i < cell.size(); ++i) {
+    const char c = cell[i];
+    if (is_digit_at(cell, i)) {
+      has_digit = true;
+    } else if (c == 'e' || c == 'E') {
+      if (i == 0 || !is_digit_at(cell, i - 1) || i + 1 == cell.size()) return false;
+    } else if (std::strchr("+-.,:/%' ", c) == nullptr) {
+      const std::size_t mark = grouping_mark(cell, i, '.');
+      if (mark == 0) return false;
+      i += mark - 1;
+    }
+  }
+  return has_digit;
+}
+
+}  // namespace m31::words

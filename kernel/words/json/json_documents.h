@@ -1,0 +1,77 @@
+// JsonDocuments: the JSON values of a text, one after the other. Mostly each is a line, and then a line is all that is
+// looked at; objects and lists may also be written over several lines, or follow each other on one.
+//
+// The reader decides: it tries the line that it is given, and only when that is no JSON asks for the extent of the
+// value that begins there. So lines of JSON are looked through once, and a value is given as soon as its last line has
+// come.
+//
+// Owned by one stream.
+#pragma once
+
+#include <cstdint>
+#include <memory>
+#include <optional>
+#include <string>
+#include <string_view>
+
+#include "kernel/data/json_extent.h"
+#include "kernel/words/streams/each_text.h"
+#include "kernel/words/streams/record_stream.h"
+
+namespace m31::words {
+
+class JsonDocuments {
+ public:
+  // `opens_lists`: the items of a list are wanted, each alone, and not the list.
+  JsonDocuments(ChunkReader reader, bool opens_lists)
+      : texts_(new EachText(std::move(reader))), opens_lists_(opens_lists) {}
+
+  using Step = RecordSource::Step;
+  // Some: text() is the next line that is not blank, or what look_again found, until the next call. `fuel` is taken
+  // off.
+  Step next(vm::Fibril& fibril, std::int64_t& fuel);
+  // For a text() that is no JSON: whether next() will give another one that begins at the same place.
+  bool look_again();
+  bool is_in_list() const { return is_in_list_; }
+
+  std::string_view text() const { return text_; }
+  // Where it begins, from 1, and how many bytes of that line stand before it.
+  std::uint64_t line() const { return first_line_; }
+  std::size_t bytes_before() const { return bytes_before_; }
+  std::string_view name() const { return texts_->name(); }  // of the file in which it stands; else empty
+  vm::SourceFailure failure() const { return source_ ? source_->failure() : texts_->failure(); }
+
+ private:
+  enum class State : std::uint8_t {
+    line,       // text_ was given as its line has it
+    value,      // text_ was given as what the parser has to judge
+    found,      // text_ is the value that look_again found, and not given yet
+    gathering,  // lines_ has the beginning of a value
+  };
+  struct Drop {
+    void operator()(EachText* texts) const { texts->drop(); }
+  };
+  Step begin_text(vm::Fibril& fibril);
+  Step next_line(vm::Fibril& fibril, std::int64_t& fuel);
+  std::optional<Step> go_on(vm::Fibril& fibril, std::int64_t& fuel);
+  std::optional<Step> next_item(vm::Fibril& fibril, std::int64_t& fuel);
+  Step gather(vm::Fibril& fibril, std::int64_t& fuel);
+  void open_list(std::size_t begin);
+  // Whether anything follows the value that takes the first `used` bytes of `line`; then it is what comes next.
+  bool is_followed(std::string_view line, std::size_t used, std::size_t bytes_before);
+
+  std::unique_ptr<EachText, Drop> texts_;
+  std::unique_ptr<RecordSource> source_;  // of the text at hand
+  LineEnds ends_;
+  data::JsonExtent extent_;
+  State state_ = State::line;
+  const bool opens_lists_;
+  bool is_in_list_ = false;
+  std::string_view text_;
+  std::string_view rest_;  // of the line at hand: what stands behind the value that was given last
+  std::string lines_;
+  std::uint64_t line_ = 0, first_line_ = 0;
+  std::size_t bytes_before_ = 0, rest_at_ = 0;
+};
+
+}  // namespace m31::words

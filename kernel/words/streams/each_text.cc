@@ -1,0 +1,84 @@
+#include "kernel/words/streams/each_text.h"
+
+#include <utility>
+
+namespace m31::words {
+
+auto EachText::begin(vm::Fibril& fibril) -> State {
+  if (has_piece_) return State::ready;
+  has_begun_ = false;
+  return fetch(fibril);
+}
+
+auto EachText::fetch(vm::Fibril& fibril) -> State {
+  for (;;) {
+    const std::size_t size = chunk_.view().size();
+    if (at_ < size) {
+      if (next_begin_ < begins_.size() && begins_[next_begin_].offset == at_) {
+        if (has_begun_) return State::end;
+        text_ = begins_[next_begin_++].text;
+      }
+      const std::size_t end = next_begin_ < begins_.size() ? begins_[next_begin_].offset : size;
+      chunk_.buffer()->retain();
+      piece_ = {chunk_.buffer(), chunk_.view().substr(at_, end - at_)};
+      at_ = end;
+      return has_begun_ = has_piece_ = true, State::ready;
+    }
+    switch (reader_.next(fibril)) {
+      case ChunkReader::Step::some:
+        chunk_ = reader_.cut_out(0, reader_.left().size());
+        begins_.assign(reader_.source()->text_begins().begin(), reader_.source()->text_begins().end());
+        at_ = next_begin_ = 0;
+        is_item_ = true;
+        break;
+      case ChunkReader::Step::text_end:
+        reader_.end_text();
+        if (std::exchange(is_item_, false)) break;
+        piece_ = {};  // an empty item
+        return has_begun_ = has_piece_ = true, State::ready;
+      case ChunkReader::Step::wait:
+        return State::wait;
+      case ChunkReader::Step::again:
+        return State::again;
+      case ChunkReader::Step::failed:
+        return State::failed;
+      case ChunkReader::Step::end:
+        return State::end;
+    }
+  }
+}
+
+auto EachText::more(vm::Fibril& fibril) -> State {
+  join({});
+  const State state = fetch(fibril);
+  if (state != State::ready) return state;
+  if (items()) joined_ += '\n';
+  joined_ += piece_.view();
+  piece_ = {};
+  return state;
+}
+
+void EachText::join(std::string_view before) {
+  if (!is_joined_) joined_ = piece_.view();
+  joined_.insert(0, before);
+  piece_ = {};
+  is_joined_ = has_piece_ = true;
+}
+
+void EachText::skip(std::size_t bytes) {
+  if (bytes == 0) return;
+  if (is_joined_) {
+    joined_.erase(0, bytes);
+  } else {
+    piece_.buffer()->retain();
+    piece_ = {piece_.buffer(), piece_.view().substr(bytes)};
+  }
+}
+
+data::Text EachText::take() {
+  has_piece_ = false;
+  if (!std::exchange(is_joined_, false)) return std::move(piece_);
+  return data::Text(std::exchange(joined_, {}));
+}
+
+}  // namespace m31::words

@@ -1,0 +1,57 @@
+// EachText: the texts of a source one by one: each of several files, or all that another source gives. Who reads it
+// comes to an end after each; before anything of a text is read, what has come of it can be looked at.
+//
+//   begin .. head .. more .. skip    then it is read as any source, to its end    then begin again
+//
+// Used by the processor on which its fibril runs.
+#pragma once
+
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "kernel/words/streams/text_stream.h"
+
+namespace m31::words {
+
+class EachText final : public vm::ChunkSource {
+ public:
+  explicit EachText(ChunkReader reader) : reader_(std::move(reader)) {}
+
+  // Ready: a text has begun, and head() is what has come of it. End: there is no more.
+  State begin(vm::Fibril& fibril);
+  std::string_view head() const { return is_joined_ ? std::string_view(joined_) : piece_.view(); }
+  State more(vm::Fibril& fibril);                         // adds to head(); end: it is the whole text
+  void skip(std::size_t bytes);                           // of head()
+  void put_before(std::string_view text) { join(text); }  // head()
+  std::string_view name() const { return reader_.source()->text_name(text_); }  // of a file; else empty
+
+  // ---- as a source
+  void retain() override { count_.fetch_add(1, std::memory_order_relaxed); }
+  void drop() override {
+    if (count_.fetch_sub(1, std::memory_order_acq_rel) == 1) delete this;
+  }
+  std::uint64_t identity() const override { return reinterpret_cast<std::uint64_t>(this); }
+  std::uint8_t role() const override { return static_cast<std::uint8_t>(vm::HandleRole::stream); }
+  vm::ItemSource* items() override { return const_cast<vm::ChunkSource*>(reader_.source())->items(); }
+  State poll(vm::Fibril& fibril) override { return has_piece_ ? State::ready : fetch(fibril); }
+  data::Text take() override;
+  vm::SourceFailure failure() const override { return reader_.failure(); }
+
+ private:
+  ~EachText() = default;
+  State fetch(vm::Fibril& fibril);
+  void join(std::string_view before);
+
+  ChunkReader reader_;
+  std::atomic<std::uint32_t> count_{1};
+  data::Text chunk_;
+  std::vector<TextBegin> begins_;        // in it
+  std::size_t at_ = 0, next_begin_ = 0;  // of chunk_ and begins_, what comes next
+  data::Text piece_;                     // of this text, to be taken
+  std::string joined_;                   // in its stead, when several were looked at
+  std::size_t text_ = 0;                 // its number
+  bool has_piece_ = false, is_joined_ = false, has_begun_ = false, is_item_ = false;
+};
+
+}  // namespace m31::words

@@ -1,0 +1,119 @@
+#include "kernel/words/streams/text_stream.h"
+
+#include <limits>
+
+#include "kernel/words/text/text_source.h"
+
+namespace m31::words {
+
+ChunkReader::Step ChunkReader::next(vm::Fibril& fibril) {
+  if (left_.empty()) left_ = std::exchange(behind_, {});
+  while (left_.empty()) {
+    if (in_item_) return Step::text_end;
+    switch (source_->poll(fibril)) {
+      case vm::ChunkSource::State::ready:
+        chunk_ = source_->take();
+        left_ = chunk_.view();
+        in_item_ = gives_items();
+        break;
+      case vm::ChunkSource::State::wait: return Step::wait;
+      case vm::ChunkSource::State::again: return Step::again;
+      case vm::ChunkSource::State::end: return Step::end;
+      case vm::ChunkSource::State::failed: return Step::failed;
+    }
+  }
+  return Step::some;
+}
+
+void ChunkReader::read_text() {
+  if (source_->gives_bytes()) source_ = new TextSource(source_);
+}
+
+data::Text ChunkReader::cut_out(std::size_t from, std::size_t to) {
+  const std::string_view whole = left_;
+  left_ = whole.substr(0, from);
+  behind_ = whole.substr(to);
+  chunk_.buffer()->retain();
+  return {chunk_.buffer(), whole.substr(from, to - from)};
+}
+
+TextStream* TextStream::behind(vm::Slot handle) {
+  if (auto* const stream = native_object<TextStream>(handle)) return stream;
+  if (auto* const items = native_object<NativeObject>(handle)) {
+    std::optional<ChunkReader> lines = items->take_lines();
+    if (!lines) return nullptr;
+    auto* const stream = new TextStream(std::move(*lines), {Stage::lines});
+    vm::as<vm::Handle>(handle)->object = stream;
+    items->drop();
+    return stream;
+  }
+  auto* const source = native_object<vm::ChunkSource>(handle);
+  if (!source) return nullptr;
+  // The handle's count of the source becomes the stream's, the new stream's first count the handle's.
+  const std::vector<Stage> stages = source->items() ? std::vector<Stage>{} : std::vector<Stage>{Stage::lines};
+  auto* const stream = new TextStream(ChunkReader(source), stages);
+  stream->is_plain_text_ = !source->items();
+  vm::as<vm::Handle>(handle)->object = stream;
+  return stream;
+}
+
+TextStream::Pull TextStream::pull(vm::Fibril& fibril, std::int64_t& fuel) {
+  while (next_piece_ == sizes_.size()) {
+    queued_.clear();
+    sizes_.clear();
+    next_piece_ = next_byte_ = 0;
+    if (ended_) return Pull::end;
+    if (fuel < 0) return Pull::again;
+    if (!each_) {
+      reader_.read_text();
+      each_ = make_each(
+          stages_, [](void* self, std::string_view piece) { static_cast<TextStream*>(self)->queue(piece); }, this);
+    }
+    const ChunkReader::Step step = reader_.next(fibril);
+    if (step == ChunkReader::Step::wait) return Pull::wait;
+    if (step == ChunkReader::Step::again) return Pull::again;
+    if (step == ChunkReader::Step::failed) return Pull::failed;
+    if (step == ChunkReader::Step::text_end || step == ChunkReader::Step::end) {
+      if (step == ChunkReader::Step::text_end || !reader_.gives_items()) {
+        while (!each_->end_text(std::numeric_limits<std::size_t>::max())) continue;
+      }
+      reader_.end_text();
+      ended_ = step == ChunkReader::Step::end;
+      continue;
+    }
+    const std::size_t used = each_->feed(reader_.left(), Stripe::bytes_max);
+    reader_.advance(used);
+    fuel -= static_cast<std::int64_t>(used / 16 + 1);
+  }
+  item_ = queued_.view().substr(next_byte_, sizes_[next_piece_]);
+  next_byte_ += sizes_[next_piece_++];
+  return Pull::item;
+}
+
+TextStream::Pull TextStream::pull_text(vm::Fibril& fibril, data::Text& part) {
+  switch (reader_.next(fibril)) {
+    case ChunkReader::Step::some: break;
+    case ChunkReader::Step::wait: return Pull::wait;
+    case ChunkReader::Step::text_end:                    // of sources of items
+    case ChunkReader::Step::again: return Pull::again;
+    case ChunkReader::Step::end: return Pull::end;
+    case ChunkReader::Step::failed: return Pull::failed;
+  }
+  const std::size_t size = reader_.left().size();
+  part = reader_.is_whole() ? reader_.cut_out(0, size) : data::Text(reader_.left());
+  reader_.advance(reader_.left().size());
+  return Pull::item;
+}
+
+void TextStream::queue(std::string_view piece) {
+  queued_.append(piece);
+  sizes_.push_back(piece.size());
+}
+
+std::vector<Stage> with_stage(const std::vector<Stage>& before, Stage stage) {
+  std::vector<Stage> stages = before;
+  if (stage != Stage::lines || before.empty() || before.back() != Stage::lines) stages.push_back(stage);
+  return stages;
+}
+
+}  // namespace m31::words

@@ -1,0 +1,111 @@
+#include "kernel/words/text/text_source.h"
+
+#include <utility>
+
+#include "kernel/vm/fibril.h"
+
+namespace m31::words {
+namespace {
+
+constexpr std::size_t bytes_per_poll = std::size_t{1} << 20;
+
+}  // namespace
+
+std::string TextSource::name() const {
+  const std::string_view name = source_->text_name(text_);
+  return name.empty() ? "the input" : std::string(name);
+}
+
+// Some text, as the decoder gives it; empty: the chunk is used up, or there is a fault.
+data::Text TextSource::next_piece() {
+  for (;;) {
+    data::Text piece = decoder_.next();
+    if (!piece.view().empty()) {
+      last_ = piece.view().back();
+      return piece;
+    }
+    if (!decoder_.fault().empty()) return {};
+    const std::size_t size = chunk_.view().size();
+    if (next_begin_ < begins_.size() && begins_[next_begin_].offset == at_) {
+      if (has_text_ && !decoder_.has_ended()) {
+        decoder_.end();
+        continue;
+      }
+      // As between files that are plain text.
+      if (std::exchange(last_, '\n') != '\n') return data::Text("\n");
+      if (has_text_) decoder_.begin();
+      text_ = begins_[next_begin_++].text;
+      is_new_ = true;
+    }
+    if (at_ == size) return {};
+    const bool is_last = next_begin_ == begins_.size();
+    const std::size_t end = is_last ? size : begins_[next_begin_].offset;
+    chunk_.buffer()->retain();
+    decoder_.add({chunk_.buffer(), chunk_.view().substr(at_, end - at_)},
+                 !is_last && begins_[next_begin_].is_separated);
+    has_text_ = true;
+    at_ = end;
+  }
+}
+
+// To what is to be given. False: it lies elsewhere.
+bool TextSource::join(data::Text& piece) {
+  const std::string_view before = text_given_.view(), more = piece.view();
+  if (!before.empty() && (piece.buffer() != text_given_.buffer() || before.data() + before.size() != more.data()))
+    return false;
+  if (std::exchange(is_new_, false)) new_begins_.push_back({before.size(), text_, false});
+  if (before.empty()) {
+    text_given_ = std::move(piece);
+  } else {
+    piece.buffer()->retain();
+    text_given_ = {piece.buffer(), {before.data(), before.size() + more.size()}};
+  }
+  piece = {};
+  return true;
+}
+
+vm::ChunkSource::State TextSource::poll(vm::Fibril& fibril) {
+  for (std::size_t taken_bytes = 0; !is_ready_;) {
+    if (piece_.view().empty()) piece_ = next_piece();
+    if (const std::string_view what = decoder_.take_warning(); !what.empty())
+      vm::warn(fibril, name() + ": this is no text, but " + std::string(what));
+    if (!piece_.view().empty()) {
+      is_ready_ = !join(piece_);
+    } else if (!text_given_.view().empty()) {
+      is_ready_ = true;
+    } else if (!decoder_.fault().empty()) {
+      fault_ = "cannot read " + name() + ": " + std::string(decoder_.fault());
+      return State::failed;
+    } else if (has_ended_) {
+      return State::end;
+    } else if (taken_bytes > bytes_per_poll) {
+      return State::again;
+    } else {
+      const State state = source_->poll(fibril);
+      if (state != State::ready && state != State::end) return state;
+      has_ended_ = state == State::end;
+      if (has_ended_) {
+        if (has_text_) decoder_.end();
+        continue;
+      }
+      chunk_ = source_->take();
+      taken_bytes += chunk_.view().size();
+      begins_.assign(source_->text_begins().begin(), source_->text_begins().end());
+      at_ = next_begin_ = 0;
+    }
+  }
+  return State::ready;
+}
+
+data::Text TextSource::take() {
+  is_ready_ = false;
+  given_begins_ = std::exchange(new_begins_, {});
+  return std::exchange(text_given_, {});
+}
+
+void warn_if_encoded(vm::Fibril& fibril, std::string_view text) {
+  if (is_encoded(text)) [[unlikely]]
+    vm::warn(fibril, "a text is gzip data or UTF-16, and is taken as it is: files(..) reads such files as text");
+}
+
+}  // namespace m31::words

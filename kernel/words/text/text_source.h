@@ -1,0 +1,67 @@
+// TextSource: what a source of bytes says, as text (text_decoder.h), for words that read text. Chunks of plain text are
+// passed on whole, however many files they hold.
+//
+// Used by the processor on which its fibril runs.
+#pragma once
+
+#include <atomic>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "kernel/vm/native.h"
+#include "kernel/words/text/text_decoder.h"
+
+namespace m31::words {
+
+class TextSource final : public vm::ChunkSource {
+ public:
+  // REQUIRES: adopted->gives_bytes(), and nothing of it was read.
+  explicit TextSource(vm::ChunkSource* adopted) : source_(adopted) {}
+  TextSource(const TextSource&) = delete;
+
+  void retain() override { count_.fetch_add(1, std::memory_order_relaxed); }
+  void drop() override {
+    if (count_.fetch_sub(1, std::memory_order_acq_rel) == 1) delete this;
+  }
+  std::uint64_t identity() const override { return source_->identity(); }
+  std::uint8_t role() const override { return source_->role(); }
+  std::string plan() const override { return source_->plan(); }
+  vm::About about() const override { return source_->about(); }
+
+  State poll(vm::Fibril& fibril) override;
+  data::Text take() override;
+  vm::SourceFailure failure() const override { return fault_.empty() ? source_->failure() : vm::SourceFailure{fault_}; }
+  bool is_of_several() const override { return source_->is_of_several(); }
+  std::span<const TextBegin> text_begins() const override { return given_begins_; }
+  std::string_view text_name(std::size_t text) const override { return source_->text_name(text); }
+  vm::Helper helper() override { return source_->helper(); }
+  std::function<void()> wake_of(vm::Fibril& fibril) override { return source_->wake_of(fibril); }
+
+ private:
+  ~TextSource() { source_->drop(); }
+  std::string name() const;
+  data::Text next_piece();
+  bool join(data::Text& piece);
+
+  vm::ChunkSource* const source_;
+  std::atomic<std::uint32_t> count_{1};
+  TextDecoder decoder_;
+  data::Text chunk_;                     // of the source
+  std::vector<TextBegin> begins_;        // in it
+  std::size_t at_ = 0, next_begin_ = 0;  // what comes next
+  std::size_t text_ = 0;                 // the number of the text at hand
+  bool is_new_ = false;                  // nothing of it was given yet
+  bool has_text_ = false, has_ended_ = false;
+  char last_ = '\n';  // byte of the text
+
+  data::Text text_given_, piece_;  // to be taken, and what comes after it
+  std::vector<TextBegin> new_begins_, given_begins_;
+  bool is_ready_ = false;
+  std::string fault_;
+};
+
+// `lines`, `words` and `split` take a String as it is: tells of one that begins as gzip data and UTF-16 do.
+void warn_if_encoded(vm::Fibril& fibril, std::string_view text);
+
+}  // namespace m31::words
