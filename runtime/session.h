@@ -17,9 +17,9 @@
 #include <vector>
 
 #include "kernel/assist/assist.h"
+#include "kernel/checker/program.h"
 #include "kernel/data/datum.h"
 #include "kernel/syntax/diagnostic.h"
-#include "kernel/types/program.h"
 
 namespace m31::runtime {
 

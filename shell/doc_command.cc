@@ -4,7 +4,7 @@
 #include <cstring>
 #include <unistd.h>
 
-#include "kernel/types/program.h"
+#include "kernel/checker/program.h"
 #include "shell/tools.h"
 
 namespace m31::shell {

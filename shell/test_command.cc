@@ -10,9 +10,9 @@
 #include <cstdlib>
 #include <filesystem>
 
+#include "kernel/checker/library.h"
 #include "kernel/data/datum.h"
 #include "kernel/syntax/parser.h"
-#include "kernel/types/library.h"
 #include "runtime/session.h"
 #include "shell/face.h"
 #include "shell/text_file.h"

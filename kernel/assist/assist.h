@@ -11,7 +11,7 @@
 #include <string_view>
 #include <vector>
 
-#include "kernel/types/program.h"
+#include "kernel/checker/program.h"
 
 namespace m31::assist {
 

@@ -1,5 +1,5 @@
 #include "kernel/assist/bindings.h"
-#include "kernel/types/store_words.h"
+#include "kernel/checker/store_words.h"
 
 #include <algorithm>
 

@@ -7,8 +7,8 @@
 #include <vector>
 
 #include "kernel/assist/place.h"
+#include "kernel/checker/program.h"
 #include "kernel/syntax/ast.h"
-#include "kernel/types/program.h"
 
 namespace m31::assist {
 

@@ -2,7 +2,7 @@
 
 #include <vector>
 
-#include "kernel/types/library.h"
+#include "kernel/checker/library.h"
 
 namespace m31::code {
 

@@ -85,7 +85,7 @@ struct Local {
   const types::Type* type = nullptr;
 };
 
-// One way to call a function that went into an Any (kernel/types/dynamic_call.cc).
+// One way to call a function that went into an Any (kernel/checker/infer/dynamic_call.cc).
 struct Way {
   std::vector<std::string_view> names;   // of its parameters; empty: they have none
   std::vector<bool> optional;            // those that have a default

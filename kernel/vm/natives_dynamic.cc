@@ -1,4 +1,4 @@
-// What the checker asks of an Any while the program runs (kernel/types/dynamic.cc): which function's types it fits, its entries, its fields.
+// What the checker asks of an Any while the program runs (kernel/checker/infer/dynamic.cc): which function's types it fits, its entries, its fields.
 #include <fmt/format.h>
 
 #include <algorithm>

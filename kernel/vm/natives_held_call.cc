@@ -1,4 +1,4 @@
-// The call of what an Any holds (kernel/types/dynamic_call.cc): which way to call a function takes these arguments, by their number, names and
+// The call of what an Any holds (kernel/checker/infer/dynamic_call.cc): which way to call a function takes these arguments, by their number, names and
 // types; or the record that a type makes of them.
 #include <fmt/format.h>
 

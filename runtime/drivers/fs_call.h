@@ -1,6 +1,6 @@
 // What the operations of `fs` mean, apart from threads and queues: from a Call's arguments to the store's terms, and from the
 // store's answers to the Datum that the caller's static type asks for.
-// The checker (kernel/types/spaces.cc) gives them these arguments:
+// The checker (kernel/checker/infer/spaces.cc) gives them these arguments:
 //
 //   fs.addSpace                      {name, key, columns: List[(String, Bytes)], partitions, failures, versioning, strict}; the first
 //                                    column is the key; Bytes = types::encode_type

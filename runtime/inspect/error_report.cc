@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <span>
 
-#include "kernel/types/library.h"
+#include "kernel/checker/library.h"
 
 namespace m31::runtime {
 

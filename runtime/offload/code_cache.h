@@ -2,8 +2,8 @@
 // compiled here, in the order in which the session did it.
 #pragma once
 
+#include "kernel/checker/program.h"
 #include "kernel/code/code.h"
-#include "kernel/types/program.h"
 
 namespace m31::runtime {
 

@@ -7,7 +7,7 @@
 
 #include <functional>
 
-#include "kernel/types/module_loader.h"
+#include "kernel/checker/module_loader.h"
 
 namespace m31::runtime {
 

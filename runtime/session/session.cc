@@ -18,7 +18,7 @@
 #include "kernel/base/ensure.h"
 #include "kernel/code/code.h"
 #include "kernel/syntax/parser.h"
-#include "kernel/types/program.h"
+#include "kernel/checker/program.h"
 #include "runtime/fibrils/callback.h"
 #include "runtime/sandbox/sandbox.h"
 #include "kernel/vm/look.h"

@@ -5,8 +5,8 @@
 
 #include "kernel/assist/bindings.h"
 #include "kernel/assist/place.h"
+#include "kernel/checker/describe.h"
 #include "kernel/syntax/lexer.h"
-#include "kernel/types/describe.h"
 
 namespace m31::shell {
 

@@ -11,8 +11,8 @@
 #include <string_view>
 #include <vector>
 
+#include "kernel/checker/program.h"
 #include "kernel/syntax/parser.h"
-#include "kernel/types/program.h"
 
 namespace m31::shell {
 

@@ -9,9 +9,9 @@
 
 #include "kernel/assist/bindings.h"
 #include "kernel/assist/place.h"
+#include "kernel/checker/module_loader.h"
 #include "kernel/syntax/parser.h"
 #include "kernel/types/core.h"
-#include "kernel/types/module_loader.h"
 
 namespace m31::shell {
 

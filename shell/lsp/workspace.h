@@ -12,8 +12,8 @@
 #include <string>
 #include <vector>
 
+#include "kernel/checker/program.h"
 #include "kernel/syntax/diagnostic.h"
-#include "kernel/types/program.h"
 #include "shell/lsp/names.h"
 
 namespace m31::shell {

@@ -4,7 +4,7 @@
 #include <memory>
 #include <string>
 
-#include "kernel/types/program.h"
+#include "kernel/checker/program.h"
 #include "tests/kernel/vm/lone_host.h"
 
 namespace m31::test {

@@ -6,7 +6,7 @@
 #include <cstdlib>
 #include <memory>
 
-#include "kernel/types/program.h"
+#include "kernel/checker/program.h"
 #include "runtime/fault_injection/torment.h"
 #include "tests/places.h"
 #include "tests/runtime/conversation.h"

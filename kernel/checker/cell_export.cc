@@ -1,0 +1,136 @@
+// Code shipping: a cell with all that it was checked against.
+//
+//   cell   = source n capability* n space* n (name source)* n (function type)* stream_value at_prompt sandbox id
+//   source = name text                          of the cell; of its modules, in the order in which they need each other
+//   space  = name key type n (attribute type)*  type: encode_type
+//
+// Texts are sized, numbers are varints. The text travels, not the tree, because code quotes it: `assert` and `help`.
+#include "kernel/checker/program_state.h"
+#include "kernel/data/varint.h"
+
+namespace m31::types {
+
+using data::read_sized;
+using data::read_varint;
+using data::write_sized;
+using data::write_varint;
+
+namespace {
+
+constexpr std::uint64_t items_max = 10'000;
+
+void write_space(const SpaceShape& space, std::string& to) {
+  write_sized(space.name, to);
+  write_sized(space.key, to);
+  write_sized(encode_type(space.key_type), to);
+  write_varint(space.attributes.size(), to);
+  for (std::size_t i = 0; i < space.attributes.size(); ++i) {
+    write_sized(space.attributes[i], to);
+    write_sized(encode_type(space.attribute_types[i]), to);
+  }
+}
+
+void write_source(const syntax::Source& source, std::string& to) {
+  write_sized(source.name(), to);
+  write_sized(source.text(), to);
+}
+
+struct Reader {
+  std::string_view rest;
+  bool bad = false;
+
+  std::string_view text() {
+    std::string_view found;
+    if (bad || !read_sized(rest, found)) bad = true;
+    return bad ? std::string_view() : found;
+  }
+  std::uint64_t count(std::uint64_t most) {
+    std::uint64_t found = 0;
+    if (bad || !read_varint(rest, found) || found > most) bad = true;
+    return bad ? 0 : found;
+  }
+  const Type* type() {
+    std::string_view bytes = text();
+    if (bad) return nullptr;
+    auto decoded = decode_type(bytes);
+    if (!decoded) bad = true;
+    return decoded ? *decoded : nullptr;
+  }
+  syntax::SourcePtr source() {
+    std::string name(text());
+    return std::make_shared<const syntax::Source>(std::move(name), std::string(text()));
+  }
+  SpaceShape space() {
+    SpaceShape shape;
+    shape.name = text();
+    shape.key = text();
+    shape.key_type = type();
+    for (std::uint64_t n = count(items_max); n > 0 && !bad; --n) {
+      shape.attributes.emplace_back(text());
+      shape.attribute_types.push_back(type());
+    }
+    return shape;
+  }
+  UserModule module() {
+    UserModule read{.name = std::string(text()), .source = source()};
+    const syntax::Parsed parsed = syntax::parse(read.source);
+    bad = bad || !parsed.ok();
+    read.tree = parsed.tree;
+    return read;
+  }
+};
+
+}  // namespace
+
+std::string Program::export_last_cell() const {
+  const Cell& cell = implementation_->last_cell;
+  const Environment& environment = cell.environment;
+  std::string bytes;
+  write_source(*cell.source, bytes);
+  write_varint(environment.capabilities.size(), bytes);
+  for (const std::string& each : environment.capabilities) write_sized(each, bytes);
+  write_varint(environment.spaces.size(), bytes);
+  for (const SpaceShape& each : environment.spaces) write_space(each, bytes);
+  write_varint(cell.modules.size(), bytes);
+  for (const UserModule& each : cell.modules) {
+    write_sized(each.name, bytes);
+    write_source(*each.source, bytes);
+  }
+  write_varint(environment.functions.size(), bytes);
+  for (const auto& [name, type] : environment.functions) {
+    write_sized(name, bytes);
+    write_sized(encode_type(type), bytes);
+  }
+  write_varint(static_cast<std::uint64_t>(environment.stream_value), bytes);
+  write_varint(environment.at_prompt, bytes);
+  write_sized(environment.sandbox, bytes);
+  write_sized(environment.cell_id, bytes);
+  return bytes;
+}
+
+std::expected<const core::FnInstance*, std::string> Program::import_cell(std::string_view exported) {
+  Reader reader{exported};
+  const auto repeat = [&](auto read_one) {
+    for (std::uint64_t n = reader.count(items_max); n > 0 && !reader.bad; --n) read_one();
+  };
+  const syntax::SourcePtr source = reader.source();
+  Environment environment;
+  std::vector<UserModule> modules;
+  repeat([&] { environment.capabilities.emplace_back(reader.text()); });
+  repeat([&] { environment.spaces.push_back(reader.space()); });
+  repeat([&] { modules.push_back(reader.module()); });
+  repeat([&] {
+    std::string name(reader.text());
+    environment.functions.emplace_back(std::move(name), reader.type());
+  });
+  environment.stream_value = static_cast<StreamValue>(reader.count(static_cast<std::uint64_t>(StreamValue::table)));
+  environment.at_prompt = reader.count(1) == 1;
+  environment.sandbox = reader.text();
+  environment.cell_id = reader.text();
+  if (reader.bad || !reader.rest.empty()) return std::unexpected("the cell is malformed");
+  const Checked checked = implementation_->check(source, environment, std::move(modules));
+  if (!checked.ok()) return std::unexpected("the cell does not check");
+  return checked.cell;
+}
+
+}  // namespace m31::types

@@ -1,0 +1,138 @@
+// Pushdown: the words of a flow run where its files are, for as long as they have no effects.
+//
+//   files(p, on: n) | a | b | c    becomes    _reduced(source => source | a | b, p, on: n) | c
+//
+// The whole chain is tried first. Where that cannot go, its last word stays here, and the rest is tried in turn.
+#include <algorithm>
+
+#include "kernel/checker/infer/inference.h"
+
+namespace m31::types {
+
+using syntax::Kind;
+using syntax::Node;
+
+namespace {
+
+constexpr std::string_view source_name = "<source>";
+
+bool has_on_argument(const Node& call) {
+  return std::ranges::any_of(call.kids, [](const Node* kid) { return kid->is(Kind::named_arg) && kid->text == "on"; });
+}
+
+// Inside a function these would mean something else.
+bool jumps_or_assigns(const Node& node) {
+  constexpr Kind kinds[] = {Kind::return_,      Kind::break_,       Kind::continue_, Kind::assign,
+                            Kind::multi_assign, Kind::typed_assign, Kind::move};
+  if (node.is(Kind::lambda)) return false;
+  return std::ranges::count(kinds, node.kind) ||
+         std::ranges::any_of(node.kids, [](const Node* kid) { return kid && jumps_or_assigns(*kid); });
+}
+
+const Node* with_kids(Arena& arena, const Node& like, const std::vector<const Node*>& kids) {
+  Node* made = arena.make<Node>(like);
+  made->kids = arena.copy<const Node*>(kids);
+  return made;
+}
+
+const Node* with_source(Arena& arena, const Node& chain, const Node& head) {
+  if (&chain == &head) return with_kids(arena, {.kind = Kind::name, .span = head.span, .text = source_name}, {});
+  std::vector<const Node*> kids(chain.kids.begin(), chain.kids.end());
+  kids[0] = with_source(arena, chain[0], head);
+  return with_kids(arena, chain, kids);
+}
+
+const Node* lambda_of_source(Arena& arena, const Node& chain, const Node& head) {
+  const Node* none = arena.make<Node>();
+  const Node* param =
+      with_kids(arena, {.kind = Kind::param, .span = head.span, .text = source_name}, {none, none, none});
+  const Node* statement =
+      with_kids(arena, {.kind = Kind::expr_stmt, .span = chain.span}, {with_source(arena, chain, head)});
+  const Node* body = with_kids(arena, {.kind = Kind::block, .span = chain.span}, {statement});
+  return with_kids(arena, {.kind = Kind::lambda, .span = chain.span}, {param, body});
+}
+
+}  // namespace
+
+Inference::Trial Inference::try_inferring(const std::function<Expr*()>& step) {
+  Instance tried;
+  const auto exchange_findings = [&] {
+    std::swap(instance.diagnostics, tried.diagnostics);
+    std::swap(instance.uses, tried.uses);
+    std::swap(instance.effects, tried.effects);
+    std::swap(instance.globals, tried.globals);
+  };
+  const Flow before = flow_;
+  exchange_findings();
+  Trial trial{.type = vars.zonk(step()->type)};
+  exchange_findings();
+  flow_ = before;
+  std::vector<const Instance*> reached{&tried};
+  std::unordered_set<const Instance*> seen;
+  for (std::size_t i = 0; i < reached.size(); ++i) {
+    const Instance& each = *reached[i];
+    trial.has_errors |=
+        std::ranges::count(each.diagnostics, syntax::Severity::error, &syntax::Diagnostic::severity) > 0;
+    trial.has_effects |= !each.effects.empty() || each.state == Instance::State::running;
+    for (const auto& [name, type] : each.globals) trial.globals.push_back(type);
+    for (const Instance* used : each.uses)
+      if (seen.insert(used).second) reached.push_back(used);
+  }
+  return trial;
+}
+
+bool Inference::is_remote_files(const Node& node) {
+  if (node.is(Kind::method_call))
+    return node.text == "files" && has_on_argument(node) && qualifier_of(node[0]).capability == "host";
+  return node.is(Kind::call) && node[0].is(Kind::name) && node[0].text == "files" && has_on_argument(node) &&
+         !hides_operation("files");
+}
+
+// Whether the program has a function of this name that hides the library's.
+bool Inference::hides_operation(std::string_view name) {
+  const auto global = checker.globals.find(name);
+  if (const Var* var = lookup(name);
+      var ? is_callable(var->type) : global != checker.globals.end() && is_callable(global->second.type))
+    return true;
+  return functions_named(name, context, nullptr, {}).levels.at(0).at(0)->host.empty();
+}
+
+Expr* Inference::push_down(const Node& chain) {
+  const Node* head = &chain;
+  for (; !is_remote_files(*head); head = head->kids[0])
+    if (!head->is(Kind::pipe) && !head->is(Kind::method_call)) return nullptr;
+  if (head == &chain || jumps_or_assigns(chain) || try_inferring([&] { return infer(*head); }).has_errors)
+    return nullptr;
+  const Node* lambda = lambda_of_source(checker.arena, chain, *head);
+  const auto words = [&] {
+    Arg arg;
+    arg.value = infer_lambda(*lambda, &chain);
+    arg.span = chain.span;
+    return arg;
+  };
+  const auto call_library = [&](std::string_view name, std::vector<Arg> args) {
+    Context library;
+    library.module = checker.library.find("host");
+    return call_overloads(functions_named(name, library, nullptr, {}), args, chain, head->span);
+  };
+  const Type* carried = nullptr;
+  Trial trial = try_inferring([&] {
+    const Arg arg = words();
+    carried = arg.value->type;
+    return call_library("_tried", {arg});
+  });
+  const bool is_stream = trial.type->kind == TypeKind::stream;
+  trial.globals.insert(trial.globals.end(), {carried, is_stream ? trial.type->args[0] : trial.type});
+  const auto is_data = [&](const Type* type) {
+    return is_sendable(vars.runtime(type)) && !may_hold_handles(vars.runtime(type));
+  };
+  if (trial.has_errors || trial.has_effects || trial.type->kind == TypeKind::never ||
+      !std::ranges::all_of(trial.globals, is_data))
+    return nullptr;
+  std::vector<Arg> args = args_of(*head, 1);
+  args.insert(args.begin(), words());
+  last_pushed_down_ = &chain;
+  return call_library(is_stream ? "_streamed" : "_reduced", std::move(args));
+}
+
+}  // namespace m31::types

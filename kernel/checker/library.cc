@@ -1,0 +1,288 @@
+#include "kernel/checker/library.h"
+
+#include <algorithm>
+#include <map>
+#include <mutex>
+#include <unordered_map>
+
+#include "kernel/base/ensure.h"
+#include "kernel/base/library.h"
+#include "kernel/syntax/parser.h"
+
+namespace m31::types {
+
+using syntax::Kind;
+using syntax::Node;
+
+namespace {
+
+const LibrarySource* source_of(std::string_view module) {
+  for (const LibrarySource& each : library_sources())
+    if (each.module == module) return &each;
+  return nullptr;
+}
+
+bool is_letter(char c) { return (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || c == '_' || (c >= '0' && c <= '9'); }
+
+std::string_view word_at(std::string_view text, std::size_t at) {
+  std::size_t end = at;
+  while (end < text.size() && is_letter(text[end])) ++end;
+  return text.substr(at, end - at);
+}
+
+struct Passage {                             // one definition in an open module: lines [begin, end) of its text
+  std::size_t module, line, begin, end;
+};
+
+// name -> its definitions in the open modules, in order.
+const std::unordered_map<std::string_view, std::vector<Passage>>& index() {
+  static const auto* the = [] {
+    auto* made = new std::unordered_map<std::string_view, std::vector<Passage>>;
+    made->reserve(256);
+    for (std::size_t module = 0; module < Library::open_count; ++module) {
+      const LibrarySource* source = source_of(Library::open_names[module]);
+      if (!source) continue;
+      std::string_view text = source->text;
+      Passage* last = nullptr;
+      std::size_t number = 0;
+      std::size_t doc = std::string_view::npos, doc_line = 0;   // the doc comment right above
+      for (std::size_t line = 0; line < text.size(); ++number) {
+        std::size_t end = text.find('\n', line);
+        end = end == std::string_view::npos ? text.size() : end + 1;
+        char first = text[line];
+        if (first != ' ' && last) last->end = line, last = nullptr;
+        if (first != ' ' && first != '\n' && first != '#') {
+          std::string_view name = text.substr(line, 3) == "fn " ? word_at(text, line + 3) : word_at(text, line);
+          std::vector<Passage>& chunks = (*made)[name];
+          const bool has_doc = doc != std::string_view::npos;
+          chunks.push_back({module, has_doc ? doc_line : number, has_doc ? doc : line, text.size()});
+          last = &chunks.back();
+        }
+        if (!text.substr(line).starts_with("##")) doc = std::string_view::npos;
+        else if (doc == std::string_view::npos) doc = line, doc_line = number;
+        line = end;
+      }
+    }
+    return made;
+  }();
+  return *the;
+}
+
+// A passage of the library, or a whole module of it, is parsed once in a process, whichever program asks. Trees are never changed.
+class ParsedSources {
+ public:
+  template <class MakeText>
+  std::shared_ptr<const syntax::Tree> get(std::string_view module, std::string_view name, const MakeText& make_text) {
+    std::lock_guard lock(mutex_);
+    std::shared_ptr<const syntax::Tree>& tree = trees_[{module, name}];
+    if (tree) return tree;
+    std::string text = make_text();
+    if (text.empty()) return nullptr;
+    syntax::Parsed parsed = syntax::parse(std::make_shared<syntax::Source>("m31/" + std::string(module) + ".m31", std::move(text)));
+    ENSURE(parsed.ok());
+    return tree = std::move(parsed.tree);
+  }
+
+ private:
+  std::mutex mutex_;
+  std::map<std::pair<std::string_view, std::string_view>, std::shared_ptr<const syntax::Tree>> trees_;   // views of the sources
+};
+
+ParsedSources& parsed_sources() {
+  static auto* const the = new ParsedSources;
+  return *the;
+}
+
+}  // namespace
+
+bool defines_constant(const Node& statement) {
+  return (statement.is(Kind::assign) && statement[0].is(Kind::name) && statement.text == "=") || statement.is(Kind::typed_assign);
+}
+
+std::vector<const Node*> definitions_in(const Node& root) {
+  std::vector<const Node*> found;
+  for (const Node* statement : root.kids) {
+    while (statement->is(Kind::expr_stmt) && statement->size() == 1) statement = statement->kids[0];
+    if (statement->is(Kind::fn) || statement->is(Kind::type_decl)) found.push_back(statement);
+    if (statement->is(Kind::block)) std::ranges::copy(definitions_in(*statement), std::back_inserter(found));
+  }
+  return found;
+}
+
+bool define(Module& module, const Node& statement, const syntax::SourcePtr& source, DefinitionStore store) {
+  if (statement.is(Kind::fn)) {
+    FnDef& def = store.fns.emplace_back();
+    def.node = &statement;
+    def.context.module = &module;
+    def.context.source = source;
+    def.context.root = &statement;
+    if (!module.is_library) def.context.fingerprint = syntax::fingerprint(statement);
+    // What its names mean is said by the whole module.
+    if (!module.is_library && !module.name.empty())
+      def.context.fingerprint = syntax::hash_bytes(def.context.fingerprint.hex() + module.fingerprint.hex());
+    read_fn(def);
+    std::vector<FnDef*>& overloads = module.fns[def.name];
+    for (FnDef*& each : overloads)
+      if (!module.is_library && same_signature(*each, def)) {
+        each = &def;
+        return true;
+      }
+    overloads.push_back(&def);
+    return true;
+  }
+  if (statement.is(Kind::type_decl)) {
+    TypeDef& def = store.types.emplace_back();
+    def.node = &statement;
+    def.module = &module;
+    def.source = source;
+    def.shown = module.name.empty() || Library::is_open(module.name) || Library::has_open_types(module.name)
+                    ? std::string(statement.text)
+                    : module.name + "." + std::string(statement.text);
+    if (statement[0])
+      for (const Node* name : statement[0].kids) def.params.push_back(name->text);
+    const bool is_sum = std::ranges::any_of(statement.kids.subspan(1), [](const Node* each) { return each->is(Kind::type_ctor); });
+    bool is_record = statement.size() == 2 && statement[1].is(Kind::type_record);
+    if (is_sum || is_record) {
+      TypeDecl decl;
+      decl.name = def.shown;
+      decl.module = module.name;
+      decl.fingerprint = syntax::fingerprint(statement);
+      decl.parameter_count = static_cast<std::uint32_t>(def.params.size());
+      decl.is_sum = is_sum;
+      decl.is_error = module.name == "errors";
+      def.decl = declare(decl);
+    }
+    module.types[statement.text] = &def;
+    if (is_sum)
+      for (std::size_t i = 1; i < statement.size(); ++i)
+        module.constructors[statement[i].text] = {&def, static_cast<std::uint32_t>(i - 1)};
+    if (is_record) module.constructors[statement.text] = {&def, 0};
+    return true;
+  }
+  if (!module.name.empty() && defines_constant(statement)) {
+    const bool typed = statement.is(Kind::typed_assign);
+    module.constants[statement[0].text] = {statement[0].text, &statement[typed ? 2 : 1], typed ? &statement[1] : nullptr};
+    return true;
+  }
+  return false;
+}
+
+Library::Library() = default;
+Library::~Library() = default;
+
+bool Library::is_standard(std::string_view name) { return source_of(name) != nullptr; }
+bool Library::has(std::string_view name) const { return is_standard(name) || user_.find(name) != user_.end(); }
+
+Module& Library::add(std::string name, std::shared_ptr<const syntax::Tree> tree, syntax::SourcePtr source) {
+  Module& module = user_store_.emplace_back();
+  module.name = std::move(name);
+  module.source = std::move(source);
+  module.tree = std::move(tree);
+  module.fingerprint = syntax::hash_bytes(syntax::encode(*module.tree->root));
+  for (const Node* statement : module.tree->root->kids) define(module, *statement, module.source, {fns_, types_});
+  user_[module.name] = &module;
+  return module;
+}
+
+bool Library::is_open(std::string_view name) { return std::ranges::find(open_names, name) != std::end(open_names); }
+bool Library::is_fallback(std::string_view module) { return std::find(open_names + first_fallback, std::end(open_names), module) != std::end(open_names); }
+bool Library::has_open_types(std::string_view name) { return std::ranges::find(open_type_names, name) != std::end(open_type_names); }
+
+bool Library::holds(std::size_t open_module, std::string_view name) const {
+  auto found = index().find(name);
+  if (found == index().end()) return false;
+  for (const Passage& chunk : found->second)
+    if (chunk.module == open_module) return true;
+  return false;
+}
+
+// Of an open module only the definitions of the names that are looked up are parsed, on the lines where they stand.
+const std::vector<FnDef*>& Library::fns_of(Module& module, std::string_view name) {
+  static const std::vector<FnDef*> nothing;
+  auto known = module.fns.find(name);
+  if (known != module.fns.end()) return known->second;
+  if (!module.is_library || !is_open(module.name)) return nothing;
+  auto found = index().find(name);
+  if (found == index().end()) return nothing;
+  const LibrarySource& whole = *source_of(module.name);
+  const std::shared_ptr<const syntax::Tree> tree = parsed_sources().get(whole.module, found->first, [&] {
+    std::string part;
+    std::size_t line = 0;
+    for (const Passage& chunk : found->second) {
+      if (open_names[chunk.module] != module.name) continue;
+      part.append(chunk.line - line, '\n');
+      std::string_view lines = whole.text.substr(chunk.begin, chunk.end - chunk.begin);
+      part += lines;
+      line = chunk.line;
+      for (char c : lines) line += c == '\n';
+    }
+    return part;
+  });
+  if (!tree) return nothing;
+  trees_.push_back(tree);
+  for (const Node* statement : tree->root->kids) define(module, *statement, tree->source, {fns_, types_});
+  return module.fns[trees_.back()->root->kids[0]->text];
+}
+
+Module* Library::find(std::string_view name) {
+  if (auto user = user_.find(name); user != user_.end()) return user->second;
+  auto known = modules_.find(name);
+  if (known != modules_.end()) return &known->second;
+  const LibrarySource* text = source_of(name);
+  if (!text) return nullptr;
+  Module& module = modules_[std::string(name)];
+  module.name = name;
+  module.is_library = true;
+  if (is_open(name)) return &module;
+  module.tree = parsed_sources().get(text->module, {}, [&] { return std::string(text->text); });
+  module.source = module.tree->source;
+  for (const Node* statement : module.tree->root->kids) define(module, *statement, module.source, {fns_, types_});
+  return &module;
+}
+
+std::string_view Library::text_of(std::string_view name) {
+  const LibrarySource* source = source_of(name);
+  return source ? source->text : std::string_view();
+}
+
+std::vector<std::string_view> Library::module_names() {
+  std::vector<std::string_view> all;
+  for (const LibrarySource& each : library_sources()) all.push_back(each.module);
+  return all;
+}
+
+std::vector<std::string_view> Library::names_of(const Module& module) const {
+  std::vector<std::string_view> all;
+  if (!module.is_library) {
+    for (const auto& [name, fns] : module.fns) all.push_back(name);
+    for (const auto& [name, type] : module.types) all.push_back(name);
+    for (const auto& [name, constant] : module.constants) all.push_back(name);
+    for (const auto& [name, constructor] : module.constructors)
+      if (!module.types.contains(name)) all.push_back(name);
+    std::erase_if(all, [](std::string_view name) { return name[0] == '_'; });
+    std::ranges::sort(all);
+    return all;
+  }
+  std::string_view text = text_of(module.name);
+  for (std::size_t line = 0; line < text.size();) {
+    const std::size_t end = std::min(text.find('\n', line), text.size());
+    std::size_t at = line;
+    for (std::string_view word : {"fn ", "type "})
+      if (text.substr(line).starts_with(word)) at = line + word.size();
+    std::string_view name = word_at(text, at);
+    if (!name.empty() && name[0] != '_' && std::find(all.begin(), all.end(), name) == all.end()) all.push_back(name);
+    line = end + 1;
+  }
+  return all;
+}
+
+std::vector<std::string_view> Library::names() const {
+  std::vector<std::string_view> all;
+  for (const auto& [name, modules] : index()) all.push_back(name);
+  for (const LibrarySource& each : library_sources())
+    if (!is_open(each.module)) all.push_back(each.module);
+  for (const auto& [name, module] : user_) all.push_back(name);
+  return all;
+}
+
+}  // namespace m31::types

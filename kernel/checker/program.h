@@ -1,0 +1,127 @@
+// Program: all the definitions that one session has seen, and the checker over them. A cell (a line at a prompt, -c, a script, a notebook
+// cell) is checked as a whole, and only when it has no error is anything added. Pure: no
+// thread, socket or file; used by one thread at a time.
+//
+// The standard library (share/m31, embedded; kernel/base/library.h) is parsed module by module
+// when first needed. Its bodies may be `native("word")` or `host("operation")`.
+#pragma once
+
+#include <cstdint>
+#include <expected>
+#include <memory>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "kernel/checker/describe.h"
+#include "kernel/syntax/diagnostic.h"
+#include "kernel/syntax/parser.h"
+#include "kernel/types/core.h"
+
+namespace m31::types {
+
+// A space known when a program is checked.
+struct SpaceShape {
+  std::string name;
+  std::string key;
+  const Type* key_type = nullptr;
+  std::vector<std::string> attributes;
+  std::vector<const Type*> attribute_types;
+};
+
+class ModuleLoader;                        // module_loader.h
+
+// What becomes of a stream that is the value of a cell: a list of all its items; the same, but texts are printed one by one as they come;
+// every item is a value by itself, as it comes (for faces that write rows); that, where the columns of the table are known before its rows, else
+// a list, and a list without rows keeps its columns (for faces that write a header).
+enum class StreamValue : std::uint8_t { list, texts, rows, table };
+
+// What a cell is checked against: its fibril's environment.
+struct Environment {
+  std::vector<std::string> capabilities;   // granted: "fs", "http", "print", ...; sorted
+  std::vector<SpaceShape> spaces;          // the store's catalogue, if it was opened or is needed
+  // Asked once, when a cell first names `fs`, so that a program without it opens no store. May be empty.
+  std::vector<SpaceShape> (*load_spaces)(void* context) = nullptr;
+  void* context = nullptr;
+  // The sandbox around it: its name at the prompt (empty: none), and the functions that its maker put in, with their types.
+  std::string sandbox;
+  std::vector<std::pair<std::string, const Type*>> functions;
+  // A line that is nothing but a dotted name and `?`, or `help`, asks for help.
+  bool at_prompt = false;
+  bool may_undo = true;                    // the values that `:undo` would bring back are there
+  std::string cell_id;                     // what a notebook calls the cell, the same when it is edited and run again; may be empty
+  StreamValue stream_value = StreamValue::texts;
+  ModuleLoader* modules = nullptr;         // null: there are none but the library's
+};
+
+struct GlobalBinding {
+  std::string_view symbol;
+  const Type* type = nullptr;
+};
+
+inline constexpr std::size_t undo_steps_max = 100;
+
+struct Checked {
+  std::vector<syntax::Diagnostic> diagnostics;      // errors, then warnings and hints
+  const core::FnInstance* cell = nullptr;           // null when there are errors
+  std::vector<GlobalBinding> defined;               // globals that the cell sets
+  std::vector<std::string_view> forgotten;          // names that `:forget` took away before that
+  std::vector<std::string> changed;                 // at a prompt: all that it defines or forgets, which `:undo` takes back
+  bool undoes = false;
+  bool ok() const { return cell != nullptr; }
+};
+
+struct KnownName {                                  // for completion
+  std::string name;
+  Description::Kind kind = Description::Kind::nothing;
+  const Type* type = nullptr;                       // of a value
+  bool is_session = false;                          // of a cell; else the library's
+};
+
+struct Foreseen {                                   // a name in a text that is not run
+  std::string name;
+  const Type* type = nullptr;
+};
+
+class Program {
+ public:
+  Program();
+  ~Program();
+  Program(const Program&) = delete;
+
+  // Parses and checks `source` as the next cell. Commits its definitions only if it is right.
+  Checked check(syntax::SourcePtr source, const Environment& environment);
+
+  // Code shipping. Another Program that imports every cell that was right, in order, has the same instances.
+  std::string export_last_cell() const;             // REQUIRES: there was one
+  // Checks it as the next cell, and gives its instance; a message when it is malformed or ill-typed.
+  std::expected<const core::FnInstance*, std::string> import_cell(std::string_view exported);
+
+  // Names for completion and nearest-name advice; types for :type.
+  std::vector<std::string> names() const;
+  std::vector<std::string> own_names() const;       // of cells
+  // What there is to say about a name: `map`, `float.parse`, `Point`, a module's.
+  Description describe(std::string_view name);
+  std::string overview();                           // the modules and commands
+  std::vector<KnownName> known_names();             // those of the session first: values, functions, types; by name
+  // The names of `source`, were it the next cell, with their types as far as they can be told, errors or not: locals of the functions around
+  // `offset`, the innermost first, then what it sets at top level. Nothing is added, and no module is loaded.
+  std::vector<Foreseen> foresee(const syntax::SourcePtr& source, const Environment& environment, std::uint32_t offset,
+                                std::vector<syntax::Diagnostic>* diagnostics = nullptr);
+  // Functions that take a value of this type first, as describe() knows them: `map`, `duration.seconds`.
+  std::vector<std::string> functions_on(const Type* type);
+  // Fields of a record, declared or not, in their order.
+  std::vector<Foreseen> fields_of(const Type* type);
+  std::vector<std::string> attributes_of_space(std::string_view name) const;
+  // Members of a module or capability; empty when it is none.
+  std::vector<std::string> members(std::string_view module);
+  // Code of this name that was checked: one for each set of argument types.
+  std::vector<const core::FnInstance*> instances_named(std::string_view name) const;
+
+ struct Implementation;
+
+ private:
+  std::unique_ptr<Implementation> implementation_;
+};
+
+}  // namespace m31::types
