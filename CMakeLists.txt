@@ -197,7 +197,7 @@ m31_library(m31_store SOURCES ${store_sources} LINK m31_kernel ${LMDB_WITH_OWN_L
 m31_sources(runtime_sources RECURSE IN runtime EXCLUDE "/runtime/plugins/" "/runtime/parse/" "/runtime/jail/" "_main\\.cc$")
 m31_batches(runtime_sources)
 file(GLOB_RECURSE build_id_files CONFIGURE_DEPENDS RELATIVE ${CMAKE_SOURCE_DIR}
-     kernel/* share/m31/* runtime/wire/* runtime/offload/* runtime/constellation/* runtime/remote/* runtime/drivers/write_buffer* agent/*)
+     kernel/* share/m31/* runtime/wire/* runtime/offload/* runtime/constellation/* runtime/remote/* runtime/drivers/store/write_buffer* agent/*)
 list(FILTER build_id_files INCLUDE REGEX "/[a-z0-9_]+\\.(cc|h|def|inc|m31)$")
 set(build_id_cc ${CMAKE_BINARY_DIR}/generated/build_id.cc)
 add_custom_command(OUTPUT ${build_id_cc} DEPENDS ${build_id_files} WORKING_DIRECTORY ${CMAKE_SOURCE_DIR} VERBATIM
@@ -235,7 +235,7 @@ endif()
 
 # Parses hostile input (HTML, zip, gzip, xlsx, SQL) on behalf of a node, in a process of its own.
 m31_sources(parse_sources RECURSE IN runtime/parse)
-list(APPEND parse_sources ${CMAKE_SOURCE_DIR}/runtime/concurrency/url.cc)
+list(APPEND parse_sources ${CMAKE_SOURCE_DIR}/runtime/addresses/url.cc)
 m31_executable(m31-parse SOURCES ${parse_sources} LINK m31_kernel PkgConfig::ZIP PkgConfig::GUMBO PkgConfig::TABLES ${XLSXWRITER} ZLIB::ZLIB)
 m31_executable(m31-duck SHARED_RUNTIME SOURCES runtime/plugins/duck/duck_main.cc LINK ${CMAKE_DL_LIBS})
 

@@ -10,7 +10,7 @@
 #include <filesystem>
 
 #include "kernel/data/rows.h"
-#include "runtime/drivers/stored_driver.h"
+#include "runtime/drivers/store/stored_driver.h"
 #include "shell/tools.h"
 #include "store/backup.h"
 #include "store/export.h"

@@ -11,7 +11,7 @@
 #include <string>
 #include <tuple>
 
-#include "runtime/drivers/fd.h"
+#include "runtime/io/fd.h"
 
 namespace m31::runtime {
 

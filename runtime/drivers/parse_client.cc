@@ -14,8 +14,8 @@
 #include "runtime/drivers/beside.h"
 #include "runtime/drivers/call_queue.h"
 #include "runtime/drivers/drivers.h"
-#include "runtime/drivers/fd.h"
 #include "runtime/drivers/spawn_process.h"
+#include "runtime/io/fd.h"
 
 namespace m31::runtime {
 namespace {

@@ -12,8 +12,8 @@
 #include <optional>
 
 #include "runtime/concurrency/progress_text.h"
-#include "runtime/drivers/fd.h"
 #include "runtime/drivers/terminal_loan.h"
+#include "runtime/io/fd.h"
 
 namespace m31::runtime {
 namespace {

@@ -12,7 +12,7 @@
 #include <optional>
 #include <string>
 
-#include "runtime/drivers/fd.h"
+#include "runtime/io/fd.h"
 
 namespace m31::runtime {
 

@@ -13,8 +13,8 @@
 #include <optional>
 #include <string>
 
-#include "runtime/drivers/fd.h"
 #include "runtime/drivers/host_files.h"
+#include "runtime/io/fd.h"
 
 namespace m31::runtime {
 namespace {

@@ -1,5 +1,5 @@
 // What torment builds add to a processor: slices in another process, deaths and restarts, late answers (torment.h).
-#include "runtime/drivers/write_buffer.h"
+#include "runtime/drivers/store/write_buffer.h"
 #include "runtime/fault_injection/replay.h"
 #include "runtime/fault_injection/slice_peer.h"
 #include "runtime/scheduler/processor.h"

@@ -4,7 +4,7 @@
 // a fibril that is started again and flushes the same again changes nothing.
 #include "kernel/vm/raise.h"
 #include "runtime/channels/message_copy.h"
-#include "runtime/drivers/fs.h"
+#include "runtime/drivers/store/fs.h"
 #include "runtime/fibrils/fibril_host.h"
 #include "runtime/node/node.h"
 #include "runtime/scheduler/processor.h"

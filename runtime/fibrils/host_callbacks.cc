@@ -5,7 +5,7 @@
 #include "kernel/base/ensure.h"
 #include "kernel/vm/raise.h"
 #include "runtime/channels/message_copy.h"
-#include "runtime/drivers/fs_call.h"
+#include "runtime/drivers/store/fs_call.h"
 #include "runtime/fibrils/fibril_host.h"
 #include "runtime/fibrils/new_fibril.h"
 #include "runtime/sandbox/tape.h"

@@ -1,9 +1,9 @@
 // Programs of the machine that run on while fibrils speak with them (share/m31/sh.m31), as those fibrils see them: behind a handle.
 #include "kernel/base/ensure.h"
 #include "kernel/vm/lazy_stream.h"
-#include "runtime/drivers/open_program.h"
-#include "runtime/drivers/program_flow.h"
-#include "runtime/drivers/sh_driver.h"
+#include "runtime/drivers/sh/open_program.h"
+#include "runtime/drivers/sh/program_flow.h"
+#include "runtime/drivers/sh/sh_driver.h"
 #include "runtime/drivers/stream_source.h"
 #include "runtime/fibrils/fibril_host.h"
 #include "runtime/fibrils/host_streams.h"

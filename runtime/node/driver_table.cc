@@ -2,8 +2,8 @@
 
 #include "runtime/drivers/beside.h"
 #include "runtime/drivers/drivers.h"
-#include "runtime/drivers/fs.h"
-#include "runtime/drivers/stored_driver.h"
+#include "runtime/drivers/store/fs.h"
+#include "runtime/drivers/store/stored_driver.h"
 #include "runtime/node/node.h"
 #include "runtime/sandbox/sandbox.h"
 

@@ -4,7 +4,7 @@
 #include <fmt/format.h>
 
 #include "kernel/jit/jit.h"
-#include "runtime/drivers/fd.h"
+#include "runtime/io/fd.h"
 
 namespace m31::runtime {
 

@@ -6,7 +6,7 @@
 #include <vector>
 
 #include "kernel/vm/host.h"
-#include "runtime/drivers/write_buffer.h"
+#include "runtime/drivers/store/write_buffer.h"
 #include "runtime/offload/messages.h"
 
 namespace m31::runtime {

@@ -10,7 +10,7 @@
 #include <expected>
 #include <string>
 
-#include "runtime/drivers/fd.h"
+#include "runtime/io/fd.h"
 
 namespace m31::runtime {
 

@@ -9,7 +9,7 @@
 
 #include "kernel/base/utf8.h"
 #include "kernel/words/text/windows_1252.h"
-#include "runtime/concurrency/url.h"
+#include "runtime/addresses/url.h"
 
 namespace m31::runtime {
 namespace {

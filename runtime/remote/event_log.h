@@ -11,7 +11,7 @@
 #include <deque>
 #include <mutex>
 
-#include "runtime/drivers/fd.h"
+#include "runtime/io/fd.h"
 #include "runtime/remote/session_protocol.h"
 
 namespace m31::runtime {

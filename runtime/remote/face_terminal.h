@@ -6,8 +6,8 @@
 
 #include <termios.h>
 
-#include "runtime/drivers/fd.h"
 #include "runtime/io/event_loop.h"
+#include "runtime/io/fd.h"
 #include "runtime/remote/session_protocol.h"
 
 namespace m31::runtime {

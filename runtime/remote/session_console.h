@@ -6,7 +6,7 @@
 #include <mutex>
 #include <thread>
 
-#include "runtime/drivers/fd.h"
+#include "runtime/io/fd.h"
 #include "runtime/remote/session_protocol.h"
 
 namespace m31::runtime {

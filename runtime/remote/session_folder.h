@@ -4,7 +4,7 @@
 
 #include <expected>
 
-#include "runtime/drivers/fd.h"
+#include "runtime/io/fd.h"
 #include "runtime/remote/session_protocol.h"
 
 namespace m31::runtime {

@@ -12,8 +12,8 @@
 #include <vector>
 
 #include "kernel/data/datum.h"
-#include "runtime/concurrency/path_pattern.h"
-#include "runtime/concurrency/url.h"
+#include "runtime/addresses/path_pattern.h"
+#include "runtime/addresses/url.h"
 
 namespace m31::runtime {
 

@@ -6,7 +6,7 @@
 #include "kernel/base/cancel.h"
 #include "kernel/vm/look.h"
 #include "runtime/constellation/constellation.h"
-#include "runtime/drivers/write_buffer.h"
+#include "runtime/drivers/store/write_buffer.h"
 #include "runtime/offload/turn_state.h"
 #include "runtime/sandbox/sandbox.h"
 #include "runtime/scheduler/processor.h"

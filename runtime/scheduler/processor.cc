@@ -6,7 +6,7 @@
 #include "kernel/base/ensure.h"
 #include "kernel/vm/raise.h"
 #include "runtime/channels/message_copy.h"
-#include "runtime/drivers/write_buffer.h"
+#include "runtime/drivers/store/write_buffer.h"
 #include "runtime/fault_injection/replay.h"
 #include "runtime/fault_injection/slice_peer.h"
 #include "runtime/inspect/timeline.h"

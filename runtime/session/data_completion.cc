@@ -9,9 +9,9 @@
 #include "kernel/vm/held.h"
 #include "kernel/vm/map_ops.h"
 #include "kernel/words/csv/table_form.h"
-#include "runtime/drivers/fs.h"
 #include "runtime/drivers/host_files.h"
-#include "runtime/drivers/stored_driver.h"
+#include "runtime/drivers/store/fs.h"
+#include "runtime/drivers/store/stored_driver.h"
 #include "runtime/node/node.h"
 
 namespace m31::runtime {

@@ -10,7 +10,7 @@
 #include <string_view>
 #include <utility>
 
-#include "runtime/drivers/fd.h"
+#include "runtime/io/fd.h"
 
 namespace m31::runtime {
 

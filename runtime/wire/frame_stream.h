@@ -9,8 +9,8 @@
 #include <string>
 #include <string_view>
 
-#include "runtime/drivers/fd.h"
 #include "runtime/io/event_loop.h"
+#include "runtime/io/fd.h"
 
 namespace m31::runtime {
 

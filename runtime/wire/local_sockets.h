@@ -6,7 +6,7 @@
 #include <string>
 #include <vector>
 
-#include "runtime/drivers/fd.h"
+#include "runtime/io/fd.h"
 
 namespace m31::runtime {
 

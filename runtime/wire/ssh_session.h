@@ -11,8 +11,8 @@
 #include <functional>
 #include <string>
 
-#include "runtime/drivers/fd.h"
 #include "runtime/io/event_loop.h"
+#include "runtime/io/fd.h"
 
 namespace m31::runtime {
 

@@ -10,8 +10,8 @@
 #include <map>
 #include <variant>
 
-#include "runtime/drivers/fd.h"
 #include "runtime/io/event_loop.h"
+#include "runtime/io/fd.h"
 #include "runtime/wire/multiplexer.h"
 
 namespace m31::runtime {

@@ -7,7 +7,7 @@
 #include <mutex>
 #include <thread>
 
-#include "runtime/drivers/fd.h"
+#include "runtime/io/fd.h"
 
 namespace m31::shell {
 

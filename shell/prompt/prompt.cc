@@ -7,7 +7,7 @@
 
 #include "kernel/base/utf8.h"
 #include "kernel/data/width.h"
-#include "runtime/drivers/fd.h"
+#include "runtime/io/fd.h"
 #include "runtime/session/typed_lines.h"
 
 namespace m31::shell {

@@ -22,7 +22,7 @@ MAY_INCLUDE = {
 }
 
 # The folders of runtime/ (runtime/README.md): a file includes only its own folder and those before it.
-RUNTIME_ORDER = ["concurrency", "io", "parse", "jail", "plugins", "sandbox", "drivers", "wire", "offload", "constellation",
+RUNTIME_ORDER = ["concurrency", "addresses", "io", "parse", "jail", "plugins", "sandbox", "drivers", "wire", "offload", "constellation",
                  "channels", "fibrils", "fault_injection", "liveness", "scheduler", "node", "inspect", "session", "remote"]
 # But for these sources, never headers: a processor calls them, and they call it back. An entry that nothing needs must go.
 SOURCES_MAY_ALSO_INCLUDE = {

@@ -1,4 +1,4 @@
-// fs: operations on spaces that are known when the program is checked. What the host gets is said in runtime/drivers/fs_call.h.
+// fs: operations on spaces that are known when the program is checked. What the host gets is said in runtime/drivers/store/fs_call.h.
 #include <algorithm>
 
 #include "kernel/checker/infer/inference.h"

@@ -1,0 +1,321 @@
+#include "runtime/drivers/http/http_client.h"
+
+#include <arpa/inet.h>
+#include <dlfcn.h>
+#include <sys/epoll.h>
+
+#include <algorithm>
+#include <cstring>
+#include <system_error>
+
+#include "runtime/drivers/call_queue.h"
+#include "runtime/drivers/http/http_proxy.h"
+
+namespace m31::runtime {
+namespace {
+
+Failure too_late(const std::string& where, const HttpRequest& request) {
+  return {"Timeout", where + " was not fetched within the timeout of " + std::to_string(request.timeout_ms) + " ms"};
+}
+
+}  // namespace
+
+HttpClient::Transfer::~Transfer() {
+  if (buffer) buffer->drop();
+}
+
+// The limit is looked at before memory is taken, and what the answer says of its size is believed up to 16 MiB.
+bool HttpClient::Transfer::append(std::string_view bytes, std::int64_t expected_bytes, std::int64_t limit_bytes) {
+  std::size_t needed = body_bytes + bytes.size();
+  if (needed > static_cast<std::size_t>(limit_bytes) || expected_bytes > limit_bytes) return false;
+  if (!buffer || needed > buffer->size_bytes) {
+    std::size_t capacity = buffer ? buffer->size_bytes * 2 : std::size_t{16} << 10;
+    if (!buffer && expected_bytes > 0) capacity = std::min<std::size_t>(expected_bytes, std::size_t{16} << 20);
+    data::Buffer* larger = data::Buffer::make(std::max(capacity, needed));
+    if (buffer) {
+      std::memcpy(larger->bytes, buffer->bytes, body_bytes);
+      buffer->drop();
+    }
+    buffer = larger;
+  }
+  std::memcpy(buffer->bytes + body_bytes, bytes.data(), bytes.size());
+  body_bytes = needed;
+  return true;
+}
+
+data::Text HttpClient::Transfer::take_body() {
+  if (body_bytes == 0) return {};
+  data::Buffer* whole = std::exchange(buffer, nullptr);
+  return data::Text(whole, std::string_view(whole->bytes, body_bytes));
+}
+
+HttpClient::~HttpClient() {
+  io_.stop();
+  if (http_) plugin_->close(http_);
+}
+
+// dlopen reads a dozen libraries: milliseconds that the I/O thread has not. The threads that they may
+// start inherit the pool's mask: signals are not for them.
+void HttpClient::read_plugin() {
+  void* library = dlopen(plugin_path_.c_str(), RTLD_NOW | RTLD_LOCAL);
+  if (!library) {
+    load_error_ = dlerror();
+    return;
+  }
+  auto entry = reinterpret_cast<decltype(&m31_http_plugin)>(dlsym(library, "m31_http_plugin"));
+  if (entry) plugin_ = entry(M31_HTTP_ABI);
+  if (!plugin_) load_error_ = plugin_path_ + " is of another version than this program";
+}
+
+std::expected<void, Failure> HttpClient::load(NativeFibril& self) {
+  if (loaded_ == Loaded::no) {
+    loaded_ = Loaded::loading;
+    bool ran = self.run_blocking(io_.pool(), [this] { read_plugin(); });
+    if (ran && plugin_) {
+      M31HttpHost host{this, &watch, &set_timer, &body, &finished};
+      const M31HttpLimits limits{limits_.connect_timeout_ms, limits_.body_bytes_max};
+      http_ = plugin_->open(&host, &limits);
+      if (!http_) load_error_ = "out of memory";
+    }
+    loaded_ = http_ ? Loaded::yes : Loaded::failed;
+    for (NativeFibril* waiting : std::exchange(waiting_for_load_, {})) waiting->wake();
+  }
+  while (loaded_ == Loaded::loading) {
+    waiting_for_load_.push_back(&self);
+    Wake wake = self.park();
+    std::erase(waiting_for_load_, &self);
+    if (wake == Wake::cancelled) return std::unexpected(call_was_cancelled());
+  }
+  if (loaded_ == Loaded::failed)
+    return std::unexpected(Failure{"IoError", "cannot load what speaks HTTP: " + load_error_});
+  return {};
+}
+
+std::expected<HttpResponse, Failure> HttpClient::fetch(NativeFibril& self, std::string_view written, HttpRequest request,
+                                                       const std::function<bool(const Url&)>& allows) {
+  auto url = parse_request_url(written);
+  if (!url)
+    return std::unexpected(Failure{"HttpError", "'" + std::string(written.substr(0, 200)) + "' cannot be fetched: " + url.error()});
+  if (const std::string fault = request.fault(!allows); !fault.empty())
+    return std::unexpected(Failure{"ValueError", "the request for " + url->text() + " cannot be sent: " + fault});
+  const SteadyTime deadline = request.timeout_ms ? deadline_after(std::chrono::milliseconds(request.timeout_ms)) : SteadyTime::max();
+  if (auto loaded = load(self); !loaded) return std::unexpected(loaded.error());
+  const Url origin = *url;
+  const std::string first = url->text();
+  for (std::int32_t hops = 0;; ++hops) {
+    std::string redirect;
+    auto response = fetch_one(self, first, *url, request, deadline, redirect);
+    if (!response && std::chrono::steady_clock::now() >= deadline) return std::unexpected(too_late(first, request));
+    if (!response || redirect.empty()) return response;
+    auto next = parse_url(redirect, nullptr);
+    if (!next) return std::unexpected(Failure{"HttpError", first + " redirects to what cannot be fetched, " + redirect.substr(0, 300) + ": " + next.error()});
+    if (allows && !allows(*next)) return std::unexpected(Failure{"Denied", first + " leads to " + next->text().substr(0, 300) + ", which the sandbox does not grant"});
+    if (hops == limits_.redirects_max)
+      return std::unexpected(Failure{"HttpError", first + " redirects too often (at most " + std::to_string(limits_.redirects_max) + " times)"});
+    // A name and password are for the server that they were written for.
+    const bool is_same_origin = next->scheme == origin.scheme && next->host == origin.host && next->port == origin.port;
+    if (is_same_origin) next->user = origin.user;
+    request.redirect(response->status, is_same_origin);
+    url = std::move(*next);
+  }
+}
+
+bool HttpClient::take_turn(const std::string& host) {
+  if (turns_taken_ == limits_.at_once_max) return false;
+  unsigned& of_host = turns_[host];
+  if (of_host == limits_.to_one_host_max) return false;
+  ++of_host;
+  ++turns_taken_;
+  return true;
+}
+
+void HttpClient::end_turn(const std::string& host) {
+  --turns_taken_;
+  if (const auto at = turns_.find(host); --at->second == 0) turns_.erase(at);
+  for (auto each = waiting_.begin(); each != waiting_.end(); ++each) {
+    if (!take_turn(std::string((*each)->host))) continue;
+    (*each)->is_next = true;
+    (*each)->fibril->wake();
+    waiting_.erase(each);
+    return;
+  }
+}
+
+class HttpClient::Turn {
+ public:
+  Turn(HttpClient& client, NativeFibril& self, const Url& url, SteadyTime deadline) : client_(client), host_(url.host + ":" + url.port) {
+    has_it_ = client.take_turn(host_);
+    if (has_it_) return;
+    Waiting waiting{&self, host_};
+    client.waiting_.push_back(&waiting);
+    while (!waiting.is_next && self.park(deadline) == Wake::ready) {
+    }
+    has_it_ = waiting.is_next;
+    if (!has_it_) client.waiting_.remove(&waiting);
+  }
+  ~Turn() {
+    if (has_it_) client_.end_turn(host_);
+  }
+  Turn(const Turn&) = delete;
+  explicit operator bool() const { return has_it_; }
+
+ private:
+  HttpClient& client_;
+  const std::string host_;
+  bool has_it_ = false;
+};
+
+// What libcurl is to know of the host that it connects to; empty: nothing that it could not tell itself, or not without asking.
+std::expected<std::string, Failure> HttpClient::find_host(NativeFibril& self, const std::string& where, const Url& url, SteadyTime deadline) {
+  const Peer peer = peer_of(url);
+  const auto is_ascii = [](char c) { return static_cast<unsigned char>(c) < 0x80; };
+  in_addr number{};
+  if (peer.host.empty() || peer.host.starts_with('[') || is_loopback(peer.host) || ::inet_pton(AF_INET, peer.host.c_str(), &number) == 1 ||
+      !std::ranges::all_of(peer.host, is_ascii))
+    return {};
+  const std::string who = peer.is_proxy ? "the proxy " + peer.host : "its host";
+  const HostNames::Found found = names_.find(self, peer.host, std::min(deadline, deadline_after(std::chrono::milliseconds(limits_.connect_timeout_ms))));
+  switch (found.outcome) {
+    case HostNames::Found::Outcome::found: return peer.host + ":" + peer.port + ":" + found.addresses;
+    case HostNames::Found::Outcome::cancelled: return std::unexpected(call_was_cancelled());
+    case HostNames::Found::Outcome::timed_out:
+      return std::unexpected(Failure{"Timeout", where + " cannot be reached: no name server told the address of " + (peer.is_proxy ? who : peer.host) + " within " +
+                                                    std::to_string(limits_.connect_timeout_ms) + " ms"});
+    case HostNames::Found::Outcome::unknown: break;
+  }
+  return std::unexpected(Failure{"IoError", where + " cannot be reached: " + who + " has no address; is the name right, and is there a network? (" + found.why + ")"});
+}
+
+std::expected<HttpResponse, Failure> HttpClient::fetch_one(NativeFibril& self, const std::string& first, const Url& url, const HttpRequest& asked,
+                                                SteadyTime deadline, std::string& redirect) {
+  const std::string address = url.text();
+  const std::string where = address == first ? first : first + " (redirected to " + address.substr(0, 300) + ")";
+  auto host = find_host(self, where, url, deadline);
+  if (!host) return std::unexpected(std::move(host.error()));
+  const Turn turn(*this, self, url, deadline);
+  if (!turn) return std::unexpected(call_was_cancelled());
+  Transfer transfer;
+  transfer.waiter = &self;
+  std::uint64_t request = next_request_++;
+  transfers_[request] = &transfer;
+  const std::string headers = asked.header_lines();
+  const M31HttpRequest what{address.c_str(), asked.method.c_str(), headers.c_str(), asked.body.view().data(), asked.body.view().size(),
+                            is_loopback(url.host), host->empty() ? nullptr : host->c_str()};
+  const bool started = plugin_->start(http_, request, &what);
+  const Wake wake = started ? wait_for_answer(self, request, transfer, deadline) : Wake::ready;
+  transfers_.erase(request);
+  if (!started) return std::unexpected(Failure{"IoError", address + " could not be requested: out of memory"});
+  if (!transfer.is_finished) {
+    plugin_->cancel(http_, request);
+    if (wake == Wake::cancelled) return std::unexpected(call_was_cancelled());
+    const std::string limit = std::to_string(limits_.silence_ms) + " ms";
+    if (transfer.received_bytes == 0) return std::unexpected(Failure{"Timeout", where + " did not answer within " + limit});
+    return std::unexpected(Failure{"Timeout", where + " fell silent: after " + std::to_string(transfer.body_bytes) + " bytes of its answer nothing came for " + limit});
+  }
+  if (transfer.outcome != M31_HTTP_OK || (asked.checks_status && transfer.response.status >= 400)) return std::unexpected(explain(where, transfer));
+  redirect = std::move(transfer.redirect);
+  transfer.response.url = address;
+  transfer.response.body = transfer.take_body();
+  return std::move(transfer.response);
+}
+
+// Until it is finished, or nothing has come for too long. That is looked at now and then: a byte is worth no timer of its own.
+Wake HttpClient::wait_for_answer(NativeFibril& self, std::uint64_t request, Transfer& transfer, SteadyTime deadline) {
+  const std::chrono::milliseconds silence(limits_.silence_ms), look_every = std::max(silence / 10, std::chrono::milliseconds(1));
+  SteadyTime heard_at = std::chrono::steady_clock::now(), look_at = heard_at + look_every;
+  while (!transfer.is_finished) {
+    const Wake wake = self.park(deadline == SteadyTime::max() ? look_at : deadline);
+    if (wake == Wake::cancelled) return wake;
+    if (transfer.is_finished || wake == Wake::ready) continue;
+    if (deadline != SteadyTime::max()) return Wake::timed_out;
+    look_at = std::chrono::steady_clock::now() + look_every;
+    const std::int64_t received_bytes = plugin_->received(http_, request);
+    if (received_bytes != transfer.received_bytes) heard_at = std::chrono::steady_clock::now();
+    transfer.received_bytes = received_bytes;
+    if (std::chrono::steady_clock::now() - heard_at >= silence) return Wake::timed_out;
+  }
+  return Wake::ready;
+}
+
+// What, where, and what to try.
+Failure HttpClient::explain(const std::string& where, const Transfer& transfer) const {
+  const HttpResponse& response = transfer.response;
+  std::string details = transfer.message.empty() ? "" : " (" + transfer.message + ")";
+  switch (transfer.outcome) {
+    case M31_HTTP_OK:
+      return {"HttpError", where + " answered " + std::to_string(response.status) +
+                               (transfer.reason.empty() ? "" : " " + transfer.reason), response.status};
+    case M31_HTTP_TIMEOUT:
+      return {"Timeout", where + " cannot be reached: there was no connection within " + std::to_string(limits_.connect_timeout_ms) + " ms" + details};
+    case M31_HTTP_NO_HOST:
+      return {"IoError", where + " cannot be reached: its host has no address; is the name right, and is there a network?" + details,
+              transfer.system_error};
+    case M31_HTTP_NO_CONNECTION: {
+      std::string why = transfer.system_error
+                            ? ": " + std::error_code(transfer.system_error, std::generic_category()).message()
+                            : "";
+      return {"IoError", where + " cannot be reached" + why + "; is a server running there?" + details, transfer.system_error};
+    }
+    case M31_HTTP_TOO_LARGE:
+      return {"HttpError", where + " sends more than " + std::to_string(limits_.body_bytes_max) +
+                               " bytes, the most that is taken into memory", response.status};
+    case M31_HTTP_BAD_ADDRESS: return {"HttpError", where + " is no address that can be fetched" + details};
+    case M31_HTTP_BAD_ANSWER:
+      return {"HttpError", where + " sent an answer that is cut off or no HTTP" + details, response.status};
+    case M31_HTTP_TLS: return {"IoError", where + " cannot be reached safely" + details};
+    case M31_HTTP_FAILED: break;
+  }
+  return {"IoError", where + " could not be fetched" + details, transfer.system_error};
+}
+
+void HttpClient::watch(void* context, int fd, unsigned events) {
+  auto* self = static_cast<HttpClient*>(context);
+  EventLoop& loop = self->io_.loop();
+  if (events == 0) return loop.unwatch(fd);
+  std::uint32_t wanted = (events & M31_HTTP_READ ? EPOLLIN : 0u) | (events & M31_HTTP_WRITE ? EPOLLOUT : 0u);
+  loop.watch(fd, wanted, [self, fd](std::uint32_t ready) {
+    unsigned happened = (ready & (EPOLLIN | EPOLLHUP) ? unsigned{M31_HTTP_READ} : 0u) |
+                        (ready & EPOLLOUT ? unsigned{M31_HTTP_WRITE} : 0u) |
+                        (ready & EPOLLERR ? unsigned{M31_HTTP_ERROR} : 0u);
+    self->plugin_->on_fd(self->http_, fd, happened);
+  });
+}
+
+void HttpClient::set_timer(void* context, std::int64_t after_ms) {
+  auto* self = static_cast<HttpClient*>(context);
+  EventLoop& loop = self->io_.loop();
+  if (self->timer_.second) loop.cancel_timer(self->timer_);
+  self->timer_ = {};
+  if (after_ms < 0) return;
+  self->timer_ = loop.add_timer(deadline_after(std::chrono::milliseconds(after_ms)), [self] {
+    self->timer_ = {};
+    self->plugin_->on_timer(self->http_);
+  });
+}
+
+int HttpClient::body(void* context, std::uint64_t request, const char* bytes, std::size_t size_bytes,
+                     std::int64_t expected_bytes) {
+  auto* self = static_cast<HttpClient*>(context);
+  auto found = self->transfers_.find(request);
+  return found != self->transfers_.end() &&
+         found->second->append({bytes, size_bytes}, expected_bytes, self->limits_.body_bytes_max);
+}
+
+void HttpClient::finished(void* context, std::uint64_t request, const M31HttpResult* result) {
+  auto* self = static_cast<HttpClient*>(context);
+  auto found = self->transfers_.find(request);
+  if (found == self->transfers_.end()) return;
+  Transfer& transfer = *found->second;
+  transfer.is_finished = true;
+  transfer.outcome = static_cast<M31HttpOutcome>(result->outcome);
+  transfer.system_error = result->system_error;
+  transfer.response.status = result->status;
+  transfer.response.content_type = media_type(result->content_type);
+  transfer.response.header_lines = result->headers;
+  transfer.reason = result->reason;
+  transfer.redirect = result->redirect;
+  if (transfer.outcome != M31_HTTP_OK) transfer.message = result->message;
+  transfer.waiter->wake();
+}
+
+}  // namespace m31::runtime

@@ -1,0 +1,85 @@
+#include "runtime/drivers/http/http_message.h"
+
+#include <algorithm>
+#include <unordered_map>
+
+#include "kernel/base/utf8.h"
+#include "kernel/data/rows.h"
+
+namespace m31::runtime {
+namespace {
+
+constexpr std::size_t sent_header_bytes_max = std::size_t{64} << 10;
+
+bool is_http_token(std::string_view text) {
+  return !text.empty() && std::ranges::all_of(text, [](char c) {
+    return c > ' ' && c < 0x7f && !std::string_view("\"(),/:;<=>?@[\\]{}").contains(c);
+  });
+}
+
+std::string in_backticks(std::string_view text) { return "`" + data::without_controls(text.substr(0, 60)) + "`"; }
+
+}  // namespace
+
+std::string HttpRequest::fault(bool may_name_host) const {
+  if (!is_http_token(method) || method == "CONNECT")
+    return in_backticks(method) + " is no method: write GET, POST, PUT, PATCH, DELETE or HEAD";
+  if (method == "HEAD" && !body.view().empty()) return "HEAD has no body";
+  std::size_t bytes = 0;
+  for (const auto& [name, value] : headers) {
+    bytes += name.size() + value.size();
+    if (bytes > sent_header_bytes_max) return "its headers have more than 64 KiB";
+    if (!is_http_token(name)) return in_backticks(name) + " is no name of a header";
+    if (std::ranges::any_of(value, [](unsigned char c) { return c < ' ' && c != '\t'; }))
+      return "the header " + in_backticks(name) +
+             " holds a line end or control character; `trim` takes one off its end";
+    const std::string lower = words::lower(name);
+    if (lower == "content-length" || lower == "transfer-encoding")
+      return in_backticks(name) + " follows from the body: leave it out";
+    if (lower == "host" && !may_name_host) return "`Host` cannot be set where a sandbox grants some addresses only";
+  }
+  return {};
+}
+
+std::string HttpRequest::header_lines() const {
+  std::string lines;
+  for (const auto& [name, value] : headers) lines.append(name).append(": ").append(words::trim(value)).append("\n");
+  return lines;
+}
+
+void HttpRequest::redirect(int status, bool is_same_origin) {
+  const bool becomes_get = status == 303 ? method != "HEAD" : status <= 302 && method == "POST";
+  if (becomes_get) {
+    method = "GET";
+    body = {};
+  }
+  std::erase_if(headers, [&](const auto& header) {
+    const std::string name = words::lower(header.first);
+    if (name.starts_with("content-")) return becomes_get;
+    return !is_same_origin && !name.starts_with("accept") && name != "user-agent" && name != "range";
+  });
+}
+
+HttpHeaders HttpResponse::headers() const {
+  HttpHeaders all;
+  std::unordered_map<std::string, std::size_t> places;
+  for (std::string_view rest = header_lines; !rest.empty();) {
+    const std::string_view line = rest.substr(0, rest.find('\n'));
+    rest.remove_prefix(std::min(rest.size(), line.size() + 1));
+    const std::size_t colon = line.find(':');
+    if (colon == line.npos) continue;
+    const auto [place, is_new] = places.try_emplace(words::lower(line.substr(0, colon)), all.size());
+    if (is_new) all.emplace_back(place->first, "");
+    all[place->second].second.append(is_new ? "" : ", ").append(words::trim(line.substr(colon + 1)));
+  }
+  return all;
+}
+
+std::string media_type(std::string_view sent) {
+  std::string type;
+  for (char c : sent.substr(0, sent.find(';')))
+    if (c != ' ' && c != '\t') type += c >= 'A' && c <= 'Z' ? static_cast<char>(c + 32) : c;
+  return type;
+}
+
+}  // namespace m31::runtime

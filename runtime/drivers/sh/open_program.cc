@@ -1,0 +1,156 @@
+#include "runtime/drivers/sh/open_program.h"
+
+#include <errno.h>
+#include <sys/epoll.h>
+
+#include <algorithm>
+#include <utility>
+
+#include "runtime/drivers/call_queue.h"
+
+namespace m31::runtime {
+namespace {
+
+std::atomic<std::uint64_t> programs{0};
+
+Failure reads_no_more(const std::string& command) { return {"Closed", "send: `" + shown_command(command) + "` reads no more"}; }
+
+}  // namespace
+
+OpenProgram::OpenProgram(IoThread& io, std::unique_ptr<ShProgram> program, ShCommand command)
+    : io_(io), command_(std::move(command)), number_(++programs), output_(std::move(program->output)), errors_(std::move(program->errors)), program_(std::move(program)) {}
+
+void OpenProgram::keep(std::function<void()> on_end) {
+  keeper_ = io_.fibrils().start([self = shared_from_this(), on_end = std::move(on_end)](NativeFibril& fibril) {
+    const bool ended = self->program_->await_end(fibril);
+    if (!ended) self->program_->kill();
+    auto status = self->program_->finish(fibril, self->io_);
+    self->keeper_ = nullptr;
+    self->is_ended_ = true;
+    if (status) self->status_ = data::Datum::of_int(exit_status_of(self->wait_status_ = *status));
+    else self->status_ = std::unexpected(status.error());
+    for (Answer& then : std::exchange(self->ask_status_, {})) then(self->status_);
+    self->tell_verdict();
+    on_end();
+    // Others that it started may hold its pipes, for as long as they like.
+    fibril.sleep_until(deadline_after(left_behind_lasts));
+    self->cut_pipes();
+  }).get();
+}
+
+void OpenProgram::cut_pipes() {
+  is_cut_ = true;
+  for (const auto& cut : std::exchange(cuts_, {})) cut();
+  if (const auto reader = errors_reader_.lock()) reader->cancel();
+}
+
+FlowSource* OpenProgram::read_output(bool errors, MakeWake make_wake, Refusal refusal) {
+  const Fd fd = take_pipe(errors);
+  if (!fd.is_open()) return nullptr;
+  PipeSource made = make_pipe_source(io_, fd.get(), "from `" + shown_command(command_.text) + "`", std::move(make_wake));
+  made.source->ask(refusal, "sh");
+  io_.post([self = shared_from_this(), cut = std::move(made.cut)] {
+    if (self->is_cut_) cut();
+    else self->cuts_.push_back(cut);
+  });
+  return made.source;
+}
+
+Fd OpenProgram::take_pipe(bool errors) {
+  std::lock_guard lock(mutex_);
+  return std::move(errors ? errors_ : output_);
+}
+
+void OpenProgram::end() {
+  io_.post([self = shared_from_this()] {
+    if (self->keeper_) self->keeper_->cancel();
+  });
+}
+
+void OpenProgram::await_status(Answer then) {
+  const bool asked = io_.post([self = shared_from_this(), then] {
+    if (self->is_ended_) then(self->status_);
+    else self->ask_status_.push_back(then);
+  });
+  if (!asked) then(std::unexpected(node_is_stopping()));
+}
+
+void OpenProgram::collect_errors() {
+  collects_errors_ = true;
+  errors_reader_ = io_.fibrils().start([self = shared_from_this()](NativeFibril& fibril) {
+    self->read_errors(fibril);
+    self->collects_errors_ = false;
+    self->tell_verdict();
+  });
+}
+
+void OpenProgram::read_errors(NativeFibril& self) {
+  Fd errors = take_pipe(true);
+  char bytes[4096];
+  while (self.await_fd(errors.get(), EPOLLIN) != Wake::cancelled) {
+    const ssize_t got = ::read(errors.get(), bytes, sizeof bytes);
+    if (got > 0) said_.append(bytes, static_cast<std::size_t>(got));
+    if (got == 0 || (got < 0 && errno != EAGAIN && errno != EINTR)) return;
+    if (said_.size() > tail_bytes_max) said_.erase(0, said_.size() - tail_bytes_max);
+  }
+}
+
+void OpenProgram::await_verdict(Answer then) {
+  const bool asked = io_.post([self = shared_from_this(), then] {
+    self->ask_verdict_.push_back(then);
+    self->tell_verdict();
+  });
+  if (!asked) then(std::unexpected(node_is_stopping()));
+}
+
+void OpenProgram::tell_verdict() {
+  if (!is_ended_ || collects_errors_) return;
+  Reply verdict = data::Datum();
+  if (!status_) verdict = status_;
+  else if (status_->integer != 0) verdict = std::unexpected(shell_failure(command_, wait_status_, said_));
+  for (Answer& then : std::exchange(ask_verdict_, {})) then(verdict);
+}
+
+void OpenProgram::close_input() { write({}, nullptr); }
+
+void OpenProgram::write(data::Text text, Answer then) {
+  const bool asked = io_.post([self = shared_from_this(), text = std::move(text), then] {
+    self->writes_.push_back({text, then});
+    if (std::exchange(self->is_writing_, true)) return;
+    self->io_.fibrils().start([self](NativeFibril& fibril) { self->serve_writes(fibril); });
+  });
+  if (!asked && then) then(std::unexpected(node_is_stopping()));
+}
+
+void OpenProgram::serve_writes(NativeFibril& self) {
+  while (!writes_.empty()) {
+    Write next = std::move(writes_.front());
+    writes_.pop_front();
+    if (next.then) {
+      next.then(put(self, next.text.view()));
+    } else {
+      input_is_closed_ = true;
+      program_->input.reset();
+    }
+  }
+  is_writing_ = false;
+}
+
+Reply OpenProgram::put(NativeFibril& self, std::string_view text) {
+  Fd& input = program_->input;
+  while (!text.empty()) {
+    if (self.cancelled()) return std::unexpected(node_is_stopping());
+    if (input_is_closed_ || is_ended_) return std::unexpected(reads_no_more(command_.text));
+    const ssize_t put = ::write(input.get(), text.data(), std::min(text.size(), pipe_step_bytes));
+    if (put > 0) {
+      text.remove_prefix(static_cast<std::size_t>(put));
+    } else if (errno == EAGAIN) {
+      self.await_fd(input.get(), EPOLLOUT);              // also when its last reader goes
+    } else if (errno != EINTR) {
+      return std::unexpected(reads_no_more(command_.text));
+    }
+  }
+  return data::Datum();
+}
+
+}  // namespace m31::runtime

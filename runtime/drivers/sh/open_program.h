@@ -1,0 +1,98 @@
+// OpenProgram: a program that runs beside the fibrils that speak with it: sh.start. What it reads and writes goes line by line through
+// channels; fibrils of the library (share/m31/sh.m31) carry the lines, and hold it by a handle. It is killed when no such handle is left, and
+// when its leash is: each channel holds that until nobody holds the user's end of it any more. Both are ProgramHolds.
+//
+// Thread: any, unless said otherwise. The IoThread outlives it.
+#pragma once
+
+#include <atomic>
+#include <deque>
+#include <functional>
+#include <memory>
+#include <mutex>
+#include <optional>
+#include <vector>
+
+#include "kernel/vm/value.h"
+#include "runtime/drivers/driver.h"
+#include "runtime/drivers/sh/sh_program.h"
+#include "runtime/drivers/stream_source.h"
+#include "runtime/io/io_thread.h"
+
+namespace m31::runtime {
+
+class OpenProgram : public std::enable_shared_from_this<OpenProgram> {
+ public:
+  OpenProgram(IoThread& io, std::unique_ptr<ShProgram> program, ShCommand command);
+
+  // I/O thread, once: waits for its end in a native fibril of its own, then calls `on_end`.
+  void keep(std::function<void()> on_end);
+
+  // I/O thread, once: reads its standard error and keeps the last of it, for the verdict. Then read_output(true, ..) gives nothing.
+  void collect_errors();
+
+  // Answered once all of it has been taken; Closed when it reads no more. `then` comes on the I/O thread.
+  void write(data::Text text, Answer then);
+  void close_input();                                    // behind what was written
+  void await_status(Answer then);                        // its exit status; Denied when it got no jail
+  void await_verdict(Answer then);                       // nothing, or ShellError. REQUIRES: collect_errors
+  // What it writes, as a source with one count; null when that was taken before. It ends with the program, or a moment later.
+  FlowSource* read_output(bool errors, MakeWake make_wake, Refusal refusal);
+  void end();                                            // kills it, if it still runs
+  const std::string& command() const { return command_.text; }
+  std::uint64_t number() const { return number_; }       // only told apart
+
+ private:
+  struct Write {
+    data::Text text;
+    Answer then;                                         // null: the end of its input
+  };
+  Fd take_pipe(bool errors);                             // our end, once; then none
+  void cut_pipes();
+  void serve_writes(NativeFibril& self);
+  Reply put(NativeFibril& self, std::string_view text);
+  void read_errors(NativeFibril& self);
+  void tell_verdict();
+
+  IoThread& io_;
+  const ShCommand command_;
+  const std::uint64_t number_;
+  std::mutex mutex_;                                     // guards the next two
+  Fd output_, errors_;
+  // I/O thread only:
+  std::unique_ptr<ShProgram> program_;
+  std::deque<Write> writes_;
+  bool is_writing_ = false, input_is_closed_ = false;
+  NativeFibril* keeper_ = nullptr;
+  std::weak_ptr<NativeFibril> errors_reader_;
+  std::vector<std::function<void()>> cuts_;              // of the pipes that are read
+  bool is_cut_ = false;
+  bool is_ended_ = false, collects_errors_ = false;
+  Reply status_;
+  int wait_status_ = 0;
+  std::string said_;                                     // the last of its standard error
+  std::vector<Answer> ask_status_, ask_verdict_;
+};
+
+// An object behind a handle or in a channel that keeps the program running; the last of its kind to go ends it.
+class ProgramHold final : public vm::HostObject {
+ public:
+  explicit ProgramHold(std::shared_ptr<OpenProgram> program) : program_(std::move(program)) {}
+  void retain() override { count_.fetch_add(1, std::memory_order_relaxed); }
+  void drop() override {
+    if (count_.fetch_sub(1, std::memory_order_acq_rel) != 1) return;
+    program_->end();
+    delete this;
+  }
+  std::uint64_t identity() const override { return program_->number(); }
+  std::uint8_t role() const override { return static_cast<std::uint8_t>(vm::HandleRole::stream); }   // it stays on its node, as streams do
+  OpenProgram& program() const { return *program_; }
+  const std::shared_ptr<OpenProgram>& shared() const { return program_; }
+
+ private:
+  ~ProgramHold() = default;
+  const std::shared_ptr<OpenProgram> program_;
+  std::atomic<std::uint32_t> count_{1};
+};
+
+}  // namespace m31::runtime

@@ -1,0 +1,200 @@
+// The driver `sh`: programs of the machine of the session (drivers.h). A command goes to /bin/sh -c, in a jail unless the call says otherwise.
+//
+// Input, output and messages flow at the same time, each in a native fibril of its own, so that no two ends wait for each other. A
+// program is killed, with all that it started in its jail, when its call is cancelled (Ctrl-C, a kill) or when it gives more than is taken. Its
+// call is over when it has ended, also when others that it left running hold its pipes.
+#include "runtime/drivers/sh/sh_driver.h"
+
+#include <errno.h>
+#include <sys/epoll.h>
+#include <sys/ioctl.h>
+
+#include <algorithm>
+#include <array>
+#include <memory>
+#include <optional>
+#include <utility>
+
+#include "kernel/base/growing_bytes.h"
+#include "kernel/words/streams/native_state.h"
+#include "runtime/drivers/drivers.h"
+
+namespace m31::runtime {
+namespace {
+
+using data::Datum;
+using data::DatumKind;
+
+constexpr unsigned sh_at_once_max = 8;
+constexpr std::size_t output_bytes_max = std::size_t{256} << 20;
+constexpr unsigned open_max = 64;                     // each takes four descriptors
+
+}  // namespace
+
+// One run of a program. Its pumps hold it too, so that it outlives the call when that is cancelled.
+struct ShDriver::Run {
+  std::unique_ptr<ShProgram> program;
+  data::Text given;
+  std::shared_ptr<ProgramCharges> charges;
+  words::GrowingBytes taken;
+  std::string said;                // the last of it, or all
+  std::optional<Failure> too_much;
+  unsigned pumps = 0;              // that have not ended
+  NativeFibril* caller = nullptr;
+
+  void stop_for(Failure why) {
+    if (!too_much) too_much = std::move(why);
+    program->kill();
+  }
+};
+
+namespace {
+
+void pump_in(NativeFibril& self, Fd& input, std::string_view left) {
+  while (!left.empty()) {
+    const ssize_t put = ::write(input.get(), left.data(), std::min(left.size(), pipe_step_bytes));
+    if (put > 0) left.remove_prefix(static_cast<std::size_t>(put));
+    else if (errno == EAGAIN) {
+      if (self.await_fd(input.get(), EPOLLOUT) == Wake::cancelled) break;
+    } else if (errno != EINTR) {
+      break;                      // it reads no more: its own affair
+    }
+    if (self.cancelled()) break;
+  }
+  input.reset();
+}
+
+// All that comes, until its end; cancelled, what has come by then. `take` gives false when that was too much.
+void pump_out(NativeFibril& self, Fd& fd, const std::function<bool(std::string_view)>& take) {
+  const auto bytes = std::make_unique<char[]>(pipe_step_bytes);
+  bool goes_on = true;
+  const auto read_once = [&](std::size_t bytes_max) {
+    const ssize_t got = ::read(fd.get(), bytes.get(), std::min(bytes_max, pipe_step_bytes));
+    if (got > 0) goes_on = take({bytes.get(), static_cast<std::size_t>(got)});
+    else if (got == 0 || (errno != EAGAIN && errno != EINTR)) goes_on = false;
+    return static_cast<std::size_t>(std::max<ssize_t>(got, 0));
+  };
+  while (goes_on && self.await_fd(fd.get(), EPOLLIN) != Wake::cancelled) read_once(pipe_step_bytes);
+  // Somebody may go on writing for ever.
+  int left = 0;
+  if (goes_on && ioctl(fd.get(), FIONREAD, &left) == 0)
+    for (auto rest = static_cast<std::size_t>(left); goes_on && rest > 0;) rest -= std::min(rest, std::max<std::size_t>(read_once(rest), 1));
+  fd.reset();
+}
+
+data::Text text_of(words::GrowingBytes& bytes) {
+  const std::size_t size = bytes.size();
+  return size == 0 ? data::Text() : words::text_of_storage(bytes.release(), size);
+}
+
+}  // namespace
+
+ShDriver::ShDriver(IoThread& io, std::string jail_path, EndSandbox end_sandbox)
+    : io_(io), jail_path_(std::move(jail_path)), end_sandbox_(std::move(end_sandbox)),
+      queue_(io, sh_at_once_max, [this](NativeFibril& self, const Call& call) { return perform(self, call); }) {}
+
+Reply ShDriver::perform(NativeFibril& self, const Call& call) {
+  constexpr DatumKind wanted[] = {DatumKind::text, DatumKind::text, DatumKind::boolean};
+  if ((call.operation != "sh.text" && call.operation != "sh.run") || !std::ranges::equal(call.args, wanted, {}, &Datum::kind))
+    return std::unexpected(Failure{"Unknown", call.operation + " is no operation of sh with these arguments"});
+  const ShCommand command{std::string(call.args[1].text.view()), call.args[2].integer != 0, std::make_shared<ProgramCharges>(call.sandbox, end_sandbox_)};
+  const bool gives_status = call.operation == "sh.run";
+  auto run = std::make_shared<Run>();
+  run->given = call.args[0].text;
+  auto status = run_to_its_end(self, command, run, gives_status);
+  if (!status) return std::unexpected(status.error());
+  if (gives_status)
+    return Datum::of_items({Datum::of_int(exit_status_of(*status)), Datum::of_text(text_of(run->taken)), Datum::of_text(data::Text(run->said))});
+  if (exit_status_of(*status) != 0) return std::unexpected(shell_failure(command, *status, std::move(run->said)));
+  return Datum::of_text(text_of(run->taken));
+}
+
+// Its wait status.
+std::expected<int, Failure> ShDriver::run_to_its_end(NativeFibril& self, const ShCommand& command, const std::shared_ptr<Run>& run, bool keeps_errors) {
+  auto started = ShProgram::start(command, jail_path_, terminal_);
+  if (!started) return std::unexpected(started.error());
+  run->program = std::move(*started);
+  run->charges = command.charges;
+  run->caller = &self;
+  const auto has_room = [shown = shown_command(command.text)](Run& it, std::size_t kept_bytes, std::size_t more_bytes) {
+    if (kept_bytes + more_bytes > output_bytes_max)
+      it.stop_for({"IoError", "`" + shown + "` gave more than " + std::to_string(output_bytes_max >> 20) + " MiB and was stopped", EFBIG});
+    else if (!it.charges->keep(more_bytes))
+      it.stop_for(it.charges->over_memory());
+    return !it.too_much;
+  };
+  const std::array<std::weak_ptr<NativeFibril>, 3> pumps = {
+      start_pump(run, [](NativeFibril& pump, Run& it) { pump_in(pump, it.program->input, it.given.view()); }),
+      start_pump(run, [has_room](NativeFibril& pump, Run& it) {
+        pump_out(pump, it.program->output, [&](std::string_view more) {
+          if (!has_room(it, it.taken.size(), more.size())) return false;
+          it.taken.append(more);
+          return true;
+        });
+      }),
+      start_pump(run, [has_room, keeps_errors](NativeFibril& pump, Run& it) {
+        pump_out(pump, it.program->errors, [&](std::string_view more) {
+          if (keeps_errors && !has_room(it, it.said.size(), more.size())) return false;
+          it.said += more;
+          if (!keeps_errors && it.said.size() > tail_bytes_max) it.said.erase(0, it.said.size() - tail_bytes_max);
+          return true;
+        });
+      })};
+  const bool ended = run->program->await_end(self);
+  if (!ended) run->program->kill();
+  auto status = run->program->finish(self, io_);
+  // Others that it started may hold its pipes, for as long as they like.
+  const SteadyTime patience_end = deadline_after(left_behind_lasts);
+  while (run->pumps > 0 && self.park(patience_end) == Wake::ready) {
+  }
+  for (const auto& each : pumps)
+    if (const auto pump = each.lock()) pump->cancel();
+  while (run->pumps > 0 && self.park() != Wake::cancelled) {
+  }
+  run->caller = nullptr;
+  if (run->too_much) return std::unexpected(*run->too_much);
+  if (!ended || self.cancelled()) return std::unexpected(call_was_cancelled());
+  return status;
+}
+
+std::weak_ptr<NativeFibril> ShDriver::start_pump(const std::shared_ptr<Run>& run, std::function<void(NativeFibril&, Run&)> body) {
+  ++run->pumps;
+  return io_.fibrils().start([run, body = std::move(body)](NativeFibril& self) {
+    body(self, *run);
+    --run->pumps;
+    if (run->caller) run->caller->wake();
+  });
+}
+
+void ShDriver::open(ShCommand command, std::shared_ptr<Sandbox> sandbox, Opened opened) {
+  command.charges = std::make_shared<ProgramCharges>(std::move(sandbox), end_sandbox_);
+  const bool asked = io_.post([this, command = std::move(command), opened] {
+    io_.fibrils().start([this, command, opened](NativeFibril& self) { opened(open_here(self, command)); });
+  });
+  if (!asked) opened(std::unexpected(node_is_stopping()));
+}
+
+std::expected<std::shared_ptr<OpenProgram>, Failure> ShDriver::open_here(NativeFibril& self, const ShCommand& command) {
+  if (self.cancelled()) return std::unexpected(node_is_stopping());
+  if (open_ == open_max)
+    return std::unexpected(Failure{"LimitExceeded", "sh.start: " + std::to_string(open_max) + " programs run already; one ends when its ends are dropped"});
+  auto program = ShProgram::start(command, jail_path_, terminal_);
+  if (!program) return std::unexpected(program.error());
+  ++open_;
+  const bool is_running = (*program)->await_start(self);
+  if (!is_running || (*program)->was_refused()) {
+    (*program)->kill();
+    auto status = (*program)->finish(self, io_);
+    --open_;
+    return std::unexpected(status ? node_is_stopping() : status.error());
+  }
+  auto open = std::make_shared<OpenProgram>(io_, std::move(*program), command);
+  open->keep([this] { --open_; });
+  return open;
+}
+
+std::unique_ptr<Driver> make_sh_driver(IoThread& io, std::string jail_path, EndSandbox end_sandbox) {
+  return std::make_unique<ShDriver>(io, std::move(jail_path), std::move(end_sandbox));
+}
+
+}  // namespace m31::runtime

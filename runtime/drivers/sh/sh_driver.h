@@ -1,0 +1,44 @@
+// The driver `sh` (drivers.h says what it answers), and what the mantle asks of it beside: programs that run on.
+#pragma once
+
+#include <expected>
+#include <functional>
+#include <memory>
+#include <string>
+
+#include "runtime/drivers/call_queue.h"
+#include "runtime/drivers/sh/open_program.h"
+
+namespace m31::runtime {
+
+class ShDriver final : public Driver {
+ public:
+  ShDriver(IoThread& io, std::string jail_path, EndSandbox end_sandbox);
+  ~ShDriver() override { io_.stop(); }
+
+  std::string_view name() const override { return "sh"; }
+  void call(Call call, Answer answer) override { queue_.call(std::move(call), std::move(answer)); }
+  void cancel(std::uint64_t fibril) override { queue_.cancel(fibril); }
+  bool has_failed() const override { return queue_.has_failed(); }
+
+  // Any thread. Starts a program that runs until it ends or nobody holds it; answered on the I/O thread, once it runs.
+  using Opened = std::function<void(std::expected<std::shared_ptr<OpenProgram>, Failure>)>;
+  // `box`: of who starts it, or null.
+  void open(ShCommand command, std::shared_ptr<Sandbox> sandbox, Opened opened);
+
+ private:
+  struct Run;
+  Reply perform(NativeFibril& self, const Call& call);
+  std::expected<int, Failure> run_to_its_end(NativeFibril& self, const ShCommand& command, const std::shared_ptr<Run>& run, bool keeps_errors);
+  std::weak_ptr<NativeFibril> start_pump(const std::shared_ptr<Run>& run, std::function<void(NativeFibril&, Run&)> body);
+  std::expected<std::shared_ptr<OpenProgram>, Failure> open_here(NativeFibril& self, const ShCommand& command);
+
+  IoThread& io_;
+  const std::string jail_path_;
+  const EndSandbox end_sandbox_;
+  TerminalLoan terminal_;
+  unsigned open_ = 0;                                    // programs that run on. I/O thread only
+  CallQueue queue_;
+};
+
+}  // namespace m31::runtime

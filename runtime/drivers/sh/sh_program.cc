@@ -1,0 +1,225 @@
+#include "runtime/drivers/sh/sh_program.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <signal.h>
+#include <sys/epoll.h>
+#include <sys/syscall.h>
+#include <sys/wait.h>
+
+#include <algorithm>
+#include <array>
+#include <initializer_list>
+#include <string_view>
+#include <system_error>
+#include <utility>
+
+#include "runtime/drivers/spawn_process.h"
+#include "runtime/jail/jail_report.h"
+
+extern char** environ;
+
+namespace m31::runtime {
+namespace {
+
+constexpr std::chrono::milliseconds stop_look_every{50};
+constexpr std::size_t command_bytes_max = std::size_t{128} << 10;   // what Linux takes as one argument
+
+int open_pipe(Fd& ours, Fd& theirs, bool ours_reads) {
+  int ends[2];
+  if (pipe2(ends, O_CLOEXEC) != 0) return errno;
+  ours.reset(ends[ours_reads ? 0 : 1]);
+  theirs.reset(ends[ours_reads ? 1 : 0]);
+  fcntl(ours.get(), F_SETFL, fcntl(ours.get(), F_GETFL) | O_NONBLOCK);
+  return 0;
+}
+
+Failure no_jail(const std::string& why) {
+  return {"Denied", "sh: programs run in a jail, and there is none to be had here: " + why + "; `sh(\"..\", jail: False)` runs this one without"};
+}
+
+// Why a machine gives no namespaces is the same few things everywhere.
+std::string hint_for(int error) {
+  if (error == EPERM || error == ENOSPC || error == EUSERS)
+    return " (are user namespaces switched off? see user.max_user_namespaces and kernel.unprivileged_userns_clone; in a container, its own rules)";
+  return error == ENOSYS || error == EINVAL ? " (the kernel is older than Linux 5.12)" : "";
+}
+
+}  // namespace
+
+std::expected<std::unique_ptr<ShProgram>, Failure> ShProgram::start(const ShCommand& command, const std::string& jail_path, TerminalLoan& terminal) {
+  if (command.text.find('\0') != std::string::npos) return std::unexpected(Failure{"ValueError", "no command holds a NUL byte"});
+  if (command.text.size() >= command_bytes_max)
+    return std::unexpected(Failure{"ValueError", "a command has at most " + std::to_string(command_bytes_max >> 10) + " KiB: give it the rest as input"});
+  std::unique_ptr<ShProgram> program(new ShProgram(command, terminal));
+  program->is_jailed_ = command.in_jail;
+  Fd in, out, err, report;
+  int error = open_pipe(program->input, in, false);
+  if (!error) error = open_pipe(program->output, out, true);
+  if (!error) error = open_pipe(program->errors, err, true);
+  if (!error && command.in_jail) error = open_pipe(program->report_, report, true);
+  if (error) return std::unexpected(Failure{"IoError", "cannot run /bin/sh: " + system_message(error), error});
+
+  posix_spawn_file_actions_t actions;
+  posix_spawn_file_actions_init(&actions);
+  // Where a number that is to be taken is in use already, the descriptor moves out of the way first.
+  std::array<Fd*, 4> theirs = {&in, &out, &err, &report};
+  for (Fd* fd : theirs)
+    if (fd->is_open() && fd->get() < 4) fd->reset(fcntl(fd->get(), F_DUPFD_CLOEXEC, 4));
+  for (int number = 0; number < (command.in_jail ? 4 : 3); ++number) posix_spawn_file_actions_adddup2(&actions, theirs[static_cast<std::size_t>(number)]->get(), number);
+  std::string parent = std::to_string(getpid()), memory = std::to_string(command.charges->memory_bytes_max());
+  std::string text = command.text, shell = "sh", option = "-c", jail = jail_path;
+  std::array<char*, 5> in_jail = {jail.data(), parent.data(), memory.data(), text.data(), nullptr}, free = {shell.data(), option.data(), text.data(), nullptr};
+  const char* path = command.in_jail ? jail_path.c_str() : "/bin/sh";
+  error = spawn_process(program->pid_, path, actions, (command.in_jail ? in_jail : free).data(), environ, command.in_jail ? 4 : 3);
+  if (error) program->pid_ = -1;
+  if (error && command.in_jail) return std::unexpected(no_jail("cannot start " + jail_path + ": " + system_message(error)));
+  if (error) return std::unexpected(Failure{"IoError", "cannot run /bin/sh: " + system_message(error), error});
+  program->process_.reset(static_cast<int>(syscall(SYS_pidfd_open, program->pid_, 0)));
+  return program;
+}
+
+ShProgram::~ShProgram() {
+  if (pid_ < 0) return;
+  kill();
+  terminal_.take_back(pid_);
+  while (waitpid(pid_, nullptr, 0) < 0 && errno == EINTR) {
+  }
+}
+
+void ShProgram::kill() {
+  if (pid_ >= 0) ::kill(-pid_, SIGKILL);
+}
+
+bool ShProgram::await_phase_after(NativeFibril& self, Phase phase) {
+  while (phase_ <= phase) {
+    if (self.await_fd(report_.get(), EPOLLIN) == Wake::cancelled) return false;
+    read_report();
+  }
+  return true;
+}
+
+bool ShProgram::await_start(NativeFibril& self) { return !is_jailed_ || await_phase_after(self, Phase::starting); }
+
+bool ShProgram::await_end(NativeFibril& self) {
+  if (is_jailed_) return await_phase_after(self, Phase::running);
+  if (!process_.is_open()) return true;
+  const bool can_have_terminal = TerminalLoan::is_possible();
+  for (;;) {
+    const Wake wake = self.await_fd(process_.get(), EPOLLIN, can_have_terminal ? deadline_after(stop_look_every) : SteadyTime::max());
+    if (wake != Wake::timed_out) return wake == Wake::ready;
+    look_whether_stopped();
+  }
+}
+
+// Of a program without a jail. The kernel tells nobody but who asks.
+void ShProgram::look_whether_stopped() {
+  siginfo_t stop{};
+  const bool has_stopped = waitid(P_PID, static_cast<id_t>(pid_), &stop, WSTOPPED | WNOHANG) == 0 && stop.si_pid == pid_;
+  const bool wants_terminal = has_stopped ? stop.si_status == SIGTTIN || stop.si_status == SIGTTOU : !is_suspended_ && is_member_stopped(pid_);
+  if (has_stopped && !wants_terminal) {
+    if (!terminal_.is_lent_to(pid_)) return;             // somebody's will, and not ours
+    terminal_.take_back(pid_);
+    is_suspended_ = true;
+    ::kill(0, SIGTSTP);                                  // nothing, where no shell could let us go on
+    return;
+  }
+  if (!wants_terminal && !(is_suspended_ && terminal_.is_ours())) return;
+  if (auto why_not = terminal_.lend(pid_, command_))
+    return end_for({"IoError", "sh: `" + shown_command(command_) + "` wants the terminal, and " + *why_not});
+  is_suspended_ = false;
+  ::kill(-pid_, SIGCONT);
+}
+
+void ShProgram::end_for(Failure why) {
+  if (!ended_for_) ended_for_ = std::move(why);
+  kill();
+}
+
+// One, if there is one; each was written at once.
+bool ShProgram::read_report() {
+  JailReportHead head{};
+  const ssize_t got = read(report_.get(), &head, sizeof head);
+  if (got < 0 && (errno == EAGAIN || errno == EINTR)) return false;
+  if (got < static_cast<ssize_t>(sizeof head)) {
+    phase_ = Phase::lost;
+  } else if (head.verdict == JailVerdict::running) {
+    phase_ = Phase::running;
+  } else if (head.verdict == JailVerdict::used) {
+    JailUse use;
+    if (read(report_.get(), &use, sizeof use) == sizeof use && !charges_->note_use(use.time_ns, use.memory_bytes)) end_for(charges_->over_memory());
+  } else if (head.verdict == JailVerdict::ended) {
+    phase_ = Phase::ended;
+    status_ = head.number;
+  } else {
+    char what[jail_report_bytes_max];
+    const ssize_t size = read(report_.get(), what, sizeof what);
+    phase_ = Phase::refused;
+    why_not_ = "cannot " + std::string(what, size > 0 ? static_cast<std::size_t>(size) : 0) + ": " + system_message(head.number) + hint_for(head.number);
+  }
+  return true;
+}
+
+std::expected<int, Failure> ShProgram::finish(NativeFibril& self, IoThread& io) {
+  if (is_jailed_) {
+    if (phase_ == Phase::ended && process_.is_open()) self.await_fd(process_.get(), EPOLLIN, deadline_after(left_behind_lasts));
+    kill();
+  }
+  int status = 0;
+  const auto reap = [&] {
+    while (waitpid(pid_, &status, 0) < 0 && errno == EINTR) {
+    }
+  };
+  if (process_.is_open()) self.await_fd(process_.get(), EPOLLIN);
+  if (self.cancelled()) kill();
+  if (!self.run_blocking(io.pool(), reap)) reap();
+  charges_->end_programs();
+  const bool had_terminal = terminal_.is_lent_to(pid_);
+  terminal_.take_back(std::exchange(pid_, -1));
+  if (had_terminal && WIFSIGNALED(status) && WTERMSIG(status) == SIGINT) {
+    // As a shell takes it: who typed Ctrl-C meant all that runs. Whoever handles it here cancels this, too.
+    ::kill(getpid(), SIGINT);
+    self.park(deadline_after(std::chrono::seconds(1)));
+  }
+  while (is_jailed_ && phase_ < Phase::ended && read_report()) {   // what it said before it was killed
+  }
+  if (ended_for_) return std::unexpected(*ended_for_);
+  if (!is_jailed_) return status;
+  if (phase_ == Phase::refused) return std::unexpected(no_jail(why_not_));
+  return phase_ == Phase::ended ? status_ : SIGKILL;     // a status as wait() gives it
+}
+
+std::string shown_command(const std::string& command) { return command.size() <= 60 ? command : command.substr(0, 57) + "..."; }
+
+int exit_status_of(int wait_status) { return WIFSIGNALED(wait_status) ? 128 + WTERMSIG(wait_status) : WEXITSTATUS(wait_status); }
+
+namespace {
+bool says_any(std::string_view said, std::initializer_list<std::string_view> signs) {
+  return std::ranges::any_of(signs, [&](std::string_view sign) { return said.find(sign) != said.npos; });
+}
+
+// What the program ran into that is not of its own making, as far as its words tell; empty: nothing.
+std::string advice_for(const ShCommand& command, std::string_view said) {
+  if (command.charges && command.charges->limits_memory() && says_any(said, {"emory", "ENOMEM"}))
+    return " (it may have as much memory as its sandbox has left)";
+  if (says_any(said, {"/dev/tty", "terminal is required", "not a terminal"})) {
+    if (command.in_jail) return " (it ran in a jail, where there is no terminal; `jail: False` is without)";
+    return TerminalLoan::is_possible() ? "" : " (this process has no terminal that a program could ask)";
+  }
+  if (command.in_jail && says_any(said, {"Read-only file system", "Operation not permitted", "resolve", "Network is unreachable"}))
+    return " (it ran in a jail: it writes in $TMPDIR only and has no network; `jail: False` is without)";
+  return {};
+}
+}  // namespace
+
+Failure shell_failure(const ShCommand& command, int wait_status, std::string said) {
+  while (!said.empty() && said.back() == '\n') said.pop_back();
+  const int status = exit_status_of(wait_status);
+  std::string text = "`" + shown_command(command.text) + "` ended with ";
+  text += WIFSIGNALED(wait_status) ? "signal " + std::to_string(WTERMSIG(wait_status)) : "status " + std::to_string(status);
+  if (!said.empty()) text += ": " + said;
+  text += advice_for(command, said);
+  return {"ShellError", std::move(text), status};
+}
+
+}  // namespace m31::runtime

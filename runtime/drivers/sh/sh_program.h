@@ -1,0 +1,86 @@
+// ShProgram: a program of this machine that runs for `sh`, as /bin/sh -c starts it, with pipes for its standard streams: in a jail
+// (runtime/jail), which ends with it, or free. It leads a process group of its own, and dies with the I/O thread.
+//
+// It has ended when the shell that was given the command has; others that it started and left behind have a moment more if they are in a
+// jail, and are ended by finish() then. They stay if not.
+//
+// One that wants the terminal gets it, if it is in no jail and nobody else has it (terminal_loan.h). Ctrl-Z stops it and this process, as one
+// job; Ctrl-C that ends it is for this process, too.
+//
+// Thread: the I/O thread.
+#pragma once
+
+#include <sys/types.h>
+
+#include <chrono>
+#include <cstdint>
+#include <expected>
+#include <memory>
+#include <optional>
+#include <string>
+
+#include "runtime/drivers/driver.h"
+#include "runtime/drivers/sh/program_charges.h"
+#include "runtime/drivers/terminal_loan.h"
+#include "runtime/io/fd.h"
+#include "runtime/io/io_thread.h"
+
+namespace m31::runtime {
+
+inline constexpr std::size_t pipe_step_bytes = std::size_t{64} << 10;   // read or written at a time
+inline constexpr std::size_t tail_bytes_max = 2000;                    // of standard error, in an error's message
+inline constexpr std::chrono::milliseconds left_behind_lasts{200};     // how long what a program left running may still write
+
+struct ShCommand {
+  std::string text;
+  bool in_jail = true;
+  std::shared_ptr<ProgramCharges> charges;               // never null where it runs
+};
+
+class ShProgram {
+ public:
+  // `jail_path`: where m31-jail is. `terminal` outlives it.
+  static std::expected<std::unique_ptr<ShProgram>, Failure> start(const ShCommand& command, const std::string& jail_path, TerminalLoan& terminal);
+  ~ShProgram();                                          // kills it if it was not finished; then it waits for its end
+  ShProgram(const ShProgram&) = delete;
+
+  Fd input, output, errors;                              // our ends; they do not block
+
+  bool await_start(NativeFibril& self);                  // until it runs, or will never do; false: cancelled before
+  bool was_refused() const { return phase_ == Phase::refused; }   // there is no jail for it; finish() says why
+  bool await_end(NativeFibril& self);                    // false: cancelled before
+  // Kills what is left, and gives the program's wait status; or why it could not run, or was ended here: Denied when there was no jail for it. Once.
+  std::expected<int, Failure> finish(NativeFibril& self, IoThread& io);
+  void kill();
+
+ private:
+  explicit ShProgram(const ShCommand& command, TerminalLoan& terminal) : command_(command.text), charges_(command.charges), terminal_(terminal) {}
+  enum class Phase : std::uint8_t { starting, running, ended, refused, lost };   // lost: its jail said no more
+  bool await_phase_after(NativeFibril& self, Phase phase);
+  bool read_report();                                    // false: there is none yet
+  void look_whether_stopped();
+  void end_for(Failure why);
+
+  const std::string command_;
+  const std::shared_ptr<ProgramCharges> charges_;
+  TerminalLoan& terminal_;
+
+  pid_t pid_ = -1;                                       // its group's too; -1: reaped
+  Fd process_;                                           // readable once it has ended
+  Fd report_;                                            // of its jail; not open: it is free
+  bool is_jailed_ = true;
+  Phase phase_ = Phase::starting;                        // as its jail says
+  int status_ = 0;                                       // of ended
+  std::string why_not_;                                  // of refused
+  bool is_suspended_ = false;                            // by Ctrl-Z
+  std::optional<Failure> ended_for_;                     // what it did, or wanted
+};
+
+// "sort -u": as messages show it.
+std::string shown_command(const std::string& command);
+// The exit status as a shell gives it: 128 more than the number of the signal that ended it.
+int exit_status_of(int wait_status);
+// ShellError, of a status that is not 0. `said`: the end of its standard error; where that looks like the restrictions of its jail, they are named.
+Failure shell_failure(const ShCommand& command, int wait_status, std::string said);
+
+}  // namespace m31::runtime

@@ -1,0 +1,433 @@
+#include "runtime/drivers/store/fs_call.h"
+
+#include <algorithm>
+
+#include "kernel/data/cell_text.h"
+#include "kernel/data/moment.h"
+
+namespace m31::runtime {
+namespace {
+
+using data::Datum;
+using data::DatumKind;
+using types::Type;
+using types::TypeKind;
+
+std::unexpected<Failure> fail(std::string kind, std::string message) {
+  return std::unexpected(Failure{std::move(kind), std::move(message), 0});
+}
+
+bool is_boxed(const Type* type) { return type->kind == TypeKind::any || type->kind == TypeKind::union_; }
+
+std::unexpected<Failure> wrong_arguments(const Call& call) {
+  return fail("Unknown", call.operation + " is no operation of fs with these arguments");
+}
+
+bool has_text(const Call& call, std::size_t index) { return index < call.args.size() && call.args[index].kind == DatumKind::text; }
+
+const store::Attribute* find_attribute(const store::Space& space, std::string_view name, std::uint32_t& number) {
+  if (name == space.key.name) {
+    number = UINT32_MAX;
+    return &space.key;
+  }
+  for (std::uint32_t i = 0; i < space.attributes.size(); ++i)
+    if (space.attributes[i].name == name) {
+      number = i;
+      return &space.attributes[i];
+    }
+  return nullptr;
+}
+
+std::string attribute_names(const store::Space& space) {
+  std::string names = space.key.name;
+  for (const store::Attribute& attribute : space.attributes) names += ", " + attribute.name;
+  return names;
+}
+
+struct Query {
+  const store::Space* space = nullptr;
+  std::vector<store::Condition> conditions;
+};
+
+std::optional<Failure> add_condition(Query& query, std::string_view name, store::Comparison comparison, const Type* type, const Datum& value) {
+  using enum store::Comparison;
+  std::uint32_t number = 0;
+  const store::Attribute* attribute = find_attribute(*query.space, name, number);
+  if (!attribute)
+    return Failure{"StoreError", "space " + query.space->name + " has no attribute " + std::string(name) + "; it has " + attribute_names(*query.space)};
+  const Type* const held = types::without_none(attribute->type);
+  if (type->kind == TypeKind::range && held->kind == TypeKind::int_) {
+    add_condition(query, name, greater_equal, held, value.items[0]);
+    return add_condition(query, name, less, held, value.items[1]);
+  }
+  Datum bound = value;
+  // The store orders times by their zone too: the bound takes in, or leaves out, its moment in every zone.
+  if (comparison != equal && data::is_moment(type) && types::field_index(type, "zone") == 1) bound.items[1] = Datum::of_text(comparison == less || comparison == greater_equal ? "" : "~");
+  auto converted = convert(attribute->type, type, bound, std::string(name));
+  if (!converted) return converted.error();
+  query.conditions.push_back({std::string(name), std::move(*converted), comparison});
+  return std::nullopt;
+}
+
+// The record behind an Any, or the record itself.
+struct RecordView {
+  const Type* type = nullptr;
+  const Datum* value = nullptr;
+};
+
+std::expected<RecordView, Failure> record_argument(const Call& call) {
+  if (call.args.empty() || call.types.empty()) return wrong_arguments(call);
+  RecordView view{call.types[0], &call.args[0]};
+  if (view.value->kind == DatumKind::boxed) view = {view.value->type, &view.value->items[0]};
+  if (view.type->kind != TypeKind::record) return fail("TypeError", call.operation + " needs a record, not " + types::show(view.type));
+  return view;
+}
+
+std::expected<const store::Space*, Failure> space_of_record(const std::vector<store::Space>& spaces, const RecordView& record) {
+  return space_of_fields(spaces, {record.type->names.begin(), record.type->names.end()});
+}
+
+std::expected<store::Command, Failure> command_of_record(const std::vector<store::Space>& spaces, const Call& call, store::Command command) {
+  auto record = record_argument(call);
+  if (!record) return std::unexpected(record.error());
+  auto space = space_of_record(spaces, *record);
+  if (!space) return std::unexpected(space.error());
+  command.space = (*space)->id;
+  bool has_key = false;
+  for (std::size_t i = 0; i < record->type->names.size(); ++i) {
+    std::string_view name = record->type->names[i];
+    std::uint32_t number = 0;
+    const store::Attribute* attribute = find_attribute(**space, name, number);
+    const Datum& field = record->value->items[i];
+    const Datum& held = field.kind == DatumKind::boxed ? field.items[0] : field;
+    if (held.kind == DatumKind::handle && held.text.view().find("Int.incr") != std::string_view::npos) {
+      command.changes.push_back({number, store::Operation::add, Datum::of_int(1)});
+      continue;
+    }
+    auto value = convert(attribute->type, record->type->args[i], field, std::string(name));
+    if (!value) return std::unexpected(value.error());
+    if (number == UINT32_MAX) {
+      command.key = std::move(*value);
+      has_key = true;
+    } else {
+      command.changes.push_back({number, store::Operation::assign, std::move(*value)});
+    }
+  }
+  if (!has_key) return fail("StoreError", "space " + (*space)->name + ": the key " + (*space)->key.name + " is missing");
+  return command;
+}
+
+Reply records_reply(const Type* result_type, const store::Space& space, store::Records records) {
+  const Type* item = result_type && result_type->kind == TypeKind::list ? result_type->args[0] : nullptr;
+  if (item == records.type) {
+    data::Buffer* const bodies = data::Buffer::adopt(std::move(records.bodies));
+    return Datum{.kind = DatumKind::compact_list, .integer = static_cast<std::int64_t>(records.count), .text = {bodies, {bodies->bytes, bodies->size_bytes}}};
+  }
+  if (!item || !is_boxed(item)) return fail("TypeError", "records of space " + space.name + " are " + types::show(records.type));
+  std::vector<Datum> items = records.decoded();
+  for (Datum& record : items) record = Datum::of_box(records.type, std::move(record));
+  return Datum::of_items(std::move(items));
+}
+
+// Of fs.page: the records and where the next page begins.
+Reply page_reply(store::Store& store, const Query& query, const Call& call) {
+  auto page = store.page(query.space->id, query.conditions, std::string(call.args.back().text.view()));
+  if (!page) return std::unexpected(failure_of(page.error()));
+  auto records = records_reply(call.result_type, *query.space, std::move(page->records));
+  if (!records) return records;
+  return Datum::of_items({std::move(*records), Datum::of_text(std::string_view(page->next))});
+}
+
+Reply add_space(store::Store& store, const Call& call) {
+  if (call.args.size() != 1 || call.types[0]->kind != TypeKind::record) return wrong_arguments(call);
+  const Type* type = call.types[0];
+  const Datum& record = call.args[0];
+  auto field = [&](std::string_view name, DatumKind kind) -> const Datum* {
+    int index = types::field_index(type, name);
+    if (index < 0) return nullptr;
+    const Datum& value = record.items[static_cast<std::size_t>(index)];
+    return value.kind == kind ? &value : nullptr;
+  };
+  store::Space wanted;
+  const Datum* columns = field("columns", DatumKind::items);
+  const Datum* name = field("name", DatumKind::text);
+  if (!columns || columns->items.empty() || !name) return wrong_arguments(call);
+  wanted.name = name->text.view();
+  for (std::size_t i = 0; i < columns->items.size(); ++i) {
+    const Datum& column = columns->items[i];
+    if (column.items.size() < 2 || column.items[1].kind != DatumKind::text) return wrong_arguments(call);
+    std::string_view structure = column.items[1].text.view();
+    auto decoded = types::decode_type(structure);
+    if (!decoded) return fail("StoreError", decoded.error());
+    store::Attribute attribute{std::string(column.items[0].text.view()), *decoded, true};
+    if (column.items.size() > 2 && column.items[2].kind == DatumKind::boolean) attribute.queryable = column.items[2].integer != 0;
+    if (i == 0)
+      wanted.key = attribute;
+    else
+      wanted.attributes.push_back(attribute);
+  }
+  auto number = [&](std::string_view option, std::uint32_t& to) {
+    const Datum* value = field(option, DatumKind::integer);
+    if (value) to = static_cast<std::uint32_t>(std::clamp<std::int64_t>(value->integer, 0, UINT32_MAX));
+  };
+  number("partitions", wanted.options.partitions);
+  number("failures", wanted.options.failures);
+  if (const Datum* flag = field("versioning", DatumKind::boolean)) wanted.options.versioning = flag->integer != 0;
+  if (const Datum* flag = field("strict", DatumKind::boolean)) wanted.options.strict = flag->integer != 0;
+  if (wanted.options.strict && wanted.options.failures > 0)
+    return fail("StoreError", "space " + wanted.name + ": strict, and " + std::to_string(wanted.options.failures) +
+                                  " failures cannot be survived by one node; leave strict out or let more nodes join");
+  auto made = store.add_space(wanted);
+  if (!made) return std::unexpected(failure_of(made.error()));
+  return Datum();
+}
+
+Reply number_reply(const store::Result<std::uint64_t>& number) {
+  if (!number) return std::unexpected(failure_of(number.error()));
+  return Datum::of_int(static_cast<std::int64_t>(*number));
+}
+
+Reply status_reply(store::Store& store, const std::vector<store::Space>& spaces) {
+  std::vector<Datum> rows;
+  for (const store::Space& space : spaces) {
+    const Reply records = number_reply(store.count(space.id, {})), unindexed = number_reply(store.count_unindexed(space.id));
+    if (!records || !unindexed) return records ? unindexed : records;
+    const std::string state = space.options.failures ? "degraded: tolerates 0 failures of " + std::to_string(space.options.failures) : "ok";
+    rows.push_back(Datum::of_items({Datum::of_text(space.name), *records, *unindexed, Datum::of_int(1), Datum::of_text(state)}));
+  }
+  return Datum::of_items(std::move(rows));
+}
+
+std::expected<Query, Failure> query_of_record(const std::vector<store::Space>& spaces, const Call& call) {
+  auto record = record_argument(call);
+  if (!record) return std::unexpected(record.error());
+  auto space = space_of_record(spaces, *record);
+  if (!space) return std::unexpected(space.error());
+  Query query{*space};
+  for (std::size_t i = 0; i < record->type->names.size(); ++i)
+    if (auto failure = add_condition(query, record->type->names[i], store::Comparison::equal, record->type->args[i], record->value->items[i]))
+      return std::unexpected(*failure);
+  if (call.operation == "fs.versionAny") std::erase_if(query.conditions, [&](const auto& each) { return each.attribute != query.space->key.name; });
+  return query;
+}
+
+std::expected<Query, Failure> query_of(const std::vector<store::Space>& spaces, const Call& call) {
+  if (call.operation.ends_with("Any")) return query_of_record(spaces, call);
+  if (!has_text(call, 0)) return wrong_arguments(call);
+  auto space = find_space(spaces, call.args[0].text.view());
+  if (!space) return std::unexpected(space.error());
+  Query query{*space};
+  if (call.args.size() == 2 && (call.operation == "fs.get" || call.operation == "fs.version")) {
+    if (auto failure = add_condition(query, query.space->key.name, store::Comparison::equal, call.types[1], call.args[1])) return std::unexpected(*failure);
+    return query;
+  }
+  if (call.args.size() % 2 != (call.operation == "fs.page" ? 0 : 1)) return wrong_arguments(call);
+  for (std::size_t i = 1; i + 1 < call.args.size(); i += 2) {
+    const Datum& name = call.args[i];
+    const bool has_sign = name.items.size() == 2;
+    const auto* const sign = std::ranges::find(store::comparison_signs, has_sign ? name.items[1].text.view() : "==");
+    if (sign == std::end(store::comparison_signs) || (!has_sign && !has_text(call, i))) return wrong_arguments(call);
+    const auto comparison = static_cast<store::Comparison>(sign - store::comparison_signs);
+    if (auto failure = add_condition(query, (has_sign ? name.items[0] : name).text.view(), comparison, call.types[i + 1], call.args[i + 1]))
+      return std::unexpected(*failure);
+  }
+  return query;
+}
+
+// fs.get and fs.version.
+Reply reply_by_key(store::Store& store, const Query& query, std::string_view operation, const Type* result_type) {
+  const store::Space& space = *query.space;
+  if (query.conditions.size() != 1 || query.conditions[0].attribute != space.key.name)
+    return fail("StoreError", "space " + space.name + ": fs." + std::string(operation) + " needs the key " + space.key.name + " alone");
+  auto record = store.get(space.id, query.conditions[0].value);
+  if (!record) return std::unexpected(failure_of(record.error()));
+  return operation == "get" ? record_reply(space, result_type, std::move(*record)) : number_reply(*record ? (*record)->version : 0);
+}
+
+// Of a flow these are lines under that of its source, and none for a space that is one page anyway.
+Reply plan_reply(store::Store& store, const Query& query, store::Reading reading) {
+  const bool is_flow = reading == store::Reading::in_pages;
+  if (is_flow && store.count(query.space->id, {}).value_or(0) <= store::page_records_max) return Datum::of_text("");
+  auto text = store.explain(query.space->id, query.conditions, reading);
+  if (!text) return std::unexpected(failure_of(text.error()));
+  return Datum::of_text(std::string_view(*text).substr(is_flow ? text->find('\n') : 0));
+}
+
+}  // namespace
+
+Failure failure_of(const store::Error& error) {
+  switch (error.code) {
+    case store::ErrorCode::conflict: return {"Conflict", error.message, 0};
+    case store::ErrorCode::stale: return {"Stale", error.message, 0};
+    case store::ErrorCode::bad_record:
+    case store::ErrorCode::no_space:
+    case store::ErrorCode::different_space:
+    case store::ErrorCode::too_large:
+    case store::ErrorCode::cannot_open:
+    case store::ErrorCode::not_writable:
+    case store::ErrorCode::full:
+    case store::ErrorCode::no_memory:
+    case store::ErrorCode::io:
+    case store::ErrorCode::damaged:
+    case store::ErrorCode::newer_format:
+    case store::ErrorCode::network_file_system: return {"StoreError", error.message, 0};
+  }
+  return {"StoreError", error.message, 0};
+}
+
+std::expected<Datum, Failure> convert(const Type* to, const Type* from, const Datum& value, const std::string& what) {
+  if (to == from) return value;
+  auto refuse = [&](const Type* found) -> std::expected<Datum, Failure> {
+    return fail("TypeError", what + ": expected " + types::show(to) + ", found " + types::show(found));
+  };
+  if (is_boxed(from) && value.kind == DatumKind::boxed) return convert(to, value.type, value.items[0], what);
+  // An empty one, of whatever.
+  if (from->kind == to->kind && (to->kind == TypeKind::list || to->kind == TypeKind::map) && value.items.empty()) return value;
+  if (is_boxed(from)) from = types::basic(TypeKind::none);
+  if (to == from) return value;
+  if (to->kind == TypeKind::any || (to->kind == TypeKind::union_ && types::is_subset(from, to))) return Datum::of_box(from, value);
+  if (to->kind == TypeKind::float_ && from->kind == TypeKind::int_) return Datum::of_float(static_cast<double>(value.integer));
+  // The cell of a table is also the text that stood there.
+  if (to->kind == TypeKind::string && value.tag && (from->kind == TypeKind::int_ || from->kind == TypeKind::float_)) return Datum::of_text(data::cell_text(from, value));
+  return refuse(from);
+}
+
+std::expected<const store::Space*, Failure> find_space(const std::vector<store::Space>& spaces, std::string_view name) {
+  for (const store::Space& space : spaces)
+    if (space.name == name) return &space;
+  std::string known;
+  for (const store::Space& space : spaces) known += (known.empty() ? "" : ", ") + space.name;
+  return fail("NotFound", "there is no space " + std::string(name) + (known.empty() ? "; there is none at all" : "; there are " + known));
+}
+
+std::expected<const store::Space*, Failure> space_of_fields(const std::vector<store::Space>& spaces,
+                                                            const std::vector<std::string_view>& fields) {
+  std::vector<const store::Space*> fitting, by_key;
+  for (const store::Space& space : spaces) {
+    std::uint32_t number = 0;
+    if (!std::all_of(fields.begin(), fields.end(), [&](std::string_view field) { return find_attribute(space, field, number); })) continue;
+    fitting.push_back(&space);
+    if (std::find(fields.begin(), fields.end(), space.key.name) != fields.end()) by_key.push_back(&space);
+  }
+  if (!by_key.empty()) fitting = by_key;
+  if (fitting.size() == 1) return fitting[0];
+  std::string names;
+  if (fitting.empty()) {
+    for (std::string_view field : fields) names += (names.empty() ? "" : ", ") + std::string(field);
+    return fail("NotFound", "no space has the attributes " + names);
+  }
+  for (const store::Space* space : fitting) names += (names.empty() ? "" : ", ") + space->name;
+  return fail("StoreError", "several spaces fit: " + names + "; say which with fs.space(\"" + fitting[0]->name + "\")");
+}
+
+bool is_write(std::string_view operation) {
+  return operation.starts_with("fs.invoke") || operation.starts_with("fs.put") || operation.starts_with("fs.delete");
+}
+
+std::expected<store::Command, Failure> command_of(const std::vector<store::Space>& spaces, const Call& call) {
+  store::Command command;
+  command.replace = call.operation.starts_with("fs.put");
+  command.deletes = call.operation.starts_with("fs.delete");
+  std::size_t count = call.args.size();
+  if (count > 1 && call.operation.contains("If")) {
+    const std::int64_t version = call.args[--count].integer;
+    if (version < 0) return fail("ValueError", "version: " + std::to_string(version) + " is negative; 0 means that the record must not be there");
+    command.if_version = version;
+  }
+  if (call.operation.ends_with("Any")) return command_of_record(spaces, call, std::move(command));
+  if (!has_text(call, 0) || count % 3 != 2) return wrong_arguments(call);
+  auto space = find_space(spaces, call.args[0].text.view());
+  if (!space) return std::unexpected(space.error());
+  command.space = (*space)->id;
+  auto key = convert((*space)->key.type, call.types[1], call.args[1], (*space)->key.name);
+  if (!key) return std::unexpected(key.error());
+  command.key = std::move(*key);
+  for (std::size_t i = 2; i < count; i += 3) {
+    if (!has_text(call, i) || call.args[i + 1].kind != DatumKind::integer) return wrong_arguments(call);
+    std::uint32_t number = 0;
+    std::string name(call.args[i].text.view());
+    const store::Attribute* attribute = find_attribute(**space, name, number);
+    if (!attribute || number == UINT32_MAX)
+      return fail("StoreError", "space " + (*space)->name + " has no attribute " + name + "; it has " + attribute_names(**space));
+    auto operand = convert(attribute->type, call.types[i + 2], call.args[i + 2], name);
+    if (!operand) return std::unexpected(operand.error());
+    command.changes.push_back({number, call.args[i + 1].integer == 1 ? store::Operation::add : store::Operation::assign, std::move(*operand)});
+  }
+  return command;
+}
+
+std::expected<std::vector<store::Command>, Failure> commands_of(const std::vector<store::Space>& spaces, Flush flush) {
+  struct Target {
+    const store::Space* space = nullptr;
+    std::vector<std::uint32_t> numbers;
+    std::vector<const Type*> types;
+  };
+  std::vector<Target> targets;
+  for (const Flush::Names& names : flush.spaces) {
+    auto space = find_space(spaces, names.name);
+    if (!space) return std::unexpected(space.error());
+    Target& target = targets.emplace_back();
+    target.space = *space;
+    for (const std::string& name : names.attributes) {
+      const store::Attribute* attribute = find_attribute(**space, name, target.numbers.emplace_back());
+      if (!attribute || target.numbers.back() == UINT32_MAX)
+        return fail("StoreError", "space " + (*space)->name + " has no attribute " + name + "; it has " + attribute_names(**space));
+      target.types.push_back(attribute->type);
+    }
+  }
+  for (store::Command& command : flush.commands) {
+    const Flush::Names& names = flush.spaces[command.space];
+    const Target& target = targets[command.space];
+    command.space = target.space->id;
+    if (names.key_type != target.space->key.type) {
+      auto key = convert(target.space->key.type, names.key_type, command.key, target.space->key.name);
+      if (!key) return std::unexpected(key.error());
+      command.key = std::move(*key);
+    }
+    for (store::AttributeChange& change : command.changes) {
+      const Type* from = names.attribute_types[change.attribute];
+      const Type* to = target.types[change.attribute];
+      if (from != to && change.operation == store::Operation::assign) {
+        auto value = convert(to, from, change.operand, names.attributes[change.attribute]);
+        if (!value) return std::unexpected(value.error());
+        change.operand = std::move(*value);
+      }
+      change.attribute = target.numbers[change.attribute];
+    }
+  }
+  return std::move(flush.commands);
+}
+
+Reply record_reply(const store::Space& space, const Type* result_type, std::optional<store::Record> record) {
+  if (!result_type || result_type->kind == TypeKind::none || !record) return Datum();
+  const Type* own = space.record_type();
+  if (result_type == own) return std::move(record->value);
+  if (is_boxed(result_type)) return Datum::of_box(own, std::move(record->value));
+  return fail("TypeError", "records of space " + space.name + " are " + types::show(own) + ", expected " + types::show(result_type));
+}
+
+Reply read_or_declare(store::Store& store, const Call& call) {
+  std::string_view operation = std::string_view(call.operation).substr(3);
+  if (operation == "addSpace") return add_space(store, call);
+  auto spaces = store.spaces();
+  if (!spaces) return std::unexpected(failure_of(spaces.error()));
+  if (operation == "spaces") {
+    std::vector<Datum> names;
+    for (const store::Space& space : *spaces) names.push_back(Datum::of_text(std::string_view(space.name)));
+    return Datum::of_items(std::move(names));
+  }
+  if (operation == "status") return status_reply(store, *spaces);
+  if (operation.ends_with("Any")) operation.remove_suffix(3);
+  const auto query = query_of(*spaces, call);
+  if (!query) return std::unexpected(query.error());
+  if (operation == "get" || operation == "version") return reply_by_key(store, *query, operation, call.result_type);
+  if (operation == "page") return page_reply(store, *query, call);
+  if (operation == "count") return number_reply(store.count(query->space->id, query->conditions));
+  if (operation.starts_with("explain")) return plan_reply(store, *query, operation == "explain" ? store::Reading::at_once : store::Reading::in_pages);
+  if (operation != "search") return wrong_arguments(call);
+  auto records = store.search(query->space->id, query->conditions, SIZE_MAX);
+  if (!records) return std::unexpected(failure_of(records.error()));
+  return records_reply(call.result_type, *query->space, std::move(*records));
+}
+
+}  // namespace m31::runtime
