@@ -16,7 +16,7 @@
 #include "shell/output.h"
 #include "shell/prompt/prompt.h"
 #include "shell/text_file.h"
-#include "shell/tools.h"
+#include "shell/tools/tools.h"
 
 namespace {
 

@@ -2,7 +2,7 @@
 
 #include <CLI/CLI.hpp>
 
-#include "shell/tools.h"
+#include "shell/tools/tools.h"
 
 namespace m31::shell {
 

@@ -11,7 +11,7 @@
 
 #include "kernel/data/rows.h"
 #include "runtime/drivers/store/stored_driver.h"
-#include "shell/tools.h"
+#include "shell/tools/tools.h"
 #include "store/backup.h"
 #include "store/export.h"
 #include "store/index.h"

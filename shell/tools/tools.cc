@@ -1,4 +1,4 @@
-#include "shell/tools.h"
+#include "shell/tools/tools.h"
 
 #include <algorithm>
 #include <cstdio>

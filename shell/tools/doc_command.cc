@@ -5,7 +5,7 @@
 #include <unistd.h>
 
 #include "kernel/checker/program.h"
-#include "shell/tools.h"
+#include "shell/tools/tools.h"
 
 namespace m31::shell {
 

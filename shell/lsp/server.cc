@@ -19,7 +19,7 @@
 #include "shell/lsp/document.h"
 #include "shell/lsp/place_uri.h"
 #include "shell/lsp/workspace.h"
-#include "shell/tools.h"
+#include "shell/tools/tools.h"
 
 namespace m31::shell {
 

@@ -4,7 +4,7 @@
 #include "runtime/concurrency/text_columns.h"
 #include "runtime/remote/remote_session.h"
 #include "runtime/wire/address.h"
-#include "shell/tools.h"
+#include "shell/tools/tools.h"
 
 namespace m31::shell {
 

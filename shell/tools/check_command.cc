@@ -5,7 +5,7 @@
 #include "runtime/session.h"
 #include "shell/face.h"
 #include "shell/text_file.h"
-#include "shell/tools.h"
+#include "shell/tools/tools.h"
 
 namespace m31::shell {
 

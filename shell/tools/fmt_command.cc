@@ -4,7 +4,7 @@
 #include "kernel/syntax/format.h"
 #include "shell/face.h"
 #include "shell/text_file.h"
-#include "shell/tools.h"
+#include "shell/tools/tools.h"
 
 namespace m31::shell {
 
