@@ -1,7 +1,7 @@
 #!/usr/bin/python3
 """Random programs for a moment, and the proof that a bug would be found.
 
-Long: ./m31 build torment && build/torment/m31_fuzz_programs --programs 1000000 tests/lang/*.m31 share/examples/*.m31
+Long: ./m31 build torment && build/torment/m31_fuzz_programs --programs 1000000 tests/lang/*/*.m31 share/examples/*.m31
 """
 import glob
 import os

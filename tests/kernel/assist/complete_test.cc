@@ -226,13 +226,14 @@ TEST_CASE("any text and any offset", "[assist]") {
   std::mt19937 random(seed);
   const auto below = [&](std::size_t n) { return static_cast<std::size_t>(random() % n); };
   std::vector<std::string> programs;
-  for (const auto& file : std::filesystem::directory_iterator(tests::source_path("tests/lang"))) {
+  for (const auto& file : std::filesystem::recursive_directory_iterator(tests::source_path("tests/lang"))) {
     if (file.path().extension() != ".m31") continue;
     std::ifstream in(file.path());
     std::stringstream all;
     all << in.rdbuf();
     programs.push_back(all.str());
   }
+  std::ranges::sort(programs);   // the order of a directory differs between file systems
   REQUIRE(programs.size() > 10);
   Writing w;
 #ifdef M31_TORMENT

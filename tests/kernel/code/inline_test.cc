@@ -1,4 +1,4 @@
-// What is inlined and folded, seen in the bytecode; what a trace tells of it is tests/lang/error_inlined.m31.
+// What is inlined and folded, seen in the bytecode; what a trace tells of it is tests/lang/raising/error_inlined.m31.
 #include <catch2/catch.hpp>
 
 #include "tests/kernel/vm/whole_program.h"
