@@ -24,7 +24,7 @@ Json data_of(const std::string& text) {
   return data.is_object() ? data : Json{{"value", std::move(data)}};
 }
 
-Reply failed(std::string kind, std::string message) { return std::unexpected(Failure{std::move(kind), std::move(message)}); }
+Reply failed(ErrorKind kind, std::string message) { return std::unexpected(Failure{kind, std::move(message)}); }
 
 // What fibrils were told, said outside the lock.
 struct Told {
@@ -63,7 +63,7 @@ void Comms::perform(Call call, Answer answer) {
     answer(std::move(said));
   };
   if (operation == "open") {
-    if (comms_.size() >= comms_max) return reply(failed("LimitExceeded", "comm.open: " + std::to_string(comms_max) + " comms are open"));
+    if (comms_.size() >= comms_max) return reply(failed(ErrorKind::limit_exceeded, "comm.open: " + std::to_string(comms_max) + " comms are open"));
     Json data = data_of(second);
     char id[40];
     std::snprintf(id, sizeof id, "m31-%016llx%08llx", static_cast<unsigned long long>(call.session_low), static_cast<unsigned long long>(++opened_));
@@ -87,13 +87,13 @@ void Comms::perform(Call call, Answer answer) {
     comm.bytes -= data.size();
     return reply(Datum::of_items({Datum::of_text(std::string_view(id)), Datum::of_text(std::string_view(data))}));
   }
-  if (operation != "send" && operation != "receive" && operation != "close") return reply(failed("Unknown", call.operation + " is no operation of comm"));
-  if (found == comms_.end()) return reply(failed("Closed", "comm." + operation + ": this comm is closed"));
+  if (operation != "send" && operation != "receive" && operation != "close") return reply(failed(ErrorKind::unknown, call.operation + " is no operation of comm"));
+  if (found == comms_.end()) return reply(failed(ErrorKind::closed, "comm." + operation + ": this comm is closed"));
   Comm& comm = found->second;
   if (operation == "receive") {
     if (comm.messages.empty() && comm.is_closed) {
       comms_.erase(found);
-      return reply(failed("Ended", "comm.receive: the front end has closed the comm"));
+      return reply(failed(ErrorKind::ended, "comm.receive: the front end has closed the comm"));
     }
     if (comm.messages.empty()) return void(comm.receivers.push_back({call.fibril, std::move(answer)}));
     std::string data = std::move(comm.messages.front());
@@ -108,10 +108,10 @@ void Comms::perform(Call call, Answer answer) {
     comms_.erase(found);
   }
   lock.unlock();
-  if (operation == "send" && is_closed) return answer(failed("Closed", "comm.send: the front end has closed the comm"));
+  if (operation == "send" && is_closed) return answer(failed(ErrorKind::closed, "comm.send: the front end has closed the comm"));
   if (!is_closed)
     publish(operation == "send" ? "comm_msg" : "comm_close", {{"comm_id", first}, {"data", operation == "send" ? data_of(second) : Json::object()}});
-  for (Waiting& each : receivers) each.answer(failed("Ended", "comm.receive: the comm was closed"));
+  for (Waiting& each : receivers) each.answer(failed(ErrorKind::ended, "comm.receive: the comm was closed"));
   answer(Datum());
 }
 
@@ -129,7 +129,7 @@ void Comms::cancel(std::uint64_t fibril) {
     for (auto& [id, comm] : comms_) take(comm.receivers);
     for (auto& [name, target] : targets_) take(target.acceptors);
   }
-  for (Answer& each : gone) each(failed("Unknown", "comm: cancelled"));
+  for (Answer& each : gone) each(failed(ErrorKind::unknown, "comm: cancelled"));
 }
 
 void Comms::on_message(const Request& request) {
@@ -164,7 +164,7 @@ void Comms::on_message(const Request& request) {
       Comm& comm = found->second;
       if (type == "comm_close") {
         comm.is_closed = true;
-        for (Waiting& each : comm.receivers) told.push_back({std::move(each.answer), failed("Ended", "comm.receive: the front end has closed the comm")});
+        for (Waiting& each : comm.receivers) told.push_back({std::move(each.answer), failed(ErrorKind::ended, "comm.receive: the front end has closed the comm")});
         comm.receivers.clear();
       } else if (!comm.receivers.empty()) {
         Waiting first = std::move(comm.receivers.front());

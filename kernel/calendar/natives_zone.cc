@@ -19,7 +19,7 @@ constexpr std::int64_t seconds_max = std::int64_t{1} << 55;
 std::optional<Zone> zone_of(NativeCall& call) {
   const std::string_view name = vm::text_of(call.args[0]);
   auto zone = Zone::find(name);
-  if (!zone) call.raise("ValueError", "there is no time zone \"" + std::string(name.substr(0, 60)) + "\"");
+  if (!zone) call.raise(ErrorKind::value_error, "there is no time zone \"" + std::string(name.substr(0, 60)) + "\"");
   return zone;
 }
 

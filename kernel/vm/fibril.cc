@@ -97,10 +97,10 @@ bool grow_for_frame(Fibril& f, const code::FnCode* callee, const code::Instructi
   f.pc = ip;
   if (grow_stack(f, window, callee->register_count)) return true;
   if (f.rare && !f.rare->stack_message.empty()) {
-    kill(f, "LimitExceeded", f.rare->stack_message);
+    kill(f, ErrorKind::limit_exceeded, f.rare->stack_message);
     return false;
   }
-  return raise_error(f, "StackOverflow", fmt::format("calls nested without end in {}", callee->instance->name));
+  return raise_error(f, ErrorKind::stack_overflow, fmt::format("calls nested without end in {}", callee->instance->name));
 }
 
 Heap& heap_of(Fibril& fibril) { return fibril.heap; }
@@ -170,7 +170,7 @@ std::size_t used_bytes(const Fibril& fibril) {
 void collect_before_next_call(Fibril& fibril) { fibril.collects_first = true; }
 bool is_collected(const Fibril& fibril) { return fibril.collected_bytes > 0 && used_bytes(fibril) == fibril.collected_bytes; }
 
-void kill(Fibril& fibril, std::string_view kind, std::string_view message) {
+void kill(Fibril& fibril, ErrorKind kind, std::string_view message) {
   fibril.killed = true;
   fibril.rare_parts().kill_kind = kind;
   fibril.rare_parts().kill_message = message;
@@ -201,7 +201,7 @@ Slot* pending_args(Fibril& fibril) {
   return fibril.base + fibril.pc->a;
 }
 
-void fail(Fibril& fibril, std::string_view kind, std::string_view message, std::int64_t code) {
+void fail(Fibril& fibril, ErrorKind kind, std::string_view message, std::int64_t code) {
   fail(fibril, make_error(fibril.heap, kind, message, code));
 }
 
@@ -226,7 +226,7 @@ void retry(Fibril& fibril) {
 Slot result(Fibril& fibril) { return fibril.completion; }
 data::Datum result_datum(Fibril& fibril) { return read(fibril.result_type, fibril.completion); }
 Slot error(Fibril& fibril) { return fibril.error; }
-void replace_error(Fibril& fibril, std::string_view kind, std::string_view message) {
+void replace_error(Fibril& fibril, ErrorKind kind, std::string_view message) {
   fibril.error = make_error(fibril.heap, kind, message);
 }
 data::Datum error_datum(Fibril& fibril) { return read(types::basic(types::TypeKind::any), fibril.error); }

@@ -19,6 +19,7 @@
 #include <string_view>
 #include <vector>
 
+#include "kernel/base/error_kind.h"
 #include "kernel/code/code.h"
 #include "kernel/data/datum.h"
 #include "kernel/vm/heap.h"
@@ -59,7 +60,7 @@ bool can_run(const Fibril& fibril);              // it has not ended, and waits 
 bool calls_host_next(const Fibril& fibril);      // its next instruction does
 RunStatus run(Fibril& fibril, Host& host, std::int64_t fuel);
 void interrupt(Fibril& fibril);                  // any thread: makes run yield at the next check (atomic flag)
-void kill(Fibril& fibril, std::string_view kind, std::string_view message);  // uncatchable: next run gives trapped
+void kill(Fibril& fibril, ErrorKind kind, std::string_view message);  // uncatchable: next run gives trapped
 
 // Completing a blocked host call (processor thread). The Slot must be in this fibril's heap.
 void complete(Fibril& fibril, Slot value);
@@ -67,7 +68,7 @@ void complete(Fibril& fibril, const data::Datum& value);   // builds it by the c
 void complete_select(Fibril& fibril, std::uint32_t arm, Slot message);  // message 0 unless a receive arm
 const types::Type* pending_type(const Fibril& fibril);     // result type of the blocked host call
 Slot* pending_args(Fibril& fibril);                        // its args, still roots while it is blocked
-void fail(Fibril& fibril, std::string_view kind, std::string_view message, std::int64_t code = 0);
+void fail(Fibril& fibril, ErrorKind kind, std::string_view message, std::int64_t code = 0);
 void fail(Fibril& fibril, Slot boxed_error);               // an error value of another fibril, already copied here
 void fail(Fibril& fibril, Slot boxed_error, std::vector<FrameInfo> raised_at);   // and where that was raised, as take_trace gave it
 void retry(Fibril& fibril);                      // a blocked native word is called again (a chunk came)
@@ -75,7 +76,7 @@ void retry(Fibril& fibril);                      // a blocked native word is cal
 Slot result(Fibril& fibril);
 data::Datum result_datum(Fibril& fibril);
 Slot error(Fibril& fibril);                      // boxed error value after trapped
-void replace_error(Fibril& fibril, std::string_view kind, std::string_view message);   // after trapped: this is why
+void replace_error(Fibril& fibril, ErrorKind kind, std::string_view message);   // after trapped: this is why
 data::Datum error_datum(Fibril& fibril);
 std::vector<FrameInfo> trace(const Fibril& fibril);         // innermost first; of the error after trapped
 std::vector<FrameInfo> take_trace(Fibril& fibril);          // after trapped: for `fail` in another fibril, or for `told`

@@ -26,7 +26,7 @@ do_load_string:
 do_get_global: {
   const Global* global = find_global(f, code->symbols[static_cast<std::size_t>(wide(ins))]);
   if (!global) [[unlikely]]
-    RAISE(raise_error(f, "ValueError", fmt::format("{} is read before it has a value", code::symbol_name(code->symbols[static_cast<std::size_t>(wide(ins))]))));
+    RAISE(raise_error(f, ErrorKind::value_error, fmt::format("{} is read before it has a value", code::symbol_name(code->symbols[static_cast<std::size_t>(wide(ins))]))));
   r[ins.a] = global->value;
   NEXT();
 }
@@ -143,7 +143,7 @@ do_float_mul_add:
   GO(2);
 do_float_div:
   if (d(r[ins.c]) == 0) [[unlikely]]
-    RAISE(raise_error(f, "DivideByZero", fmt::format("{} / 0.0", d(r[ins.b]))));
+    RAISE(raise_error(f, ErrorKind::divide_by_zero, fmt::format("{} / 0.0", d(r[ins.b]))));
   r[ins.a] = slot_of_float(d(r[ins.b]) / d(r[ins.c]));
   NEXT();
 do_float_floordiv:

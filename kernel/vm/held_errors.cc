@@ -70,9 +70,9 @@ NativeStatus refuse_field(NativeCall& call, Held x, std::string_view name) {
       if (const MapEntry& entry = entries_of(x.value)[i]; entry.hash)
         keys.push_back(keys.size() < keys_max ? quoted(text_of(entry.key)) : "..");
   if (x.type->kind == types::TypeKind::list)
-    return call.raise("TypeError", fmt::format("a list has no field {0}: `map(.{0})` gives that of its items, and `flatten` before it those of a stream of lists", name));
+    return call.raise(ErrorKind::type_error, fmt::format("a list has no field {0}: `map(.{0})` gives that of its items, and `flatten` before it those of a stream of lists", name));
   const std::string known = keys.empty() ? "" : fmt::format("; its keys are {}; where one may be missing, get(\"{}\", ..) gives another value", fmt::join(keys, ", "), name);
-  return call.raise("TypeError", fmt::format("a value of type {} has no field {}{}", types::show(x.type), name, known));
+  return call.raise(ErrorKind::type_error, fmt::format("a value of type {} has no field {}{}", types::show(x.type), name, known));
 }
 
 }  // namespace m31::vm

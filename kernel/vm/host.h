@@ -8,6 +8,7 @@
 #include <cstdint>
 #include <string_view>
 
+#include "kernel/base/error_kind.h"
 #include "kernel/vm/native.h"
 
 namespace m31::code {
@@ -26,7 +27,7 @@ struct HostCall {
   const types::Type* result_type;
   Slot* result;                                  // register that gets the value (now, or at completion)
   bool result_unused;
-  HostStatus raise(std::string_view kind, std::string_view message);
+  HostStatus raise(ErrorKind kind, std::string_view message);
 };
 
 class Host {

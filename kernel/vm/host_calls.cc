@@ -25,7 +25,7 @@ HostStatus call_host(Fibril& f, Host& host, Op op, const FnCode::CallSite& site)
       std::int64_t capacity = site.arg_count ? static_cast<std::int64_t>(call.args[site.arg_count - 1]) : 0;
       if (site.arg_count && site.types.back()->kind != types::TypeKind::int_) capacity = 0;
       if (capacity < 0 || capacity > (std::int64_t{1} << 30))
-        return call.raise("ValueError", fmt::format("a channel cannot hold {} messages", capacity));
+        return call.raise(ErrorKind::value_error, fmt::format("a channel cannot hold {} messages", capacity));
       return host.make_channel(call, static_cast<std::uint32_t>(capacity));
     }
     case Op::send: return host.send(call);
@@ -58,7 +58,7 @@ bool take_completion(Fibril& f) {
       f.pc += 1;
       break;
     case Completion::error:
-      if (static_cast<Op>(ins.op) != Op::receive_each || !is_error_kind(f.error, "Ended")) return false;
+      if (static_cast<Op>(ins.op) != Op::receive_each || !is_error_kind(f.error, ErrorKind::ended)) return false;
       f.error = 0;
       f.pc += 1;
       break;

@@ -43,7 +43,7 @@ class KnownHost {
 };
 
 RunStatus end_over_memory(Fibril& f) {
-  return end_killed(f, "LimitExceeded",
+  return end_killed(f, ErrorKind::limit_exceeded,
                     f.rare && !f.rare->memory_message.empty() ? std::string(f.rare->memory_message)
                                                               : fmt::format("the fibril needs more than {} MiB", f.heap.bytes_max >> 20));
 }
@@ -51,7 +51,7 @@ RunStatus end_over_memory(Fibril& f) {
 // `pc` stands at the step that was cancelled. It may have changed what its fibril alone has, so it is never done again.
 RunStatus end_cancelled(Fibril& f) {
   if (f.over_memory) return end_over_memory(f);
-  if (!f.killed) kill(f, "Killed", "the fibril was ended");
+  if (!f.killed) kill(f, ErrorKind::killed, "the fibril was ended");
   return RunStatus::yielded;
 }
 
@@ -142,7 +142,7 @@ RunStatus run(Fibril& f, Host& host, std::int64_t fuel) {
       try {
         return interpret(f, host, fuel);
       } catch (const LimitPassed& passed) {
-        raise_error(f, "LimitExceeded", passed.what());
+        raise_error(f, ErrorKind::limit_exceeded, passed.what());
         if (!unwind(f)) return end_trapped(f);
       }
     } catch (const Cancelled&) {

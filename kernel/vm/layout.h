@@ -69,7 +69,8 @@ struct RareParts {                   // what most fibrils never have
   std::vector<Space> full_spaces;    // of the heap, since its last collection; counted in outside_bytes
   std::size_t full_bytes = 0;
   std::size_t held_back_bytes = 0;   // of a large space, behind its limit: opened in parts, each faulted in ahead
-  std::string kill_kind, kill_message;
+  ErrorKind kill_kind = ErrorKind::killed;
+  std::string kill_message;
   std::string_view memory_message;   // why it ends when it needs too much; empty: its own limit
   std::string_view stack_message;    // likewise, of stack
 };

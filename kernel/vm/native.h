@@ -20,6 +20,7 @@
 #include <span>
 #include <string_view>
 
+#include "kernel/base/error_kind.h"
 #include "kernel/types/type.h"
 #include "kernel/vm/value.h"
 
@@ -31,7 +32,7 @@ class Heap;
 // Why a source of the host gives no more.
 struct SourceFailure {
   std::string_view message;
-  std::string_view kind = "IoError";
+  ErrorKind kind = ErrorKind::io_error;
   std::int64_t code = 0;
 };
 
@@ -52,7 +53,7 @@ struct NativeCall {
   Slot* result;
   std::int64_t& fuel;                           // subtract about 1 per 16 bytes of work
   // Raises error type `kind` of share/m31/errors.m31 with this message. Returns `raised`.
-  NativeStatus raise(std::string_view kind, std::string_view message);
+  NativeStatus raise(ErrorKind kind, std::string_view message);
   NativeStatus raise(const SourceFailure& failure);
 };
 

@@ -56,7 +56,7 @@ NativeStatus reflect_pairs(NativeCall& call) {
 NativeStatus reflect_type(NativeCall& call) { return done(call, make_string(call.heap, types::show(held(call.args[0]).type))); }
 
 NativeStatus cannot(NativeCall& call, const Type* type, std::string_view what) {
-  return call.raise("TypeError", fmt::format("a value of type {} {}", types::show(type), what));
+  return call.raise(ErrorKind::type_error, fmt::format("a value of type {} {}", types::show(type), what));
 }
 
 bool is_number(Held x) { return x.type->kind == TypeKind::int_ || x.type->kind == TypeKind::float_; }
@@ -97,14 +97,14 @@ NativeStatus index(NativeCall& call) {
     auto at = static_cast<std::int64_t>(key.value);
     if (at < 0) at += count;
     if (at < 0 || at >= count)
-      return call.raise("IndexError", fmt::format("index {} of {} items", static_cast<std::int64_t>(key.value), count));
+      return call.raise(ErrorKind::index_error, fmt::format("index {} of {} items", static_cast<std::int64_t>(key.value), count));
     auto i = static_cast<std::uint32_t>(at);
     if (list) return done(call, boxed_part(call.heap, x.type->args[0], list_at(x.value, i)));
     return done(call, boxed_part(call.heap, x.type->args[i], field_slot(x.value, i)));
   }
   if (x.type->kind == TypeKind::map) {
     if (const MapEntry* entry = entry_at(x, call.args[1])) return done(call, boxed_part(call.heap, x.type->args[1], entry->value));
-    return call.raise("KeyError", "no key " + data::show(types::basic(TypeKind::any), read(types::basic(TypeKind::any), call.args[1])));
+    return call.raise(ErrorKind::key_error, "no key " + data::show(types::basic(TypeKind::any), read(types::basic(TypeKind::any), call.args[1])));
   }
   if (key.type->kind == TypeKind::string) {   // r["name"]
     call.args[1] = key.value;
@@ -163,7 +163,7 @@ NativeStatus items(NativeCall& call) {
       std::int64_t length = 0;
       if (to > from && __builtin_sub_overflow(to, from, &length)) length = INT64_MAX;
       if (static_cast<std::uint64_t>(length) > room_bytes(call.heap) / 40)
-        return call.raise("LimitExceeded", "the range is too long for a list");
+        return call.raise(ErrorKind::limit_exceeded, "the range is too long for a list");
       count = static_cast<std::size_t>(length);
       break;
     }
@@ -247,7 +247,7 @@ NativeStatus float_binary(NativeCall& call, std::string_view op, double x, doubl
   else if (op == "-") value = slot_of_float(x - y);
   else if (op == "*") value = slot_of_float(x * y);
   else if (op == "/") {
-    if (y == 0) return call.raise("DivideByZero", fmt::format("{} / 0.0", x));
+    if (y == 0) return call.raise(ErrorKind::divide_by_zero, fmt::format("{} / 0.0", x));
     value = slot_of_float(x / y);
   } else if (op == "//") {
     if (!op_float_floordiv(call.fibril, a, b, &value)) return NativeStatus::raised;
@@ -313,7 +313,7 @@ std::string about_one(const NativeCall& call) {
 }
 
 NativeStatus no_such(NativeCall& call, std::string_view op, Held a, Held b) {
-  return call.raise("TypeError", fmt::format("{} {} {}: there is no such operation{}", types::show(a.type), op, types::show(b.type), about_one(call)));
+  return call.raise(ErrorKind::type_error, fmt::format("{} {} {}: there is no such operation{}", types::show(a.type), op, types::show(b.type), about_one(call)));
 }
 
 double as_float(Held h) { return h.type->kind == TypeKind::float_ ? float_of(h.value) : static_cast<double>(static_cast<std::int64_t>(h.value)); }
@@ -326,7 +326,7 @@ NativeStatus duration_binary(NativeCall& call, std::string_view op, Held a, Held
     return status;
   };
   const auto scaled = [&](double ns) {
-    if (!(ns >= -0x1p63 && ns < 0x1p63)) return call.raise("Overflow", "the duration is too long");
+    if (!(ns >= -0x1p63 && ns < 0x1p63)) return call.raise(ErrorKind::overflow, "the duration is too long");
     return result_of(call, duration, static_cast<Slot>(std::llround(ns)));
   };
   const bool is_a = a.type == duration, is_b = b.type == duration;
@@ -339,7 +339,7 @@ NativeStatus duration_binary(NativeCall& call, std::string_view op, Held a, Held
     return scaled(as_float(a) * as_float(b));
   } else if (is_a && is_number(b)) {
     if (op == "//" && b.type->kind == TypeKind::int_) return as_duration(int_binary(call, op, a.value, b.value));
-    if (op == "/" && as_float(b) == 0) return call.raise("DivideByZero", data::show(duration, read(duration, a.value)) + " / 0");
+    if (op == "/" && as_float(b) == 0) return call.raise(ErrorKind::divide_by_zero, data::show(duration, read(duration, a.value)) + " / 0");
     if (op == "/") return scaled(as_float(a) / as_float(b));
   }
   return no_such(call, op, a, b);
@@ -381,7 +381,7 @@ NativeStatus binary(NativeCall& call) {
     else if ((is_quantity(a) && is_gap(call.args[2])) || (is_quantity(b) && is_gap(call.args[1])))
       return result_of(call, types::basic(TypeKind::boolean), false);          // neither less nor greater
     else if (texts.of(call.args[1], call.args[2])) order = texts.a.compare(texts.b);
-    else return call.raise("TypeError", fmt::format("{} and {} have no order{}", types::show(a.type), types::show(b.type), about_one(call)));
+    else return call.raise(ErrorKind::type_error, fmt::format("{} and {} have no order{}", types::show(a.type), types::show(b.type), about_one(call)));
     bool holds = op == "<" ? order < 0 : op == "<=" ? order <= 0 : op == ">" ? order > 0 : order >= 0;
     return result_of(call, types::basic(TypeKind::boolean), holds);
   }
@@ -406,7 +406,7 @@ NativeStatus binary(NativeCall& call) {
     const std::string number(a.type != string ? texts.a : b.type != string ? texts.b : "");
     for (Slot& operand : std::span(call.args + 1, 2)) operand = held(operand).type == string ? held(operand).value : make_string(call.heap, number);
     Slot joined = 0;
-    if (!op_concat(call.fibril, call.args + 1, 2, &joined)) return call.raise("LimitExceeded", "the memory limit does not allow so long a text");
+    if (!op_concat(call.fibril, call.args + 1, 2, &joined)) return call.raise(ErrorKind::limit_exceeded, "the memory limit does not allow so long a text");
     return result_of(call, string, joined);
   }
   return no_such(call, op, a, b);
@@ -414,7 +414,7 @@ NativeStatus binary(NativeCall& call) {
 
 // What stands in the place of a function that has more variables or calls than an instruction can name.
 NativeStatus too_large(NativeCall& call) {
-  return call.raise("LimitExceeded", "this function is too large: more than 60,000 variables or calls in one");
+  return call.raise(ErrorKind::limit_exceeded, "this function is too large: more than 60,000 variables or calls in one");
 }
 
 constexpr NativeEntry any_words[] = {

@@ -35,7 +35,7 @@ NativeStatus any_refuse(NativeCall& call) {
   }
   const std::string what = fmt::format("`{}` does not take a value of type {}{}", name, types::show(x.type),
                                        cell_format(call.args[1]) ? about_text(call.args[1]) : "");
-  return call.raise("TypeError", misfit.empty() ? what : fmt::format("`{}` does not take this {}: {}{}", name, types::show(x.type), misfit,
+  return call.raise(ErrorKind::type_error, misfit.empty() ? what : fmt::format("`{}` does not take this {}: {}{}", name, types::show(x.type), misfit,
                                                                       misfit.contains("found String") ? about_number_text(call.args[1]) : ""));
 }
 
@@ -44,7 +44,7 @@ NativeStatus any_summand(NativeCall& call) {
   const Slot boxed = call.args[0];
   const Held x = held(boxed);
   if (!boxed || is_missing_cell(boxed)) return done(call, make_box(call.heap, types::basic(TypeKind::int_)->id, 0, false));
-  if (x.type->kind == TypeKind::string) return call.raise("TypeError", refused_in_sum(boxed));
+  if (x.type->kind == TypeKind::string) return call.raise(ErrorKind::type_error, refused_in_sum(boxed));
   return done(call, cell_format(boxed) ? make_box(call.heap, x.type->id, x.value, false) : boxed);
 }
 
@@ -56,7 +56,7 @@ NativeStatus any_entries(NativeCall& call) {
   if (x.type->kind == TypeKind::map) count = as<Map>(x.value)->used;
   else if (x.type->kind == TypeKind::list) count = list_count(x.value);
   else if (!names.empty()) count = names.size();
-  else return call.raise("TypeError", fmt::format("a value of type {} has no pairs to walk through", types::show(x.type)));
+  else return call.raise(ErrorKind::type_error, fmt::format("a value of type {} has no pairs to walk through", types::show(x.type)));
   call.fuel -= static_cast<std::int64_t>(count / 4);
   // Key or value of the ith. What x holds may have moved since the last.
   const auto part = [&](std::size_t i, std::uint32_t side) -> Held {
@@ -75,7 +75,7 @@ NativeStatus any_entries(NativeCall& call) {
     if (x.type->kind == TypeKind::list)
       if (const auto [item, value] = held(x.type->args[0], list_at(as<Box>(call.args[0])->value, i));
           (item->kind == TypeKind::list ? list_count(value) : item->kind == TypeKind::tuple ? item->args.size() : 0) != 2)
-        return call.raise("TypeError", fmt::format("item {}: expected a pair, found {}", i, types::show(item)));
+        return call.raise(ErrorKind::type_error, fmt::format("item {}: expected a pair, found {}", i, types::show(item)));
     Root pair(call.heap, make_fixed(call.heap, 2, 3));
     for (std::uint32_t side = 0; side < 2; ++side) {
       const Held one = part(i, side);
@@ -126,7 +126,7 @@ NativeStatus any_merge(NativeCall& call) {
     const Type* type = part(i).type;
     const auto fields = types::field_names(type);
     if (fields.empty() && type->kind != TypeKind::record && !is_named_map(type))
-      return call.raise("TypeError", fmt::format("`...` in a record takes a record, found {}", types::show(type)));
+      return call.raise(ErrorKind::type_error, fmt::format("`...` in a record takes a record, found {}", types::show(type)));
     has_map |= type->kind == TypeKind::map;
     for (std::string_view name : fields)
       if (std::ranges::find(names, name) == names.end()) names.push_back(name);

@@ -132,7 +132,7 @@ NativeStatus bind_function(NativeCall& call, const Type* type, const std::vector
       continue;
     }
     if (!way || !way->entry) {                 // as the closure takes them
-      if (!code->dynamic) return call.raise("TypeError", fmt::format("a function of type {} cannot be called as an Any", called.shown()));
+      if (!code->dynamic) return call.raise(ErrorKind::type_error, fmt::format("a function of type {} cannot be called as an Any", called.shown()));
       const Slot made = bound(call, code->dynamic, 1, called.types.size(), matched);
       share(slot_of(closure()));
       as<Closure>(made)->captures[wide_words(code->dynamic->capture_count)] = slot_of(closure());
@@ -160,14 +160,14 @@ NativeStatus bind_function(NativeCall& call, const Type* type, const std::vector
     }
     misfit = fmt::format("none of the functions of this name takes ({}): they are {}", given, all);
   }
-  return call.raise("TypeError", misfit);
+  return call.raise(ErrorKind::type_error, misfit);
 }
 
 // P(x: 1, y: 2) of a record type P.
 NativeStatus make_declared(NativeCall& call, const Type* type, const std::vector<std::string_view>& names) {
   const types::Constructor& shape = type->constructors[0];
   const Matched matched = match(call, {shape.fields, shape.types, nullptr, type}, names);
-  if (!matched.misfit.empty()) return call.raise("TypeError", matched.misfit);
+  if (!matched.misfit.empty()) return call.raise(ErrorKind::type_error, matched.misfit);
   Root record(call.heap, make_record(call.heap, type, 0));
   for (std::uint32_t i = 0; i < shape.types.size(); ++i) {
     const auto given = [&] { return call.args[first_arg + static_cast<std::uint32_t>(matched.arg_of(i))]; };
@@ -191,10 +191,10 @@ NativeStatus any_bind(NativeCall& call) {
   const Held f = held(call.args[0]);
   const std::vector<std::string_view> names = names_given(text_of(call.args[1]));
   if (f.type->kind == TypeKind::fn) return bind_function(call, f.type, names);
-  if (f.type->kind != TypeKind::type_value) return call.raise("TypeError", fmt::format("a value of type {} cannot be called", types::show(f.type)));
+  if (f.type->kind != TypeKind::type_value) return call.raise(ErrorKind::type_error, fmt::format("a value of type {} cannot be called", types::show(f.type)));
   const Type* type = f.type->args[0];
   if (type->kind == TypeKind::named && !type->decl->is_sum && type->constructors.size() == 1) return make_declared(call, type, names);
-  return call.raise("TypeError", fmt::format("the type {} is no function", types::show(type)));
+  return call.raise(ErrorKind::type_error, fmt::format("the type {} is no function", types::show(type)));
 }
 
 constexpr NativeEntry held_call_entries[] = {{"any.bind", any_bind}};

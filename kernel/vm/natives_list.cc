@@ -73,7 +73,7 @@ NativeStatus insert(NativeCall& call) {
   auto at = static_cast<std::int64_t>(call.args[1]);
   if (at < 0) at += static_cast<std::int64_t>(count);
   if (at < 0 || at > static_cast<std::int64_t>(count))
-    return call.raise("IndexError", at_text(static_cast<std::int64_t>(call.args[1]), count));
+    return call.raise(ErrorKind::index_error, at_text(static_cast<std::int64_t>(call.args[1]), count));
   if (static_cast<std::size_t>(at) < count / 2) {
     call.args[0] = own(call.heap, call.args[0]);
     if (object(call.args[0])->high() == 0) make_room_in_front(call);
@@ -96,7 +96,7 @@ NativeStatus insert(NativeCall& call) {
 NativeStatus remove_at(NativeCall& call, std::int64_t at) {
   std::size_t count = list_count(call.args[0]);
   std::int64_t i = at < 0 ? at + static_cast<std::int64_t>(count) : at;
-  if (i < 0 || i >= static_cast<std::int64_t>(count)) return call.raise("IndexError", at_text(at, count));
+  if (i < 0 || i >= static_cast<std::int64_t>(count)) return call.raise(ErrorKind::index_error, at_text(at, count));
   Slot owned = own(call.heap, call.args[0]);
   call.args[0] = owned;
   Slot* items = items_of(owned);
@@ -113,7 +113,7 @@ NativeStatus remove_at(NativeCall& call, std::int64_t at) {
 }
 
 NativeStatus pop(NativeCall& call) {
-  if (list_count(call.args[0]) == 0) return call.raise("IndexError", "pop from an empty list");
+  if (list_count(call.args[0]) == 0) return call.raise(ErrorKind::index_error, "pop from an empty list");
   return remove_at(call, -1);
 }
 
@@ -142,7 +142,7 @@ NativeStatus range_count(NativeCall& call) {
   auto from = static_cast<std::int64_t>(field_slot(call.args[0], 0)), to = static_cast<std::int64_t>(field_slot(call.args[0], 1));
   if (to <= from) return done(call, 0);
   std::int64_t length;
-  if (__builtin_sub_overflow(to, from, &length)) return call.raise("Overflow", "the range's length does not fit in an Int");
+  if (__builtin_sub_overflow(to, from, &length)) return call.raise(ErrorKind::overflow, "the range's length does not fit in an Int");
   return done(call, static_cast<Slot>(length));
 }
 

@@ -53,7 +53,7 @@ NativeStatus pairs(NativeCall& call) {
 
 NativeStatus remove_entries(NativeCall& call) {
   const types::Type* key_type = call.types[0]->args[0];
-  if (!map_find(call.args[0], key_type, call.args[1])) return call.raise("KeyError", "no such key to remove");
+  if (!map_find(call.args[0], key_type, call.args[1])) return call.raise(ErrorKind::key_error, "no such key to remove");
   Slot owned = own(call.heap, call.args[0]);
   call.args[0] = owned;
   map_remove(owned, key_type, call.args[1]);

@@ -9,7 +9,7 @@ namespace m31::vm {
 namespace {
 
 NativeStatus to_int(NativeCall& call, double value) {
-  if (!(value >= -0x1p63 && value < 0x1p63)) return call.raise("Overflow", "the number does not fit in an Int");
+  if (!(value >= -0x1p63 && value < 0x1p63)) return call.raise(ErrorKind::overflow, "the number does not fit in an Int");
   return done(call, static_cast<Slot>(static_cast<std::int64_t>(value)));
 }
 

@@ -8,16 +8,16 @@
 namespace m31::vm {
 
 bool raise_overflow(Fibril& f, const char* op, Slot a, Slot b) {
-  return raise_error(f, "Overflow", fmt::format("{} {} {} does not fit in an Int", static_cast<std::int64_t>(a), op,
+  return raise_error(f, ErrorKind::overflow, fmt::format("{} {} {} does not fit in an Int", static_cast<std::int64_t>(a), op,
                                                 static_cast<std::int64_t>(b)));
 }
 
 bool raise_shift(Fibril& f, Slot by) {
-  return raise_error(f, "ValueError", fmt::format("a shift by {} is not one by 0 to 63 bits", static_cast<std::int64_t>(by)));
+  return raise_error(f, ErrorKind::value_error, fmt::format("a shift by {} is not one by 0 to 63 bits", static_cast<std::int64_t>(by)));
 }
 
 static bool raise_zero(Fibril& f, const char* op, std::int64_t a) {
-  return raise_error(f, "DivideByZero", fmt::format("{} {} 0", a, op));
+  return raise_error(f, ErrorKind::divide_by_zero, fmt::format("{} {} 0", a, op));
 }
 
 bool op_floordiv(Fibril& f, Slot x, Slot y, Slot* result) {
@@ -51,7 +51,7 @@ bool op_mod(Fibril& f, Slot x, Slot y, Slot* result) {
 bool op_pow(Fibril& f, Slot x, Slot y, Slot* result) {
   auto base = static_cast<std::int64_t>(x), exponent = static_cast<std::int64_t>(y);
   if (exponent < 0)
-    return raise_error(f, "ValueError", fmt::format("{} ** {}: a negative exponent of an Int", base, exponent));
+    return raise_error(f, ErrorKind::value_error, fmt::format("{} ** {}: a negative exponent of an Int", base, exponent));
   std::int64_t power = 1;
   for (std::int64_t left = exponent; left > 0; left >>= 1) {
     if ((left & 1) && __builtin_mul_overflow(power, base, &power)) return raise_overflow(f, "**", x, y);
@@ -62,14 +62,14 @@ bool op_pow(Fibril& f, Slot x, Slot y, Slot* result) {
 }
 
 bool op_float_floordiv(Fibril& f, Slot a, Slot b, Slot* result) {
-  if (float_of(b) == 0) return raise_error(f, "DivideByZero", fmt::format("{} // 0.0", float_of(a)));
+  if (float_of(b) == 0) return raise_error(f, ErrorKind::divide_by_zero, fmt::format("{} // 0.0", float_of(a)));
   *result = slot_of_float(std::floor(float_of(a) / float_of(b)));
   return true;
 }
 
 bool op_float_mod(Fibril& f, Slot a, Slot b, Slot* result) {
   double divisor = float_of(b);
-  if (divisor == 0) return raise_error(f, "DivideByZero", fmt::format("{} % 0.0", float_of(a)));
+  if (divisor == 0) return raise_error(f, ErrorKind::divide_by_zero, fmt::format("{} % 0.0", float_of(a)));
   double rest = std::fmod(float_of(a), divisor);
   if (rest != 0 && (rest < 0) != (divisor < 0)) rest += divisor;
   *result = slot_of_float(rest);

@@ -85,7 +85,7 @@ void op_box(Fibril& f, const Type* type, const Slot* value, Slot* result) {
 
 bool raise_index(Fibril& f, Slot list, Slot index) {
   std::uint64_t count = list_count(list);
-  return raise_error(f, "IndexError",
+  return raise_error(f, ErrorKind::index_error,
                      fmt::format("index {} in a list of {} item{}", static_cast<std::int64_t>(index), count, count == 1 ? "" : "s"));
 }
 
@@ -131,7 +131,7 @@ bool op_list_slice(Fibril& f, const Type* type, const Slot* window, Slot* result
   if (from < 0) from += count;
   if (to < 0) to += count;
   if (from < 0 || from > count || to < from || to > count)
-    return raise_error(f, "IndexError", fmt::format("slice {}..{} of a list of {} item{}", static_cast<std::int64_t>(window[1]),
+    return raise_error(f, ErrorKind::index_error, fmt::format("slice {}..{} of a list of {} item{}", static_cast<std::int64_t>(window[1]),
                                                     static_cast<std::int64_t>(window[2]), count, count == 1 ? "" : "s"));
   bool refs = object(window[0])->header & flag_ref_items;
   auto length = static_cast<std::size_t>(to - from);
@@ -165,7 +165,7 @@ bool op_map_get(Fibril& f, const Type* key_type, Slot map, Slot key, Slot* resul
   }
   std::string shown = data::show(key_type, read(key_type, key));
   if (shown.size() > 200) shown = shown.substr(0, 200) + "...";
-  return raise_error(f, "KeyError", "no key " + shown);
+  return raise_error(f, ErrorKind::key_error, "no key " + shown);
 }
 
 void op_map_set(Fibril& f, const Type* key_type, Slot* map, Slot key, Slot value) {
@@ -217,7 +217,7 @@ bool op_cast(Fibril& f, const Type* type, const Slot* boxed, Slot* result) {
   // Inside a collection the place matters, and of a table what stood there; otherwise the two types.
   if (cell_format(*boxed)) misfit += about_number_text(*boxed);
   else if (misfit.starts_with("expected")) misfit.clear();
-  return raise_error(f, "TypeError", misfit.empty() ? fmt::format("expected {}, found {}", types::show(type), held_type(*boxed)) : misfit);
+  return raise_error(f, ErrorKind::type_error, misfit.empty() ? fmt::format("expected {}, found {}", types::show(type), held_type(*boxed)) : misfit);
 }
 
 void put_global(Fibril& f, std::uint32_t symbol, const Type* type, Slot value) {

@@ -28,6 +28,11 @@ const Type* stand_in(std::string_view kind) {
   return type;
 }
 
+const Type* type_of_error(ErrorKind kind) {
+  const Type* type = types::error_type(name_of(kind));
+  return type && !type->constructors.empty() ? type : stand_in(name_of(kind));
+}
+
 }  // namespace
 
 Slot make_record(Heap& heap, const Type* type, std::uint32_t tag) {
@@ -75,9 +80,8 @@ Slot zero_value(Heap& heap, const Type* type) {
 
 namespace {
 
-Slot make_error_value(Heap& heap, std::string_view kind, std::string_view message, std::int64_t code) {
-  const Type* type = types::error_type(kind);
-  if (!type || type->constructors.empty()) type = stand_in(kind);
+Slot make_error_value(Heap& heap, ErrorKind kind, std::string_view message, std::int64_t code) {
+  const Type* type = type_of_error(kind);
   Root record(heap, make_record(heap, type, 0));
   const types::Constructor& constructor = type->constructors[0];
   for (std::uint32_t i = 0; i < constructor.fields.size(); ++i) {
@@ -93,7 +97,7 @@ Slot make_error_value(Heap& heap, std::string_view kind, std::string_view messag
 
 }  // namespace
 
-Slot make_error(Heap& heap, std::string_view kind, std::string_view message, std::int64_t code) {
+Slot make_error(Heap& heap, ErrorKind kind, std::string_view message, std::int64_t code) {
   try {
     return make_error_value(heap, kind, message, code);
   } catch (const std::bad_alloc&) {
@@ -101,7 +105,7 @@ Slot make_error(Heap& heap, std::string_view kind, std::string_view message, std
   }
 }
 
-bool raise_error(Fibril& fibril, std::string_view kind, std::string_view message, std::int64_t code) {
+bool raise_error(Fibril& fibril, ErrorKind kind, std::string_view message, std::int64_t code) {
   Slot error = make_error(fibril.heap, kind, message, code);
   fibril.error = error;
   return false;
@@ -109,7 +113,7 @@ bool raise_error(Fibril& fibril, std::string_view kind, std::string_view message
 
 // An object for each type that the error ever had: one before the module of errors was read, one after.
 Slot memory_error() {
-  static constexpr std::string_view kind = "LimitExceeded";
+  static constexpr ErrorKind kind = ErrorKind::limit_exceeded;
   static constexpr char text[] = "there is not enough memory: take less at a time, or read it as a stream";
   struct Constant {
     Constant* next;
@@ -117,8 +121,7 @@ Slot memory_error() {
   };
   static std::mutex mutex;
   static Constant* all = nullptr;
-  const Type* type = types::error_type(kind);
-  if (!type || type->constructors.empty()) type = stand_in(kind);
+  const Type* type = type_of_error(kind);
   std::lock_guard lock(mutex);
   for (const Constant* each = all; each; each = each->next)
     if (each->box[1] == type->id) return reinterpret_cast<Slot>(each->box);
@@ -135,15 +138,15 @@ Slot memory_error() {
   return reinterpret_cast<Slot>(made->box);
 }
 
-bool is_error_kind(Slot boxed, std::string_view kind) {
+bool is_error_kind(Slot boxed, ErrorKind kind) {
   if (!boxed) return false;
   const Type* type = types::by_id(static_cast<std::uint32_t>(as<Box>(boxed)->type_id));
   if (type->kind != TypeKind::named || !(type->decl->is_error || type->decl->module == "errors")) return false;
   std::string_view name = type->decl->name;
-  return name.substr(name.rfind('.') + 1) == kind;
+  return name.substr(name.rfind('.') + 1) == name_of(kind);
 }
 
-NativeStatus NativeCall::raise(std::string_view kind, std::string_view message) {
+NativeStatus NativeCall::raise(ErrorKind kind, std::string_view message) {
   raise_error(fibril, kind, message);
   return NativeStatus::raised;
 }
@@ -153,7 +156,7 @@ NativeStatus NativeCall::raise(const SourceFailure& failure) {
   return NativeStatus::raised;
 }
 
-HostStatus HostCall::raise(std::string_view kind, std::string_view message) {
+HostStatus HostCall::raise(ErrorKind kind, std::string_view message) {
   raise_error(fibril, kind, message);
   return HostStatus::raised;
 }

@@ -58,7 +58,7 @@ RunStatus end_trapped(Fibril& f) {
   return RunStatus::trapped;
 }
 
-RunStatus end_killed(Fibril& f, std::string_view kind, std::string_view message) {
+RunStatus end_killed(Fibril& f, ErrorKind kind, std::string_view message) {
   const CancelScope whole(nullptr);      // why it ends is told, whatever it is over
   std::vector<FrameInfo>& trace = f.rare_parts().trace;
   trace.clear();

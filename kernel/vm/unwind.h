@@ -15,6 +15,6 @@ void name_trace(Fibril& f);
 // The fibril ends with fibril.error.
 RunStatus end_trapped(Fibril& f);
 // Ended by a limit or from outside: no handler sees it.
-RunStatus end_killed(Fibril& f, std::string_view kind, std::string_view message);
+RunStatus end_killed(Fibril& f, ErrorKind kind, std::string_view message);
 
 }  // namespace m31::vm

@@ -97,7 +97,7 @@ class ColumnSource final : public vm::ChunkSource {
 template <bool of_text>
 NativeStatus column(NativeCall& call) {
   const auto number = static_cast<std::int64_t>(call.args[1]);
-  if (number < 0) return call.raise("ValueError", "columns are counted from 0");
+  if (number < 0) return call.raise(ErrorKind::value_error, "columns are counted from 0");
   const auto column_of = [&](ChunkReader reader) {
     return new TextStream(ChunkReader(new ColumnSource(std::move(reader), static_cast<std::size_t>(number))), {Stage::lines});
   };

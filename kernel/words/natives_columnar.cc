@@ -85,7 +85,7 @@ NativeStatus split_rows(NativeCall& call) {
     }
     if (type->kind == TypeKind::none) continue;
     if (type != last && !data::has_cells(type))
-      return call.raise("TypeError", fmt::format("`{}` takes rows, such as records: item {} is {}",
+      return call.raise(ErrorKind::type_error, fmt::format("`{}` takes rows, such as records: item {} is {}",
                                                  vm::text_of(call.args[1]), i, types::show(type)));
     const auto fields = vm::field_types(type, 0);
     if (std::exchange(last, type) != type) {
@@ -110,10 +110,10 @@ NativeStatus zip_columns(NativeCall& call) {
   std::vector<std::string_view> names;
   for (const vm::MapEntry& entry : vm::entries_of(call.args[0])) {
     if (!entry.hash || names.size() == data::table_columns_max)
-      return call.raise("LimitExceeded", "a table has 16,384 columns at most");
+      return call.raise(ErrorKind::limit_exceeded, "a table has 16,384 columns at most");
     names.push_back(vm::text_of(entry.key));
     if (const std::size_t first = vm::list_count(column_at(call.args[0], 0)); vm::list_count(entry.value) != first)
-      return call.raise("ValueError", fmt::format("the columns differ in length: `{}` has {}, `{}` has {}", names[0],
+      return call.raise(ErrorKind::value_error, fmt::format("the columns differ in length: `{}` has {}, `{}` has {}", names[0],
                                                   first, names.back(), vm::list_count(entry.value)));
   }
   const std::size_t width = names.size(), count = width ? vm::list_count(column_at(call.args[0], 0)) : 0;
@@ -162,7 +162,7 @@ NativeStatus read_columns(NativeCall& call) {
     state_slot(call, of_cache) = nones(call.heap, shared_boxes);
   }
   auto* const stream = native_object<TableStream>(state_slot(call, of_stream));
-  if (!stream) return call.raise("TypeError", "this stream is not one of csv");
+  if (!stream) return call.raise(ErrorKind::type_error, "this stream is not one of csv");
   Root table(call.heap, state_slot(call, of_table)), cache(call.heap, state_slot(call, of_cache));
   const Type* last = nullptr;
   std::vector<std::size_t> places;
@@ -254,7 +254,7 @@ NativeStatus column_as(NativeCall& call) {
 NativeStatus field_type_names(NativeCall& call) {
   const Type* const record = call.types[0]->args[0];
   const auto names = types::field_names(record);
-  if (names.empty()) return call.raise("TypeError", "the types of columns are a record: {amount: Float}");
+  if (names.empty()) return call.raise(ErrorKind::type_error, "the types of columns are a record: {amount: Float}");
   Root made(call.heap, vm::make_map(call.heap, true, true, 0));
   for (std::size_t i = 0; i < names.size(); ++i)
     vm::map_put_text(call.heap, made, names[i], vm::make_string(call.heap, types::show(vm::field_types(record, 0)[i])));
@@ -347,7 +347,7 @@ NativeStatus unpack_table(NativeCall& call) {
   }
   for (std::size_t i = 0; !bytes.empty(); i = (i + 1) % names.size()) {
     Packed packed;
-    if (names.empty() || !packed.read(bytes)) return call.raise("BadData", "the parser's answer is damaged");
+    if (names.empty() || !packed.read(bytes)) return call.raise(ErrorKind::bad_data, "the parser's answer is damaged");
     vm::note_cancellable_work(cell_work);
     const Slot cell = unpacked_cell(call, packed);
     append_cell(call.heap, column_at(table.get(), i), cell);

@@ -30,14 +30,14 @@ NativeStatus read_said(NativeCall& call, FormSaid& said) {
   const std::uint32_t first = call.arg_count - 4;
   const auto given = [&](std::uint32_t i) { return vm::held(call.types[first + i], call.args[first + i]); };
   if (!read_mark(given(0), can_separate, said.separator))
-    return call.raise("ValueError", "separator: what stands between cells is one character, such as \";\" or \"\\t\"");
+    return call.raise(ErrorKind::value_error, "separator: what stands between cells is one character, such as \";\" or \"\\t\"");
   if (!read_mark(
           given(1), [](char c) { return c == '.' || c == ','; }, said.decimal))
-    return call.raise("ValueError", "decimal: the mark is \".\" or \",\"");
+    return call.raise(ErrorKind::value_error, "decimal: the mark is \".\" or \",\"");
   if (const vm::Held header = given(2); header.type->kind == TypeKind::boolean) said.has_names = header.value != 0;
   if (const vm::Held skip = given(3); skip.type->kind == TypeKind::int_) {
     if (static_cast<std::int64_t>(skip.value) < 0)
-      return call.raise("ValueError", "skip: so many lines stand above the table, and there are none less than 0");
+      return call.raise(ErrorKind::value_error, "skip: so many lines stand above the table, and there are none less than 0");
     said.skipped_lines = skip.value;
   }
   return NativeStatus::done;
@@ -50,7 +50,7 @@ NativeStatus table(NativeCall& call) {
   if (call.arg_count > 5) {
     row = call.types[1]->args[0];
     if (row->kind != TypeKind::any)
-      if (auto shape = RowShape::of(row); !shape) return call.raise("TypeError", shape.error());
+      if (auto shape = RowShape::of(row); !shape) return call.raise(ErrorKind::type_error, shape.error());
   }
   FormSaid said;
   if (const NativeStatus status = read_said(call, said); status != NativeStatus::done) return status;

@@ -25,19 +25,19 @@ using types::TypeKind;
 NativeStatus read_data(NativeCall& call) {
   const std::string_view text = vm::text_of(call.args[0]);
   // A byte of text becomes a node of the tree and a value.
-  if (text.size() > vm::room_bytes(call.heap) / 64) return call.raise("LimitExceeded", "the memory limit does not allow to read a text of " + std::to_string(text.size()) + " bytes");
+  if (text.size() > vm::room_bytes(call.heap) / 64) return call.raise(ErrorKind::limit_exceeded, "the memory limit does not allow to read a text of " + std::to_string(text.size()) + " bytes");
   call.fuel -= static_cast<std::int64_t>(text.size());
   const Type* const known = call.types[1]->args[0];
   const Type* const wanted = call.types[2]->args[0];
   auto found = data::read_text(text, known->args, wanted);
-  if (!found) return call.raise(text.size() > data::read_text_bytes_max ? "LimitExceeded" : "BadData", found.error());
+  if (!found) return call.raise(text.size() > data::read_text_bytes_max ? ErrorKind::limit_exceeded : ErrorKind::bad_data, found.error());
   return done(call, vm::build(call.heap, wanted, found->value));
 }
 
 using Written = std::expected<std::string, std::string>;
 
 NativeStatus wrote(NativeCall& call, const Written& text) {
-  if (!text) return call.raise("ValueError", text.error());
+  if (!text) return call.raise(ErrorKind::value_error, text.error());
   call.fuel -= static_cast<std::int64_t>(text->size() / 16);
   return done(call, vm::make_string(call.heap, *text));
 }
@@ -130,7 +130,7 @@ NativeStatus write_value(NativeCall& call, std::string_view between, Write write
     else job.out.append(static_cast<char>(job.part));
     return false;
   });
-  return fault.empty() ? status : call.raise("ValueError", fault);
+  return fault.empty() ? status : call.raise(ErrorKind::value_error, fault);
 }
 
 // Eight digits at once: two halves of four, then of each two of two, then single ones, side by side in one word. REQUIRES: below 10^8.
@@ -230,7 +230,7 @@ NativeStatus write_table(NativeCall& call) {
     }
     return job.at < parts_of(value);
   });
-  return fault.empty() ? status : call.raise("ValueError", fault);
+  return fault.empty() ? status : call.raise(ErrorKind::value_error, fault);
 }
 
 constexpr vm::NativeEntry data_entries[] = {

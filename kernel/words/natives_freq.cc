@@ -76,7 +76,7 @@ NativeStatus FreqJob::run(NativeCall& call) {
     const NativeStatus status = pass_ ? pass_->run(call) : count_list(call, first_argument(call));
     if ((pass_ ? pass_->bytes() : table_.bytes()) > vm::room_bytes(call.heap)) {
       const FreqTable& table = pass_ ? pass_->tally().table : table_;
-      vm::kill(call.fibril, "LimitExceeded", "the memory limit was reached while counting " + std::to_string(table.size()) + " different texts");
+      vm::kill(call.fibril, ErrorKind::limit_exceeded, "the memory limit was reached while counting " + std::to_string(table.size()) + " different texts");
       return NativeStatus::again;
     }
     if (status != NativeStatus::done) return status;
@@ -102,8 +102,8 @@ FreqJob& freq_job(NativeCall& call, FreqJob* (*make)(NativeCall&)) {
 NativeStatus freq_stream(NativeCall& call) {
   if (!resumed(call)) {
     const TextStream* const stream = TextStream::behind(call.args[0]);
-    if (!stream) return call.raise("TypeError", "this stream is not one of text");
-    if (!stream->can_use()) return call.raise("ValueError", "this stream was used before: a stream is used once");
+    if (!stream) return call.raise(ErrorKind::type_error, "this stream is not one of text");
+    if (!stream->can_use()) return call.raise(ErrorKind::value_error, "this stream was used before: a stream is used once");
   }
   return freq_job(call, [](NativeCall& c) { return new FreqJob(*TextStream::behind(first_argument(c))); }).run(call);
 }

@@ -177,8 +177,8 @@ NativeStatus read_long(NativeCall& call) {
   for (;;) {
     vm::make_room_to_keep(call.heap, 32 * quantum_bytes, 8 * vm::text_of(state_slot(call, argument)).size());
     const auto goes_on = json.parts.read_part(events);
-    if (events.over_memory()) return call.raise("LimitExceeded", too_much);
-    if (!goes_on) return call.raise("BadData", refusal(goes_on.error(), events.name(), vm::text_of(state_slot(call, argument))));
+    if (events.over_memory()) return call.raise(ErrorKind::limit_exceeded, too_much);
+    if (!goes_on) return call.raise(ErrorKind::bad_data, refusal(goes_on.error(), events.name(), vm::text_of(state_slot(call, argument))));
     if (!*goes_on) return done(call, events.value());
     if (!spent(call, quantum_bytes * 8)) continue;
     state_slot(call, stack) = events.stack();
@@ -190,20 +190,20 @@ NativeStatus read(NativeCall& call) {
   if (resumed(call)) return read_long(call);
   if (is_encoded(vm::text_of(call.args[0]))) {
     const auto whole = whole_text(counted_text(call.args[0]), std::min(json_bytes_max, vm::room_bytes(call.heap) / 2));
-    if (!whole) return call.raise("BadData", "json: " + whole.error());
+    if (!whole) return call.raise(ErrorKind::bad_data, "json: " + whole.error());
     call.args[0] = vm::make_string(call.heap, whole->view());
   }
   const std::string_view text = vm::text_of(call.args[0]);
   if (text.size() > json_bytes_max || text.size() > vm::room_bytes(call.heap) / 2)
-    return call.raise("LimitExceeded", "a JSON text of " + std::to_string(text.size()) + " bytes is too long");
+    return call.raise(ErrorKind::limit_exceeded, "a JSON text of " + std::to_string(text.size()) + " bytes is too long");
   if (text.size() > short_json_bytes) return read_long(call);
   call.fuel -= static_cast<std::int64_t>(text.size() / 4);
   std::string copy(text);
   std::vector<std::size_t> begins;
   HeapJson events(call.heap, vm::make_list(call.heap, true, 16), begins);
   const auto read = data::read_json(copy.data(), copy.size(), events);
-  if (events.over_memory()) return call.raise("LimitExceeded", too_much);
-  if (!read) return call.raise("BadData", refusal(read.error(), events.name(), vm::text_of(call.args[0])));
+  if (events.over_memory()) return call.raise(ErrorKind::limit_exceeded, too_much);
+  if (!read) return call.raise(ErrorKind::bad_data, refusal(read.error(), events.name(), vm::text_of(call.args[0])));
   return done(call, events.value());
 }
 
@@ -351,7 +351,7 @@ class JsonLines final : public RowStream {
       case RecordSource::Step::again: return NativeStatus::again;
       case RecordSource::Step::failed: return call.raise(documents_.failure());
       case RecordSource::Step::too_long:
-        return call.raise("LimitExceeded", file() + "the value in line " + std::to_string(documents_.line()) + " is longer than 64 MiB: `json` of a stream holds one value at a time");
+        return call.raise(ErrorKind::limit_exceeded, file() + "the value in line " + std::to_string(documents_.line()) + " is longer than 64 MiB: `json` of a stream holds one value at a time");
       case RecordSource::Step::end: break;
     }
     return NativeStatus::done;
@@ -364,10 +364,10 @@ class JsonLines final : public RowStream {
   std::optional<NativeStatus> refuse(NativeCall& call, std::string_view name = {}) {
     if (error_.is_syntax && documents_.look_again()) return std::nullopt;
     if (const std::string_view text = documents_.text(); documents_.is_in_list() && !text.empty() && text[0] != '{')
-      return call.raise("BadData", where() + "expected an object");
+      return call.raise(ErrorKind::bad_data, where() + "expected an object");
     std::string message = file() + refusal(error_, name, documents_.text(), documents_.line(), documents_.bytes_before());
     if (!name.empty() && !error_.is_syntax) message += "; json({name: Type}) reads only the fields that it names";
-    return call.raise("BadData", std::move(message));
+    return call.raise(ErrorKind::bad_data, std::move(message));
   }
 
   // Whether a pattern fits; then the cells are filled.
@@ -393,7 +393,7 @@ class JsonLines final : public RowStream {
   std::optional<NativeStatus> give_row(NativeCall& call) {
     if (match()) return give_cells(call);
     if (!parse()) return refuse(call);
-    if (!row_->is_object()) return call.raise("BadData", where() + "expected an object");
+    if (!row_->is_object()) return call.raise(ErrorKind::bad_data, where() + "expected an object");
     learn();
     return give_cells(call);
   }
@@ -413,9 +413,9 @@ class JsonLines final : public RowStream {
     auto cells = row_->cells();
     for (std::size_t i = 0; i < cells.size(); ++i) {
       if (row_->bad_column() == static_cast<int>(i))
-        return call.raise("BadData", where() + "column `" + std::string(columns[i].name) + "`: expected " + types::show(columns[i].type) + ", found " +
+        return call.raise(ErrorKind::bad_data, where() + "column `" + std::string(columns[i].name) + "`: expected " + types::show(columns[i].type) + ", found " +
                                          std::string(row_->found().substr(0, 60)));
-      if (!accept(columns[i], cells[i])) return call.raise("BadData", where() + misfit(columns[i], cells[i]));
+      if (!accept(columns[i], cells[i])) return call.raise(ErrorKind::bad_data, where() + misfit(columns[i], cells[i]));
     }
     return done(call, shape_->make(call.heap, cells));
   }
@@ -425,7 +425,7 @@ class JsonLines final : public RowStream {
     begins_.clear();
     HeapJson events(call.heap, vm::make_list(call.heap, true, 16), begins_, shape_ ? shape_->type() : item_);
     auto read = data::read_json(text_.data(), text_.size(), events);
-    if (events.over_memory()) return call.raise("LimitExceeded", too_much);
+    if (events.over_memory()) return call.raise(ErrorKind::limit_exceeded, too_much);
     if (!read) {
       error_ = std::move(read.error());
       return refuse(call, events.name());
@@ -433,7 +433,7 @@ class JsonLines final : public RowStream {
     if (item_->kind == TypeKind::any) return done(call, events.value());
     data::Datum converted;
     std::string misfit;
-    if (!vm::convert(dynamic(), vm::read(dynamic(), events.value()), item_, converted, &misfit)) return call.raise("BadData", where() + misfit);
+    if (!vm::convert(dynamic(), vm::read(dynamic(), events.value()), item_, converted, &misfit)) return call.raise(ErrorKind::bad_data, where() + misfit);
     return done(call, vm::build(call.heap, item_, converted));
   }
 

@@ -29,13 +29,13 @@ std::shared_ptr<const RE2> pattern_of(NativeCall& call, std::uint32_t at) {
   if (regex) return std::move(*regex);
   std::string_view pattern = vm::text_of(call.args[at]);
   std::string shown(pattern.substr(0, std::min<std::size_t>(pattern.size(), 60)));
-  call.raise("ValueError", "bad regular expression \"" + shown + (pattern.size() > 60 ? "...\": " : "\": ") + regex.error());
+  call.raise(ErrorKind::value_error, "bad regular expression \"" + shown + (pattern.size() > 60 ? "...\": " : "\": ") + regex.error());
   return nullptr;
 }
 
 bool text_fits(NativeCall& call, std::string_view text) {
   if (text.size() <= regex_text_bytes_max) return true;
-  call.raise("LimitExceeded", "regular expressions look at texts of at most " + std::to_string(regex_text_bytes_max >> 20) +
+  call.raise(ErrorKind::limit_exceeded, "regular expressions look at texts of at most " + std::to_string(regex_text_bytes_max >> 20) +
                                   " MiB: take its lines");
   return false;
 }
@@ -47,7 +47,7 @@ NativeStatus check(NativeCall& call) {
 }
 
 NativeStatus refuse_hard(NativeCall& call) {
-  return call.raise("LimitExceeded", "this regular expression is too hard for a text of this size: take its lines");
+  return call.raise(ErrorKind::limit_exceeded, "this regular expression is too hard for a text of this size: take its lines");
 }
 
 // A search that is kept while its word is interrupted.
@@ -197,11 +197,11 @@ bool rewrite_fits(NativeCall& call, const RE2& regex) {
   std::string wrong;
   const StringPiece with = piece_of(vm::text_of(call.args[2]));
   if (const int highest = RE2::MaxSubmatch(with); highest > regex.NumberOfCapturingGroups()) {
-    call.raise("ValueError", "replace: there is no group \\" + std::to_string(highest) + " in this regular expression");
+    call.raise(ErrorKind::value_error, "replace: there is no group \\" + std::to_string(highest) + " in this regular expression");
     return false;
   }
   if (regex.CheckRewriteString(with, &wrong)) return true;
-  call.raise("ValueError", "replace: a \\ is followed by a digit or by another \\");
+  call.raise(ErrorKind::value_error, "replace: a \\ is followed by a digit or by another \\");
   return false;
 }
 
@@ -363,15 +363,15 @@ NativeStatus changed_lines(NativeCall& call) {
     with = vm::text_of(call.args[2]);
   }
   TextStream* const stream = TextStream::behind(call.args[0]);
-  if (!stream) return call.raise("TypeError", "this stream is not one of text");
-  if (!stream->can_use()) return call.raise("ValueError", "this stream was used before: a stream is used once");
+  if (!stream) return call.raise(ErrorKind::type_error, "this stream is not one of text");
+  if (!stream->can_use()) return call.raise(ErrorKind::value_error, "this stream was used before: a stream is used once");
   return done(call, vm::make_stream_over(call.heap, call.args[0], new ChangedLines(*stream, change, std::move(regex), std::move(with))));
 }
 
 // The text as a pattern that matches it and nothing else.
 NativeStatus quote(NativeCall& call) {
   const std::string_view text = vm::text_of(call.args[0]);
-  if (text.size() > pattern_bytes_max) return call.raise("ValueError", "this text is too long for a regular expression");
+  if (text.size() > pattern_bytes_max) return call.raise(ErrorKind::value_error, "this text is too long for a regular expression");
   return done(call, vm::make_string(call.heap, RE2::QuoteMeta(piece_of(text))));
 }
 

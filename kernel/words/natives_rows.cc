@@ -63,7 +63,7 @@ class CellOnStack {
 // Null: raised.
 RowStream* rows_of(NativeCall& call, Slot stream) {
   auto* const rows = native_object<RowStream>(stream);
-  if (!rows) call.raise("TypeError", "this stream is not one of rows");
+  if (!rows) call.raise(ErrorKind::type_error, "this stream is not one of rows");
   return rows;
 }
 
@@ -84,7 +84,7 @@ NativeStatus add(NativeCall& call, const Cell* key_cell, Slot key, const Cell* v
   if (entry && !value) return NativeStatus::done;
   const Held b = held(value);
   const bool is_first = !entry || !entry->value;
-  if (b.type->kind == TypeKind::string && (is_first || vm::cell_format(value))) return call.raise("TypeError", vm::refused_in_sum(value));
+  if (b.type->kind == TypeKind::string && (is_first || vm::cell_format(value))) return call.raise(ErrorKind::type_error, vm::refused_in_sum(value));
   if (is_first) {
     vm::Root new_key(call.heap, key_cell ? 0 : key), new_value(call.heap, value_cell ? 0 : value);
     if (key_cell) new_key.set(boxed_cell(call.heap, *key_cell));
@@ -118,7 +118,7 @@ NativeStatus add(NativeCall& call, const Cell* key_cell, Slot key, const Cell* v
     sum->type_id = types::basic(TypeKind::float_)->id;
     return NativeStatus::done;
   }
-  return call.raise("TypeError", fmt::format("{} + {}: there is no such operation{}", types::show(a.type), types::show(b.type), vm::about_text(value)));
+  return call.raise(ErrorKind::type_error, fmt::format("{} + {}: there is no such operation{}", types::show(a.type), types::show(b.type), vm::about_text(value)));
 }
 
 // args: the rows, the names of key and value.

@@ -51,7 +51,7 @@ NativeStatus sum_int(NativeCall& call) {
     return !overflow;
   });
   if (pause) return NativeStatus::again;
-  if (overflow) return call.raise("Overflow", "the sum does not fit in an Int");
+  if (overflow) return call.raise(ErrorKind::overflow, "the sum does not fit in an Int");
   return done(call, so_far);
 }
 
@@ -93,7 +93,7 @@ struct Search {
   }
   NativeStatus refuse(NativeCall& call) const {
     const vm::Held a = vm::held(refused[0]), b = vm::held(refused[1]);
-    return call.raise("TypeError", types::show(a.type) + " and " + types::show(b.type) + " have no order" + vm::about_text(refused[is_number(a)]));
+    return call.raise(ErrorKind::type_error, types::show(a.type) + " and " + types::show(b.type) + " have no order" + vm::about_text(refused[is_number(a)]));
   }
   bool failed() const { return refused[0] || refused[1]; }
 };
@@ -101,7 +101,7 @@ struct Search {
 // The place of the largest or smallest item, the first of equal ones, is kept between calls.
 NativeStatus extreme(NativeCall& call, int sign, bool only_place) {
   if (vm::list_count(first_argument(call)) == 0)
-    return call.raise("ValueError", sign > 0 ? "max of an empty list" : "min of an empty list");
+    return call.raise(ErrorKind::value_error, sign > 0 ? "max of an empty list" : "min of an empty list");
   Search search{call.types[0]->args[0], sign, !only_place};
   Slot best = 0;
   const bool pause = walk(call, best, [&](const Slot* items, std::size_t from, std::size_t to) {

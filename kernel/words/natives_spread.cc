@@ -45,11 +45,11 @@ class SpreadList final : public ItemStream {
 
 NativeStatus spread_list(NativeCall& call) {
   const types::Type* item = call.types[0]->args[0];
-  if (!data::is_storable(item)) return call.raise("TypeError", "a list of " + types::show(item) + " cannot be spread: only values can");
+  if (!data::is_storable(item)) return call.raise(ErrorKind::type_error, "a list of " + types::show(item) + " cannot be spread: only values can");
   data::Datum list = vm::read(call.types[0], call.args[0]);
   // An Any in it may hold a function.
   constexpr std::size_t levels_max = 5'000;
-  if (const std::string wrong = data::misfit(call.types[0], list, levels_max); !wrong.empty()) return call.raise("TypeError", "this list cannot be spread: " + wrong);
+  if (const std::string wrong = data::misfit(call.types[0], list, levels_max); !wrong.empty()) return call.raise(ErrorKind::type_error, "this list cannot be spread: " + wrong);
   return done(call, vm::make_handle(call.heap, new SpreadList(item, std::move(list.items))));
 }
 

@@ -41,7 +41,7 @@ NativeStatus add(NativeCall& call, Slot item) {
     std::string misfit;
     vm::convert(x.type, vm::read(x.type, x.value),
                 types::basic(field(kind_field) == ints ? TypeKind::int_ : TypeKind::float_), made, &misfit);
-    return call.raise("TypeError", fmt::format("`{}` does not take this List[Any]: item {}: {}{}",
+    return call.raise(ErrorKind::type_error, fmt::format("`{}` does not take this List[Any]: item {}: {}{}",
                                                vm::text_of(call.args[2]), number, misfit, vm::about_number_text(item)));
   };
   switch (x.type->kind) {
@@ -106,11 +106,11 @@ NativeStatus tally_total(NativeCall& call) {
   const auto field = [&](TallyField which) { return vm::field_slot(call.args[0], which); };
   const auto kind = static_cast<TallyKind>(field(kind_field));
   if (const std::string refused(vm::text_of(field(refused_field))); !refused.empty())
-    return call.raise("TypeError", refused);
+    return call.raise(ErrorKind::type_error, refused);
   if (kind == numbers)
     return done(call, vm::make_box(call.heap, types::basic(TypeKind::float_)->id, field(real_field), false));
   if (const std::string overflow(vm::text_of(field(overflow_field))); !overflow.empty())
-    return call.raise("Overflow", overflow);
+    return call.raise(ErrorKind::overflow, overflow);
   return done(call, vm::make_box(call.heap, types::basic(kind == ints ? TypeKind::int_ : TypeKind::duration)->id,
                                  field(whole_field), false));
 }

@@ -4,8 +4,8 @@
 
 namespace m31::runtime {
 
-Failure node_is_stopping() { return {"Killed", "the node is stopping"}; }
-Failure call_was_cancelled() { return {"Killed", "cancelled"}; }
+Failure node_is_stopping() { return {ErrorKind::killed, "the node is stopping"}; }
+Failure call_was_cancelled() { return {ErrorKind::killed, "cancelled"}; }
 
 void CallQueue::call(Call call, Answer answer) {
   if (!io_.post([this, call = std::move(call), answer]() mutable { enqueue(std::move(call), std::move(answer)); }))
@@ -57,7 +57,7 @@ Reply CallQueue::perform(NativeFibril& self, const Call& call) {
   } catch (...) {
   }
   failed_.store(true, std::memory_order_relaxed);
-  return std::unexpected(Failure{"IoError", call.operation + ": its driver failed (" + why + ") and is started again"});
+  return std::unexpected(Failure{ErrorKind::io_error, call.operation + ": its driver failed (" + why + ") and is started again"});
 }
 
 void CallQueue::serve(NativeFibril& self) {

@@ -14,14 +14,14 @@
 #include <string_view>
 #include <vector>
 
+#include "kernel/base/error_kind.h"
 #include "kernel/data/datum.h"
 
 namespace m31::runtime {
 
-// An error value in the making: the constructor of module `errors` by name, and its message.
-// kind is one of the names in share/m31/errors.m31: HttpError, IoError, NotFound, Timeout, ...
+// An error value in the making: its type in the module `errors`, and its message.
 struct Failure {
-  std::string kind;
+  ErrorKind kind = ErrorKind::unknown;
   std::string message;
   std::int64_t code = 0;      // HTTP status, errno; 0 when there is none
   bool ends_caller = false;   // a limit of its sandbox, which the fibril that asked cannot catch

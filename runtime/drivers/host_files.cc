@@ -57,7 +57,7 @@ std::expected<void, Failure> add_matches(const std::string& pattern, std::vector
     const std::string folder = std::move(waiting.back());
     waiting.pop_back();
     if (++folders > folders_max)
-      return std::unexpected(Failure{"IoError", "`" + pattern + "` looks into more than " + std::to_string(folders_max) + " folders", E2BIG});
+      return std::unexpected(Failure{ErrorKind::io_error, "`" + pattern + "` looks into more than " + std::to_string(folders_max) + " folders", E2BIG});
     if (auto added = add_matches(quoted(folder) + after, paths, folders); !added) return added;
     std::vector<std::string> inside;
     if (auto added = add_found(quoted(folder) + "*/", inside); !added) return added;
@@ -73,9 +73,9 @@ std::expected<void, Failure> add_matches(const std::string& pattern, std::vector
 }  // namespace
 
 Failure file_failure(std::string_view what, std::string_view path, int error) {
-  std::string kind = error == ENOENT || error == ENOTDIR                        ? "NotFound"
-                     : error == EACCES || error == EPERM || error == EROFS ? "Denied"
-                                                                           : "IoError";
+  ErrorKind kind = error == ENOENT || error == ENOTDIR                   ? ErrorKind::not_found
+                   : error == EACCES || error == EPERM || error == EROFS ? ErrorKind::denied
+                                                                         : ErrorKind::io_error;
   return {kind, "cannot " + std::string(what) + " " + std::string(path) + ": " +
                     system_message(error), error};
 }
@@ -98,7 +98,7 @@ std::expected<OpenFile, Failure> open_to_read(const std::string& path) {
 
 std::expected<data::Text, Failure> read_whole(const OpenFile& file, const std::string& path) {
   if (file.size_bytes > file_bytes_max)
-    return std::unexpected(Failure{"IoError", "cannot read " + path + " whole: it has more than " +
+    return std::unexpected(Failure{ErrorKind::io_error, "cannot read " + path + " whole: it has more than " +
                                                   std::to_string(file_bytes_max >> 30) + " GiB; files(..) streams it", EFBIG});
   // One byte more than it should have shows its end without a second buffer. Files under /proc have no size.
   std::size_t capacity = std::max<std::size_t>(file.size_bytes + 1, 4096);

@@ -49,13 +49,13 @@ class JamDriver final : public Driver {
                                                       : ParseTask::files;
     if ((task == ParseTask::files && call.operation != "jam.files") || call.args.size() != 1 ||
         call.args[0].kind != data::DatumKind::text)
-      return answer(std::unexpected(Failure{"Unknown", call.operation + " is no operation of jam with these arguments"}));
+      return answer(std::unexpected(Failure{ErrorKind::unknown, call.operation + " is no operation of jam with these arguments"}));
     auto done = [task, answer = std::move(answer)](std::expected<data::Text, Failure> payload) {
       if (!payload) return answer(std::unexpected(std::move(payload.error())));
       if (task != ParseTask::files) return answer(data::Datum::of_text(std::move(*payload)));
       auto items = items_of(*payload);
       if (!items) return answer(std::unexpected(std::move(items.error())));
-      if (items->size() % 2 != 0) return answer(std::unexpected(Failure{"BadData", "the parser's answer is damaged"}));
+      if (items->size() % 2 != 0) return answer(std::unexpected(Failure{ErrorKind::bad_data, "the parser's answer is damaged"}));
       answer(data::Datum::of_pairs(std::move(*items)));
     };
     parsers_->submit({task, {}, call.args[0].text, call.fibril, std::move(done)});

@@ -67,7 +67,7 @@ std::vector<pid_t> ParseClient::helpers() const {
 
 void ParseClient::submit(Job job) {
   if (job.base.view().size() + job.body.view().size() > limits_.input_bytes_max) {
-    job.done(std::unexpected(Failure{"BadData", std::string("the ") + noun(job.task) + " has " + mib(job.body.view().size()) +
+    job.done(std::unexpected(Failure{ErrorKind::bad_data, std::string("the ") + noun(job.task) + " has " + mib(job.body.view().size()) +
                                                     "; at most " + mib(limits_.input_bytes_max) + " are parsed"}));
     return;
   }
@@ -126,7 +126,7 @@ ParseClient::Payload ParseClient::perform(NativeFibril& self, Helper& helper, co
   }
   if (helper.pid < 0)
     if (int error = start(helper))
-      return std::unexpected(Failure{"IoError", "cannot start " + helper_path_ + ", which parses what comes from outside: " +
+      return std::unexpected(Failure{ErrorKind::io_error, "cannot start " + helper_path_ + ", which parses what comes from outside: " +
                                                     system_message(error), error});
   SteadyTime deadline = deadline_after(job.may_take_long ? std::chrono::seconds(long_task_s + 10) : limits_.deadline);
   std::string_view base = job.base.view(), body = job.body.view();
@@ -156,7 +156,7 @@ ParseClient::Payload ParseClient::receive(NativeFibril& self, Helper& helper, St
   data::Text payload(buffer, std::string_view(buffer->bytes, head.size_bytes));
   status = read_all(self, helper.fd, buffer->bytes, head.size_bytes, deadline);
   if (status != Io::done || done) return payload;
-  return std::unexpected(Failure{"BadData", std::string(payload.view())});
+  return std::unexpected(Failure{ErrorKind::bad_data, std::string(payload.view())});
 }
 
 Failure ParseClient::explain(NativeFibril& self, Helper& helper, Io status) {
@@ -165,12 +165,12 @@ Failure ParseClient::explain(NativeFibril& self, Helper& helper, Io status) {
     case Io::done: break;
     case Io::cancelled: return call_was_cancelled();
     case Io::late:
-      return {"Timeout", "was not parsed within " + std::to_string(limits_.deadline.count()) + " ms; its parser was stopped"};
+      return {ErrorKind::timeout, "was not parsed within " + std::to_string(limits_.deadline.count()) + " ms; its parser was stopped"};
     case Io::closed:
-      return {"BadData", "could not be parsed: its parser ended with " + how_it_ended(wait_status) +
+      return {ErrorKind::bad_data, "could not be parsed: its parser ended with " + how_it_ended(wait_status) +
                              "; it is damaged, hostile or too large"};
   }
-  return {"IoError", "could not be parsed"};
+  return {ErrorKind::io_error, "could not be parsed"};
 }
 
 ParseClient::Io ParseClient::write_all(NativeFibril& self, int fd, std::string_view bytes, SteadyTime deadline) {

@@ -243,7 +243,7 @@ class StreamSource final : public FlowSource {
   }
 
   vm::SourceFailure failure() const override {
-    if (!refused_.empty()) return {refused_, "Denied"};
+    if (!refused_.empty()) return {refused_, ErrorKind::denied};
     return {producer_->intake.failure()};
   }
   bool gives_bytes() const override { return true; }

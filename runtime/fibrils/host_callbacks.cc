@@ -80,13 +80,13 @@ HostStatus FibrilHost::call_back(HostCall& call, Callback& callback, std::string
   const types::Type* list = types::list_of(any);
   if (operation.starts_with("fs.") && callback.takes(std::span(&list, 1)) && callback.type()->args.back() == any) return call_back_any(call, callback, operation);
   if (!callback.takes(types) || callback.type()->args.back() != call.result_type)
-    return call.raise("TypeError", "`" + std::string(operation) + "` is called with " + types_in_brackets(types) + " for " + types::show(call.result_type) +
+    return call.raise(ErrorKind::type_error, "`" + std::string(operation) + "` is called with " + types_in_brackets(types) + " for " + types::show(call.result_type) +
                                        " here, and the function in the sandbox is " + types::show(callback.type()));
   FibrilRecord& caller = record_of(call.fibril);
   FibrilRecord* fibril = start_callback(caller, callback, [&](vm::Fibril& child) {
     for (std::uint32_t i = 0; i < call.arg_count; ++i) give_argument(child, i, call.args[i], call.types[i]->is_ref);
   });
-  if (!fibril) return call.raise("LimitExceeded", "too many fibrils are alive for the function in the place of `" + std::string(operation) + "`");
+  if (!fibril) return call.raise(ErrorKind::limit_exceeded, "too many fibrils are alive for the function in the place of `" + std::string(operation) + "`");
   fibril->extra().answers =
       std::make_unique<Answering>(Answering{processor_.open_call(caller, FibrilState::calling), call.result_type->is_ref, false});
   return HostStatus::blocked;
@@ -104,7 +104,7 @@ HostStatus FibrilHost::call_back_any(HostCall& call, Callback& callback, std::st
   FibrilRecord* fibril = start_callback(caller, callback, [&](vm::Fibril& child) {
     vm::argument_slots(child)[0] = vm::build(vm::heap_of(child), types::list_of(any), data::Datum::of_items(std::move(asked)));
   });
-  if (!fibril) return call.raise("LimitExceeded", "too many fibrils are alive for the function in the place of `" + std::string(operation) + "`");
+  if (!fibril) return call.raise(ErrorKind::limit_exceeded, "too many fibrils are alive for the function in the place of `" + std::string(operation) + "`");
   fibril->extra().answers =
       std::make_unique<Answering>(Answering{processor_.open_call(caller, FibrilState::calling), true, false, std::string(operation)});
   return HostStatus::blocked;
@@ -123,7 +123,7 @@ bool FibrilHost::ask_to_spawn(HostCall& call, Sandbox* sandbox, std::string_view
       vm::argument_slots(child)[0] = vm::make_string(vm::heap_of(child), what);
     });
     if (!fibril) {
-      status = call.raise("LimitExceeded", "too many fibrils are alive for the function in the place of `onSpawn`");
+      status = call.raise(ErrorKind::limit_exceeded, "too many fibrils are alive for the function in the place of `onSpawn`");
       return true;
     }
     fibril->extra().answers = std::make_unique<Answering>(Answering{processor_.open_call(caller, FibrilState::calling), false, true});
@@ -165,9 +165,9 @@ std::string FibrilHost::track_in(Sandbox* sandbox, FibrilRecord* parent) {
 
 HostStatus FibrilHost::begin_recording(HostCall& call, Sandbox& sandbox, std::string_view operation) {
   if (!types::is_sendable(call.result_type))
-    return call.raise("Denied", "`" + std::string(operation) + "` gives a stream, and a recording holds values: read it outside of the sandbox, and hand in what it gave");
+    return call.raise(ErrorKind::denied, "`" + std::string(operation) + "` gives a stream, and a recording holds values: read it outside of the sandbox, and hand in what it gave");
   if (call.result_type->kind == types::TypeKind::fibril)
-    return call.raise("Denied", "`" + std::string(operation) + "` starts a program that runs on, and a recording holds values: `sh.run` gives one");
+    return call.raise(ErrorKind::denied, "`" + std::string(operation) + "` starts a program that runs on, and a recording holds values: `sh.run` gives one");
   record_of(call.fibril).extra().recording = std::make_unique<Recording>(Recording{hold(sandbox), std::string(operation), Tape::shown(call)});
   return HostStatus::done;
 }
@@ -186,17 +186,17 @@ void note_outcome(FibrilRecord& fibril, const types::Type* type, vm::Slot value,
   data::encode(type, vm::read(type, value), gave);
   recording->sandbox->keep_bytes(sizeof(Tape::Entry) + recording->asked.size() + gave.size());
   if (!recording->sandbox->tape()->add({fibril.extra_->track, recording->operation, recording->asked, std::move(gave), failed}))
-    vm::kill(*fibril.vm, "LimitExceeded", "the recording of the sandbox /sandbox/" + std::to_string(recording->sandbox->identity()) + " is full");
+    vm::kill(*fibril.vm, ErrorKind::limit_exceeded, "the recording of the sandbox /sandbox/" + std::to_string(recording->sandbox->identity()) + " is full");
 }
 
 HostStatus FibrilHost::replay_from(HostCall& call, Tape& tape, std::string_view operation) {
   FibrilRecord& fibril = record_of(call.fibril);
   const auto entry = tape.next(fibril.extra().track, operation, Tape::shown(call));
-  if (!entry) return call.raise("ValueError", "replay: " + entry.error());
+  if (!entry) return call.raise(ErrorKind::value_error, "replay: " + entry.error());
   const types::Type* type = (*entry)->failed ? types::basic(types::TypeKind::any) : call.result_type;
   std::string_view bytes = (*entry)->gave;
   const auto value = data::decode(type, bytes, Tape::bytes_max);
-  if (!value || !bytes.empty()) return call.raise("BadData", "replay: what `" + std::string(operation) + "` gave cannot be read");
+  if (!value || !bytes.empty()) return call.raise(ErrorKind::bad_data, "replay: what `" + std::string(operation) + "` gave cannot be read");
   const vm::Slot built = vm::build(vm::heap_of(call.fibril), type, *value);
   if ((*entry)->failed) return raise_value(fibril, built);
   *call.result = built;

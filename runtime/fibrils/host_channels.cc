@@ -131,7 +131,7 @@ HostStatus FibrilHost::send(HostCall& call) {
   const AttachedSection attached;
   if (flush_first(call)) return HostStatus::blocked;
   vm::HostObject* object = object_of(call.args[0]);
-  if (is_closed(object)) return call.raise("Closed", closed_end_message);
+  if (is_closed(object)) return call.raise(ErrorKind::closed, closed_end_message);
   Channel& channel = channel_of_sender(object);
   FibrilRecord& fibril = record_of(call.fibril);
   if (goes_home(fibril, channel)) return HostStatus::blocked;   // before it is charged, for it will be there
@@ -155,7 +155,7 @@ HostStatus FibrilHost::send(HostCall& call) {
         channel.store(message.take());
         *call.result = 0;
         return after_queueing(call);
-      case SendStep::closed: return call.raise("Closed", closed_message);
+      case SendStep::closed: return call.raise(ErrorKind::closed, closed_message);
       case SendStep::wait: break;
     }
   }
@@ -188,7 +188,7 @@ HostStatus FibrilHost::receive(HostCall& call) {
         if (sender) processor_.settle(*sender, WaitOutcome::done);
         *call.result = incoming(fibril, value, channel.carries_references());
         return HostStatus::done;
-      case ReceiveStep::ended: return call.raise("Ended", ended_message);
+      case ReceiveStep::ended: return call.raise(ErrorKind::ended, ended_message);
       case ReceiveStep::failed:
         return raise_value(fibril, unpack(vm::heap_of(call.fibril), value, true));
       case ReceiveStep::wait: break;
@@ -218,7 +218,7 @@ HostStatus FibrilHost::close(HostCall& call) {
 HostStatus FibrilHost::parent(HostCall& call, bool receiver) {
   const AttachedSection attached;
   FibrilRecord& fibril = record_of(call.fibril);
-  if (!fibril.out) return call.raise("Closed", "PARENT: this fibril has no parent");
+  if (!fibril.out) return call.raise(ErrorKind::closed, "PARENT: this fibril has no parent");
   vm::HostObject* end = receiver ? static_cast<vm::HostObject*>(&fibril.in->receiver_end) : &fibril.out->sender_end;
   end->retain();
   *call.result = vm::make_handle(vm::heap_of(call.fibril), end);
@@ -252,7 +252,7 @@ HostStatus FibrilHost::select(HostCall& call, std::uint32_t arm_count) {
     }
     some_left = some_left || kind != after_arm;
     if (kind == send_arm) {
-      if (!channel) return call.raise("Closed", closed_end_message);
+      if (!channel) return call.raise(ErrorKind::closed, closed_end_message);
       if (!channel->can_send()) continue;
       if (fibril.sandbox) [[unlikely]]
         if (const Sandbox* refusing = fibril.sandbox->try_charge(Resource::messages, 1)) return end_offender(call, refusing->describe(Resource::messages));
@@ -262,7 +262,7 @@ HostStatus FibrilHost::select(HostCall& call, std::uint32_t arm_count) {
           hand_over(call, *receiver, [&] { return pack(vm::heap_of(call.fibril), call.args[3 * i + 2], channel->carries_references()); });
           break;
         case SendStep::store: channel->store(pack(vm::heap_of(call.fibril), call.args[3 * i + 2], channel->carries_references())); break;
-        case SendStep::closed: return call.raise("Closed", closed_message);
+        case SendStep::closed: return call.raise(ErrorKind::closed, closed_message);
         case SendStep::wait: ENSURE(false, channel->id());
       }
       *call.result = i;
@@ -278,7 +278,7 @@ HostStatus FibrilHost::select(HostCall& call, std::uint32_t arm_count) {
           call.args[0] = incoming(fibril, value, channel->carries_references());
           *call.result = i;
           return HostStatus::done;
-        case ReceiveStep::ended: return call.raise("Ended", ended_message);
+        case ReceiveStep::ended: return call.raise(ErrorKind::ended, ended_message);
         case ReceiveStep::failed:
           return raise_value(fibril, unpack(vm::heap_of(call.fibril), value, true));
         case ReceiveStep::wait: ENSURE(false, channel->id());
@@ -286,7 +286,7 @@ HostStatus FibrilHost::select(HostCall& call, std::uint32_t arm_count) {
     }
   }
 
-  if (some_ended && !some_left) return call.raise("Ended", ended_message);
+  if (some_ended && !some_left) return call.raise(ErrorKind::ended, ended_message);
 
   auto select = std::make_unique<Select>();
   select->arms.reserve(arm_count);

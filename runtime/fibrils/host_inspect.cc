@@ -138,7 +138,7 @@ void act_on(Processor& here, Pending pending, Scope scope, Target target, Act ac
           if (done) return here.on_reply(*pending, std::move(*done));
         // Its first worker may have come meanwhile, and be where it has gone.
         if (here.scheduler().has_workers() && tries < tries_max) return act_on(here, pending, scope, target, act, tries + 1);
-        here.on_reply(*pending, std::unexpected(Failure{"Stale", target.shown + " is no fibril of this session any more: it has ended. sys.fibrils() lists those that live"}));
+        here.on_reply(*pending, std::unexpected(Failure{ErrorKind::stale, target.shown + " is no fibril of this session any more: it has ended. sys.fibrils() lists those that live"}));
       });
 }
 
@@ -197,7 +197,7 @@ HostStatus FibrilHost::inspect(HostCall& call, std::string_view name) {
     target.shown = vm::text_of(call.args[0]);
     target.id = fibril_named(target.shown);
     if (target.id == 0)
-      return call.raise("NotFound", std::string(name) + ": `" + target.shown.substr(0, 100) +
+      return call.raise(ErrorKind::not_found, std::string(name) + ": `" + target.shown.substr(0, 100) +
                                         "` names no fibril: a name looks like /fibril/0123456789abcdef, and sys.fibrils() lists them");
   }
   const std::string who = asker.is_root ? "the program" : name_of(asker);
@@ -214,7 +214,7 @@ HostStatus FibrilHost::inspect(HostCall& call, std::string_view name) {
     };
   } else if (name == "sys.kill") {
     act = [who](Processor& processor, FibrilRecord& fibril) {
-      processor.end(fibril, "Killed", (fibril.is_root ? "the program" : name_of(fibril)) + " was killed by " + who);
+      processor.end(fibril, ErrorKind::killed, (fibril.is_root ? "the program" : name_of(fibril)) + " was killed by " + who);
       return Datum();
     };
   } else {

@@ -47,11 +47,11 @@ class RemoteCallHandle final : public vm::HostObject {
     const bool raises = batch->items.empty() && !batch->raised.empty();
     std::vector<data::Datum> items;
     for (ValueReader reader(raises ? batch->raised : batch->items); !reader.empty();)
-      if (!reader.read(items.emplace_back())) return fail(*pending, {"Unknown", "its answer is unreadable"});
+      if (!reader.read(items.emplace_back())) return fail(*pending, {ErrorKind::unknown, "its answer is unreadable"});
     raises ? raise(*pending, items[0])
            : pending->processor->on_reply(*pending, data::Datum::of_items(std::move(items)));
   } catch (const std::bad_alloc&) {
-    fail(*pending, {"LimitExceeded", "there is not enough memory here for its answer"});
+    fail(*pending, {ErrorKind::limit_exceeded, "there is not enough memory here for its answer"});
   }
 
   void fail(PendingCall& pending, Failure failure) {
@@ -81,18 +81,18 @@ vm::HostStatus start_remote_call(vm::HostCall& call) {
   Node& node = node_of(fibril);
   const std::string wanted(vm::text_of(call.args[0]));
   if (!node.constellation() || wanted.empty())
-    return call.raise("NotFound",
+    return call.raise(ErrorKind::not_found,
                       "no node is called `" + printable(wanted) + "`: sys.nodes() lists those of  m31sh --connect");
   const auto name = node.constellation()->resolve(wanted);
-  if (!name) return call.raise("NotFound", name.error());
+  if (!name) return call.raise(ErrorKind::not_found, name.error());
   const std::unique_ptr<vm::Fibril, void (*)(vm::Fibril*)> child(
       Callback(fibril, call.args[1], call.types[1]).make_call(), vm::destroy);
   std::vector<vm::HostObject*> handles;
   auto state = vm::serialise_to_migrate(*child, handles, state_bytes_max);
   if (!state && state.error() == vm::Immobile::too_large)
-    return call.raise("LimitExceeded", "on " + *name + ": a call takes at most 256 MiB with it");
+    return call.raise(ErrorKind::limit_exceeded, "on " + *name + ": a call takes at most 256 MiB with it");
   if (!state || !handles.empty())
-    return call.raise("ValueError", "on " + *name +
+    return call.raise(ErrorKind::value_error, "on " + *name +
                                         ": a word of this flow holds a channel or a sandbox, which stay here: give the "
                                         "flow a name before that word");
   RemoteCalls& calls = *node.remote_calls();
@@ -106,7 +106,7 @@ vm::HostStatus start_remote_call(vm::HostCall& call) {
 vm::HostStatus FibrilHost::remote(vm::HostCall& call, std::string_view name) {
   FibrilRecord& fibril = record_of(call.fibril);
   if (fibril.sandbox)
-    return call.raise("Denied", "`on:` is for the session's owner: no sandbox grants another machine");
+    return call.raise(ErrorKind::denied, "`on:` is for the session's owner: no sandbox grants another machine");
   if (name == "remote.isHere") {
     const std::string& own = node_of(fibril).options().name;
     *call.result = !own.empty() && vm::text_of(call.args[0]) == own;
@@ -115,7 +115,7 @@ vm::HostStatus FibrilHost::remote(vm::HostCall& call, std::string_view name) {
   if (flush_first(call)) return vm::HostStatus::blocked;
   if (name == "remote.start") return start_remote_call(call);
   auto* handle = dynamic_cast<RemoteCallHandle*>(vm::as<vm::Handle>(call.args[0])->object);
-  if (!handle) return call.raise("TypeError", "this is no call on another node");
+  if (!handle) return call.raise(ErrorKind::type_error, "this is no call on another node");
   handle->answer(processor_.open_call(fibril, FibrilState::calling), *this);
   return vm::HostStatus::blocked;
 }

@@ -72,7 +72,7 @@ Sandbox& sandbox_of(const HostCall& call) { return *static_cast<Sandbox*>(vm::as
 HostStatus FibrilHost::put_sandbox(HostCall& call, std::optional<std::vector<Grant>> granted,
                                std::span<const std::int64_t, resource_count> limits, Sandbox* around, std::shared_ptr<Tape> tape) {
   if (around && around->depth() >= Sandbox::depth_max)
-    return call.raise("LimitExceeded", "sandbox: " + std::to_string(Sandbox::depth_max) + " sandboxes stand around this one already");
+    return call.raise(ErrorKind::limit_exceeded, "sandbox: " + std::to_string(Sandbox::depth_max) + " sandboxes stand around this one already");
   auto* sandbox = new Sandbox(around, std::move(granted), limits, monotonic_ns());
   if (tape) sandbox->set_tape(std::move(tape));
   *call.result = vm::make_handle(vm::heap_of(call.fibril), sandbox);
@@ -88,7 +88,7 @@ HostStatus FibrilHost::make_sandbox(HostCall& call) {
   std::array<std::int64_t, resource_count> limits;
   for (std::size_t i = 0; i < resource_count; ++i) {
     limits[i] = static_cast<std::int64_t>(call.args[i + 1]);
-    if (limits[i] < 0 && limits[i] != no_limit) return call.raise("ValueError", "sandbox: a limit is not below zero");
+    if (limits[i] < 0 && limits[i] != no_limit) return call.raise(ErrorKind::value_error, "sandbox: a limit is not below zero");
   }
   Sandbox* around = maker.sandbox;
   std::vector<Grant> granted;
@@ -110,14 +110,14 @@ HostStatus FibrilHost::make_sandbox(HostCall& call) {
       continue;
     }
     auto restriction = Attenuation::read(name, type, vm::read(type, value));
-    if (!restriction) return call.raise("ValueError", "sandbox: " + restriction.error());
+    if (!restriction) return call.raise(ErrorKind::value_error, "sandbox: " + restriction.error());
     std::ranges::find(granted, name, &Grant::name)->restriction = std::move(*restriction);
   }
   if (around != maker.sandbox && around->parent() != maker.sandbox)
-    return call.raise("Denied", "sandbox: this quota was made in another sandbox");
+    return call.raise(ErrorKind::denied, "sandbox: this quota was made in another sandbox");
   for (const Grant& grant : granted)
     if (around && std::ranges::find(own, grant.name) == own.end())
-      if (std::string why = around->refusal(grant.name); !why.empty()) return call.raise("Denied", why);
+      if (std::string why = around->refusal(grant.name); !why.empty()) return call.raise(ErrorKind::denied, why);
   const HostStatus status = put_sandbox(call, granted, limits, around, nullptr);
   if (status != HostStatus::done) return status;
   auto& sandbox = *static_cast<Sandbox*>(vm::as<vm::Handle>(*call.result)->object);
@@ -148,7 +148,7 @@ HostStatus FibrilHost::sandbox_operation(HostCall& call, std::string_view name) 
     Sandbox& sandbox = sandbox_of(call);
     // Who is inside could take out what stands around it.
     if (fibril.sandbox && (fibril.sandbox == &sandbox || !sandbox.is_inside(*fibril.sandbox)))
-      return call.raise("Denied", "box.on: only who is around a sandbox changes what it calls");
+      return call.raise(ErrorKind::denied, "box.on: only who is around a sandbox changes what it calls");
     keep_callback(fibril, sandbox, std::string(vm::text_of(call.args[1])), std::make_shared<Callback>(fibril, call.args[2], call.types[2]));
     return HostStatus::done;
   }
@@ -159,34 +159,34 @@ HostStatus FibrilHost::sandbox_operation(HostCall& call, std::string_view name) 
   }
   if (name == "sandbox.log") {
     const Tape* tape = sandbox_of(call).tape();
-    if (!tape || !tape->is_recording()) return call.raise("ValueError", "log: this sandbox records nothing: `record(box)` gives one that does");
+    if (!tape || !tape->is_recording()) return call.raise(ErrorKind::value_error, "log: this sandbox records nothing: `record(box)` gives one that does");
     *call.result = vm::build(vm::heap_of(call.fibril), call.result_type, datum_of(tape->entries()));
     return HostStatus::done;
   }
   if (name == "sandbox.enter") {
     SessionState& session = *fibril.part->session;
-    if (!fibril.is_root) return call.raise("Denied", "only the prompt itself enters a sandbox");
+    if (!fibril.is_root) return call.raise(ErrorKind::denied, "only the prompt itself enters a sandbox");
     session.entering = {hold(sandbox_of(call)), std::string(vm::text_of(call.args[1]))};
     return HostStatus::done;
   }
   if (name == "sandbox.policy") {
     const Sandbox& sandbox = sandbox_of(call);
     if (sandbox.has_functions())
-      return call.raise("ValueError", "policy: functions of its maker's stand in this sandbox, and run where they were put in: no data holds them");
+      return call.raise(ErrorKind::value_error, "policy: functions of its maker's stand in this sandbox, and run where they were put in: no data holds them");
     *call.result = vm::build(vm::heap_of(call.fibril), call.result_type, policy_of(sandbox));
     return HostStatus::done;
   }
   if (name == "sandbox.of") {
     auto policy = read_policy(call.types[0], vm::read(call.types[0], call.args[0]));
-    if (!policy) return call.raise("ValueError", "sandbox.of: " + policy.error());
+    if (!policy) return call.raise(ErrorKind::value_error, "sandbox.of: " + policy.error());
     const std::vector<std::string>& here = fibril.part->session->capabilities;
     for (const Grant& grant : policy->grants) {
-      if (!fibril.sandbox && !std::ranges::binary_search(here, grant.name)) return call.raise("Denied", "sandbox.of: `" + grant.name + "` is not granted here");
-      if (std::string why = fibril.sandbox ? fibril.sandbox->refusal(grant.name) : std::string(); !why.empty()) return call.raise("Denied", why);
+      if (!fibril.sandbox && !std::ranges::binary_search(here, grant.name)) return call.raise(ErrorKind::denied, "sandbox.of: `" + grant.name + "` is not granted here");
+      if (std::string why = fibril.sandbox ? fibril.sandbox->refusal(grant.name) : std::string(); !why.empty()) return call.raise(ErrorKind::denied, why);
     }
     return put_sandbox(call, std::move(policy->grants), policy->limits, fibril.sandbox, nullptr);
   }
-  return call.raise("Unknown", std::string(name) + ": nobody here serves this operation");
+  return call.raise(ErrorKind::unknown, std::string(name) + ": nobody here serves this operation");
 }
 
 // Asked of each sandbox from the innermost on; the first that has something of its own to do for the operation does it, by the authority
@@ -224,31 +224,31 @@ HostStatus FibrilHost::admit(HostCall& call, std::string_view operation, bool& i
   };
   for (Sandbox* sandbox = fibril.sandbox; sandbox; sandbox = sandbox->parent()) {
     if (std::shared_ptr<Callback> callback = sandbox->callback(as_written(operation))) {
-      if (sandbox->is_revoked()) return call.raise("Denied", sandbox->refusal(capability));
+      if (sandbox->is_revoked()) return call.raise(ErrorKind::denied, sandbox->refusal(capability));
       if (const HostStatus charged = charge_all(sandbox); charged != HostStatus::done) return charged;
       return call_back(call, *callback, as_written(operation));
     }
     // Who sees all that is printed would not see this.
     if (capability == "print" && operation != "print" && sandbox->callback("print"))
-      return call.raise("Denied", "the sandbox /sandbox/" + std::to_string(sandbox->identity()) + " has a `print` of its own, which takes text: print it");
+      return call.raise(ErrorKind::denied, "the sandbox /sandbox/" + std::to_string(sandbox->identity()) + " has a `print` of its own, which takes text: print it");
     for (const auto& [bypassing, basic] : bypasses)
       if (bypassing == as_written(operation) && sandbox->callback(basic))
-        return call.raise("Denied", "the sandbox /sandbox/" + std::to_string(sandbox->identity()) + " has a function in the place of `" + std::string(basic) +
+        return call.raise(ErrorKind::denied, "the sandbox /sandbox/" + std::to_string(sandbox->identity()) + " has a function in the place of `" + std::string(basic) +
                                       "`, and none for `" + std::string(operation) + "`");
     const Attenuation* restriction = nullptr;
-    if (std::string why = sandbox->own_refusal(capability, &restriction); !why.empty()) return call.raise("Denied", why);
+    if (std::string why = sandbox->own_refusal(capability, &restriction); !why.empty()) return call.raise(ErrorKind::denied, why);
     if (restriction)
       if (std::string why = restriction->refusal(operation, subject); !why.empty())
-        return call.raise("Denied", "the sandbox /sandbox/" + std::to_string(sandbox->identity()) + " grants `" + std::string(capability) + "` " + why);
+        return call.raise(ErrorKind::denied, "the sandbox /sandbox/" + std::to_string(sandbox->identity()) + " grants `" + std::string(capability) + "` " + why);
     if (starts_program(operation) && !call.args[call.arg_count - 1])
-      return call.raise("Denied", "sh: in a sandbox programs run in a jail; `jail: False` is for the session's owner, outside");
+      return call.raise(ErrorKind::denied, "sh: in a sandbox programs run in a jail; `jail: False` is for the session's owner, outside");
     if (Tape* tape = sandbox->tape()) {
       if (!tape->is_recording()) return replay_from(call, *tape, operation);
       if (const HostStatus refused = begin_recording(call, *sandbox, operation); refused != HostStatus::done) return refused;
     }
   }
   if (operation.starts_with("env."))
-    return call.raise("Denied", "`" + std::string(capability) + "` is a function of an environment, and no sandbox around this one has it any more");
+    return call.raise(ErrorKind::denied, "`" + std::string(capability) + "` is a function of an environment, and no sandbox around this one has it any more");
   is_done = false;
   return charge_all(nullptr);
 }
@@ -263,7 +263,7 @@ HostStatus FibrilHost::after_queueing(HostCall& call) {
 
 HostStatus FibrilHost::end_offender(HostCall& call, std::string message) {
   FibrilRecord& fibril = record_of(call.fibril);
-  vm::kill(call.fibril, "LimitExceeded", message);
+  vm::kill(call.fibril, ErrorKind::limit_exceeded, message);
   processor_.make_runnable(fibril);              // its next run is its end
   return HostStatus::blocked;
 }

@@ -51,9 +51,9 @@ HostStatus FibrilHost::spawn(HostCall& call, const code::FnCode* code) {
   const std::string wish(has_wish ? vm::text_of(call.args[0]) : "");
   Sandbox* sandbox = is_boxed ? static_cast<Sandbox*>(vm::as<vm::Handle>(call.args[0])->object) : parent.sandbox;
   if (!is_boxed && sandbox)
-    if (std::string why = sandbox->refusal("sys"); !why.empty()) return call.raise("Denied", why);
+    if (std::string why = sandbox->refusal("sys"); !why.empty()) return call.raise(ErrorKind::denied, why);
   if (is_boxed) {
-    if (sandbox->is_revoked()) return call.raise("Denied", sandbox->refusal("sys"));
+    if (sandbox->is_revoked()) return call.raise(ErrorKind::denied, sandbox->refusal("sys"));
     if (const Sandbox* over = sandbox->over()) return call.raise(over->end_kind(), over->end_message());
   }
   HostStatus asked = HostStatus::done;
@@ -64,7 +64,7 @@ HostStatus FibrilHost::spawn(HostCall& call, const code::FnCode* code) {
     if (const Sandbox* refusing = sandbox->try_charge(Resource::fibrils, 1)) {
       // Who is outside of the sandbox that is full may catch it; who is inside is the offender.
       if (!parent.sandbox || !parent.sandbox->is_inside(*refusing))
-        return call.raise("LimitExceeded", refusing->describe(Resource::fibrils));
+        return call.raise(ErrorKind::limit_exceeded, refusing->describe(Resource::fibrils));
       return end_offender(call, refusing->describe(Resource::fibrils));
     }
 
@@ -75,8 +75,8 @@ HostStatus FibrilHost::spawn(HostCall& call, const code::FnCode* code) {
     // Not for the fibril alone, and not to be caught: its whole cell ends.
     const std::string message = "the limit of " + std::to_string(session.fibrils_max) +
                                 " fibrils (--fibrils) was reached: fibril " + name_of(parent) + " cannot spawn another";
-    processor_.report_trouble(session, {"LimitExceeded", message});
-    return call.raise("LimitExceeded", message);
+    processor_.report_trouble(session, {ErrorKind::limit_exceeded, message});
+    return call.raise(ErrorKind::limit_exceeded, message);
   }
 
   const vm::Slot closure = code ? 0 : call.args[0];

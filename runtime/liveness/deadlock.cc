@@ -110,7 +110,7 @@ void tell_deadlock(Processor& home, SessionState& session) {
         if (!session.root || session.root->id != id || session.root->slices != slices) return;
         std::vector<Waiting> all;
         for (std::vector<Waiting>& answer : answers) std::move(answer.begin(), answer.end(), std::back_inserter(all));
-        session.fail_all({"Deadlock", who_waits(all, session.fibrils.load())});
+        session.fail_all({ErrorKind::deadlock, who_waits(all, session.fibrils.load())});
       });
 }
 

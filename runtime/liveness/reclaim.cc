@@ -250,7 +250,7 @@ void Reclaim::condemn(std::shared_ptr<Look> look) {
             warnings.back().severity = syntax::Severity::warning;
             warnings.back().message = why;
           }
-          vm::kill(*fibril.vm, "Deadlock", why);
+          vm::kill(*fibril.vm, ErrorKind::deadlock, why);
         });
         return warnings;
       },

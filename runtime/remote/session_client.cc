@@ -116,13 +116,13 @@ void SessionClient::serve(const attach::DriverCall& message) {
   Driver* driver = attach::is_face_driver(name) ? node_.driver(name) : nullptr;
   auto call = attach::decode_call(message);
   if (!driver || !call)
-    return send(attach::DriverReply{message.id, "Unknown", message.operation + ": nobody here serves this operation"});
+    return send(attach::DriverReply{message.id, message.operation + ": nobody here serves this operation", true});
   calls_[message.id] = {driver, message.fibril};
   driver->call(std::move(*call), [this, id = message.id](const Reply& reply) {
     io_.post([this, id, reply] {
       if (calls_.erase(id))
-        send(reply ? attach::DriverReply{id, "", encode_value(*reply)}
-                   : attach::DriverReply{id, reply.error().kind, reply.error().message});
+        send(reply ? attach::DriverReply{id, encode_value(*reply)}
+                   : attach::DriverReply{id, reply.error().message, true, reply.error().kind});
     });
   });
 }

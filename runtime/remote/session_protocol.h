@@ -7,6 +7,7 @@
 #include <tuple>
 #include <variant>
 
+#include "kernel/base/error_kind.h"
 #include "runtime/drivers/driver.h"
 #include "runtime/session.h"
 
@@ -94,8 +95,10 @@ struct Keys {
 };
 struct DriverReply {
   std::uint64_t id = 0;
-  std::string failure, text;  // no kind of failure: `text` is encode_value's
-  auto fields() { return std::tie(id, failure, text); }
+  std::string text;  // The result as encode_value writes it, or the message of the failure.
+  bool has_failed = false;
+  ErrorKind failure = ErrorKind::unknown;
+  auto fields() { return std::tie(id, text, has_failed, failure); }
 };
 using ToSession = std::variant<Attach, Eval, Interrupt, Detach, Heard, Query, Input, Keys, DriverReply>;
 

@@ -267,10 +267,9 @@ void SessionServer::on(attach::Query& query) {
 void SessionServer::on(attach::DriverReply& reply) {
   const auto open = calls_.extract(reply.id);
   data::Datum value;
-  if (reply.failure.empty() && !ValueReader(reply.text).read(value)) reply = {0, "Unknown", "an unreadable answer"};
+  if (!reply.has_failed && !ValueReader(reply.text).read(value)) reply = {0, "an unreadable answer", true};
   if (open)
-    open.mapped().answer(reply.failure.empty() ? Reply(std::move(value))
-                                               : std::unexpected(Failure{reply.failure, reply.text}));
+    open.mapped().answer(reply.has_failed ? std::unexpected(Failure{reply.failure, reply.text}) : Reply(std::move(value)));
 }
 
 // --------------------------------------------------------------------------------- the face's standard input

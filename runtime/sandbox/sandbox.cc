@@ -266,10 +266,10 @@ std::string Sandbox::used_of(Resource resource) const {
   return shown(limit.unit, used_[index(resource)].load(std::memory_order_relaxed)) + " of " + all;
 }
 
-void Sandbox::end(std::string kind, std::string message) {
+void Sandbox::end(ErrorKind kind, std::string message) {
   std::lock_guard lock(end_mutex_);
   if (over_.load(std::memory_order_relaxed)) return;
-  end_kind_ = std::move(kind);
+  end_kind_ = kind;
   end_message_ = std::move(message);
   over_.store(true, std::memory_order_release);
 }

@@ -21,6 +21,7 @@
 #include <utility>
 #include <vector>
 
+#include "kernel/base/error_kind.h"
 #include "kernel/vm/value.h"
 
 namespace m31::runtime {
@@ -105,9 +106,9 @@ class Sandbox final : public vm::HostObject {
   const std::string& stack_message() const { return stack_message_; }
 
   // Ends what runs in it: from now on is_over, with this reason. The first counts.
-  void end(std::string kind, std::string message);
+  void end(ErrorKind kind, std::string message);
   const Sandbox* over() const;                           // this one or one around it that was ended; null: none
-  std::string end_kind() const { return end_kind_; }     // REQUIRES: it was ended
+  ErrorKind end_kind() const { return end_kind_; }       // REQUIRES: it was ended
   std::string end_message() const { return end_message_; }
   std::uint64_t own_wall_end_ns() const { return made_ns_ + static_cast<std::uint64_t>(limits_[static_cast<std::size_t>(Resource::wall)]); }
 
@@ -131,7 +132,8 @@ class Sandbox final : public vm::HostObject {
   std::map<std::string, std::shared_ptr<Callback>, std::less<>> callbacks_;
   std::atomic<bool> revoked_{false}, over_{false};
   std::mutex end_mutex_;                                 // guards the writing of:
-  std::string end_kind_, end_message_;                   // fixed before over_ is set
+  ErrorKind end_kind_ = ErrorKind::killed;               // this and the message are fixed before over_ is set
+  std::string end_message_;
 };
 
 // Keeps it while others may still ask.

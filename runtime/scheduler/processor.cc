@@ -353,7 +353,7 @@ namespace {
 bool was_ended(const FibrilRecord& fibril) {
   if (vm::is_killed(*fibril.vm)) return true;
   const vm::Slot error = vm::error(*fibril.vm);
-  return vm::is_error_kind(error, "Ended") || vm::is_error_kind(error, "Closed") || (fibril.sandbox && vm::is_error_kind(error, "LimitExceeded"));
+  return vm::is_error_kind(error, ErrorKind::ended) || vm::is_error_kind(error, ErrorKind::closed) || (fibril.sandbox && vm::is_error_kind(error, ErrorKind::limit_exceeded));
 }
 
 }  // namespace
@@ -444,7 +444,7 @@ void Processor::destroy(FibrilRecord& fibril) {
   ENSURE(!fibril.waiter.is_linked(), fibril.id);
   if (fibril.extra_ && fibril.extra_->answers) {
     vm::Heap& heap = vm::heap_of(*fibril.vm);
-    answer(fibril, pack(heap, vm::make_error(heap, "Killed", "the function in the sandbox's place was ended"), true), true, true);
+    answer(fibril, pack(heap, vm::make_error(heap, ErrorKind::killed, "the function in the sandbox's place was ended"), true), true, true);
   }
   vm::destroy(fibril.vm);                        // drops every end it held
   SandboxAccounting(fibril).leave();
@@ -522,11 +522,11 @@ void Processor::kill(FibrilRecord& fibril) {
   terminate(fibril);
 }
 
-void Processor::end(FibrilRecord& fibril, std::string_view kind, std::string_view message) {
+void Processor::end(FibrilRecord& fibril, ErrorKind kind, std::string_view message) {
   if (fibril.state == FibrilState::ending) return;   // it has ended, but for its last writes
   if (fibril.extra_) fibril.extra_->writes.reset();
   if (fibril.is_detached) {
-    fibril.extra().ended = std::make_unique<Trouble>(std::string(kind), std::string(message));
+    fibril.extra().ended = std::make_unique<Trouble>(kind, std::string(message));
     fibril.kill_pending = true;
     return;
   }

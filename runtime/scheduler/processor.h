@@ -120,7 +120,7 @@ class Processor final : public ChannelHome {
   void resume(FibrilRecord& fibril, const data::Datum& value);
   void resume_select(FibrilRecord& fibril, std::uint32_t arm, vm::Slot message, bool is_ref);
   void resume_error(FibrilRecord& fibril, vm::Slot boxed);
-  void resume_error(FibrilRecord& fibril, std::string_view kind, std::string_view message, std::int64_t code = 0);
+  void resume_error(FibrilRecord& fibril, ErrorKind kind, std::string_view message, std::int64_t code = 0);
   void resume_again(FibrilRecord& fibril);
   void destroy(FibrilRecord& fibril);            // frees it and what it holds
   void kill(FibrilRecord& fibril);               // now, or as soon as what it lent out is back
@@ -128,7 +128,7 @@ class Processor final : public ChannelHome {
   void kill_before(SessionState& session, std::uint32_t generation);
   void kill_in(Sandbox& sandbox);                // that is over
   // Ends it with an error of that kind, which it cannot catch and who waits for it gets; what it has not flushed is lost.
-  void end(FibrilRecord& fibril, std::string_view kind, std::string_view message);
+  void end(FibrilRecord& fibril, ErrorKind kind, std::string_view message);
   void set_paused(FibrilRecord& fibril, bool paused);
   Offloader* offloader() { return offloader_.get(); }   // null without agents
   SessionPart& part_of(SessionState& session);

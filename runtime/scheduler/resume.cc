@@ -119,7 +119,7 @@ void Processor::resume_error(FibrilRecord& fibril, vm::Slot received) {
   make_runnable(fibril);
 }
 
-void Processor::resume_error(FibrilRecord& fibril, std::string_view kind, std::string_view message, std::int64_t code) {
+void Processor::resume_error(FibrilRecord& fibril, ErrorKind kind, std::string_view message, std::int64_t code) {
   resume_error(fibril, vm::make_error(vm::heap_of(*fibril.vm), kind, message, code));
 }
 

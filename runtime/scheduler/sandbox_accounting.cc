@@ -23,7 +23,7 @@ void SandboxAccounting::enter(Sandbox& sandbox) {
 void SandboxAccounting::enter_as_root(Sandbox& sandbox) {
   if (const Sandbox* refusing = sandbox.try_charge(Resource::fibrils, 1)) {
     sandbox.charge(Resource::fibrils, 1);  // given back when it leaves
-    vm::kill(*fibril_.vm, "LimitExceeded", refusing->describe(Resource::fibrils));
+    vm::kill(*fibril_.vm, ErrorKind::limit_exceeded, refusing->describe(Resource::fibrils));
   }
   enter(sandbox);
   if (std::string track = FibrilHost::track_in(&sandbox, nullptr); !track.empty())
@@ -50,7 +50,7 @@ bool SandboxAccounting::begin_slice() {
   // Said before each slice, for a fibril that was restored knows of no sandbox.
   if (const std::int64_t stack = sandbox.least(Resource::stack); stack != INT64_MAX)
     if (!vm::set_stack_max(*fibril_.vm, static_cast<std::size_t>(stack), sandbox.stack_message()))
-      vm::kill(*fibril_.vm, "LimitExceeded", sandbox.stack_message());
+      vm::kill(*fibril_.vm, ErrorKind::limit_exceeded, sandbox.stack_message());
   if (vm::is_killed(*fibril_.vm)) return false;
   const std::int64_t left = sandbox.left(Resource::memory);
   has_memory_limit_ = left != INT64_MAX;
@@ -82,7 +82,7 @@ void SandboxAccounting::charge(std::uint64_t busy_ns, vm::RunStatus status, Sche
   if (const Sandbox* over = sandbox.over(); over && status == vm::RunStatus::trapped && !vm::is_killed(*fibril_.vm))
     vm::replace_error(*fibril_.vm, over->end_kind(), over->end_message());
   if (Sandbox* used_up = sandbox.exceeded(Resource::time); used_up && !used_up->over())
-    scheduler.end_sandbox(*used_up, "LimitExceeded", used_up->describe(Resource::time));
+    scheduler.end_sandbox(*used_up, ErrorKind::limit_exceeded, used_up->describe(Resource::time));
 }
 
 void SandboxAccounting::enforce_memory_limit(vm::RunStatus status) {
@@ -98,7 +98,7 @@ void SandboxAccounting::enforce_memory_limit(vm::RunStatus status) {
   fibril_.part->session->drop_unheld_sandboxes();
   charge_memory();
   if (sandbox.exceeded(Resource::memory)) {
-    vm::kill(*fibril_.vm, "LimitExceeded", sandbox.memory_message());
+    vm::kill(*fibril_.vm, ErrorKind::limit_exceeded, sandbox.memory_message());
     fibril_.kill_pending = true;  // if it waits, it ends now
     refund_memory();
   }

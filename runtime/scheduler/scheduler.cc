@@ -68,8 +68,8 @@ void Scheduler::give_back(Processor& processor) {
   unclaimed_.push_back(&processor);
 }
 
-void Scheduler::end_sandbox(Sandbox& sandbox, std::string kind, std::string message) {
-  sandbox.end(std::move(kind), std::move(message));
+void Scheduler::end_sandbox(Sandbox& sandbox, ErrorKind kind, std::string message) {
+  sandbox.end(kind, std::move(message));
   for (std::uint16_t i = 0; i < processor_count(); ++i)
     processors_[i]->mailbox().post(
         [processor = processors_[i].get(), held = hold(sandbox)] { processor->kill_in(*held); });
@@ -80,7 +80,7 @@ void Scheduler::end_in_time(Sandbox& sandbox) {
   const auto wait =
       std::chrono::ceil<std::chrono::milliseconds>(std::chrono::nanoseconds(end_ns > now_ns ? end_ns - now_ns : 0));
   options_.run_after(
-      wait, [this, held = hold(sandbox)] { end_sandbox(*held, "LimitExceeded", held->describe(Resource::wall)); });
+      wait, [this, held = hold(sandbox)] { end_sandbox(*held, ErrorKind::limit_exceeded, held->describe(Resource::wall)); });
 }
 
 bool Scheduler::others_are_awake(std::uint16_t index) const {

@@ -71,7 +71,7 @@ class Scheduler {
   bool has_idle_worker() const;               // a general one that sleeps, or is not started yet
   bool others_are_awake(std::uint16_t index) const;
 
-  void end_sandbox(Sandbox& sandbox, std::string kind, std::string message);  // with all that runs in it
+  void end_sandbox(Sandbox& sandbox, ErrorKind kind, std::string message);  // with all that runs in it
   void end_in_time(Sandbox& sandbox);                                         // when its wall time is over
 
  private:

@@ -8,6 +8,7 @@
 #include <functional>
 #include <memory>
 #include <mutex>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <unordered_map>
@@ -34,10 +35,10 @@ struct Cell {
 
 // Why a session as a whole is ended: a limit, a deadlock.
 struct Trouble {
-  std::string kind, message;
+  ErrorKind kind;
+  std::string message;
+  std::optional<int> exit_status{};   // Set if shell.exit ends the session. The kind and the message are then not shown.
 };
-
-inline constexpr std::string_view exit_trouble = "Exit";   // shell.exit: message is the status; never shown
 
 // What a session keeps beside its fibrils: the roots that have ended, for the globals in their heaps.
 class KeptRoots {

@@ -374,8 +374,8 @@ Outcome SessionImplementation::eval(std::string name, std::string source, const 
   Outcome outcome = Outcome::ok;
   Event last;
   bool has_last = false;
-  if (state_.trouble && state_.trouble->kind == exit_trouble) {
-    exit_status_ = std::stoi(state_.trouble->message);
+  if (state_.trouble && state_.trouble->exit_status) {
+    exit_status_ = state_.trouble->exit_status;
     outcome = exit_status_ == 0 ? Outcome::ok : Outcome::failed;
   } else if (ended == SessionState::Root::done) {
     const types::Type* type = checked.cell->result;
@@ -398,7 +398,7 @@ Outcome SessionImplementation::eval(std::string name, std::string source, const 
     has_last = true;
     outcome = Outcome::failed;
   } else if (ended == SessionState::Root::unflushed) {
-    last = {.kind = Event::Kind::error, .text = "error: " + state_.trouble->kind + ": " + state_.trouble->message + "\n", .ok = false};
+    last = {.kind = Event::Kind::error, .text = "error: " + std::string(name_of(state_.trouble->kind)) + ": " + state_.trouble->message + "\n", .ok = false};
     has_last = true;
     outcome = Outcome::failed;
   } else {
@@ -408,7 +408,7 @@ Outcome SessionImplementation::eval(std::string name, std::string source, const 
   state_.root = nullptr;
   state_.root_state = SessionState::Root::none;
   // What a program leaves running ends with it; at a prompt it goes on.
-  const bool has_run_away = state_.trouble && state_.trouble->kind != "Deadlock";
+  const bool has_run_away = state_.trouble && state_.trouble->kind != ErrorKind::deadlock;
   if (!options_.interactive || outcome == Outcome::interrupted || has_run_away) state_.stop_all();
   globals_.keep(checked, std::exchange(holder, nullptr));
   if (options_.interactive) state_.errors->tell(state_, monotonic_ns());

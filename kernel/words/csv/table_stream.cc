@@ -75,7 +75,7 @@ NativeStatus TableStream::read_next(NativeCall& call, bool& found) {
         return call.raise(source_->failure());
       case RecordSource::Step::too_long:
         line_ = next_line_;
-        return call.raise("LimitExceeded",
+        return call.raise(ErrorKind::limit_exceeded,
                           where() + "the row is longer than 64 MiB: perhaps a quote is missing at the end of a cell");
       case RecordSource::Step::end:
         end_text(call.fibril);
@@ -114,7 +114,7 @@ NativeStatus TableStream::read_unusual(NativeCall& call, std::string_view record
   if (!cells_of_->is_ascii()) record = as_utf8(call.fibril, record);
   if (std::exchange(is_first_row_, false)) {
     bool is_data = false;
-    if (!read_first_row(call.fibril, record, is_data)) return call.raise("BadData", fault_);
+    if (!read_first_row(call.fibril, record, is_data)) return call.raise(ErrorKind::bad_data, fault_);
     find_codes(call.fibril, is_data ? record : std::string_view());
     if (!is_data) return NativeStatus::done;
     if (wants_type_) {
@@ -141,7 +141,7 @@ NativeStatus TableStream::read_held(NativeCall& call, bool& found) {
   ++number_;
   for (const std::size_t i : wanted_)
     if (const auto place = static_cast<std::size_t>(place_[i]); !read_cell(shape_->columns()[place], {}, cells_[place]))
-      return call.raise("BadData", where() + misfit(shape_->columns()[place], cells_[place]));
+      return call.raise(ErrorKind::bad_data, where() + misfit(shape_->columns()[place], cells_[place]));
   found = true;
   return NativeStatus::done;
 }
@@ -159,7 +159,7 @@ void TableStream::end_text(vm::Fibril& fibril) {
 NativeStatus TableStream::read_record(NativeCall& call, std::string_view record, bool& found) {
   ++number_;
   found = true;
-  if (!read_row(call.fibril, record, found)) return call.raise("BadData", fault_);
+  if (!read_row(call.fibril, record, found)) return call.raise(ErrorKind::bad_data, fault_);
   if (record.size() == header_.size() && record == header_)
     vm::warn(call.fibril, at_line() + "the names of the columns stand there again, and are read as a row");
   if (!found)
@@ -186,7 +186,7 @@ NativeStatus TableStream::begin_text(NativeCall& call, bool& has_text) {
     const State state = texts_->begin(call.fibril);
     if (state == State::end && !open_row_.empty()) {
       open_row_.clear();
-      return call.raise("BadData", open_at_ + "a quote is not closed");
+      return call.raise(ErrorKind::bad_data, open_at_ + "a quote is not closed");
     }
     if (state != State::ready) return answer_of(state);
     if (texts_->head().starts_with(byte_order_mark)) texts_->skip(byte_order_mark.size());

@@ -15,7 +15,7 @@ namespace m31::runtime {
 namespace {
 
 Failure too_late(const std::string& where, const HttpRequest& request) {
-  return {"Timeout", where + " was not fetched within the timeout of " + std::to_string(request.timeout_ms) + " ms"};
+  return {ErrorKind::timeout, where + " was not fetched within the timeout of " + std::to_string(request.timeout_ms) + " ms"};
 }
 
 }  // namespace
@@ -87,7 +87,7 @@ std::expected<void, Failure> HttpClient::load(NativeFibril& self) {
     if (wake == Wake::cancelled) return std::unexpected(call_was_cancelled());
   }
   if (loaded_ == Loaded::failed)
-    return std::unexpected(Failure{"IoError", "cannot load what speaks HTTP: " + load_error_});
+    return std::unexpected(Failure{ErrorKind::io_error, "cannot load what speaks HTTP: " + load_error_});
   return {};
 }
 
@@ -95,9 +95,9 @@ std::expected<HttpResponse, Failure> HttpClient::fetch(NativeFibril& self, std::
                                                        const std::function<bool(const Url&)>& allows) {
   auto url = parse_request_url(written);
   if (!url)
-    return std::unexpected(Failure{"HttpError", "'" + std::string(written.substr(0, 200)) + "' cannot be fetched: " + url.error()});
+    return std::unexpected(Failure{ErrorKind::http_error, "'" + std::string(written.substr(0, 200)) + "' cannot be fetched: " + url.error()});
   if (const std::string fault = request.fault(!allows); !fault.empty())
-    return std::unexpected(Failure{"ValueError", "the request for " + url->text() + " cannot be sent: " + fault});
+    return std::unexpected(Failure{ErrorKind::value_error, "the request for " + url->text() + " cannot be sent: " + fault});
   const SteadyTime deadline = request.timeout_ms ? deadline_after(std::chrono::milliseconds(request.timeout_ms)) : SteadyTime::max();
   if (auto loaded = load(self); !loaded) return std::unexpected(loaded.error());
   const Url origin = *url;
@@ -108,10 +108,10 @@ std::expected<HttpResponse, Failure> HttpClient::fetch(NativeFibril& self, std::
     if (!response && std::chrono::steady_clock::now() >= deadline) return std::unexpected(too_late(first, request));
     if (!response || redirect.empty()) return response;
     auto next = parse_url(redirect, nullptr);
-    if (!next) return std::unexpected(Failure{"HttpError", first + " redirects to what cannot be fetched, " + redirect.substr(0, 300) + ": " + next.error()});
-    if (allows && !allows(*next)) return std::unexpected(Failure{"Denied", first + " leads to " + next->text().substr(0, 300) + ", which the sandbox does not grant"});
+    if (!next) return std::unexpected(Failure{ErrorKind::http_error, first + " redirects to what cannot be fetched, " + redirect.substr(0, 300) + ": " + next.error()});
+    if (allows && !allows(*next)) return std::unexpected(Failure{ErrorKind::denied, first + " leads to " + next->text().substr(0, 300) + ", which the sandbox does not grant"});
     if (hops == limits_.redirects_max)
-      return std::unexpected(Failure{"HttpError", first + " redirects too often (at most " + std::to_string(limits_.redirects_max) + " times)"});
+      return std::unexpected(Failure{ErrorKind::http_error, first + " redirects too often (at most " + std::to_string(limits_.redirects_max) + " times)"});
     // A name and password are for the server that they were written for.
     const bool is_same_origin = next->scheme == origin.scheme && next->host == origin.host && next->port == origin.port;
     if (is_same_origin) next->user = origin.user;
@@ -179,11 +179,11 @@ std::expected<std::string, Failure> HttpClient::find_host(NativeFibril& self, co
     case HostNames::Found::Outcome::found: return peer.host + ":" + peer.port + ":" + found.addresses;
     case HostNames::Found::Outcome::cancelled: return std::unexpected(call_was_cancelled());
     case HostNames::Found::Outcome::timed_out:
-      return std::unexpected(Failure{"Timeout", where + " cannot be reached: no name server told the address of " + (peer.is_proxy ? who : peer.host) + " within " +
+      return std::unexpected(Failure{ErrorKind::timeout, where + " cannot be reached: no name server told the address of " + (peer.is_proxy ? who : peer.host) + " within " +
                                                     std::to_string(limits_.connect_timeout_ms) + " ms"});
     case HostNames::Found::Outcome::unknown: break;
   }
-  return std::unexpected(Failure{"IoError", where + " cannot be reached: " + who + " has no address; is the name right, and is there a network? (" + found.why + ")"});
+  return std::unexpected(Failure{ErrorKind::io_error, where + " cannot be reached: " + who + " has no address; is the name right, and is there a network? (" + found.why + ")"});
 }
 
 std::expected<HttpResponse, Failure> HttpClient::fetch_one(NativeFibril& self, const std::string& first, const Url& url, const HttpRequest& asked,
@@ -204,13 +204,13 @@ std::expected<HttpResponse, Failure> HttpClient::fetch_one(NativeFibril& self, c
   const bool started = plugin_->start(http_, request, &what);
   const Wake wake = started ? wait_for_answer(self, request, transfer, deadline) : Wake::ready;
   transfers_.erase(request);
-  if (!started) return std::unexpected(Failure{"IoError", address + " could not be requested: out of memory"});
+  if (!started) return std::unexpected(Failure{ErrorKind::io_error, address + " could not be requested: out of memory"});
   if (!transfer.is_finished) {
     plugin_->cancel(http_, request);
     if (wake == Wake::cancelled) return std::unexpected(call_was_cancelled());
     const std::string limit = std::to_string(limits_.silence_ms) + " ms";
-    if (transfer.received_bytes == 0) return std::unexpected(Failure{"Timeout", where + " did not answer within " + limit});
-    return std::unexpected(Failure{"Timeout", where + " fell silent: after " + std::to_string(transfer.body_bytes) + " bytes of its answer nothing came for " + limit});
+    if (transfer.received_bytes == 0) return std::unexpected(Failure{ErrorKind::timeout, where + " did not answer within " + limit});
+    return std::unexpected(Failure{ErrorKind::timeout, where + " fell silent: after " + std::to_string(transfer.body_bytes) + " bytes of its answer nothing came for " + limit});
   }
   if (transfer.outcome != M31_HTTP_OK || (asked.checks_status && transfer.response.status >= 400)) return std::unexpected(explain(where, transfer));
   redirect = std::move(transfer.redirect);
@@ -243,29 +243,29 @@ Failure HttpClient::explain(const std::string& where, const Transfer& transfer) 
   std::string details = transfer.message.empty() ? "" : " (" + transfer.message + ")";
   switch (transfer.outcome) {
     case M31_HTTP_OK:
-      return {"HttpError", where + " answered " + std::to_string(response.status) +
+      return {ErrorKind::http_error, where + " answered " + std::to_string(response.status) +
                                (transfer.reason.empty() ? "" : " " + transfer.reason), response.status};
     case M31_HTTP_TIMEOUT:
-      return {"Timeout", where + " cannot be reached: there was no connection within " + std::to_string(limits_.connect_timeout_ms) + " ms" + details};
+      return {ErrorKind::timeout, where + " cannot be reached: there was no connection within " + std::to_string(limits_.connect_timeout_ms) + " ms" + details};
     case M31_HTTP_NO_HOST:
-      return {"IoError", where + " cannot be reached: its host has no address; is the name right, and is there a network?" + details,
+      return {ErrorKind::io_error, where + " cannot be reached: its host has no address; is the name right, and is there a network?" + details,
               transfer.system_error};
     case M31_HTTP_NO_CONNECTION: {
       std::string why = transfer.system_error
                             ? ": " + std::error_code(transfer.system_error, std::generic_category()).message()
                             : "";
-      return {"IoError", where + " cannot be reached" + why + "; is a server running there?" + details, transfer.system_error};
+      return {ErrorKind::io_error, where + " cannot be reached" + why + "; is a server running there?" + details, transfer.system_error};
     }
     case M31_HTTP_TOO_LARGE:
-      return {"HttpError", where + " sends more than " + std::to_string(limits_.body_bytes_max) +
+      return {ErrorKind::http_error, where + " sends more than " + std::to_string(limits_.body_bytes_max) +
                                " bytes, the most that is taken into memory", response.status};
-    case M31_HTTP_BAD_ADDRESS: return {"HttpError", where + " is no address that can be fetched" + details};
+    case M31_HTTP_BAD_ADDRESS: return {ErrorKind::http_error, where + " is no address that can be fetched" + details};
     case M31_HTTP_BAD_ANSWER:
-      return {"HttpError", where + " sent an answer that is cut off or no HTTP" + details, response.status};
-    case M31_HTTP_TLS: return {"IoError", where + " cannot be reached safely" + details};
+      return {ErrorKind::http_error, where + " sent an answer that is cut off or no HTTP" + details, response.status};
+    case M31_HTTP_TLS: return {ErrorKind::io_error, where + " cannot be reached safely" + details};
     case M31_HTTP_FAILED: break;
   }
-  return {"IoError", where + " could not be fetched" + details, transfer.system_error};
+  return {ErrorKind::io_error, where + " could not be fetched" + details, transfer.system_error};
 }
 
 void HttpClient::watch(void* context, int fd, unsigned events) {

@@ -50,7 +50,7 @@ bool ProgramCharges::hold(std::int64_t more_bytes) {
 }
 
 Failure ProgramCharges::over_memory() const {
-  return {.kind = "LimitExceeded", .message = sandbox_->memory_message(), .ends_caller = true};
+  return {.kind = ErrorKind::limit_exceeded, .message = sandbox_->memory_message(), .ends_caller = true};
 }
 
 }  // namespace m31::runtime

@@ -42,7 +42,7 @@ ProgramFlow::~ProgramFlow() {
 
 vm::SourceFailure ProgramFlow::failure() const {
   if (input_has_failed_) return input_.failure();
-  if (!failure_.kind.empty()) return {failure_.message, failure_.kind, failure_.code};
+  if (failure_) return {failure_->message, failure_->kind, failure_->code};
   return output_->failure();
 }
 

@@ -8,6 +8,7 @@
 
 #include <atomic>
 #include <memory>
+#include <optional>
 #include <string>
 
 #include "kernel/words/streams/text_stream.h"
@@ -54,7 +55,7 @@ class ProgramFlow final : public vm::ChunkSource {
   const std::string plan_;
   const std::shared_ptr<Shared> shared_;
   bool input_has_ended_ = false, input_has_failed_ = false, asked_for_end_ = false;
-  Failure failure_;                                      // of the program
+  std::optional<Failure> failure_;                       // of the program
   std::atomic<std::uint32_t> count_{1};
 };
 

@@ -35,7 +35,7 @@ int open_pipe(Fd& ours, Fd& theirs, bool ours_reads) {
 }
 
 Failure no_jail(const std::string& why) {
-  return {"Denied", "sh: programs run in a jail, and there is none to be had here: " + why + "; `sh(\"..\", jail: False)` runs this one without"};
+  return {ErrorKind::denied, "sh: programs run in a jail, and there is none to be had here: " + why + "; `sh(\"..\", jail: False)` runs this one without"};
 }
 
 // Why a machine gives no namespaces is the same few things everywhere.
@@ -48,9 +48,9 @@ std::string hint_for(int error) {
 }  // namespace
 
 std::expected<std::unique_ptr<ShProgram>, Failure> ShProgram::start(const ShCommand& command, const std::string& jail_path, TerminalLoan& terminal) {
-  if (command.text.find('\0') != std::string::npos) return std::unexpected(Failure{"ValueError", "no command holds a NUL byte"});
+  if (command.text.find('\0') != std::string::npos) return std::unexpected(Failure{ErrorKind::value_error, "no command holds a NUL byte"});
   if (command.text.size() >= command_bytes_max)
-    return std::unexpected(Failure{"ValueError", "a command has at most " + std::to_string(command_bytes_max >> 10) + " KiB: give it the rest as input"});
+    return std::unexpected(Failure{ErrorKind::value_error, "a command has at most " + std::to_string(command_bytes_max >> 10) + " KiB: give it the rest as input"});
   std::unique_ptr<ShProgram> program(new ShProgram(command, terminal));
   program->is_jailed_ = command.in_jail;
   Fd in, out, err, report;
@@ -58,7 +58,7 @@ std::expected<std::unique_ptr<ShProgram>, Failure> ShProgram::start(const ShComm
   if (!error) error = open_pipe(program->output, out, true);
   if (!error) error = open_pipe(program->errors, err, true);
   if (!error && command.in_jail) error = open_pipe(program->report_, report, true);
-  if (error) return std::unexpected(Failure{"IoError", "cannot run /bin/sh: " + system_message(error), error});
+  if (error) return std::unexpected(Failure{ErrorKind::io_error, "cannot run /bin/sh: " + system_message(error), error});
 
   posix_spawn_file_actions_t actions;
   posix_spawn_file_actions_init(&actions);
@@ -74,7 +74,7 @@ std::expected<std::unique_ptr<ShProgram>, Failure> ShProgram::start(const ShComm
   error = spawn_process(program->pid_, path, actions, (command.in_jail ? in_jail : free).data(), environ, command.in_jail ? 4 : 3);
   if (error) program->pid_ = -1;
   if (error && command.in_jail) return std::unexpected(no_jail("cannot start " + jail_path + ": " + system_message(error)));
-  if (error) return std::unexpected(Failure{"IoError", "cannot run /bin/sh: " + system_message(error), error});
+  if (error) return std::unexpected(Failure{ErrorKind::io_error, "cannot run /bin/sh: " + system_message(error), error});
   program->process_.reset(static_cast<int>(syscall(SYS_pidfd_open, program->pid_, 0)));
   return program;
 }
@@ -126,7 +126,7 @@ void ShProgram::look_whether_stopped() {
   }
   if (!wants_terminal && !(is_suspended_ && terminal_.is_ours())) return;
   if (auto why_not = terminal_.lend(pid_, command_))
-    return end_for({"IoError", "sh: `" + shown_command(command_) + "` wants the terminal, and " + *why_not});
+    return end_for({ErrorKind::io_error, "sh: `" + shown_command(command_) + "` wants the terminal, and " + *why_not});
   is_suspended_ = false;
   ::kill(-pid_, SIGCONT);
 }
@@ -219,7 +219,7 @@ Failure shell_failure(const ShCommand& command, int wait_status, std::string sai
   text += WIFSIGNALED(wait_status) ? "signal " + std::to_string(WTERMSIG(wait_status)) : "status " + std::to_string(status);
   if (!said.empty()) text += ": " + said;
   text += advice_for(command, said);
-  return {"ShellError", std::move(text), status};
+  return {ErrorKind::shell_error, std::move(text), status};
 }
 
 }  // namespace m31::runtime

@@ -42,7 +42,7 @@ std::expected<void, Failure> FileImport::open_next() {
   fd_ = file->fd;
   const std::string& to = to_[next_++];
   if (file->may_wait)
-    return std::unexpected(Failure{"IoError", "cannot store " + path + ": it is no regular file, and may have no end", EINVAL});
+    return std::unexpected(Failure{ErrorKind::io_error, "cannot store " + path + ": it is no regular file, and may have no end", EINVAL});
   auto before = files_.find(to);
   if (!before) return std::unexpected(failed(before.error()));
   before_ = std::move(*before);

@@ -85,7 +85,7 @@ void FsDriver::cancel(std::uint64_t fibril) {
       at = queue_.erase(at);
     }
   }
-  for (Request& request : cancelled) request.answer(std::unexpected(Failure{"Killed", "the call was cancelled", 0}));
+  for (Request& request : cancelled) request.answer(std::unexpected(Failure{ErrorKind::killed, "the call was cancelled", 0}));
 }
 
 void FsDriver::retire(std::uint64_t incarnation_high, std::uint64_t incarnation_low) {
@@ -142,7 +142,7 @@ void FsDriver::trace_flush(const std::vector<store::Space>& spaces, const store:
 bool FsDriver::open() {
   if (store_) return true;
   if (directory_.empty()) {
-    open_failure_ = {"StoreError", "there is no place for a store: neither XDG_DATA_HOME nor HOME is set", 0};
+    open_failure_ = {ErrorKind::store_error, "there is no place for a store: neither XDG_DATA_HOME nor HOME is set", 0};
     return false;
   }
   auto opened = store::Store::open(directory_);
@@ -208,7 +208,7 @@ void FsDriver::forget_killed_sessions() {
 
 void FsDriver::answer_read(Request& request) {
   if (!open()) return request.answer(std::unexpected(open_failure_));
-  Reply reply = std::unexpected(Failure{"StoreError", request.call.operation + " failed: its result takes more memory than there is"});
+  Reply reply = std::unexpected(Failure{ErrorKind::store_error, request.call.operation + " failed: its result takes more memory than there is"});
   try {
     reply = read_or_declare(*store_, request.call);
   } catch (const std::bad_alloc&) {

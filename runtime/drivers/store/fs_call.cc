@@ -13,14 +13,14 @@ using data::DatumKind;
 using types::Type;
 using types::TypeKind;
 
-std::unexpected<Failure> fail(std::string kind, std::string message) {
-  return std::unexpected(Failure{std::move(kind), std::move(message), 0});
+std::unexpected<Failure> fail(ErrorKind kind, std::string message) {
+  return std::unexpected(Failure{kind, std::move(message), 0});
 }
 
 bool is_boxed(const Type* type) { return type->kind == TypeKind::any || type->kind == TypeKind::union_; }
 
 std::unexpected<Failure> wrong_arguments(const Call& call) {
-  return fail("Unknown", call.operation + " is no operation of fs with these arguments");
+  return fail(ErrorKind::unknown, call.operation + " is no operation of fs with these arguments");
 }
 
 bool has_text(const Call& call, std::size_t index) { return index < call.args.size() && call.args[index].kind == DatumKind::text; }
@@ -54,7 +54,7 @@ std::optional<Failure> add_condition(Query& query, std::string_view name, store:
   std::uint32_t number = 0;
   const store::Attribute* attribute = find_attribute(*query.space, name, number);
   if (!attribute)
-    return Failure{"StoreError", "space " + query.space->name + " has no attribute " + std::string(name) + "; it has " + attribute_names(*query.space)};
+    return Failure{ErrorKind::store_error, "space " + query.space->name + " has no attribute " + std::string(name) + "; it has " + attribute_names(*query.space)};
   const Type* const held = types::without_none(attribute->type);
   if (type->kind == TypeKind::range && held->kind == TypeKind::int_) {
     add_condition(query, name, greater_equal, held, value.items[0]);
@@ -79,7 +79,7 @@ std::expected<RecordView, Failure> record_argument(const Call& call) {
   if (call.args.empty() || call.types.empty()) return wrong_arguments(call);
   RecordView view{call.types[0], &call.args[0]};
   if (view.value->kind == DatumKind::boxed) view = {view.value->type, &view.value->items[0]};
-  if (view.type->kind != TypeKind::record) return fail("TypeError", call.operation + " needs a record, not " + types::show(view.type));
+  if (view.type->kind != TypeKind::record) return fail(ErrorKind::type_error, call.operation + " needs a record, not " + types::show(view.type));
   return view;
 }
 
@@ -113,7 +113,7 @@ std::expected<store::Command, Failure> command_of_record(const std::vector<store
       command.changes.push_back({number, store::Operation::assign, std::move(*value)});
     }
   }
-  if (!has_key) return fail("StoreError", "space " + (*space)->name + ": the key " + (*space)->key.name + " is missing");
+  if (!has_key) return fail(ErrorKind::store_error, "space " + (*space)->name + ": the key " + (*space)->key.name + " is missing");
   return command;
 }
 
@@ -123,7 +123,7 @@ Reply records_reply(const Type* result_type, const store::Space& space, store::R
     data::Buffer* const bodies = data::Buffer::adopt(std::move(records.bodies));
     return Datum{.kind = DatumKind::compact_list, .integer = static_cast<std::int64_t>(records.count), .text = {bodies, {bodies->bytes, bodies->size_bytes}}};
   }
-  if (!item || !is_boxed(item)) return fail("TypeError", "records of space " + space.name + " are " + types::show(records.type));
+  if (!item || !is_boxed(item)) return fail(ErrorKind::type_error, "records of space " + space.name + " are " + types::show(records.type));
   std::vector<Datum> items = records.decoded();
   for (Datum& record : items) record = Datum::of_box(records.type, std::move(record));
   return Datum::of_items(std::move(items));
@@ -158,7 +158,7 @@ Reply add_space(store::Store& store, const Call& call) {
     if (column.items.size() < 2 || column.items[1].kind != DatumKind::text) return wrong_arguments(call);
     std::string_view structure = column.items[1].text.view();
     auto decoded = types::decode_type(structure);
-    if (!decoded) return fail("StoreError", decoded.error());
+    if (!decoded) return fail(ErrorKind::store_error, decoded.error());
     store::Attribute attribute{std::string(column.items[0].text.view()), *decoded, true};
     if (column.items.size() > 2 && column.items[2].kind == DatumKind::boolean) attribute.queryable = column.items[2].integer != 0;
     if (i == 0)
@@ -175,7 +175,7 @@ Reply add_space(store::Store& store, const Call& call) {
   if (const Datum* flag = field("versioning", DatumKind::boolean)) wanted.options.versioning = flag->integer != 0;
   if (const Datum* flag = field("strict", DatumKind::boolean)) wanted.options.strict = flag->integer != 0;
   if (wanted.options.strict && wanted.options.failures > 0)
-    return fail("StoreError", "space " + wanted.name + ": strict, and " + std::to_string(wanted.options.failures) +
+    return fail(ErrorKind::store_error, "space " + wanted.name + ": strict, and " + std::to_string(wanted.options.failures) +
                                   " failures cannot be survived by one node; leave strict out or let more nodes join");
   auto made = store.add_space(wanted);
   if (!made) return std::unexpected(failure_of(made.error()));
@@ -238,7 +238,7 @@ std::expected<Query, Failure> query_of(const std::vector<store::Space>& spaces, 
 Reply reply_by_key(store::Store& store, const Query& query, std::string_view operation, const Type* result_type) {
   const store::Space& space = *query.space;
   if (query.conditions.size() != 1 || query.conditions[0].attribute != space.key.name)
-    return fail("StoreError", "space " + space.name + ": fs." + std::string(operation) + " needs the key " + space.key.name + " alone");
+    return fail(ErrorKind::store_error, "space " + space.name + ": fs." + std::string(operation) + " needs the key " + space.key.name + " alone");
   auto record = store.get(space.id, query.conditions[0].value);
   if (!record) return std::unexpected(failure_of(record.error()));
   return operation == "get" ? record_reply(space, result_type, std::move(*record)) : number_reply(*record ? (*record)->version : 0);
@@ -257,8 +257,8 @@ Reply plan_reply(store::Store& store, const Query& query, store::Reading reading
 
 Failure failure_of(const store::Error& error) {
   switch (error.code) {
-    case store::ErrorCode::conflict: return {"Conflict", error.message, 0};
-    case store::ErrorCode::stale: return {"Stale", error.message, 0};
+    case store::ErrorCode::conflict: return {ErrorKind::conflict, error.message, 0};
+    case store::ErrorCode::stale: return {ErrorKind::stale, error.message, 0};
     case store::ErrorCode::bad_record:
     case store::ErrorCode::no_space:
     case store::ErrorCode::different_space:
@@ -270,15 +270,15 @@ Failure failure_of(const store::Error& error) {
     case store::ErrorCode::io:
     case store::ErrorCode::damaged:
     case store::ErrorCode::newer_format:
-    case store::ErrorCode::network_file_system: return {"StoreError", error.message, 0};
+    case store::ErrorCode::network_file_system: return {ErrorKind::store_error, error.message, 0};
   }
-  return {"StoreError", error.message, 0};
+  return {ErrorKind::store_error, error.message, 0};
 }
 
 std::expected<Datum, Failure> convert(const Type* to, const Type* from, const Datum& value, const std::string& what) {
   if (to == from) return value;
   auto refuse = [&](const Type* found) -> std::expected<Datum, Failure> {
-    return fail("TypeError", what + ": expected " + types::show(to) + ", found " + types::show(found));
+    return fail(ErrorKind::type_error, what + ": expected " + types::show(to) + ", found " + types::show(found));
   };
   if (is_boxed(from) && value.kind == DatumKind::boxed) return convert(to, value.type, value.items[0], what);
   // An empty one, of whatever.
@@ -297,7 +297,7 @@ std::expected<const store::Space*, Failure> find_space(const std::vector<store::
     if (space.name == name) return &space;
   std::string known;
   for (const store::Space& space : spaces) known += (known.empty() ? "" : ", ") + space.name;
-  return fail("NotFound", "there is no space " + std::string(name) + (known.empty() ? "; there is none at all" : "; there are " + known));
+  return fail(ErrorKind::not_found, "there is no space " + std::string(name) + (known.empty() ? "; there is none at all" : "; there are " + known));
 }
 
 std::expected<const store::Space*, Failure> space_of_fields(const std::vector<store::Space>& spaces,
@@ -314,10 +314,10 @@ std::expected<const store::Space*, Failure> space_of_fields(const std::vector<st
   std::string names;
   if (fitting.empty()) {
     for (std::string_view field : fields) names += (names.empty() ? "" : ", ") + std::string(field);
-    return fail("NotFound", "no space has the attributes " + names);
+    return fail(ErrorKind::not_found, "no space has the attributes " + names);
   }
   for (const store::Space* space : fitting) names += (names.empty() ? "" : ", ") + space->name;
-  return fail("StoreError", "several spaces fit: " + names + "; say which with fs.space(\"" + fitting[0]->name + "\")");
+  return fail(ErrorKind::store_error, "several spaces fit: " + names + "; say which with fs.space(\"" + fitting[0]->name + "\")");
 }
 
 bool is_write(std::string_view operation) {
@@ -331,7 +331,7 @@ std::expected<store::Command, Failure> command_of(const std::vector<store::Space
   std::size_t count = call.args.size();
   if (count > 1 && call.operation.contains("If")) {
     const std::int64_t version = call.args[--count].integer;
-    if (version < 0) return fail("ValueError", "version: " + std::to_string(version) + " is negative; 0 means that the record must not be there");
+    if (version < 0) return fail(ErrorKind::value_error, "version: " + std::to_string(version) + " is negative; 0 means that the record must not be there");
     command.if_version = version;
   }
   if (call.operation.ends_with("Any")) return command_of_record(spaces, call, std::move(command));
@@ -348,7 +348,7 @@ std::expected<store::Command, Failure> command_of(const std::vector<store::Space
     std::string name(call.args[i].text.view());
     const store::Attribute* attribute = find_attribute(**space, name, number);
     if (!attribute || number == UINT32_MAX)
-      return fail("StoreError", "space " + (*space)->name + " has no attribute " + name + "; it has " + attribute_names(**space));
+      return fail(ErrorKind::store_error, "space " + (*space)->name + " has no attribute " + name + "; it has " + attribute_names(**space));
     auto operand = convert(attribute->type, call.types[i + 2], call.args[i + 2], name);
     if (!operand) return std::unexpected(operand.error());
     command.changes.push_back({number, call.args[i + 1].integer == 1 ? store::Operation::add : store::Operation::assign, std::move(*operand)});
@@ -371,7 +371,7 @@ std::expected<std::vector<store::Command>, Failure> commands_of(const std::vecto
     for (const std::string& name : names.attributes) {
       const store::Attribute* attribute = find_attribute(**space, name, target.numbers.emplace_back());
       if (!attribute || target.numbers.back() == UINT32_MAX)
-        return fail("StoreError", "space " + (*space)->name + " has no attribute " + name + "; it has " + attribute_names(**space));
+        return fail(ErrorKind::store_error, "space " + (*space)->name + " has no attribute " + name + "; it has " + attribute_names(**space));
       target.types.push_back(attribute->type);
     }
   }
@@ -403,7 +403,7 @@ Reply record_reply(const store::Space& space, const Type* result_type, std::opti
   const Type* own = space.record_type();
   if (result_type == own) return std::move(record->value);
   if (is_boxed(result_type)) return Datum::of_box(own, std::move(record->value));
-  return fail("TypeError", "records of space " + space.name + " are " + types::show(own) + ", expected " + types::show(result_type));
+  return fail(ErrorKind::type_error, "records of space " + space.name + " are " + types::show(own) + ", expected " + types::show(result_type));
 }
 
 Reply read_or_declare(store::Store& store, const Call& call) {

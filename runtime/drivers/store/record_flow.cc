@@ -36,7 +36,7 @@ void RecordFlow::ask() {
 
 vm::NativeStatus RecordFlow::next(vm::NativeCall& call) {
   if (refusal_)
-    if (const std::string why = refusal_(call.fibril, "fs"); !why.empty()) return call.raise("Denied", why);
+    if (const std::string why = refusal_(call.fibril, "fs"); !why.empty()) return call.raise(ErrorKind::denied, why);
   while (given_ == count_) {
     if (is_last_ && !is_asked_) {
       flow_->has_ended.store(true, std::memory_order_relaxed);

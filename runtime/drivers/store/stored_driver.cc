@@ -17,24 +17,24 @@ using data::DatumKind;
 constexpr unsigned stored_at_once_max = 2;
 
 Failure not_stored(const std::string& path) {
-  return {"NotFound", "there is no stored file " + path + "; fs.ls() shows those there are, fs.import(files(..)) stores some", 0};
+  return {ErrorKind::not_found, "there is no stored file " + path + "; fs.ls() shows those there are, fs.import(files(..)) stores some", 0};
 }
 
 Failure none_matches(std::string_view pattern) {
-  return {"NotFound", "no stored file matches " + std::string(pattern) + "; fs.ls() shows those there are, fs.import(files(..)) stores some", 0};
+  return {ErrorKind::not_found, "no stored file matches " + std::string(pattern) + "; fs.ls() shows those there are, fs.import(files(..)) stores some", 0};
 }
 
 std::expected<PathPattern, Failure> pattern_of(std::string_view written) {
   auto pattern = PathPattern::read(written);
-  if (!pattern) return std::unexpected(Failure{"ValueError", "cannot look for " + std::string(written) + ": " + pattern.error(), 0});
+  if (!pattern) return std::unexpected(Failure{ErrorKind::value_error, "cannot look for " + std::string(written) + ": " + pattern.error(), 0});
   return std::move(*pattern);
 }
 
 std::expected<void, Failure> check_path(const std::string& path) {
   if (path.size() > store::path_bytes_max)
-    return std::unexpected(Failure{"ValueError", "a path of a stored file has at most " + std::to_string(store::path_bytes_max) + " bytes", 0});
+    return std::unexpected(Failure{ErrorKind::value_error, "a path of a stored file has at most " + std::to_string(store::path_bytes_max) + " bytes", 0});
   if (path == "/" || path.find('\0') != std::string::npos)
-    return std::unexpected(Failure{"ValueError", "this is no path of a file: " + (path == "/" ? path : std::string("it holds a NUL byte")), 0});
+    return std::unexpected(Failure{ErrorKind::value_error, "this is no path of a file: " + (path == "/" ? path : std::string("it holds a NUL byte")), 0});
   return {};
 }
 
@@ -147,7 +147,7 @@ Reply StoredDriver::answer(const Call& call) {
   const std::size_t wanted = operation == "write" ? 2 : 1;
   bool fits = call.args.size() == wanted;
   for (const Datum& arg : call.args) fits = fits && arg.kind == DatumKind::text;
-  if (!fits) return std::unexpected(Failure{"Unknown", call.operation + " is no operation on stored files with these arguments"});
+  if (!fits) return std::unexpected(Failure{ErrorKind::unknown, call.operation + " is no operation on stored files with these arguments"});
   const std::string_view written = call.args[0].text.view();
   if (operation == "entries") return entries(written);
   if (operation == "remove") return remove(written);
@@ -172,7 +172,7 @@ Reply StoredDriver::answer(const Call& call) {
     if (!found) return std::unexpected(failure_of(found.error()));
     return Datum::of_bool(found->has_value());
   }
-  return std::unexpected(Failure{"Unknown", call.operation + " is no operation on stored files"});
+  return std::unexpected(Failure{ErrorKind::unknown, call.operation + " is no operation on stored files"});
 }
 
 Reply StoredDriver::entries(std::string_view start) {
@@ -204,7 +204,7 @@ Reply StoredDriver::read(const std::string& path) {
   const store::FileRecord& file = **found;
   if (file.size_bytes == 0) return Datum::of_text(std::string_view());
   if (file.size_bytes > file_bytes_max)
-    return std::unexpected(Failure{"IoError", "cannot read " + path + " whole: it has more than " + std::to_string(file_bytes_max >> 30) +
+    return std::unexpected(Failure{ErrorKind::io_error, "cannot read " + path + " whole: it has more than " + std::to_string(file_bytes_max >> 30) +
                                                   " GiB; fs.files(..) streams it", EFBIG});
   data::Buffer* buffer = data::Buffer::make(file.size_bytes);
   data::Text text(buffer, std::string_view(buffer->bytes, file.size_bytes));
@@ -250,7 +250,7 @@ Reply StoredDriver::remove(std::string_view written) {
 
 Reply StoredDriver::import(NativeFibril& self, const Call& call) {
   if (call.args.size() != 2 || call.args[0].kind != DatumKind::items || call.args[1].kind != DatumKind::text)
-    return std::unexpected(Failure{"Unknown", "fs.import takes files(..)"});
+    return std::unexpected(Failure{ErrorKind::unknown, "fs.import takes files(..)"});
   const std::string under(call.args[1].text.view());
   std::vector<std::string> from, to;
   std::map<std::string, std::string> taken;
@@ -260,7 +260,7 @@ Reply StoredDriver::import(NativeFibril& self, const Call& call) {
     if (auto right = check_path(target); !right) return std::unexpected(right.error());
     const auto [other, is_new] = taken.emplace(target, path);
     if (!is_new)
-      return std::unexpected(Failure{"ValueError", path + " and " + other->second + " would both be stored as " + target +
+      return std::unexpected(Failure{ErrorKind::value_error, path + " and " + other->second + " would both be stored as " + target +
                                                        "; import them apart, with `under:`", 0});
     from.push_back(std::move(path));
     to.push_back(std::move(target));

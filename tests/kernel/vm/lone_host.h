@@ -48,14 +48,14 @@ struct LoneHost : vm::Host {
   }
   vm::HostStatus receive(vm::HostCall& call) override {
     if (block_receives) return vm::HostStatus::blocked;
-    if (incoming.empty()) return call.raise("Ended", "the channel has ended");
+    if (incoming.empty()) return call.raise(ErrorKind::ended, "the channel has ended");
     vm::Slot value = vm::build(vm::heap_of(call.fibril), call.result_type, incoming.front());
     incoming.pop_front();
     *call.result = value;
     return vm::HostStatus::done;
   }
   vm::HostStatus close(vm::HostCall&) override { return vm::HostStatus::done; }
-  vm::HostStatus spawn(vm::HostCall& call, const code::FnCode*) override { return call.raise("Unavailable", "spawn"); }
+  vm::HostStatus spawn(vm::HostCall& call, const code::FnCode*) override { return call.raise(ErrorKind::unknown, "spawn"); }
   vm::HostStatus parent(vm::HostCall& call, bool receiver) override {
     auto role = receiver ? vm::HandleRole::receiver : vm::HandleRole::sender;
     *call.result = vm::make_handle(vm::heap_of(call.fibril), new TestHandle(role));
@@ -64,7 +64,7 @@ struct LoneHost : vm::Host {
   vm::HostStatus select(vm::HostCall&, std::uint32_t) override { return vm::HostStatus::blocked; }
   vm::HostStatus operation(vm::HostCall& call, std::string_view name) override {
     operations.emplace_back(name);
-    return call.raise("Unavailable", name);
+    return call.raise(ErrorKind::unknown, name);
   }
 };
 

@@ -34,7 +34,7 @@ inline std::future<Reply> ask(Driver& driver, std::string operation, std::vector
 inline data::Datum text_of(std::string_view text) { return data::Datum::of_text(text); }
 
 // "" for a value, else "Kind: message".
-inline std::string failure_of(const Reply& reply) { return reply ? "" : reply.error().kind + ": " + reply.error().message; }
+inline std::string failure_of(const Reply& reply) { return reply ? "" : std::string(name_of(reply.error().kind)) + ": " + reply.error().message; }
 
 inline std::vector<std::string> texts_of(const Reply& reply) {
   std::vector<std::string> texts;

@@ -328,7 +328,7 @@ TEST_CASE("random damage to archives never gives more than an error") {
   int failed = 0;
   for (auto& reply : replies) {
     Reply got = reply.get();
-    if (!got) CHECK(got.error().kind == "BadData");
+    if (!got) CHECK(got.error().kind == ErrorKind::bad_data);
     failed += !got;
   }
   CHECK(failed > 50);

@@ -78,7 +78,7 @@ std::string shown(const types::Type* type, const Reply& reply) {
     const store::Records records{type->args[0], static_cast<std::size_t>(reply->integer), std::string(reply->text.view())};
     return data::show(type, data::Datum::of_items(records.decoded()));
   }
-  return reply ? data::show(type, *reply) : reply.error().kind + ": " + reply.error().message;
+  return reply ? data::show(type, *reply) : std::string(name_of(reply.error().kind)) + ": " + reply.error().message;
 }
 
 }  // namespace
@@ -136,9 +136,9 @@ TEST_CASE("what is wrong comes back as a failure, and the driver goes on") {
   CHECK(shown(list, ask_fs(fs, "fs.search", {text("word"), text("frq"), number(1)}, list)) ==
         "StoreError: space word has no attribute frq; it has word, freq");
   CHECK(shown(list, ask_fs(fs, "fs.search", {text("word"), text("freq"), text("one")}, list)) == "TypeError: freq: expected Int, found String");
-  CHECK(ask_fs(fs, "fs.dance", {}).error().kind == "Unknown");
-  CHECK(ask_fs(fs, "fs.search", {}).error().kind == "Unknown");
-  CHECK(ask_fs(fs, "fs.invoke", {text("word")}).error().kind == "Unknown");
+  CHECK(ask_fs(fs, "fs.dance", {}).error().kind == ErrorKind::unknown);
+  CHECK(ask_fs(fs, "fs.search", {}).error().kind == ErrorKind::unknown);
+  CHECK(ask_fs(fs, "fs.invoke", {text("word")}).error().kind == ErrorKind::unknown);
   REQUIRE(ask_fs(fs, "fs.invoke", {text("word"), text("pi"), text("freq"), number(0), number(INT64_MAX)}).has_value());
   CHECK(shown(list, ask_fs(fs, "fs.invoke", {text("word"), text("pi"), text("freq"), number(1), number(1)})) ==
         "StoreError: space word: \"pi\": freq would overflow");
@@ -176,7 +176,7 @@ TEST_CASE("flushes are applied once for each token") {
   store::Token token{.incarnation_high = 1, .incarnation_low = 2, .fibril = 3, .epoch = 0, .sequence = 4, .hash = 0};
   REQUIRE(flush(fs, token, increments({{"a", 1}, {"b", 2}})).has_value());
   REQUIRE(flush(fs, token, increments({{"a", 1}, {"b", 2}})).has_value());
-  CHECK(flush(fs, token, increments({{"a", 1}, {"b", 3}})).error().kind == "Conflict");
+  CHECK(flush(fs, token, increments({{"a", 1}, {"b", 3}})).error().kind == ErrorKind::conflict);
   token.sequence = 5;
   CHECK(shown(word_record(), flush(fs, token, increments({{"a", 1}, {"b", 5}}), word_record())) == "{word: \"b\", freq: 7}");
   token.sequence = 6;
@@ -219,7 +219,7 @@ TEST_CASE("a store that cannot be opened is said at each call") {
   for (int i = 0; i < 2; ++i) {
     Reply reply = ask_fs(fs, "fs.spaces", {});
     REQUIRE_FALSE(reply.has_value());
-    CHECK(reply.error().kind == "StoreError");
+    CHECK(reply.error().kind == ErrorKind::store_error);
     CHECK(reply.error().message.find("/proc/nowhere/store") != std::string::npos);
   }
   CHECK_FALSE(flush(fs, {}, increments({{"a", 1}})).has_value());
