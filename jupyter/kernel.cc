@@ -313,7 +313,9 @@ void Kernel::show(const std::string& cell, const Event& event) {
     case Event::Kind::progress:                    // of what is read; that a cell runs is seen beside it
       if (event.done > 0 || event.total > 0) publisher_.progress(cell, event.done, event.total, event.text);
       return;
-    case Event::Kind::setting: tables_.read(event.text); return;
+    case Event::Kind::setting:
+      if (const auto* tables = std::get_if<data::TableSettings>(&event.setting)) tables_ = *tables;
+      return;
     case Event::Kind::value:
     case Event::Kind::pause:
     case Event::Kind::done: return;

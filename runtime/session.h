@@ -14,11 +14,14 @@
 #include <optional>
 #include <string>
 #include <string_view>
+#include <tuple>
+#include <variant>
 #include <vector>
 
 #include "kernel/assist/assist.h"
 #include "kernel/checker/program.h"
 #include "kernel/data/datum.h"
+#include "kernel/data/table_settings.h"
 #include "kernel/syntax/diagnostic.h"
 
 namespace m31::runtime {
@@ -60,6 +63,23 @@ struct Connected {
 };
 Connected await_agents(Node& node);   // until each was tried once
 
+// What a cell asks the front end to change. A front end ignores the settings that do not apply to it.
+namespace setting {
+struct Keymap {
+  bool is_vi = false;
+  auto fields() { return std::tie(is_vi); }
+};
+struct Binding {
+  std::string key, action;
+  auto fields() { return std::tie(key, action); }
+};
+struct Undone {                         // `:undo` has taken this cell back.
+  std::string cell;
+  auto fields() { return std::tie(cell); }
+};
+}  // namespace setting
+using Setting = std::variant<data::TableSettings, setting::Keymap, setting::Binding, setting::Undone>;
+
 struct Event {
   enum class Kind {
     output,      // text printed by print(): text
@@ -74,7 +94,7 @@ struct Event {
     pause,       // the program waits: what it said so far should be seen now
     note,        // text, for standard error
     done,        // always last; ok
-    setting,     // text: for the face, as "keymap vi"
+    setting,     // setting
   } kind = Kind::done;
   std::string cell{};                   // whose fibril says it: the name that eval was given; of the session itself: empty
   std::string text{};
@@ -83,6 +103,7 @@ struct Event {
   std::vector<syntax::Diagnostic> diagnostics{};
   std::uint64_t done = 0, total = 0;
   bool ok = true;
+  Setting setting{};
 };
 using EventSink = std::function<void(Event)>;
 

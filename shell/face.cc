@@ -164,7 +164,9 @@ void Face::on(const runtime::Event& event) {
       out_.flush();
       break;
     case Kind::clear: break;
-    case Kind::setting: tables_.read(event.text); break;
+    case Kind::setting:
+      if (const auto* tables = std::get_if<data::TableSettings>(&event.setting)) tables_ = *tables;
+      break;
     case Kind::diagnostics:
       out_.flush();
       for (const syntax::Diagnostic& diagnostic : event.diagnostics) report(diagnostic);

@@ -112,15 +112,6 @@ std::string counted_as(std::size_t count, const char* what) {
 
 }  // namespace
 
-bool TableSettings::read(std::string_view setting) {
-  if (!setting.starts_with("tables ")) return false;
-  const std::string numbers(setting.substr(7));
-  char* rest = nullptr;
-  rows = std::strtoul(numbers.c_str(), &rest, 10);
-  digits = static_cast<int>(std::clamp(std::strtol(rest, nullptr, 10), -1L, 17L));
-  return true;
-}
-
 Grid make_grid(Typed value, const GridLimits& limits) {
   const std::size_t here = row_count(value), all = std::max(here, limits.all_rows);
   const std::size_t shown = std::min(here, limits.settings.rows       ? limits.settings.rows

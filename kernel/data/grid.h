@@ -4,16 +4,11 @@
 #include <optional>
 
 #include "kernel/data/columns.h"
+#include "kernel/data/table_settings.h"
 
 namespace m31::data {
 
 // What a session has asked for with shell.tables.
-struct TableSettings {
-  std::size_t rows = 0;                 // 0: as many as the face has room for
-  int digits = -1;                      // behind the point; -1: nine significant ones
-  bool read(std::string_view setting);  // "tables ROWS DIGITS"; false: it is another
-};
-
 struct GridLimits {
   std::size_t width = SIZE_MAX;
   std::size_t whole_rows = SIZE_MAX;  // so many are all shown

@@ -126,7 +126,7 @@ NativeStatus table(NativeCall& call) {
 // args: the value, how many rows, how many digits.
 NativeStatus table_as_grid(NativeCall& call) {
   const data::Datum value = vm::read(call.types[0], call.args[0]);
-  const data::TableSettings settings{call.args[1], static_cast<int>(std::clamp<std::int64_t>(call.args[2], -1, 17))};
+  const auto settings = data::TableSettings::of(call.args[1], static_cast<std::int64_t>(call.args[2]));
   return done(call, vm::make_string(call.heap, data::grid_text(data::make_grid({call.types[0], &value}, {.settings = settings}))));
 }
 

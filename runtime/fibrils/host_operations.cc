@@ -55,7 +55,8 @@ constexpr BuiltinName builtins[] = {           // sorted by name
     {"sh.lines", Builtin::sh_lines},   {"sh.start", Builtin::sh_start},         {"sh.status", Builtin::sh_status},
     {"sh.stop", Builtin::sh_stop},     {"sh.write", Builtin::sh_write},
     {"shell.bytecode", Builtin::bytecode}, {"shell.cd", Builtin::cd}, {"shell.exit", Builtin::exit}, {"shell.info", Builtin::info},
-    {"shell.set", Builtin::show},      {"stdin", Builtin::stdin_},
+    {"shell.setBinding", Builtin::show}, {"shell.setKeymap", Builtin::show}, {"shell.setTables", Builtin::show},
+    {"stdin", Builtin::stdin_},
     {"stored.files", Builtin::stored_files}, {"stored.import", Builtin::stored_import},
     {"sys.args", Builtin::args},
     {"sys.channels", Builtin::inspect}, {"sys.fibrils", Builtin::inspect},     {"sys.inspect", Builtin::inspect},
@@ -250,8 +251,12 @@ HostStatus FibrilHost::show(HostCall& call, std::string_view name) {
     event = {.kind = name == "print.write" ? Event::Kind::output : Event::Kind::note, .text = std::string(vm::text_of(call.args[0]))};
   else if (name == "print.clear")
     event = {.kind = Event::Kind::clear, .done = call.args[0]};
-  else if (name == "shell.set")
-    event = {.kind = Event::Kind::setting, .text = std::string(vm::text_of(call.args[0]))};
+  else if (name == "shell.setBinding")
+    event = {.kind = Event::Kind::setting, .setting = setting::Binding{std::string(vm::text_of(call.args[0])), std::string(vm::text_of(call.args[1]))}};
+  else if (name == "shell.setKeymap")
+    event = {.kind = Event::Kind::setting, .setting = setting::Keymap{call.args[0] != 0}};
+  else if (name == "shell.setTables")
+    event = {.kind = Event::Kind::setting, .setting = data::TableSettings::of(call.args[0], static_cast<std::int64_t>(call.args[1]))};
   else if (name == "print.row" || name == "print.preview")
     event = {.kind = name == "print.row" ? Event::Kind::value : Event::Kind::progress, .type = call.types[0], .value = vm::read(call.types[0], call.args[0])};
   else

@@ -31,9 +31,10 @@ struct WireEvent {
   std::string_view cell, text, value;
   std::uint64_t done = 0, total = 0;
   bool ok = true;
+  Setting setting;
   std::vector<WireSource> sources;
   std::vector<WireDiagnostic> diagnostics;
-  auto fields() { return std::tie(kind, cell, text, value, done, total, ok, sources, diagnostics); }
+  auto fields() { return std::tie(kind, cell, text, value, done, total, ok, setting, sources, diagnostics); }
 };
 
 }  // namespace
@@ -46,7 +47,7 @@ std::string encode_event(const Event& event) {
   }
   const std::string value = writer.take();
   WireEvent wire{
-      static_cast<std::uint8_t>(event.kind), event.cell, event.text, value, event.done, event.total, event.ok};
+      static_cast<std::uint8_t>(event.kind), event.cell, event.text, value, event.done, event.total, event.ok, event.setting};
   std::vector<syntax::SourcePtr> sources{nullptr};
   const auto number_of = [&](const syntax::SourcePtr& source) -> std::size_t {
     if (const auto known = std::ranges::find(sources, source); known != sources.end()) return known - sources.begin();
@@ -72,7 +73,8 @@ std::optional<Event> decode_event(std::string_view bytes) {
               .text = std::string(wire->text),
               .done = wire->done,
               .total = wire->total,
-              .ok = wire->ok};
+              .ok = wire->ok,
+              .setting = wire->setting};
   if (ValueReader reader(wire->value); !reader.empty() && !(reader.read(event.type) && reader.read(event.value)))
     return std::nullopt;
   std::vector<syntax::SourcePtr> sources{nullptr};

@@ -351,7 +351,7 @@ Outcome SessionImplementation::eval(std::string name, std::string source, const 
   globals_.begin_cell(checked, text->name());
   if (checked.undoes) {
     const auto [cell, names] = globals_.undo();
-    sink({.kind = Event::Kind::setting, .text = "undone " + cell});
+    sink({.kind = Event::Kind::setting, .setting = setting::Undone{cell}});
     sink({.kind = Event::Kind::note, .text = "took back " + cell + ": " + names + "\n"});
   }
   vm::Fibril* made = nullptr;

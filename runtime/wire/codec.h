@@ -6,7 +6,6 @@
 #pragma once
 
 #include <cstdint>
-#include <limits>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -44,8 +43,9 @@ bool read(std::string_view& bytes, T& value) {
     if (!data::read_varint(bytes, number) || number > static_cast<std::uint64_t>(T::last)) return false;
     value = static_cast<T>(number);
   } else if constexpr (std::is_integral_v<T>) {
-    if (!data::read_varint(bytes, number) || number > std::uint64_t{std::numeric_limits<T>::max()}) return false;
+    if (!data::read_varint(bytes, number)) return false;
     value = static_cast<T>(number);
+    if (static_cast<std::uint64_t>(value) != number) return false;  // It is out of the range of T.
   } else if constexpr (std::is_convertible_v<T, std::string_view>) {
     std::string_view text;
     if (!data::read_sized(bytes, text)) return false;

@@ -47,17 +47,17 @@ Prompt::Prompt(runtime::Session& session, const Options& options, LateEvents& la
 }
 
 void Prompt::on(const Event& event) {
-  if (event.kind == Event::Kind::setting) apply(event.text);
+  if (event.kind == Event::Kind::setting) apply(event.setting);
   face_.on(event);
 }
 
 void Prompt::tell(const std::string& text) { face_.on({.kind = Event::Kind::note, .text = text}); }
 
-void Prompt::apply(const std::string& setting) {
-  if (setting.starts_with("keymap ")) keymap_.is_vi = setting == "keymap vi";
-  if (setting.starts_with("undone ")) transcript_.take_back(setting.substr(7));
-  if (const std::size_t blank = setting.rfind(' '); setting.starts_with("bind "))
-    if (const auto bound = keymap_.bind(setting.substr(5, blank - 5), setting.substr(blank + 1)); !bound)
+void Prompt::apply(const runtime::Setting& setting) {
+  if (const auto* keymap = std::get_if<runtime::setting::Keymap>(&setting)) keymap_.is_vi = keymap->is_vi;
+  if (const auto* undone = std::get_if<runtime::setting::Undone>(&setting)) transcript_.take_back(undone->cell);
+  if (const auto* binding = std::get_if<runtime::setting::Binding>(&setting))
+    if (const auto bound = keymap_.bind(binding->key, binding->action); !bound)
       tell("shell.bind: " + bound.error() + "\n");
 }
 

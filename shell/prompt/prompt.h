@@ -24,7 +24,7 @@ class Prompt {
   runtime::Outcome run_cell(const std::string& typed, const std::string& code);
   bool run_command(const std::string& line);  // false: it is none of the prompt's own
   void show_history(const std::string& part);
-  void apply(const std::string& setting);
+  void apply(const runtime::Setting& setting);
   void tell(const std::string& text);
 
   runtime::Session& session_;

@@ -71,10 +71,10 @@ TEST_CASE("a fibril's slices run in another process and its state comes back", "
 #ifdef M31_TORMENT
 namespace {
 
-struct Setting {                       // of the environment, while it lives
+struct Variable {                       // of the environment, while it lives
   std::string name;
-  Setting(std::string n, const std::string& value) : name(std::move(n)) { ::setenv(name.c_str(), value.c_str(), 1); }
-  ~Setting() { ::unsetenv(name.c_str()); }
+  Variable(std::string n, const std::string& value) : name(std::move(n)) { ::setenv(name.c_str(), value.c_str(), 1); }
+  ~Variable() { ::unsetenv(name.c_str()); }
 };
 
 const char* programs[][2] = {
@@ -89,7 +89,7 @@ const char* programs[][2] = {
 }  // namespace
 
 TEST_CASE("programs give the same when every slice runs in another process", "[slice_peer]") {
-  Setting peer("M31_TORMENT_PEER", peer_program);
+  Variable peer("M31_TORMENT_PEER", peer_program);
   for (const auto& [text, expected] : programs) {
     auto c = Conversation::alone();
     CHECK(c.eval(text) == Outcome::ok);
@@ -100,8 +100,8 @@ TEST_CASE("programs give the same when every slice runs in another process", "[s
 
 TEST_CASE("programs give the same when their fibrils die and are started again", "[slice_peer]") {
   for (int seed = 1; seed <= 20; ++seed) {
-    Setting kill("M31_TORMENT_KILL", std::to_string(seed));
-    Setting delay("M31_TORMENT_DELAY", std::to_string(seed));
+    Variable kill("M31_TORMENT_KILL", std::to_string(seed));
+    Variable delay("M31_TORMENT_DELAY", std::to_string(seed));
     for (const auto& [text, expected] : programs) {
       auto c = Conversation::alone();
       INFO("seed " << seed << "\n" << text);
