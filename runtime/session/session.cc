@@ -35,6 +35,7 @@
 #include "runtime/session/cell_result.h"
 #include "runtime/session/globals.h"
 #include "runtime/session/module_files.h"
+#include "runtime/session/processor_scope.h"
 
 namespace m31::runtime {
 
@@ -171,6 +172,7 @@ class SessionImplementation final : public LocalSession, private CodeSource, pri
   types::Environment environment() override;
   types::Checked check(const syntax::SourcePtr& text, std::string_view cell_id = {});
   void see_environment();                        // what is completed is seen from the place that the next cell runs in
+  Outcome run_cell(const types::Checked& checked, const std::string& name, const EventSink& sink);
   vm::Fibril* make_root(const types::Checked& checked);
   void run_root(vm::Fibril* vm, const core::FnInstance* instance, Sandbox* sandbox);
   bool ask_to_import(const syntax::SourcePtr& text, const EventSink& sink);
@@ -340,15 +342,18 @@ Outcome SessionImplementation::eval(std::string name, std::string source, const 
     return Outcome::ill_typed;
   }
 
-  Processor& processor = *state_.home;
-  background_driver_.acquire();
-  processor.enter();
-  state_.sink = &sink;
+  const Outcome outcome = run_cell(checked, text->name(), sink);
+  sink({.kind = Event::Kind::done, .ok = outcome == Outcome::ok});
+  return outcome;
+}
+
+Outcome SessionImplementation::run_cell(const types::Checked& checked, const std::string& name, const EventSink& sink) {
+  const ProcessorScope scope(state_, background_driver_, sink, options_.interactive);
   while (!state_.unheard.empty()) {
     sink(std::move(state_.unheard.front()));
     state_.unheard.pop_front();
   }
-  globals_.begin_cell(checked, text->name());
+  globals_.begin_cell(checked, name);
   if (checked.undoes) {
     const auto [cell, names] = globals_.undo();
     sink({.kind = Event::Kind::setting, .setting = setting::Undone{cell}});
@@ -358,11 +363,7 @@ Outcome SessionImplementation::eval(std::string name, std::string source, const 
   try {
     made = make_root(checked);
   } catch (const std::bad_alloc&) {
-    state_.sink = nullptr;
-    processor.leave();
-    background_driver_.release(options_.interactive);
     sink(lacks_memory("to copy the names that this cell reads"));
-    sink({.kind = Event::Kind::done, .ok = false});
     return Outcome::failed;
   }
   run_root(made, checked.cell, entered_.empty() ? nullptr : entered_.back().sandbox.get());
@@ -404,7 +405,7 @@ Outcome SessionImplementation::eval(std::string name, std::string source, const 
   } else {
     outcome = Outcome::interrupted;
   }
-  processor.forget_root(root);
+  state_.home->forget_root(root);
   state_.root = nullptr;
   state_.root_state = SessionState::Root::none;
   // What a program leaves running ends with it; at a prompt it goes on.
@@ -425,10 +426,6 @@ Outcome SessionImplementation::eval(std::string name, std::string source, const 
     sink(lacks_memory("to show the value"));
     outcome = Outcome::failed;
   }
-  state_.sink = nullptr;
-  processor.leave();
-  background_driver_.release(options_.interactive);
-  sink({.kind = Event::Kind::done, .ok = outcome == Outcome::ok});
   return outcome;
 }
 
@@ -463,9 +460,7 @@ bool SessionImplementation::ask_to_import(const syntax::SourcePtr& text, const E
   bool may = true;
   for (std::size_t i = 0; may && i < names.size() * asked.size(); ++i) {
     Callback& callback = *asked[i % asked.size()];
-    background_driver_.acquire();
-    state_.home->enter();
-    state_.sink = &sink;
+    const ProcessorScope scope(state_, background_driver_, sink, options_.interactive);
     state_.cells.push_back(std::make_unique<Cell>(*callback.cell()));
     state_.cells.back()->generation = state_.generation.fetch_add(1) + 1;
     vm::Fibril* vm = callback.make_call();
@@ -481,9 +476,6 @@ bool SessionImplementation::ask_to_import(const syntax::SourcePtr& text, const E
     state_.root_state = SessionState::Root::none;
     state_.forget_trouble();
     vm::destroy(vm);
-    state_.sink = nullptr;
-    state_.home->leave();
-    background_driver_.release(options_.interactive);
   }
   return may;
 }
