@@ -25,7 +25,7 @@ Expr* Inference::apply(Expr* callee, std::vector<Arg> args, const Node& node, Sp
     for (Arg& arg : args)
       if (!arg.name.empty())
         return error(arg.span, "a function value's arguments have no names", "write the value alone",
-                     {{{name_before(arg.span, arg.name).begin, arg.span.begin}, ""}});
+                     {{{reporter.name_before(arg.span, arg.name).begin, arg.span.begin}, ""}});
     if (args.size() != count)
       return error(node.span, "this function takes " + std::to_string(count) + (count == 1 ? " argument" : " arguments") + ", found " +
                                   std::to_string(args.size()), "it is " + show(type));
@@ -51,7 +51,7 @@ Expr* Inference::apply(Expr* callee, std::vector<Arg> args, const Node& node, Sp
       std::string advice = "there is no conversion from " + show(from) + " to " + show(of);
       if (of->kind == TypeKind::float_ && from->kind == TypeKind::int_) return prim(Prim::int_to_float, of, node.span, {value});
       if (from->kind == TypeKind::string && (of->kind == TypeKind::int_ || of->kind == TypeKind::float_) && node.is(Kind::call))
-        return error_rewrite(callee_span, "the type " + show(of) + " is no function", node.span, show(of) + ".parse(" + source_text(args[0].span) + ")");
+        return error_rewrite(callee_span, "the type " + show(of) + " is no function", node.span, show(of) + ".parse(" + reporter.source_text(args[0].span) + ")");
       if (from->kind == TypeKind::float_ && of->kind == TypeKind::int_) advice = "write `round(..)`, `floor(..)` or `toInt(..)`";
       return error(callee_span, "the type " + show(of) + " is no function", advice);
     }
@@ -126,7 +126,7 @@ Expr* Inference::apply_template(Expr* callee, const Template& called, std::vecto
   std::vector<Expr*> kids;
   for (std::size_t i = 0; i < args.size(); ++i) {
     if (!args[i].name.empty()) return error(args[i].span, "a lambda's arguments have no names", "write the value alone",
-                                                  {{{name_before(args[i].span, args[i].name).begin, args[i].span.begin}, ""}});
+                                                  {{{reporter.name_before(args[i].span, args[i].name).begin, args[i].span.begin}, ""}});
     const Type* declared = nullptr;
     if (is_lambda && lambda[i][1]) {
       Context before = context;
@@ -232,7 +232,7 @@ Expr* Inference::apply_constructor(TypeDef& def, std::uint32_t index, Module& mo
   where.source = def.source;
   std::vector<Expr*> values(count, nullptr);
   std::size_t next = 0;
-  std::size_t errors = error_count();
+  std::size_t errors = reporter.error_count();
   for (Arg& arg : args) {
     std::size_t field = next;
     if (!arg.name.empty()) {
@@ -247,7 +247,7 @@ Expr* Inference::apply_constructor(TypeDef& def, std::uint32_t index, Module& mo
         std::string all;
         for (const Node* each : shape.kids) all += (all.empty() ? "" : ", ") + std::string(each->text);
         error(arg.span, "`" + shown + "` has no field `" + std::string(arg.name) + "`", near.empty() ? "its fields are " + all : "did you mean `" + near + "`?",
-              near.empty() ? std::vector<syntax::Edit>{} : std::vector<syntax::Edit>{{name_before(arg.span, arg.name), near}});
+              near.empty() ? std::vector<syntax::Edit>{} : std::vector<syntax::Edit>{{reporter.name_before(arg.span, arg.name), near}});
         continue;
       }
     } else {
@@ -272,12 +272,12 @@ Expr* Inference::apply_constructor(TypeDef& def, std::uint32_t index, Module& mo
   std::string missing;
   for (std::size_t i = 0; i < count; ++i)
     if (!values[i]) missing += (missing.empty() ? "`" : ", `") + std::string(shape[i].text) + "`";
-  if (!missing.empty() && error_count() == errors) {
+  if (!missing.empty() && reporter.error_count() == errors) {
     std::string call = shown + "(";
     for (std::size_t i = 0; i < count; ++i) call += (i ? ", " : "") + std::string(shape[i].text) + ": ..";
     return error(span, "`" + shown + "` is missing " + missing, "write `" + call + ")`");
   }
-  if (error_count() > errors) return poison(node.span);
+  if (reporter.error_count() > errors) return poison(node.span);
   for (Expr* value : values)
     if (vars.resolve(value->type)->kind == TypeKind::never) return poison(node.span);
   Expr* made = make_with(def.decl->is_sum ? Op::make_variant : Op::make_record, vars.zonk(type), node.span, values);
@@ -287,7 +287,7 @@ Expr* Inference::apply_constructor(TypeDef& def, std::uint32_t index, Module& mo
 
 // print("{name}") and print("${name}") show just that, which other languages take for the value.
 void Inference::warn_of_braces(Span span) {
-  const std::string text = source_text(span);
+  const std::string text = reporter.source_text(span);
   const auto in_name = [](char c) { return c == '_' || c == '.' || (c >= '0' && c <= '9') || (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z'); };
   std::vector<syntax::Edit> edits;
   std::string advice;
@@ -310,11 +310,11 @@ void Inference::warn_of_braces(Span span) {
     const std::string name = text.substr(dollar + 1, end - dollar - 1), right = "\\(" + name + ")";
     const Span at{span.begin + static_cast<std::uint32_t>(dollar), span.begin + static_cast<std::uint32_t>(end)};
     if (!name.empty() && (lookup(name) || checker.globals.contains(name)))
-      warn(at, "this prints the `$` and the name behind it", "a text takes values where they stand: write `" + right + "`", {{at, right}});
+      reporter.warn(at, "this prints the `$` and the name behind it", "a text takes values where they stand: write `" + right + "`", {{at, right}});
   }
   if (advice.empty()) return;
   if (has_form) advice += "; `fixed(x, 2)` and `padLeft(x, 8)` give it a form";
-  warn(span, "this prints the braces and the name between them", advice);
+  reporter.warn(span, "this prints the braces and the name between them", advice);
   instance.diagnostics.back().edits = std::move(edits);
 }
 

@@ -102,7 +102,7 @@ void Inference::check_type_decl(const Node& decl) {
       error(each->span, "the type `" + std::string(each->text) + "` is not known", "a case without fields is written `" + std::string(each->text) + "()`",
             {{{each->span.end, each->span.end}, "()"}});
     else
-      error(each->span, "`" + source_text(each->span) + "` is a type, and the others are cases with names", "give the case a name: `Name(value: " + source_text(each->span) + ")`");
+      error(each->span, "`" + reporter.source_text(each->span) + "` is a type, and the others are cases with names", "give the case a name: `Name(value: " + reporter.source_text(each->span) + ")`");
   }
 }
 

@@ -141,7 +141,7 @@ bool Inference::says_constant(const Node& target) {
   if (target.is(Kind::member)) module = qualifier_of(target[0]).module;
   else if (!target.is(Kind::name)) return false;
   if (!module || !module->constants.contains(of->text)) return false;
-  const std::string text = source_text(target.span);
+  const std::string text = reporter.source_text(target.span);
   error(target.span, "`" + text + "` is a constant of a module: nobody changes it", "change a copy: `mine = " + text + "`");
   return true;
 }

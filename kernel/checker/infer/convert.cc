@@ -51,7 +51,7 @@ const Type* Inference::known(const Type* type, Span span) {
   type = vars.resolve(type);
   if (type->kind == TypeKind::named && type->constructors.empty()) type = vars.zonk(type);
   if (!is_variable(type)) return type;
-  std::string text = source_text(span);
+  std::string text = reporter.source_text(span);
   unknown_.push_back({span, "the type of `" + text + "` is not known here", "write it where it is made: `x: T = ..`"});
   return basic(TypeKind::never);
 }
@@ -126,7 +126,7 @@ Expr* Inference::coerce(Expr* value, const Type* to, Span span, std::string_view
     if (std::string old = about_old_type(side); !old.empty() && show(from) == show(to))
       return error(span, message + (side == from ? " as it was declared before" : " as it is declared now"), std::move(old));
   std::string advice, wrapped, more;       // what is written instead
-  std::string text = source_text(span);
+  std::string text = reporter.source_text(span);
   bool shown = !text.empty() && text.size() <= 40 && text.find('\n') == std::string::npos;
   if (!shown) text = "x";
   TypeKind target = to->kind, given = from->kind;

@@ -99,10 +99,10 @@ Choice Inference::any_choice(const Match& fit, const std::vector<Arg>& args, con
     mine[i].value = part.make();
     choice.test = choice.test ? if_expr(choice.test, test, bool_const(false, node.span), basic(TypeKind::boolean), node.span) : test;
   }
-  const std::size_t errors = error_count(), told = instance.diagnostics.size(), uses = instance.uses.size(), unknown = unknown_.size();
+  const std::size_t errors = reporter.error_count(), told = instance.diagnostics.size(), uses = instance.uses.size(), unknown = unknown_.size();
   choice.call = call_match(fit, mine, node, name_span);
   // A function whose code cannot take an Any is none of the choices.
-  const bool wrong = error_count() > errors || is_wrong_below(uses);
+  const bool wrong = reporter.error_count() > errors || reporter.is_wrong_below(uses);
   if (!wrong || report) return choice;
   instance.diagnostics.resize(told);
   instance.uses.resize(uses);

@@ -202,7 +202,7 @@ bool Inference::add_way_entry(core::Way& to, Instance& closure, const Template& 
   closure.low = std::min(closure.low, made->low);
   const bool speaks_to_parent = made->uses_parent || made->effects.contains("PARENT");
   to.entry = made->core;
-  if (made->diagnostics.empty() && !inner.is_wrong_below(0) && !speaks_to_parent) return true;
+  if (made->diagnostics.empty() && !inner.reporter.is_wrong_below(0) && !speaks_to_parent) return true;
   std::erase(closure.uses, made);
   return false;
 }

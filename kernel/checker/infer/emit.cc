@@ -1,6 +1,9 @@
 // Making typed core, and filling in at the end of a round what was found late.
 #include "kernel/checker/infer/carried.h"
 #include "kernel/checker/infer/inference.h"
+#include "kernel/types/type_size.h"
+
+#include <utility>
 
 namespace m31::types {
 
@@ -148,6 +151,33 @@ void Inference::finish_core(Expr* body) {
   for (core::Place* place : made_places_) place->type = vars.runtime(place->type);
   for (core::Local& local : core_fn.locals) local.type = vars.runtime(local.type);
   core_fn.body = body;
+}
+
+Expr* Inference::error(Span span, std::string message, std::string advice, std::vector<syntax::Edit> edits) {
+  reporter.error(span, std::move(message), std::move(advice), std::move(edits));
+  return poison(span);
+}
+
+Expr* Inference::error_rewrite(Span span, std::string message, Span at, std::string text, std::string_view more) {
+  reporter.error_rewrite(span, std::move(message), at, std::move(text), more);
+  return poison(span);
+}
+
+Expr* Inference::unknown_name(std::string_view name, Span span, std::string_view what, const std::vector<std::string>& candidates) {
+  reporter.unknown_name(name, span, what, candidates);
+  return poison(span);
+}
+
+Expr* Inference::too_large_type(Span span) {
+  return error(span, "the type of this has more than " + std::to_string(type_parts_max) + " parts, written out",
+               "declare a type for what stands in it again and again: `type Pair = Pair(a: Int, b: Int)`");
+}
+
+Expr* Inference::too_many_functions(Span span, const std::string& called) {
+  if (std::exchange(checker.said_too_many, true)) return poison(span);      // all others follow from the first
+  return error(span, "this program needs more than " + std::to_string(Checker::instances_max) + " functions: one is made for each set of types that " + called +
+                         " and its like are called with",
+               "declare the types of parameters, so that fewer are made: `fn f(x: Any)`");
 }
 
 }  // namespace m31::types

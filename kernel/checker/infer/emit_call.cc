@@ -258,7 +258,7 @@ Expr* Inference::call_per_member(const Callable& callable, std::vector<Arg>& arg
   }
   std::vector<Expr*> calls, tests;
   std::vector<std::string> missing;
-  const std::size_t errors = error_count();
+  const std::size_t errors = reporter.error_count();
   for (const Type* member : type->args) {
     const std::size_t told = instance.diagnostics.size();
     std::vector<Arg> mine = args;
@@ -274,7 +274,7 @@ Expr* Inference::call_per_member(const Callable& callable, std::vector<Arg>& arg
     mine[which].value = part.make();
     mine[which].node = nullptr;
     calls.push_back(call_overloads(callable, mine, node, name_span));
-    if (error_count() == errors) continue;
+    if (reporter.error_count() == errors) continue;
     instance.diagnostics.resize(told);
     missing.push_back(show(member));
   }

@@ -48,7 +48,7 @@ Expr* Inference::function_first(const Callable& callable, std::vector<Arg>& args
     return std::all_of(level.begin(), level.end(), [](const FnDef* def) { return def->context.module->is_library; });
   });
   if (!is_library || !is_fn(args[0]) || is_fn(args[1])) return nullptr;
-  const std::string first = source_text(args[0].span), second = source_text(args[1].span);
+  const std::string first = reporter.source_text(args[0].span), second = reporter.source_text(args[1].span);
   return error(name_span, "`" + std::string(callable.name) + "` takes the values first, then the function",
                "write `" + second + " | " + std::string(callable.name) + "(" + first + ")`",
                {{args[0].span, second}, {args[1].span, first}});
@@ -63,18 +63,18 @@ Expr* Inference::habit_of_others(std::string_view name, const std::vector<Arg>& 
     const bool is_one = args[1].node->is(Kind::name) || args[1].node->is(Kind::list) ||
                         args[1].node->is(Kind::comprehension) || args[1].node->is(Kind::call) ||
                         args[1].node->is(Kind::method_call) || args[1].node->is(Kind::member);
-    const std::string values = source_text(args[1].span);
+    const std::string values = reporter.source_text(args[1].span);
     return error_rewrite(name_span, "`join` takes the values first, then what stands between them", node.span,
-                         (is_one ? values : "(" + values + ")") + ".join(" + source_text(args[0].span) + ")");
+                         (is_one ? values : "(" + values + ")") + ".join(" + reporter.source_text(args[0].span) + ")");
   }
   if ((name == "sort" || name == "max" || name == "min") && args.size() == 2 && args[1].node &&
       (is_template(type_of(1)) || type_of(1)->kind == TypeKind::fn)) {
     const std::string by = std::string(name) + "By";
     std::vector<syntax::Edit> edits{{name_span, by}};
     if (!args[1].name.empty())
-      edits.push_back({{name_before(args[1].span, args[1].name).begin, args[1].span.begin}, ""});
+      edits.push_back({{reporter.name_before(args[1].span, args[1].name).begin, args[1].span.begin}, ""});
     return error(name_span, "`" + std::string(name) + "` takes no function: `" + by + "` does",
-                 "write `" + by + "(.., " + source_text(args[1].span) + ")`", edits);
+                 "write `" + by + "(.., " + reporter.source_text(args[1].span) + ")`", edits);
   }
   constexpr std::pair<std::string_view, std::string_view> by_function[] = {
       {"freq", "countBy"}, {"uniq", "uniqBy"}, {"distinct", "uniqBy"}, {"sum", "sumBy"}};
@@ -82,7 +82,7 @@ Expr* Inference::habit_of_others(std::string_view name, const std::vector<Arg>& 
     if (name == word && args.size() == 2 && args[1].node &&
         (is_template(type_of(1)) || type_of(1)->kind == TypeKind::fn))
       return error(name_span, "`" + std::string(word) + "` takes no function: `" + std::string(by) + "` does",
-                   "write `" + std::string(by) + "(" + source_text(args[1].span) + ")`",
+                   "write `" + std::string(by) + "(" + reporter.source_text(args[1].span) + ")`",
                    {{name_span, std::string(by)}});
   if ((name == "append" || name == "insert") && args.size() == 2 && is_set(type_of(0)))
     return error_rewrite(name_span, "a Set is no list", name_span, "add");
@@ -93,23 +93,23 @@ Expr* Inference::habit_of_others(std::string_view name, const std::vector<Arg>& 
   }
   if (name == "enumerate" && !args.empty() && type_of(0)->kind == TypeKind::string)
     return error_rewrite(name_span, "no `enumerate` takes a String", args[0].span,
-                         "chars(" + source_text(args[0].span) + ")");
+                         "chars(" + reporter.source_text(args[0].span) + ")");
   const bool plain = node.is(Kind::call) &&
                      std::all_of(args.begin(), args.end(), [](const Arg& arg) { return arg.node && arg.name.empty(); });
   if (!plain) return nullptr;
-  const auto text_of = [&](std::size_t i) { return source_text(args[i].span); };
+  const auto text_of = [&](std::size_t i) { return reporter.source_text(args[i].span); };
   if ((name == "int" || name == "toInt" || name == "toFloat") && args.size() == 1 &&
       type_of(0)->kind == TypeKind::string)
     return error_rewrite(name_span, "`" + std::string(name) + "` takes a number, and a text is read", node.span,
                          (name == "toFloat" ? "Float.parse(" : "Int.parse(") + text_of(0) + ")");
   if (name == "range" && args.size() == 1) {
-    const std::string after = source_text({node.span.end, node.span.end + 1});
+    const std::string after = reporter.source_text({node.span.end, node.span.end + 1});
     const std::string numbers = "0.." + text_of(0);
     return error_rewrite(name_span, "`range` takes two ends, and a range from 0 has a form of its own", node.span,
                          after == "." || after == "[" ? "(" + numbers + ")" : numbers);
   }
   if ((name == "max" || name == "min") && args.size() > 2) {
-    const std::string all = source_text({args[0].span.begin, args.back().span.end});
+    const std::string all = reporter.source_text({args[0].span.begin, args.back().span.end});
     return error_rewrite(name_span, "`" + std::string(name) + "` takes two values, or a list", node.span,
                          std::string(name) + "([" + all + "])");
   }
@@ -131,7 +131,7 @@ Expr* Inference::foreign_function(std::string_view name, std::vector<Arg>& args,
   const std::string message = "the function `" + std::string(name) + "` is not known";
   if (args.empty()) return nullptr;
   const Type* first = vars.resolve(args[0].value->type);
-  const std::string all = source_text({args[0].span.begin, args.back().span.end});
+  const std::string all = reporter.source_text({args[0].span.begin, args.back().span.end});
   if (name == "c" && node.is(Kind::call)) {
     error(name_span, message, "a list is written `[" + all + "]`",
           {{{node.span.begin, args[0].span.begin}, "["}, {{args.back().span.end, node.span.end}, "]"}});
@@ -142,7 +142,7 @@ Expr* Inference::foreign_function(std::string_view name, std::vector<Arg>& args,
   if ((name == "paste" || name == "paste0") && node.is(Kind::call)) {
     std::string text;
     for (const Arg& arg : args) {
-      const std::string part = source_text(arg.span);
+      const std::string part = reporter.source_text(arg.span);
       text += text.empty() || name == "paste0" ? "" : " ";
       text += arg.node->is(Kind::string_lit) && part.starts_with('"') ? part.substr(1, part.size() - 2)
                                                                       : "\\(" + part + ")";
@@ -151,7 +151,7 @@ Expr* Inference::foreign_function(std::string_view name, std::vector<Arg>& args,
   }
   if (name == "reduce" && args.size() == 3 && is_callable(args[1].value->type))
     return error_rewrite(name_span, message, {name_span.begin, node.span.end},
-                         "fold(" + source_text(args[2].span) + ", " + source_text(args[1].span) + ")");
+                         "fold(" + reporter.source_text(args[2].span) + ", " + reporter.source_text(args[1].span) + ")");
   const std::string unit = ours_for(name, {{"days", "1d"},
                                            {"hours", "1h"},
                                            {"minutes", "1min"},
@@ -190,7 +190,7 @@ Expr* Inference::foreign_namespace(const Node& call, Span name_span) {
 Expr* Inference::missing_lambda(std::string_view word, const std::vector<Arg>& args) {
   constexpr std::string_view words[] = {"map",   "filter", "flatMap", "each",  "any",   "all",  "find",
                                         "count", "sortBy", "groupBy", "sumBy", "minBy", "maxBy"};
-  if (args.size() != 2 || !args[1].node || args[1].node->is(Kind::name) || !is_users_text() ||
+  if (args.size() != 2 || !args[1].node || args[1].node->is(Kind::name) || !reporter.is_users_text() ||
       std::ranges::find(words, word) == std::end(words))
     return nullptr;
   std::set<std::string_view> unknown;
@@ -206,13 +206,13 @@ Expr* Inference::missing_lambda(std::string_view word, const std::vector<Arg>& a
   const std::string name(*unknown.begin());
   return error_rewrite(args[1].span,
                        "the name `" + name + "` is not known, and `" + std::string(word) + "` takes a function",
-                       args[1].span, name + " => " + source_text(args[1].span));
+                       args[1].span, name + " => " + reporter.source_text(args[1].span));
 }
 
 // `x <- 1` is `x < -1`, and `const [a, b] = xs` assigns to an element of `const`: where there is no such variable, they
 // are not.
 const Node* Inference::foreign_assignment(const Node& statement) {
-  if (!is_users_text() || (!statement.is(Kind::expr_stmt) && !statement.is(Kind::assign))) return nullptr;
+  if (!reporter.is_users_text() || (!statement.is(Kind::expr_stmt) && !statement.is(Kind::assign))) return nullptr;
   const Node* name = &statement;
   while (name->size() > 0) name = name->kids[0];
   if (!name->is(Kind::name) || name->span.begin != statement.span.begin) return nullptr;
@@ -227,7 +227,7 @@ const Node* Inference::foreign_assignment(const Node& statement) {
         !is_unknown(target[0]))
       return nullptr;
     error_rewrite(name->span, "`" + std::string(name->text) + "` begins nothing here", target.span,
-                  source_text({target[1].span.begin, target.kids.back()->span.end}), " before the `=`");
+                  reporter.source_text({target[1].span.begin, target.kids.back()->span.end}), " before the `=`");
     return made(Kind::multi_assign, {target.kids.begin() + 1, target.kids.end()}, &statement[1]);
   }
   const std::string_view text = context.source->text();
@@ -235,7 +235,7 @@ const Node* Inference::foreign_assignment(const Node& statement) {
   if (text.substr(arrow, 2) != "<-") return nullptr;
   const bool is_variable =
       lookup(name->text) || checker.globals.contains(name->text) || context.module->constants.contains(name->text);
-  if (is_variable && error_count() == 0) return nullptr;
+  if (is_variable && reporter.error_count() == 0) return nullptr;
   error_rewrite({arrow, arrow + 2}, "`<-` assigns nothing", {arrow, arrow + 2}, "=");
   const Node* negated = without_first(arena, statement[0], Kind::binary, "<");
   const Node* value = negated ? without_first(arena, *negated, Kind::unary, "-") : nullptr;

@@ -111,9 +111,9 @@ Expr* Inference::assign_name(std::string_view name, Span span, Expr* value, cons
       instance.diagnostics.back().notes.push_back({context.source, var->declared, "here it became Int"});
       return poison(span);
     }
-    std::size_t errors = error_count();
+    std::size_t errors = reporter.error_count();
     coerce(value, of_var, value_node ? value_node->span : span, what);
-    if (error_count() > errors && !var->is_annotated && var->origin == Var::Origin::plain) {
+    if (reporter.error_count() > errors && !var->is_annotated && var->origin == Var::Origin::plain) {
       syntax::Diagnostic& made = instance.diagnostics.back();
       if (made.advice.empty())
         made.advice = "it was " + show(of_var) + " before: take another name, or say `" + std::string(name) + ": " + show(of_var) + " | " +
@@ -237,7 +237,7 @@ Expr* Inference::infer_assign(const Node& node) {
     // What stays an Int cannot take a Float: the operand is what can be changed, or the operator.
     const std::string what = "`" + var->name + "`";
     if (vars.resolve(value->type)->kind == TypeKind::float_) return coerce(value, var->type, node[1].span, what);
-    const std::string right = source_text(target.span) + " //= " + source_text(node[1].span);
+    const std::string right = reporter.source_text(target.span) + " //= " + reporter.source_text(node[1].span);
     return error(node.span, what + ": expected Int, found Float", "`//` gives an Int: write `" + right + "`", {{node.span, right}});
   }
   return assign_name(target.text, target.span, after, &node, nullptr);
@@ -248,9 +248,9 @@ Expr* Inference::infer_typed_assign(const Node& node) {
   Expr* value = infer(node[2], declared);
   if (declared->kind == TypeKind::never) return poison(node.span);
   if (vars.resolve(value->type)->kind != TypeKind::never) {
-    std::size_t errors = error_count();
+    std::size_t errors = reporter.error_count();
     value = as_declared(value, declared, node[2].span);
-    if (error_count() > errors) value = poison(node.span);
+    if (reporter.error_count() > errors) value = poison(node.span);
   }
   return assign_name(node[0].text, node[0].span, value, &node[2], declared);
 }

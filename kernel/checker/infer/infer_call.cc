@@ -62,7 +62,7 @@ void Inference::warn_of_file_name(std::string_view word, const std::vector<Arg>&
   if (args.empty() || !args[0].value || args[0].value->op != Op::string || std::ranges::find(readers, word) == std::end(readers)) return;
   const std::string_view text = args[0].value->text;
   if (text.find_first_of(" \n,{[") != text.npos || std::ranges::none_of(endings, [&](std::string_view each) { return text.ends_with(each); })) return;
-  warn(args[0].span, "`" + std::string(word) + "` reads this text itself, not a file of that name",
+  reporter.warn(args[0].span, "`" + std::string(word) + "` reads this text itself, not a file of that name",
        "write `files(\"" + std::string(text) + "\") | " + std::string(word) + "`");
 }
 
@@ -207,7 +207,7 @@ Expr* Inference::infer_method_call(const Node& node) {
   if (type->kind == TypeKind::never) return poison(node.span);
   if (type->kind == TypeKind::none) return object;
   if (type->kind != TypeKind::union_ || !is_subset(basic(TypeKind::none), type)) {
-    if (type->kind != TypeKind::any) warn(name_span, "`?.` after a value that is never None", "write `.`");
+    if (type->kind != TypeKind::any) reporter.warn(name_span, "`?.` after a value that is never None", "write `.`");
     return call_method(node.text, object, &node[0], std::move(args), node, name_span);
   }
   std::uint32_t local = 0;

@@ -30,9 +30,9 @@ std::vector<Expr*>::iterator Inference::leaving_since(std::size_t mark) {
 
 // An expression of which a part never gives a value has none either: what was read of it until there is evaluated, and leaves.
 Expr* Inference::infer(const Node& node, const Type* expected, bool wanted) {
-  const std::size_t mark = evaluated_.size(), errors = error_count();
+  const std::size_t mark = evaluated_.size(), errors = reporter.error_count();
   Expr* value = infer_node(node, expected, wanted);
-  if (is_poison(value) && error_count() == errors) {
+  if (is_poison(value) && reporter.error_count() == errors) {
     const auto leaves = leaving_since(mark);
     if (leaves != evaluated_.end()) value = block_of({evaluated_.begin() + static_cast<std::ptrdiff_t>(mark), leaves + 1}, node.span);
   }
@@ -90,7 +90,7 @@ Expr* Inference::infer_node(const Node& node, const Type* expected, bool wanted)
       if (const Type* type = type_of_expr(node)) return make(Op::type_const, unary_of(TypeKind::type_value, type), span);
       if (report_unknown_type(node)) return poison(span);
       return error(span, "`?` after an expression makes a type optional, and this is no type",
-                   node[0].is(Kind::name) || node[0].is(Kind::member) ? "`help(" + source_text(node[0].span) + ")` tells what it is; `??` gives a default, `?.` goes on unless None"
+                   node[0].is(Kind::name) || node[0].is(Kind::member) ? "`help(" + reporter.source_text(node[0].span) + ")` tells what it is; `??` gives a default, `?.` goes on unless None"
                                                                       : "`??` gives a default, `?.` goes on unless None");
     case Kind::operator_name: {
       Template made;

@@ -19,11 +19,11 @@ Expr* Inference::bind_irrefutable(const Node& pattern, const Access& subject) {
   }
   // Parts are read from a local.
   std::vector<Expr*> binds;
-  std::size_t errors = error_count();
+  std::size_t errors = reporter.error_count();
   unpacks_ = true;
   Expr* test = pattern_test(pattern, subject, binds);
   unpacks_ = false;
-  if (test && error_count() == errors && type->kind != TypeKind::never) {
+  if (test && reporter.error_count() == errors && type->kind != TypeKind::never) {
     if (type->kind == TypeKind::any && pattern.is(Kind::pat_bind)) {
       Expr* failed = make(Op::cast, resolve_type(pattern[0], context, context.type_args), pattern.span, {subject.make()});
       binds.insert(binds.begin(), failed);
@@ -36,7 +36,7 @@ Expr* Inference::bind_irrefutable(const Node& pattern, const Access& subject) {
 }
 
 void Inference::warn_of_float(Span pattern) {
-  warn(pattern, "this arm is never taken: the value is a Float", "where Ints and Floats stand together, they are Floats: to keep both write the type, `x: Int | Float = ..`");
+  reporter.warn(pattern, "this arm is never taken: the value is a Float", "where Ints and Floats stand together, they are Floats: to keep both write the type, `x: Int | Float = ..`");
 }
 
 Expr* Inference::infer_match(const Node& node, const Type* expected, bool wanted) {
@@ -57,7 +57,7 @@ Expr* Inference::infer_match(const Node& node, const Type* expected, bool wanted
   Flow before = flow_;
   Flow after;
   after.reachable = false;
-  std::size_t errors = error_count();
+  std::size_t errors = reporter.error_count();
   const Type* boolean = basic(TypeKind::boolean);
   for (std::size_t i = 1; i < node.size(); ++i) {
     const Node& arm = node[i];
@@ -74,12 +74,12 @@ Expr* Inference::infer_match(const Node& node, const Type* expected, bool wanted
       subject = part;
     }
     if (takes_all) {
-      warn(pattern.span, "this arm is never reached: one before it takes all", "delete it, or move it before that one");
+      reporter.warn(pattern.span, "this arm is never reached: one before it takes all", "delete it, or move it before that one");
       takes_all = false;
     }
-    std::size_t wrong = error_count();
+    std::size_t wrong = reporter.error_count();
     Expr* test = pattern_test(pattern, subject, binds);
-    takes_all |= !test && error_count() == wrong && !arm[1] && type->kind != TypeKind::never;
+    takes_all |= !test && reporter.error_count() == wrong && !arm[1] && type->kind != TypeKind::never;
     bool guarded = static_cast<bool>(arm[1]);
     // The name that is matched is what the arm says.
     if (matched && type->kind == TypeKind::union_) {
@@ -115,7 +115,7 @@ Expr* Inference::infer_match(const Node& node, const Type* expected, bool wanted
   }
   flow_ = after;
   if (arms.empty()) return error(node.span, "a `match` without arms");
-  if (type->kind != TypeKind::never && error_count() == errors) check_exhaustive(node, type);
+  if (type->kind != TypeKind::never && reporter.error_count() == errors) check_exhaustive(node, type);
   const Type* result = basic(TypeKind::none);
   if (wanted) {
     std::vector<Expr*> values;

@@ -195,7 +195,7 @@ Expr* Inference::member_of(Expr* object, std::string_view name, const Node& node
     std::string advice = "say what happens for each of its types: `match` with arms `x: Type => ..`";
     if (is_subset(basic(TypeKind::none), type)) {
       Span dot{name_span.begin - 1, name_span.begin};
-      bool plain = name_span.begin > 0 && source_text(dot) == ".";
+      bool plain = name_span.begin > 0 && reporter.source_text(dot) == ".";
       return error(name_span, "`" + std::string(name) + "` is asked of a value that may be None: it is " + show(type), "write `?." + std::string(name) + "`, or test it: `if .. != None:`",
                    plain ? std::vector<syntax::Edit>{{dot, "?."}} : std::vector<syntax::Edit>{});
     }
@@ -241,7 +241,7 @@ Expr* Inference::infer_safe(const Node& node) {
   if (type->kind == TypeKind::any) return member_of(object, node.text, node, name_span);
   if (type->kind == TypeKind::none) return object;
   if (!is_subset(basic(TypeKind::none), type)) {
-    warn(name_span, "`?.` after a value that is never None", "write `.`");
+    reporter.warn(name_span, "`?.` after a value that is never None", "write `.`");
     return member_of(object, node.text, node, name_span);
   }
   std::uint32_t local = 0;
@@ -313,7 +313,7 @@ Expr* Inference::infer_index(const Node& node) {
         infer(node[i]);
         if (is_template(type) && node[0].is(Kind::name))
           return error_rewrite(node[0].span, "a function has no elements: its arguments stand in round brackets", node.span,
-                               std::string(node[0].text) + "([" + source_text({node[1].span.begin, node.kids.back()->span.end}) + "])");
+                               std::string(node[0].text) + "([" + reporter.source_text({node[1].span.begin, node.kids.back()->span.end}) + "])");
         if (type->kind == TypeKind::record)
           return error(node[0].span, "the fields of a record have names that are written out, and no keys that are looked up: this is " + show(type),
                        "take a map, which has square brackets: `[\"" + std::string(type->names.empty() ? "key" : type->names[0]) + "\": ..]`");

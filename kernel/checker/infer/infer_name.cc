@@ -167,7 +167,7 @@ Expr* Inference::infer_lambda(const Node& node, const Node* made_for) {
 
 Expr* Inference::infer_move(const Node& node) {
   const Node& operand = node[0];
-  if (!operand.is(Kind::name)) return error(operand.span, "`move` hands off a name", "delete `move`: what has no name is handed off by itself", {{node.span, source_text(operand.span)}});
+  if (!operand.is(Kind::name)) return error(operand.span, "`move` hands off a name", "delete `move`: what has no name is handed off by itself", {{node.span, reporter.source_text(operand.span)}});
   Var* var = lookup(operand.text);
   Expr* value = infer(operand);
   if (!var) return value;

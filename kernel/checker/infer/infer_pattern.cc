@@ -187,7 +187,7 @@ Expr* Inference::pattern_test(const Node& pattern, const Access& subject, std::v
           const Access boxed{number, [this, make_whole = subject.make, number, span] { return make(Op::box, number, span, {make_whole()}); }};
           test = narrowed(boxed, to, part, span);
         } else {
-          return mismatch("`" + source_text(span) + "`", is_boxed(type) ? "its types are " + show(type) : "");
+          return mismatch("`" + reporter.source_text(span) + "`", is_boxed(type) ? "its types are " + show(type) : "");
         }
       }
       if (pattern.text == "_") return test;
@@ -207,7 +207,7 @@ Expr* Inference::pattern_test(const Node& pattern, const Access& subject, std::v
       Expr* value = infer(literal, is_boxed(type) ? nullptr : type);
       if (is_boxed(type)) {
         const Type* of = value->type;
-        if (type->kind == TypeKind::union_ && !is_subset(of, type)) return mismatch("`" + source_text(span) + "`");
+        if (type->kind == TypeKind::union_ && !is_subset(of, type)) return mismatch("`" + reporter.source_text(span) + "`");
         Access part;
         Expr* test = narrowed(subject, of, part, span);
         Expr* same = equality(true, part.make(), value, span);
@@ -216,12 +216,12 @@ Expr* Inference::pattern_test(const Node& pattern, const Access& subject, std::v
         return if_expr(test, same, equality(true, subject.make(), infer(literal), span), boolean, span);       // 1 is also 1.0, and the cell "1"
       }
       if (!converts(value, type) || (value->type->kind != type->kind && !(is_int_literal(value) && type->kind == TypeKind::float_)))
-        return mismatch("`" + source_text(span) + "`, which is " + show(value->type) + ",");
+        return mismatch("`" + reporter.source_text(span) + "`, which is " + show(value->type) + ",");
       return equality(true, subject.make(), value, span);
     }
     case Kind::pat_range: {
       Expr* test = never ? nullptr : range_test(pattern, subject);
-      return test || never ? test : mismatch("`" + source_text(span) + "`");
+      return test || never ? test : mismatch("`" + reporter.source_text(span) + "`");
     }
     case Kind::pat_const: {
       const Node& name = pattern[0];
@@ -239,7 +239,7 @@ Expr* Inference::pattern_test(const Node& pattern, const Access& subject, std::v
           return nullptr;
         }
         if (has_fields) {
-          std::string call = source_text(name.span) + "(";
+          std::string call = reporter.source_text(name.span) + "(";
           for (std::size_t i = 0; i < (*found.type->node)[found.index + 1].size(); ++i) call += i ? ", _" : "_";
           error_rewrite(span, "`" + std::string(name.text) + "` has fields", span, call + ")");
           return nullptr;
@@ -248,7 +248,7 @@ Expr* Inference::pattern_test(const Node& pattern, const Access& subject, std::v
         Access part = subject;
         Expr* test = nullptr;
         if (is_boxed(type)) test = narrowed(subject, of, part, span);
-        else if (type != of) return mismatch("`" + source_text(span) + "`");
+        else if (type != of) return mismatch("`" + reporter.source_text(span) + "`");
         Expr* tag = make(Op::variant_tag, basic(TypeKind::int_), span, {part.make()});
         return both(test, prim(Prim::int_eq, boolean, span, {tag, int_const(found.index, span)}));
       }
@@ -271,13 +271,13 @@ Expr* Inference::pattern_test(const Node& pattern, const Access& subject, std::v
       if (never || vars.resolve(value->type)->kind == TypeKind::never) return nullptr;
       if (is_boxed(type)) {
         const Type* of = vars.resolve(value->type);
-        if (type->kind == TypeKind::union_ && !is_subset(of, type)) return mismatch("`" + source_text(span) + "`");
+        if (type->kind == TypeKind::union_ && !is_subset(of, type)) return mismatch("`" + reporter.source_text(span) + "`");
         if (of->kind == TypeKind::int_ || of->kind == TypeKind::float_ || of->kind == TypeKind::string) return equality(true, subject.make(), value, span);
         Access part;
         Expr* test = narrowed(subject, of, part, span);
         return both(test, equality(true, part.make(), value, span));
       }
-      if (!converts(value, type)) return mismatch("`" + source_text(span) + "`, which is " + show(value->type) + ",");
+      if (!converts(value, type)) return mismatch("`" + reporter.source_text(span) + "`, which is " + show(value->type) + ",");
       return equality(true, subject.make(), value, span);
     }
     case Kind::pat_ctor: {
@@ -296,10 +296,10 @@ Expr* Inference::pattern_test(const Node& pattern, const Access& subject, std::v
           members.clear();
           for (const Type* each : type->args)
             if (each->kind == TypeKind::named && each->decl == of->decl) members.push_back(each);
-          if (members.empty()) return mismatch("`" + source_text(span) + "`");
+          if (members.empty()) return mismatch("`" + reporter.source_text(span) + "`");
           of = members[0];
         } else if (type->kind != TypeKind::any && type != of) {
-          mismatch("`" + source_text(span) + "`");
+          mismatch("`" + reporter.source_text(span) + "`");
           never = true;
         }
         if (!never) views = views_of(subject, members, span);

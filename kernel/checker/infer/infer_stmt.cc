@@ -42,7 +42,7 @@ Expr* Inference::infer_block(const Node& node, const Type* expected, bool wanted
     if (is_jump(statement) && !last) {
       std::string_view word = statement.is(Kind::return_) ? "return" : statement.is(Kind::raise) ? "raise" : statement.is(Kind::break_) ? "break" : "continue";
       Span span = node[i + 1].span;
-      std::string jump = source_text(statement.span);
+      std::string jump = reporter.source_text(statement.span);
       error(span, "nothing after `" + std::string(word) + "` in its block is ever run",
             jump.size() < 40 ? "end the block before it, or put it in brackets: `(if ..: " + jump + ")`" : "delete it");
       break;
@@ -95,8 +95,8 @@ Expr* Inference::loop_over(const Node& iterable, const Node* pattern, Span span,
   if (type->kind == TypeKind::string && !context.module->is_library) items = call_word("chars", {items}, iterable.span, "text");
   if (type->kind != TypeKind::never) type = vars.resolve(items->type);
   if (iterable.is(Kind::range) && iterable[0].is(Kind::int_lit) && iterable[1].is(Kind::int_lit) && iterable[0].number > iterable[1].number) {
-    const std::string down = "(" + source_text(iterable.span) + ").step(-1)";
-    warn(iterable.span, "this loop never runs: a range counts upwards", "write `" + down + "`", {{iterable.span, down}});
+    const std::string down = "(" + reporter.source_text(iterable.span) + ").step(-1)";
+    reporter.warn(iterable.span, "this loop never runs: a range counts upwards", "write `" + down + "`", {{iterable.span, down}});
   }
   std::size_t scope = push_scope();
   if (repeated) forget_assigned(*repeated);
@@ -176,7 +176,7 @@ Expr* Inference::loop_over(const Node& iterable, const Node* pattern, Span span,
     default: {
       if (type->kind != TypeKind::never) {
         std::string advice = "it goes through a List, Map, Set, Range, String, Stream or Receiver";
-        std::string text = source_text(iterable.span);
+        std::string text = reporter.source_text(iterable.span);
         std::vector<syntax::Edit> edits;
         if (type->kind == TypeKind::string) {
           advice = "for its characters write `chars(" + text + ")`, for its lines `lines(" + text + ")`";
@@ -327,7 +327,7 @@ Expr* Inference::infer_try(const Node& node, const Type* expected, bool wanted) 
     for (std::size_t i = handlers.size(); i-- > 0;)
       handler = handlers[i].test ? if_expr(handlers[i].test, handlers[i].body, handler, type, node.span) : handlers[i].body;
     // Buffered writes fail when they are flushed. Any other `try` leaves them, for a flush in a loop costs an fsync each time round.
-    if (std::ranges::any_of(node.kids, [&](const Node* each) { return each->is(Kind::catch_) && source_text((*each)[0].span).contains("StoreError"); }))
+    if (std::ranges::any_of(node.kids, [&](const Node* each) { return each->is(Kind::catch_) && reporter.source_text((*each)[0].span).contains("StoreError"); }))
       body = make(Op::finally_, body->type, body->span, {body, host("fs.flush", basic(TypeKind::none), body->span, {})});
     whole = make(Op::try_, type, node.span, {body, handler});
     whole->index = local;
@@ -374,7 +374,7 @@ Expr* Inference::infer_raise(const Node& node) {
       return value;
     }
     if (type->kind == TypeKind::string)
-      return error_rewrite(node[0].span, "a String is no error: an error has a type", node[0].span, "errors.ValueError(" + source_text(node[0].span) + ")");
+      return error_rewrite(node[0].span, "a String is no error: an error has a type", node[0].span, "errors.ValueError(" + reporter.source_text(node[0].span) + ")");
     if (type->kind != TypeKind::named && type->kind != TypeKind::any && type->kind != TypeKind::union_)
       return error(node[0].span, "a value of type " + show(type) + " is no error", "raise a value of a declared type, like `errors.ValueError(\"..\")`");
     value = coerce(value, any, node[0].span);

@@ -11,8 +11,10 @@
 #include <unordered_map>
 #include <vector>
 
+#include "kernel/checker/advice.h"
 #include "kernel/checker/checker.h"
 #include "kernel/checker/describe.h"
+#include "kernel/checker/reporter.h"
 
 namespace m31::types {
 
@@ -174,23 +176,11 @@ class Inference {
   void finish_core(Expr* body);
   static bool is_int_literal(const Expr* expr);
 
-  // ---- report.cc: messages
+  // ---- These report an error through `reporter`, and return the value with which the inference goes on.
   Expr* error(Span span, std::string message, std::string advice = {}, std::vector<syntax::Edit> edits = {});
   Expr* error_rewrite(Span span, std::string message, Span at, std::string text, std::string_view more = {});
-  bool is_wrong_below(std::size_t first_use) const;
-  Span name_before(Span value, std::string_view name) const;
-  std::string known_name_like(std::string_view name, const std::vector<std::string>& candidates) const;
-  std::size_t error_count() const;         // so far; warnings are none
-  bool is_wrong_within(Span span) const;   // an error was reported there: what comes out of it is not judged
-  syntax::Diagnostic& warn(Span span, std::string message, std::string advice = {}, std::vector<syntax::Edit> edits = {});
-  bool is_users_text() const;              // not the library's, and not code that came without its text
-  static std::string advice_for_empty(const Type* type);
-  static std::string_view advice_for_foreign(std::string_view name);   // empty: none
-  void warn_of_file_name(std::string_view word, const std::vector<Arg>& args);
-  Expr* unknown_name(std::string_view name, Span span, std::string_view what, std::vector<std::string> candidates);
+  Expr* unknown_name(std::string_view name, Span span, std::string_view what, const std::vector<std::string>& candidates);
   std::string show(const Type* type) const { return vars.show(type); }
-  std::string source_text(Span span) const;
-  std::vector<std::string> names_in_scope() const;
 
   // ---- infer_expr.cc
   Expr* infer(const Node& node, const Type* expected = nullptr, bool wanted = true);
@@ -369,6 +359,7 @@ class Inference {
   Expr* apply_template(Expr* callee, const Template& called, std::vector<Arg> args, const Node& node, Span callee_span);
   Expr* apply_constructor(TypeDef& def, std::uint32_t index, Module& module, std::vector<Arg> args, const Node& node, Span span);
   void warn_of_braces(Span span);
+  void warn_of_file_name(std::string_view word, const std::vector<Arg>& args);
   Expr* print(std::vector<Arg> args, const Node& node);
   Expr* value_of(Arg& arg, const Type* expected = nullptr);
   bool is_callable(const Type* type);
@@ -571,6 +562,7 @@ class Inference {
 
   // ---- names
   Var* lookup(std::string_view name);
+  std::vector<std::string> names_in_scope() const;
   Var* declare(std::string_view name, const Type* type, Span span, Var::Origin origin);
   Expr* read_var(Var& var, Span span);
   Expr* read_global(const std::string& symbol, const Global& global, Span span);
@@ -590,6 +582,7 @@ class Inference {
   Variables& vars;
   Context context;                         // of the code being read: changes for defaults and constants of other modules
   core::FnInstance& core_fn;
+  Reporter reporter;
 
  private:
   struct Unknown {
@@ -668,8 +661,5 @@ class Inference {
   std::function<Expr*(std::size_t param, Expr* fallback)> or_default_;
   friend class Checker;
 };
-
-// advice.cc
-std::string nearest(std::string_view name, const std::vector<std::string>& candidates);   // empty when none is near
 
 }  // namespace m31::types

@@ -23,7 +23,7 @@ Expr* Inference::make_set(std::vector<Arg> args, const Node& node, Span name_spa
       return empty_of(hint->second, node.span);
     return empty_of(open_literals_.emplace_back(&node, instance_of(def, {vars.fresh()})).second, node.span);
   }
-  const std::string given = source_text({args[0].span.begin, args.back().span.end});
+  const std::string given = reporter.source_text({args[0].span.begin, args.back().span.end});
   const TypeKind kind = vars.resolve(value_of(args[0])->type)->kind;
   if (args.size() > 1 || kind == TypeKind::string || kind == TypeKind::int_ || kind == TypeKind::float_)
     return error_rewrite(

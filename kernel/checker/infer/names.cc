@@ -8,7 +8,8 @@
 namespace m31::types {
 
 Inference::Inference(Checker& checker_, Instance& instance_)
-    : checker(checker_), instance(instance_), vars(checker_.vars), context(instance_.context), core_fn(*instance_.core) {
+    : checker(checker_), instance(instance_), vars(checker_.vars), context(instance_.context), core_fn(*instance_.core),
+      reporter(instance_, context, checker_.library) {
   scopes_.emplace_back();
   local_fns_ = context.local_fns;
   in_ = instance.in_hint;
@@ -469,6 +470,24 @@ void Inference::run_cell(const Node& root) {
     body = as_last_result(call_word(word, {body}, body->span));
   }
   set_result(body, nullptr);
+}
+
+std::vector<std::string> Inference::names_in_scope() const {
+  std::vector<std::string> all;
+  for (const Scope& scope : scopes_)
+    for (const Var* var : scope.vars)
+      if (var->name.find('@') == std::string::npos) all.push_back(var->name);
+  for (const LocalFns* fns = local_fns_; fns; fns = fns->outer)
+    for (const FnDef* def : fns->fns) all.emplace_back(def->name);
+  for (const auto& [symbol, global] : checker.globals) all.push_back(symbol);
+  for (const auto& [name, fns] : context.module->fns) all.emplace_back(name);
+  for (const auto& [name, def] : context.module->types) all.emplace_back(name);
+  for (const auto& [name, def] : context.module->constructors) all.emplace_back(name);
+  for (std::string_view name : checker.library.names()) all.emplace_back(name);
+  for (std::string_view name : {"print", "help", "reflect", "stdin", "PARENT", "fs", "http", "sys", "clock", "random", "host", "sh", "Int", "Float",
+                                "String", "Bool", "Bytes", "List", "Map", "Set", "None", "Any"})
+    all.emplace_back(name);
+  return all;
 }
 
 }  // namespace m31::types

@@ -62,7 +62,7 @@ Expr* Inference::condition(const Node& node) {
   const Type* type = known(value->type, node.span);
   if (type->kind == TypeKind::boolean || type->kind == TypeKind::never) return value;
   if (type->kind == TypeKind::any) return coerce(value, basic(TypeKind::boolean), node.span);
-  std::string text = source_text(node.span);
+  std::string text = reporter.source_text(node.span);
   std::string compared;
   if (type->kind == TypeKind::int_ || type->kind == TypeKind::float_) compared = text + " != 0";
   else if (type->kind == TypeKind::string) compared = text + " != \"\"";
@@ -208,13 +208,13 @@ Expr* Inference::binary(std::string_view op, Expr* left, Expr* right, const Node
   if (a->kind == TypeKind::any || b->kind == TypeKind::any) return binary_any(op, left, right, node, span);
   if (Expr* said = field_fn_operand(op, left, right, span)) return said;
   // What was meant?
-  std::string text = source_text(span);
+  std::string text = reporter.source_text(span);
   std::string what = "`" + std::string(op) + "` is not defined on " + show(a) + " and " + show(b);
   if (text.size() <= 40 && text.find('\n') == std::string::npos) what += ": `" + text + "`";
   std::string advice;
   std::vector<syntax::Edit> edits;
   auto instead = [&](const Expr* operand, std::string_view before, std::string_view after) {
-    std::string wrapped = std::string(before) + source_text(operand->span) + std::string(after);
+    std::string wrapped = std::string(before) + reporter.source_text(operand->span) + std::string(after);
     edits.push_back({operand->span, wrapped});
     return wrapped;
   };
@@ -225,17 +225,17 @@ Expr* Inference::binary(std::string_view op, Expr* left, Expr* right, const Node
   } else if (is_set(a) && is_set(b)) {
     advice = "sets have words: `union(a, b)`, `intersect(a, b)`, `minus(a, b)`";
   } else if (a == optional_of(integer) || b == optional_of(integer)) {
-    advice = "say what counts where it is None: `(" + source_text((a == optional_of(integer) ? left : right)->span) + " ?? 0)`";
+    advice = "say what counts where it is None: `(" + reporter.source_text((a == optional_of(integer) ? left : right)->span) + " ?? 0)`";
   } else if (a->kind == TypeKind::union_ || b->kind == TypeKind::union_) {
     advice = "say what happens for each of its types with `match`, or give a default with `??`";
   } else if (op == "*" && a->kind == TypeKind::string && b == integer) {
-    const std::string repeated = "repeat(" + source_text(left->span) + ", " + source_text(right->span) + ")";
+    const std::string repeated = "repeat(" + reporter.source_text(left->span) + ", " + reporter.source_text(right->span) + ")";
     advice = "write `" + repeated + "`";
     edits.push_back({span, repeated});
   } else if (op == "*" && a->kind == TypeKind::list && b == integer) {
-    const std::string item = source_text(left->span), each = item.size() > 2 && item[0] == '[' ? item.substr(1, item.size() - 2) : "x";
-    advice = "a list of copies is `[" + each + " for _ in 0.." + source_text(right->span) + "]`";
-    if (each != "x" && each.find(',') == std::string::npos) edits.push_back({span, "[" + each + " for _ in 0.." + source_text(right->span) + "]"});
+    const std::string item = reporter.source_text(left->span), each = item.size() > 2 && item[0] == '[' ? item.substr(1, item.size() - 2) : "x";
+    advice = "a list of copies is `[" + each + " for _ in 0.." + reporter.source_text(right->span) + "]`";
+    if (each != "x" && each.find(',') == std::string::npos) edits.push_back({span, "[" + each + " for _ in 0.." + reporter.source_text(right->span) + "]"});
   } else if (op == "+" && a->kind == TypeKind::list) {
     advice = "two lists are joined: write `" + instead(right, "[", "]") + "`";
   } else if (op == "%" && a->kind == TypeKind::string) {
@@ -253,15 +253,15 @@ Expr* Inference::field_fn_operand(std::string_view op, Expr* left, Expr* right, 
     const Type* type = vars.resolve(side->type);
     any |= is_template(type) && template_of(type)->kind == Template::Kind::field_fn;
   }
-  const std::string text = source_text(span);
+  const std::string text = reporter.source_text(span);
   if (!any || text.empty()) return nullptr;
   const auto of_x = [&](const Expr* side) {
     const Type* type = vars.resolve(side->type);
-    return (is_template(type) && template_of(type)->kind == Template::Kind::field_fn ? "x" : "") + source_text(side->span);
+    return (is_template(type) && template_of(type)->kind == Template::Kind::field_fn ? "x" : "") + reporter.source_text(side->span);
   };
   const std::string what = "`.name` alone is a function, and takes no operators", right_one = "x => " + of_x(left) + " " + std::string(op) + " " + of_x(right);
   // Beside `and .other == 2` it is a part of what one function has to say.
-  const std::string before = source_text({span.begin - std::min(span.begin, 4u), span.begin}), after = source_text({span.end, span.end + 5});
+  const std::string before = reporter.source_text({span.begin - std::min(span.begin, 4u), span.begin}), after = reporter.source_text({span.end, span.end + 5});
   if (before.ends_with("and ") || before.ends_with("or ") || after.starts_with(" and ") || after.starts_with(" or "))
     return error(span, what, "one function says the whole condition: `" + right_one + " and ..`");
   return error_rewrite(span, what, span, right_one);
@@ -431,7 +431,7 @@ Expr* Inference::infer_coalesce(const Node& node) {
   bool is_any = type->kind == TypeKind::any;
   if (type->kind == TypeKind::none) return block_of({left, infer(node[1])}, node.span);
   if (!is_any && (type->kind != TypeKind::union_ || !is_subset(basic(TypeKind::none), type))) {
-    warn(node.span, "`??` after a value that is never None");
+    reporter.warn(node.span, "`??` after a value that is never None");
     infer(node[1]);
     return left;
   }

@@ -255,7 +255,7 @@ Expr* Inference::call_overloads(const Callable& callable, std::vector<Arg>& args
   bool poisoned = false, has_any = false, has_union = false;
   for (Arg& arg : args) {
     const Type* type = vars.resolve(value_of(arg)->type);
-    poisoned |= type->kind == TypeKind::never || (arg.node && is_wrong_within(arg.node->span));
+    poisoned |= type->kind == TypeKind::never || (arg.node && reporter.is_wrong_within(arg.node->span));
     has_any |= type->kind == TypeKind::any;
     has_union |= type->kind == TypeKind::union_;
   }
@@ -322,7 +322,7 @@ Expr* Inference::call_overloads(const Callable& callable, std::vector<Arg>& args
     if (type->kind == TypeKind::none) return true;         // what is left of a stream whose function is wrong
     return std::any_of(type->args.begin(), type->args.end(), [](const Type* each) { return each->kind == TypeKind::never; });
   };
-  if (std::any_of(args.begin(), args.end(), is_left_over) && is_wrong_below(0)) return poison(node.span);
+  if (std::any_of(args.begin(), args.end(), is_left_over) && reporter.is_wrong_below(0)) return poison(node.span);
 
   for (const Arg& arg : args)
     if (std::string old = about_old_type(arg.value->type); !old.empty())
@@ -349,7 +349,7 @@ Expr* Inference::call_overloads(const Callable& callable, std::vector<Arg>& args
         if (std::ranges::find(names, each.name) == names.end()) names.emplace_back(each.name);
     if (std::ranges::find(names, arg.name) != names.end()) continue;
     const std::string near = known_name_like(arg.name, names);
-    const Span at = name_before(arg.span, arg.name);
+    const Span at = reporter.name_before(arg.span, arg.name);
     std::string advice = near.empty() ? "it has" : "did you mean `" + near + "`?";
     if (near.empty() && nearest_def) advice = "it is " + describe(*nearest_def);
     else if (near.empty())
@@ -370,15 +370,15 @@ Expr* Inference::call_overloads(const Callable& callable, std::vector<Arg>& args
         span = args[i].span.end ? args[i].span : args[i].value->span;
         vars.rollback(mark);
         std::string param(nearest_def->params[i].name);
-        std::size_t before = error_count();
+        std::size_t before = reporter.error_count();
         coerce(args[i].value, wanted[i], span, "argument `" + param + "` of `" + std::string(callable.name) + "`");
-        if (error_count() > before) return poison(node.span);
+        if (reporter.error_count() > before) return poison(node.span);
         break;
       }
     vars.rollback(mark);
     const Type* first = args.empty() || !args[0].node || !args[0].node->is(Kind::name) ? nullptr : vars.resolve(args[0].value->type);
     if (first && first->kind == TypeKind::list && vars.resolve(first->args[0])->kind == TypeKind::int_ && why == "expected Int, found Float")
-      return error(span, "`" + std::string(callable.name) + "` does not fit: " + why, "say so where the list is made: `" + source_text(args[0].span) + ": List[Float] = ..`");
+      return error(span, "`" + std::string(callable.name) + "` does not fit: " + why, "say so where the list is made: `" + reporter.source_text(args[0].span) + ": List[Float] = ..`");
     return error(span, "`" + std::string(callable.name) + "` does not fit: " + why, "it is " + describe(*nearest_def));
   }
   std::string advice;

@@ -62,10 +62,10 @@ std::optional<PlaceUse> Inference::place_of(const Node& node, bool for_change) {
     }
     int index = field_index(type, node.text);
     if (index < 0 || (type->kind == TypeKind::named && type->constructors.empty())) {
-      std::size_t errors = error_count();
+      std::size_t errors = reporter.error_count();
       Span name_span{node.span.end - static_cast<std::uint32_t>(node.text.size()), node.span.end};
       member_of(make(Op::none, type, node[0].span), node.text, node, name_span);
-      if (error_count() == errors) error(node.span, "this part cannot be changed");
+      if (reporter.error_count() == errors) error(node.span, "this part cannot be changed");
       return std::nullopt;
     }
     core::Step step;
@@ -179,7 +179,7 @@ Expr* Inference::assign_place(const Node& target, std::string_view op, const Nod
     if (place) expected = vars.resolve(place->type);
     Expr* value = infer(value_node, expected && !is_variable(expected) ? expected : nullptr);
     if (!place) {
-      if (error_count() == 0 && !leaves && unknown_.empty() && vars.resolve(value->type)->kind != TypeKind::never && !says_constant(target))
+      if (reporter.error_count() == 0 && !leaves && unknown_.empty() && vars.resolve(value->type)->kind != TypeKind::never && !says_constant(target))
         error(target.span, "this cannot be assigned to", "a target is a variable, followed by fields and indices");
       return poison(span);
     }
@@ -237,7 +237,7 @@ void Inference::note_change(Var& var, Span span, std::uint32_t root) {
 // A change that nothing can see: of a loop variable, a parameter or a captured name that is not read again.
 void Inference::check_changes() {
   // Code that came in the compact form has no places in a text; it was checked where it was written.
-  if (!is_users_text()) return;
+  if (!reporter.is_users_text()) return;
   for (Var& var : var_store_) {
     if (var.changes.empty()) continue;
     for (const Var::Change& change : var.changes) {

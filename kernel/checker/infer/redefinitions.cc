@@ -35,7 +35,7 @@ bool types_overlap(const Type* a, const Type* b) {
 }  // namespace
 
 void Inference::check_defined_twice(const std::vector<const Node*>& definitions) {
-  if (!is_users_text()) return;
+  if (!reporter.is_users_text()) return;
   std::unordered_map<std::string_view, std::vector<const Node*>> earlier;
   const auto read = [&](const Node* fn) {
     FnDef def{.node = fn, .context = context};
@@ -51,7 +51,7 @@ void Inference::check_defined_twice(const std::vector<const Node*>& definitions)
       of_name.push_back(each);
       continue;
     }
-    warn(heading_of(*each),
+    reporter.warn(heading_of(*each),
          fmt::format("`{}` is defined twice: the last one counts, also for the lines before it", each->text),
          "delete one of them, or give it another name")
         .notes.push_back({context.source, heading_of(**same), "this one is never used"});
@@ -62,13 +62,13 @@ void Inference::check_defined_twice(const std::vector<const Node*>& definitions)
 // Functions for other types are overloads. One that takes the same arguments, as far as both go, is more likely what
 // the cell said before it was edited.
 void Inference::check_older_overloads(const FnDef& def) {
-  if (!is_users_text()) return;
+  if (!reporter.is_users_text()) return;
   const auto advice = [&] {
     return fmt::format("if this one is to replace it, write `:forget {}` on a line before it", def.name);
   };
   if (const auto value = checker.globals_before_.find(def.name);
       value != checker.globals_before_.end() && is_callable(value->second.type))
-    warn(heading_of(*def.node),
+    reporter.warn(heading_of(*def.node),
          fmt::format("the variable `{}` still holds a function, and calls go to that one", def.name), advice());
   for (const FnDef* old : context.module->fns[def.name]) {
     if (!old->context.source || old->context.source == context.source) continue;
@@ -77,7 +77,7 @@ void Inference::check_older_overloads(const FnDef& def) {
     const std::size_t compared =
         std::min({own.size(), other.size(), std::max(required_count(def), required_count(*old))});
     if (!std::ranges::equal(std::span(own).first(compared), std::span(other).first(compared), types_overlap)) continue;
-    warn(heading_of(*def.node),
+    reporter.warn(heading_of(*def.node),
          fmt::format("`{}` of {} is still there, and answers the calls that fit it better", describe(*old),
                      old->context.source->name()),
          advice());
@@ -94,7 +94,7 @@ Expr* Inference::infer_forget(const Node& node) {
   // Before a definition it is harmless when the notebook runs from its top.
   for (const Node* name : node.kids)
     if (context.root->size() == 1 && std::ranges::find(checker.forgotten, name->text) == checker.forgotten.end())
-      warn(name->span, fmt::format("no cell has defined `{}`", name->text), "words of the library cannot be forgotten");
+      reporter.warn(name->span, fmt::format("no cell has defined `{}`", name->text), "words of the library cannot be forgotten");
   return none_const(node.span);
 }
 

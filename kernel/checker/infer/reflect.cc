@@ -84,7 +84,7 @@ Description Inference::described(const Node& node, std::vector<const FnDef*>* de
   }
   if (found.empty()) return made;
   if (defs) *defs = found;
-  made = types::describe(source_text(node.span), found, checker);
+  made = types::describe(reporter.source_text(node.span), found, checker);
   const bool is_module = node.is(Kind::name) && checker.library.has(node.text) && !Library::is_open(node.text);
   if (is_module && !defs && found[0]->context.module->is_library) return with_module(std::move(made), checker.library, node.text);
   return made;
@@ -251,7 +251,7 @@ Expr* Inference::help(std::vector<Arg> args, const Node& node) {
   const Type* type = known(vars.zonk(value->type), args[0].span);
   if (type->kind == TypeKind::never) return poison(node.span);
   of.kind = Description::Kind::value;
-  of.name = source_text(args[0].span);
+  of.name = reporter.source_text(args[0].span);
   of.type = show(type);
   if (!is_template(type)) of.methods = methods_of(type);
   if (!is_placed(type)) return block_of({value, tell(page, string_const(help_text(of), node.span), node.span)}, node.span);
@@ -297,7 +297,7 @@ Expr* Inference::shell_word(std::string_view name, std::vector<Arg> args, const 
     return type->kind == TypeKind::never ? poison(span) : print_text(show(type), span);
   }
   if (of.kind != Description::Kind::function)
-    return error(args[0].span, "`" + source_text(args[0].span) + "` names no function", "`:type e` shows the type of any expression");
+    return error(args[0].span, "`" + reporter.source_text(args[0].span) + "` names no function", "`:type e` shows the type of any expression");
   if (name == "effects") {
     std::string text;
     for (const FnDescription& each : of.functions)

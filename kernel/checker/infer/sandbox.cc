@@ -90,7 +90,7 @@ std::optional<Granted> Inference::granted_function(const Node& field, Granted gr
   } else if (const Callable known = functions_named(granted.name, context, nullptr, {}); lookup(granted.name) || checker.globals.contains(granted.name) || granted.name == "sandbox" ||
              (!known.empty() && !known.is_fallback) || checker.library.has(granted.name)) {
     error(field.span, "`" + granted.name + "` is known here without a sandbox, and what runs in it would call that with what the sandbox grants",
-          "put it in under a name of its own: `" + granted.name + "It: " + source_text(value.span) + "`");
+          "put it in under a name of its own: `" + granted.name + "It: " + reporter.source_text(value.span) + "`");
     return std::nullopt;
   } else {
     if (is_template(type)) type = own_fn_type(*template_of(type), value.span);
@@ -146,7 +146,7 @@ Expr* Inference::call_environment(std::string_view name, const Type* fn, std::ve
 
 // Appends a value for each limit, in their order; false when one of them is wrong.
 bool Inference::read_limits(std::span<const LimitGiven> given, Span span, std::vector<Expr*>& kids) {
-  const std::size_t errors = error_count();
+  const std::size_t errors = reporter.error_count();
   std::vector<Expr*> values(std::size(limits));
   for (const LimitGiven& each_given : given) {
     const auto* limit = std::ranges::find(limits, each_given.name, &Limit::name);
@@ -168,7 +168,7 @@ bool Inference::read_limits(std::span<const LimitGiven> given, Span span, std::v
     }
     kids.push_back(values[i]);
   }
-  return error_count() == errors;
+  return reporter.error_count() == errors;
 }
 
 // sys.quota(fibrils: 10): limits for all sandboxes together that are given it.
@@ -184,7 +184,7 @@ Expr* Inference::sandbox_quota(std::vector<Arg>& args, const Node& node) {
 }
 
 Expr* Inference::sandbox(std::vector<Arg> args, const Node& node, Span name_span) {
-  const std::size_t errors = error_count();
+  const std::size_t errors = reporter.error_count();
   const Node* environment = nullptr;
   const Node* bounds = nullptr;
   bool checks_run = false;
@@ -206,7 +206,7 @@ Expr* Inference::sandbox(std::vector<Arg> args, const Node& node, Span name_span
     }
   }
   if (!environment || !environment->is(Kind::record)) {
-    if (error_count() > errors) return poison(node.span);
+    if (reporter.error_count() > errors) return poison(node.span);
     return error(environment ? environment->span : name_span, "sandbox takes the environment of what runs in it, written out",
                  "write `sandbox({print})`, or `sandbox({})` for one that grants nothing");
   }
@@ -225,7 +225,7 @@ Expr* Inference::sandbox(std::vector<Arg> args, const Node& node, Span name_span
     else given.push_back({field->text, field->span, field->kids[0]});
   }
   read_limits(given, node.span, kids);
-  if (error_count() > errors) return poison(node.span);
+  if (reporter.error_count() > errors) return poison(node.span);
   for (const Granted& each : granted) {
     if (!each.value) continue;
     kids.push_back(string_const(each.name, node.span));

@@ -144,7 +144,7 @@ Expr* Inference::enter_sandbox(std::vector<Arg>& args, const Node& node) {
     return error(args[0].span, "only a sandbox can be entered, and this is " + show(type), "make one: `box = sandbox({print})`");
   if (!checker.environment.at_prompt || !is_cell_ || lambda_depth_ > 0)
     return error(node.span, "only the prompt itself enters a sandbox", "run what is to run there: `box.run(f, [x])`");
-  const std::string text = source_text(args[0].span);
+  const std::string text = reporter.source_text(args[0].span);
   return host("sandbox.enter", basic(TypeKind::none), node.span, {box, string_const(text.size() > 24 ? "sandbox" : text, args[0].span)});
 }
 

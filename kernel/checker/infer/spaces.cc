@@ -54,10 +54,10 @@ const Node* field_of(const Node& record, std::string_view name) {
 Expr* refuse_as_record(Inference& in, std::string_view operation, const Type* type, std::span<const Arg> args) {
   const Span at = args[0].span;
   std::string message = "fs." + std::string(operation) + " takes a record, found " + show(type);
-  const std::string value = in.source_text(at);
+  const std::string value = in.reporter.source_text(at);
   if ((operation == "delete" || operation == "get") && value.starts_with("\"/"))
     return in.error(at, std::move(message), std::string("for a stored file: `fs.") + (operation == "get" ? "read(" : "remove(") + value + ")`");
-  const std::string call = "fs." + std::string(operation) + "(r" + (args.size() > 1 ? ", version: " + in.source_text(args[1].span) : "") + ")";
+  const std::string call = "fs." + std::string(operation) + "(r" + (args.size() > 1 ? ", version: " + in.reporter.source_text(args[1].span) : "") + ")";
   if (without_none(type)->kind == TypeKind::record) return in.error(at, std::move(message), "it may be None: give it a name, then `if r != None: " + call + "`");
   if ((type->kind == TypeKind::list || type->kind == TypeKind::stream) && type->args[0]->kind == TypeKind::record)
     return in.error(at, std::move(message), "for each of them: `for r in " + value + ": " + call + "`");
@@ -79,7 +79,7 @@ void warn_of_misspelt_attribute(Inference& in, std::span<const Field> fields) {
     std::erase_if(names, [&](const std::string& name) { return std::ranges::find(fields, name, &Field::name) != fields.end(); });
     const std::string near = nearest(unknown.name, names);
     if (near.empty()) continue;
-    in.warn(unknown.span, "no space that is known has these fields", "for the space `" + space.name + "`, write `" + near + "` in place of `" + std::string(unknown.name) + "`");
+    in.reporter.warn(unknown.span, "no space that is known has these fields", "for the space `" + space.name + "`, write `" + near + "` in place of `" + std::string(unknown.name) + "`");
     return;
   }
 }
@@ -119,7 +119,7 @@ Addition addition_in_invoke(Inference& in, const Node& value) {
     }
   }
   if (std::ranges::any_of(parts, [](const Node* each) { return addition_of(*each).by != nullptr; }))
-    in.warn(value.span, "this sets the attribute: `Int.incr(n)` and `Int.decr(n)` are plain numbers here",
+    in.reporter.warn(value.span, "this sets the attribute: `Int.incr(n)` and `Int.decr(n)` are plain numbers here",
             "to add in the store write `Int.incr(n)` as the whole value; to set it write `n + 1`");
   return {};
 }
@@ -277,13 +277,13 @@ Expr* Inference::fs_record(std::string_view name, std::vector<Arg>& args, const 
     return error(at, "several spaces have these fields: " + all, "name more fields, or the space: `fs.space(\"" + fits[0]->name + "\")`");
   }
   if (fits.empty() && keyless && name == "delete")
-    return error(at, "fs.delete takes a record by its key, `" + keyless->key + "`", "for all that match: `for r in fs.search(" + source_text(at) + "): fs.delete(r)`");
+    return error(at, "fs.delete takes a record by its key, `" + keyless->key + "`", "for all that match: `for r in fs.search(" + reporter.source_text(at) + "): fs.delete(r)`");
   if (fits.empty()) {
     for (Field& field : fields) {
       if (field.node && addition_of(*field.node).is) {
         std::string advice = "add the space before: `fs.addSpace({key: .., value: {" + std::string(field.name) + ": Int}})`";
         if (keyed.size() == 1) break;
-        return error(field.span, "no space that is known has these fields, so `" + source_text(field.node->span) + "` cannot be checked", advice);
+        return error(field.span, "no space that is known has these fields, so `" + reporter.source_text(field.node->span) + "` cannot be checked", advice);
       }
     }
     if (keyed.size() == 1) {
@@ -316,7 +316,7 @@ Expr* Inference::fs_record(std::string_view name, std::vector<Arg>& args, const 
     bool is_key = field.name == space.key;
     Addition added = !field.node || is_key ? Addition{} : name == "invoke" ? addition_in_invoke(*this, *field.node) : addition_of(*field.node);
     if (added.is) {
-      if (name != "invoke") return error(field.span, "`" + source_text(field.node->span) + "` changes a record: that is what fs.invoke does");
+      if (name != "invoke") return error(field.span, "`" + reporter.source_text(field.node->span) + "` changes a record: that is what fs.invoke does");
       if (type != integer) return error(field.span, what + " is " + show(type) + ": it cannot be incremented");
       kids.push_back(string_const(field.name, field.span));
       kids.push_back(int_const(1, field.span));
@@ -365,7 +365,7 @@ Expr* Inference::fs_space(std::vector<Arg>& args, const Node& node) {
     std::vector<std::string> names;
     for (const SpaceShape& space : checker.spaces) names.push_back(space.name);
     std::string near = nearest(name->text, names);
-    if (!near.empty()) warn(args[0].span, "no space `" + std::string(name->text) + "` is known", "did you mean `" + near + "`?");
+    if (!near.empty()) reporter.warn(args[0].span, "no space `" + std::string(name->text) + "` is known", "did you mean `" + near + "`?");
   }
   return host("fs.records", unary_of(TypeKind::stream, basic(TypeKind::any)), node.span, {name});
 }
@@ -374,7 +374,7 @@ Expr* Inference::call_fs(std::string_view name, std::vector<Arg>& args, const No
   if (name == "addSpace") return fs_add_space(args, node);
   if (name == "space") return fs_space(args, node);
   if (name == "remove" && args.size() == 1 && args[0].node && args[0].node->is(Kind::record))
-    return error_rewrite(node.span, "fs.remove is for stored files", node.span, "fs.delete(" + source_text(args[0].span) + ")");
+    return error_rewrite(node.span, "fs.remove is for stored files", node.span, "fs.delete(" + reporter.source_text(args[0].span) + ")");
   return std::ranges::find(store_words, name, &StoreWord::name) == std::end(store_words) ? nullptr : fs_record(name, args, node);
 }
 

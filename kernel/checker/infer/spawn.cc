@@ -71,7 +71,7 @@ Expr* Inference::wish_of(Arg& option) {
   if (type->kind == TypeKind::record && field_index(type, "on") >= 0) value = member_of(value, "on", *option.node, option.span);
   else if (option.name != "on") return nullptr;
   if (vars.resolve(value->type)->kind == TypeKind::string) return value;
-  if (!is_poison(value)) warn(option.span, "`on` is left out: it is no String", "write the name or a label of a node, as in `on: \"gpu\"`");
+  if (!is_poison(value)) reporter.warn(option.span, "`on` is left out: it is no String", "write the name or a label of a node, as in `on: \"gpu\"`");
   return nullptr;
 }
 

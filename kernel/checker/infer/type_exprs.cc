@@ -242,9 +242,9 @@ bool Inference::report_unknown_type(const Node& node, bool is_type_argument) {
       if (!type_of_expr(node[i])) return report_unknown_type(node[i], true);
   if (!node.is(Kind::name) || node.text.empty() || lookup(node.text)) return false;
   if (!is_type_argument && (node.text[0] < 'A' || node.text[0] > 'Z')) return false;
-  const std::size_t errors = error_count();
+  const std::size_t errors = reporter.error_count();
   named_type(node.text, {}, context, context.type_args, node.span, true);
-  return error_count() > errors;
+  return reporter.error_count() > errors;
 }
 
 // An expression that names a type: Int, List[Int], http.Response, T?, A | B.

@@ -7,7 +7,7 @@ namespace m31::types {
 
 // A function reads a top-level name when it is called, and has a copy of a local one from when it was made.
 void Inference::check_captured_writes() {
-  if (!is_users_text()) return;
+  if (!reporter.is_users_text()) return;
   const auto check = [&](const Var& holder, std::string_view captured, const std::string& function) {
     const std::uint32_t made_at = holder.declared.begin;
     const auto is_missed = [&](const Write& write) {
@@ -20,7 +20,7 @@ void Inference::check_captured_writes() {
     const auto missed = std::ranges::find_if(writes_, is_missed);
     if (missed == writes_.end()) return;
     const std::string name(captured);
-    warn(missed->span,
+    reporter.warn(missed->span,
          "`" + function + "` does not see this change: it has a copy of `" + name + "` from when it was made",
          "give `" + name + "` to `" + function + "` as an argument")
         .notes.push_back({context.source, holder.declared, "made here"});
@@ -40,15 +40,15 @@ void Inference::check_captured_writes() {
 
 // `count = count + 1` in a function makes a local.
 void Inference::check_shadowing_writes() {
-  if (!is_users_text() || is_cell_ || !context.module->name.empty()) return;
+  if (!reporter.is_users_text() || is_cell_ || !context.module->name.empty()) return;
   for (const Write& write : writes_) {
     const Var& var = *write.var;
     const bool is_first_alone = write.span.begin == var.declared.begin && write.span.end > var.declared.end;
     if (var.origin != Var::Origin::plain || !is_first_alone || !var.reads.empty() ||
         !checker.globals.contains(var.name))
       continue;
-    if (vars.resolve(var.type)->kind == TypeKind::never || error_count() > 0) continue;
-    warn(write.span, "this sets a local that nothing reads: the top-level `" + var.name + "` stays as it is",
+    if (vars.resolve(var.type)->kind == TypeKind::never || reporter.error_count() > 0) continue;
+    reporter.warn(write.span, "this sets a local that nothing reads: the top-level `" + var.name + "` stays as it is",
          "return the new value, and assign it at top level");
   }
 }
