@@ -2,7 +2,7 @@
 // whether a row of wildcards would still be useful; if so, an example of what is missed.
 #include <optional>
 
-#include "kernel/checker/infer/inference.h"
+#include "kernel/checker/infer/pattern_checker.h"
 
 namespace m31::types {
 
@@ -126,10 +126,10 @@ std::vector<std::string> all_missed(const std::vector<Row>& rows, const Type* ty
 
 }  // namespace
 
-void Inference::check_exhaustive(const Node& match, const Type* subject) {
+void PatternChecker::check_exhaustive(const Node& match, const Type* subject) {
   // Patterns as a tree of constructors; alternatives become rows.
   std::function<std::vector<Pat>(const Node&, const Type*)> read = [&](const Node& node, const Type* type) -> std::vector<Pat> {
-    type = vars.resolve(type);
+    type = in_.vars.resolve(type);
     Pat opaque;
     opaque.form = Pat::Form::opaque;
     if (node.is(Kind::pat_or)) {
@@ -145,7 +145,7 @@ void Inference::check_exhaustive(const Node& match, const Type* subject) {
         const Type* member = type->args[i];
         bool fits = false;
         switch (node.kind) {
-          case Kind::pat_bind: fits = is_subset(member, resolve_type(node[0], context, context.type_args)); break;
+          case Kind::pat_bind: fits = is_subset(member, in_.resolve_type(node[0], in_.context, in_.context.type_args)); break;
           case Kind::pat_lit: {
             Kind literal = node[0].kind;
             TypeKind kind = member->kind;
@@ -186,8 +186,8 @@ void Inference::check_exhaustive(const Node& match, const Type* subject) {
     }
     // `n: Int` where the value is a String: of another member of the union around.
     if (node.is(Kind::pat_bind)) {
-      const Type* wanted = resolve_type(node[0], context, context.type_args);
-      const bool takes_all = wanted->kind == TypeKind::any || wanted->kind == TypeKind::never || vars.is_open(type) || is_subset(type, wanted);
+      const Type* wanted = in_.resolve_type(node[0], in_.context, in_.context.type_args);
+      const bool takes_all = wanted->kind == TypeKind::any || wanted->kind == TypeKind::never || in_.vars.is_open(type) || is_subset(type, wanted);
       return {type->kind != TypeKind::any && takes_all ? Pat{} : opaque};
     }
     // A constructor whose parts may each be several patterns: all combinations.
@@ -220,7 +220,7 @@ void Inference::check_exhaustive(const Node& match, const Type* subject) {
         const Type* of = constructor_type(*name, type, found);
         if (!of && node.is(Kind::pat_const) && name->is(Kind::member)) {
           // A constant that is a constructor: sys.SUCCESS.
-          Qualifier qualifier = qualifier_of((*name)[0]);
+          Qualifier qualifier = in_.qualifier_of((*name)[0]);
           if (qualifier.module) {
             auto constant_there = qualifier.module->constants.find(name->text);
             if (constant_there != qualifier.module->constants.end() && constant_there->second.value->is(Kind::call) &&
@@ -289,10 +289,10 @@ void Inference::check_exhaustive(const Node& match, const Type* subject) {
     if (!arm[1])
       for (Row& row : mine) rows.push_back(std::move(row));
   }
-  std::vector<std::string> found = all_missed(rows, vars.zonk(subject));
+  std::vector<std::string> found = all_missed(rows, in_.vars.zonk(subject));
   if (found.empty()) return;
   if (found[0] == "_") {
-    error(match[0].span, "this `match` does not say what happens with other values of type " + show(subject), "add an arm `_ => ..`");
+    in_.error(match[0].span, "this `match` does not say what happens with other values of type " + in_.show(subject), "add an arm `_ => ..`");
     return;
   }
   std::string all;
@@ -303,7 +303,7 @@ void Inference::check_exhaustive(const Node& match, const Type* subject) {
     }
     all += std::string(i == 0 ? "" : i + 1 == found.size() ? " and " : ", ") + "`" + found[i] + "`";
   }
-  error(match[0].span, "this `match` does not cover " + all,
+  in_.error(match[0].span, "this `match` does not cover " + all,
         found.size() == 1 ? "add an arm `" + found[0] + " => ..`, or `_ => ..`" : "add an arm for each, or `_ => ..` for all of them");
 }
 

@@ -1,43 +1,14 @@
-// match; patterns that always fit.
+// The `match` expression.
 #include <algorithm>
 
 #include "kernel/checker/infer/inference.h"
+#include "kernel/checker/infer/pattern_checker.h"
 
 namespace m31::types {
 
 using syntax::Kind;
 using syntax::Node;
 using syntax::Span;
-
-Expr* Inference::bind_irrefutable(const Node& pattern, const Access& subject) {
-  const Type* type = vars.resolve(subject.type);
-  if (pattern.is(Kind::pat_bind) && !pattern[0]) {
-    if (pattern.text == "_") return none_const(pattern.span);
-    Var* var = declare(pattern.text, type, pattern.span, Var::Origin::loop);
-    if (type->kind == TypeKind::never) return none_const(pattern.span);
-    return set_local(var->local, subject.make(), pattern.span);
-  }
-  // Parts are read from a local.
-  std::vector<Expr*> binds;
-  std::size_t errors = reporter.error_count();
-  unpacks_ = true;
-  Expr* test = pattern_test(pattern, subject, binds);
-  unpacks_ = false;
-  if (test && reporter.error_count() == errors && type->kind != TypeKind::never) {
-    if (type->kind == TypeKind::any && pattern.is(Kind::pat_bind)) {
-      Expr* failed = make(Op::cast, resolve_type(pattern[0], context, context.type_args), pattern.span, {subject.make()});
-      binds.insert(binds.begin(), failed);
-    } else if (type->kind != TypeKind::any || !pattern.is(Kind::pat_tuple)) {      // that is checked where it is unpacked
-      error(pattern.span, "this pattern may not fit a value of type " + show(type), "take it apart with `match`");
-    }
-  }
-  binds.push_back(none_const(pattern.span));
-  return block_of(binds, pattern.span);
-}
-
-void Inference::warn_of_float(Span pattern) {
-  reporter.warn(pattern, "this arm is never taken: the value is a Float", "where Ints and Floats stand together, they are Floats: to keep both write the type, `x: Int | Float = ..`");
-}
 
 Expr* Inference::infer_match(const Node& node, const Type* expected, bool wanted) {
   Expr* value = infer(node[0]);
@@ -78,7 +49,7 @@ Expr* Inference::infer_match(const Node& node, const Type* expected, bool wanted
       takes_all = false;
     }
     std::size_t wrong = reporter.error_count();
-    Expr* test = pattern_test(pattern, subject, binds);
+    Expr* test = PatternChecker(*this).test(pattern, subject, binds);
     takes_all |= !test && reporter.error_count() == wrong && !arm[1] && type->kind != TypeKind::never;
     bool guarded = static_cast<bool>(arm[1]);
     // The name that is matched is what the arm says.
@@ -115,7 +86,7 @@ Expr* Inference::infer_match(const Node& node, const Type* expected, bool wanted
   }
   flow_ = after;
   if (arms.empty()) return error(node.span, "a `match` without arms");
-  if (type->kind != TypeKind::never && reporter.error_count() == errors) check_exhaustive(node, type);
+  if (type->kind != TypeKind::never && reporter.error_count() == errors) PatternChecker(*this).check_exhaustive(node, type);
   const Type* result = basic(TypeKind::none);
   if (wanted) {
     std::vector<Expr*> values;

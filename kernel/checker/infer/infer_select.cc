@@ -1,6 +1,7 @@
 // select: the first of several channel operations that can be done.
 #include "kernel/checker/infer/carried.h"
 #include "kernel/checker/infer/inference.h"
+#include "kernel/checker/infer/pattern_checker.h"
 
 namespace m31::types {
 
@@ -49,7 +50,7 @@ Expr* Inference::infer_select(const Node& node, const Type* expected, bool wante
       if (pattern) {
         std::uint32_t local = fresh_local(item);
         Span at = pattern.span;
-        binds.push_back(bind_irrefutable(pattern, {item, [this, local, item, at] { return read_local(local, item, at); }}));
+        binds.push_back(PatternChecker(*this).bind_irrefutable(pattern, {item, [this, local, item, at] { return read_local(local, item, at); }}));
         arm.arm.local = local;
       }
     } else if (operation->is(Kind::method_call) && operation->text == "send" && operation->size() == 2) {

@@ -2,6 +2,7 @@
 #include <algorithm>
 
 #include "kernel/checker/infer/inference.h"
+#include "kernel/checker/infer/pattern_checker.h"
 
 namespace m31::types {
 
@@ -109,7 +110,7 @@ Expr* Inference::loop_over(const Node& iterable, const Node* pattern, Span span,
     if (pattern->is(Kind::pat_bind) && !(*pattern)[0] && pattern->text != "_") return declare(pattern->text, item, pattern->span, Var::Origin::loop)->local;
     std::uint32_t local = fresh_local(item);
     Span at = pattern->span;
-    binds.push_back(bind_irrefutable(*pattern, {item, [this, local, item, at] { return read_local(local, item, at); }}));
+    binds.push_back(PatternChecker(*this).bind_irrefutable(*pattern, {item, [this, local, item, at] { return read_local(local, item, at); }}));
     return local;
   };
   auto finish = [&](Op op, const Type* item) {
@@ -120,7 +121,7 @@ Expr* Inference::loop_over(const Node& iterable, const Node* pattern, Span span,
     loop->index = local;
   };
   const auto body_with = [&](const Access& item) {
-    std::vector<Expr*> parts{bind_irrefutable(*pattern, item)};
+    std::vector<Expr*> parts{PatternChecker(*this).bind_irrefutable(*pattern, item)};
     parts.push_back(body());
     return block_of(parts, span);
   };
@@ -192,7 +193,7 @@ Expr* Inference::loop_over(const Node& iterable, const Node* pattern, Span span,
         error(iterable.span, "a `for` cannot go through " + show(type), advice, edits);
       }
       const Type* never = basic(TypeKind::never);
-      bind_irrefutable(*pattern, {never, [this, span] { return poison(span); }});
+      PatternChecker(*this).bind_irrefutable(*pattern, {never, [this, span] { return poison(span); }});
       body();
       loop = items->type->kind == TypeKind::never && items->op != Op::none ? items : none_const(span);
     }
@@ -290,7 +291,7 @@ Expr* Inference::infer_try(const Node& node, const Type* expected, bool wanted) 
       Span at = each.span;
       Access caught{any, [this, local, any, at] { return read_local(local, any, at); }};
       if (each[0]) {
-        test = pattern_test(each[0], caught, binds);
+        test = PatternChecker(*this).test(each[0], caught, binds);
         if (each[0].is(Kind::pat_bind))
           if (Var* var = lookup(each[0].text)) var->is_caught = true;
       }

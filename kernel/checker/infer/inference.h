@@ -317,23 +317,15 @@ class Inference {
   void check_captured_writes();
   void check_shadowing_writes();
 
-  // ---- infer_pattern.cc
+  // ---- infer_match.cc
   Expr* infer_match(const Node& node, const Type* expected, bool wanted);
-  void warn_of_float(Span pattern);
-  // The test of a pattern (null: always holds); binds names in the innermost scope; `binds` are run after the test.
-  Expr* pattern_test(const Node& pattern, const Access& subject, std::vector<Expr*>& binds);
+
+  // ---- pattern_views.cc
+  Expr* narrowed(const Access& subject, const Type* to, Access& part, Span span);
   Views views_of(const Access& subject, const std::vector<const Type*>& members, Span span);
   Access part_of(const Views& views, const std::function<const Type*(const Type* of)>& type_of,
                  const std::function<Expr*(const std::function<Expr*()>& whole, const Type* of, const Type* part)>& make_part, Span span,
                  bool mixes = false);
-  void bind_none_of(const Node& pattern);              // the names of a pattern that is wrong
-  Expr* range_test(const Node& pattern, const Access& subject);
-  Expr* any_record_test(const Node& pattern, const Access& subject, std::vector<Expr*>& binds);
-  Expr* bind_irrefutable(const Node& pattern, const Access& subject);   // assignment, for, parameters
-  Expr* narrowed(const Access& subject, const Type* to, Access& part, Span span);
-  Var* bind_pattern_name(std::string_view name, const Type* type, Span span);
-  const Type* constructor_type(const Node& name, const Type* subject, ConstructorDef& found);
-  void check_exhaustive(const Node& match, const Type* subject);
 
   // ---- narrow.cc
   static std::string key_of(const Var& var);
@@ -567,6 +559,7 @@ class Inference {
   Expr* read_var(Var& var, Span span);
   Expr* read_global(const std::string& symbol, const Global& global, Span span);
   Var* declare_global(std::string_view name, const Type* type, Span span);
+  const Scope& innermost_scope() const { return scopes_.back(); }
   std::size_t push_scope();
   void pop_scope(std::size_t mark);
   Flow join_flow(const Flow& a, const Flow& b) const;
@@ -653,7 +646,6 @@ class Inference {
   std::vector<SpaceFilter> space_filters_;
   const LocalFns* local_fns_ = nullptr;
   bool into_any_ = false;                  // the collection that is read becomes an Any: its functions need no common type
-  bool unpacks_ = false;                   // the pattern that is read has to fit: it takes a list apart as if it were a tuple
   bool reads_whole_ = false;               // what is compared with None is read as declared
   std::vector<std::string> forgotten_;     // keys of facts, as they were forgotten
   std::vector<Expr*> pattern_binds_;       // of parameters that are patterns

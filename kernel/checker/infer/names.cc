@@ -4,6 +4,7 @@
 
 #include "kernel/base/ensure.h"
 #include "kernel/checker/infer/inference.h"
+#include "kernel/checker/infer/pattern_checker.h"
 
 namespace m31::types {
 
@@ -158,7 +159,7 @@ void Inference::begin_params(const std::vector<ParamDef>& params, const std::vec
     std::uint32_t local = var->local;
     const Type* type = var->type;
     Span span = pattern->span;
-    Expr* bound = bind_irrefutable(*pattern, {type, [this, local, type, span] { return read_local(local, type, span); }});
+    Expr* bound = PatternChecker(*this).bind_irrefutable(*pattern, {type, [this, local, type, span] { return read_local(local, type, span); }});
     pattern_binds_.push_back(bound);
   }
 }

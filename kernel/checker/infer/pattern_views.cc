@@ -10,6 +10,38 @@ using syntax::Kind;
 using syntax::Node;
 using syntax::Span;
 
+// The test whether a union or Any holds `to` (null: it always does) and the part as that type.
+Expr* Inference::narrowed(const Access& subject, const Type* to, Access& part, Span span) {
+  const Type* from = vars.resolve(subject.type);
+  to = vars.resolve(to);
+  part.type = to;
+  auto make_whole = subject.make;
+  if (from == to) {
+    part.make = make_whole;
+    return nullptr;
+  }
+  const Type* boolean = basic(TypeKind::boolean);
+  if (to->kind == TypeKind::none) {
+    part.make = [this, span] { return none_const(span); };
+    return prim(Prim::is_none, boolean, span, {subject.make()});
+  }
+  if (to->kind == TypeKind::union_ || to->kind == TypeKind::any) {
+    part.make = [this, make_whole, to, span] { return make(Op::box, to, span, {make_whole()}); };
+    if (to->kind == TypeKind::any || is_subset(from, to)) return nullptr;
+    Expr* test = nullptr;
+    for (const Type* member : to->args) {
+      Access ignored;
+      Expr* mine = narrowed(subject, member, ignored, span);
+      test = test ? if_expr(test, bool_const(true, span), mine, boolean, span) : mine;
+    }
+    return test;
+  }
+  part.make = [this, make_whole, to, span] { return make(Op::unbox, to, span, {make_whole()}); };
+  Expr* test = make(Op::is_type, boolean, span, {subject.make()});
+  test->tested = to;
+  return test;
+}
+
 Views Inference::views_of(const Access& subject, const std::vector<const Type*>& members, Span span) {
   Views views;
   views.subject = subject;
@@ -44,13 +76,6 @@ Access Inference::part_of(const Views& views, const std::function<const Type*(co
             }
             return chain;
           }};
-}
-
-// So that their uses are no errors of their own.
-void Inference::bind_none_of(const Node& pattern) {
-  if ((pattern.is(Kind::pat_bind) && pattern.text != "_") || (pattern.is(Kind::pat_rest) && !pattern.text.empty()))
-    bind_pattern_name(pattern.text, basic(TypeKind::never), pattern.span);
-  for (const Node* each : pattern.kids) bind_none_of(*each);
 }
 
 }  // namespace m31::types
