@@ -4,6 +4,8 @@
 
 #include <list>
 
+#include "kernel/words/regex/regex_syntax.h"
+
 namespace m31::words {
 
 namespace {
@@ -28,7 +30,9 @@ std::expected<std::shared_ptr<const re2::RE2>, std::string> compiled(std::string
   re2::RE2::Options options;
   options.set_log_errors(false);
   options.set_max_mem(pattern_memory_bytes_max);
-  auto regex = std::make_shared<const re2::RE2>(re2::StringPiece(pattern.data(), pattern.size()), options);
+  auto regex = std::make_shared<const re2::RE2>(separate_alternatives(pattern), options);
+  // An error message must quote the pattern as the user wrote it.
+  if (!regex->ok()) regex = std::make_shared<const re2::RE2>(std::string(pattern), options);
   if (!regex->ok()) return std::unexpected(regex->error());
   kept.push_front({std::string(pattern), regex});
   if (kept.size() > patterns_kept_max) kept.pop_back();

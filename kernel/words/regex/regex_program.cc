@@ -7,6 +7,7 @@
 #include <string>
 
 #include "kernel/base/utf8.h"
+#include "kernel/words/regex/regex_syntax.h"
 
 namespace m31::words {
 namespace {
@@ -166,8 +167,8 @@ class PatternReader {
     if (takes("\\b")) return edge(Kind::word_edge);
     if (takes("\\B")) return edge(Kind::no_word_edge);
     if (left_.starts_with("\\C")) too_hard_ = true;      // half a character
-    if (left_[0] == '[') return one(std::string(take(class_size())));
-    if (left_[0] == '\\') return one(std::string(take(escape_size())));
+    if (left_[0] == '[') return one(std::string(take(regex_class_size(left_))));
+    if (left_[0] == '\\') return one(std::string(take(regex_escape_size(left_))));
     if (left_[0] == '.') return one(std::string(take(1)));
     return character(take(character_size(left_)));
   }
@@ -209,25 +210,6 @@ class PatternReader {
   }
 
   static std::size_t character_size(std::string_view text) { return decode(text.data(), text.data() + text.size()).size; }
-  std::size_t escape_size() const {
-    const char c = left_[1];
-    if (c == 'x' || c == 'p' || c == 'P') {
-      if (left_[2] == '{') return left_.find('}') + 1;
-      return c == 'x' ? 4 : 2 + character_size(left_.substr(2));
-    }
-    std::size_t size = 1 + character_size(left_.substr(1));
-    if (c >= '0' && c <= '7')
-      while (size < 4 && size < left_.size() && left_[size] >= '0' && left_[size] <= '7') ++size;
-    return size;
-  }
-  std::size_t class_size() const {
-    std::size_t at = left_.starts_with("[^") ? 2 : 1;
-    for (bool first = true; first || left_[at] != ']'; first = false) {
-      const std::size_t name_end = left_.substr(at).starts_with("[:") ? left_.find(":]", at + 2) : left_.npos;
-      at = name_end != left_.npos ? name_end + 2 : at + (left_[at] == '\\' ? 2 : 1);
-    }
-    return at + 1;
-  }
 
   // The first of `text`, as it is.
   [[gnu::noinline]] Part character(std::string_view text) {

@@ -19,6 +19,7 @@ constexpr int resets_max = 2, large_resets_max = 1;
 constexpr std::size_t large_program = 2000;
 constexpr std::size_t hard_bytes_min = 1 << 20;
 
+// The hooks throw this through RE2, whose header does not promise to survive that. Test it again with each new version of RE2.
 struct TooHard {};
 thread_local int resets_left = 0;                    // 0: RE2 may take as long as it likes
 

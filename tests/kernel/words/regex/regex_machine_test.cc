@@ -3,10 +3,13 @@
 #include <re2/re2.h>
 
 #include <catch2/catch.hpp>
+#include <random>
 #include <string>
 
+#include "kernel/words/regex/regex_cache.h"
 #include "kernel/words/regex/regex_search.h"
-#include "tests/kernel/words/naive.h"
+#include "kernel/words/regex/regex_syntax.h"
+#include "tests/support/seed.h"
 
 namespace words = m31::words;
 
@@ -22,7 +25,8 @@ struct Patterns {
   }
   std::string character() {
     return one_of({"a", "b", "ä", "K", ".", "[ab]", "[^a]", "[]a]", "[[:alpha:]]", "[^[:^word:]b]", "\\x61", "\\x{e4}", "\\pL", "\\p{Lu}", "\\PL",
-                   "\\d", "\\w", "\\n", "\\.", "\\101", "\\Qa.\\E", "[\\]\\x62]", "{", "(?:(?i)b)", "(?i:k)"});
+                   "\\d", "\\w", "\\n", "\\.", "\\101", "\\Qa.\\E", "[\\]\\x62]", "{", "(?:(?i)b)", "(?i:k)",
+                   "(?i:a)", "[Aa]", "[kK]", "[sS]", "(?i:s)", "k", "[a-z]", "[|]", "\\|", "\\Q|\\E", "[+-[:a:]", "[\\d-[:upper:]]"});
   }
   std::string alternatives(int depth) {
     std::string text = sequence(depth);
@@ -48,23 +52,22 @@ using Spans = std::vector<std::pair<std::ptrdiff_t, std::size_t>>;
 }  // namespace
 
 TEST_CASE("a regular expression finds the same, whoever looks") {
-  const std::uint64_t seed = naive::fresh_seed();
+  const std::uint64_t seed = m31::tests::seed();
   Patterns patterns{std::mt19937_64(seed)};
-  re2::RE2::Options options;
-  options.set_log_errors(false);
-  int compared = 0;
-  while (compared < 4000) {
+  for (std::size_t compared = 0; compared < m31::tests::rounds(4000);) {
     const std::string pattern = patterns.alternatives(2);
-    const re2::RE2 regex(pattern, options);
-    if (!regex.ok()) continue;                      // {2}{2} and the like
+    const auto compiled = words::compiled(pattern);
+    if (!compiled) continue;                        // {2}{2} and the like
+    const re2::RE2& regex = **compiled;
+    ++compared;
     auto program = words::make_regex_program(pattern);
     INFO("seed " << seed << ", pattern " << pattern);
     REQUIRE(program);
     words::RegexMachine machine(std::move(program));
-    for (int i = 0; i < 4; ++i, ++compared) {
+    for (int i = 0; i < 4; ++i) {
       std::string text;
       for (std::uint64_t n = patterns.random() % 9; n > 0; --n)
-        text += patterns.one_of({"a", "b", "a", "b", "ä", "k", "K", "\n", "A", "_", " ", "1", "\u212a", "."});
+        text += patterns.one_of({"a", "b", "a", "b", "ä", "k", "K", "\n", "A", "_", " ", "1", "\u212a", ".", "B", "s", "S", "\u017f", "|", "]", "("});
       std::vector<re2::StringPiece> groups(static_cast<std::size_t>(regex.NumberOfCapturingGroups()) + 1);
       const bool found = regex.Match(text, 0, text.size(), re2::RE2::UNANCHORED, groups.data(), static_cast<int>(groups.size()));
       REQUIRE(machine.begin(0, groups.size()));
@@ -79,6 +82,47 @@ TEST_CASE("a regular expression finds the same, whoever looks") {
         if (end != words::RegexMachine::nowhere) REQUIRE(text.data() + begin == groups[g].data());
       }
     }
+  }
+}
+
+TEST_CASE("alternatives of one letter match the cases that they name, and no others") {
+  const auto [pattern, text, matches] = GENERATE(table<std::string, std::string, bool>({
+      {"[]a](?i)(?s)|\\101|(?i:k)$", "bä\u212aA", true},
+      {"a|(?i:a)", "A", true},
+      {"[a-z]|[Aa]", "A", true},
+      {"^x(?:[ab]|(?i)b)$", "xB", true},
+      {"xy|x[Yy]", "xY", true},
+      {"(?:n|y)|[Yy]", "Y", true},
+      {"(?i:k)|1", "\u212a", true},
+      {"[Kk]|1", "\u212a", false},
+      {"1|[sS]", "\u017f", false},
+      {"[|]|\\||\\Q|\\E", "(?:)", false},
+      {"^[+-[:a:]|b]$", "a", true},
+  }));
+  CAPTURE(pattern, text);
+  const auto regex = words::compiled(pattern);
+  REQUIRE(regex);
+  CHECK(re2::RE2::PartialMatch(text, **regex) == matches);
+  words::RegexMachine machine(words::make_regex_program((*regex)->pattern()));
+  REQUIRE(machine.begin(0, 0));
+  while (!machine.run(text)) continue;
+  CHECK(machine.has_match() == matches);
+}
+
+TEST_CASE("a wrong pattern is refused with the message for the pattern as it was written") {
+  Patterns pieces{std::mt19937_64(m31::tests::seed())};
+  re2::RE2::Options options;
+  options.set_log_errors(false);
+  for (std::size_t round = 0; round < m31::tests::rounds(4000); ++round) {
+    std::string pattern;
+    for (std::uint64_t n = pieces.random() % 10; n > 0; --n)
+      pattern += pieces.one_of({"|", "|", "[", "]", "[:", ":]", "-", "^", "(", "(?", "i", ":", ")", "\\", "x", "p", "Q", "E", "{", "}", "1", "*", "ä", "\xc3"});
+    CAPTURE(pattern);
+    const re2::RE2 as_written(pattern, options);
+    const auto regex = words::compiled(pattern);
+    REQUIRE((regex ? "" : regex.error()) == as_written.error());
+    // The pattern as written must not have been used as a fallback.
+    if (regex) REQUIRE((*regex)->pattern() == words::separate_alternatives(pattern));
   }
 }
 
