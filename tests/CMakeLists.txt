@@ -3,8 +3,8 @@
 set(python /usr/bin/python3)
 
 # Catch's main takes seconds to compile: one object for all suites.
-add_library(m31_catch_main STATIC catch_main.cc places.cc)
-set_source_files_properties(places.cc PROPERTIES COMPILE_DEFINITIONS
+add_library(m31_catch_main STATIC support/catch_main.cc support/places.cc)
+set_source_files_properties(support/places.cc PROPERTIES COMPILE_DEFINITIONS
                             "M31_SOURCE_DIR=\"${CMAKE_SOURCE_DIR}\";M31_BUILD_DIR=\"${CMAKE_BINARY_DIR}\"")
 target_link_libraries(m31_catch_main PUBLIC Catch2::Catch2)
 m31_fixed_address(m31_catch_main)

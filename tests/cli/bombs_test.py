@@ -11,8 +11,9 @@ import subprocess
 import sys
 import tempfile
 
-import bombs
-import shell
+sys.path.insert(0, os.path.join(os.path.dirname(__file__), "..", "support"))
+import bombs  # noqa: E402
+import shell  # noqa: E402
 
 WORDS = {"memory": "of memory", "time": "of processor time", "wall": "", "stack": "of stack", "fibrils": "fibrils", "channels": "channels",
          "messages": "messages", "store": "written to the store", "output": "of output"}

@@ -32,8 +32,9 @@ import sys
 import tempfile
 import threading
 
-import shell
-from share import share_of
+sys.path.insert(0, os.path.join(os.path.dirname(__file__), "..", "support"))
+import shell  # noqa: E402
+from share import share_of  # noqa: E402
 
 CORPUS = os.path.join(shell.SOURCE_DIR, "tests", "lang", "escapes")
 LEAST = 150

@@ -2,11 +2,14 @@
 """Methods, headers, bodies and time limits, against servers on loopback."""
 import http.server
 import json
+import os
+import sys
 import threading
 import time
 import unittest
 
-from shell import ShellTest
+sys.path.insert(0, os.path.join(os.path.dirname(__file__), "..", "support"))
+from shell import ShellTest  # noqa: E402
 
 
 class Handler(http.server.BaseHTTPRequestHandler):

@@ -17,7 +17,8 @@ import threading
 import time
 import unittest
 
-import shell
+sys.path.insert(0, os.path.join(os.path.dirname(__file__), "..", "support"))
+import shell  # noqa: E402
 
 SLOW = shell.SLOW
 PAGE, PROXY, ORIGIN = 8099, 8097, 8096

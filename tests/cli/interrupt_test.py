@@ -6,10 +6,12 @@ Looked at is processor time, not the clock: other tests run meanwhile.
 import os
 import resource
 import signal
+import sys
 import time
 import unittest
 
-import shell
+sys.path.insert(0, os.path.join(os.path.dirname(__file__), "..", "support"))
+import shell  # noqa: E402
 
 SIZE = 2000000 if shell.RELEASE else 100000
 ENDED_S = .6 if shell.RELEASE else 30      # each word takes longer than that

@@ -1,8 +1,11 @@
 """A client of the language server protocol: what an editor does, one request at a time."""
 import json
+import os
 import subprocess
+import sys
 
-import shell
+sys.path.insert(0, os.path.join(os.path.dirname(__file__), "..", "support"))
+import shell  # noqa: E402
 
 
 class Client:

@@ -7,7 +7,7 @@ import sys
 import unittest
 import urllib.parse
 
-sys.path.insert(0, os.path.dirname(os.path.abspath(__file__)))
+sys.path.insert(0, os.path.join(os.path.dirname(__file__), "..", "support"))
 import lsp_client  # noqa: E402
 import shell  # noqa: E402
 

@@ -5,11 +5,13 @@ import glob
 import os
 import re
 import socket
+import sys
 import threading
 import unittest
 
-import shell
-from share import share_of
+sys.path.insert(0, os.path.join(os.path.dirname(__file__), "..", "support"))
+import shell  # noqa: E402
+from share import share_of  # noqa: E402
 
 PROGRAMS_MIN = 200
 

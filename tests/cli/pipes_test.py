@@ -2,9 +2,11 @@
 """m31sh as one command of a pipe: what comes out, and every exit status."""
 import os
 import subprocess
+import sys
 import unittest
 
-import shell
+sys.path.insert(0, os.path.join(os.path.dirname(__file__), "..", "support"))
+import shell  # noqa: E402
 
 
 class Pipes(shell.ShellTest):

@@ -1,8 +1,11 @@
 #!/usr/bin/python3
 """Names that are defined again, and warnings that refuse nothing."""
+import os
+import sys
 import unittest
 
-from shell import ShellTest
+sys.path.insert(0, os.path.join(os.path.dirname(__file__), "..", "support"))
+from shell import ShellTest  # noqa: E402
 
 
 class Scripts(ShellTest):

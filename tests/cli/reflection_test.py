@@ -5,7 +5,7 @@ import re
 import sys
 import unittest
 
-sys.path.insert(0, os.path.dirname(os.path.abspath(__file__)))
+sys.path.insert(0, os.path.join(os.path.dirname(__file__), "..", "support"))
 import shell  # noqa: E402
 
 COUNTS = '## Counts words.  counts("a b a") gives ["a": 2, "b": 1]\nfn counts(book: String, n = 3) -> Map[String, Int]:\n  book | words | freq\n'

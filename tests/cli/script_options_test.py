@@ -2,9 +2,11 @@
 """sys.options, and the example scripts, started by their first lines."""
 import os
 import subprocess
+import sys
 import unittest
 
-import shell
+sys.path.insert(0, os.path.join(os.path.dirname(__file__), "..", "support"))
+import shell  # noqa: E402
 
 SCRIPTS = os.path.join(shell.SOURCE_DIR, "share", "examples", "scripts")
 PROGRAM = """limit: Int? = None

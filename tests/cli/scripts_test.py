@@ -2,9 +2,11 @@
 """What scripts need of their machine: arguments, files, quoting, the zone."""
 import os
 import subprocess
+import sys
 import unittest
 
-from shell import ShellTest
+sys.path.insert(0, os.path.join(os.path.dirname(__file__), "..", "support"))
+from shell import ShellTest  # noqa: E402
 
 
 class Scripts(ShellTest):

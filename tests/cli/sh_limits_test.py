@@ -8,8 +8,7 @@ import sys
 import time
 import unittest
 
-HERE = os.path.dirname(os.path.abspath(__file__))
-sys.path[:0] = [HERE, os.path.join(os.path.dirname(HERE), "lang")]
+sys.path.insert(0, os.path.join(os.path.dirname(__file__), "..", "support"))
 import jail  # noqa: E402
 import shell  # noqa: E402
 

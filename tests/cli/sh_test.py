@@ -9,8 +9,7 @@ import sys
 import time
 import unittest
 
-sys.path.insert(0, os.path.dirname(os.path.abspath(__file__)))
-sys.path.insert(0, os.path.join(os.path.dirname(os.path.dirname(os.path.abspath(__file__))), "lang"))
+sys.path.insert(0, os.path.join(os.path.dirname(__file__), "..", "support"))
 import jail  # noqa: E402
 import shell  # noqa: E402
 

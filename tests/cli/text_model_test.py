@@ -10,7 +10,7 @@ import sys
 import unittest
 import urllib.parse
 
-sys.path.insert(0, os.path.dirname(os.path.abspath(__file__)))
+sys.path.insert(0, os.path.join(os.path.dirname(__file__), "..", "support"))
 import shell  # noqa: E402
 
 M31SH = os.path.join(os.environ["M31_BUILD_DIR"], "m31sh")

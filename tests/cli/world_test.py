@@ -7,7 +7,7 @@ import threading
 import time
 import unittest
 
-sys.path.insert(0, os.path.dirname(os.path.abspath(__file__)))
+sys.path.insert(0, os.path.join(os.path.dirname(__file__), "..", "support"))
 import shell  # noqa: E402
 sys.path.insert(0, os.path.join(shell.SOURCE_DIR, "tests", "demo"))
 import mirror  # noqa: E402

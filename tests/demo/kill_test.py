@@ -16,9 +16,7 @@ import time
 import unittest
 from collections import Counter
 
-HERE = os.path.dirname(os.path.abspath(__file__))
-sys.path.insert(0, HERE)
-sys.path.insert(0, os.path.join(HERE, os.pardir, "cli"))
+sys.path.insert(0, os.path.join(os.path.dirname(__file__), "..", "support"))
 import books as texts  # noqa: E402
 import figure2  # noqa: E402
 import mirror  # noqa: E402

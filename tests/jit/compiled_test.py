@@ -12,7 +12,7 @@ import unittest
 
 import bugs
 
-sys.path.append(str(pathlib.Path(__file__).parent.parent / "cli"))
+sys.path.insert(0, os.path.join(os.path.dirname(__file__), "..", "support"))
 import shell  # noqa: E402
 
 HOT = "fn f(n: Int) -> Int: if n < 2: n else: f(n - 1) + f(n - 2)\n" \

@@ -14,7 +14,7 @@ import unittest
 from jupyter_client.kernelspec import KernelSpecManager
 from jupyter_client.manager import KernelManager
 
-sys.path.insert(0, os.path.join(os.path.dirname(os.path.dirname(os.path.abspath(__file__))), "cli"))
+sys.path.insert(0, os.path.join(os.path.dirname(__file__), "..", "support"))
 import shell  # noqa: E402
 
 KERNEL = os.path.join(os.path.dirname(os.path.abspath(shell.SHELL)), "m31-kernel")

@@ -10,7 +10,7 @@ import time
 import unittest
 
 HERE = os.path.dirname(os.path.abspath(__file__))
-sys.path[:0] = [os.path.join(HERE, "notebook"), os.path.join(os.path.dirname(HERE), "cli")]
+sys.path[:0] = [os.path.join(HERE, "notebook"), os.path.join(os.path.dirname(HERE), "support")]
 import notebook  # noqa: E402
 import shell  # noqa: E402
 from kernel_client import KernelCase  # noqa: E402

@@ -25,8 +25,7 @@ import subprocess
 import sys
 import tempfile
 
-HERE = os.path.dirname(os.path.abspath(__file__))
-sys.path[:0] = [HERE, os.path.join(os.path.dirname(HERE), 'cli')]
+sys.path.insert(0, os.path.join(os.path.dirname(__file__), "..", "support"))
 import jail  # noqa: E402
 from share import share_of  # noqa: E402
 

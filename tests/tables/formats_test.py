@@ -13,7 +13,7 @@ import zipfile
 import openpyxl
 
 HERE = os.path.dirname(os.path.abspath(__file__))
-sys.path.insert(0, os.path.join(HERE, "..", "cli"))
+sys.path.insert(0, os.path.join(os.path.dirname(__file__), "..", "support"))
 import shell  # noqa: E402
 
 READ = 'host.readBytes("a.xlsx") | xlsx'

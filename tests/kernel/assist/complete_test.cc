@@ -11,7 +11,7 @@
 
 #include "kernel/assist/assist.h"
 #include "kernel/assist/place.h"
-#include "tests/places.h"
+#include "tests/support/places.h"
 
 using namespace m31;
 using assist::Suggestion;

@@ -10,7 +10,7 @@
 #include <sstream>
 
 #include "tests/kernel/checker/checking.h"
-#include "tests/places.h"
+#include "tests/support/places.h"
 
 namespace m31 {
 namespace {

@@ -7,7 +7,7 @@
 
 #include "kernel/data/read_text.h"
 #include "tests/kernel/data/random_data.h"
-#include "tests/places.h"
+#include "tests/support/places.h"
 
 using namespace m31;
 

@@ -10,7 +10,7 @@
 #include "kernel/syntax/fingerprint.h"
 #include "kernel/syntax/printer.h"
 #include "tests/kernel/syntax/programs.h"
-#include "tests/places.h"
+#include "tests/support/places.h"
 
 using namespace m31::syntax;
 using namespace m31::syntax::testing;

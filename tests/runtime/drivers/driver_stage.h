@@ -9,7 +9,7 @@
 
 #include "runtime/drivers/drivers.h"
 #include "runtime/drivers/parse_client.h"
-#include "tests/places.h"
+#include "tests/support/places.h"
 
 namespace m31::runtime::test {
 

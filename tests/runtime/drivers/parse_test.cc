@@ -8,8 +8,8 @@
 #include <random>
 #include <thread>
 
-#include "tests/places.h"
 #include "tests/runtime/drivers/driver_stage.h"
+#include "tests/support/places.h"
 
 using namespace m31;
 using namespace m31::runtime;

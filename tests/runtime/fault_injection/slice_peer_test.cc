@@ -8,8 +8,8 @@
 
 #include "kernel/checker/program.h"
 #include "runtime/fault_injection/torment.h"
-#include "tests/places.h"
 #include "tests/runtime/conversation.h"
+#include "tests/support/places.h"
 
 using namespace m31;
 using namespace m31::runtime;

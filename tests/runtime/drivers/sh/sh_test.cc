@@ -6,8 +6,8 @@
 #include <fstream>
 #include <thread>
 
-#include "tests/places.h"
 #include "tests/runtime/drivers/driver_stage.h"
+#include "tests/support/places.h"
 
 using namespace m31;
 using namespace m31::runtime;

@@ -1,5 +1,5 @@
 // The one file that names folders of this machine, so that all others compile alike in every checkout.
-#include "tests/places.h"
+#include "tests/support/places.h"
 
 namespace m31::tests {
 
