@@ -2,6 +2,7 @@
 """Linters read the files that are newer than the first release."""
 import concurrent.futures
 import contextlib
+import functools
 import hashlib
 import os
 import pathlib
@@ -15,7 +16,7 @@ import unittest
 sys.path.insert(0, os.path.dirname(os.path.abspath(__file__)))
 import tree  # noqa: E402
 
-FIRST_RELEASE = "58469f0"
+FIRST_RELEASE, LAST_RELEASE = "58469f0", "f24a63a"
 CLANG_TIDY = ["clang-tidy-19", "--quiet"]
 COMPILED_WITH = ["--", "-std=gnu++23", "-I.", '-DM31_VERSION="0"',
                  "-DUTF8PROC_STATIC", "-w"]
@@ -28,16 +29,31 @@ def run(*command):
     return f"{' '.join(command)}\n{done.stdout}" if done.returncode else ""
 
 
+def git(*arguments):
+    return subprocess.check_output(["git", *arguments], cwd=tree.ROOT,
+                                   text=True).splitlines()
+
+
+@functools.cache
 def added():
-    """Files that the first release lacks; a moved file is not new."""
-    diff = ["git", "diff", "--name-only", "--diff-filter=A", "-M"]
-    done = subprocess.run([*diff, FIRST_RELEASE], cwd=tree.ROOT, text=True,
-                          stdout=subprocess.PIPE, stderr=subprocess.DEVNULL,
-                          check=False)
-    if done.returncode:
-        raise unittest.SkipTest("no history here to tell what is new")
-    return [path for path in done.stdout.splitlines()
-            if os.path.isfile(os.path.join(tree.ROOT, path))]
+    """Returns the files that the first release lacks. A moved file is not
+    new. Since the last release, moves are followed commit by commit, because
+    a file that was moved and edited may no longer resemble its origin."""
+    if run("git", "cat-file", "-e", FIRST_RELEASE):
+        raise unittest.SkipTest("this copy has no history to show what is new")
+    old = set(git("diff", "--name-only", "--diff-filter=R", "-M",
+                  FIRST_RELEASE, LAST_RELEASE))
+    old |= (set(git("ls-tree", "-r", "--name-only", FIRST_RELEASE))
+            & set(git("ls-tree", "-r", "--name-only", LAST_RELEASE)))
+    changes = ["--name-status", "--diff-filter=RD", "-M"]
+    for line in (*git("log", "--reverse", "--format=", *changes,
+                      f"{LAST_RELEASE}..HEAD"),
+                 *git("diff", *changes, "HEAD")):
+        _, before, *after = line.split("\t")
+        if before in old:
+            old.remove(before)
+            old.update(after)
+    return [path for path in tree.files() if path not in old]
 
 
 def is_shell(path):
