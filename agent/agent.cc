@@ -74,7 +74,8 @@ WorkerOptions Agent::worker_options() {
             return std::make_unique<ProcessExecutor>(loop_, executor, std::move(done));
           },
           [this](std::string_view peer) { return access_.roles_of(Identity(peer, own_key_)); },
-          [this](std::string_view peer, Multiplexer::Send send) { return accept(peer, std::move(send)); }};
+          [this](std::string_view peer, Multiplexer::Send send) { return accept(peer, std::move(send)); },
+          options_.forget_after_s};
 }
 
 void Agent::watch_signals() {

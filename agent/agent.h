@@ -17,6 +17,7 @@ struct AgentOptions {
   std::string name;
   unsigned cores = 1;
   std::size_t memory_bytes_max = 0;  // of the turns of one shell together; of a session
+  std::uint32_t forget_after_s = runtime::usual_forget_after_s;
   std::vector<std::string> labels;
   std::optional<runtime::LocalListener> local;  // nothing: it serves standard input and output, until they end
   std::optional<runtime::Address> listen;

@@ -67,6 +67,10 @@ void add_options(CLI::App& app, Arguments& arguments) {
       ->type_name("SIZE")
       ->transform(CLI::AsSizeValue(false).description(""))
       ->check(CLI::PositiveNumber.description(""));
+  app.add_option("--forget-after", arguments.forget_after_s,
+                 "drop the work of a shell that is silent for so long (default 30)")
+      ->type_name("SECONDS")
+      ->check(CLI::Range(3U, 86'400U).description(""));
 }
 
 void add_commands(CLI::App& app, Arguments& arguments) {

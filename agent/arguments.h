@@ -16,6 +16,7 @@ struct Arguments {
   std::optional<std::vector<std::string>> labels;
   unsigned local = 0, cores = 0;
   std::uint32_t seconds = 600;
+  std::optional<std::uint32_t> forget_after_s;
   std::size_t memory_bytes = 0;
   bool stdio = false, login = false, allow_login = false, undo = false;
 };

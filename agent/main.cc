@@ -35,6 +35,7 @@ AgentOptions share_of_machine(const Arguments& arguments, unsigned count) {
                                           : machine_name(),
           .cores = arguments.cores ? arguments.cores : std::max(1U, cores / count),
           .memory_bytes_max = arguments.memory_bytes ? arguments.memory_bytes : memory_bytes / 2 / count,
+          .forget_after_s = arguments.forget_after_s.value_or(m31::runtime::usual_forget_after_s),
           .labels = arguments.labels.value_or(std::vector<std::string>()),
           .advertise = arguments.advertise};
 }

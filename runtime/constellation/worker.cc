@@ -5,7 +5,7 @@
 namespace m31::runtime {
 
 namespace {
-constexpr std::uint64_t hello_within_ns = 5'000'000'000, forget_after_ns = 30'000'000'000, active_for_ns = 500'000'000;
+constexpr std::uint64_t hello_within_ns = 5'000'000'000, active_for_ns = 500'000'000;
 constexpr int clients_max = 128;  // of one key
 }  // namespace
 
@@ -27,7 +27,8 @@ void Worker::tick() {
     Client& client = *next++;
     if (was_paused) client.link.reset_silence(now_ns);
     if (client.executor->turns() > 0) client.active_until_ns = now_ns + active_for_ns;
-    if (client.link.silence_ns(now_ns) >= forget_after_ns) forget(client, "it was silent for 30 s");
+    if (client.link.silence_ns(now_ns) >= options_.forget_after_s * std::uint64_t{1'000'000'000})
+      forget(client, "it was silent for " + std::to_string(options_.forget_after_s) + " s");
   }
   share_slots();
 }

@@ -1,7 +1,7 @@
 // Worker: the end of the protocol that has cores, and no say. It keeps a Link and an Executor for each coordinator, and
 // shares its slots among those that use them. Pure, but for its Transport and Executors.
 //
-// A coordinator is forgotten, with its turns and code, when it says bye, breaks the protocol or is silent for 30 s.
+// A coordinator is forgotten, with its turns and code, when it says bye, breaks the protocol or is silent too long.
 #pragma once
 
 #include <list>
@@ -16,6 +16,7 @@
 namespace m31::runtime {
 
 inline constexpr unsigned slots_per_core = 2;  // one turn runs while the next is on its way
+inline constexpr std::uint32_t usual_forget_after_s = 30;
 
 struct WorkerOptions : EndpointOptions {
   unsigned cores = 1;
@@ -24,6 +25,7 @@ struct WorkerOptions : EndpointOptions {
   // Of a peer, as the transport names it. Nothing: it is refused.
   std::function<std::optional<Roles>(std::string_view peer)> roles_of = [](std::string_view) { return run_role; };
   std::function<std::shared_ptr<Multiplexer>(std::string_view peer, Multiplexer::Send)> make_multiplexer;
+  std::uint32_t forget_after_s = usual_forget_after_s;  // How long a coordinator may be silent.
 };
 
 class Worker final : public Transport::Events {

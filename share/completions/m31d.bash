@@ -39,9 +39,10 @@ _m31d() {
         --label) return ;;
         --cores) return ;;
         --memory) return ;;
+        --forget-after) return ;;
       esac
       ((cword == 1)) && names='status invite join drain leave remove log key admit'
-      flags='-h --help -V --version --listen --advertise --join --allow-login --local --stdio --name --label --cores --memory' files=0 ;;
+      flags='-h --help -V --version --listen --advertise --join --allow-login --local --stdio --name --label --cores --memory --forget-after' files=0 ;;
   esac
   [[ $split == true ]] && return
   [[ $cur == -* ]] && names=$flags files=0

@@ -12,6 +12,7 @@ complete -c m31d -n 'not __fish_seen_subcommand_from status invite join drain le
 complete -c m31d -n 'not __fish_seen_subcommand_from status invite join drain leave remove log key admit' -l label -x -d 'for `on:`, as in gpu,ssd'
 complete -c m31d -n 'not __fish_seen_subcommand_from status invite join drain leave remove log key admit' -l cores -x -d 'how many to offer (default: all)'
 complete -c m31d -n 'not __fish_seen_subcommand_from status invite join drain leave remove log key admit' -l memory -x -d 'for a session, and for the turns of a shell, as in 8GB (default: half of the machine'"'"'s)'
+complete -c m31d -n 'not __fish_seen_subcommand_from status invite join drain leave remove log key admit' -l forget-after -x -d 'drop the work of a shell that is silent for so long (default 30)'
 complete -c m31d -n __fish_is_first_arg -a status -d 'list the members, and say what keeps any from answering'
 complete -c m31d -n '__fish_seen_subcommand_from status' -f
 complete -c m31d -n '__fish_seen_subcommand_from status' -s h -l help -d 'print this help message and exit'
