@@ -20,7 +20,9 @@ void Reporter::error(Span span, std::string message, std::string advice, std::ve
 }
 
 bool Reporter::is_wrong_below(std::size_t first_use) const {
-  std::vector<const Instance*> reached(instance_.uses.begin() + static_cast<std::ptrdiff_t>(std::min(first_use, instance_.uses.size())), instance_.uses.end());
+  std::vector<const Instance*> reached(
+      instance_.uses.begin() + static_cast<std::ptrdiff_t>(std::min(first_use, instance_.uses.size())),
+      instance_.uses.end());
   std::unordered_set<const Instance*> seen(reached.begin(), reached.end());
   for (std::size_t i = 0; i < reached.size(); ++i) {
     for (const syntax::Diagnostic& each : reached[i]->diagnostics)
@@ -44,17 +46,22 @@ syntax::Span Reporter::name_before(Span value, std::string_view name) const {
 }
 
 std::size_t Reporter::error_count() const {
-  return static_cast<std::size_t>(std::ranges::count(instance_.diagnostics, syntax::Severity::error, &syntax::Diagnostic::severity));
+  return static_cast<std::size_t>(
+      std::ranges::count(instance_.diagnostics, syntax::Severity::error, &syntax::Diagnostic::severity));
 }
 
 bool Reporter::is_wrong_within(Span span) const {
-  constexpr std::size_t latest_max = 16;     // it was said a moment ago, if at all: with thousands of errors each is not compared with all
-  return std::ranges::any_of(instance_.diagnostics | std::views::reverse | std::views::take(latest_max), [&](const syntax::Diagnostic& each) {
-    return each.severity == syntax::Severity::error && each.source == context_.source && each.span.begin >= span.begin && each.span.end <= span.end;
-  });
+  constexpr std::size_t latest_max =
+      16;  // it was said a moment ago, if at all: with thousands of errors each is not compared with all
+  return std::ranges::any_of(instance_.diagnostics | std::views::reverse | std::views::take(latest_max),
+                             [&](const syntax::Diagnostic& each) {
+                               return each.severity == syntax::Severity::error && each.source == context_.source &&
+                                      each.span.begin >= span.begin && each.span.end <= span.end;
+                             });
 }
 
-syntax::Diagnostic& Reporter::warn(Span span, std::string message, std::string advice, std::vector<syntax::Edit> edits) {
+syntax::Diagnostic& Reporter::warn(Span span, std::string message, std::string advice,
+                                   std::vector<syntax::Edit> edits) {
   error(span, std::move(message), std::move(advice), std::move(edits));
   instance_.diagnostics.back().severity = syntax::Severity::warning;
   return instance_.diagnostics.back();
@@ -62,23 +69,33 @@ syntax::Diagnostic& Reporter::warn(Span span, std::string message, std::string a
 
 bool Reporter::is_users_text() const { return context_.source && !(context_.module && context_.module->is_library); }
 
-void Reporter::unknown_name(std::string_view name, Span span, std::string_view what, const std::vector<std::string>& candidates) {
+void Reporter::unknown_name(std::string_view name, Span span, std::string_view what,
+                            const std::vector<std::string>& candidates) {
   std::string message = std::string(what) + " `" + std::string(name) + "` is not known";
-  if (std::string_view advice = advice_for_foreign(name); !advice.empty()) return error(span, message, std::string(advice));
-  if (const std::vector<std::string_view> words = library_.names(); what == "the module" && std::ranges::find(words, name) != words.end())
-    return error(span, message, "`" + std::string(name) + "(..)` is a function that is always there: delete the import");
+  if (std::string_view advice = advice_for_foreign(name); !advice.empty())
+    return error(span, message, std::string(advice));
+  if (const std::vector<std::string_view> words = library_.names();
+      what == "the module" && std::ranges::find(words, name) != words.end())
+    return error(span, message,
+                 "`" + std::string(name) + "(..)` is a function that is always there: delete the import");
   if (what == "the function" && !name.starts_with('_')) {
     std::vector<std::string> qualified;
     for (std::string_view each : Library::module_names()) {
-      if (Library::is_open(each) || each == "any" || each == "rows" || std::ranges::count(Library::by_type_names, each)) continue;   // nobody names those
+      if (Library::is_open(each) || each == "any" || each == "rows" || std::ranges::count(Library::by_type_names, each))
+        continue;  // nobody names those
       const Module* module = library_.find(each);
       if (module && module->fns.count(name)) qualified.push_back(std::string(each) + "." + std::string(name));
     }
     if (qualified.size() == 1) return error(span, message, "write `" + qualified[0] + "(..)`", {{span, qualified[0]}});
-    if (!qualified.empty()) return error(span, message, "there are `" + qualified[0] + "(..)` and `" + qualified.back() + "(..)`");
+    if (!qualified.empty())
+      return error(span, message, "there are `" + qualified[0] + "(..)` and `" + qualified.back() + "(..)`");
   }
   std::string near = known_name_like(name, candidates);
-  if (near.empty()) return error(span, message, what == "the function" ? "define it: `fn " + std::string(name) + "(..): ..`" : what == "the command" ? "`:help` lists the commands" : "give it a value before, or look for its name with `help`");
+  if (near.empty())
+    return error(span, message,
+                 what == "the function"  ? "define it: `fn " + std::string(name) + "(..): ..`"
+                 : what == "the command" ? "`:help` lists the commands"
+                                         : "give it a value before, or look for its name with `help`");
   error(span, message, "did you mean `" + near + "`?", {{span, near}});
 }
 

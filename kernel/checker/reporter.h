@@ -23,9 +23,11 @@ class Reporter {
   // Reports an error whose advice is to write `text` in place of `at`.
   void error_rewrite(Span span, std::string message, Span at, std::string text, std::string_view more = {});
   // Reports that `name` is not known and suggests one of the candidates. `what` is its role, such as "the function".
-  void unknown_name(std::string_view name, Span span, std::string_view what, const std::vector<std::string>& candidates);
+  void unknown_name(std::string_view name, Span span, std::string_view what,
+                    const std::vector<std::string>& candidates);
   // The result is valid until the next diagnostic is reported.
-  syntax::Diagnostic& warn(Span span, std::string message, std::string advice = {}, std::vector<syntax::Edit> edits = {});
+  syntax::Diagnostic& warn(Span span, std::string message, std::string advice = {},
+                           std::vector<syntax::Edit> edits = {});
 
   // Returns the number of errors so far, without warnings.
   std::size_t error_count() const;

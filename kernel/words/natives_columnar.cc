@@ -86,7 +86,7 @@ NativeStatus split_rows(NativeCall& call) {
     if (type->kind == TypeKind::none) continue;
     if (type != last && !data::has_cells(type))
       return call.raise(ErrorKind::type_error, fmt::format("`{}` takes rows, such as records: item {} is {}",
-                                                 vm::text_of(call.args[1]), i, types::show(type)));
+                                                           vm::text_of(call.args[1]), i, types::show(type)));
     const auto fields = vm::field_types(type, 0);
     if (std::exchange(last, type) != type) {
       places.clear();
@@ -113,8 +113,9 @@ NativeStatus zip_columns(NativeCall& call) {
       return call.raise(ErrorKind::limit_exceeded, "a table has 16,384 columns at most");
     names.push_back(vm::text_of(entry.key));
     if (const std::size_t first = vm::list_count(column_at(call.args[0], 0)); vm::list_count(entry.value) != first)
-      return call.raise(ErrorKind::value_error, fmt::format("the columns differ in length: `{}` has {}, `{}` has {}", names[0],
-                                                  first, names.back(), vm::list_count(entry.value)));
+      return call.raise(ErrorKind::value_error,
+                        fmt::format("the columns differ in length: `{}` has {}, `{}` has {}", names[0], first,
+                                    names.back(), vm::list_count(entry.value)));
   }
   const std::size_t width = names.size(), count = width ? vm::list_count(column_at(call.args[0], 0)) : 0;
   const Type* const type = types::record_of(names, std::vector(width, types::basic(TypeKind::any)));

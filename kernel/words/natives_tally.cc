@@ -41,8 +41,9 @@ NativeStatus add(NativeCall& call, Slot item) {
     std::string misfit;
     vm::convert(x.type, vm::read(x.type, x.value),
                 types::basic(field(kind_field) == ints ? TypeKind::int_ : TypeKind::float_), made, &misfit);
-    return call.raise(ErrorKind::type_error, fmt::format("`{}` does not take this List[Any]: item {}: {}{}",
-                                               vm::text_of(call.args[2]), number, misfit, vm::about_number_text(item)));
+    return call.raise(ErrorKind::type_error,
+                      fmt::format("`{}` does not take this List[Any]: item {}: {}{}", vm::text_of(call.args[2]), number,
+                                  misfit, vm::about_number_text(item)));
   };
   switch (x.type->kind) {
     case TypeKind::int_:

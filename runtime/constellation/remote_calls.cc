@@ -67,7 +67,8 @@ std::expected<RemoteCalls::Process*, Failure> RemoteCalls::process_for(const Ope
     if (!process.call && process.session == call.session && process.node == call.node) return &process;
   TunnelEnd end = constellation_.open(call.node, Service::call, {});
   if (!end.socket.is_open())
-    return std::unexpected(Failure{ErrorKind::io_error, "nothing was done, for " + end.closing.get().text, EHOSTUNREACH});
+    return std::unexpected(
+        Failure{ErrorKind::io_error, "nothing was done, for " + end.closing.get().text, EHOSTUNREACH});
   Process& process = processes_.emplace_back(call.session, call.node, end.closing);
   FrameStream::Handlers handlers{[this, &process](std::string_view frame) { on_frame(process, frame); },
                                  [this, &process](const std::string& why) { on_end(process, why); }};
@@ -102,7 +103,8 @@ void RemoteCalls::on_end(Process& process, const std::string& why) {
     call.batches.emplace_back(std::unexpected(
         closing.kind == TunnelClosing::Kind::refused
             ? Failure{ErrorKind::denied, reason}
-            : Failure{ErrorKind::unknown, "no answer came, so it may have been done wholly, in part or not at all: " + reason}));
+            : Failure{ErrorKind::unknown,
+                      "no answer came, so it may have been done wholly, in part or not at all: " + reason}));
     deliver(call);
   }
   remove(process);

@@ -92,9 +92,10 @@ vm::HostStatus start_remote_call(vm::HostCall& call) {
   if (!state && state.error() == vm::Immobile::too_large)
     return call.raise(ErrorKind::limit_exceeded, "on " + *name + ": a call takes at most 256 MiB with it");
   if (!state || !handles.empty())
-    return call.raise(ErrorKind::value_error, "on " + *name +
-                                        ": a word of this flow holds a channel or a sandbox, which stay here: give the "
-                                        "flow a name before that word");
+    return call.raise(ErrorKind::value_error,
+                      "on " + *name +
+                          ": a word of this flow holds a channel or a sandbox, which stay here: give the "
+                          "flow a name before that word");
   RemoteCalls& calls = *node.remote_calls();
   const auto id = calls.start(fibril.part->session->id(), *name, std::move(*state));
   *call.result = vm::make_handle(vm::heap_of(call.fibril), new RemoteCallHandle(calls, id, *name));

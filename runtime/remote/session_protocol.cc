@@ -46,8 +46,14 @@ std::string encode_event(const Event& event) {
     writer.write(event.value);
   }
   const std::string value = writer.take();
-  WireEvent wire{
-      static_cast<std::uint8_t>(event.kind), event.cell, event.text, value, event.done, event.total, event.ok, event.setting};
+  WireEvent wire{static_cast<std::uint8_t>(event.kind),
+                 event.cell,
+                 event.text,
+                 value,
+                 event.done,
+                 event.total,
+                 event.ok,
+                 event.setting};
   std::vector<syntax::SourcePtr> sources{nullptr};
   const auto number_of = [&](const syntax::SourcePtr& source) -> std::size_t {
     if (const auto known = std::ranges::find(sources, source); known != sources.end()) return known - sources.begin();

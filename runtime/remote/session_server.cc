@@ -269,7 +269,8 @@ void SessionServer::on(attach::DriverReply& reply) {
   data::Datum value;
   if (!reply.has_failed && !ValueReader(reply.text).read(value)) reply = {0, "an unreadable answer", true};
   if (open)
-    open.mapped().answer(reply.has_failed ? std::unexpected(Failure{reply.failure, reply.text}) : Reply(std::move(value)));
+    open.mapped().answer(reply.has_failed ? std::unexpected(Failure{reply.failure, reply.text})
+                                          : Reply(std::move(value)));
 }
 
 // --------------------------------------------------------------------------------- the face's standard input

@@ -79,8 +79,9 @@ void Scheduler::end_in_time(Sandbox& sandbox) {
   const std::uint64_t now_ns = monotonic_ns(), end_ns = sandbox.own_wall_end_ns();
   const auto wait =
       std::chrono::ceil<std::chrono::milliseconds>(std::chrono::nanoseconds(end_ns > now_ns ? end_ns - now_ns : 0));
-  options_.run_after(
-      wait, [this, held = hold(sandbox)] { end_sandbox(*held, ErrorKind::limit_exceeded, held->describe(Resource::wall)); });
+  options_.run_after(wait, [this, held = hold(sandbox)] {
+    end_sandbox(*held, ErrorKind::limit_exceeded, held->describe(Resource::wall));
+  });
 }
 
 bool Scheduler::others_are_awake(std::uint16_t index) const {

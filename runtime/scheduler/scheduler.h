@@ -72,7 +72,7 @@ class Scheduler {
   bool others_are_awake(std::uint16_t index) const;
 
   void end_sandbox(Sandbox& sandbox, ErrorKind kind, std::string message);  // with all that runs in it
-  void end_in_time(Sandbox& sandbox);                                         // when its wall time is over
+  void end_in_time(Sandbox& sandbox);                                       // when its wall time is over
 
  private:
   Processor* add_processor(WorkerKind worker_kind);  // under mutex_

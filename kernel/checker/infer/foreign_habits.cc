@@ -150,8 +150,9 @@ Expr* Inference::foreign_function(std::string_view name, std::vector<Arg>& args,
     if (args.back().name.empty()) return error_rewrite(name_span, message, node.span, '"' + text + '"');
   }
   if (name == "reduce" && args.size() == 3 && is_callable(args[1].value->type))
-    return error_rewrite(name_span, message, {name_span.begin, node.span.end},
-                         "fold(" + reporter.source_text(args[2].span) + ", " + reporter.source_text(args[1].span) + ")");
+    return error_rewrite(
+        name_span, message, {name_span.begin, node.span.end},
+        "fold(" + reporter.source_text(args[2].span) + ", " + reporter.source_text(args[1].span) + ")");
   const std::string unit = ours_for(name, {{"days", "1d"},
                                            {"hours", "1h"},
                                            {"minutes", "1min"},

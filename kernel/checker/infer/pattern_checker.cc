@@ -11,7 +11,9 @@ using syntax::Span;
 namespace {
 
 bool can_unpack(const Node& pattern, const Type* type) {
-  const bool has_length = pattern.is(Kind::pat_tuple) || (pattern.is(Kind::pat_list) && std::ranges::count(pattern.kids, Kind::pat_rest, &Node::kind) == 0);
+  const bool has_length =
+      pattern.is(Kind::pat_tuple) ||
+      (pattern.is(Kind::pat_list) && std::ranges::count(pattern.kids, Kind::pat_rest, &Node::kind) == 0);
   return has_length && pattern.size() > 0 && (type->kind == TypeKind::list || type->kind == TypeKind::any);
 }
 
@@ -23,17 +25,27 @@ Expr* PatternChecker::test(const Node& pattern, const Access& subject, Binds& bi
   const Site site{pattern, subject, in_.vars.resolve(subject.type), binds};
   if (unpacks_ && can_unpack(pattern, site.type)) return unpacked_test(site);
   switch (pattern.kind) {
-    case Kind::pat_wild: return nullptr;
-    case Kind::pat_bind: return binding_test(site);
-    case Kind::pat_lit: return literal_test(site);
-    case Kind::pat_range: return range_test(site);
-    case Kind::pat_const: return constant_test(site);
-    case Kind::pat_ctor: return constructor_test(site);
+    case Kind::pat_wild:
+      return nullptr;
+    case Kind::pat_bind:
+      return binding_test(site);
+    case Kind::pat_lit:
+      return literal_test(site);
+    case Kind::pat_range:
+      return range_test(site);
+    case Kind::pat_const:
+      return constant_test(site);
+    case Kind::pat_ctor:
+      return constructor_test(site);
     case Kind::pat_tuple:
-    case Kind::pat_record: return record_test(site);
-    case Kind::pat_list: return list_test(site);
-    case Kind::pat_or: return alternatives_test(site);
-    default: break;
+    case Kind::pat_record:
+      return record_test(site);
+    case Kind::pat_list:
+      return list_test(site);
+    case Kind::pat_or:
+      return alternatives_test(site);
+    default:
+      break;
   }
   in_.reporter.error(pattern.span, "this is no pattern");
   return nullptr;
@@ -59,7 +71,8 @@ Expr* PatternChecker::bind_irrefutable(const Node& pattern, const Access& subjec
       binds.insert(binds.begin(), in_.make(Op::cast, declared, span, {subject.make()}));
     } else if (type->kind != TypeKind::any || !pattern.is(Kind::pat_tuple)) {
       // A tuple in an Any is exempt, because it is checked when it is unpacked.
-      in_.reporter.error(span, "this pattern may not fit a value of type " + in_.show(type), "take it apart with `match`");
+      in_.reporter.error(span, "this pattern may not fit a value of type " + in_.show(type),
+                         "take it apart with `match`");
     }
   }
   binds.push_back(in_.none_const(span));
@@ -91,9 +104,13 @@ Expr* PatternChecker::binding_test(const Site& site) {
     } else if (site.is_boxed() && (type->kind == TypeKind::any || is_subset(to, type) || is_subset(type, to))) {
       has_type = in_.narrowed(subject, to, part, span);
     } else if (type->kind == TypeKind::float_ && to->kind == TypeKind::int_) {
-      in_.reporter.warn(span, "this arm is never taken: the value is a Float", "where Ints and Floats stand together, they are Floats: to keep both write the type, `x: Int | Float = ..`");
+      in_.reporter.warn(
+          span, "this arm is never taken: the value is a Float",
+          "where Ints and Floats stand together, they are Floats: to keep both write the type, `x: Int | Float = ..`");
       const Type* const number = union_of(std::vector<const Type*>{to, type});
-      const Access boxed{number, [&in = in_, whole = subject.make, number, span] { return in.make(Op::box, number, span, {whole()}); }};
+      const Access boxed{number, [&in = in_, whole = subject.make, number, span] {
+                           return in.make(Op::box, number, span, {whole()});
+                         }};
       has_type = in_.narrowed(boxed, to, part, span);
     } else {
       return mismatch(site, quoted(pattern), site.is_boxed() ? "its types are " + in_.show(type) : "");
@@ -101,7 +118,8 @@ Expr* PatternChecker::binding_test(const Site& site) {
   }
   if (pattern.text == "_") return has_type;
   Var* var = bind_name(pattern.text, part.type, span);
-  if (in_.vars.resolve(part.type)->kind != TypeKind::never) binds.push_back(in_.set_local(var->local, part.make(), span));
+  if (in_.vars.resolve(part.type)->kind != TypeKind::never)
+    binds.push_back(in_.set_local(var->local, part.make(), span));
   return has_type;
 }
 
@@ -124,11 +142,13 @@ Expr* PatternChecker::literal_test(const Site& site) {
     Access part;
     Expr* has_type = in_.narrowed(subject, of, part, span);
     Expr* same = in_.equality(true, part.make(), value, span);
-    if (!is_int_or_float(of) && (of->kind != TypeKind::string || type->kind != TypeKind::any)) return both(has_type, same, span);
+    if (!is_int_or_float(of) && (of->kind != TypeKind::string || type->kind != TypeKind::any))
+      return both(has_type, same, span);
     // The literal 1 also matches 1.0 and the cell "1".
     return in_.if_expr(has_type, same, in_.equality(true, subject.make(), in_.infer(literal), span), boolean, span);
   }
-  if (!in_.converts(value, type) || (value->type->kind != type->kind && !(Inference::is_int_literal(value) && type->kind == TypeKind::float_)))
+  if (!in_.converts(value, type) ||
+      (value->type->kind != type->kind && !(Inference::is_int_literal(value) && type->kind == TypeKind::float_)))
     return mismatch(site, quoted(pattern) + ", which is " + in_.show(value->type) + ",");
   return in_.equality(true, subject.make(), value, span);
 }
@@ -139,7 +159,8 @@ Expr* PatternChecker::range_test(const Site& site) {
   const Span span = pattern.span;
   const Type* bound = in_.infer(pattern[pattern[0] ? 0 : 1])->type;
   Expr* in_range = nullptr;
-  for (const TypeKind each : is_int_or_float(bound) ? std::vector{TypeKind::int_, TypeKind::float_} : std::vector{bound->kind}) {
+  for (const TypeKind each :
+       is_int_or_float(bound) ? std::vector{TypeKind::int_, TypeKind::float_} : std::vector{bound->kind}) {
     if (type->kind != TypeKind::any && !is_subset(basic(each), type)) continue;
     Access part;
     Expr* holds = in_.narrowed(subject, basic(each), part, span);
@@ -160,7 +181,8 @@ Expr* PatternChecker::constant_test(const Site& site) {
   const Node& name = pattern[0];
   ConstructorDef found;
   if (const Type* of = constructor_type(name, type, found)) return bare_constructor_test(site, of, found);
-  if (name.is(Kind::name) && !in_.lookup(name.text) && !in_.checker.globals.count(name.text) && !in_.context.module->constants.count(name.text)) {
+  if (name.is(Kind::name) && !in_.lookup(name.text) && !in_.checker.globals.count(name.text) &&
+      !in_.context.module->constants.count(name.text)) {
     report_unknown_constant(pattern);
     return nullptr;
   }
@@ -182,7 +204,8 @@ Expr* PatternChecker::bare_constructor_test(const Site& site, const Type* of, co
   const Span span = site.pattern.span;
   const Node& name = site.pattern[0];
   if (!found.type->decl || (name.is(Kind::name) && !found.type->decl->is_sum)) {
-    std::string_view before = in_.context.source ? std::string_view(in_.context.source->text()).substr(0, span.begin) : "";
+    std::string_view before =
+        in_.context.source ? std::string_view(in_.context.source->text()).substr(0, span.begin) : "";
     before = before.substr(0, before.find_last_not_of(' ') + 1);
     const std::string type(name.text);
     if (before.ends_with("catch"))
@@ -202,7 +225,8 @@ Expr* PatternChecker::bare_constructor_test(const Site& site, const Type* of, co
   Access part = site.subject;
   Expr* has_type = site.is_boxed() ? in_.narrowed(site.subject, of, part, span) : nullptr;
   Expr* tag = in_.make(Op::variant_tag, basic(TypeKind::int_), span, {part.make()});
-  return both(has_type, in_.prim(Prim::int_eq, basic(TypeKind::boolean), span, {tag, in_.int_const(found.index, span)}), span);
+  return both(has_type, in_.prim(Prim::int_eq, basic(TypeKind::boolean), span, {tag, in_.int_const(found.index, span)}),
+              span);
 }
 
 void PatternChecker::report_unknown_constant(const Node& pattern) {
@@ -211,14 +235,17 @@ void PatternChecker::report_unknown_constant(const Node& pattern) {
   std::string lower(name.text);
   lower[0] = static_cast<char>(lower[0] | 0x20);
   const std::string near = nearest(name.text, constructor_names());
-  in_.reporter.error(pattern.span, "a capitalised name never binds, and no constant or constructor `" + std::string(name.text) + "` is known",
-        near.empty() ? "to bind a name begin it with a small letter: `" + lower + "`" : "did you mean `" + near + "`?",
-        {{pattern.span, near.empty() ? lower : near}});
+  in_.reporter.error(
+      pattern.span,
+      "a capitalised name never binds, and no constant or constructor `" + std::string(name.text) + "` is known",
+      near.empty() ? "to bind a name begin it with a small letter: `" + lower + "`" : "did you mean `" + near + "`?",
+      {{pattern.span, near.empty() ? lower : near}});
 }
 
 void PatternChecker::report_type_as_pattern(const Node& pattern) {
   const std::string type(pattern[0].text);
-  in_.reporter.error_rewrite(pattern.span, "`" + type + "` is a type", pattern.span, "_: " + type, " to match its values");
+  in_.reporter.error_rewrite(pattern.span, "`" + type + "` is a type", pattern.span, "_: " + type,
+                             " to match its values");
 }
 
 // `a | b`. Each alternative assigns the names inside its own test, because only one of them matches.
@@ -232,9 +259,11 @@ Expr* PatternChecker::alternatives_test(const Site& site) {
     Binds binds;
     Expr* matches = test(pattern[i], site.subject, binds);
     const std::size_t bound = in_.innermost_scope().vars.size() - names_before;
-    if (i == 0) names = bound;
+    if (i == 0)
+      names = bound;
     else if (bound != names || (names > 0 && binds.empty()))
-      in_.reporter.error(pattern[i].span, "the alternatives of a pattern bind the same names", "name in each what the others name");
+      in_.reporter.error(pattern[i].span, "the alternatives of a pattern bind the same names",
+                         "name in each what the others name");
     if (!binds.empty()) {
       binds.push_back(in_.bool_const(true, span));
       matches = both(matches, in_.block_of(binds, span), span);
@@ -295,12 +324,15 @@ void PatternChecker::bind_none_of(const Node& pattern) {
 }
 
 Expr* PatternChecker::mismatch(const Site& site, const std::string& what, const std::string& advice) {
-  in_.reporter.error(site.pattern.span, what + " never matches a value of type " + in_.show(site.type), advice.empty() ? "delete the arm" : advice);
+  in_.reporter.error(site.pattern.span, what + " never matches a value of type " + in_.show(site.type),
+                     advice.empty() ? "delete the arm" : advice);
   bind_none_of(site.pattern);
   return in_.bool_const(false, site.pattern.span);
 }
 
-std::string PatternChecker::quoted(const Node& pattern) const { return "`" + in_.reporter.source_text(pattern.span) + "`"; }
+std::string PatternChecker::quoted(const Node& pattern) const {
+  return "`" + in_.reporter.source_text(pattern.span) + "`";
+}
 
 Expr* PatternChecker::both(Expr* first, Expr* second, Span span) {
   if (!first || !second) return first ? first : second;

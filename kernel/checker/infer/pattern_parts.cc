@@ -18,7 +18,9 @@ using Whole = std::function<Expr*()>;
 
 const Type* always_int(const Type*) { return basic(TypeKind::int_); }
 
-bool has_named_fields(const Type* type) { return type->kind == TypeKind::record || (type->kind == TypeKind::named && !type->decl->is_sum); }
+bool has_named_fields(const Type* type) {
+  return type->kind == TypeKind::record || (type->kind == TypeKind::named && !type->decl->is_sum);
+}
 
 // Returns the first field of a record pattern that the type lacks, or null.
 const Node* field_missing_from(const Type* type, const Node& pattern) {
@@ -52,14 +54,17 @@ void report_bound_rest(Reporter& reporter, const Node& rest) {
   reporter.error(rest.span, "the rest of a record is not bound", "write `...` alone, or name the fields");
 }
 
-void check_field_count(Reporter& reporter, Span span, const Constructor& shape, std::size_t positional, std::size_t all) {
+void check_field_count(Reporter& reporter, Span span, const Constructor& shape, std::size_t positional,
+                       std::size_t all) {
   const std::size_t fields = shape.fields.size();
-  const std::string has = "`" + std::string(shape.name) + "` has " + std::to_string(fields) + (fields == 1 ? " field" : " fields");
+  const std::string has =
+      "`" + std::string(shape.name) + "` has " + std::to_string(fields) + (fields == 1 ? " field" : " fields");
   if (positional > fields)
     reporter.error(span, has + ", found " + std::to_string(positional) + " patterns", "delete what is too many");
   else if (positional > 0 && all < fields)
     reporter.error(span, has + ", found " + std::to_string(all) + " patterns",
-          "write `_` for each that does not matter, or name those that do: `" + std::string(shape.fields.back()) + ": p`");
+                   "write `_` for each that does not matter, or name those that do: `" +
+                       std::string(shape.fields.back()) + ": p`");
 }
 
 }  // namespace
@@ -79,26 +84,32 @@ Expr* PatternChecker::constructor_test(const Site& site) {
   if (!of) in_.reporter.unknown_name(pattern[0].text, pattern[0].span, "the constructor", constructor_names());
   const bool misfits = of && !site.is_never() && !site.is_boxed() && type != of;
   if (misfits) mismatch(site, quoted(pattern));
-  if (!of || site.is_never() || misfits) return parts_test(nullptr, constructor_parts(pattern, {}, nullptr, 0), binds, span);
+  if (!of || site.is_never() || misfits)
+    return parts_test(nullptr, constructor_parts(pattern, {}, nullptr, 0), binds, span);
 
   std::vector<const Type*> members{of};
   if (type->kind == TypeKind::union_) {
-    members = members_where(type, [of](const Type* each) { return each->kind == TypeKind::named && each->decl == of->decl; });
+    members =
+        members_where(type, [of](const Type* each) { return each->kind == TypeKind::named && each->decl == of->decl; });
     if (members.empty()) return mismatch(site, quoted(pattern));
     of = members[0];
   }
   const Views views = in_.views_of(subject, members, span);
   Expr* matches = views.test;
   if (of->decl->is_sum && of->constructors.size() > 1) {
-    const auto read_tag = [&in = in_, span](const Whole& whole, const Type*, const Type* part) { return in.make(Op::variant_tag, part, span, {whole()}); };
+    const auto read_tag = [&in = in_, span](const Whole& whole, const Type*, const Type* part) {
+      return in.make(Op::variant_tag, part, span, {whole()});
+    };
     Expr* tag = in_.part_of(views, always_int, read_tag, span).make();
-    matches = both(matches, in_.prim(Prim::int_eq, basic(TypeKind::boolean), span, {tag, in_.int_const(found.index, span)}), span);
+    matches = both(
+        matches, in_.prim(Prim::int_eq, basic(TypeKind::boolean), span, {tag, in_.int_const(found.index, span)}), span);
   }
   return parts_test(matches, constructor_parts(pattern, views, of, found.index), binds, span);
 }
 
 // `of` is null after an error.
-PatternChecker::Parts PatternChecker::constructor_parts(const Node& pattern, const Views& views, const Type* of, std::uint32_t index) {
+PatternChecker::Parts PatternChecker::constructor_parts(const Node& pattern, const Views& views, const Type* of,
+                                                        std::uint32_t index) {
   const Span span = pattern.span;
   const Constructor* shape = of && index < of->constructors.size() ? &of->constructors[index] : nullptr;
   Parts parts;
@@ -110,7 +121,8 @@ PatternChecker::Parts PatternChecker::constructor_parts(const Node& pattern, con
     Access part = poisoned(span);
     if (shape && field < shape->types.size()) {
       const auto type_of_field = [index, field](const Type* type) { return type->constructors[index].types[field]; };
-      const auto read = [&in = in_, op = of->decl->is_sum ? Op::variant_field : Op::field, field, span](const Whole& whole, const Type*, const Type* type) {
+      const auto read = [&in = in_, op = of->decl->is_sum ? Op::variant_field : Op::field, field, span](
+                            const Whole& whole, const Type*, const Type* type) {
         Expr* expr = in.make(op, type, span, {whole()});
         expr->index = static_cast<std::uint32_t>(field);
         return expr;
@@ -125,12 +137,14 @@ PatternChecker::Parts PatternChecker::constructor_parts(const Node& pattern, con
 
 // Returns the index of the field, or reports that there is none and returns SIZE_MAX.
 std::size_t PatternChecker::named_field(const Node& field, const Constructor& shape) {
-  if (const auto at = std::ranges::find(shape.fields, field.text); at != shape.fields.end()) return static_cast<std::size_t>(at - shape.fields.begin());
+  if (const auto at = std::ranges::find(shape.fields, field.text); at != shape.fields.end())
+    return static_cast<std::size_t>(at - shape.fields.begin());
   const std::string near = nearest(field.text, std::vector<std::string>(shape.fields.begin(), shape.fields.end()));
   std::vector<syntax::Edit> edits;
-  if (!near.empty()) edits.push_back({{field.span.begin, field.span.begin + static_cast<std::uint32_t>(field.text.size())}, near});
+  if (!near.empty())
+    edits.push_back({{field.span.begin, field.span.begin + static_cast<std::uint32_t>(field.text.size())}, near});
   in_.reporter.error(field.span, "`" + std::string(shape.name) + "` has no field `" + std::string(field.text) + "`",
-        near.empty() ? "" : "did you mean `" + near + "`?", std::move(edits));
+                     near.empty() ? "" : "did you mean `" + near + "`?", std::move(edits));
   return SIZE_MAX;
 }
 
@@ -143,7 +157,8 @@ Expr* PatternChecker::record_test(const Site& site) {
   Views views;
   if (type->kind == TypeKind::union_) {
     const auto members = members_where(type, [&](const Type* each) { return has_shape_of(pattern, each); });
-    if (members.empty()) return mismatch(site, is_tuple ? "a tuple of " + std::to_string(pattern.size()) : "this record");
+    if (members.empty())
+      return mismatch(site, is_tuple ? "a tuple of " + std::to_string(pattern.size()) : "this record");
     views = in_.views_of(site.subject, members, span);
   } else if (type->kind == TypeKind::any) {
     if (!is_tuple) return any_record_test(site);
@@ -167,9 +182,12 @@ Expr* PatternChecker::any_record_test(const Site& site) {
     }
     const Span span = each->span;
     const std::string_view name = each->text;
-    Expr* has_field = in_.any_word("any.has", basic(TypeKind::boolean), span, {site.subject.make(), in_.string_const(name, span)});
+    Expr* has_field =
+        in_.any_word("any.has", basic(TypeKind::boolean), span, {site.subject.make(), in_.string_const(name, span)});
     all = both(all, has_field, site.pattern.span);
-    const auto read = [&in = in_, whole = site.subject.make, name, any, span] { return in.any_word("any.field", any, span, {whole(), in.string_const(name, span)}); };
+    const auto read = [&in = in_, whole = site.subject.make, name, any, span] {
+      return in.any_word("any.field", any, span, {whole(), in.string_const(name, span)});
+    };
     all = both(all, test((*each)[0], {any, read}, site.binds), site.pattern.span);
   }
   return all ? all : in_.bool_const(true, site.pattern.span);
@@ -183,10 +201,12 @@ void PatternChecker::report_misfit(const Site& site) {
     mismatch(site, "a record");
   } else {
     const Node& field = *field_missing_from(type, site.pattern);
-    const std::span<const std::string_view> fields = type->kind == TypeKind::record ? type->names : type->constructors[0].fields;
+    const std::span<const std::string_view> fields =
+        type->kind == TypeKind::record ? type->names : type->constructors[0].fields;
     const std::string near = nearest(field.text, std::vector<std::string>(fields.begin(), fields.end()));
-    in_.reporter.error(field.span, "a value of type " + in_.show(type) + " has no field `" + std::string(field.text) + "`",
-          near.empty() ? "" : "did you mean `" + near + "`?");
+    in_.reporter.error(field.span,
+                       "a value of type " + in_.show(type) + " has no field `" + std::string(field.text) + "`",
+                       near.empty() ? "" : "did you mean `" + near + "`?");
   }
 }
 
@@ -202,13 +222,16 @@ PatternChecker::Parts PatternChecker::record_parts(const Node& pattern, const Vi
     const auto index = [name = each->text, position = parts.size(), is_tuple](const Type* of) {
       return is_tuple ? position : static_cast<std::size_t>(field_index(of, name));
     };
-    const auto type_of_field = [index](const Type* of) { return of->kind == TypeKind::named ? of->constructors[0].types[index(of)] : of->args[index(of)]; };
+    const auto type_of_field = [index](const Type* of) {
+      return of->kind == TypeKind::named ? of->constructors[0].types[index(of)] : of->args[index(of)];
+    };
     const auto read = [&in = in_, index, span](const Whole& whole, const Type* of, const Type* type) {
       Expr* expr = in.make(Op::field, type, span, {whole()});
       expr->index = static_cast<std::uint32_t>(index(of));
       return expr;
     };
-    parts.emplace_back(is_tuple ? each : each->kids[0], views.all.empty() ? poisoned(span) : in_.part_of(views, type_of_field, read, span));
+    parts.emplace_back(is_tuple ? each : each->kids[0],
+                       views.all.empty() ? poisoned(span) : in_.part_of(views, type_of_field, read, span));
   }
   return parts;
 }
@@ -231,15 +254,22 @@ Expr* PatternChecker::list_test(const Site& site) {
   std::int64_t items = 0;
   std::size_t rest_at = SIZE_MAX;
   for (std::size_t i = 0; i < pattern.size(); ++i) {
-    if (pattern[i].is(Kind::pat_rest)) rest_at = i;
-    else ++items;
+    if (pattern[i].is(Kind::pat_rest))
+      rest_at = i;
+    else
+      ++items;
   }
   const bool has_rest = rest_at != SIZE_MAX;
   Expr* matches = views.test;
   if (!views.all.empty() && (!has_rest || items > 0)) {
-    const auto read_length = [&in = in_, span](const Whole& whole, const Type*, const Type* part) { return in.make(Op::list_len, part, span, {whole()}); };
+    const auto read_length = [&in = in_, span](const Whole& whole, const Type*, const Type* part) {
+      return in.make(Op::list_len, part, span, {whole()});
+    };
     Expr* length = in_.part_of(views, always_int, read_length, span).make();
-    matches = both(matches, in_.prim(has_rest ? Prim::int_ge : Prim::int_eq, basic(TypeKind::boolean), span, {length, in_.int_const(items, span)}), span);
+    matches = both(matches,
+                   in_.prim(has_rest ? Prim::int_ge : Prim::int_eq, basic(TypeKind::boolean), span,
+                            {length, in_.int_const(items, span)}),
+                   span);
   }
   return parts_test(matches, list_parts(site, views, rest_at), binds, span);
 }
@@ -254,10 +284,13 @@ PatternChecker::Parts PatternChecker::list_parts(const Site& site, const Views& 
       continue;
     }
     // The items after the rest are counted from the end, with negative indices.
-    const std::int64_t index = static_cast<std::int64_t>(i) - static_cast<std::int64_t>(i > rest_at ? pattern.size() : 0);
+    const std::int64_t index =
+        static_cast<std::int64_t>(i) - static_cast<std::int64_t>(i > rest_at ? pattern.size() : 0);
     const auto type_of_item = [](const Type* of) { return of->args[0]; };
     const auto read = [&in = in_, index, span](const Whole& whole, const Type*, const Type* type) {
-      return in.vars.resolve(type)->kind == TypeKind::never ? in.poison(span) : in.make(Op::list_get, type, span, {whole(), in.int_const(index, span)});
+      return in.vars.resolve(type)->kind == TypeKind::never
+                 ? in.poison(span)
+                 : in.make(Op::list_get, type, span, {whole(), in.int_const(index, span)});
     };
     parts.emplace_back(&pattern[i], views.all.empty() ? poisoned(span) : in_.part_of(views, type_of_item, read, span));
   }
@@ -270,7 +303,8 @@ void PatternChecker::bind_list_rest(const Site& site, const Views& views, std::s
   if (views.all.empty()) return bind_none_of(rest);
   const auto before = static_cast<std::int64_t>(at), after = static_cast<std::int64_t>(site.pattern.size() - 1 - at);
   const auto same_type = [](const Type* of) { return of; };
-  const auto read = [&in = in_, before, after, span = site.pattern.span](const Whole& whole, const Type* of, const Type*) {
+  const auto read = [&in = in_, before, after, span = site.pattern.span](const Whole& whole, const Type* of,
+                                                                         const Type*) {
     const Type* integer = basic(TypeKind::int_);
     Expr* end = in.make(Op::list_len, integer, span, {whole()});
     if (after > 0) end = in.prim(Prim::int_sub, integer, span, {end, in.int_const(after, span)});

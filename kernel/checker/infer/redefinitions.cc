@@ -51,9 +51,10 @@ void Inference::check_defined_twice(const std::vector<const Node*>& definitions)
       of_name.push_back(each);
       continue;
     }
-    reporter.warn(heading_of(*each),
-         fmt::format("`{}` is defined twice: the last one counts, also for the lines before it", each->text),
-         "delete one of them, or give it another name")
+    reporter
+        .warn(heading_of(*each),
+              fmt::format("`{}` is defined twice: the last one counts, also for the lines before it", each->text),
+              "delete one of them, or give it another name")
         .notes.push_back({context.source, heading_of(**same), "this one is never used"});
     *same = each;
   }
@@ -69,7 +70,8 @@ void Inference::check_older_overloads(const FnDef& def) {
   if (const auto value = checker.globals_before_.find(def.name);
       value != checker.globals_before_.end() && is_callable(value->second.type))
     reporter.warn(heading_of(*def.node),
-         fmt::format("the variable `{}` still holds a function, and calls go to that one", def.name), advice());
+                  fmt::format("the variable `{}` still holds a function, and calls go to that one", def.name),
+                  advice());
   for (const FnDef* old : context.module->fns[def.name]) {
     if (!old->context.source || old->context.source == context.source) continue;
     TypeArgs own_args, old_args;
@@ -78,9 +80,9 @@ void Inference::check_older_overloads(const FnDef& def) {
         std::min({own.size(), other.size(), std::max(required_count(def), required_count(*old))});
     if (!std::ranges::equal(std::span(own).first(compared), std::span(other).first(compared), types_overlap)) continue;
     reporter.warn(heading_of(*def.node),
-         fmt::format("`{}` of {} is still there, and answers the calls that fit it better", describe(*old),
-                     old->context.source->name()),
-         advice());
+                  fmt::format("`{}` of {} is still there, and answers the calls that fit it better", describe(*old),
+                              old->context.source->name()),
+                  advice());
   }
 }
 
@@ -94,7 +96,8 @@ Expr* Inference::infer_forget(const Node& node) {
   // Before a definition it is harmless when the notebook runs from its top.
   for (const Node* name : node.kids)
     if (context.root->size() == 1 && std::ranges::find(checker.forgotten, name->text) == checker.forgotten.end())
-      reporter.warn(name->span, fmt::format("no cell has defined `{}`", name->text), "words of the library cannot be forgotten");
+      reporter.warn(name->span, fmt::format("no cell has defined `{}`", name->text),
+                    "words of the library cannot be forgotten");
   return none_const(node.span);
 }
 

@@ -20,9 +20,10 @@ void Inference::check_captured_writes() {
     const auto missed = std::ranges::find_if(writes_, is_missed);
     if (missed == writes_.end()) return;
     const std::string name(captured);
-    reporter.warn(missed->span,
-         "`" + function + "` does not see this change: it has a copy of `" + name + "` from when it was made",
-         "give `" + name + "` to `" + function + "` as an argument")
+    reporter
+        .warn(missed->span,
+              "`" + function + "` does not see this change: it has a copy of `" + name + "` from when it was made",
+              "give `" + name + "` to `" + function + "` as an argument")
         .notes.push_back({context.source, holder.declared, "made here"});
   };
   for (const Var& var : var_store_) {
@@ -49,7 +50,7 @@ void Inference::check_shadowing_writes() {
       continue;
     if (vars.resolve(var.type)->kind == TypeKind::never || reporter.error_count() > 0) continue;
     reporter.warn(write.span, "this sets a local that nothing reads: the top-level `" + var.name + "` stays as it is",
-         "return the new value, and assign it at top level");
+                  "return the new value, and assign it at top level");
   }
 }
 

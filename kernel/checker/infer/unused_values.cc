@@ -126,8 +126,8 @@ void Inference::check_missing_else(const Node& node, std::size_t first_unused) {
   if (lost == unused_.end()) return;
   unused_.erase(lost, unused_.end());
   reporter.warn({node.span.begin, node[0].span.end},
-       "this `if` has no `else`, so its value is None also where the condition holds",
-       "add `else: ..`; `else: None` if there is no other value");
+                "this `if` has no `else`, so its value is None also where the condition holds",
+                "add `else: ..`; `else: None` if there is no other value");
 }
 
 void Inference::check_unused_values() {
@@ -137,27 +137,32 @@ void Inference::check_unused_values() {
     // lines.
     const bool is_bare = !each.is_last && is_effect_free(node);
     const bool is_stream = vars.resolve(each.value->type)->kind == TypeKind::stream;
-    if (!is_bare && (each.has_purpose || (!is_stream && may_act(each.value)) || reporter.is_wrong_within(node.span))) continue;
-    const std::string whole = reporter.source_text(node.span), text = whole.size() <= 50 && !whole.contains('\n') ? whole : "..";
+    if (!is_bare && (each.has_purpose || (!is_stream && may_act(each.value)) || reporter.is_wrong_within(node.span)))
+      continue;
+    const std::string whole = reporter.source_text(node.span),
+                      text = whole.size() <= 50 && !whole.contains('\n') ? whole : "..";
     const auto before = [&](std::string put) {
       return std::vector<syntax::Edit>{{{node.span.begin, node.span.begin}, std::move(put)}};
     };
-    const std::string between = node.is(Kind::binary) ? reporter.source_text({node[0].span.end, node[1].span.begin + 1}) : "";
+    const std::string between =
+        node.is(Kind::binary) ? reporter.source_text({node[0].span.end, node[1].span.begin + 1}) : "";
     if (const std::size_t found = std::min(between.find("=="), between.find("<-")); found != between.npos) {
       const auto at = node[0].span.end + static_cast<std::uint32_t>(found);
-      reporter.warn(node.span, "this comparison is thrown away", "`=` assigns, `" + std::string(node.text) + "` compares",
-           {{{at, at + 2}, "="}});
+      reporter.warn(node.span, "this comparison is thrown away",
+                    "`=` assigns, `" + std::string(node.text) + "` compares", {{{at, at + 2}, "="}});
     } else if (is_stream && !is_bare) {
-      reporter.warn(node.span, "nothing reads this stream, so its words never run", "go through it with `for` or `| each(..)`");
+      reporter.warn(node.span, "nothing reads this stream, so its words never run",
+                    "go through it with `for` or `| each(..)`");
     } else if (each.unchanged) {
       const std::string name = reporter.source_text(each.unchanged->span), assigns = name + " = ";
       reporter.warn(node.span, "this result is thrown away: `" + name + "` stays as it is",
-           fmt::format("write `{}{}`", assigns, text), before(assigns));
+                    fmt::format("write `{}{}`", assigns, text), before(assigns));
     } else if (is_cell_) {
-      reporter.warn(node.span, "this value is thrown away", "`view(" + text + ")` shows it; else give it a name, or delete it");
+      reporter.warn(node.span, "this value is thrown away",
+                    "`view(" + text + ")` shows it; else give it a name, or delete it");
     } else if (each.is_last && !(declared_result_ && declared_result_->kind == TypeKind::none)) {
       reporter.warn(node.span, "the value of this block is thrown away",
-           "if it is the function's result, write `return " + text + "`", before("return "));
+                    "if it is the function's result, write `return " + text + "`", before("return "));
     } else {
       reporter.warn(node.span, "this value is thrown away", "give it a name, or delete it");
     }

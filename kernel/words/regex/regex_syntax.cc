@@ -40,7 +40,8 @@ std::size_t regex_escape_size(std::string_view text) {
     if (text[2] == '{') return size_through(text, "}");
     return letter == 'x' ? std::min<std::size_t>(4, text.size()) : 2 + first_character_size(text.substr(2));
   }
-  const std::size_t octal_end = std::min(text.substr(0, 4).find_first_not_of("01234567", 1), std::min<std::size_t>(4, text.size()));
+  const std::size_t octal_end =
+      std::min(text.substr(0, 4).find_first_not_of("01234567", 1), std::min<std::size_t>(4, text.size()));
   return std::max(octal_end, 1 + first_character_size(text.substr(1)));
 }
 
@@ -58,10 +59,14 @@ std::string separate_alternatives(std::string_view pattern) {
   std::string separated;
   while (!pattern.empty()) {
     std::size_t size = 1;
-    if (pattern.starts_with("\\Q")) size = size_through(pattern, "\\E");
-    else if (pattern[0] == '\\') size = regex_escape_size(pattern);
-    else if (pattern[0] == '[') size = regex_class_size(pattern);
-    else if (pattern[0] == '|') separated += "(?:)";
+    if (pattern.starts_with("\\Q"))
+      size = size_through(pattern, "\\E");
+    else if (pattern[0] == '\\')
+      size = regex_escape_size(pattern);
+    else if (pattern[0] == '[')
+      size = regex_class_size(pattern);
+    else if (pattern[0] == '|')
+      separated += "(?:)";
     separated += pattern.substr(0, size);
     pattern.remove_prefix(size);
   }
