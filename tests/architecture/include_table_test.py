@@ -21,15 +21,27 @@ MAY_INCLUDE = {
     "jupyter": {"kernel", "store", "runtime", "jupyter"},
 }
 
-# The folders of runtime/ (runtime/README.md): a file includes only its own folder and those before it.
-RUNTIME_ORDER = ["concurrency", "addresses", "io", "parse", "jail", "plugins", "sandbox", "drivers", "wire", "offload", "constellation",
-                 "channels", "fibrils", "fault_injection", "liveness", "scheduler", "node", "inspect", "session", "remote"]
-# But for these sources, never headers: a processor calls them, and they call it back. An entry that nothing needs must go.
+# The folders of each part, as its README lists them: a file includes only its own folder and those before it. "" is the part's top.
+ORDER = {
+    "kernel": ["base", "syntax", "types", "calendar", "data", "code", "vm", "jit", "words/text", "words/streams", "words/regex",
+               "words/csv", "words/json", "words", "checker", "checker/infer", "assist"],
+    "runtime": ["", "concurrency", "addresses", "io", "parse", "jail", "plugins/duck", "plugins/http", "sandbox", "drivers",
+                "drivers/http", "drivers/sh", "drivers/store", "wire", "offload", "constellation", "channels", "fibrils",
+                "fault_injection", "liveness", "scheduler", "node", "inspect", "session", "remote"],
+    "shell": ["editor", "", "prompt", "tools", "lsp"],
+}
+# But for these sources, never headers, which call into a folder that calls them back. An entry that nothing needs must go.
 SOURCES_MAY_ALSO_INCLUDE = {
-    "fibrils": {"scheduler", "node", "inspect"},
-    "fault_injection": {"scheduler"},
-    "liveness": {"scheduler", "inspect"},
-    "scheduler": {"inspect"},
+    "kernel/types": {"data"},
+    "kernel/calendar": {"vm"},
+    "kernel/code": {"vm", "checker"},
+    "kernel/vm": {"jit"},
+    "kernel/checker": {"checker/infer"},
+    "runtime/fibrils": {"scheduler", "node", "inspect"},
+    "runtime/fault_injection": {"scheduler"},
+    "runtime/liveness": {"scheduler", "inspect"},
+    "runtime/scheduler": {"inspect"},
+    "shell": {"prompt", "tools"},
 }
 
 # Third-party header (regex) -> files that may include it (regex). None of them but json_fwd.hpp is for headers of ours.
@@ -67,30 +79,31 @@ SYSTEM = re.compile(
     r"spawn|strings|syslog|termios|ucontext|unistd|wchar|wctype)\.h|(sys|linux|net|netinet|arpa|sanitizer)/[a-z0-9_]+\.h")
 
 
-def runtime_folder(path):
-    """Gives "io" of runtime/io/a.h; "" of runtime/session.h, which comes before all; None outside of runtime/."""
-    parts = path.split("/")
-    return None if parts[0] != "runtime" else parts[1] if len(parts) > 2 else ""
+def part_and_folder(path):
+    """Returns ("runtime", "drivers/sh") for runtime/drivers/sh/a.h."""
+    part, _, folder = os.path.dirname(path).partition("/")
+    return part, folder
 
 
-def runtime_complaints(path, text):
-    """What is against the order of the folders of runtime/."""
-    own, order = runtime_folder(path), ["", *RUNTIME_ORDER]
-    if own is None:
+def order_complaints(path, text):
+    """What is against the order of the folders of a part."""
+    part, own = part_and_folder(path)
+    if part not in ORDER:
         return []
-    if own not in RUNTIME_ORDER and path != "runtime/session.h":
-        return ["is in no folder of RUNTIME_ORDER"]
-    later = set(order[order.index(own) + 1:])
-    if path.endswith(".cc"):
-        later -= SOURCES_MAY_ALSO_INCLUDE.get(own, set())
-    return [f'"{name}" comes after runtime/{own} in RUNTIME_ORDER' for _, name in INCLUDE.findall(text) if runtime_folder(name) in later]
+    if own not in ORDER[part] or (part, own) == ("runtime", "") and path != "runtime/session.h":
+        return ["is in no folder of ORDER"]
+    later = set(ORDER[part][ORDER[part].index(own) + 1:])
+    if path.endswith(".cc") or path == "kernel/code/call_site.h":   # Only this header shares the exception of its folder.
+        later -= SOURCES_MAY_ALSO_INCLUDE.get(os.path.dirname(path), set())
+    return [f'"{name}" comes after {os.path.dirname(path)} in ORDER' for _, name in INCLUDE.findall(text)
+            if part_and_folder(name) in {(part, folder) for folder in later}]
 
 
 def complaints(path, text):
     """What is wrong with the includes of one C++ file."""
     folder = path.split("/")[0]
     is_header = path.endswith(".h")
-    wrong = runtime_complaints(path, text)
+    wrong = order_complaints(path, text)
     if is_header and "#pragma once" not in text:
         wrong.append("no #pragma once")
     if is_header and not text.lstrip().startswith(("//", "/*")):
@@ -137,7 +150,7 @@ class IncludeTable(unittest.TestCase):
             self.assertLessEqual(len(users), 1, f"{header}: {users}")
 
     def test_every_exception_to_the_order_is_needed(self):
-        used = {(runtime_folder(path), runtime_folder(name)) for path, text in sources() for _, name in INCLUDE.findall(text)}
+        used = {(os.path.dirname(path), part_and_folder(name)[1]) for path, text in sources() for _, name in INCLUDE.findall(text)}
         allowed = {(own, other) for own, others in SOURCES_MAY_ALSO_INCLUDE.items() for other in others}
         self.assertEqual(allowed - used, set())
 
@@ -155,6 +168,12 @@ class IncludeTable(unittest.TestCase):
             ("runtime/scheduler/a.cc", '#include "runtime/node/node.h"\n', "comes after"),
             ("runtime/session.h", heading + '#include "runtime/io/io_thread.h"\n', "comes after"),
             ("runtime/a.cc", "", "no folder"),
+            ("runtime/drivers/ftp/a.cc", "", "no folder"),
+            ("runtime/drivers/a.cc", '#include "runtime/drivers/store/fs.h"\n', "comes after"),
+            ("kernel/words/text/a.cc", '#include "kernel/words/csv/table_form.h"\n', "comes after"),
+            ("kernel/words/a.cc", '#include "kernel/checker/program.h"\n', "comes after"),
+            ("kernel/checker/a.h", heading + '#include "kernel/checker/infer/inference.h"\n', "comes after"),
+            ("shell/editor/a.cc", '#include "shell/tools/tools.h"\n', "comes after"),
             ("shell/a.cc", "#include <zmq/zmq.hpp>\n", "no row"),
             ("shell/a.cc", "#include <uv.h>\n", "no row"),
             ("shell/a.h", heading + "#include <iostream>\n", "too heavy"),
