@@ -25,6 +25,7 @@
 
 #include "tests/fuzz/generate.h"
 #include "tests/runtime/conversation.h"
+#include "tests/support/seed.h"
 
 namespace {
 
@@ -174,7 +175,7 @@ extern "C" const char* __asan_default_options() { return "malloc_context_size=1:
 
 int main(int count, char** arguments) {
   double seconds = 1e9;
-  std::uint64_t programs = ~0ull, seed = std::random_device()();
+  std::uint64_t programs = ~0ull, seed = m31::tests::seed();
   std::vector<std::string> corpus;
   for (int i = 1; i < count; ++i) {
     const std::string_view word = arguments[i];

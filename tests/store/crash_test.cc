@@ -8,6 +8,8 @@
 #include "tests/store/child_process.h"
 #include "tests/store/temporary_directory.h"
 #include "tests/store/words_space.h"
+#include "tests/support/seed.h"
+#include "tests/support/waiting.h"
 
 using namespace m31;
 using namespace m31::tests;
@@ -45,7 +47,7 @@ TEST_CASE("writes until it is killed", "[.child]") {
 }
 
 TEST_CASE("kill -9 at random moments loses nothing that was acknowledged and applies nothing twice") {
-  std::uint32_t seed = std::random_device()();
+  std::uint64_t seed = m31::tests::seed();
   INFO("seed " << seed);
   std::mt19937 random(seed);
   TemporaryDirectory directory;
@@ -71,7 +73,7 @@ TEST_CASE("kill -9 at random moments loses nothing that was acknowledged and app
       std::uint32_t done = 0;
       REQUIRE(writers[0]->read_exactly(&done, sizeof done));   // both are at work
       next[0] = std::max(next[0], done + 1);
-      std::this_thread::sleep_for(std::chrono::microseconds(random() % 30'000));
+      m31::tests::let_time_pass(std::chrono::microseconds(random() % 30'000));
       for (auto& writer : writers) writer->signal(SIGKILL);
       for (int fibril = 0; fibril < 2; ++fibril)
         while (writers[fibril]->read_exactly(&done, sizeof done)) next[fibril] = std::max(next[fibril], done + 1);
@@ -107,7 +109,7 @@ TEST_CASE("two processes share a store; one that is stopped does not block the o
   REQUIRE(writer.read_exactly(&done, sizeof done));
   auto store = opened(directory.path(), 1 << 20);
   for (int i = 0; i < 20; ++i) {
-    std::this_thread::sleep_for(std::chrono::milliseconds(3));
+    m31::tests::let_time_pass(std::chrono::milliseconds(3));
     writer.signal(SIGTSTP);   // Ctrl-Z, most likely while it writes
     REQUIRE(apply_one(*store, {{}, {increment(space, "mine")}}).has_value());
     CHECK(count_of(*store, space, "mine") == i + 1);

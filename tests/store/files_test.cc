@@ -9,6 +9,8 @@
 #include "store/store_dump.h"
 #include "tests/store/child_process.h"
 #include "tests/store/temporary_directory.h"
+#include "tests/support/seed.h"
+#include "tests/support/waiting.h"
 
 using namespace m31;
 using namespace m31::tests;
@@ -97,7 +99,7 @@ TEST_CASE("a file of any length is read as it was written") {
 }
 
 TEST_CASE("random writes, removals and listings agree with a map") {
-  const std::uint32_t seed = std::random_device()();
+  const std::uint64_t seed = m31::tests::seed();
   INFO("seed " << seed);
   std::mt19937 random(seed);
   TemporaryDirectory directory;
@@ -231,7 +233,7 @@ TEST_CASE("stores a file until it is killed", "[.child_files]") {
 }
 
 TEST_CASE("kill -9 while a file is stored leaves the old one or the new one, and no chunk for ever") {
-  const std::uint32_t seed = std::random_device()();
+  const std::uint64_t seed = m31::tests::seed();
   INFO("seed " << seed);
   std::mt19937 random(seed);
   TemporaryDirectory directory;
@@ -242,7 +244,7 @@ TEST_CASE("kill -9 while a file is stored leaves the old one or the new one, and
       REQUIRE(child.started());
       char done;
       REQUIRE(child.read_exactly(&done, 1));
-      std::this_thread::sleep_for(std::chrono::microseconds(random() % 60'000));
+      m31::tests::let_time_pass(std::chrono::microseconds(random() % 60'000));
     }
     auto files = opened_files(directory.path());
     CHECK(store::verify(directory.path())->faults.empty());

@@ -5,11 +5,12 @@
 
 #include "kernel/data/order.h"
 #include "tests/kernel/data/random_data.h"
+#include "tests/support/seed.h"
 
 using namespace m31;
 
 TEST_CASE("keys sort as values do, and none begins another") {
-  std::uint32_t seed = std::random_device()();
+  std::uint64_t seed = m31::tests::seed();
   INFO("seed " << seed);
   tests::RandomData random(seed);
   for (int round = 0; round < 4000; ++round) {

@@ -17,6 +17,7 @@
 #include "tests/store/child_process.h"
 #include "tests/store/temporary_directory.h"
 #include "tests/store/words_space.h"
+#include "tests/support/waiting.h"
 
 using namespace m31;
 using namespace m31::tests;
@@ -84,7 +85,7 @@ TEST_CASE("a store that another PID namespace has open is refused, with what to 
   CHECK(refused.error().message.find("XDG_DATA_HOME") != std::string::npos);
 
   std::thread leaving([&] {
-    std::this_thread::sleep_for(std::chrono::milliseconds(50));
+    m31::tests::let_time_pass(std::chrono::milliseconds(50));
     other.reset();
   });
   auto store = store::Store::open(directory.path());  // they were just leaving

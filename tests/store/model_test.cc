@@ -9,6 +9,7 @@
 #include "tests/kernel/data/random_data.h"
 #include "tests/store/temporary_directory.h"
 #include "tests/store/words_space.h"
+#include "tests/support/seed.h"
 
 using namespace m31;
 using namespace m31::tests;
@@ -75,7 +76,7 @@ void compare(store::Store& store, Modelled& model, RandomData& random) {
 }  // namespace
 
 TEST_CASE("random spaces and batches agree with a map, and survive opening anew") {
-  std::uint32_t seed = std::random_device()();
+  std::uint64_t seed = m31::tests::seed();
   INFO("seed " << seed);
   RandomData random(seed);
   TemporaryDirectory directory;

@@ -8,6 +8,7 @@
 #include "store/store_dump.h"
 #include "tests/store/temporary_directory.h"
 #include "tests/store/words_space.h"
+#include "tests/support/seed.h"
 
 using namespace m31;
 using namespace m31::tests;
@@ -85,7 +86,7 @@ class SearchModel {
     return Datum::of_text(text);
   }
 
-  std::mt19937 random_{Catch::rngSeed()};
+  std::mt19937 random_{m31::tests::seed()};
   TemporaryDirectory directory_;
   std::unique_ptr<store::Store> store_ = opened(directory_.path());
   store::Space space_;

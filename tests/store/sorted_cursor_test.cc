@@ -9,6 +9,7 @@
 #include "store/snapshot.h"
 #include "tests/store/temporary_directory.h"
 #include "tests/store/words_space.h"
+#include "tests/support/seed.h"
 
 using namespace m31;
 using namespace m31::tests;
@@ -79,7 +80,7 @@ class CursorModel {
     if (code != 0) FAIL(code);
   }
 
-  std::mt19937 random_{Catch::rngSeed()};
+  std::mt19937 random_{m31::tests::seed()};
   TemporaryDirectory directory_;
   std::shared_ptr<store::lmdb::Environment> environment_ = store::open_environment(directory_.path(), {}).value();
   std::map<std::string, std::string> rows_;

@@ -12,6 +12,7 @@
 #include "kernel/assist/assist.h"
 #include "kernel/assist/place.h"
 #include "tests/support/places.h"
+#include "tests/support/seed.h"
 
 using namespace m31;
 using assist::Suggestion;
@@ -220,8 +221,7 @@ TEST_CASE("an answer comes soon", "[assist][.speed]") {
 }
 
 TEST_CASE("any text and any offset", "[assist]") {
-  const unsigned seed = std::random_device()();
-  std::printf("assist: seed %u\n", seed);
+  const std::uint64_t seed = m31::tests::seed();
   CAPTURE(seed);
   std::mt19937 random(seed);
   const auto below = [&](std::size_t n) { return static_cast<std::size_t>(random() % n); };

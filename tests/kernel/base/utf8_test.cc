@@ -3,6 +3,7 @@
 #include <catch2/catch.hpp>
 
 #include "tests/kernel/words/naive.h"
+#include "tests/support/seed.h"
 
 namespace words = m31::words;
 
@@ -16,7 +17,7 @@ TEST_CASE("ill-formed bytes count by maximal subparts, as the Unicode standard's
 }
 
 TEST_CASE("decoding, counting and indexing agree with the definition") {
-  const uint64_t seed = naive::fresh_seed();
+  const uint64_t seed = m31::tests::seed();
   std::mt19937_64 random(seed);
   for (int round = 0; round < 300; ++round) {
     INFO("seed " << seed << " round " << round);
@@ -75,7 +76,7 @@ TEST_CASE("case and trim equal the reference, and leave ill-formed bytes alone")
   REQUIRE(words::trim("\xC2\xA0 \t x y\xE3\x80\x80\r\n") == "x y");
   REQUIRE(words::trim(" \xFF ") == "\xFF");
   REQUIRE(words::trim(" \n") == "");
-  const uint64_t seed = naive::fresh_seed();
+  const uint64_t seed = m31::tests::seed();
   std::mt19937_64 random(seed);
   for (int round = 0; round < 300; ++round) {
     INFO("seed " << seed << " round " << round);

@@ -1,4 +1,5 @@
 #include "kernel/data/cell_format.h"
+#include "tests/support/seed.h"
 
 #include <catch2/catch.hpp>
 #include <charconv>
@@ -54,7 +55,7 @@ double value_of(std::string text) {
 }  // namespace
 
 TEST_CASE("every text that reads as a number is written back letter by letter") {
-  const std::uint32_t seed = std::random_device()();
+  const std::uint64_t seed = m31::tests::seed();
   INFO("seed " << seed);
   RandomTexts random(seed);
   std::size_t read = 0;

@@ -1,5 +1,5 @@
-// The decoder of the compact form against bytes that nobody wrote: it never crashes, and never holds more than its limit allows. One second; with
-// M31_FUZZ_SECONDS=N as long as wanted.
+// The decoder of the compact form against bytes that nobody wrote: it never crashes, and never holds more than its limit allows.
+// M31_TEST_ROUNDS sets the number of inputs for a long run.
 #include <catch2/catch.hpp>
 #include <chrono>
 #include <cstdlib>
@@ -8,6 +8,7 @@
 
 #include "kernel/data/datum.h"
 #include "tests/kernel/data/random_data.h"
+#include "tests/support/seed.h"
 
 using namespace m31;
 
@@ -35,12 +36,16 @@ void mutate(tests::RandomData& random, std::string& bytes) {
   }
 }
 
+#ifdef __SANITIZE_ADDRESS__
+constexpr std::uint64_t usual_rounds = 50'000;
+#else
+constexpr std::uint64_t usual_rounds = 500'000;
+#endif
+
 }  // namespace
 
 TEST_CASE("random and mutated bytes as values and types") {
-  const char* wanted = std::getenv("M31_FUZZ_SECONDS");
-  const auto end = std::chrono::steady_clock::now() + std::chrono::seconds(wanted ? std::atoi(wanted) : 1);
-  const std::uint32_t seed = std::random_device()();
+  const std::uint64_t seed = m31::tests::seed();
   INFO("seed " << seed);
   tests::RandomData random(seed);
   constexpr std::size_t limit_bytes = 1 << 20;
@@ -48,7 +53,7 @@ TEST_CASE("random and mutated bytes as values and types") {
   // Types live as long as the process: a pool of them, not ever new ones.
   std::vector<const types::Type*> pool;
   for (int i = 0; i < 200; ++i) pool.push_back(random.type());
-  while (std::chrono::steady_clock::now() < end) {
+  for (std::uint64_t rounds = m31::tests::rounds(usual_rounds); rounds > 0; --rounds) {
     const types::Type* type = pool[random.below(static_cast<std::uint32_t>(pool.size()))];
     std::string bytes;
     if (random.below(3) == 0) {

@@ -4,6 +4,7 @@
 #include "kernel/data/datum.h"
 #include "kernel/data/varint.h"
 #include "tests/kernel/data/random_data.h"
+#include "tests/support/seed.h"
 
 using namespace m31;
 using data::Datum;
@@ -48,7 +49,7 @@ TEST_CASE("small values are small") {
 }
 
 TEST_CASE("random values of random types survive the compact form") {
-  std::uint32_t seed = std::random_device()();
+  std::uint64_t seed = m31::tests::seed();
   INFO("seed " << seed);
   tests::RandomData random(seed);
   for (int round = 0; round < 3000; ++round) {
@@ -72,7 +73,7 @@ TEST_CASE("random values of random types survive the compact form") {
 }
 
 TEST_CASE("hostile bytes never crash, and what they give is whole") {
-  std::uint32_t seed = std::random_device()();
+  std::uint64_t seed = m31::tests::seed();
   INFO("seed " << seed);
   tests::RandomData random(seed);
   for (int round = 0; round < 5000; ++round) {

@@ -7,6 +7,7 @@
 
 #include "kernel/data/order.h"
 #include "tests/kernel/data/random_data.h"
+#include "tests/support/seed.h"
 
 using namespace m31;
 using data::Datum;
@@ -56,7 +57,7 @@ TEST_CASE("equality is structural; a map's insertion order does not count") {
 }
 
 TEST_CASE("the order is total on values of one type") {
-  std::uint32_t seed = std::random_device()();
+  std::uint64_t seed = m31::tests::seed();
   INFO("seed " << seed);
   tests::RandomData random(seed);
   for (int round = 0; round < 1000; ++round) {

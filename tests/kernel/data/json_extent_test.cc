@@ -6,7 +6,7 @@
 #include <string>
 
 #include "kernel/data/json_events.h"
-#include "tests/kernel/words/naive.h"
+#include "tests/support/seed.h"
 
 namespace data = m31::data;
 using Found = data::JsonExtent::Found;
@@ -66,7 +66,7 @@ std::size_t extent(const std::string& text) {
 }  // namespace
 
 TEST_CASE("what the parser reads has the extent that is found line by line") {
-  const std::uint64_t seed = naive::fresh_seed();
+  const std::uint64_t seed = m31::tests::seed();
   std::mt19937_64 random(seed);
   std::size_t damaged_and_read = 0;
   for (int round = 0; round < 20'000; ++round) {

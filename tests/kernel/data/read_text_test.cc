@@ -1,10 +1,11 @@
 #include <catch2/catch.hpp>
-#include <chrono>
+#include <ctime>
 #include <random>
 #include <sys/resource.h>
 
 #include "kernel/data/read_text.h"
 #include "tests/kernel/data/random_data.h"
+#include "tests/support/seed.h"
 
 using namespace m31;
 using data::Datum;
@@ -32,12 +33,12 @@ std::size_t peak_bytes() {
 }
 
 // A time that only something far out of proportion takes, also on a machine that is busy with other things.
-constexpr auto time_max = std::chrono::seconds(20);
+constexpr std::clock_t time_max = 20 * CLOCKS_PER_SEC;   // Processor time, which other programs do not stretch.
 
 }  // namespace
 
 TEST_CASE("random values of random types are what their text says") {
-  std::uint32_t seed = std::random_device()();
+  std::uint64_t seed = m31::tests::seed();
   INFO("seed " << seed);
   tests::RandomData random(seed);
   int read_count = 0;
@@ -131,9 +132,9 @@ TEST_CASE("hostile texts are refused in bounded time and memory") {
       times(500'000, "if "), times(300'000, "'\\(\""), times(2'000'000, ";"), times(2'000'000, "|"), std::string(3'000'000, '\0')};
   for (const std::string& text : hostile) {
     INFO(text.substr(0, 20) << " .. " << text.size());
-    const auto began = std::chrono::steady_clock::now();
+    const auto began = std::clock();
     CHECK_FALSE(data::read_text(text, {}).has_value());
-    CHECK(std::chrono::steady_clock::now() - began < time_max);
+    CHECK(std::clock() - began < time_max);
   }
   // Types that do not end: each list has another type than the one before.
   std::string shapes = "[";
@@ -150,9 +151,9 @@ TEST_CASE("hostile texts are refused in bounded time and memory") {
     type = types::union_of(other);
     text = "[" + text + "]";
   }
-  const auto began = std::chrono::steady_clock::now();
+  const auto began = std::clock();
   CHECK_FALSE(data::read_text(text, {}, type).has_value());
-  CHECK(std::chrono::steady_clock::now() - began < time_max);
+  CHECK(std::clock() - began < time_max);
 #ifndef __SANITIZE_ADDRESS__
   CHECK(peak_bytes() - before_bytes < std::size_t{2} << 30);
 #endif

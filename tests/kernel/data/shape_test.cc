@@ -4,6 +4,7 @@
 #include <random>
 
 #include "tests/kernel/data/random_data.h"
+#include "tests/support/seed.h"
 
 using namespace m31;
 using data::Datum;
@@ -11,7 +12,7 @@ using types::basic;
 using types::TypeKind;
 
 TEST_CASE("random values fit their types, zeros too") {
-  std::uint32_t seed = std::random_device()();
+  std::uint64_t seed = m31::tests::seed();
   INFO("seed " << seed);
   tests::RandomData random(seed);
   for (int round = 0; round < 2000; ++round) {

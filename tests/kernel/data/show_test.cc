@@ -5,6 +5,7 @@
 
 #include "kernel/data/datum.h"
 #include "tests/kernel/data/random_data.h"
+#include "tests/support/seed.h"
 
 using namespace m31;
 using data::Datum;
@@ -93,7 +94,7 @@ TEST_CASE("constructors show with their names and fields") {
 }
 
 TEST_CASE("a Float that is shown reads back as itself, and never as an Int") {
-  std::uint32_t seed = std::random_device()();
+  std::uint64_t seed = m31::tests::seed();
   INFO("seed " << seed);
   tests::RandomData random(seed);
   for (int i = 0; i < 20'000; ++i) {

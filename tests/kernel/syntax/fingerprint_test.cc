@@ -7,6 +7,7 @@
 #include <random>
 
 #include "tests/kernel/syntax/programs.h"
+#include "tests/support/seed.h"
 
 using namespace m31::syntax;
 using namespace m31::syntax::testing;
@@ -178,7 +179,7 @@ struct Writer {
 }  // namespace
 
 TEST_CASE("random functions are equal up to names, comments and layout, and different by one leaf") {
-  const std::uint64_t seed = std::random_device{}();
+  const std::uint64_t seed = m31::tests::seed();
   INFO("seed " << seed);
   std::mt19937_64 random(seed);
   for (int round = 0; round < 400; ++round) {

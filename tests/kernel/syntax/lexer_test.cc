@@ -3,6 +3,7 @@
 
 #include "kernel/syntax/lexer.h"
 #include "tests/kernel/syntax/programs.h"
+#include "tests/support/seed.h"
 
 using namespace m31::syntax;
 using namespace m31::syntax::testing;
@@ -166,7 +167,7 @@ TEST_CASE("doc comments belong to the definition right below") {
 }
 
 TEST_CASE("brackets always pair, whatever the text") {
-  std::mt19937_64 random(std::random_device{}());
+  std::mt19937_64 random(m31::tests::seed());
   for (int round = 0; round < 500; ++round) {
     std::string text = mutate(programs()[random() % programs().size()], random);
     INFO(text);

@@ -11,6 +11,7 @@
 #include "kernel/syntax/printer.h"
 #include "tests/kernel/syntax/programs.h"
 #include "tests/support/places.h"
+#include "tests/support/seed.h"
 
 using namespace m31::syntax;
 using namespace m31::syntax::testing;
@@ -34,12 +35,6 @@ void check_tree(const Tree& tree, std::string_view text) {
   REQUIRE(decoded.has_value());
   REQUIRE(same_tree(*(*decoded)->root, root));
   REQUIRE(fingerprint(*(*decoded)->root) == fingerprint(root));
-}
-
-// M31_SEED=N runs the one that failed again.
-std::uint64_t new_seed() {
-  const char* given = std::getenv("M31_SEED");
-  return given ? std::strtoull(given, nullptr, 10) : std::random_device{}();
 }
 
 }  // namespace
@@ -91,7 +86,7 @@ TEST_CASE("node ids are dense") {
 }
 
 TEST_CASE("damaged programs give trees or diagnostics") {
-  std::uint64_t seed = new_seed();
+  std::uint64_t seed = m31::tests::seed();
   INFO("seed " << seed);
   std::mt19937_64 random(seed);
   for (int round = 0; round < 3000; ++round) {
@@ -114,7 +109,7 @@ TEST_CASE("damaged programs give trees or diagnostics") {
 }
 
 TEST_CASE("damaged compact forms are refused or well formed") {
-  std::uint64_t seed = new_seed();
+  std::uint64_t seed = m31::tests::seed();
   INFO("seed " << seed);
   std::mt19937_64 random(seed);
   std::vector<std::string> forms;

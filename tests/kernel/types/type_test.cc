@@ -1,4 +1,5 @@
 #include "kernel/types/type.h"
+#include "tests/support/seed.h"
 
 #include <catch2/catch.hpp>
 #include <random>
@@ -210,7 +211,7 @@ TEST_CASE("hostile bytes give a message, in bounded time") {
   for (char i = 0; i < 30; ++i) doubling += std::string("T\2\0", 3) + i + std::string("\0", 1) + i;
   CHECK(refused(doubling));
 
-  std::uint32_t seed = std::random_device()();
+  std::uint64_t seed = m31::tests::seed();
   INFO("seed " << seed);
   std::mt19937 random(seed);
   std::string good = encode_type(tuple({tree_of(string_type()), fn({int_type()}, optional_of(int_type()), {"fs"})}));

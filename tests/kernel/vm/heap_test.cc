@@ -8,6 +8,7 @@
 #include "tests/kernel/data/random_data.h"
 #include "tests/kernel/vm/core_builder.h"
 #include "tests/kernel/vm/lone_host.h"
+#include "tests/support/seed.h"
 
 using namespace m31;
 using namespace m31::test;
@@ -67,7 +68,7 @@ data::Datum random_datum(std::mt19937_64& random, const Type* type, int depth) {
 }  // namespace
 
 TEST_CASE("values survive collections, detaching, attaching and copying unchanged") {
-  std::uint64_t seed = std::random_device()();
+  std::uint64_t seed = m31::tests::seed();
   INFO("seed " << seed);
   std::mt19937_64 random(seed);
   const Type* row = types::tuple_of(std::vector<const Type*>{t_int(), t_string(), t_any()});
@@ -147,7 +148,7 @@ TEST_CASE("a small slice of a large string is a copy, a large one shares") {
 }
 
 TEST_CASE("maps: insertion order, removal, growth, against a model") {
-  std::uint64_t seed = std::random_device()();
+  std::uint64_t seed = m31::tests::seed();
   INFO("seed " << seed);
   std::mt19937_64 random(seed);
   Idle idle;
@@ -187,7 +188,7 @@ TEST_CASE("a new fibril is one block of 512 bytes") {
 }
 
 TEST_CASE("a list in compact form is built as its Datum is") {
-  tests::RandomData random(Catch::rngSeed());
+  tests::RandomData random(m31::tests::seed());
   Idle idle;
   for (int round = 0; round < 500; ++round) {
     const types::Type* const list = types::list_of(random.type());

@@ -4,6 +4,7 @@
 #include <random>
 
 #include "tests/kernel/vm/whole_program.h"
+#include "tests/support/seed.h"
 
 using namespace m31;
 using namespace m31::test;
@@ -93,7 +94,7 @@ TEST_CASE("equal sources give equal bytecode hashes in two programs") {
 }
 
 TEST_CASE("bytes that lie restore nothing and harm nothing") {
-  std::uint64_t seed = std::random_device()();
+  std::uint64_t seed = m31::tests::seed();
   INFO("seed " << seed);
   std::mt19937_64 random(seed);
   struct Taken {

@@ -5,6 +5,7 @@
 #include <random>
 
 #include "tests/kernel/vm/whole_program.h"
+#include "tests/support/seed.h"
 
 using namespace m31;
 using namespace m31::test;
@@ -121,7 +122,7 @@ struct ProgramWriter {
 }  // namespace
 
 TEST_CASE("no two names ever alias: random programs against a copying model") {
-  std::uint64_t seed = std::random_device()();
+  std::uint64_t seed = m31::tests::seed();
   INFO("seed " << seed);
   for (int round = 0; round < 60; ++round) {
     ProgramWriter w;

@@ -220,6 +220,4 @@ std::vector<std::string_view> random_chunks(std::mt19937_64& random, std::string
   return chunks;
 }
 
-uint64_t fresh_seed() { return std::random_device{}() | static_cast<uint64_t>(std::random_device{}()) << 32; }
-
 }  // namespace naive

@@ -31,7 +31,4 @@ Pieces apply(const std::vector<m31::words::Stage>& stages, std::string_view text
 std::string random_text(std::mt19937_64& random, size_t fragments);
 // 0 .. size in random steps, some of them empty, some tiny, some long.
 std::vector<std::string_view> random_chunks(std::mt19937_64& random, std::string_view text);
-// A seed of its own for each run, so that many runs see many texts; print it.
-uint64_t fresh_seed();
-
 }  // namespace naive

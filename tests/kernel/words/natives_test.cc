@@ -13,6 +13,7 @@
 #include "kernel/vm/map_ops.h"
 #include "kernel/vm/native.h"
 #include "tests/kernel/words/naive.h"
+#include "tests/support/seed.h"
 
 namespace vm = m31::vm;
 namespace types = m31::types;
@@ -160,7 +161,7 @@ TEST_CASE("words, split, lines of a String and of a List") {
   REQUIRE(Caller().with("").texts("words.string").empty());
   REQUIRE(Caller().with(naive::Pieces{"a b", "", "c"}).texts("words.list") == naive::Pieces{"a", "b", "c"});
 
-  const std::uint64_t seed = naive::fresh_seed();
+  const std::uint64_t seed = m31::tests::seed();
   std::mt19937_64 random(seed);
   INFO("seed " << seed);
   const std::string text = large_text(random);
@@ -195,7 +196,7 @@ TEST_CASE("lower, upper, trim of a String and of a List, whose items stay as the
   REQUIRE(shared.texts("lower.list") == naive::Pieces{"a", "b"});
   REQUIRE(vm::text_of(vm::list_at(before.get(), 0)) == "A");
 
-  const std::uint64_t seed = naive::fresh_seed();
+  const std::uint64_t seed = m31::tests::seed();
   std::mt19937_64 random(seed);
   INFO("seed " << seed);
   const std::string text = large_text(random);
@@ -311,7 +312,7 @@ TEST_CASE("sort, sort by keys, uniq") {
   REQUIRE(Caller().with(naive::Pieces{"b", "a", "b", "c", "a"}).texts("uniq.list") == naive::Pieces{"b", "a", "c"});
   REQUIRE(Caller().with(std::vector<std::int64_t>{3, 3, -1, 3}).show("uniq.list", numbers_type) == "[3, -1]");
 
-  const std::uint64_t seed = naive::fresh_seed();
+  const std::uint64_t seed = m31::tests::seed();
   std::mt19937_64 random(seed);
   INFO("seed " << seed);
   std::vector<std::int64_t> numbers(50000);
@@ -416,7 +417,7 @@ TEST_CASE("long values are written as texts in parts, and read as if they were n
   REQUIRE((vm::text_of(json.with(numbers).run("json.write", text_type)) == expected));
   REQUIRE(json.again > 0);
 
-  const std::uint64_t seed = naive::fresh_seed();
+  const std::uint64_t seed = m31::tests::seed();
   std::mt19937_64 random(seed);
   INFO("seed " << seed);
   const std::string text = large_text(random);
@@ -468,7 +469,7 @@ TEST_CASE("a long JSON text is read in parts, and gives what a short one does") 
     again = caller.again;
     return shown;
   };
-  const std::uint64_t seed = naive::fresh_seed();
+  const std::uint64_t seed = m31::tests::seed();
   std::mt19937_64 random(seed);
   INFO("seed " << seed);
   // Items of all kinds, with what could be taken for the end of one inside. Long by white space, the same text is short without it.

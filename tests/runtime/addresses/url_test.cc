@@ -1,4 +1,5 @@
 #include "runtime/addresses/url.h"
+#include "tests/support/seed.h"
 
 #include <catch2/catch.hpp>
 #include <random>
@@ -82,7 +83,7 @@ TEST_CASE("loopback hosts") {
 }
 
 TEST_CASE("any bytes give an address that reads back as itself, or an error") {
-  unsigned seed = std::random_device{}();
+  std::uint64_t seed = m31::tests::seed();
   INFO("seed " << seed);
   std::mt19937 random(seed);
   auto base = parse_url("http://a/b/c?d", nullptr);

@@ -1,5 +1,6 @@
 // The steps of a channel, without threads, fibrils or heaps: a home that counts what it is told.
 #include "runtime/channels/channel.h"
+#include "tests/support/seed.h"
 
 #include <catch2/catch.hpp>
 #include <deque>
@@ -184,7 +185,7 @@ TEST_CASE("a long buffer keeps its order while it fills and empties", "[channel]
 }
 
 TEST_CASE("random traffic keeps FIFO and loses nothing", "[channel]") {
-  const auto seed = std::random_device{}();
+  const auto seed = m31::tests::seed();
   INFO("seed " << seed);
   std::mt19937 random(seed);
   for (std::uint32_t capacity : {0u, 1u, 3u, 64u}) {

@@ -1,4 +1,5 @@
 #include "runtime/concurrency/timer_heap.h"
+#include "tests/support/seed.h"
 
 #include <algorithm>
 #include <catch2/catch.hpp>
@@ -22,7 +23,7 @@ TEST_CASE("timers fire by deadline, equal ones in the order they were set", "[ti
 }
 
 TEST_CASE("random timers, some cancelled, fire as a sorted list would", "[timers]") {
-  const auto seed = std::random_device{}();
+  const auto seed = m31::tests::seed();
   INFO("seed " << seed);
   std::mt19937 random(seed);
   TimerHeap heap;

@@ -1,4 +1,5 @@
 #include <fcntl.h>
+#include <sys/ioctl.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
@@ -8,6 +9,7 @@
 #include <thread>
 
 #include "tests/runtime/drivers/driver_stage.h"
+#include "tests/support/waiting.h"
 
 using namespace m31;
 using namespace m31::runtime;
@@ -37,6 +39,12 @@ struct HostStage {
     return reply ? std::string(reply->text.view()) : failure_of(reply);
   }
 };
+
+// Waits until a reader has taken all that a pipe holds.
+bool is_drained(int pipe) {
+  int unread_bytes = 0;
+  return m31::tests::eventually([&] { return ioctl(pipe, FIONREAD, &unread_bytes) == 0 && unread_bytes == 0; });
+}
 
 }  // namespace
 
@@ -71,7 +79,8 @@ TEST_CASE("a named pipe is read until its end, and holds up nobody") {
   for (int i = 0; i < 5; ++i) CHECK(stage.read(stage.at("file")) == "file");
   CHECK(reading.wait_for(0s) == std::future_status::timeout);
   REQUIRE(write(writer, "two", 3) == 3);
-  std::this_thread::sleep_for(50ms);
+  // What a pipe holds is lost if its last descriptor is closed before the reader has opened it.
+  REQUIRE(is_drained(writer));
   close(writer);
   CHECK(reading.get()->text.view() == "onetwo");
 }
@@ -81,7 +90,8 @@ TEST_CASE("a read that never ends is ended by cancel") {
   REQUIRE(mkfifo(stage.at("pipe").c_str(), 0600) == 0);
   int writer = open(stage.at("pipe").c_str(), O_RDWR);
   auto reading = ask(*stage.host, "host.read", {text_of(stage.at("pipe"))}, 9);
-  std::this_thread::sleep_for(20ms);
+  REQUIRE(write(writer, "one", 3) == 3);
+  REQUIRE(is_drained(writer));
   stage.host->cancel(9);
   CHECK(failure_of(reading.get()) == "Killed: cancelled");
   close(writer);

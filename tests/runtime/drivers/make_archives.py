@@ -2,6 +2,7 @@
 """Writes archives, good and hostile, into a folder: make_archives.py FOLDER"""
 import gzip
 import os
+import random
 import struct
 import sys
 import zipfile
@@ -48,7 +49,7 @@ def main(folder):
         data = same.read().replace(b"b", b"a")
     open(at("same-name.zip"), "wb").write(data)
     open(at("truncated.zip"), "wb").write(whole[:len(whole) // 2])
-    archive(at("damaged.zip"), [("a.txt", os.urandom(1000))], zipfile.ZIP_STORED)
+    archive(at("damaged.zip"), [("a.txt", random.Random(1).randbytes(1000))], zipfile.ZIP_STORED)
     data = bytearray(open(at("damaged.zip"), "rb").read())
     data[200] ^= 0xff
     open(at("damaged.zip"), "wb").write(data)
@@ -66,7 +67,7 @@ def main(folder):
     archive(at("repeated.zip"), [("pi.txt", b"pi is a word, pi is\n" * 1_000_000)])
     with open(at("one.gz"), "wb") as out:
         out.write(gzip.compress(b"one\n") + gzip.compress(b"two") + bytes(64))
-    open(at("truncated.gz"), "wb").write(gzip.compress(os.urandom(10_000))[:5000])
+    open(at("truncated.gz"), "wb").write(gzip.compress(random.Random(1).randbytes(10_000))[:5000])
     open(at("bomb.gz"), "wb").write(gzip.compress(bytes(100 << 20)))
     packed = zlib.compressobj(9, zlib.DEFLATED, -15)
     raw = packed.compress(b"text") + packed.flush()

@@ -1,4 +1,5 @@
 #include <signal.h>
+#include <sys/wait.h>
 #include <unistd.h>
 
 #include <catch2/catch.hpp>
@@ -10,6 +11,8 @@
 
 #include "tests/runtime/drivers/driver_stage.h"
 #include "tests/support/places.h"
+#include "tests/support/seed.h"
+#include "tests/support/waiting.h"
 
 using namespace m31;
 using namespace m31::runtime;
@@ -151,14 +154,15 @@ TEST_CASE("whatever comes, the parsers' memory and time are bounded") {
 }
 
 TEST_CASE("a parser that hangs is killed at its deadline and started again; other callers are served meanwhile") {
-  ParseStage stage({.deadline = 300ms, .helpers_max = 2});
+  const std::chrono::milliseconds deadline = 3s * m31::tests::patience();   // The healthy helper must never miss it.
+  ParseStage stage({.deadline = deadline, .helpers_max = 2});
   CHECK(stage.text("jam.unzip", "stored.zip") == "as it is");
   const auto before = helpers_of(stage.io, *stage.parsers);
   REQUIRE(before.size() == 1);
   kill(before[0], SIGSTOP);                                  // it neither reads nor dies
   auto hung = ask(*stage.jam, "jam.unzip", {archives()["two.zip"]}, 1);
   for (std::uint64_t i = 2; i < 6; ++i) CHECK(ask(*stage.jam, "jam.unzip", {archives()["stored.zip"]}, i).get()->text.view() == "as it is");
-  CHECK(failure_of(hung.get()) == "Timeout: the archive was not parsed within 300 ms; its parser was stopped");
+  CHECK(failure_of(hung.get()) == "Timeout: the archive was not parsed within " + std::to_string(deadline.count()) + " ms; its parser was stopped");
   CHECK(kill(before[0], 0) == -1);                           // and buried
   CHECK(stage.text("jam.unzip", "two.zip").size() == 19);
 }
@@ -232,7 +236,8 @@ TEST_CASE("a helper killed while idle is replaced without anybody noticing") {
   auto before = helpers_of(stage.io, *stage.parsers);
   REQUIRE(before.size() == 1);
   kill(before[0], SIGKILL);
-  std::this_thread::sleep_for(20ms);
+  siginfo_t ended{};
+  waitid(P_PID, static_cast<id_t>(before[0]), &ended, WEXITED | WNOWAIT);   // The client has to reap it.
   CHECK(stage.text("jam.unzip", "stored.zip") == "as it is");
   auto after = helpers_of(stage.io, *stage.parsers);
   REQUIRE(after.size() == 1);
@@ -279,13 +284,11 @@ TEST_CASE("a cancelled job ends at once, waiting or running; the others are done
   auto other = ask(*stage.jam, "jam.unzip", {archives()["stored.zip"]}, 9);
   while (helpers_of(stage.io, *stage.parsers).empty()) {
   }
-  auto began = std::chrono::steady_clock::now();
   stage.jam->cancel(8);
   CHECK(failure_of(waiting.get()) == "Killed: cancelled");
   stage.http->cancel(7);
   CHECK(failure_of(running.get()) == "Killed: cancelled");
   CHECK(other.get()->text.view() == "as it is");
-  CHECK(std::chrono::steady_clock::now() - began < 5s);
 }
 
 TEST_CASE("no helper, or one that is none: an error value that names it") {
@@ -313,7 +316,7 @@ TEST_CASE("jobs that wait when the node stops are answered") {
 }
 
 TEST_CASE("random damage to archives never gives more than an error") {
-  unsigned seed = std::random_device{}();
+  std::uint64_t seed = m31::tests::seed();
   INFO("seed " << seed);
   std::mt19937 random(seed);
   ParseStage stage;

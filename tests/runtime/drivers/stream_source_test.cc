@@ -12,6 +12,8 @@
 #include <thread>
 
 #include "runtime/drivers/chunk_intake.h"
+#include "tests/support/seed.h"
+#include "tests/support/waiting.h"
 
 using namespace m31;
 using namespace m31::runtime;
@@ -53,7 +55,7 @@ class Consumer {
       }
       case vm::ChunkSource::State::wait: {
         std::unique_lock lock(mutex_);
-        if (!changed_.wait_for(lock, 20s, [this] { return woken_; })) FAIL("never woken");
+        if (!changed_.wait_for(lock, 60s * m31::tests::patience(), [this] { return woken_; })) FAIL("never woken");
         woken_ = false;
         return true;
       }
@@ -113,7 +115,7 @@ std::string random_bytes(std::size_t size_bytes, unsigned seed) {
 }  // namespace
 
 TEST_CASE("a file of several buffers comes whole and in order, as file list and as descriptor") {
-  unsigned seed = std::random_device{}();
+  std::uint64_t seed = m31::tests::seed();
   INFO("seed " << seed);
   Folder folder;
   std::string text = random_bytes(chunk_bytes * 5 + 12345, seed);
@@ -199,7 +201,7 @@ TEST_CASE("a fast pipe comes whole; its writer is held back while nobody takes")
   REQUIRE(pipe(ends) == 0);
   IoThread io;
   Consumer consumer;
-  unsigned seed = std::random_device{}();
+  std::uint64_t seed = m31::tests::seed();
   INFO("seed " << seed);
   std::string text = random_bytes(std::size_t{12} << 20, seed);
   std::atomic<std::size_t> written{0};
@@ -214,7 +216,7 @@ TEST_CASE("a fast pipe comes whole; its writer is held back while nobody takes")
   Source source{make_fd_source(io, ends[0], "pipe", consumer.make_wake())};
   std::string all;
   while (all.empty()) consumer.step(*source, all);
-  std::this_thread::sleep_for(100ms);
+  m31::tests::let_time_pass(100ms);
   CHECK(written < text.size() / 2);                 // 2 ready, 1 filling, 1 MiB of pipe, one given
   all += consumer.drain(*source);
   writer.join();
@@ -251,7 +253,7 @@ TEST_CASE("a chunk may be kept longer than its source and its thread") {
     Consumer consumer;
     Source source{make_files_source(io, {folder.write("1", "kept")}, consumer.make_wake())};
     auto& fibril = reinterpret_cast<vm::Fibril&>(consumer);
-    while ((*source).poll(fibril) != vm::ChunkSource::State::ready) std::this_thread::sleep_for(1ms);
+    REQUIRE(m31::tests::eventually([&] { return (*source).poll(fibril) == vm::ChunkSource::State::ready; }));
     kept = (*source).take();
   }
   CHECK(kept.view() == "kept");
@@ -267,17 +269,12 @@ TEST_CASE("a source dropped while it waits ends quietly") {
     auto* source = make_fd_source(io, ends[0], "pipe", consumer.make_wake());
     auto& fibril = reinterpret_cast<vm::Fibril&>(consumer);
     CHECK(source->poll(fibril) == vm::ChunkSource::State::wait);
-    std::this_thread::sleep_for(2ms);
+    m31::tests::let_time_pass(2ms);
     source->drop();
     // Its duplicate of the descriptor goes with it: the writer notices.
     close(ends[0]);
     signal(SIGPIPE, SIG_IGN);
-    bool broken = false;
-    for (int tries = 0; tries < 2000 && !broken; ++tries) {
-      broken = write(ends[1], "x", 1) < 0 && errno == EPIPE;
-      if (!broken) std::this_thread::sleep_for(1ms);
-    }
-    CHECK(broken);
+    CHECK(m31::tests::eventually([&] { return write(ends[1], "x", 1) < 0 && errno == EPIPE; }));
   }
   close(ends[1]);
 }

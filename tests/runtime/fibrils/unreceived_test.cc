@@ -9,19 +9,23 @@
 
 #include "runtime/fault_injection/torment.h"
 #include "tests/runtime/conversation.h"
+#include "tests/support/waiting.h"
 
 using namespace m31;
 using namespace m31::runtime;
 
 namespace {
 
+// Defines a function that waits until all spawned fibrils have ended.
+const std::string settle = "fn settle(): (while len(sys.fibrils()) > 1: sys.sleep(1ms))\n";
+
 // What was told of lost errors by the time that the program ended.
 std::string lost_by(const std::string& program, unsigned processors = 0) {
   Conversation with = Conversation::alone({.processors = processors});
   with.eval(
       "fn bad(n: Int): raise errors.ValueError(\"wrong \\(n)\")\nfn good(n: Int): n\nfn wait(n: Int): "
-      "sys.sleep(10s)\n" +
-      program);
+      "sys.sleep(1h)\n" +
+      settle + program);
   CAPTURE(with.error, with.diagnostics);
   CHECK(with.diagnostics.empty());
   return with.lost_errors;
@@ -43,15 +47,12 @@ struct Late {
     cells += event.cell;
   }
   std::string waits_for(std::string_view wanted) {
-    for (const auto end = std::chrono::steady_clock::now() + std::chrono::seconds(60);
-         std::chrono::steady_clock::now() < end;) {
-      {
-        const std::lock_guard lock(mutex);
-        if (errors.find(wanted) != errors.npos) return errors;
-      }
-      std::this_thread::sleep_for(std::chrono::milliseconds(2));
-    }
-    return "nothing came";
+    const bool came = m31::tests::eventually([&] {
+      const std::lock_guard lock(mutex);
+      return errors.contains(wanted);
+    });
+    const std::lock_guard lock(mutex);
+    return came ? errors : "nothing came";
   }
 };
 
@@ -59,11 +60,11 @@ struct Late {
 
 TEST_CASE("an error that nobody received is told once, with its place and calls") {
   for (const char* program : {
-           "sys.spawn(bad, [1])\nsys.sleep(20ms)",         // nobody could
-           "ends = sys.spawn(bad, [1])\nsys.sleep(20ms)",  // somebody could have
-           "s, r = spawn bad(1)\nsys.sleep(20ms)\nprint(r)",
-           "fn run():\n  s, r = spawn bad(1)\n  sys.sleep(20ms)\nrun()",
-           "spawn (() => (try: bad(1) finally: None))()\nsys.sleep(20ms)",
+           "sys.spawn(bad, [1])\nsettle()",         // nobody could
+           "ends = sys.spawn(bad, [1])\nsettle()",  // somebody could have
+           "s, r = spawn bad(1)\nsettle()\nprint(r)",
+           "fn run():\n  s, r = spawn bad(1)\n  settle()\nrun()",
+           "spawn (() => (try: bad(1) finally: None))()\nsettle()",
            "m, n = chan(Int)\nfn feed(): (bad(1); m.send(1))\nspawn feed()\ntry: n.recv()\ncatch e: None",
        }) {
     CAPTURE(program);
@@ -94,8 +95,7 @@ TEST_CASE("an error that somebody received, a kill and a fibril that still runs 
 
 TEST_CASE("of thousands some are told, then how many there were") {
   const std::string lost = lost_by(
-      "for i in 0..3000: spawn bad(i)\nsys.sleep(10ms)\nsys.gather([spawn good(i) for i in 0..3000])\nsys.sleep(50ms)",
-      4);
+      "for i in 0..3000: spawn bad(i)\nsys.sleep(10ms)\nsys.gather([spawn good(i) for i in 0..3000])\nsettle()", 4);
   CAPTURE(lost);
   const std::size_t told = count(lost, "error: ValueError: wrong");
   CHECK(told >= 5);
@@ -105,7 +105,7 @@ TEST_CASE("of thousands some are told, then how many there were") {
 
 TEST_CASE("what the store refuses to a fibril is no smaller error") {
   Conversation with = Conversation::alone({.store_directory = "/dev/null/store"});
-  with.eval("fn save(): fs.put({word: \"a\", n: 1})\nspawn save()\nsys.sleep(50ms)");
+  with.eval(settle + "fn save(): fs.put({word: \"a\", n: 1})\nspawn save()\nsettle()");
   CAPTURE(with.diagnostics, with.error);
   CHECK(with.lost_errors.find("error: StoreError: cannot make a store") != std::string::npos);
 }
@@ -176,11 +176,9 @@ TEST_CASE("between cells it is told below the cell that spawned the fibril, and 
 }
 
 TEST_CASE("in a sandbox who asked for errors is told; else the session") {
-  const std::string in_box = "box = sandbox({})\nbox.spawn(bad, [1])\nsys.sleep(50ms)";
+  const std::string in_box = "box = sandbox({})\nbox.spawn(bad, [1])\nsettle()";
   CHECK(count(lost_by(in_box), "wrong 1") >= 1);
-  CHECK(
-      lost_by("box = sandbox({})\nbox.on(\"onError\", e => print(\"heard\"))\nbox.spawn(bad, [1])\nsys.sleep(50ms)") ==
-      "");
+  CHECK(lost_by("box = sandbox({})\nbox.on(\"onError\", e => print(\"heard\"))\nbox.spawn(bad, [1])\nsettle()") == "");
   CHECK(lost_by("box = sandbox({})\ntry: box.run(bad, [1])\ncatch e: None") == "");
 }
 

@@ -1,4 +1,5 @@
 #include "runtime/io/io_thread.h"
+#include "tests/support/waiting.h"
 
 #include <signal.h>
 
@@ -76,7 +77,8 @@ TEST_CASE("the pool runs two jobs at once, no more, and all of them") {
       int before = most;
       while (before < now && !most.compare_exchange_weak(before, now)) {
       }
-      std::this_thread::sleep_for(2ms);
+      // The first job waits for the second. After that, each stays long enough for a third to be noticed.
+      if (m31::tests::eventually([&] { return most >= 2; })) m31::tests::let_time_pass(2ms);
       --running;
       if (++ran == 20) all.set_value();
     }));

@@ -1,8 +1,11 @@
 #include "runtime/io/native_fibril.h"
+#include "tests/support/seed.h"
+#include "tests/support/waiting.h"
 
 #include <sys/epoll.h>
 #include <unistd.h>
 
+#include <atomic>
 #include <catch2/catch.hpp>
 #include <random>
 #include <string>
@@ -114,16 +117,19 @@ TEST_CASE("a cancelled fibril still waits for its job on the pool, which uses it
   Stage stage;
   int answer = 0;
   bool cancelled = false;
+  std::atomic<bool> was_cancelled{false};
   auto fibril = stage.fibrils.start([&](NativeFibril& self) {
     int local = 0;
-    CHECK(self.run_blocking(stage.pool, [&local] {
-      std::this_thread::sleep_for(5ms);
-      local = 42;
+    CHECK(self.run_blocking(stage.pool, [&local, &was_cancelled] {
+      if (m31::tests::eventually([&] { return was_cancelled.load(); })) local = 42;
     }));
     answer = local;
     cancelled = self.cancelled();
   });
-  stage.loop.add_timer(deadline_after(1ms), [&] { fibril->cancel(); });
+  stage.loop.add_timer(deadline_after(1ms), [&] {
+    fibril->cancel();
+    was_cancelled = true;
+  });
   stage.run();
   CHECK(answer == 42);
   CHECK(cancelled);
@@ -140,7 +146,7 @@ TEST_CASE("a pool that has stopped takes no jobs") {
 }
 
 TEST_CASE("thousands of fibrils sleep at random and start others; stacks come back") {
-  auto seed = static_cast<unsigned>(std::random_device{}());
+  auto seed = m31::tests::seed();
   INFO("seed " << seed);
   std::mt19937 random(seed);
   Stage stage;

@@ -4,6 +4,7 @@
 #include <thread>
 
 #include "tests/runtime/conversation.h"
+#include "tests/support/waiting.h"
 
 using namespace m31::runtime;
 
@@ -14,12 +15,7 @@ const char* const until_alone = "while len(sys.fibrils()) > 1: sys.sleep(5ms)\n"
 Conversation at_prompt(NodeOptions options = {}) { return Conversation::alone(std::move(options), {.interactive = true}); }
 
 bool ends_alone(Conversation& c) {
-  for (int i = 0; i < 500; ++i) {
-    if (c.eval("len(sys.fibrils())") != Outcome::ok) return false;
-    if (c.value == "1") return true;
-    std::this_thread::sleep_for(std::chrono::milliseconds(20));
-  }
-  return false;
+  return m31::tests::eventually([&] { return c.eval("len(sys.fibrils())") != Outcome::ok || c.value == "1"; }) && c.value == "1";
 }
 
 }  // namespace
@@ -96,7 +92,7 @@ TEST_CASE("at a prompt a fibril lives as long as a name of the session reaches i
   auto c = at_prompt();
   CHECK(c.eval("fn wait(r: Receiver[Int], own: Sender[Int]):\n  n = r.recv()\n  own.send(n)\n  n") == Outcome::ok);
   CHECK(c.eval("s, r = chan(Int); c = sys.spawn(wait, [r, s])") == Outcome::ok);
-  std::this_thread::sleep_for(std::chrono::milliseconds(300));
+  m31::tests::let_time_pass(std::chrono::milliseconds(300));
   CHECK(c.eval("len(sys.fibrils())") == Outcome::ok);
   CHECK(c.value == "2");
   CHECK(c.eval("s = chan(Int)[0]; r = chan(Int)[1]") == Outcome::ok);

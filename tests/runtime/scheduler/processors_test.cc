@@ -5,6 +5,7 @@
 #include <thread>
 
 #include "tests/runtime/conversation.h"
+#include "tests/support/waiting.h"
 
 using namespace m31::runtime;
 
@@ -119,7 +120,7 @@ TEST_CASE("fibrils that talk across processors can be stopped at any moment", "[
     std::atomic<bool> has_stopped{false};
     std::thread key([&] {
       while (!has_stopped.load()) {
-        std::this_thread::sleep_for(std::chrono::milliseconds(20 + 7 * i));
+        m31::tests::let_time_pass(std::chrono::milliseconds(20 + 7 * i));
         c.session->interrupt();
       }
     });

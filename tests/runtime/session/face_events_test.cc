@@ -7,14 +7,13 @@
 #include <thread>
 
 #include "tests/runtime/conversation.h"
+#include "tests/support/waiting.h"
 
 using namespace m31;
 using namespace m31::runtime;
 using Kind = Event::Kind;
 
 namespace {
-
-constexpr auto patience = std::chrono::seconds(60);
 
 struct Heard {
   std::mutex mutex;
@@ -28,11 +27,7 @@ struct Heard {
     return static_cast<std::size_t>(std::ranges::count(events, kind, &Event::kind));
   }
   bool waits_for(Kind kind, std::size_t wanted) {
-    for (const auto end = std::chrono::steady_clock::now() + patience; count(kind) < wanted;) {
-      if (std::chrono::steady_clock::now() > end) return false;
-      std::this_thread::sleep_for(std::chrono::milliseconds(2));
-    }
-    return true;
+    return m31::tests::eventually([&] { return count(kind) >= wanted; });
   }
 };
 
@@ -87,14 +82,22 @@ TEST_CASE("between cells a fibril is heard as one of the cell that spawned it, a
     const std::lock_guard lock(between.mutex);
     for (const Event& each : between.events) CHECK(each.cell == "[1]");
   }
-  const std::vector<Event> during = events_of(*session, "[2]", "sys.sleep(100ms)");
-  CHECK(std::ranges::any_of(during, [](const Event& each) { return each.kind == Kind::output && each.cell == "[1]"; }));
-  session->interrupt();
-  std::this_thread::sleep_for(std::chrono::milliseconds(100));
-  const std::vector<Event> last = events_of(*session, "[3]", "[kept, len(sys.fibrils())]");
-  const auto value = std::ranges::find(last, Kind::value, &Event::kind);
-  REQUIRE(value != last.end());
-  CHECK(data::show(value->type, value->value) == "[5, 1]");
+  CHECK(m31::tests::eventually([&] {
+    const std::vector<Event> during = events_of(*session, "[2]", "sys.sleep(10ms)");
+    return std::ranges::any_of(during, [](const Event& each) { return each.kind == Kind::output && each.cell == "[1]"; });
+  }));
+  // A cell that begins before the session has noticed the interrupt takes it back, so it may have to be repeated.
+  std::string shown;
+  CHECK(m31::tests::eventually([&] {
+    session->interrupt();
+    m31::tests::let_time_pass(std::chrono::milliseconds(20));
+    const std::vector<Event> last = events_of(*session, "[3]", "[kept, len(sys.fibrils())]");
+    const auto value = std::ranges::find(last, Kind::value, &Event::kind);
+    REQUIRE(value != last.end());
+    shown = data::show(value->type, value->value);
+    return shown != "[5, 2]";
+  }));
+  CHECK(shown == "[5, 1]");
 }
 
 TEST_CASE("the last word of the last fibril is heard, wherever it runs") {

@@ -1,8 +1,9 @@
 #include "kernel/words/csv/csv_marks.h"
 
 #include <catch2/catch.hpp>
+#include <random>
 
-#include "tests/kernel/words/naive.h"
+#include "tests/support/seed.h"
 
 namespace words = m31::words;
 
@@ -46,7 +47,7 @@ Row row_of(std::string_view text, char separator) {
 }  // namespace
 
 TEST_CASE("a row of CSV is looked through as letter by letter") {
-  const uint64_t seed = naive::fresh_seed();
+  const uint64_t seed = m31::tests::seed();
   std::mt19937_64 random(seed);
   size_t found = 0;
   for (int round = 0; round < 20000; ++round) {

@@ -3,9 +3,10 @@
 #include <catch2/catch.hpp>
 
 #include <optional>
+#include <random>
 
 #include "kernel/data/json_events.h"
-#include "tests/kernel/words/naive.h"
+#include "tests/support/seed.h"
 
 namespace words = m31::words;
 namespace types = m31::types;
@@ -89,7 +90,7 @@ std::string random_scalar(std::mt19937_64& random) {
 }  // namespace
 
 TEST_CASE("a line that matches a pattern is read as JSON's parser reads it") {
-  const uint64_t seed = naive::fresh_seed();
+  const uint64_t seed = m31::tests::seed();
   std::mt19937_64 random(seed);
   size_t matched = 0;
   for (int round = 0; round < 3000; ++round) {

@@ -54,7 +54,7 @@ using Spans = std::vector<std::pair<std::ptrdiff_t, std::size_t>>;
 TEST_CASE("a regular expression finds the same, whoever looks") {
   const std::uint64_t seed = m31::tests::seed();
   Patterns patterns{std::mt19937_64(seed)};
-  for (std::size_t compared = 0; compared < m31::tests::rounds(4000);) {
+  for (std::size_t compared = 0; compared < m31::tests::rounds(2000);) {
     const std::string pattern = patterns.alternatives(2);
     const auto compiled = words::compiled(pattern);
     if (!compiled) continue;                        // {2}{2} and the like

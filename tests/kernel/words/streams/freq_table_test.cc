@@ -4,8 +4,9 @@
 #include <string>
 
 #include <catch2/catch.hpp>
+#include <random>
 
-#include "tests/kernel/words/naive.h"
+#include "tests/support/seed.h"
 
 namespace words = m31::words;
 using words::FreqTable;
@@ -31,7 +32,7 @@ Counts counts_of(const FreqTable& table) {
 }  // namespace
 
 TEST_CASE("a table counts what a map counts: empty words, NUL bytes, 15, 16 and 17 bytes, huge ones") {
-  const uint64_t seed = naive::fresh_seed();
+  const uint64_t seed = m31::tests::seed();
   std::mt19937_64 random(seed);
   INFO("seed " << seed);
   FreqTable table;
@@ -54,7 +55,7 @@ TEST_CASE("a table counts what a map counts: empty words, NUL bytes, 15, 16 and 
 }
 
 TEST_CASE("merging adds, whichever table is larger") {
-  const uint64_t seed = naive::fresh_seed();
+  const uint64_t seed = m31::tests::seed();
   std::mt19937_64 random(seed);
   INFO("seed " << seed);
   for (const int sizes : {0, 1, 2}) {

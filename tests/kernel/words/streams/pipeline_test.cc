@@ -6,6 +6,7 @@
 
 #include "kernel/words/text/item_limit.h"
 #include "tests/kernel/words/naive.h"
+#include "tests/support/seed.h"
 
 namespace words = m31::words;
 using words::FreqTable;
@@ -67,7 +68,7 @@ void check(const std::vector<Stage>& stages, const std::vector<std::string>& tex
 }  // namespace
 
 TEST_CASE("every pipeline gives what its stages give one after the other, fused or not") {
-  const uint64_t seed = naive::fresh_seed();
+  const uint64_t seed = m31::tests::seed();
   std::mt19937_64 random(seed);
   const auto random_stages = [&] {
     std::vector<Stage> stages(random() % 5);

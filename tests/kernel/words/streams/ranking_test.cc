@@ -4,15 +4,16 @@
 #include <string>
 
 #include <catch2/catch.hpp>
+#include <random>
 
-#include "tests/kernel/words/naive.h"
+#include "tests/support/seed.h"
 
 namespace words = m31::words;
 using words::FreqTable;
 using words::Ranking;
 
 TEST_CASE("rankings equal a plain sort, for all limits and step sizes") {
-  const uint64_t seed = naive::fresh_seed();
+  const uint64_t seed = m31::tests::seed();
   std::mt19937_64 random(seed);
   for (const size_t size : {0, 1, 2, 255, 256, 257, 513, 9000}) {
     FreqTable table;

@@ -7,6 +7,7 @@
 #include <catch2/catch.hpp>
 
 #include "tests/kernel/words/naive.h"
+#include "tests/support/seed.h"
 
 namespace words = m31::words;
 using words::Stage;
@@ -68,7 +69,7 @@ void feed(words::Pipeline& pipeline, std::string_view text) {
 }  // namespace
 
 TEST_CASE("what is given away and what is kept are the whole, whatever the stages and where the text is cut") {
-  const uint64_t seed = naive::fresh_seed();
+  const uint64_t seed = m31::tests::seed();
   std::mt19937_64 random(seed);
   size_t given = 0;
   Thread thread;

@@ -4,14 +4,15 @@
 #include <vector>
 
 #include <catch2/catch.hpp>
+#include <random>
 
-#include "tests/kernel/words/naive.h"
+#include "tests/support/seed.h"
 
 namespace words = m31::words;
 using words::Tokens;
 
 TEST_CASE("every version of the vector part gives the portable one's bits, text and edges") {
-  const uint64_t seed = naive::fresh_seed();
+  const uint64_t seed = m31::tests::seed();
   std::mt19937_64 random(seed);
   const words::ByteScan& reference = *words::byte_scans().front();
   REQUIRE(words::byte_scans().back() == &words::byte_scan());

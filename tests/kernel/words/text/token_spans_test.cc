@@ -3,11 +3,12 @@
 #include <catch2/catch.hpp>
 
 #include "tests/kernel/words/naive.h"
+#include "tests/support/seed.h"
 
 namespace words = m31::words;
 
 TEST_CASE("spans are the tokens' places in the text, whatever the fuel") {
-  const uint64_t seed = naive::fresh_seed();
+  const uint64_t seed = m31::tests::seed();
   std::mt19937_64 random(seed);
   for (int round = 0; round < 200; ++round) {
     INFO("seed " << seed << " round " << round);

@@ -16,6 +16,8 @@ class Handler(http.server.BaseHTTPRequestHandler):
     connections = 0
     requests_now = 0
     requests_most = 0
+    held = set()
+    barriers = {}
     lock = threading.Lock()
 
     def setup(self):
@@ -49,6 +51,15 @@ class Handler(http.server.BaseHTTPRequestHandler):
             with Handler.lock:
                 Handler.requests_now -= 1
 
+    def hold(self):
+        """Sends nothing more until the client has gone."""
+        self.close_connection = True
+        Handler.held.add(self)
+        try:
+            self.connection.recv(1)
+        finally:
+            Handler.held.remove(self)
+
     def serve(self, path):
         if path == "/ok":
             self.answer(body=b"fine\0bytes", content_type="Text/Plain; Charset=UTF-8")
@@ -67,24 +78,28 @@ class Handler(http.server.BaseHTTPRequestHandler):
         elif path == "/to-file":
             self.answer(302, headers=[("Location", "file:///etc/passwd")])
         elif path == "/slow":
-            time.sleep(5)
+            self.hold()
+        elif path == "/held":
+            self.answer(body=str(len(Handler.held)).encode())
+        elif path.startswith("/together/"):         # Answers when so many requests have arrived.
+            Handler.barriers.setdefault(path, threading.Barrier(int(path.rsplit("/", 1)[1]))).wait()
             self.answer()
         elif path.startswith("/delay/"):
             time.sleep(int(path.rsplit("/", 1)[1]) / 1000)
             self.answer(body=b"late")
-        elif path == "/drip":                       # 1 s, and never still for long
+        elif path == "/drip":                       # 2 s, and never still for long
             self.send_response(200)
             self.send_header("Content-Length", "20")
             self.end_headers()
             for _ in range(20):
-                time.sleep(0.05)
+                time.sleep(0.1)
                 self.wfile.write(b"x")
         elif path == "/stall":
             self.send_response(200)
             self.send_header("Content-Length", "20")
             self.end_headers()
             self.wfile.write(b"half")
-            time.sleep(5)
+            self.hold()
         elif path == "/stated-large":
             self.send_response(200)
             self.send_header("Content-Length", str(1 << 40))

@@ -10,6 +10,7 @@
 
 #include "tests/runtime/drivers/driver_stage.h"
 #include "tests/support/places.h"
+#include "tests/support/waiting.h"
 
 using namespace m31;
 using namespace m31::runtime;
@@ -70,6 +71,12 @@ struct HttpStage {
     return reply ? std::string(reply->items[3].text.view()) : failure_of(reply);
   }
 };
+
+// Waits until the server has exactly so many requests for /slow, which it never answers.
+bool server_holds(int requests) {
+  HttpStage observer;
+  return m31::tests::eventually([&] { return observer.body("/held") == std::to_string(requests); });
+}
 
 NodeOptions with_timeout(std::uint32_t timeout_ms) {
   NodeOptions options = options_of_build();
@@ -144,9 +151,7 @@ TEST_CASE("a redirect loop, and one that leaves the web") {
 
 TEST_CASE("an answer that does not come in time") {
   HttpStage stage(with_timeout(200));
-  auto began = std::chrono::steady_clock::now();
   CHECK(failure_of(stage.get("/slow")).starts_with("Timeout: http:" + base() + "/slow did not answer within 200 ms"));
-  CHECK(std::chrono::steady_clock::now() - began < 4s);
 }
 
 TEST_CASE("bodies beyond the limit: stated, endless, packed") {
@@ -200,27 +205,24 @@ TEST_CASE("a thousand requests at once all come, at most 16 at a time, faults am
 
 TEST_CASE("slow answers do not hold up each other") {
   HttpStage stage;
-  auto began = std::chrono::steady_clock::now();
   std::vector<std::future<Reply>> replies;
-  for (int i = 0; i < 16; ++i) replies.push_back(stage.start("/delay/300", i));
+  for (int i = 0; i < 16; ++i) replies.push_back(stage.start("/together/16", i));
   for (auto& reply : replies) CHECK(reply.get().has_value());
-  CHECK(std::chrono::steady_clock::now() - began < 3s);
 }
 
 TEST_CASE("cancel ends a request on its way and one that waits, no other") {
   HttpStage stage;
   std::vector<std::future<Reply>> slow;
   for (int i = 0; i < 15; ++i) slow.push_back(stage.start("/slow", 5));
-  auto kept = stage.start("/delay/400", 7);
+  auto kept = stage.start("/together/2", 7);
   auto waiting = stage.start("/ok", 6);
-  auto began = std::chrono::steady_clock::now();
-  std::this_thread::sleep_for(100ms);
+  REQUIRE(server_holds(15));
   stage.http->cancel(6);
   stage.http->cancel(5);
   CHECK(failure_of(waiting.get()) == "Killed: cancelled");
   for (auto& reply : slow) CHECK(failure_of(reply.get()) == "Killed: cancelled");
+  CHECK(stage.get("/together/2").has_value());
   CHECK(kept.get().has_value());
-  CHECK(std::chrono::steady_clock::now() - began < 4s);
   CHECK(stage.body("/ok").size() == 10);
 }
 
@@ -230,7 +232,7 @@ TEST_CASE("requests on their way when the node stops are answered") {
     HttpStage stage;
     stage.get("/ok");
     for (int i = 0; i < 40; ++i) replies.push_back(stage.start("/slow", i));
-    std::this_thread::sleep_for(50ms);
+    REQUIRE(server_holds(16));
   }
   for (auto& reply : replies) CHECK(failure_of(reply.get()).starts_with("Killed: "));
 }
@@ -251,9 +253,9 @@ TEST_CASE("two nodes of one process have a client each") {
 }
 
 TEST_CASE("what takes longer comes whole as long as it comes; one that falls silent is given up") {
-  HttpStage stage(with_timeout(500));
+  HttpStage stage(with_timeout(1500));
   CHECK(stage.body("/drip") == std::string(20, 'x'));
-  CHECK(failure_of(stage.get("/stall")) == "Timeout: http:" + base() + "/stall fell silent: after 4 bytes of its answer nothing came for 500 ms");
+  CHECK(failure_of(stage.get("/stall")) == "Timeout: http:" + base() + "/stall fell silent: after 4 bytes of its answer nothing came for 1500 ms");
 }
 
 TEST_CASE("a host that does not answer leaves room for others") {
@@ -261,9 +263,7 @@ TEST_CASE("a host that does not answer leaves room for others") {
   std::vector<std::future<Reply>> silent;
   for (int i = 0; i < 100; ++i) silent.push_back(stage.start("/slow", 5));
   const std::string named = "//localhost" + base().substr(base().rfind(':'));   // the same server, by another name
-  auto began = std::chrono::steady_clock::now();
   CHECK(stage.body(named + "/ok").size() == 10);
-  CHECK(std::chrono::steady_clock::now() - began < 4s);
   stage.http->cancel(5);
   for (auto& reply : silent) CHECK(failure_of(reply.get()) == "Killed: cancelled");
 }

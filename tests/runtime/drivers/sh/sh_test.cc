@@ -8,6 +8,7 @@
 
 #include "tests/runtime/drivers/driver_stage.h"
 #include "tests/support/places.h"
+#include "tests/support/waiting.h"
 
 using namespace m31;
 using namespace m31::runtime;
@@ -77,13 +78,11 @@ TEST_CASE("a cancelled call takes its program with it, and no other") {
   for (bool jailed : {false, true}) {
     if (jailed && !stage.has_jail()) break;
     CAPTURE(jailed);
-    auto doomed = stage.ask_for("sleep 60; true", jailed, "", 7);
+    auto doomed = stage.ask_for("sleep 86400; true", jailed, "", 7);
     auto other = stage.ask_for("sleep 0.3; echo fine", jailed, "", 8);
-    std::this_thread::sleep_for(100ms);
-    const auto began = std::chrono::steady_clock::now();
+    m31::tests::let_time_pass(100ms);
     stage.sh->cancel(7);
     CHECK(failure_of(doomed.get()) == "Killed: cancelled");
-    CHECK(std::chrono::steady_clock::now() - began < 20s);
     CHECK(other.get()->text.view() == "fine\n");
   }
 }
@@ -110,8 +109,8 @@ TEST_CASE("programs that run when the node stops are answered and killed") {
   {
     ShStage stage;
     const bool jailed = stage.has_jail();
-    for (std::uint64_t i = 0; i < 12; ++i) replies.push_back(stage.ask_for("sleep 60", jailed, "", i));
-    std::this_thread::sleep_for(100ms);
+    for (std::uint64_t i = 0; i < 12; ++i) replies.push_back(stage.ask_for("sleep 86400", jailed, "", i));
+    m31::tests::let_time_pass(100ms);
   }
   for (auto& reply : replies) CHECK(failure_of(reply.get()).starts_with("Killed: "));
 }

@@ -7,6 +7,7 @@
 #include <set>
 
 #include "tests/kernel/data/random_data.h"
+#include "tests/support/seed.h"
 
 using namespace m31;
 using data::Datum;
@@ -121,7 +122,7 @@ TEST_CASE("the same actions make the same hash, others another") {
 }
 
 TEST_CASE("random writes agree with a map, over many flushes") {
-  std::uint32_t seed = std::random_device()();
+  std::uint64_t seed = m31::tests::seed();
   INFO("seed " << seed);
   tests::RandomData random(seed);
   std::map<std::string, std::int64_t> expected, flushed;
