@@ -3,6 +3,7 @@
 
     bench.py --build DIR [--rounds N] [start] [words] [fibrils] [calls] [interpreter] [compile] [oneliners]
              [sandbox] [notebook] [bombs] [scaling] [constellation] [compiled] [prompt] [tables] [strings] [store]
+             [interrupts] [instructions]
 
 Results are compared before times are: a peer that answers differently ends the benchmark with an error. Times alone mean
 little on a shared machine, so every line says how many times the reference's median it took.
@@ -24,9 +25,11 @@ import compiled  # noqa: E402
 import constellation  # noqa: E402
 import generate  # noqa: E402
 import instructions  # noqa: E402
+import interrupts  # noqa: E402
 import neighbour  # noqa: E402
 import notebooks  # noqa: E402
 import oneliners  # noqa: E402
+import other_build  # noqa: E402
 import prompt  # noqa: E402
 import scaling  # noqa: E402
 import store  # noqa: E402
@@ -305,6 +308,8 @@ def main():
              "tables": lambda: tables.measure(bench),
              "strings": lambda: texts_and_maps.measure(bench),
              "store": lambda: store.measure(bench),
+             "interrupts": lambda: interrupts.measure(bench),
+             "instructions": lambda: other_build.measure(bench),
              "bombs": lambda: neighbour.measure(bench)}
     print(f"load of this machine: {os.getloadavg()[0]:.1f} on {os.cpu_count()} processors\n")
     unknown = set(options.names) - set(parts)
