@@ -4,6 +4,7 @@ import os
 import pty
 import select
 import sys
+import termios
 import time
 import unittest
 
@@ -32,7 +33,7 @@ class Ask(shell.ShellTest):
 
         def read_until(text):
             nonlocal seen
-            end = time.monotonic() + 20 * shell.SLOW
+            end = time.monotonic() + 20 * shell.PATIENCE
             while text not in seen and time.monotonic() < end:
                 if select.select([fd], [], [], 0.1)[0]:
                     try:
@@ -44,7 +45,7 @@ class Ask(shell.ShellTest):
         self.assertFalse(select.select([fd], [], [], 1)[0], "no progress is drawn over a question")
         os.write(fd, b"Ada\n")
         read_until(b"word: ")
-        time.sleep(0.2)                          # the echo is off once the question stands there
+        shell.eventually(lambda: not termios.tcgetattr(fd)[3] & termios.ECHO, "the echo is turned off")
         os.write(fd, b"geheim\n")
         read_until(b"Ada 6")
         os.waitpid(pid, 0)

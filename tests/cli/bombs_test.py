@@ -27,7 +27,7 @@ def problem(bomb):
         with open(path, "w", encoding="utf-8") as file:
             file.write(bomb.program(ROUNDS))
         try:
-            done = subprocess.run([shell.SHELL, path], capture_output=True, text=True, timeout=60 * shell.SLOW,
+            done = subprocess.run([shell.SHELL, path], capture_output=True, text=True, timeout=60 * shell.PATIENCE,
                                   env=dict(os.environ, XDG_DATA_HOME=home, XDG_STATE_HOME=home))
         except subprocess.TimeoutExpired:
             return "it does not end"

@@ -2,7 +2,6 @@
 """Programs that are short to write and endless to check: the checker says where it gives up, and soon."""
 import os
 import sys
-import time
 import unittest
 
 sys.path.insert(0, os.path.join(os.path.dirname(__file__), "..", "support"))
@@ -39,13 +38,13 @@ class CheckerBombs(shell.ShellTest):
     def test_each_is_refused_soon_with_its_place(self):
         for name, (text, said) in BOMBS.items():
             with self.subTest(name):
-                began_s = time.monotonic()
-                done = self.run_shell("check", self.write("bomb.m31", text), timeout_s=SECONDS_MAX * shell.SLOW)
+                before_s = shell.children_s()
+                done = self.run_shell("check", self.write("bomb.m31", text))
                 self.assertEqual((done.status, done.out), (2, b""), done.complaint[:500])
                 self.assertRegex(done.complaint, r"bomb\.m31:\d+:\d+: error: .*" + said)
                 self.assertIn("\n  try: ", done.complaint)
                 self.assertLess(len(done.complaint), 100_000)
-                self.assertLess(time.monotonic() - began_s, SECONDS_MAX * shell.SLOW)
+                self.assertLess(shell.children_s() - before_s, SECONDS_MAX * shell.SLOW)
 
     def test_what_is_large_without_doubling_is_not_refused(self):
         done = self.run_shell("check", self.write("long.m31", "x = (" + ", ".join(str(n) for n in range(5000)) + ")\n" +

@@ -133,7 +133,7 @@ def run_text(home, text, processors):
     environment = {k: v for k, v in os.environ.items() if not k.lower().endswith("_proxy")}
     environment.update({f"XDG_{each}_HOME": os.path.join(home, "home") for each in ("DATA", "STATE", "CONFIG", "CACHE")})
     return subprocess.run([os.path.abspath(shell.SHELL), "--processors", str(processors), path], env=environment, cwd=home, stdin=subprocess.DEVNULL,
-                          stdout=subprocess.PIPE, stderr=subprocess.PIPE, timeout=min(90 * shell.SLOW, 300))
+                          stdout=subprocess.PIPE, stderr=subprocess.PIPE, timeout=min(90 * shell.PATIENCE, 300))
 
 
 def check(program, mode, template, state):

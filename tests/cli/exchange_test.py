@@ -9,6 +9,7 @@ import sys
 import unittest
 
 sys.path.insert(0, os.path.join(os.path.dirname(__file__), "..", "support"))
+import seeds  # noqa: E402
 import shell  # noqa: E402
 
 
@@ -51,7 +52,7 @@ def columns_of(rows):
 class Exchange(shell.ShellTest):
     def setUp(self):
         super().setUp()
-        self.seed = random.randrange(2**32)
+        self.seed = seeds.SEED
         self.rng = random.Random(self.seed)
 
     def say(self):

@@ -1,13 +1,12 @@
 #!/usr/bin/python3
 """Stored files from outside: imported, listed, read as a flow with the words of files(..), replaced, removed."""
 import os
-import random
 import signal
 import sys
-import time
 import unittest
 
 sys.path.insert(0, os.path.join(os.path.dirname(__file__), "..", "support"))
+import seeds  # noqa: E402
 import shell  # noqa: E402
 
 
@@ -122,7 +121,7 @@ class StoredFiles(shell.ShellTest):
         for round_number in range(4):
             self.write("corpus/big", bytes([65 + round_number]) * size)
             importing = self.start("-c", 'fs.import(files("corpus/*"))')
-            time.sleep(random.random() * 0.05 * min(shell.SLOW, 4))
+            shell.let_time_pass(seeds.generator(round_number).uniform(0, 0.05) * min(shell.SLOW, 4))
             importing.send_signal(signal.SIGKILL)
             importing.communicate()
             if self.code('fs.exists("/corpus/big")').text == "True\n":
@@ -136,11 +135,9 @@ class StoredFiles(shell.ShellTest):
             file.truncate(3 << 30)                                # a hole
         importing = self.start("-c", 'fs.import(files("corpus/huge"))')
         data = self.path("data/m31/store/data.mdb")
-        shell.eventually(lambda: os.path.exists(data) and os.path.getsize(data) > 8 << 20, "the import begins", seconds=10)
-        importing.send_signal(signal.SIGINT)
-        began = time.monotonic()
-        importing.communicate(timeout=60)
-        self.assertLess(time.monotonic() - began, 10 * shell.SLOW)
+        shell.eventually(lambda: os.path.exists(data) and os.path.getsize(data) > 8 << 20, "the import begins")
+        _, used_s = shell.interrupt(importing)
+        self.assertLess(used_s, 10 * shell.SLOW)
         self.assertEqual(importing.returncode, 130)
         self.assert_prints('fs.exists("/corpus/huge")', "False")
         self.assert_ok(self.code('fs.write("/small", "x")'))      # sweeps what it left

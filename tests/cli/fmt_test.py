@@ -4,11 +4,11 @@ import os
 import random
 import re
 import stat
-import subprocess
 import sys
 import unittest
 
 sys.path.insert(0, os.path.join(os.path.dirname(__file__), "..", "support"))
+import seeds  # noqa: E402
 import shell  # noqa: E402
 from share import share_of  # noqa: E402
 
@@ -71,7 +71,7 @@ class Fmt(shell.ShellTest):
         self.assertEqual((done.status, done.text), (0, ""), "run: m31sh fmt " + done.text)
 
     def test_layout_is_found_again_after_it_was_disturbed(self):
-        seed = random.randrange(1 << 32)
+        seed = seeds.SEED
         rng = random.Random(seed)
         tried = 0
         all_programs = [(path, text) for path, text in programs()
@@ -91,7 +91,7 @@ class Fmt(shell.ShellTest):
         self.assertGreater(tried, 20 if shell.SLOW == 1 else 0, f"seed {seed}")
 
     def test_the_meaning_is_kept(self):
-        seed = random.randrange(1 << 32)
+        seed = seeds.SEED
         rng = random.Random(seed)
         all_programs = list(programs())
         for _ in range(40 if shell.SLOW == 1 else 4):

@@ -1,15 +1,14 @@
 #!/usr/bin/python3
 """Files of this machine by pattern."""
 import os
-import random
 import shutil
 import stat
 import subprocess
 import sys
-import time
 import unittest
 
 sys.path.insert(0, os.path.join(os.path.dirname(__file__), "..", "support"))
+import seeds  # noqa: E402
 import shell  # noqa: E402
 
 
@@ -49,7 +48,7 @@ class Writes(shell.ShellTest):
             return file.read()
 
     def test_one_that_is_killed_leaves_the_old_file_and_no_part_of_the_new(self):
-        copies = 0
+        copies, chance = 0, seeds.generator()
         size = 1_000_000 if shell.TORMENT else 40_000_000
         for old in None, b"old":
             for _ in range(4):
@@ -59,7 +58,7 @@ class Writes(shell.ShellTest):
                     self.write("out/a", old)
                 process = self.start("-c", f'text = "x" | repeat({size})\nprint("now")\nwhile True: host.write("out/a", text)')
                 self.assertEqual(process.stdout.readline(), b"now\n")
-                time.sleep(random.uniform(0, 0.05) * shell.SLOW)
+                shell.let_time_pass(chance.uniform(0, 0.05) * shell.SLOW)
                 process.kill()
                 process.wait()
                 self.await_end_of_sessions()
@@ -101,21 +100,21 @@ class Writes(shell.ShellTest):
     def test_standard_output_goes_on_behind_it(self):
         with open(self.path("out/a"), "wb") as out:
             process = self.start("-c", 'host.write("/dev/stdout", "first\\n"); print("second")', stdout=out)
-            self.assertEqual(process.wait(timeout=60 * shell.SLOW), 0)
+            self.assertEqual(process.wait(timeout=60 * shell.PATIENCE), 0)
         self.assertIn(b"second", self.read_out())
 
     @unittest.skipIf(shell.SANITIZED, "sanitizers read /proc")
-    @unittest.skipUnless(shutil.which("unshare"), "wants unshare")
+    @unittest.skipUnless(shutil.which("unshare"), "needs util-linux")
     @unittest.skipIf(shell.ATTACHED, "an agent needs /proc")
     def test_where_every_file_has_a_name(self):
         """Without /proc a file without a name cannot get one."""
         hidden = ["unshare", "-m"] + ([] if os.geteuid() == 0 else ["-Ur"]) + ["sh", "-c", 'mount -t tmpfs none /proc && exec "$0" "$@"']
         if subprocess.run([*hidden, "true"], stderr=subprocess.DEVNULL, check=False).returncode != 0:
-            self.skipTest("no mounts can be made here")
+            self.skipTest("needs namespaces")
         self.write("out/a.m31-unfinished", "left by one that was killed")
         for text in "new", "replaced":
             subprocess.run([*hidden, shell.SHELL, "-c", f'host.write("out/a", "{text}")'], cwd=self.folder, env=self.environment, check=True,
-                           timeout=60 * shell.SLOW)
+                           timeout=60 * shell.PATIENCE)
             self.assertEqual(self.read_out(), text.encode())
             self.assertEqual(os.listdir(self.path("out")), ["a"])
         self.assertEqual(stat.S_IMODE(os.stat(self.path("out/a")).st_mode) & 0o600, 0o600)

@@ -5,7 +5,6 @@ import json
 import os
 import sys
 import threading
-import time
 import unittest
 
 sys.path.insert(0, os.path.join(os.path.dirname(__file__), "..", "support"))
@@ -21,7 +20,8 @@ class Handler(http.server.BaseHTTPRequestHandler):
         self.server.asked.append(self.command)
         what, _, location = self.path[1:].partition("?")
         if what in ("silent", "drop"):
-            time.sleep(20 if what == "silent" else 0)
+            if what == "silent":
+                self.rfile.read(1)  # It returns when the client has gone.
             self.close_connection = True
             return
         body = json.dumps([self.command, sent.decode(), self.headers["Key"],

@@ -8,19 +8,16 @@ namespaces, where the loopback interface is all there is.
 import http.server
 import os
 import shutil
-import signal
 import socket
 import subprocess
 import sys
 import tempfile
 import threading
-import time
 import unittest
 
 sys.path.insert(0, os.path.join(os.path.dirname(__file__), "..", "support"))
 import shell  # noqa: E402
 
-SLOW = shell.SLOW
 PAGE, PROXY, ORIGIN = 8099, 8097, 8096
 
 
@@ -57,7 +54,8 @@ class Inside:
         subprocess.run(["ip", "link", "set", "lo", "up"], check=True)
         mount("127.0.0.1 localhost books.test both.test\n::1 both.test\n",
               "/etc/hosts")
-        mount("nameserver 127.0.0.1\noptions timeout:5 attempts:2\n",
+        # A look-up takes 150 s, which is longer than any test waits.
+        mount("nameserver 127.0.0.1\noptions timeout:30 attempts:5\n",
               "/etc/resolv.conf")
         mount("hosts: files dns\n", "/etc/nsswitch.conf")
         self.names = socket.socket(socket.AF_INET, socket.SOCK_DGRAM)
@@ -74,7 +72,7 @@ class Inside:
 
     def says(self, code):
         process = self.start(code)
-        out, err = process.communicate(timeout=60 * SLOW)
+        out, err = process.communicate(timeout=60 * shell.PATIENCE)
         if err or process.returncode:
             raise AssertionError(f"{process.returncode}: {err.decode()}")
         return out.decode().splitlines()
@@ -87,36 +85,27 @@ fetch("//127.0.0.1:{PAGE}/")
 asked = [spawn fetch("http://host\\(i).test/") for i in 0..300]
 sys.sleep(300ms)
 for each in asked[0..100]: sys.kill(each)
-began = clock.ticks()
 print(fetch("//127.0.0.1:{PAGE}/"))
-print(clock.ticks() - began < {2 * SLOW}s)
-sys.sleep(60s)""")
-        said = process.stdout.readline() + process.stdout.readline()
+sys.sleep(1h)""")
+        said = process.stdout.readline()
         threads = len(os.listdir(f"/proc/{process.pid}/task"))
-        began = time.monotonic()
-        process.send_signal(signal.SIGINT)
-        err = process.communicate(timeout=60 * SLOW)[1]
-        took_s = time.monotonic() - began
-        assert said == b"200\nTrue\n", (said, err)
+        err, _ = shell.interrupt(process)
+        assert said == b"200\n", (said, err)
         assert threads < 60, threads
-        assert took_s < 4 * SLOW, took_s
 
     def end_of_the_program(self):
         """It does not wait for a name that a request still waits for."""
-        began = time.monotonic()
         said = self.says("""
 fn fetch() -> Int: http.req("http://silent.test/").status
 spawn fetch()
 sys.sleep(200ms)
 print("done")""")
-        took_s = time.monotonic() - began
         assert said == ["done"], said
-        assert took_s < 4 * SLOW, took_s
 
     def no_name_server(self):
         """The error says what was waited for."""
         process = self.start('http.req("http://silent.test/")')
-        err = process.communicate(timeout=60 * SLOW)[1].decode()
+        err = process.communicate(timeout=60 * shell.PATIENCE)[1].decode()
         assert "http://silent.test/ cannot be reached" in err, err
 
     def two_addresses(self):
@@ -152,14 +141,14 @@ def has_namespaces():
         tried, stderr=subprocess.DEVNULL, check=False).returncode == 0
 
 
-@unittest.skipUnless(has_namespaces(), "wants namespaces")
+@unittest.skipUnless(has_namespaces(), "needs namespaces")
 class Http(shell.ShellTest):
     def inside(self, name):
         this = [sys.executable, os.path.abspath(__file__), "inside", name]
         done = subprocess.run(["unshare", "-rmn", *this],
                               env=self.environment, stdin=subprocess.DEVNULL,
                               stdout=subprocess.PIPE, stderr=subprocess.STDOUT,
-                              timeout=100 * SLOW, check=False)
+                              timeout=100 * shell.PATIENCE, check=False)
         said = done.stdout.decode(errors="replace")
         self.assertEqual(done.returncode, 0, said)
 

@@ -4,10 +4,8 @@
 Looked at is processor time, not the clock: other tests run meanwhile.
 """
 import os
-import resource
 import signal
 import sys
-import time
 import unittest
 
 sys.path.insert(0, os.path.join(os.path.dirname(__file__), "..", "support"))
@@ -47,17 +45,6 @@ fn bomb():
 """
 
 
-def children_s():
-    used = resource.getrusage(resource.RUSAGE_CHILDREN)
-    return used.ru_utime + used.ru_stime
-
-
-def process_s(pid):
-    with open(f"/proc/{pid}/stat", encoding="ascii") as file:
-        fields = file.read().rpartition(")")[2].split()
-    return (int(fields[11]) + int(fields[12])) / os.sysconf("SC_CLK_TCK")
-
-
 class Interrupts(shell.ShellTest):
     def ended(self, bomb, limits):
         """What a sandbox with these limits says of the bomb."""
@@ -70,32 +57,30 @@ class Interrupts(shell.ShellTest):
                 code += 'print("begins")\nwhile True: word()\n'
                 process = self.start("-c", code.replace("SIZE", str(SIZE)))
                 self.assertEqual(process.stdout.readline(), b"begins\n")
-                time.sleep(0.2)
-                before_s = children_s() + process_s(process.pid)
-                process.send_signal(signal.SIGINT)
-                status = process.wait(60 * shell.SLOW)
-                self.assertEqual(status, 128 + signal.SIGINT)
-                self.assertLess(children_s() - before_s, ENDED_S)
+                shell.let_time_pass(0.2)
+                _, used_s = shell.interrupt(process)
+                self.assertEqual(process.returncode, 128 + signal.SIGINT)
+                self.assertLess(used_s, ENDED_S)
 
     def test_a_limit_of_time_ends_a_word(self):
-        before_s = children_s()
+        before_s = shell.children_s()
         said = self.ended(CONVERSIONS, "time: 500ms")
         self.assertIn("processor time", said)
-        self.assertLess(children_s() - before_s, .5 + ENDED_S)
+        self.assertLess(shell.children_s() - before_s, .5 + ENDED_S)
 
     def test_a_limit_of_memory_counts_what_a_word_makes(self):
         self.assertIn("memory", self.ended(WIDE_TABLE, "memory: 64mb"))
 
     def test_a_table_costs_what_is_in_it(self):
         # Nothing stands behind the wide cell: no row is as long as that one.
-        before_s = children_s()
+        before_s = shell.children_s()
         code = """
 rows = [{a: repeat("x", 1000000)}]
 len(table(rows + [{a: "b"} for _ in 0..20000]))
 """
         size = len("a\n") + len("b\n") * 20000 + 1000000 + len("\n")
         self.assert_prints(code, str(size), timeout_s=120)
-        self.assertLess(children_s() - before_s, ENDED_S)
+        self.assertLess(shell.children_s() - before_s, ENDED_S)
 
 
 if __name__ == "__main__":

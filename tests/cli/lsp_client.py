@@ -74,7 +74,7 @@ class Client:
     def leave(self):
         self.result("shutdown")
         self.notify("exit")
-        return self.process.wait(timeout=30 * shell.SLOW)
+        return self.process.wait(timeout=30 * shell.PATIENCE)
 
     def close(self):
         self.process.kill()

@@ -9,6 +9,7 @@ import urllib.parse
 
 sys.path.insert(0, os.path.join(os.path.dirname(__file__), "..", "support"))
 import lsp_client  # noqa: E402
+import seeds  # noqa: E402
 import shell  # noqa: E402
 
 URI = "file:///books/count%20words.m31"
@@ -60,7 +61,7 @@ class Lsp(shell.ShellTest):
 
     def test_an_end_without_shutdown_is_none(self):
         self.client.notify("exit")
-        self.assertEqual(self.client.process.wait(timeout=30 * shell.SLOW), 1)
+        self.assertEqual(self.client.process.wait(timeout=30 * shell.PATIENCE), 1)
 
     def test_diagnostics_come_and_go(self):
         self.assertEqual(self.client.open(URI, TEXT), [])
@@ -213,10 +214,10 @@ class Lsp(shell.ShellTest):
     def test_a_length_that_cannot_be_ends_it(self):
         self.client.process.stdin.write(b"Content-Length: 99999999999999\r\n\r\n")
         self.client.process.stdin.flush()
-        self.assertEqual(self.client.process.wait(timeout=30 * shell.SLOW), 1)
+        self.assertEqual(self.client.process.wait(timeout=30 * shell.PATIENCE), 1)
 
     def test_texts_in_the_middle_of_being_written(self):
-        seed = random.randrange(1 << 32)
+        seed = seeds.SEED
         rng = random.Random(seed)
         self.client.open(URI, TEXT)
         for version in range(40 if shell.SLOW == 1 else 5):

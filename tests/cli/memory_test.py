@@ -74,8 +74,8 @@ class OutOfMemory(shell.ShellTest):
         done = subprocess.run(
             [shell.SHELL, "-i"], input="\n".join([*cells, ""]).encode(),
             capture_output=True, cwd=self.folder, env=self.environment,
-            timeout=120, check=False, preexec_fn=limit)
-        answer = shell.Done(done.returncode, done.stdout, done.stderr, 0)
+            timeout=120 * shell.PATIENCE, check=False, preexec_fn=limit)
+        answer = shell.Done(done.returncode, done.stdout, done.stderr)
         self.assert_clean(answer)
         self.assert_ok(answer)
         return answer

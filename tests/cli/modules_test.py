@@ -73,7 +73,7 @@ fn f(): (LIMIT + 1, names, rates["a"], square(3), add(1, 2), twice[-1])
 
     def test_a_table_is_made_once(self):
         self.write("m.m31", "table = (0..1000000) | list\nfn at(i: Int): table[i]\n")
-        self.assert_prints("import m; s = 0\nfor i in 0..100000: s += m.at(i)\nprint(s)", "4999950000", timeout_s=20 * shell.SLOW)
+        self.assert_prints("import m; s = 0\nfor i in 0..100000: s += m.at(i)\nprint(s)", "4999950000", timeout_s=20 * shell.PATIENCE)
 
     def test_what_is_no_constant(self):
         self.write("m.m31", """said = print("said")

@@ -6,6 +6,7 @@ import sys
 import unittest
 
 sys.path.insert(0, os.path.join(os.path.dirname(__file__), "..", "support"))
+import seeds  # noqa: E402
 import shell  # noqa: E402
 
 
@@ -15,7 +16,7 @@ class Pipes(shell.ShellTest):
             ["bash", "-c", f'PATH="$0:$PATH"; {line}; '
              'echo "${PIPESTATUS[*]}"', shell.BUILD_DIR], cwd=self.folder,
             stdin=subprocess.DEVNULL, env=self.environment, text=True,
-            capture_output=True, timeout=60 * shell.SLOW, check=False)
+            capture_output=True, timeout=60 * shell.PATIENCE, check=False)
         self.assertEqual(done.stdout, f"{out}{statuses}\n", done.stderr)
         self.assertIn(complaint, done.stderr)
         self.assertEqual(bool(complaint), bool(done.stderr), done.stderr)
@@ -51,7 +52,7 @@ class Pipes(shell.ShellTest):
 
     def test_bytes_pass_unchanged(self):
         for data in (b"", b"a\r\nb", b"\xff\xfea\0", b"\x1f\x8b\x08\0",
-                     os.urandom(3_000_000)):
+                     seeds.generator().randbytes(3_000_000)):
             self.write("in", data)
             for code in ("stdin", 'files("in")', 'host.readBytes("in")'):
                 self.check(f"cat in 2>&- | m31sh -c '{code} | stdout' >out; "

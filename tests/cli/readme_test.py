@@ -24,7 +24,7 @@ class Readme(shell.ShellTest):
             with self.subTest(line):
                 done = subprocess.run(["bash", "-c", f'm31sh() {{ "{shell.SHELL}" "$@"; }}\n{line}'],
                                       cwd=shell.SOURCE_DIR, env=self.environment, stdin=subprocess.DEVNULL,
-                                      stdout=subprocess.PIPE, stderr=subprocess.PIPE, timeout=60 * shell.SLOW, check=False)
+                                      stdout=subprocess.PIPE, stderr=subprocess.PIPE, timeout=60 * shell.PATIENCE, check=False)
                 refused = "wrods" in line
                 self.assertEqual(done.returncode, 2 if refused else 0, done.stderr.decode())
                 said = (done.stderr if refused else done.stdout).decode()

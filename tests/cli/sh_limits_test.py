@@ -117,7 +117,7 @@ class Ends(shell.ShellTest):
 
     def assert_quick(self, began_s, what):
         """Else it takes LONG_S."""
-        self.assertLess(time.monotonic() - began_s, 60 * shell.SLOW, what)
+        self.assertLess(time.monotonic() - began_s, 60 * shell.PATIENCE, what)
 
     def test_what_is_left_running_keeps_nobody_waiting(self):
         began_s = time.monotonic()
@@ -162,10 +162,10 @@ print(said | lines | contains("first"))
                 process = self.start("-c", f'print("runs")\n{code}',
                                      stdin=subprocess.PIPE)
                 self.assertEqual(process.stdout.readline(), b"runs\n")
-                time.sleep(0.1 * shell.SLOW)
+                shell.let_time_pass(0.1 * shell.SLOW)
                 began_s = time.monotonic()
                 process.send_signal(signal.SIGINT)
-                status = process.wait(timeout=60 * shell.SLOW)
+                status = process.wait(timeout=60 * shell.PATIENCE)
                 self.assertEqual(status, 130, code)
                 self.assert_quick(began_s, code)
 

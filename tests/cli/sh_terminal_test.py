@@ -37,7 +37,7 @@ class Terminal:
 
     def wait_for(self, text):
         """Until it says so, behind what was waited for before."""
-        deadline = time.monotonic() + 30 * shell.SLOW
+        deadline = time.monotonic() + 30 * shell.PATIENCE
         while text not in self.seen and time.monotonic() < deadline:
             if select.select([self.fd], [], [], 0.1)[0]:
                 try:
@@ -58,10 +58,7 @@ class Terminal:
             return False
 
     def wait_for_question(self):
-        deadline = time.monotonic() + 30 * shell.SLOW
-        while not self.is_asked() and time.monotonic() < deadline:
-            time.sleep(0.02)
-        self.test.assertTrue(self.is_asked())
+        shell.eventually(self.is_asked, "the program asks its question")
 
     def type(self, text):
         os.write(self.fd, text)
@@ -143,7 +140,7 @@ for line in stdin:
         for _ in range(2):
             terminal.type(b"line\r")
             terminal.wait_for_question()
-            time.sleep(0.1)
+            shell.let_time_pass(0.1)
             terminal.type(b"word\r")
             terminal.wait_for(b"got word after line")
 
@@ -206,7 +203,7 @@ class WithoutATerminal(shell.ShellTest):
     def test_it_is_told(self):
         for code in f'sh("{ASKS}", jail: False)', 'sh.interactive("cat")':
             process = self.start("-c", code, start_new_session=True)
-            said = process.communicate(timeout=60 * shell.SLOW)[1]
+            said = process.communicate(timeout=60 * shell.PATIENCE)[1]
             self.assertEqual(process.returncode, 1)
             self.assertIn(b"this process has no terminal", said)
 

@@ -35,11 +35,8 @@ class Sh(shell.ShellTest):
         # Told apart from all else that sleeps.
         self.mark = f"98765.{os.getpid()}{time.monotonic_ns() % 1000000}"
 
-    def await_life(self, expected, timeout_s=20):
-        deadline = time.monotonic() + timeout_s * shell.SLOW
-        while lives(self.mark) != expected and time.monotonic() < deadline:
-            time.sleep(0.02)
-        self.assertEqual(lives(self.mark), expected, "it lives" if not expected else "it does not run")
+    def await_life(self, expected):
+        shell.eventually(lambda: lives(self.mark) == expected, "it runs" if expected else "it ends")
 
     def modes(self):
         return ["False", "True"] if HAS_JAIL else ["False"]
@@ -67,7 +64,7 @@ class Sh(shell.ShellTest):
             self.await_life(True)
             process.send_signal(signal.SIGINT)
             self.await_life(False)
-            process.communicate(timeout=20 * shell.SLOW)
+            process.communicate(timeout=20 * shell.PATIENCE)
 
     @in_a_jail
     def test_it_dies_with_its_shell(self):
@@ -92,10 +89,12 @@ class Sh(shell.ShellTest):
 
     def test_a_program_that_nobody_holds_is_killed(self):
         for mode in self.modes():
-            code = (f'fn f():\n  p = sh.start("sleep {self.mark}", jail: {mode})\n  sys.sleep(2s)\n  p.input.close()\n'
-                    'sys.spawn(f, [])\nsys.sleep(60s)')
+            code = (f'fn f():\n  p = sh.start("sleep {self.mark}", jail: {mode})\n'
+                    f'  while not host.exists("seen{mode}"): sys.sleep(5ms)\n  p.input.close()\n'
+                    'sys.spawn(f, [])\nsys.sleep(1h)')
             process = self.start("-c", code)
             self.await_life(True)
+            self.write(f"seen{mode}", "")
             self.await_life(False)
             process.kill()
 
@@ -121,7 +120,7 @@ class Sh(shell.ShellTest):
             process.stdin.close()
             process.stdin = None
             self.assertEqual(process.stdout.read(), b"two\n")
-            self.assertEqual(process.wait(timeout=20 * shell.SLOW), 0)
+            self.assertEqual(process.wait(timeout=20 * shell.PATIENCE), 0)
 
     @in_a_jail
     def test_what_a_jail_keeps_in(self):
@@ -179,7 +178,8 @@ print(open(os.environ["TMPDIR"] + "/fine").read(), open(here + "/a.txt").read())
             self.assertIn(sign, self.assert_ok(self.code(code, timeout_s=120)).text)
 
     @in_a_jail
-    @unittest.skipUnless(shutil.which("setpriv") and os.geteuid() == 0, "wants to become another user")
+    @unittest.skipUnless(shutil.which("setpriv"), "needs util-linux")
+    @unittest.skipUnless(os.geteuid() == 0, "only root can become another user")
     def test_processes_of_a_user_are_bounded(self):
         script = self.write("fork.py", "import os, signal\nn = 0\ntry:\n  while n < 2000:\n    if os.fork() == 0: os.closerange(0, 3); signal.pause()\n    n += 1\n"
                                        "except OSError: pass\nprint(n)\n")
@@ -189,7 +189,7 @@ print(open(os.environ["TMPDIR"] + "/fine").read(), open(here + "/a.txt").read())
         os.chmod(home, 0o777)
         done = subprocess.run(["setpriv", "--reuid=65534", "--regid=65534", "--clear-groups", shell.SHELL, "-c", f'sh("/usr/bin/python3 {script}")'],
                               cwd=self.folder, env={**self.environment, "XDG_DATA_HOME": home}, stdout=subprocess.PIPE, stderr=subprocess.PIPE,
-                              timeout=100 * shell.SLOW, check=False)
+                              timeout=100 * shell.PATIENCE, check=False)
         if jail.REFUSAL in done.stderr.decode():
             return                                        # not for this user
         self.assertEqual(done.returncode, 0, done.stderr.decode())
@@ -202,7 +202,7 @@ print(open(os.environ["TMPDIR"] + "/fine").read(), open(here + "/a.txt").read())
         shutil.copy(shell.SHELL, lone)                    # without m31-jail beside it
         def run(code):
             return subprocess.run([os.path.join(lone, "m31sh"), "-c", code], env=self.environment, stdin=subprocess.DEVNULL, stdout=subprocess.PIPE,
-                                  stderr=subprocess.PIPE, timeout=60 * shell.SLOW, check=False)
+                                  stderr=subprocess.PIPE, timeout=60 * shell.PATIENCE, check=False)
         for code in 'sh("true")', 'sh.run("true")', 'sh.start("true")', 'stdin | sh("true")':
             done = run(code)
             self.assertEqual(done.returncode, 1)
@@ -211,11 +211,11 @@ print(open(os.environ["TMPDIR"] + "/fine").read(), open(here + "/a.txt").read())
             self.assertIn(jail.WITHOUT.encode(), done.stderr)
         self.assertEqual(run('sh("echo free", jail: False)').stdout.strip(), b"free")
 
-    @unittest.skipUnless(shutil.which("unshare") and shutil.which("setpriv"), "wants unshare and setpriv")
+    @unittest.skipUnless(shutil.which("unshare") and shutil.which("setpriv"), "needs util-linux")
     def test_where_namespaces_are_switched_off(self):
         script = 'echo 0 > /proc/sys/user/max_user_namespaces && exec setpriv --bounding-set=-all --inh-caps=-all "$0" -c "$1"'
         done = subprocess.run(["unshare", "-Ur", "sh", "-c", script, shell.SHELL, 'sh("echo hi")'], env=self.environment, stdin=subprocess.DEVNULL,
-                              stdout=subprocess.PIPE, stderr=subprocess.PIPE, timeout=60 * shell.SLOW, check=False)
+                              stdout=subprocess.PIPE, stderr=subprocess.PIPE, timeout=60 * shell.PATIENCE, check=False)
         if b"unshare:" in done.stderr or b"setpriv:" in done.stderr or b"cannot create" in done.stderr:
             return                                        # they are, for us too
         self.assertEqual(done.returncode, 1)

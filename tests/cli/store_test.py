@@ -6,10 +6,10 @@ import shutil
 import signal
 import subprocess
 import sys
-import time
 import unittest
 
 sys.path.insert(0, os.path.join(os.path.dirname(__file__), "..", "support"))
+import seeds  # noqa: E402
 import shell  # noqa: E402
 
 SPACE = 'fs.addSpace({key: "word", value: {freq: Int}, opts: {partitions: 4}})\n'
@@ -50,7 +50,7 @@ class Store(shell.ShellTest):
         self.assert_ok(self.code(SPACE))
         running = [self.start("-c", COUNT_UP % (rounds, 5)) for _ in range(3)]
         for process in running:
-            _, err = process.communicate(timeout=120 * shell.SLOW)
+            _, err = process.communicate(timeout=120 * shell.PATIENCE)
             self.assertEqual(process.returncode, 0, err)
         self.assertEqual(sum(self.table().values()), 3 * rounds)
 
@@ -66,13 +66,12 @@ while not host.exists("%s"):
   total += 20
 total""" % (self.path("data/m31/store"), self.path("ready"), self.path("stop"))
         first = self.start("-c", code)
-        while not os.path.exists(self.path("ready")) and first.poll() is None:
-            time.sleep(0.01)
+        shell.eventually(lambda: os.path.exists(self.path("ready")) or first.poll() is not None, "the first shell is ready")
         count = SPACE + 'for _ in 0..20: fs.invoke({word: "short", freq: Int.incr}).freq'
         for _ in range(10):
             self.assert_ok(self.code(count))
         self.write("stop", "")
-        out, err = first.communicate(timeout=60 * shell.SLOW)
+        out, err = first.communicate(timeout=60 * shell.PATIENCE)
         self.assertEqual(first.returncode, 0, err)
         self.assertEqual(self.table(), {b"long": int(out), b"short": 200})
 
@@ -80,18 +79,19 @@ total""" % (self.path("data/m31/store"), self.path("ready"), self.path("stop"))
         self.assert_ok(self.code(SPACE))
         writer = self.start("-c", COUNT_UP % (20, 5) + '"done"')
         reader = self.start("-c", SPACE + 'stdin | freq\nfs.space("word") | map(r => r.freq) | sum', stdin=writer.stdout)
-        out, err = reader.communicate(timeout=60 * shell.SLOW)
+        out, err = reader.communicate(timeout=60 * shell.PATIENCE)
         self.assertEqual(reader.returncode, 0, err)
         self.assertEqual(out.strip(), b"20")
 
     def test_a_stopped_shell_holds_nobody_up(self):
         self.assert_ok(self.code(SPACE))
-        forever = SPACE + 'while True: fs.invoke({word: "spin", freq: Int.incr})'
+        forever = SPACE + 'print("begun")\nwhile True: fs.invoke({word: "spin", freq: Int.incr})'
         for _ in range(5):
             stopped = self.start("-c", forever)
-            time.sleep(0.3 * min(shell.SLOW, 4))
+            self.assertEqual(stopped.stdout.readline(), b"begun\n")
+            shell.let_time_pass(0.2)
             stopped.send_signal(signal.SIGTSTP)
-            time.sleep(0.1)
+            shell.let_time_pass(0.1)
             done = self.code(COUNT_UP % (100, 5), timeout_s=20)
             stopped.send_signal(signal.SIGCONT)
             stopped.kill()
@@ -136,7 +136,7 @@ total""" % (self.path("data/m31/store"), self.path("ready"), self.path("stop"))
             trace = self.path("trace")
             subprocess.run(["strace", "-f", "-e", "trace=%file", "-o", trace, shell.SHELL, "-c", code], input=b"a b a\n",
                            cwd=self.folder, env=under_strace(self.environment), stdout=subprocess.DEVNULL,
-                           timeout=60 * shell.SLOW, check=True)
+                           timeout=60 * shell.PATIENCE, check=True)
             with open(trace, encoding="utf-8") as file:
                 text = file.read()
             self.assertNotIn("mdb", text)
@@ -151,7 +151,7 @@ class Killed(shell.ShellTest):
     """Shells that write side by side are killed at random moments. M31_OTHER_SHELL may name another release's program to write beside."""
 
     def test_nothing_that_was_acknowledged_is_missing(self):
-        seed = int(os.environ.get("M31_TEST_SEED") or random.SystemRandom().randrange(1 << 30))
+        seed = seeds.SEED
         rng = random.Random(seed)
         programs = [shell.SHELL, os.environ.get("M31_OTHER_SHELL") or shell.SHELL]
         self.assert_ok(self.code(SPACE))
@@ -170,12 +170,12 @@ while True:
                                                      stderr=subprocess.PIPE), open(self.path("said"), "rb")
                 os.unlink(self.path("said"))
             if number % 2:  # in the other rounds they may be killed while they start
-                shell.eventually(lambda: any(os.fstat(said.fileno()).st_size for _, said in writers.values()), "a writer writes", seconds=10)
-            time.sleep(rng.uniform(0.05, 0.6) * min(shell.SLOW, 10))
+                shell.eventually(lambda: any(os.fstat(said.fileno()).st_size for _, said in writers.values()), "a writer writes")
+            shell.let_time_pass(rng.uniform(0.05, 0.6) * min(shell.SLOW, 10))
             for writer, _ in rng.sample(list(writers.values()), len(writers)):
                 self.assertIsNone(writer.poll(), f"seed {seed}")
                 writer.kill()
-                time.sleep(rng.uniform(0, 0.05))
+                shell.let_time_pass(rng.uniform(0, 0.05))
             for word, (writer, said) in writers.items():
                 with writer, said:
                     acknowledged[word] = sum(line.endswith(b"\n") for line in said)
@@ -193,7 +193,7 @@ def has_namespaces():
     return shutil.which("unshare") and subprocess.run(["unshare", "-rpfm", "true"], stderr=subprocess.DEVNULL, check=False).returncode == 0
 
 
-@unittest.skipUnless(has_namespaces(), "wants namespaces of its own")
+@unittest.skipUnless(has_namespaces(), "needs namespaces")
 class Elsewhere(shell.ShellTest):
     """Stores of other containers, on small disks, and where nothing can be written."""
 
@@ -201,8 +201,8 @@ class Elsewhere(shell.ShellTest):
         """Runs a script of sh in a mount namespace: what it mounts is seen by nobody else, and goes with it."""
         done = subprocess.run(["unshare", "-rm", "sh", "-euc", script, shell.SHELL, *arguments], cwd=self.folder, check=False,
                               env={**self.environment, **environment}, stdin=subprocess.DEVNULL, capture_output=True,
-                              timeout=60 * shell.SLOW)
-        return shell.Done(done.returncode, done.stdout, done.stderr, 0)
+                              timeout=60 * shell.PATIENCE)
+        return shell.Done(done.returncode, done.stdout, done.stderr)
 
     def test_a_second_container_is_told_why_it_cannot_share(self):
         container = ["unshare", "-rpf", "--mount-proc", shell.SHELL, "-c"]  # where each m31sh is process 1
@@ -212,10 +212,9 @@ host.write("{self.path("ready")}", "")
 while not host.exists("{self.path("stop")}"): sys.sleep(20ms)
 fs.invoke({{word: "a", freq: Int.incr}}).freq"""
         with subprocess.Popen([*container, hold], env=self.environment, stdout=subprocess.PIPE) as first:
-            while not os.path.exists(self.path("ready")) and first.poll() is None:
-                time.sleep(0.01)
+            shell.eventually(lambda: os.path.exists(self.path("ready")) or first.poll() is not None, "the first shell is ready")
             second = subprocess.run([*container, SPACE + 'fs.invoke({word: "a", freq: Int.incr}).freq'], env=self.environment,
-                                    stderr=subprocess.PIPE, check=False, timeout=60 * shell.SLOW)
+                                    stderr=subprocess.PIPE, check=False, timeout=60 * shell.PATIENCE)
             self.write("stop", "")
             self.assertEqual(first.communicate()[0], b"2\n")
         self.assertEqual(second.returncode, 1)
@@ -274,7 +273,7 @@ class SystemCalls(shell.ShellTest):
         summary = self.path("summary")
         done = subprocess.run(["strace", "-f", "-c", "-o", summary, shell.SHELL, "--processors", "1", "-c", code],
                               cwd=self.folder, env=under_strace(self.environment), stdout=subprocess.PIPE,
-                              timeout=300 * shell.SLOW, check=True)
+                              timeout=300 * shell.PATIENCE, check=True)
         self.assertEqual(int(done.stdout), rounds * (rounds - 1) // 2)
         with open(summary, encoding="utf-8") as file:
             total = [line.split() for line in file if line.rstrip().endswith("total")][0]

@@ -4,7 +4,6 @@ import os
 import signal
 import subprocess
 import sys
-import time
 import unittest
 
 sys.path.insert(0, os.path.join(os.path.dirname(__file__), "..", "support"))
@@ -88,10 +87,10 @@ class ExitCodes(shell.ShellTest):
 
     def test_killed_by_a_signal(self):
         for number in (signal.SIGTERM, signal.SIGHUP):
-            process = self.start("-c", "while True: 1")
-            time.sleep(0.3 * min(shell.SLOW, 5))
+            process = self.start("-c", 'print("begun")\nwhile True: 1')
+            self.assertEqual(process.stdout.readline(), b"begun\n")
             process.send_signal(number)
-            process.communicate(timeout=10 * shell.SLOW)
+            process.communicate(timeout=10 * shell.PATIENCE)
             self.assertIn(process.returncode, (-number, 128 + number))
 
 
@@ -99,15 +98,15 @@ class Pipes(shell.ShellTest):
     def through(self, command, timeout_s=30):
         """Runs a line of sh in which $M31 is the shell; gives (status, out, err)."""
         done = subprocess.run(["bash", "-c", command], stdout=subprocess.PIPE, stderr=subprocess.PIPE, cwd=self.folder,
-                              env={**self.environment, "M31": shell.SHELL}, timeout=timeout_s * shell.SLOW, check=False)
+                              env={**self.environment, "M31": shell.SHELL}, timeout=timeout_s * shell.PATIENCE, check=False)
         return done.returncode, done.stdout, done.stderr
 
     def test_head_ends_it_at_once_and_quietly(self):
         for code in ("1..=1_000_000 | map(x => x + 1)", "for i in 0..100_000_000: print(i)"):
             with self.subTest(code):
-                began_s = time.monotonic()
+                before_s = shell.children_s()
                 status, out, err = self.through(f'"$M31" -c "{code}" | head -1; echo ${{PIPESTATUS[0]}} >&2')
-                self.assertLess(time.monotonic() - began_s, 5 * shell.SLOW)
+                self.assertLess(shell.children_s() - before_s, 5 * shell.SLOW)
                 self.assertEqual(err.strip(), b"141")
                 self.assertEqual(len(out.splitlines()), 1)
 
@@ -122,10 +121,10 @@ class Pipes(shell.ShellTest):
     def test_words_with_functions_end_with_what_is_taken(self):
         for words in ("map(upper) | take(3)", 'filter(l => l != "") | take(3) | upper', "enumerate | map(p => p[1].upper()) | take(3)"):
             with self.subTest(words):
-                began_s = time.monotonic()
+                before_s = shell.children_s()
                 status, out, err = self.through(f"yes abc | \"$M31\" -c 'stdin | {words}'")
                 self.assertEqual((out, err), (b"ABC\n" * 3, b""))
-                self.assertLess(time.monotonic() - began_s, 5 * shell.SLOW)
+                self.assertLess(shell.children_s() - before_s, 5 * shell.SLOW)
 
     def test_each_line_comes_out_when_it_came_in(self):
         for code, first in (("stdin | map(upper)", b"A\n"), ('stdin | filter(l => l != "") | upper', b"A\n"), ("stdin", b"a\n"),
@@ -136,7 +135,7 @@ class Pipes(shell.ShellTest):
                     process.stdin.write(b"a\n")
                     process.stdin.flush()
                     self.assertEqual(process.stdout.readline(), line)      # or it waits for ever
-                self.assertEqual(process.communicate(timeout=10 * shell.SLOW)[0], b"")
+                self.assertEqual(process.communicate(timeout=10 * shell.PATIENCE)[0], b"")
                 self.assertEqual(process.returncode, 0)
 
     def test_forms_of_a_stream(self):
@@ -173,17 +172,15 @@ class Pipes(shell.ShellTest):
 
 
 class Interrupts(shell.ShellTest):
-    def interrupt(self, code, stdin=subprocess.DEVNULL, wait_s=0.5):
-        process = self.start("-c", code, stdin=stdin)
-        time.sleep(wait_s * min(shell.SLOW, 6))
+    def interrupt(self, code, stdin=subprocess.DEVNULL):
+        process = self.start("-c", 'print("begun")\n' + code, stdin=stdin)
+        self.assertEqual(process.stdout.readline(), b"begun\n")
+        shell.let_time_pass(0.4 * min(shell.SLOW, 6))
         self.assertIsNone(process.poll(), "ended before it could be interrupted")
-        began_s = time.monotonic()
-        process.send_signal(signal.SIGINT)
-        out, err = process.communicate(timeout=20 * shell.SLOW)
-        took_s = time.monotonic() - began_s
+        err, used_s = shell.interrupt(process)
         self.assertIn(process.returncode, (130, -signal.SIGINT), err[-500:])
         self.assertNotIn(b"Sanitizer", err)
-        self.assertLess(took_s, 2 * shell.SLOW)              # on a loaded machine; at once on an idle one
+        self.assertLess(used_s, 2 * shell.SLOW)
 
     def test_endless_loop(self):
         self.interrupt("while True: 1")
@@ -196,10 +193,10 @@ class Interrupts(shell.ShellTest):
             self.interrupt("stdin | words | freq", stdin=endless)
 
     def test_waiting_for_a_timer(self):
-        self.interrupt("select: after 100s => 1")
+        self.interrupt("select: after 1h => 1")
 
     def test_waiting_for_a_fibril(self):
-        self.interrupt("fn wait(n):\n  select: after 100s => n\ns, r = sys.spawn(wait, [1])\nr.recv()")
+        self.interrupt("fn wait(n):\n  select: after 1h => n\ns, r = sys.spawn(wait, [1])\nr.recv()")
 
     def test_waiting_for_input(self):
         held, kept = os.pipe()
@@ -217,9 +214,9 @@ class Interrupts(shell.ShellTest):
 
     def test_inside_a_program_of_this_machine(self):
         for mode in ["False", "True"] if jail.is_here(shell.SHELL) else ["False"]:
-            self.interrupt(f'"x" | sh("sleep 100; cat", jail: {mode})')
+            self.interrupt(f'"x" | sh("sleep 3600; cat", jail: {mode})')
             self.interrupt(f'sh("while echo y; do sleep 0.01; done", jail: {mode}) | lines | count')
-            self.interrupt(f'p = sh.start("sleep 100", jail: {mode}); p.output.recv()')
+            self.interrupt(f'p = sh.start("sleep 3600", jail: {mode}); p.output.recv()')
 
     def test_inside_words_on_large_texts(self):
         for code in ('x | reverse', 'x | replace("b", "cd")', '[x, x] | join("-")', '(" " | repeat(n)) | trim', 'x | title', 'x | hex', 'x | isLetter',

@@ -79,7 +79,7 @@ class Streams(shell.ShellTest):
                     if n == 1:
                         self.assertEqual(process.stdout.readline(), b"n\n")
                     self.assertEqual(process.stdout.readline(), b"%d\n" % n)
-                process.communicate(timeout=10 * shell.SLOW)
+                process.communicate(timeout=10 * shell.PATIENCE)
                 self.assertEqual(process.returncode, 0)
 
     @unittest.skipUnless(shell.RELEASE, "sanitizers keep what was freed")

@@ -212,7 +212,7 @@ class Tables(shell.ShellTest):
             process.stdin.write(head)
             process.stdin.flush()
             self.assertEqual(process.stdout.readline(), b"2\n")
-            self.assertLess(time.monotonic() - began_s, 20 * shell.SLOW)
+            self.assertLess(time.monotonic() - began_s, 20 * shell.PATIENCE)
             process.stdin.close()
             process.wait()
             process.stdout.close()

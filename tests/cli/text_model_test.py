@@ -11,10 +11,11 @@ import unittest
 import urllib.parse
 
 sys.path.insert(0, os.path.join(os.path.dirname(__file__), "..", "support"))
+import seeds  # noqa: E402
 import shell  # noqa: E402
 
 M31SH = os.path.join(os.environ["M31_BUILD_DIR"], "m31sh")
-SEED = int(os.environ.get("M31_SEED", random.SystemRandom().randrange(1 << 32)))
+SEED = seeds.SEED
 LETTERS = ["a", "b", "A", "ä", "€", "\U0001f600", " ", "\t", "\n", "\u2003", "1", "\u0662", ".", "-", "%", "'"]
 SPACES = " \t\n\u2003"
 
@@ -66,7 +67,7 @@ class Texts(unittest.TestCase):
                     with open(os.path.join(folder, name), "w", encoding="utf-8", newline="") as file:
                         file.write(value)
                 env = dict(os.environ, XDG_DATA_HOME=folder, XDG_STATE_HOME=folder, XDG_CONFIG_HOME=folder)
-                done = subprocess.run([M31SH, "-c", PROGRAM], cwd=folder, env=env, stdout=subprocess.PIPE, stderr=subprocess.PIPE, timeout=120)
+                done = subprocess.run([M31SH, "-c", PROGRAM], cwd=folder, env=env, stdout=subprocess.PIPE, stderr=subprocess.PIPE, timeout=120 * shell.PATIENCE)
                 self.assertEqual(done.stderr.decode(), "")
                 self.assertEqual(done.stdout.decode().splitlines(), expected(s, old, new), (kind, size, old, new))
 

@@ -8,6 +8,7 @@ import sys
 import unittest
 
 sys.path.insert(0, os.path.join(os.path.dirname(__file__), "..", "support"))
+import seeds  # noqa: E402
 import shell  # noqa: E402
 
 ALL = "stdin | words | lower | freq"
@@ -44,7 +45,7 @@ class Words(shell.ShellTest):
         self.assertEqual(done.out, b"".join(b"%s\t%d\n" % entry for entry in expected), name)
 
     def test_random_text_in_random_pieces(self):
-        seed = random.randrange(1 << 32)
+        seed = seeds.SEED
         rng = random.Random(seed)
         data = bytes(rng.choice(b"aAbBzZ09 .\n\r\t'-") for _ in range(300_000 // shell.SLOW))
         path = self.write("text", data)
@@ -57,7 +58,7 @@ class Words(shell.ShellTest):
 
     def test_a_second_thread_changes_nothing(self):
         """Long enough for the words to be shared between two threads; one processor has nobody to share with."""
-        seed = random.randrange(1 << 32)
+        seed = seeds.SEED
         rng = random.Random(seed)
         vocabulary = ["".join(rng.choice("abcdefghijklmnopqrstuvwxyzäß") for _ in range(rng.randrange(1, 24))) for _ in range(5000)]
         text = "".join(rng.choice(vocabulary) + rng.choice([" ", " ", " ", "\n", "\r\n", ", ", "\t"]) for _ in range(5000)).encode()
@@ -91,7 +92,7 @@ class Words(shell.ShellTest):
                 self.assertEqual(self.whole_table(b"ab" + bad + b" cd" + bad + b"ef\n"), {b"ab": 1, b"cd": 1, b"ef": 1})
 
     def test_random_bytes_never_kill(self):
-        seed = random.randrange(1 << 32)
+        seed = seeds.SEED
         data = random.Random(seed).randbytes(1_000_000 // shell.SLOW)
         done = self.code(ALL, stdin=data)
         self.assert_clean(done)
@@ -110,7 +111,7 @@ class Words(shell.ShellTest):
 
     def test_closed_stdin(self):
         done = self.start("-c", TOP, stdin=None, preexec_fn=lambda: os.close(0))
-        out, err = done.communicate(timeout=30 * shell.SLOW)
+        out, err = done.communicate(timeout=30 * shell.PATIENCE)
         self.assertIn(done.returncode, (0, 1), err)
 
     def test_no_final_newline_and_word_at_the_end(self):
@@ -131,7 +132,7 @@ class Words(shell.ShellTest):
             process.stdin.write(b"y" * 65_536)
         process.stdin.close()
         process.stdin = None
-        out, err = process.communicate(timeout=60 * shell.SLOW)
+        out, err = process.communicate(timeout=60 * shell.PATIENCE)
         self.assertEqual((process.returncode, out.strip()), (0, b"1"), err)
 
     def test_many_short_lines_in_bounded_memory(self):

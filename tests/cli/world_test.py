@@ -4,7 +4,6 @@ import os
 import socket
 import sys
 import threading
-import time
 import unittest
 
 sys.path.insert(0, os.path.join(os.path.dirname(__file__), "..", "support"))
@@ -108,11 +107,9 @@ class World(shell.ShellTest):
 
     def test_slow_answers_do_not_hold_up_others(self):
         code = (f'fn fetch(u: String) -> String: http.req(u).contentType\ncs = []\n'
-                f'for i in 0..20: cs.append(sys.spawn(fetch, ["{self.base}/delay/500/robot/harvest"]))\n'
+                f'for i in 0..16: cs.append(sys.spawn(fetch, ["{self.base}/together/16/robot/harvest"]))\n'
                 '[r.recv() for (s, r) in cs] | count')
-        began_s = time.monotonic()
-        self.assert_prints(code, "20")
-        self.assertLess(time.monotonic() - began_s, 5 * shell.SLOW)
+        self.assert_prints(code, "16")
 
     def test_missing_file_of_this_machine(self):
         done = self.code('files("/no/such/folder/*.txt") | words | freq')

@@ -8,8 +8,12 @@ import sys
 import unittest
 import zoneinfo
 
+sys.path.insert(0, os.path.join(os.path.dirname(__file__), "..", "support"))
+import seeds  # noqa: E402
+import shell  # noqa: E402
+
 M31SH = os.path.join(os.environ["M31_BUILD_DIR"], "m31sh")
-SEED = int(os.environ.get("M31_SEED", random.SystemRandom().randrange(1 << 32)))
+SEED = seeds.SEED
 PROGRAM = """
 for line in stdin:
   zone, seconds = cut(line, " ")
@@ -29,7 +33,7 @@ def expected(zone, seconds):
 class Zones(unittest.TestCase):
     def test_all_zones_at_random_instants(self):
         chance = random.Random(SEED)
-        names = subprocess.run([M31SH, "-c", 'time.zones() | join("\\n")'], stdout=subprocess.PIPE, check=True, timeout=60)
+        names = subprocess.run([M31SH, "-c", 'time.zones() | join("\\n")'], stdout=subprocess.PIPE, check=True, timeout=60 * shell.PATIENCE)
         names = names.stdout.decode().split()
         self.assertGreater(len(names), 400)
         asked = [(name, chance.randrange(-4_000_000_000, 7_000_000_000)) for name in names for _ in range(3)]
@@ -38,7 +42,7 @@ class Zones(unittest.TestCase):
         known = zoneinfo.available_timezones()
         asked = [(name, seconds) for name, seconds in asked if name in known]
         given = "".join(f"{name} {seconds}\n" for name, seconds in asked)
-        done = subprocess.run([M31SH, "-c", PROGRAM], input=given.encode(), stdout=subprocess.PIPE, stderr=subprocess.PIPE, timeout=250)
+        done = subprocess.run([M31SH, "-c", PROGRAM], input=given.encode(), stdout=subprocess.PIPE, stderr=subprocess.PIPE, timeout=250 * shell.PATIENCE)
         self.assertEqual(done.stderr.decode(), "")
         answers = done.stdout.decode().splitlines()
         self.assertEqual(len(answers), len(asked))

@@ -58,7 +58,7 @@ def printed(kernel, code):
     """By a cell of a notebook."""
     messages = []
     kernel.client.execute_interactive(code, output_hook=messages.append,
-                                      timeout=60 * shell.SLOW)
+                                      timeout=60 * shell.PATIENCE)
     return "".join(each["content"]["text"] for each in messages
                    if each["content"].get("name") == "stdout")
 
@@ -106,7 +106,7 @@ class AgentTest(shell.ShellTest):
         return subprocess.run(
             [AGENT, *arguments], env={**self.environment, **environment},
             stdin=subprocess.DEVNULL, capture_output=True, text=True,
-            timeout=60, check=False)
+            timeout=60 * shell.PATIENCE, check=False)
 
     def other_build(self, program):
         """A copy that has another build id."""

@@ -53,7 +53,7 @@ class CrawlTest(agents.AgentTest):
                              stdin=subprocess.PIPE, text=True)
         if meanwhile:
             meanwhile()
-        out, err = process.communicate("", timeout=120 * shell.SLOW)
+        out, err = process.communicate("", timeout=120 * shell.PATIENCE)
         process.stdin = None
         self.assertEqual(process.returncode, 0, err)
         crawls = int(out) if meanwhile else 1

@@ -4,12 +4,11 @@
 M31_TEST_RUNS=20 repeats the run with kills.
 """
 import os
-import random
-import time
 import unittest
 
 import agents
 import crawl
+import seeds
 import shell
 
 
@@ -28,14 +27,14 @@ class Figure2(crawl.CrawlTest):
 
         def kill_and_replace():
             for _ in range(10 if shell.RELEASE else 2):
-                time.sleep(2)
+                shell.let_time_pass(2)
                 victim = rng.choice(agents.eventually(
                     lambda: [each for each in running if each.computing()]))
                 victim.kill()
                 running[running.index(victim)] = self.agent()
 
         for seed in range(int(os.environ.get("M31_TEST_RUNS", 1))):
-            rng = random.Random(seed)
+            rng = seeds.generator(seed)
             place = ("agents", "away", "auto")[seed % 3]
             ran, _, _, lost, _ = self.crawl(
                 "--connect", "--place", place, seed=seed,

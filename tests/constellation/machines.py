@@ -77,7 +77,7 @@ class Machine:
     def run(self, *command):
         """(status, output, errors)"""
         process = self.start(*command)
-        out, err = process.communicate(timeout=60 * shell.SLOW)
+        out, err = process.communicate(timeout=60 * shell.PATIENCE)
         return process.returncode, out, err
 
     def output(self, *command):

@@ -47,7 +47,7 @@ class Manual(agents.AgentTest):
             process = hosts[host].start(
                 "bash", "-c", command.rstrip("&"), stderr=subprocess.STDOUT)
             output = process.stdout.readline() if stays else \
-                process.communicate(timeout=120)[0]
+                process.communicate(timeout=120 * shell.PATIENCE)[0]
             pattern = re.sub(NAME, r"(?P<\g<0>>\\S+)", re.escape(expected))
             found = re.fullmatch(re.sub(r"(\\\.){3}(\\ )*", ".*", pattern),
                                  output)

@@ -4,14 +4,13 @@
 M31_TEST_RUNS=20 repeats the run of Figure 2.
 """
 import os
-import random
 import re
-import time
 import unittest
 
 import agents
 import crawl
 import machines
+import seeds
 import shell
 
 NAMES = 'sys.nodes() | map(n => sh("hostname", on: n.name).trim()) | join(" ")'
@@ -88,7 +87,8 @@ sh("touch began; sleep 600", jail: False, on: "{each.name}")'''))
         self.assertEqual(old.run("m31d", "remove", "laptop"),
                          (0, "laptop: removed\n", ""))
         for call in calls:
-            self.assertIn("Unknown", call.communicate(timeout=60)[1])
+            _, err = call.communicate(timeout=60 * shell.PATIENCE)
+            self.assertIn("Unknown", err)
         self.assertIn("was removed", self.laptop.complaint(*on("big", "1")))
         members.write_text(before)
         said = self.laptop.complaint("m31d", "status")
@@ -159,7 +159,7 @@ sh("touch began; sleep 600", jail: False, on: "{each.name}")'''))
         self.assertIn("--name", one.complaint("m31d", "join", once,
                                               "--name", "big"))
         one.output("sh", "-c", f"echo {once} | m31d join -")
-        time.sleep(1.2)
+        shell.let_time_pass(1.2)
         for invitation in (brief, once):
             self.assertIn("was used or has ended",
                           other.complaint("m31d", "--join", invitation))
@@ -213,7 +213,7 @@ sh("touch began; sleep 600", jail: False, on: "{each.name}")'''))
                 each.agent.kill()
 
         for seed in range(int(os.environ.get("M31_TEST_RUNS", 1))):
-            rng = random.Random(seed)
+            rng = seeds.generator(seed)
             ran, _, _, lost, _ = self.crawl(
                 "--connect", "big", "--place", ("agents", "away")[seed % 2],
                 seed=seed, meanwhile=come_and_go)

@@ -2,7 +2,6 @@
 """Real processes on machines of their own: cuts, stops, and ssh."""
 import os
 import signal
-import time
 import unittest
 
 import agents
@@ -62,7 +61,7 @@ class Network(agents.AgentTest):
         for fault in faults:
             rounds.await_use_of("big old")
             rounds.begin()
-            time.sleep(0.05)
+            shell.let_time_pass(0.05)
             fault()
             rounds.end()
             rounds.await_use_of("old")
@@ -75,16 +74,24 @@ class Network(agents.AgentTest):
         big.agent_for(laptop)
         rounds.await_use_of("big old")
 
+    def test_a_shell_that_was_stopped_and_forgotten_goes_on(self):
+        self.stop_shell(0, "--forget-after", "5")
+
     @unittest.skipUnless(shell.RELEASE, "the same minute in every build")
-    def test_a_shell_that_was_stopped_for_a_minute_goes_on(self):
-        agent = self.big.agent_for(self.laptop)
+    def stopped_for_a_minute(self):
+        """`./m31 test all` runs this by name. It uses the default limits."""
+        self.stop_shell(60)
+
+    def stop_shell(self, seconds, *agent_options):
+        """Stops it for so long, and at least until the agent forgets it."""
+        agent = self.big.agent_for(self.laptop, *agent_options)
         self.old.serve_ssh(self.laptop)
         rounds = Rounds(self.laptop, agent.address, "ssh:old")
         rounds.await_use_of("big old")
         rounds.begin()
-        time.sleep(0.05)
+        shell.let_time_pass(0.05)
         rounds.process.send_signal(signal.SIGSTOP)
-        time.sleep(60)
+        shell.let_time_pass(seconds)
         agent.await_log("is gone: it was silent")
         self.assertEqual(agents.children_of(agent.pid), [])
         rounds.process.send_signal(signal.SIGCONT)

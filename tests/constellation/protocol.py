@@ -1,7 +1,7 @@
 """The protocol of runtime/wire and runtime/offload, written again from its
 headers, to say to an agent what no shell would."""
 import io
-import random
+import itertools
 import socket
 import struct
 
@@ -11,6 +11,7 @@ SLOTS, RESULT = range(2)
 TUNNELS = 0x7f
 ENDS = ["ran", "holds a stream", "too large", "out of time", "unreadable",
         "crashed", "lost"]
+INCARNATIONS = itertools.count(1 << 59)
 
 
 def encode(*fields):
@@ -43,7 +44,7 @@ def framed(frame):
 
 
 def hello(build):
-    return encode(HELLO, b"m31", build, random.getrandbits(60) + 1, b"test",
+    return encode(HELLO, b"m31", build, next(INCARNATIONS), b"test",
                   0, 0)
 
 

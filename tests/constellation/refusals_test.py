@@ -6,7 +6,6 @@ M31_TEST_STATES=1000000 sends so many mutated states.
 import collections
 import contextlib
 import os
-import random
 import re
 import socket
 import unittest
@@ -17,6 +16,7 @@ import zmq.utils.z85
 import agents
 import machines
 import protocol
+import seeds
 import shell
 from agents import SPIN, children_of, eventually, status_of
 from protocol import encode, framed
@@ -180,7 +180,7 @@ class Refusals(agents.AgentTest):
         return messages
 
     def test_mutated_frames(self):
-        rng = random.Random(1)
+        rng = seeds.generator(1)
         messages = self.record(protocol.Link(self.local(), self.build))[:2]
         for _ in range(1000 // shell.SLOW):
             frames = [protocol.hello(self.build)] + [
@@ -193,7 +193,7 @@ class Refusals(agents.AgentTest):
                     pass
 
     def test_mutated_states(self):
-        rng = random.Random(2)
+        rng = seeds.generator(2)
         link = protocol.Link(self.local(), self.build)
         orders = self.record(link)[1:]
         link.socket.settimeout(0.3)

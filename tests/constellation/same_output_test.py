@@ -23,7 +23,8 @@ class SameOutput(agents.AgentTest):
         with tempfile.TemporaryDirectory() as home:
             done = subprocess.run(
                 [shell.SHELL, "--connect", "--place", place, "--trace=nodes",
-                 "-c", text], input=lines("stdin").encode(), timeout=300,
+                 "-c", text], input=lines("stdin").encode(),
+                timeout=300 * shell.PATIENCE,
                 env={**self.environment, "XDG_DATA_HOME": home},
                 capture_output=True, check=False)
         out, err = (each.decode(errors="replace")

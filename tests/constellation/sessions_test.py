@@ -5,15 +5,14 @@ M31_TEST_SECONDS=600 lets a cell run for so long without a shell.
 """
 import os
 import pathlib
-import random
 import re
 import signal
 import subprocess
-import time
 import unittest
 
 import agents
 import machines
+import seeds
 import shell
 
 # Numbered lines with their times in ms, until the file `stop` is there.
@@ -65,14 +64,14 @@ fs.write("/a", sh("hostname"))'''))
         self.assertEqual(self.laptop.output("m31sh", "sessions"), "")
 
     def test_killed_and_attached_again(self):
-        rng, last, longest_ms = random.Random(1), (0, 0), 0
+        rng, last, longest_ms = seeds.generator(), (0, 0), 0
         for kill in range(100 if shell.RELEASE else 3):
             with open(self.path("out"), "w+") as out:
                 process = self.laptop.start(*self.cell("" if kill else TALK),
                                             stdout=out, stderr=out)
                 read = pathlib.Path(out.name).read_text
                 agents.eventually(lambda: numbered(read())[-1:] > [last])
-                time.sleep(rng.random() / 20)
+                shell.let_time_pass(rng.random() / 20)
                 process.kill()
                 process.wait()
             lines = numbered(read())
@@ -94,7 +93,7 @@ fs.write("/a", sh("hostname"))'''))
         process.kill()
         self.big.agent.kill()
         (self.big.home / "go").touch()
-        time.sleep(int(os.environ.get("M31_TEST_SECONDS", 3)))
+        shell.let_time_pass(int(os.environ.get("M31_TEST_SECONDS", 3)))
         self.stop()
         self.big.start_agent()
         agents.eventually(
@@ -181,7 +180,7 @@ sh("echo x >> once; sleep 600", jail: False, on: "big")''')
   while True: print(repeat(".", 10000))
 c = spawn talk()""", "work", "-i"))
         process.stdout.readline()
-        time.sleep(2)
+        shell.let_time_pass(2)
         self.assertLess(int(agents.status_of(process.pid, "VmHWM")), 50_000)
         for _ in range(1000):
             self.assertTrue(process.stdout.readline())

@@ -18,7 +18,7 @@ class Start(shell.ShellTest):
              "calls", shell.SHELL, "--attach", "--connect", "ssh:far", "-c",
              "6 * 7"],
             cwd=self.folder, env={**self.environment, "M31_SSH": login},
-            capture_output=True, check=True, timeout=60)
+            capture_output=True, check=True, timeout=60 * shell.PATIENCE)
         self.assertEqual(done.stdout, b"42\n")
         threads = [re.findall("REGISTER|CLONE_THREAD", each.read_text())
                    for each in pathlib.Path(self.folder).glob("calls.*")]

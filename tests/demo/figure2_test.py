@@ -10,6 +10,7 @@ sys.path.insert(0, os.path.join(os.path.dirname(__file__), "..", "support"))
 import books as texts  # noqa: E402
 import figure2  # noqa: E402
 import mirror  # noqa: E402
+import seeds  # noqa: E402
 import shell  # noqa: E402
 
 
@@ -47,7 +48,7 @@ class Figure2(unittest.TestCase):
     def finish(self, run, timeout_s=120):
         process = run.start(stdout=-1, stderr=-1)
         self.addCleanup(shell.end, process)
-        out, err = process.communicate(timeout=timeout_s * shell.SLOW)
+        out, err = process.communicate(timeout=timeout_s * shell.PATIENCE)
         self.assertNotIn(b"Sanitizer", err)
         return process.returncode, out.decode("utf-8", "replace"), err.decode("utf-8", "replace")
 
@@ -57,7 +58,7 @@ class Figure2(unittest.TestCase):
         self.assertEqual(figure2.differences(expected, table)[:10], [], f"seed {seed}")
 
     def test_counts_are_exact(self):
-        seed = random.randrange(1 << 32)
+        seed = seeds.SEED
         books = small_books(seed)
         expected = texts.words_of_all(books)
         run = self.serve(books, page_books=4)
@@ -75,7 +76,7 @@ class Figure2(unittest.TestCase):
             self.assert_table(run, {w: n * times for w, n in texts.words_of_all(books).items()}, None)
 
     def test_faults_fail_their_fibrils_only(self):
-        seed = random.randrange(1 << 32)
+        seed = seeds.SEED
         books = small_books(seed)[:5]
         run = self.serve(books, page_books=2, faults=["404", "drop", "wrong-type", "truncated.zip", "redirect-loop",
                                                       "garbage", "redirect"])
@@ -90,7 +91,7 @@ class Figure2(unittest.TestCase):
         process = shell.subprocess.Popen([shell.SHELL, "--fibrils", str(limit), run.program], env=run.environment,
                                          stdin=-3, stdout=-1, stderr=-1)
         self.addCleanup(shell.end, process)
-        _, err = process.communicate(timeout=120 * shell.SLOW)
+        _, err = process.communicate(timeout=120 * shell.PATIENCE)
         said = err.decode("utf-8", "replace").replace("_", "").replace(",", "")
         self.assertEqual(process.returncode, 1, said)
         self.assertIn(str(limit), said)

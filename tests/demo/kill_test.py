@@ -20,6 +20,7 @@ sys.path.insert(0, os.path.join(os.path.dirname(__file__), "..", "support"))
 import books as texts  # noqa: E402
 import figure2  # noqa: E402
 import mirror  # noqa: E402
+import seeds  # noqa: E402
 import shell  # noqa: E402
 
 KILLS = int(os.environ.get("M31_KILLS", "200" if shell.SLOW == 1 else "10"))
@@ -105,7 +106,7 @@ class Kill(unittest.TestCase):
             run.close()
 
     def test_what_was_acknowledged_is_there_and_whole(self):
-        seed = random.randrange(1 << 32)
+        seed = seeds.SEED
         rng = random.Random(seed)
         books = marked_books(seed)
         expected = texts.words_of_all(books)

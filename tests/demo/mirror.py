@@ -10,7 +10,8 @@ are mixed: scheme-relative, absolute, relative to the page, relative to the root
   --circle   each page also links to itself and to the first page: a crawl that does not end by itself
   --faults   the first page also links to /fault/NAME for each of the names
 
-Under /fault/ the world is wrong in one way each; FAULTS lists them. /delay/MS/... answers like ... after MS ms.
+Under /fault/ the world is wrong in one way each; FAULTS lists them. /delay/MS/... answers like ... after MS ms, and
+/together/N/... answers like ... when N such requests have arrived.
 """
 import argparse
 import io
@@ -85,6 +86,7 @@ class Mirror(ThreadingHTTPServer):
         self.circle = circle
         self.faults = faults
         self.delay_ms = delay_ms
+        self.barriers = {}
         self.log = log
         self.zips = {}
         self.lock = threading.Lock()
@@ -169,6 +171,10 @@ class Handler(BaseHTTPRequestHandler):
         if path.startswith("/delay/"):
             _, _, delay_ms, path = path.split("/", 3)
             time.sleep(int(delay_ms) / 1000)
+            path = "/" + path
+        if path.startswith("/together/"):
+            _, _, count, path = path.split("/", 3)
+            self.server.barriers.setdefault(count, threading.Barrier(int(count))).wait()
             path = "/" + path
         if path == "/robot/harvest":
             offset = 0

@@ -19,6 +19,7 @@ import tempfile
 
 sys.path.insert(0, os.path.join(os.path.dirname(__file__), "..", "support"))
 import jail  # noqa: E402
+import shell  # noqa: E402
 
 ROOT = os.path.dirname(os.path.dirname(os.path.dirname(os.path.abspath(__file__))))
 AS_IN = re.compile(r"(?:^##|  )\s*as in (\S.*)$")
@@ -67,7 +68,7 @@ def run(m31sh, *paths):
     with tempfile.TemporaryDirectory() as home:
         env = dict(os.environ, XDG_DATA_HOME=home, XDG_STATE_HOME=home, XDG_CONFIG_HOME=home, TZ="UTC")
         done = subprocess.run([m31sh, "test", *paths], env=env, stdin=subprocess.DEVNULL, stdout=subprocess.PIPE,
-                              stderr=subprocess.STDOUT, timeout=550)
+                              stderr=subprocess.STDOUT, timeout=550 * shell.PATIENCE)
     *said, last = done.stdout.decode(errors="replace").rstrip("\n").split("\n")
     counts = re.fullmatch(r"(\d+) passed, (\d+) failed", last)
     if not counts or (done.returncode and not said):

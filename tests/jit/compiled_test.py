@@ -13,16 +13,18 @@ import unittest
 import bugs
 
 sys.path.insert(0, os.path.join(os.path.dirname(__file__), "..", "support"))
+import seeds  # noqa: E402
 import shell  # noqa: E402
 
 HOT = "fn f(n: Int) -> Int: if n < 2: n else: f(n - 1) + f(n - 2)\n" \
       "print(f(20))\n"
 
 
-def fuzz(program, count, **environment):
+def fuzz(program, count, first_seed=1, **environment):
     return subprocess.run(
-        [os.path.join(shell.BUILD_DIR, program), "1", str(count)], text=True,
-        env={**os.environ, **environment}, capture_output=True, check=False)
+        [os.path.join(shell.BUILD_DIR, program), str(first_seed), str(count)],
+        env={**os.environ, **environment}, capture_output=True, text=True,
+        check=False)
 
 
 def refuse_executable_memory():
@@ -44,7 +46,9 @@ class Compiled(shell.ShellTest):
         self.environment["M31_JIT"] = "now" if shell.TORMENT else "on"
 
     def test_generated_programs(self):
-        done = fuzz("m31_fuzz_jit", 5000 if shell.RELEASE else 100)
+        usual = 5000 if shell.RELEASE else 100
+        count = os.environ.get("M31_TEST_ROUNDS") or usual
+        done = fuzz("m31_fuzz_jit", count, seeds.SEED)
         self.assertEqual(done.returncode, 0, done.stdout + done.stderr)
 
     @unittest.skipUnless(shell.RELEASE, "takes too long")
@@ -76,7 +80,7 @@ while True:
         process.stdout.readline()
         process.send_signal(signal.SIGINT)
         self.assertIn(b"True", process.communicate(
-            b"a >= 20000 and b == 2 * a\n", timeout=60)[0])
+            b"a >= 20000 and b == 2 * a\n", timeout=60 * shell.PATIENCE)[0])
         process.stdin = None
 
     @unittest.skipUnless(shell.RELEASE, "takes too long")

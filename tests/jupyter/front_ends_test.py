@@ -4,7 +4,7 @@ import datetime
 import time
 import unittest
 
-from kernel_client import KernelCase, text_in
+from kernel_client import KernelCase, text_in, shell
 
 
 class FrontEnds(KernelCase):
@@ -30,7 +30,7 @@ class FrontEnds(KernelCase):
         self.assertRegex(str(outputs), r"sleeps for (2\d\d|300)\.\d s")
 
     def test_dates_just_behind_a_full_second(self):
-        time.sleep(1.002 - time.time() % 1)
+        shell.let_time_pass(1.002 - time.time() % 1)
         before = datetime.datetime.now(datetime.timezone.utc)
         reply = self.kernel.reply_to(self.kernel.client.kernel_info())
         after = datetime.datetime.now(datetime.timezone.utc)

@@ -19,7 +19,7 @@ import shell  # noqa: E402
 
 KERNEL = os.path.join(os.path.dirname(os.path.abspath(shell.SHELL)), "m31-kernel")
 SLOW = shell.SLOW
-TIMEOUT_S = 20 * min(SLOW, 10)
+TIMEOUT_S = 20 * shell.PATIENCE
 
 
 class Home:
@@ -89,6 +89,14 @@ class Kernel:
         outputs = self.outputs_of(message_id, timeout_s)
         reply = self.reply_to(message_id, timeout_s)
         return reply["content"], [each for each in outputs if each["msg_type"] != "execute_input"]
+
+    def begin(self, code):
+        """Sends a cell and waits until it runs, so that an interrupt cannot overtake it. Returns the id of the request."""
+        message_id = self.client.execute('print("begun")\n' + code, allow_stdin=False)
+        while True:
+            message = self.client.get_iopub_msg(timeout=TIMEOUT_S)
+            if message["parent_header"].get("msg_id") == message_id and message["msg_type"] == "stream":
+                return message_id
 
     def interrupt(self):
         """Interrupts, and waits for the answer: a cell that is sent afterwards is not the one that is meant."""

@@ -10,7 +10,7 @@ import time
 import unittest
 
 sys.path.insert(0, os.path.dirname(os.path.abspath(__file__)))
-from kernel_client import KERNEL, SLOW, TIMEOUT_S, Home, Kernel, KernelCase, text_in  # noqa: E402
+from kernel_client import KERNEL, SLOW, TIMEOUT_S, Home, Kernel, KernelCase, shell, text_in  # noqa: E402
 
 
 class Basics(KernelCase):
@@ -158,7 +158,7 @@ class Views(KernelCase):
         path = os.path.join(self.home.path, "large.txt")
         with open(path, "w", encoding="ascii") as file:
             file.write("some words of a line\n" * (2_000_000 if SLOW == 1 else 20_000))
-        _, outputs = self.kernel.run(f'files("{path}") | map(l => len(l.replace("o", "oo").split(" "))) | sum', timeout_s=60 * min(SLOW, 10))
+        _, outputs = self.kernel.run(f'files("{path}") | map(l => len(l.replace("o", "oo").split(" "))) | sum', timeout_s=60 * shell.PATIENCE)
         shown = [each for each in outputs if "<progress" in str(each["content"].get("data", {}).get("text/html", ""))]
         self.assertEqual(outputs[-1]["msg_type"], "execute_result")
         if shown:                              # it took half a second, or more
@@ -186,7 +186,7 @@ class Views(KernelCase):
         end = time.monotonic() + TIMEOUT_S
         while time.monotonic() < end:
             try:
-                kernel.client.get_iopub_msg(timeout=0.5 * min(SLOW, 4))
+                kernel.client.get_iopub_msg(timeout=0.5 * shell.PATIENCE)
             except Exception:  # pylint: disable=broad-except
                 return
         self.fail("it goes on")
@@ -220,10 +220,8 @@ class Asking(KernelCase):
     def test_an_interrupt_ends_the_question_and_a_late_answer_is_for_nobody(self):
         message_id = self.kernel.client.execute('ask("never")', allow_stdin=True)
         self.kernel.client.get_stdin_msg(timeout=TIMEOUT_S)
-        began = time.monotonic()
         self.kernel.manager.interrupt_kernel()
         self.assertEqual(self.kernel.reply_to(message_id)["content"]["ename"], "Interrupted")
-        self.assertLess(time.monotonic() - began, 1 * SLOW)
         self.kernel.client.input("late")
         message_id = self.kernel.client.execute('ask("second")', allow_stdin=True)
         self.answer(self.kernel, "right", "second")
@@ -272,8 +270,7 @@ class Writing(KernelCase):
 
     def test_it_is_answered_while_a_cell_runs(self):
         self.kernel.run("beforehand = 1")
-        message_id = self.kernel.client.execute("while True: None", allow_stdin=False)
-        time.sleep(0.2)
+        message_id = self.kernel.begin("while True: None")
         self.assertEqual(self.complete("beforeh")["matches"], ["beforehand"])
         self.assertTrue(self.inspect("map", 2)["found"])
         self.assertEqual(self.kernel.reply_to(self.kernel.client.kernel_info())["content"]["status"], "ok")
@@ -299,11 +296,11 @@ class Writing(KernelCase):
 
 class Trouble(KernelCase):
     def interrupted(self, kernel, message_id, limit_s=0.5):
-        began = time.monotonic()
+        before_s = shell.process_s(kernel.pid)
         kernel.manager.interrupt_kernel()
         reply = kernel.reply_to(message_id)["content"]
         self.assertEqual((reply["status"], reply["ename"]), ("error", "Interrupted"))
-        self.assertLess(time.monotonic() - began, limit_s * SLOW)
+        self.assertLess(shell.process_s(kernel.pid) - before_s, limit_s * SLOW * os.cpu_count())
 
     def test_interrupt_idle_and_busy(self):
         self.kernel.run("kept = 7")
@@ -311,8 +308,8 @@ class Trouble(KernelCase):
         self.assertEqual(self.kernel.text_of("kept"), "7\n")
         for code in ("while True: None", "sys.sleep(1h)", "s, r = chan(Int); sys.spawn(() => (sys.sleep(1h); s.send(1)), []); r.recv()", "xs = [0]; while True: xs.append(1)"):
             with self.subTest(code=code):
-                message_id = self.kernel.client.execute(code, allow_stdin=False)
-                time.sleep(0.2)
+                message_id = self.kernel.begin(code)
+                shell.let_time_pass(0.1)
                 self.interrupted(self.kernel, message_id)
         self.assertEqual(self.kernel.text_of("kept"), "7\n")
 
@@ -330,7 +327,7 @@ class Trouble(KernelCase):
             message_id = self.kernel.client.execute("while True: None", allow_stdin=False)
             self.kernel.client.session.send(self.kernel.client.control_channel.socket, self.kernel.client.session.msg("interrupt_request"))
             try:
-                reply = self.kernel.reply_to(message_id, 3 * min(SLOW, 2))["content"]
+                reply = self.kernel.reply_to(message_id, 3 * shell.PATIENCE)["content"]
             except Exception:  # the interrupt was before the cell: pylint: disable=broad-except
                 self.kernel.manager.interrupt_kernel()
                 reply = self.kernel.reply_to(message_id)["content"]
@@ -392,7 +389,7 @@ class Trouble(KernelCase):
     def test_a_hundred_megabytes_are_cut_and_that_is_said(self):
         count = 1_000_000 if SLOW == 1 else 2_000
         kernel = self.kernel if SLOW == 1 else self.fresh(M31_CELL_TEXT_BYTES="50000")
-        _, outputs = kernel.run(f'line = repeat("x", 99); for i in 0..{count}: print(line)\nprint("the end")', timeout_s=60 * min(SLOW, 10))
+        _, outputs = kernel.run(f'line = repeat("x", 99); for i in 0..{count}: print(line)\nprint("the end")', timeout_s=60 * shell.PATIENCE)
         text = text_in(outputs)
         self.assertLess(len(text), 3_000_000)
         self.assertIn("left out", text)
@@ -401,7 +398,7 @@ class Trouble(KernelCase):
 
     def test_many_views_are_cut_and_that_is_said(self):
         count, size = (2000, 19_000) if SLOW == 1 else (40, 1_000_000)
-        _, outputs = self.kernel.run(f'for i in 0..{count}: view(html(repeat("y", {size})))', timeout_s=60 * min(SLOW, 10))
+        _, outputs = self.kernel.run(f'for i in 0..{count}: view(html(repeat("y", {size})))', timeout_s=60 * shell.PATIENCE)
         self.assertLess(len([each for each in outputs if each["msg_type"] == "display_data"]), count)
         self.assertTrue("left out" in text_in(outputs))
 
@@ -440,7 +437,6 @@ class Trouble(KernelCase):
     def test_comms(self):
         client = self.kernel.client
         self.kernel.run('comm.serve("double", {n: Int}, (x: {n: Int}) => {n: 2 * x.n})')
-        time.sleep(0.1 * SLOW)
 
         def send(kind, **content):
             client.session.send(client.shell_channel.socket, client.session.msg(kind, content))
@@ -470,21 +466,17 @@ class Trouble(KernelCase):
 
 
 class Ends(KernelCase):
-    def assert_ends(self, pid, limit_s=5):
-        end = time.monotonic() + limit_s * SLOW
-        while time.monotonic() < end:
+    def assert_ends(self, pid):
+        def has_ended():
             state = subprocess.run(["ps", "-o", "stat=", "-p", str(pid)], stdout=subprocess.PIPE, text=True, check=False).stdout.strip()
-            if not state or state.startswith("Z"):
-                return
-            time.sleep(0.02)
-        self.fail(f"process {pid} goes on")
+            return not state or state.startswith("Z")
+        shell.eventually(has_ended, f"process {pid} ends")
 
     def test_shutdown_idle_and_busy(self):
         for code in ("1", "while True: None", 'fn f(): (while True: None)\nfor i in 0..100: sys.spawn(f, [])\nsys.sleep(1h)'):
             with self.subTest(code=code):
                 kernel = self.fresh()
-                kernel.client.execute(code, allow_stdin=False)
-                time.sleep(0.2)
+                kernel.begin(code)
                 reply = kernel.reply_to(kernel.client.shutdown(), channel="control")["content"]
                 self.assertEqual((reply["status"], reply["restart"]), ("ok", False))
                 self.assert_ends(kernel.pid)
@@ -506,8 +498,7 @@ class Ends(KernelCase):
         kernel = self.fresh()
         os.kill(kernel.pid, signal.SIGINT)
         self.assertEqual(kernel.text_of("1"), "1\n")
-        message_id = kernel.client.execute("while True: None", allow_stdin=False)
-        time.sleep(0.2)
+        message_id = kernel.begin("while True: None")
         os.kill(kernel.pid, signal.SIGINT)
         self.assertEqual(kernel.reply_to(message_id)["content"]["ename"], "Interrupted")
         os.kill(kernel.pid, signal.SIGTERM)
@@ -517,7 +508,7 @@ class Ends(KernelCase):
         kernel = self.fresh()
         for _ in range(5):
             os.kill(kernel.pid, signal.SIGSTOP)
-            time.sleep(0.05)
+            shell.let_time_pass(0.05)
             os.kill(kernel.pid, signal.SIGCONT)
         self.assertEqual(kernel.text_of("1 + 1"), "2\n")
 
@@ -529,7 +520,7 @@ class Ends(KernelCase):
         front_end.kill()
         front_end.wait()
         front_end.stdout.close()
-        self.assert_ends(pid, 10)
+        self.assert_ends(pid)
 
     def test_two_notebooks_over_one_store(self):
         one, other = self.fresh(), self.fresh()

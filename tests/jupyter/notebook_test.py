@@ -6,7 +6,6 @@ import shutil
 import subprocess
 import sys
 import tempfile
-import time
 import unittest
 
 HERE = os.path.dirname(os.path.abspath(__file__))
@@ -34,13 +33,8 @@ class Notebook(unittest.TestCase):
     @classmethod
     def setUpClass(cls):
         if reason := why_not():
-            print("skipped:", reason)
             raise unittest.SkipTest(reason)
-        try:
-            packages = notebook.install_packages(os.path.join(shell.SOURCE_DIR, "build"))
-        except (subprocess.SubprocessError, OSError) as error:
-            print("skipped: npm ci:", error)
-            raise unittest.SkipTest("npm ci does not install what package-lock.json names") from error
+        packages = notebook.install_packages(os.path.join(shell.SOURCE_DIR, "build"))
         cls.folder = tempfile.mkdtemp(prefix="m31-notebook-")
         cls.addClassCleanup(shutil.rmtree, cls.folder, ignore_errors=True)
         prefix = os.path.join(cls.folder, "prefix")
@@ -61,7 +55,7 @@ class Notebook(unittest.TestCase):
         self.assertEqual(self.browser.complaints(), [])
 
 
-@unittest.skipIf(why_not(), "it needs the packages of the tests in a browser")
+@unittest.skipIf(why_not(), why_not())
 class JupyterLab(KernelCase):
     def test_jupyterlab_colours_cells(self):
         reply = self.kernel.reply_to(self.kernel.client.kernel_info())
@@ -192,8 +186,8 @@ class Cells(Notebook):
 
     def test_interrupt(self):
         self.browser.run(0, "kept = 7")
-        self.browser.start(1, "while True: None")
-        time.sleep(1)
+        self.browser.start(1, 'print("begun")\nwhile True: None')
+        shell.eventually(lambda: "begun" in self.browser.cell(1)["text"], "the cell runs")
         self.assertEqual(self.browser.cell(1)["prompt"], "*")
         self.browser.interrupt()
         self.browser.wait(30)

@@ -6,13 +6,16 @@ import sys
 import unittest
 import xml.etree.ElementTree as xml
 
+sys.path.insert(0, os.path.join(os.path.dirname(__file__), "..", "support"))
+import shell  # noqa: E402
+
 M31SH = os.path.join(os.environ["M31_BUILD_DIR"], "m31sh")
 SVG = "{http://www.w3.org/2000/svg}"
 HOSTILE = r"""<script>alert(\"x\")</script> & ' \n ]]> \u{1}"""
 
 
 def picture(code):
-    done = subprocess.run([M31SH, "-c", f"svg({code}).text"], stdin=subprocess.DEVNULL, capture_output=True, timeout=120)
+    done = subprocess.run([M31SH, "-c", f"svg({code}).text"], stdin=subprocess.DEVNULL, capture_output=True, timeout=120 * shell.PATIENCE)
     assert done.returncode == 0, done.stderr.decode()
     return xml.fromstring(done.stdout)
 

@@ -12,7 +12,7 @@ import zmq
 from jupyter_client.session import Session
 
 sys.path.insert(0, os.path.dirname(os.path.abspath(__file__)))
-from kernel_client import SLOW, TIMEOUT_S, KernelCase, text_in  # noqa: E402
+from kernel_client import TIMEOUT_S, KernelCase, shell, text_in  # noqa: E402
 
 NUMBER, TEXT, LIST, MAP, BOOL = int, str, list, dict, bool
 SHAPES = {
@@ -275,7 +275,7 @@ class JupyterLab(FrontCase):
         front = self.front()
         asking = front.execute('ask("name: ") + "!"', allow_stdin=True)
         front.until(lambda: front.about(asking, "stdin"))
-        time.sleep(1)
+        shell.let_time_pass(1)
         self.assertIn("complete", front.ask("is_complete", {"code": "1"})["status"])
         front.answer("Ada")
         self.assertEqual(front.reply(asking)["status"], "ok")
@@ -375,10 +375,7 @@ class VisualStudioCode(FrontCase):
             asked = front.send("shutdown", {"restart": restart}, channel="shell")
             front.until(lambda f=front, a=asked: f.about(a, "shell"))
             self.assertEqual(front.about(asked, "shell")[0]["content"], {"status": "ok", "restart": restart})
-            end = time.monotonic() + 5 * SLOW
-            while kernel.manager.is_alive() and time.monotonic() < end:
-                time.sleep(0.05)
-            self.assertFalse(kernel.manager.is_alive())
+            shell.eventually(lambda k=kernel: not k.manager.is_alive(), "the kernel ends")
 
 
 class Papermill(FrontCase):

@@ -7,7 +7,6 @@ import re
 import shutil
 import subprocess
 import sys
-import time
 import unittest
 from unittest import mock
 
@@ -17,7 +16,7 @@ from nbclient.exceptions import CellExecutionError
 
 HERE = os.path.dirname(os.path.abspath(__file__))
 sys.path[:0] = [HERE, os.path.join(os.path.dirname(HERE), "tty")]
-from kernel_client import SLOW, TIMEOUT_S, Home  # noqa: E402
+from kernel_client import TIMEOUT_S, Home  # noqa: E402
 import shell  # noqa: E402
 
 os.environ.setdefault("M31_BUILD_DIR", shell.BUILD_DIR)
@@ -51,9 +50,9 @@ class ToolCase(unittest.TestCase):
 
     def nbconvert(self, *arguments):
         """(what it wrote on stderr, whose status was 0)"""
-        limits = [f"--ExecutePreprocessor.timeout={60 * min(SLOW, 10)}", f"--ExecutePreprocessor.startup_timeout={60 * min(SLOW, 10)}"]
+        limits = [f"--ExecutePreprocessor.timeout={60 * shell.PATIENCE}", f"--ExecutePreprocessor.startup_timeout={60 * shell.PATIENCE}"]
         done = subprocess.run([sys.executable, "-m", "nbconvert", *limits, *arguments], cwd=self.home.path, env=self.home.environment,
-                              stdout=subprocess.PIPE, stderr=subprocess.PIPE, text=True, timeout=300 * SLOW, check=False)
+                              stdout=subprocess.PIPE, stderr=subprocess.PIPE, text=True, timeout=300 * shell.PATIENCE, check=False)
         self.assertEqual(done.returncode, 0, done.stderr[-3000:])
         return done.stderr
 
@@ -142,7 +141,7 @@ class Client(ToolCase):
         self.addCleanup(kept.stop)
 
     def execute(self, notebook, **options):
-        NotebookClient(notebook, kernel_name="m31", timeout=TIMEOUT_S * 3, startup_timeout=60 * min(SLOW, 10),
+        NotebookClient(notebook, kernel_name="m31", timeout=TIMEOUT_S * 3, startup_timeout=60 * shell.PATIENCE,
                        resources={"metadata": {"path": self.home.path}}, **options).execute()
         return notebook
 
@@ -202,13 +201,14 @@ class Console(Terminal):
         names = ("HOME", "JUPYTER_DATA_DIR", "JUPYTER_RUNTIME_DIR", "JUPYTER_CONFIG_DIR", "XDG_DATA_HOME", "XDG_STATE_HOME", "XDG_CONFIG_HOME", "XDG_CACHE_HOME")
         settings = " ".join(f"{name}={home.environment[name]}" for name in names)
         self.tmux("new-session", "-d", "-x", "110", "-y", "40", f'env {settings} TERM=xterm-256color ASAN_OPTIONS=detect_leaks=0 '
-                  f'{CONSOLE} --kernel m31 --ZMQTerminalInteractiveShell.kernel_timeout={60 * min(SLOW, 10)}; echo "exit=$?"; sleep 60')
+                  f'{CONSOLE} --kernel m31 --ZMQTerminalInteractiveShell.kernel_timeout={60 * shell.PATIENCE}; echo "exit=$?"; sleep 60')
 
-    def cell(self, number, seconds=20):
-        self.wait(f"In [{number}]:", seconds)
+    def cell(self, number):
+        self.wait(f"In [{number}]:")
 
 
-@unittest.skipUnless(CONSOLE and shutil.which("tmux"), "jupyter-console and tmux")
+@unittest.skipUnless(CONSOLE, "needs jupyter-console")
+@unittest.skipUnless(shutil.which("tmux"), "needs tmux")
 class InTheConsole(ToolCase):
     def kernels(self):
         found = subprocess.run(["pgrep", "-f", f"m31-kernel -f {self.home.path}"], stdout=subprocess.PIPE, text=True, check=False)
@@ -217,7 +217,7 @@ class InTheConsole(ToolCase):
     def test_a_session(self):
         console = Console(self.home)
         self.addCleanup(console.close)
-        console.cell(1, 60)
+        console.cell(1)
         self.assertIn("M31 ", console.screen())
         self.assertNotIn("Warn", console.screen())
         self.assertEqual(len(self.kernels()), 1)
@@ -274,10 +274,7 @@ class InTheConsole(ToolCase):
         console.wait("exit ([y]/n)?")
         console.line("y")
         console.wait("exit=0")
-        end = time.monotonic() + 10 * SLOW
-        while self.kernels() and time.monotonic() < end:
-            time.sleep(0.05)
-        self.assertEqual(self.kernels(), [])
+        shell.eventually(lambda: not self.kernels(), "the kernel ends")
 
 
 if __name__ == "__main__":

@@ -13,8 +13,12 @@ import tempfile
 import unittest
 from collections import Counter
 
+sys.path.insert(0, os.path.join(os.path.dirname(__file__), "..", "support"))
+import seeds  # noqa: E402
+import shell  # noqa: E402
+
 M31SH = os.path.join(os.environ["M31_BUILD_DIR"], "m31sh")
-SEED = int(os.environ.get("M31_SEED", random.SystemRandom().randrange(2**32)))
+SEED = seeds.SEED
 MISSING = ["", "NA", "N/A", "n/a", "NaN", "null"]
 
 NUMBERS = r"""
@@ -41,7 +45,8 @@ def run(arguments, text):
         homes = dict.fromkeys(["HOME", "XDG_DATA_HOME", "XDG_STATE_HOME",
                                "XDG_CONFIG_HOME"], folder)
         done = subprocess.run([M31SH] + arguments, input=text.encode(),
-                              env=dict(os.environ, **homes), timeout=300,
+                              env=dict(os.environ, **homes),
+                              timeout=300 * shell.PATIENCE,
                               capture_output=True, check=False)
         return done.returncode, done.stdout.decode(), done.stderr.decode()
 

@@ -15,8 +15,12 @@ import tempfile
 import unittest
 from collections import Counter
 
+sys.path.insert(0, os.path.join(os.path.dirname(__file__), "..", "support"))
+import seeds  # noqa: E402
+import shell  # noqa: E402
+
 M31SH = os.path.join(os.environ["M31_BUILD_DIR"], "m31sh")
-SEED = int(os.environ.get("M31_SEED", random.SystemRandom().randrange(2**32)))
+SEED = seeds.SEED
 
 PROGRAM = """
 fn arm(x: Any) -> Int:
@@ -104,7 +108,8 @@ def run_program(keys, wanted, literals):
                                "XDG_CONFIG_HOME"], folder)
         return subprocess.run([M31SH, "p.m31"], cwd=folder,
                               env=dict(os.environ, **homes),
-                              capture_output=True, text=True, timeout=300,
+                              capture_output=True, text=True,
+                              timeout=300 * shell.PATIENCE,
                               check=False)
 
 

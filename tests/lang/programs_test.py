@@ -27,6 +27,7 @@ import tempfile
 
 sys.path.insert(0, os.path.join(os.path.dirname(__file__), "..", "support"))
 import jail  # noqa: E402
+import shell  # noqa: E402
 from share import share_of  # noqa: E402
 
 TORMENTED = 'M31_TORMENT_PEER' in os.environ or 'M31_TORMENT_KILL' in os.environ
@@ -97,7 +98,7 @@ def check_faces(m31sh, text, expect, errors, fails):
         file.write(valueless)
         file.flush()
         session = subprocess.run([os.path.join(os.path.dirname(m31sh), 'm31_session_face'), file.name], env=home_in(home),
-                                 stdin=subprocess.DEVNULL, stdout=subprocess.PIPE, stderr=subprocess.PIPE, timeout=300)
+                                 stdin=subprocess.DEVNULL, stdout=subprocess.PIPE, stderr=subprocess.PIPE, timeout=300 * shell.PATIENCE)
         if session.returncode == 2 and not errors:
             return []                                             # it is nothing but its value
         prompt = expect if errors else WARNINGS.sub('', at_prompt(m31sh, valueless).decode(errors='replace'))
@@ -120,7 +121,7 @@ def run(m31sh, how, path, text, stdin):
     given = text if how == 'stdin' else stdin
     with tempfile.TemporaryDirectory() as home:
         return subprocess.run([m31sh] + arguments, input=given.encode(), env=home_in(home),
-                              stdout=subprocess.PIPE, stderr=subprocess.PIPE, timeout=300)
+                              stdout=subprocess.PIPE, stderr=subprocess.PIPE, timeout=300 * shell.PATIENCE)
 
 
 def parts(path):

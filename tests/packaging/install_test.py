@@ -7,13 +7,13 @@ import pathlib
 import subprocess
 import sys
 import tempfile
-import time
 import unittest
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
 BUILD = os.environ.get("M31_BUILD_DIR", str(ROOT / "build/release"))
-sys.path.insert(0, str(ROOT / "packaging"))
+sys.path[:0] = [str(ROOT / "packaging"), str(ROOT / "tests/support")]
 import generate  # noqa: E402
+from shell import eventually  # noqa: E402
 
 # What is typed before Tab, and the word that it ends in afterwards.
 COMPLETED = [("m31sh --inter", "--interactive"), ("m31sh sess", "sessions"),
@@ -75,11 +75,9 @@ class Installed(unittest.TestCase):
             return self.output("tmux", "-S", shell[0], "-f/dev/null", *words)
 
         def await_line(end):
-            for _ in range(300):
-                if tmux("capture-pane", "-p").rstrip().endswith(end):
-                    return
-                time.sleep(0.05)
-            self.fail(f"no {end!r}:\n" + tmux("capture-pane", "-p"))
+            eventually(
+                lambda: tmux("capture-pane", "-p").rstrip().endswith(end),
+                f"the screen ends with {end!r}")
 
         tmux("new-session", "-d", *shell)
         self.addCleanup(tmux, "kill-server")

@@ -8,6 +8,7 @@ import unittest
 import plant
 
 sys.path.insert(0, os.path.join(os.path.dirname(__file__), "..", "support"))
+import seeds  # noqa: E402
 import shell  # noqa: E402
 
 
@@ -21,9 +22,9 @@ def simulate(*arguments, planted=None):
 
 class Simulator(unittest.TestCase):
     def test_seeds_are_clean(self):
-        seeds = 1000 // shell.SLOW
-        self.assertEqual(simulate("--seeds", str(seeds)).stdout,
-                         f"{seeds} seeds are clean\n")
+        count = int(os.environ.get("M31_TEST_ROUNDS") or 1000 // shell.SLOW)
+        done = simulate("--seeds", str(count), str(seeds.SEED))
+        self.assertEqual(done.stdout, f"{count} seeds are clean\n")
 
     def test_planted_bugs_are_found_and_replay(self):
         self.assertEqual(

@@ -27,7 +27,7 @@ class Failures(shell.ShellTest):
             ["unshare", "-rm", "sh", "-c", script, shell.SHELL, code],
             cwd=self.folder, env=self.environment, text=True, check=False,
             stdout=subprocess.PIPE, stderr=subprocess.STDOUT,
-            timeout=60 * shell.SLOW).stdout
+            timeout=60 * shell.PATIENCE).stdout
 
     def test_a_full_disk(self):
         said = self.script(

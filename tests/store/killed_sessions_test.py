@@ -3,7 +3,6 @@
 import os
 import signal
 import sys
-import time
 import unittest
 
 sys.path.insert(0, os.path.dirname(os.path.abspath(__file__)))
@@ -19,8 +18,8 @@ class KilledSessions(shell.ShellTest):
         """A session that has written, and stays until it is killed."""
         code = f'{COUNT}host.write("{self.path(name)}", ""); sys.sleep(100s)'
         session = self.start("-c", code)
-        while not os.path.exists(self.path(name)) and session.poll() is None:
-            time.sleep(0.01)
+        shell.eventually(lambda: os.path.exists(self.path(name))
+                         or session.poll() is not None, "it has written")
         return session
 
     def test_their_tokens_go_while_another_session_has_the_store_open(self):

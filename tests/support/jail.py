@@ -3,6 +3,8 @@ import functools
 import re
 import subprocess
 
+import shell
+
 REFUSAL = "there is none to be had here"
 WITHOUT = "`sh(\"..\", jail: False)` runs this one without"
 
@@ -10,7 +12,7 @@ WITHOUT = "`sh(\"..\", jail: False)` runs this one without"
 @functools.cache
 def is_here(m31sh):
     done = subprocess.run([m31sh, "-c", 'sh("true")'], stdin=subprocess.DEVNULL, stdout=subprocess.PIPE, stderr=subprocess.PIPE,
-                          timeout=120, check=False)
+                          timeout=120 * shell.PATIENCE, check=False)
     said = done.stderr.decode(errors="replace")
     if done.returncode == 0:
         return True

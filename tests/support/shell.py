@@ -1,10 +1,11 @@
 """What the black-box tests of m31sh share: the binary under test, a folder of its own, runs and what they left.
 
 The binary is the one in $M31_BUILD_DIR (build/release when unset); the same tests run against every build. A torment or
-sanitized build is slow on purpose: SLOW multiplies times, and tests choose smaller inputs by it.
+sanitized build is slow on purpose: tests choose smaller inputs by SLOW, and multiply every timeout by PATIENCE.
 """
 import os
 import re
+import resource
 import shutil
 import signal
 import subprocess
@@ -33,23 +34,52 @@ SANITIZED = cached("SANITIZE") != ""
 RELEASE = cached("CMAKE_BUILD_TYPE") == "Release" and not SANITIZED and not TORMENT
 ATTACHED = "M31_TEST_ATTACHED" in os.environ      # by tests/constellation/attached_test.py
 SLOW = 20 if TORMENT else 5 if SANITIZED or not RELEASE else 1
+PATIENCE = SLOW * int(os.environ.get("M31_PATIENCE") or 1)
 
 
-def eventually(condition, what="", seconds=30):
-    """Gives the first true value of `condition`."""
-    deadline = time.monotonic() + seconds * min(SLOW, 4)
+def let_time_pass(seconds):
+    """Sleeps where time is an input of the test: to choose the moment of a kill, or to give something that must not happen the chance
+    to happen. The test must pass however long this takes, and however little the others get done meanwhile."""
+    time.sleep(seconds)
+
+
+def eventually(condition, what=""):
+    """Gives the first true value of `condition`. Fails after a time that only a broken program needs.
+    `what` describes the event for that message, or is a function that does."""
+    deadline = time.monotonic() + 30 * PATIENCE
     while not (value := condition()):
         if time.monotonic() > deadline:
-            raise AssertionError(f"in vain: {what}")
-        time.sleep(0.005)
+            raise AssertionError(f"in vain: {what() if callable(what) else what}")
+        time.sleep(0.01)
     return value
 
 
-class Done:
-    """How a run ended: status (negative: the signal), out and err as bytes, seconds."""
+def children_s():
+    """Returns the processor time of the child processes that have ended. Unlike wall time, other programs do not stretch it."""
+    used = resource.getrusage(resource.RUSAGE_CHILDREN)
+    return used.ru_utime + used.ru_stime
 
-    def __init__(self, status, out, err, took_s):
-        self.status, self.out, self.err, self.took_s = status, out, err, took_s
+
+def process_s(pid):
+    """Returns the processor time that a running process has used so far."""
+    with open(f"/proc/{pid}/stat", encoding="ascii") as file:
+        fields = file.read().rpartition(")")[2].split()
+    return (int(fields[11]) + int(fields[12])) / os.sysconf("SC_CLK_TCK")
+
+
+def interrupt(process):
+    """Presses Ctrl-C and waits for the end. Returns the standard error, and the processor time that the process took to end."""
+    before_s = children_s() + process_s(process.pid)
+    process.send_signal(signal.SIGINT)
+    _, err = process.communicate(timeout=60 * PATIENCE)
+    return err, children_s() - before_s
+
+
+class Done:
+    """How a run ended: status (negative: the signal), out and err as bytes."""
+
+    def __init__(self, status, out, err):
+        self.status, self.out, self.err = status, out, err
 
     @property
     def text(self):
@@ -82,10 +112,9 @@ class ShellTest(unittest.TestCase):
     def run_shell(self, *arguments, stdin=b"", timeout_s=60, **environment):
         """Runs m31sh to its end. stdin: bytes, or an open file."""
         given = {"input": stdin} if isinstance(stdin, bytes) else {"stdin": stdin}
-        began_s = time.monotonic()
         done = subprocess.run([SHELL, *arguments], stdout=subprocess.PIPE, stderr=subprocess.PIPE, cwd=self.folder,
-                              env={**self.environment, **environment}, timeout=timeout_s * SLOW, check=False, **given)
-        return Done(done.returncode, done.stdout, done.stderr, time.monotonic() - began_s)
+                              env={**self.environment, **environment}, timeout=timeout_s * PATIENCE, check=False, **given)
+        return Done(done.returncode, done.stdout, done.stderr)
 
     def code(self, code, **options):
         return self.run_shell("-c", code, **options)
@@ -104,7 +133,7 @@ class ShellTest(unittest.TestCase):
             except OSError:
                 return False
         if ATTACHED:
-            eventually(lambda: not any(map(works_here, filter(str.isdigit, os.listdir("/proc")))), "a session ends with its shell", seconds=10)
+            eventually(lambda: not any(map(works_here, filter(str.isdigit, os.listdir("/proc")))), "a session ends with its shell")
 
     def assert_ok(self, done):
         self.assertEqual(done.status, 0, f"status {done.status}\n{done.complaint[-2000:]}")

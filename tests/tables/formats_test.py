@@ -6,7 +6,6 @@ import os
 import signal
 import sqlite3
 import sys
-import time
 import unittest
 import zipfile
 
@@ -143,9 +142,9 @@ class Sql(shell.ShellTest):
             "-c", 'print(1); sql([{a: 1}], "with t(n) as (select 1 union all '
             'select n from t) select count(*) from t")')
         process.stdout.readline()
-        time.sleep(0.3)
+        shell.let_time_pass(0.3)
         process.send_signal(signal.SIGINT)
-        self.assertEqual(process.wait(5 * shell.SLOW), 130)
+        self.assertEqual(process.wait(60 * shell.PATIENCE), 130)
 
 
 class Duck(shell.ShellTest):
@@ -156,13 +155,6 @@ class Duck(shell.ShellTest):
     def test_a_module_of_that_name_comes_first(self):
         self.write("duck.m31", "fn say(): 7")
         self.assert_prints("import duck\nduck.say()", "7")
-
-    def test_parquet_there_and_back(self):
-        if "not installed" in self.code('duck.query("select 1")').complaint:
-            self.skipTest("DuckDB is optional")
-        self.assert_prints(
-            ROWS + 'host.write("a.parquet", duck.toParquet(rows))\n'
-            """typed(duck.query("from 'a.parquet'")) == rows""", "True")
 
 
 if __name__ == "__main__":

@@ -1,12 +1,13 @@
 #!/usr/bin/python3
 """The prompt as a person meets it: keys typed into m31sh in tmux, the screen read back."""
+import os
 import re
 import subprocess
 import sys
 import tempfile
 import time
 
-from terminal import BUILD, SLOW, Terminal
+from terminal import BUILD, Terminal, shell
 
 
 def values(t):
@@ -47,8 +48,8 @@ def mistake_keeps_the_session(t):
 def control_c_stops_a_loop(t):
     t.line('kept = 11')
     t.wait('kept = 11\nm31>')
-    t.line('while True: kept = 11')
-    time.sleep(0.3 * SLOW)
+    t.line('print(6 * 7); while True: kept = 11')
+    t.wait('42')
     t.type('C-c')
     t.wait('interrupted')
     t.line('kept * 2')
@@ -56,10 +57,13 @@ def control_c_stops_a_loop(t):
 
 
 def error_of_a_fibril_while_a_line_is_written(t):
-    t.line('fn bad(): (sys.sleep(500ms); print([1][5]))')
-    t.line('spawn bad(); None')
-    t.tmux('send-keys', '-l', '20 + ')
-    t.wait('nobody received this error of a fibril\nm31> 20 +')
+    with tempfile.NamedTemporaryFile() as typed:
+        t.line(f'fn bad(): ((while host.size("{typed.name}") == 0: sys.sleep(5ms)); print([1][5]))')
+        t.line('spawn bad(); None')
+        t.tmux('send-keys', '-l', '20 + ')
+        t.wait('m31> 20 +')
+        os.write(typed.fileno(), b'x')
+        t.wait('nobody received this error of a fibril\nm31> 20 +')
     t.line('3')
     t.wait('23\nm31>')
 
@@ -104,7 +108,7 @@ def progress_of_a_long_flow(t):
         t.wait('"\nm31>')
         t.line('for l in files(path): n += 1; slow = slow and pause()')
         seen = []                                      # how far, in tenths of MB
-        end = time.time() + 40 * SLOW
+        end = time.time() + 40 * shell.PATIENCE
         while 'and pause()\nm31>' not in t.screen():   # it is erased, and the prompt where it was
             found = re.search(r' \d+ %  (\d)\.(\d) of 9\.4 MB, ', t.screen())
             if found and (not seen or seen[-1] != int(found.group(1) + found.group(2))):

@@ -2,10 +2,9 @@
 import pathlib
 import re
 import tempfile
-import time
 import unittest
 
-from terminal import SLOW, Terminal
+from terminal import Terminal, shell
 
 
 def flat(text):
@@ -45,11 +44,7 @@ class ScreenTest(unittest.TestCase):
         return "\n".join(self.terminal.all_lines())
 
     def until(self, holds, what=""):
-        end = time.monotonic() + 10 * SLOW
-        while not holds():
-            if time.monotonic() > end:
-                self.fail(f"not {what!r}:\n{self.text()[-700:]}")
-            time.sleep(0.01)
+        shell.eventually(holds, lambda: f"{what!r}:\n{self.text()[-700:]}")
 
     def ends(self, expected):
         """With the same blanks, where no line has to be wrapped."""

@@ -2,10 +2,13 @@
 import os
 import re
 import subprocess
-import time
+import sys
 
-BUILD = os.path.abspath(os.environ['M31_BUILD_DIR'])
-SLOW = 6 if 'torment' in BUILD or 'asan' in BUILD else 1
+sys.path.insert(0, os.path.join(os.path.dirname(__file__), "..", "support"))
+import shell  # noqa: E402
+
+BUILD = os.path.abspath(shell.BUILD_DIR)
+SLOW = shell.SLOW
 TOOK = re.compile(r'^took \d.*\n', re.M)   # any cell may take a second on a busy machine
 
 
@@ -39,26 +42,20 @@ class Terminal:
         self.tmux('send-keys', '-l', '--', text)
         self.type('Enter')
 
-    def wait(self, text, seconds=10):
+    def wait(self, text):
         """Until the screen holds `text` (tmux cuts spaces off line ends)."""
-        end = time.time() + seconds * SLOW
-        while time.time() < end:
-            if text in self.screen():
-                return
-            time.sleep(0.02)
-        raise AssertionError(f'no {text!r} on the screen:\n{self.screen()}')
+        shell.eventually(lambda: text in self.screen(), lambda: f'{text!r} on the screen:\n{self.screen()}')
 
-    def run(self, text, seconds=10):
+    def run(self, text):
         """Types a line; gives the prompt it was typed at, and the lines that came until the next prompt."""
         before = self.all_lines()
         self.line(text)
-        end = time.time() + seconds * SLOW
-        while time.time() < end:
+
+        def answer():
             lines = self.all_lines()[len(before) - 1:]
-            if len(lines) > 1 and re.fullmatch(r'm31( \S+)?>( .*)?', lines[-1]):
-                return lines[0].split('>')[0] + '>', lines[1:-1]
-            time.sleep(0.02)
-        raise AssertionError(f'no prompt after {text!r}:\n{self.screen()}')
+            is_done = len(lines) > 1 and re.fullmatch(r'm31( \S+)?>( .*)?', lines[-1])
+            return is_done and (lines[0].split('>')[0] + '>', lines[1:-1])
+        return shell.eventually(answer, lambda: f'a prompt after {text!r}:\n{self.screen()}')
 
     def close(self):
         subprocess.run(['tmux', '-S', self.socket, 'kill-server'], stderr=subprocess.DEVNULL)

@@ -6,8 +6,9 @@ import shutil
 import socket
 import subprocess
 import threading
-import time
 import urllib.request
+
+import shell
 
 HERE = os.path.dirname(os.path.abspath(__file__))
 SERVER = ["/usr/bin/python3", "/usr/bin/jupyter-notebook"]
@@ -16,10 +17,8 @@ CHROMIUM = "/usr/bin/chromium"
 
 def missing():
     """What this machine lacks for it; empty: nothing."""
-    for path in (SERVER[1], CHROMIUM):
-        if not os.path.exists(path):
-            return f"there is no {path}"
-    return "" if shutil.which("node") and shutil.which("npm") else "there is no node or npm"
+    programs = {SERVER[1]: "jupyter-notebook", CHROMIUM: "chromium", "node": "nodejs", "npm": "npm"}
+    return next((f"needs {package}" for program, package in programs.items() if not shutil.which(program)), "")
 
 
 def install_packages(build_dir):
@@ -77,16 +76,19 @@ class Server:
                 [*SERVER, "--no-browser", "--allow-root", "--ip=127.0.0.1", f"--port={self.port}", "--NotebookApp.token=", "--NotebookApp.password=",
                  "--NotebookApp.port_retries=0", f"--notebook-dir={notebooks}"], cwd=notebooks, env=environment, stdin=subprocess.DEVNULL, stdout=log, stderr=log)
         self.url = f"http://127.0.0.1:{self.port}"
-        deadline_s = time.monotonic() + 60
-        while True:
-            try:
-                with urllib.request.build_opener(urllib.request.ProxyHandler({})).open(self.url + "/api", timeout=5):
-                    return
-            except OSError:
-                if time.monotonic() > deadline_s or self.process.poll() is not None:
-                    self.close()
-                    raise RuntimeError("the notebook server does not begin:\n" + self.log()) from None
-                time.sleep(0.1)
+        try:
+            shell.eventually(self.answers, lambda: "the notebook server begins:\n" + self.log())
+        except AssertionError:
+            self.close()
+            raise
+
+    def answers(self):
+        assert self.process.poll() is None, "the notebook server has ended:\n" + self.log()
+        try:
+            with urllib.request.build_opener(urllib.request.ProxyHandler({})).open(self.url + "/api", timeout=5):
+                return True
+        except OSError:
+            return False
 
     def log(self):
         with open(self.log_path, encoding="utf-8", errors="replace") as file:
