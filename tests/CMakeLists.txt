@@ -1,4 +1,4 @@
-# Each folder of C++ tests is one executable; each of its files is one test of ctest, labelled by the folder.
+# Each folder of C++ tests is one executable; each of its files is one test of ctest. tiers.cmake decides when it runs.
 # Python tests (architecture, cli, demo) run beside the binaries of this build: M31_BUILD_DIR names them.
 set(python /usr/bin/python3)
 
@@ -9,18 +9,7 @@ set_source_files_properties(support/places.cc PROPERTIES COMPILE_DEFINITIONS
 target_link_libraries(m31_catch_main PUBLIC Catch2::Catch2)
 m31_fixed_address(m31_catch_main)
 
-set(sanitizer_environment
-    "ASAN_OPTIONS=detect_stack_use_after_return=0:abort_on_error=0"
-    "UBSAN_OPTIONS=print_stacktrace=1"
-    "TSAN_OPTIONS=halt_on_error=1:second_deadlock_stack=1")
-
-function(m31_test_settings name label timeout_s)
-  if(SANITIZE) # instrumented, and in torment collecting at each allocation
-    math(EXPR timeout_s "4 * ${timeout_s}")
-  endif()
-  set_tests_properties(${name} PROPERTIES LABELS ${label} TIMEOUT ${timeout_s} PROCESSORS 2
-                       ENVIRONMENT "M31_BUILD_DIR=${CMAKE_BINARY_DIR};M31_SOURCE_DIR=${CMAKE_SOURCE_DIR};${sanitizer_environment}")
-endfunction()
+include(tiers.cmake)
 
 foreach(area kernel store runtime shell jupyter)
   m31_sources(sources RECURSE IN tests/${area})
@@ -36,13 +25,15 @@ foreach(area kernel store runtime shell jupyter)
       file(RELATIVE_PATH test_name ${CMAKE_SOURCE_DIR}/tests ${source})
       string(REGEX REPLACE "\\.cc$" "" test_name ${test_name})
       get_filename_component(tag ${source} NAME_WE)
-      add_test(NAME ${test_name} COMMAND ${target} -\# "[\#${tag}]~[.]" --warn NoTests
-               WORKING_DIRECTORY ${CMAKE_SOURCE_DIR})
-      m31_test_settings(${test_name} ${area} 300)
+      set(command $<TARGET_FILE:${target}> --filenames-as-tags "[\#${tag}]~[.]" --warn NoTests)
+      m31_test(${test_name} COMMAND ${command})
       if(test_name MATCHES "^(kernel/vm/(programs|serialise|value_semantics|run_core)|runtime/(scheduler|channels))")
-        add_test(NAME ${test_name}_compiled COMMAND env M31_JIT=now $<TARGET_FILE:${target}> -\# "[\#${tag}]~[.]"
-                 WORKING_DIRECTORY ${CMAKE_SOURCE_DIR})
-        m31_test_settings(${test_name}_compiled ${area} 300)
+        m31_test(${test_name}_compiled COMMAND ${command} ENVIRONMENT M31_JIT=now)
+      endif()
+      if(test_name MATCHES "^kernel/words/regex/")
+        m31_test(${test_name}_long COMMAND ${command} ENVIRONMENT M31_TEST_ROUNDS=1000000)
+      elseif(test_name MATCHES "^kernel/data/compact_fuzz")
+        m31_test(${test_name}_long COMMAND ${command} ENVIRONMENT M31_TEST_ROUNDS=20000000)
       endif()
     endif()
   endforeach()
@@ -83,46 +74,32 @@ file(GLOB compiler_sources RELATIVE ${CMAKE_SOURCE_DIR} ${CMAKE_SOURCE_DIR}/kern
 m31_with_planted(m31_fuzz_jit jit bugs.py ${compiler_sources})
 
 foreach(area architecture cli constellation demo fuzz jit jupyter lang docs packaging sim store tables tty)
-  file(GLOB scripts CONFIGURE_DEPENDS ${CMAKE_CURRENT_SOURCE_DIR}/${area}/*_test.py)
-  list(SORT scripts)
-  if(SANITIZE) # what it reads is the same in every build
-    list(FILTER scripts EXCLUDE REGEX "/(lint|install)_test\\.py$")
-  endif()
+  file(GLOB scripts CONFIGURE_DEPENDS RELATIVE ${CMAKE_CURRENT_SOURCE_DIR} ${area}/*_test.py)
+  list(TRANSFORM scripts REPLACE "\\.py$" "")
+  list(REMOVE_ITEM scripts constellation/attached_test)
   foreach(script ${scripts})
-    get_filename_component(test_name ${script} NAME_WE)
-    set(test_name ${area}/${test_name})
-    add_test(NAME ${test_name} COMMAND ${python} ${script} WORKING_DIRECTORY ${CMAKE_SOURCE_DIR})
-    m31_test_settings(${test_name} ${area} 600)
+    m31_test(${script} SCRIPT ${script})
+    if(area MATCHES "^(cli|lang)$")
+      m31_test(constellation/attached/${script} SCRIPT ${script} THROUGH constellation/attached_test)
+    endif()
   endforeach()
 endforeach()
-set_property(TEST constellation/turns_test constellation/remote_calls_test constellation/attached_test
-             APPEND PROPERTY LABELS runtime) # under tsan, too
-set_tests_properties(constellation/network_test constellation/sessions_test PROPERTIES PROCESSORS 1) # they mostly wait
-set_tests_properties(constellation/attached_test PROPERTIES TIMEOUT 1800) # two whole suites
-if(TEST architecture/lint_test) # grows with every file that is added
-  set_tests_properties(architecture/lint_test PROPERTIES TIMEOUT 1800)
-endif()
 
 # With every function compiled from its first instruction on.
-add_test(NAME lang/programs_test_compiled COMMAND ${python} ${CMAKE_CURRENT_SOURCE_DIR}/lang/programs_test.py WORKING_DIRECTORY ${CMAKE_SOURCE_DIR})
-m31_test_settings(lang/programs_test_compiled lang 600)
-set_property(TEST lang/programs_test_compiled APPEND PROPERTY ENVIRONMENT M31_JIT=now)
+m31_test(lang/programs_test_compiled SCRIPT lang/programs_test ENVIRONMENT M31_JIT=now)
+
+m31_test(constellation/network_test_long SCRIPT constellation/network_test ARGUMENTS Network.stopped_for_a_minute)
+m31_test(constellation/kills_test_long SCRIPT constellation/kills_test ENVIRONMENT M31_TEST_RUNS=3)
+foreach(script fuzz/programs_test jit/compiled_test sim/simulator_test)
+  m31_test(${script}_long SCRIPT ${script} ENVIRONMENT M31_TEST_ROUNDS=50000)
+endforeach()
 
 # Torment: the same programs with every slice of every fibril in another process, and with fibrils that are killed at random
 # suspensions and restarted while the answers of drivers come late and in another order. Counts stay exact.
 if(TORMENT)
   foreach(script lang/programs_test demo/figure2_test)
-    foreach(way elsewhere restarted)
-      if(way STREQUAL elsewhere)
-        set(settings "M31_TORMENT_PEER=1")
-      else()
-        set(settings "M31_TORMENT_KILL=7;M31_TORMENT_DELAY=3")
-      endif()
-      add_test(NAME ${script}_${way} COMMAND ${python} ${CMAKE_CURRENT_SOURCE_DIR}/${script}.py
-               WORKING_DIRECTORY ${CMAKE_SOURCE_DIR})
-      m31_test_settings(${script}_${way} torment 900)
-      set_property(TEST ${script}_${way} APPEND PROPERTY ENVIRONMENT "${settings}")
-    endforeach()
+    m31_test(${script}_elsewhere SCRIPT ${script} ENVIRONMENT M31_TORMENT_PEER=1)
+    m31_test(${script}_restarted SCRIPT ${script} ENVIRONMENT M31_TORMENT_KILL=7 M31_TORMENT_DELAY=3)
   endforeach()
 endif()
 
@@ -148,9 +125,7 @@ endforeach()
 if(alone_sources AND NOT SANITIZE)
   add_library(m31_headers_alone OBJECT EXCLUDE_FROM_ALL ${alone_sources})
   target_compile_options(m31_headers_alone PRIVATE -O0)
-  add_test(NAME architecture/headers_compile_alone
-           COMMAND ${CMAKE_COMMAND} --build ${CMAKE_BINARY_DIR} --target m31_headers_alone)
-  m31_test_settings(architecture/headers_compile_alone architecture 600)
+  m31_test(architecture/headers_compile_alone COMMAND ${CMAKE_COMMAND} --build ${CMAKE_BINARY_DIR} --target m31_headers_alone)
 endif()
 
 # The benchmarks' yardsticks are built on request: ninja m31_bench.

@@ -1,8 +1,10 @@
 #!/usr/bin/python3
-"""The tests of tests/cli and tests/lang, with every shell attached.
+"""Runs a test of tests/cli or tests/lang with every shell attached.
+
+    attached_test.py cli/ask_test [ARGUMENT..]
 
 Each shell gets an agent of its own, as by ssh, so that the session has the
-folder and the environment that the test has chosen. Arguments name scripts.
+folder and the environment that the test has chosen.
 """
 import os
 import pathlib
@@ -20,20 +22,8 @@ exec '{shell.SHELL}' --attach --connect ssh:far "$@"
 """
 
 
-def passes(script, build):
-    done = subprocess.run(
-        [sys.executable, script], capture_output=True, text=True, check=False,
-        env={**os.environ, "M31_BUILD_DIR": build, "M31_TEST_ATTACHED": "1"})
-    said = done.stdout + done.stderr
-    print(script.name, said if done.returncode else said.splitlines()[-3:],
-          flush=True)
-    return done.returncode == 0
-
-
 def main():
-    tests = pathlib.Path(agents.TESTS)
-    names = sys.argv[1:] or (["cli/*", "lang/*"] if shell.RELEASE
-                             else ["cli/ask", "cli/sh_terminal"])
+    script = os.path.join(agents.TESTS, sys.argv[1] + ".py")
     with tempfile.TemporaryDirectory(os.path.basename(shell.BUILD_DIR)) as to:
         os.chmod(to, 0o755)
         for each in pathlib.Path(shell.BUILD_DIR).iterdir():
@@ -41,8 +31,9 @@ def main():
                 pathlib.Path(to, each.name).symlink_to(each)
         pathlib.Path(to, "m31sh").write_text(WRAPPER)
         pathlib.Path(to, "m31sh").chmod(0o755)
-        return not all([passes(script, to) for name in names
-                        for script in sorted(tests.glob(name + "_test.py"))])
+        return subprocess.call(
+            [sys.executable, script, *sys.argv[2:]],
+            env={**os.environ, "M31_BUILD_DIR": to, "M31_TEST_ATTACHED": "1"})
 
 
 if __name__ == "__main__":

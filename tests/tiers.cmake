@@ -1,0 +1,108 @@
+# Registers tests with ctest, and labels each with the tier of `./m31 test` that runs it in this build (docs/testing.md).
+# The patterns below are matched against the beginning of a test's name. A new test is in the tier `quick` unless one says otherwise.
+
+# In the release build, the first of these lists that matches decides.
+set(release_quick constellation/local)
+set(attached_sample "constellation/attached/cli/(ask|sh_terminal|pipes|scripts|modules|interrupt)_test")
+set(release_all "[^ ]*_long$" jupyter/notebook_test tables/duckdb_test constellation/attached/)
+set(release_ci architecture/lint architecture/headers constellation/ demo/kill jupyter/tools packaging/)
+
+# The other builds run these in `./m31 test ci`, and the rest in `./m31 test all`.
+set(torment_ci kernel/ store/ runtime/ shell/ lang/ fuzz/ jit/ sim/ demo/figure2 "constellation/(turns|remote_calls)")
+set(tsan_ci runtime/ store/ "constellation/(turns|remote_calls)" "constellation/attached/cli/(ask|sh_terminal)_test")
+
+# These would only repeat the release build's work, or take hours, under a sanitizer.
+set(release_only "[^ ]*_long$" "architecture/(lint|build|summary|determinism)" packaging/)
+
+# These use every core by themselves.
+set(serial architecture/lint architecture/headers)
+# These start first, so that no core is idle while the last of them runs.
+set(slow "[^ ]*_long$" lang/programs runtime/drivers/parse "cli/(bombs|streams|world)" demo/kill constellation/same_output tty/editor jupyter/)
+# These mostly wait, so that more of them can run at a time.
+set(waiting "constellation/(network|sessions)")
+
+set(test_environment
+    M31_BUILD_DIR=${CMAKE_BINARY_DIR} M31_SOURCE_DIR=${CMAKE_SOURCE_DIR}
+    ASAN_OPTIONS=detect_stack_use_after_return=0:abort_on_error=0
+    UBSAN_OPTIONS=print_stacktrace=1
+    TSAN_OPTIONS=halt_on_error=1:second_deadlock_stack=1)
+
+# This limit only ends a test that hangs.
+set(test_timeout_s 600)
+if(SANITIZE)
+  set(test_timeout_s 2400)
+endif()
+if("$ENV{M31_PATIENCE}" MATCHES "^[0-9]+$")
+  math(EXPR test_timeout_s "${test_timeout_s} * $ENV{M31_PATIENCE}")
+endif()
+
+foreach(list release_quick release_all release_ci torment_ci tsan_ci release_only serial slow waiting)
+  list(JOIN ${list} "|" alternatives)
+  set(${list} "^(${alternatives})")
+endforeach()
+
+# Sets VAR to the tier of a test in this build, or to nothing if this build does not run it.
+function(m31_tier var name)
+  set(tier all)
+  if(M31_STATIC)
+    if(name MATCHES "${release_quick}")
+      set(tier quick)
+    elseif(name MATCHES "${attached_sample}")
+      set(tier ci)
+    elseif(name MATCHES "${release_all}")
+      set(tier all)
+    elseif(name MATCHES "${release_ci}")
+      set(tier ci)
+    else()
+      set(tier quick)
+    endif()
+  elseif(name MATCHES "${release_only}")
+    set(tier "")
+  elseif(SANITIZE STREQUAL "thread")
+    set(tier "")
+    if(name MATCHES "${tsan_ci}")
+      set(tier ci)
+    endif()
+  elseif(name MATCHES "^constellation/attached/" AND NOT name MATCHES "${tsan_ci}")
+    set(tier "")
+  elseif(TORMENT AND name MATCHES "${torment_ci}")
+    set(tier ci)
+  endif()
+  set(${var} "${tier}" PARENT_SCOPE)
+endfunction()
+
+# m31_test(NAME COMMAND word... [ENVIRONMENT setting...])
+# m31_test(NAME SCRIPT script [THROUGH script] [ARGUMENTS word...] [ENVIRONMENT setting...]), with scripts below tests/ and without .py
+function(m31_test name)
+  cmake_parse_arguments(PARSE_ARGV 1 A "" "SCRIPT;THROUGH" "COMMAND;ARGUMENTS;ENVIRONMENT")
+  m31_tier(tier ${name})
+  if(NOT tier)
+    return()
+  endif()
+  if(A_SCRIPT)
+    set(A_COMMAND ${python} tests/${A_SCRIPT}.py)
+    if(A_THROUGH)
+      set(A_COMMAND ${python} tests/${A_THROUGH}.py ${A_SCRIPT})
+    endif()
+    # Only with -v does unittest print why it skips a case, which the summary needs.
+    file(STRINGS ${A_SCRIPT}.py uses_unittest REGEX "unittest\\.main\\(")
+    if(uses_unittest)
+      list(APPEND A_COMMAND -v)
+    endif()
+  endif()
+  add_test(NAME ${name} COMMAND ${A_COMMAND} ${A_ARGUMENTS} WORKING_DIRECTORY ${CMAKE_SOURCE_DIR})
+  set(environment ${test_environment} ${A_ENVIRONMENT})
+  set(timeout_s ${test_timeout_s})
+  if(name MATCHES "_long$|${serial}")
+    math(EXPR timeout_s "6 * ${timeout_s}")
+  endif()
+  set_tests_properties(${name} PROPERTIES LABELS ${tier} TIMEOUT ${timeout_s} PROCESSORS 2 ENVIRONMENT "${environment}")
+  if(name MATCHES "${slow}")
+    set_tests_properties(${name} PROPERTIES COST 1000)
+  endif()
+  if(name MATCHES "${waiting}")
+    set_tests_properties(${name} PROPERTIES PROCESSORS 1)
+  elseif(name MATCHES "${serial}")
+    set_tests_properties(${name} PROPERTIES RUN_SERIAL ON)
+  endif()
+endfunction()
