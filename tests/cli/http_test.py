@@ -85,12 +85,13 @@ fetch("//127.0.0.1:{PAGE}/")
 asked = [spawn fetch("http://host\\(i).test/") for i in 0..300]
 sys.sleep(300ms)
 for each in asked[0..100]: sys.kill(each)
-print(fetch("//127.0.0.1:{PAGE}/"))
+status = fetch("//127.0.0.1:{PAGE}/")
+print(status, len(sys.fibrils()) > 200)  # None of the others has timed out.
 sys.sleep(1h)""")
         said = process.stdout.readline()
         threads = len(os.listdir(f"/proc/{process.pid}/task"))
         err, _ = shell.interrupt(process)
-        assert said == b"200\n", (said, err)
+        assert said == b"200 True\n", (said, err)
         assert threads < 60, threads
 
     def end_of_the_program(self):
