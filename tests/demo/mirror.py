@@ -10,7 +10,7 @@ are mixed: scheme-relative, absolute, relative to the page, relative to the root
   --circle   each page also links to itself and to the first page: a crawl that does not end by itself
   --faults   the first page also links to /fault/NAME for each of the names
 
-Under /fault/ the world is wrong in one way each; FAULTS lists them. /delay/MS/... answers like ... after MS ms, and
+Under /fault/ the world is wrong in one way each; FAULTS lists them.
 /together/N/... answers like ... when N such requests have arrived.
 """
 import argparse
@@ -168,10 +168,6 @@ class Handler(BaseHTTPRequestHandler):
         path, _, query = self.path.partition("?")
         if self.server.delay_ms:
             time.sleep(self.server.delay_ms / 1000)
-        if path.startswith("/delay/"):
-            _, _, delay_ms, path = path.split("/", 3)
-            time.sleep(int(delay_ms) / 1000)
-            path = "/" + path
         if path.startswith("/together/"):
             _, _, count, path = path.split("/", 3)
             self.server.barriers.setdefault(count, threading.Barrier(int(count))).wait()
