@@ -232,7 +232,7 @@ int Environment::open_library(const std::string& path, unsigned flags) {
     mdb_env_set_maxdbs(env_, database_count);
     mdb_env_set_maxreaders(env_, readers_max);
     code = mdb_env_set_mapsize(env_, wanted);
-    if (code == 0) code = mdb_env_open(env_, path.c_str(), flags | MDB_NOTLS | MDB_NOMEMINIT, 0600);
+    if (code == 0) code = mdb_env_open(env_, path.c_str(), flags | MDB_NOTLS, 0600);
     has_map_ = code == 0;
     if (has_map_) {
       int data = -1;                       // which LMDB leaves open to the programs that this one starts

@@ -33,6 +33,15 @@ class Store(shell.ShellTest):
         self.assert_ok(self.code(COUNT_UP % (7, 7)))
         self.assertEqual(self.table(), {word: count + 1 for word, count in expected.items()})
 
+    def test_it_holds_nothing_that_was_only_read(self):
+        self.write("secret.txt", "password=hunter2-0123456789-0123456789\n" * 3000)
+        self.assert_ok(self.code('n = host.read("secret.txt") | lines | count\n'
+                                 'fs.addSpace({key: "k", value: {n: Int}})\n'
+                                 'for i in 0..200: fs.put({k: "k\\(i)", n})\n'
+                                 'fs.write("/a", repeat("x", 5000))'))
+        with open(self.path("data/m31/store/data.mdb"), "rb") as file:
+            self.assertEqual(file.read().count(b"hunter2"), 0)
+
     def test_search_by_key_and_by_attribute(self):
         self.assert_ok(self.code(COUNT_UP % (10, 4)))
         done = self.assert_ok(self.run_shell("--tsv", "-c", SPACE + 'fs.search({word: "w1"}) | map(r => r.freq)'))
