@@ -1,13 +1,25 @@
 #!/usr/bin/python3
 """Texts as people save them: each form of a file says the same."""
+import bz2
 import gzip
+import hashlib
+import lzma
 import os
+import subprocess
 import sys
 import unittest
+import zlib
 
 sys.path.insert(0, os.path.join(os.path.dirname(__file__), "..", "support"))
 import shell  # noqa: E402
 
+
+def zstd(data, *options):
+    return subprocess.check_output(["zstd", "-cq", *options], input=data)
+
+
+PACKERS = {"gzip": gzip.compress, "zstd": zstd, "xz": lzma.compress,
+           "bzip2": bz2.compress}
 TEXT = "köttbullar,3\nsmörgås,5\n€ 2,7\n"
 UTF_8 = TEXT.encode()
 MARKED_16 = TEXT.replace("\n", "\r\n").encode("utf-16")
@@ -20,6 +32,9 @@ FORMS = {
     "utf16be": b"\xfe\xff" + TEXT.encode("utf-16-be"),
     "gzip": gzip.compress(UTF_8),
     "members": gzip.compress(UTF_8[:9]) + gzip.compress(UTF_8[9:]),
+    "xz": lzma.compress(UTF_8[:9]) + bytes(4) + lzma.compress(UTF_8[9:]),
+    "bzip2": bz2.compress(UTF_8[:9]) + bz2.compress(UTF_8[9:]),
+    "zstd": zstd(UTF_8[:9]) + zstd(UTF_8[9:]),
     "gzip16": gzip.compress(MARKED_16),
 }
 WORDS = {
@@ -76,32 +91,74 @@ class Encodings(shell.ShellTest):
             is_plain = name in ("plain", "marked")
             self.write(name + ".txt", data.rstrip(b"\n") if is_plain else data)
         done = self.assert_ok(self.code('files("*.txt") | lines | freq'))
-        self.assertEqual(done.text, TEXT.replace("\n", "\t9\n"))
+        self.assertEqual(done.text, TEXT.replace("\n", f"\t{len(FORMS)}\n"))
 
     def test_a_cr_among_line_ends_is_text(self):
         data = b"1%\r50%\r100%\nready\n"
         self.assert_prints("stdin | lines | map(len)", "11\n5", stdin=data)
 
-    def test_broken_gzip_data_is_an_error_that_names_the_file(self):
+    def test_broken_data_is_an_error_that_names_the_file(self):
         lines = b"".join(b"%d\n" % (i * i) for i in range(50_000))
-        data = gzip.compress(lines)
-        damaged = data[:4000] + bytes([data[4000] ^ 255]) + data[4001:]
-        self.write("short.gz", data[:-100])
-        self.write("bad.gz", damaged)
-        for name, said in ("short.gz", "cut off"), ("bad.gz", "damaged"):
-            for code in (f'files("{name}") | lines | count',
-                         f'files("{name}") | csv | count'):
-                with self.subTest(code):
-                    self.assert_fails(self.code(code), name, said)
-        done = self.code("stdin | words | count", stdin=damaged)
-        self.assert_fails(done, "damaged")
+        for form, pack in PACKERS.items():
+            data = pack(lines)
+            self.write("whole", data)
+            self.assert_prints('files("whole") | lines | last', str(49999**2))
+            self.write("short", data[:-100])
+            self.write("bad", data[:-3] + bytes([data[-3] ^ 255]) + data[-2:])
+            for name, said in ("short", "cut off"), ("bad", "damaged"):
+                for words in "lines", "csv":
+                    with self.subTest(form=form, name=name, words=words):
+                        self.assert_fails(
+                            self.code(f'files("{name}") | {words} | count'),
+                            f"{name}: its {form} data is {said}")
 
-    def test_what_is_no_text_is_told(self):
-        self.write("book.xlsx", b"PK\x03\x04\x14\x00 and so on\n")
-        done = self.assert_ok(self.code('files("book.xlsx") | lines | count'))
-        self.assertEqual(done.text, "1\n")
-        self.assertIn("book.xlsx: this is no text, but a zip archive",
-                      done.complaint)
+    def test_empty_packed_files(self):
+        for form, pack in PACKERS.items():
+            with self.subTest(form):
+                self.assert_prints("stdin | count", "0", stdin=pack(b""))
+
+    def test_a_file_does_not_choose_how_much_memory_it_gets(self):
+        xz = bytearray(lzma.compress(b"a\n"))
+        xz[16] = 38  # This declares a dictionary of 2 GiB.
+        xz[20:24] = zlib.crc32(xz[12:20]).to_bytes(4, "little")
+        for data in bytes(xz), zstd(b"a\n" * 200_000, "--long=30"):
+            self.assert_fails(self.code("stdin | count", stdin=data),
+                              "needs more than 128 MiB")
+
+    def test_binary_input_is_an_error(self):
+        noise = hashlib.shake_128(b"noise").digest(2000)
+        for data, said in [
+                (b"PK\x03\x04\x14\x00 and so on\n", "a zip archive"),
+                (gzip.compress(bytes(257) + b"ustar\0" + bytes(9)), "a tar"),
+                (gzip.compress(lzma.compress(b"a\n")), "compressed twice"),
+                (lzma.compress(b"1\n") + b"more\n", "followed by"),
+                ("a\n".encode("utf-32"), "UTF-32"), (noise, "binary data")]:
+            self.write("data", data)
+            for words in "lines", "words", "csv", "json":
+                with self.subTest(said=said, words=words):
+                    self.assert_fails(
+                        self.code(f'files("data") | {words} | count'),
+                        "cannot read data", said)
+
+    def test_control_characters_alone_are_not_binary(self):
+        for data in (b"a\0b\0c\0d\0e\0", b"8=FIX\x019=5\x01\xe9\x1e",
+                     b"\x1b[1m\x07\x08\x0f\xff"):
+            self.assert_prints("stdin | count", "1", stdin=data)
+
+    def test_utf16_without_a_byte_order_mark(self):
+        for order in "le", "be":
+            self.assert_prints("stdin | csv | sumBy(.n)", "3",
+                               stdin="n\n1\n2\n".encode("utf-16-" + order))
+
+    def test_a_name_with_brackets(self):
+        os.mkdir(self.path("{old}"))
+        for name in "sales [2024].csv", "{old}/a.csv", "b1.csv", "b[1].csv":
+            self.write(name, name)
+        for pattern, found in [("sales [2024].csv", "sales [2024].csv"),
+                               ("{old}/*.csv", "{old}/a.csv"),
+                               ("b[1].csv", "b1.csv")]:
+            self.assert_prints(f'files("{pattern}")', found)
+        self.assert_prints('fs.write("/a [1]", "x"); fs.files("/a [1]")', "x")
 
     def test_programs_get_the_bytes(self):
         for name, data in FORMS.items():

@@ -4,27 +4,14 @@
 #include <array>
 #include <utility>
 
+#include "kernel/words/text/binary_formats.h"
+
 namespace m31::words {
 namespace {
 
 constexpr std::string_view utf8_mark = "\xef\xbb\xbf", utf16_little = "\xff\xfe", utf16_big = "\xfe\xff";
-constexpr std::array marks = {gzip_mark, utf8_mark, utf16_little, utf16_big};
-constexpr std::size_t waiting_bytes_max = std::size_t{64} << 20;
-
-// What people take for texts and tables, by how it begins.
-struct NoText {
-  std::string_view mark, name;
-};
-constexpr NoText no_texts[] = {
-    {"PK\x03\x04", "a zip archive, as .xlsx, .ods and .docx are (a workbook is read by `host.readBytes(path) | xlsx`)"},
-    {"\xd0\xcf\x11\xe0", "an Office document of the old kind"},
-    {"%PDF-", "a PDF document"},
-    {"\xfd\x37zXZ", "packed by xz"},
-    {"\x28\xb5\x2f\xfd", "packed by zstd"},
-    {"BZh91AY&SY", "packed by bzip2"},
-    {"PAR1\x15", "a Parquet file (`duck.query` reads it)"},
-    {"SQLite format 3", "an SQLite database (`host.sql` reads it)"},
-};
+constexpr std::array marks = {utf8_mark, utf16_little, utf16_big};
+constexpr std::size_t waiting_bytes_max = std::size_t{64} << 20, unpacked_bytes = std::size_t{64} << 10;
 
 data::Text part_of(const data::Text& text, std::size_t from, std::size_t size = std::string_view::npos) {
   const std::string_view part = text.view().substr(from, size);
@@ -44,18 +31,19 @@ data::Text with_lf_for_cr(std::string_view text) {
 void TextDecoder::begin() { *this = TextDecoder(for_); }
 
 void TextDecoder::add(data::Text bytes, bool has_line_end) {
-  if (!gunzip_) return take(std::move(bytes), has_line_end);
+  if (!unpacker_) return take(std::move(bytes), has_line_end);
   packed_ = std::move(bytes);
-  packed_left_ = packed_.view();
+  packed_left_ = packed_.view().substr(0, packed_.view().size() - has_line_end);
 }
 
 void TextDecoder::end() {
   has_ended_ = true;
   if (!has_begun_) take({}, false);
-  if (gunzip_ && !gunzip_->may_end()) {
-    fault_ = "its gzip data is cut off";
-    return;
+  if (unpacker_) {
+    unpacker_->end();
+    if (!unpacker_->fault().empty()) fault_ = "its " + unpacker_->fault();
   }
+  if (!fault_.empty()) return;
   if (utf16_) take_lines(data::Text(utf16_->end()), false);
   for (const data::Text& text : std::exchange(waiting_, {}))
     if (!text.view().empty()) give(with_lf_for_cr(text.view()));
@@ -66,14 +54,18 @@ data::Text TextDecoder::next() {
     ready_.clear();
     given_ = 0;
   }
-  while (ready_.empty() && gunzip_ && fault_.empty() && (!packed_left_.empty() || gunzip_->has_more())) {
-    std::optional<data::Text> text = gunzip_->read(packed_left_);
-    if (text)
-      take(std::move(*text), false);
-    else
-      fault_ = "its gzip data is damaged";
-  }
+  while (ready_.empty() && unpacker_ && fault_.empty() && (!packed_left_.empty() || unpacker_->has_more())) unpack();
   return ready_.empty() ? data::Text() : std::move(ready_[given_++]);
+}
+
+void TextDecoder::unpack() {
+  data::Buffer* const buffer = data::Buffer::make(unpacked_bytes);
+  data::Text whole(buffer, {buffer->bytes, unpacked_bytes});
+  const std::size_t made = unpacker_->read(packed_left_, {buffer->bytes, unpacked_bytes});
+  if (unpacker_->fault().empty())
+    take(part_of(whole, 0, made), false);
+  else
+    fault_ = "its " + unpacker_->fault();
 }
 
 void TextDecoder::take(data::Text bytes, bool has_line_end) {
@@ -85,30 +77,36 @@ void TextDecoder::take(data::Text bytes, bool has_line_end) {
   }
 }
 
-// Looks at how a text begins, and takes its mark away. False: more is needed, or it was gzip data, which is to be
-// unpacked.
+// Looks at how a text begins, and takes its mark away. False: more is needed, it has to be unpacked first, or it is
+// not text.
 bool TextDecoder::find_form(data::Text& bytes) {
   if (!first_.empty()) bytes = data::Text(first_ + std::string(bytes.view()));
   first_.clear();
   const std::string_view text = bytes.view();
-  const bool may_be_longer = !has_ended_ && std::ranges::any_of(marks, [&](std::string_view mark) {
-    return text.size() < mark.size() && mark.starts_with(text);
-  });
-  if (may_be_longer) {
+  const auto may_become = [&](std::string_view mark) { return text.size() < mark.size() && mark.starts_with(text); };
+  if (!has_ended_ && (may_become_compression(text) || std::ranges::any_of(marks, may_become))) {
     first_ = text;
     return false;
   }
-  if (!gunzip_ && text.starts_with(gzip_mark)) {
-    gunzip_ = std::make_unique<Gunzip>();
+  if (const Compression* const format = compression_of(text)) {
+    if (unpacker_) {
+      fault_ = "it is compressed twice; unpack it once with `" + std::string(format->name) + " -d`";
+      return false;
+    }
+    unpacker_ = std::make_unique<Unpacker>(*format);
     add(std::move(bytes));
     return false;
   }
   has_begun_ = true;
-  for (const NoText& each : no_texts)
-    if (text.starts_with(each.mark)) warning_ = each.name;
+  if (const std::string_view format = binary_format_of(text); !format.empty()) {
+    fault_ = "it is not text, but " + std::string(format);
+    return false;
+  }
   if (text.starts_with(utf16_little) || text.starts_with(utf16_big)) {
     utf16_.emplace(text.starts_with(utf16_big) ? std::endian::big : std::endian::little);
     bytes = part_of(bytes, utf16_big.size());
+  } else if (const auto order = unmarked_utf16(text)) {
+    utf16_.emplace(*order);
   } else if (for_ == For::lines && text.starts_with(utf8_mark)) {
     bytes = part_of(bytes, utf8_mark.size());
   }
@@ -141,7 +139,7 @@ data::Text with_line_ends(data::Text text) {
 }
 
 bool is_encoded(std::string_view bytes) {
-  return bytes.starts_with(gzip_mark) || bytes.starts_with(utf16_little) || bytes.starts_with(utf16_big);
+  return compression_of(bytes) || bytes.starts_with(utf16_little) || bytes.starts_with(utf16_big);
 }
 
 std::expected<data::Text, std::string> whole_text(data::Text bytes, std::size_t text_bytes_max) {

@@ -1,6 +1,5 @@
-// TextDecoder: the bytes of files as text. gzip data is unpacked; UTF-16, known by its byte order mark, becomes UTF-8;
-// a byte order mark goes; and where no LF stands in a text, its CRs end its lines. What is plain text is given as it
-// lies there.
+// TextDecoder: the bytes of files as text. Compressed data is unpacked, UTF-16 becomes UTF-8, and a byte order mark
+// is removed. If a text has no LF, its CRs end its lines. Plain text is not copied. Binary input is a fault.
 //
 //   begin    add .. next until it gives nothing, again and again    end .. next likewise    begin ..
 //
@@ -17,7 +16,7 @@
 #include <vector>
 
 #include "kernel/data/text.h"
-#include "kernel/words/text/gunzip.h"
+#include "kernel/words/text/unpacker.h"
 #include "kernel/words/text/utf16.h"
 
 namespace m31::words {
@@ -36,10 +35,9 @@ class TextDecoder {
   data::Text next();  // never more than 64 KiB of what was packed
   // Why there is no more; empty: nothing is wrong.
   std::string_view fault() const { return fault_; }
-  // "a zip archive", when the text is none but is given all the same; told once.
-  std::string_view take_warning() { return std::exchange(warning_, {}); }
 
  private:
+  void unpack();
   void take(data::Text bytes, bool has_line_end);
   bool find_form(data::Text& bytes);
   void take_lines(data::Text text, bool has_line_end);
@@ -50,7 +48,7 @@ class TextDecoder {
   bool has_ended_ = false;
   bool has_lf_ = false, ends_at_cr_ = false;  // ends_at_cr_: there were too many lines to wait for an LF
   std::string first_;                         // too little to tell the form
-  std::unique_ptr<Gunzip> gunzip_;
+  std::unique_ptr<Unpacker> unpacker_;
   data::Text packed_;
   std::string_view packed_left_;
   std::optional<Utf16> utf16_;
@@ -58,7 +56,7 @@ class TextDecoder {
   std::size_t waiting_bytes_ = 0;
   std::vector<data::Text> ready_;
   std::size_t given_ = 0;  // of ready_
-  std::string_view fault_, warning_;
+  std::string fault_;
 };
 
 // A text whose lines end in CR alone, with LF in their place; any other as it is.

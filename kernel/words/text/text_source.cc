@@ -67,8 +67,6 @@ bool TextSource::join(data::Text& piece) {
 vm::ChunkSource::State TextSource::poll(vm::Fibril& fibril) {
   for (std::size_t taken_bytes = 0; !is_ready_;) {
     if (piece_.view().empty()) piece_ = next_piece();
-    if (const std::string_view what = decoder_.take_warning(); !what.empty())
-      vm::warn(fibril, name() + ": this is no text, but " + std::string(what));
     if (!piece_.view().empty()) {
       is_ready_ = !join(piece_);
     } else if (!text_given_.view().empty()) {
@@ -105,7 +103,8 @@ data::Text TextSource::take() {
 
 void warn_if_encoded(vm::Fibril& fibril, std::string_view text) {
   if (is_encoded(text)) [[unlikely]]
-    vm::warn(fibril, "a text is gzip data or UTF-16, and is taken as it is: files(..) reads such files as text");
+    vm::warn(fibril,
+             "a string holds compressed data or UTF-16, and is taken as it is: files(..) reads such files as text");
 }
 
 }  // namespace m31::words

@@ -61,7 +61,7 @@ class TextSource final : public vm::ChunkSource {
   std::string fault_;
 };
 
-// `lines`, `words` and `split` take a String as it is: tells of one that begins as gzip data and UTF-16 do.
+// `lines`, `words` and `split` take a String as it is: tells of one that is compressed or in UTF-16.
 void warn_if_encoded(vm::Fibril& fibril, std::string_view text);
 
 }  // namespace m31::words
