@@ -2,10 +2,12 @@
 #include <curl/curl.h>
 
 #include <memory>
+#include <optional>
 #include <sstream>
 #include <string>
 #include <unordered_map>
 
+#include "runtime/plugins/http/content_decoder.h"
 #include "runtime/plugins/http/http_abi.h"
 
 struct Request {
@@ -17,6 +19,7 @@ struct Request {
   std::uint64_t id = 0;
   bool refused = false;                 // the host wanted no more of the body
   std::string reason, answered_headers;
+  std::optional<m31::runtime::ContentDecoder> decoder;   // It is made when the body begins.
   char error[CURL_ERROR_SIZE] = "";
 
   ~Request() {
@@ -56,9 +59,12 @@ size_t on_body(char* bytes, size_t, size_t size_bytes, void* context) {
   curl_off_t expected_bytes = -1;
   curl_easy_getinfo(request->easy, CURLINFO_CONTENT_LENGTH_DOWNLOAD_T, &expected_bytes);
   const M31HttpHost& host = request->owner->host;
-  if (host.body(host.context, request->id, bytes, size_bytes, expected_bytes)) return size_bytes;
-  request->refused = true;
-  return 0;
+  if (!request->decoder) request->decoder.emplace(request->answered_headers);
+  const bool is_taken = request->decoder->add({bytes, size_bytes}, [&](std::string_view part) {
+    request->refused = !host.body(host.context, request->id, part.data(), part.size(), expected_bytes);
+    return !request->refused;
+  });
+  return is_taken ? size_bytes : 0;
 }
 
 // Keeps the headers, and the words after the status: "HTTP/1.1 404 Not Found".
@@ -139,11 +145,17 @@ void report(M31Http* http) {
     result.outcome = code == CURLE_TOO_MANY_REDIRECTS && redirect ? M31_HTTP_OK : outcome_of(code, *request);
     result.status = static_cast<std::int32_t>(status);
     result.system_error = static_cast<std::int32_t>(system_error);
-    result.redirect = redirect ? redirect : "";
+    const bool is_redirect = redirect && (status < 304 || status > 306);   // 304 is "Not Modified".
+    result.redirect = is_redirect ? redirect : "";
     result.content_type = content_type ? content_type : "";
     result.headers = request->answered_headers.c_str();
     result.reason = request->reason.c_str();
     result.message = request->error[0] ? request->error : curl_easy_strerror(code);
+    if (request->decoder && code == CURLE_OK) request->decoder->end();
+    if (request->decoder && !request->decoder->fault().empty()) {
+      result.outcome = M31_HTTP_BAD_ANSWER;
+      result.message = request->decoder->fault().c_str();
+    }
     std::uint64_t id = request->id;
     http->host.finished(http->host.context, id, &result);
     drop(http, id);
@@ -203,8 +215,10 @@ int start(M31Http* http, std::uint64_t id, const M31HttpRequest* what) {
   curl_easy_setopt(easy, CURLOPT_MAXREDIRS, 0L);
   curl_easy_setopt(easy, CURLOPT_QUICK_EXIT, 1L);            // a thread of its that looks for a host is not waited for
   curl_easy_setopt(easy, CURLOPT_CONNECTTIMEOUT_MS, static_cast<long>(http->limits.connect_timeout_ms));
-  curl_easy_setopt(easy, CURLOPT_MAXFILESIZE_LARGE, static_cast<curl_off_t>(http->limits.body_bytes_max));
-  curl_easy_setopt(easy, CURLOPT_ACCEPT_ENCODING, "");       // all that this libcurl can undo
+  // libcurl would apply the limit to the Content-Length of a response to HEAD, which has no body.
+  if (std::string_view(what->method) != "HEAD") curl_easy_setopt(easy, CURLOPT_MAXFILESIZE_LARGE, static_cast<curl_off_t>(http->limits.body_bytes_max));
+  curl_easy_setopt(easy, CURLOPT_ACCEPT_ENCODING, m31::runtime::ContentDecoder::accepted);
+  curl_easy_setopt(easy, CURLOPT_HTTP_CONTENT_DECODING, 0L);
   curl_easy_setopt(easy, CURLOPT_HTTP_VERSION, static_cast<long>(CURL_HTTP_VERSION_2TLS));
   curl_easy_setopt(easy, CURLOPT_USERAGENT, "m31/" M31_VERSION);
   curl_easy_setopt(easy, CURLOPT_WRITEFUNCTION, on_body);
