@@ -164,6 +164,7 @@ std::string stored_path(std::string_view written) { return joined(parts_of(writt
 
 std::expected<PathPattern, std::string> PathPattern::read(std::string_view written) {
   PathPattern made;
+  made.literal_ = stored_path(written);
   made.is_plain_ = written.find_first_of(meaningful) == std::string_view::npos;
   std::vector<std::string> texts;
   if (!expand(std::string(written), texts)) return std::unexpected("the pattern has more than " + std::to_string(alternatives_max) + " alternatives");

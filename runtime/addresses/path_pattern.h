@@ -21,6 +21,7 @@ class PathPattern {
 
   bool matches(std::string_view path) const;
   bool is_plain() const { return is_plain_; }             // no letter in it has a meaning
+  const std::string& literal() const { return literal_; }   // The path that it is if no letter has a meaning.
   // All paths that match begin so.
   const std::string& prefix() const { return prefix_; }
   // Whether a part that is not written `..` may stand for it where files are found by their folders: `.*`, `.[.]`.
@@ -31,7 +32,7 @@ class PathPattern {
     std::vector<std::string> parts;
   };
   std::vector<Alternative> alternatives_;
-  std::string prefix_;
+  std::string prefix_, literal_;
   bool is_plain_ = false;
 };
 

@@ -32,10 +32,10 @@ std::expected<void, Failure> add_found(const std::string& pattern, std::vector<s
 }
 
 // A path as a pattern that matches it and nothing else.
-std::string quoted(const std::string& path) {
+std::string quoted(const std::string& path, std::string_view special = "*?[]{},~\\") {
   std::string text;
   for (char c : path) {
-    if (std::string_view("*?[]{},~\\").contains(c)) text += '\\';
+    if (special.contains(c)) text += '\\';
     text += c;
   }
   return text;
@@ -140,6 +140,9 @@ std::expected<std::vector<std::string>, Failure> list_files(const std::string& p
   std::size_t folders = 0;
   if (auto added = add_matches(pattern, paths, folders); !added) return std::unexpected(added.error());
   std::erase_if(paths, [](const std::string& path) { return path.ends_with('/'); });
+  // Brackets and braces are common in names, as in "sales [2024].csv": if they match nothing, they are taken literally.
+  if (paths.empty() && pattern.find_first_of("[{") != std::string::npos && !pattern.contains('\\'))
+    return list_files(quoted(pattern, "[]{}"));
   std::sort(paths.begin(), paths.end());
   paths.erase(std::unique(paths.begin(), paths.end()), paths.end());
   return paths;

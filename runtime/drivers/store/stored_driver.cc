@@ -87,6 +87,9 @@ std::expected<std::vector<store::FileRecord>, Failure> StoredDriver::matching(co
   if (!here) return std::unexpected(here.error());
   if (!*here) return std::vector<store::FileRecord>();
   auto found = (*here)->list(pattern.prefix(), [&](std::string_view path) { return pattern.matches(path); });
+  // Brackets and braces are common in names: if they match nothing, they are taken literally.
+  if (const std::string& literal = pattern.literal(); found && found->empty() && literal.find_first_of("[{") != std::string::npos && literal.size() <= store::path_bytes_max)
+    found = (*here)->list(literal, [&](std::string_view path) { return path == literal; });
   if (!found) return std::unexpected(failure_of(found.error()));
   return std::move(*found);
 }
