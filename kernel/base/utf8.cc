@@ -249,4 +249,21 @@ std::string_view trim_end(std::string_view text) {
 
 std::string_view trim(std::string_view text) { return trim_end(trim_start(text)); }
 
+std::string escape_controls(std::string_view text) {
+  std::string made;
+  for (const char *at = text.data(), *const end = at + text.size(); at < end;) {
+    const Decoded next = decode(at, end);
+    // A terminal in an 8-bit mode also obeys a lone byte from 0x80 to 0x9f.
+    const char32_t code = next.well_formed ? next.cp : static_cast<unsigned char>(*at);
+    if ((code < ' ' && code != '\t' && code != '\n') || (code >= 0x7f && code < 0xa0)) {
+      constexpr char hex[] = "0123456789abcdef";
+      made += {'\\', 'u', '{', hex[code >> 4], hex[code & 15], '}'};
+    } else {
+      made.append(at, next.size);
+    }
+    at += next.size;
+  }
+  return made;
+}
+
 }  // namespace m31::words

@@ -62,6 +62,9 @@ void append_upper(std::string& out, std::string_view text);
 std::string lower(std::string_view text);
 std::string upper(std::string_view text);
 
+// Returns `text` with control characters other than tab and LF written as \u{1b}, so that a terminal shows them.
+std::string escape_controls(std::string_view text);
+
 // `text` without white space at its ends.
 std::string_view trim_start(std::string_view text);
 std::string_view trim_end(std::string_view text);

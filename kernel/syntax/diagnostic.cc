@@ -4,6 +4,8 @@
 
 #include <algorithm>
 
+#include "kernel/base/utf8.h"
+
 namespace m31::syntax {
 
 namespace {
@@ -154,18 +156,18 @@ std::string render(const Diagnostic& diagnostic, const RenderOptions& options) {
       break;
   }
   out += colors.off;
-  out += ' ' + diagnostic.message + '\n';
+  out += ' ' + words::escape_controls(diagnostic.message) + '\n';
   if (diagnostic.source) excerpt(out, *diagnostic.source, diagnostic.span, options, colors);
   if (!diagnostic.advice.empty()) {
     out += "  ";
     out += colors.hint;
     out += "try:";
     out += colors.off;
-    out += ' ' + diagnostic.advice + '\n';
+    out += ' ' + words::escape_controls(diagnostic.advice) + '\n';
   }
   for (const Note& note : diagnostic.notes) {
     if (note.source) place(out, *note.source, note.span, colors);
-    out += "note: " + note.message + '\n';
+    out += "note: " + words::escape_controls(note.message) + '\n';
     if (note.source) excerpt(out, *note.source, note.span, options, colors);
   }
   return out;

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <span>
 
+#include "kernel/base/utf8.h"
 #include "kernel/checker/library.h"
 
 namespace m31::runtime {
@@ -73,13 +74,13 @@ ErrorReport report_error(const std::string& headline, const std::vector<vm::Fram
     syntax::Diagnostic place;
     place.source = frame.function->source;
     place.span = {frame.offset, frame.offset + 1};
-    place.message = headline;
+    place.message = words::escape_controls(headline);
     place.advice = advice_on(headline);
     report.text = syntax::render(place, {});
     report.places.push_back(std::move(place));
     break;
   }
-  if (report.places.empty()) report.text = "error: " + headline + "\n";
+  if (report.places.empty()) report.text = "error: " + words::escape_controls(headline) + "\n";
   if (!report.text.ends_with('\n')) report.text += '\n';
   std::vector<std::span<const vm::FrameInfo>> fibrils;
   for (auto from = trace.begin(); from != trace.end();) {

@@ -16,6 +16,7 @@
 
 #include "kernel/base/cancel.h"
 #include "kernel/base/ensure.h"
+#include "kernel/base/utf8.h"
 #include "kernel/code/code.h"
 #include "kernel/syntax/parser.h"
 #include "kernel/checker/program.h"
@@ -399,7 +400,7 @@ Outcome SessionImplementation::run_cell(const types::Checked& checked, const std
     has_last = true;
     outcome = Outcome::failed;
   } else if (ended == SessionState::Root::unflushed) {
-    last = {.kind = Event::Kind::error, .text = "error: " + std::string(name_of(state_.trouble->kind)) + ": " + state_.trouble->message + "\n", .ok = false};
+    last = {.kind = Event::Kind::error, .text = "error: " + std::string(name_of(state_.trouble->kind)) + ": " + words::escape_controls(state_.trouble->message) + "\n", .ok = false};
     has_last = true;
     outcome = Outcome::failed;
   } else {
