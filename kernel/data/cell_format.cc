@@ -149,6 +149,20 @@ bool is_code(std::string_view text) {
   return text[0] == '0' || std::from_chars(text.data(), text.data() + text.size(), value).ec != std::errc();
 }
 
+bool code_equals(std::string_view text, double number) {
+  text = without_blanks(text);
+  std::int64_t value = 0;
+  return is_code(text) && std::from_chars(text.data(), text.data() + text.size(), value).ec == std::errc() &&
+         static_cast<double>(value) == number;
+}
+
+std::optional<bool> read_bool(std::string_view text) {
+  const auto is = [word = without_blanks(text)](std::string_view lower) {
+    return std::ranges::equal(word, lower, {}, [](char c) { return c | 0x20; });
+  };
+  return is("true") ? std::optional(true) : is("false") ? std::optional(false) : std::nullopt;
+}
+
 bool is_word_for_missing(std::string_view text) {
   switch (text.size()) {
     case 2:
@@ -160,6 +174,11 @@ bool is_word_for_missing(std::string_view text) {
     default:
       return false;
   }
+}
+
+bool may_mark_missing(std::string_view text) {
+  static constexpr std::string_view markers[] = {"?", "-", "--", ".", "..", "NULL", "None", "nan", "#N/A", "\\N"};
+  return std::ranges::find(markers, text) != std::end(markers);
 }
 
 std::string_view write_number(double value, CellFormat format, char* to) {

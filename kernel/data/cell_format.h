@@ -4,6 +4,7 @@
 #pragma once
 
 #include <cstdint>
+#include <optional>
 #include <string_view>
 
 namespace m31::data {
@@ -11,13 +12,22 @@ namespace m31::data {
 // 0: the value stood in no cell. Else bit 0 is set, and
 //   of a number  1-2 form: plain, with e, with E, its text is kept apart | 3-7 digits behind the point
 //                8 exponent with a plus | 9-10 digits of the exponent
-//   of a text    1 it stands for a missing number | 2 it is a code
+//                11 it is a label
+//   of a text    1 it stands for a missing number | 2 it is a code | 12 the code equals its number
+//   of a Bool, date or time: plain_cell, or kept_text if it is printed as it was spelt
 using CellFormat = std::uint16_t;
 
 inline constexpr CellFormat plain_cell = 1;          // an Int or a text that is written as it is
 inline constexpr CellFormat kept_text = 3 << 1 | 1;  // a number whose format says too little: its text stands beside it
 inline constexpr CellFormat missing_cell = 1 << 1 | 1;
 inline constexpr CellFormat code_cell = 1 << 2 | 1;
+// A number in a column that also holds other strings, as 3.10 beside 3.9.2. Another cell equals it only by its text.
+inline constexpr CellFormat label_cell = 1 << 11 | kept_text;
+// A code that has passed through `typed`, which reads cells by their values: 09 equals 9.
+inline constexpr CellFormat typed_code_cell = 1 << 12 | code_cell;
+
+constexpr bool keeps_text(CellFormat format) { return (format & kept_text) == kept_text; }
+constexpr bool is_code_cell(CellFormat format) { return format == code_cell || format == typed_code_cell; }
 
 struct CellNumber {
   bool is_float = false;
@@ -37,12 +47,21 @@ bool read_number(std::string_view text, CellNumber& number);
 
 // Digits with a leading zero, or more of them than an Int has: 01001, 12345678901234567890.
 bool is_code(std::string_view text);
+// Returns whether `text` is a code with leading zeros for this number.
+bool code_equals(std::string_view text, double number);
+
+// Reads true or false in any letter case.
+std::optional<bool> read_bool(std::string_view text);
 
 // Does a cell stand for a missing number: "", NA, N/A, n/a, NaN, null.
 bool is_word_for_missing(std::string_view text);
 inline bool is_missing(std::string_view text) {
   return text.empty() || ((text[0] | 0x20) == 'n' && is_word_for_missing(text));
 }
+
+// Returns whether it is one of the other markers that tables use for a missing value, such as ? or NULL. They are
+// ordinary strings unless the program says otherwise.
+bool may_mark_missing(std::string_view text);
 
 inline constexpr std::size_t number_bytes_max = 400;
 

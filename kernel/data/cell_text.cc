@@ -1,23 +1,43 @@
 #include "kernel/data/cell_text.h"
 
-#include "kernel/data/cell_format.h"
+#include "kernel/data/moment.h"
 
 namespace m31::data {
 
 using types::TypeKind;
 
+namespace {
+
+bool has_format_in_tag(const types::Type* type) {
+  return type->kind == TypeKind::int_ || type->kind == TypeKind::float_ || type->kind == TypeKind::string ||
+         type->kind == TypeKind::boolean;
+}
+
+}  // namespace
+
+CellFormat format_of_cell(const types::Type* type, const Datum& value) {
+  return static_cast<CellFormat>(has_format_in_tag(type) ? value.tag : is_moment(type) ? value.integer : 0);
+}
+
+void set_cell_format(const types::Type* type, Datum& value, CellFormat format) {
+  if (has_format_in_tag(type))
+    value.tag = format;
+  else
+    value.integer = format;
+}
+
 std::string cell_text(const types::Type* type, const Datum& value) {
-  const bool is_float = type->kind == TypeKind::float_;
-  if (!value.tag || !(is_float || type->kind == TypeKind::int_)) return show(type, value);
-  if (value.tag == kept_text) return std::string(value.text.view());
-  if (!is_float) return show(type, value);
+  const CellFormat format = format_of_cell(type, value);
+  if (keeps_text(format)) return std::string(value.text.view());
+  if (is_moment(type)) return iso_of(type, value);
+  if (!format || type->kind != TypeKind::float_) return show(type, value);
   char text[number_bytes_max];
   return std::string(write_number(value.real, static_cast<CellFormat>(value.tag), text));
 }
 
 bool write_cell_digits(const Datum& value, std::string& to) {
   if (!value.tag) return false;
-  if (value.tag == kept_text) {
+  if (keeps_text(static_cast<CellFormat>(value.tag))) {
     const std::string_view digits = portable_number(value.text.view());
     to += digits;
     return !digits.empty();

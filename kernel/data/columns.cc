@@ -27,7 +27,7 @@ bool is_name(const Type* key) {
 std::string name_of(Typed key) {
   key = unboxed(key);
   if (key.value->kind == DatumKind::text) return std::string(key.value->text.view());
-  return is_moment(key.type) ? iso_of(key.type, *key.value) : cell_text(key.type, *key.value);
+  return cell_text(key.type, *key.value);
 }
 
 bool Columns::add_type(const Type* item) {

@@ -89,7 +89,7 @@ struct JsonWriter {
       case TypeKind::none: write_json_string(cell_text(key.type, *key.value), text); return true;
       case TypeKind::named:
         if (is_moment(key.type)) {
-          write_json_string(iso_of(key.type, *key.value), text);
+          write_json_string(cell_text(key.type, *key.value), text);
           return true;
         }
         [[fallthrough]];
@@ -153,7 +153,7 @@ struct JsonWriter {
       case TypeKind::named: {
         if (types::is_set(type)) return write_list(types::list_of(type->args[0]), list_of_set(value), level);
         if (is_moment(type)) {
-          write_json_string(iso_of(type, value), text);
+          write_json_string(cell_text(type, value), text);
           return true;
         }
         const types::Constructor& constructor = type->constructors[value.tag];
@@ -176,9 +176,19 @@ struct TableWriter {
   std::string fault;
   std::vector<Typed> cells;                // of the row that is written
 
+  // Spreadsheets skip blanks before the sign that starts a formula.
+  static bool may_be_formula(std::string_view cell) {
+    if (cell.starts_with('\t') || cell.starts_with('\r') || cell.starts_with('\n')) return true;
+    cell = words::trim_start(cell);
+    CellNumber number;
+    return !cell.empty() && std::string_view("=+-@").contains(cell[0]) && !read_number(cell, number);
+  }
+
   void write_text(std::string_view cell) {
+    if (head.is_for_spreadsheet && may_be_formula(cell)) [[unlikely]] return write_text("'" + std::string(cell));
     if (form == Table::csv) {
-      if (cell.find_first_of(",\"\r\n") == std::string_view::npos) {
+      // Where a semicolon or a tab is the separator, a spreadsheet would start a new cell after it.
+      if (cell.find_first_of(head.is_for_spreadsheet ? ",\"\r\n;\t" : ",\"\r\n") == std::string_view::npos) {
         text += cell;
         return;
       }
@@ -212,7 +222,7 @@ struct TableWriter {
       case TypeKind::string:
       case TypeKind::bytes: write_text(cell.value->text.view()); return true;
       case TypeKind::int_:
-        if (cell.value->tag != kept_text) {
+        if (!keeps_text(static_cast<CellFormat>(cell.value->tag))) {
           char digits[24];
           text.append(digits, std::to_chars(digits, digits + sizeof digits, cell.value->integer).ptr);
           return true;
@@ -226,7 +236,7 @@ struct TableWriter {
         return true;
       default: {
         if (is_moment(cell.type)) {
-          write_text(iso_of(cell.type, *cell.value));
+          write_text(cell_text(cell.type, *cell.value));
           return true;
         }
         auto json = to_json(cell.type, *cell.value);
@@ -302,8 +312,8 @@ std::expected<std::string, std::string> to_json(const Type* type, const Datum& v
   return std::move(writer.text);
 }
 
-std::expected<std::string, std::string> to_table(const Type* type, const Datum& value, Table form) {
-  TableHead head;
+std::expected<std::string, std::string> to_table(const Type* type, const Datum& value, Table form, bool is_for_spreadsheet) {
+  TableHead head{.is_for_spreadsheet = is_for_spreadsheet};
   head.columns.add_all({type, &value});
   return to_table(type, value, form, head);
 }

@@ -24,8 +24,9 @@ enum class Table { csv, tsv };
 struct TableHead {
   Columns columns{true};                   // REQUIRES: has the names of all rows
   bool is_written = false;
+  bool is_for_spreadsheet = false;         // A cell that would be run as a formula gets an apostrophe before it.
 };
-std::expected<std::string, std::string> to_table(const types::Type* type, const Datum& value, Table form);
+std::expected<std::string, std::string> to_table(const types::Type* type, const Datum& value, Table form, bool is_for_spreadsheet = false);
 std::expected<std::string, std::string> to_table(const types::Type* type, const Datum& value, Table form, TableHead& head);
 
 }  // namespace m31::data

@@ -136,6 +136,7 @@ std::string_view advice(std::string_view text, std::size_t at) {
   if (here.empty()) return "the text ends before the value does";
   if (here.starts_with('\'')) return "JSON writes texts and names in double quotes";
   if (here.starts_with("//") || here.starts_with("/*") || here.starts_with('#')) return "JSON has no comments";
+  if (here.starts_with("```")) return "the lines with ``` are Markdown, not JSON; remove them";
   if (here.starts_with("True") || here.starts_with("False") || here.starts_with("None")) return "JSON writes true, false and null";
   std::string_view before = text.substr(0, at);
   while (!before.empty() && is_space(before.back())) before.remove_suffix(1);

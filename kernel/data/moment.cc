@@ -15,7 +15,7 @@ namespace {
 using std::chrono::days;
 using std::chrono::sys_days;
 
-constexpr std::int64_t ns_per_s = 1'000'000'000, s_per_day = 86'400;
+constexpr std::int64_t ns_per_s = 1'000'000'000;
 
 std::int64_t floor_div(std::int64_t a, std::int64_t b) { return a / b - (a % b < 0); }
 
@@ -51,13 +51,41 @@ bool is_moment(const types::Type* type) {
   return type->kind == types::TypeKind::named && type->decl->module == "time" && (is_day(type) || type->decl->name == "time.Time");
 }
 
+bool is_time(const types::Type* type) { return type->kind == types::TypeKind::named && type->decl->name == "time.Time" && type->decl->module == "time"; }
+
+// The calendar repeats every 400 years. std::chrono, whose years end at 32767, is asked about one such cycle only.
+constexpr std::int64_t years_per_cycle = 400, days_per_cycle = 146'097;
+
+CivilDay CivilDay::of_number(std::int64_t number) {
+  const std::int64_t cycles = floor_div(number, days_per_cycle);
+  const std::chrono::year_month_day date{sys_days(days(number - cycles * days_per_cycle))};
+  return {static_cast<int>(date.year()) + cycles * years_per_cycle, static_cast<unsigned>(date.month()), static_cast<unsigned>(date.day())};
+}
+
+std::int64_t CivilDay::number() const {
+  constexpr std::int64_t most = 1'000'000'000;
+  const std::int64_t bounded = std::clamp(year, -most, most), cycles = floor_div(bounded, years_per_cycle);
+  const auto first = std::chrono::year(static_cast<int>(bounded - cycles * years_per_cycle)) / static_cast<int>(std::clamp<std::int64_t>(month, 1, 12)) / 1;
+  return sys_days(first).time_since_epoch().count() + cycles * days_per_cycle + std::clamp(day, -most, most) - 1;
+}
+
+bool CivilDay::exists() const { return month >= 1 && month <= 12 && day >= 1 && (day <= 28 || (day <= 31 && of_number(number()).day == day)); }
+int CivilDay::weekday() const { return static_cast<int>((number() % 7 + 10) % 7) + 1; }
+Datum CivilDay::datum() const { return Datum::of_items({Datum::of_int(year), Datum::of_int(month), Datum::of_int(day)}); }
+
+std::optional<Datum> time_of(std::int64_t utc_seconds, std::int64_t nanosecond, std::string_view zone) {
+  std::int64_t at_ns = 0;
+  if (__builtin_mul_overflow(utc_seconds, ns_per_s, &at_ns) || __builtin_add_overflow(at_ns, nanosecond, &at_ns)) return std::nullopt;
+  return Datum::of_items({Datum::of_int(at_ns), Datum::of_text(zone)});
+}
+
 std::string iso_of(const types::Type* type, const Datum& value) {
   if (is_day(type)) return iso_day(value.items[0].integer, value.items[1].integer, value.items[2].integer);
   const std::int64_t at_ns = value.items[0].integer, at_s = floor_div(at_ns, ns_per_s), ns = at_ns - at_s * ns_per_s;
   const std::string_view zone = value.items[1].text.view();
   const auto known = calendar::Zone::find(zone);
   const std::int64_t ahead_s = known ? known->at(at_s).offset_s : 0, local_s = at_s + ahead_s;
-  const std::int64_t day = floor_div(local_s, s_per_day), second = local_s - day * s_per_day;
+  const std::int64_t day = floor_div(local_s, seconds_per_day), second = local_s - day * seconds_per_day;
   const std::chrono::year_month_day date{sys_days(days(day))};
   std::string text = iso_day(static_cast<int>(date.year()), static_cast<unsigned>(date.month()), static_cast<unsigned>(date.day())) +
                      fmt::format("T{:02}:{:02}:{:02}", second / 3600, second / 60 % 60, second % 60);
@@ -98,10 +126,18 @@ std::optional<Datum> moment_of(const types::Type* type, std::string_view text) {
     if ((!is_behind && !in.take('+')) || !in.number(2, 23, hours) || !in.take(':') || !in.number(2, 59, minutes)) return std::nullopt;
     ahead_s = (is_behind ? -60 : 60) * (60 * hours + minutes);
   }
-  const std::int64_t at_s = sys_days(date).time_since_epoch().count() * s_per_day + 3600 * hour + 60 * minute + second - ahead_s;
-  std::int64_t at_ns = 0;
-  if (!in.left.empty() || __builtin_mul_overflow(at_s, ns_per_s, &at_ns) || __builtin_add_overflow(at_ns, ns, &at_ns)) return std::nullopt;
-  return Datum::of_items({Datum::of_int(at_ns), Datum::of_text(zone)});
+  const std::int64_t at_s = sys_days(date).time_since_epoch().count() * seconds_per_day + 3600 * hour + 60 * minute + second - ahead_s;
+  return in.left.empty() ? time_of(at_s, ns, zone) : std::nullopt;
+}
+
+std::optional<Datum> iso_moment_of(const types::Type* type, std::string_view text) {
+  if (auto exact = moment_of(type, text); exact || text.size() < 10 || text.size() > 40 || text[4] != '-' || is_day(type)) return exact;
+  std::string whole = std::string(text) + (text.size() == 10 ? "T00:00" : "");
+  if (whole[10] == ' ') whole[10] = 'T';
+  if (whole.size() >= 16 && whole[16] != ':') whole.insert(16, ":00");
+  if (whole.ends_with("+00")) whole.resize(whole.size() - 3);
+  const std::size_t zone = whole.find_first_of("Z+-", 11);
+  return moment_of(type, whole + (zone == std::string::npos ? "Z" : zone + 3 == whole.size() ? ":00" : ""));
 }
 
 }  // namespace m31::data

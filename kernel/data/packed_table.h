@@ -1,7 +1,10 @@
 // A table as bytes, between a fibril and the helper that reads workbooks and runs SQL. Pure.
 //
+//   answer | warning count | warnings (sized) | table |
 //   table  | column count | names (sized) | cells, row by row, to the end |
 //   cell   | kind u8 | a varint (integer, real, boolean, duration), or sized bytes; days and times as ISO 8601 |
+//
+// A computed day or time is one that SQL returned as a string. It keeps that string (cell_format.h).
 #pragma once
 
 #include <bit>
@@ -15,7 +18,19 @@ namespace m31::data {
 inline constexpr std::size_t table_columns_max = 16'384;
 
 struct PackedCell {
-  enum class Kind : std::uint8_t { none, integer, real, boolean, duration, text, bytes, day, time } kind = Kind::none;
+  enum class Kind : std::uint8_t {
+    none,
+    integer,
+    real,
+    boolean,
+    duration,
+    text,
+    bytes,
+    day,
+    time,
+    computed_day,
+    computed_time
+  } kind = Kind::none;
   std::uint64_t bits = 0;
   std::string_view text;
 
@@ -31,7 +46,7 @@ struct PackedCell {
       write_varint(bits, to);
   }
   bool read(std::string_view& from) {
-    if (from.empty() || static_cast<Kind>(from[0]) > Kind::time) return false;
+    if (from.empty() || static_cast<Kind>(from[0]) > Kind::computed_time) return false;
     kind = static_cast<Kind>(from[0]);
     from.remove_prefix(1);
     return kind == Kind::none || (kind >= Kind::text ? read_sized(from, text) : read_varint(from, bits));

@@ -8,6 +8,7 @@
 #include "kernel/base/utf8.h"
 #include "kernel/data/cell_text.h"
 #include "kernel/data/moment.h"
+#include "kernel/data/rows.h"
 #include "kernel/data/set.h"
 
 namespace m31::data {
@@ -187,7 +188,7 @@ void write_fields(std::span<const std::string_view> names, std::span<const Type*
 
 void write_named(const Type* type, const Datum& value, Shown& to) {
   if (to.is_for_people && is_moment(type)) {
-    to += iso_of(type, value);
+    to += keeps_text(format_of_cell(type, value)) ? without_controls(value.text.view()) : iso_of(type, value);
     return;
   }
   if (types::is_set(type)) {
@@ -248,7 +249,7 @@ void write(const Type* type, const Datum& value, Shown& to) {
     case TypeKind::none:
     case TypeKind::any:      // only None comes without a box
     case TypeKind::union_: to += "None"; return;
-    case TypeKind::boolean: to += value.integer ? "True" : "False"; return;
+    case TypeKind::boolean: to += to.is_for_people && !value.text.view().empty() ? value.text.view() : value.integer ? "True" : "False"; return;
     case TypeKind::int_: write_int(value.integer, to); return;
     case TypeKind::float_:
       if (!write_cell_digits(value, to)) write_float(value.real, to);

@@ -1,10 +1,10 @@
-#include "kernel/words/csv/figures.h"
+#include "kernel/data/figures.h"
 
 #include <cstring>
 
 #include "kernel/base/utf8.h"
 
-namespace m31::words {
+namespace m31::data {
 namespace {
 
 bool is_digit_at(std::string_view text, std::size_t at) {
@@ -20,10 +20,37 @@ std::size_t grouping_mark(std::string_view cell, std::size_t at, char decimal) {
   return 0;
 }
 
+constexpr std::string_view currencies[] = {"US$", "R$",  "$",   "€",   "£",   "¥",   "₹",   "₩",   "₽", "₺",
+                                           "USD", "EUR", "GBP", "CHF", "JPY", "CNY", "INR", "CAD", "AUD", "BRL"};
+
+// Removes `mark`, and the blanks beside it, from the front or the end.
+bool take_mark(std::string_view& cell, std::string_view mark, bool at_end) {
+  if (!(at_end ? cell.ends_with(mark) : cell.starts_with(mark))) return false;
+  cell = words::trim(at_end ? cell.substr(0, cell.size() - mark.size()) : cell.substr(mark.size()));
+  return true;
+}
+
+bool take_minus(std::string_view& cell) { return take_mark(cell, "-", false) || take_mark(cell, "\u2212", false); }
+
 }  // namespace
 
+bool read_formatted(std::string_view cell, char decimal, CellNumber& number) {
+  cell = words::trim(cell);
+  bool is_negative = cell.ends_with(')') ? take_mark(cell, "(", false) && take_mark(cell, ")", true) : take_minus(cell);
+  for (const std::string_view currency : currencies)
+    if (take_mark(cell, currency, false) || take_mark(cell, currency, true)) break;
+  is_negative = is_negative || take_minus(cell) || take_mark(cell, "-", true);
+  const bool is_percentage = take_mark(cell, "%", true);
+  std::string digits;
+  if (cell.starts_with('-') || read_figure(cell, decimal, digits) == Figure::none) return false;
+  // Moving the point in the text avoids the rounding error of a division.
+  if (!read_number((is_negative ? "-" : "") + digits + (is_percentage ? "e-2" : ""), number)) return false;
+  number.format = kept_text;
+  return true;
+}
+
 Figure read_figure(std::string_view cell, char decimal, std::string& number) {
-  cell = trim(cell);
+  cell = words::trim(cell);
   number.clear();
   std::size_t at = 0;
   if (!cell.empty() && (cell[0] == '-' || cell[0] == '+')) number += cell[at++];
@@ -81,4 +108,4 @@ bool is_figure(std::string_view cell) {
   return has_digit;
 }
 
-}  // namespace m31::words
+}  // namespace m31::data

@@ -5,7 +5,9 @@
 #include <string>
 #include <string_view>
 
-namespace m31::words {
+#include "kernel/data/cell_format.h"
+
+namespace m31::data {
 
 enum class Figure : std::uint8_t {
   none,     // no number in this notation
@@ -18,7 +20,10 @@ enum class Figure : std::uint8_t {
 // thousands, never longer than the cell.
 Figure read_figure(std::string_view cell, char decimal, std::string& number);
 
+// Reads a number that is formatted for people: $1,250, 12 EUR, (3.50) for a negative amount, or 12% for 0.12.
+bool read_formatted(std::string_view cell, char decimal, CellNumber& number);
+
 // Does a cell say how much or when, or nothing? No column is named so.
 bool is_figure(std::string_view cell);
 
-}  // namespace m31::words
+}  // namespace m31::data
