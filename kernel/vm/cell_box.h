@@ -1,6 +1,6 @@
 // A value in an Any that stood in the cell of a table: bits 16-31 of its box's header hold the cell's format
-// (kernel/data/cell_format.h), and a number whose format is kept_text has its text as a fourth word (flag_wide). Who
-// makes a new value of it makes a new box, which has none.
+// (kernel/data/cell_format.h), and a cell that keeps its text has it as a fourth word (flag_wide). A String may have
+// its origin there instead. A computed value gets a new box, which has neither.
 #pragma once
 
 #include <string_view>
@@ -17,13 +17,16 @@ inline data::CellFormat cell_format(Slot boxed) {
 }
 inline bool is_missing_cell(Slot boxed) { return cell_format(boxed) == data::missing_cell; }
 
-// A cell that holds an Int, Float or String. `text` is read for kept_text only. May collect.
+// `text` is read only if the format keeps it, and must not lie in the heap. May collect.
 Slot make_cell(Heap& heap, const types::Type* type, Slot value, data::CellFormat format, std::string_view text = {});
+// Makes a String cell that knows where it was read, such as "sales.csv, line 3, column `amount`". May collect.
+Slot make_cell_with_origin(Heap& heap, Slot string, data::CellFormat format, std::string_view origin);
+std::string_view origin_of_cell(Slot boxed);  // It is empty if it is not known.
 
 struct CellText {
   char bytes[data::number_bytes_max];
 };
-// The text that stood in the cell, its own bytes or written into `room`. REQUIRES: cell_format(boxed).
+// Returns the text of the cell, which may be written into `room`. REQUIRES: it is a cell, a Bool, a date or a time.
 std::string_view text_of_cell(Slot boxed, CellText& room);
 
 }  // namespace m31::vm

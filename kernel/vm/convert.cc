@@ -2,12 +2,14 @@
 
 #include <algorithm>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "kernel/base/cancel.h"
 #include "kernel/data/cell_format.h"
 #include "kernel/data/cell_text.h"
 #include "kernel/data/moment.h"
+#include "kernel/data/moment_spelling.h"
 #include "kernel/data/set.h"
 #include "kernel/vm/value_ops.h"
 
@@ -26,11 +28,12 @@ constexpr unsigned converted_levels_max = 5'000;
 struct Misfit {
   std::vector<std::string> path;           // innermost first
   const Type* wanted = nullptr;
-  std::string found;
+  std::string found, advice;
 };
 
 class Fitting {
  public:
+  Casting casting = Casting::strict;
   Misfit misfit;
   std::size_t made_bytes = 0;
 
@@ -77,13 +80,21 @@ class Fitting {
       return true;
     }
     // The cell of a table is also the text that stood there.
-    if (value.tag && (from->kind == TypeKind::int_ || from->kind == TypeKind::float_) && (to->kind == TypeKind::string || data::is_moment(to)))
-      return fits(types::basic(TypeKind::string), Datum::of_text(data::cell_text(from, value)), to, result, level + 1) || fail(from, value, to);
-    if (from->kind == TypeKind::string && data::is_moment(to)) {
-      std::optional<Datum> moment = data::moment_of(to, value.text.view());
-      if (moment) result = std::move(*moment);
-      return moment || fail(from, value, to);
+    if (const data::CellFormat format = data::format_of_cell(from, value); format && from->kind != TypeKind::string && (to->kind == TypeKind::string || data::is_moment(to))) {
+      const bool is_number = from->kind == TypeKind::int_ || from->kind == TypeKind::float_;
+      if (casting == Casting::lenient || is_number || (data::keeps_text(format) && to->kind == TypeKind::string))
+        return fits(types::basic(TypeKind::string), Datum::of_text(data::cell_text(from, value)), to, result, level + 1) || fail(from, value, to);
     }
+    if (from->kind == TypeKind::string && data::is_moment(to)) {
+      const bool takes_spellings = casting == Casting::reading || (casting == Casting::lenient && value.tag);
+      std::optional<Datum> moment = takes_spellings ? data::read_moment(to, value.text.view()) : data::moment_of(to, value.text.view());
+      if (moment) return result = std::move(*moment), true;
+      fail(from, value, to);
+      if (takes_spellings) misfit.advice = data::moment_advice(to, value.text.view());
+      return false;
+    }
+    if (casting == Casting::lenient && from->kind == TypeKind::string && value.tag && to->kind == TypeKind::boolean)
+      if (const auto truth = data::read_bool(value.text.view())) return result = Datum::of_bool(*truth), true;
     if (from->kind == TypeKind::named && to->kind == TypeKind::named && from->decl == to->decl) return fits_declared(from, value, to, result, level);
     auto wanted = types::field_names(to);
     if (!wanted.empty() && from->kind == TypeKind::record && from->names.size() == wanted.size()) {
@@ -106,6 +117,7 @@ class Fitting {
  private:
   bool fail(const Type* from, const Datum& value, const Type* to) {
     misfit.path.clear();
+    misfit.advice.clear();
     misfit.wanted = to;
     const bool simple = from->args.empty() && from->kind != TypeKind::named;
     misfit.found = simple && from->kind != TypeKind::none ? types::show(from) + " " + data::show(from, value) : types::show(from);
@@ -131,6 +143,13 @@ class Fitting {
     if (from->kind == TypeKind::string && value.tag == data::missing_cell && types::is_subset(types::basic(TypeKind::none), to)) {
       result = Datum();
       return true;
+    }
+    // Of several members, the one that fits strictly is meant.
+    if (casting != Casting::strict && types::without_none(to)->kind == TypeKind::union_) {
+      const Casting asked = std::exchange(casting, Casting::strict);
+      const bool does_fit = fits_member(from, value, to, result, level);
+      casting = asked;
+      if (does_fit) return true;
     }
     std::size_t tried = 0;
     for (const Type* member : to->args) {
@@ -196,14 +215,15 @@ class Fitting {
 
 }  // namespace
 
-bool convert(const Type* from, const Datum& value, const Type* to, Datum& result, std::string* misfit) {
+bool convert(const Type* from, const Datum& value, const Type* to, Datum& result, std::string* misfit, Casting casting) {
   Fitting fitting;
+  fitting.casting = casting;
   if (fitting.fits(from, value, to, result, 0)) return true;
   if (!misfit) return false;
   misfit->clear();
   for (auto at = fitting.misfit.path.rbegin(); at != fitting.misfit.path.rend(); ++at) *misfit += *at + ", ";
   if (!misfit->empty()) misfit->replace(misfit->size() - 2, 2, ": ");
-  *misfit += "expected " + types::show(fitting.misfit.wanted ? fitting.misfit.wanted : to) + ", found " + fitting.misfit.found;
+  *misfit += "expected " + types::show(fitting.misfit.wanted ? fitting.misfit.wanted : to) + ", found " + fitting.misfit.found + fitting.misfit.advice;
   return false;
 }
 

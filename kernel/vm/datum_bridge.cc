@@ -1,5 +1,6 @@
 // Values in a heap <-> Datum.
 #include "kernel/base/cancel.h"
+#include "kernel/data/cell_text.h"
 #include "kernel/data/datum.h"
 #include "kernel/data/varint.h"
 #include "kernel/vm/cell_box.h"
@@ -113,8 +114,8 @@ Datum read_value(const Type* type, Slot value, unsigned level, Reading& reading)
       const Type* held = types::by_id(static_cast<std::uint32_t>(box->type_id));
       Datum inner = read_value(held, box->value, level + 1, reading);
       const data::CellFormat format = cell_format(value);
-      if (format) inner.tag = format;
-      if (format == data::kept_text) inner.text = text_of_slot(kept_text_slot(as<Box>(value)));
+      if (format) data::set_cell_format(held, inner, format);
+      if (data::keeps_text(format)) inner.text = text_of_slot(kept_text_slot(as<Box>(value)));
       return Datum::of_box(held, std::move(inner));
     }
     case TypeKind::range:
@@ -178,10 +179,8 @@ Slot build_value(Heap& heap, const Type* type, const Datum& value, unsigned leve
       ENSURE(value.kind == DatumKind::boxed && value.items.size() == 1, static_cast<std::uint64_t>(value.kind));
       if (value.type->kind == TypeKind::none) return 0;
       Slot held = build_value(heap, value.type, value.items[0], level + 1, handles);
-      const bool is_cell = value.type->kind == TypeKind::int_ || value.type->kind == TypeKind::float_ || value.type->kind == TypeKind::string;
-      if (!is_cell) return make_box(heap, value.type->id, held, value.type->is_ref);
       const Datum& inner = value.items[0];
-      return make_cell(heap, value.type, held, static_cast<data::CellFormat>(inner.tag), inner.text.view());
+      return make_cell(heap, value.type, held, data::format_of_cell(value.type, inner), inner.text.view());
     }
     case TypeKind::range:
     case TypeKind::tuple:
@@ -269,7 +268,7 @@ bool convert_boxed(Heap& heap, Slot boxed, const Type* to, Slot* result, std::st
   std::vector<Slot> handles;
   const Datum value = whole(handles);
   Datum converted;
-  if (!convert(types::basic(TypeKind::any), value, to, converted, misfit)) return false;
+  if (!convert(types::basic(TypeKind::any), value, to, converted, misfit, Casting::lenient)) return false;
   // A second look finds them where they are when there is room for their list.
   Root kept(heap, handles.empty() ? 0 : make_list(heap, true, handles.size()));
   if (const std::size_t count = handles.size()) {

@@ -50,6 +50,14 @@ inline std::int64_t mod_positive(std::int64_t a, std::int64_t by) {
 
 inline bool holds(Slot boxed, const types::Type* type) { return boxed && as<Box>(boxed)->type_id == type->id; }
 
+// `==` as a program writes it, which also reports a comparison that cannot succeed.
+inline bool operator_equal(Fibril& f, const types::Type* type, Slot a, Slot b) {
+  if (equal(type, a, b)) return true;
+  if (type->kind == types::TypeKind::any && a && b && as<Box>(a)->type_id != as<Box>(b)->type_id) [[unlikely]]
+    note_unequal_cells(f, type, a, b);
+  return false;
+}
+
 }  // namespace m31::vm
 
 #define NEXT()  \

@@ -173,8 +173,8 @@ do_float_mod:
     PAY();                                            \
     GO(2);                                            \
   }
-  BY_TYPE(equal, equal(type, a, b))
-  BY_TYPE(not_equal, !equal(type, a, b))
+  BY_TYPE(equal, operator_equal(f, type, a, b))
+  BY_TYPE(not_equal, !operator_equal(f, type, a, b))
   BY_TYPE(less, compare(type, a, b) < 0)
   BY_TYPE(less_equal, compare(type, a, b) <= 0)
 #undef BY_TYPE

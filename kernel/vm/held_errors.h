@@ -11,6 +11,8 @@ namespace m31::vm {
 std::string about_number_text(Slot boxed);
 // The same where the message has not said which text it is.
 std::string about_text(Slot boxed);
+// Returns " (sales.csv, line 3, column `amount`)" if the cell knows where it was read, or "".
+std::string about_origin(Slot boxed);
 // Sums begin with a number: texts would be joined. What is said of one.
 std::string refused_in_sum(Slot text);
 // Is it the text of a cell that would be a number, were there no code in its column?

@@ -116,6 +116,19 @@ Slot make_stream_over(Heap& heap, Slot from, HostObject* adopted) {
   return make_stream_handle(heap, adopted, is_lazy ? as<Handle>(from)->word : 0);
 }
 
+StreamStage stage_of(Slot stream) {
+  if (!(object(stream)->header & flag_ref_items)) return {};
+  const Slot fixed = as<Handle>(stream)->word;
+  const FnCode& code = *code_of(fixed);
+  const RestingFrame frame(fixed, code.register_count);
+  const core::FnInstance& function = *code.instance;
+  const LazyStream& lazy = stream_of(frame);
+  if (&lazy != as<Handle>(stream)->object || lazy.turn_ != 0 || lazy.runs_ || lazy.has_ended_ || code.parameter_count == 0 ||
+      function.locals[0].type->kind != types::TypeKind::stream || !function.source || function.source->name() != "m31/streams.m31")
+    return {};
+  return {function.name, frame.registers()[0]};
+}
+
 Slot make_lazy_stream(Fibril& f, const Instruction* begin) {
   const std::uint32_t registers = f.code->register_count, slots = registers + rest_count;
   Root stream(f.heap, make_handle(f.heap, new LazyStream));

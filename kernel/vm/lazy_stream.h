@@ -24,6 +24,12 @@ struct Instruction;
 
 namespace m31::vm {
 
+// The function behind a lazy stream that has not begun, if it is one of the library whose first argument is a stream.
+struct StreamStage {
+  std::string_view library_function;
+  Slot input = 0;  // It is 0 for any other stream.
+};
+
 // What is known outside the heap: whether there is more, and the item that a word on text has asked for.
 class LazyStream final : public ChunkSource, public ItemSource {
  public:
@@ -46,6 +52,7 @@ class LazyStream final : public ChunkSource, public ItemSource {
   friend bool resume_stream(Fibril& fibril);
   friend void give_item(Fibril& fibril, Slot item);
   friend void end_stream(Fibril& fibril);
+  friend StreamStage stage_of(Slot stream);
 
   std::atomic<std::uint32_t> count_{1};
   data::Text item_;
@@ -55,6 +62,8 @@ class LazyStream final : public ChunkSource, public ItemSource {
 
 // A stream that reads `from`, the handle of another one. May collect.
 Slot make_stream_over(Heap& heap, Slot from, HostObject* adopted);
+
+StreamStage stage_of(Slot stream);
 
 // ---- for the interpreter
 // At make_stream: its frame as a stream that begins at `begin`.

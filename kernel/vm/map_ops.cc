@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "kernel/vm/cell_equality.h"
 #include "kernel/vm/layout.h"
 #include "kernel/vm/map_probe.h"
 #include "kernel/vm/short_text.h"
@@ -124,7 +125,8 @@ MapEntry* map_find_across(Slot map, const types::Type* key_type, std::uint64_t h
   if (as<Map>(map)->live == 0) return nullptr;
   if (key_kind(key_type) == KeyKind::scalar) return map_find_hashed(map, key_type, hash_value(key_type, key), key);
   if (MapEntry* entry = found_before(map, key_type, key)) return entry;
-  return found(map, map_find_hashed(map, key_type, hash_value(key_type, key), key));
+  MapEntry* const entry = map_find_hashed(map, key_type, hash_value(key_type, key), key);
+  return found(map, entry || key_type->kind != types::TypeKind::any || !key ? entry : find_in_other_form(map, key));
 }
 
 MapEntry* map_find(Slot map, const types::Type* key_type, Slot key) {

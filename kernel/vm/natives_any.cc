@@ -4,12 +4,18 @@
 #include <cmath>
 
 #include "kernel/base/cancel.h"
+#include "kernel/base/utf8.h"
 #include "kernel/data/moment.h"
+#include "kernel/data/moment_spelling.h"
+#include "kernel/data/order.h"
 #include "kernel/vm/cell_box.h"
+#include "kernel/vm/cell_equality.h"
+#include "kernel/vm/empty_table.h"
 #include "kernel/vm/held.h"
 #include "kernel/vm/held_errors.h"
 #include "kernel/vm/layout.h"
 #include "kernel/vm/map_ops.h"
+#include "kernel/vm/moment_ops.h"
 #include "kernel/vm/native.h"
 #include "kernel/vm/ops.h"
 #include "kernel/vm/raise.h"
@@ -69,7 +75,7 @@ const MapEntry* entry_at(Held map, Slot boxed_key) {
   if (key.type == key_type) return map_find(map.value, key_type, key.value);
   if (key_type->kind == TypeKind::string) {
     CellText room;
-    return is_number(key) && cell_format(boxed_key) ? map_find_text(map.value, text_of_cell(boxed_key, room)) : nullptr;
+    return cell_format(boxed_key) ? map_find_text(map.value, text_of_cell(boxed_key, room)) : nullptr;
   }
   const Type* const any = types::basic(TypeKind::any);
   return map_find_across(map.value, key_type, hash_value(any, boxed_key), any, boxed_key);
@@ -88,6 +94,18 @@ NativeStatus field(NativeCall& call) {
       return done(call, boxed_part(call.heap, x.type->args[1], entry->value));
   return refuse_field(call, x, name);
 }
+
+// x.name(..), where `name` is a function of dates and times that x did not fit.
+NativeStatus method_field(NativeCall& call) {
+  const Held x = held(call.args[0]);
+  if (x.type->kind != TypeKind::string && !data::is_moment(x.type)) return field(call);
+  const std::string what = x.type->kind == TypeKind::string ? "the string " + data::show(x.type, read(x.type, x.value)).substr(0, 80) : "a value of type " + types::show(x.type);
+  const char* const advice = x.type->kind == TypeKind::string ? "`typed` converts a column of dates" : "`d.at()` is the midnight of a date, and `t.date()` the day of a time";
+  return call.raise(ErrorKind::type_error, fmt::format("`{}` does not take {} with these arguments; {}", text_of(call.args[1]), what, advice));
+}
+
+// x?.name
+NativeStatus field_unless_none(NativeCall& call) { return call.args[0] ? field(call) : done(call, 0); }
 
 NativeStatus index(NativeCall& call) {
   Held x = held(call.args[0]), key = held(call.args[1]);
@@ -169,6 +187,7 @@ NativeStatus items(NativeCall& call) {
     }
     default: return cannot(call, x.type, "cannot be walked through");
   }
+  if (count == 0 && x.type->kind == TypeKind::list && x.type->args[0]->kind == TypeKind::record) return done(call, make_empty_table(call.heap, x.type->args[0]));
   call.fuel -= static_cast<std::int64_t>(count / 8);
   Root list(call.heap, make_list(call.heap, true, count));
   const Type* const whole = held(call.args[0]).type;
@@ -213,7 +232,9 @@ NativeStatus count(NativeCall& call) {
       }
       return done(call, points);
     }
-    default: return cannot(call, x.type, "has no length");
+    default:
+      if (CellText room; data::keeps_text(cell_format(call.args[0]))) return done(call, words::count_code_points(text_of_cell(call.args[0], room)));
+      return cannot(call, x.type, "has no length");
   }
 }
 
@@ -290,6 +311,8 @@ NativeStatus membership(NativeCall& call, Slot item, Held in) {
         found = wanted.type == item_type ? equal(item_type, list_at(in.value, i), wanted.value)
                                          : equal(item_type, list_at(in.value, i), wanted.type, wanted.value);
       }
+      if (!found && list_count(in.value) > 0)
+        warn_if_never_equal(call.fibril, unboxed(types::basic(TypeKind::any), item), unboxed(item_type, list_at(in.value, 0)));
       break;
     }
     case TypeKind::map: found = entry_at(in, item) != nullptr; break;
@@ -308,7 +331,9 @@ std::string about_one(const NativeCall& call) {
   const Slot a = call.args[1], b = call.args[2];
   for (const auto& [one, other] : {std::pair(held(a), held(b)), std::pair(held(b), held(a))})
     if (data::is_moment(one.type) && other.type->kind == TypeKind::string)
-      return "; a day is written time.date(2026, 1, 31), a time time.at(2026, 1, 31, 12, 30)";
+      return cell_format(one.type == held(a).type ? b : a) ? "; `typed` converts a column of dates" + about_origin(one.type == held(a).type ? b : a)
+                                                           : "; a day is written time.date(2026, 1, 31), a time time.at(2026, 1, 31, 12, 30)";
+  if ((data::is_moment(held(a).type) && !b) || (!a && data::is_moment(held(b).type))) return "; a value is missing: leave such rows out with `filter`";
   return is_number(held(a)) ? about_text(b) : is_number(held(b)) ? about_text(a) : "";
 }
 
@@ -367,6 +392,30 @@ bool is_quantity(Held x) { return is_number(x) || x.type->kind == TypeKind::dura
 
 bool is_gap(Slot boxed) { return !boxed || is_missing_cell(boxed); }
 
+NativeStatus is_scalar(NativeCall& call) { return done(call, is_number(held(call.args[0])) || data::is_moment(held(call.args[0]).type)); }
+
+// A cell that keeps its spelling is ordered against a string by the date in it, since their texts sort wrongly.
+std::optional<int> order_against_text(Slot cell, Slot text) {
+  const Held x = held(cell), y = held(text);
+  if (!data::is_moment(x.type) || !data::keeps_text(cell_format(cell)) || y.type->kind != TypeKind::string) return std::nullopt;
+  const auto moment = data::read_moment(x.type, text_of(y.value));
+  if (!moment) return std::nullopt;
+  data::Datum own = read(x.type, x.value);
+  if (data::is_time(x.type)) own.items[1] = moment->items[1];
+  return data::compare(own, *moment);
+}
+
+// The order of two values of different types that are not both numbers, if they have one.
+std::optional<int> order_across(Slot a, Slot b) {
+  if (data::is_moment(held(a).type) && data::is_moment(held(b).type)) return compare_moments(held(a), held(b));
+  if (const auto order = order_against_text(a, b)) return order;
+  if (const auto order = order_against_text(b, a)) return -*order;
+  for (const Slot side : {a, b})
+    if (data::is_moment(held(side).type) && !data::keeps_text(cell_format(side))) return std::nullopt;
+  Texts texts;
+  return texts.of(a, b) ? std::optional(texts.a.compare(texts.b)) : std::nullopt;
+}
+
 NativeStatus binary(NativeCall& call) {
   std::string op(text_of(call.args[0]));
   Held a = held(call.args[1]), b = held(call.args[2]);
@@ -380,7 +429,7 @@ NativeStatus binary(NativeCall& call) {
     else if (numbers) order = compare(types::basic(TypeKind::any), call.args[1], call.args[2]);
     else if ((is_quantity(a) && is_gap(call.args[2])) || (is_quantity(b) && is_gap(call.args[1])))
       return result_of(call, types::basic(TypeKind::boolean), false);          // neither less nor greater
-    else if (texts.of(call.args[1], call.args[2])) order = texts.a.compare(texts.b);
+    else if (const auto across = order_across(call.args[1], call.args[2])) order = *across;
     else return call.raise(ErrorKind::type_error, fmt::format("{} and {} have no order{}", types::show(a.type), types::show(b.type), about_one(call)));
     bool holds = op == "<" ? order < 0 : op == "<=" ? order <= 0 : op == ">" ? order > 0 : order >= 0;
     return result_of(call, types::basic(TypeKind::boolean), holds);
@@ -390,6 +439,7 @@ NativeStatus binary(NativeCall& call) {
       return int_binary(call, op, a.value, b.value);
     return float_binary(call, op, as_float(a), as_float(b));
   }
+  if (const auto computed = moment_binary(call, op, a, b)) return *computed;
   if (a.type->kind == TypeKind::duration || b.type->kind == TypeKind::duration) return duration_binary(call, op, a, b);
   if (op == "+" && a.type == b.type && a.type->kind == TypeKind::list) return joined_lists(call, a.type);
   if (op == "+" && a.type->kind == TypeKind::list && b.type->kind == TypeKind::list) {
@@ -418,10 +468,10 @@ NativeStatus too_large(NativeCall& call) {
 }
 
 constexpr NativeEntry any_words[] = {
-    {"vm.too_large", too_large}, {"any.field", field},   {"any.index", index},
+    {"vm.too_large", too_large}, {"any.field", field},   {"any.index", index}, {"any.method", method_field}, {"any.fieldUnlessNone", field_unless_none},
     {"reflect.labels", reflect_pairs<&About::labels>}, {"reflect.provenance", reflect_pairs<&About::provenance>},
     {"reflect.size", reflect_size}, {"reflect.type", reflect_type}, {"reflect.uri", reflect_uri},
-    {"any.items", items},   {"any.count", count},   {"any.binary", binary}, {"any.with", with_part},
+    {"any.items", items},   {"any.count", count},   {"any.binary", binary}, {"any.with", with_part}, {"any.isScalar", is_scalar},
 };
 
 }  // namespace

@@ -3,6 +3,8 @@
 
 #include <algorithm>
 
+#include "kernel/data/moment.h"
+#include "kernel/data/moment_spelling.h"
 #include "kernel/vm/cell_box.h"
 #include "kernel/vm/fits.h"
 #include "kernel/vm/held_errors.h"
@@ -23,6 +25,17 @@ const Type* asked_type(const NativeCall& call, std::size_t arg) { return call.ty
 // x, Type[T]: could x be cast to T?
 NativeStatus any_fits(NativeCall& call) { return done(call, fits(call, call.args[0], asked_type(call, 1), nullptr)); }
 
+// The same where no other function could take x: a cell is also its text, and a String cell the date or time that it spells.
+NativeStatus any_fits_leniently(NativeCall& call) {
+  const Type* const to = asked_type(call, 1);
+  const Held x = held(call.args[0]);
+  if (fits(call, call.args[0], to, nullptr)) return done(call, true);
+  if (to->kind == TypeKind::string) return done(call, cell_format(call.args[0]) != 0);
+  if (x.type->kind != TypeKind::string || !cell_format(call.args[0]) || !data::is_moment(to)) return done(call, false);
+  const auto spelt = data::SpeltMoment::of(text_of(x.value));
+  return done(call, spelt && spelt->has_time == data::is_time(to) && !spelt->needs_request() && data::read_moment(to, text_of(x.value)));
+}
+
 // name, x, Type[(T, U, ..)]: raises TypeError when x fits none of them.
 NativeStatus any_refuse(NativeCall& call) {
   const Held x = held(call.args[1]);
@@ -38,6 +51,8 @@ NativeStatus any_refuse(NativeCall& call) {
   return call.raise(ErrorKind::type_error, misfit.empty() ? what : fmt::format("`{}` does not take this {}: {}{}", name, types::show(x.type), misfit,
                                                                       misfit.contains("found String") ? about_number_text(call.args[1]) : ""));
 }
+
+NativeStatus any_about(NativeCall& call) { return done(call, make_string(call.heap, about_number_text(call.args[0]))); }
 
 // x as a part of a sum: no text, no cell, and nothing where a number is missing.
 NativeStatus any_summand(NativeCall& call) {
@@ -174,7 +189,9 @@ NativeStatus any_has(NativeCall& call) {
 
 constexpr NativeEntry dynamic_entries[] = {
     {"any.fits", any_fits},
+    {"any.fitsLeniently", any_fits_leniently},
     {"any.refuse", any_refuse},
+    {"any.about", any_about},
     {"any.summand", any_summand},
     {"any.entries", any_entries},
     {"any.merge", any_merge},

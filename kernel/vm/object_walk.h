@@ -13,7 +13,7 @@ namespace m31::vm {
 
 inline std::size_t round8(std::size_t bytes) { return (bytes + 7) & ~std::size_t{7}; }
 
-// The text of a number in a box with flag_wide (cell_box.h).
+// The text or origin of a cell in a box with flag_wide (cell_box.h).
 inline Slot& kept_text_slot(Box* box) { return reinterpret_cast<Slot*>(box + 1)[0]; }
 
 inline std::size_t size_bytes(const Object* o) {

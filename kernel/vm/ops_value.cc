@@ -4,6 +4,7 @@
 #include <algorithm>
 
 #include "kernel/vm/cell_box.h"
+#include "kernel/vm/cell_equality.h"
 #include "kernel/vm/convert.h"
 #include "kernel/vm/held_errors.h"
 #include "kernel/vm/map_ops.h"
@@ -191,6 +192,8 @@ bool op_own_entry(Fibril& f, const Type* key_type, const Slot* map, Slot key, Sl
 static std::string held_type(Slot boxed) {
   return boxed ? types::show(types::by_id(static_cast<std::uint32_t>(as<Box>(boxed)->type_id))) : "None";
 }
+
+void note_unequal_cells(Fibril& f, const Type* type, Slot a, Slot b) { warn_if_never_equal(f, unboxed(type, a), unboxed(type, b)); }
 
 bool op_cast(Fibril& f, const Type* type, const Slot* boxed, Slot* result) {
   Slot value = *boxed;

@@ -7,6 +7,7 @@
 #include "kernel/code/call_site.h"
 #include "kernel/code/opcodes.h"
 #include "kernel/code/symbols.h"
+#include "kernel/data/moment.h"
 #include "kernel/data/varint.h"
 #include "kernel/vm/cell_box.h"
 #include "kernel/vm/layout.h"
@@ -160,9 +161,10 @@ bool Reader::read_object(ReadObject& o) {
     case SerialKind::box:
       if (!number_below(o.number, types_.size()) || !slots(o.slots, 1) || !number(n) || !number_below(o.word, UINT16_MAX + 1)) return false;
       o.trace_number = static_cast<std::uint32_t>(n);
-      if (o.word == data::kept_text) {
-        const types::TypeKind held = types_[o.number]->kind;
-        if (held != types::TypeKind::int_ && held != types::TypeKind::float_) return fail("the text of no number");
+      if (const types::Type* const held = types_[o.number]; o.word != 0 && held->kind != types::TypeKind::int_ && held->kind != types::TypeKind::float_ &&
+          held->kind != types::TypeKind::boolean && !data::is_moment(held) && (held->kind != types::TypeKind::string || data::keeps_text(static_cast<data::CellFormat>(o.word))))
+        return fail("a cell of a type that no table holds");
+      if (data::keeps_text(static_cast<data::CellFormat>(o.word))) {
         o.slots.emplace_back();
         return number(o.slots.back());
       }

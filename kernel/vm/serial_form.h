@@ -9,7 +9,7 @@
 //             n frame*         outermost first: code number, pc, n register*; none once it has ended
 //             number n place*  where its last error was raised (unwind.h): code number, pc, is outermost
 //   object  = kind shared body
-//   body    = fixed:   n words* (pointer map) n slot*     box:  type number, slot, trace number, cell format, text slot if that is kept_text
+//   body    = fixed:   n words* (pointer map) n slot*     box:  type number, slot, trace number, cell format, text slot if that keeps one
 //             closure: code number, slot*                 list: refs n slot*
 //             map:     ref keys, ref values, n (hash key value)*
 //             str:     is bytes, text                     handle: number in `handles`, word

@@ -83,7 +83,7 @@ struct Writer {
         write_varint(slot(static_cast<Box*>(o)->value, type->is_ref), to);
         write_varint(o->high(), to);
         write_varint(cell_format(slot_of(o)), to);
-        if (o->header & flag_wide) write_varint(reference(kept_text_slot(static_cast<Box*>(o))), to);
+        if (data::keeps_text(cell_format(slot_of(o)))) write_varint(reference(kept_text_slot(static_cast<Box*>(o))), to);
         break;
       }
       case ObjectKind::closure: {

@@ -8,9 +8,12 @@
 #include <vector>
 
 #include "kernel/base/ensure.h"
+#include "kernel/data/moment.h"
 #include "kernel/vm/cell_box.h"
+#include "kernel/vm/cell_equality.h"
 #include "kernel/vm/held.h"
 #include "kernel/vm/map_ops.h"
+#include "kernel/vm/moment_ops.h"
 #include "kernel/vm/short_text.h"
 #include "kernel/vm/work.h"
 
@@ -54,15 +57,16 @@ Slot hashed_bits(double value) {
   return slot_of_float(value);
 }
 
-// The innermost box that holds a value; 0: none does.
-Slot box_of(const Type* type, Slot value) {
-  Slot box = 0;
-  while (value && is_boxed(type)) {
-    box = value;
-    type = types::by_id(static_cast<std::uint32_t>(as<Box>(value)->type_id));
-    value = as<Box>(value)->value;
-  }
-  return box;
+Slot box_of(const Type* type, Slot value) { return unboxed(type, value).box; }
+
+// Two cells with one number are different keys if one is a label and they are spelt differently: 3.1 and 3.10.
+[[gnu::noinline]] bool are_spelt_differently(Slot a, Slot b) {
+  CellText of_a, of_b;
+  return cell_format(a) && cell_format(b) && text_of_cell(a, of_a) != text_of_cell(b, of_b);
+}
+bool are_different_labels(Slot a, Slot b) {
+  constexpr std::uint64_t label_bit = std::uint64_t{data::label_cell & ~data::kept_text} << 16;
+  return ((object(a)->header | object(b)->header) & label_bit) != 0 && are_spelt_differently(a, b);
 }
 
 bool number_in(std::string_view text, Held& found) {
@@ -78,6 +82,9 @@ bool is_equal_text(Held number, Slot number_box, std::string_view text, Slot tex
     CellText room;
     if (text_of_cell(number_box, room) == text) return true;
   }
+  if (cell_format(text_box) == data::typed_code_cell)
+    return !cell_format(number_box) && data::code_equals(text, number.type->kind == TypeKind::int_ ? static_cast<double>(static_cast<std::int64_t>(number.value)) : float_of(number.value));
+  if (cell_format(number_box) == data::label_cell && cell_format(text_box)) return false;
   Held other;
   if (!cell_format(text_box) || !number_in(text, other)) return false;
   if (number.type != other.type) return compare_mixed(number, other) == 0;
@@ -173,6 +180,7 @@ int compare_types(const Type* a, const Type* b) {
 int step_across(Pair pair, bool ordering, std::vector<Pair>& pending) {
   const auto [type, a] = held(pair.type, pair.a);
   const auto [other, b] = held(pair.type_b, pair.b);
+  if (!ordering && is_boxed(pair.type) && is_boxed(pair.type_b) && pair.a && pair.b && are_different_labels(pair.a, pair.b) && is_number(type) && is_number(other)) return 1;
   if (type == other) {
     pending.push_back({type, a, b});
     return 0;
@@ -183,6 +191,10 @@ int step_across(Pair pair, bool ordering, std::vector<Pair>& pending) {
   if (!ordering && is_number(other) && type->kind == TypeKind::string)
     return is_equal_text({other, b}, box_of(pair.type_b, pair.b), text_of(a), box_of(pair.type, pair.a)) ? 0 : 1;
   if (type->kind == TypeKind::none || other->kind == TypeKind::none) return type->kind == TypeKind::none ? -1 : 1;
+  if (!ordering && other->kind == TypeKind::string) return equals_text(unboxed(pair.type, pair.a), unboxed(pair.type_b, pair.b)) ? 0 : 1;
+  if (!ordering && type->kind == TypeKind::string) return equals_text(unboxed(pair.type_b, pair.b), unboxed(pair.type, pair.a)) ? 0 : 1;
+  if (ordering && data::is_moment(type) && data::is_moment(other))
+    if (const int order = compare_moments_in_utc({type, a}, {other, b})) return order;
   if (type->kind != other->kind) return ordering ? compare_types(type, other) : 1;
   switch (type->kind) {
     case TypeKind::list: {
@@ -260,6 +272,7 @@ int step(Pair pair, bool ordering, std::vector<Pair>& pending) {
       const Box* x = as<Box>(a);
       const Box* y = as<Box>(b);
       if (x->type_id != y->type_id) return step_across({type, a, b, 0, type}, ordering, pending);
+      if (!ordering && are_different_labels(a, b)) return 1;
       pending.push_back({types::by_id(static_cast<std::uint32_t>(x->type_id)), x->value, y->value});
       return 0;
     }
@@ -311,7 +324,7 @@ int step(Pair pair, bool ordering, std::vector<Pair>& pending) {
         tag = static_cast<std::uint32_t>(tag_a);
         first = 1;
       }
-      auto fields = field_types(type, tag);
+      auto fields = compared_fields(type, tag);
       for (auto i = static_cast<std::uint32_t>(fields.size()); i-- > 0;)
         pending.push_back({fields[i], field_slot(a, first + i), field_slot(b, first + i)});
       return 0;
@@ -343,13 +356,14 @@ constexpr int small_parts = 16, is_not_small = 2;
 int small_order(const Type* type, Slot a, Slot b, bool ordering, int& parts_left) {
   if (is_boxed(type)) {
     if (!a || !b || as<Box>(a)->type_id != as<Box>(b)->type_id) return is_not_small;
+    if (!ordering && are_different_labels(a, b)) return 1;
     type = held(a).type, a = as<Box>(a)->value, b = as<Box>(b)->value;
   }
-  if (type->kind == TypeKind::int_) return three_way(static_cast<std::int64_t>(a), static_cast<std::int64_t>(b));
+  if (type->kind == TypeKind::int_ || type->kind == TypeKind::duration) return three_way(static_cast<std::int64_t>(a), static_cast<std::int64_t>(b));
   if (type->kind == TypeKind::float_) return ordering ? compare_floats(float_of(a), float_of(b)) : float_of(a) != float_of(b);
   if (type->kind == TypeKind::string) return a == b ? 0 : three_way(compare_texts(text_of(a), text_of(b)), 0);
   if (!is_record(type) || --parts_left < 0) return is_not_small;
-  for (std::uint32_t i = 0; const Type* field : field_types(type, 0)) {
+  for (std::uint32_t i = 0; const Type* field : compared_fields(type, 0)) {
     const Slot x = field_slot(a, i), y = field_slot(b, i);
     if (const int order = field->kind == TypeKind::int_ && x == y ? 0 : small_order(field, x, y, ordering, parts_left)) return order;
     ++i;
@@ -368,7 +382,7 @@ bool mix_small(std::uint64_t& hash, Held x, int& parts_left) {
     mix_into(hash, x.type->kind == TypeKind::float_ ? hashed_bits(float_of(x.value)) : x.value);
   } else {
     if (!is_record(x.type) || --parts_left < 0) return false;
-    for (std::uint32_t i = 0; const Type* field : field_types(x.type, 0))
+    for (std::uint32_t i = 0; const Type* field : compared_fields(x.type, 0))
       if (!mix_small(hash, held(field, field_slot(x.value, i++)), parts_left)) return false;
   }
   return true;
@@ -401,14 +415,20 @@ std::span<const Type* const> field_types(const Type* type, std::uint32_t tag) {
   return type->constructors[tag].types;
 }
 
+std::span<const Type* const> compared_fields(const Type* type, std::uint32_t tag) {
+  const auto fields = field_types(type, tag);
+  return fields.size() == 2 && fields[0]->kind == TypeKind::duration && data::is_time(type) ? fields.first(1) : fields;
+}
+
 bool equal(const Type* type, Slot a, Slot b) {
   // Texts and numbers in boxes, the keys of rows whose types are not known, need no list of pairs.
   while (type->kind == TypeKind::any || type->kind == TypeKind::union_) {
     if (!a || !b || as<Box>(a)->type_id != as<Box>(b)->type_id) {
       const Held x = held(type, a), y = held(type, b);
-      if (x.type != y.type && is_number(x.type) && is_number(y.type)) return compare_mixed(x, y) == 0;
+      if (x.type != y.type && is_number(x.type) && is_number(y.type)) return compare_mixed(x, y) == 0 && !are_different_labels(a, b);
       return run({type, a, b}, false) == 0;
     }
+    if (are_different_labels(a, b)) [[unlikely]] return false;
     // Keys are nearly always of one type, which is looked up once.
     type = types::by_id(static_cast<std::uint32_t>(as<Box>(a)->type_id));
     a = as<Box>(a)->value;
@@ -501,7 +521,7 @@ std::uint64_t hash_value(const Type* boxed_type, Slot boxed) {
           first = 1;
           mix(tag);
         }
-        auto fields = field_types(t, tag);
+        auto fields = compared_fields(t, tag);
         for (auto i = static_cast<std::uint32_t>(fields.size()); i-- > 0;)
           pending.push_back({fields[i], field_slot(part.value, first + i)});
         break;

@@ -28,6 +28,8 @@ KeyKind key_kind(const types::Type* type);
 
 // Field types of a tuple, record, declared record, range, or the fields of constructor `tag` of a sum type.
 std::span<const types::Type* const> field_types(const types::Type* type, std::uint32_t tag);
+// The leading fields that equality, order and hashes depend on. A time.Time is its instant, whatever its zone.
+std::span<const types::Type* const> compared_fields(const types::Type* type, std::uint32_t tag);
 inline bool is_sum(const types::Type* type) { return type->kind == types::TypeKind::named && type->decl->is_sum; }
 
 }  // namespace m31::vm

@@ -60,9 +60,13 @@ std::optional<Failure> add_condition(Query& query, std::string_view name, store:
     add_condition(query, name, greater_equal, held, value.items[0]);
     return add_condition(query, name, less, held, value.items[1]);
   }
+  if (comparison == equal && data::is_time(type)) {
+    add_condition(query, name, greater_equal, type, value);
+    return add_condition(query, name, less_equal, type, value);
+  }
   Datum bound = value;
   // The store orders times by their zone too: the bound takes in, or leaves out, its moment in every zone.
-  if (comparison != equal && data::is_moment(type) && types::field_index(type, "zone") == 1) bound.items[1] = Datum::of_text(comparison == less || comparison == greater_equal ? "" : "~");
+  if (data::is_time(type)) bound.items[1] = Datum::of_text(comparison == less || comparison == greater_equal ? "" : "~");
   auto converted = convert(attribute->type, type, bound, std::string(name));
   if (!converted) return converted.error();
   query.conditions.push_back({std::string(name), std::move(*converted), comparison});
@@ -288,7 +292,7 @@ std::expected<Datum, Failure> convert(const Type* to, const Type* from, const Da
   if (to->kind == TypeKind::any || (to->kind == TypeKind::union_ && types::is_subset(from, to))) return Datum::of_box(from, value);
   if (to->kind == TypeKind::float_ && from->kind == TypeKind::int_) return Datum::of_float(static_cast<double>(value.integer));
   // The cell of a table is also the text that stood there.
-  if (to->kind == TypeKind::string && value.tag && (from->kind == TypeKind::int_ || from->kind == TypeKind::float_)) return Datum::of_text(data::cell_text(from, value));
+  if (to->kind == TypeKind::string && data::format_of_cell(from, value)) return Datum::of_text(data::cell_text(from, value));
   return refuse(from);
 }
 

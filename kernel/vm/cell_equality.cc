@@ -1,0 +1,141 @@
+#include "kernel/vm/cell_equality.h"
+
+#include <fmt/format.h>
+
+#include "kernel/data/moment.h"
+#include "kernel/data/moment_spelling.h"
+#include "kernel/vm/cell_box.h"
+#include "kernel/vm/map_ops.h"
+#include "kernel/vm/value_ops.h"
+
+namespace m31::vm {
+
+using types::Type;
+using types::TypeKind;
+
+namespace {
+
+// A time.Date or time.Time outside any heap. It can be compared and hashed, neither of which reads a zone.
+class MomentOnStack {
+ public:
+  explicit MomentOnStack(const data::Datum& moment) {
+    for (std::size_t i = 0; i < moment.items.size(); ++i) words_[i + 1] = static_cast<Slot>(moment.items[i].integer);
+  }
+  Slot slot() const { return reinterpret_cast<Slot>(words_); }
+
+ private:
+  Slot words_[4] = {header_of(ObjectKind::fixed, 0, 3)};
+};
+
+bool has_text_form(const Type* type) { return type->kind == TypeKind::boolean || data::is_moment(type); }
+
+MapEntry* find_text_as(Slot map, Slot boxed_text, const Type* type) {
+  const Type* const any = types::basic(TypeKind::any);
+  const std::string_view text = text_of(held(boxed_text).value);
+  if (type->kind == TypeKind::boolean) {
+    const auto truth = data::read_bool(text);
+    return truth ? map_find_hashed(map, any, hash_scalar(*truth), boxed_text) : nullptr;
+  }
+  for (const auto order : {data::DayOrder::day_first, data::DayOrder::month_first})
+    if (const auto moment = data::read_moment(type, text, order))
+      if (MapEntry* entry = map_find_hashed(map, any, hash_value(type, MomentOnStack(*moment).slot()), boxed_text))
+        return entry;
+  return nullptr;
+}
+
+std::string shown(Held x) {
+  // A String is copied here, because it may lie on the stack of a reader and have no buffer to share.
+  const bool is_string = x.type->kind == TypeKind::string;
+  return data::show(x.type, is_string ? data::Datum::of_text(text_of(x.value).substr(0, 60)) : read(x.type, x.value));
+}
+
+// The message is the same for all cells of a column, so that it is reported once.
+std::string why_never_equal(Unboxed cell, Unboxed other) {
+  const TypeKind kind = other.type->kind;
+  const bool is_number = kind == TypeKind::int_ || kind == TypeKind::float_;
+  if (is_missing_cell(cell.box) || (kind == TypeKind::string && data::is_missing(text_of(other.value)))) return {};
+  const std::string pair =
+      fmt::format("a cell of type {} never equals a value of type {}", types::show(cell.type), types::show(other.type));
+  if (cell.type->kind == TypeKind::string) {
+    if (is_number &&
+        data::code_equals(text_of(cell.value), other.type->kind == TypeKind::int_
+                                                   ? static_cast<double>(static_cast<std::int64_t>(other.value))
+                                                   : float_of(other.value)))
+      return fmt::format(
+          "the cell {} is a code, which is a string, and does not equal {}; add `| typed`, or compare it "
+          "with a string",
+          shown(cell), shown(other));
+    const std::string_view text = text_of(cell.value);
+    if (!has_text_form(other.type) || (kind == TypeKind::boolean ? data::read_bool(text).has_value()
+                                                                 : data::read_moment(other.type, text).has_value()))
+      return {};
+    return pair + "; compare it with a string, or convert its column with `typed`";
+  }
+  if (!has_text_form(cell.type)) return has_text_form(other.type) ? pair : "";
+  if (kind != TypeKind::string) {
+    if (!is_number && !has_text_form(other.type)) return {};
+    return data::is_moment(cell.type) && data::is_moment(other.type) ? pair + "; `t.date()` is the day of a time"
+                                                                     : pair;
+  }
+  const std::string_view text = text_of(other.value);
+  const auto spelt = data::SpeltMoment::of(text);
+  const bool may_match = cell.type->kind == TypeKind::boolean ? data::read_bool(text).has_value()
+                                                              : spelt && (spelt->has_time == data::is_time(cell.type));
+  if (may_match || cell_format(other.box)) return {};
+  return fmt::format("a cell of type {} never equals the string {}", types::show(cell.type), shown(other));
+}
+
+}  // namespace
+
+Unboxed unboxed(const Type* type, Slot value) {
+  Slot box = 0;
+  while (value && is_boxed(type)) {
+    box = value;
+    type = types::by_id(static_cast<std::uint32_t>(as<Box>(value)->type_id));
+    value = as<Box>(value)->value;
+  }
+  return {held(type, value), box};
+}
+
+bool equals_text(Unboxed other, Unboxed text) {
+  if ((!cell_format(other.box) && !cell_format(text.box)) || !has_text_form(other.type)) return false;
+  const std::string_view spelling = text_of(text.value);
+  const bool has_own_text = data::keeps_text(cell_format(other.box));
+  CellText room;
+  if (has_own_text && text_of_cell(other.box, room) == spelling) return true;
+  if (other.type->kind == TypeKind::boolean) return data::read_bool(spelling) == (other.value != 0);
+  const auto moment = data::read_moment(other.type, spelling);
+  return moment && equal(other.type, other.value, MomentOnStack(*moment).slot());
+}
+
+MapEntry* find_in_other_form(Slot map, Slot boxed_key) {
+  // The keys of a column are of one type, but for those that are missing.
+  constexpr std::size_t looked_at = 3;
+  const auto entries = entries_of(map);
+  for (const MapEntry& entry : entries.first(std::min(entries.size(), looked_at))) {
+    if (!entry.hash || !entry.key || is_missing_cell(entry.key)) continue;
+    if (as<Box>(entry.key)->type_id == as<Box>(boxed_key)->type_id) return nullptr;
+    const Held key = held(boxed_key), sample = held(entry.key);
+    if (key.type->kind == TypeKind::string)
+      return has_text_form(sample.type) ? find_text_as(map, boxed_key, sample.type) : nullptr;
+    if (sample.type->kind != TypeKind::string || !has_text_form(key.type)) return nullptr;
+    CellText room;
+    return map_find_hashed(map, types::basic(TypeKind::any), hash_text(text_of_cell(boxed_key, room)), boxed_key);
+  }
+  return nullptr;
+}
+
+void warn_if_never_equal(Fibril& fibril, Unboxed a, Unboxed b) {
+  if (a.type == b.type ||
+      (!a.type->is_ref && !b.type->is_ref && a.type->kind != TypeKind::boolean && b.type->kind != TypeKind::boolean))
+    return;
+  if (!cell_format(a.box)) std::swap(a, b);
+  if (!cell_format(a.box)) return;
+  const bool is_usual = a.type->kind == TypeKind::string
+                            ? !data::is_code_cell(cell_format(a.box))
+                            : a.type->kind == TypeKind::int_ || a.type->kind == TypeKind::float_;
+  if (is_usual && !has_text_form(b.type)) return;
+  if (const std::string why = why_never_equal(a, b); !why.empty()) warn(fibril, why);
+}
+
+}  // namespace m31::vm

@@ -1,0 +1,25 @@
+// Where cells of tables are equal to values of another type: a date to a string that spells it, and a Bool to "true".
+// The numbers among them are in value_ops.cc, because they also share their hashes.
+#pragma once
+
+#include "kernel/vm/held.h"
+
+namespace m31::vm {
+
+// A value outside its boxes, and the innermost box that held it, or 0.
+struct Unboxed : Held {
+  Slot box;
+};
+Unboxed unboxed(const types::Type* type, Slot value);
+
+// `text` is a String, and `other` is anything but a number.
+bool equals_text(Unboxed other, Unboxed text);
+
+// A date or Bool does not hash as its text does. After a key was not found in a map with keys of type Any, this looks
+// for it in its other form.
+MapEntry* find_in_other_form(Slot map, Slot boxed_key);
+
+// Called after `==` was False. It warns if a cell was compared with a value that no cell of its kind can equal.
+void warn_if_never_equal(Fibril& fibril, Unboxed a, Unboxed b);
+
+}  // namespace m31::vm

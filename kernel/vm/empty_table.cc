@@ -1,0 +1,48 @@
+#include "kernel/vm/empty_table.h"
+
+#include <vector>
+
+#include "kernel/data/rows.h"
+#include "kernel/vm/cell_box.h"
+#include "kernel/vm/held.h"
+#include "kernel/vm/map_ops.h"
+
+namespace m31::vm {
+namespace {
+
+// It is even, which no format of a cell is.
+constexpr data::CellFormat columns_mark = 1 << 14;
+
+const types::Type* record_like(Held row) {
+  if (data::has_cells(row.type)) return row.type->kind == types::TypeKind::tuple ? nullptr : row.type;
+  if (row.type->kind != types::TypeKind::map || row.type->args[0]->kind != types::TypeKind::string) return nullptr;
+  // Types are never freed, so maps that are not rows must not get one each.
+  constexpr std::size_t keys_max = 256;
+  if (as<Map>(row.value)->live > keys_max) return nullptr;
+  std::vector<std::string_view> names;
+  for (const MapEntry& entry : entries_of(row.value))
+    if (entry.hash) names.push_back(text_of(entry.key));
+  return types::record_of(names, std::vector(names.size(), types::basic(types::TypeKind::any)));
+}
+
+}  // namespace
+
+Slot make_empty_table(Heap& heap, const types::Type* row) {
+  if (!row) return make_list(heap, true, 0);
+  const Root list(heap, make_list(heap, true, 1));
+  const Slot mark = make_cell(heap, types::basic(types::TypeKind::int_), row->id, columns_mark);
+  as<List>(list.get())->slots()[0] = mark;
+  return list.get();
+}
+
+const types::Type* row_type_of_empty(Slot list) {
+  const List* const empty = as<List>(list);
+  if (empty->count != 0 || empty->room() == 0 || cell_format(empty->slots()[0]) != columns_mark) return nullptr;
+  return types::by_id(static_cast<std::uint32_t>(as<Box>(empty->slots()[0])->value));
+}
+
+Slot empty_table_like(Heap& heap, Slot list) {
+  return make_empty_table(heap, list_count(list) == 0 ? row_type_of_empty(list) : record_like(held(list_at(list, 0))));
+}
+
+}  // namespace m31::vm
