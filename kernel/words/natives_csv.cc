@@ -25,12 +25,20 @@ bool can_separate(char c) {
   return byte > 0 && byte < 0x80 && std::isalnum(byte) == 0 && c != '"' && c != '\n' && c != '\r';
 }
 
-// The last four args: separator, decimal, header and skip, each None where it is to be found.
+// Other programs write such a separator as \s+ or as several blanks.
+bool means_blanks(std::string_view separator) { return separator.find_first_not_of(" \t\\s+") == std::string_view::npos; }
+
+constexpr std::uint32_t option_count = 7;
+
+// The last args: separator, decimal, header, skip and dayFirst are None where they are to be found; then missing and formatted.
 NativeStatus read_said(NativeCall& call, FormSaid& said) {
-  const std::uint32_t first = call.arg_count - 4;
+  const std::uint32_t first = call.arg_count - option_count;
   const auto given = [&](std::uint32_t i) { return vm::held(call.types[first + i], call.args[first + i]); };
-  if (!read_mark(given(0), can_separate, said.separator))
-    return call.raise(ErrorKind::value_error, "separator: what stands between cells is one character, such as \";\" or \"\\t\"");
+  said.has_blank_runs = given(0).type->kind == TypeKind::string && vm::text_of(given(0).value) == "blanks";
+  if (said.has_blank_runs) said.separator = ' ';
+  else if (!read_mark(given(0), can_separate, said.separator))
+    return call.raise(ErrorKind::value_error, "separator: what stands between cells is one character, such as \";\" or \"\\t\"" +
+                                                  std::string(means_blanks(vm::text_of(given(0).value)) ? "; \"blanks\" is any run of blanks" : ""));
   if (!read_mark(
           given(1), [](char c) { return c == '.' || c == ','; }, said.decimal))
     return call.raise(ErrorKind::value_error, "decimal: the mark is \".\" or \",\"");
@@ -40,6 +48,10 @@ NativeStatus read_said(NativeCall& call, FormSaid& said) {
       return call.raise(ErrorKind::value_error, "skip: so many lines stand above the table, and there are none less than 0");
     said.skipped_lines = skip.value;
   }
+  if (const vm::Held first_is_day = given(4); first_is_day.type->kind == TypeKind::boolean)
+    said.order = first_is_day.value ? data::DayOrder::day_first : data::DayOrder::month_first;
+  for (std::size_t i = 0; i < vm::list_count(given(5).value); ++i) said.missing.emplace_back(vm::text_of(vm::list_at(given(5).value, i)));
+  said.is_formatted = given(6).value != 0;
   return NativeStatus::done;
 }
 
@@ -47,7 +59,7 @@ NativeStatus read_said(NativeCall& call, FormSaid& said) {
 template <char separator, bool of_text>
 NativeStatus table(NativeCall& call) {
   const Type* row = types::basic(TypeKind::any);
-  if (call.arg_count > 5) {
+  if (call.arg_count > option_count + 1) {
     row = call.types[1]->args[0];
     if (row->kind != TypeKind::any)
       if (auto shape = RowShape::of(row); !shape) return call.raise(ErrorKind::type_error, shape.error());

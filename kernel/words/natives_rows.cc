@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 
 #include "kernel/vm/cell_box.h"
+#include "kernel/vm/cell_equality.h"
 #include "kernel/vm/fibril.h"
 #include "kernel/vm/held.h"
 #include "kernel/vm/held_errors.h"
@@ -39,23 +40,29 @@ class CellOnStack {
   explicit CellOnStack(const Cell& cell) {
     const TypeKind kind = kind_of(cell);
     if (kind == TypeKind::none) return;
-    const bool keeps_text = cell.format == data::kept_text;
+    const bool has_origin = cell.format & cell_with_origin, keeps_text = data::keeps_text(cell.format) || has_origin;
     text_.header = static_cast<std::uint64_t>(vm::ObjectKind::str_ext);
     text_.bytes = cell.text.data();
     text_.length_bytes = cell.text.size();
-    box_[0] = static_cast<std::uint64_t>(vm::ObjectKind::box) | (keeps_text ? vm::flag_wide : 0) | std::uint64_t{cell.format} << 16;
+    box_[0] = static_cast<std::uint64_t>(vm::ObjectKind::box) | (keeps_text ? vm::flag_wide : 0) | static_cast<std::uint64_t>(cell.format & ~cell_with_origin) << 16;
     box_[1] = types::basic(kind)->id;
     box_[2] = kind == TypeKind::string ? vm::slot_of(&text_)
               : kind == TypeKind::float_ ? vm::slot_of_float(cell.real)
                                          : static_cast<Slot>(cell.integer);
     if (keeps_text) box_[3] = vm::slot_of(&text_);
+    if (has_origin) [[unlikely]] {
+      origin_ = text_;
+      origin_.bytes = cell.origin->data();
+      origin_.length_bytes = cell.origin->size();
+      box_[3] = vm::slot_of(&origin_);
+    }
     slot_ = reinterpret_cast<Slot>(box_);
   }
   CellOnStack(const CellOnStack&) = delete;
   Slot slot() const { return slot_; }
 
  private:
-  vm::StrExt text_{};
+  vm::StrExt text_{}, origin_;
   Slot box_[4];                            // a vm::Box, and the text of a number that keeps it
   Slot slot_ = 0;
 };
@@ -164,23 +171,30 @@ std::span<const std::string_view> names_of(const Type* record) { return record->
 Held plain(Held x) { return x.type->kind == TypeKind::any || x.type->kind == TypeKind::union_ ? held(x.value) : x; }
 
 // A record within the example is one again: its type says how deep that goes.
-bool is_like(Held row, Held example) {
+bool is_like(vm::Fibril& fibril, Held row, Held example) {
   const auto names = names_of(example.type);
   for (std::uint32_t i = 0; i < names.size(); ++i) {
     const Held field = field_of(row, names[i]);
     if (!field.type) return false;
     const Held wanted = plain({example.type->args[i], vm::field_slot(example.value, i)});
-    const bool like = wanted.type->kind == TypeKind::record ? is_like(plain(field), wanted)
+    const bool like = wanted.type->kind == TypeKind::record ? is_like(fibril, plain(field), wanted)
                                                             : vm::equal(field.type, field.value, wanted.type, wanted.value);
-    if (!like) return false;
+    if (like) continue;
+    vm::warn_if_never_equal(fibril, vm::unboxed(field.type, field.value), {wanted, 0});
+    return false;
   }
   return true;
 }
 
 // As vm::equal would say of the cell in an Any.
-bool is_equal(const Cell& cell, Held x) {
+bool is_equal(vm::Fibril& fibril, const Cell& cell, Held x) {
   const TypeKind kind = kind_of(cell);
-  if (kind != plain(x).type->kind) return vm::equal(any(), CellOnStack(cell).slot(), x.type, x.value);
+  if (kind != plain(x).type->kind) {
+    const CellOnStack boxed(cell);
+    if (vm::equal(any(), boxed.slot(), x.type, x.value)) return true;
+    vm::warn_if_never_equal(fibril, vm::unboxed(any(), boxed.slot()), vm::unboxed(x.type, x.value));
+    return false;
+  }
   x = plain(x);
   switch (kind) {
     case TypeKind::none: return true;
@@ -191,7 +205,7 @@ bool is_equal(const Cell& cell, Held x) {
 }
 
 // args: a row, the fields that it should have.
-NativeStatus row_is_like(NativeCall& call) { return done(call, is_like(held(call.args[0]), held(call.args[1]))); }
+NativeStatus row_is_like(NativeCall& call) { return done(call, is_like(call.fibril, held(call.args[0]), held(call.args[1]))); }
 
 // args: the rows, the fields.
 NativeStatus count_like(NativeCall& call) {
@@ -210,9 +224,9 @@ NativeStatus count_like(NativeCall& call) {
       case RowStream::Row::end: return done(call, state_slot(call, number));
       case RowStream::Row::cells:
         for (std::uint32_t i = 0; i < wanted.size() && like; ++i)
-          like = is_equal(rows->cells()[i], {example.type->args[i], vm::field_slot(example.value, i)});
+          like = is_equal(call.fibril, rows->cells()[i], {example.type->args[i], vm::field_slot(example.value, i)});
         break;
-      case RowStream::Row::whole: like = is_like(held(*call.result), example); break;
+      case RowStream::Row::whole: like = is_like(call.fibril, held(*call.result), example); break;
     }
     state_slot(call, number) += like;
     if (call.fuel < 0) return NativeStatus::again;
@@ -222,21 +236,8 @@ NativeStatus count_like(NativeCall& call) {
 // Whether a stream is one of rows as this file reads them; others are gone through item by item.
 NativeStatus are_rows(NativeCall& call) { return done(call, native_object<RowStream>(call.args[0]) != nullptr); }
 
-// args: a stream of rows, and whether all of them have to have these columns. A list without rows that has the columns; None: they are not known.
-NativeStatus columns(NativeCall& call) {
-  auto* const rows = native_object<RowStream>(call.args[0]);
-  const Type* row = nullptr;
-  bool may_grow = true;
-  if (rows)
-    if (const NativeStatus status = rows->read_type(call, row, may_grow); status != NativeStatus::done) return status;
-  if (!row || (may_grow && call.args[1] != 0)) return done(call, 0);
-  const vm::Root none(call.heap, vm::make_list(call.heap, true, 0));
-  return done(call, vm::make_box(call.heap, types::list_of(row)->id, none.get(), true));
-}
-
 constexpr vm::NativeEntry row_entries[] = {
-    {"rows.areRows", are_rows}, {"rows.sums", sums}, {"rows.count", count_like}, {"rows.isLike", row_is_like},
-    {"rows.columns", columns}};
+    {"rows.areRows", are_rows}, {"rows.sums", sums}, {"rows.count", count_like}, {"rows.isLike", row_is_like}};
 
 }  // namespace
 }  // namespace m31::words

@@ -4,7 +4,7 @@
 #include <unordered_map>
 
 #include "kernel/base/utf8.h"
-#include "kernel/words/csv/figures.h"
+#include "kernel/data/figures.h"
 
 namespace m31::words {
 namespace {
@@ -39,7 +39,7 @@ bool names_columns(std::span<const std::string> row, std::span<const int> matche
   // Data may hold a word that is also the name of a column, but hardly of its own.
   for (std::size_t i = 0; i < row.size(); ++i)
     if (matches[i] == static_cast<int>(i)) return true;
-  return std::ranges::none_of(row, [](std::string_view cell) { return cell.empty() || is_figure(cell); });
+  return std::ranges::none_of(row, [](std::string_view cell) { return cell.empty() || data::is_figure(cell); });
 }
 
 }  // namespace m31::words

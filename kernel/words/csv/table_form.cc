@@ -7,7 +7,7 @@
 
 #include "kernel/base/utf8.h"
 #include "kernel/data/cell_format.h"
-#include "kernel/words/csv/figures.h"
+#include "kernel/data/figures.h"
 
 namespace m31::words {
 namespace {
@@ -122,7 +122,7 @@ bool could_be_names(std::span<const std::string_view> cells) {
   std::vector<std::string_view> sorted(cells.begin(), cells.end());
   std::ranges::sort(sorted);
   return std::ranges::adjacent_find(sorted) == sorted.end() &&
-         std::ranges::none_of(sorted, [](std::string_view cell) { return is_missing(cell) || is_figure(cell); });
+         std::ranges::none_of(sorted, [](std::string_view cell) { return is_missing(cell) || data::is_figure(cell); });
 }
 
 // How many rows below `row` have a figure in a column, and how many a word.
@@ -133,7 +133,8 @@ Below below(const Grid& grid, std::size_t row, std::size_t column) {
   Below found;
   for (std::size_t i = row + 1; i < grid.rows.size(); ++i) {
     const auto cells = grid.of(grid.rows[i]);
-    if (column < cells.size() && !is_missing(cells[column])) ++(is_figure(cells[column]) ? found.figures : found.words);
+    if (column < cells.size() && !is_missing(cells[column]))
+      ++(data::is_figure(cells[column]) ? found.figures : found.words);
   }
   return found;
 }
@@ -142,7 +143,7 @@ Below below(const Grid& grid, std::size_t row, std::size_t column) {
 bool stands_above_figures(const Grid& grid, std::size_t row) {
   const auto cells = grid.of(grid.rows[row]);
   for (std::size_t column = 0; column < cells.size(); ++column) {
-    if (cells[column].empty() || is_figure(cells[column])) continue;
+    if (cells[column].empty() || data::is_figure(cells[column])) continue;
     if (const Below rows = below(grid, row, column); rows.figures > 4 * rows.words) return true;
   }
   return false;
@@ -177,7 +178,7 @@ std::size_t names_row(const Grid& grid) {
         std::max(filled_above, here.filled + (row == first && here.count > 2 && grid.cells[here.cells].empty()));
     count_above = std::max(count_above, here.count);
     // Of a table of one column: words above it, a gap, one word, and figures below.
-    if (has_gap && row > first && here.count == 1 && filled_above == 1 && !is_figure(grid.cells[here.cells]) &&
+    if (has_gap && row > first && here.count == 1 && filled_above == 1 && !data::is_figure(grid.cells[here.cells]) &&
         grid.cells[grid.rows[first].cells].find(' ') != std::string_view::npos) {
       const Below rows = below(grid, row, 0);
       if (rows.figures > 0 && rows.words == 0) return row;
@@ -195,7 +196,7 @@ bool begins_with_data(const Grid& grid, std::size_t names) {
   bool is_count = true;
   std::size_t above_figures = 0;
   for (std::size_t column = 0; column < cells.size(); ++column) {
-    if (cells[column].empty() || !is_figure(cells[column])) continue;
+    if (cells[column].empty() || !data::is_figure(cells[column])) continue;
     const Below rows = below(grid, names, column);
     above_figures += rows.figures > 4 * rows.words;
     long number = 0;
@@ -217,7 +218,7 @@ bool has_units_below(const Grid& grid, std::size_t names) {
   std::size_t above_figures = 0;
   for (std::size_t column = 0; column < cells.size(); ++column) {
     const Below rows = below(grid, names + 1, column);
-    if (is_figure(cells[column]) || cells[column].size() > 12) return false;
+    if (data::is_figure(cells[column]) || cells[column].size() > 12) return false;
     if (rows.figures == 0 || rows.words > 0) continue;
     above_figures += !cells[column].empty();
   }
@@ -290,13 +291,13 @@ void find_decimal(const Candidate& made, bool is_said, TableForm& form) {
   std::string number;
   for (std::size_t i = made.names + 1; i < made.grid.rows.size(); ++i)
     for (const std::string_view cell : made.grid.of(made.grid.rows[i])) {
-      if (!is_figure(cell) || cell.find_first_of(",.") == std::string_view::npos) continue;
-      const Figure with_comma = read_figure(cell, ',', number);
-      const Figure with_point = read_figure(cell, '.', number);
-      if (with_comma == Figure::grouped) ++grouped_by_points;
-      if (with_point == Figure::grouped) ++grouped_by_commas;
-      if (with_comma == Figure::plain && with_point == Figure::none) ++commas;
-      if (with_point == Figure::plain && with_comma == Figure::none) ++points;
+      if (!data::is_figure(cell) || cell.find_first_of(",.") == std::string_view::npos) continue;
+      const data::Figure with_comma = data::read_figure(cell, ',', number);
+      const data::Figure with_point = data::read_figure(cell, '.', number);
+      if (with_comma == data::Figure::grouped) ++grouped_by_points;
+      if (with_point == data::Figure::grouped) ++grouped_by_commas;
+      if (with_comma == data::Figure::plain && with_point == data::Figure::none) ++commas;
+      if (with_point == data::Figure::plain && with_comma == data::Figure::none) ++points;
     }
   if (!is_said && form.separator != ',' && commas + grouped_by_points > 0) {
     if (points + grouped_by_commas == 0) {
@@ -357,9 +358,9 @@ bool is_total(std::string_view row, const TableForm& form) {
 }
 
 bool with_point(std::string_view cell, const TableForm& form, std::string& number) {
-  const Figure figure = read_figure(cell, form.decimal, number);
-  return figure == Figure::grouped || (figure == Figure::plain && form.decimal == ',') ||
-         (figure == Figure::unknown && form.has_groups && cell.find(' ') == std::string_view::npos);
+  const data::Figure figure = data::read_figure(cell, form.decimal, number);
+  return figure == data::Figure::grouped || (figure == data::Figure::plain && form.decimal == ',') ||
+         (figure == data::Figure::unknown && form.has_groups && cell.find(' ') == std::string_view::npos);
 }
 
 std::optional<TableForm> form_of(std::string_view text, bool is_whole, char usual, const FormSaid& said) {

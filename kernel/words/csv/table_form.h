@@ -6,10 +6,14 @@
 // by its first two lines.
 #pragma once
 
+#include <algorithm>
 #include <cstddef>
 #include <optional>
 #include <string>
 #include <string_view>
+#include <vector>
+
+#include "kernel/data/moment_spelling.h"
 
 namespace m31::words {
 
@@ -20,6 +24,12 @@ struct FormSaid {
   std::optional<char> separator, decimal;
   std::optional<bool> has_names;
   std::optional<std::size_t> skipped_lines;
+  bool has_blank_runs = false;  // Any number of blanks and tabs separates two cells.
+  bool is_formatted = false;    // Numbers may have a currency sign, a percent sign or thousands separators.
+  data::DayOrder order = data::DayOrder::unknown;
+  std::vector<std::string> missing;  // These cells are None.
+
+  bool is_missing(std::string_view cell) const { return std::ranges::find(missing, cell) != missing.end(); }
 };
 
 struct TableForm {

@@ -1,6 +1,6 @@
 #include <algorithm>
 
-#include "kernel/words/csv/column_codes.h"
+#include "kernel/data/column_names.h"
 #include "kernel/words/csv/table_columns.h"
 #include "kernel/words/csv/table_stream.h"
 #include "kernel/words/text/windows_1252.h"
@@ -30,6 +30,7 @@ bool TableStream::has_names(const TableForm& form) {
   const bool is_read = read_names(cells, first, names, fault);
   count_ = names.size();
   if (!is_read) return false;
+  if (std::ranges::none_of(names, &std::string::empty)) data::make_names_distinct(names);
   return names_columns(names, match_columns(names, names_));
 }
 
@@ -85,7 +86,7 @@ bool TableStream::name_spare(vm::Fibril& fibril) {
     place_of_name_.push_back(place_[i]);
     names_.push_back("column " + std::to_string(i + 1));
   }
-  if (!are_distinct(names_)) return false;
+  data::make_names_distinct(names_);
   set_shape(names_);
   header_.clear();
   list_wanted();
@@ -121,18 +122,6 @@ bool TableStream::read_nameless(vm::Fibril& fibril, std::size_t count, bool& is_
   return true;
 }
 
-void TableStream::name_nameless(std::vector<std::string>& names) {
-  for (std::size_t i = 0; i < names.size(); ++i)
-    if (names[i].empty()) names[i] = "column " + std::to_string(i + 1);
-}
-
-bool TableStream::are_distinct(std::span<const std::string> names) {
-  std::vector<std::string_view> sorted(names.begin(), names.end());
-  std::ranges::sort(sorted);
-  const auto twice = std::ranges::adjacent_find(sorted);
-  return twice == sorted.end() || fail("two columns have the name `" + std::string(*twice) + "`");
-}
-
 std::string TableStream::list_of(std::span<const std::string> names) {
   std::string all;
   for (const std::string& each : names) {
@@ -149,9 +138,9 @@ void TableStream::empty_others() {
 }
 
 bool TableStream::read_header(vm::Fibril& fibril, std::vector<std::string> names) {
-  name_nameless(names);
+  const std::vector<std::string> written = names;
+  data::make_names_distinct(names);
   if (row_->kind == TypeKind::any) {
-    if (!are_distinct(names)) return false;
     set_shape(names);
   } else {
     auto shape = RowShape::of(row_);
@@ -168,8 +157,8 @@ bool TableStream::read_header(vm::Fibril& fibril, std::vector<std::string> names
     for (const Column& column : shape_->columns()) declared.emplace_back(column.name);
     place_ = match_columns(names, declared);
     for (std::size_t i = 0; i < names.size(); ++i)
-      if (place_[i] < 0 && shape_->find(names[i]) >= 0)
-        vm::warn(fibril, at_line() + "two columns have the name `" + names[i] + "`: the first is read");
+      if (place_[i] < 0 && shape_->find(written[i]) >= 0)
+        vm::warn(fibril, at_line() + "two columns have the name `" + written[i] + "`: the first is read");
   } else {
     for (const std::string& name : names) place_.push_back(shape_->find(name));
   }
@@ -186,46 +175,15 @@ void TableStream::set_shape(const std::vector<std::string>& names) {
   const std::vector<std::string_view> views(names.begin(), names.end());
   auto shape = std::make_unique<RowShape>(
       *RowShape::of(types::record_of(views, std::vector<const Type*>(names.size(), types::basic(TypeKind::any)))));
-  for (std::size_t i = 0; shape_ && i < shape_->columns().size(); ++i)
-    shape->columns()[i].is_code = shape_->columns()[i].is_code;
-  for (Column& column : shape->columns()) column.met_code = &has_late_code_;
+  if (shape_) std::ranges::copy(shape_->columns(), shape->columns().begin());
+  for (Column& column : shape->columns()) column.met_odd_cell = &has_odd_cell_;
   shape_ = std::move(shape);
   cells_.resize(names.size());
 }
 
-void TableStream::find_codes(vm::Fibril& fibril, std::string_view first_row) {
-  const bool is_later = std::exchange(was_looked_at_, true);
-  const auto mark = [&](std::string_view text) {
-    const std::vector<bool> codes = columns_with_codes(text, form_, is_tsv(form_), place_.size());
-    for (const std::size_t i : wanted_) {
-      Column& column = shape_->columns()[static_cast<std::size_t>(place_[i])];
-      if (!codes[i] || column.kind != Column::Kind::any || std::exchange(column.is_code, true) || !is_later) continue;
-      vm::warn(fibril, name() + ": there are codes like 01001 in `" + std::string(column.name) +
-                           "`, whose cells in the files before were read as numbers" + as_texts(column));
-    }
-  };
-  mark(first_row);
-  mark(source_->behind());
-  for (Column& column : shape_->columns()) column.met_code = &has_late_code_;
-}
-
-void TableStream::tell_codes(vm::Fibril& fibril) {
-  has_late_code_ = false;
-  for (std::size_t place = 0; place < cells_.size(); ++place)
-    if (!shape_->columns()[place].is_code && cells_[place].format == data::code_cell) tell_code(fibril, place);
-}
-
-void TableStream::tell_code(vm::Fibril& fibril, std::size_t place) {
-  Column& column = shape_->columns()[place];
-  column.is_code = true;
-  vm::warn(fibril, at_line() + "`" + std::string(cells_[place].text.substr(0, 40)) + "` is a code: the cells of `" +
-                       std::string(column.name) + "` above it were read as numbers" + as_texts(column));
-}
-
 bool TableStream::read_later_header(vm::Fibril& fibril, std::vector<std::string> names) {
   const std::size_t known = names_.size();
-  name_nameless(names);
-  if (row_->kind == TypeKind::any && !are_distinct(names)) return false;
+  data::make_names_distinct(names);
   const std::vector<int> matches = match_columns(names, names_);
   place_.clear();
   for (std::size_t i = 0; i < names.size(); ++i) {

@@ -4,6 +4,7 @@
 #include <cstring>
 #include <optional>
 
+#include "kernel/words/csv/table_spacing.h"
 #include "kernel/words/text/windows_1252.h"
 
 namespace m31::words {
@@ -47,10 +48,10 @@ NativeStatus TableStream::next_row(NativeCall& call, std::span<const std::string
 NativeStatus TableStream::read_type(NativeCall& call, const Type*& row, bool& may_grow) {
   bool found = false;
   wants_type_ = true;
-  const NativeStatus status = read_next(call, found);
+  const NativeStatus status = shape_ ? NativeStatus::done : read_next(call, found);
   wants_type_ = false;
   row = shape_ ? shape_->type() : nullptr;
-  may_grow = spare_ > 0;
+  may_grow = spare_ > 0 || !texts_->is_single();
   return status;
 }
 
@@ -91,15 +92,15 @@ NativeStatus TableStream::read_next(NativeCall& call, bool& found) {
         next_line_ += 1 + static_cast<std::int64_t>(cells_of_->inner_line_ends(record));
         ++number_;
         is_total_ = may_be_total(record) && place_.size() > 1 && is_total(record, form_);
-        if (has_late_code_) [[unlikely]]
-          tell_codes(call.fibril);
+        if (has_odd_cell_) [[unlikely]]
+          note_odd_cells(call.fibril);
         found = true;
         return NativeStatus::done;
       }
     }
     const NativeStatus status = read_unusual(call, record, found);
-    is_regular_ = !is_first_row_ && has_plain_numbers() && !form_.is_fenced && spare_ == 0 && empty_rows_ == 0 &&
-                  open_at_.empty();
+    is_regular_ =
+        !is_first_row_ && has_plain_cells() && !form_.is_fenced && spare_ == 0 && empty_rows_ == 0 && open_at_.empty();
     if (status != NativeStatus::done || found || (wants_type_ && shape_)) return status;
   }
 }
@@ -115,7 +116,7 @@ NativeStatus TableStream::read_unusual(NativeCall& call, std::string_view record
   if (std::exchange(is_first_row_, false)) {
     bool is_data = false;
     if (!read_first_row(call.fibril, record, is_data)) return call.raise(ErrorKind::bad_data, fault_);
-    find_codes(call.fibril, is_data ? record : std::string_view());
+    find_kinds(call.fibril, is_data ? record : std::string_view());
     if (!is_data) return NativeStatus::done;
     if (wants_type_) {
       held_record_ = record;
@@ -166,8 +167,8 @@ NativeStatus TableStream::read_record(NativeCall& call, std::string_view record,
     --number_;
   else
     is_total_ = may_be_total(record) && place_.size() > 1 && is_total(record, form_);
-  if (has_late_code_) [[unlikely]]
-    tell_codes(call.fibril);
+  if (has_odd_cell_) [[unlikely]]
+    note_odd_cells(call.fibril);
   if (!doubtful_.empty() && !std::exchange(has_doubtful_, true))
     vm::warn(call.fibril, at_line() + "`" + std::string(doubtful_.substr(0, 40)) +
                               "` stays a text: where a comma marks decimals it may be one number or another");
@@ -191,6 +192,7 @@ NativeStatus TableStream::begin_text(NativeCall& call, bool& has_text) {
     if (state != State::ready) return answer_of(state);
     if (texts_->head().starts_with(byte_order_mark)) texts_->skip(byte_order_mark.size());
     is_begun_ = true;
+    is_rewritten_ = has_blank_runs_ = has_long_rows_ = false;
   }
   // A row that a file ends in goes on in the next, and so do its columns.
   const bool goes_on = !open_row_.empty();
@@ -200,6 +202,7 @@ NativeStatus TableStream::begin_text(NativeCall& call, bool& has_text) {
   }
   std::optional<TableForm> found;
   while (!goes_on) {
+    if (!is_rewritten_) find_spacing();
     found = form_of(texts_->head(), is_whole_, usual_, said_);
     if (found) break;
     const State state = texts_->more(call.fibril);
@@ -231,6 +234,19 @@ NativeStatus TableStream::begin_text(NativeCall& call, bool& has_text) {
   texts_->retain();
   source_ = std::make_unique<RecordSource>(ChunkReader(texts_.get()));
   return NativeStatus::done;
+}
+
+void TableStream::find_spacing() {
+  const std::string_view head = texts_->head();
+  // form_of waits for as much.
+  if (!is_whole_ && head.size() < form_bytes_max && head.find('\n', head.find('\n') + 1) == std::string_view::npos)
+    return;
+  has_blank_runs_ = said_.has_blank_runs || (said_.separator == ' ' && has_runs_of_blanks(head));
+  is_rewritten_ = has_blank_runs_ || has_rows_ending_in_cr(head);
+  if (has_blank_runs_)
+    texts_->rewrite(BlankSqueezer());
+  else if (is_rewritten_)
+    texts_->rewrite(with_rows_ending_in_lf);
 }
 
 void TableStream::take_form(vm::Fibril& fibril, const TableForm& form) {
@@ -293,6 +309,15 @@ bool TableStream::fail(std::string_view what) {
   return false;
 }
 
+bool TableStream::put_unusual(const Column& column, std::string_view text, Cell& cell) {
+  if (said_.is_missing(text)) {
+    cell = {.state = Cell::State::none};
+    return accept(column, cell);
+  }
+  if (said_.is_formatted && read_formatted_cell(column, text, form_.decimal, cell)) return true;
+  return has_plain_numbers() ? read_cell(column, text, cell) : put_figure(column, text, cell);
+}
+
 bool TableStream::put_figure(const Column& column, std::string_view text, Cell& cell) {
   if (column.kind == Column::Kind::text || column.kind == Column::Kind::moment) return read_cell(column, text, cell);
   if (with_point(text, form_, number_text_)) {
@@ -340,7 +365,16 @@ bool TableStream::read_row(vm::Fibril& fibril, std::string_view record, bool& is
   for (std::size_t at = 0; at <= record.size(); ++number) {
     const int place = number < place_.size() ? place_[number] : -1;
     std::string_view text;
+    const std::size_t begin = at;
     if (!cells_of_->take(record, at, place >= 0, text)) return fail(cells_of_->fault());
+    // The output of ps and ls ends in a column that may contain blanks.
+    if (has_blank_runs_ && number + 1 == place_.size() && at <= record.size()) {
+      text = record.substr(begin);
+      at = record.size() + 1;
+      if (!std::exchange(has_long_rows_, true))
+        vm::warn(fibril,
+                 at_line() + "the row has more cells than there are columns, so the last column takes the rest");
+    }
     if (number >= place_.size() && !trim(text).empty()) {
       while (at <= record.size() && cells_of_->take(record, at, false, text)) ++number;
       return refuse_count(record, number + 1, is_row);

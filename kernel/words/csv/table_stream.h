@@ -5,7 +5,7 @@
 //
 // With a row type only its columns are read, and the rest is passed over; without one every cell is an Any.
 //
-// Code by theme: table_stream.cc rows, table_header.cc columns.
+// Code by theme: table_stream.cc rows, table_header.cc the names of columns, table_kinds.cc what they hold.
 #pragma once
 
 #include <cstdint>
@@ -18,6 +18,7 @@
 
 #include "kernel/base/utf8.h"
 #include "kernel/vm/fibril.h"
+#include "kernel/words/csv/row_places.h"
 #include "kernel/words/csv/table_cells.h"
 #include "kernel/words/csv/table_form.h"
 #include "kernel/words/streams/each_text.h"
@@ -31,7 +32,11 @@ class TableStream final : public RowStream {
   // `usual`: what separates the cells where there is a choice; tabs make it TSV. `row`: Any, or the record type of the
   // rows.
   TableStream(ChunkReader reader, char usual, const types::Type* row, FormSaid said, bool is_of_text)
-      : texts_(new EachText(std::move(reader))), usual_(usual), said_(said), row_(row), is_of_text_(is_of_text) {}
+      : texts_(new EachText(std::move(reader))),
+        usual_(usual),
+        said_(std::move(said)),
+        row_(row),
+        is_of_text_(is_of_text) {}
 
   NativeStatus next(NativeCall& call) override;
   NativeStatus next_row(NativeCall& call, std::span<const std::string> wanted, Row& row) override;
@@ -39,8 +44,15 @@ class TableStream final : public RowStream {
   NativeStatus read_type(NativeCall& call, const types::Type*& row, bool& may_grow) override;
   // The cells of the next row; not found: there is none, or the type of the rows was wanted.
   NativeStatus read_next(NativeCall& call, bool& found);
-  const types::Type* row_type() const { return shape_->type(); }  // REQUIRES: one was found
+  const types::Type* row_type() const { return shape_ ? shape_->type() : nullptr; }
   std::span<const Cell> all_cells() const { return cells_; }
+  std::string_view file_name() const override { return texts_->name(); }
+  // Remembers the place of the row that was read last, as the row with this number.
+  void note_place(std::uint64_t row) {
+    if (number_ == 1) file_ = file_name();
+    places_.add(row, file_, line_);
+  }
+  const RowPlaces& places() const { return places_; }
 
  private:
   // Its cells are known, as many as there are columns, and in UTF-8.
@@ -63,6 +75,7 @@ class TableStream final : public RowStream {
   NativeStatus read_record(NativeCall& call, std::string_view record, bool& found);
   // A text begins, and how its table stands in it is found out.
   NativeStatus begin_text(NativeCall& call, bool& has_text);
+  void find_spacing();
   // Do the columns of a later text have names of their own? Else it goes on with the rows of the one before.
   bool has_names(const TableForm& form);
   static bool read_names(TableCells& cells, std::string_view record, std::vector<std::string>& names,
@@ -90,18 +103,16 @@ class TableStream final : public RowStream {
   void list_wanted();
   // The columns stand in the order of the row type, or are numbered.
   bool read_nameless(vm::Fibril& fibril, std::size_t count, bool& is_data);
-  static void name_nameless(std::vector<std::string>& names);
-  bool are_distinct(std::span<const std::string> names);
   static std::string list_of(std::span<const std::string> names);
   // Columns of the shape that the text does not have.
   void empty_others();
   bool read_header(vm::Fibril& fibril, std::vector<std::string> names);
   // Any rows have a column for each name so far.
   void set_shape(const std::vector<std::string>& names);
-  // Beside a code all cells of a column are texts: what has come of the text tells which columns have one.
-  void find_codes(vm::Fibril& fibril, std::string_view first_row);
-  // One that comes later makes texts of the cells from there on.
-  void tell_codes(vm::Fibril& fibril);
+  // Decides how the cells of each column are read, by what has arrived of the text (column_survey.h).
+  void find_kinds(vm::Fibril& fibril, std::string_view first_row);
+  // A code or string that comes later changes that from its row on. Odd cells among numbers also get their origin.
+  void note_odd_cells(vm::Fibril& fibril);
   void tell_code(vm::Fibril& fibril, std::size_t place);
   static std::string as_texts(const Column& column) {
     return ", csv({\"" + std::string(column.name) + "\": String}) reads all as texts";
@@ -110,10 +121,12 @@ class TableStream final : public RowStream {
   // The columns of a later text are found by their names. Cells of those that it lacks are empty.
   bool read_later_header(vm::Fibril& fibril, std::vector<std::string> names);
   bool put(const Column& column, std::string_view text, Cell& cell) {
-    return has_plain_numbers() ? read_cell(column, text, cell) : put_figure(column, text, cell);
+    return has_plain_cells() ? read_cell(column, text, cell) : put_unusual(column, text, cell);
   }
+  bool put_unusual(const Column& column, std::string_view text, Cell& cell);
 
   bool has_plain_numbers() const { return form_.decimal == '.' && !form_.has_groups; }
+  bool has_plain_cells() const { return has_plain_numbers() && !said_.is_formatted && said_.missing.empty(); }
 
   // A number with a decimal comma, which is read as if a point stood there, or with marks between thousands.
   bool put_figure(const Column& column, std::string_view text, Cell& cell);
@@ -173,6 +186,9 @@ class TableStream final : public RowStream {
   std::vector<std::size_t> given_from_;
   std::string header_;  // the last one, as it stood
   std::string fault_;
+  std::vector<std::string> origins_;  // of the cells of the last row
+  RowPlaces places_;
+  std::string_view file_;                     // of the last row in places_
   std::string open_row_, open_at_;            // that a text ends in, for the next one, and where it began
   std::string held_row_;                      // the same of TSV, without the rows that follow
   std::string decoded_;                       // the row at hand, from Windows-1252
@@ -184,8 +200,9 @@ class TableStream final : public RowStream {
   bool is_total_ = false;                     // the row that was read last
   std::size_t count_ = 0;                     // of cells in the first row of a later text
   bool is_first_row_ = false, begins_with_data_ = false, is_cut_ = false;
-  bool was_looked_at_ = false;  // a text, for codes
-  bool has_late_code_ = false;  // a column has one that was read as numbers so far
+  bool was_looked_at_ = false;                                                  // a text, for codes
+  bool has_odd_cell_ = false;                                                   // in the row that was read last
+  bool is_rewritten_ = false, has_blank_runs_ = false, has_long_rows_ = false;  // the text at hand
   bool is_windows_1252_ = false, keeps_bytes_ = false, has_short_rows_ = false,
        has_doubtful_ = false;              // and was told so
   std::int64_t line_ = 0, next_line_ = 1;  // of the text at hand: where the row begins

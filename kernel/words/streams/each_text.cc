@@ -7,6 +7,7 @@ namespace m31::words {
 auto EachText::begin(vm::Fibril& fibril) -> State {
   if (has_piece_) return State::ready;
   has_begun_ = false;
+  rewriter_ = nullptr;
   return fetch(fibril);
 }
 
@@ -22,6 +23,8 @@ auto EachText::fetch(vm::Fibril& fibril) -> State {
       chunk_.buffer()->retain();
       piece_ = {chunk_.buffer(), chunk_.view().substr(at_, end - at_)};
       at_ = end;
+      if (rewriter_) [[unlikely]]
+        piece_ = data::Text(rewritten(piece_.view()));
       return has_begun_ = has_piece_ = true, State::ready;
     }
     switch (reader_.next(fibril)) {
@@ -63,6 +66,20 @@ void EachText::join(std::string_view before) {
   joined_.insert(0, before);
   piece_ = {};
   is_joined_ = has_piece_ = true;
+}
+
+// An item is a line without its end.
+std::string EachText::rewritten(std::string_view piece) {
+  if (!items()) return rewriter_(piece);
+  std::string line = rewriter_(std::string(piece) + '\n');
+  line.pop_back();
+  return line;
+}
+
+void EachText::rewrite(std::function<std::string(std::string_view)> rewriter) {
+  rewriter_ = std::move(rewriter);
+  join({});
+  joined_ = rewritten(joined_);
 }
 
 void EachText::skip(std::size_t bytes) {

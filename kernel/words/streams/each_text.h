@@ -6,6 +6,7 @@
 // Used by the processor on which its fibril runs.
 #pragma once
 
+#include <functional>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -24,6 +25,9 @@ class EachText final : public vm::ChunkSource {
   State more(vm::Fibril& fibril);                         // adds to head(); end: it is the whole text
   void skip(std::size_t bytes);                           // of head()
   void put_before(std::string_view text) { join(text); }  // head()
+  // From here to the end of this text, head() included, its pieces pass through `rewriter`.
+  void rewrite(std::function<std::string(std::string_view)> rewriter);
+  bool is_single() const { return !reader_.source()->is_of_several(); }
   std::string_view name() const { return reader_.source()->text_name(text_); }  // of a file; else empty
 
   // ---- as a source
@@ -42,8 +46,10 @@ class EachText final : public vm::ChunkSource {
   ~EachText() = default;
   State fetch(vm::Fibril& fibril);
   void join(std::string_view before);
+  std::string rewritten(std::string_view piece);
 
   ChunkReader reader_;
+  std::function<std::string(std::string_view)> rewriter_;
   std::atomic<std::uint32_t> count_{1};
   data::Text chunk_;
   std::vector<TextBegin> begins_;        // in it

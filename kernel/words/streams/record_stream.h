@@ -35,13 +35,14 @@ class RowStream : public ItemStream {
   // Done: `row` says what came. The fields that are wanted are the same at each call of one stream, and no two of them are equal. The words'
   // own arguments are left alone.
   virtual NativeStatus next_row(NativeCall& call, std::span<const std::string> wanted, Row& row) = 0;
-  // Done: `row` is the type of the rows that follow, or null: they may differ. May_grow: later ones may have more columns. REQUIRES: no row was
-  // asked for.
+  // Done: `row` is the type of the rows that follow, or null: they may differ. May_grow: later ones may have more columns. If no row has been read,
+  // it reads the names of the columns.
   virtual NativeStatus read_type(NativeCall&, const types::Type*& row, bool& may_grow) {
     row = nullptr;
     may_grow = true;
     return NativeStatus::done;
   }
+  virtual std::string_view file_name() const = 0;   // Of the row that was read last; it is empty if that has none.
   // In the order of `wanted`; they point into the row's text, until the next call.
   virtual std::span<const Cell> cells() const = 0;
 };

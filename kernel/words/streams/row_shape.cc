@@ -3,6 +3,7 @@
 #include <charconv>
 
 #include "kernel/data/datum.h"
+#include "kernel/data/figures.h"
 #include "kernel/data/moment.h"
 #include "kernel/vm/cell_box.h"
 #include "kernel/vm/fibril.h"
@@ -164,15 +165,34 @@ vm::Slot boxed_cell(vm::Heap& heap, const Cell& cell) {
   const TypeKind kind = kind_of(cell);
   if (kind == TypeKind::none) return 0;
   const vm::Slot value = plain_cell(heap, cell);
+  if (cell.format & cell_with_origin) [[unlikely]]
+    return vm::make_cell_with_origin(heap, value, static_cast<data::CellFormat>(cell.format & ~cell_with_origin), *cell.origin);
   return cell.format ? vm::make_cell(heap, types::basic(kind), value, cell.format, cell.text) : boxed(heap, kind, value);
+}
+
+vm::Slot cell_value(vm::Heap& heap, const Column& column, const Cell& cell) {
+  if (column.kind != Column::Kind::moment) return plain_cell(heap, cell);
+  return vm::build(heap, column.type, *data::read_moment(column.type, cell.text, column.order));
 }
 
 namespace {
 
+bool accepts_moment(const Column& column, std::string_view text) {
+  if (data::iso_moment_of(column.type, text)) return true;
+  const auto spelt = data::SpeltMoment::of(text);
+  if (!spelt) return false;
+  if (column.order == data::DayOrder::unknown) {
+    data::DayOrderVote vote;
+    vote.add(*spelt);
+    column.order = vote.order();
+  }
+  return spelt->as(column.type, column.order).has_value();
+}
+
 // A day or a time stays a text until the row is made.
 vm::Slot moment_cell(vm::Heap& heap, const Column& column, const Cell& cell) {
   if (cell.state != Cell::State::text) return 0;
-  const vm::Slot made = vm::build(heap, column.type, *data::moment_of(column.type, cell.text));
+  const vm::Slot made = cell_value(heap, column, cell);
   return column.optional ? vm::make_box(heap, column.type->id, made, true) : made;
 }
 
@@ -198,7 +218,7 @@ bool accept(const Column& column, Cell& cell) {
     case Column::Kind::integer: return cell.state == State::integer;
     case Column::Kind::text: return cell.state == State::text;
     case Column::Kind::boolean: return cell.state == State::boolean;
-    case Column::Kind::moment: return cell.state == State::text && data::moment_of(column.type, cell.text);
+    case Column::Kind::moment: return cell.state == State::text && accepts_moment(column, cell.text);
     case Column::Kind::real:
       if (cell.state == State::integer) {
         cell.real = static_cast<double>(cell.integer);
@@ -219,41 +239,68 @@ std::string misfit(const Column& column, const Cell& cell) {
     case Cell::State::real: found = data::show(types::basic(TypeKind::float_), data::Datum::of_float(cell.real)); break;
     case Cell::State::text: found = data::show(types::basic(TypeKind::string), data::Datum::of_text(cell.text.substr(0, 60))); break;
   }
-  return "column `" + std::string(column.name) + "`: expected " + types::show(column.type) + (column.optional ? "?" : "") + ", found " + found;
+  return "column `" + std::string(column.name) + "`: expected " + types::show(column.type) + (column.optional ? "?" : "") + ", found " + found +
+         (cell.state == Cell::State::text ? cell_advice(column, cell.text) : "");
+}
+
+std::string cell_advice(const Column& column, std::string_view text) {
+  if (data::may_mark_missing(text))
+    return "; with the type " + types::show(column.type) + "?, `missing: [" + data::show(types::basic(TypeKind::string), data::Datum::of_text(text)) + "]` reads it as None";
+  if (column.kind == Column::Kind::moment) return data::moment_advice(column.type, text, column.order);
+  data::CellNumber number;
+  if (column.kind > Column::Kind::real || data::read_number(text, number)) return {};
+  if (data::read_formatted(text, '.', number)) return "; `formatted: True` reads it as a number";
+  return data::read_formatted(text, ',', number) ? "; `formatted: True, decimal: \",\"` reads it as a number" : "";
 }
 
 namespace {
 
+void set_number(Cell& cell, const data::CellNumber& number) {
+  cell.format = number.format;
+  cell.integer = number.integer;
+  cell.real = number.real;
+  cell.state = number.is_float ? Cell::State::real : Cell::State::integer;
+}
+
 // Always fits.
 bool read_any_cell(const Column& column, std::string_view text, Cell& cell) {
   if (text.empty() || text[0] > '9') {
-    cell.format = data::is_missing(text) ? data::missing_cell : data::plain_cell;
+    const bool is_missing = data::is_missing(text);
+    cell.format = is_missing ? data::missing_cell : data::plain_cell;
+    if (is_missing ? column.watched_gaps : column.watched_strings) [[unlikely]] *column.met_odd_cell = true;
     return true;
   }
   cell.format = data::plain_cell;
-  if (column.is_code) [[unlikely]] {
-    if (data::is_code(text)) cell.format = data::code_cell;
-    return true;
-  }
-  if (is_short_int(text, cell.integer)) {
+  if (column.is_code | column.is_mixed) [[unlikely]] {
+    if (column.is_code) {
+      if (data::is_code(text)) cell.format = data::code_cell;
+      return true;
+    }
+  } else if (is_short_int(text, cell.integer)) {
     cell.state = Cell::State::integer;
     return true;
   }
-  data::CellNumber number;
-  if (!data::may_be_number(text)) return true;
-  if (data::read_number(text, number)) {
-    cell.format = number.format;
-    cell.integer = number.integer;
-    cell.real = number.real;
-    cell.state = number.is_float ? Cell::State::real : Cell::State::integer;
-  } else if (data::is_code(text)) {
-    cell.format = data::code_cell;
-    if (column.met_code) *column.met_code = true;
+  if (data::CellNumber number; data::may_be_number(text) && data::read_number(text, number)) {
+    set_number(cell, number);
+    if (column.is_mixed) cell.format = data::label_cell;
+    return true;
   }
+  if (data::is_code(text)) cell.format = data::code_cell;
+  if (column.met_odd_cell && (column.watched_strings || cell.format == data::code_cell)) *column.met_odd_cell = true;
   return true;
 }
 
 }  // namespace
+
+bool read_formatted_cell(const Column& column, std::string_view text, char decimal, Cell& cell) {
+  data::CellNumber number;
+  const bool holds_numbers = column.kind <= Column::Kind::real || (column.kind == Column::Kind::any && !column.is_code);
+  if (!holds_numbers || (decimal == '.' && data::read_number(text, number)) || !data::read_formatted(text, decimal, number)) return false;
+  cell.text = text;
+  set_number(cell, number);
+  if (column.kind != Column::Kind::any) cell.format = 0;
+  return accept(column, cell);
+}
 
 bool read_cell(const Column& column, std::string_view text, Cell& cell) {
   using State = Cell::State;
@@ -265,7 +312,7 @@ bool read_cell(const Column& column, std::string_view text, Cell& cell) {
   }
   switch (column.kind) {
     case Column::Kind::text: return true;
-    case Column::Kind::moment: return data::moment_of(column.type, text).has_value();
+    case Column::Kind::moment: return accepts_moment(column, text);
     case Column::Kind::integer:
       if (!parse_int(text, cell.integer)) return false;
       cell.state = State::integer;
@@ -275,8 +322,8 @@ bool read_cell(const Column& column, std::string_view text, Cell& cell) {
       cell.state = State::real;
       return true;
     case Column::Kind::boolean:
-      if (text != "True" && text != "False" && text != "true" && text != "false" && text != "TRUE" && text != "FALSE") return false;
-      cell.integer = text[0] == 'T' || text[0] == 't';
+      if (const auto truth = data::read_bool(text)) cell.integer = *truth;
+      else return false;
       cell.state = State::boolean;
       return true;
     case Column::Kind::any: return read_any_cell(column, text, cell);

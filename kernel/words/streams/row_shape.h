@@ -12,6 +12,7 @@
 #include <vector>
 
 #include "kernel/data/cell_format.h"
+#include "kernel/data/moment_spelling.h"
 #include "kernel/types/type.h"
 #include "kernel/vm/heap.h"
 
@@ -23,13 +24,20 @@ struct Cell {
   std::int64_t integer = 0;                // boolean too
   double real = 0;
   std::string_view text;
+  const std::string* origin = nullptr;     // It is valid if the format has `cell_with_origin`.
 };
+// This bit of a Cell's format does not reach its box.
+inline constexpr data::CellFormat cell_with_origin = 1 << 15;
 
 struct Column {
   enum class Kind : std::uint8_t { integer, real, text, boolean, moment, any } kind = Kind::any;
   bool optional = false;                   // T?
   bool is_code = false;                    // Any: all cells are texts, as there are some that look like numbers and are none (01001)
-  bool* met_code = nullptr;                // is told of one where is_code is not set
+  bool is_mixed = false;                   // Any: it holds strings, so its numbers are labels (cell_format.h).
+  // Any: the reader still wants to hear of so many missing cells and strings among its numbers.
+  std::uint8_t watched_gaps = 0, watched_strings = 0;
+  mutable data::DayOrder order = data::DayOrder::unknown;   // The first date that has only one order settles it.
+  bool* met_odd_cell = nullptr;            // It is set for such a cell, and for a code where is_code is not set.
   std::string_view name;
   const types::Type* type = nullptr;       // of the value that is boxed when it is optional
 };
@@ -61,9 +69,15 @@ vm::Slot boxed_cell(vm::Heap& heap, const Cell& cell);
 bool accept(const Column& column, Cell& cell);
 // What is expected and found, for a message.
 std::string misfit(const Column& column, const Cell& cell);
+// Says what would read this text, starting with "; ". It may be empty.
+std::string cell_advice(const Column& column, std::string_view text);
+// Returns the value of a cell that the column has accepted, without a box. May collect.
+vm::Slot cell_value(vm::Heap& heap, const Column& column, const Cell& cell);
 
 // Text of a table as a cell of the column: numbers, True/False, text; what stands for a missing one is None where that is allowed. In an Any column
 // the cell knows how it was written.
 bool read_cell(const Column& column, std::string_view text, Cell& cell);
+// The same for a number such as $1,250 or 12%. Returns false for anything else.
+bool read_formatted_cell(const Column& column, std::string_view text, char decimal, Cell& cell);
 
 }  // namespace m31::words

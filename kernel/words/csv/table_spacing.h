@@ -1,0 +1,26 @@
+// Tables whose rows or cells are divided in a way that the reader does not know are rewritten before it sees them.
+// Pure.
+#pragma once
+
+#include <string>
+#include <string_view>
+
+namespace m31::words {
+
+// Returns whether the rows end in CR although the text has an LF, in a quoted cell or added by an editor at the end.
+bool has_rows_ending_in_cr(std::string_view start);
+std::string with_rows_ending_in_lf(std::string_view piece);
+
+// Returns whether blanks align the columns, so that one blank cannot be the separator.
+bool has_runs_of_blanks(std::string_view start);
+
+// Replaces each run of blanks and tabs outside quotes by one blank, and removes those at the ends of lines.
+class BlankSqueezer {
+ public:
+  std::string operator()(std::string_view piece);
+
+ private:
+  enum class At : char { line_begin, gap, cell, quoted, quote } at_ = At::line_begin;
+};
+
+}  // namespace m31::words
