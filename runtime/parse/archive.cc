@@ -122,8 +122,14 @@ ParseResult unzip(std::string_view bytes, std::uint64_t entries_max, Payload& te
 ParseResult unzip_file(std::string_view bytes, std::uint64_t entries_max, const std::string& wanted, Payload& to) {
   auto zip = Zip::open(bytes, entries_max);
   if (!zip) return std::unexpected(zip.error());
-  for (std::uint64_t i = 0; i < zip->count(); ++i)
-    if (const char* name = zip->file_name(i); name && ::strcasecmp(name, wanted.c_str()) == 0) return zip->read(i, name, to);
+  for (std::uint64_t i = 0; i < zip->count(); ++i) {
+    const char* const name = zip->file_name(i);
+    if (!name) continue;
+    // Some Windows programs write backslashes, and others a leading slash.
+    std::string path = name;
+    std::ranges::replace(path, '\\', '/');
+    if (::strcasecmp(path.c_str() + path.starts_with('/'), wanted.c_str()) == 0) return zip->read(i, name, to);
+  }
   return std::unexpected(bad_data("the archive has no " + shown(wanted)));
 }
 

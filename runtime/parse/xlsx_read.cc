@@ -1,29 +1,26 @@
-// One sheet of an Office Open XML workbook (ECMA-376, part 1, section 18).
+// The package and the XML of an Office Open XML workbook (ECMA-376, part 1, section 18), read into one Sheet.
 #include <expat.h>
 #include <fmt/format.h>
-#include <utf8proc.h>
 
 #include <algorithm>
 #include <charconv>
-#include <chrono>
 #include <cmath>
+#include <filesystem>
 #include <functional>
 #include <map>
 #include <memory>
+#include <optional>
 #include <utility>
 
 #include "kernel/base/utf8.h"
 #include "runtime/parse/archive.h"
-#include "runtime/parse/tables.h"
+#include "runtime/parse/xlsx_sheet.h"
 
 namespace m31::runtime {
 
 namespace {
 
-using data::PackedCell;
-using Kind = PackedCell::Kind;
-
-constexpr std::size_t sheet_rows_max = 1 << 20, sheet_cells_max = 32'000'000;
+using Kind = data::PackedCell::Kind;
 
 std::string_view local_name(std::string_view name) { return name.substr(name.find(':') + 1); }
 
@@ -43,7 +40,7 @@ struct Element {
   }
 };
 
-// Gathers in `text` what stands in <t> and <v>, but for phonetic guides.
+// Gathers in `text` the contents of <t>, <v> and <f>, except for phonetic guides.
 struct XmlReader {
   std::function<void(Element)> on_open = [](Element) {};
   std::function<void(std::string_view)> on_close = [](std::string_view) {};
@@ -61,7 +58,7 @@ struct XmlReader {
           auto& self = *static_cast<XmlReader*>(data);
           const Element element{local_name(name), attributes};
           self.is_in_guide |= element.name == "rPh";
-          self.is_in_text = !self.is_in_guide && (element.name == "t" || element.name == "v");
+          self.is_in_text = !self.is_in_guide && (element.name == "t" || element.name == "v" || element.name == "f");
           self.on_open(element);
         },
         [](void* data, const char* name) {
@@ -84,265 +81,269 @@ struct XmlReader {
   }
 };
 
-// _x000D_ stands for that character.
+// Returns the UTF-16 unit that an escape such as _x000D_ at the front stands for.
+std::optional<char32_t> escaped_unit(std::string_view text) {
+  std::uint16_t unit = 0;
+  if (text.size() < 7 || !text.starts_with("_x") || text[6] != '_') return std::nullopt;
+  return std::from_chars(&text[2], &text[6], unit, 16).ptr == &text[6] ? std::optional<char32_t>(unit) : std::nullopt;
+}
+
 std::string unescaped(std::string_view text) {
   std::string made;
-  for (std::size_t i = 0; i < text.size(); ++i) {
-    std::uint16_t code = 0;
-    if (text[i] != '_' || i + 6 >= text.size() || text[i + 1] != 'x' || text[i + 6] != '_' ||
-        std::from_chars(&text[i + 2], &text[i + 6], code, 16).ptr != &text[i + 6]) {
-      made += text[i];
+  while (!text.empty()) {
+    auto code = escaped_unit(text);
+    if (!code) {
+      made += text[0];
+      text.remove_prefix(1);
       continue;
     }
-    utf8proc_uint8_t bytes[4];
-    made.append(bytes, bytes + utf8proc_encode_char(code, bytes));
-    i += 6;
+    text.remove_prefix(7);
+    if (const auto low = escaped_unit(text); *code >> 10 == 0x36 && low && *low >> 10 == 0x37) {
+      code = 0x10000 + ((*code & 0x3ff) << 10 | (*low & 0x3ff));
+      text.remove_prefix(7);
+    }
+    char bytes[4];
+    made.append(bytes, words::encode(*code >> 11 == 0x1b ? U'\ufffd' : *code, bytes));
   }
   return made;
 }
 
-// Only its format says that a number is a day.
-Kind kind_of_format(std::string_view code) {
-  std::string letters;
-  for (std::size_t i = 0; i < code.size(); ++i) {
-    if (code[i] == '[' && code.find_first_not_of("hHmMsS", i + 1) == code.find(']', i)) return Kind::duration;
-    if (code[i] == '"' || code[i] == '[')
-      i = std::min(code.find(code[i] == '"' ? '"' : ']', i + 1), code.size());
-    else if (code[i] == '\\' || code[i] == '_' || code[i] == '*')
-      ++i;
-    else
-      letters += static_cast<char>(code[i] | 0x20);
-  }
-  const bool has_day = letters.contains('y') || letters.contains('d') || letters.contains("mmm"),
-             has_time = letters.contains('h') || letters.contains('s');
-  return has_day ? (has_time ? Kind::time : Kind::day) : has_time ? Kind::duration : Kind::real;
-}
-
-Kind kind_of_builtin_format(unsigned id) {
-  if ((id >= 18 && id <= 21) || id == 32 || id == 33 || (id >= 45 && id <= 47)) return Kind::duration;
-  return id == 22                                                                     ? Kind::time
-         : (id >= 14 && id <= 17) || (id >= 27 && id <= 36) || (id >= 50 && id <= 58) ? Kind::day
-                                                                                      : Kind::real;
-}
-
-struct Position {
-  std::size_t row = 0, column = 0;
-};
-
-Position position_of(std::string_view reference) {
-  std::size_t column = 0, i = 0;
+SheetPosition position_of(std::string_view reference) {
+  std::size_t column = 0, i = reference.starts_with('$') ? 1 : 0;
   for (; i < std::min<std::size_t>(reference.size(), 4) && reference[i] >= 'A'; ++i)
     column = column * 26 + (reference[i] & 31);
+  if (reference.substr(i).starts_with('$')) ++i;
   return {number_in<std::size_t>(reference.substr(i)) - 1, column - 1};
+}
+
+// The target of a relationship is a URI reference, which some programs write with backslashes.
+std::string resolved_target(const std::string& folder, std::string_view target) {
+  std::string path;
+  for (std::size_t i = 0; i < target.size(); ++i) {
+    unsigned char byte = target[i] == '\\' ? '/' : target[i];
+    if (const char* const digits = target.data() + i + 1;
+        byte == '%' && i + 2 < target.size() && std::from_chars(digits, digits + 2, byte, 16).ptr == digits + 2)
+      i += 2;
+    path += static_cast<char>(byte);
+  }
+  return (std::filesystem::path("/" + folder) / path).lexically_normal().relative_path();
+}
+
+// The format decides the type of a number, but never hides a part of its value.
+Kind kind_of_number(NumberStyle style, double days) {
+  constexpr double last_day = 2958466, duration_days_max = 1e5, first_clock_day = 10'000, half_ms = 0.5 / 86'400'000;
+  if (style == NumberStyle::number || std::abs(days) >= last_day) return Kind::real;
+  if (style == NumberStyle::elapsed || (style == NumberStyle::clock && days < first_clock_day))
+    return std::abs(days) <= duration_days_max ? Kind::duration : Kind::real;
+  if (days < 0) return Kind::real;
+  return style == NumberStyle::day && std::abs(days - std::round(days)) < half_ms ? Kind::day : Kind::time;
 }
 
 class BookReader {
  public:
   BookReader(std::string_view book, std::uint64_t entries_max) : book_(book), entries_max_(entries_max) {}
 
-  ParseResult read(std::string_view sheet, int skip, Payload& table) {
+  ParseResult read(std::string_view wanted, int skip, Payload& table) {
     if (book_.starts_with("\xd0\xcf\x11\xe0"))
       return refused("xlsx: this is an old .xls, or has a password: save it as a plain .xlsx");
-    const std::string book = relations_of("")["officeDocument"];
+    if (book_.substr(0, 100).contains("vnd.oasis.opendocument"))
+      return refused("xlsx: this is an OpenDocument file: save it as .xlsx");
+    const std::string book = relations_of("")["officeDocument"].path;
     if (result_ && book.empty()) return refused("xlsx: this archive is no workbook");
+    if (book.ends_with(".bin")) return refused("xlsx: this is a binary .xlsb: save it as .xlsx");
     auto parts = relations_of(book);
-    const std::string id = find_sheet(book, sheet);
-    if (parts.contains("styles")) read_styles(parts["styles"]);
-    if (parts.contains("sharedStrings")) read_texts(parts["sharedStrings"]);
-    read_cells(parts[id]);
-    return result_ ? write(skip, table) : result_;
+    const std::string path = find_sheet(book, wanted, parts);
+    if (parts.contains("styles")) read_styles(parts["styles"].path);
+    if (parts.contains("sharedStrings")) read_texts(parts["sharedStrings"].path);
+    read_cells(path);
+    if (!result_) return result_;
+    if (const bool is_narrow = sheet_.rows.empty() || sheet_.width - sheet_.first_column < 2;
+        is_narrow && wanted.empty() && sheet_names_ != sheet_.name)
+      sheet_.warn("it is read because it comes first, but may hold no table; `xlsx(name)` reads one of " +
+                  sheet_names_.substr(0, 200));
+    warn_of_formulas();
+    return write_sheet_table(sheet_, skip, table);
   }
 
  private:
-  struct Value {
-    Kind kind = Kind::none;
-    double number = 0;  // of a text: its place in texts_
+  struct Part {
+    std::string path, type;
+  };
+  using Parts = std::map<std::string, Part>;
+  // What the XML says about the cell that is being read.
+  struct OpenCell {
+    std::string type;
+    std::size_t style = 0;
+    std::string value, inline_text;
+    bool has_formula = false, is_sum = false, has_inline_text = false;
   };
 
-  void read_part(const std::string& path, XmlReader& reader) {
+  // Some programs list styles or shared strings that they do not write.
+  void read_part(const std::string& path, XmlReader& reader, bool is_optional = false) {
     constexpr std::uint64_t part_bytes_max = std::uint64_t{256} << 20;
     if (!result_) return;
     Payload xml(part_bytes_max);
-    if (const auto read = unzip_file(book_, entries_max_, path, xml); !read)
-      result_ = refused("xlsx: " + read.error().message);
-    else if (!reader.read(xml.bytes()) && result_)
+    if (const auto read = unzip_file(book_, entries_max_, path, xml); !read) {
+      if (!is_optional || !read.error().message.starts_with("the archive has no"))
+        result_ = refused("xlsx: " + read.error().message);
+    } else if (!reader.read(xml.bytes()) && result_) {
       result_ = refused("xlsx: " + path + " is damaged: " + XML_ErrorString(XML_GetErrorCode(reader.parser.get())));
+    }
   }
 
-  // Paths, by their ids and by the last word of their types.
-  std::map<std::string, std::string> relations_of(const std::string& part) {
+  // They are found by their ids, and by the last word of their types.
+  Parts relations_of(const std::string& part) {
     const std::string folder = part.substr(0, part.rfind('/') + 1);
-    std::map<std::string, std::string> paths;
+    Parts parts;
     XmlReader reader{[&](Element element) {
-      const std::string target(element["Target"]), type(element["Type"]);
-      paths[std::string(element["Id"])] = paths[type.substr(type.rfind('/') + 1)] =
-          target.starts_with('/') ? target.substr(1) : folder + target;
+      const std::string_view type = element["Type"];
+      const Part found{resolved_target(folder, element["Target"].substr(0, 1000)),
+                       std::string(type.substr(type.rfind('/') + 1))};
+      parts[std::string(element["Id"])] = parts[found.type] = found;
     }};
     read_part(folder + "_rels/" + part.substr(folder.size()) + ".rels", reader);
-    return paths;
+    return parts;
   }
 
-  std::string find_sheet(const std::string& book, std::string_view wanted) {
-    std::string id, names;
+  // Returns the path of its part.
+  std::string find_sheet(const std::string& book, std::string_view wanted, Parts& parts) {
+    std::optional<Part> found;
+    const auto has_cells = [](const Part& part) { return part.type != "chartsheet" && part.type != "dialogsheet"; };
     XmlReader reader{[&](Element element) {
-      is_from_1904_ |= element["date1904"] == "1" || element["date1904"] == "true";
+      const auto is_set = [&](std::string_view name) { return element[name] == "1" || element[name] == "true"; };
+      sheet_.is_from_1904 |= is_set("date1904");
+      wants_calculation_ |= is_set("fullCalcOnLoad");
       if (element.name != "sheet") return;
-      names.append(names.empty() ? "" : ", ") += element["name"];
-      if (id.empty() && (wanted.empty() ? !element["state"].ends_with("idden") : element["name"] == wanted))
-        id = element["id"];
+      const std::string name = unescaped(element["name"]);
+      sheet_names_.append(sheet_names_.empty() ? "" : ", ") += name;
+      const Part& part = parts[std::string(element["id"])];
+      if (found || !(wanted.empty() ? has_cells(part) && !element["state"].ends_with("idden") : name == wanted)) return;
+      found = part;
+      sheet_.name = name;
     }};
     read_part(book, reader);
-    if (result_ && id.empty())
-      result_ = refused(fmt::format("xlsx: there is no sheet `{}`; there are {}", wanted, names));
-    return id;
+    if (result_ && !found)
+      result_ = refused(fmt::format("xlsx: there is no sheet `{}`; there are {}", wanted, sheet_names_));
+    if (result_ && !has_cells(*found))
+      result_ = refused(fmt::format("xlsx: `{}` is a chart, which has no cells; there are {}", wanted, sheet_names_));
+    return found ? found->path : "";
   }
 
   void read_styles(const std::string& path) {
-    std::map<unsigned, Kind> own;
+    std::map<unsigned, NumberStyle> own;
     bool is_of_cells = false;
     XmlReader reader{[&](Element element) {
       const auto id = number_in<unsigned>(element["numFmtId"]);
       if (element.name.ends_with("Xfs")) is_of_cells = element.name == "cellXfs";
-      if (element.name == "numFmt") own[id] = kind_of_format(element["formatCode"].substr(0, 255));
+      if (element.name == "numFmt") own[id] = style_of_format(element["formatCode"].substr(0, 255));
       if (element.name == "xf" && is_of_cells)
-        styles_.push_back(own.contains(id) ? own[id] : kind_of_builtin_format(id));
+        styles_.push_back(own.contains(id) ? own[id] : style_of_builtin_format(id));
     }};
-    read_part(path, reader);
+    read_part(path, reader, true);
   }
 
   void read_texts(const std::string& path) {
     XmlReader reader;
     reader.on_close = [&](std::string_view name) {
-      if (name == "si") texts_.push_back(unescaped(std::exchange(reader.text, {})));
+      if (name == "si") sheet_.texts.push_back(unescaped(std::exchange(reader.text, {})));
     };
-    read_part(path, reader);
-    shared_texts_ = texts_.size();
+    read_part(path, reader, true);
+    shared_texts_ = sheet_.texts.size();
   }
 
-  Value value_of(std::string_view type, std::size_t style, const std::string& text) {
+  SheetCell with_text(Kind kind, std::string text) {
+    sheet_.texts.push_back(std::move(text));
+    return {.kind = kind, .has_text = true, .number = static_cast<double>(sheet_.texts.size() - 1)};
+  }
+
+  SheetCell value_of(const OpenCell& cell) {
+    if (cell.has_inline_text && (cell.type == "inlineStr" || cell.value.empty()))
+      return cell.inline_text.empty() ? SheetCell() : with_text(Kind::text, unescaped(cell.inline_text));
+    if (cell.value.empty()) return {};
+    const std::string_view text = words::trim(cell.value);
     const double number = number_in<double>(text, NAN);
-    if (type == "s" && !(number >= 0 && number < shared_texts_))
-      result_ = refused("xlsx: a cell names a text that is not there");
-    if (type == "s" || type == "b") return {type == "s" ? Kind::text : Kind::boolean, number};
-    if ((type.empty() || type == "n") && std::isfinite(number))
-      return {style < styles_.size() && std::abs(number) < 2958466 ? styles_[style] : Kind::real, number};
-    texts_.push_back(unescaped(text));
-    return {Kind::text, texts_.size() - 1.0};
+    if (cell.type == "s") {
+      if (!(number >= 0 && number < shared_texts_)) result_ = refused("xlsx: a cell names a text that is not there");
+      return {.kind = Kind::text, .has_text = true, .number = number};
+    }
+    if (cell.type == "b") return {.kind = Kind::boolean, .number = text == "0" || text == "false" ? 0.0 : 1.0};
+    if (cell.type == "d") return with_text(text.contains('T') ? Kind::time : Kind::day, std::string(text));
+    if ((!cell.type.empty() && cell.type != "n") || !std::isfinite(number))
+      return with_text(Kind::text, unescaped(cell.value));
+    // Other programs write integers with more digits than a Float has.
+    if (std::abs(number) >= 1e15 && std::abs(number) < 9e18 && text.find_first_of(".eE") == std::string_view::npos)
+      return with_text(Kind::integer, std::string(text));
+    const NumberStyle style = cell.style < styles_.size() ? styles_[cell.style] : NumberStyle::number;
+    return {.kind = kind_of_number(style, number), .number = number};
   }
 
-  bool put(Position at, Value value) {
-    if (at.row >= sheet_rows_max || at.column >= data::table_columns_max)
-      result_ = refused("xlsx: a cell lies outside of the sheet");
-    if (!result_) return false;
-    rows_.resize(std::max(rows_.size(), at.row + 1));
-    std::vector<Value>& row = rows_[at.row];
-    cells_ += std::max(at.column + 1, row.size() + 1) - row.size();
-    if (cells_ > sheet_cells_max) result_ = too_many();
-    row.resize(std::max(row.size(), at.column + 1));
-    row[at.column] = value;
-    width_ = std::max(width_, row.size());
-    first_column_ = std::min(first_column_, at.column);
-    return result_.has_value();
+  void close_cell(const OpenCell& cell, SheetPosition here) {
+    SheetCell value = value_of(cell);
+    value.is_sum = cell.is_sum;
+    if (cell.has_formula) {
+      const bool is_missing = value.kind == Kind::none && cell.type != "str";
+      if (formulas_++ == 0 || (is_missing && missing_formulas_ == 0)) odd_formula_ = here;
+      missing_formulas_ += is_missing ? 1 : 0;
+      zero_formulas_ += cell.value == "0" ? 1 : 0;
+    }
+    if (value.kind != Kind::none && result_) result_ = sheet_.put(here, value);
   }
 
-  static ParseResult too_many() { return refused("xlsx: the sheet has more than 32 million cells"); }
-  Value at(Position place) const {
-    return place.row < rows_.size() && place.column < rows_[place.row].size() ? rows_[place.row][place.column]
-                                                                              : Value();
+  // Libraries write a formula without a value, or with a 0 and the request to calculate it.
+  void warn_of_formulas() {
+    const bool are_zeros = formulas_ > 0 && zero_formulas_ == formulas_ && wants_calculation_;
+    if (missing_formulas_ == 0 && !are_zeros) return;
+    std::string column;
+    for (std::size_t n = odd_formula_.column % data::table_columns_max + 1; n > 0; n = (n - 1) / 26)
+      column.insert(0, 1, static_cast<char>('A' + (n - 1) % 26));
+    sheet_.warn(
+        fmt::format("formulas that were never calculated, such as the one in {}{}, are read as {}; open the "
+                    "workbook in a spreadsheet and save it",
+                    column, odd_formula_.row + 1, are_zeros ? "0" : "None"));
   }
 
   void read_cells(const std::string& path) {
-    Position here{SIZE_MAX};
-    std::string type;
-    std::size_t style = 0;
+    SheetPosition here{SIZE_MAX};
+    OpenCell cell;
     XmlReader reader;
     reader.on_open = [&](Element element) {
       if (element.name == "c") {
-        here = element["r"].empty() ? Position{here.row, here.column + 1} : position_of(element["r"]);
-        type = element["t"];
-        style = number_in<std::size_t>(element["s"]);
+        here = element["r"].empty() ? SheetPosition{here.row, here.column + 1} : position_of(element["r"]);
+        cell = {std::string(element["t"]), number_in<std::size_t>(element["s"])};
         reader.text.clear();
       } else if (element.name == "row") {
         here = {number_in(element["r"], here.row + 2) - 1, SIZE_MAX};
       } else if (element.name == "mergeCell") {
-        merged_.emplace_back(position_of(element["ref"]), position_of(local_name(element["ref"])));
+        sheet_.merged.emplace_back(position_of(element["ref"]), position_of(local_name(element["ref"])));
       }
     };
     reader.on_close = [&](std::string_view name) {
-      if (name == "c" && !reader.text.empty() && !put(here, value_of(type, style, reader.text))) reader.stop();
+      if (name == "v") {
+        cell.value = std::exchange(reader.text, {});
+      } else if (name == "t") {
+        cell.inline_text += std::exchange(reader.text, {});
+        cell.has_inline_text = true;
+      } else if (name == "f") {
+        const std::string formula = std::exchange(reader.text, {});
+        cell.has_formula = true;
+        cell.is_sum = formula.starts_with("SUM(") || formula.starts_with("SUBTOTAL(");
+      } else if (name == "c") {
+        close_cell(cell, here);
+        if (!result_) reader.stop();
+      }
     };
     read_part(path, reader);
-  }
-
-  // Titles and notes above the names fill one cell each.
-  std::size_t row_of_names() const {
-    const auto filled = [](const std::vector<Value>& row) {
-      return row.size() - std::ranges::count(row, Kind::none, &Value::kind);
-    };
-    const std::size_t first = std::ranges::find_if(rows_, filled) - rows_.begin();
-    for (std::size_t i = first; i < std::min(rows_.size(), first + 10); ++i)
-      if (filled(rows_[i]) > 1)
-        return filled(rows_[i]) > 2 || std::ranges::count(rows_[i], Kind::text, &Value::kind) == 2 ? i : first;
-    return first;
-  }
-
-  PackedCell packed(Value value, std::string& room) const {
-    constexpr std::int64_t day_ms = 86'400'000;
-    const auto [kind, number] = value;
-    if (kind == Kind::text) return {kind, 0, texts_[static_cast<std::size_t>(number)]};
-    if (kind == Kind::none || kind == Kind::boolean) return {kind, number != 0};
-    if (kind == Kind::real || (kind == Kind::duration ? std::abs(number) > 1e5 : number < 0))
-      return number == std::trunc(number) && std::abs(number) < 1e15
-                 ? PackedCell{Kind::integer, static_cast<std::uint64_t>(std::llround(number))}
-                 : PackedCell::of(number);
-    const std::int64_t ms = std::llround(number * day_ms), within = ms % day_ms;
-    if (kind == Kind::duration) return {kind, static_cast<std::uint64_t>(ms * 1'000'000)};
-    // Excel counts a 29 February 1900.
-    const std::chrono::year_month_day day{
-        std::chrono::sys_days(std::chrono::days(ms / day_ms - (is_from_1904_ ? 24107
-                                                               : number < 61 ? 25568
-                                                                             : 25569)))};
-    room = fmt::format("{:04}-{:02}-{:02}", int(day.year()), unsigned(day.month()), unsigned(day.day()));
-    if (kind == Kind::time)
-      room += fmt::format("T{:02}:{:02}:{:02}.{:03}Z", within / 3'600'000, within / 60'000 % 60, within / 1000 % 60,
-                          within % 1000);
-    return {kind, 0, room};
-  }
-
-  ParseResult write(int skip, Payload& table) {
-    const std::size_t head = skip < 0 ? row_of_names() : skip;
-    for (const auto& [from, to] : merged_)
-      for (std::size_t row = from.row;
-           at(from).kind != Kind::none && from.column <= to.column && row <= to.row && row < rows_.size(); ++row)
-        for (std::size_t column = from.column; column <= to.column && column < width_; ++column)
-          if (!put({row, column}, at(from))) return result_;
-    std::vector<std::string> names;
-    std::string room;
-    for (std::size_t column = first_column_; column < width_; ++column) {
-      const PackedCell cell = packed(at({head, column}), room);
-      names.push_back(cell.kind >= Kind::text || cell.kind == Kind::none
-                          ? std::string(words::trim(cell.text))
-                          : fmt::format("{}", at({head, column}).number));
-    }
-    data::write_column_names(names, table.bytes());
-    if (rows_.size() * names.size() > sheet_cells_max) return too_many();
-    for (std::size_t row = head + 1; row < rows_.size(); ++row)
-      for (std::size_t column = first_column_; column < width_; ++column) {
-        packed(at({row, column}), room).write(table.bytes());
-        if (table.overfull()) return std::unexpected(table.too_large());
-      }
-    return {};
   }
 
   const std::string_view book_;
   const std::uint64_t entries_max_;
   ParseResult result_;  // the first failure; nothing is read after it
-  bool is_from_1904_ = false;
-  std::vector<Kind> styles_;
-  std::vector<std::string> texts_;
-  std::vector<std::vector<Value>> rows_;
-  std::vector<std::pair<Position, Position>> merged_;
-  std::size_t shared_texts_ = 0, cells_ = 0, width_ = 0, first_column_ = SIZE_MAX;
+  std::vector<NumberStyle> styles_;
+  std::string sheet_names_;
+  Sheet sheet_;
+  std::size_t shared_texts_ = 0, formulas_ = 0, missing_formulas_ = 0, zero_formulas_ = 0;
+  SheetPosition odd_formula_;
+  bool wants_calculation_ = false;
 };
 
 }  // namespace

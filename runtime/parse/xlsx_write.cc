@@ -1,9 +1,15 @@
+#include <fmt/format.h>
 #include <sys/mman.h>
 #include <unistd.h>
 #include <xlsxwriter.h>
+#include <zip.h>
 
 #include <algorithm>
+#include <cctype>
 #include <cmath>
+#include <deque>
+#include <memory>
+#include <utility>
 
 #include "kernel/data/markup.h"
 #include "runtime/parse/tables.h"
@@ -12,11 +18,59 @@ namespace m31::runtime {
 
 namespace {
 
+// libxlsxwriter writes numbers with 16 digits, and a Float may need 17. Such a number is written as a string that
+// starts with this mark, which no escaped string does, and is turned into a number once the library has finished.
+constexpr std::string_view exact_mark = "_xNUMB_";
+
+std::string with_exact_numbers(std::string_view xml) {
+  const std::string before = " t=\"inlineStr\"><is><t>" + std::string(exact_mark);
+  constexpr std::string_view after = "</t></is>";
+  std::string made;
+  for (std::size_t at = 0; (at = xml.find(before)) != std::string_view::npos;) {
+    const std::size_t digits = at + before.size(), end = xml.find(after, digits);
+    made.append(xml.substr(0, at)).append("><v>").append(xml.substr(digits, end - digits)).append("</v>");
+    xml.remove_prefix(end + after.size());
+  }
+  return made.append(xml);
+}
+
+// Adds the workbook `book` to `to`, with the marks in its sheets replaced.
+ParseResult add_with_exact_numbers(const std::string& book, Payload& to) {
+  const std::unique_ptr<zip_source_t, decltype(&zip_source_free)> source(
+      zip_source_buffer_create(book.data(), book.size(), 0, nullptr), zip_source_free);
+  zip_t* const zip = source ? zip_open_from_source(source.get(), 0, nullptr) : nullptr;
+  if (!zip) throw std::bad_alloc();
+  zip_source_keep(source.get());
+  std::deque<std::string> sheets;
+  bool is_done = true;
+  for (zip_int64_t i = 0; is_done && i < zip_get_num_entries(zip, 0); ++i) {
+    zip_stat_t entry;
+    if (zip_stat_index(zip, i, 0, &entry) != 0 || !std::string_view(entry.name).starts_with("xl/worksheets/sheet"))
+      continue;
+    std::string xml(entry.size, '\0');
+    const std::unique_ptr<zip_file_t, decltype(&zip_fclose)> file(zip_fopen_index(zip, i, 0), zip_fclose);
+    is_done = file && zip_fread(file.get(), xml.data(), xml.size()) == static_cast<zip_int64_t>(xml.size());
+    const std::string& exact = sheets.emplace_back(with_exact_numbers(xml));
+    constexpr int quick_level = 3;
+    is_done = is_done && zip_file_replace(zip, i, zip_source_buffer(zip, exact.data(), exact.size(), 0), 0) == 0 &&
+              zip_set_file_compression(zip, i, ZIP_CM_DEFLATE, quick_level) == 0;
+  }
+  if (!is_done || zip_close(zip) != 0) return zip_discard(zip), refused("toXlsx: the workbook cannot be packed");
+  if (zip_source_open(source.get()) != 0) return refused("toXlsx: the workbook cannot be packed");
+  char block[1 << 16];
+  for (zip_int64_t size = 0; (size = zip_source_read(source.get(), block, sizeof block)) > 0;)
+    if (!to.add(std::string_view(block, size))) return std::unexpected(to.too_large());
+  return {};
+}
+
 class BookWriter {
  public:
   explicit BookWriter(lxw_workbook* book) : book_(book) { format_set_bold(bold_); }
 
-  ParseResult add_sheet(const std::string& name, std::string_view cells) {
+  bool has_exact_numbers() const { return has_exact_numbers_; }
+
+  ParseResult add_sheet(std::string_view given_name, std::string_view cells) {
+    const std::string name = escaped(given_name, "\t\n\r");
     if (const lxw_error error = workbook_validate_sheet_name(book_, name.c_str()))
       return refused("toXlsx: sheet `" + name + "`: " + lxw_strerror(error));
     lxw_worksheet* const sheet = workbook_add_worksheet(book_, name.empty() ? nullptr : name.c_str());
@@ -62,6 +116,11 @@ class BookWriter {
       case Kind::integer:
       case Kind::real: {
         const double number = cell.kind == Kind::real ? cell.real() : cell.integer();
+        if (std::isfinite(number) && cell.kind == Kind::real &&
+            std::strtod(fmt::format("{:.16G}", number).c_str(), nullptr) != number) {
+          has_exact_numbers_ = true;
+          return worksheet_write_string(sheet, row, column, fmt::format("{}{}", exact_mark, number).c_str(), nullptr);
+        }
         if (cell.kind == Kind::real ? std::isfinite(number) : std::abs(number) < 1e15)
           return worksheet_write_number(sheet, row, column, number, nullptr);
         text = cell.kind == Kind::real ? std::to_string(number) : std::to_string(cell.integer());
@@ -80,23 +139,31 @@ class BookWriter {
     return worksheet_write_string(sheet, row, column, escaped(text).c_str(), row == 0 ? bold_ : nullptr);
   }
 
-  // Readers take _x000D_ for that character, and <r>..</r> is written as markup.
-  static std::string escaped(std::string_view text) {
+  // XML 1.0 has no control characters, U+FFFE or U+FFFF. Readers take _x000D_ for a character, and the library writes a
+  // string that starts with <r> as markup. `also` lists further characters to escape.
+  static std::string escaped(std::string_view text, std::string_view also = "\r") {
     std::string made;
     for (std::size_t i = 0; i < text.size(); ++i) {
-      if (text[i] == '\0')
-        made += "_x0000_";
-      else if (i == 0 && text.starts_with("<r>"))
-        made += "_x003C_";
-      else if (text.substr(i, 2) == "_x" && i + 6 < text.size() && text[i + 6] == '_')
-        made += "_x005F_";
-      else
-        made += text[i];
+      const std::string_view rest = text.substr(i);
+      const bool is_like_escape =
+          rest.starts_with("_x") && rest.size() >= 6 &&
+          std::ranges::all_of(rest.substr(2, 4), [](unsigned char c) { return std::isalnum(c); });
+      const unsigned char c = rest[0];
+      if (rest.starts_with("\ufffe") || rest.starts_with("\uffff")) {
+        made += rest.starts_with("\ufffe") ? "_xFFFE_" : "_xFFFF_";
+        i += 2;
+      } else if ((c < ' ' && c != '\t' && c != '\n') || also.contains(rest[0]) || (i == 0 && rest.starts_with("<r>")) ||
+                 (is_like_escape && rest.size() > 6 && !std::isalnum(static_cast<unsigned char>(rest[6])))) {
+        made += fmt::format("_x{:04X}_", c);
+      } else {
+        made += rest[0];
+      }
     }
     return made;
   }
 
   lxw_workbook* const book_;
+  bool has_exact_numbers_ = false;
   lxw_format *const bold_ = workbook_add_format(book_), *const day_ = number_format("yyyy-mm-dd"),
                     *const time_ = number_format("yyyy-mm-dd hh:mm:ss"), *const duration_ = number_format("[h]:mm:ss");
 };
@@ -118,7 +185,8 @@ ParseResult write_xlsx(std::string_view tables, Payload& bytes) {
   for (ssize_t size = 0; result && (size = ::read(file, block, sizeof block)) > 0;)
     if (!bytes.add(std::string_view(block, size))) result = std::unexpected(bytes.too_large());
   ::close(file);
-  return result;
+  if (!result || !writer.has_exact_numbers()) return result;
+  return add_with_exact_numbers(std::exchange(bytes.bytes(), {}), bytes);
 }
 
 }  // namespace m31::runtime
