@@ -3,6 +3,7 @@
 
 #include "runtime/drivers/call_queue.h"
 #include "runtime/drivers/drivers.h"
+#include "runtime/drivers/host_files.h"
 #include "runtime/drivers/parse_client.h"
 #include "runtime/drivers/payload_items.h"
 
@@ -33,7 +34,8 @@ class JamDriver final : public Driver {
     const bool is_of_file = call.operation == "host.sql";
     std::error_code ignored;
     // The helper may have started in another folder; and SQLite takes no absolute path for a URI.
-    data::Text base = is_of_file ? data::Text(std::filesystem::absolute(call.args[0].text.view(), ignored).native())
+    const std::string path = is_of_file ? std::filesystem::absolute(call.args[0].text.view(), ignored).native() : "";
+    data::Text base = task == ParseTask::sql ? data::Text((call.sandbox ? "" : time_zone()) + "\n" + path)
                       : task == ParseTask::read_xlsx ? call.args[0].text : data::Text();
     auto done = [answer = std::move(answer)](std::expected<data::Text, Failure> payload) {
       answer(payload ? Reply(data::Datum::of_text(std::move(*payload))) : std::unexpected(payload.error()));

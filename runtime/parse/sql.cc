@@ -1,91 +1,21 @@
+// One query of SQLite, over tables or over a file that is only read.
+#include <fcntl.h>
+#include <fmt/format.h>
 #include <sqlite3.h>
+#include <sys/stat.h>
+#include <unistd.h>
 
 #include <algorithm>
-#include <memory>
+#include <climits>
+#include <optional>
 
-#include "runtime/parse/tables.h"
+#include "kernel/base/utf8.h"
+#include "runtime/parse/sql_tables.h"
+#include "runtime/parse/sql_time.h"
 
 namespace m31::runtime {
 
 namespace {
-
-using data::PackedCell;
-using Kind = PackedCell::Kind;
-using Statement = std::unique_ptr<sqlite3_stmt, decltype(&sqlite3_finalize)>;
-
-// What SQLite has no type for comes back as it went in where its column is declared so.
-constexpr std::pair<Kind, const char*> declared_types[] = {
-    {Kind::day, "date"}, {Kind::time, "timestamp"}, {Kind::time, "datetime"}, {Kind::boolean, "boolean"}};
-
-std::string identifier(std::string_view name) {
-  std::string quoted = "\"";
-  for (const char c : name) quoted.append(c == '"' ? 2 : 1, c);
-  return quoted + '"';
-}
-
-Statement prepare(sqlite3* database, const char* text, const char** rest = nullptr) {
-  sqlite3_stmt* made = nullptr;
-  sqlite3_prepare_v2(database, text, -1, &made, rest);
-  return {made, sqlite3_finalize};
-}
-
-int bind_cell(sqlite3_stmt* statement, int place, const PackedCell& cell) {
-  switch (cell.kind) {
-    case Kind::none:
-      return sqlite3_bind_null(statement, place);
-    case Kind::integer:
-    case Kind::boolean:
-      return sqlite3_bind_int64(statement, place, cell.integer());
-    case Kind::real:
-      return sqlite3_bind_double(statement, place, cell.real());
-    case Kind::duration:
-      return sqlite3_bind_double(statement, place, cell.integer() / 1e9);
-    case Kind::bytes:
-      return sqlite3_bind_blob64(statement, place, cell.text.data(), cell.text.size(), SQLITE_STATIC);
-    default:
-      return sqlite3_bind_text64(statement, place, cell.text.data(), cell.text.size(), SQLITE_STATIC, SQLITE_UTF8);
-  }
-}
-
-bool load_table(sqlite3* database, std::string_view name, std::string_view cells) {
-  std::vector<std::string> names = data::read_column_names(cells);
-  if (names.empty()) names = {"empty"};
-  std::vector<unsigned> kinds(names.size());
-  PackedCell cell;
-  std::string_view rest = cells;
-  for (std::size_t i = 0; cell.read(rest); ++i) kinds[i % names.size()] |= 1U << static_cast<int>(cell.kind);
-  std::string columns, places;
-  for (std::size_t i = 0; i < names.size(); ++i) {
-    const auto* type = std::ranges::find_if(
-        declared_types, [&](const auto& each) { return (kinds[i] & ~1U) == 1U << static_cast<int>(each.first); });
-    columns += (i ? ", " : "") + identifier(names[i]) + " " + (type == std::end(declared_types) ? "" : type->second);
-    places += i ? ", ?" : "?";
-  }
-  if (sqlite3_exec(database, ("begin; create table " + identifier(name) + "(" + columns + ")").c_str(), nullptr,
-                   nullptr, nullptr) != SQLITE_OK)
-    return false;
-  const Statement insert = prepare(database, ("insert into " + identifier(name) + " values(" + places + ")").c_str());
-  for (std::size_t place = 1; cell.read(cells); place = place % names.size() + 1) {
-    bind_cell(insert.get(), place, cell);
-    if (place == names.size() &&
-        (sqlite3_step(insert.get()) != SQLITE_DONE || sqlite3_reset(insert.get()) != SQLITE_OK))
-      return false;
-  }
-  return sqlite3_exec(database, "commit", nullptr, nullptr, nullptr) == SQLITE_OK;
-}
-
-PackedCell result_cell(sqlite3_stmt* query, int i, Kind declared) {
-  const int type = sqlite3_column_type(query, i);
-  if (type == SQLITE_NULL) return {};
-  if (type == SQLITE_FLOAT) return PackedCell::of(sqlite3_column_double(query, i));
-  if (type == SQLITE_INTEGER) {
-    const std::uint64_t bits = sqlite3_column_int64(query, i);
-    return {declared == Kind::boolean && bits <= 1 ? declared : Kind::integer, bits};
-  }
-  const void* bytes = type == SQLITE_BLOB ? sqlite3_column_blob(query, i) : sqlite3_column_text(query, i);
-  return {type == SQLITE_BLOB ? Kind::bytes : std::max(declared, Kind::text), 0,
-          std::string_view(static_cast<const char*>(bytes), sqlite3_column_bytes(query, i))};
-}
 
 // SQLite's own, and the names that would have been right.
 std::string complaint(sqlite3* database) {
@@ -101,36 +31,6 @@ std::string complaint(sqlite3* database) {
   return said;
 }
 
-ParseResult answer_query(sqlite3* database, std::string_view request, Payload& table) {
-  const std::vector<std::string> text = data::read_column_names(request);
-  if (text.size() != 1) return refused("sql: there is no query");
-  const char* rest = "";
-  const Statement query = prepare(database, text[0].c_str(), &rest);
-  if (!query && sqlite3_errcode(database) != SQLITE_OK) return refused("sql: " + complaint(database));
-  if (!query || prepare(database, rest) || sqlite3_errcode(database) != SQLITE_OK ||
-      !sqlite3_stmt_readonly(query.get()))
-    return refused("sql takes one query, which changes nothing");
-  int given = 0;
-  for (PackedCell cell; cell.read(request);) bind_cell(query.get(), ++given, cell);
-  if (const int wanted = sqlite3_bind_parameter_count(query.get()); given != wanted)
-    return refused("sql: the query has " + std::to_string(wanted) + " parameters, and " + std::to_string(given) +
-                   " are given");
-  std::vector<std::string> names;
-  std::vector<Kind> declared(sqlite3_column_count(query.get()));
-  for (std::size_t i = 0; i < declared.size(); ++i) {
-    names.emplace_back(sqlite3_column_name(query.get(), i));
-    for (const auto& [kind, name] : declared_types)
-      if (sqlite3_stricmp(sqlite3_column_decltype(query.get(), i), name) == 0) declared[i] = kind;
-  }
-  data::write_column_names(names, table.bytes());
-  int status = 0;
-  while ((status = sqlite3_step(query.get())) == SQLITE_ROW) {
-    for (std::size_t i = 0; i < declared.size(); ++i) result_cell(query.get(), i, declared[i]).write(table.bytes());
-    if (table.overfull()) return std::unexpected(table.too_large());
-  }
-  return status == SQLITE_DONE ? ParseResult() : refused(std::string("sql: ") + sqlite3_errmsg(database));
-}
-
 // No other file is opened, and no setting changed.
 int authorize(void*, int action, const char* first, const char* second, const char*, const char*) {
   const bool is_denied = action == SQLITE_ATTACH ||
@@ -141,29 +41,147 @@ int authorize(void*, int action, const char* first, const char* second, const ch
   return is_denied ? SQLITE_DENY : SQLITE_OK;
 }
 
+// Returns whether the query has "name" only where a string is at least as likely as a column, as in `city = "Rome"`.
+bool is_meant_as_string(std::string_view query, std::string_view name) {
+  const std::string quoted = fmt::format("\"{}\"", name);
+  for (std::size_t at = 0; (at = query.find(quoted, at)) != std::string_view::npos; at += quoted.size()) {
+    const std::string before = words::lower(words::trim_end(query.substr(0, at)));
+    const std::size_t list = before.rfind('(');
+    const std::string_view call = list == std::string::npos || before.find(')', list) != std::string::npos
+                                      ? ""
+                                      : words::trim_end(std::string_view(before).substr(0, list));
+    const bool is_later_argument = !call.empty() && before.ends_with(',') && !before.substr(list).contains("select");
+    const auto ends_before = [&](std::string_view word) { return before.ends_with(word); };
+    if (!is_later_argument && !call.ends_with(" in") && !call.ends_with("strftime") && !call.ends_with("date") &&
+        !call.ends_with("printf") &&
+        std::ranges::none_of(
+            std::initializer_list<std::string_view>{"=", "<", ">", "||", " like", " glob", " then", " else"},
+            ends_before))
+      return false;
+  }
+  return true;
+}
+
+class Query {
+ public:
+  // `file` is a URI, or empty for tables.
+  ParseResult run(const std::string& file, std::string_view tables, Payload& table) {
+    constexpr int busy_ms = 5000;
+    const int flags =
+        (file.empty() ? SQLITE_OPEN_READWRITE : SQLITE_OPEN_READONLY | SQLITE_OPEN_URI) | SQLITE_OPEN_NOMUTEX;
+    const int opened = sqlite3_open_v2(file.empty() ? ":memory:" : file.c_str(), &database_, flags, nullptr);
+    const std::unique_ptr<sqlite3, decltype(&sqlite3_close)> closes(database_, sqlite3_close);
+    if (opened != SQLITE_OK) return refused(std::string("sql: ") + sqlite3_errmsg(database_));
+    sqlite3_busy_timeout(database_, busy_ms);
+    sqlite3_db_config(database_, SQLITE_DBCONFIG_DEFENSIVE, 1, nullptr);
+    // SQLite 3.40 does not count JSON and FTS5 as harmless in a schema. The authorizer refuses what is not.
+    sqlite3_db_config(database_, SQLITE_DBCONFIG_TRUSTED_SCHEMA, 1, nullptr);
+    sqlite3_db_config(database_, SQLITE_DBCONFIG_DQS_DML, 0, nullptr);  // Otherwise a misspelt "column" is a string.
+    if (file.empty()) sqlite3_exec(database_, "pragma temp_store = memory", nullptr, nullptr, nullptr);
+    sqlite3_set_authorizer(database_, authorize, nullptr);
+    std::vector<std::pair<std::string_view, std::string_view>> given;
+    std::string_view name, cells;
+    while (data::read_sized(tables, name) && data::read_sized(tables, cells) && !name.empty())
+      given.emplace_back(name, cells);
+    SqlTables loaded(database_, warnings);
+    if (auto result = loaded.load(given); !result) return result;
+    return answer(loaded, !file.empty(), cells, table);
+  }
+
+  std::vector<std::string> warnings;
+
+ private:
+  // Returns the name that the last error is about, if it is about a column that does not exist.
+  std::string missing_column() const {
+    const std::string_view said = sqlite3_errmsg(database_);
+    for (const std::string_view start : {"no such column: ", "cannot join using column "})
+      if (said.starts_with(start)) return std::string(said.substr(start.size(), said.find(" - ") - start.size()));
+    return {};
+  }
+
+  Statement prepare_query(SqlTables& loaded, bool is_of_file, const std::string& text, const char*& rest) {
+    for (std::size_t attempt = 0;; ++attempt) {
+      Statement query = prepare(database_, text.c_str(), &rest);
+      const std::string missing = query ? "" : missing_column();
+      if (missing.empty()) return query;
+      if (loaded.add_column(missing, attempt)) continue;
+      // Queries and views of existing databases use double quotes for strings, which SQLite has always allowed.
+      if (is_of_file && attempt == 0 && is_meant_as_string(text, missing)) {
+        sqlite3_db_config(database_, SQLITE_DBCONFIG_DQS_DML, 1, nullptr);
+        if (text.contains('"' + missing + '"'))
+          warnings.push_back(
+              fmt::format("sql: no such column: {0}, so \"{0}\" is taken as a string; write '{0}'", missing));
+        continue;
+      }
+      return prepare(database_, text.c_str(), &rest);
+    }
+  }
+
+  ParseResult answer(SqlTables& loaded, bool is_of_file, std::string_view request, Payload& table) {
+    const std::vector<std::string> text = data::read_column_names(request);
+    if (text.size() != 1) return refused("sql: there is no query");
+    const char* rest = "";
+    const Statement query = prepare_query(loaded, is_of_file, text[0], rest);
+    if (!query && sqlite3_errcode(database_) != SQLITE_OK) return refused("sql: " + complaint(database_));
+    if (!query || prepare(database_, rest) || sqlite3_errcode(database_) != SQLITE_OK ||
+        !sqlite3_stmt_readonly(query.get()))
+      return refused("sql takes one query, which changes nothing");
+    loaded.warn_of_computed_times(text[0]);
+    int given = 0;
+    for (data::PackedCell cell; cell.read(request);) bind_cell(query.get(), ++given, cell);
+    if (const int wanted = sqlite3_bind_parameter_count(query.get()); given != wanted)
+      return refused(fmt::format("sql: the query has {} parameters, and {} are given", wanted, given));
+    return loaded.write_result(query.get(), table);
+  }
+
+  sqlite3* database_ = nullptr;
+};
+
+std::string file_uri(std::string_view path) {
+  std::string uri = "file://";
+  for (const unsigned char c : path) uri += c == '/' ? "/" : fmt::format("%{:02X}", c);
+  return uri;
+}
+
+// Identifies the contents of a database in WAL mode that no program has open. Returns nothing for any other file.
+std::optional<std::string> state_of_closed_wal_database(const std::string& path) {
+  constexpr off_t read_version_at = 19;
+  char real[PATH_MAX], version = 0;
+  struct stat status {};
+  if (!::realpath(path.c_str(), real) || ::access((std::string(real) + "-wal").c_str(), F_OK) == 0) return std::nullopt;
+  const int fd = ::open(real, O_RDONLY | O_CLOEXEC | O_NONBLOCK);
+  if (fd < 0) return std::nullopt;
+  const bool is_wal = ::fstat(fd, &status) == 0 && ::pread(fd, &version, 1, read_version_at) == 1 && version == 2;
+  ::close(fd);
+  if (!is_wal) return std::nullopt;
+  return fmt::format("{} {} {}.{}", status.st_ino, status.st_size, status.st_ctim.tv_sec, status.st_ctim.tv_nsec);
+}
+
+// A reader of a database in WAL mode creates -wal and -shm files, and cannot remove them. So one that nobody has open
+// is read as immutable, and read again in the usual way if somebody has opened or changed it meanwhile.
+ParseResult query_file(Query& query, const std::string& path, std::string_view request, Payload& table) {
+  if (const auto before = state_of_closed_wal_database(path)) {
+    ParseResult result = query.run(file_uri(path) + "?immutable=1", request, table);
+    if (state_of_closed_wal_database(path) == before) return result;
+    table.bytes().clear();
+  }
+  return query.run(file_uri(path), request, table);
+}
+
 }  // namespace
 
-ParseResult run_sql(std::string_view path, std::string_view tables, Payload& table) {
-  constexpr int busy_ms = 5000;
-  sqlite3* database = nullptr;
-  const int opened =
-      sqlite3_open_v2(path.empty() ? ":memory:" : std::string(path).c_str(), &database,
-                      (path.empty() ? SQLITE_OPEN_READWRITE : SQLITE_OPEN_READONLY) | SQLITE_OPEN_NOMUTEX, nullptr);
-  const std::unique_ptr<sqlite3, decltype(&sqlite3_close)> closes(database, sqlite3_close);
-  if (opened != SQLITE_OK) return refused("sql: " + std::string(path) + ": " + sqlite3_errmsg(database));
-  sqlite3_busy_timeout(database, busy_ms);
-  sqlite3_db_config(database, SQLITE_DBCONFIG_DEFENSIVE, 1, nullptr);
-  sqlite3_db_config(database, SQLITE_DBCONFIG_TRUSTED_SCHEMA, 0, nullptr);
-  if (path.empty()) {
-    sqlite3_db_config(database, SQLITE_DBCONFIG_DQS_DML, 0, nullptr);  // else a misspelt "column" is a text
-    sqlite3_exec(database, "pragma temp_store = memory", nullptr, nullptr, nullptr);
-  }
-  sqlite3_set_authorizer(database, authorize, nullptr);
-  std::string_view name, cells;
-  while (data::read_sized(tables, name) && data::read_sized(tables, cells) && !name.empty())
-    if (!load_table(database, name, cells))
-      return refused("sql: table " + identifier(name) + ": " + sqlite3_errmsg(database));
-  return answer_query(database, cells, table);
+ParseResult run_sql(std::string_view where, std::string_view tables, Payload& table) {
+  const std::string_view zone = where.substr(0, where.find('\n'));
+  const std::string path(where.substr(std::min(zone.size() + 1, where.size())));
+  set_local_zone(zone);
+  Query query;
+  if (auto result = path.empty() ? query.run("", tables, table) : query_file(query, path, tables, table); !result)
+    return result;
+  if (zone.empty() && was_local_zone_used()) query.warnings.emplace_back("sql: in a sandbox, 'localtime' is UTC");
+  std::string warnings;
+  data::write_column_names(query.warnings, warnings);
+  table.bytes().insert(0, warnings);
+  return table.overfull() ? std::unexpected(table.too_large()) : ParseResult();
 }
 
 }  // namespace m31::runtime

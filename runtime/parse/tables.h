@@ -11,8 +11,9 @@ namespace m31::runtime {
 ParseResult read_xlsx(std::string_view which, std::string_view book, std::uint64_t entries_max, Payload& table);
 // Needs temporary files.
 ParseResult write_xlsx(std::string_view tables, Payload& book);
-// The last table is the query (share/m31/format_words.m31). `path`: of a database, which is only read; empty: none.
-ParseResult run_sql(std::string_view path, std::string_view tables, Payload& table);
+// The last table is the query (share/m31/format_words.m31). `where` is the local time zone, a line end, and the
+// path of a database, which is only read. Both may be empty.
+ParseResult run_sql(std::string_view where, std::string_view tables, Payload& table);
 
 inline std::unexpected<Refusal> refused(std::string message) {
   return std::unexpected(Refusal{ParseVerdict::bad_data, std::move(message)});

@@ -2,6 +2,7 @@
 """Workbooks, SQL and Parquet, beside other programs' readers and writers."""
 import contextlib
 import datetime
+import json
 import os
 import signal
 import sqlite3
@@ -57,10 +58,19 @@ EXCEL = {
 
 
 class Workbooks(shell.ShellTest):
-    def book(self, first=EXCEL["xl/b.xml"]):
+    def book(self, first=EXCEL["xl/b.xml"], others=(), slash="/"):
+        parts = {**EXCEL, "xl/b.xml": first, **dict(others)}
         with zipfile.ZipFile(self.path("a.xlsx"), "w", 8) as archive:
-            for name, text in {**EXCEL, "xl/b.xml": first}.items():
-                archive.writestr(name, text)
+            for name, text in parts.items():
+                archive.writestr(name.replace("/", slash), text)
+
+    def save(self, rows, formats=()):
+        book = openpyxl.Workbook()
+        for row in rows:
+            book.active.append(row)
+        for cell, code in zip(book.active[2] if formats else (), formats):
+            cell.number_format = code
+        book.save(self.path("a.xlsx"))
 
     def test_of_libreoffice(self):
         os.symlink(HERE + "/libreoffice.xlsx", self.path("a.xlsx"))
@@ -75,6 +85,74 @@ class Workbooks(shell.ShellTest):
                            "1904-01-02,,3\n1904-01-02,12h,#N/A")
         self.assert_prints(READ + '("Two") | print', "[{n: True}]")
         self.assert_fails(self.code(READ + '("two")'), "there are One, Two")
+
+    def test_a_number_format_never_changes_a_value(self):
+        time = "2026-01-05T18:00:00Z"
+        expected = {"#,##0.00 USD": 46027.75, "0.0 h": 46027.75,
+                    "General;d": 46027.75, '0 "days"': 46027.75,
+                    "yyyy-mm-dd": time, "mmm": time, "h:mm": time,
+                    "[$-409]m/d/yy h:mm:ss.000 AM/PM;@": time,
+                    "[h]:mm": "46027d 18h"}
+        self.save([list(expected), [46027.75] * len(expected)], expected)
+        self.assert_prints(f"for _, x in first({READ}): print(x)",
+                           "\n".join(map(str, expected.values())))
+
+    def test_a_day_among_times_is_its_midnight(self):
+        self.save([["at"], [datetime.date(2026, 1, 5)],
+                   [datetime.datetime(2026, 1, 6, 12)],
+                   [datetime.datetime(9999, 12, 31, 23, 59)]])
+        self.assert_prints(READ + " | map(.at.year()) | max", "9999")
+        self.assert_prints(READ + " | take(2) | map(.at) | deltas | last",
+                           "1d 12h")
+        self.assertIn("9999-12-31", self.code(READ).complaint)
+
+    def test_it_reports_what_it_skips_or_doubts(self):
+        names, rows = ["item", "n"], [["pen", 1], ["ink", 2]]
+        for table, count, said in [
+                ([names] + rows, 2, ""),
+                ([["Sales"], names] + rows, 2, "in row 2, below `Sales`"),
+                ([["Made:", "today"], [], names] + rows, 2, "in row 3"),
+                ([["Sales"], ["item", 2024, 2025]] + rows, 2, "in row 2"),
+                ([["item"], ["pen", 1, "x"], ["ink", 2, "y"]], 2, ""),
+                ([["n"], [1], [2, "checked", "Ada"], [3]], 3, ""),
+                (rows, 1, "looks like data"),
+                ([names] + rows + [["Total", 3]], 3, "totals"),
+                ([names] + rows + [[], ["Source: us"]], 3, "notes"),
+                ([names] + rows + [[]] + rows, 4, "such as row 4, are left"),
+                ([names] + rows + [names] + rows, 5, "again"),
+                ([names, ["pen", "=1+1"]], 1, "never calculated, such as "
+                 "the one in B2")]:
+            with self.subTest(table):
+                self.save(table)
+                done = self.assert_ok(self.code(READ + " | count"))
+                self.assertEqual(int(done.text), count)
+                self.assertIn(said, done.complaint)
+                self.assertEqual(bool(said), bool(done.complaint))
+
+    def test_of_other_writers(self):
+        cells = ('<c t="inlineStr"><v>7</v><is><t>B-7</t></is></c>'
+                 '<c t="str"><v>_xD83D__xDE00__xD83D_</v></c>'
+                 '<c t="d"><v>2026-01-05</v></c><c t="b"><v>false</v></c>'
+                 '<c r="$E$2"><v> 1234567890123456789 </v></c>')
+        parts = {
+            "xl/_rels/workbook.xml.rels": relations(
+                a="./../xl/%62.xml", chartsheet="c.xml", styles="none.xml"),
+            "xl/workbook.xml": '<workbook><sheet name="Chart" '
+            'r:id="rchartsheet"/><sheet name="One" r:id="ra"/></workbook>'}
+        self.book(sheet(f"<row/><row>{cells}</row>"), parts, slash="\\")
+        self.assert_prints(
+            f"for _, x in first({READ}(skip: 0)): print(x)",
+            "B-7\n😀\ufffd\n2026-01-05\nFalse\n1234567890123456789")
+        self.assert_fails(self.code(READ + '("Chart")'), "is a chart")
+
+    def test_every_float_and_string_comes_back(self):
+        self.assert_prints(r"""rows = [{x: x, s: s}
+  for x in [0.1 + 0.2, 1.7976931348623157e308, 5e-324, 2.5]
+  for s in ["_x0041\u{1}", "a\u{FFFF}\u{0}b", "_xNUMB_1", "<t>_xNUMB_"]]
+host.write("a.xlsx", toXlsx(["a\u{1}": rows]))
+host.readBytes("a.xlsx") | xlsx("a\u{1}") | (read => read == rows)""", "True")
+        cell = openpyxl.load_workbook(self.path("a.xlsx")).active["A2"]
+        self.assertEqual(cell.value, 0.1 + 0.2)
 
     def test_there_and_back(self):
         self.assert_prints(
@@ -115,6 +193,79 @@ class Sql(shell.ShellTest):
                            "True")
         self.assert_prints("""sql([{a: 1}], "select ?", ["'; --"])""", "'; --")
 
+    def test_times_are_compared_by_their_instants(self):
+        self.write("a.csv", "n,at\n1,2026-10-25T02:40:00+02:00\n"
+                   "2,2026-10-25T00:40:00.5Z\n3,2026-10-25T02:10:00+01:00\n"
+                   "4,2026-10-25T01:10:00Z\n")
+        for query, expected in [
+                ("select n from rows order by at, n", "1 2 3 4"),
+                ("select n from rows group by n order by max(at) collate "
+                 "instant, n", "1 2 3 4"),
+                ("select count(distinct at) from rows", "3"),
+                ("select count(*) from rows group by at", "1 1 2"),
+                ("select count(*) from rows a join rows b using (at)", "6"),
+                ("select n from rows where at = '2026-10-25 01:10'", "3 4"),
+                ("select min(at) from rows", "2026-10-25T02:40:00+02:00")]:
+            with self.subTest(query):
+                done = self.code(
+                    f'files("a.csv") | csv | typed | sql("{query}")')
+                self.assertEqual(done.text.split(), expected.split())
+                self.assertEqual(done.complaint, "")
+        done = self.code('files("a.csv") | csv | typed | sql("select n from '
+                         'rows group by n order by max(at)")')
+        self.assertIn("collate instant", done.complaint)
+
+    def test_values_keep_their_types(self):
+        self.assert_prints(
+            "rows = [{d: 90min, day: time.date(2026, 1, 5), id: 1, ID: 2}]\n"
+            'last = sql(rows, "select max(day) as day from rows")[0].day\n'
+            'print(sql(rows, "select * from rows") == rows, last + 1)',
+            "True 2026-01-06")
+
+    def test_cells_are_found_as_they_were_spelt(self):
+        self.assert_prints(
+            r'a = csv("zip,paid,day\n02139,true,1.10.2025\n10001,false,'
+            r"""30.9.2025") | typed; b = [{zip: 10001}]
+for where in ["paid", "paid = 'true'", "day > '30.9.2025'", "zip = 10001",
+              "zip in (select zip from b)"]:
+  print(len({a, b} | sql("select * from a where " + where)))""",
+            "1\n1\n1\n1\n1")
+
+    def test_localtime_is_that_of_the_session(self):
+        code = ("""sql([{n: 1}], "select time('2024-07-01', 'localtime')")""")
+        self.assert_prints(code, "02:00:00", TZ="Europe/Berlin")
+        done = self.code(f"sandbox({{}}).run(() => {code})", TZ="Asia/Tokyo")
+        self.assertIn("is UTC", done.complaint)
+
+    def database(self, script):
+        with contextlib.closing(sqlite3.connect(self.path("a b?.db"))) as db:
+            db.executescript(script)
+        return lambda query: self.code(
+            f'host.sql("a b?.db", {json.dumps(query)})')
+
+    def test_a_schema_may_use_json_and_double_quotes(self):
+        query = self.database(
+            """create table t(body, "unit price");
+            create index i on t(json_extract(body, '$.k'));
+            create view v as select "word" as w from t;
+            insert into t values ('{"k": "a"}', 3)""")
+        self.assertEqual(query("select w from v").text, "word\n")
+        done = query("""select "unit price" from t where body->>'k' = "a" """)
+        self.assertEqual(done.text, "3\n")
+        self.assertIn("write 'a'", done.complaint)
+        self.assert_fails(query('select sum("unit prize") from t'),
+                          "no such column: unit prize")
+
+    def test_a_database_in_wal_mode_is_left_as_it_was(self):
+        query = self.database("pragma journal_mode = wal; create table t(n);"
+                              "insert into t values (1)")
+        self.assertEqual(query("select sum(n) from t").text, "1\n")
+        self.assertEqual([name for name in os.listdir(self.folder)
+                          if ".db" in name], ["a b?.db"])
+        with contextlib.closing(sqlite3.connect(self.path("a b?.db"))) as db:
+            db.executescript("insert into t values (2)")
+            self.assertEqual(query("select sum(n) from t").text, "3\n")
+
     def test_sums_are_those_of_sumby(self):
         self.assert_prints(
             r'o = csv("k,n\na,1\nb,\na,2.5\nb,4"); c = [{k: "a"}, {k: "b"}]; '
@@ -151,6 +302,11 @@ class Duck(shell.ShellTest):
     def test_says_how_to_install_it(self):
         self.assert_fails(self.code('duck.query("select 1")', M31_DUCKDB="/"),
                           "npm install --prefix")
+
+    def test_says_why_a_library_does_not_load(self):
+        path = self.write("broken.so", "x")
+        self.assert_fails(self.code('duck.query("select 1")', M31_DUCKDB=path),
+                          "broken.so cannot be loaded", "file too short")
 
     def test_a_module_of_that_name_comes_first(self):
         self.write("duck.m31", "fn say(): 7")
