@@ -54,6 +54,7 @@ class HeapJson final : public data::JsonEvents {
   HeapJson(vm::Heap& heap, Slot stack, std::vector<std::size_t>& begins, const Type* asked = dynamic())
       : heap_(heap), stack_(heap, stack), begins_(begins), is_typed_(asked != dynamic()), here_(asked) {}
 
+  void keep_unusual_numbers() { keeps_unusual_ = true; }   // NaN and infinities become Floats, and long integers Strings.
   bool over_memory() const { return over_; }
   Slot value() const { return vm::list_at(stack_.get(), 0); }
   Slot stack() const { return stack_.get(); }
@@ -72,6 +73,10 @@ class HeapJson final : public data::JsonEvents {
   bool unusual_number(std::string_view number) override {
     if (!here_) return push(0), true;
     double value = 0;
+    if (keeps_unusual_) {
+      const bool is_integer = number.find_first_not_of("-0123456789") == std::string_view::npos;
+      return !is_integer && read_unusual(number, value) ? real(value) : text(number), true;
+    }
     return without_none(here_)->kind == TypeKind::float_ && read_unusual(number, value) && (real(value), true);
   }
   void key(std::string_view name) override {
@@ -147,7 +152,7 @@ class HeapJson final : public data::JsonEvents {
   const Type* here_;                       // what is asked of the next value; null: nothing
   std::vector<const Type*> around_;        // of the objects, and of the items of the lists, that have not ended
   std::size_t events_ = 0;
-  bool over_ = false;
+  bool over_ = false, keeps_unusual_ = false;
 };
 
 // The error of a text that was read as JSON into a heap, for people. `where` it begins: as for data::describe.
@@ -186,6 +191,20 @@ NativeStatus read_long(NativeCall& call) {
   }
 }
 
+template <bool keeps_unusual_numbers>
+NativeStatus read_at_once(NativeCall& call) {
+  const std::string_view text = vm::text_of(call.args[0]);
+  call.fuel -= static_cast<std::int64_t>(text.size() / 4);
+  std::string copy(text);
+  std::vector<std::size_t> begins;
+  HeapJson events(call.heap, vm::make_list(call.heap, true, 16), begins);
+  if (keeps_unusual_numbers) events.keep_unusual_numbers();
+  const auto read = data::read_json(copy.data(), copy.size(), events);
+  if (events.over_memory()) return call.raise(ErrorKind::limit_exceeded, too_much);
+  if (!read) return call.raise(ErrorKind::bad_data, refusal(read.error(), events.name(), vm::text_of(call.args[0])));
+  return done(call, events.value());
+}
+
 NativeStatus read(NativeCall& call) {
   if (resumed(call)) return read_long(call);
   if (is_encoded(vm::text_of(call.args[0]))) {
@@ -196,15 +215,7 @@ NativeStatus read(NativeCall& call) {
   const std::string_view text = vm::text_of(call.args[0]);
   if (text.size() > json_bytes_max || text.size() > vm::room_bytes(call.heap) / 2)
     return call.raise(ErrorKind::limit_exceeded, "a JSON text of " + std::to_string(text.size()) + " bytes is too long");
-  if (text.size() > short_json_bytes) return read_long(call);
-  call.fuel -= static_cast<std::int64_t>(text.size() / 4);
-  std::string copy(text);
-  std::vector<std::size_t> begins;
-  HeapJson events(call.heap, vm::make_list(call.heap, true, 16), begins);
-  const auto read = data::read_json(copy.data(), copy.size(), events);
-  if (events.over_memory()) return call.raise(ErrorKind::limit_exceeded, too_much);
-  if (!read) return call.raise(ErrorKind::bad_data, refusal(read.error(), events.name(), vm::text_of(call.args[0])));
-  return done(call, events.value());
+  return text.size() > short_json_bytes ? read_long(call) : read_at_once<false>(call);
 }
 
 // The cells of one object.
@@ -341,6 +352,7 @@ class JsonLines final : public RowStream {
     }
   }
   std::span<const Cell> cells() const override { return given_; }
+  std::string_view file_name() const override { return documents_.name(); }
 
  private:
   // The text that comes next; not found: there is none.
@@ -433,7 +445,7 @@ class JsonLines final : public RowStream {
     if (item_->kind == TypeKind::any) return done(call, events.value());
     data::Datum converted;
     std::string misfit;
-    if (!vm::convert(dynamic(), vm::read(dynamic(), events.value()), item_, converted, &misfit)) return call.raise(ErrorKind::bad_data, where() + misfit);
+    if (!vm::convert(dynamic(), vm::read(dynamic(), events.value()), item_, converted, &misfit, vm::Casting::reading)) return call.raise(ErrorKind::bad_data, where() + misfit);
     return done(call, vm::build(call.heap, item_, converted));
   }
 
@@ -457,7 +469,7 @@ NativeStatus lines(NativeCall& call) {
   return done(call, vm::make_stream_over(call.heap, call.args[0], new JsonLines(stream->use(), item)));
 }
 
-constexpr vm::NativeEntry json_entries[] = {{"json.read", read}, {"json.lines", lines}};
+constexpr vm::NativeEntry json_entries[] = {{"json.read", read}, {"json.readExactly", read_at_once<true>}, {"json.lines", lines}};
 
 }  // namespace
 }  // namespace m31::words

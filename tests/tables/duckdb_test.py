@@ -6,12 +6,50 @@ from formats_test import ROWS, shell
 
 
 class WithDuckDB(shell.ShellTest):
-    def test_parquet_there_and_back(self):
+    def setUp(self):
+        super().setUp()
         if "not installed" in self.code('duck.query("select 1")').complaint:
             self.skipTest("needs duckdb")
+
+    def test_parquet_there_and_back(self):
         self.assert_prints(
             ROWS + 'host.write("a.parquet", duck.toParquet(rows))\n'
             """typed(duck.query("from 'a.parquet'")) == rows""", "True")
+
+    def test_values_come_back_unchanged(self):
+        self.assert_prints(r"""day = time.date(2026, 1, 5)
+at = time.at(day, 12, zone: "Asia/Tokyo")
+values: List[Any] = ["10-11-12", "12:30", "2026-01-05", "", "NA", "1",
+  "550E8400-E29B-41D4-A716-446655440000", Int.MIN, 0.1 + 0.2, 1e300,
+  -Float.inf, True, day, at, at + 1ns, 90min, 49h, b"\x00a\\\xff", None,
+  [day, day + 1], json("{\"a\": [{\"b\": \"10-11-12\"}], \"c\": null}")]
+row = ["it's \(i)": x for i, x in enumerate(values)]
+host.write("a.parquet", duck.toParquet([row]))
+for back in [duck.query([row], "from rows"), duck.query("from 'a.parquet'")]:
+  for name, x in first(back):
+    assert x == row[name] and reflect(x).type[0..3] ==
+      reflect(row[name]).type[0..3], name
+print(duck.query([{x: Float.nan, d: -90min}], "from rows") | list)""",
+                           '[["x": Float.nan, "d": -1h 30min]]')
+
+    def test_the_cells_of_a_table_have_their_types(self):
+        self.assert_prints(
+            r'csv("n,v,ID,id\n9,3.1,1,2\n,3.10,1,2\n10,3.9.2,1,2") | '
+            'duck.query("select max(n), count(distinct v), max(id2) '
+            'from rows")', "10\t3\t2")
+        self.assert_prints(
+            r'csv("n,s\n1,a") | filter(r => False) | duck.query('
+            """"select count(n) from rows where s = 'a'")""", "0")
+
+    def test_an_integer_that_no_int_holds_is_a_string(self):
+        self.assert_prints(
+            'duck.query("select 18446744073709551615::ubigint as h") | toJson',
+            '[{"h":"18446744073709551615"}]')
+
+    def test_the_order_of_a_query_is_kept(self):
+        self.assert_prints(
+            'duck.query("select i, i from range(3) t(i) order by 1 desc;")',
+            "2\t2\n1\t1\n0\t0")
 
 
 if __name__ == "__main__":
