@@ -313,6 +313,7 @@ void Kernel::show(const std::string& cell, const Event& event) {
     case Event::Kind::progress:                    // of what is read; that a cell runs is seen beside it
       if (event.done > 0 || event.total > 0) publisher_.progress(cell, event.done, event.total, event.text);
       return;
+    case Event::Kind::rows: return;   // Only m31sh asks for them.
     case Event::Kind::setting:
       if (const auto* tables = std::get_if<data::TableSettings>(&event.setting)) tables_ = *tables;
       return;

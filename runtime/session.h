@@ -93,6 +93,7 @@ struct Event {
     page,        // text that a person asked for: help
     pause,       // the program waits: what it said so far should be seen now
     note,        // text, for standard error
+    rows,        // type, value: a part of the list that ends with the next value; only for StreamValue::table and array
     done,        // always last; ok
     setting,     // setting
   } kind = Kind::done;

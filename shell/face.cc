@@ -97,7 +97,7 @@ void Face::exchanged(const std::expected<std::string, std::string>& text, std::s
     return;
   }
   out_.flush();
-  err_.write("m31sh: cannot print the value in this form: " + text.error() + "\n");
+  err_.write("m31sh: cannot print the value in this form: " + data::without_controls(text.error()) + "\n");
   err_.flush();
   failed_ = true;
 }
@@ -144,7 +144,17 @@ void Face::on(const runtime::Event& event) {
       break;
     case Kind::value:                            // of a stream that is written as rows, one for each
       clear_progress();
-      if (!preview_.has_begun()) value(event);
+      if (held_) {
+        held_->add(event.type, event.value);
+        if (const auto written = held_->write(out_); !written) exchanged(std::unexpected(written.error()), "");
+        held_.reset();
+      } else if (!preview_.has_begun()) {
+        value(event);
+      }
+      break;
+    case Kind::rows:
+      if (!held_) held_.emplace(form_ == Form::json);
+      held_->add(event.type, event.value);
       break;
     case Kind::view: {                           // also what takes another's place: a terminal has scrolled on
       clear_progress();
@@ -190,13 +200,14 @@ void Face::on(const runtime::Event& event) {
     case Kind::progress:
       preview(event);
       if (event.type || !err_is_terminal_ || is_dumb() || !has_terminal()) break;
-      err_.write("\r" + data::cut_to_width(progress_bar(event.done, event.total) + event.text, terminal_columns(2) - 1) + "\x1b[K");
+      err_.write("\r" + data::cut_to_width(progress_bar(event.done, event.total) + data::without_controls(event.text), terminal_columns(2) - 1) + "\x1b[K");
       err_.flush();
       progress_shown_ = true;
       break;
     case Kind::done:
       head_ = new_head();
       preview_ = {};
+      held_.reset();
       clear_progress();
       out_.flush();
       break;

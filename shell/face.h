@@ -4,11 +4,13 @@
 
 #include <expected>
 #include <functional>
+#include <optional>
 #include <string>
 #include <utility>
 
 #include "kernel/data/exchange.h"
 #include "runtime/session.h"
+#include "shell/held_rows.h"
 #include "shell/options.h"
 #include "shell/output.h"
 #include "shell/row_preview.h"
@@ -33,6 +35,7 @@ class Face {
   data::TableHead new_head() const { return {.columns = data::Columns(form_ != Form::automatic)}; }
   Form form_;
   data::TableHead head_;                // of the rows that this cell has shown
+  std::optional<HeldRows> held_;        // the parts of a list whose end has not arrived
   data::TableSettings tables_;
   RowPreview preview_;
   bool at_prompt_;

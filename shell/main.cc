@@ -150,6 +150,7 @@ int run(Options options) {
   session_options.stream_value = writes_rows ? StreamValue::rows
                                  : options.form == m31::shell::Form::automatic ? StreamValue::texts
                                  : options.form == m31::shell::Form::csv && !session_options.interactive ? StreamValue::table
+                                 : options.form == m31::shell::Form::json && !session_options.interactive ? StreamValue::array
                                                                                                          : StreamValue::list;
   m31::shell::LateEvents late;
   if (session_options.interactive) session_options.lost_errors = [&late](m31::runtime::Event event) { late.post(std::move(event)); };

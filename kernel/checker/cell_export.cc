@@ -123,7 +123,7 @@ std::expected<const core::FnInstance*, std::string> Program::import_cell(std::st
     std::string name(reader.text());
     environment.functions.emplace_back(std::move(name), reader.type());
   });
-  environment.stream_value = static_cast<StreamValue>(reader.count(static_cast<std::uint64_t>(StreamValue::table)));
+  environment.stream_value = static_cast<StreamValue>(reader.count(static_cast<std::uint64_t>(StreamValue::array)));
   environment.at_prompt = reader.count(1) == 1;
   environment.sandbox = reader.text();
   environment.cell_id = reader.text();

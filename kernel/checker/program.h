@@ -32,9 +32,9 @@ struct SpaceShape {
 class ModuleLoader;                        // module_loader.h
 
 // What becomes of a stream that is the value of a cell: a list of all its items; the same, but texts are printed one by one as they come;
-// every item is a value by itself, as it comes (for faces that write rows); that, where the columns of the table are known before its rows, else
-// a list, and a list without rows keeps its columns (for faces that write a header).
-enum class StreamValue : std::uint8_t { list, texts, rows, table };
+// every item is a value by itself, as it comes (for front ends that write rows); likewise if the columns are known before the rows, and otherwise
+// a list in parts (for CSV); always a list in parts (for JSON).
+enum class StreamValue : std::uint8_t { list, texts, rows, table, array };
 
 // What a cell is checked against: its fibril's environment.
 struct Environment {

@@ -48,7 +48,7 @@ constexpr BuiltinName builtins[] = {           // sorted by name
     {"host.files", Builtin::files},
     {"print", Builtin::print},         {"print.clear", Builtin::show},          {"print.error", Builtin::show}, {"print.page", Builtin::show},
     {"print.place", Builtin::show},    {"print.preview", Builtin::show}, {"print.progress", Builtin::progress},
-    {"print.row", Builtin::show},          {"print.view", Builtin::show},
+    {"print.row", Builtin::show},          {"print.rows", Builtin::show}, {"print.view", Builtin::show},
     {"print.write", Builtin::show},    {"profile.begin", Builtin::trace},       {"profile.end", Builtin::trace},
     {"random.float", Builtin::random_float}, {"random.int", Builtin::random_int},
     {"sh.close", Builtin::sh_close},   {"sh.duck", Builtin::duck}, {"sh.flow", Builtin::sh_flow},           {"sh.keep", Builtin::sh_keep},
@@ -257,6 +257,8 @@ HostStatus FibrilHost::show(HostCall& call, std::string_view name) {
     event = {.kind = Event::Kind::setting, .setting = setting::Keymap{call.args[0] != 0}};
   else if (name == "shell.setTables")
     event = {.kind = Event::Kind::setting, .setting = data::TableSettings::of(call.args[0], static_cast<std::int64_t>(call.args[1]))};
+  else if (name == "print.rows")
+    event = {.kind = Event::Kind::rows, .type = call.types[0], .value = vm::read(call.types[0], call.args[0])};
   else if (name == "print.row" || name == "print.preview")
     event = {.kind = name == "print.row" ? Event::Kind::value : Event::Kind::progress, .type = call.types[0], .value = vm::read(call.types[0], call.args[0])};
   else

@@ -210,7 +210,7 @@ HostStatus FibrilHost::admit(HostCall& call, std::string_view operation, bool& i
   const auto charge_all = [&](const Sandbox* last) {
     if (operation == "print" || operation == "print.page") return charge(Resource::output, vm::text_of(call.args[0]).size() + 1, last);
     if (operation == "print.write" || operation == "print.error") return charge(Resource::output, vm::text_of(call.args[0]).size(), last);
-    if (operation == "print.view" || operation == "print.row") {
+    if (operation == "print.view" || operation == "print.row" || operation == "print.rows") {
       std::string shown;
       data::encode(call.types[0], vm::read(call.types[0], call.args[0]), shown);
       return charge(Resource::output, shown.size(), last);

@@ -1,6 +1,7 @@
 #include "runtime/session/cell_result.h"
 
 #include "kernel/base/cancel.h"
+#include "kernel/vm/empty_table.h"
 #include "kernel/vm/held.h"
 
 namespace m31::runtime {
@@ -21,7 +22,16 @@ void read_result(vm::Fibril& root, const SessionOptions& options, const EventSin
   const bool abridges =
       is_long && options.abridges &&
       (options.interactive || vm::held(type->args[0], vm::list_at(list, 0)).type->kind == types::TypeKind::record);
-  if (!abridges && !(is_long && options.stream_value == types::StreamValue::rows && has_fixed_columns(type->args[0]))) {
+  const bool holds_parts = options.stream_value >= types::StreamValue::table;
+  if (options.stream_value == types::StreamValue::table && type == types::list_of(types::basic(types::TypeKind::any)))
+    if (const types::Type* const row = vm::row_type_of_empty(list)) {
+      last.type = types::list_of(row);
+      last.value = data::Datum::of_items({});
+      return;
+    }
+  const bool writes_parts =
+      options.stream_value == types::StreamValue::rows && is_long && has_fixed_columns(type->args[0]);
+  if (!abridges && !writes_parts && !(is_long && holds_parts)) {
     last.value = vm::result_datum(root);
     return;
   }
@@ -29,7 +39,9 @@ void read_result(vm::Fibril& root, const SessionOptions& options, const EventSin
   for (std::size_t i = 0; i < count; ++i) {
     if (abridges && i == part_rows / 2) i = count - i;
     if (rows.size() == part_rows) {
-      sink({.kind = Event::Kind::value, .type = type, .value = data::Datum::of_items(std::exchange(rows, {}))});
+      sink({.kind = holds_parts ? Event::Kind::rows : Event::Kind::value,
+            .type = type,
+            .value = data::Datum::of_items(std::exchange(rows, {}))});
       cancellation_point();
     }
     rows.push_back(vm::read(type->args[0], vm::list_at(list, i)));

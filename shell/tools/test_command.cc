@@ -94,6 +94,7 @@ Ran FileTests::eval(runtime::LocalSession& session, const std::string& name, con
           if (each.severity == syntax::Severity::error) ran.trouble += syntax::render(each, {});
         break;
       case Event::Kind::page: ran.output += event.text + "\n"; break;
+      case Event::Kind::rows:
       case Event::Kind::view:
       case Event::Kind::clear:
       case Event::Kind::note:

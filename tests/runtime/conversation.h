@@ -42,6 +42,7 @@ struct Conversation {
         case Event::Kind::view: output += data::show(event.type, event.value) + "\n"; break;
         case Event::Kind::page: output += event.text + "\n"; break;
         case Event::Kind::clear:
+        case Event::Kind::rows:
         case Event::Kind::setting:
         case Event::Kind::note:
         case Event::Kind::pause:
