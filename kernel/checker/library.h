@@ -41,7 +41,7 @@ class Library {
 
   static constexpr std::string_view open_names[] = {"text",     "collections", "streams", "numbers", "statistics", "coding",
                                                       "channels", "output",      "drawing", "view",       "interchange",
-                                                      "script_words", "plot_words", "table_words", "format_words"};
+                                                      "script_words", "plot_words", "table_words", "format_words", "cell_words", "summary_words"};
   // The words of the modules from here on came after the first release: whatever else a program means by such a name comes first.
   static constexpr std::size_t first_fallback = 11;
   static bool is_fallback(std::string_view module);

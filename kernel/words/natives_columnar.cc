@@ -1,18 +1,21 @@
-// A table column by column, a Map[String, List[Any]], to and from its rows, a csv stream and its packed form: what the
-// words of share/m31/table_words.m31 work on. Boxes are never changed, so equal cells share one where that is cheap to
-// see.
+// A table column by column (column_lists.h) to and from its rows, and from a csv stream: what the functions of
+// share/m31/table_words.m31 work on.
 #include <fmt/format.h>
 
+#include <charconv>
+#include <unordered_map>
+
 #include "kernel/base/memory.h"
-#include "kernel/data/moment.h"
 #include "kernel/data/packed_table.h"
 #include "kernel/data/rows.h"
 #include "kernel/vm/cell_box.h"
+#include "kernel/vm/empty_table.h"
 #include "kernel/vm/held.h"
 #include "kernel/vm/map_ops.h"
 #include "kernel/vm/ops.h"
 #include "kernel/vm/value_ops.h"
 #include "kernel/vm/work.h"
+#include "kernel/words/column_lists.h"
 #include "kernel/words/csv/table_stream.h"
 #include "kernel/words/streams/native_state.h"
 
@@ -23,47 +26,20 @@ using types::Type;
 using types::TypeKind;
 using vm::Held;
 using vm::Root;
-using Packed = data::PackedCell;
 
-constexpr std::size_t cell_work = 64, shared_boxes = 1 << 15, discarded_cells = 1 << 18;
+constexpr std::size_t discarded_cells = 1 << 18;
 
-Slot& column_at(Slot table, std::size_t i) { return vm::entries_of(table)[i].value; }
-
-Slot nones(vm::Heap& heap, std::size_t count) {
-  const Slot list = vm::make_list(heap, true, count);
-  vm::as<vm::List>(list)->count = count;
-  return list;
-}
-
-// Its number; a new one has `rows` Nones.
-std::size_t column_named(vm::Heap& heap, Root& table, std::string_view name, std::size_t rows) {
-  if (const vm::MapEntry* known = vm::map_find_text(table.get(), name))
-    return known - vm::entries_of(table.get()).data();
-  if (table.as<vm::Map>()->used == data::table_columns_max) throw vm::LimitPassed("a table has 16,384 columns at most");
-  const std::string kept(name);
-  vm::map_put_text(heap, table, kept, nones(heap, rows));
-  return table.as<vm::Map>()->used - 1;
-}
-
-void append_cell(vm::Heap& heap, Slot column, Slot cell) {
-  if (auto* list = vm::as<vm::List>(column); list->room() > 0) {
-    list->slots()[list->count++] = cell;
-    return;
-  }
-  Root kept(heap, column);
-  vm::list_append(heap, kept, cell);
-}
-
-Slot shared_box(vm::Heap& heap, const Type* type, Slot value) {
-  const Slot box = vm::boxed_part(heap, type, value);
-  vm::share(box);
-  return box;
+void add_empty_columns(vm::Heap& heap, Root& table, const Type* row) {
+  if (!row) return;
+  for (const std::string_view name : types::field_names(row)) column_named(heap, table, name, 0);
 }
 
 // args: the rows, the word that asks.
 NativeStatus split_rows(NativeCall& call) {
   const std::size_t count = vm::list_count(call.args[0]);
   Root table(call.heap, vm::make_map(call.heap, true, true, 0));
+  if (const Type* const item = call.types[0]->args[0]; count == 0)
+    add_empty_columns(call.heap, table, item->kind == TypeKind::any ? vm::row_type_of_empty(call.args[0]) : item);
   const Type* last = nullptr;
   std::vector<std::size_t> places;
   for (std::size_t i = 0; i < count; ++i) {
@@ -85,8 +61,11 @@ NativeStatus split_rows(NativeCall& call) {
     }
     if (type->kind == TypeKind::none) continue;
     if (type != last && !data::has_cells(type))
-      return call.raise(ErrorKind::type_error, fmt::format("`{}` takes rows, such as records: item {} is {}",
-                                                           vm::text_of(call.args[1]), i, types::show(type)));
+      return call.raise(
+          ErrorKind::type_error,
+          fmt::format("`{}` takes rows, such as records: item {} is {}{}", vm::text_of(call.args[1]), i,
+                      types::show(type),
+                      type->kind == TypeKind::list ? "; `flatten` before it gives the items of a JSON array" : ""));
     const auto fields = vm::field_types(type, 0);
     if (std::exchange(last, type) != type) {
       places.clear();
@@ -119,7 +98,8 @@ NativeStatus zip_columns(NativeCall& call) {
   }
   const std::size_t width = names.size(), count = width ? vm::list_count(column_at(call.args[0], 0)) : 0;
   const Type* const type = types::record_of(names, std::vector(width, types::basic(TypeKind::any)));
-  Root rows(call.heap, nones(call.heap, count));
+  if (count == 0) return done(call, vm::make_empty_table(call.heap, width ? type : nullptr));
+  Root rows(call.heap, list_of_nones(call.heap, count));
   vm::make_room_to_keep(call.heap, count * (sizeof(vm::Box) + 8 + 8 * width));
   for (std::size_t i = 0; i < count; ++i) {
     vm::note_cancellable_work(cell_work * width);
@@ -140,7 +120,7 @@ NativeStatus is_csv(NativeCall& call) { return done(call, native_object<TableStr
 
 // Texts and small numbers come again and again.
 Slot cached_cell(vm::Heap& heap, Root& cache, const Cell& cell) {
-  const bool is_text = cell.state == Cell::State::text;
+  const bool is_text = cell.state == Cell::State::text && (cell.format & cell_with_origin) == 0;
   if (!is_text && (cell.state != Cell::State::integer || cell.format != data::plain_cell ||
                    static_cast<std::uint64_t>(cell.integer) >= shared_boxes / 2))
     return boxed_cell(heap, cell);
@@ -160,7 +140,7 @@ NativeStatus read_columns(NativeCall& call) {
   if (!resumed(call)) {
     suspend_with(call, slots, 3);
     state_slot(call, of_table) = vm::make_map(call.heap, true, true, 0);
-    state_slot(call, of_cache) = nones(call.heap, shared_boxes);
+    state_slot(call, of_cache) = list_of_nones(call.heap, shared_boxes);
   }
   auto* const stream = native_object<TableStream>(state_slot(call, of_stream));
   if (!stream) return call.raise(ErrorKind::type_error, "this stream is not one of csv");
@@ -170,8 +150,12 @@ NativeStatus read_columns(NativeCall& call) {
   do {
     bool found = false;
     if (const NativeStatus status = stream->read_next(call, found); status != NativeStatus::done) return status;
-    if (!found) return done(call, table.get());
+    if (!found) {
+      if (state_slot(call, of_count) == 0) add_empty_columns(call.heap, table, stream->row_type());
+      return done(call, table.get());
+    }
     const std::size_t before = state_slot(call, of_count)++;
+    stream->note_place(before);
     vm::make_room_to_keep(call.heap, vm::large_bytes, before * stream->all_cells().size() * sizeof(vm::Box));
     if (std::exchange(last, stream->row_type()) != stream->row_type()) {
       places.clear();
@@ -186,181 +170,107 @@ NativeStatus read_columns(NativeCall& call) {
   return NativeStatus::again;
 }
 
-// Also as spreadsheets and databases write times: with a blank, without seconds, and without a zone, which is UTC then.
-std::optional<data::Datum> loose_moment(const Type* type, std::string_view text) {
-  if (auto exact = data::moment_of(type, text); exact || text.size() < 10 || text.size() > 40) return exact;
-  std::string whole = std::string(text) + (text.size() == 10 ? "T00:00" : "");
-  if (whole[10] == ' ') whole[10] = 'T';
-  if (whole.size() >= 16 && whole[16] != ':') whole.insert(16, ":00");
-  if (whole.ends_with("+00")) whole.resize(whole.size() - 3);
-  const std::size_t zone = whole.find_first_of("Z+-", 11);
-  return data::moment_of(type, whole + (zone == std::string::npos ? "Z" : zone + 3 == whole.size() ? ":00" : ""));
-}
-
-bool is_gap(Slot cell) {
-  const Held x = vm::held(cell);
-  return !cell || (x.type->kind == TypeKind::string && data::is_missing(vm::text_of(x.value)));
-}
-
-// Nothing: it is no such value. An Int that a Float cannot hold is no Float.
-std::optional<Slot> cell_as(vm::Heap& heap, const Type* type, Slot cell) {
-  Held x = vm::held(cell);
-  if (x.type == type) return cell;
-  if (is_gap(cell)) return 0;
-  if (x.type->kind == TypeKind::string) {
-    const std::string_view text = vm::text_of(x.value);
-    if (type->kind == TypeKind::named) {
-      const auto moment = loose_moment(type, text);
-      return moment ? std::optional(shared_box(heap, type, vm::build(heap, type, *moment))) : std::nullopt;
-    }
-    Cell read;
-    if (vm::cell_format(cell) == data::code_cell || !read_cell({}, text, read) || read.state == Cell::State::text)
-      return std::nullopt;
-    x = {types::basic(kind_of(read)), read.state == Cell::State::real ? vm::slot_of_float(read.real) : read.integer};
-  }
-  if (const auto whole = static_cast<std::int64_t>(x.value);
-      x.type->kind == TypeKind::int_ && type->kind == TypeKind::float_ && whole <= 1LL << 53 && whole >= -(1LL << 53))
-    x = {type, vm::slot_of_float(static_cast<double>(whole))};
-  return x.type == type ? std::optional(shared_box(heap, type, x.value)) : std::nullopt;
-}
-
-// args: the cells, Type[T]. Each as a T or None; the list ends before the first that is neither.
-NativeStatus column_as(NativeCall& call) {
-  const Type* const type = call.types[1]->args[0];
-  const std::size_t count = vm::list_count(call.args[0]);
-  std::size_t same = 0;
-  for (; same < count && vm::held(vm::list_at(call.args[0], same)).type == type; ++same)
-    vm::note_cancellable_work(sizeof(vm::Box));
-  if (same == count) {
-    vm::share(call.args[0]);
-    return done(call, call.args[0]);
-  }
-  if (same == 0 && !cell_as(call.heap, type, vm::list_at(call.args[0], 0))) return done(call, nones(call.heap, 0));
-  Root made(call.heap, vm::make_list(call.heap, true, count));
-  std::vector<std::uint32_t> seen(
-      std::bit_ceil(std::min(count, shared_boxes)));  // by address: where that box may have stood before
-  for (std::uint32_t i = 0; i < count; ++i) {
-    vm::note_cancellable_work(cell_work);
-    const Slot cell = vm::list_at(call.args[0], i);
-    const std::uint32_t before = std::exchange(seen[cell / 8 & (seen.size() - 1)], i);
-    const auto converted = before < i && vm::list_at(call.args[0], before) == cell ? vm::list_at(made.get(), before)
-                                                                                   : cell_as(call.heap, type, cell);
-    if (!converted) break;
-    append_cell(call.heap, made.get(), *converted);
-  }
-  return done(call, made.get());
-}
-
-// Of Type[{..}]: the types of the fields, as they are written.
-NativeStatus field_type_names(NativeCall& call) {
-  const Type* const record = call.types[0]->args[0];
-  const auto names = types::field_names(record);
-  if (names.empty()) return call.raise(ErrorKind::type_error, "the types of columns are a record: {amount: Float}");
-  Root made(call.heap, vm::make_map(call.heap, true, true, 0));
-  for (std::size_t i = 0; i < names.size(); ++i)
-    vm::map_put_text(call.heap, made, names[i], vm::make_string(call.heap, types::show(vm::field_types(record, 0)[i])));
-  return done(call, made.get());
-}
-
 NativeStatus is_missing(NativeCall& call) { return done(call, !call.args[0] || vm::is_missing_cell(call.args[0])); }
 
-Packed packed_cell(Slot cell, std::string& room) {
-  const auto [type, value] = vm::held(cell);
-  switch (type->kind) {
-    case TypeKind::none:
-      return {};
-    case TypeKind::int_:
-      return {Packed::Kind::integer, value};
-    case TypeKind::float_:
-      return {Packed::Kind::real, value};
-    case TypeKind::boolean:
-      return {Packed::Kind::boolean, value};
-    case TypeKind::duration:
-      return {Packed::Kind::duration, value};
-    case TypeKind::string:
-      return {Packed::Kind::text, 0, vm::text_of(value)};
-    case TypeKind::bytes:
-      return {Packed::Kind::bytes, 0, vm::text_of(value)};
-    default:
-      room = data::display(type, vm::read(type, value));
-  }
-  return {!data::is_moment(type) ? Packed::Kind::text
-          : room.contains('T')   ? Packed::Kind::time
-                                 : Packed::Kind::day,
-          0, room};
-}
+// args: a List[Any].
+NativeStatus are_words_missing(NativeCall& call) { return done(call, are_words_missing_in(call.args[0])); }
 
-// args: a Map of tables by their names. Each as a sized name and a sized table.
-NativeStatus pack_tables(NativeCall& call) {
-  std::string all, room;
-  for (const vm::MapEntry& table : vm::entries_of(call.args[0])) {
-    if (!table.hash) continue;
-    std::vector<std::string_view> names;
-    std::vector<Slot> columns;
-    std::vector<bool> has_numbers;  // beside which "" and NA are missing ones
-    for (const vm::MapEntry& column : vm::entries_of(table.value)) {
-      if (!column.hash) continue;
-      names.push_back(vm::text_of(column.key));
-      columns.push_back(column.value);
-      has_numbers.push_back(std::any_of(vm::items_of(column.value),
-                                        vm::items_of(column.value) + vm::list_count(column.value),
-                                        [](Slot cell) { return data::is_number(vm::held(cell).type); }));
+// args: a row, and a Map[String, String?] with the new name of some columns, or None for those to leave out.
+NativeStatus reshape_row(NativeCall& call) {
+  const auto row = [&] { return vm::held(call.args[0]); };
+  const Type* const type = row().type;
+  const bool is_map = type->kind == TypeKind::map && type->args[0]->kind == TypeKind::string;
+  if (!is_map && (!data::has_cells(type) || type->kind == TypeKind::tuple))
+    return call.raise(ErrorKind::type_error, "a row is a record or a Map, and this is " + types::show(type));
+  const std::size_t width = is_map ? vm::entries_of(row().value).size() : data::cell_names(type).size();
+  vm::note_cancellable_work(cell_work * width);
+  std::vector<std::string_view> names;
+  std::vector<std::uint32_t> kept;
+  for (std::uint32_t i = 0; i < width; ++i) {
+    if (is_map && !vm::entries_of(row().value)[i].hash) continue;
+    const std::string_view name = is_map ? vm::text_of(vm::entries_of(row().value)[i].key) : data::cell_names(type)[i];
+    const vm::MapEntry* const change = vm::map_find_text(call.args[1], name);
+    if (change && !change->value) continue;
+    names.push_back(change ? vm::text_of(vm::held(change->value).value) : name);
+    kept.push_back(i);
+  }
+  std::vector<std::string_view> sorted = names;
+  std::ranges::sort(sorted);
+  if (const auto twice = std::ranges::adjacent_find(sorted); twice != sorted.end())
+    return call.raise(ErrorKind::value_error, fmt::format("renameColumns: two columns would be called `{}`", *twice));
+  const Type* const any = types::basic(TypeKind::any);
+  const Type* const made_type =
+      is_map ? types::map_of(type->args[0], any) : types::record_of(names, std::vector(names.size(), any));
+  const std::vector<std::string> keys(names.begin(), is_map ? names.end() : names.begin());
+  Root made(call.heap,
+            is_map ? vm::make_map(call.heap, true, true, keys.size()) : vm::make_record(call.heap, made_type, 0));
+  for (std::uint32_t i = 0; i < kept.size(); ++i) {
+    if (is_map) {
+      const Slot cell = shared_box(call.heap, type->args[1], vm::entries_of(row().value)[kept[i]].value);
+      vm::map_put_text(call.heap, made, keys[i], cell);
+    } else {
+      const Slot cell = shared_box(call.heap, vm::field_types(type, 0)[kept[i]], vm::field_slot(row().value, kept[i]));
+      vm::field_slot(made.get(), i) = cell;
     }
-    std::string bytes;
-    data::write_column_names(names, bytes);
-    for (std::size_t row = 0; !columns.empty() && row < vm::list_count(columns[0]); ++row)
-      for (std::size_t i = 0; i < columns.size(); ++i) {
-        const Slot cell = row < vm::list_count(columns[i]) ? vm::list_at(columns[i], row) : 0;
-        const Packed packed = packed_cell(has_numbers[i] && vm::is_missing_cell(cell) ? 0 : cell, room);
-        packed.write(bytes);
-        cancellable_work(cell_work + packed.text.size(), all.size() + bytes.size());
-      }
-    data::write_sized(vm::text_of(table.key), all);
-    data::write_sized(bytes, all);
   }
-  return done(call, vm::make_string(call.heap, all, true));
+  return done(call, vm::make_box(call.heap, made_type->id, made.get(), true));
 }
 
-Slot unpacked_cell(NativeCall& call, const Packed& cell) {
-  constexpr TypeKind kinds[] = {TypeKind::none,    TypeKind::int_,     TypeKind::float_,
-                                TypeKind::boolean, TypeKind::duration, TypeKind::string,
-                                TypeKind::bytes,   TypeKind::string,   TypeKind::string};
-  const Type* const moment_type = call.types[cell.kind == Packed::Kind::day ? 1 : 2]->args[0];
-  if (const auto moment = cell.kind >= Packed::Kind::day ? loose_moment(moment_type, cell.text) : std::nullopt)
-    return shared_box(call.heap, moment_type, vm::build(call.heap, moment_type, *moment));
-  const Type* const type = types::basic(kinds[static_cast<int>(cell.kind)]);
-  return shared_box(call.heap, type,
-                    type->is_ref ? vm::make_string(call.heap, cell.text, cell.kind == Packed::Kind::bytes)
-                    : cell.kind == Packed::Kind::boolean ? cell.bits != 0
-                                                         : cell.bits);
-}
-
-// args: the bytes, which the helper made of hostile ones; Type[time.Date], Type[time.Time].
-NativeStatus unpack_table(NativeCall& call) {
-  const data::Text kept = counted_text(call.args[0]);
-  std::string_view bytes = kept.view();
-  const std::vector<std::string> names = data::read_column_names(bytes);
-  Root table(call.heap, vm::make_map(call.heap, true, true, 0));
-  for (std::size_t i = 0; i < names.size(); ++i) {
-    const std::string name = names[i].empty() ? fmt::format("column {}", i + 1) : names[i];
-    for (int n = 1; column_named(call.heap, table, n == 1 ? name : name + std::to_string(n), 0) != i; ++n)
-      cancellable_work(cell_work);
-  }
-  for (std::size_t i = 0; !bytes.empty(); i = (i + 1) % names.size()) {
-    Packed packed;
-    if (names.empty() || !packed.read(bytes)) return call.raise(ErrorKind::bad_data, "the parser's answer is damaged");
+// args: a row, and a List[String]. Returns the first of these names that the row has, or None.
+NativeStatus shared_field(NativeCall& call) {
+  const Held row = vm::held(call.args[0]);
+  const bool is_map = row.type->kind == TypeKind::map && row.type->args[0]->kind == TypeKind::string;
+  for (std::size_t i = 0; i < vm::list_count(call.args[1]); ++i) {
     vm::note_cancellable_work(cell_work);
-    const Slot cell = unpacked_cell(call, packed);
-    append_cell(call.heap, column_at(table.get(), i), cell);
+    const Slot name = vm::list_at(call.args[1], i);
+    if (is_map ? vm::map_find_text(row.value, vm::text_of(name)) != nullptr
+               : types::field_index(row.type, vm::text_of(name)) >= 0)
+      return done(call, shared_box(call.heap, types::basic(TypeKind::string), name));
   }
-  return done(call, table.get());
+  return done(call, 0);
 }
 
-constexpr vm::NativeEntry columns_entries[] = {
-    {"columns.split", split_rows},   {"columns.zip", zip_columns<false>}, {"columns.consume", zip_columns<true>},
-    {"columns.isCsv", is_csv},       {"columns.read", read_columns},      {"columns.types", field_type_names},
-    {"columns.as", column_as},       {"columns.isMissing", is_missing},   {"columns.pack", pack_tables},
-    {"columns.unpack", unpack_table}};
+// args: two lists of keys. Returns a code of the first, such as 09, whose number is in the second, or None.
+NativeStatus code_among_numbers(NativeCall& call) {
+  const std::span codes(vm::items_of(call.args[0]), vm::list_count(call.args[0]));
+  const std::span numbers(vm::items_of(call.args[1]), vm::list_count(call.args[1]));
+  const auto first = std::ranges::find_if(numbers, [](Slot key) { return key && !vm::is_missing_cell(key); });
+  if (first == numbers.end() || vm::held(*first).type->kind != TypeKind::int_) return done(call, 0);
+  std::unordered_map<Slot, Slot> by_number;
+  for (const Slot key : codes) {
+    cancellable_work(sizeof(vm::Box));
+    if (!data::is_code_cell(vm::cell_format(key))) continue;
+    const std::string_view text = vm::text_of(vm::held(key).value);
+    if (std::int64_t number = 0;
+        std::from_chars(text.begin(), text.end(), number).ptr == text.end() && text.size() < 19)
+      by_number.emplace(number, key);
+  }
+  for (std::size_t i = 0; i < numbers.size() && !by_number.empty(); ++i) {
+    cancellable_work(sizeof(vm::Box));
+    const Held key = vm::held(numbers[i]);
+    if (const auto found = by_number.find(key.value); found != by_number.end() && key.type->kind == TypeKind::int_)
+      return vm::share(found->second), done(call, found->second);
+  }
+  return done(call, 0);
+}
+
+// args: the message.
+NativeStatus warn_of_table(NativeCall& call) {
+  vm::warn(call.fibril, std::string(vm::text_of(call.args[0])));
+  return done(call, 0);
+}
+
+constexpr vm::NativeEntry columns_entries[] = {{"columns.split", split_rows},
+                                               {"columns.zip", zip_columns<false>},
+                                               {"columns.consume", zip_columns<true>},
+                                               {"columns.isCsv", is_csv},
+                                               {"columns.read", read_columns},
+                                               {"columns.isMissing", is_missing},
+                                               {"columns.areWordsMissing", are_words_missing},
+                                               {"columns.reshape", reshape_row},
+                                               {"columns.sharedField", shared_field},
+                                               {"columns.codeAmong", code_among_numbers},
+                                               {"columns.warn", warn_of_table}};
 
 }  // namespace
 }  // namespace m31::words

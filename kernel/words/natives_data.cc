@@ -4,9 +4,12 @@
 
 #include "kernel/base/utf8.h"
 #include "kernel/data/exchange.h"
+#include "kernel/data/figures.h"
 #include "kernel/data/moment.h"
+#include "kernel/data/moment_spelling.h"
 #include "kernel/data/read_text.h"
 #include "kernel/vm/cell_box.h"
+#include "kernel/vm/empty_table.h"
 #include "kernel/vm/fibril.h"
 #include "kernel/vm/held.h"
 #include "kernel/vm/map_ops.h"
@@ -188,6 +191,17 @@ NativeStatus small_int_or(NativeCall& call) {
 
 NativeStatus iso(NativeCall& call) { return done(call, vm::make_string(call.heap, data::iso_of(call.types[0], vm::read(call.types[0], call.args[0])))); }
 
+NativeStatus layout_of(NativeCall& call) { return done(call, vm::make_string(call.heap, data::guess_layout(vm::text_of(call.args[0])))); }
+
+// args: a string, and the decimal mark.
+NativeStatus parse_formatted(NativeCall& call) {
+  data::CellNumber number;
+  const std::string_view text = vm::text_of(call.args[0]);
+  if (text.size() > data::number_bytes_max || !data::read_formatted(text, vm::text_of(call.args[1]) == "," ? ',' : '.', number))
+    return call.raise(ErrorKind::value_error, data::show(call.types[0], data::Datum::of_text(text.substr(0, 60))) + " is not a number such as 1,250.40, $5 or 12%");
+  return done(call, vm::slot_of_float(number.is_float ? number.real : static_cast<double>(number.integer)));
+}
+
 // Text as it is, days and times as people read them, also inside a box.
 [[gnu::noinline]] NativeStatus display(NativeCall& call) {
   if (call.types[0]->kind == TypeKind::string) return done(call, call.args[0]);
@@ -208,12 +222,18 @@ NativeStatus write_json(NativeCall& call) { return write_value(call, ",", data::
 template <data::Table form>
 NativeStatus write_table(NativeCall& call) {
   const Type* const type = call.types[0];
-  if (is_one_part(call, false)) return wrote(call, data::to_table(type, vm::read(type, call.args[0]), form));
+  const bool is_for_spreadsheet = call.args[1] != 0;
+  if (is_one_part(call, false)) {
+    const vm::Held rows = vm::held(type, call.args[0]);
+    const Type* const row = rows.type->kind == TypeKind::list && rows.type->args[0]->kind == TypeKind::any ? vm::row_type_of_empty(rows.value) : nullptr;
+    return wrote(call, data::to_table(row ? types::list_of(row) : type, row ? data::Datum::of_items({}) : vm::read(type, call.args[0]), form, is_for_spreadsheet));
+  }
   std::string fault;
   const NativeStatus status = run_text_job(call, [&](TextJob& job) {
     const vm::Held value = vm::held(type, first_argument(call));
     if (!job.more) job.more = std::make_shared<data::TableHead>();
     auto& head = *static_cast<data::TableHead*>(job.more.get());
+    head.is_for_spreadsheet = is_for_spreadsheet;
     if (job.part == 0) {                         // the names of all rows come first
       if (value.type->kind == TypeKind::list && !add_all_names(head.columns, value, job.at, quantum_bytes)) return true;
       job.part = 1;
@@ -235,7 +255,7 @@ NativeStatus write_table(NativeCall& call) {
 
 constexpr vm::NativeEntry data_entries[] = {
     {"show", small_int_or<show>}, {"display", small_int_or<display>}, {"text.interpolate", interpolate},
-    {"time.iso", iso}, {"data.read", read_data}, {"json.write", write_json},
+    {"time.iso", iso}, {"time.layout", layout_of}, {"parse.formatted", parse_formatted}, {"data.read", read_data}, {"json.write", write_json},
     {"csv.write", write_table<data::Table::csv>}, {"tsv.write", write_table<data::Table::tsv>},
 };
 

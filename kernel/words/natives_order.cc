@@ -2,6 +2,7 @@
 #include <algorithm>
 
 #include "kernel/base/cancel.h"
+#include "kernel/vm/empty_table.h"
 #include "kernel/vm/held.h"
 #include "kernel/vm/map_ops.h"
 #include "kernel/words/radix_order.h"
@@ -14,6 +15,7 @@ constexpr std::size_t kept_max = 1024;  // top: more than so many are found by s
 
 // The items of `list` at `order`, the first `count` of them, as a new list. Its items stand in two lists now.
 Slot picked(NativeCall& call, const std::vector<std::uint32_t>& order, std::size_t count) {
+  if (count == 0 && call.types[0]->args[0]->kind == types::TypeKind::any) return vm::empty_table_like(call.heap, first_argument(call));
   const bool references = call.types[0]->args[0]->is_ref;
   vm::Root list(call.heap, first_argument(call));
   const Slot made = vm::make_list(call.heap, references, count);
@@ -32,9 +34,15 @@ Slot picked(NativeCall& call, const std::vector<std::uint32_t>& order, std::size
 // What a word's argument number `arg` says, if it has so many.
 bool is_missing_first(const NativeCall& call, std::uint32_t arg) { return call.arg_count > arg && call.args[arg]; }
 
+bool puts_none_last(const NativeCall& call) {
+  const types::Type* const type = call.types[0]->args[0];
+  return type->kind == types::TypeKind::any && !is_missing_first(call, 1) && !CellOrder(type, items_of(call.args[0]), vm::list_count(call.args[0]), false).is_plain();
+}
+
 // args: the list, whether what stands for a missing number comes first.
 NativeStatus sort_list(NativeCall& call) {
   const types::Type* const type = call.types[0]->args[0];
+  if (!resumed(call) && vm::list_count(call.args[0]) == 0) return done(call, picked(call, {}, 0));
   if (!resumed(call) && vm::list_count(call.args[0]) <= quantum_items) {
     const Slot list = vm::own(call.heap, call.args[0]);
     Slot* const items = items_of(list);
@@ -43,7 +51,7 @@ NativeStatus sort_list(NativeCall& call) {
     spent(call, 16 * count);
     return done(call, list);
   }
-  if (const auto order = resumed(call) ? std::nullopt : radix_order(type, {items_of(call.args[0]), vm::list_count(call.args[0])}))
+  if (const auto order = resumed(call) ? std::nullopt : radix_order(type, {items_of(call.args[0]), vm::list_count(call.args[0])}, puts_none_last(call)))
     return done(call, picked(call, *order, order->size()));
   OrderJob& job = job_of<OrderJob>(call, [&] {
     const Slot list = first_argument(call);
@@ -143,15 +151,24 @@ NativeStatus top_list(NativeCall& call) {
   return done(call, picked(call, *order, std::min(order->size(), limit)));
 }
 
+CellOrder order_of_values(const types::Type* type, Slot map) {
+  if (type->kind != types::TypeKind::any) return {};
+  std::vector<Slot> values;
+  for (const vm::MapEntry& entry : vm::entries_of(map))
+    if (entry.hash) values.push_back(entry.value);
+  return {type, values.data(), values.size(), true};
+}
+
 // args: the map, n. Pairs of key and value, the largest values first, then by key.
 NativeStatus top_map(NativeCall& call) {
   const types::Type* const key_type = call.types[0]->args[0];
   const types::Type* const value_type = call.types[0]->args[1];
   const std::size_t limit = limit_of(call.args[1]);
   const std::size_t count = vm::entries_of(first_argument(call)).size();
+  const CellOrder cells = resumed(call) ? native_object<CellJob>(state_slot(call, 1))->cells : order_of_values(value_type, call.args[0]);
   const auto* const order = with_less(key_type, [&](auto key_less) {
-    return with_less(value_type, [&](auto value_less) {
-      return first_by(call, count, limit, {}, [&, key_less, value_less](std::uint32_t a, std::uint32_t b) {
+    return with_less(value_type, cells, [&](auto value_less) {
+      return first_by(call, count, limit, cells, [&, key_less, value_less](std::uint32_t a, std::uint32_t b) {
         const auto entries = vm::entries_of(first_argument(call));
         const vm::MapEntry &x = entries[a], &y = entries[b];
         if (x.hash == 0 || y.hash == 0) return x.hash != 0 && y.hash == 0;  // removed entries come last
@@ -182,6 +199,7 @@ enum UniqSlots : std::uint32_t { argument, seen_items, result, position, slot_co
 NativeStatus uniq_list(NativeCall& call) {
   const types::Type* const type = call.types[0]->args[0];
   if (!resumed(call)) {
+    if (vm::list_count(call.args[0]) == 0) return done(call, picked(call, {}, 0));
     suspend_with(call, slot_count, 3);
     const Slot seen = vm::make_map(call.heap, type->is_ref, false, 0);
     state_slot(call, seen_items) = seen;

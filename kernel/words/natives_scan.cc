@@ -3,7 +3,9 @@
 #include <algorithm>
 #include <string>
 
+#include "kernel/data/moment.h"
 #include "kernel/vm/cell_box.h"
+#include "kernel/vm/empty_table.h"
 #include "kernel/vm/held.h"
 #include "kernel/vm/held_errors.h"
 #include "kernel/vm/value_ops.h"
@@ -80,20 +82,29 @@ struct Search {
     if (vm::is_boxed(type) && (!x || !best)) return x != 0;
     if (type->kind == types::TypeKind::any) {
       const vm::Held a = vm::held(x), b = vm::held(best);
-      const bool is_a = is_number(a), is_b = is_number(b);
-      if (is_a && vm::is_missing_cell(best)) return true;
-      if (is_b && vm::is_missing_cell(x)) return false;
-      if (a.type != b.type && !(is_a && is_b) && !(only_cells && !(vm::cell_format(x) && vm::cell_format(best)))) {
-        refused[0] = x;
-        refused[1] = best;
-        return false;
-      }
+      if (a.type != b.type && !(is_number(a) && is_number(b)) && !(data::is_moment(a.type) && data::is_moment(b.type))) return prefers_across(x, best);
+      if (a.type->kind == types::TypeKind::string && is_empty_cell(x) != is_empty_cell(best)) return is_empty_cell(best);
     }
+    return sign * vm::compare(type, x, best) > 0;
+  }
+  static bool is_empty_cell(Slot cell) { return vm::is_missing_cell(cell) && vm::text_of(vm::held(cell).value).empty(); }
+  // A string never wins against a number.
+  bool prefers_across(Slot x, Slot best) {
+    const types::Type *const a = vm::held(x).type, *const b = vm::held(best).type;
+    if (is_quantity(a) && vm::is_missing_cell(best)) return true;
+    if (is_quantity(b) && vm::is_missing_cell(x)) return false;
+    if (!only_cells || (vm::cell_format(x) && vm::cell_format(best))) {
+      refused[0] = x;
+      refused[1] = best;
+      return false;
+    }
+    if (is_quantity(a) && b->kind == types::TypeKind::string) return true;
+    if (is_quantity(b) && a->kind == types::TypeKind::string) return false;
     return sign * vm::compare(type, x, best) > 0;
   }
   NativeStatus refuse(NativeCall& call) const {
     const vm::Held a = vm::held(refused[0]), b = vm::held(refused[1]);
-    return call.raise(ErrorKind::type_error, types::show(a.type) + " and " + types::show(b.type) + " have no order" + vm::about_text(refused[is_number(a)]));
+    return call.raise(ErrorKind::type_error, types::show(a.type) + " and " + types::show(b.type) + " have no order" + vm::about_text(refused[is_quantity(a.type)]));
   }
   bool failed() const { return refused[0] || refused[1]; }
 };
@@ -140,6 +151,7 @@ NativeStatus contains(NativeCall& call) {
 
 // `count` items from `first` on, forwards or backwards, as a new list. Slots of the state: the argument, the new list.
 NativeStatus copied(NativeCall& call, std::size_t first, std::size_t count, bool backwards) {
+  if (count == 0 && call.types[0]->args[0]->kind == types::TypeKind::any) return done(call, vm::empty_table_like(call.heap, call.args[0]));
   if (!backwards && !resumed(call))
     if (const Slot view = vm::view_list(call.heap, call.types[0], call.args[0], first, count)) return done(call, view);
   const bool references = vm::object(first_argument(call))->header & vm::flag_ref_items;

@@ -34,8 +34,8 @@ void add_cell(data::TextTable& table, vm::Held cell) {
   const vm::Held held = vm::held(cell.type, cell.value);
   if (held.type->kind == TypeKind::string) return table.add_text(vm::text_of(held.value));
   const data::CellFormat format = vm::is_boxed(cell.type) ? vm::cell_format(cell.value) : data::CellFormat{0};
-  if (held.type->kind == TypeKind::int_ && format != data::kept_text) return table.add_int(static_cast<std::int64_t>(held.value));
-  if (format) {
+  if (held.type->kind == TypeKind::int_ && !data::keeps_text(format)) return table.add_int(static_cast<std::int64_t>(held.value));
+  if (format && data::is_number(held.type)) {
     vm::CellText room;
     return table.add(vm::text_of_cell(cell.value, room), true);
   }

@@ -31,7 +31,7 @@ void keep_text(NativeCall& call, TallyField field, std::string_view text) {
 template <bool multiplies>
 NativeStatus add(NativeCall& call, Slot item) {
   const auto field = [&](TallyField which) -> Slot& { return vm::field_slot(call.args[0], which); };
-  if (!multiplies && (!item || vm::is_missing_cell(item))) return done(call, 0);
+  if (!item || vm::is_missing_cell(item)) return done(call, 0);
   const vm::Held x = vm::held(item);
   const std::size_t number = field(count_field)++;
   const auto value = static_cast<std::int64_t>(x.value);

@@ -86,7 +86,7 @@ class RadixSort {
       case TypeKind::tuple:
       case TypeKind::record:
       case TypeKind::named:
-        return !vm::is_sum(type) && add_fields(vm::field_types(type, 0), values);
+        return !vm::is_sum(type) && add_fields(vm::compared_fields(type, 0), values);
       case TypeKind::int_:
       case TypeKind::boolean:
       case TypeKind::duration:

@@ -27,18 +27,22 @@ auto with_less(const types::Type* type, Use use) {
   }
 }
 
-// The order of Anys among which cells of tables stand, seen once for the whole list: beside numbers what stands for a missing one comes last, or
-// first for who turns the list round; beside a code numbers are the texts that stood there.
+bool is_quantity(const types::Type* type);  // It is a number, a duration, a date or a time.
+
+// The order of a list of Anys, which is decided once for the whole list. Strings follow numbers, dates and times, and missing values follow
+// both. With `missing_first` all of that is mirrored, for a caller that reverses the list. Beside a code, numbers are ordered by their texts.
 class CellOrder {
  public:
   CellOrder() = default;
   CellOrder(const types::Type* type, const Slot* items, std::size_t count, bool missing_first);
 
-  bool is_plain() const { return !missing_ && !texts_; }
+  bool is_plain() const { return !ranks_ && !texts_; }
   bool less(Slot a, Slot b) const;
 
  private:
-  bool missing_ = false, texts_ = false, missing_first_ = false;
+  int rank(Slot item) const;
+
+  bool ranks_ = false, texts_ = false, missing_first_ = false;
 };
 
 template <class Use>

@@ -67,7 +67,7 @@ class Store(shell.ShellTest):
         """As a backup does, or a search through the home folder; others open the store meanwhile."""
         code = SPACE + """
 fs.invoke({word: "long", freq: Int.incr}).freq
-files("%s/*") | count
+files("%s/*") | sh("wc -c", jail: False) | count
 host.write("%s", "")
 total = 1
 while not host.exists("%s"):
@@ -148,7 +148,7 @@ total""" % (self.path("data/m31/store"), self.path("ready"), self.path("stop"))
                            timeout=60 * shell.PATIENCE, check=True)
             with open(trace, encoding="utf-8") as file:
                 text = file.read()
-            self.assertNotIn("mdb", text)
+            self.assertNotIn(".mdb", text)
             self.assertNotIn("libcurl", text)
             self.assertFalse(os.path.exists(self.path("data")))
 

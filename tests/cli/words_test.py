@@ -93,7 +93,8 @@ class Words(shell.ShellTest):
 
     def test_random_bytes_never_kill(self):
         seed = seeds.SEED
-        data = random.Random(seed).randbytes(1_000_000 // shell.SLOW)
+        # Without a start that looks like text, it would be refused as binary.
+        data = b"text " * 110 + random.Random(seed).randbytes(1_000_000 // shell.SLOW)
         done = self.code(ALL, stdin=data)
         self.assert_clean(done)
         self.assertEqual(done.status, 0, f"seed {seed}: {done.complaint}")

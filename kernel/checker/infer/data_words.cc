@@ -2,6 +2,7 @@
 // the value is asked for as a T at once (`x: T = data(text)`), T is handed over too, and nothing is left to be guessed.
 #include <algorithm>
 
+#include "kernel/checker/infer/float_results.h"
 #include "kernel/checker/infer/inference.h"
 
 namespace m31::types {
@@ -63,95 +64,12 @@ Expr* Inference::row_argument(Expr* value, const Type* from, const Type* to, Spa
 
 Expr* Inference::checked_rows(Expr* value, const Type* from, const Type* to, Span span) {
   const Type* any = basic(TypeKind::any);
+  if (has_floats_for_any(vars.zonk(from), vars.zonk(to))) return make(Op::cast, to, span, {make(Op::box, any, span, {value})});
   if (from != list_of(any) || to->kind != TypeKind::list || is_variable(vars.resolve(to->args[0]))) return nullptr;
   bool outside = value->op == Op::host ||
                  (value->op == Op::call && value->callee && value->callee->source && value->callee->source->name() == "m31/interchange.m31");
   if (!outside) return nullptr;
   return make(Op::cast, to, span, {make(Op::box, any, span, {value})});
-}
-
-// The rows of csv and tsv have types that are known when they run. Who writes them as a table wants the names of their columns also when no row
-// is left: where a table's rows come from such a call, its columns are asked for before the first row is.
-namespace {
-
-// Words that leave out rows, or order them, and change none.
-constexpr std::string_view row_words[] = {"compact", "distinct", "drop", "dropWhile", "filter", "list", "reverse", "sample", "shuffle",
-                                          "sort", "sortBy", "take", "takeWhile", "top", "topBy", "uniq", "uniqBy"};
-
-// "filter" of a call of the library's word; empty: it is something else.
-std::string_view word_of(const Expr& call) {
-  if (call.op == Op::native) return call.text.substr(0, call.text.find('.'));
-  return call.op == Op::call && call.callee->source && call.callee->source->name().starts_with("m31/") ? std::string_view(call.callee->name) : "";
-}
-
-}  // namespace
-
-// The call of csv or tsv whose rows these are; null: they come from elsewhere.
-Expr* Inference::table_behind(Expr* rows) const {
-  for (;;) {
-    const Type* const type = vars.resolve(rows->type);
-    if ((type->kind != TypeKind::list && type->kind != TypeKind::stream) || vars.resolve(type->args[0])->kind != TypeKind::any || rows->kids.empty()) return nullptr;
-    const std::string_view word = word_of(*rows);
-    if (word == "csv" || word == "tsv") return rows;
-    if (std::ranges::find(row_words, word) == std::end(row_words)) return nullptr;
-    rows = const_cast<Expr*>(rows->kids[0]);
-  }
-}
-
-// Has the columns of `table`, a call in an expression, read in `before`, and only its rows where it stands. Gives a list that has no rows, but columns.
-// `of_all`: or None, where later rows may have more.
-Expr* Inference::take_columns(Expr* table, bool of_all, std::vector<Expr*>& before) {
-  const Type* const any = basic(TypeKind::any);
-  const Type* const stream = unary_of(TypeKind::stream, any);
-  const Span span = table->span;
-  std::uint32_t source = 0, columns = 0;
-  const bool is_of_text = table->op == Op::call;
-  Expr* const call = is_of_text ? native(std::string(word_of(*table)) + ".text", stream, span, {}) : make(Op::native, stream, span);
-  if (is_of_text) call->kids = table->kids;
-  else *call = *table;
-  before.push_back(copy_to_temp(call, source));
-  Expr* const rows = read_local(source, stream, span);
-  *table = is_of_text ? *call_word("list", {rows}, span) : *rows;
-  before.push_back(copy_to_temp(native("rows.columns", any, span, {read_local(source, stream, span), bool_const(of_all, span)}), columns));
-  return read_local(columns, any, span);
-}
-
-// Rows for who writes them as a table. Without rows, they keep their columns where these are known.
-Expr* Inference::with_columns(Expr* rows) {
-  Expr* const table = table_behind(rows);
-  if (!table) return rows;
-  std::vector<Expr*> parts;
-  Expr* const columns = take_columns(table, false, parts);
-  if (vars.resolve(rows->type)->kind == TypeKind::stream) rows = call_word("list", {rows}, rows->span);
-  parts.push_back(call_word("_orColumns", {rows, columns}, rows->span));
-  return block_of(parts, rows->span);
-}
-
-// The value of a cell that is written as a table with a header. The rows of a stream are written as they come where all have the same columns;
-// else the header needs all of them.
-Expr* Inference::as_table(Expr* value) {
-  if (const TypeKind kind = vars.resolve(value->type)->kind; kind != TypeKind::list && kind != TypeKind::stream) return value;
-  std::vector<Expr*> parts;
-  while (value->op == Op::block && !value->kids.empty()) {
-    for (const Expr* each : value->kids.first(value->kids.size() - 1)) parts.push_back(const_cast<Expr*>(each));
-    value = const_cast<Expr*>(value->kids.back());
-  }
-  const Type* const type = vars.resolve(value->type);
-  Expr* columns = nullptr;
-  if (type->kind == TypeKind::stream) {
-    const Type* const item = vars.resolve(type->args[0]);
-    Expr* const table = table_behind(value);
-    // Several files may have other columns each.
-    if (table && table->op == Op::native && table->kids[0]->op == Op::host && table->kids[0]->text == "stdin") columns = take_columns(table, true, parts);
-    else if (item->kind != TypeKind::any && item->kind != TypeKind::union_ && item->kind != TypeKind::map) columns = make(Op::make_list, list_of(item), value->span);
-  }
-  if (columns) {
-    parts.push_back(call_word("_printTable", {value, columns}, value->span));
-  } else {
-    value = with_columns(value);
-    parts.push_back(vars.resolve(value->type)->kind == TypeKind::stream ? call_word("list", {value}, value->span) : value);
-  }
-  return block_of(parts, value->span);
 }
 
 }  // namespace m31::types

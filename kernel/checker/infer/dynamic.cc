@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "kernel/checker/infer/inference.h"
+#include "kernel/data/moment.h"
 
 namespace m31::types {
 
@@ -128,6 +129,24 @@ void numbers_first(std::vector<Choice>& choices) {
   std::stable_partition(texts, choices.end(), [](const Choice& each) { return wants(each, true) && !wants(each, false); });
 }
 
+void make_lenient(const Expr* test) {
+  if (test->op == Op::native) const_cast<Expr*>(test)->text = "any.fitsLeniently";
+  else for (const Expr* kid : test->kids) make_lenient(kid);
+}
+
+// Unless that takes a value away from another function, a cell also fits as its text, and a string as the date in it.
+void fit_leniently(const std::vector<Choice>& choices) {
+  bool wants_string = false, wants_moment = false;
+  for (const Choice& each : choices) {
+    if (!each.test) return;
+    for (const Type* wanted : each.wanted) wants_moment |= wanted && data::is_moment(wanted);
+    wants_string |= std::ranges::any_of(each.wanted, [](const Type* wanted) { return wanted && wanted->kind == TypeKind::string; }) &&
+                    std::ranges::none_of(each.wanted, [](const Type* wanted) { return wanted && data::is_moment(wanted); });
+  }
+  if (wants_string == wants_moment) return;
+  for (const Choice& each : choices) make_lenient(each.test);
+}
+
 }  // namespace
 
 Expr* Inference::any_call(const Callable& callable, std::vector<Arg>& args, const Node& node, Span name_span, const AnyCall& how) {
@@ -163,6 +182,7 @@ Expr* Inference::any_call(const Callable& callable, std::vector<Arg>& args, cons
     if (!choice.test) break;
   }
   numbers_first(choices);
+  if (!how.otherwise || how.library_only) fit_leniently(choices);
   if (choices.empty()) {
     if (how.otherwise) {
       before.push_back(how.otherwise(locals));

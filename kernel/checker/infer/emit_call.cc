@@ -152,8 +152,6 @@ Expr* Inference::emit_call(const FnDef& def, const std::vector<Expr*>& values, c
       if (effect == "chan" || effect == "any") instance.effects.insert(std::string(effect));
       else if (!use_capability(effect, name_span)) return poison(node.span);
     }
-  if (def.context.module->is_library && (def.name == "toCsv" || def.name == "toTsv") && table_behind(values[0]))
-    return native(def.name == "toCsv" ? "csv.write" : "tsv.write", basic(TypeKind::string), node.span, {with_columns(values[0])});
   if (!def.native.empty()) {
     Expr* call = make_with(Op::native, result ? result : basic(TypeKind::none), node.span, values);
     call->text = def.native;

@@ -2,6 +2,7 @@
 #include <algorithm>
 
 #include "kernel/checker/infer/inference.h"
+#include "kernel/checker/infer/moment_methods.h"
 #include "kernel/checker/store_words.h"
 
 namespace m31::types {
@@ -132,6 +133,8 @@ Expr* Inference::call_name(std::string_view name, std::vector<Arg> args, const N
   }
   if (checker.library.has(name) && !Library::is_open(name)) return error(name_span, "`" + std::string(name) + "` is a module", "write `" + std::string(name) + ".f(..)`");
   for (Arg& arg : args) value_of(arg);
+  if (!args.empty() && vars.resolve(args[0].value->type)->kind == TypeKind::any)
+    if (Expr* call = call_moment_method(*this, name, args, node, name_span)) return call;
   if (Expr* said = foreign_function(name, args, node, name_span)) return said;
   return unknown_name(name, name_span, "the function", names_in_scope());
 }
@@ -269,6 +272,8 @@ Expr* Inference::call_method(std::string_view name, Expr* object, const Node* ob
     return apply_constructor(*constructor.type, constructor.index, *module, std::move(args), node, name_span);
   if (Expr* said = missing_lambda(name, args)) return said;
   if (!callable.empty() && !(callable.is_fallback && (type->kind == TypeKind::any || index >= 0))) return call_overloads(callable, args, node, name_span);
+  if (type->kind == TypeKind::any && callable.empty())
+    if (Expr* call = call_moment_method(*this, name, args, node, name_span)) return call;
   // No function has that name: a field of an Any, or one that is an Any.
   const bool is_any_field = index >= 0 && vars.resolve(type->kind == TypeKind::named ? type->constructors[0].types[static_cast<std::size_t>(index)]
                                                                                      : type->args[static_cast<std::size_t>(index)])->kind == TypeKind::any;

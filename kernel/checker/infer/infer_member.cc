@@ -238,7 +238,7 @@ Expr* Inference::infer_safe(const Node& node) {
   const Type* type = known(object->type, object->span);
   if (type->kind == TypeKind::never) return poison(node.span);
   Span name_span{node.span.end - static_cast<std::uint32_t>(node.text.size()), node.span.end};
-  if (type->kind == TypeKind::any) return member_of(object, node.text, node, name_span);
+  if (type->kind == TypeKind::any) return any_word("any.fieldUnlessNone", type, node.span, {object, string_const(node.text, name_span)});
   if (type->kind == TypeKind::none) return object;
   if (!is_subset(basic(TypeKind::none), type)) {
     reporter.warn(name_span, "`?.` after a value that is never None", "write `.`");

@@ -535,12 +535,8 @@ class Inference {
   bool is_row_argument(const Type* from, const Type* to) const;
   Expr* checked_rows(Expr* value, const Type* from, const Type* to, Span span);   // null: these are no rows from outside
 
-  Expr* table_behind(Expr* rows) const;
-  Expr* take_columns(Expr* table, bool of_all, std::vector<Expr*>& before);
-  Expr* with_columns(Expr* rows);
   Expr* as_last_result(Expr* value);
   Expr* key_fields(const Type* function, Span span);
-  Expr* as_table(Expr* value);
 
   // A word of the library.
   Expr* call_word(std::string_view word, const std::vector<Expr*>& values, Span span, std::string_view module = {});

@@ -5,6 +5,7 @@
 #include "kernel/base/ensure.h"
 #include "kernel/checker/infer/inference.h"
 #include "kernel/checker/infer/pattern_checker.h"
+#include "kernel/checker/infer/written_rows.h"
 
 namespace m31::types {
 
@@ -445,6 +446,7 @@ void Inference::run_cell(const Node& root) {
   for (Module* module : checker.new_modules) check_module(*module);
   check_again(root);
   check_cell_reach();
+  if (checker.environment.stream_value >= StreamValue::rows && !checker.environment.at_prompt) body = as_flow(*this, body);
   body = as_last_result(body);
   // Faces show these as rows.
   if (const Type* last = vars.zonk(body->type); is_steps(last) || (is_set(last) && !vars.is_open(last)))
@@ -461,8 +463,8 @@ void Inference::run_cell(const Node& root) {
     body = display(body, body->span);
   } else if (type->kind == TypeKind::stream && vars.resolve(type->args[0])->kind == TypeKind::none) {
     body = block_of({call_word("count", {body}, body->span), none_const(body->span)}, body->span);
-  } else if (const StreamValue how = checker.environment.stream_value; how == StreamValue::table) {
-    body = as_table(body);
+  } else if (const StreamValue how = checker.environment.stream_value; how >= StreamValue::table) {
+    body = as_written_rows(*this, body, how);
   } else if (type->kind == TypeKind::stream) {
     // What can be shown as it comes is, for it may be larger than any memory; the columns of a table need all of them.
     const bool is_text = vars.resolve(type->args[0])->kind == TypeKind::string;

@@ -3,6 +3,7 @@
 #include <unordered_map>
 #include <utility>
 
+#include "kernel/checker/infer/float_results.h"
 #include "kernel/checker/infer/inference.h"
 
 namespace m31::types {
@@ -182,6 +183,8 @@ Expr* Inference::binary(std::string_view op, Expr* left, Expr* right, const Node
       return make_with(Op::concat, a, span, parts);
     }
     if (a->kind == TypeKind::list && b->kind == TypeKind::list) {
+      if (has_floats_for_any(vars.zonk(a), vars.zonk(b))) left = coerce(left, b, span);
+      if (has_floats_for_any(vars.zonk(b), vars.zonk(a))) right = coerce(right, a, span);
       left = list_to_floats(left, b);
       right = list_to_floats(right, a);
       if (vars.unify(left->type, right->type)) return concat_lists(left, right, span);

@@ -5,7 +5,9 @@
 // that an untyped parameter, that Any. Only where none fits on any level an Int is taken for a Float; a literal always is.
 #include <algorithm>
 
+#include "kernel/checker/infer/float_results.h"
 #include "kernel/checker/infer/inference.h"
+#include "kernel/checker/infer/written_rows.h"
 
 namespace m31::types {
 
@@ -155,6 +157,7 @@ int Inference::match_arg(Expr* value, const Type* to, bool generic, bool mixes) 
   if (to->kind == TypeKind::type_value)
     if (const Type* spelt = type_spelt_by(from)) return vars.unify(unary_of(TypeKind::type_value, spelt), to) ? score_generic : -1;
   if (forgets_environment(from, to)) return score_union;
+  if (mixes && has_floats_for_any(vars.zonk(from), vars.zonk(to))) return score_cast;
   if (mixes && fits_as_floats(value, to)) return score_literal;
   bool open = generic && vars.is_open(to);
   if (!vars.unify(from, to)) return -1;
@@ -265,6 +268,7 @@ Expr* Inference::call_overloads(const Callable& callable, std::vector<Arg>& args
     parts.push_back(poison(node.span));
     return block_of(parts, node.span);
   }
+  if (!args.empty() && is_reducer(callable)) args[0].value = as_flow(*this, args[0].value);
   // Which collection an Any is, and so which `remove` changes it, is seen when it runs.
   if (callable.name == "remove" && args.size() == 2 && vars.resolve(args[0].value->type)->kind == TypeKind::any && total > 0 && callable.levels[0][0]->context.module->is_library &&
       callable.levels[0][0]->params[0].is_var)

@@ -1,0 +1,18 @@
+// Rows that are read once, by a function that reduces them or by the front end that writes them, need not be kept.
+#pragma once
+
+#include "kernel/checker/infer/inference.h"
+
+namespace m31::types {
+
+// Returns whether these are functions of the library that read their first argument once and keep little of it.
+bool is_reducer(const Callable& callable);
+
+// `deltas` of a stream returns a list, since programs index it. If `rows` is such a list, perhaps behind `map` or
+// `filter`, this returns a stream of the same items. Otherwise it returns `rows`.
+Expr* as_flow(Inference& in, Expr* rows);
+
+// Makes the value of a cell write itself as CSV or as a JSON array, without a list of all rows.
+Expr* as_written_rows(Inference& in, Expr* value, StreamValue form);
+
+}  // namespace m31::types

@@ -1,0 +1,68 @@
+// What the reader behind a stream of rows knows: its columns and its file. It is found through the functions of the
+// library that leave rows out but change none, so that `csv | filter(..)` has columns even if no row passes.
+#include <algorithm>
+
+#include "kernel/vm/empty_table.h"
+#include "kernel/vm/held.h"
+#include "kernel/words/streams/record_stream.h"
+
+namespace m31::words {
+namespace {
+
+constexpr std::string_view row_keepers[] = {"compact", "drop", "dropWhile", "filter", "take", "takeWhile", "uniqBy"};
+
+// args: a Stream[Any] that has not been read. Returns the reader's stream, or another one if there is no reader.
+NativeStatus row_source(NativeCall& call) {
+  Slot stream = call.args[0];
+  while (!native_object<RowStream>(stream)) {
+    const vm::StreamStage stage = vm::stage_of(stream);
+    if (!stage.input || std::ranges::count(row_keepers, stage.library_function) == 0) break;
+    stream = stage.input;
+  }
+  vm::share(stream);
+  return done(call, stream);
+}
+
+// args: a reader's stream, and whether all of its rows must have these columns. Returns an empty table with the
+// columns, which are read first if necessary, or None if they are not known.
+NativeStatus source_columns(NativeCall& call) {
+  auto* const rows = native_object<RowStream>(call.args[0]);
+  const types::Type* row = nullptr;
+  bool may_grow = true;
+  if (rows)
+    if (const NativeStatus status = rows->read_type(call, row, may_grow); status != NativeStatus::done) return status;
+  if (!row || (may_grow && call.args[1] != 0)) return done(call, 0);
+  const Slot empty = vm::make_empty_table(call.heap, row);
+  return done(call, vm::make_box(call.heap, types::list_of(types::basic(types::TypeKind::any))->id, empty, true));
+}
+
+// args: a reader's stream. Returns the file of the row that was read last, or "".
+NativeStatus source_file(NativeCall& call) {
+  const auto* const rows = native_object<RowStream>(call.args[0]);
+  return done(call, vm::make_string(call.heap, rows ? rows->file_name() : std::string_view()));
+}
+
+// args: a List[Any]. Returns one without rows that has the same columns.
+NativeStatus without_rows(NativeCall& call) { return done(call, vm::empty_table_like(call.heap, call.args[0])); }
+
+// args: a List[Any]. Returns it as an Any. If it is empty, its type then says its columns, for those who write it.
+NativeStatus with_column_type(NativeCall& call) {
+  const types::Type* const row = vm::row_type_of_empty(call.args[0]);
+  if (!row) return done(call, vm::boxed_part(call.heap, call.types[0], call.args[0]));
+  const Slot empty = vm::make_list(call.heap, true, 0);
+  return done(call, vm::make_box(call.heap, types::list_of(row)->id, empty, true));
+}
+
+constexpr vm::NativeEntry row_source_entries[] = {{"rows.source", row_source},
+                                                  {"rows.columns", source_columns},
+                                                  {"rows.file", source_file},
+                                                  {"rows.none", without_rows},
+                                                  {"rows.withColumnType", with_column_type}};
+
+}  // namespace
+}  // namespace m31::words
+
+namespace m31::vm {
+extern const NativeTable row_source_natives;
+const NativeTable row_source_natives = words::row_source_entries;
+}  // namespace m31::vm
