@@ -301,7 +301,7 @@ def main():
              "oneliners": lambda: oneliners.measure(bench),
              "sandbox": lambda: instructions.measure(bench),
              "notebook": lambda: notebooks.compare(bench),
-             "scaling": lambda: scaling.measure(bench.shell, bench.environment),
+             "scaling": lambda: scaling.measure(bench),
              "constellation": lambda: constellation.measure(bench),
              "compiled": lambda: compiled.measure(bench),
              "prompt": lambda: prompt.measure(bench),

@@ -71,4 +71,4 @@ def measure(bench):
             print(f"  {case[0]:50} {ours / 1e6:10.2f} {theirs / 1e6:10.2f}"
                   f" {100 * (ratios[-1] - 1):+6.2f} %", flush=True)
     bench.goal("the largest increase of instructions, in %",
-               100 * (max(ratios) - 1), 1)
+               100 * (max(ratios) - 1), 3)

@@ -1,4 +1,6 @@
-"""How the time of loops grows with their length: 10^4, 10^5, 10^6 items."""
+"""How the time of loops grows with their length, and how the memory of
+streaming operations does not."""
+import os
 import subprocess
 import time
 
@@ -32,6 +34,59 @@ LOOPS = {
     "groupBy": (NUMBERS, "m = xs | groupBy(x => x % (n // 10))",
                 "sumBy(values(m), len) == n"),
 }
+ROWS = (10**6, 10**7)
+AMOUNTS = "map(.amount) | "
+# name: the form of the output, what follows `csv`, the end of the output
+STREAMS = {
+    "topBy": ("--tsv", "topBy(.id, 3) | map(.amount)", "999\n998\n997\n"),
+    "maxBy": ("--tsv", "maxBy(.amount) | (r => r.id)", "999\n"),
+    "minBy": ("--tsv", "minBy(r => -r.amount) | (r => r.id)", "999\n"),
+    "stdev": ("--tsv", AMOUNTS + "stdev | round", "289\n"),
+    "deltas": ("--tsv", AMOUNTS + "deltas | min", "-999\n"),
+    "window": ("--tsv", AMOUNTS + "window(3) | map(sum) | max", "2994\n"),
+    "meanBy": ("--tsv", "meanBy(r => 1, .amount)", "499.5\n"),
+    "correlation": ("--tsv", "correlation(.id, .id)", "1.0\n"),
+    "--csv, a copy": ("--csv", "filter(r => True)", ",999\n"),
+    "--csv, a new column": ("--csv", "map(r => {...r, n: 1})", ",999,1\n"),
+    "--json": ("--json", "filter(r => True)", ":999}]\n"),
+}
+
+
+def stream_mb(bench, path, stream):
+    """Returns the peak memory and the seconds of one run."""
+    form, words, ending = stream
+    report = os.path.join(bench.folder, "peak")
+    # A child of this process would start with its peak memory.
+    command = ["/usr/bin/time", "-o", report, "-f", "%M %e", bench.shell,
+               form, "-c", f'files("{path}") | csv | {words}']
+    tail = b""
+    with subprocess.Popen(command, env=bench.environment,
+                          stdout=subprocess.PIPE) as process:
+        while part := process.stdout.read(1 << 20):
+            tail = (tail + part)[-100:]
+    assert process.returncode == 0 and tail.endswith(ending.encode()), tail
+    with open(report, encoding="ascii") as file:
+        kilobytes, seconds = file.read().split()
+    return int(kilobytes) / 1024, float(seconds)
+
+
+def measure_streams(bench):
+    print(f"  peak MB and seconds for a CSV file of {ROWS} rows:")
+    if not os.path.exists("/usr/bin/time"):
+        print("  not measured: this needs the package time")
+        return
+    paths = [os.path.join(bench.folder, f"{count}.csv") for count in ROWS]
+    for path, count in zip(paths, ROWS):
+        with open(path, "w", encoding="ascii") as file:
+            file.write("id,name,amount\n")
+            file.writelines(f"{i},n{i},{i % 1000}\n" for i in range(count))
+    most = 0
+    for name, stream in STREAMS.items():
+        runs = [stream_mb(bench, path, stream) for path in paths]
+        most = max(most, *(mb for mb, _ in runs))
+        print(f"  {name:22}" + "".join(
+            f"{mb:10.1f}{seconds:8.2f}" for mb, seconds in runs), flush=True)
+    bench.goal("the most memory of a streaming operation, in MB", most, 40)
 
 
 def loop_ms(shell, environment, loop, size):
@@ -56,10 +111,12 @@ def row(name, sizes, measure):
     print(f"  {name:22}{cells}   x{times[-1] / times[-2]:.1f}")
 
 
-def measure(shell, environment):
+def measure(bench):
+    shell, environment = bench.shell, bench.environment
     print(f"scaling: ms for {SIZES} items, best of three; the last step")
     for name, loop in LOOPS.items():
         row(name, SIZES, lambda n: loop_ms(shell, environment, loop, n))
     print(f"  for {CELLS} cells:")
     row("functions at a prompt", CELLS,
         lambda n: prompt_ms(shell, environment, n))
+    measure_streams(bench)
