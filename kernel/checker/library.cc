@@ -1,12 +1,13 @@
 #include "kernel/checker/library.h"
 
 #include <algorithm>
+#include <array>
 #include <map>
 #include <mutex>
-#include <unordered_map>
 
 #include "kernel/base/ensure.h"
 #include "kernel/base/library.h"
+#include "kernel/checker/passage_index.h"
 #include "kernel/syntax/parser.h"
 
 namespace m31::types {
@@ -22,48 +23,12 @@ const LibrarySource* source_of(std::string_view module) {
   return nullptr;
 }
 
-bool is_letter(char c) { return (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || c == '_' || (c >= '0' && c <= '9'); }
-
-std::string_view word_at(std::string_view text, std::size_t at) {
-  std::size_t end = at;
-  while (end < text.size() && is_letter(text[end])) ++end;
-  return text.substr(at, end - at);
-}
-
-struct Passage {                             // one definition in an open module: lines [begin, end) of its text
-  std::size_t module, line, begin, end;
-};
-
-// name -> its definitions in the open modules, in order.
-const std::unordered_map<std::string_view, std::vector<Passage>>& index() {
+const PassageIndex& index() {
   static const auto* the = [] {
-    auto* made = new std::unordered_map<std::string_view, std::vector<Passage>>;
-    made->reserve(256);
-    for (std::size_t module = 0; module < Library::open_count; ++module) {
-      const LibrarySource* source = source_of(Library::open_names[module]);
-      if (!source) continue;
-      std::string_view text = source->text;
-      Passage* last = nullptr;
-      std::size_t number = 0;
-      std::size_t doc = std::string_view::npos, doc_line = 0;   // the doc comment right above
-      for (std::size_t line = 0; line < text.size(); ++number) {
-        std::size_t end = text.find('\n', line);
-        end = end == std::string_view::npos ? text.size() : end + 1;
-        char first = text[line];
-        if (first != ' ' && last) last->end = line, last = nullptr;
-        if (first != ' ' && first != '\n' && first != '#') {
-          std::string_view name = text.substr(line, 3) == "fn " ? word_at(text, line + 3) : word_at(text, line);
-          std::vector<Passage>& chunks = (*made)[name];
-          const bool has_doc = doc != std::string_view::npos;
-          chunks.push_back({module, has_doc ? doc_line : number, has_doc ? doc : line, text.size()});
-          last = &chunks.back();
-        }
-        if (!text.substr(line).starts_with("##")) doc = std::string_view::npos;
-        else if (doc == std::string_view::npos) doc = line, doc_line = number;
-        line = end;
-      }
-    }
-    return made;
+    std::array<std::string_view, Library::open_count> texts;
+    for (std::size_t module = 0; module < Library::open_count; ++module)
+      if (const LibrarySource* source = source_of(Library::open_names[module])) texts[module] = source->text;
+    return new PassageIndex(texts);
   }();
   return *the;
 }
@@ -189,10 +154,8 @@ bool Library::is_fallback(std::string_view module) { return std::find(open_names
 bool Library::has_open_types(std::string_view name) { return std::ranges::find(open_type_names, name) != std::end(open_type_names); }
 
 bool Library::holds(std::size_t open_module, std::string_view name) const {
-  auto found = index().find(name);
-  if (found == index().end()) return false;
-  for (const Passage& chunk : found->second)
-    if (chunk.module == open_module) return true;
+  for (const Passage* chunk = index().first(name); chunk; chunk = index().next(*chunk))
+    if (chunk->module == open_module) return true;
   return false;
 }
 
@@ -202,13 +165,14 @@ const std::vector<FnDef*>& Library::fns_of(Module& module, std::string_view name
   auto known = module.fns.find(name);
   if (known != module.fns.end()) return known->second;
   if (!module.is_library || !is_open(module.name)) return nothing;
-  auto found = index().find(name);
-  if (found == index().end()) return nothing;
+  const Passage* const found = index().first(name);
+  if (!found) return nothing;
   const LibrarySource& whole = *source_of(module.name);
-  const std::shared_ptr<const syntax::Tree> tree = parsed_sources().get(whole.module, found->first, [&] {
+  const std::shared_ptr<const syntax::Tree> tree = parsed_sources().get(whole.module, found->name, [&] {
     std::string part;
     std::size_t line = 0;
-    for (const Passage& chunk : found->second) {
+    for (const Passage* each = found; each; each = index().next(*each)) {
+      const Passage& chunk = *each;
       if (open_names[chunk.module] != module.name) continue;
       part.append(chunk.line - line, '\n');
       std::string_view lines = whole.text.substr(chunk.begin, chunk.end - chunk.begin);
@@ -269,7 +233,7 @@ std::vector<std::string_view> Library::names_of(const Module& module) const {
     std::size_t at = line;
     for (std::string_view word : {"fn ", "type "})
       if (text.substr(line).starts_with(word)) at = line + word.size();
-    std::string_view name = word_at(text, at);
+    std::string_view name = name_at(text, at);
     if (!name.empty() && name[0] != '_' && std::find(all.begin(), all.end(), name) == all.end()) all.push_back(name);
     line = end + 1;
   }
@@ -277,8 +241,7 @@ std::vector<std::string_view> Library::names_of(const Module& module) const {
 }
 
 std::vector<std::string_view> Library::names() const {
-  std::vector<std::string_view> all;
-  for (const auto& [name, modules] : index()) all.push_back(name);
+  std::vector<std::string_view> all = index().names();
   for (const LibrarySource& each : library_sources())
     if (!is_open(each.module)) all.push_back(each.module);
   for (const auto& [name, module] : user_) all.push_back(name);
