@@ -23,17 +23,30 @@ NativeStatus row_source(NativeCall& call) {
   return done(call, stream);
 }
 
-// args: a reader's stream, and whether all of its rows must have these columns. Returns an empty table with the
-// columns, which are read first if necessary, or None if they are not known.
+// args: a reader's stream. Returns an empty table with the columns that all of its rows have, which are read first
+// if necessary, or None if they are not known.
 NativeStatus source_columns(NativeCall& call) {
   auto* const rows = native_object<RowStream>(call.args[0]);
   const types::Type* row = nullptr;
   bool may_grow = true;
   if (rows)
     if (const NativeStatus status = rows->read_type(call, row, may_grow); status != NativeStatus::done) return status;
-  if (!row || (may_grow && call.args[1] != 0)) return done(call, 0);
+  if (!row || may_grow) return done(call, 0);
   const Slot empty = vm::make_empty_table(call.heap, row);
   return done(call, vm::make_box(call.heap, types::list_of(types::basic(types::TypeKind::any))->id, empty, true));
+}
+
+// args: a List[Any], and the reader's stream that it came from. Returns the list, with the reader's columns if it is
+// empty.
+NativeStatus rows_or_columns(NativeCall& call) {
+  auto* const rows = vm::list_count(call.args[0]) == 0 ? native_object<RowStream>(call.args[1]) : nullptr;
+  const types::Type* row = nullptr;
+  bool may_grow = true;
+  if (rows)
+    if (const NativeStatus status = rows->read_type(call, row, may_grow); status != NativeStatus::done) return status;
+  if (row) return done(call, vm::make_empty_table(call.heap, row));
+  vm::share(call.args[0]);
+  return done(call, call.args[0]);
 }
 
 // args: a reader's stream. Returns the file of the row that was read last, or "".
@@ -53,11 +66,9 @@ NativeStatus with_column_type(NativeCall& call) {
   return done(call, vm::make_box(call.heap, types::list_of(row)->id, empty, true));
 }
 
-constexpr vm::NativeEntry row_source_entries[] = {{"rows.source", row_source},
-                                                  {"rows.columns", source_columns},
-                                                  {"rows.file", source_file},
-                                                  {"rows.none", without_rows},
-                                                  {"rows.withColumnType", with_column_type}};
+constexpr vm::NativeEntry row_source_entries[] = {
+    {"rows.source", row_source}, {"rows.columns", source_columns}, {"rows.orColumns", rows_or_columns},
+    {"rows.file", source_file},  {"rows.none", without_rows},      {"rows.withColumnType", with_column_type}};
 
 }  // namespace
 }  // namespace m31::words

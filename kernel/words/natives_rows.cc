@@ -37,7 +37,7 @@ Held field_of(Held x, std::string_view name) {
 // A cell as an Any that lives on the stack: for looking at, not for keeping.
 class CellOnStack {
  public:
-  explicit CellOnStack(const Cell& cell) {
+  [[gnu::always_inline]] explicit CellOnStack(const Cell& cell) {
     const TypeKind kind = kind_of(cell);
     if (kind == TypeKind::none) return;
     const bool has_origin = cell.format & cell_with_origin, keeps_text = data::keeps_text(cell.format) || has_origin;

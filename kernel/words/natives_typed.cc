@@ -70,6 +70,18 @@ class TypedColumn {
     vm::items_of(call_.args[cells])[i] = kept.get();
   }
 
+  // `is_wanted` must not allocate, because this reads the list in place.
+  template <class Predicate>
+  bool has(Predicate is_wanted) const {
+    constexpr std::size_t block = 1024;
+    for (std::size_t at = 0; at < count_; at += block) {
+      vm::note_cancellable_work(block * sizeof(vm::Box));
+      const Slot* const first = vm::items_of(call_.args[cells]) + at;
+      if (std::any_of(first, first + std::min(block, count_ - at), is_wanted)) return true;
+    }
+    return false;
+  }
+
   // Replaces each cell by what `to_cell` returns. If that is nothing for one of them, the column stays as it was.
   template <class Convert>
   bool convert(Convert to_cell) {
@@ -129,12 +141,16 @@ class TypedColumn {
 };
 
 // ---------------------------------------------------------------------------------- a type that all cells have
+bool is_number_of(const Type* type, Slot cell) {
+  return cell && vm::as<vm::Box>(cell)->type_id == type->id && vm::cell_format(cell) != data::label_cell;
+}
+
 // An Int that a Float cannot hold is not a Float.
 std::optional<Slot> number_as(const TypedColumn& column, const Type* type, Slot cell) {
+  if (is_number_of(type, cell)) return cell;
+  if (TypedColumn::is_gap(cell)) return 0;
   vm::Held x = vm::held(cell);
   data::CellFormat format = vm::cell_format(cell);
-  if (x.type == type && format != data::label_cell) return cell;
-  if (TypedColumn::is_gap(cell)) return 0;
   std::string spelling;
   if (x.type->kind == TypeKind::string || format == data::label_cell) {
     spelling = TypedColumn::text(cell);
@@ -270,15 +286,16 @@ bool as_spelt_moments(TypedColumn& column) {
 // In a column that has no single type, a number is a label, and a code equals its number.
 // Returns whether it has both numbers and strings.
 bool mark_mixed_cells(TypedColumn& column) {
-  bool has_strings = false, has_numbers = false, has_codes = false;
-  for (std::size_t i = 0; i < column.count(); ++i) {
-    vm::note_cancellable_work(sizeof(vm::Box));
-    const Slot cell = column.cell(i);
-    has_strings = has_strings || (TypedColumn::is_string(cell) && !TypedColumn::is_gap(cell));
-    has_numbers = has_numbers || TypedColumn::is_number(cell);
-    has_codes = has_codes || vm::cell_format(cell) == data::code_cell;
-  }
-  if (!has_codes && !(has_strings && has_numbers)) return false;
+  const auto is_number = [whole = types::basic(TypeKind::int_)->id,
+                          real = types::basic(TypeKind::float_)->id](Slot cell) {
+    return cell && (vm::as<vm::Box>(cell)->type_id == whole || vm::as<vm::Box>(cell)->type_id == real);
+  };
+  const auto is_code = [](Slot cell) { return vm::cell_format(cell) == data::code_cell; };
+  if (!column.has([&](Slot cell) { return is_number(cell) || is_code(cell); })) return false;
+  const bool is_mixed = column.has(is_number) && column.has([](Slot cell) {
+    return TypedColumn::is_string(cell) && !TypedColumn::is_gap(cell);
+  });
+  if (!is_mixed && !column.has(is_code)) return false;
   column.convert([&](Slot cell) {
     const data::CellFormat format = vm::cell_format(cell);
     const vm::Held x = vm::held(cell);
@@ -286,7 +303,7 @@ bool mark_mixed_cells(TypedColumn& column) {
     if (format == 0 || format == data::label_cell || !TypedColumn::is_number(cell)) return std::optional(cell);
     return std::optional(column.make_cell(x.type, x.value, data::label_cell, TypedColumn::text(cell)));
   });
-  return has_strings && has_numbers;
+  return is_mixed;
 }
 
 // The first strings among numbers learn their place, so that the error of a sum can name it.
@@ -308,7 +325,9 @@ void give_origins(TypedColumn& column) {
 NativeStatus typed_by_cells(NativeCall& call) {
   TypedColumn column(call);
   const auto as_numbers = [&](TypeKind kind) {
-    return column.convert([&](Slot cell) { return number_as(column, types::basic(kind), cell); });
+    const Type* const type = types::basic(kind);
+    return !column.has([type](Slot cell) { return !is_number_of(type, cell); }) ||
+           column.convert([&](Slot cell) { return number_as(column, type, cell); });
   };
   if (!as_numbers(TypeKind::int_) && !as_numbers(TypeKind::float_) &&
       !as_iso_moments(column, column.moment_type(false)) && !as_iso_moments(column, column.moment_type(true)) &&

@@ -1,6 +1,7 @@
 #include "kernel/words/text/unpacker.h"
 
 #include <algorithm>
+#include <array>
 
 namespace m31::words {
 namespace {
@@ -16,6 +17,12 @@ constexpr Signature signatures[] = {
     {"BZh?\x17rE8P\x90", &bzip2_compression},  // This one is empty.
 };
 
+constexpr auto is_second_byte = [] {
+  std::array<bool, 256> table{};
+  for (const Signature& each : signatures) table[static_cast<unsigned char>(each.bytes[1])] = true;
+  return table;
+}();
+
 bool agrees(std::string_view start, const Signature& signature) {
   const auto stop = std::ranges::mismatch(start, signature.bytes, [](char a, char b) { return a == b || b == '?'; });
   return stop.in1 == start.end() || stop.in2 == signature.bytes.end();
@@ -24,6 +31,8 @@ bool agrees(std::string_view start, const Signature& signature) {
 }  // namespace
 
 const Compression* compression_of(std::string_view start) {
+  // Every string that is split into words or lines comes here, and its second byte nearly always settles it.
+  if (start.size() < 2 || !is_second_byte[static_cast<unsigned char>(start[1])]) return nullptr;
   for (const Signature& each : signatures)
     if (start.size() >= each.bytes.size() && agrees(start, each)) return each.format;
   return nullptr;

@@ -148,6 +148,7 @@ const std::set<std::string_view> short_words = {
     "rows.areRows",
     "rows.isLike",
     "rows.columns",
+    "rows.orColumns",
     "image.mime",
     // data::read_text_bytes_max is what limits it.
     "data.read",
