@@ -3,15 +3,11 @@
 #include <vector>
 
 #include "kernel/data/rows.h"
-#include "kernel/vm/cell_box.h"
 #include "kernel/vm/held.h"
 #include "kernel/vm/map_ops.h"
 
 namespace m31::vm {
 namespace {
-
-// It is even, which no format of a cell is.
-constexpr data::CellFormat columns_mark = 1 << 14;
 
 const types::Type* record_like(Held row) {
   if (data::has_cells(row.type)) return row.type->kind == types::TypeKind::tuple ? nullptr : row.type;
@@ -30,15 +26,22 @@ const types::Type* record_like(Held row) {
 Slot make_empty_table(Heap& heap, const types::Type* row) {
   if (!row) return make_list(heap, true, 0);
   const Root list(heap, make_list(heap, true, 1));
-  const Slot mark = make_cell(heap, types::basic(types::TypeKind::int_), row->id, columns_mark);
+  const Slot mark = make_box(heap, types::list_of(row)->id, 0, true);
   as<List>(list.get())->slots()[0] = mark;
   return list.get();
 }
 
-const types::Type* row_type_of_empty(Slot list) {
+Slot columns_mark(Slot list) {
   const List* const empty = as<List>(list);
-  if (empty->count != 0 || empty->room() == 0 || cell_format(empty->slots()[0]) != columns_mark) return nullptr;
-  return types::by_id(static_cast<std::uint32_t>(as<Box>(empty->slots()[0])->value));
+  if (empty->count != 0 || empty->room() == 0) return 0;
+  const Slot mark = empty->slots()[0];
+  if (!mark || object(mark)->kind() != ObjectKind::box) return 0;
+  return as<Box>(mark)->value == 0 && held(mark).type->kind == types::TypeKind::list ? mark : 0;
+}
+
+const types::Type* row_type_of_empty(Slot list) {
+  const Slot mark = columns_mark(list);
+  return mark ? held(mark).type->args[0] : nullptr;
 }
 
 Slot empty_table_like(Heap& heap, Slot list) {

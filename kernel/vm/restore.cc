@@ -28,7 +28,7 @@ struct ReadObject {
   bool wide = false;
   std::uint32_t trace_number = 0;             // box
   std::vector<std::uint64_t> slots;           // map: hash, key, value
-  std::uint64_t number = 0, word = 0;         // type, code, handle; is bytes
+  std::uint64_t number = 0, word = 0;         // type, code, handle; is bytes; the form of a list
   std::string_view text;
   std::size_t offset = 0, more = 0, index = 0;   // in the heap: the object, its array or entries, a map's index
 };
@@ -170,7 +170,10 @@ bool Reader::read_object(ReadObject& o) {
       }
       return true;
     case SerialKind::closure: return number_below(o.number, codes_.size()) && slots(o.slots, codes_[o.number]->capture_count);
-    case SerialKind::list: return flag(o.refs) && count(n) && slots(o.slots, n);
+    case SerialKind::list:
+      if (!number_below(o.number, serial_empty_table + 1)) return false;
+      o.refs = o.number != 0;
+      return o.number == serial_empty_table ? slots(o.slots, 1) : count(n) && slots(o.slots, n);
     case SerialKind::map: return flag(o.refs) && flag(o.ref_values) && count(n) && slots(o.slots, 3 * n);
     case SerialKind::str: return number_below(o.number, 2) && (data::read_sized(bytes_, o.text) || fail("cut short"));
     case SerialKind::handle: return number_below(o.number, handles_.size()) && number(o.word);
@@ -364,7 +367,7 @@ void Reader::write_object(char* memory, const ReadObject& o, Heap& heap) {
     case SerialKind::list: {
       header(ObjectKind::list, o.refs ? flag_ref_items : 0);
       auto* list = static_cast<List*>(at);
-      list->count = o.slots.size();
+      list->count = o.number == serial_empty_table ? 0 : o.slots.size();
       list->items = o.more ? reinterpret_cast<Slot>(memory + o.more) : 0;
       if (!o.more) break;
       auto* array = as<Array>(list->items);

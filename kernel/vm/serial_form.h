@@ -10,7 +10,7 @@
 //             number n place*  where its last error was raised (unwind.h): code number, pc, is outermost
 //   object  = kind shared body
 //   body    = fixed:   n words* (pointer map) n slot*     box:  type number, slot, trace number, cell format, text slot if that keeps one
-//             closure: code number, slot*                 list: refs n slot*
+//             closure: code number, slot*                 list: refs n slot*, or 2 and the mark of an empty table (empty_table.h)
 //             map:     ref keys, ref values, n (hash key value)*
 //             str:     is bytes, text                     handle: number in `handles`, word
 //   slot    = a number: an object's, where the pointer map, type or flag says reference, else the bits
@@ -23,6 +23,7 @@
 namespace m31::vm {
 
 inline constexpr std::uint64_t serial_version = 3;
+inline constexpr std::uint64_t serial_empty_table = 2;
 enum class SerialKind : std::uint8_t { fixed, box, closure, list, map, str, handle };
 
 }  // namespace m31::vm

@@ -5,6 +5,7 @@
 #include "kernel/code/symbols.h"
 #include "kernel/data/varint.h"
 #include "kernel/vm/cell_box.h"
+#include "kernel/vm/empty_table.h"
 #include "kernel/vm/layout.h"
 #include "kernel/vm/map_ops.h"
 #include "kernel/vm/object_walk.h"
@@ -100,6 +101,11 @@ struct Writer {
         begin(SerialKind::list);
         bool refs = o->header & flag_ref_items;
         std::uint64_t count = static_cast<List*>(o)->count;
+        if (const Slot mark = refs ? columns_mark(slot_of(o)) : 0) {
+          write_varint(serial_empty_table, to);
+          write_varint(reference(mark), to);
+          break;
+        }
         write_varint(refs, to);
         write_varint(count, to);
         for (std::uint64_t i = 0; i < count; ++i) write_varint(slot(list_at(slot_of(o), i), refs), to);

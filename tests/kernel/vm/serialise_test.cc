@@ -33,6 +33,8 @@ const char* const suspended_programs[] = {
     "(words(30), pairs(words(9)), try: none([9, 8, 7, 6]) catch (e: DivideByZero): -1)",
     // Cells of a table keep their texts.
     "rows = csv(\"x\\n9.50\\n 7\\n0.12345678901234567890\\nNA\\n\")\nout = \"\"\nfor r in rows:\n  out = \"\\(out) \\(r.x)\"\nout",
+    // A table without rows keeps its columns.
+    "rows = csv(\"a,b\\n\")\nout = \"\"\nfor i in 0..5: out += toCsv(rows)\nout",
 };
 
 struct Moves {
