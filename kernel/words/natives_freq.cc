@@ -120,12 +120,24 @@ NativeStatus freq_items(NativeCall& call) {
   vm::Root list(call.heap, first_argument(call));
   vm::Root counts(call.heap, vm::make_map(call.heap, type->is_ref, false, 0));
   const std::vector<std::uint32_t>& order = sorting.order();
-  for (std::size_t i = 0; i < order.size();) {
-    const Slot key = vm::list_at(list.get(), order[i]);
-    std::size_t end = i + 1;
-    while (end < order.size() && vm::compare(type, key, vm::list_at(list.get(), order[end])) == 0) ++end;
+  const auto item = [&](std::size_t i) { return vm::list_at(list.get(), order[i]); };
+  const auto add = [&](Slot key, std::size_t count) {
+    if (vm::MapEntry* const known = type->is_ref ? vm::map_find(counts.get(), type, key) : nullptr) {
+      known->value += count;
+      return;
+    }
     if (type->is_ref) vm::share(key);
-    vm::map_set(call.heap, counts, type, key, static_cast<Slot>(end - i));
+    vm::map_set(call.heap, counts, type, key, static_cast<Slot>(count));
+  };
+  // Cells such as 3.1 and 3.10 may be different keys although neither is less. NaNs are counted together.
+  const auto is_same_key = [&](Slot a, Slot b) {
+    if (type->is_ref && vm::equal(type, a, b)) return true;
+    return vm::compare(type, a, b) == 0 && (!type->is_ref || !vm::equal(type, b, b));
+  };
+  for (std::size_t i = 0; i < order.size();) {
+    std::size_t end = i + 1;
+    while (end < order.size() && is_same_key(item(i), item(end))) ++end;
+    add(item(i), end - i);
     i = end;
   }
   return done(call, counts.get());
