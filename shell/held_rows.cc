@@ -44,7 +44,7 @@ std::expected<void, std::string> Spool::add(std::string_view text) {
 
 std::expected<std::string, std::string> Spool::next() {
   if (file_) {
-    if (!std::exchange(is_reading_, true)) std::rewind(file_.get());
+    if (!std::exchange(is_reading_, true) && std::fseek(file_.get(), 0, SEEK_SET) != 0) return spool_failure();
     std::string part(spool_memory_bytes, '\0');
     part.resize(std::fread(part.data(), 1, part.size(), file_.get()));
     if (std::ferror(file_.get()) != 0) return spool_failure();

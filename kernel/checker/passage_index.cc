@@ -27,7 +27,7 @@ std::string_view name_at(std::string_view text, std::size_t at) {
     if (!is_name_byte[static_cast<unsigned char>(c)]) break;
     ++size;
   }
-  return {text.data(), size};
+  return text.substr(0, size);
 }
 
 PassageIndex::PassageIndex(std::span<const std::string_view> modules) {

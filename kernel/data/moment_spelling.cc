@@ -31,7 +31,8 @@ class SpellingReader {
   explicit SpellingReader(std::string_view text) : left_(text) {}
 
   std::optional<SpeltMoment> read() {
-    if ((made_.weekday = weekday_number(word())) != 0) {
+    made_.weekday = weekday_number(word());
+    if (made_.weekday != 0) {
       left_.remove_prefix(word().size());
       skip("., ");
     }

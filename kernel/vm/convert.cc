@@ -144,7 +144,7 @@ class Fitting {
       result = Datum();
       return true;
     }
-    // Of several members, the one that fits strictly is meant.
+    // If a member of the union fits without a conversion, it is preferred.
     if (casting != Casting::strict && types::without_none(to)->kind == TypeKind::union_) {
       const Casting asked = std::exchange(casting, Casting::strict);
       const bool does_fit = fits_member(from, value, to, result, level);

@@ -4,6 +4,7 @@
 
 #include <cmath>
 
+#include "kernel/base/utf8.h"
 #include "kernel/data/cell_text.h"
 #include "kernel/data/column_names.h"
 #include "kernel/data/exchange.h"

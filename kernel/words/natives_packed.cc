@@ -3,6 +3,7 @@
 
 #include <unordered_map>
 
+#include "kernel/base/utf8.h"
 #include "kernel/data/column_names.h"
 #include "kernel/data/moment.h"
 #include "kernel/data/packed_table.h"

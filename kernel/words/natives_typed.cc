@@ -271,7 +271,11 @@ bool as_spelt_moments(TypedColumn& column) {
     const auto spelt = data::SpeltMoment::of(text);
     const Type* type = column.moment_type(survey.has_times);
     auto moment = spelt ? spelt->as(type, order) : std::nullopt;
-    if (!moment && spelt && (moment = spelt->day(order))) type = column.moment_type(false), too_far = text;
+    if (!moment && spelt) {
+      moment = spelt->day(order);
+      type = column.moment_type(false);
+      too_far = text;
+    }
     if (!moment) return std::nullopt;
     return column.make_cell(type, vm::build(column.heap(), type, *moment), data::kept_text, text);
   });

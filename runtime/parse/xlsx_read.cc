@@ -224,7 +224,7 @@ class BookReader {
     read_part(book, reader);
     if (result_ && !found)
       result_ = refused(fmt::format("xlsx: there is no sheet `{}`; there are {}", wanted, sheet_names_));
-    if (result_ && !has_cells(*found))
+    if (result_ && found && !has_cells(*found))
       result_ = refused(fmt::format("xlsx: `{}` is a chart, which has no cells; there are {}", wanted, sheet_names_));
     return found ? found->path : "";
   }

@@ -42,7 +42,7 @@ class RowStream : public ItemStream {
     may_grow = true;
     return NativeStatus::done;
   }
-  virtual std::string_view file_name() const = 0;   // Of the row that was read last; it is empty if that has none.
+  virtual std::string_view file_name() const = 0;   // Returns the file of the row that was read last, or an empty string.
   // In the order of `wanted`; they point into the row's text, until the next call.
   virtual std::span<const Cell> cells() const = 0;
 };
