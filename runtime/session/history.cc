@@ -51,11 +51,7 @@ class LockedFile {
       fd_ = ::open(path.c_str(), flags | O_CLOEXEC, 0600);
       if (fd_ < 0) return;
       is_locked_ = lock();
-      struct stat mine {
-      }, now{};
-      if (!is_locked_ || ::fstat(fd_, &mine) != 0 || ::stat(path.c_str(), &now) != 0 ||
-          (mine.st_ino == now.st_ino && mine.st_dev == now.st_dev))
-        return;
+      if (!is_locked_ || !is_replaced(path)) return;
       close();
     }
   }
@@ -63,6 +59,12 @@ class LockedFile {
   LockedFile(const LockedFile&) = delete;
   int fd() const { return fd_; }  // -1: it cannot be opened
   bool is_locked() const { return is_locked_; }
+  bool is_replaced(const std::string& path) const {
+    struct stat mine {};
+    struct stat now {};
+    return ::fstat(fd_, &mine) == 0 && ::stat(path.c_str(), &now) == 0 &&
+           (mine.st_ino != now.st_ino || mine.st_dev != now.st_dev);
+  }
 
  private:
   // A shell that is stopped in the middle must not keep the others waiting.
@@ -93,6 +95,7 @@ History::History(std::string path) : path_(std::move(path)) {
   refresh();
   if (entries_.size() > entries_before_trim || read_lines_ > 2 * entries_before_trim) {
     const LockedFile file(path_, O_RDWR);
+    const off_t size = ::lseek(file.fd(), 0, SEEK_END);
     refresh();  // what came while this one waited for the lock
     forget_oldest();
     std::string kept;
@@ -102,7 +105,9 @@ History::History(std::string path) : path_(std::move(path)) {
     if (fd >= 0) {
       const bool is_whole = write_all(fd, kept) && ::fsync(fd) == 0;  // a full disk: it stays as it is
       ::close(fd);
-      if (!is_whole || ::rename(shorter.c_str(), path_.c_str()) != 0) ::unlink(shorter.c_str());
+      // If this took long, another shell may have stopped waiting for the lock and added its entry anyway.
+      if (!is_whole || ::lseek(file.fd(), 0, SEEK_END) != size || ::rename(shorter.c_str(), path_.c_str()) != 0)
+        ::unlink(shorter.c_str());
     }
   }
   forget_oldest();
@@ -167,7 +172,10 @@ bool History::append(const std::string& line) {
   const LockedFile file(path_, O_WRONLY | O_CREAT | O_APPEND);
   if (file.fd() < 0) return false;
   const off_t before = ::lseek(file.fd(), 0, SEEK_END);
-  if (write_all(file.fd(), line)) return ::lseek(file.fd(), 0, SEEK_CUR) > before;  // not into /dev/null
+  if (write_all(file.fd(), line)) {
+    if (!file.is_locked() && file.is_replaced(path_)) return append(line);  // The holder of the lock has cut it.
+    return ::lseek(file.fd(), 0, SEEK_CUR) > before;                        // not into /dev/null
+  }
   // Half an entry would become part of the next one.
   if (before >= 0 && ::ftruncate(file.fd(), before) != 0) path_.clear();
   return false;
