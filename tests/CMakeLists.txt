@@ -73,7 +73,7 @@ m31_with_planted(m31_sim sim plant.py runtime/wire/link.cc runtime/offload/dispa
 file(GLOB compiler_sources RELATIVE ${CMAKE_SOURCE_DIR} ${CMAKE_SOURCE_DIR}/kernel/jit/*.cc)
 m31_with_planted(m31_fuzz_jit jit bugs.py ${compiler_sources})
 
-foreach(area architecture cli constellation demo fuzz jit jupyter lang docs packaging sim store tables tty)
+foreach(area architecture cli constellation demo flows fuzz jit jupyter lang docs packaging sim store tables tty)
   file(GLOB scripts CONFIGURE_DEPENDS RELATIVE ${CMAKE_CURRENT_SOURCE_DIR} ${area}/*_test.py)
   list(TRANSFORM scripts REPLACE "\\.py$" "")
   list(REMOVE_ITEM scripts constellation/attached_test)

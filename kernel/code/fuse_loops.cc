@@ -210,8 +210,8 @@ const Expr* Inliner::taken_by_word(Stage& stage, const Expr* value) {
     return made;
   };
   std::string_view word = stage.call->text;
-  if (word == "sum.int" || word == "sum.float")
-    return set_local(stage.total, prim(word == "sum.int" ? Prim::int_add : Prim::float_add, type, read(stage.total, *value), value));
+  if (word == "sum.float") return stage.exact_sum.add(builder_at(*value), value);
+  if (word == "sum.int") return set_local(stage.total, prim(Prim::int_add, type, read(stage.total, *value), value));
   std::uint32_t item = fresh_local(value->type);
   const Expr* keep = set_local(item, value);
   if (word == "count.list") {
@@ -236,7 +236,8 @@ const Expr* Inliner::taken_by_word(Stage& stage, const Expr* value) {
 void Inliner::begin_word(Stage& stage, const Expr& call, std::vector<const Expr*>& statements) {
   stage.frame.site = call.site;
   stage.total = fresh_local(call.type);
-  if (call.type->kind == TypeKind::float_ || call.type->kind == TypeKind::int_)
+  if (call.text == "sum.float") statements.push_back(stage.exact_sum.start(builder_at(call)));
+  else if (call.type->kind == TypeKind::float_ || call.type->kind == TypeKind::int_)
     statements.push_back(set_local(stage.total, make(call.type->kind == TypeKind::float_ ? Op::real : Op::integer, call.type, call, {})));
   if (call.text != "max.list" && call.text != "min.list") return;
   const types::Type* boolean = types::basic(TypeKind::boolean);
@@ -247,6 +248,7 @@ void Inliner::begin_word(Stage& stage, const Expr& call, std::vector<const Expr*
 const Expr* Inliner::result_of_word(const Stage& stage) {
   Expr call = *stage.call;
   call.site = static_cast<std::uint16_t>(stage.frame.site);
+  if (call.text == "sum.float") return stage.exact_sum.result(builder_at(call));
   const Expr* total = read(stage.total, call);
   if (call.text != "max.list" && call.text != "min.list") return total;
   // Of nothing: the word itself says so, after the handler.

@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "kernel/code/inline.h"
+#include "kernel/code/exact_sum_code.h"
 #include "kernel/code/loop_shape.h"
 
 namespace m31::code {
@@ -41,6 +42,7 @@ class Inliner {
     LoopShape shape;
     Frame frame;
     std::uint32_t total = 0, begun = 0;      // of a native word: what it has so far, whether it has anything
+    ExactSumCode exact_sum;                  // of sum.float, in their place
   };
   struct Chain {
     std::vector<Stage> stages;
@@ -93,6 +95,7 @@ class Inliner {
   const Expr* reads_joined(const Expr& expr);
   // Whether argument i is a stream that a function makes and `body` reads once: then it stands there, and may be joined.
   static bool is_read_once(const Expr& call, const Expr& body, std::uint32_t i);
+  ExprBuilder builder_at(const Expr& like) { return {to_.arena, to_.function, like}; }
   std::uint32_t site_of(const Frame* frame) const { return frame ? frame->site : 0; }
 
   Inlined& to_;

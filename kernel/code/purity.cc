@@ -93,7 +93,7 @@ bool may_raise(const Expr& expr) {
 }
 
 constexpr std::string_view natives_that_give[] = {"list.append", "count.list", "count.map", "count.range", "contains.list",
-                                                  "contains.map", "contains.range", "float.int", "len.string"};
+                                                  "contains.map", "contains.range", "float.int", "len.string", "sum.spill", "sum.rounded"};
 
 // Loops over 0..n, n at most the length of a list, by the number that counts: its elements are there.
 struct Bounded {

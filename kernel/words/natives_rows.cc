@@ -10,6 +10,7 @@
 #include "kernel/vm/map_ops.h"
 #include "kernel/vm/ops.h"
 #include "kernel/vm/value_ops.h"
+#include "kernel/words/running_sum.h"
 #include "kernel/words/streams/record_stream.h"
 
 namespace m31::words {
@@ -75,91 +76,85 @@ RowStream* rows_of(NativeCall& call, Slot stream) {
 }
 
 // ----------------------------------------------------------------------------------------------- sums
-enum SumSlots : std::uint32_t { stream_slot, sums_slot, sum_slot_count };
+enum SumArguments : std::uint8_t { rows_argument, places_argument, sums_argument, key_argument, value_argument };
 
-bool is_number(TypeKind kind) { return kind == TypeKind::int_ || kind == TypeKind::float_; }
-
-// sums[key] += value, on Anys that do not move meanwhile: on the stack, or in a heap in which nothing is made here before they are read.
-NativeStatus add(NativeCall& call, const Cell* key_cell, Slot key, const Cell* value_cell, Slot value) {
-  if (vm::is_missing_cell(value)) [[unlikely]] {             // its key is there all the same
-    static constexpr Cell zero{.state = Cell::State::integer};
-    const CellOnStack nothing(zero);
-    return add(call, key_cell, key, &zero, nothing.slot());
+// Returns the sum for a key, which is added if it is new. `key` is in the heap, or is `cell` on the stack. May collect.
+Slot sum_for(NativeCall& call, const Cell* cell, Slot key) {
+  if (const vm::MapEntry* const entry = vm::map_find(call.args[places_argument], any(), key)) [[likely]] {
+    const std::size_t place = entry->value;
+    if (!vm::object(vm::list_at(call.args[sums_argument], place))->shared()) return vm::list_at(call.args[sums_argument], place);
+    const Slot owned = vm::own(call.heap, vm::list_at(call.args[sums_argument], place));
+    return vm::items_of(call.args[sums_argument])[place] = owned;
   }
-  const Slot map = state_slot(call, sums_slot);
-  vm::MapEntry* const entry = vm::map_find(map, any(), key);
-  if (entry && !value) return NativeStatus::done;
-  const Held b = held(value);
-  const bool is_first = !entry || !entry->value;
-  if (b.type->kind == TypeKind::string && (is_first || vm::cell_format(value))) return call.raise(ErrorKind::type_error, vm::refused_in_sum(value));
-  if (is_first) {
-    vm::Root new_key(call.heap, key_cell ? 0 : key), new_value(call.heap, value_cell ? 0 : value);
-    if (key_cell) new_key.set(boxed_cell(call.heap, *key_cell));
-    if (value_cell) new_value.set(boxed_cell(call.heap, *value_cell));
-    // A box of its own: it is added to in place.
-    if (new_value.get()) {
-      const Held first = held(new_value.get());
-      if (first.type->is_ref) vm::share(first.value);
-      new_value.set(vm::make_box(call.heap, first.type->id, first.value, first.type->is_ref));
-    }
-    if (new_key.get()) vm::share(new_key.get());
-    vm::Root sums(call.heap, state_slot(call, sums_slot));
-    vm::map_set(call.heap, sums, any(), new_key.get(), new_value.get());
-    state_slot(call, sums_slot) = sums.get();
-    return NativeStatus::done;
-  }
-  const Held a = held(entry->value);
-  auto* const sum = vm::as<vm::Box>(entry->value);
-  if (a.type->kind == TypeKind::int_ && b.type->kind == TypeKind::int_) {
-    std::int64_t total = 0;
-    if (__builtin_add_overflow(static_cast<std::int64_t>(a.value), static_cast<std::int64_t>(b.value), &total)) {
-      vm::raise_overflow(call.fibril, "+", a.value, b.value);
-      return NativeStatus::raised;
-    }
-    sum->value = static_cast<Slot>(total);
-    return NativeStatus::done;
-  }
-  if (is_number(a.type->kind) && is_number(b.type->kind)) {
-    const auto real = [](Held x) { return x.type->kind == TypeKind::float_ ? vm::float_of(x.value) : static_cast<double>(static_cast<std::int64_t>(x.value)); };
-    sum->value = vm::slot_of_float(real(a) + real(b));
-    sum->type_id = types::basic(TypeKind::float_)->id;
-    return NativeStatus::done;
-  }
-  return call.raise(ErrorKind::type_error, fmt::format("{} + {}: there is no such operation{}", types::show(a.type), types::show(b.type), vm::about_text(value)));
+  const Slot kept = cell ? boxed_cell(call.heap, *cell) : key;
+  vm::share(kept);
+  const std::size_t place = vm::list_count(call.args[sums_argument]);
+  vm::Root places(call.heap, call.args[places_argument]), sums(call.heap, call.args[sums_argument]);
+  vm::map_set(call.heap, places, any(), kept, place);
+  vm::list_append(call.heap, sums, RunningSum::make(call.heap));
+  return vm::list_at(sums.get(), place);
 }
 
-// args: the rows, the names of key and value.
-NativeStatus sums(NativeCall& call) {
-  if (!resumed(call)) {
-    suspend_with(call, sum_slot_count, 2);
-    const Slot map = vm::make_map(call.heap, true, true, 0);
-    state_slot(call, sums_slot) = map;
+// `value` is the box of `x`, which is no number, or does not go with the sum.
+NativeStatus add_misfit(NativeCall& call, Slot sum, const Cell* cell, Slot value) {
+  const Held x = held(value);
+  const bool is_first = vm::as<RunningSum>(sum)->kind == RunningSum::Kind::nothing;
+  if (x.type->kind == TypeKind::string && (is_first || vm::cell_format(value))) return call.raise(ErrorKind::type_error, vm::refused_in_sum(value));
+  const vm::Root kept(call.heap, sum);
+  if (const RunningSum& before = *kept.as<RunningSum>(); !is_first) {
+    const Type* const type = before.other ? held(before.other).type : before.value().type;
+    return call.raise(ErrorKind::type_error, fmt::format("{} + {}: there is no such operation{}", types::show(type), types::show(x.type), vm::about_text(value)));
   }
-  RowStream* const rows = rows_of(call, state_slot(call, stream_slot));
+  if (cell) value = boxed_cell(call.heap, *cell);
+  vm::share(value);
+  kept.as<RunningSum>()->kind = RunningSum::Kind::other;
+  kept.as<RunningSum>()->other = value;
+  return NativeStatus::done;
+}
+
+// `value` is in the heap, or is `cell` on the stack.
+NativeStatus add(NativeCall& call, Slot sum, const Cell* cell, Slot value) {
+  if (!value) return NativeStatus::done;
+  const Held x = vm::is_missing_cell(value) ? Held{types::basic(TypeKind::int_), 0} : held(value);
+  const auto before = static_cast<Slot>(vm::as<RunningSum>(sum)->whole);
+  switch (RunningSum::add(call.heap, sum, x)) {
+    case RunningSum::Added::yes: break;
+    case RunningSum::Added::overflow: return vm::raise_overflow(call.fibril, "+", before, x.value), NativeStatus::raised;
+    case RunningSum::Added::misfit: return add_misfit(call, sum, cell, value);
+  }
+  return NativeStatus::done;
+}
+
+NativeStatus add_whole_row(NativeCall& call, std::string_view key, std::string_view value) {
+  const Held k = field_of(held(*call.result), key), v = field_of(held(*call.result), value);
+  if (!k.type) return vm::refuse_field(call, held(*call.result), key);
+  if (!v.type) return vm::refuse_field(call, held(*call.result), value);
+  const vm::Root summand(call.heap, v.value);
+  const Slot sum = sum_for(call, nullptr, k.value);
+  return add(call, sum, nullptr, summand.get());
+}
+
+// args: the rows, the place of each key's sum (var), the sums (var), the names of key and value.
+NativeStatus sums(NativeCall& call) {
+  RowStream* const rows = rows_of(call, call.args[rows_argument]);
   if (!rows) return NativeStatus::raised;
-  const std::string key(vm::text_of(call.args[1])), value(vm::text_of(call.args[2]));
+  for (const SumArguments each : {places_argument, sums_argument}) call.args[each] = vm::own(call.heap, call.args[each]);
+  const std::string key(vm::text_of(call.args[key_argument])), value(vm::text_of(call.args[value_argument]));
   const std::string both[] = {key, value};
   const std::span<const std::string> wanted(both, key == value ? 1 : 2);
   for (;;) {
     RowStream::Row row;
-    if (const NativeStatus status = rows->next_row(call, wanted, row); status != NativeStatus::done) return status;
-    switch (row) {
-      case RowStream::Row::end: return done(call, state_slot(call, sums_slot));
-      case RowStream::Row::cells: {
-        const Cell& k = rows->cells().front();
-        const Cell& v = rows->cells().back();
-        const CellOnStack key_here(k), value_here(v);
-        if (const NativeStatus status = add(call, &k, key_here.slot(), &v, value_here.slot()); status != NativeStatus::done) return status;
-        break;
-      }
-      case RowStream::Row::whole: {
-        const Held k = field_of(held(*call.result), key), v = field_of(held(*call.result), value);
-        if (!k.type) return vm::refuse_field(call, held(*call.result), key);
-        if (!v.type) return vm::refuse_field(call, held(*call.result), value);
-        if (const NativeStatus status = add(call, nullptr, k.value, nullptr, v.value); status != NativeStatus::done) return status;
-        break;
-      }
+    NativeStatus status = rows->next_row(call, wanted, row);
+    if (status != NativeStatus::done) return status;
+    if (row == RowStream::Row::end) return done(call, 0);
+    if (row == RowStream::Row::whole) {
+      status = add_whole_row(call, key, value);
+    } else {
+      const std::span<const Cell> cells = rows->cells();
+      const CellOnStack key_here(cells.front()), value_here(cells.back());
+      status = add(call, sum_for(call, &cells.front(), key_here.slot()), &cells.back(), value_here.slot());
     }
+    if (status != NativeStatus::done) return status;
     if (call.fuel < 0) return NativeStatus::again;
   }
 }
@@ -237,7 +232,7 @@ NativeStatus count_like(NativeCall& call) {
 NativeStatus are_rows(NativeCall& call) { return done(call, native_object<RowStream>(call.args[0]) != nullptr); }
 
 constexpr vm::NativeEntry row_entries[] = {
-    {"rows.areRows", are_rows}, {"rows.sums", sums}, {"rows.count", count_like}, {"rows.isLike", row_is_like}};
+    {"rows.areRows", are_rows}, {"rows.sums", sums, 0, 0b110}, {"rows.count", count_like}, {"rows.isLike", row_is_like}};
 
 }  // namespace
 }  // namespace m31::words

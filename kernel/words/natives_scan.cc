@@ -57,17 +57,6 @@ NativeStatus sum_int(NativeCall& call) {
   return done(call, so_far);
 }
 
-NativeStatus sum_float(NativeCall& call) {
-  Slot so_far = vm::slot_of_float(0);
-  const bool pause = walk(call, so_far, [&](const Slot* items, std::size_t from, std::size_t to) {
-    double sum = vm::float_of(so_far);
-    for (std::size_t i = from; i < to; ++i) sum += vm::float_of(items[i]);
-    so_far = vm::slot_of_float(sum);
-    return true;
-  });
-  return pause ? NativeStatus::again : done(call, so_far);
-}
-
 bool is_number(vm::Held x) { return x.type->kind == types::TypeKind::int_ || x.type->kind == types::TypeKind::float_; }
 
 // Looks for the largest (sign 1) or smallest of some values.
@@ -196,7 +185,7 @@ NativeStatus drop(NativeCall& call) {
 NativeStatus reverse(NativeCall& call) { return copied(call, 0, vm::list_count(first_argument(call)), true); }
 
 constexpr vm::NativeEntry scan_entries[] = {
-    {"sum.int", sum_int},   {"sum.float", sum_float}, {"max.list", max},   {"min.list", min},
+    {"sum.int", sum_int},   {"max.list", max},   {"min.list", min},
     {"max.place", max_place}, {"min.place", min_place}, {"any.isPreferred", is_preferred},
     {"contains.list", contains}, {"take.list", take}, {"drop.list", drop}, {"reverse.list", reverse},
 };

@@ -1,0 +1,68 @@
+// ExprBuilder: makes expressions of the typed core for passes that add code to a function.
+#pragma once
+
+#include <cstdint>
+#include <string_view>
+#include <vector>
+
+#include "kernel/base/arena.h"
+#include "kernel/types/core.h"
+
+namespace m31::code {
+
+class ExprBuilder {
+ public:
+  using Expr = core::Expr;
+  using Kids = std::vector<const Expr*>;
+  // What is made has the source position of `like`.
+  ExprBuilder(Arena& arena, core::FnInstance& function, const Expr& like)
+      : arena_(arena), function_(function), span_(like.span), site_(like.site) {}
+
+  static const types::Type* none_type() { return types::basic(types::TypeKind::none); }
+
+  Expr* make(core::Op op, const types::Type* type, const Kids& kids = {}, std::uint32_t index = 0) const {
+    Expr* const made = arena_.make<Expr>();
+    made->op = op;
+    made->type = type;
+    made->span = span_;
+    made->site = site_;
+    made->index = index;
+    made->kids = arena_.copy(kids);
+    return made;
+  }
+  std::uint32_t add_local(const types::Type* type) const {
+    function_.locals.push_back({"", type});
+    return static_cast<std::uint32_t>(function_.locals.size() - 1);
+  }
+  const Expr* none() const { return make(core::Op::none, none_type()); }
+  const Expr* boolean(bool value) const {
+    Expr* const made = make(core::Op::boolean, types::basic(types::TypeKind::boolean));
+    made->integer = value ? 1 : 0;
+    return made;
+  }
+  const Expr* read(std::uint32_t local) const { return make(core::Op::local, function_.locals[local].type, {}, local); }
+  const Expr* set(std::uint32_t local, const Expr* value) const {
+    return make(core::Op::set_local, none_type(), {value}, local);
+  }
+  const Expr* block(const Kids& kids) const { return make(core::Op::block, kids.back()->type, kids); }
+  const Expr* if_else(const Expr* condition, const Expr* then, const Expr* otherwise) const {
+    return make(core::Op::if_, then->type, {condition, then, otherwise});
+  }
+  const Expr* prim(core::Prim which, const types::Type* type, const Kids& kids) const {
+    return make(core::Op::prim, type, kids, static_cast<std::uint32_t>(which));
+  }
+  // `name` must outlive the expression.
+  const Expr* native(std::string_view name, const types::Type* type, const Kids& kids) const {
+    Expr* const made = make(core::Op::native, type, kids);
+    made->text = name;
+    return made;
+  }
+
+ private:
+  Arena& arena_;
+  core::FnInstance& function_;
+  syntax::Span span_;
+  std::uint16_t site_;
+};
+
+}  // namespace m31::code

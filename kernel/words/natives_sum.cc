@@ -1,0 +1,175 @@
+// The native parts of sum, mean, sumBy and meanBy. Sums of Floats are exact until they are rounded at the end.
+#include <fmt/format.h>
+
+#include "kernel/base/cancel.h"
+#include "kernel/vm/cell_box.h"
+#include "kernel/vm/convert.h"
+#include "kernel/vm/held_errors.h"
+#include "kernel/vm/ops.h"
+#include "kernel/words/running_sum.h"
+#include "kernel/words/streams/native_state.h"
+
+namespace m31::words {
+namespace {
+
+using types::TypeKind;
+
+// args: a List[Float].
+NativeStatus sum_of_floats(NativeCall& call) {
+  enum : std::uint8_t { list, wide, high, low, position, slot_count };
+  const auto saved = [&](std::uint32_t slot) { return resumed(call) ? state_slot(call, slot) : 0; };
+  data::FloatPair pair{vm::float_of(saved(high)), vm::float_of(saved(low))};
+  vm::Root rest(call.heap, saved(wide));
+  const std::size_t count = vm::list_count(first_argument(call));
+  for (std::size_t at = saved(position); at < count;) {
+    const Slot* items = vm::items_of(first_argument(call));
+    for (const std::size_t end = std::min(count, at + 4 * quantum_items); at < end; ++at) {
+      if (pair.try_add(vm::float_of(items[at]))) continue;
+      rest.set(add_to_wide(call.heap, rest.get(), vm::float_of(items[at])));
+      items = vm::items_of(first_argument(call));
+    }
+    if (at == count || !spent(call, 16 * quantum_items)) continue;
+    if (!resumed(call)) suspend_with(call, slot_count, 2);
+    state_slot(call, wide) = rest.get();
+    state_slot(call, high) = vm::slot_of_float(pair.high);
+    state_slot(call, low) = vm::slot_of_float(pair.low);
+    state_slot(call, position) = at;
+    return NativeStatus::again;
+  }
+  return done(call, vm::slot_of_float(rounded_sum(pair, rest.get())));
+}
+
+// These two are for fused loops (kernel/code/exact_sum_code.h). args: the wide part, a Float.
+NativeStatus sum_spill(NativeCall& call) {
+  return done(call, add_to_wide(call.heap, call.args[0], vm::float_of(call.args[1])));
+}
+// args: the wide part, high, low.
+NativeStatus sum_rounded(NativeCall& call) {
+  const data::FloatPair pair{vm::float_of(call.args[1]), vm::float_of(call.args[2])};
+  return done(call, vm::slot_of_float(rounded_sum(pair, call.args[0])));
+}
+
+NativeStatus sum_start(NativeCall& call) { return done(call, RunningSum::make(call.heap)); }
+
+NativeStatus raise_sum_overflow(NativeCall& call, Slot sum, vm::Held x) {
+  vm::raise_overflow(call.fibril, "+", static_cast<Slot>(vm::as<RunningSum>(sum)->whole), x.value);
+  return NativeStatus::raised;
+}
+
+// Adds argument 1 as `+` would, except that None counts for nothing and a missing cell for 0. Returns whether it could.
+NativeStatus add_as_plus(NativeCall& call, Slot& sum) {
+  vm::Held x = vm::held(call.types[1], call.args[1]);
+  if (x.type->kind == TypeKind::none) return done(call, 1);
+  if (x.type->kind == TypeKind::string) {
+    if (!vm::is_missing_cell(call.args[1])) return call.raise(ErrorKind::type_error, vm::refused_in_sum(call.args[1]));
+    x = {types::basic(TypeKind::int_), 0};
+  }
+  const RunningSum::Added added = RunningSum::add(call.heap, sum, x);
+  if (added == RunningSum::Added::overflow) return raise_sum_overflow(call, sum, x);
+  return done(call, added == RunningSum::Added::yes);
+}
+
+// args: a sum (var), a value.
+NativeStatus sum_add(NativeCall& call) {
+  if (vm::object(call.args[0])->shared()) call.args[0] = vm::own(call.heap, call.args[0]);
+  return add_as_plus(call, call.args[0]);
+}
+
+// args: a value. Returns a sum of it alone, even if it is not a number.
+NativeStatus sum_first(NativeCall& call) {
+  vm::Root sum(call.heap, RunningSum::make(call.heap));
+  vm::Held x = vm::held(call.types[0], call.args[0]);
+  if (x.type->kind == TypeKind::none) return done(call, sum.get());
+  if (x.type->kind == TypeKind::string) {
+    if (!vm::is_missing_cell(call.args[0])) return call.raise(ErrorKind::type_error, vm::refused_in_sum(call.args[0]));
+    x = {types::basic(TypeKind::int_), 0};
+  }
+  if (RunningSum::add(call.heap, sum.get(), x) == RunningSum::Added::misfit) {
+    vm::share(call.args[0]);
+    sum.as<RunningSum>()->kind = RunningSum::Kind::other;
+    sum.as<RunningSum>()->other = call.args[0];
+  }
+  return done(call, sum.get());
+}
+
+// args: a sum. Returns its value in the result's type. For an Any, a sum of nothing is None.
+NativeStatus sum_value(NativeCall& call) {
+  const RunningSum& sum = *vm::as<RunningSum>(call.args[0]);
+  if (!vm::is_boxed(call.result_type)) return done(call, sum.value().value);
+  if (sum.kind == RunningSum::Kind::nothing || sum.kind == RunningSum::Kind::other) return done(call, sum.other);
+  const vm::Held value = sum.value();
+  return done(call, vm::make_box(call.heap, value.type->id, value.value, false));
+}
+
+// `sum` and `mean` of cells leave out what is missing. An overflow is only an error if no Float follows.
+NativeStatus add_cell(NativeCall& call, Slot cell) {
+  if (!cell || vm::is_missing_cell(cell)) return done(call, 0);
+  const vm::Held x = vm::held(cell);
+  const RunningSum::Added added = RunningSum::add(call.heap, call.args[0], x);
+  if (added == RunningSum::Added::overflow && x.type->kind == TypeKind::duration)
+    return raise_sum_overflow(call, call.args[0], x);
+  if (added != RunningSum::Added::misfit) return done(call, 0);
+  RunningSum& sum = *vm::as<RunningSum>(call.args[0]);
+  if (x.type->kind == TypeKind::string && vm::is_beside_code(cell)) {
+    // The code that makes a string of this number explains more, if it is still to come.
+    vm::share(cell);
+    if (!sum.other) sum.other = cell;
+    ++sum.count;
+    return done(call, 0);
+  }
+  data::Datum made;
+  std::string misfit;
+  const TypeKind wanted = sum.kind < RunningSum::Kind::floats ? TypeKind::int_ : TypeKind::float_;
+  vm::convert(x.type, vm::read(x.type, x.value), types::basic(wanted), made, &misfit);
+  return call.raise(ErrorKind::type_error,
+                    fmt::format("`{}` does not take this List[Any]: item {}: {}{}", vm::text_of(call.args[2]),
+                                sum.count, misfit, vm::about_number_text(cell)));
+}
+
+// args: a sum (var), a cell, the name of the function.
+NativeStatus sum_add_cell(NativeCall& call) {
+  if (vm::object(call.args[0])->shared()) call.args[0] = vm::own(call.heap, call.args[0]);
+  return add_cell(call, call.args[1]);
+}
+
+// args: a sum (var), a list of cells, the name of the function.
+NativeStatus sum_add_cells(NativeCall& call) {
+  call.args[0] = vm::own(call.heap, call.args[0]);
+  const std::size_t count = vm::list_count(call.args[1]);
+  call.fuel -= static_cast<std::int64_t>(count / 4);
+  for (std::size_t i = 0; i < count; ++i) {
+    cancellable_work(sizeof(vm::Box));
+    if (const NativeStatus status = add_cell(call, vm::list_at(call.args[1], i)); status != NativeStatus::done)
+      return status;
+  }
+  return done(call, 0);
+}
+
+// args: a sum of cells.
+NativeStatus sum_of_cells(NativeCall& call) {
+  const RunningSum& sum = *vm::as<RunningSum>(call.args[0]);
+  if (sum.other) return call.raise(ErrorKind::type_error, vm::refused_in_sum(sum.other));
+  if (sum.kind == RunningSum::Kind::overflowed_ints)
+    return call.raise(ErrorKind::overflow, "the sum does not fit in an Int");
+  const vm::Held value = sum.value();
+  return done(call, vm::make_box(call.heap, value.type->id, value.value, false));
+}
+
+constexpr vm::NativeEntry sum_entries[] = {{"sum.float", sum_of_floats},
+                                           {"sum.spill", sum_spill, 1},
+                                           {"sum.rounded", sum_rounded},
+                                           {"sum.start", sum_start},
+                                           {"sum.first", sum_first},
+                                           {"sum.add", sum_add, 0, 1},
+                                           {"sum.value", sum_value},
+                                           {"sum.addCell", sum_add_cell, 0, 1},
+                                           {"sum.addCells", sum_add_cells, 0, 1},
+                                           {"sum.ofCells", sum_of_cells}};
+
+}  // namespace
+}  // namespace m31::words
+
+namespace m31::vm {
+extern const NativeTable sum_natives;
+const NativeTable sum_natives = words::sum_entries;
+}  // namespace m31::vm

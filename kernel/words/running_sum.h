@@ -1,0 +1,50 @@
+// RunningSum: the C++ view of a rows._Sum, which is a sum of Ints, Floats or Durations that is still being added to.
+// Whether a sum of cells is an Int or a Float is only known at its end, so both are kept.
+#pragma once
+
+#include <cstdint>
+
+#include "kernel/data/exact_sum.h"
+#include "kernel/vm/held.h"
+
+namespace m31::words {
+
+// Adds to the wide part of an exact sum, which is a List[Int]? in a heap, and returns it. May collect.
+vm::Slot add_to_wide(vm::Heap& heap, vm::Slot wide, double x);
+double rounded_sum(data::FloatPair pair, vm::Slot wide);
+
+// The fields are those of the record in share/m31/rows.m31. A pointer to it is valid until the next allocation.
+struct RunningSum : vm::Object {
+  enum class Kind : std::uint64_t {
+    nothing,
+    ints,
+    overflowed_ints,  // The sum is an error unless a Float follows.
+    floats,
+    durations,
+    other,  // Its value is `other`, which only `+` can add to.
+  };
+  Kind kind;
+  std::int64_t count, whole;
+  std::uint64_t reach;  // This is the largest magnitude that `whole` has had.
+  data::FloatPair pair;
+  vm::Slot wide, other;
+
+  static vm::Slot make(vm::Heap& heap);
+
+  enum class Added : std::uint8_t { yes, overflow, misfit };
+  // After an overflow `whole` is as it was. REQUIRES: `sum` is not shared. May collect.
+  static Added add(vm::Heap& heap, vm::Slot sum, vm::Held x);
+  // Returns whether adding `part` at once has the same effect as adding its items one by one.
+  bool can_merge(const RunningSum& part) const;
+  // REQUIRES: can_merge, and `sum` is not shared. May collect.
+  static void merge(vm::Heap& heap, vm::Slot sum, vm::Slot part);
+
+  // REQUIRES: it is of Ints, Floats or Durations, or of nothing, which counts as the Int 0.
+  vm::Held value() const;
+
+ private:
+  static void add_float(vm::Heap& heap, vm::Slot sum, double x);
+  bool add_whole(std::int64_t x);
+};
+
+}  // namespace m31::words
