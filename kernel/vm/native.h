@@ -107,6 +107,7 @@ class ChunkSource : public HostObject {
   virtual SourceFailure failure() const = 0;     // of failed; lives as long as the source
   virtual bool is_of_several() const { return false; }   // texts one after the other, as files are
   virtual bool gives_bytes() const { return false; }     // as files have them: kernel/words/text/text_source.h makes text of them
+  virtual bool is_all_there() const { return false; }    // It is of files, not a pipe: waiting for more never takes long.
   // Of several: where texts begin in the chunk that was taken last, in its order.
   struct TextBegin {
     std::size_t offset;

@@ -67,13 +67,12 @@ NativeStatus table(NativeCall& call) {
   FormSaid said;
   if (const NativeStatus status = read_said(call, said); status != NativeStatus::done) return status;
   if constexpr (of_text) {
-    return done(call, vm::make_handle(call.heap, new TableStream(reader_of(counted_text(call.args[0])), separator, row,
-                                                                 said, true)));
+    return done(call, vm::make_handle(call.heap, new TableStream(reader_of(counted_text(call.args[0])), {separator, row, said, true})));
   } else {
     TextStream* const stream = untouched_stream(call, separator == ',' ? "csv" : "tsv");
     if (!stream) return NativeStatus::raised;
     return done(call, vm::make_stream_over(call.heap, call.args[0],
-                                           new TableStream(stream->use(), separator, row, said, false)));
+                                           new TableStream(stream->use(), {separator, row, said, false})));
   }
 }
 

@@ -53,6 +53,8 @@ class Reader final : public ChunkProducer, public std::enable_shared_from_this<R
     if (armed_) on_ready();
   }
 
+  bool is_all_there() const override { return !has_met_pipe_.load(std::memory_order_relaxed); }
+
   void abandon() override {
     intake.close();
     if (was_armed_) io_.post([self = shared_from_this()] { self->disarm(); });
@@ -64,6 +66,7 @@ class Reader final : public ChunkProducer, public std::enable_shared_from_this<R
     struct stat status;
     waits_for_events_ = fstat(fd_, &status) == 0 &&
                         (S_ISFIFO(status.st_mode) || S_ISSOCK(status.st_mode) || S_ISCHR(status.st_mode));
+    if (waits_for_events_) has_met_pipe_.store(true, std::memory_order_relaxed);
     is_terminal_ = waits_for_events_ && isatty(fd_) == 1;
     // A larger pipe lets its writer run on while we work. Refused is as well.
     if (waits_for_events_ && S_ISFIFO(status.st_mode)) fcntl(fd_, F_SETPIPE_SZ, 1 << 20);
@@ -201,7 +204,7 @@ class Reader final : public ChunkProducer, public std::enable_shared_from_this<R
   bool waits_for_events_ = false;
   bool is_terminal_ = false;
   bool armed_ = false;                   // I/O thread only
-  std::atomic<bool> was_armed_{false};
+  std::atomic<bool> was_armed_{false}, has_met_pipe_{false};
   std::optional<std::size_t> last_bytes_;  // of a pipe that was cut: what is left of it. I/O thread only
   bool ends_in_newline_ = true;          // what was read so far; nothing counts as ending well
   bool owes_newline_ = false;
@@ -247,6 +250,7 @@ class StreamSource final : public FlowSource {
     return {producer_->intake.failure()};
   }
   bool gives_bytes() const override { return true; }
+  bool is_all_there() const override { return producer_->is_all_there(); }
   std::span<const TextBegin> text_begins() const override { return producer_->intake.text_begins(); }
   std::string_view text_name(std::size_t text) const override {
     return flow_->from != Flow::From::descriptor && text < flow_->paths.size() ? flow_->paths[text] : std::string_view();

@@ -54,6 +54,7 @@ class ChunkProducer {
   virtual ~ChunkProducer() = default;
   virtual void start() = 0;                // lets reading go on if there is room. Consumer's thread
   virtual void abandon() { intake.close(); }
+  virtual bool is_all_there() const { return true; }   // See vm::ChunkSource.
   ChunkIntake intake;
 };
 

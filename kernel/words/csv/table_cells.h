@@ -24,6 +24,7 @@ class TableCells final : public RecordEnds {
  public:
   TableCells(const TableForm& form, bool has_enclosing_quotes)
       : form_(form), encloses_(has_enclosing_quotes), marks_(form.separator) {}
+  const TableForm& form() const { return form_; }
 
   // ---- rows
   void begin() override { at_ = At::begin; }
@@ -66,8 +67,8 @@ class TableCells final : public RecordEnds {
     return scratch_.size();
   }
 
-  const TableForm form_;
-  const bool encloses_;
+  TableForm form_;
+  bool encloses_;
   CsvMarks marks_;
   bool cut_ = false, has_several_ = false, has_odd_backslash_ = false;
   Backslash backslash_ = Backslash::unknown;

@@ -42,6 +42,15 @@ struct TableForm {
   bool is_fenced = false;                            // by ```, as it was copied from a README or a chat
   std::size_t skipped_lines = 0, skipped_bytes = 0;  // above the row with the names, or the first row
   std::string told;  // of what was found against the usual: "the cells are separated by `;`"; empty: nothing
+
+  bool operator==(const TableForm&) const = default;
+  // Returns the form of the rows alone, without what concerns the beginning of the text.
+  TableForm without_preamble() const {
+    TableForm form = *this;
+    form.skipped_lines = form.skipped_bytes = 0;
+    form.told.clear();
+    return form;
+  }
 };
 
 // `usual`: the separator where there is a choice. `is_whole`: nothing follows `text`. Nothing: too little has come to

@@ -1,214 +1,211 @@
-#include <algorithm>
+#include "kernel/words/csv/table_header.h"
 
+#include <algorithm>
+#include <expected>
+
+#include "kernel/base/utf8.h"
 #include "kernel/data/column_names.h"
 #include "kernel/words/csv/table_columns.h"
-#include "kernel/words/csv/table_stream.h"
 #include "kernel/words/text/windows_1252.h"
 
 namespace m31::words {
-
-using types::Type;
-using types::TypeKind;
-
 namespace {
 
 constexpr std::size_t columns_max = 10'000;
 
+// Adds the cells of `record` to `names`. The error says why there are no more.
+std::expected<void, std::string> split_names(TableCells& cells, std::string_view record,
+                                             std::vector<std::string>& names) {
+  while (record.ends_with('\n') || record.ends_with('\r')) record.remove_suffix(1);
+  cells.begin_row();
+  for (std::size_t at = 0; at <= record.size();) {
+    std::string_view cell;
+    if (!cells.take(record, at, true, cell)) return std::unexpected(std::string(cells.fault()));
+    names.emplace_back(trim(cell));
+    if (names.size() > columns_max)
+      return std::unexpected("there are more than " + std::to_string(columns_max) + " columns");
+  }
+  return {};
+}
+
+std::string no_column(std::string_view name, std::span<const std::string> names) {
+  std::string all;
+  for (const std::string& each : names) {
+    if (all.size() > 200) {
+      all = all.substr(0, 200) + "..";
+      break;
+    }
+    all += (all.empty() ? "" : ", ") + each;
+  }
+  return "there is no column `" + std::string(name) + "`: the columns are " + all;
+}
+
 }  // namespace
 
-bool TableStream::has_names(const TableForm& form) {
-  TableCells cells(form, is_tsv(form));
-  const std::string_view text = texts_->head().substr(form.skipped_bytes);
-  std::vector<std::string> names;
+void TableHeader::select(std::span<const std::string> names) {
+  is_declared_ = false;
+  row_ = RowShape::of_cells(names).type();
+}
+
+bool TableHeader::has_names(std::string_view head, const TableForm& form, const TableOptions& options) {
+  TableCells cells(form, options.is_tsv(form));
+  const std::string_view text = head.substr(form.skipped_bytes);
   std::string first(text.substr(0, cells.find(text, 0)));
   if (!is_valid(first) && is_windows_1252(first)) {
-    decoded_.clear();
-    append_windows_1252(decoded_, first);
-    first = decoded_;
+    std::string decoded;
+    append_windows_1252(decoded, first);
+    first = decoded;
   }
-  std::string fault;
-  const bool is_read = read_names(cells, first, names, fault);
-  count_ = names.size();
+  std::vector<std::string> names;
+  const bool is_read = split_names(cells, first, names).has_value();
+  first_width_ = names.size();
   if (!is_read) return false;
   if (std::ranges::none_of(names, &std::string::empty)) data::make_names_distinct(names);
   return names_columns(names, match_columns(names, names_));
 }
 
-bool TableStream::read_names(TableCells& cells, std::string_view record, std::vector<std::string>& names,
-                             std::string& fault) {
-  while (record.ends_with('\n') || record.ends_with('\r')) record.remove_suffix(1);
-  cells.begin_row();
-  for (std::size_t at = 0; at <= record.size();) {
-    std::string_view cell;
-    if (!cells.take(record, at, true, cell)) return fault = cells.fault(), false;
-    names.emplace_back(trim(cell));
-    if (names.size() > columns_max)
-      return fault = "there are more than " + std::to_string(columns_max) + " columns", false;
-  }
-  return true;
+TableForm TableHeader::begin_text(std::string_view head, const TableForm& found, bool had_names,
+                                  const TableOptions& options) {
+  begins_with_data_ = is_known() && had_names && !has_names(head, found, options);
+  if (!begins_with_data_) first_width_ = 0;
+  if (!is_known()) first_form_ = found.without_preamble();
+  // A piece of the first text is cut as that was; a table of another kind is not.
+  const bool is_piece = begins_with_data_ &&
+                        (first_places_.size() < 2 || head.substr(0, head.find('\n')).contains(first_form_.separator));
+  return is_piece ? first_form_ : found;
 }
 
-bool TableStream::read_first_row(vm::Fibril& fibril, std::string_view record, bool& is_data) {
-  if (shape_ && !header_.empty() && record == header_) return true;
+bool TableHeader::seems_foreign(std::string_view head, const TableForm& form) const {
+  return begins_with_data_ && (first_width_ != first_places_.size() || is_named_itself(head, form));
+}
+
+bool TableHeader::read_first_row(vm::Fibril& fibril, TableReport& report, TableCells& cells, std::string_view record,
+                                 bool& is_data) {
+  if (is_known() && !line_.empty() && record == line_) return true;
   std::vector<std::string> names;
-  if (std::string fault; !read_names(*cells_of_, record, names, fault)) return fail(fault);
-  if (!form_.has_names) return read_nameless(fibril, names.size(), is_data);
+  if (const auto split = split_names(cells, record, names); !split) return report.fail(split.error());
+  if (!cells.form().has_names) {
+    is_data = true;
+    return is_known() || read_nameless(fibril, report, names.size());
+  }
+  if (begins_with_data_) {
+    is_data = true;
+    places_ = first_places_;
+    spare_ = first_spare_;
+    line_.clear();
+    return true;
+  }
   const std::size_t count = names.size();
   while (names.size() > 1 && names.back().empty()) names.pop_back();
-  if (!shape_) {
-    if (!read_header(fibril, std::move(names))) return false;
-  } else if (begins_with_data_) {
-    is_data = true;
-    place_ = first_place_;
-    spare_ = first_spare_;
-    empty_others();
-  } else if (!read_later_header(fibril, std::move(names))) {
+  if (!(is_known() ? read_later_names(fibril, report, std::move(names)) : read_names(fibril, report, std::move(names))))
     return false;
+  spare_ = places_.size() < count && is_dynamic() ? places_.size() : 0;
+  places_.resize(count, -1);
+  if (first_places_.empty()) {
+    first_places_ = places_;
+    first_spare_ = spare_;
   }
-  if (!is_data) {
-    spare_ = place_.size() < count && row_->kind == TypeKind::any ? place_.size() : 0;
-    place_.resize(count, -1);
-    if (first_place_.empty()) {
-      first_place_ = place_;
-      first_spare_ = spare_;
-    }
-  }
-  header_ = is_data ? std::string() : std::string(record);
-  list_wanted();
+  line_ = record;
   return true;
 }
 
-bool TableStream::name_spare(vm::Fibril& fibril) {
-  vm::warn(fibril, at_line() + "a cell stands below no name, and is in `column " + std::to_string(spare_ + 1) +
-                       "` from here on");
-  for (std::size_t i = std::exchange(spare_, 0); i < place_.size(); ++i) {
-    place_[i] = static_cast<int>(names_.size());
-    place_of_name_.push_back(place_[i]);
+void TableHeader::name_spare(vm::Fibril& fibril, TableReport& report) {
+  report.warn_at_line(
+      fibril, "a cell stands below no name, and is in `column " + std::to_string(spare_ + 1) + "` from here on");
+  for (std::size_t i = std::exchange(spare_, 0); i < places_.size(); ++i) {
+    places_[i] = static_cast<int>(names_.size());
+    place_of_name_.push_back(places_[i]);
     names_.push_back("column " + std::to_string(i + 1));
   }
   data::make_names_distinct(names_);
-  set_shape(names_);
-  header_.clear();
-  list_wanted();
-  return true;
+  make_dynamic_shape(names_);
+  line_.clear();
 }
 
-void TableStream::list_wanted() {
-  wanted_.clear();
-  targets_.clear();
-  for (std::size_t i = 0; i < place_.size(); ++i) {
-    if (place_[i] < 0) continue;
-    const auto place = static_cast<std::size_t>(place_[i]);
-    wanted_.push_back(i);
-    targets_.push_back({i, &shape_->columns()[place], &cells_[place]});
-  }
-}
-
-bool TableStream::read_nameless(vm::Fibril& fibril, std::size_t count, bool& is_data) {
-  is_data = true;
-  if (shape_) return true;
+// The columns stand in the order of the row type, or are numbered.
+bool TableHeader::read_nameless(vm::Fibril& fibril, TableReport& report, std::size_t count) {
   std::vector<std::string> names;
-  if (row_->kind != TypeKind::any && is_declared_) {
+  if (!is_dynamic() && is_declared_) {
     if (const auto shape = RowShape::of(row_))
       for (const Column& column : shape->columns()) names.emplace_back(column.name);
     if (names.size() > count)
-      return fail("it has " + std::to_string(count) + " cells, and " + std::to_string(names.size()) +
-                  " columns are wanted");
+      return report.fail("it has " + std::to_string(count) + " cells, and " + std::to_string(names.size()) +
+                         " columns are wanted");
   }
   names.resize(count);
-  if (!read_header(fibril, std::move(names))) return false;
-  first_place_ = place_;
-  list_wanted();
+  if (!read_names(fibril, report, std::move(names))) return false;
+  first_places_ = places_;
   return true;
 }
 
-std::string TableStream::list_of(std::span<const std::string> names) {
-  std::string all;
-  for (const std::string& each : names) {
-    if (all.size() > 200) return all.substr(0, 200) + "..";
-    all += (all.empty() ? "" : ", ") + each;
-  }
-  return all;
+bool TableHeader::has_place(std::size_t column) const {
+  return std::ranges::find(places_, static_cast<int>(column)) != places_.end();
 }
 
-void TableStream::empty_others() {
-  const auto columns = shape_->columns();
-  for (std::size_t i = 0; i < columns.size(); ++i)
-    if (std::ranges::find(place_, static_cast<int>(i)) == place_.end()) read_cell(columns[i], {}, cells_[i]);
-}
-
-bool TableStream::read_header(vm::Fibril& fibril, std::vector<std::string> names) {
+bool TableHeader::read_names(vm::Fibril& fibril, TableReport& report, std::vector<std::string> names) {
   const std::vector<std::string> written = names;
   data::make_names_distinct(names);
-  if (row_->kind == TypeKind::any) {
-    set_shape(names);
+  if (is_dynamic()) {
+    make_dynamic_shape(names);
   } else {
     auto shape = RowShape::of(row_);
-    if (!shape) {
-      fault_ = shape.error();
-      return false;
-    }
-    shape_ = std::make_unique<RowShape>(std::move(*shape));
-    cells_.resize(shape_->columns().size());
+    if (!shape) return report.fail_anywhere(shape.error());
+    shape_ = std::move(*shape);
   }
-  place_.clear();
+  places_.clear();
   if (is_declared_) {
     std::vector<std::string> declared;
-    for (const Column& column : shape_->columns()) declared.emplace_back(column.name);
-    place_ = match_columns(names, declared);
+    for (const Column& column : shape_.columns()) declared.emplace_back(column.name);
+    places_ = match_columns(names, declared);
     for (std::size_t i = 0; i < names.size(); ++i)
-      if (place_[i] < 0 && shape_->find(written[i]) >= 0)
-        vm::warn(fibril, at_line() + "two columns have the name `" + written[i] + "`: the first is read");
+      if (places_[i] < 0 && shape_.find(written[i]) >= 0)
+        report.warn_at_line(fibril, "two columns have the name `" + written[i] + "`: the first is read");
   } else {
-    for (const std::string& name : names) place_.push_back(shape_->find(name));
+    for (const std::string& name : names) places_.push_back(shape_.find(name));
   }
-  for (std::size_t i = 0; i < cells_.size(); ++i)
-    if (std::ranges::find(place_, static_cast<int>(i)) == place_.end())
-      return fail("there is no column `" + std::string(shape_->columns()[i].name) + "`: the columns are " +
-                  list_of(names));
+  for (std::size_t i = 0; i < shape_.columns().size(); ++i)
+    if (!has_place(i)) return report.fail(no_column(shape_.columns()[i].name, names));
   names_ = std::move(names);
-  place_of_name_ = place_;
+  place_of_name_ = places_;
   return true;
 }
 
-void TableStream::set_shape(const std::vector<std::string>& names) {
-  const std::vector<std::string_view> views(names.begin(), names.end());
-  auto shape = std::make_unique<RowShape>(
-      *RowShape::of(types::record_of(views, std::vector<const Type*>(names.size(), types::basic(TypeKind::any)))));
-  if (shape_) std::ranges::copy(shape_->columns(), shape->columns().begin());
-  for (Column& column : shape->columns()) column.met_odd_cell = &has_odd_cell_;
+// The columns so far keep what is known about their cells.
+void TableHeader::make_dynamic_shape(const std::vector<std::string>& names) {
+  RowShape shape = RowShape::of_cells(names);
+  std::ranges::copy(shape_.columns(), shape.columns().begin());
   shape_ = std::move(shape);
-  cells_.resize(names.size());
 }
 
-bool TableStream::read_later_header(vm::Fibril& fibril, std::vector<std::string> names) {
+bool TableHeader::read_later_names(vm::Fibril& fibril, TableReport& report, std::vector<std::string> names) {
   const std::size_t known = names_.size();
   data::make_names_distinct(names);
   const std::vector<int> matches = match_columns(names, names_);
-  place_.clear();
+  places_.clear();
   for (std::size_t i = 0; i < names.size(); ++i) {
     if (matches[i] >= 0) {
-      place_.push_back(place_of_name_[static_cast<std::size_t>(matches[i])]);
+      places_.push_back(place_of_name_[static_cast<std::size_t>(matches[i])]);
       continue;
     }
-    place_.push_back(row_->kind == TypeKind::any ? static_cast<int>(names_.size()) : shape_->find(names[i]));
-    place_of_name_.push_back(place_.back());
+    places_.push_back(is_dynamic() ? static_cast<int>(names_.size()) : shape_.find(names[i]));
+    place_of_name_.push_back(places_.back());
     names_.push_back(names[i]);
   }
-  if (names_.size() > columns_max)
-    return fail("the files have more than " + std::to_string(columns_max) + " columns in all");
-  if (row_->kind == TypeKind::any && names_.size() > known) set_shape(names_);
-  empty_others();
-  const auto columns = shape_->columns();
+  if (names_.size() > columns_max) {
+    places_.clear();
+    return report.fail("the files have more than " + std::to_string(columns_max) + " columns in all");
+  }
+  if (is_dynamic() && names_.size() > known) make_dynamic_shape(names_);
+  const auto columns = shape_.columns();
   std::string missing;
   for (std::size_t i = 0; i < columns.size(); ++i) {
-    if (std::ranges::find(place_, static_cast<int>(i)) != place_.end()) continue;
+    if (has_place(i)) continue;
     if (columns[i].kind != Column::Kind::any && !columns[i].optional)
-      return fail("there is no column `" + std::string(columns[i].name) + "`: the columns are " + list_of(names));
+      return report.fail(no_column(columns[i].name, names));
     missing += (missing.empty() ? "`" : ", `") + std::string(columns[i].name) + "`";
   }
   if (!missing.empty())
-    vm::warn(fibril, at_line() + "there is no column " + missing + " as in the files before: its cells are empty here");
+    report.warn_at_line(fibril, "there is no column " + missing + " as in the files before: its cells are empty here");
   return true;
 }
 

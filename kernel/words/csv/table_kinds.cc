@@ -1,65 +1,67 @@
-// TableStream: what the columns hold, which decides how their cells are read.
+// RowScanner: what the columns hold, which decides how their cells are read.
 #include "kernel/words/csv/column_survey.h"
-#include "kernel/words/csv/table_stream.h"
+#include "kernel/words/csv/row_scanner.h"
 
 namespace m31::words {
+namespace {
 
-void TableStream::find_kinds(vm::Fibril& fibril, std::string_view first_row) {
+std::string advice_on_codes(const Column& column) {
+  return ", csv({\"" + std::string(column.name) + "\": String}) reads all as texts";
+}
+
+}  // namespace
+
+void RowScanner::find_kinds(vm::Fibril& fibril, std::string_view first_row, std::string_view ahead) {
   // An error is mostly about one of the first odd cells, and an origin costs a string.
   constexpr std::uint8_t origins_max = 16;
-  const bool is_later = std::exchange(was_looked_at_, true), has_file = !file_name().empty();
-  const auto column_of = [&](std::size_t i) -> Column& {
-    return shape_->columns()[static_cast<std::size_t>(place_[i])];
-  };
-  std::vector<ColumnSurvey> surveys(place_.size());
-  for (const std::size_t i : wanted_)
-    if (column_of(i).kind == Column::Kind::any || column_of(i).kind == Column::Kind::moment)
-      surveys[i].column = &column_of(i);
-  survey_columns(first_row, form_, said_, is_tsv(form_), surveys);
-  survey_columns(source_->behind(), form_, said_, is_tsv(form_), surveys);
-  for (Column& column : shape_->columns()) column.met_odd_cell = &has_odd_cell_;
-  for (const std::size_t i : wanted_) {
-    Column& column = column_of(i);
-    const ColumnSurvey& survey = surveys[i];
+  const bool is_later = std::exchange(has_surveyed_, true), has_file = !report_.file().empty();
+  const FormSaid& said = options_.said;
+  std::vector<ColumnSurvey> surveys(header_.width());
+  for (const Target& target : targets_)
+    if (target.column->kind == Column::Kind::any || target.column->kind == Column::Kind::moment)
+      surveys[target.number].column = target.column;
+  survey_columns(first_row, form(), said, options_.is_tsv(form()), surveys);
+  survey_columns(ahead, form(), said, options_.is_tsv(form()), surveys);
+  for (const Target& target : targets_) {
+    Column& column = *target.column;
+    const ColumnSurvey& survey = surveys[target.number];
     if (column.order == data::DayOrder::unknown)
-      column.order = said_.order != data::DayOrder::unknown ? said_.order : survey.days.order();
+      column.order = said.order != data::DayOrder::unknown ? said.order : survey.days.order();
     if (column.kind != Column::Kind::any) continue;
     column.is_mixed = column.is_mixed || survey.has_strings;
     const bool is_of_numbers = survey.has_numbers || !survey.has_strings;
     column.watched_gaps = is_of_numbers && has_file ? origins_max : 0;
     column.watched_strings = is_of_numbers ? origins_max : 0;
     if (survey.has_codes && !std::exchange(column.is_code, true) && is_later)
-      vm::warn(fibril, name() + ": there are codes like 01001 in `" + std::string(column.name) +
-                           "`, whose cells in the files before were read as numbers" + as_texts(column));
+      report_.warn_of_text(fibril, "there are codes like 01001 in `" + std::string(column.name) +
+                                       "`, whose cells in the files before were read as numbers" +
+                                       advice_on_codes(column));
   }
 }
 
-void TableStream::note_odd_cells(vm::Fibril& fibril) {
-  has_odd_cell_ = false;
+void RowScanner::report_odd_cells(vm::Fibril& fibril) {
   origins_.resize(cells_.size());
-  for (const std::size_t i : wanted_) {
-    const auto place = static_cast<std::size_t>(place_[i]);
-    Column& column = shape_->columns()[place];
-    Cell& cell = cells_[place];
-    if (column.kind != Column::Kind::any || cell.state != Cell::State::text) continue;
-    if (!column.is_code && cell.format == data::code_cell) tell_code(fibril, place);
-    const bool is_gap = cell.format == data::missing_cell;
-    std::uint8_t& watched = is_gap ? column.watched_gaps : column.watched_strings;
+  for (const auto& [number, column, cell] : std::exchange(has_odd_cell_, false) ? targets_ : std::span<Target>()) {
+    if (column->kind != Column::Kind::any || cell->state != Cell::State::text) continue;
+    if (cell->format == data::code_cell && !std::exchange(column->is_code, true))
+      report_.warn_at_line(fibril, "`" + std::string(cell->text.substr(0, 40)) + "` is a code: the cells of `" +
+                                       std::string(column->name) + "` above it were read as numbers" +
+                                       advice_on_codes(*column));
+    const bool is_gap = cell->format == data::missing_cell;
+    std::uint8_t& watched = is_gap ? column->watched_gaps : column->watched_strings;
     if (watched == 0) continue;
     --watched;
-    column.is_mixed = column.is_mixed || (!is_gap && !trim(cell.text).empty());
-    if (file_name().empty()) continue;
-    origins_[place] = name() + ", line " + std::to_string(line_) + ", column `" + std::string(column.name) + "`";
-    cell.origin = &origins_[place];
-    cell.format |= cell_with_origin;
+    column->is_mixed = column->is_mixed || (!is_gap && !trim(cell->text).empty());
+    if (report_.file().empty()) continue;
+    std::string& origin = origins_[static_cast<std::size_t>(cell - cells_.data())];
+    origin = report_.line_name() + ", column `" + std::string(column->name) + "`";
+    cell->origin = &origin;
+    cell->format |= cell_with_origin;
   }
-}
-
-void TableStream::tell_code(vm::Fibril& fibril, std::size_t place) {
-  Column& column = shape_->columns()[place];
-  column.is_code = true;
-  vm::warn(fibril, at_line() + "`" + std::string(cells_[place].text.substr(0, 40)) + "` is a code: the cells of `" +
-                       std::string(column.name) + "` above it were read as numbers" + as_texts(column));
+  const std::string_view doubtful = std::exchange(doubtful_, {});
+  if (!doubtful.empty() && report_.is_new(TableReport::Oddity::doubtful_number))
+    report_.warn_at_line(fibril, "`" + std::string(doubtful.substr(0, 40)) +
+                                     "` stays a text: where a comma marks decimals it may be one number or another");
 }
 
 }  // namespace m31::words

@@ -48,9 +48,6 @@ class JsonDocuments {
     found,      // text_ is the value that look_again found, and not given yet
     gathering,  // lines_ has the beginning of a value
   };
-  struct Drop {
-    void operator()(EachText* texts) const { texts->drop(); }
-  };
   Step begin_text(vm::Fibril& fibril);
   Step next_line(vm::Fibril& fibril, std::int64_t& fuel);
   std::optional<Step> go_on(vm::Fibril& fibril, std::int64_t& fuel);
@@ -60,7 +57,7 @@ class JsonDocuments {
   // Whether anything follows the value that takes the first `used` bytes of `line`; then it is what comes next.
   bool is_followed(std::string_view line, std::size_t used, std::size_t bytes_before);
 
-  std::unique_ptr<EachText, Drop> texts_;
+  Counted<EachText> texts_;
   std::unique_ptr<RecordSource> source_;  // of the text at hand
   LineEnds ends_;
   data::JsonExtent extent_;

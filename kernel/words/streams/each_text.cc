@@ -61,6 +61,17 @@ auto EachText::more(vm::Fibril& fibril) -> State {
   return state;
 }
 
+auto EachText::look_ahead(vm::Fibril& fibril, std::size_t bytes) -> State {
+  const auto is_at_next_text = [&] { return next_begin_ < begins_.size() && begins_[next_begin_].offset == at_; };
+  while (head().size() < bytes && reader_.source()->is_all_there() && !is_at_next_text()) {
+    const State state = more(fibril);
+    if (state == State::wait || state == State::again) return state;
+    // A failure is reported when the text before it has been read.
+    if (state != State::ready) break;
+  }
+  return State::ready;
+}
+
 void EachText::join(std::string_view before) {
   if (!is_joined_) joined_ = piece_.view();
   joined_.insert(0, before);

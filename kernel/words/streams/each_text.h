@@ -22,7 +22,9 @@ class EachText final : public vm::ChunkSource {
   // Ready: a text has begun, and head() is what has come of it. End: there is no more.
   State begin(vm::Fibril& fibril);
   std::string_view head() const { return is_joined_ ? std::string_view(joined_) : piece_.view(); }
-  State more(vm::Fibril& fibril);                         // adds to head(); end: it is the whole text
+  State more(vm::Fibril& fibril);  // adds to head(); end: it is the whole text
+  // Ready: head() has at least so many bytes, or all that this text has left. For a pipe it does not wait.
+  State look_ahead(vm::Fibril& fibril, std::size_t bytes);
   void skip(std::size_t bytes);                           // of head()
   void put_before(std::string_view text) { join(text); }  // head()
   // From here to the end of this text, head() included, its pieces pass through `rewriter`.

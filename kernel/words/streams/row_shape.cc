@@ -127,6 +127,11 @@ std::expected<RowShape, std::string> RowShape::of(const Type* row) {
   return shape;
 }
 
+RowShape RowShape::of_cells(std::span<const std::string> names) {
+  const std::vector<std::string_view> views(names.begin(), names.end());
+  return *of(types::record_of(views, std::vector<const Type*>(names.size(), types::basic(TypeKind::any))));
+}
+
 int RowShape::find(std::string_view name) const {
   for (std::size_t i = 0; i < columns_.size(); ++i)
     if (columns_[i].name == name) return static_cast<int>(i);

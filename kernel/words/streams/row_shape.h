@@ -9,6 +9,7 @@
 #include <span>
 #include <string>
 #include <string_view>
+#include <tuple>
 #include <vector>
 
 #include "kernel/data/cell_format.h"
@@ -40,12 +41,21 @@ struct Column {
   bool* met_odd_cell = nullptr;            // It is set for such a cell, and for a code where is_code is not set.
   std::string_view name;
   const types::Type* type = nullptr;       // of the value that is boxed when it is optional
+
+  // Returns whether they read cells alike.
+  bool operator==(const Column& other) const {
+    const auto what_matters = [](const Column& c) { return std::tie(c.name, c.type, c.optional, c.is_code, c.is_mixed, c.watched_gaps, c.watched_strings, c.order); };
+    return what_matters(*this) == what_matters(other);
+  }
 };
 
 class RowShape {
  public:
   // The message says why the type is no row of scalars.
   static std::expected<RowShape, std::string> of(const types::Type* row);
+
+  static RowShape of_cells(std::span<const std::string> names);   // Each column is an Any.
+  bool operator==(const RowShape&) const = default;
 
   const types::Type* type() const { return type_; }
   std::span<const Column> columns() const { return columns_; }

@@ -26,6 +26,13 @@
 
 namespace m31::words {
 
+// Owns one count of a HostObject.
+struct DropCount {
+  void operator()(vm::HostObject* object) const { object->drop(); }
+};
+template <class T>
+using Counted = std::unique_ptr<T, DropCount>;
+
 // A source with the chunk that is being worked on. Owns a count of the source.
 class ChunkReader {
  public:

@@ -33,6 +33,7 @@ class TextSource final : public vm::ChunkSource {
   data::Text take() override;
   vm::SourceFailure failure() const override { return fault_.empty() ? source_->failure() : vm::SourceFailure{fault_}; }
   bool is_of_several() const override { return source_->is_of_several(); }
+  bool is_all_there() const override { return source_->is_all_there(); }
   std::span<const TextBegin> text_begins() const override { return given_begins_; }
   std::string_view text_name(std::size_t text) const override { return source_->text_name(text); }
   vm::Helper helper() override { return source_->helper(); }

@@ -1,0 +1,214 @@
+#include "kernel/words/csv/row_scanner.h"
+
+#include <algorithm>
+
+#include "kernel/words/text/windows_1252.h"
+
+namespace m31::words {
+namespace {
+
+bool is_utf8(std::string_view record) {
+  const std::size_t ascii = ascii_prefix(record);
+  return ascii == record.size() || decode(record.data() + ascii, record.data() + record.size()).well_formed;
+}
+
+}  // namespace
+
+void RowScanner::begin_text(const TableForm& form) {
+  cutter_ = TableCells(form.without_preamble(), options_.is_tsv(form));
+  encoding_ = Encoding::utf8;
+}
+
+void RowScanner::bind_columns() {
+  const std::span<Column> columns = header_.shape().columns();
+  const std::span<const int> places = header_.places();
+  cells_.resize(columns.size());
+  targets_.clear();
+  std::vector<bool> is_in_text(columns.size());
+  for (std::size_t i = 0; i < places.size(); ++i) {
+    if (places[i] < 0) continue;
+    const auto place = static_cast<std::size_t>(places[i]);
+    is_in_text[place] = true;
+    targets_.push_back({i, &columns[place], &cells_[place]});
+  }
+  for (std::size_t i = 0; i < columns.size(); ++i) {
+    columns[i].met_odd_cell = &has_odd_cell_;
+    if (!is_in_text[i]) read_cell(columns[i], {}, cells_[i]);
+  }
+}
+
+// Only the cells of `targets` are looked at. REQUIRES: the row has as many cuts as the text has columns.
+template <class Read>
+[[gnu::always_inline]] inline bool RowScanner::read_cut_row(std::string_view record, std::span<const Target> targets,
+                                                            Read read) {
+  const std::vector<std::uint32_t>& cuts = *cutter_.cuts();
+  for (const Target& target : targets) {
+    std::size_t at = target.number == 0 ? 0 : cuts[target.number - 1] + 1;
+    const std::size_t end = target.number == cuts.size() ? record.size() : cuts[target.number];
+    std::string_view text(record.data() + at, end - at);
+    if (!text.empty() && text[0] == '"' && !cutter_.take_quoted(record, at, text)) return false;
+    if (!read(*target.column, text, *target.cell)) return false;
+  }
+  return true;
+}
+
+bool RowScanner::read_usual(std::string_view record) {
+  if (!cutter_.cuts() || cutter_.cuts()->size() + 1 != header_.width() || record.empty()) return false;
+  if (record[0] == form().separator || record[0] == ' ' || header_.is_repeated_by(record)) return false;
+  if (!cutter_.is_ascii() && !is_utf8(record)) return false;
+  cutter_.begin_row();
+  return read_cut_row(record, targets_, read_cell);
+}
+
+bool RowScanner::looks_ahead(std::string_view record) const {
+  return (!cutter_.knows_backslashes() && record.contains('\\')) ||
+         (encoding_ == Encoding::utf8 && !cutter_.is_ascii() && !is_utf8(record));
+}
+
+std::string_view RowScanner::as_utf8(vm::Fibril& fibril, std::string_view record, std::string_view ahead) {
+  is_cut_ = cutter_.cuts() != nullptr;
+  if (cutter_.is_ascii() || encoding_ == Encoding::unknown || is_utf8(record)) return record;
+  if (encoding_ == Encoding::utf8) {
+    if (!is_windows_1252(record) || !is_windows_1252(ahead)) {
+      encoding_ = Encoding::unknown;
+      report_.warn_at_line(fibril,
+                           "the text is neither UTF-8 nor Windows-1252: bytes that are no UTF-8 stay as they are "
+                           "(`iconv` knows other encodings)");
+      return record;
+    }
+    encoding_ = Encoding::windows_1252;
+    report_.warn_at_line(fibril, "the text is not UTF-8, and is read as Windows-1252");
+  }
+  is_cut_ = false;
+  decoded_.clear();
+  append_windows_1252(decoded_, record);
+  return decoded_;
+}
+
+void RowScanner::begin_row(std::string_view record) {
+  cutter_.begin_row();
+  if (has_plain_numbers()) return;
+  doubtful_ = {};
+  numbers_.clear();
+  numbers_.reserve(record.size());
+}
+
+bool RowScanner::put(const Column& column, std::string_view text, Cell& cell) {
+  if (options_.said.is_missing(text)) {
+    cell = {.state = Cell::State::none};
+    return accept(column, cell);
+  }
+  if (options_.said.is_formatted && read_formatted_cell(column, text, form().decimal, cell)) return true;
+  return has_plain_numbers() ? read_cell(column, text, cell) : put_figure(column, text, cell);
+}
+
+bool RowScanner::put_figure(const Column& column, std::string_view text, Cell& cell) {
+  if (column.kind == Column::Kind::text || column.kind == Column::Kind::moment) return read_cell(column, text, cell);
+  if (with_point(text, form(), number_text_)) {
+    const std::size_t kept = numbers_.size();
+    numbers_ += number_text_;  // There is room, because it is never longer than the cell.
+    if (!read_cell(column, std::string_view(numbers_).substr(kept), cell)) return false;
+    if (form().decimal == '.' && cell.format != 0 && cell.state != Cell::State::text) {
+      cell.format = data::kept_text;
+      cell.text = text;
+    }
+    return true;
+  }
+  data::CellNumber with_a_point;
+  if (form().decimal == '.' || !text.contains('.') || !data::read_number(text, with_a_point))
+    return read_cell(column, text, cell);
+  cell.text = text;
+  cell.state = Cell::State::text;
+  cell.format = data::plain_cell;
+  doubtful_ = text;
+  return column.kind == Column::Kind::any;
+}
+
+bool RowScanner::read_empty_row() {
+  for (const Target& target : targets_)
+    if (!read_cell(*target.column, {}, *target.cell)) return report_.fail(misfit(*target.column, *target.cell));
+  return true;
+}
+
+bool RowScanner::read(vm::Fibril& fibril, std::string_view record, std::string_view ahead, bool& is_row) {
+  is_row = record.find_first_not_of(' ') != std::string_view::npos && !(form().is_fenced && is_remark(record, form()));
+  if (!is_row) return true;
+  begin_row(record);
+  const std::size_t spare = header_.first_spare();
+  const bool is_even = is_cut_ && cutter_.cuts()->size() + 1 == header_.width();
+  const bool has_spare =
+      is_even && spare > 0 &&
+      record.find_first_not_of(form().separator, (*cutter_.cuts())[spare - 1]) != std::string_view::npos;
+  const auto put_cell = [this](const Column& column, std::string_view text, Cell& cell) {
+    return put(column, text, cell);
+  };
+  if (is_even && !has_spare && read_cut_row(record, targets_, put_cell)) return true;
+  if (!cutter_.knows_backslashes() && record.contains('\\'))
+    cutter_.look_at_backslashes(std::string(record) + '\n' + std::string(ahead));
+  return read_cell_by_cell(fibril, record, is_row);
+}
+
+bool RowScanner::read_cell_by_cell(vm::Fibril& fibril, std::string_view record, bool& is_row) {
+  begin_row(record);
+  for (const Target& target : targets_) target.cell->state = Cell::State::absent;
+  const std::size_t width = header_.width(), spare = header_.first_spare();
+  std::size_t number = 0;
+  for (std::size_t at = 0; at <= record.size(); ++number) {
+    const int place = number < width ? header_.places()[number] : -1;
+    std::string_view text;
+    const std::size_t begin = at;
+    if (!cutter_.take(record, at, place >= 0, text)) return report_.fail(cutter_.fault());
+    // The output of ps and ls ends in a column that may contain blanks.
+    if (has_blank_runs_ && number + 1 == width && at <= record.size()) {
+      text = record.substr(begin);
+      at = record.size() + 1;
+      if (report_.is_new(TableReport::Oddity::long_rows))
+        report_.warn_at_line(fibril,
+                             "the row has more cells than there are columns, so the last column takes the rest");
+    }
+    if (number >= width && !trim(text).empty()) {
+      while (at <= record.size() && cutter_.take(record, at, false, text)) ++number;
+      return refuse_count(record, number + 1, is_row);
+    }
+    if (place < 0) {
+      if (spare == 0 || number < spare || trim(text).empty()) continue;
+      header_.name_spare(fibril, report_);
+      bind_columns();
+      return read(fibril, record, {}, is_row);
+    }
+    const Column& column = header_.shape().columns()[static_cast<std::size_t>(place)];
+    Cell& cell = cells_[static_cast<std::size_t>(place)];
+    if (!put(column, text, cell)) return report_.fail(misfit(column, cell));
+  }
+  if (cutter_.has_odd_backslash()) [[unlikely]]
+    report_.warn_at_line(fibril, "a backslash begins none of \\t \\n \\r \\\\, which were read as escapes so far");
+  return number >= width || fill_short_row(fibril, record, number, is_row);
+}
+
+bool RowScanner::fill_short_row(vm::Fibril& fibril, std::string_view record, std::size_t count, bool& is_row) {
+  is_row = !is_remark(record, form());
+  if (!is_row) return true;
+  for (const auto& [number, column, cell] : targets_) {
+    if (column->kind == Column::Kind::any && cell->state == Cell::State::absent) read_cell(*column, {}, *cell);
+    if (!accept(*column, *cell)) return refuse_count(record, count, is_row);
+  }
+  if (report_.is_new(TableReport::Oddity::short_rows))
+    report_.warn_at_line(fibril,
+                         "rows with fewer cells than there are columns, as this one, have empty ones for the others");
+  return true;
+}
+
+bool RowScanner::refuse_count(std::string_view record, std::size_t count, bool& is_row) {
+  is_row = !is_remark(record, form());
+  if (!is_row) return true;
+  const std::string width = std::to_string(header_.width());
+  if (count > header_.width()) return report_.fail("it has more cells than there are columns (" + width + ")");
+  return report_.fail("it has " + std::to_string(count) + " cells, and there are " + width + " columns");
+}
+
+vm::Slot RowScanner::make_row(vm::Heap& heap) const {
+  const vm::Slot row = header_.shape().make(heap, cells_);
+  return header_.is_dynamic() ? vm::make_box(heap, header_.shape().type()->id, row, true) : row;
+}
+
+}  // namespace m31::words

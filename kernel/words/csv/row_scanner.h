@@ -1,0 +1,94 @@
+// RowScanner: reads the cells of one row of a table at a time, for the columns that a TableHeader has.
+//
+// row_scanner.cc has the reading of rows, and table_kinds.cc what the columns hold.
+#pragma once
+
+#include <cstdint>
+#include <optional>
+#include <span>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "kernel/base/utf8.h"
+#include "kernel/words/csv/table_header.h"
+
+namespace m31::words {
+
+class RowScanner {
+ public:
+  RowScanner(const TableOptions& options, TableHeader& header, TableReport& report)
+      : options_(options), header_(header), report_(report) {}
+  RowScanner(const RowScanner&) = delete;
+
+  void begin_text(const TableForm& form);
+  void expect_blank_runs(bool expected) { has_blank_runs_ = expected; }
+  // This has to follow each change of the header.
+  void bind_columns();
+  // Decides how the cells of each column are read, by the first row and the text `ahead` of it (column_survey.h).
+  void find_kinds(vm::Fibril& fibril, std::string_view first_row, std::string_view ahead);
+  TableCells& cutter() { return cutter_; }
+  const TableForm& form() const { return cutter_.form(); }
+  bool has_plain_cells() const {
+    return has_plain_numbers() && !options_.said.is_formatted && options_.said.missing.empty();
+  }
+
+  // Reads a row that the cutter has found last, if its cells are known, as many as the columns, in UTF-8, and right.
+  // Otherwise it returns false, and `read` has to look at the row. REQUIRES: has_plain_cells.
+  bool read_usual(std::string_view record);
+  // Returns whether as_utf8 or `read` will look at the text ahead of this row.
+  bool looks_ahead(std::string_view record) const;
+  // Tables of old programs are in Windows-1252, which begins no letter as UTF-8 does.
+  std::string_view as_utf8(vm::Fibril& fibril, std::string_view record, std::string_view ahead);
+  // Returns false if the report has a fault. `is_row` is cleared for a line without cells, and for a comment.
+  bool read(vm::Fibril& fibril, std::string_view record, std::string_view ahead, bool& is_row);
+  bool read_empty_row();
+  // Reports what was odd about the cells of the row that was just read.
+  void finish_row(vm::Fibril& fibril) {
+    if (has_odd_cell_ || !doubtful_.empty()) [[unlikely]]
+      report_odd_cells(fibril);
+  }
+
+  std::span<const Cell> cells() const { return cells_; }  // There is one for each column of the shape.
+  vm::Slot make_row(vm::Heap& heap) const;
+
+ private:
+  enum class Encoding : std::uint8_t { utf8, windows_1252, unknown };
+  struct Target {
+    std::size_t number;  // This counts the columns of the text.
+    Column* column;
+    Cell* cell;
+  };
+
+  bool has_plain_numbers() const { return form().decimal == '.' && !form().has_groups; }
+  void begin_row(std::string_view record);
+  template <class Read>
+  bool read_cut_row(std::string_view record, std::span<const Target> targets, Read read);
+  bool read_cell_by_cell(vm::Fibril& fibril, std::string_view record, bool& is_row);
+  bool fill_short_row(vm::Fibril& fibril, std::string_view record, std::size_t count, bool& is_row);
+  bool refuse_count(std::string_view record, std::size_t count, bool& is_row);
+  bool put(const Column& column, std::string_view text, Cell& cell);
+  // Reads a number with a decimal comma as if a point stood there, or one with marks between thousands.
+  bool put_figure(const Column& column, std::string_view text, Cell& cell);
+  // A code or string that comes later changes how a column is read from its row on. Odd cells among numbers also get
+  // their origin.
+  void report_odd_cells(vm::Fibril& fibril);
+
+  const TableOptions& options_;
+  TableHeader& header_;
+  TableReport& report_;
+  TableCells cutter_{TableForm(), false};
+  Encoding encoding_ = Encoding::utf8;
+  bool has_blank_runs_ = false;
+  bool has_surveyed_ = false;  // find_kinds has seen a text.
+
+  std::vector<Target> targets_;  // These are the columns of the text that are columns of the shape.
+  std::vector<Cell> cells_;
+  bool is_cut_ = false, has_odd_cell_ = false;
+  std::vector<std::string> origins_;
+  std::string decoded_;                // This is the row at hand, from Windows-1252.
+  std::string numbers_, number_text_;  // These are cells with a decimal comma, written with a point.
+  std::string_view doubtful_;          // This one of them may be either of two numbers.
+};
+
+}  // namespace m31::words

@@ -1,0 +1,18 @@
+// TableOptions: what a program has said about a table that it reads.
+#pragma once
+
+#include "kernel/types/type.h"
+#include "kernel/words/csv/table_form.h"
+
+namespace m31::words {
+
+struct TableOptions {
+  char usual = ',';                  // This separates the cells where there is a choice. A tab makes it TSV.
+  const types::Type* row = nullptr;  // It is Any, or the record type of the rows.
+  FormSaid said;
+  bool is_of_text = false;  // The table is a String of the program, which has no lines that a person could count.
+
+  bool is_tsv(const TableForm& form) const { return usual == '\t' && form.separator == '\t'; }
+};
+
+}  // namespace m31::words

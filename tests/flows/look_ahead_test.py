@@ -1,0 +1,46 @@
+"""How a table is read depends on the next 64 KiB of its file, and not on
+where buffers end."""
+import gzip
+import os
+import sys
+import unittest
+
+sys.path.insert(0, os.path.join(os.path.dirname(__file__), "..", "support"))
+from shell import TORMENT, ShellTest  # noqa: E402
+
+BUFFER_BYTES = 1024 if TORMENT else 1 << 20
+FIRST_OF_B = "filter(r => r.n == 2) | map(r => show(r.a)) | take(1)"
+
+
+class LookAhead(ShellTest):
+    def check(self, reader, rows, expected):
+        """The second file starts at several distances from a buffer's end."""
+        mark = b"," if reader == "csv" else b"\t"
+        header = b"a" + mark + b"n\n"
+        for distance in (BUFFER_BYTES - 100, 8000, 200, 8):
+            count = (BUFFER_BYTES - distance % BUFFER_BYTES) // 8
+            self.write("a.txt", header + (b"10001" + mark + b"1\n") * count)
+            for pack in (bytes, gzip.compress):
+                self.write("b.txt", pack(header + rows))
+                self.assert_prints(
+                    f'files("?.txt") | {reader} | {FIRST_OF_B}', expected)
+
+    def test_a_code_within_reach_makes_the_column_one_of_strings(self):
+        self.check("csv", b"10002,2\n" * 8000 + b"01234,2\n", '"10002"')
+
+    def test_a_code_beyond_it_does_not(self):
+        self.check("csv", b"10002,2\n" * 8200 + b"01234,2\n", "10002")
+
+    def test_a_foreign_byte_within_reach_rules_out_windows_1252(self):
+        start, foreign = b"\xe9,2\n", b"\x81,2\n"
+        self.check("csv", start + b"x,2\n" * 17000 + foreign, '"\u00e9"')
+        self.check("csv", start + b"x,2\n" * 16000 + foreign, '"\\xe9"')
+
+    def test_a_path_within_reach_rules_out_escapes(self):
+        start, path = b"x\\ty\t2\n", b"C:\\data\t2\n"
+        self.check("tsv", start + b"x\t2\n" * 17000 + path, '"x\\ty"')
+        self.check("tsv", start + b"x\t2\n" * 16000 + path, '"x\\\\ty"')
+
+
+if __name__ == "__main__":
+    unittest.main()
