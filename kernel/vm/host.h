@@ -15,6 +15,10 @@ namespace m31::code {
 struct FnCode;
 }
 
+namespace m31::data {
+class JsonParser;
+}
+
 namespace m31::vm {
 
 enum class HostStatus : std::uint8_t { done, raised, blocked };
@@ -54,6 +58,8 @@ class Host {
   virtual bool is_to_end(const Fibril&) { return false; }
   // What a native word has to tell whoever runs the program, beside its result: `warn` in fibril.h.
   virtual void warn(const Fibril&, std::string_view) {}
+  // Returns a new quick parser of JSON (kernel/data/json_plugin.h), or null if there is none.
+  virtual data::JsonParser* make_json_parser() { return nullptr; }
   // The names chan.make (args: type, capacity), chan.send, chan.recv, chan.close of the standard library are the
   // functions above.
  protected:

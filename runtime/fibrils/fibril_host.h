@@ -40,6 +40,7 @@ class FibrilHost final : public vm::Host {
   bool is_slice_over() override;
   bool is_to_end(const vm::Fibril& fibril) override;
   void warn(const vm::Fibril& fibril, std::string_view message) override;
+  data::JsonParser* make_json_parser() override;
 
   bool tell_failure(FibrilRecord& fibril);     // whether somebody had asked for it. REQUIRES: in a sandbox
   static std::string track_in(Sandbox* sandbox, FibrilRecord* parent);   // of a fibril that begins there; empty: nobody records or replays

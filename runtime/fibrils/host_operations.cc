@@ -12,6 +12,7 @@
 #include "runtime/concurrency/random.h"
 #include "runtime/drivers/beside.h"
 #include "runtime/drivers/host_files.h"
+#include "runtime/drivers/json_loader.h"
 #include "runtime/drivers/store/record_flow.h"
 #include "runtime/drivers/store/stored_driver.h"
 #include "runtime/drivers/stream_source.h"
@@ -110,6 +111,8 @@ void FibrilHost::warn(const vm::Fibril& vm, std::string_view message) {
   warning.message = answer == ToldWarnings::Answer::tell ? data::without_controls(message) : "there are more warnings like these, which are not shown";
   processor_.say(fibril, std::move(event));
 }
+
+data::JsonParser* FibrilHost::make_json_parser() { return runtime::make_json_parser(); }
 
 HostStatus FibrilHost::operation(HostCall& call, std::string_view name) {
   const AttachedSection attached;

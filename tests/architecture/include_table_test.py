@@ -25,7 +25,7 @@ MAY_INCLUDE = {
 ORDER = {
     "kernel": ["base", "syntax", "types", "calendar", "data", "code", "vm", "jit", "words/text", "words/streams", "words/regex",
                "words/csv", "words/json", "words", "checker", "checker/infer", "assist"],
-    "runtime": ["", "concurrency", "addresses", "io", "parse", "jail", "plugins/duck", "plugins/http", "sandbox", "drivers",
+    "runtime": ["", "concurrency", "addresses", "io", "parse", "jail", "plugins/duck", "plugins/http", "plugins/json", "sandbox", "drivers",
                 "drivers/http", "drivers/sh", "drivers/store", "wire", "offload", "constellation", "channels", "fibrils",
                 "fault_injection", "liveness", "scheduler", "node", "inspect", "session", "remote"],
     "shell": ["editor", "", "prompt", "tools", "lsp"],
@@ -55,6 +55,7 @@ HOMES = [
     (r"(zstd|zstd_errors|lzma|bzlib)\.h", r"kernel/words/text/codecs\.cc"),
     (r"brotli/.*", r"runtime/plugins/http/content_decoder\.cc"),
     (r"rapidjson/.*", r"kernel/data/json_events\.cc"),
+    (r"simdjson\.h", r"runtime/plugins/json/.*\.cc"),
     (r"utf8proc\.h", r"(kernel|shell|runtime/parse)/.*\.cc"),
     (r"xxhash\.h", r"(kernel|store|runtime)/.*\.cc"),
     (r"sodium/.*", r"(kernel/words|runtime/(wire|constellation))/.*\.cc"),

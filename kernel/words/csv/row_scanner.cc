@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "kernel/vm/ops.h"
 #include "kernel/words/text/windows_1252.h"
 
 namespace m31::words {
@@ -35,6 +36,41 @@ void RowScanner::bind_columns() {
     columns[i].met_odd_cell = &has_odd_cell_;
     if (!is_in_text[i]) read_cell(columns[i], {}, cells_[i]);
   }
+  bind_used_columns();
+}
+
+// If a column is missing, rows are made whole, so that the error can list the columns that there are.
+void RowScanner::bind_used_columns() {
+  const RowShape& shape = header_.shape();
+  const auto exists = [&](const std::string& name) { return shape.find(name) >= 0; };
+  narrow_type_ = nullptr;
+  narrow_cells_.clear();
+  if (options_.only && std::ranges::all_of(*options_.only, exists)) {
+    narrow_type_ = RowShape::of_cells(*options_.only).type();
+    for (const std::string& name : *options_.only)
+      narrow_cells_.push_back(&cells_[static_cast<std::size_t>(shape.find(name))]);
+  }
+  used_.clear();
+  unused_.clear();
+  for (const Target& target : targets_) (is_used(*target.column) ? used_ : unused_).push_back(target);
+}
+
+bool RowScanner::is_used(const Column& column) const {
+  return !narrow_type_ || types::field_index(narrow_type_, column.name) >= 0;
+}
+
+// The first code of a column is reported, whether or not the program looks at it.
+inline bool RowScanner::has_new_code(std::string_view record) const {
+  const std::vector<std::uint32_t>& cuts = *cutter_.cuts();
+  for (const Target& target : unused_) {
+    const std::size_t at = target.number == 0 ? 0 : cuts[target.number - 1] + 1;
+    const std::size_t end = target.number == cuts.size() ? record.size() : cuts[target.number];
+    // A code starts with a zero, or has too many digits for an Int. A sign, a blank or a quote may come before that.
+    if (end - at < 2 || record[at] > '9' || (record[at] > '0' && end - at < 19) || target.column->is_code) continue;
+    const std::size_t quote = record[at] == '"' ? 1 : 0;
+    if (data::is_code(record.substr(at + quote, end - at - 2 * quote))) return true;
+  }
+  return false;
 }
 
 // Only the cells of `targets` are looked at. REQUIRES: the row has as many cuts as the text has columns.
@@ -57,7 +93,7 @@ bool RowScanner::read_usual(std::string_view record) {
   if (record[0] == form().separator || record[0] == ' ' || header_.is_repeated_by(record)) return false;
   if (!cutter_.is_ascii() && !is_utf8(record)) return false;
   cutter_.begin_row();
-  return read_cut_row(record, targets_, read_cell);
+  return !has_new_code(record) && read_cut_row(record, used_, read_cell);
 }
 
 bool RowScanner::looks_ahead(std::string_view record) const {
@@ -207,6 +243,14 @@ bool RowScanner::refuse_count(std::string_view record, std::size_t count, bool& 
 }
 
 vm::Slot RowScanner::make_row(vm::Heap& heap) const {
+  if (narrow_type_) {
+    const vm::Root narrow(heap, vm::make_record(heap, narrow_type_, 0));
+    for (std::uint32_t i = 0; i < narrow_cells_.size(); ++i) {
+      const vm::Slot cell = boxed_cell(heap, *narrow_cells_[i]);
+      vm::field_slot(narrow.get(), i) = cell;
+    }
+    return vm::make_box(heap, narrow_type_->id, narrow.get(), true);
+  }
   const vm::Slot row = header_.shape().make(heap, cells_);
   return header_.is_dynamic() ? vm::make_box(heap, header_.shape().type()->id, row, true) : row;
 }

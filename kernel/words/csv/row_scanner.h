@@ -61,6 +61,9 @@ class RowScanner {
   };
 
   bool has_plain_numbers() const { return form().decimal == '.' && !form().has_groups; }
+  void bind_used_columns();
+  bool is_used(const Column& column) const;
+  bool has_new_code(std::string_view record) const;
   void begin_row(std::string_view record);
   template <class Read>
   bool read_cut_row(std::string_view record, std::span<const Target> targets, Read read);
@@ -83,6 +86,10 @@ class RowScanner {
   bool has_surveyed_ = false;  // find_kinds has seen a text.
 
   std::vector<Target> targets_;  // These are the columns of the text that are columns of the shape.
+  // If the program looks at some columns only, a row is a narrow record of them. The others are searched for codes.
+  std::vector<Target> used_, unused_;
+  const types::Type* narrow_type_ = nullptr;
+  std::vector<const Cell*> narrow_cells_;
   std::vector<Cell> cells_;
   bool is_cut_ = false, has_odd_cell_ = false;
   std::vector<std::string> origins_;

@@ -29,9 +29,9 @@ void RowScanner::find_kinds(vm::Fibril& fibril, std::string_view first_row, std:
       column.order = said.order != data::DayOrder::unknown ? said.order : survey.days.order();
     if (column.kind != Column::Kind::any) continue;
     column.is_mixed = column.is_mixed || survey.has_strings;
-    const bool is_of_numbers = survey.has_numbers || !survey.has_strings;
-    column.watched_gaps = is_of_numbers && has_file ? origins_max : 0;
-    column.watched_strings = is_of_numbers ? origins_max : 0;
+    const bool is_watched = (survey.has_numbers || !survey.has_strings) && is_used(column);
+    column.watched_gaps = is_watched && has_file ? origins_max : 0;
+    column.watched_strings = is_watched ? origins_max : 0;
     if (survey.has_codes && !std::exchange(column.is_code, true) && is_later)
       report_.warn_of_text(fibril, "there are codes like 01001 in `" + std::string(column.name) +
                                        "`, whose cells in the files before were read as numbers" +

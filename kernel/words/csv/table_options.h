@@ -1,6 +1,10 @@
 // TableOptions: what a program has said about a table that it reads.
 #pragma once
 
+#include <optional>
+#include <string>
+#include <vector>
+
 #include "kernel/types/type.h"
 #include "kernel/words/csv/table_form.h"
 
@@ -11,6 +15,7 @@ struct TableOptions {
   const types::Type* row = nullptr;  // It is Any, or the record type of the rows.
   FormSaid said;
   bool is_of_text = false;  // The table is a String of the program, which has no lines that a person could count.
+  std::optional<std::vector<std::string>> only;  // The program looks at no other columns.
 
   bool is_tsv(const TableForm& form) const { return usual == '\t' && form.separator == '\t'; }
 };

@@ -30,6 +30,7 @@ class TableStream final : public RowStream {
   std::span<const Cell> cells() const override { return given_; }
   NativeStatus read_type(NativeCall& call, const types::Type*& row, bool& may_grow) override;
   std::string_view file_name() const override { return texts_->name(); }
+  void read_only(std::vector<std::string> names) override { options_.only = std::move(names); }
 
   // Reads the cells of the next row. `found` stays false if there is none, or if read_type is asking.
   NativeStatus read_next(NativeCall& call, bool& found);
@@ -61,7 +62,7 @@ class TableStream final : public RowStream {
   void finish_row(vm::Fibril& fibril, std::string_view record);
 
   Counted<EachText> texts_;
-  const TableOptions options_;
+  TableOptions options_;
   TableReport report_{*texts_, options_};
   TableHeader header_{options_.row};
   RowScanner scanner_{options_, header_, report_};

@@ -53,14 +53,14 @@ const char* plain_string_end(const char* p, const char* end) {
   return nullptr;
 }
 
-// A number without an exponent, of 18 digits at most before its point when it is wanted: where it ends, or null. `cell`: where it goes, or null.
-const char* read_number(const char* p, const char* end, Cell* cell) {
+// A number without an exponent, below 9e18 when it is wanted or `is_strict`: where it ends, or null. `cell`: where it goes, or null.
+const char* read_number(const char* p, const char* end, Cell* cell, bool is_strict) {
   const char* const begin = p;
   if (*p == '-') ++p;
   const char* const digits = p;
   p = digits_end(p, end);
   const auto count = static_cast<std::size_t>(p - digits);
-  if (count == 0 || (count > 18 && cell) || (*digits == '0' && count > 1)) return nullptr;
+  if (count == 0 || (count > 18 && (cell || is_strict) && (count > 19 || *digits == '9')) || (*digits == '0' && count > 1)) return nullptr;
   const bool whole = p == end || *p != '.';
   if (!whole) {
     const char* const behind = p + 1;
@@ -85,7 +85,7 @@ bool begins_with(const char* p, const char* end, std::string_view text) {
 }
 
 // A scalar that begins at `p`: where it ends, or null.
-const char* read_scalar(const char* p, const char* end, Cell* cell) {
+const char* read_scalar(const char* p, const char* end, Cell* cell, bool is_strict = false) {
   if (p == end) return nullptr;
   switch (*p) {
     case '"': {
@@ -111,7 +111,7 @@ const char* read_scalar(const char* p, const char* end, Cell* cell) {
       if (!begins_with(p, end, "null")) return nullptr;
       if (cell) cell->state = Cell::State::none;
       return p + 4;
-    default: return read_number(p, end, cell);
+    default: return read_number(p, end, cell, is_strict);
   }
 }
 
@@ -177,13 +177,13 @@ bool JsonPattern::matches(const Place& place, const char* at, const char* end) {
   return size <= 16 || std::memcmp(at + 16, place.before.data() + 16, size - 16) == 0;
 }
 
-bool JsonPattern::match(std::string_view line, std::span<Cell> cells) const {
+bool JsonPattern::match(std::string_view line, std::span<Cell> cells, bool checks_all) const {
   const char* p = line.data();
   const char* const end = p + line.size();
   const Place* place = places_.data();
   for (const Place* const last = place + places_.size() - 1; place != last; ++place) {
     if (!matches(*place, p, end)) return false;
-    p = read_scalar(p + place->before.size(), end, place->column < 0 ? nullptr : &cells[static_cast<std::size_t>(place->column)]);
+    p = read_scalar(p + place->before.size(), end, place->column < 0 ? nullptr : &cells[static_cast<std::size_t>(place->column)], checks_all);
     if (!p) return false;
   }
   return matches(*place, p, end) && p + place->before.size() == end;

@@ -5,7 +5,7 @@
 //
 // A line that matches is read without the parser, and is as valid as the one that the pattern was learnt from: the texts are the same, and
 // each value is checked by JSON's grammar. What the pattern leaves open is refused, and then the parser decides: objects and lists
-// as values, strings with escapes, numbers with exponents or more than 18 digits, other keys, other spacing. (The speculation is Mison's,
+// as values, strings with escapes, numbers with exponents or from 9e18 on, other keys, other spacing. (The speculation is Mison's,
 // Li et al., VLDB 2017; its answer is checked here, not trusted.)
 //
 // Owned by one stream.
@@ -30,8 +30,8 @@ class JsonPattern {
   bool known() const { return !places_.empty(); }
 
   // Fills the cells of the wanted values; the others are left alone. False: ask the parser (the cells may have been changed).
-  // Texts point into the line.
-  bool match(std::string_view line, std::span<Cell> cells) const;
+  // Texts point into the line. With `checks_all` the numbers that are not wanted have to fit as well.
+  bool match(std::string_view line, std::span<Cell> cells, bool checks_all = false) const;
 
  private:
   struct Place {

@@ -11,6 +11,7 @@
 #include <span>
 #include <string>
 #include <string_view>
+#include <vector>
 
 #include "kernel/words/streams/native_state.h"
 #include "kernel/words/streams/row_shape.h"
@@ -42,6 +43,9 @@ class RowStream : public ItemStream {
     may_grow = true;
     return NativeStatus::done;
   }
+  // The program looks at these fields only, so `next` may give records that have no others. The other fields are still checked. REQUIRES: the
+  // items are Anys, and nothing has been read.
+  virtual void read_only(std::vector<std::string> names) = 0;
   virtual std::string_view file_name() const = 0;   // Returns the file of the row that was read last, or an empty string.
   // In the order of `wanted`; they point into the row's text, until the next call.
   virtual std::span<const Cell> cells() const = 0;

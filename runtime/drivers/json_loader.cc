@@ -1,0 +1,17 @@
+#include "runtime/drivers/json_loader.h"
+
+#include <dlfcn.h>
+
+#include "runtime/drivers/beside.h"
+
+namespace m31::runtime {
+
+data::JsonParser* make_json_parser() {
+  static const auto make = [] {
+    void* const library = dlopen(beside_executable("m31_json.so").c_str(), RTLD_NOW | RTLD_LOCAL);
+    return reinterpret_cast<data::MakeJsonParser>(library ? dlsym(library, "m31_make_json_parser") : nullptr);
+  }();
+  return make ? make(data::json_plugin_version) : nullptr;
+}
+
+}  // namespace m31::runtime
