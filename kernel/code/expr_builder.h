@@ -40,6 +40,21 @@ class ExprBuilder {
     made->integer = value ? 1 : 0;
     return made;
   }
+  // `text` must outlive the expression.
+  const Expr* string(std::string_view text) const {
+    Expr* const made = make(core::Op::string, types::basic(types::TypeKind::string));
+    made->text = text;
+    return made;
+  }
+  // Returns a copy of `expr` with change(kid) in place of each kid.
+  template <class Change>
+  Expr* with_kids(const Expr& expr, Change change) const {
+    Kids kids;
+    for (const Expr* kid : expr.kids) kids.push_back(change(*kid));
+    Expr* const copy = arena_.make<Expr>(expr);
+    copy->kids = arena_.copy(kids);
+    return copy;
+  }
   const Expr* read(std::uint32_t local) const { return make(core::Op::local, function_.locals[local].type, {}, local); }
   const Expr* set(std::uint32_t local, const Expr* value) const {
     return make(core::Op::set_local, none_type(), {value}, local);

@@ -7,6 +7,7 @@
 #include "kernel/code/fold.h"
 #include "kernel/code/purity.h"
 #include "kernel/code/small_values.h"
+#include "kernel/code/used_fields.h"
 
 namespace m31::code {
 namespace {
@@ -77,7 +78,7 @@ Inliner::Inliner(Inlined& to, const FnInstance& original) : to_(to), original_(o
   to_.sites.push_back({&original, 0, 0});
 }
 
-void Inliner::run() { to_.function.body = rewrite(*original_.body, nullptr); }
+void Inliner::run() { to_.function.body = rewrite(*with_used_fields(to_.function, to_.arena), nullptr); }
 
 std::uint32_t Inliner::fresh_local(const types::Type* type) {
   to_.function.locals.push_back({"", type});

@@ -55,6 +55,14 @@ NativeStatus source_file(NativeCall& call) {
   return done(call, vm::make_string(call.heap, rows ? rows->file_name() : std::string_view()));
 }
 
+// args: a reader's stream, and the names of the fields that the program looks at (kernel/code/used_fields.h).
+NativeStatus read_only(NativeCall& call) {
+  std::vector<std::string> names;
+  for (std::uint32_t i = 1; i < call.arg_count; ++i) names.emplace_back(vm::text_of(call.args[i]));
+  native_object<RowStream>(call.args[0])->read_only(std::move(names));
+  return done(call, call.args[0]);
+}
+
 // args: a List[Any]. Returns one without rows that has the same columns.
 NativeStatus without_rows(NativeCall& call) { return done(call, vm::empty_table_like(call.heap, call.args[0])); }
 
@@ -66,9 +74,13 @@ NativeStatus with_column_type(NativeCall& call) {
   return done(call, vm::make_box(call.heap, types::list_of(row)->id, empty, true));
 }
 
-constexpr vm::NativeEntry row_source_entries[] = {
-    {"rows.source", row_source}, {"rows.columns", source_columns}, {"rows.orColumns", rows_or_columns},
-    {"rows.file", source_file},  {"rows.none", without_rows},      {"rows.withColumnType", with_column_type}};
+constexpr vm::NativeEntry row_source_entries[] = {{"rows.source", row_source},
+                                                  {"rows.columns", source_columns},
+                                                  {"rows.orColumns", rows_or_columns},
+                                                  {"rows.only", read_only, 1},
+                                                  {"rows.file", source_file},
+                                                  {"rows.none", without_rows},
+                                                  {"rows.withColumnType", with_column_type}};
 
 }  // namespace
 }  // namespace m31::words

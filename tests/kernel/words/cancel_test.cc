@@ -33,6 +33,7 @@ const std::set<std::string_view> short_words = {
     "parse.formatted",
     "rows.file",
     "rows.none",
+    "rows.only",
     "rows.source",
     "rows.withColumnType",
     "time.layout",
