@@ -107,6 +107,8 @@ struct FnInstance {
   std::vector<bool> is_var;           // per parameter
   const types::Type* result = nullptr;
   bool gives_items = false;           // it is a stream, even where each `give` is optimised away
+  bool is_of_library = false;
+  bool is_hidden = false;             // The compiler made it, and traces leave it out.
   const types::Type* in = nullptr;    // what PARENT.recv gives; never when it is not used
   const types::Type* out = nullptr;   // union of what is sent to PARENT and the result
   std::vector<std::string_view> effects;           // capabilities, "chan", "any"; sorted

@@ -71,6 +71,17 @@ void destroy(Fibril* fibril) {
   give_fibril_block(fibril);
 }
 
+void restart(Fibril& fibril, const code::FnCode* code) {
+  fibril.code = code;
+  fibril.pc = code->instructions.data();
+  fibril.base = fibril.stack + frame_header_slots;
+  fibril.base[-2] = fibril.base[-1] = 0;
+  std::fill_n(fibril.base, code->parameter_count + code->capture_count, 0);
+  fibril.error = fibril.completion = 0;
+  fibril.wanted = nullptr;
+  fibril.state = State::runnable;
+}
+
 void free_values(Fibril& fibril) {
   free_heap(fibril.heap);
   fibril.heap.in_block = true;                   // nothing is left to be freed
@@ -239,7 +250,7 @@ std::vector<FrameInfo> told(const std::vector<FrameInfo>& taken) {
   std::vector<FrameInfo> told;
   for (const FrameInfo& frame : taken) {
     code::for_each_function_at(*frame.code, frame.pc, [&](const core::FnInstance& function, std::uint32_t offset) {
-      told.push_back({frame.code, frame.pc, &function, offset, code::line_of(function, offset)});
+      if (!function.is_hidden) told.push_back({frame.code, frame.pc, &function, offset, code::line_of(function, offset)});
     });
     if (frame.is_outermost && !told.empty()) told.back().is_outermost = true;
   }

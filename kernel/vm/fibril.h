@@ -45,6 +45,8 @@ struct FrameInfo {                       // for error traces and inspection
 // The interface; its layout is the VM's own (fibril_impl in kernel/vm/*.cc).
 Fibril* make_fibril(const code::FnCode* code, const Limits& limits);
 void destroy(Fibril* fibril);
+// Drops its frames and makes it new again, but keeps its heap and globals. REQUIRES: it was made with `code`, and not killed.
+void restart(Fibril& fibril, const code::FnCode* code);
 void free_values(Fibril& fibril);                // all that it has, before it is destroyed: of many it takes long
 
 Heap& heap_of(Fibril& fibril);

@@ -9,14 +9,12 @@
 #include <string_view>
 
 #include "kernel/base/error_kind.h"
+#include "kernel/data/json_plugin.h"
+#include "kernel/vm/flow_threads.h"
 #include "kernel/vm/native.h"
 
 namespace m31::code {
 struct FnCode;
-}
-
-namespace m31::data {
-class JsonParser;
 }
 
 namespace m31::vm {
@@ -58,8 +56,10 @@ class Host {
   virtual bool is_to_end(const Fibril&) { return false; }
   // What a native word has to tell whoever runs the program, beside its result: `warn` in fibril.h.
   virtual void warn(const Fibril&, std::string_view) {}
-  // Returns a new quick parser of JSON (kernel/data/json_plugin.h), or null if there is none.
-  virtual data::JsonParser* make_json_parser() { return nullptr; }
+  // Returns what makes quick parsers of JSON on any thread, or null.
+  virtual data::MakeJsonParser json_parser_maker() { return nullptr; }
+  // Returns the threads on which this fibril's flows may be split, or null if they have to run in sequence.
+  virtual FlowThreads* flow_threads(const Fibril&) { return nullptr; }
   // The names chan.make (args: type, capacity), chan.send, chan.recv, chan.close of the standard library are the
   // functions above.
  protected:

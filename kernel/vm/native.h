@@ -92,11 +92,6 @@ NativeFunction find_native(std::string_view name);   // null when there is none
 // ---- Streams, as native words see them ------------------------------------------------------
 // A Stream value is a Handle whose object is a TextStream or another host stream. Its chunks come
 // from the host as they are read: the first native word that needs one returns `blocked`.
-//
-// A helper runs a job soon, on another thread; false: nobody does, and the job is gone. It may be called on any thread, and by
-// a job too. Jobs are short, do not wait, and touch nothing of a fibril.
-using Helper = std::function<bool(std::function<void()> job)>;
-
 class ChunkSource : public HostObject {
  public:
   enum class State : std::uint8_t { ready, wait, again, end, failed };
@@ -116,10 +111,16 @@ class ChunkSource : public HostObject {
   };
   virtual std::span<const TextBegin> text_begins() const { return {}; }
   virtual std::string_view text_name(std::size_t) const { return {}; }   // "sales.csv"; empty: it has none
-  virtual Helper helper() { return nullptr; }    // for words that read much; null: there is none
+  virtual std::uint64_t size_bytes() const { return 0; }                 // It is 0 if that is not known.
+
+  // ---- for flows that are split (kernel/words/flows)
+  virtual bool can_look() const { return false; }        // Only then are the next two of use.
+  virtual State look(Fibril&) { return State::wait; }    // It is like poll, but nobody is woken after `wait`.
   // What wakes this fibril, once and from any thread, after a word of it returns `blocked`; it may come before that.
-  // REQUIRES: helper() gave one.
   virtual std::function<void()> wake_of(Fibril&) { return nullptr; }
+  virtual std::size_t text_count() const { return 0; }   // So many texts can be opened again.
+  // Returns a new source of the texts [first, end), with one count. It calls `wake` in place of waking a fibril, unless that is null. Any thread.
+  virtual ChunkSource* open_texts(std::size_t, std::size_t, const std::function<void()>&) const { return nullptr; }
 };
 
 // A stream of values that are no text, behind a handle whose object gives it as items().

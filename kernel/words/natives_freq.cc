@@ -13,17 +13,22 @@ namespace {
 class FreqJob final : public NativeObject {
  public:
   FreqJob() : ranking_(table_, Ranking::Order::by_word) {}
-  explicit FreqJob(TextStream& stream) : FreqJob() { pass_ = std::make_unique<StreamPass>(Tallies::each, stream); }
-  NativeStatus run(NativeCall& call);
+
+  // Each of these is called until it is done. The first argument of the call is the stream or list.
+  NativeStatus add(NativeCall& call);
+  NativeStatus merge(NativeCall& call, const FreqJob& other);
+  NativeStatus make_map(NativeCall& call);
+  NativeStatus run(NativeCall& call);    // add, and then make_map
 
  private:
   NativeStatus count_list(NativeCall& call, Slot list);
-  NativeStatus make_map(NativeCall& call);
+  NativeStatus count_stream(NativeCall& call, Slot stream);
+  NativeStatus within_memory(NativeCall& call, NativeStatus status);
 
   FreqTable table_;
-  std::unique_ptr<StreamPass> pass_;     // of a stream, until its table is table_
+  std::unique_ptr<StreamPass> pass_;     // of the stream that is being added
   bool counted_ = false;
-  std::size_t next_ = 0;                 // item of the list, then of the ranking
+  std::size_t next_ = 0;                 // item of the list, slot of the other table, or item of the ranking
   Ranking ranking_;
 };
 
@@ -71,41 +76,83 @@ NativeStatus FreqJob::make_map(NativeCall& call) {
   return done(call, result.get());
 }
 
-NativeStatus FreqJob::run(NativeCall& call) {
-  if (!counted_) {
-    const NativeStatus status = pass_ ? pass_->run(call) : count_list(call, first_argument(call));
-    if ((pass_ ? pass_->bytes() : table_.bytes()) > vm::room_bytes(call.heap)) {
-      const FreqTable& table = pass_ ? pass_->tally().table : table_;
-      vm::kill(call.fibril, ErrorKind::limit_exceeded, "the memory limit was reached while counting " + std::to_string(table.size()) + " different texts");
-      return NativeStatus::again;
-    }
-    if (status != NativeStatus::done) return status;
-    if (pass_) {
-      table_.swap(pass_->tally().table);
-      pass_.reset();
-    }
-    counted_ = true;
-    next_ = 0;
+NativeStatus FreqJob::count_stream(NativeCall& call, Slot handle) {
+  if (!pass_) {
+    TextStream* const stream = TextStream::behind(handle);
+    if (!stream) return call.raise(ErrorKind::type_error, "this stream is not one of text");
+    if (!stream->can_use()) return call.raise(ErrorKind::value_error, "this stream was used before: a stream is used once");
+    pass_ = std::make_unique<StreamPass>(*stream, table_);
   }
+  return pass_->run(call);
+}
+
+NativeStatus FreqJob::within_memory(NativeCall& call, NativeStatus status) {
+  if (table_.bytes() > vm::room_bytes(call.heap)) {
+    vm::kill(call.fibril, ErrorKind::limit_exceeded, "the memory limit was reached while counting " + std::to_string(table_.size()) + " different texts");
+    return NativeStatus::again;
+  }
+  if (status != NativeStatus::done) return status;
+  pass_.reset();
+  next_ = 0;
+  return status;
+}
+
+NativeStatus FreqJob::add(NativeCall& call) {
+  const bool is_list = call.types[0]->kind == types::TypeKind::list;
+  return within_memory(call, is_list ? count_list(call, first_argument(call)) : count_stream(call, first_argument(call)));
+}
+
+NativeStatus FreqJob::merge(NativeCall& call, const FreqJob& other) {
+  while (next_ < other.table_.slots()) {
+    if (table_.growing()) table_.grow_step(quantum_items);
+    else next_ = table_.try_merge(other.table_, next_, quantum_items);
+    if (spent(call, 4 * quantum_items)) return within_memory(call, NativeStatus::again);
+  }
+  return within_memory(call, NativeStatus::done);
+}
+
+NativeStatus FreqJob::run(NativeCall& call) {
+  if (!counted_)
+    if (const NativeStatus status = add(call); status != NativeStatus::done) return status;
+  counted_ = true;
   return make_map(call);
 }
 
-FreqJob& freq_job(NativeCall& call, FreqJob* (*make)(NativeCall&)) {
+// args: a stream or list of strings.
+NativeStatus freq_texts(NativeCall& call) {
   if (!resumed(call)) {
     suspend_with(call, slot_count, slot_count);
-    const Slot handle = vm::make_handle(call.heap, make(call));
+    const Slot handle = vm::make_handle(call.heap, new FreqJob);
     state_slot(call, job) = handle;
   }
-  return *native_object<FreqJob>(state_slot(call, job));
+  return native_object<FreqJob>(state_slot(call, job))->run(call);
 }
 
-NativeStatus freq_stream(NativeCall& call) {
-  if (!resumed(call)) {
-    const TextStream* const stream = TextStream::behind(call.args[0]);
-    if (!stream) return call.raise(ErrorKind::type_error, "this stream is not one of text");
-    if (!stream->can_use()) return call.raise(ErrorKind::value_error, "this stream was used before: a stream is used once");
-  }
-  return freq_job(call, [](NativeCall& c) { return new FreqJob(*TextStream::behind(first_argument(c))); }).run(call);
+// A flow takes the same steps one by one. Its table is the only item of a list, since the checker lets a stream be used once.
+FreqJob& job_in(Slot list) { return *native_object<FreqJob>(vm::list_at(list, 0)); }
+
+NativeStatus freq_start(NativeCall& call) {
+  vm::Root list(call.heap, vm::make_list(call.heap, true, 1));
+  vm::list_append(call.heap, list, vm::make_handle(call.heap, new FreqJob));
+  return done(call, list.get());
+}
+
+// args: a stream, the table.
+NativeStatus freq_add(NativeCall& call) {
+  const NativeStatus status = job_in(call.args[1]).add(call);
+  return status == NativeStatus::done ? done(call, 0) : status;
+}
+
+// args: the table, another one.
+NativeStatus freq_merge(NativeCall& call) {
+  const NativeStatus status = job_in(call.args[0]).merge(call, job_in(call.args[1]));
+  return status == NativeStatus::done ? done(call, 0) : status;
+}
+
+// args: the table.
+NativeStatus freq_finish(NativeCall& call) {
+  if (!resumed(call)) suspend_with(call, slot_count, slot_count);
+  return job_in(first_argument(call)).make_map(call);
 }
 
 // Items of any other type: sorted, then equal neighbours are counted.
@@ -145,10 +192,11 @@ NativeStatus freq_items(NativeCall& call) {
 
 NativeStatus freq_list(NativeCall& call) {
   if (call.types[0]->args[0]->kind != types::TypeKind::string) return freq_items(call);
-  return freq_job(call, [](NativeCall&) { return new FreqJob; }).run(call);
+  return freq_texts(call);
 }
 
-constexpr vm::NativeEntry freq_entries[] = {{"freq.list", freq_list}, {"freq.stream", freq_stream}};
+constexpr vm::NativeEntry freq_entries[] = {{"freq.list", freq_list}, {"freq.stream", freq_texts}, {"freq.start", freq_start},
+                                            {"freq.add", freq_add},   {"freq.merge", freq_merge},  {"freq.finish", freq_finish}};
 
 }  // namespace
 }  // namespace m31::words

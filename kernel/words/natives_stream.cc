@@ -111,13 +111,14 @@ NativeStatus next_bytes(NativeCall& call) {
 // ---- counting, which runs the whole pipeline ----
 class CountJob final : public NativeObject {
  public:
-  explicit CountJob(TextStream& stream) : pass_(Tallies::all, stream) {}
+  explicit CountJob(TextStream& stream) : pass_(stream, count_) {}
   NativeStatus run(NativeCall& call) {
     const NativeStatus status = pass_.run(call);
-    return status == NativeStatus::done ? done(call, static_cast<Slot>(pass_.tally().count)) : status;
+    return status == NativeStatus::done ? done(call, static_cast<Slot>(count_)) : status;
   }
 
  private:
+  std::int64_t count_ = 0;
   StreamPass pass_;
 };
 

@@ -25,7 +25,8 @@ constexpr std::chrono::milliseconds terminal_look_every{50};
 // job or watch have gone; who holds the intake's claim owns the fields.
 class Reader final : public ChunkProducer, public std::enable_shared_from_this<Reader> {
  public:
-  Reader(IoThread& io, std::vector<std::string> paths) : io_(io), paths_(std::move(paths)) {}
+  // The first of the paths is the text with the number `first`.
+  Reader(IoThread& io, std::vector<std::string> paths, std::size_t first = 0) : io_(io), paths_(std::move(paths)), first_(first) {}
   Reader(IoThread& io, int fd, std::string shown) : io_(io), shown_(std::move(shown)) {
     fd_ = fcntl(fd, F_DUPFD_CLOEXEC, 3);
     if (fd_ < 0)
@@ -54,6 +55,11 @@ class Reader final : public ChunkProducer, public std::enable_shared_from_this<R
   }
 
   bool is_all_there() const override { return !has_met_pipe_.load(std::memory_order_relaxed); }
+
+  std::shared_ptr<ChunkProducer> reopen(const Flow& flow, std::size_t first, std::size_t end) const override {
+    const auto paths = std::span(flow.paths).subspan(first, end - first);
+    return std::make_shared<Reader>(io_, std::vector(paths.begin(), paths.end()), first);
+  }
 
   void abandon() override {
     intake.close();
@@ -175,7 +181,7 @@ class Reader final : public ChunkProducer, public std::enable_shared_from_this<R
       char last = room[separator + static_cast<std::size_t>(got) - 1];
       ends_in_newline_ = last == '\n';
       owes_newline_ = false;
-      if (std::exchange(is_new_file_, false)) intake.begin_text(separator, next_ - 1);
+      if (std::exchange(is_new_file_, false)) intake.begin_text(separator, first_ + next_ - 1);
       intake.commit(separator + static_cast<std::size_t>(got));
       return blocking ? Step::read_blocking : Step::read;
     }
@@ -197,6 +203,7 @@ class Reader final : public ChunkProducer, public std::enable_shared_from_this<R
 
   IoThread& io_;
   std::vector<std::string> paths_;
+  std::size_t first_ = 0;
   std::size_t next_ = 0;                 // in paths_: the one to open next
   std::string shown_;                    // the one being read
   int fd_ = -1;
@@ -219,19 +226,30 @@ class StreamSource final : public FlowSource {
   void retain() override { count_.fetch_add(1, std::memory_order_relaxed); }
   void drop() override {
     if (count_.fetch_sub(1, std::memory_order_acq_rel) != 1) return;
-    flow_->has_ended.store(true, std::memory_order_relaxed);
+    if (!is_part_) flow_->has_ended.store(true, std::memory_order_relaxed);
     producer_->abandon();
     delete this;
   }
   std::uint64_t identity() const override { return identity_; }
   std::uint8_t role() const override { return static_cast<std::uint8_t>(vm::HandleRole::stream); }
 
-  State poll(vm::Fibril& fibril) override {
+  State poll(vm::Fibril& fibril) override { return next_chunk(fibril, true); }
+  bool can_look() const override { return true; }
+  State look(vm::Fibril& fibril) override { return next_chunk(fibril, false); }
+  // Only regular files can be read twice.
+  std::size_t text_count() const override { return flow_->from == Flow::From::files && is_all_there() ? flow_->paths.size() : 0; }
+  ChunkSource* open_texts(std::size_t first, std::size_t end, const std::function<void()>& wake) const override {
+    auto* const part = new StreamSource(producer_->reopen(*flow_, first, end), flow_, wake ? [wake](vm::Fibril&) { return wake; } : make_wake_);
+    part->is_part_ = true;
+    return part;
+  }
+
+  State next_chunk(vm::Fibril& fibril, bool may_wait) {
     if (refusal_ && !(refused_ = refusal_(fibril, capability_)).empty()) return State::failed;
     if (has_chunk_) return State::ready;
     flow_->has_begun.store(true, std::memory_order_relaxed);
-    auto next = producer_->intake.next(chunk_, [&] { return make_wake_(fibril); });
-    if (next == ChunkIntake::Next::ended || next == ChunkIntake::Next::failed) flow_->has_ended.store(true, std::memory_order_relaxed);
+    auto next = producer_->intake.next(chunk_, [&] { return may_wait ? make_wake_(fibril) : nullptr; });
+    if ((next == ChunkIntake::Next::ended || next == ChunkIntake::Next::failed) && !is_part_) flow_->has_ended.store(true, std::memory_order_relaxed);
     if (next == ChunkIntake::Next::ended) return State::end;
     if (next == ChunkIntake::Next::failed) return State::failed;
     has_chunk_ = next == ChunkIntake::Next::chunk;
@@ -256,8 +274,6 @@ class StreamSource final : public FlowSource {
     return flow_->from != Flow::From::descriptor && text < flow_->paths.size() ? flow_->paths[text] : std::string_view();
   }
   const std::shared_ptr<Flow>& flow() const override { return flow_; }
-  void lend(vm::Helper helper) override { helper_ = std::move(helper); }
-  vm::Helper helper() override { return helper_; }
   void ask(Refusal refusal, std::string_view capability) override {
     refusal_ = refusal;
     capability_ = capability;
@@ -270,7 +286,6 @@ class StreamSource final : public FlowSource {
   std::shared_ptr<ChunkProducer> producer_;
   std::shared_ptr<Flow> flow_;
   MakeWake make_wake_;
-  vm::Helper helper_;
   Refusal refusal_ = nullptr;
   std::string refused_;                  // of the last look
   std::string_view capability_;
@@ -278,6 +293,7 @@ class StreamSource final : public FlowSource {
   std::atomic<std::uint32_t> count_{1};
   data::Text chunk_;
   bool has_chunk_ = false;
+  bool is_part_ = false;                 // It reads some of the files of another source's flow.
 };
 
 }  // namespace

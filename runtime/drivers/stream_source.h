@@ -55,6 +55,8 @@ class ChunkProducer {
   virtual void start() = 0;                // lets reading go on if there is room. Consumer's thread
   virtual void abandon() { intake.close(); }
   virtual bool is_all_there() const { return true; }   // See vm::ChunkSource.
+  // Returns another producer, of the flow's files [first, end), or null if it cannot make one. Any thread.
+  virtual std::shared_ptr<ChunkProducer> reopen(const Flow&, std::size_t, std::size_t) const { return nullptr; }
   ChunkIntake intake;
 };
 
@@ -62,10 +64,9 @@ class FlowSource : public vm::ChunkSource {
  public:
   std::string plan() const final { return plan_of(*flow()); }
   vm::About about() const final { return flow()->about; }
+  std::uint64_t size_bytes() const final { return flow()->total; }
   bool is_of_several() const final { return flow()->paths.size() > 1; }
   virtual const std::shared_ptr<Flow>& flow() const = 0;
-  // Lets words that read much of it use a second thread. Before anybody reads.
-  virtual void lend(vm::Helper helper) = 0;
   // What the sandbox of who reads has to grant. Before anybody reads.
   virtual void ask(Refusal refusal, std::string_view capability) = 0;
 };

@@ -40,7 +40,8 @@ class FibrilHost final : public vm::Host {
   bool is_slice_over() override;
   bool is_to_end(const vm::Fibril& fibril) override;
   void warn(const vm::Fibril& fibril, std::string_view message) override;
-  data::JsonParser* make_json_parser() override;
+  data::MakeJsonParser json_parser_maker() override;
+  vm::FlowThreads* flow_threads(const vm::Fibril& fibril) override;
 
   bool tell_failure(FibrilRecord& fibril);     // whether somebody had asked for it. REQUIRES: in a sandbox
   static std::string track_in(Sandbox* sandbox, FibrilRecord* parent);   // of a fibril that begins there; empty: nobody records or replays

@@ -77,11 +77,6 @@ std::int64_t clock_ns(clockid_t clock) {
 
 }  // namespace
 
-vm::Helper helper_of(Node& node) {
-  if (node.scheduler().workers_max() == 0) return nullptr;
-  return [&io = node.io()](std::function<void()> job) { return io.pool().submit(std::move(job)); };
-}
-
 std::function<void()> make_wake(vm::Fibril& vm) {
   const AttachedSection attached;
   FibrilRecord& fibril = record_of(vm);
@@ -112,7 +107,15 @@ void FibrilHost::warn(const vm::Fibril& vm, std::string_view message) {
   processor_.say(fibril, std::move(event));
 }
 
-data::JsonParser* FibrilHost::make_json_parser() { return runtime::make_json_parser(); }
+data::MakeJsonParser FibrilHost::json_parser_maker() { return make_json_parser; }
+
+// A sandbox must not be charged for guesses, and whoever observes a fibril wants to see all of its work.
+vm::FlowThreads* FibrilHost::flow_threads(const vm::Fibril& vm) {
+  const FibrilRecord& fibril = record_of(vm);
+  const bool is_observed = fibril.extra_ && (fibril.extra_->trace || fibril.extra_->profile || !fibril.extra_->followed.empty());
+  MapperThreads& threads = node_of(fibril).mapper_threads();
+  return fibril.sandbox || is_observed || threads.count() < 2 ? nullptr : &threads;
+}
 
 HostStatus FibrilHost::operation(HostCall& call, std::string_view name) {
   const AttachedSection attached;
@@ -215,7 +218,6 @@ HostStatus FibrilHost::do_operation(HostCall& call, std::string_view name) {
       if (!session.stdin_stream) {
         const int fd = session.open_stdin ? session.open_stdin() : session.stdin_fd;
         FlowSource* const source = make_fd_source(node_of(record_of(call.fibril)).io(), fd, "standard input", make_wake);
-        source->lend(helper_of(node_of(record_of(call.fibril))));
         source->ask(refusal_to_read, "stdin");
         session.watch(source->flow());
         session.stdin_stream = source;
@@ -351,7 +353,6 @@ HostStatus FibrilHost::open_files(HostCall& call) {
         bytes += static_cast<std::uint64_t>(each.items[1].integer);
       }
       FlowSource* source = make_files_source(node.io(), std::move(paths), make_wake, bytes);
-      source->lend(helper_of(node));
       source->ask(refusal_to_read, "host");
       pending->processor->on_flow(*pending, source, source->flow());
     });
@@ -368,7 +369,6 @@ HostStatus FibrilHost::open_stored(HostCall& call) {
     pending->processor->deliver([&node, pending, opened = std::move(opened)] {
       if (!opened) return pending->processor->on_reply(*pending, std::unexpected(opened.error()));
       FlowSource* source = make_source(opened->producer, opened->flow, make_wake);
-      source->lend(helper_of(node));
       source->ask(refusal_to_read, "fs");
       pending->processor->on_flow(*pending, source, opened->flow);
     });

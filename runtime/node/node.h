@@ -11,6 +11,7 @@
 
 #include "runtime/drivers/driver.h"
 #include "runtime/io/io_thread.h"
+#include "runtime/node/mapper_threads.h"
 #include "runtime/scheduler/scheduler.h"
 #include "runtime/session.h"
 
@@ -31,6 +32,7 @@ class Node {
   Constellation* constellation() { return constellation_.get(); }  // null: it connects to nobody
   RemoteCalls* remote_calls() { return remote_calls_.get(); }      // likewise
   IoThread& io() { return io_; }
+  MapperThreads& mapper_threads() { return mapper_threads_; }
   Driver* driver(std::string_view name);   // made at first use, and anew once it has failed; null when there is none
   std::shared_ptr<ParseClient> parsers();  // for driver_table.cc, under the driver's lock
   Driver* driver_if_made(std::string_view name);
@@ -45,6 +47,7 @@ class Node {
   std::unique_ptr<Constellation> constellation_;
   std::unique_ptr<RemoteCalls> remote_calls_;
   Scheduler scheduler_;
+  MapperThreads mapper_threads_{scheduler_.workers_max() + 1};
   std::mutex mutex_;  // guards what follows
   std::vector<std::unique_ptr<Driver>> drivers_;
   std::vector<std::unique_ptr<Driver>> failed_drivers_;  // whose calls may still be under way

@@ -20,6 +20,15 @@ void RowScanner::begin_text(const TableForm& form) {
   encoding_ = Encoding::utf8;
 }
 
+void RowScanner::remember(const Memory& memory) {
+  begin_text(memory.form);
+  cutter_.remember(memory.cutter);
+  encoding_ = memory.encoding;
+  has_blank_runs_ = false;
+  has_surveyed_ = true;
+  bind_columns();
+}
+
 void RowScanner::bind_columns() {
   const std::span<Column> columns = header_.shape().columns();
   const std::span<const int> places = header_.places();

@@ -52,8 +52,18 @@ class RowScanner {
   std::span<const Cell> cells() const { return cells_; }  // There is one for each column of the shape.
   vm::Slot make_row(vm::Heap& heap) const;
 
- private:
+  // This is what it knows about the text at hand.
   enum class Encoding : std::uint8_t { utf8, windows_1252, unknown };
+  struct Memory {
+    TableForm form;
+    TableCells::Memory cutter;
+    Encoding encoding = Encoding::utf8;
+    bool operator==(const Memory&) const = default;
+  };
+  Memory memory() const { return {form(), cutter_.memory(), encoding_}; }
+  void remember(const Memory& memory);  // REQUIRES: the header is known.
+
+ private:
   struct Target {
     std::size_t number;  // This counts the columns of the text.
     Column* column;

@@ -12,6 +12,8 @@
 #include <cstdint>
 #include <string>
 #include <string_view>
+#include <tuple>
+#include <utility>
 #include <vector>
 
 #include "kernel/words/csv/csv_marks.h"
@@ -39,7 +41,10 @@ class TableCells final : public RecordEnds {
   bool is_ascii() const { return cut_ && !marks_.has_high_bytes(); }
 
   // ---- cells of a row, one after the other
-  void begin_row() { scratch_.clear(); }
+  void begin_row() {
+    scratch_.clear();
+    has_odd_backslash_ = false;
+  }
   // The cell at `at`, which advances behind its separator, past the end after the last. False: it is no cell, and
   // fault() says why. An escape is read only in one that is wanted.
   bool take(std::string_view row, std::size_t& at, bool wanted, std::string_view& cell);
@@ -50,11 +55,17 @@ class TableCells final : public RecordEnds {
   // Of TSV: what backslashes mean is found when the first comes, in what has come of the text from there on.
   bool knows_backslashes() const { return !encloses_ || backslash_ != Backslash::unknown; }
   void look_at_backslashes(std::string_view text);
-  bool has_odd_backslash() const { return has_odd_backslash_; }  // which begins no escape, though those before it did
+  // Returns whether this row has a backslash that begins no escape, though those before it did.
+  bool has_odd_backslash() const { return has_odd_backslash_; }
+
+  // This is what it has learnt from the rows so far.
+  enum class Backslash : std::uint8_t { unknown, text, escape };
+  using Memory = std::pair<Backslash, bool>;
+  Memory memory() const { return {backslash_, has_several_}; }
+  void remember(Memory memory) { std::tie(backslash_, has_several_) = memory; }
 
  private:
   enum class At : std::uint8_t { begin, plain, quoted, quote } at_ = At::begin;  // of a cell
-  enum class Backslash : std::uint8_t { unknown, text, escape };
 
   std::size_t find_enclosed(std::string_view text, std::size_t from);
   std::size_t end_of_row(std::string_view text, bool ends, bool& open);

@@ -21,6 +21,7 @@ class TableHeader {
  public:
   explicit TableHeader(const types::Type* row) : row_(row) {}
   bool operator==(const TableHeader&) const = default;
+  TableHeader between_texts() const;  // Returns a copy without what the next text sets anew.
 
   // From now on a row has these fields only. REQUIRES: is_dynamic, and not is_known.
   void select(std::span<const std::string> names);

@@ -8,6 +8,13 @@ void TableReport::begin_text(std::size_t lines_above) {
   line_ = next_line_ = 1 + static_cast<std::int64_t>(lines_above);
   row_ = 0;
   reported_ = 0;
+  knows_lines_ = true;
+}
+
+void TableReport::take_over(const ReadCounts& counts, std::uint8_t reported) {
+  next_line_ = (counts.are_absolute ? 1 : next_line_) + counts.lines;
+  row_ = (counts.are_absolute ? 0 : row_) + counts.rows;
+  reported_ = reported;
 }
 
 std::string TableReport::name() const {
@@ -15,7 +22,10 @@ std::string TableReport::name() const {
   return options_.usual == ',' ? "csv" : "tsv";
 }
 
-std::string TableReport::line_name() { return name() + ", line " + std::to_string(line_); }
+std::string TableReport::line_name() {
+  has_guessed_line_ = has_guessed_line_ || !knows_lines_;
+  return name() + ", line " + std::to_string(line_);
+}
 
 std::string TableReport::where() const {
   if (!open_at_.empty()) return open_at_;

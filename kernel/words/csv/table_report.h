@@ -8,6 +8,7 @@
 
 #include "kernel/words/csv/table_options.h"
 #include "kernel/words/streams/each_text.h"
+#include "kernel/words/streams/reader_state.h"
 
 namespace m31::words {
 
@@ -18,7 +19,10 @@ class TableReport {
   // The first row of a text comes after `lines_above` lines.
   void begin_text(std::size_t lines_above);
   // The text starts inside a row of the text before, of which `lines` have been read.
-  void continue_row(std::int64_t lines) { next_line_ = 1 - lines; }
+  void continue_row(std::int64_t lines) {
+    next_line_ = 1 - lines;
+    knows_lines_ = true;
+  }
   void begin_record(std::size_t inner_line_ends) {
     line_ = next_line_;
     next_line_ += 1 + static_cast<std::int64_t>(inner_line_ends);
@@ -35,6 +39,12 @@ class TableReport {
   std::int64_t line() const { return line_; }
   std::uint64_t row() const { return row_; }
   std::string_view file() const { return texts_.name(); }
+
+  ReadCounts counts() const { return {next_line_ - 1, row_, knows_lines_, has_guessed_line_}; }
+  std::uint8_t reported() const { return reported_; }
+  // Goes on after what another reader has read.
+  void take_over(const ReadCounts& counts, std::uint8_t reported);
+  void lose_count() { knows_lines_ = false; }  // It starts in the middle of a text.
 
   // These are reported once for each text.
   enum class Oddity : std::uint8_t { long_rows = 1, short_rows = 2, doubtful_number = 4 };
@@ -61,6 +71,7 @@ class TableReport {
   std::int64_t line_ = 0, next_line_ = 1;  // The row that was read last begins at line_.
   std::uint64_t row_ = 0;
   std::uint8_t reported_ = 0;
+  bool knows_lines_ = true, has_guessed_line_ = false;
   std::string open_at_, fault_;
 };
 

@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "kernel/words/csv/table_spacing.h"
+#include "kernel/words/csv/table_state.h"
 
 namespace m31::words {
 namespace {
@@ -63,8 +64,10 @@ NativeStatus TableStream::read_next(NativeCall& call, bool& found) {
         break;
       case RecordSource::Step::wait:
         return NativeStatus::blocked;
-      case RecordSource::Step::again:
-        return NativeStatus::again;
+      case RecordSource::Step::again: {
+        const bool can_stop = source_->is_between_records() && !is_first_row_ && !is_rewritten_ && holds_nothing_back();
+        return answer_to(call, vm::ChunkSource::State::again, can_stop);
+      }
       case RecordSource::Step::failed:
         return call.raise(source_->failure());
       case RecordSource::Step::too_long:
@@ -102,9 +105,42 @@ NativeStatus TableStream::read_unusual(NativeCall& call, bool& found) {
     if (const NativeStatus status = look_ahead(call); status != NativeStatus::done) return status;
   const std::string_view record = scanner_.as_utf8(call.fibril, std::exchange(unusual_, {}), ahead_);
   const NativeStatus status = sort_record(call, record, found);
-  is_regular_ = scanner_.has_plain_cells() && !scanner_.form().is_fenced && header_.first_spare() == 0 &&
-                empty_rows_ == 0 && !report_.keeps_place();
+  is_regular_ = can_read_usual_rows();
   return status;
+}
+
+bool TableStream::can_read_usual_rows() const {
+  return scanner_.has_plain_cells() && !scanner_.form().is_fenced && header_.first_spare() == 0 && empty_rows_ == 0 &&
+         !report_.keeps_place();
+}
+
+bool TableStream::holds_nothing_back() const {
+  return header_.is_known() && !wants_type_ && empty_rows_ == 0 && !is_total_ && !report_.keeps_place();
+}
+
+SharedState TableStream::state() const {
+  auto state = std::make_shared<TableState>(options_, header_);
+  state->scanner = scanner_.memory();
+  state->reported = report_.reported();
+  state->is_in_text = source_ != nullptr;
+  return state;
+}
+
+void TableStream::take_over(const ReaderState& state, const ReadCounts& counts) {
+  const auto& table = static_cast<const TableState&>(state);
+  header_ = table.header;
+  scanner_.remember(table.scanner);
+  report_.take_over(counts, table.reported);
+  is_first_row_ = is_rewritten_ = false;
+  is_regular_ = can_read_usual_rows();
+  source_.reset();
+  if (table.is_in_text) begin_records(false);
+}
+
+void TableStream::start_in(const ReaderState& state) {
+  take_over(state, {});
+  report_.lose_count();
+  texts_->stand_in(0, source_ != nullptr);
 }
 
 NativeStatus TableStream::look_ahead(NativeCall& call) {
@@ -173,11 +209,11 @@ void TableStream::end_text(vm::Fibril& fibril) {
   source_.reset();
 }
 
-// Returns `done` if the source is ready or has ended.
-NativeStatus TableStream::answer_to(NativeCall& call, vm::ChunkSource::State state) {
+// Returns `done` if the source is ready or has ended, or if the stream ends at a cut.
+NativeStatus TableStream::answer_to(NativeCall& call, vm::ChunkSource::State state, bool can_stop) {
   using State = vm::ChunkSource::State;
   if (state == State::failed) return call.raise(texts_->failure());
-  if (state == State::again) return NativeStatus::again;
+  if (state == State::again && !texts_->stops_at_cut(can_stop)) return NativeStatus::again;
   return state == State::wait ? NativeStatus::blocked : NativeStatus::done;
 }
 
@@ -189,7 +225,7 @@ NativeStatus TableStream::begin_text(NativeCall& call, bool& has_text) {
       report_.fail("a quote is not closed");
       return call.raise(ErrorKind::bad_data, report_.fault());
     }
-    if (state != State::ready) return answer_to(call, state);
+    if (state != State::ready) return answer_to(call, state, holds_nothing_back());
     if (texts_->head().starts_with(byte_order_mark)) texts_->skip(byte_order_mark.size());
     is_begun_ = true;
     is_rewritten_ = false;
@@ -253,9 +289,9 @@ void TableStream::take_form(vm::Fibril& fibril, const TableForm& found) {
     report_.warn_at_line(fibril, "it names no column of the files before, and is read as a row of theirs");
 }
 
-void TableStream::begin_records() {
+void TableStream::begin_records(bool is_at_start) {
   texts_->retain();
-  source_ = std::make_unique<RecordSource>(ChunkReader(texts_.get()));
+  source_ = std::make_unique<RecordSource>(ChunkReader(texts_.get()), is_at_start);
 }
 
 bool TableStream::close_row(std::string_view& record) {

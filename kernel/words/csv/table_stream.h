@@ -31,6 +31,11 @@ class TableStream final : public RowStream {
   NativeStatus read_type(NativeCall& call, const types::Type*& row, bool& may_grow) override;
   std::string_view file_name() const override { return texts_->name(); }
   void read_only(std::vector<std::string> names) override { options_.only = std::move(names); }
+  EachText& texts() override { return *texts_; }
+  SharedState state() const override;
+  ReadCounts counts() const override { return report_.counts(); }
+  void take_over(const ReaderState& state, const ReadCounts& counts) override;
+  void start_in(const ReaderState& state);  // It is new, and reads a split for another reader.
 
   // Reads the cells of the next row. `found` stays false if there is none, or if read_type is asking.
   NativeStatus read_next(NativeCall& call, bool& found);
@@ -44,12 +49,14 @@ class TableStream final : public RowStream {
   const RowPlaces& places() const { return places_; }
 
  private:
-  NativeStatus answer_to(NativeCall& call, vm::ChunkSource::State state);
+  NativeStatus answer_to(NativeCall& call, vm::ChunkSource::State state, bool can_stop = false);
+  bool holds_nothing_back() const;
+  bool can_read_usual_rows() const;
   NativeStatus begin_text(NativeCall& call, bool& has_text);
   NativeStatus find_form(NativeCall& call);
   void find_spacing();
   void take_form(vm::Fibril& fibril, const TableForm& found);
-  void begin_records();
+  void begin_records(bool is_at_start = true);
   void end_text(vm::Fibril& fibril);
   // A quote is open where the text ends. In CSV the row goes on in the next file; in TSV the quote was a letter, and
   // rows may follow. Returns false if there is no row yet.

@@ -23,7 +23,32 @@ JsonDocuments::Step JsonDocuments::begin_text(vm::Fibril& fibril) {
   texts_->retain();
   source_ = std::make_unique<RecordSource>(ChunkReader(texts_.get()));
   line_ = 0;
+  has_begun_text_ = true;
   return Step::some;
+}
+
+std::size_t JsonDocuments::Memory::guess_begin(std::string_view text) const {
+  if (opening != '{' && opening != '[') return 0;
+  for (std::size_t at = 0; at < text.size(); ++at) {
+    const std::size_t value = text.find_first_not_of(is_in_list ? " \t," : " \t", at);
+    if (value == at + indent && text[value] == opening) return at;
+    at = text.find('\n', at);
+    if (at == std::string_view::npos) break;
+  }
+  return std::string_view::npos;
+}
+
+bool JsonDocuments::stops_at_cut() {
+  return texts_->stops_at_cut(state_ != State::gathering && (!source_ || source_->is_between_records()));
+}
+
+void JsonDocuments::take_over(const Memory& memory, const ReadCounts& counts) {
+  line_ = (counts.are_absolute ? 0 : line_) + static_cast<std::uint64_t>(counts.lines);
+  is_in_list_ = memory.is_in_list;
+  indent_ = memory.indent;
+  opening_ = memory.opening;
+  source_.reset();
+  if (memory.is_in_text) source_ = std::make_unique<RecordSource>(ChunkReader(retained(*texts_).release()), false);
 }
 
 // End: of the text.
@@ -55,6 +80,8 @@ JsonDocuments::Step JsonDocuments::next(vm::Fibril& fibril, std::int64_t& fuel) 
     if (begin == std::string_view::npos) continue;
     first_line_ = line_;
     bytes_before_ = 0;
+    indent_ = begin;
+    opening_ = text_[begin];
     state_ = State::line;
     if (!opens_lists_ || text_[begin] != '[') return Step::some;
     open_list(begin);
@@ -116,7 +143,8 @@ std::optional<JsonDocuments::Step> JsonDocuments::next_item(vm::Fibril& fibril, 
   }
   text_ = std::exchange(rest_, {});
   first_line_ = line_;
-  bytes_before_ = rest_at_;
+  indent_ = bytes_before_ = rest_at_;
+  opening_ = text_[0];
   extent_.begin();
   std::size_t used = 0;
   const JsonExtent::Found found = extent_.follow(text_, used);

@@ -41,6 +41,21 @@ class JsonDocuments {
   std::string_view name() const { return texts_->name(); }  // of the file in which it stands; else empty
   vm::SourceFailure failure() const { return source_ ? source_->failure() : texts_->failure(); }
 
+  // ---- for flows that are split
+  // This is what it remembers between two values.
+  struct Memory {
+    bool is_in_text = false, is_in_list = false;
+    std::size_t indent = 0;  // The last value began after so many bytes of its line,
+    char opening = 0;        // and with this one. The next ones probably do too.
+    // Returns the start of the first line that begins like that, or npos.
+    std::size_t guess_begin(std::string_view text) const;
+  };
+  EachText& texts() { return *texts_; }
+  bool stops_at_cut();  // after `again`
+  Memory memory() const { return {source_ != nullptr, is_in_list_, indent_, opening_}; }
+  ReadCounts counts() const { return {static_cast<std::int64_t>(line_), 0, has_begun_text_}; }
+  void take_over(const Memory& memory, const ReadCounts& counts);
+
  private:
   enum class State : std::uint8_t {
     line,       // text_ was given as its line has it
@@ -63,12 +78,13 @@ class JsonDocuments {
   data::JsonExtent extent_;
   State state_ = State::line;
   const bool opens_lists_;
-  bool is_in_list_ = false;
+  bool is_in_list_ = false, has_begun_text_ = false;
+  char opening_ = 0;
   std::string_view text_;
   std::string_view rest_;  // of the line at hand: what stands behind the value that was given last
   std::string lines_;
   std::uint64_t line_ = 0, first_line_ = 0;
-  std::size_t bytes_before_ = 0, rest_at_ = 0;
+  std::size_t bytes_before_ = 0, rest_at_ = 0, indent_ = 0;
 };
 
 }  // namespace m31::words

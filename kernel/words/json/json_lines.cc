@@ -59,6 +59,38 @@ JsonLines::JsonLines(ChunkReader reader, const types::Type* item)
   if (shape && std::ranges::all_of(shape->columns(), is_scalar)) want(std::move(*shape));
 }
 
+struct JsonLines::State final : ReaderState {
+  bool equals(const ReaderState& other, bool before_text) const override {
+    const JsonDocuments::Memory& theirs = static_cast<const State&>(other).documents;
+    return documents.is_in_list == theirs.is_in_list && (before_text || documents.is_in_text == theirs.is_in_text);
+  }
+  RowStream* open(ChunkReader input) const override {
+    auto* const reader = new JsonLines(std::move(input), item);
+    if (only) reader->read_only(*only);
+    reader->take_over(*this, {});
+    reader->texts().stand_in(0, documents.is_in_text);
+    reader->bytes_before_quick_ = 0;
+    return reader;
+  }
+  std::size_t guess_begin(std::string_view text) const override { return documents.guess_begin(text); }
+
+  const types::Type* item = nullptr;
+  std::optional<std::vector<std::string>> only;
+  JsonDocuments::Memory documents;
+};
+
+SharedState JsonLines::state() const {
+  auto state = std::make_shared<State>();
+  state->item = item_;
+  if (is_narrow_) state->only.emplace(names_.begin(), names_.end());
+  state->documents = documents_.memory();
+  return state;
+}
+
+void JsonLines::take_over(const ReaderState& state, const ReadCounts& counts) {
+  documents_.take_over(static_cast<const State&>(state).documents, counts);
+}
+
 void JsonLines::want(RowShape shape) {
   shape_ = std::move(shape);
   for (const Column& column : shape_.columns()) names_.push_back(column.name);
@@ -111,7 +143,7 @@ NativeStatus JsonLines::read_next(NativeCall& call, bool& found) {
     case RecordSource::Step::wait:
       return NativeStatus::blocked;
     case RecordSource::Step::again:
-      return NativeStatus::again;
+      return documents_.stops_at_cut() ? NativeStatus::done : NativeStatus::again;
     case RecordSource::Step::failed:
       return call.raise(documents_.failure());
     case RecordSource::Step::too_long:
@@ -162,7 +194,8 @@ data::JsonParser* JsonLines::quick_parser(NativeCall& call) {
   bytes_before_quick_ -= std::min(bytes_before_quick_, documents_.text().size());
   if (bytes_before_quick_ > 0) return nullptr;
   has_asked_for_quick_ = true;
-  quick_parser_.reset(call.fibril.host->make_json_parser());
+  if (const data::MakeJsonParser make = call.fibril.host->json_parser_maker())
+    quick_parser_.reset(make(data::json_plugin_version));
   return quick_parser_.get();
 }
 

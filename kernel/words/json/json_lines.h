@@ -28,8 +28,13 @@ class JsonLines final : public RowStream {
   std::span<const Cell> cells() const override { return row_->cells(); }
   std::string_view file_name() const override { return documents_.name(); }
   void read_only(std::vector<std::string> names) override;
+  EachText& texts() override { return documents_.texts(); }
+  SharedState state() const override;
+  ReadCounts counts() const override { return documents_.counts(); }
+  void take_over(const ReaderState& state, const ReadCounts& counts) override;
 
  private:
+  struct State;
   // These return nothing if the text was no whole value, or several, and comes again as one.
   using Answer = std::optional<NativeStatus>;
   using Tokens = std::span<const data::JsonToken>;

@@ -29,7 +29,7 @@ auto EachText::fetch(vm::Fibril& fibril) -> State {
     }
     switch (reader_.next(fibril)) {
       case ChunkReader::Step::some:
-        chunk_ = reader_.cut_out(0, reader_.left().size());
+        chunk_ = reader_.take_left();
         begins_.assign(reader_.source()->text_begins().begin(), reader_.source()->text_begins().end());
         at_ = next_begin_ = 0;
         is_item_ = true;
@@ -42,6 +42,8 @@ auto EachText::fetch(vm::Fibril& fibril) -> State {
       case ChunkReader::Step::wait:
         return State::wait;
       case ChunkReader::Step::again:
+        if (cuts_ && cuts_->cut() == CutSource::Cut::after_text && has_begun_) return State::end;
+        is_at_cut_ = cuts_ && cuts_->cut() != CutSource::Cut::none;
         return State::again;
       case ChunkReader::Step::failed:
         return State::failed;
@@ -70,6 +72,17 @@ auto EachText::look_ahead(vm::Fibril& fibril, std::size_t bytes) -> State {
     if (state != State::ready) break;
   }
   return State::ready;
+}
+
+void EachText::read_through(CutSource& source) {
+  reader_.replace_source(retained(source).release());
+  cuts_ = &source;
+}
+
+bool EachText::stops_at_cut(bool can_stop) {
+  if (!std::exchange(is_at_cut_, false)) return false;
+  if (!can_stop) cuts_->pass();
+  return can_stop;
 }
 
 void EachText::join(std::string_view before) {

@@ -11,6 +11,7 @@
 #include <string_view>
 #include <vector>
 
+#include "kernel/words/streams/cut_source.h"
 #include "kernel/words/streams/text_stream.h"
 
 namespace m31::words {
@@ -32,6 +33,21 @@ class EachText final : public vm::ChunkSource {
   bool is_single() const { return !reader_.source()->is_of_several(); }
   std::string_view name() const { return reader_.source()->text_name(text_); }  // of a file; else empty
 
+  // ---- for flows that are split
+  vm::ChunkSource& source() const { return *reader_.source(); }
+  std::size_t number() const { return text_; }
+  std::size_t last_fetched() const { return begins_.empty() ? text_ : begins_.back().text; }  // The source is in it.
+  void read_through(CutSource& source);                         // It takes the place of source().
+  void stop_at_cuts_of(CutSource& source) { cuts_ = &source; }  // REQUIRES: it is source().
+  // After `again`. Returns whether that was a cut and the reader ends its stream there. If it cannot, the cut is
+  // passed.
+  bool stops_at_cut(bool can_stop);
+  // Another reader has read up to a cut in or after this text. REQUIRES: nothing is left of what was fetched.
+  void stand_in(std::size_t text, bool is_inside) {
+    text_ = text;
+    has_begun_ = is_inside;
+  }
+
   // ---- as a source
   void retain() override { count_.fetch_add(1, std::memory_order_relaxed); }
   void drop() override {
@@ -39,7 +55,7 @@ class EachText final : public vm::ChunkSource {
   }
   std::uint64_t identity() const override { return reinterpret_cast<std::uint64_t>(this); }
   std::uint8_t role() const override { return static_cast<std::uint8_t>(vm::HandleRole::stream); }
-  vm::ItemSource* items() override { return const_cast<vm::ChunkSource*>(reader_.source())->items(); }
+  vm::ItemSource* items() override { return reader_.source()->items(); }
   State poll(vm::Fibril& fibril) override { return has_piece_ ? State::ready : fetch(fibril); }
   data::Text take() override;
   vm::SourceFailure failure() const override { return reader_.failure(); }
@@ -51,6 +67,7 @@ class EachText final : public vm::ChunkSource {
   std::string rewritten(std::string_view piece);
 
   ChunkReader reader_;
+  CutSource* cuts_ = nullptr;
   std::function<std::string(std::string_view)> rewriter_;
   std::atomic<std::uint32_t> count_{1};
   data::Text chunk_;
@@ -59,7 +76,7 @@ class EachText final : public vm::ChunkSource {
   data::Text piece_;                     // of this text, to be taken
   std::string joined_;                   // in its stead, when several were looked at
   std::size_t text_ = 0;                 // its number
-  bool has_piece_ = false, is_joined_ = false, has_begun_ = false, is_item_ = false;
+  bool has_piece_ = false, is_joined_ = false, has_begun_ = false, is_item_ = false, is_at_cut_ = false;
 };
 
 }  // namespace m31::words

@@ -13,7 +13,9 @@
 #include <string_view>
 #include <vector>
 
+#include "kernel/words/streams/each_text.h"
 #include "kernel/words/streams/native_state.h"
+#include "kernel/words/streams/reader_state.h"
 #include "kernel/words/streams/row_shape.h"
 
 namespace m31::words {
@@ -49,6 +51,13 @@ class RowStream : public ItemStream {
   virtual std::string_view file_name() const = 0;   // Returns the file of the row that was read last, or an empty string.
   // In the order of `wanted`; they point into the row's text, until the next call.
   virtual std::span<const Cell> cells() const = 0;
+
+  // ---- for flows that are split. The last three require that the stream has ended at a cut (cut_source.h).
+  virtual EachText& texts() = 0;
+  virtual SharedState state() const = 0;
+  virtual ReadCounts counts() const = 0;
+  // Goes on where another reader of the same stream has stopped.
+  virtual void take_over(const ReaderState& state, const ReadCounts& counts) = 0;
 };
 
 // Finds the end of a record: how many bytes of `text` it takes with its line end, or npos when more is needed. Begins where the last call
@@ -69,13 +78,14 @@ class LineEnds final : public RecordEnds {
 
 class RecordSource {
  public:
-  explicit RecordSource(ChunkReader reader) : reader_(std::move(reader)) {}
+  explicit RecordSource(ChunkReader reader, bool is_at_start = true) : reader_(std::move(reader)), first_(is_at_start) {}
 
   enum class Step : std::uint8_t { some, wait, again, end, failed, too_long };
   // Some: record() is the next one, without its LF or CR LF, until the next call.
   Step next(vm::Fibril& fibril, RecordEnds& ends);
   std::string_view record() const { return record_; }
   std::string_view behind() const { return ended_ ? std::string_view() : reader_.left().substr(taken_); }   // what has come already
+  bool is_between_records() const { return carried_.empty(); }   // after `again`
   vm::SourceFailure failure() const { return reader_.failure(); }
 
  private:
@@ -86,7 +96,7 @@ class RecordSource {
   std::size_t taken_ = 0;                  // of the chunk, by the record that was given last
   bool carried_given_ = false;
   bool ended_ = false;
-  bool first_ = true;                      // a byte order mark may come
+  bool first_;                             // a byte order mark may come
   std::string_view record_;
 };
 

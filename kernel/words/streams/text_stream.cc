@@ -7,7 +7,6 @@
 namespace m31::words {
 
 ChunkReader::Step ChunkReader::next(vm::Fibril& fibril) {
-  if (left_.empty()) left_ = std::exchange(behind_, {});
   while (left_.empty()) {
     if (in_item_) return Step::text_end;
     switch (source_->poll(fibril)) {
@@ -29,12 +28,9 @@ void ChunkReader::read_text() {
   if (source_->gives_bytes()) source_ = new TextSource(source_);
 }
 
-data::Text ChunkReader::cut_out(std::size_t from, std::size_t to) {
-  const std::string_view whole = left_;
-  left_ = whole.substr(0, from);
-  behind_ = whole.substr(to);
+data::Text ChunkReader::take_left() {
   chunk_.buffer()->retain();
-  return {chunk_.buffer(), whole.substr(from, to - from)};
+  return {chunk_.buffer(), std::exchange(left_, {})};
 }
 
 TextStream* TextStream::behind(vm::Slot handle) {
@@ -99,9 +95,7 @@ TextStream::Pull TextStream::pull_text(vm::Fibril& fibril, data::Text& part) {
     case ChunkReader::Step::end: return Pull::end;
     case ChunkReader::Step::failed: return Pull::failed;
   }
-  const std::size_t size = reader_.left().size();
-  part = reader_.is_whole() ? reader_.cut_out(0, size) : data::Text(reader_.left());
-  reader_.advance(reader_.left().size());
+  part = reader_.take_left();
   return Pull::item;
 }
 

@@ -32,13 +32,18 @@ struct DropCount {
 };
 template <class T>
 using Counted = std::unique_ptr<T, DropCount>;
+template <class T>
+Counted<T> retained(T& object) {
+  object.retain();
+  return Counted<T>(&object);
+}
 
 // A source with the chunk that is being worked on. Owns a count of the source.
 class ChunkReader {
  public:
   explicit ChunkReader(vm::ChunkSource* adopted) : source_(adopted) {}
   ChunkReader(ChunkReader&& other) noexcept
-      : source_(std::exchange(other.source_, nullptr)), chunk_(std::move(other.chunk_)), left_(other.left_), behind_(other.behind_), in_item_(other.in_item_) {}
+      : source_(std::exchange(other.source_, nullptr)), chunk_(std::move(other.chunk_)), left_(other.left_), in_item_(other.in_item_) {}
   ~ChunkReader() {
     if (source_) source_->drop();
   }
@@ -52,21 +57,17 @@ class ChunkReader {
   vm::SourceFailure failure() const { return source_->failure(); }
   // What comes is wanted as text, and not as the bytes of files. REQUIRES: nothing was read.
   void read_text();
-  const vm::ChunkSource* source() const { return source_; }   // null once it was moved from
+  void replace_source(vm::ChunkSource* adopted) { std::exchange(source_, adopted)->drop(); }
+  vm::ChunkSource* source() const { return source_; }         // null once it was moved from
   bool gives_items() const { return source_->items(); }       // each chunk is a text of its own, and not a part of one
 
-  // For a word that gives parts of a chunk to a helper.
-  vm::Helper helper() const { return source_->helper(); }
-  std::function<void()> wake_of(vm::Fibril& fibril) const { return source_->wake_of(fibril); }
-  bool is_whole() const { return left_.size() == chunk_.view().size(); }   // nothing of the chunk at hand was read yet
-  // The bytes [from, to) of left(), which will not come any more. REQUIRES: is_whole.
-  data::Text cut_out(std::size_t from, std::size_t to);
+  // Returns left() without a copy, and advances behind it.
+  data::Text take_left();
 
  private:
   vm::ChunkSource* source_;
   data::Text chunk_;
   std::string_view left_;
-  std::string_view behind_;         // of the chunk: what comes when left_ is empty
   bool in_item_ = false;
 };
 

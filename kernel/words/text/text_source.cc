@@ -64,7 +64,7 @@ bool TextSource::join(data::Text& piece) {
   return true;
 }
 
-vm::ChunkSource::State TextSource::poll(vm::Fibril& fibril) {
+vm::ChunkSource::State TextSource::decode(vm::Fibril& fibril, bool may_wait) {
   for (std::size_t taken_bytes = 0; !is_ready_;) {
     if (piece_.view().empty()) piece_ = next_piece();
     if (!piece_.view().empty()) {
@@ -79,7 +79,7 @@ vm::ChunkSource::State TextSource::poll(vm::Fibril& fibril) {
     } else if (taken_bytes > bytes_per_poll) {
       return State::again;
     } else {
-      const State state = source_->poll(fibril);
+      const State state = may_wait ? source_->poll(fibril) : source_->look(fibril);
       if (state != State::ready && state != State::end) return state;
       has_ended_ = state == State::end;
       if (has_ended_) {

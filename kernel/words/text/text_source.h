@@ -29,18 +29,25 @@ class TextSource final : public vm::ChunkSource {
   std::string plan() const override { return source_->plan(); }
   vm::About about() const override { return source_->about(); }
 
-  State poll(vm::Fibril& fibril) override;
+  State poll(vm::Fibril& fibril) override { return decode(fibril, true); }
   data::Text take() override;
   vm::SourceFailure failure() const override { return fault_.empty() ? source_->failure() : vm::SourceFailure{fault_}; }
   bool is_of_several() const override { return source_->is_of_several(); }
   bool is_all_there() const override { return source_->is_all_there(); }
   std::span<const TextBegin> text_begins() const override { return given_begins_; }
   std::string_view text_name(std::size_t text) const override { return source_->text_name(text); }
-  vm::Helper helper() override { return source_->helper(); }
+  std::uint64_t size_bytes() const override { return source_->size_bytes(); }
+  bool can_look() const override { return source_->can_look(); }
+  State look(vm::Fibril& fibril) override { return decode(fibril, false); }
+  std::size_t text_count() const override { return source_->text_count(); }
+  ChunkSource* open_texts(std::size_t first, std::size_t end, const std::function<void()>& wake) const override {
+    return new TextSource(source_->open_texts(first, end, wake));
+  }
   std::function<void()> wake_of(vm::Fibril& fibril) override { return source_->wake_of(fibril); }
 
  private:
   ~TextSource() { source_->drop(); }
+  State decode(vm::Fibril& fibril, bool may_wait);
   std::string name() const;
   data::Text next_piece();
   bool join(data::Text& piece);
