@@ -24,7 +24,8 @@ MAY_INCLUDE = {
 # The folders of each part, as its README lists them: a file includes only its own folder and those before it. "" is the part's top.
 ORDER = {
     "kernel": ["base", "syntax", "types", "calendar", "data", "code", "vm", "jit", "words/text", "words/streams", "words/regex",
-               "words/csv", "words/json", "words", "checker", "checker/infer", "assist"],
+               "words/csv", "words/json", "words/flows", "words",
+               "checker", "checker/infer", "assist"],
     "runtime": ["", "concurrency", "addresses", "io", "parse", "jail", "plugins/duck", "plugins/http", "plugins/json", "sandbox", "drivers",
                 "drivers/http", "drivers/sh", "drivers/store", "wire", "offload", "constellation", "channels", "fibrils",
                 "fault_injection", "liveness", "scheduler", "node", "inspect", "session", "remote"],

@@ -1,0 +1,96 @@
+#include "kernel/words/flows/flow_plan.h"
+
+#include <algorithm>
+
+namespace m31::words {
+namespace {
+
+constexpr std::uint64_t alone_ns = 5'000'000;
+constexpr double usual_split_ns = 20e6;
+constexpr std::size_t split_bytes_min = 64, split_bytes_max = std::size_t{4} << 20;
+constexpr std::size_t window_bytes_max = std::size_t{32} << 20;
+constexpr std::size_t first_portion_bytes = 4096, plenty_bytes = std::size_t{256} << 10, files_per_split_max = 256;
+constexpr unsigned commits_before_judging = 4, failures_max = 4;
+// Forced splits double in size after so many, so that tests with large inputs still end.
+constexpr std::uint64_t forced_steps_per_size = 256;
+
+double moving_mean(double mean, double value) { return mean == 0 ? value : (3 * mean + value) / 4; }
+
+}  // namespace
+
+void FlowPlan::owner_read(std::size_t bytes, std::uint64_t ns) {
+  bytes_ += bytes;
+  work_ns_ += ns;
+  ++steps_;
+  if (commits_ == 0 && bytes_ > 0) ns_per_byte_ = static_cast<double>(work_ns_) / static_cast<double>(bytes_);
+}
+
+void FlowPlan::committed(const Work& work) {
+  const auto read_ns = static_cast<double>(work.read_ns);
+  bytes_ += work.bytes;
+  work_ns_ += work.read_ns;
+  ++steps_;
+  pause_bytes_ = 0;
+  failures_ -= std::min(failures_, 1U);
+  split_ns_ = std::min(usual_split_ns, split_ns_ * 1.25);
+  if (work.files > 0)
+    ns_per_file_ = moving_mean(ns_per_file_, read_ns / static_cast<double>(work.files));
+  else if (work.bytes > 0)
+    ns_per_byte_ = moving_mean(ns_per_byte_, read_ns / static_cast<double>(work.bytes));
+  recent_read_ns_ = moving_mean(recent_read_ns_, read_ns);
+  recent_handover_ns_ = moving_mean(recent_handover_ns_, static_cast<double>(work.handover_ns));
+  // Small splits have relatively larger results, so they are not judged.
+  if (++commits_ >= commits_before_judging && split_ns_ == usual_split_ns && recent_handover_ns_ > recent_read_ns_ / 2)
+    go_alone();
+}
+
+void FlowPlan::guess_failed() {
+  if (++failures_ >= failures_max) go_alone();
+}
+
+void FlowPlan::cut_was_in_vain() {
+  pause_bytes_ = forced_bytes_ > 0 ? 0 : std::clamp(2 * pause_bytes_, split_bytes_min, split_bytes_max);
+  alone_until_bytes_ = std::max(alone_until_bytes_, bytes_ + pause_bytes_);
+}
+
+void FlowPlan::go_alone() {
+  if (forced_bytes_ == 0) alone_until_bytes_ = 2 * bytes_;
+  commits_ = failures_ = 0;
+  recent_read_ns_ = recent_handover_ns_ = 0;
+}
+
+bool FlowPlan::wants_splits() const {
+  return forced_bytes_ > 0 || (work_ns_ >= alone_ns && bytes_ >= alone_until_bytes_);
+}
+
+bool FlowPlan::is_worth_splitting(std::size_t bytes) const {
+  return forced_bytes_ > 0 || bytes >= plenty_bytes ||
+         static_cast<double>(bytes) * ns_per_byte_ >= static_cast<double>(alone_ns);
+}
+
+// All copies together stay below a tenth of the work so far, in case the input ends soon after.
+bool FlowPlan::affords_mapper(std::uint64_t ns) const { return forced_bytes_ > 0 || copy_ns_ + ns <= work_ns_ / 10; }
+
+std::size_t FlowPlan::forced_size() const {
+  return forced_bytes_ << std::min<std::uint64_t>(steps_ / forced_steps_per_size, 20);
+}
+
+std::size_t FlowPlan::portion_bytes() const {
+  return forced_bytes_ > 0 ? forced_size() : std::max<std::size_t>(first_portion_bytes, bytes_ / 2);
+}
+
+std::size_t FlowPlan::split_bytes() const {
+  const std::size_t most = std::min(split_bytes_max, window_bytes_max / window());
+  if (forced_bytes_ > 0) return std::min(forced_size(), most);
+  const double wanted = ns_per_byte_ > 0 ? split_ns_ / ns_per_byte_ : static_cast<double>(most);
+  return static_cast<std::size_t>(std::clamp<double>(wanted, split_bytes_min, static_cast<double>(most)));
+}
+
+std::size_t FlowPlan::files_per_split() const {
+  if (forced_bytes_ > 0) return 1 + steps_ % 2;
+  return ns_per_file_ > 0
+             ? static_cast<std::size_t>(std::clamp<double>(split_ns_ / ns_per_file_, 1, files_per_split_max))
+             : 1;
+}
+
+}  // namespace m31::words

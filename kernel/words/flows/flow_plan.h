@@ -1,0 +1,58 @@
+// FlowPlan: decides when a flow is split, and into what sizes. It only ever costs or saves time: the result of a flow
+// does not depend on it.
+//
+// It is pure: it is told what happened and how long that took, and answers questions.
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+
+namespace m31::words {
+
+class FlowPlan {
+ public:
+  // With `forced_bytes` it splits whatever that costs, from the first byte on.
+  FlowPlan(unsigned threads, std::size_t forced_bytes) : threads_(threads), forced_bytes_(forced_bytes) {}
+
+  struct Work {
+    std::size_t bytes = 0, files = 0;
+    std::uint64_t read_ns = 0;      // The mapper needed this to read the split.
+    std::uint64_t handover_ns = 0;  // Copying and merging its result took this.
+  };
+  void owner_read(std::size_t bytes, std::uint64_t ns);
+  void committed(const Work& work);
+  void guess_failed();
+  void cut_was_in_vain();  // Nothing could be split off there.
+  void go_alone();         // The owner reads as much again by itself.
+  void mapper_was_made(std::uint64_t ns) { copy_ns_ += ns; }
+
+  bool wants_splits() const;
+  // Returns whether so much unread text justifies waking other threads.
+  bool is_worth_splitting(std::size_t bytes) const;
+  // Returns whether a mapper may be made now, if its copy of the program's values takes about so long.
+  bool affords_mapper(std::uint64_t ns) const;
+  // The owner takes its text in portions, so that a slow function is noticed in a small input.
+  std::size_t portion_bytes() const;
+  std::size_t split_bytes() const;
+  std::size_t files_per_split() const;
+  std::size_t window() const { return splits_per_thread * threads_; }  // So many splits may be waiting for their turn.
+  // Tests want wrong guesses too.
+  bool spoils_guess(std::uint64_t split) const { return forced_bytes_ > 0 && split % 3 == 2; }
+
+ private:
+  static constexpr std::size_t splits_per_thread = 4;
+  static constexpr double first_split_ns = 2e6;
+  std::size_t forced_size() const;
+
+  const unsigned threads_;
+  const std::size_t forced_bytes_;
+  std::uint64_t bytes_ = 0, work_ns_ = 0, copy_ns_ = 0, steps_ = 0;
+  std::uint64_t alone_until_bytes_ = 0;
+  std::size_t pause_bytes_ = 0;
+  double ns_per_byte_ = 0, ns_per_file_ = 0, split_ns_ = first_split_ns;
+  // These are about the splits since it last went alone. The latest count most.
+  unsigned commits_ = 0, failures_ = 0;
+  double recent_read_ns_ = 0, recent_handover_ns_ = 0;
+};
+
+}  // namespace m31::words

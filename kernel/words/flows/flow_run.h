@@ -1,0 +1,65 @@
+// FlowRun: the owner's side of a flow that may be split. The function that kernel/code/flow_cut.h makes runs this loop:
+//
+//   do:  read a segment, which is the input up to the next cut, as the program says
+//        while next_part: merge take_part, or refuse it
+//   while goes_on
+//
+// The sequential run is the specification. A mapper's result is only used if the mapper began where the owner stands,
+// in the state that the owner's reader has, and if nothing unusual happened. Otherwise the owner reads that split
+// itself.
+//
+// It is used by the processor on which the owner runs.
+#pragma once
+
+#include <chrono>
+#include <deque>
+#include <memory>
+#include <span>
+
+#include "kernel/words/flows/mappers.h"
+#include "kernel/words/flows/split_queue.h"
+
+namespace m31::words {
+
+class FlowRun final : public NativeObject {
+ public:
+  // Returns null if the stream behind this handle cannot be split, or the host lends no threads.
+  static FlowRun* begin(vm::Fibril& fibril, vm::Slot head, bool gives_items);
+  ~FlowRun() override { end(); }
+
+  vm::HostObject* open_segment();  // It has one count.
+  // Its result says whether there is a part to take. Mappers call `code` with `arguments`, which are roots.
+  NativeStatus next_part(NativeCall& call, const code::FnCode* code, std::span<const vm::Slot> arguments);
+  vm::Slot take_part(vm::Heap& heap);
+  void refuse_part() { is_refused_ = true; }
+  bool goes_on();  // Returns false at the end of the input.
+  // Ends the mappers. Whoever reads the stream afterwards gets the rest of it.
+  void end();
+
+ private:
+  explicit FlowRun(vm::FlowThreads& threads) : threads_(threads) {}
+  void commit(vm::Fibril& fibril);
+  void note_state(SharedState state);
+  void add_mappers(vm::Fibril& fibril, std::span<const vm::Slot> arguments);
+  void start_attempts();
+  void cancel_attempts();
+  bool fits(const Attempt& attempt) const;
+  enum class Next : std::uint8_t { part, owner, again, blocked };
+  Next find_next(NativeCall& call);
+
+  vm::FlowThreads& threads_;
+  FlowJob job_;
+  Counted<SplitQueue> queue_;
+  Counted<RowStream> rows_;  // It is null for lines.
+  SharedState state_;        // The owner's reader is in this state. It is null once that has read on.
+  SharedState state_in_text_;
+  std::shared_ptr<Mappers> mappers_;
+  std::size_t copied_bytes_ = 0;  // A mapper needs about so much for the program's values.
+  std::deque<std::shared_ptr<Attempt>> attempts_;
+  std::uint64_t next_attempt_ = 0;  // This is the number of the first split that was not considered yet.
+  std::shared_ptr<Attempt> taken_;  // Its part is being merged.
+  std::chrono::steady_clock::time_point taken_at_;
+  bool is_refused_ = false;
+};
+
+}  // namespace m31::words

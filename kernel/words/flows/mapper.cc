@@ -1,0 +1,143 @@
+#include "kernel/words/flows/mapper.h"
+
+#include <algorithm>
+#include <chrono>
+#include <utility>
+
+#include "kernel/vm/layout.h"
+#include "kernel/vm/ops.h"
+
+namespace m31::words {
+namespace {
+
+// No program can have a variable of this name.
+constexpr std::string_view arguments_symbol = "arguments of the flow";
+constexpr std::int64_t mapper_slice_fuel = 50'000;
+// A split that needs more than this beside the program's values is left to the owner.
+constexpr std::size_t part_bytes_max = std::size_t{256} << 20, items_bytes_max = std::size_t{32} << 20;
+// A cell shows far fewer different warnings than this, so later ones cannot matter.
+constexpr std::size_t kept_warnings_max = 64;
+
+std::uint64_t ns_since(std::chrono::steady_clock::time_point then) {
+  return static_cast<std::uint64_t>(std::chrono::nanoseconds(std::chrono::steady_clock::now() - then).count());
+}
+
+std::size_t handle_count(const vm::Heap& heap) {
+  std::size_t count = 0;
+  for (const vm::External* each = heap.externals; each; each = each->next)
+    count += each->kind() == vm::ObjectKind::handle;
+  return count;
+}
+
+}  // namespace
+
+std::unique_ptr<Mapper> Mapper::make(const FlowJob& job, vm::Fibril& owner, std::span<const Slot> arguments) {
+  std::unique_ptr<Mapper> mapper(new Mapper(job));
+  vm::Fibril& fibril = *mapper->fibril_;
+  mapper->copy_arguments(arguments);
+  for (const std::string_view symbol : job.code->instance->globals)
+    if (const types::Type* const type = vm::global_type(owner, symbol)) {
+      const Slot copy = vm::copy_to(fibril.heap, vm::get_global(owner, symbol), type->is_ref);
+      if (type->is_ref) vm::share(copy);
+      vm::set_global(fibril, symbol, type, copy);
+    }
+  if (handle_count(fibril.heap) > 1) return nullptr;
+  vm::set_memory_max(fibril, vm::used_bytes(fibril) + (job.gives_items ? items_bytes_max : part_bytes_max), {});
+  return mapper;
+}
+
+// The first argument is the source, or a tuple that starts with it (kernel/code/flow_cut.h).
+Slot Mapper::copy_with_own_source(const types::Type* type, Slot first) {
+  vm::Heap& heap = fibril_->heap;
+  const vm::Root source(heap, vm::make_handle(heap, this));
+  if (type->kind == types::TypeKind::stream) return source.get();
+  const vm::Root tuple(heap, vm::make_record(heap, type, 0));
+  vm::field_slot(tuple.get(), 0) = source.get();
+  for (std::uint32_t i = 1; i < type->args.size(); ++i) {
+    const Slot copy = vm::copy_to(heap, vm::field_slot(first, i), type->args[i]->is_ref);
+    vm::field_slot(tuple.get(), i) = copy;
+  }
+  vm::share_items(tuple.get());
+  return tuple.get();
+}
+
+// They are kept in a global, since the function is called again for each split.
+void Mapper::copy_arguments(std::span<const Slot> arguments) {
+  std::vector<const types::Type*> types;
+  for (std::size_t i = 0; i < arguments.size(); ++i) types.push_back(job_.code->instance->locals[i].type);
+  const types::Type* const type = types::tuple_of(types);
+  vm::Heap& heap = fibril_->heap;
+  const vm::Root all(heap, vm::make_record(heap, type, 0));
+  for (std::uint32_t i = 0; i < arguments.size(); ++i) {
+    const Slot copy =
+        i == 0 ? copy_with_own_source(types[0], arguments[0]) : vm::copy_to(heap, arguments[i], types[i]->is_ref);
+    vm::field_slot(all.get(), i) = copy;
+  }
+  vm::share_items(all.get());
+  vm::set_global(*fibril_, arguments_symbol, type, all.get());
+}
+
+void Mapper::begin(std::shared_ptr<Attempt> attempt, const std::function<void()>& wake) {
+  attempt_ = std::move(attempt);
+  vm::restart(*fibril_, job_.code);
+  const Slot arguments = vm::get_global(*fibril_, arguments_symbol);
+  for (std::uint32_t i = 0; i < job_.code->parameter_count; ++i)
+    vm::argument_slots(*fibril_)[i] = vm::field_slot(arguments, i);
+  const Split& split = attempt_->split;
+  Counted<vm::ChunkSource> files(split.has_files() ? job_.origin->open_texts(split.first_file, split.end_file, wake)
+                                                   : nullptr);
+  attempt_->work.files = split.end_file - split.first_file;
+  source_.reset(new SplitSource(split, std::move(files), *job_.origin));
+}
+
+Mapper::Progress Mapper::run() {
+  const auto began = std::chrono::steady_clock::now();
+  vm::retry(*fibril_);
+  const vm::RunStatus status =
+      is_to_end(*fibril_) ? vm::RunStatus::trapped : vm::run(*fibril_, *this, mapper_slice_fuel);
+  attempt_->work.read_ns += ns_since(began);
+  if (status == vm::RunStatus::yielded) return Progress::going;
+  if (status == vm::RunStatus::blocked && !attempt_->has_succeeded) return Progress::waiting;
+  attempt_->work.read_ns -= std::min(attempt_->work.read_ns, attempt_->work.handover_ns);
+  attempt_->work.bytes = source_->bytes_taken();
+  attempt_.reset();
+  source_.reset();
+  rows_.reset();
+  return Progress::finished;
+}
+
+NativeStatus Mapper::open_split(NativeCall& call) {
+  if (!attempt_->entry) return done(call, vm::make_handle(call.heap, lines_up_to_cut(*source_, job_.stages)));
+  rows_.reset(attempt_->entry->open(ChunkReader(retained(*source_).release())));
+  rows_->texts().stop_at_cuts_of(*source_);
+  if (!attempt_->split.begins_text()) rows_->texts().stand_in(attempt_->split.pieces.front().text, true);
+  return done(call, vm::make_handle(call.heap, retained(*rows_).release()));
+}
+
+NativeStatus Mapper::hand_over(NativeCall& call, const types::Type* type, Slot part) {
+  Attempt& attempt = *attempt_;
+  if (rows_) {
+    attempt.exit = rows_->state();
+    attempt.counts = rows_->counts();
+    attempt.last_text = rows_->texts().number();
+  }
+  if (source_->cut() == CutSource::Cut::none || attempt.counts.were_reported ||
+      (job_.gives_items && !attempt.warnings.empty()))
+    return call.raise(ErrorKind::value_error, "only the owner can read this split");
+  const auto began = std::chrono::steady_clock::now();
+  if (type->is_ref && part)
+    attempt.part.reset(vm::detach(call.heap, part, true));
+  else
+    attempt.scalar_part = part;
+  attempt.work.handover_ns = ns_since(began);
+  attempt.has_succeeded = true;
+  return NativeStatus::blocked;  // The function does not go on to make the flow's result.
+}
+
+void Mapper::warn(const vm::Fibril&, std::string_view message) {
+  std::vector<std::string>& warnings = attempt_->warnings;
+  if (warnings.size() < kept_warnings_max && std::ranges::find(warnings, message) == warnings.end())
+    warnings.emplace_back(message);
+}
+
+}  // namespace m31::words

@@ -1,0 +1,97 @@
+// Mapper: runs the function of a flow over one split after another, in a fibril of its own that no scheduler knows.
+// Whatever is unusual in a split, such as an error or a call of the host, only makes the attempt fail.
+//
+// The fibril lasts, so that the program's values are copied to it once. It is used by one thread at a time.
+#pragma once
+
+#include <atomic>
+#include <functional>
+#include <memory>
+#include <string>
+#include <vector>
+
+#include "kernel/vm/fibril.h"
+#include "kernel/words/flows/flow_plan.h"
+#include "kernel/words/flows/split.h"
+#include "kernel/words/streams/record_stream.h"
+
+namespace m31::words {
+
+// A split, the state in which its reader is guessed to be, and what came of reading it so.
+struct Attempt {
+  struct Discard {
+    void operator()(vm::Message* message) const { vm::discard(message); }
+  };
+  std::uint64_t number = 0;
+  Split split;
+  SharedState entry;  // It is null for lines.
+  std::atomic<bool> is_cancelled{false};
+
+  // The owner may look at these once Mappers says that it is done.
+  bool is_done = false, has_succeeded = false;
+  vm::Slot scalar_part = 0;
+  std::unique_ptr<vm::Message, Discard> part;
+  SharedState exit;
+  ReadCounts counts;
+  std::size_t last_text = 0;
+  std::vector<std::string> warnings;
+  FlowPlan::Work work;
+};
+
+// What the mappers of one flow have in common.
+struct FlowJob {
+  const code::FnCode* code = nullptr;
+  Counted<vm::ChunkSource> origin;
+  std::vector<Stage> stages;  // These are for a stream of lines.
+  bool gives_items = false;   // The results are the items themselves, which the owner may stop taking at any one.
+  data::MakeJsonParser make_json_parser = nullptr;
+};
+
+class Mapper final : public vm::HostObject, private vm::Host {
+ public:
+  // Copies the arguments of the flow's function and the globals that it reads from the owner. Returns null if they
+  // hold a stream, a channel or another handle.
+  static std::unique_ptr<Mapper> make(const FlowJob& job, vm::Fibril& owner, std::span<const vm::Slot> arguments);
+  ~Mapper() { vm::destroy(fibril_); }
+  std::size_t copied_bytes() const { return vm::used_bytes(*fibril_); }  // REQUIRES: it has not run.
+
+  // `wake` is called on any thread when the attempt can go on after `waiting`.
+  void begin(std::shared_ptr<Attempt> attempt, const std::function<void()>& wake);
+  enum class Progress : std::uint8_t { going, waiting, finished };
+  Progress run();  // It takes about a millisecond.
+  bool is_broken() const { return vm::is_killed(*fibril_) || vm::is_over_memory(*fibril_); }
+
+  // ---- for the native words of flows. In its fibril, the mapper stands in place of the flow's source.
+  NativeStatus open_split(NativeCall& call);
+  NativeStatus hand_over(NativeCall& call, const types::Type* type, vm::Slot part);
+  void retain() override {}
+  void drop() override {}
+  std::uint64_t identity() const override { return reinterpret_cast<std::uint64_t>(this); }
+  std::uint8_t role() const override { return static_cast<std::uint8_t>(vm::HandleRole::stream); }
+
+ private:
+  explicit Mapper(const FlowJob& job) : job_(job), fibril_(vm::make_fibril(job.code, {})) {}
+  void copy_arguments(std::span<const vm::Slot> arguments);
+  vm::Slot copy_with_own_source(const types::Type* type, vm::Slot first);
+
+  static vm::HostStatus refuse(vm::HostCall& call) { return call.raise(ErrorKind::denied, "a mapper has no effects"); }
+  vm::HostStatus make_channel(vm::HostCall& call, std::uint32_t) override { return refuse(call); }
+  vm::HostStatus send(vm::HostCall& call) override { return refuse(call); }
+  vm::HostStatus receive(vm::HostCall& call) override { return refuse(call); }
+  vm::HostStatus close(vm::HostCall& call) override { return refuse(call); }
+  vm::HostStatus spawn(vm::HostCall& call, const code::FnCode*) override { return refuse(call); }
+  vm::HostStatus parent(vm::HostCall& call, bool) override { return refuse(call); }
+  vm::HostStatus select(vm::HostCall& call, std::uint32_t) override { return refuse(call); }
+  vm::HostStatus operation(vm::HostCall& call, std::string_view) override { return refuse(call); }
+  bool is_to_end(const vm::Fibril&) override { return attempt_->is_cancelled.load(std::memory_order_relaxed); }
+  void warn(const vm::Fibril&, std::string_view message) override;
+  data::MakeJsonParser json_parser_maker() override { return job_.make_json_parser; }
+
+  const FlowJob& job_;
+  vm::Fibril* const fibril_;
+  std::shared_ptr<Attempt> attempt_;
+  Counted<SplitSource> source_;
+  Counted<RowStream> rows_;
+};
+
+}  // namespace m31::words

@@ -1,0 +1,94 @@
+// Split: a part of the input of a flow. SplitSource gives its text, and then stands at a cut.
+#pragma once
+
+#include <cstddef>
+#include <span>
+#include <string_view>
+#include <vector>
+
+#include "kernel/words/streams/cut_source.h"
+#include "kernel/words/streams/text_stream.h"
+
+namespace m31::words {
+
+// Some bytes of one of the texts of a source.
+struct Piece {
+  data::Text bytes;
+  std::size_t text = 0;  // This is the number of that text.
+  bool is_its_start = false;
+
+  std::size_t size() const { return bytes.view().size(); }
+  // Removes the first bytes and returns them.
+  Piece take_front(std::size_t count);
+};
+
+// Takes the chunk that `source` has ready, and appends a piece for each text in it. `text` follows their numbers.
+void take_pieces(vm::ChunkSource& source, std::size_t& text, std::vector<Piece>& pieces);
+
+// It has text that was read already, or whole files that whoever reads it opens and unpacks, or both in this order.
+struct Split {
+  std::vector<Piece> pieces;
+  std::size_t first_file = 0, end_file = 0;
+  bool ends_text = false;
+
+  bool has_files() const { return end_file > first_file; }
+  bool begins_text() const { return pieces.empty() || pieces.front().is_its_start; }
+};
+
+// What a source has in common with the one that it takes its pieces from.
+class PieceSource : public CutSource {
+ public:
+  data::Text take() final;
+  std::span<const TextBegin> text_begins() const final { return begins_; }
+  std::string_view text_name(std::size_t text) const final { return origin_->text_name(text); }
+  bool is_of_several() const final { return origin_->is_of_several(); }
+  std::function<void()> wake_of(vm::Fibril& fibril) final { return origin_->wake_of(fibril); }
+  std::size_t bytes_taken() const { return bytes_taken_; }
+
+ protected:
+  explicit PieceSource(vm::ChunkSource& origin) : origin_(retained(origin)) {}
+  vm::ChunkSource& origin() const { return *origin_; }
+  bool has_piece() const { return piece_.size() > 0; }
+  // take() will return this piece.
+  State offer(Piece piece) {
+    piece_ = std::move(piece);
+    return State::ready;
+  }
+
+ private:
+  Counted<vm::ChunkSource> origin_;
+  Piece piece_;
+  TextBegin begin_{};
+  std::span<const TextBegin> begins_;
+  std::size_t bytes_taken_ = 0;
+};
+
+class SplitSource final : public PieceSource {
+ public:
+  // `files` gives the text of the split's files, and perhaps more; it is null if there are none.
+  SplitSource(Split split, Counted<vm::ChunkSource> files, vm::ChunkSource& origin);
+
+  State poll(vm::Fibril& fibril) override;
+  vm::SourceFailure failure() const override;
+  bool is_all_there() const override { return true; }
+  Cut cut() const override { return cut_; }
+  // The reader needs more than the split has, so the source fails.
+  void pass() override {
+    cut_ = Cut::none;
+    is_overrun_ = true;
+  }
+
+ private:
+  State read_files(vm::Fibril& fibril);
+
+  Split split_;
+  std::size_t next_ = 0, text_ = 0;
+  Counted<vm::ChunkSource> files_;
+  Cut cut_ = Cut::none;
+  bool ends_line_ = true, is_overrun_ = false;
+};
+
+// Returns a stream of what `source` gives up to its next cut. Lines have no state, so any cut ends it.
+TextStream* lines_up_to_cut(CutSource& source, std::vector<Stage> stages);
+
+}  // namespace m31::words

@@ -1,0 +1,199 @@
+#include "kernel/words/flows/split_queue.h"
+
+#include <algorithm>
+#include <utility>
+
+namespace m31::words {
+namespace {
+
+// A reader of tables looks 64 KiB ahead at the start of a file, so no cut should be there.
+constexpr std::size_t start_of_text_bytes = std::size_t{128} << 10;
+// Beyond a split's size, so much text is searched for the beginning of a record.
+constexpr std::size_t searched_bytes_max = std::size_t{2} << 20;
+constexpr int looks_before_cut_max = 8;
+
+// This is only a guess, since files are unpacked by their contents.
+bool seems_packed(std::string_view name) {
+  return name.ends_with(".gz") || name.ends_with(".zst") || name.ends_with(".xz") || name.ends_with(".bz2");
+}
+
+}  // namespace
+
+SplitQueue::SplitQueue(Counted<vm::ChunkSource> source, std::size_t text, FlowPlan plan)
+    : PieceSource(*source), plan_(plan), source_(std::move(source)), text_(text) {}
+
+void SplitQueue::stop_clock() {
+  if (given_bytes_ == 0) return;
+  const std::chrono::nanoseconds took = std::chrono::steady_clock::now() - given_at_;
+  plan_.owner_read(std::exchange(given_bytes_, 0), static_cast<std::uint64_t>(took.count()));
+}
+
+auto SplitQueue::poll(vm::Fibril& fibril) -> State {
+  if (has_piece()) return State::ready;
+  stop_clock();
+  if (cut_ != Cut::none && !is_cutting_) pass();
+  if (cut_ != Cut::none) return State::again;
+  if (!reading_ && !source_) {
+    cut_off_files();
+    pass();
+  }
+  if (reading_) return poll_split(fibril);
+  while (uncut_.empty())
+    if (const State state = fetch(fibril, true); state != State::ready) return state;
+  Piece portion = take_portion(fibril);
+  given_bytes_ = portion.size();
+  given_at_ = std::chrono::steady_clock::now();
+  return offer(std::move(portion));
+}
+
+auto SplitQueue::poll_split(vm::Fibril& fibril) -> State {
+  const State state = reading_->poll(fibril);
+  if (state == State::ready) {
+    Piece piece{reading_->take()};
+    for (const TextBegin& begin : reading_->text_begins()) piece.text = begin.text, piece.is_its_start = true;
+    given_bytes_ = piece.size();
+    given_at_ = std::chrono::steady_clock::now();
+    return offer(std::move(piece));
+  }
+  if (reading_->cut() == Cut::none) return state;
+  cut_ = reading_->cut();
+  reading_.reset();
+  return is_cutting_ ? State::again : poll(fibril);
+}
+
+void SplitQueue::pass() {
+  cut_ = Cut::none;
+  if (splits_.empty()) return plan_.cut_was_in_vain();
+  auto [split, files] = std::move(splits_.front());
+  if (split.has_files() && !files) files.reset(origin().open_texts(split.first_file, split.end_file, nullptr));
+  reading_.reset(new SplitSource(std::move(split), std::move(files), origin()));
+  splits_.pop_front();
+  ++first_number_;
+}
+
+void SplitQueue::skip() {
+  cut_ = splits_.front().split.ends_text ? Cut::after_text : Cut::in_text;
+  splits_.pop_front();
+  ++first_number_;
+}
+
+const Split* SplitQueue::split(std::uint64_t number) const {
+  const Queued& queued = splits_[number - first_number_];
+  return queued.files ? nullptr : &queued.split;
+}
+
+auto SplitQueue::fetch(vm::Fibril& fibril, bool may_wait) -> State {
+  const State state = may_wait ? source_->poll(fibril) : source_->look(fibril);
+  has_source_ended_ = state == State::end;
+  has_source_failed_ = state == State::failed;
+  if (state != State::ready) return state;
+  take_pieces(*source_, text_, fetched_);
+  for (Piece& piece : fetched_) {
+    uncut_bytes_ += piece.size();
+    uncut_.push_back(std::move(piece));
+  }
+  fetched_.clear();
+  return state;
+}
+
+// A pipe is only cut while text is piling up in it. Otherwise its reader takes whatever has come.
+bool SplitQueue::is_good_place_to_cut(vm::Fibril& fibril) {
+  if (!is_cutting_ || !plan_.wants_splits()) return false;
+  for (int looks = 0; looks < looks_before_cut_max && !plan_.is_worth_splitting(uncut_bytes_); ++looks)
+    if (fetch(fibril, false) != State::ready) break;
+  return plan_.is_worth_splitting(uncut_bytes_);
+}
+
+Piece SplitQueue::take_portion(vm::Fibril& fibril) {
+  const bool wants_cut = is_good_place_to_cut(fibril);
+  Piece& front = uncut_.front();
+  std::size_t size = is_cutting_ ? std::min(front.size(), plan_.portion_bytes()) : front.size();
+  if (const std::size_t line = wants_cut ? front.bytes.view().find('\n') + 1 : 0; line > 0) {
+    size = line;
+    cut_ = Cut::in_text;
+  }
+  uncut_bytes_ -= size;
+  Piece portion = front.take_front(size);
+  if (front.size() == 0) uncut_.pop_front();
+  return portion;
+}
+
+auto SplitQueue::feed(vm::Fibril& fibril, const ReaderState* state, std::int64_t& fuel) -> Fed {
+  if (splits_.size() >= plan_.window()) return Fed::full;
+  if (!source_ || begin_packed_files()) {
+    cut_off_files();
+    return Fed::some;
+  }
+  const std::size_t wanted = plan_.split_bytes();
+  if (const auto place = uncut_bytes_ > wanted ? find_cut(state) : std::nullopt) {
+    cut_off(*place);
+    return Fed::some;
+  }
+  if (has_source_ended_ && !uncut_.empty() && !splits_.empty()) {
+    cut_off(uncut_bytes_);
+    return Fed::some;
+  }
+  if (has_source_ended_ || has_source_failed_ || uncut_bytes_ > wanted + searched_bytes_max) return Fed::full;
+  // This may unpack 64 KiB, which takes up to some milliseconds.
+  fuel -= 4096;
+  return fetch(fibril, false) == State::wait ? Fed::dry : Fed::some;
+}
+
+// Returns how many of the uncut bytes the next split should have. REQUIRES: there are more than its size.
+std::optional<std::size_t> SplitQueue::find_cut(const ReaderState* state) const {
+  const std::size_t wanted = plan_.split_bytes();
+  std::size_t at = 0, last_start = 0;
+  for (const Piece& piece : uncut_) {
+    const std::size_t begin = std::exchange(at, at + piece.size());
+    if (piece.is_its_start && begin >= wanted) return begin;
+    if (piece.is_its_start) last_start = begin;
+    if (at <= wanted) continue;
+    if (last_start > 0 && wanted - last_start < start_of_text_bytes) return last_start;
+    const std::string_view bytes = piece.bytes.view();
+    const std::size_t line = bytes.find('\n', wanted - std::min(wanted, begin)) + 1;
+    if (line == 0) continue;
+    const bool is_guessed = state && !plan_.spoils_guess(end_number());
+    const std::size_t record = is_guessed ? state->guess_begin(bytes.substr(line)) : 0;
+    if (record != std::string_view::npos) return begin + line + record;
+  }
+  return std::nullopt;
+}
+
+void SplitQueue::cut_off(std::size_t bytes) {
+  Split split;
+  uncut_bytes_ -= bytes;
+  while (bytes > 0) {
+    Piece& front = uncut_.front();
+    split.pieces.push_back(front.take_front(std::min(bytes, front.size())));
+    bytes -= split.pieces.back().size();
+    if (front.size() == 0) uncut_.pop_front();
+  }
+  split.ends_text = uncut_.empty() ? has_source_ended_ : uncut_.front().is_its_start;
+  splits_.push_back({std::move(split), nullptr});
+}
+
+// If the source stands in a packed file and more follow, the rest of this one becomes a split for the owner.
+bool SplitQueue::begin_packed_files() {
+  const auto is_packed = [&](std::size_t text) {
+    return text < origin().text_count() && seems_packed(text_name(text));
+  };
+  if (has_source_ended_ || has_source_failed_ || !is_packed(text_) || !is_packed(text_ + 1)) return false;
+  next_file_ = end_of_packed_ = text_ + 1;
+  while (is_packed(end_of_packed_)) ++end_of_packed_;
+  Split rest{.first_file = text_, .end_file = next_file_, .ends_text = true};
+  rest.pieces.assign(uncut_.begin(), uncut_.end());
+  uncut_.clear();
+  uncut_bytes_ = 0;
+  splits_.push_back({std::move(rest), std::move(source_)});
+  return true;
+}
+
+void SplitQueue::cut_off_files() {
+  const std::size_t end = std::min(end_of_packed_, next_file_ + plan_.files_per_split());
+  splits_.push_back({{.first_file = std::exchange(next_file_, end), .end_file = end, .ends_text = true}, nullptr});
+  if (next_file_ < end_of_packed_) return;
+  source_.reset(origin().open_texts(next_file_, origin().text_count(), nullptr));
+  text_ = next_file_;
+}
+
+}  // namespace m31::words

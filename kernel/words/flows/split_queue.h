@@ -1,0 +1,83 @@
+// SplitQueue: stands between the source of a flow and the owner's reader. It cuts the text ahead of the reader into
+// splits, and keeps each one until a mapper's result replaces it or the reader has read it after all.
+//
+//   reader <- [ split it is reading ] cut [ split ][ split ] .. [ text that is not cut yet ] <- source
+//
+// Where there are several compressed files in a row, a split is one or more of them, so that unpacking is shared too.
+//
+// It is used by the processor on which the owner runs.
+#pragma once
+
+#include <chrono>
+#include <deque>
+#include <optional>
+
+#include "kernel/words/flows/flow_plan.h"
+#include "kernel/words/flows/split.h"
+#include "kernel/words/streams/reader_state.h"
+
+namespace m31::words {
+
+class SplitQueue final : public PieceSource {
+ public:
+  // REQUIRES: source->can_look(). `text` is the number of the text in which it stands.
+  SplitQueue(Counted<vm::ChunkSource> source, std::size_t text, FlowPlan plan);
+
+  // ---- for the reader
+  State poll(vm::Fibril& fibril) override;
+  vm::SourceFailure failure() const override { return reading_ ? reading_->failure() : source_->failure(); }
+  bool is_all_there() const override {
+    return origin().is_all_there() || reading_ || !splits_.empty() || !uncut_.empty();
+  }
+  Cut cut() const override { return has_piece() ? Cut::none : cut_; }
+  void pass() override;  // The reader goes on with the first split.
+
+  // ---- for the flow, while the reader stands at a cut
+  FlowPlan& plan() { return plan_; }
+  using PieceSource::origin;
+  // Splits are numbered in their order. These are the numbers of those that are waiting.
+  std::uint64_t first_number() const { return first_number_; }
+  std::uint64_t end_number() const { return first_number_ + splits_.size(); }
+  // Returns null if only the owner can read that split.
+  const Split* split(std::uint64_t number) const;
+  enum class Fed : std::uint8_t { some, dry, full };
+  // Reads a little more without waiting, or cuts off a split. `state` guesses where records begin; null means lines.
+  Fed feed(vm::Fibril& fibril, const ReaderState* state, std::int64_t& fuel);
+  // After `dry`. Returns true if the fibril will be woken when there is more.
+  bool await_input(vm::Fibril& fibril) { return fetch(fibril, true) == State::wait; }
+  void skip();  // A mapper has read the first split.
+  void stop_cutting() { is_cutting_ = false; }
+
+ private:
+  struct Queued {
+    Split split;
+    Counted<vm::ChunkSource> files;  // The source was in the middle of the split's file.
+  };
+  State poll_split(vm::Fibril& fibril);
+  State fetch(vm::Fibril& fibril, bool may_wait);
+  Piece take_portion(vm::Fibril& fibril);
+  bool is_good_place_to_cut(vm::Fibril& fibril);
+  std::optional<std::size_t> find_cut(const ReaderState* state) const;
+  void cut_off(std::size_t bytes);
+  bool begin_packed_files();
+  void cut_off_files();
+  void stop_clock();
+
+  FlowPlan plan_;
+  Counted<vm::ChunkSource> source_;  // It is null while packed files are next.
+  bool has_source_ended_ = false, has_source_failed_ = false;
+  std::size_t text_;                               // The source stands in this text.
+  std::size_t next_file_ = 0, end_of_packed_ = 0;  // These files are not in splits yet.
+  std::deque<Piece> uncut_;
+  std::size_t uncut_bytes_ = 0;
+  std::vector<Piece> fetched_;
+  std::deque<Queued> splits_;
+  std::uint64_t first_number_ = 0;
+  Counted<SplitSource> reading_;
+  Cut cut_ = Cut::none;
+  bool is_cutting_ = true;
+  std::chrono::steady_clock::time_point given_at_;
+  std::size_t given_bytes_ = 0;  // The reader has been working on so many since then.
+};
+
+}  // namespace m31::words

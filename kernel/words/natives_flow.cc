@@ -1,0 +1,97 @@
+// The native words that kernel/code/flow_cut.h puts into the function of a flow. Their first argument is what
+// `flow.begin` returned: a FlowRun in the owner, the Mapper in a mapper, and the source itself if it is not split.
+#include <fmt/format.h>
+
+#include "kernel/vm/layout.h"
+#include "kernel/words/flows/flow_run.h"
+
+namespace m31::words {
+namespace {
+
+// Smaller flows end before they are split.
+constexpr std::uint64_t explained_bytes_min = std::uint64_t{4} << 20;
+
+FlowRun* run_of(const NativeCall& call) { return native_object<FlowRun>(call.args[0]); }
+Mapper* mapper_of(const NativeCall& call) { return native_object<Mapper>(call.args[0]); }
+
+// args: the source, whether the parts are items.
+NativeStatus flow_begin(NativeCall& call) {
+  FlowRun* const run = FlowRun::begin(call.fibril, call.args[0], call.args[1] != 0);
+  return done(call, run ? vm::make_handle(call.heap, run) : call.args[0]);
+}
+
+NativeStatus flow_segment(NativeCall& call) {
+  if (FlowRun* const run = run_of(call)) return done(call, vm::make_handle(call.heap, run->open_segment()));
+  Mapper* const mapper = mapper_of(call);
+  return mapper ? mapper->open_split(call) : done(call, call.args[0]);
+}
+
+NativeStatus flow_is_mapper(NativeCall& call) { return done(call, mapper_of(call) != nullptr); }
+
+// args: the mapper, its part.
+NativeStatus flow_hand_over(NativeCall& call) { return mapper_of(call)->hand_over(call, call.types[1], call.args[1]); }
+
+// args: the flow, the function for mappers as a closure, and its arguments.
+NativeStatus flow_next_part(NativeCall& call) {
+  FlowRun* const run = run_of(call);
+  if (!run) return done(call, 0);
+  const auto* const code = static_cast<const code::FnCode*>(vm::as<vm::Closure>(call.args[1])->code);
+  return run->next_part(call, code, {call.args + 2, call.arg_count - 2});
+}
+
+NativeStatus flow_take_part(NativeCall& call) { return done(call, run_of(call)->take_part(call.heap)); }
+
+NativeStatus flow_refuse(NativeCall& call) {
+  run_of(call)->refuse_part();
+  return done(call, 0);
+}
+
+NativeStatus flow_goes_on(NativeCall& call) {
+  FlowRun* const run = run_of(call);
+  return done(call, run && run->goes_on());
+}
+
+NativeStatus flow_end(NativeCall& call) {
+  if (FlowRun* const run = run_of(call)) run->end();
+  return done(call, 0);
+}
+
+class NoItems final : public ItemStream {
+ public:
+  NativeStatus next(NativeCall& call) override {
+    call.args[1] = 0;
+    return done(call, 0);
+  }
+};
+
+// A function that was not rewritten gets no parts.
+NativeStatus flow_parts(NativeCall& call) { return done(call, vm::make_handle(call.heap, new NoItems)); }
+
+// args: a source that has not been read, the stages that are split or "", and what else there is to say.
+NativeStatus explain_splits(NativeCall& call) {
+  const TextStream* const stream = native_object<TextStream>(call.args[0]);
+  const vm::ChunkSource* const source = stream ? stream->source() : native_object<vm::ChunkSource>(call.args[0]);
+  if (call.arg_count < 3 || !source || source->size_bytes() < explained_bytes_min)
+    return done(call, vm::make_string(call.heap, ""));
+  const std::string_view stages = vm::text_of(call.args[1]), more = vm::text_of(call.args[2]);
+  const vm::FlowThreads* const threads = call.fibril.host->flow_threads(call.fibril);
+  std::string line = fmt::format("none: {}", more);
+  if (!stages.empty() && threads) line = fmt::format("{}: on {} cores here{}", stages, threads->count(), more);
+  if (!stages.empty() && !threads)
+    line = fmt::format("none: a flow is not split with one processor, in a sandbox, or while it is observed{}", more);
+  return done(call, vm::make_string(call.heap, "\nsplits   " + line));
+}
+
+constexpr vm::NativeEntry flow_entries[] = {
+    {"flow.begin", flow_begin, 1},     {"flow.segment", flow_segment, 1}, {"flow.isMapper", flow_is_mapper},
+    {"flow.handOver", flow_hand_over}, {"flow.nextPart", flow_next_part}, {"flow.takePart", flow_take_part},
+    {"flow.refuse", flow_refuse},      {"flow.goesOn", flow_goes_on},     {"flow.end", flow_end},
+    {"flow.parts", flow_parts},        {"explain.splits", explain_splits}};
+
+}  // namespace
+}  // namespace m31::words
+
+namespace m31::vm {
+extern const NativeTable flow_natives;
+const NativeTable flow_natives = words::flow_entries;
+}  // namespace m31::vm

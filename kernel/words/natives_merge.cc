@@ -1,0 +1,108 @@
+// The native parts of the ends of flows (share/m31/flow_ends.m31 and sums.m31), which merge what mappers have found.
+#include <vector>
+
+#include "kernel/vm/cell_box.h"
+#include "kernel/vm/map_ops.h"
+#include "kernel/vm/work.h"
+#include "kernel/words/running_sum.h"
+#include "kernel/words/streams/native_state.h"
+
+namespace m31::words {
+namespace {
+
+// Finding a key in a large Map takes as long as looking at so many bytes.
+constexpr std::size_t merged_key_bytes = 512;
+
+// `counts` is owned.
+void add_count(NativeCall& call, Slot key, Slot count) {
+  const types::Type* const key_type = call.types[0]->args[0];
+  if (vm::MapEntry* const entry = vm::map_find(call.args[0], key_type, key)) {
+    entry->value += count;
+    return;
+  }
+  if (key_type->is_ref) vm::share(key);
+  vm::Root counts(call.heap, call.args[0]);
+  vm::map_set(call.heap, counts, key_type, key, count);
+}
+
+// args: counts (var), a key.
+NativeStatus count_one(NativeCall& call) {
+  if (vm::object(call.args[0])->shared()) call.args[0] = vm::own(call.heap, call.args[0]);
+  add_count(call, call.args[1], 1);
+  return done(call, 0);
+}
+
+// args: counts (var), more counts.
+NativeStatus merge_counts(NativeCall& call) {
+  call.args[0] = vm::own(call.heap, call.args[0]);
+  for (std::size_t i = 0; i < vm::entries_of(call.args[1]).size(); ++i) {
+    vm::note_cancellable_work(merged_key_bytes);
+    const vm::MapEntry entry = vm::entries_of(call.args[1])[i];
+    add_count(call, entry.key, entry.value);
+  }
+  return done(call, 0);
+}
+
+// args: a sum (var), another one. Returns false and changes nothing if they cannot be merged.
+NativeStatus merge_sum(NativeCall& call) {
+  if (!vm::as<RunningSum>(call.args[0])->can_merge(*vm::as<RunningSum>(call.args[1]))) return done(call, 0);
+  call.args[0] = vm::own(call.heap, call.args[0]);
+  RunningSum::merge(call.heap, call.args[0], call.args[1]);
+  return done(call, 1);
+}
+
+// args: the place of each key (var), the sums at these places (var), and the same of a part. Likewise.
+NativeStatus merge_sums(NativeCall& call) {
+  const types::Type* const key_type = call.types[0]->args[0];
+  const auto part_entry = [&](std::size_t i) { return vm::entries_of(call.args[2])[i]; };
+  const auto part_sum = [&](std::size_t i) { return vm::list_at(call.args[3], part_entry(i).value); };
+  constexpr Slot new_key = ~Slot{0};
+  std::vector<Slot> places(vm::entries_of(call.args[2]).size(), new_key);
+  for (std::size_t i = 0; i < places.size(); ++i) {
+    vm::note_cancellable_work(merged_key_bytes);
+    const vm::MapEntry* const known = vm::map_find(call.args[0], key_type, part_entry(i).key);
+    if (!known) continue;
+    places[i] = known->value;
+    if (!vm::as<RunningSum>(vm::list_at(call.args[1], places[i]))->can_merge(*vm::as<RunningSum>(part_sum(i))))
+      return done(call, 0);
+  }
+  call.args[0] = vm::own(call.heap, call.args[0]);
+  call.args[1] = vm::own(call.heap, call.args[1]);
+  vm::Root keys(call.heap, call.args[0]), sums(call.heap, call.args[1]);
+  for (std::size_t i = 0; i < places.size(); ++i) {
+    vm::note_cancellable_work(merged_key_bytes);
+    if (places[i] == new_key) {
+      if (key_type->is_ref) vm::share(part_entry(i).key);
+      vm::map_set(call.heap, keys, key_type, part_entry(i).key, vm::list_count(sums.get()));
+      vm::share(part_sum(i));
+      vm::list_append(call.heap, sums, part_sum(i));
+      continue;
+    }
+    const Slot sum = vm::own(call.heap, vm::list_at(sums.get(), places[i]));
+    vm::items_of(sums.get())[places[i]] = sum;
+    RunningSum::merge(call.heap, sum, part_sum(i));
+  }
+  return done(call, 1);
+}
+
+// args: an Any. Values with the same result other than 0 have a total order among themselves and beside missing ones.
+NativeStatus order_kind(NativeCall& call) {
+  const Slot x = call.args[0];
+  if (!x || vm::is_missing_cell(x)) return done(call, 0);
+  const types::Type* const type = vm::held(x).type;
+  return done(call, 1 + (type->kind == types::TypeKind::float_ ? types::basic(types::TypeKind::int_) : type)->id);
+}
+
+constexpr vm::NativeEntry merge_entries[] = {{"counts.add", count_one, 0, 1},
+                                             {"counts.merge", merge_counts, 0, 1},
+                                             {"sum.merge", merge_sum, 0, 1},
+                                             {"sum.mergeAll", merge_sums, 0, 0b11},
+                                             {"any.orderKind", order_kind}};
+
+}  // namespace
+}  // namespace m31::words
+
+namespace m31::vm {
+extern const NativeTable merge_natives;
+const NativeTable merge_natives = words::merge_entries;
+}  // namespace m31::vm
