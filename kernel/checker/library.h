@@ -40,10 +40,10 @@ class Library {
   static std::vector<std::string_view> module_names();
 
   static constexpr std::string_view open_names[] = {"text",     "collections", "streams", "numbers", "statistics", "coding",
-                                                      "channels", "output",      "drawing", "view",       "interchange", "sums",
+                                                      "channels", "output",      "drawing", "view",       "interchange", "sums", "flow_ends",
                                                       "script_words", "plot_words", "table_words", "format_words", "cell_words", "summary_words"};
   // The words of the modules from here on came after the first release: whatever else a program means by such a name comes first.
-  static constexpr std::size_t first_fallback = 12;
+  static constexpr std::size_t first_fallback = 13;
   static bool is_fallback(std::string_view module);
   static constexpr std::size_t open_count = std::size(open_names);
   static constexpr std::string_view open_type_names[] = {"errors", "shown", "set_words"};

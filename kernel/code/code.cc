@@ -10,6 +10,7 @@
 
 #include "kernel/code/call_site.h"
 #include "kernel/code/codegen.h"
+#include "kernel/code/flow_cut.h"
 #include "kernel/code/symbols.h"
 #include "kernel/code/traced.h"
 #include "kernel/vm/object_walk.h"
@@ -92,6 +93,7 @@ FnCode::~FnCode() {
 }
 
 struct Code::Implementation {
+  FlowCut flows;
   std::unordered_map<std::string, std::unique_ptr<FnCode>> by_identity;
   std::vector<FnCode*> pending;
 
@@ -143,7 +145,7 @@ const FnCode* Code::generate(const core::FnInstance* instance, bool is_traced) {
       all.generate(*code, traced.function, true);
       code->sites.clear();
     } else {
-      Inlined inlined(*code->instance);
+      Inlined inlined(*code->instance, all.flows);
       all.generate(*code, inlined.function, false);
       if (inlined.sites.size() > 1) code->inlined = std::move(inlined.sites);
       else code->sites.clear();

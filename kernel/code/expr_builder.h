@@ -66,6 +66,11 @@ class ExprBuilder {
   const Expr* prim(core::Prim which, const types::Type* type, const Kids& kids) const {
     return make(core::Op::prim, type, kids, static_cast<std::uint32_t>(which));
   }
+  const Expr* call(const core::FnInstance& callee, const Kids& kids) const {
+    Expr* const made = make(core::Op::call, callee.result, kids);
+    made->callee = &callee;
+    return made;
+  }
   // `name` must outlive the expression.
   const Expr* native(std::string_view name, const types::Type* type, const Kids& kids) const {
     Expr* const made = make(core::Op::native, type, kids);

@@ -4,6 +4,7 @@
 #include <algorithm>
 
 #include "kernel/code/copies.h"
+#include "kernel/code/flow_cut.h"
 #include "kernel/code/fold.h"
 #include "kernel/code/purity.h"
 #include "kernel/code/small_values.h"
@@ -21,6 +22,10 @@ constexpr std::uint32_t body_nodes_max = 30;
 // Nodes of an expression that may stand in another function; more than body_nodes_max for all others.
 std::uint32_t nodes_of(const Expr& expr) {
   constexpr std::uint32_t never = body_nodes_max + 1;
+  if (is_parts_loop(expr)) return 0;
+  // Flows are cut before inlining. That of the first parameter has been considered at the call.
+  if (is_split_call(expr))
+    if (const Expr& head = *FlowChain::of(*expr.kids[0]).head; head.op != Op::local || head.index != 0) return never;
   if (stays_in_its_function(expr.op) || changes_arguments(expr)) return never;
   switch (expr.op) {
     case Op::while_:
@@ -78,7 +83,7 @@ Inliner::Inliner(Inlined& to, const FnInstance& original) : to_(to), original_(o
   to_.sites.push_back({&original, 0, 0});
 }
 
-void Inliner::run() { to_.function.body = rewrite(*with_used_fields(to_.function, to_.arena), nullptr); }
+void Inliner::run(const Expr& body) { to_.function.body = rewrite(body, nullptr); }
 
 std::uint32_t Inliner::fresh_local(const types::Type* type) {
   to_.function.locals.push_back({"", type});
@@ -131,6 +136,8 @@ const Expr* Inliner::copied(const Expr& expr, const Frame* frame) {
 }
 
 const Expr* Inliner::rewrite(const Expr& expr, const Frame* frame) {
+  // This end was left as it is, so it gets no parts.
+  if (is_parts_loop(expr)) return builder_at(expr).none();
   for (auto [kept, local] : kept_)
     if (copies_ && kept == &expr) return read(local, expr);
   // Expressions stand in one place only, so an argument is copied for each use.
@@ -233,8 +240,8 @@ const Expr* Inliner::inlined(const Expr& call, std::uint32_t site) {
   return block;
 }
 
-Inlined::Inlined(const FnInstance& original) : function(original) {
-  Inliner(*this, original).run();
+Inlined::Inlined(const FnInstance& original, FlowCut& flows) : function(original) {
+  Inliner(*this, original).run(*flows.cut(function, *with_used_fields(function, arena), arena));
   split_small_values(function, arena);
   forget_copies(function, arena);
 }

@@ -17,6 +17,8 @@
 
 namespace m31::code {
 
+class FlowCut;
+
 struct InlineSite {
   const core::FnInstance* function = nullptr;   // whose body this is
   std::uint32_t parent = 0;                     // the site of the call
@@ -27,7 +29,7 @@ struct Inlined {
   core::FnInstance function;                    // the original with another body and more locals
   std::vector<InlineSite> sites;
   Arena arena;                                  // of the new body
-  explicit Inlined(const core::FnInstance& original);
+  Inlined(const core::FnInstance& original, FlowCut& flows);
 };
 
 }  // namespace m31::code

@@ -16,7 +16,7 @@ namespace m31::code {
 class Inliner {
  public:
   Inliner(Inlined& to, const core::FnInstance& original);
-  void run();
+  void run(const core::Expr& body);
 
  private:
   using Expr = core::Expr;

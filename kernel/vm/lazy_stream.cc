@@ -124,7 +124,7 @@ StreamStage stage_of(Slot stream) {
   const core::FnInstance& function = *code.instance;
   const LazyStream& lazy = stream_of(frame);
   if (&lazy != as<Handle>(stream)->object || lazy.turn_ != 0 || lazy.runs_ || lazy.has_ended_ || code.parameter_count == 0 ||
-      function.locals[0].type->kind != types::TypeKind::stream || !function.source || function.source->name() != "m31/streams.m31")
+      function.locals[0].type->kind != types::TypeKind::stream || !function.is_of_library)
     return {};
   return {function.name, frame.registers()[0]};
 }

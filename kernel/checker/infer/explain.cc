@@ -23,6 +23,12 @@ bool opens_lazily(const Expr& expr) {
   return expr.op == Op::local || expr.op == Op::global;
 }
 
+// `count` and `freq` of strings are functions of the library, but a native word does their work.
+bool is_native_word(const Expr& call) {
+  if (call.op != Op::call || !call.callee->is_of_library || call.kids.size() != 1) return call.op == Op::native;
+  return (call.callee->name == "count" || call.callee->name == "freq") && call.callee->locals[0].type == unary_of(TypeKind::stream, basic(TypeKind::string));
+}
+
 std::string on_one_line(std::string text) {
   std::string line;
   for (const char c : text)
@@ -74,7 +80,8 @@ Expr* Inference::explain(std::vector<Arg> args, const Node& node) {
     return value;
   };
   const std::size_t filters_before = space_filters_.size();
-  if (known(vars.zonk(looked_at(*args[0].node)->type), args[0].span)->kind == TypeKind::never) return poison(node.span);
+  Expr* const whole = looked_at(*args[0].node);
+  if (known(vars.zonk(whole->type), args[0].span)->kind == TypeKind::never) return poison(node.span);
   std::vector<const Node*> steps;          // the head, then each longer pipe
   for (const Node* each = args[0].node;; each = &(*each)[0]) {
     steps.push_back(each);
@@ -89,6 +96,17 @@ Expr* Inference::explain(std::vector<Arg> args, const Node& node) {
   Expr* head = looked_at(*steps[first_here - 1]);
   const Type* type = known(vars.zonk(head->type), steps[0]->span);
   std::string plan;
+  // How a flow is split is only known when its code is made, so the flow goes along in a branch that is never taken (kernel/code/flow_cut.cc).
+  std::vector<Expr*> statements;
+  Expr* splits = string_const("", node.span);
+  if (type->kind == TypeKind::stream && opens_lazily(last_of(*head))) {
+    std::uint32_t opened = 0;
+    statements.push_back(copy_to_temp(head, opened));
+    head = read_local(opened, type, node.span);
+    Expr* const unread = block_of({make(Op::box, basic(TypeKind::any), node.span, {whole}), none_const(node.span)}, node.span);
+    Expr* const never = if_expr(make(Op::boolean, basic(TypeKind::boolean), node.span), unread, none_const(node.span), unread->type, node.span);
+    splits = native("explain.splits", splits->type, node.span, {read_local(opened, type, node.span), never});
+  }
   Expr* source = explained_source(head, node.span);
   if (source && space_filters_.size() > filters_before) {
     const SpaceFilter& filter = space_filters_[filters_before];
@@ -103,7 +121,7 @@ Expr* Inference::explain(std::vector<Arg> args, const Node& node) {
   for (std::size_t i = first_here; i < steps.size(); ++i) {
     Expr* value = looked_at(*steps[i]);
     const Type* result = known(vars.zonk(value->type), steps[i]->span);
-    const bool is_native = last_of(*value).op == Op::native;
+    const bool is_native = is_native_word(last_of(*value));
     const bool was_stream = type->kind == TypeKind::stream, is_stream = result->kind == TypeKind::stream;
     std::string stage = on_one_line(syntax::print((*steps[i])[1]));
     if (was_stream) {
@@ -122,7 +140,8 @@ Expr* Inference::explain(std::vector<Arg> args, const Node& node) {
   if (!pass.empty()) line("pass     " + pass.text() + "; nothing is kept");
   if (type->kind == TypeKind::stream) line("runs     when something takes from it: a loop, a word like count, or to be shown");
   if (!source) return string_const(plan, node.span);
-  return make(Op::concat, basic(TypeKind::string), node.span, {source, string_const(plan, node.span)});
+  statements.push_back(make(Op::concat, basic(TypeKind::string), node.span, {source, string_const(plan, node.span), splits}));
+  return block_of(statements, node.span);
 }
 
 }  // namespace m31::types

@@ -168,6 +168,7 @@ void Inference::begin_params(const std::vector<ParamDef>& params, const std::vec
 void Inference::set_result(Expr* body, const Type* declared) {
   const Type* result = declared;
   core_fn.gives_items = given_;
+  core_fn.is_of_library = instance.context.module && instance.context.module->is_library;
   if (given_) result = given_->kind == TypeKind::never ? given_ : unary_of(TypeKind::stream, vars.zonk(given_));
   if (!result && !returns_.empty()) {
     std::vector<Expr*> values{body};

@@ -1,0 +1,237 @@
+#include "kernel/code/flow_functions.h"
+
+#include <algorithm>
+#include <utility>
+
+namespace m31::code {
+namespace {
+
+using core::Expr;
+using core::FnInstance;
+using core::Op;
+using Kids = ExprBuilder::Kids;
+
+const types::Type* bool_type() { return types::basic(types::TypeKind::boolean); }
+const types::Type* no_type() { return ExprBuilder::none_type(); }
+
+// A lambda that captures nothing is such an argument: its code is part of the stage's.
+bool has_no_value(const Expr& argument) { return argument.op == Op::none; }
+
+std::string identity_of(const FlowChain& chain) {
+  std::string identity = types::encode_type(chain.head->type);
+  for (const Expr* stage : chain.middle) {
+    (identity += '|') += stage->op == Op::call ? std::string_view(stage->callee->identity) : stage->text;
+    for (const Expr* argument : stage->kids.subspan(1)) identity += has_no_value(*argument) ? '_' : '*';
+  }
+  return syntax::hash_bytes(identity).hex();
+}
+
+// Applies the stages to `input`. argument(i) makes the ith of FlowFunctions::arguments_of.
+const Expr* through_middle(const ExprBuilder& build, const FlowChain& chain, const Expr* input,
+                           const std::function<const Expr*(std::uint32_t)>& argument) {
+  std::uint32_t used = 0;
+  for (const Expr* stage : chain.middle) {
+    Kids kids{input};
+    for (const Expr* given : stage->kids.subspan(1))
+      kids.push_back(has_no_value(*given) ? build.make(Op::none, given->type) : argument(used++));
+    Expr* const call = build.make(stage->op, stage->type, kids);
+    call->callee = stage->callee;
+    call->text = stage->text;
+    input = call;
+  }
+  return input;
+}
+
+// Copies `expr`, except where `replace` returns something else for a part of it.
+const Expr* substituted(Arena& arena, FnInstance& function, const Expr& expr,
+                        const std::function<const Expr*(const ExprBuilder&, const Expr&)>& replace) {
+  const ExprBuilder build(arena, function, expr);
+  if (const Expr* const other = replace(build, expr)) return other;
+  return build.with_kids(expr, [&](const Expr& kid) { return substituted(arena, function, kid, replace); });
+}
+
+// The code that both kinds of function have around their own statements.
+class FlowLoop {
+ public:
+  FlowLoop(const ExprBuilder& build, const types::Type* head)
+      : build_(build), flow_(build.add_local(head)), head_(head) {}
+
+  const Expr* begin(const Expr* head, bool gives_items) const {
+    return build_.set(flow_, build_.native("flow.begin", head_, {head, build_.boolean(gives_items)}));
+  }
+  const Expr* call(std::string_view name, const types::Type* type, Kids more = {}) const {
+    more.insert(more.begin(), build_.read(flow_));
+    return build_.native(name, type, more);
+  }
+  const Expr* segment() const { return call("flow.segment", head_); }
+  // Mappers call `mapper` with the parameters of the function that this loop is in.
+  const Expr* loop(const Expr* read_segment, const FnInstance& mapper, const Expr* merge_part) const {
+    Expr* const closure = build_.make(Op::closure, types::fn_of({}, no_type(), {}));
+    closure->callee = &mapper;
+    Kids arguments{closure};
+    for (std::uint32_t i = 0; i < mapper.parameter_count; ++i) arguments.push_back(build_.read(i));
+    const Expr* const parts =
+        build_.make(Op::while_, no_type(), {call("flow.nextPart", bool_type(), arguments), merge_part});
+    const Expr* const turn = build_.block({read_segment, parts, call("flow.goesOn", bool_type())});
+    return build_.make(Op::while_, no_type(), {turn, build_.none()});
+  }
+
+ private:
+  const ExprBuilder& build_;
+  std::uint32_t flow_;
+  const types::Type* head_;
+};
+
+// Rewrites the copy of an end, or of a function that leads to one.
+class EndRewriter {
+ public:
+  EndRewriter(Arena& arena, FnInstance& function, const FlowChain& chain)
+      : arena_(arena), function_(function), chain_(chain) {}
+
+  const Expr* forwarding_body() const {
+    return with_stream(*function_.body, [](const Expr* head) { return head; });
+  }
+
+  const Expr* splitting_body() const {
+    Kids statements(function_.body->kids.begin(), function_.body->kids.end());
+    const auto at = std::ranges::find_if(statements, [](const Expr* each) { return is_parts_loop(*each); });
+    const Expr &reading = *at[-1], &merging = **at, &part = *merging.kids[0]->kids[0];
+    const ExprBuilder build(arena_, function_, reading);
+    const FlowLoop flow(build, chain_.head->type);
+    const Expr* const read = build.block({with_stream(reading, [&](const Expr*) { return flow.segment(); }),
+                                          build.if_else(flow.call("flow.isMapper", bool_type()),
+                                                        flow.call("flow.handOver", no_type(), {&part}), build.none())});
+    const Expr* const merge =
+        substituted(arena_, function_, *merging.kids[1], [&](const ExprBuilder&, const Expr& each) {
+          return each.op == Op::native && each.text == "flow.refuse" ? flow.call("flow.refuse", no_type()) : nullptr;
+        });
+    const Expr* const take = build.set(merging.index, flow.call("flow.takePart", part.type));
+    at[-1] = flow.begin(parameter(build, 0), false);
+    at[0] = build.make(
+        Op::finally_, no_type(),
+        {flow.loop(read, function_, build.block({take, merge, build.none()})), flow.call("flow.end", no_type())});
+    return build.make(Op::block, function_.body->type, statements);
+  }
+
+ private:
+  // The head is number 0, and the arguments of the stages follow.
+  const Expr* parameter(const ExprBuilder& build, std::uint32_t number) const {
+    const types::Type* const type = function_.locals[0].type;
+    return type == chain_.head->type ? build.read(0)
+                                     : build.make(Op::field, type->args[number], {build.read(0)}, number);
+  }
+
+  // Puts the middle, applied to input(head), where `expr` uses the stream.
+  const Expr* with_stream(const Expr& expr, const std::function<const Expr*(const Expr*)>& input) const {
+    return substituted(arena_, function_, expr, [&](const ExprBuilder& build, const Expr& each) -> const Expr* {
+      if (asks_for_reader(each))
+        return chain_.keeps_rows() ? build.native(each.text, each.type, {parameter(build, 0)})
+                                   : build.native("flow.parts", each.type, {build.none()});
+      if (each.op != Op::local || each.index != 0) return nullptr;
+      return through_middle(build, chain_, input(parameter(build, 0)),
+                            [&](std::uint32_t i) { return parameter(build, i + 1); });
+    });
+  }
+
+  Arena& arena_;
+  FnInstance& function_;
+  const FlowChain& chain_;
+};
+
+// Returns a loop that runs each(item) for the items of a stream or list.
+const Expr* for_each(const ExprBuilder& build, Op loop, const Expr* items,
+                     const std::function<const Expr*(const Expr*)>& each) {
+  const std::uint32_t item = build.add_local(items->type->args[0]);
+  return build.make(loop, no_type(), {items, each(build.read(item))}, item);
+}
+
+}  // namespace
+
+std::vector<const Expr*> FlowFunctions::arguments_of(const FlowChain& chain) {
+  Kids arguments;
+  for (const Expr* stage : chain.middle)
+    for (const Expr* argument : stage->kids.subspan(1))
+      if (!has_no_value(*argument)) arguments.push_back(argument);
+  return arguments;
+}
+
+FnInstance& FlowFunctions::add(FnInstance function, std::string identity, const FlowChain& chain) {
+  FnInstance& made = functions_.emplace_back(std::move(function));
+  made.identity = std::move(identity);
+  made.dynamic = nullptr;
+  made.ways.clear();
+  for (const Expr* stage : chain.middle)
+    if (stage->op == Op::call)
+      made.globals.insert(made.globals.end(), stage->callee->globals.begin(), stage->callee->globals.end());
+  std::ranges::sort(made.globals);
+  made.globals.erase(std::ranges::unique(made.globals).begin(), made.globals.end());
+  by_identity_.emplace(made.identity, &made);
+  return made;
+}
+
+const FnInstance* FlowFunctions::with_middle(const FnInstance& end, const FlowChain& chain) {
+  std::string identity = end.identity + "-flow-" + identity_of(chain);
+  if (const auto known = by_identity_.find(identity); known != by_identity_.end()) return known->second;
+  FnInstance& function = add(end, std::move(identity), chain);
+  std::vector<const types::Type*> parts{chain.head->type};
+  for (const Expr* argument : arguments_of(chain)) parts.push_back(argument->type);
+  function.locals[0].type = parts.size() == 1 ? parts[0] : types::tuple_of(parts);
+  const EndRewriter rewriter(arena_, function, chain);
+  function.body = is_end(end) ? rewriter.splitting_body() : rewriter.forwarding_body();
+  if (!is_end(end)) function.body = cut_(function, arena_);
+  return &function;
+}
+
+const FnInstance* FlowFunctions::in_order(const FlowChain& chain, const FnInstance* sieve) {
+  std::string identity = "items-" + identity_of(chain) + (sieve ? sieve->identity : "");
+  if (const auto known = by_identity_.find(identity); known != by_identity_.end()) return known->second;
+  const Expr& last = *chain.middle.back();
+  const types::Type* const never = types::basic(types::TypeKind::never);
+  FnInstance& function =
+      add({.result = last.type, .gives_items = true, .in = never, .out = last.type}, std::move(identity), chain);
+  // Whoever looks for the reader behind a stream knows that `filter` changes no row
+  // (kernel/words/natives_row_source.cc).
+  function.name = chain.keeps_rows() ? "filter" : "map";
+  function.is_of_library = function.is_hidden = true;
+  function.locals.push_back({"", chain.head->type});
+  for (const Expr* argument : arguments_of(chain)) function.locals.push_back({"", argument->type});
+  function.parameter_count = static_cast<std::uint32_t>(function.locals.size());
+  function.is_var.resize(function.parameter_count);
+  const FnInstance* const collector = collector_of(function, sieve, chain);
+
+  const ExprBuilder build(arena_, function, Expr());
+  const FlowLoop flow(build, chain.head->type);
+  const auto give = [&](const Expr* item) { return build.native("stream.give", no_type(), {item}); };
+  const Expr* const own =
+      through_middle(build, chain, flow.segment(), [&](std::uint32_t i) { return build.read(i + 1); });
+  const Expr* const part = flow.call("flow.takePart", types::list_of(last.type->args[0]));
+  function.body = build.block(
+      {flow.begin(build.read(0), true),
+       flow.loop(for_each(build, Op::for_stream, own, give), *collector, for_each(build, Op::for_list, part, give)),
+       flow.call("flow.end", no_type())});
+  return &function;
+}
+
+// Mappers run this function, which hands over a list of what `items` gives for their split.
+const FnInstance* FlowFunctions::collector_of(const FnInstance& items, const FnInstance* sieve,
+                                              const FlowChain& chain) {
+  FnInstance& function = add(items, items.identity + "-collector", chain);
+  function.gives_items = false;
+  function.result = function.out = no_type();
+  const ExprBuilder build(arena_, function, Expr());
+  Kids arguments;
+  for (std::uint32_t i = 0; i < items.parameter_count; ++i) arguments.push_back(build.read(i));
+  const Expr* stream = build.call(items, arguments);
+  if (sieve) stream = build.call(*sieve, {stream});
+  const types::Type* const list_type = types::list_of(items.result->args[0]);
+  const std::uint32_t list = build.add_local(list_type);
+  const auto append = [&](const Expr* item) {
+    return build.native("list.append", no_type(), {build.read(list), item});
+  };
+  function.body = build.block({build.set(list, build.make(Op::make_list, list_type)),
+                               for_each(build, Op::for_stream, stream, append),
+                               build.native("flow.handOver", no_type(), {build.read(0), build.read(list)})});
+  return &function;
+}
+
+}  // namespace m31::code

@@ -1,0 +1,48 @@
+// The parts of a flow in the typed core. A flow is a head, a middle and an end:
+//
+//   files(..) | csv   |   filter(..) | map(..)   |   sum
+//
+// The middle is the longest run of stages that treat each item by itself and have no effects. An end is a function of
+// the library that can merge results: after the statement that reads its stream it has `for part in _parts(result)`.
+#pragma once
+
+#include <string_view>
+#include <vector>
+
+#include "kernel/types/core.h"
+
+namespace m31::code {
+
+struct FlowChain {
+  const core::Expr* head = nullptr;
+  std::vector<const core::Expr*> middle;  // The first stage reads the head.
+
+  // Returns the stages that `stream` ends in, which may be none.
+  static FlowChain of(const core::Expr& stream);
+  bool keeps_rows() const;  // Every stage only leaves items out.
+};
+
+// Returns the name by which a program calls this function or native word.
+std::string_view stage_name(const core::Expr& call);
+bool is_library_call(const core::Expr& expr);
+// Returns whether the call treats each item of a stream by itself, though its function may have effects.
+bool is_itemwise(const core::Expr& call);
+// Returns whether the VM runs this stage, as opposed to a native word on text.
+bool is_lazy_stage(const core::Expr& stage);
+
+// Returns whether this may be files or a pipe, perhaps under a reader. That is only known for sure when it runs.
+bool may_be_source(const core::Expr& head);
+// Returns whether it opens such a source right here, so that nothing else can read from it.
+bool is_fresh_source(const core::Expr& head);
+
+bool is_parts_loop(const core::Expr& expr);
+bool is_end(const core::FnInstance& function);
+// Returns whether the function is an end, or does nothing with its first parameter but hand it to one, perhaps through
+// more stages.
+bool leads_to_end(const core::FnInstance& function);
+// Returns whether this call gives an end a flow that may be split.
+bool is_split_call(const core::Expr& expr);
+// Returns whether it asks for the reader behind the function's first parameter, which reads no item.
+bool asks_for_reader(const core::Expr& expr);
+
+}  // namespace m31::code
