@@ -67,6 +67,11 @@ bool can_run_ahead(const FlowChain& chain, const Reading& reading) {
   });
 }
 
+// `sumBy(.key, .value)` and `count(example)` first ask their stream whether it is a reader, and then call an end.
+bool calls_end(const Expr& expr) {
+  return is_split_call(expr) || std::ranges::any_of(expr.kids, [](const Expr* kid) { return calls_end(*kid); });
+}
+
 class Cutter {
  public:
   Cutter(FlowFunctions& functions, FnInstance& function, Arena& arena)
@@ -79,6 +84,8 @@ class Cutter {
     if (expr.type->kind == types::TypeKind::stream)
       if (const FlowChain chain = FlowChain::of(expr); can_run_ahead(chain, reading))
         return call_in_order(expr, chain, reading);
+    if (is_explaining_ && is_library_call(expr) && may_be_source(*expr.kids[0]) && calls_end(*expr.callee->body))
+      splits_.push_back({FlowChain::of(*expr.kids[0]), &expr});
     return visit_kids(expr, reading);
   }
 
@@ -132,6 +139,7 @@ class Cutter {
     const Expr* flow = native.kids[1];
     while (flow->op != Op::box) flow = flow->kids[flow->op == Op::if_ ? 1 : 0];
     splits_.clear();
+    is_explaining_ = true;
     visit(*flow->kids[0], {.is_here = true, .is_by_item = true});
     const FlowReport report = report_on(*flow->kids[0], splits_);
     const ExprBuilder build(arena_, function_, native);
@@ -143,6 +151,7 @@ class Cutter {
   FnInstance& function_;
   Arena& arena_;
   std::vector<SplitPart> splits_;
+  bool is_explaining_ = false;
 };
 
 }  // namespace

@@ -15,7 +15,8 @@ bool is_narrowing(const Expr& expr) { return expr.op == Op::native && expr.text 
 
 // Returns the source of the flow, and then each call that is applied to it.
 std::vector<const Expr*> steps_of(const Expr& flow) {
-  if (flow.op == Op::block && !flow.kids.empty()) return steps_of(*flow.kids.back());
+  const bool is_set = flow.op == Op::make_record && types::is_set(flow.type);
+  if (is_set || (flow.op == Op::block && !flow.kids.empty())) return steps_of(*flow.kids.back());
   const bool is_applied = (flow.op == Op::call || flow.op == Op::native) && !flow.kids.empty();
   std::vector<const Expr*> steps = is_applied ? steps_of(*flow.kids[0]) : std::vector<const Expr*>();
   steps.push_back(&flow);
@@ -23,6 +24,7 @@ std::vector<const Expr*> steps_of(const Expr& flow) {
 }
 
 std::string shown(const Expr& call) {
+  if (stage_name(call) == "_members") return "Set";
   return std::string(stage_name(call)) + (call.kids.size() > 1 && !is_reader(call) ? "(..)" : "");
 }
 

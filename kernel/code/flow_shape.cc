@@ -31,9 +31,10 @@ std::uint32_t reader_requests(const Expr& expr) {
 
 bool leads_to_end(const FnInstance& function, unsigned calls_left);
 
-// It must be evaluated once at most, so loops are not looked into.
+// It must be evaluated once at most, so the bodies of loops are not looked into.
 bool hands_stream_to_end(const Expr& expr, unsigned calls_left) {
-  if (expr.op >= Op::while_ && expr.op <= Op::for_receiver) return false;
+  if (expr.op == Op::while_) return false;
+  if (expr.op > Op::while_ && expr.op <= Op::for_receiver) return hands_stream_to_end(*expr.kids[0], calls_left);
   if (expr.op == Op::call && !expr.kids.empty() && is_first_parameter(*FlowChain::of(*expr.kids[0]).head))
     return leads_to_end(*expr.callee, calls_left);
   return std::ranges::any_of(expr.kids, [&](const Expr* kid) { return hands_stream_to_end(*kid, calls_left); });

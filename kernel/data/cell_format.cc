@@ -133,7 +133,7 @@ bool read_number(std::string_view text, CellNumber& number) {
   if (point) {
     number.real = static_cast<double>(digits) / tens[decimals];
     if (is_negative) number.real = -number.real;
-    number.format = static_cast<CellFormat>(plain_cell | decimals << 3);
+    number.format = with_decimals(decimals);
   } else {
     number.integer = is_negative ? -static_cast<std::int64_t>(digits) : static_cast<std::int64_t>(digits);
     number.format = plain_cell;

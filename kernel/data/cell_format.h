@@ -29,6 +29,9 @@ inline constexpr CellFormat typed_code_cell = 1 << 12 | code_cell;
 constexpr bool keeps_text(CellFormat format) { return (format & kept_text) == kept_text; }
 constexpr bool is_code_cell(CellFormat format) { return format == code_cell || format == typed_code_cell; }
 
+// Returns the format of a number that has a point and so many digits behind it, and nothing else.
+constexpr CellFormat with_decimals(std::size_t count) { return static_cast<CellFormat>(plain_cell | count << 3); }
+
 struct CellNumber {
   bool is_float = false;
   CellFormat format = plain_cell;

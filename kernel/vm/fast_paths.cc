@@ -119,7 +119,15 @@ std::int64_t fast_field(Stepper&, Slot& result, Slot row, Slot name, Slot) noexc
     return entry != nullptr;
   }
   if (x.type->kind != types::TypeKind::record) return 0;
-  const auto index = static_cast<std::uint32_t>(types::field_index(x.type, text_of(name)));
+  // Names are short and mostly differ in their length, so a loop is quicker than a call of memcmp.
+  const auto is_it = [wanted = text_of(name)](std::string_view each) {
+    if (each.size() != wanted.size()) return false;
+    std::size_t same = 0;
+    while (same < each.size() && each[same] == wanted[same]) ++same;
+    return same == each.size();
+  };
+  std::uint32_t index = 0;
+  while (index < x.type->names.size() && !is_it(x.type->names[index])) ++index;
   if (index >= x.type->args.size() || !is_boxed(x.type->args[index])) return 0;
   result = field_slot(x.value, index);
   return 1;

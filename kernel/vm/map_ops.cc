@@ -120,9 +120,24 @@ MapEntry* map_find_across(Slot map, const types::Type* key_type, std::uint64_t h
   return probe::find(map, hash, [&](Slot other) { return equal(key_type, other, type, key); });
 }
 
+// Most keys of rows are strings that start with a letter. Those are hashed as plain strings, and mostly found as such.
+static MapEntry* find_word(Slot map, const Box& key) {
+  if (key.type_id != types::basic(types::TypeKind::string)->id) return nullptr;
+  const std::string_view text = text_of(key.value);
+  if (text.empty() || text[0] <= '9' || !ShortText::fits(text.size())) return nullptr;
+  const ShortText word = ShortText::of(text);
+  return probe::find(map, word.hash(), [&](Slot other) {
+    if (!other || as<Box>(other)->type_id != key.type_id) return false;
+    const Slot string = as<Box>(other)->value;
+    return ShortText::is_one(string) && ShortText::of(string) == word;
+  });
+}
+
 [[gnu::noinline]] static MapEntry* find_other(Slot map, const types::Type* key_type, Slot key) {
   if (key_type->kind == types::TypeKind::int_) return probe::find(map, hash_scalar(key), [&](Slot other) { return other == key; });
   if (as<Map>(map)->live == 0) return nullptr;
+  if (key_type->kind == types::TypeKind::any && key)
+    if (MapEntry* const entry = find_word(map, *as<Box>(key))) return entry;
   if (key_kind(key_type) == KeyKind::scalar) return map_find_hashed(map, key_type, hash_value(key_type, key), key);
   if (MapEntry* entry = found_before(map, key_type, key)) return entry;
   MapEntry* const entry = map_find_hashed(map, key_type, hash_value(key_type, key), key);

@@ -416,7 +416,23 @@ std::optional<int> order_across(Slot a, Slot b) {
   return texts.of(a, b) ? std::optional(texts.a.compare(texts.b)) : std::nullopt;
 }
 
+bool is_exact_as_float(Held x) { return x.type->kind == TypeKind::float_ || (x.type->kind == TypeKind::int_ && x.value + (Slot{1} << 53) <= Slot{1} << 54); }
+
+NativeStatus any_binary(NativeCall& call);
+
+// Filters and sums over rows mostly compare or scale numbers.
 NativeStatus binary(NativeCall& call) {
+  const std::string_view op = text_of(call.args[0]);
+  const Held a = held(call.args[1]), b = held(call.args[2]);
+  if (!is_exact_as_float(a) || !is_exact_as_float(b)) return any_binary(call);
+  const double x = as_float(a), y = as_float(b);
+  if (op[0] == '<' || op[0] == '>')
+    return result_of(call, types::basic(TypeKind::boolean), (op[0] == '<' ? x < y : x > y) || (op.size() > 1 && x == y));
+  if (op.size() > 1 || (a.type == b.type && a.type->kind == TypeKind::int_) || (op[0] != '*' && op[0] != '+' && op[0] != '-')) return any_binary(call);
+  return result_of(call, types::basic(TypeKind::float_), slot_of_float(op[0] == '*' ? x * y : op[0] == '+' ? x + y : x - y));
+}
+
+[[gnu::noinline]] NativeStatus any_binary(NativeCall& call) {
   std::string op(text_of(call.args[0]));
   Held a = held(call.args[1]), b = held(call.args[2]);
   if (op == "in") return membership(call, call.args[1], unless_set(b));

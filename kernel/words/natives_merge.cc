@@ -3,7 +3,9 @@
 
 #include "kernel/vm/cell_box.h"
 #include "kernel/vm/map_ops.h"
+#include "kernel/vm/map_probe.h"
 #include "kernel/vm/work.h"
+#include "kernel/words/radix_order.h"
 #include "kernel/words/running_sum.h"
 #include "kernel/words/streams/native_state.h"
 
@@ -12,6 +14,31 @@ namespace {
 
 // Finding a key in a large Map takes as long as looking at so many bytes.
 constexpr std::size_t merged_key_bytes = 512;
+
+// The keys of a part are known in advance, so the memory that finding them will touch is fetched meanwhile. Each step
+// needs what the one before has fetched: the place in the index, the entry, its key, and what a boxed key holds.
+// It must be inlined, because GCC removes calls of a function that does nothing but prefetch.
+[[gnu::always_inline]] inline void fetch_ahead(Slot map, Slot part, std::size_t at) {
+  constexpr std::size_t distance = 4;
+  const std::span<const vm::MapEntry> coming = vm::entries_of(part), entries = vm::entries_of(map);
+  if (!vm::as<vm::Map>(map)->index || at + 4 * distance >= coming.size()) return;
+  std::uint64_t mask = 0;
+  const std::uint32_t* const index = vm::probe::index_of(vm::as<vm::Map>(map), mask);
+  const auto place_of = [&](std::size_t ahead) { return index + vm::probe::place_of(coming[at + ahead].hash, mask); };
+  const auto entry_of = [&](std::size_t ahead) -> const vm::MapEntry* {
+    const std::uint32_t tag = vm::probe::tag_of(coming[at + ahead].hash, mask);
+    for (const std::uint32_t* place = place_of(ahead); place <= index + mask && *place != 0; ++place)
+      if ((*place ^ tag) <= mask) return &entries[(*place ^ tag) - 1];
+    return nullptr;
+  };
+  __builtin_prefetch(place_of(4 * distance));
+  __builtin_prefetch(entry_of(3 * distance));
+  if (!(vm::object(map)->header & vm::flag_ref_keys)) return;
+  if (const vm::MapEntry* const entry = entry_of(2 * distance)) __builtin_prefetch(vm::object(entry->key));
+  const vm::MapEntry* const entry = entry_of(distance);
+  if (entry && entry->key && vm::object(entry->key)->kind() == vm::ObjectKind::box)
+    __builtin_prefetch(vm::object(vm::as<vm::Box>(entry->key)->value));
+}
 
 // `counts` is owned.
 void add_count(NativeCall& call, Slot key, Slot count) {
@@ -37,10 +64,31 @@ NativeStatus merge_counts(NativeCall& call) {
   call.args[0] = vm::own(call.heap, call.args[0]);
   for (std::size_t i = 0; i < vm::entries_of(call.args[1]).size(); ++i) {
     vm::note_cancellable_work(merged_key_bytes);
+    fetch_ahead(call.args[0], call.args[1], i);
     const vm::MapEntry entry = vm::entries_of(call.args[1])[i];
     add_count(call, entry.key, entry.value);
   }
   return done(call, 0);
+}
+
+// args: counts (var). Puts many keys in order in place, if they are strings. Returns whether it did.
+NativeStatus sort_counts(NativeCall& call) {
+  const types::Type* const key_type = call.types[0]->args[0];
+  call.args[0] = vm::own(call.heap, call.args[0]);
+  const std::span<vm::MapEntry> entries = vm::entries_of(call.args[0]);
+  std::vector<Slot> keys;
+  for (const vm::MapEntry& entry : entries) {
+    vm::note_cancellable_work(sizeof(vm::Box));
+    const vm::Held key = vm::held(key_type, entry.key);
+    if (key.type->kind != types::TypeKind::string) return done(call, 0);
+    keys.push_back(key.value);
+  }
+  const auto order = radix_order(types::basic(types::TypeKind::string), keys);
+  if (!order) return done(call, 0);
+  const std::vector<vm::MapEntry> before(entries.begin(), entries.end());
+  for (std::size_t i = 0; i < entries.size(); ++i) entries[i] = before[(*order)[i]];
+  vm::fill_map_index(vm::as<vm::Map>(call.args[0]));
+  return done(call, 1);
 }
 
 // args: a sum (var), another one. Returns false and changes nothing if they cannot be merged.
@@ -60,6 +108,7 @@ NativeStatus merge_sums(NativeCall& call) {
   std::vector<Slot> places(vm::entries_of(call.args[2]).size(), new_key);
   for (std::size_t i = 0; i < places.size(); ++i) {
     vm::note_cancellable_work(merged_key_bytes);
+    fetch_ahead(call.args[0], call.args[2], i);
     const vm::MapEntry* const known = vm::map_find(call.args[0], key_type, part_entry(i).key);
     if (!known) continue;
     places[i] = known->value;
@@ -93,11 +142,9 @@ NativeStatus order_kind(NativeCall& call) {
   return done(call, 1 + (type->kind == types::TypeKind::float_ ? types::basic(types::TypeKind::int_) : type)->id);
 }
 
-constexpr vm::NativeEntry merge_entries[] = {{"counts.add", count_one, 0, 1},
-                                             {"counts.merge", merge_counts, 0, 1},
-                                             {"sum.merge", merge_sum, 0, 1},
-                                             {"sum.mergeAll", merge_sums, 0, 0b11},
-                                             {"any.orderKind", order_kind}};
+constexpr vm::NativeEntry merge_entries[] = {
+    {"counts.add", count_one, 0, 1}, {"counts.merge", merge_counts, 0, 1},  {"counts.sort", sort_counts, 0, 1},
+    {"sum.merge", merge_sum, 0, 1},  {"sum.mergeAll", merge_sums, 0, 0b11}, {"any.orderKind", order_kind}};
 
 }  // namespace
 }  // namespace m31::words

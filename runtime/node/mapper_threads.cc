@@ -1,5 +1,7 @@
 #include "runtime/node/mapper_threads.h"
 
+#include <pthread.h>
+
 #include <algorithm>
 #include <cstdlib>
 
@@ -23,6 +25,14 @@ std::size_t forced_bytes_of_environment() {
 
 MapperThreads::MapperThreads(unsigned count)
     : count_(count), forced_split_bytes_(forced_bytes_of_environment()), pool_(count) {}
+
+void MapperThreads::submit(std::function<void()> job) {
+  pool_.submit([job = std::move(job)] {
+    // The name tells these threads from the others in `top -H` and in the benchmark.
+    [[maybe_unused]] static thread_local const int named = pthread_setname_np(pthread_self(), "m31-mapper");
+    job();
+  });
+}
 
 bool MapperThreads::has_free_memory(std::size_t bytes) const { return runtime::has_free_memory(bytes); }
 

@@ -12,7 +12,7 @@ class MapperThreads final : public vm::FlowThreads {
   explicit MapperThreads(unsigned count);
 
   unsigned count() const override { return count_; }
-  void submit(std::function<void()> job) override { pool_.submit(std::move(job)); }
+  void submit(std::function<void()> job) override;
   bool has_free_memory(std::size_t bytes) const override;
   std::size_t forced_split_bytes() const override { return forced_split_bytes_; }
 

@@ -6,11 +6,11 @@ namespace m31::words {
 namespace {
 
 constexpr std::uint64_t alone_ns = 5'000'000;
-constexpr double usual_split_ns = 20e6;
+constexpr double usual_split_ns = 20e6, forgetting = 0.95;
 constexpr std::size_t split_bytes_min = 64, split_bytes_max = std::size_t{4} << 20;
 constexpr std::size_t window_bytes_max = std::size_t{32} << 20;
 constexpr std::size_t first_portion_bytes = 4096, plenty_bytes = std::size_t{256} << 10, files_per_split_max = 256;
-constexpr unsigned commits_before_judging = 4, failures_max = 4;
+constexpr unsigned commits_before_judging = 8, failures_max = 4;
 // Forced splits double in size after so many, so that tests with large inputs still end.
 constexpr std::uint64_t forced_steps_per_size = 256;
 
@@ -37,11 +37,11 @@ void FlowPlan::committed(const Work& work) {
     ns_per_file_ = moving_mean(ns_per_file_, read_ns / static_cast<double>(work.files));
   else if (work.bytes > 0)
     ns_per_byte_ = moving_mean(ns_per_byte_, read_ns / static_cast<double>(work.bytes));
-  recent_read_ns_ = moving_mean(recent_read_ns_, read_ns);
-  recent_handover_ns_ = moving_mean(recent_handover_ns_, static_cast<double>(work.handover_ns));
-  // Small splits have relatively larger results, so they are not judged.
-  if (++commits_ >= commits_before_judging && split_ns_ == usual_split_ns && recent_handover_ns_ > recent_read_ns_ / 2)
-    go_alone();
+  read_ns_ = forgetting * read_ns_ + read_ns;
+  handover_ns_ = forgetting * handover_ns_ + static_cast<double>(work.handover_ns);
+  // Handing over items is pure overhead. Merging keys is mostly work that the owner would also have to do alone.
+  const double tolerated = gives_items_ ? 0.5 : 2;
+  if (++commits_ >= commits_before_judging && handover_ns_ > tolerated * read_ns_) go_alone();
 }
 
 void FlowPlan::guess_failed() {
@@ -56,7 +56,7 @@ void FlowPlan::cut_was_in_vain() {
 void FlowPlan::go_alone() {
   if (forced_bytes_ == 0) alone_until_bytes_ = 2 * bytes_;
   commits_ = failures_ = 0;
-  recent_read_ns_ = recent_handover_ns_ = 0;
+  read_ns_ = handover_ns_ = 0;
 }
 
 bool FlowPlan::wants_splits() const {

@@ -12,7 +12,8 @@ namespace m31::words {
 class FlowPlan {
  public:
   // With `forced_bytes` it splits whatever that costs, from the first byte on.
-  FlowPlan(unsigned threads, std::size_t forced_bytes) : threads_(threads), forced_bytes_(forced_bytes) {}
+  FlowPlan(unsigned threads, bool gives_items, std::size_t forced_bytes)
+      : threads_(threads), gives_items_(gives_items), forced_bytes_(forced_bytes) {}
 
   struct Work {
     std::size_t bytes = 0, files = 0;
@@ -35,6 +36,15 @@ class FlowPlan {
   std::size_t portion_bytes() const;
   std::size_t split_bytes() const;
   std::size_t files_per_split() const;
+  // A mapper gives up when it has taken longer than this for so many bytes. A function may never return on an item that
+  // the sequential run would not have reached, and the owner must not wait for that.
+  struct Patience {
+    double ns_per_byte = 0;
+    bool is_over(std::size_t bytes, std::uint64_t ns) const {
+      return static_cast<double>(ns) > 250e6 + 20 * ns_per_byte * static_cast<double>(bytes);
+    }
+  };
+  Patience patience() const { return {forced_bytes_ > 0 ? 0 : ns_per_byte_}; }
   std::size_t window() const { return splits_per_thread * threads_; }  // So many splits may be waiting for their turn.
   // Tests want wrong guesses too.
   bool spoils_guess(std::uint64_t split) const { return forced_bytes_ > 0 && split % 3 == 2; }
@@ -45,14 +55,15 @@ class FlowPlan {
   std::size_t forced_size() const;
 
   const unsigned threads_;
+  const bool gives_items_;
   const std::size_t forced_bytes_;
   std::uint64_t bytes_ = 0, work_ns_ = 0, copy_ns_ = 0, steps_ = 0;
   std::uint64_t alone_until_bytes_ = 0;
   std::size_t pause_bytes_ = 0;
   double ns_per_byte_ = 0, ns_per_file_ = 0, split_ns_ = first_split_ns;
-  // These are about the splits since it last went alone. The latest count most.
+  // These are about the splits since it last went alone.
   unsigned commits_ = 0, failures_ = 0;
-  double recent_read_ns_ = 0, recent_handover_ns_ = 0;
+  double read_ns_ = 0, handover_ns_ = 0;
 };
 
 }  // namespace m31::words

@@ -43,7 +43,7 @@ FlowRun* FlowRun::begin(vm::Fibril& fibril, Slot head, bool gives_items) {
   if (rows ? !rows->texts().source().can_look() : !has_whole_lines || !lines->source()->can_look()) return nullptr;
 
   Counted<FlowRun> run(new FlowRun(*threads));
-  const FlowPlan plan(threads->count(), threads->forced_split_bytes());
+  const FlowPlan plan(threads->count(), gives_items, threads->forced_split_bytes());
   if (rows) {
     run->rows_ = retained(*rows);
     run->queue_.reset(new SplitQueue(retained(rows->texts().source()), rows->texts().last_fetched(), plan));
@@ -135,6 +135,7 @@ void FlowRun::start_attempts() {
     auto attempt = std::make_shared<Attempt>();
     attempt->number = next_attempt_;
     attempt->split = *split;
+    attempt->patience = queue_->plan().patience();
     attempt->entry = split->begins_text() ? state_ : state_in_text_;
     if (rows_ && !attempt->entry) continue;
     attempts_.push_back(attempt);

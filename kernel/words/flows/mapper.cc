@@ -96,7 +96,8 @@ Mapper::Progress Mapper::run() {
   const vm::RunStatus status =
       is_to_end(*fibril_) ? vm::RunStatus::trapped : vm::run(*fibril_, *this, mapper_slice_fuel);
   attempt_->work.read_ns += ns_since(began);
-  if (status == vm::RunStatus::yielded) return Progress::going;
+  if (status == vm::RunStatus::yielded && !attempt_->patience.is_over(source_->bytes_taken(), attempt_->work.read_ns))
+    return Progress::going;
   if (status == vm::RunStatus::blocked && !attempt_->has_succeeded) return Progress::waiting;
   attempt_->work.read_ns -= std::min(attempt_->work.read_ns, attempt_->work.handover_ns);
   attempt_->work.bytes = source_->bytes_taken();

@@ -25,6 +25,7 @@ struct Attempt {
   std::uint64_t number = 0;
   Split split;
   SharedState entry;  // It is null for lines.
+  FlowPlan::Patience patience;
   std::atomic<bool> is_cancelled{false};
 
   // The owner may look at these once Mappers says that it is done.

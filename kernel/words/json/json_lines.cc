@@ -168,18 +168,23 @@ JsonLines::Answer JsonLines::refuse(NativeCall& call, std::string_view name) {
 }
 
 bool JsonLines::match_pattern() {
+  // While most lines fit no pattern, only some are tried.
+  constexpr unsigned misses_max = 32, tried_one_in = 16;
+  if (misses_ >= misses_max && unmatched_ % tried_one_in != 0) return false;
   for (std::size_t i = 0; i < patterns_.size() && patterns_[i].known(); ++i) {
     row_->begin();
     if (!patterns_[i].match(documents_.text(), row_->cells(), is_narrow_)) continue;
     if (i > 0) std::swap(patterns_[i], patterns_[i - 1]);  // Those that fit often come first.
+    misses_ -= std::min(misses_, 1U);
     return true;
   }
+  misses_ = std::min(misses_ + 1, misses_max);
   return false;
 }
 
 // The new pattern replaces the one that fitted least. REQUIRES: the text is a valid object.
 void JsonLines::learn_pattern() {
-  // Where most lines are nested or differ in their keys, learning is wasted.
+  // Where most lines differ in their structure, learning is wasted.
   if (++unmatched_ > 32 && unmatched_ % 256 != 0) return;
   JsonPattern pattern;
   pattern.learn(documents_.text(), shape_);

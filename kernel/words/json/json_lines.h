@@ -71,6 +71,7 @@ class JsonLines final : public RowStream {
   bool is_narrow_ = false;               // read_only was called.
   std::array<JsonPattern, 4> patterns_;  // Those that are known come first.
   std::uint64_t unmatched_ = 0;          // So many lines fitted no pattern.
+  unsigned misses_ = 0;                  // This rises with such lines, and falls with the others.
   std::unique_ptr<data::JsonParser, Destroy> quick_parser_;
   std::size_t bytes_before_quick_ = std::size_t{256} << 10;  // Loading it takes as long as reading that much slowly.
   bool has_asked_for_quick_ = false;

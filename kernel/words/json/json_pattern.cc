@@ -1,8 +1,10 @@
 #include "kernel/words/json/json_pattern.h"
 
+#include <algorithm>
 #include <bit>
 #include <charconv>
 #include <cstring>
+#include <utility>
 
 namespace m31::words {
 namespace {
@@ -136,35 +138,32 @@ void JsonPattern::add(std::string_view before, int column) {
 void JsonPattern::learn(std::string_view line, const RowShape& shape) {
   forget();
   const char* const end = line.data() + line.size();
-  const char* p = line.data();
-  const char* text = p;              // what stands before the next value begins here
-  const auto skip_white = [&] {
-    while (p < end && is_white(*p)) ++p;
-  };
-  skip_white();
-  if (p == end || *p++ != '{') return;
-  skip_white();
+  const char* text = line.data();    // what stands before the next value begins here
+  const char* p = std::find_if_not(text, end, is_white);
+  if (p == end || *p != '{') return;
   // The line is valid JSON: only what a pattern cannot hold has to be noticed.
-  while (p < end && *p == '"' && places_.size() < places_max) {
-    const char* const key = p + 1;
-    const char* const key_end = plain_string_end(key, end);
-    if (!key_end) return forget();
-    p = key_end + 1;
-    skip_white();
-    if (p == end || *p++ != ':') return forget();
-    skip_white();
-    const int column = shape.find({key, key_end});
-    Cell cell;
-    const char* const value_end = read_scalar(p, end, column < 0 ? nullptr : &cell);
-    if (!value_end) return forget();
-    add({text, p}, column);
-    text = p = value_end;
-    skip_white();
-    if (p == end || *p != ',') break;
-    ++p;
-    skip_white();
+  int level = 0, column = -1;
+  while (p < end) {
+    if (*p == '{' || *p == '[') {
+      if (column >= 0) return forget();
+      ++level, ++p;
+    } else if (*p == '}' || *p == ']') {
+      --level, ++p;
+    } else if (*p == ',' || is_white(*p)) {
+      ++p;
+    } else {
+      Cell cell;
+      const char* const value_end = read_scalar(p, end, column < 0 ? nullptr : &cell);
+      if (!value_end || places_.size() == places_max) return forget();
+      if (const char* const next = std::find_if_not(value_end, end, is_white); next < end && *next == ':') {
+        column = level == 1 ? shape.find({p + 1, value_end - 1}) : -1;
+        p = next + 1;
+      } else {
+        add({text, p}, std::exchange(column, -1));
+        text = p = value_end;
+      }
+    }
   }
-  if (p == end || *p != '}') return forget();
   add({text, end}, -1);
 }
 

@@ -5,7 +5,7 @@
 //
 // A line that matches is read without the parser, and is as valid as the one that the pattern was learnt from: the texts are the same, and
 // each value is checked by JSON's grammar. What the pattern leaves open is refused, and then the parser decides: objects and lists
-// as values, strings with escapes, numbers with exponents or from 9e18 on, other keys, other spacing. (The speculation is Mison's,
+// that are wanted or have another length, strings with escapes, numbers with exponents or from 9e18 on, other keys, other spacing. (The speculation is Mison's,
 // Li et al., VLDB 2017; its answer is checked here, not trusted.)
 //
 // Owned by one stream.

@@ -34,16 +34,24 @@ vm::Slot boxed(vm::Heap& heap, TypeKind kind, vm::Slot value) {
   return vm::make_box(heap, types::basic(kind)->id, value, kind == TypeKind::string);
 }
 
-// The usual whole number, in line: up to 18 digits, no sign, no leading zero.
-inline bool is_short_int(std::string_view text, std::int64_t& value) {
-  if (text.empty() || text.size() > 18 || (text[0] == '0' && text.size() > 1)) return false;
+constexpr double tens[] = {1e0, 1e1, 1e2, 1e3, 1e4, 1e5, 1e6, 1e7, 1e8, 1e9, 1e10, 1e11, 1e12, 1e13, 1e14, 1e15};
+
+// The usual number, in line: up to 15 characters, no sign, no leading zero. It is what data::read_number would make of it.
+inline bool read_short_number(std::string_view text, Cell& cell) {
+  if (text.size() > 15 || (text[0] == '0' && text.size() > 1 && text[1] != '.')) return false;
   std::int64_t digits = 0;
-  for (const char c : text) {
-    const auto digit = static_cast<unsigned char>(c - '0');
-    if (digit > 9) return false;
-    digits = 10 * digits + digit;
+  std::size_t point = 0;
+  for (std::size_t i = 0; i < text.size(); ++i) {
+    if (const auto digit = static_cast<unsigned char>(text[i] - '0'); digit <= 9) digits = 10 * digits + digit;
+    else if (text[i] == '.' && point == 0 && i > 0 && i + 1 < text.size()) point = i;
+    else return false;
   }
-  value = digits;
+  cell.integer = digits;
+  cell.state = point ? Cell::State::real : Cell::State::integer;
+  if (!point) return true;
+  const std::size_t decimals = text.size() - point - 1;
+  cell.real = static_cast<double>(digits) / tens[decimals];
+  cell.format = data::with_decimals(decimals);
   return true;
 }
 
@@ -62,7 +70,6 @@ bool parse_int(std::string_view text, std::int64_t& value) {
 
 // Short decimals exactly, without the general algorithm: at most 15 digits and a power of ten up to 22.
 bool parse_short_float(std::string_view text, double& value) {
-  static constexpr double tens[] = {1e0, 1e1, 1e2, 1e3, 1e4, 1e5, 1e6, 1e7, 1e8, 1e9, 1e10, 1e11, 1e12, 1e13, 1e14, 1e15};
   const bool negative = !text.empty() && text[0] == '-';
   std::uint64_t digits = 0;
   std::size_t count = 0, behind = 0;
@@ -281,16 +288,16 @@ bool read_any_cell(const Column& column, std::string_view text, Cell& cell) {
       if (data::is_code(text)) cell.format = data::code_cell;
       return true;
     }
-  } else if (is_short_int(text, cell.integer)) {
-    cell.state = Cell::State::integer;
+  } else if (read_short_number(text, cell)) {
     return true;
   }
-  if (data::CellNumber number; data::may_be_number(text) && data::read_number(text, number)) {
+  const bool is_like_date = text.size() > 4 && text[4] == '-' && static_cast<unsigned char>(text[3] - '0') <= 9;
+  if (data::CellNumber number; !is_like_date && data::may_be_number(text) && data::read_number(text, number)) {
     set_number(cell, number);
     if (column.is_mixed) cell.format = data::label_cell;
     return true;
   }
-  if (data::is_code(text)) cell.format = data::code_cell;
+  if (!is_like_date && data::is_code(text)) cell.format = data::code_cell;
   if (column.met_odd_cell && (column.watched_strings || cell.format == data::code_cell)) *column.met_odd_cell = true;
   return true;
 }

@@ -69,7 +69,7 @@ void TextDecoder::unpack() {
 }
 
 void TextDecoder::take(data::Text bytes, bool has_line_end) {
-  if (!has_begun_ && !find_form(bytes)) return;
+  if (!has_begun_ && !find_form(bytes, has_line_end)) return;
   if (utf16_) {
     take_lines(data::Text(utf16_->read(bytes.view())), false);
   } else {
@@ -79,7 +79,7 @@ void TextDecoder::take(data::Text bytes, bool has_line_end) {
 
 // Looks at how a text begins, and takes its mark away. False: more is needed, it has to be unpacked first, or it is
 // not text.
-bool TextDecoder::find_form(data::Text& bytes) {
+bool TextDecoder::find_form(data::Text& bytes, bool has_line_end) {
   if (!first_.empty()) bytes = data::Text(first_ + std::string(bytes.view()));
   first_.clear();
   const std::string_view text = bytes.view();
@@ -94,7 +94,7 @@ bool TextDecoder::find_form(data::Text& bytes) {
       return false;
     }
     unpacker_ = std::make_unique<Unpacker>(*format);
-    add(std::move(bytes));
+    add(std::move(bytes), has_line_end);
     return false;
   }
   has_begun_ = true;

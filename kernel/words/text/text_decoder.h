@@ -39,7 +39,7 @@ class TextDecoder {
  private:
   void unpack();
   void take(data::Text bytes, bool has_line_end);
-  bool find_form(data::Text& bytes);
+  bool find_form(data::Text& bytes, bool has_line_end);
   void take_lines(data::Text text, bool has_line_end);
   void give(data::Text text);
 
