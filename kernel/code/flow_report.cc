@@ -24,7 +24,7 @@ std::vector<const Expr*> steps_of(const Expr& flow) {
 }
 
 std::string shown(const Expr& call) {
-  if (stage_name(call) == "_members") return "Set";
+  if (stage_name(call) == "set_words._members") return "Set";
   return std::string(stage_name(call)) + (call.kids.size() > 1 && !is_reader(call) ? "(..)" : "");
 }
 

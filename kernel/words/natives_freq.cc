@@ -1,6 +1,8 @@
 // freq: how often each item of a list or stream occurs, as a map in the order of the keys.
 #include "kernel/vm/fibril.h"
+#include "kernel/vm/layout.h"
 #include "kernel/vm/map_ops.h"
+#include "kernel/words/flows/mapper.h"
 #include "kernel/words/slot_order.h"
 #include "kernel/words/streams/native_state.h"
 #include "kernel/words/streams/ranking.h"
@@ -16,9 +18,13 @@ class FreqJob final : public NativeObject {
 
   // Each of these is called until it is done. The first argument of the call is the stream or list.
   NativeStatus add(NativeCall& call);
-  NativeStatus merge(NativeCall& call, const FreqJob& other);
+  NativeStatus merge(NativeCall& call, FreqJob& other);
   NativeStatus make_map(NativeCall& call);
   NativeStatus run(NativeCall& call);    // add, and then make_map
+
+  // Once the owner has merged a mapper's table, the mapper counts in it again, and finds most words there already.
+  enum class Use : std::uint8_t { counting, spare, retired };
+  std::atomic<Use> use{Use::counting};
 
  private:
   NativeStatus count_list(NativeCall& call, Slot list);
@@ -66,6 +72,7 @@ NativeStatus FreqJob::make_map(NativeCall& call) {
     if (made == quantum_items && (made = 0, spent(call, 16 * quantum_items))) return NativeStatus::again;
     const FreqTable::Entry entry = ranking_[next_];
     const auto count = static_cast<Slot>(entry.count);
+    if (count == 0) continue;            // A function in the middle of a flow has got a spare table.
     if (char* const storage = table_.give_away(entry.word)) {
       const Slot key = vm::make_string(call.heap, text_of_storage(storage, entry.word.size()));
       vm::map_set(call.heap, result, types::basic(types::TypeKind::string), key, count);
@@ -102,12 +109,17 @@ NativeStatus FreqJob::add(NativeCall& call) {
   return within_memory(call, is_list ? count_list(call, first_argument(call)) : count_stream(call, first_argument(call)));
 }
 
-NativeStatus FreqJob::merge(NativeCall& call, const FreqJob& other) {
+NativeStatus FreqJob::merge(NativeCall& call, FreqJob& other) {
   while (next_ < other.table_.slots()) {
     if (table_.growing()) table_.grow_step(quantum_items);
     else next_ = table_.try_merge(other.table_, next_, quantum_items);
     if (spent(call, 4 * quantum_items)) return within_memory(call, NativeStatus::again);
   }
+  constexpr std::size_t spare_bytes_max = std::size_t{8} << 20;
+  const bool is_spare = other.table_.bytes() <= spare_bytes_max;
+  if (is_spare) other.table_.clear_counts();
+  else other.table_ = {};                // No heap counts its memory, so a collection might come late.
+  other.use = is_spare ? Use::spare : Use::retired;
   return within_memory(call, NativeStatus::done);
 }
 
@@ -131,9 +143,24 @@ NativeStatus freq_texts(NativeCall& call) {
 // A flow takes the same steps one by one. Its table is the only item of a list, since the checker lets a stream be used once.
 FreqJob& job_in(Slot list) { return *native_object<FreqJob>(vm::list_at(list, 0)); }
 
+FreqJob* job_for(Mapper* mapper) {
+  constexpr std::size_t kept_max = 4;
+  if (!mapper) return new FreqJob;
+  std::vector<Counted<NativeObject>>& kept = mapper->kept();
+  std::erase_if(kept, [](const auto& each) { return static_cast<FreqJob&>(*each).use == FreqJob::Use::retired; });
+  for (const auto& each : kept)
+    if (auto& job = static_cast<FreqJob&>(*each); job.use == FreqJob::Use::spare) {
+      job.use = FreqJob::Use::counting;
+      return retained(job).release();
+    }
+  Counted<FreqJob> made(new FreqJob);
+  if (kept.size() < kept_max) kept.push_back(retained(*made));
+  return made.release();
+}
+
 NativeStatus freq_start(NativeCall& call) {
   vm::Root list(call.heap, vm::make_list(call.heap, true, 1));
-  vm::list_append(call.heap, list, vm::make_handle(call.heap, new FreqJob));
+  vm::list_append(call.heap, list, vm::make_handle(call.heap, job_for(dynamic_cast<Mapper*>(call.fibril.host))));
   return done(call, list.get());
 }
 
@@ -152,6 +179,7 @@ NativeStatus freq_merge(NativeCall& call) {
 // args: the table.
 NativeStatus freq_finish(NativeCall& call) {
   if (!resumed(call)) suspend_with(call, slot_count, slot_count);
+  job_in(first_argument(call)).use = FreqJob::Use::retired;
   return job_in(first_argument(call)).make_map(call);
 }
 

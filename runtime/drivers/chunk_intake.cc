@@ -44,7 +44,7 @@ class ChunkPool : public std::enable_shared_from_this<ChunkPool> {
   struct Chunk : data::Buffer {
     std::shared_ptr<ChunkPool> pool;         // while it is out
   };
-  static constexpr std::size_t free_max = 4;
+  static constexpr std::size_t free_max = 16;   // A flow that is split gives several back at once.
 
   static void destroy(Chunk* chunk) {
     std::free(chunk->bytes);

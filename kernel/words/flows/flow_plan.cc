@@ -6,11 +6,11 @@ namespace m31::words {
 namespace {
 
 constexpr std::uint64_t alone_ns = 5'000'000;
-constexpr double usual_split_ns = 20e6, forgetting = 0.95;
+constexpr double usual_split_ns = 20e6;
 constexpr std::size_t split_bytes_min = 64, split_bytes_max = std::size_t{4} << 20;
-constexpr std::size_t window_bytes_max = std::size_t{32} << 20;
+constexpr std::size_t window_bytes_max = std::size_t{24} << 20;
 constexpr std::size_t first_portion_bytes = 4096, plenty_bytes = std::size_t{256} << 10, files_per_split_max = 256;
-constexpr unsigned commits_before_judging = 8, failures_max = 4;
+constexpr unsigned commits_before_judging = 6, failures_max = 4;
 // Forced splits double in size after so many, so that tests with large inputs still end.
 constexpr std::uint64_t forced_steps_per_size = 256;
 
@@ -21,8 +21,10 @@ double moving_mean(double mean, double value) { return mean == 0 ? value : (3 * 
 void FlowPlan::owner_read(std::size_t bytes, std::uint64_t ns) {
   bytes_ += bytes;
   work_ns_ += ns;
+  own_bytes_ += bytes;
+  own_ns_ += ns;
   ++steps_;
-  if (commits_ == 0 && bytes_ > 0) ns_per_byte_ = static_cast<double>(work_ns_) / static_cast<double>(bytes_);
+  if (commits_ == 0 && own_bytes_ > 0) ns_per_byte_ = static_cast<double>(own_ns_) / static_cast<double>(own_bytes_);
 }
 
 void FlowPlan::committed(const Work& work) {
@@ -32,16 +34,29 @@ void FlowPlan::committed(const Work& work) {
   ++steps_;
   pause_bytes_ = 0;
   failures_ -= std::min(failures_, 1U);
-  split_ns_ = std::min(usual_split_ns, split_ns_ * 1.25);
+  split_ns_ = std::min(usual_split_ns, split_ns_ * 1.5);
   if (work.files > 0)
     ns_per_file_ = moving_mean(ns_per_file_, read_ns / static_cast<double>(work.files));
   else if (work.bytes > 0)
     ns_per_byte_ = moving_mean(ns_per_byte_, read_ns / static_cast<double>(work.bytes));
-  read_ns_ = forgetting * read_ns_ + read_ns;
-  handover_ns_ = forgetting * handover_ns_ + static_cast<double>(work.handover_ns);
+  if (!wants_splits()) return;  // The split was under way when the owner went alone.
+  split_work_.bytes += work.bytes;
+  split_work_.read_ns += work.read_ns;
+  split_work_.handover_ns += work.handover_ns;
+  split_work_.elapsed_ns += work.elapsed_ns;
+  if (++commits_ >= commits_before_judging && !splitting_pays()) go_alone();
+}
+
+// It judges by totals, so that a short stall late in a long flow changes nothing.
+bool FlowPlan::splitting_pays() const {
   // Handing over items is pure overhead. Merging keys is mostly work that the owner would also have to do alone.
-  const double tolerated = gives_items_ ? 0.5 : 2;
-  if (++commits_ >= commits_before_judging && handover_ns_ > tolerated * read_ns_) go_alone();
+  if (gives_items_ && split_work_.handover_ns > split_work_.read_ns / 2) return false;
+  // Collections of a large result take long, so the trial has to be long beside them. Its cost is bounded all the same.
+  if (!gives_items_ && split_work_.elapsed_ns < own_ns_ / 2) return true;
+  const auto rate = [](std::uint64_t ns, std::uint64_t bytes) {
+    return static_cast<double>(ns) / static_cast<double>(bytes + 1);
+  };
+  return rate(split_work_.elapsed_ns, split_work_.bytes) < (gives_items_ ? 0.9 : 1.1) * rate(own_ns_, own_bytes_);
 }
 
 void FlowPlan::guess_failed() {
@@ -54,9 +69,10 @@ void FlowPlan::cut_was_in_vain() {
 }
 
 void FlowPlan::go_alone() {
-  if (forced_bytes_ == 0) alone_until_bytes_ = 2 * bytes_;
+  if (forced_bytes_ == 0) alone_until_bytes_ = std::max(alone_until_bytes_, (gives_items_ ? 3 : 2) * bytes_);
   commits_ = failures_ = 0;
-  read_ns_ = handover_ns_ = 0;
+  split_work_ = {};
+  own_bytes_ = own_ns_ = 0;
 }
 
 bool FlowPlan::wants_splits() const {

@@ -19,12 +19,13 @@ class FlowPlan {
     std::size_t bytes = 0, files = 0;
     std::uint64_t read_ns = 0;      // The mapper needed this to read the split.
     std::uint64_t handover_ns = 0;  // Copying and merging its result took this.
+    std::uint64_t elapsed_ns = 0;   // The owner got over the split in this time, including what it waited.
   };
   void owner_read(std::size_t bytes, std::uint64_t ns);
   void committed(const Work& work);
   void guess_failed();
   void cut_was_in_vain();  // Nothing could be split off there.
-  void go_alone();         // The owner reads as much again by itself.
+  void go_alone();         // The owner reads at least as much input again by itself.
   void mapper_was_made(std::uint64_t ns) { copy_ns_ += ns; }
 
   bool wants_splits() const;
@@ -50,9 +51,10 @@ class FlowPlan {
   bool spoils_guess(std::uint64_t split) const { return forced_bytes_ > 0 && split % 3 == 2; }
 
  private:
-  static constexpr std::size_t splits_per_thread = 4;
+  static constexpr std::size_t splits_per_thread = 3;
   static constexpr double first_split_ns = 2e6;
   std::size_t forced_size() const;
+  bool splitting_pays() const;
 
   const unsigned threads_;
   const bool gives_items_;
@@ -63,7 +65,8 @@ class FlowPlan {
   double ns_per_byte_ = 0, ns_per_file_ = 0, split_ns_ = first_split_ns;
   // These are about the splits since it last went alone.
   unsigned commits_ = 0, failures_ = 0;
-  double read_ns_ = 0, handover_ns_ = 0;
+  Work split_work_;
+  std::uint64_t own_bytes_ = 0, own_ns_ = 0;  // The owner has read this by itself since then.
 };
 
 }  // namespace m31::words

@@ -66,6 +66,7 @@ vm::HostObject* FlowRun::open_segment() {
 
 bool FlowRun::goes_on() {
   state_ = nullptr;
+  is_at_cut_ = false;
   if (queue_->cut() == CutSource::Cut::none) return false;
   queue_->pass();
   return true;
@@ -90,6 +91,7 @@ void FlowRun::commit(vm::Fibril& fibril) {
   if (!job_.gives_items) attempt->work.handover_ns += elapsed_ns(taken_at_);
   for (const std::string& warning : attempt->warnings) vm::warn(fibril, warning);
   queue_->skip();
+  attempt->work.elapsed_ns = elapsed_ns(std::exchange(at_cut_since_, std::chrono::steady_clock::now()));
   queue_->plan().committed(attempt->work);
   if (!rows_) return;
   rows_->take_over(*attempt->exit, attempt->counts);
@@ -197,6 +199,7 @@ NativeStatus FlowRun::next_part(NativeCall& call, const code::FnCode* code, std:
   }
   if (taken_) commit(call.fibril);
   if (queue_->cut() == CutSource::Cut::none) return done(call, 0);
+  if (!std::exchange(is_at_cut_, true)) at_cut_since_ = std::chrono::steady_clock::now();
   if (rows_ && !state_) note_state(rows_->state());
   job_.code = code;
   if (queue_->plan().wants_splits() || !mappers_) add_mappers(call.fibril, arguments);

@@ -58,7 +58,8 @@ class FlowRun final : public NativeObject {
   std::deque<std::shared_ptr<Attempt>> attempts_;
   std::uint64_t next_attempt_ = 0;  // This is the number of the first split that was not considered yet.
   std::shared_ptr<Attempt> taken_;  // Its part is being merged.
-  std::chrono::steady_clock::time_point taken_at_;
+  std::chrono::steady_clock::time_point taken_at_, at_cut_since_;
+  bool is_at_cut_ = false;
   bool is_refused_ = false;
 };
 

@@ -48,7 +48,7 @@ struct FlowJob {
   data::MakeJsonParser make_json_parser = nullptr;
 };
 
-class Mapper final : public vm::HostObject, private vm::Host {
+class Mapper final : public vm::HostObject, public vm::Host {
  public:
   // Copies the arguments of the flow's function and the globals that it reads from the owner. Returns null if they
   // hold a stream, a channel or another handle.
@@ -65,6 +65,8 @@ class Mapper final : public vm::HostObject, private vm::Host {
   // ---- for the native words of flows. In its fibril, the mapper stands in place of the flow's source.
   NativeStatus open_split(NativeCall& call);
   NativeStatus hand_over(NativeCall& call, const types::Type* type, vm::Slot part);
+  // A native word may keep objects here from one split to the next.
+  std::vector<Counted<NativeObject>>& kept() { return kept_; }
   void retain() override {}
   void drop() override {}
   std::uint64_t identity() const override { return reinterpret_cast<std::uint64_t>(this); }
@@ -93,6 +95,7 @@ class Mapper final : public vm::HostObject, private vm::Host {
   std::shared_ptr<Attempt> attempt_;
   Counted<SplitSource> source_;
   Counted<RowStream> rows_;
+  std::vector<Counted<NativeObject>> kept_;
 };
 
 }  // namespace m31::words

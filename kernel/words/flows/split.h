@@ -48,7 +48,8 @@ class PieceSource : public CutSource {
  protected:
   explicit PieceSource(vm::ChunkSource& origin) : origin_(retained(origin)) {}
   vm::ChunkSource& origin() const { return *origin_; }
-  bool has_piece() const { return piece_.size() > 0; }
+  std::size_t offered_bytes() const { return piece_.size(); }
+  bool has_piece() const { return offered_bytes() > 0; }
   // take() will return this piece.
   State offer(Piece piece) {
     piece_ = std::move(piece);

@@ -22,15 +22,18 @@ bool seems_packed(std::string_view name) {
 SplitQueue::SplitQueue(Counted<vm::ChunkSource> source, std::size_t text, FlowPlan plan)
     : PieceSource(*source), plan_(plan), source_(std::move(source)), text_(text) {}
 
-void SplitQueue::stop_clock() {
-  if (given_bytes_ == 0) return;
-  const std::chrono::nanoseconds took = std::chrono::steady_clock::now() - given_at_;
-  plan_.owner_read(std::exchange(given_bytes_, 0), static_cast<std::uint64_t>(took.count()));
-}
-
+// The time from one piece to the next is the owner's work, unless it has to wait for input in between.
 auto SplitQueue::poll(vm::Fibril& fibril) -> State {
   if (has_piece()) return State::ready;
-  stop_clock();
+  const State state = next_piece(fibril);
+  const auto now = std::chrono::steady_clock::now();
+  const std::size_t read = std::exchange(given_bytes_, offered_bytes());
+  const std::chrono::nanoseconds took = now - std::exchange(given_at_, now);
+  if (read > 0) plan_.owner_read(read, static_cast<std::uint64_t>(took.count()));
+  return state;
+}
+
+auto SplitQueue::next_piece(vm::Fibril& fibril) -> State {
   if (cut_ != Cut::none && !is_cutting_) pass();
   if (cut_ != Cut::none) return State::again;
   if (!reading_ && !source_) {
@@ -40,10 +43,7 @@ auto SplitQueue::poll(vm::Fibril& fibril) -> State {
   if (reading_) return poll_split(fibril);
   while (uncut_.empty())
     if (const State state = fetch(fibril, true); state != State::ready) return state;
-  Piece portion = take_portion(fibril);
-  given_bytes_ = portion.size();
-  given_at_ = std::chrono::steady_clock::now();
-  return offer(std::move(portion));
+  return offer(take_portion(fibril));
 }
 
 auto SplitQueue::poll_split(vm::Fibril& fibril) -> State {
@@ -51,14 +51,12 @@ auto SplitQueue::poll_split(vm::Fibril& fibril) -> State {
   if (state == State::ready) {
     Piece piece{reading_->take()};
     for (const TextBegin& begin : reading_->text_begins()) piece.text = begin.text, piece.is_its_start = true;
-    given_bytes_ = piece.size();
-    given_at_ = std::chrono::steady_clock::now();
     return offer(std::move(piece));
   }
   if (reading_->cut() == Cut::none) return state;
   cut_ = reading_->cut();
   reading_.reset();
-  return is_cutting_ ? State::again : poll(fibril);
+  return is_cutting_ ? State::again : next_piece(fibril);
 }
 
 void SplitQueue::pass() {

@@ -53,6 +53,7 @@ class SplitQueue final : public PieceSource {
     Split split;
     Counted<vm::ChunkSource> files;  // The source was in the middle of the split's file.
   };
+  State next_piece(vm::Fibril& fibril);
   State poll_split(vm::Fibril& fibril);
   State fetch(vm::Fibril& fibril, bool may_wait);
   Piece take_portion(vm::Fibril& fibril);
@@ -61,7 +62,6 @@ class SplitQueue final : public PieceSource {
   void cut_off(std::size_t bytes);
   bool begin_packed_files();
   void cut_off_files();
-  void stop_clock();
 
   FlowPlan plan_;
   Counted<vm::ChunkSource> source_;  // It is null while packed files are next.

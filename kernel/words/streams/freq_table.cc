@@ -54,6 +54,9 @@ uint64_t hash_long(std::string_view word) {
 FreqTable::Slot* FreqTable::make_slots(size_t count) {
   auto* memory = static_cast<char*>(std::calloc(count + 2, sizeof(Slot)));
   if (!memory) fail_to_allocate();
+  // A fresh page that is read before it is written faults twice, and the second fault interrupts every other core.
+  constexpr size_t page_bytes = 4096, touched_bytes_max = size_t{8} << 20;
+  for (size_t at = 0; at < count * sizeof(Slot) && count * sizeof(Slot) <= touched_bytes_max; at += page_bytes) static_cast<volatile char*>(memory)[at] = 0;
   const size_t past = (reinterpret_cast<uint64_t>(memory) + sizeof(void*)) % sizeof(Slot);
   char* aligned = memory + sizeof(void*) + (sizeof(Slot) - past);
   std::memcpy(aligned - sizeof(void*), &memory, sizeof memory);
@@ -295,6 +298,11 @@ void FreqTable::finish_growing() {
 }
 
 // --------------------------------------------------------------------------------------------- merging
+void FreqTable::clear_counts() {
+  if (growing()) finish_growing();
+  for (size_t i = 0; i < slots(); ++i) slots_[i].count = 0;
+}
+
 size_t FreqTable::try_merge(const FreqTable& other, size_t from, size_t count) {
   // Entries come in the order of their hashes: into a smaller table they would all go to its beginning, one after the other in one
   // cluster, in quadratic time.
@@ -304,7 +312,7 @@ size_t FreqTable::try_merge(const FreqTable& other, size_t from, size_t count) {
   }
   const size_t end = other.slots() - from < count ? other.slots() : from + count;
   for (; from < end; ++from) {
-    if (!other.used(from)) continue;
+    if (!other.used(from) || other.slots_[from].count == 0) continue;
     const Entry e = other.entry(from);
     if (!try_add(e.word, e.count)) return from;
   }

@@ -1,0 +1,80 @@
+#include "kernel/words/flows/flow_plan.h"
+
+#include <catch2/catch.hpp>
+
+namespace {
+
+using m31::words::FlowPlan;
+constexpr std::size_t megabyte = std::size_t{1} << 20;
+constexpr std::uint64_t ms = 1'000'000;
+
+FlowPlan plan_after_a_megabyte(unsigned threads, bool gives_items) {
+  FlowPlan plan(threads, gives_items, 0);
+  plan.owner_read(megabyte, 10 * ms);
+  return plan;
+}
+
+void commit_splits(FlowPlan& plan, int count, std::uint64_t handover_ns, std::uint64_t elapsed_ns = 5 * ms) {
+  for (int i = 0; i < count && plan.wants_splits(); ++i)
+    plan.committed({megabyte, 0, 10 * ms, handover_ns, elapsed_ns});
+}
+
+}  // namespace
+
+TEST_CASE("the owner reads alone for five milliseconds") {
+  FlowPlan plan(2, false, 0);
+  plan.owner_read(megabyte, 4 * ms);
+  CHECK_FALSE(plan.wants_splits());
+  plan.owner_read(megabyte, ms);
+  CHECK(plan.wants_splits());
+}
+
+TEST_CASE("splits grow to twenty milliseconds, but all that wait stay within 24 MiB") {
+  FlowPlan few = plan_after_a_megabyte(2, false), many = plan_after_a_megabyte(32, false);
+  CHECK(few.split_bytes() < megabyte / 4);
+  commit_splits(few, 30, 0);
+  commit_splits(many, 30, 0);
+  CHECK(few.split_bytes() == Approx(2 * megabyte).margin(1));
+  CHECK(many.split_bytes() * many.window() == 24 * megabyte);
+}
+
+TEST_CASE("the owner goes alone when handing over items does not pay, and tries again after twice as much input") {
+  FlowPlan cheap = plan_after_a_megabyte(2, true), dear = plan_after_a_megabyte(2, true);
+  commit_splits(cheap, 100, 4 * ms);
+  commit_splits(dear, 100, 6 * ms);
+  CHECK(cheap.wants_splits());
+  CHECK_FALSE(dear.wants_splits());
+  dear.owner_read(13 * megabyte, 130 * ms);
+  CHECK_FALSE(dear.wants_splits());
+  dear.owner_read(megabyte, 10 * ms);
+  CHECK(dear.wants_splits());
+}
+
+TEST_CASE("the owner goes alone when it is slower with splits, but not after one stall") {
+  FlowPlan slow = plan_after_a_megabyte(2, false), stalled = plan_after_a_megabyte(2, false);
+  commit_splits(slow, 10, 0, 12 * ms);
+  CHECK_FALSE(slow.wants_splits());
+  commit_splits(stalled, 100, 0);
+  commit_splits(stalled, 1, 0, 200 * ms);
+  CHECK(stalled.wants_splits());
+}
+
+TEST_CASE("the owner goes alone when most guesses fail, but not when some do") {
+  FlowPlan plan = plan_after_a_megabyte(2, false);
+  for (int i = 0; i < 50; ++i) {
+    plan.guess_failed();
+    commit_splits(plan, 1, 0);
+  }
+  CHECK(plan.wants_splits());
+  for (int i = 0; i < 4; ++i) plan.guess_failed();
+  CHECK_FALSE(plan.wants_splits());
+}
+
+TEST_CASE("large values are copied to mappers only once the flow has run ten times as long") {
+  FlowPlan plan = plan_after_a_megabyte(2, false);
+  CHECK_FALSE(plan.affords_mapper(50 * ms));
+  plan.owner_read(megabyte, 490 * ms);
+  CHECK(plan.affords_mapper(50 * ms));
+  plan.mapper_was_made(50 * ms);
+  CHECK_FALSE(plan.affords_mapper(50 * ms));
+}
