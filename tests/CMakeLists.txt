@@ -72,6 +72,14 @@ endfunction()
 m31_with_planted(m31_sim sim plant.py runtime/wire/link.cc runtime/offload/dispatcher.cc)
 file(GLOB compiler_sources RELATIVE ${CMAKE_SOURCE_DIR} ${CMAKE_SOURCE_DIR}/kernel/jit/*.cc)
 m31_with_planted(m31_fuzz_jit jit bugs.py ${compiler_sources})
+if(M31_STATIC)
+  set(planted_cc ${CMAKE_BINARY_DIR}/generated/m31sh_planted.cc)
+  set(planted_in ${CMAKE_SOURCE_DIR}/kernel/words/flows/flow_run.cc)
+  add_custom_command(OUTPUT ${planted_cc} DEPENDS flows/bugs.py ${planted_in}
+                     COMMAND ${python} -B ${CMAKE_CURRENT_SOURCE_DIR}/flows/bugs.py ${planted_cc} ${planted_in})
+  m31_executable(m31sh_planted SOURCES ${shell_main} ${planted_cc} LINK m31_shell)
+  target_link_options(m31sh_planted PRIVATE LINKER:--allow-multiple-definition)
+endif()
 
 foreach(area architecture cli constellation demo flows fuzz jit jupyter lang docs packaging sim store tables tty)
   file(GLOB scripts CONFIGURE_DEPENDS RELATIVE ${CMAKE_CURRENT_SOURCE_DIR} ${area}/*_test.py)
@@ -87,6 +95,14 @@ endforeach()
 
 # With every function compiled from its first instruction on.
 m31_test(lang/programs_test_compiled SCRIPT lang/programs_test ENVIRONMENT M31_JIT=now)
+
+# With every flow split from its first byte on, as torment builds do by themselves.
+m31_test(flows/cuts_test_long SCRIPT flows/cuts_test ENVIRONMENT M31_TEST_ROUNDS=100000)
+if(NOT SANITIZE)
+  foreach(script tables/formats_test tables/messages_test tables/streaming_test)
+    m31_test(${script}_split SCRIPT ${script} ENVIRONMENT M31_SPLIT_BYTES=3)
+  endforeach()
+endif()
 
 m31_test(constellation/network_test_long SCRIPT constellation/network_test ARGUMENTS Network.stopped_for_a_minute)
 m31_test(constellation/kills_test_long SCRIPT constellation/kills_test ENVIRONMENT M31_TEST_RUNS=3)

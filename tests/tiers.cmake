@@ -8,8 +8,8 @@ set(release_all "[^ ]*_long$" jupyter/notebook_test tables/duckdb_test constella
 set(release_ci architecture/lint architecture/headers constellation/ demo/kill jupyter/tools packaging/)
 
 # The other builds run these in `./m31 test ci`, and the rest in `./m31 test all`.
-set(torment_ci kernel/ store/ runtime/ shell/ lang/ fuzz/ jit/ sim/ demo/figure2 "constellation/(turns|remote_calls)")
-set(tsan_ci runtime/ store/ "constellation/(turns|remote_calls)" "constellation/attached/cli/(ask|sh_terminal)_test")
+set(torment_ci kernel/ store/ runtime/ shell/ lang/ flows/cuts fuzz/ jit/ sim/ demo/figure2 "constellation/(turns|remote_calls)")
+set(tsan_ci runtime/ store/ flows/cuts "constellation/(turns|remote_calls)" "constellation/attached/cli/(ask|sh_terminal)_test")
 
 # These would only repeat the release build's work, or take hours, under a sanitizer.
 set(release_only "[^ ]*_long$" "architecture/(lint|build|summary|determinism)" packaging/)

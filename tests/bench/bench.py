@@ -2,7 +2,7 @@
 """The measurements: m31sh beside the peers that are installed, as ratios of medians from interleaved runs.
 
     bench.py --build DIR [--rounds N] [start] [words] [fibrils] [calls] [interpreter] [compile] [oneliners]
-             [sandbox] [notebook] [bombs] [scaling] [constellation] [compiled] [prompt] [tables] [strings] [store]
+             [sandbox] [notebook] [bombs] [scaling] [constellation] [compiled] [prompt] [tables] [flows] [strings] [store]
              [interrupts] [instructions]
 
 Results are compared before times are: a peer that answers differently ends the benchmark with an error. Times alone mean
@@ -24,6 +24,7 @@ import books as texts  # noqa: E402
 import compiled  # noqa: E402
 import constellation  # noqa: E402
 import generate  # noqa: E402
+import flows  # noqa: E402
 import instructions  # noqa: E402
 import interrupts  # noqa: E402
 import neighbour  # noqa: E402
@@ -305,6 +306,7 @@ def main():
              "constellation": lambda: constellation.measure(bench),
              "compiled": lambda: compiled.measure(bench),
              "prompt": lambda: prompt.measure(bench),
+             "flows": lambda: flows.measure(bench),
              "tables": lambda: tables.measure(bench),
              "strings": lambda: texts_and_maps.measure(bench),
              "store": lambda: store.measure(bench),

@@ -1,0 +1,77 @@
+"""The output of a flow does not depend on where its input is cut, nor on
+which fields are read. M31_TEST_ROUNDS sets the number of cases."""
+import os
+import re
+import subprocess
+import sys
+import tempfile
+import unittest
+from concurrent.futures import ThreadPoolExecutor
+
+sys.path.insert(0, os.path.join(os.path.dirname(__file__), "..", "support"))
+import bugs  # noqa: E402
+import seeds  # noqa: E402
+import shell  # noqa: E402
+import untidy  # noqa: E402
+
+ROUNDS = int(os.environ.get("M31_TEST_ROUNDS") or (1500 if shell.RELEASE else 100))
+PLANTED = os.path.join(shell.BUILD_DIR, "m31sh_planted")
+
+
+def run(folder, case, processors, program=shell.SHELL, **environment):
+    name = os.path.join(folder, case.stdin) if case.stdin else os.devnull
+    with open(name, "rb") as stdin:
+        done = subprocess.run(
+            [program, "--processors", str(processors), "-c", case.code],
+            stdin=stdin, capture_output=True, cwd=folder, check=False,
+            env={**os.environ, "XDG_CONFIG_HOME": folder, **environment},
+            timeout=60 * shell.PATIENCE)
+    return done.returncode, done.stdout, done.stderr
+
+
+def difference(number, program=shell.SHELL, **environment):
+    """Describes how a split run differs from the sequential one, if at all."""
+    r = seeds.generator("cuts", number)
+    case = untidy.case(r)
+    size = str(r.choice([1, 7, 20, 50, 120, 400]))
+    with tempfile.TemporaryDirectory() as folder:
+        for name, data in case.files.items():
+            with open(os.path.join(folder, name), "wb") as file:
+                file.write(data)
+        whole = run(folder, case, 1)
+        cut = run(folder, case, r.choice([2, 3]), program,
+                  M31_SPLIT_BYTES=size, **environment)
+        if whole[0] not in (0, 1) or cut != whole:
+            return f"case {number}, {size} bytes: {case.code}\n{whole}\n{cut}"
+        # A row that passes through a list is made with all of its fields.
+        code = re.sub(r"\| (csv|tsv|json) \| (filter|map)",
+                      r"| \1 | map(r => [r][0]) | \2", case.code)
+        if code == case.code:
+            return None
+        rows = run(folder, case._replace(code=code), 1)
+    if messages_of(rows) != messages_of(whole):
+        return f"case {number}, whole rows: {case.code}\n{whole}\n{rows}"
+    return None
+
+
+def messages_of(result):
+    status, out, err = result
+    return status, out, re.findall(rb"(?:error|warning): .*", err)
+
+
+class Cuts(unittest.TestCase):
+    def test_splits_change_nothing(self):
+        with ThreadPoolExecutor(2) as pool:
+            found = [each for each in pool.map(difference, range(ROUNDS))
+                     if each]
+        self.assertFalse(len(found), "\n\n".join(found[:5]))
+
+    @unittest.skipUnless(shell.RELEASE, "only the release build has bugs")
+    def test_planted_bugs_are_found(self):
+        for name in bugs.BUGS:
+            self.assertTrue(any(difference(number, PLANTED, M31_PLANTED=name)
+                                for number in range(20_000)), name)
+
+
+if __name__ == "__main__":
+    unittest.main()
