@@ -241,6 +241,7 @@ class StreamSource final : public FlowSource {
   ChunkSource* open_texts(std::size_t first, std::size_t end, const std::function<void()>& wake) const override {
     auto* const part = new StreamSource(producer_->reopen(*flow_, first, end), flow_, wake ? [wake](vm::Fibril&) { return wake; } : make_wake_);
     part->is_part_ = true;
+    if (!wake) part->ask(refusal_, capability_);
     return part;
   }
 

@@ -9,6 +9,13 @@ std::string advice_on_codes(const Column& column) {
   return ", csv({\"" + std::string(column.name) + "\": String}) reads all as texts";
 }
 
+// Returns whether a string was expected there: beside codes, or as a number that may be either of two.
+bool is_expected_string(const Column& column, const Cell& cell) {
+  data::CellNumber number;
+  if (cell.text.empty() || cell.text[0] > '9') return false;
+  return column.is_code || data::read_number(cell.text, number);
+}
+
 }  // namespace
 
 void RowScanner::find_kinds(vm::Fibril& fibril, std::string_view first_row, std::string_view ahead) {
@@ -42,7 +49,8 @@ void RowScanner::find_kinds(vm::Fibril& fibril, std::string_view first_row, std:
 void RowScanner::report_odd_cells(vm::Fibril& fibril) {
   origins_.resize(cells_.size());
   for (const auto& [number, column, cell] : std::exchange(has_odd_cell_, false) ? targets_ : std::span<Target>()) {
-    if (column->kind != Column::Kind::any || cell->state != Cell::State::text) continue;
+    if (column->kind != Column::Kind::any || cell->state != Cell::State::text || is_expected_string(*column, *cell))
+      continue;
     if (cell->format == data::code_cell && !std::exchange(column->is_code, true))
       report_.warn_at_line(fibril, "`" + std::string(cell->text.substr(0, 40)) + "` is a code: the cells of `" +
                                        std::string(column->name) + "` above it were read as numbers" +

@@ -12,6 +12,8 @@ namespace {
 
 // Copying a value to a mapper takes about this long for each byte of the heap.
 constexpr std::uint64_t copy_ns_per_byte = 2;
+// Splits and their results take memory that the sequential run would not, so they are left out where it is scarce.
+constexpr std::size_t spare_bytes_min = std::size_t{256} << 20;
 // Values this small are copied without a thought.
 constexpr std::size_t free_copy_bytes = std::size_t{64} << 10;
 
@@ -111,6 +113,7 @@ void FlowRun::add_mappers(vm::Fibril& fibril, std::span<const Slot> arguments) {
   }
   FlowPlan& plan = queue_->plan();
   for (std::size_t count = mappers_->count(); count < threads_.count(); ++count) {
+    if (!threads_.has_free_memory(spare_bytes_min)) return plan.go_alone();
     // The copies may take a quarter of the free memory, and a heap needs twice what lives in it.
     if (copied_bytes_ > free_copy_bytes && (!plan.affords_mapper(copied_bytes_ * copy_ns_per_byte) ||
                                             !threads_.has_free_memory(8 * (count + 1) * copied_bytes_)))

@@ -43,6 +43,12 @@ auto SplitQueue::next_piece(vm::Fibril& fibril) -> State {
   if (reading_) return poll_split(fibril);
   while (uncut_.empty())
     if (const State state = fetch(fibril, true); state != State::ready) return state;
+  // A reader of tables looks ahead through the whole of a small file, so between two is the only place where it stops.
+  if (uncut_.front().is_its_start && std::exchange(taken_at_last_start_, bytes_taken()) < bytes_taken() &&
+      is_good_place_to_cut(fibril)) {
+    cut_ = Cut::after_text;
+    return State::again;
+  }
   return offer(take_portion(fibril));
 }
 
