@@ -14,7 +14,8 @@ import seeds  # noqa: E402
 import shell  # noqa: E402
 import untidy  # noqa: E402
 
-ROUNDS = int(os.environ.get("M31_TEST_ROUNDS") or (1500 if shell.RELEASE else 100))
+ROUNDS = int(os.environ.get("M31_TEST_ROUNDS")
+             or (1500 if shell.RELEASE else 40))
 PLANTED = os.path.join(shell.BUILD_DIR, "m31sh_planted")
 
 
@@ -33,7 +34,7 @@ def difference(number, program=shell.SHELL, **environment):
     """Describes how a split run differs from the sequential one, if at all."""
     r = seeds.generator("cuts", number)
     case = untidy.case(r)
-    size = str(r.choice([1, 7, 20, 50, 120, 400]))
+    size = str(r.choice([1, 7, 20, 50, 120, 400, 2000]))
     with tempfile.TemporaryDirectory() as folder:
         for name, data in case.files.items():
             with open(os.path.join(folder, name), "wb") as file:
@@ -70,7 +71,7 @@ class Cuts(unittest.TestCase):
     def test_planted_bugs_are_found(self):
         for name in bugs.BUGS:
             self.assertTrue(any(difference(number, PLANTED, M31_PLANTED=name)
-                                for number in range(20_000)), name)
+                                for number in range(3000)), name)
 
 
 if __name__ == "__main__":

@@ -110,6 +110,12 @@ class Splits(shell.ShellTest):
         self.assertEqual(self.mappers_after(
             f'sandbox({{host}}).run(() => {NUMBERS} | sum)'), 0)
 
+    def test_many_small_tables_are_split_too(self):
+        for number in range(300 // shell.SLOW):
+            self.write(f"t{number}.csv", "a,b\n" + "1,2\n" * 5000)
+        flow = 'files("t*.csv") | csv | sumBy(r => r.a, r => r.b)'
+        self.assertGreater(self.mappers_after(flow), 0)
+
     def test_packed_files_among_plain_ones(self):
         for number in range(12):
             text = "".join(f"{number}\n" for _ in range(500)).encode()[:-1]

@@ -3,8 +3,8 @@ import gzip
 from typing import NamedTuple
 
 ODD_CELLS = ['"x\ny"', '"1,2\n3,4\n"', '"say ""hi""\n"', "01234", "NA", "",
-             '5" nail', "caf\xe9", "caf\xc3\xa9", "1.50", "3.1", "3.10", "-0.0",
-             "a\\tb", "C:\\x", "Total", "1e300", "9223372036854775807",
+             '5" nail', "caf\xe9", "caf\xc3\xa9", "1.50", "3.1", "3.10",
+             "-0.0", "a\\tb", "C:\\x", "Total", "1e300", "9223372036854775807",
              "2026-01-31", "\x81", " 7", '"007"', "1,5"]
 ODD_VALUES = ["null", "true", '"x"', "1.5", "-0", "1e-400", "1e400", "NaN",
               "9223372036854775807", "9223372036854775808", '"\\ud83d"',
@@ -20,7 +20,8 @@ ENDS = ["count", "map({a}) | sum", "map({a}) | mean", "sumBy({b}, {a})",
         "find(r => ({a})(r) == 98)", "all(r => ({a})(r) != 99)", "map({a})",
         "count(r => ({a})(r) == 7)", "take(9)", "map({a}) | sort | take(5)",
         "groupBy({b}) | mapValues(len)", "flatMap(r => [r, r]) | count",
-        "map(r => 100 // (({a})(r) - 50)) | sum", "map({a}) | drop(20) | first"]
+        "map(r => 100 // (({a})(r) - 50)) | sum",
+        "map({a}) | drop(20) | first"]
 TEXT_STAGES = ["lines", "words", "split | lower", "column(1)", "trim",
                'matches("[1-5]")', 'findAll("[0-9]+") | upper']
 
@@ -33,6 +34,8 @@ class Case(NamedTuple):
 
 def table(r, names, separator, oddness):
     def cell(name):
+        if name == "p":
+            return "x"
         if r.random() < oddness * (0.2 if name == "a" else 1):
             return r.choice(ODD_CELLS)
         number = r.randint(1, 99)
@@ -49,6 +52,11 @@ def table(r, names, separator, oddness):
     lines = ["A title", ""] if r.random() < oddness else []
     if r.random() > oddness:
         lines.append(separator.join(names + [""] * (r.random() < oddness)))
+    if "p" in names:
+        # The reader takes the first 64 KiB at once, so cuts come after these.
+        lines += [row() for _ in range(r.randint(0, 3))]
+        lines += [separator.join("x" * 33000 if name == "p" else "7"
+                                 for name in names)] * 2
     lines += [row() for _ in range(r.randint(0, 80))]
     if r.random() < oddness:
         lines += [separator * (len(names) - 1)] * 2
@@ -113,6 +121,7 @@ def case(r):
     kind = r.choice(["csv", "csv", "csv", "tsv", "json", "json", "txt"])
     oddness = r.choice([0, 0.01, 0.03, 0.1, 0.3])
     names = ["a", "b", "c", "d"][:r.randint(2, 4)]
+    names += ["p"] * (kind != "txt" and r.random() < 0.7)
     r.shuffle(names)
     separator = "\t" if kind == "tsv" else r.choice(",,;")
     files = {}
