@@ -63,8 +63,8 @@ Slot Mapper::copy_with_own_source(const types::Type* type, Slot first) {
 
 // They are kept in a global, since the function is called again for each split.
 void Mapper::copy_arguments(std::span<const Slot> arguments) {
-  std::vector<const types::Type*> types;
-  for (std::size_t i = 0; i < arguments.size(); ++i) types.push_back(job_.code->instance->locals[i].type);
+  std::vector<const types::Type*> types(arguments.size());
+  for (std::size_t i = 0; i < arguments.size(); ++i) types[i] = job_.code->instance->locals[i].type;
   const types::Type* const type = types::tuple_of(types);
   vm::Heap& heap = fibril_->heap;
   const vm::Root all(heap, vm::make_record(heap, type, 0));

@@ -185,7 +185,8 @@ bool JsonLines::match_pattern() {
 // The new pattern replaces the one that fitted least. REQUIRES: the text is a valid object.
 void JsonLines::learn_pattern() {
   // Where most lines differ in their structure, learning is wasted.
-  if (++unmatched_ > 32 && unmatched_ % 256 != 0) return;
+  ++unmatched_;
+  if (unmatched_ > 32 && unmatched_ % 256 != 0) return;
   JsonPattern pattern;
   pattern.learn(documents_.text(), shape_);
   if (!pattern.known()) return;
