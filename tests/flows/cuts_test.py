@@ -16,6 +16,8 @@ import untidy  # noqa: E402
 
 ROUNDS = int(os.environ.get("M31_TEST_ROUNDS")
              or (1500 if shell.RELEASE else 40))
+# In this case an odd cell follows a commit, while a column is not read.
+KNOWN_HARD = [504]
 PLANTED = os.path.join(shell.BUILD_DIR, "m31sh_planted")
 
 
@@ -62,9 +64,9 @@ def messages_of(result):
 
 class Cuts(unittest.TestCase):
     def test_splits_change_nothing(self):
+        numbers = [*range(ROUNDS), *KNOWN_HARD * 4]
         with ThreadPoolExecutor(2) as pool:
-            found = [each for each in pool.map(difference, range(ROUNDS))
-                     if each]
+            found = [each for each in pool.map(difference, numbers) if each]
         self.assertFalse(len(found), "\n\n".join(found[:5]))
 
     @unittest.skipUnless(shell.RELEASE, "only the release build has bugs")

@@ -102,7 +102,11 @@ bool RowScanner::read_usual(std::string_view record) {
   if (record[0] == form().separator || record[0] == ' ' || header_.is_repeated_by(record)) return false;
   if (!cutter_.is_ascii() && !is_utf8(record)) return false;
   cutter_.begin_row();
-  return !has_new_code(record) && read_cut_row(record, used_, read_cell);
+  if (has_new_code(record) || !read_cut_row(record, used_, read_cell)) return false;
+  // report_odd_cells looks at all cells, and those that were not read still point into an earlier row.
+  if (has_odd_cell_) [[unlikely]]
+    for (const Target& target : unused_) target.cell->state = Cell::State::absent;
+  return true;
 }
 
 bool RowScanner::looks_ahead(std::string_view record) const {
