@@ -153,10 +153,10 @@ bool Library::is_open(std::string_view name) { return std::ranges::find(open_nam
 bool Library::is_fallback(std::string_view module) { return std::find(open_names + first_fallback, std::end(open_names), module) != std::end(open_names); }
 bool Library::has_open_types(std::string_view name) { return std::ranges::find(open_type_names, name) != std::end(open_type_names); }
 
-bool Library::holds(std::size_t open_module, std::string_view name) const {
-  for (const Passage* chunk = index().first(name); chunk; chunk = index().next(*chunk))
-    if (chunk->module == open_module) return true;
-  return false;
+std::bitset<Library::open_count> Library::modules_holding(std::string_view name) {
+  std::bitset<open_count> holding;
+  for (const Passage* chunk = index().first(name); chunk; chunk = index().next(*chunk)) holding[chunk->module] = true;
+  return holding;
 }
 
 // Of an open module only the definitions of the names that are looked up are parsed, on the lines where they stand.
@@ -178,7 +178,7 @@ const std::vector<FnDef*>& Library::fns_of(Module& module, std::string_view name
       std::string_view lines = whole.text.substr(chunk.begin, chunk.end - chunk.begin);
       part += lines;
       line = chunk.line;
-      for (char c : lines) line += c == '\n';
+      for (std::size_t at = lines.find('\n'); at != lines.npos; at = lines.find('\n', at + 1)) ++line;
     }
     return part;
   });

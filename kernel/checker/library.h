@@ -4,6 +4,7 @@
 // Owned by a Program; its thread only.
 #pragma once
 
+#include <bitset>
 #include <map>
 #include <memory>
 #include <string_view>
@@ -25,8 +26,9 @@ class Library {
   // Calls visit(Module&) for each open module that holds `name` at top level.
   template <class Visit>
   void open_modules(std::string_view name, Visit visit) {
+    const std::bitset<open_count> holding = modules_holding(name);
     for (std::size_t i = 0; i < open_count; ++i)
-      if (holds(i, name)) visit(*find(open_names[i]));
+      if (holding[i]) visit(*find(open_names[i]));
   }
   // Modules of users, by the names they were imported by. A new one takes the place of an old one of the same name, which stays alive.
   using UserModules = std::map<std::string, Module*, std::less<>>;
@@ -50,7 +52,7 @@ class Library {
   static constexpr std::string_view by_type_names[] = {"range_words", "set_words"};   // nobody names these: their words are found by arguments
 
  private:
-  bool holds(std::size_t open_module, std::string_view name) const;
+  static std::bitset<open_count> modules_holding(std::string_view name);
   std::map<std::string, Module, std::less<>> modules_;
   UserModules user_;
   std::deque<Module> user_store_;

@@ -19,7 +19,9 @@ namespace m31::code {
 namespace {
 
 void add_number(std::string& to, std::uint64_t number) {
-  for (int shift = 0; shift < 64; shift += 8) to += static_cast<char>(number >> shift);
+  char bytes[8];
+  for (int i = 0; i < 8; ++i) bytes[i] = static_cast<char>(number >> 8 * i);
+  to.append(bytes, sizeof bytes);
 }
 
 void add_text(std::string& to, std::string_view text) {

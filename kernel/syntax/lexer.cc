@@ -32,7 +32,7 @@ constexpr Word words[] = {
 Tok word_or_name(std::string_view spelling) {
   if (spelling.size() < 2 || spelling.size() > 8) return Tok::name;
   for (const Word& word : words)
-    if (word.spelling == spelling) return word.kind;
+    if (word.spelling[0] == spelling[0] && word.spelling == spelling) return word.kind;
   return Tok::name;
 }
 

@@ -191,14 +191,14 @@ void Parser::recover(std::size_t depth) {
 
 // ----------------------------------------------------------------------------------------- nodes
 
-Node* Parser::make(Kind kind, Span span, std::string_view text, const Items& kids) {
+Node* Parser::make(Kind kind, Span span, std::string_view text, std::span<const Node* const> kids) {
   cancellable_work(sizeof(Node));
   Node* node = tree_.arena.make<Node>();
   node->kind = kind;
   node->span = span;
   node->id = tree_.node_count++;
   node->text = text;
-  node->kids = tree_.arena.copy(std::span<const Node* const>(kids));
+  node->kids = tree_.arena.copy(kids);
   unsigned height = 0;
   for (const Node* kid : kids) height = std::max<unsigned>(height, heights_[kid->id]);
   heights_.push_back(static_cast<std::uint16_t>(height + 1));
@@ -212,7 +212,7 @@ Node* Parser::make(Kind kind, Span span, std::string_view text, const Items& kid
 }
 
 Node* Parser::make(Kind kind, Span span, std::string_view text, std::initializer_list<const Node*> kids) {
-  return make(kind, span, text, Items(kids));
+  return make(kind, span, text, std::span<const Node* const>(kids));
 }
 
 Span Parser::from(std::uint32_t first_token) const {

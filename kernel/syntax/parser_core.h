@@ -119,7 +119,7 @@ class Parser {
   void skip_deeper_lines();
 
   // --- nodes (parser.cc)
-  Node* make(Kind kind, Span span, std::string_view text = {}, const Items& kids = {});
+  Node* make(Kind kind, Span span, std::string_view text = {}, std::span<const Node* const> kids = {});
   Node* make(Kind kind, Span span, std::string_view text, std::initializer_list<const Node*> kids);
   const Node* none() const { return none_; }
   const Node* or_none(const Node* node) const { return node ? node : none_; }
