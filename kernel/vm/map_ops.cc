@@ -167,9 +167,13 @@ void map_set(Heap& heap, Root& map, const types::Type* key_type, Slot key, Slot 
     entry->value = value;
     return;
   }
+  map_append(heap, map, {hash, key, value});
+}
+
+void map_append(Heap& heap, Root& map, MapEntry entry) {
   std::uint64_t header = map.as<Map>()->header;
-  Root keep_key(heap, header & flag_ref_keys ? key : 0), keep_value(heap, header & flag_ref_values ? value : 0);
-  append_entry(heap, map, hash, keep_key, keep_value, key, value);
+  Root keep_key(heap, header & flag_ref_keys ? entry.key : 0), keep_value(heap, header & flag_ref_values ? entry.value : 0);
+  append_entry(heap, map, entry.hash, keep_key, keep_value, entry.key, entry.value);
 }
 
 void map_put_text(Heap& heap, Root& map, std::string_view key, Slot value) {

@@ -28,6 +28,8 @@ MapEntry* map_find_across(Slot map, const types::Type* key_type, std::uint64_t h
 MapEntry* map_find_text(Slot map, std::string_view key);
 // Replaces the value or adds an entry at the end. May collect.
 void map_set(Heap& heap, Root& map, const types::Type* key_type, Slot key, Slot value);
+// Adds an entry of another map with keys of the same type. REQUIRES: its key is absent. May collect.
+void map_append(Heap& heap, Root& map, MapEntry entry);
 // For makers of whole maps: words of the index for so many entries (0: none), and its filling from the entries.
 std::size_t map_index_words(std::uint64_t entry_count);
 void fill_map_index(Map* map);

@@ -25,6 +25,10 @@ class FreqJob final : public NativeObject {
   // Once the owner has merged a mapper's table, the mapper counts in it again, and finds most words there already.
   enum class Use : std::uint8_t { counting, spare, retired };
   std::atomic<Use> use{Use::counting};
+  void reuse() {
+    table_.clear_counts();
+    use = Use::counting;
+  }
 
  private:
   NativeStatus count_list(NativeCall& call, Slot list);
@@ -117,8 +121,7 @@ NativeStatus FreqJob::merge(NativeCall& call, FreqJob& other) {
   }
   constexpr std::size_t spare_bytes_max = std::size_t{8} << 20;
   const bool is_spare = other.table_.bytes() <= spare_bytes_max;
-  if (is_spare) other.table_.clear_counts();
-  else other.table_ = {};                // No heap counts its memory, so a collection might come late.
+  if (!is_spare) other.table_ = {};      // No heap counts its memory, so a collection might come late.
   other.use = is_spare ? Use::spare : Use::retired;
   return within_memory(call, NativeStatus::done);
 }
@@ -150,7 +153,7 @@ FreqJob* job_for(Mapper* mapper) {
   std::erase_if(kept, [](const auto& each) { return static_cast<FreqJob&>(*each).use == FreqJob::Use::retired; });
   for (const auto& each : kept)
     if (auto& job = static_cast<FreqJob&>(*each); job.use == FreqJob::Use::spare) {
-      job.use = FreqJob::Use::counting;
+      job.reuse();
       return retained(job).release();
     }
   Counted<FreqJob> made(new FreqJob);

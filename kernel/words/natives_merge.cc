@@ -4,6 +4,7 @@
 #include "kernel/vm/cell_box.h"
 #include "kernel/vm/map_ops.h"
 #include "kernel/vm/map_probe.h"
+#include "kernel/vm/value_ops.h"
 #include "kernel/vm/work.h"
 #include "kernel/words/radix_order.h"
 #include "kernel/words/running_sum.h"
@@ -40,34 +41,58 @@ constexpr std::size_t merged_key_bytes = 512;
     __builtin_prefetch(vm::object(vm::as<vm::Box>(entry->key)->value));
 }
 
-// `counts` is owned.
-void add_count(NativeCall& call, Slot key, Slot count) {
+// Reading a Map also finds a cell in another form, such as a date by its text. Assigning to a Map does not.
+enum class Lookup : std::uint8_t { as_reading, as_assigning };
+
+// Returns the entry of argument 0 that has the key of entry `at` of a part, or null.
+vm::MapEntry* find_key_of(NativeCall& call, Slot part, std::size_t at, Lookup lookup) {
+  vm::note_cancellable_work(merged_key_bytes);
+  fetch_ahead(call.args[0], part, at);
   const types::Type* const key_type = call.types[0]->args[0];
-  if (vm::MapEntry* const entry = vm::map_find(call.args[0], key_type, key)) {
-    entry->value += count;
-    return;
+  const vm::MapEntry& entry = vm::entries_of(part)[at];
+  if (lookup == Lookup::as_reading && key_type->kind == types::TypeKind::any)
+    return vm::map_find(call.args[0], key_type, entry.key);
+  return vm::map_find_hashed(call.args[0], key_type, entry.hash, entry.key);
+}
+
+// Adds an entry to argument 0, which is owned and lacks its key. May collect.
+void append(NativeCall& call, vm::MapEntry entry) {
+  if (call.types[0]->args[0]->is_ref) vm::share(entry.key);
+  vm::Root map(call.heap, call.args[0]);
+  vm::map_append(call.heap, map, entry);
+}
+
+// args: a Map (var), the Map of a part, from which nothing was removed. `join` updates the value of a known key.
+template <class Join>
+NativeStatus merge_maps(NativeCall& call, Lookup lookup, Join join) {
+  call.args[0] = vm::own(call.heap, call.args[0]);
+  for (std::size_t i = 0; i < vm::entries_of(call.args[1]).size(); ++i) {
+    const vm::MapEntry entry = vm::entries_of(call.args[1])[i];
+    if (call.types[0]->args[1]->is_ref) vm::share(entry.value);
+    if (vm::MapEntry* const known = find_key_of(call, call.args[1], i, lookup))
+      join(known->value, entry.value);
+    else
+      append(call, entry);
   }
-  if (key_type->is_ref) vm::share(key);
-  vm::Root counts(call.heap, call.args[0]);
-  vm::map_set(call.heap, counts, key_type, key, count);
+  return done(call, 0);
+}
+
+NativeStatus merge_counts(NativeCall& call) {
+  return merge_maps(call, Lookup::as_reading, [](Slot& count, Slot more) { count += more; });
+}
+
+NativeStatus merge_latest(NativeCall& call) {
+  return merge_maps(call, Lookup::as_assigning, [](Slot& value, Slot later) { value = later; });
 }
 
 // args: counts (var), a key.
 NativeStatus count_one(NativeCall& call) {
   if (vm::object(call.args[0])->shared()) call.args[0] = vm::own(call.heap, call.args[0]);
-  add_count(call, call.args[1], 1);
-  return done(call, 0);
-}
-
-// args: counts (var), more counts.
-NativeStatus merge_counts(NativeCall& call) {
-  call.args[0] = vm::own(call.heap, call.args[0]);
-  for (std::size_t i = 0; i < vm::entries_of(call.args[1]).size(); ++i) {
-    vm::note_cancellable_work(merged_key_bytes);
-    fetch_ahead(call.args[0], call.args[1], i);
-    const vm::MapEntry entry = vm::entries_of(call.args[1])[i];
-    add_count(call, entry.key, entry.value);
-  }
+  const types::Type* const key_type = call.types[0]->args[0];
+  if (vm::MapEntry* const entry = vm::map_find(call.args[0], key_type, call.args[1]))
+    ++entry->value;
+  else
+    append(call, {vm::hash_value(key_type, call.args[1]), call.args[1], 1});
   return done(call, 0);
 }
 
@@ -99,37 +124,44 @@ NativeStatus merge_sum(NativeCall& call) {
   return done(call, 1);
 }
 
-// args: the place of each key (var), the sums at these places (var), and the same of a part. Likewise.
+// args: the place of each key (var), the sums at these places (var), and the same of a part, which must not be used
+// afterwards. Returns false and changes nothing if they cannot be merged.
 NativeStatus merge_sums(NativeCall& call) {
-  const types::Type* const key_type = call.types[0]->args[0];
-  const auto part_entry = [&](std::size_t i) { return vm::entries_of(call.args[2])[i]; };
-  const auto part_sum = [&](std::size_t i) { return vm::list_at(call.args[3], part_entry(i).value); };
   constexpr Slot new_key = ~Slot{0};
-  std::vector<Slot> places(vm::entries_of(call.args[2]).size(), new_key);
+  std::vector<Slot> places(vm::entries_of(call.args[2]).size());
   for (std::size_t i = 0; i < places.size(); ++i) {
-    vm::note_cancellable_work(merged_key_bytes);
-    fetch_ahead(call.args[0], call.args[2], i);
-    const vm::MapEntry* const known = vm::map_find(call.args[0], key_type, part_entry(i).key);
-    if (!known) continue;
-    places[i] = known->value;
-    if (!vm::as<RunningSum>(vm::list_at(call.args[1], places[i]))->can_merge(*vm::as<RunningSum>(part_sum(i))))
-      return done(call, 0);
+    const vm::MapEntry* const known = find_key_of(call, call.args[2], i, Lookup::as_reading);
+    places[i] = known ? known->value : new_key;
   }
+  const auto part_sum = [&](std::size_t i) { return vm::list_at(call.args[3], vm::entries_of(call.args[2])[i].value); };
+  const auto known_sum = [&](std::size_t i) {
+    constexpr std::size_t distance = 8;
+    const Slot* const sums = vm::items_of(call.args[1]);
+    const auto is_known = [&](std::size_t at) { return at < places.size() && places[at] != new_key; };
+    if (is_known(i + 2 * distance)) __builtin_prefetch(sums + places[i + 2 * distance]);
+    if (is_known(i + distance)) {
+      __builtin_prefetch(vm::object(sums[places[i + distance]]));
+      __builtin_prefetch(&vm::as<RunningSum>(sums[places[i + distance]])->wide);
+    }
+    return is_known(i) ? sums[places[i]] : 0;
+  };
+  for (std::size_t i = 0; i < places.size(); ++i)
+    if (const Slot sum = known_sum(i); sum && !vm::as<RunningSum>(sum)->can_merge(*vm::as<RunningSum>(part_sum(i))))
+      return done(call, 0);
   call.args[0] = vm::own(call.heap, call.args[0]);
   call.args[1] = vm::own(call.heap, call.args[1]);
-  vm::Root keys(call.heap, call.args[0]), sums(call.heap, call.args[1]);
+  vm::Root sums(call.heap, call.args[1]);
   for (std::size_t i = 0; i < places.size(); ++i) {
     vm::note_cancellable_work(merged_key_bytes);
-    if (places[i] == new_key) {
-      if (key_type->is_ref) vm::share(part_entry(i).key);
-      vm::map_set(call.heap, keys, key_type, part_entry(i).key, vm::list_count(sums.get()));
-      vm::share(part_sum(i));
-      vm::list_append(call.heap, sums, part_sum(i));
+    if (const Slot known = known_sum(i)) {
+      const Slot sum = vm::own(call.heap, known);
+      vm::items_of(sums.get())[places[i]] = sum;
+      RunningSum::merge(call.heap, sum, part_sum(i));
       continue;
     }
-    const Slot sum = vm::own(call.heap, vm::list_at(sums.get(), places[i]));
-    vm::items_of(sums.get())[places[i]] = sum;
-    RunningSum::merge(call.heap, sum, part_sum(i));
+    const vm::MapEntry entry = vm::entries_of(call.args[2])[i];
+    append(call, {entry.hash, entry.key, vm::list_count(sums.get())});
+    vm::list_append(call.heap, sums, part_sum(i));
   }
   return done(call, 1);
 }
@@ -143,8 +175,9 @@ NativeStatus order_kind(NativeCall& call) {
 }
 
 constexpr vm::NativeEntry merge_entries[] = {
-    {"counts.add", count_one, 0, 1}, {"counts.merge", merge_counts, 0, 1},  {"counts.sort", sort_counts, 0, 1},
-    {"sum.merge", merge_sum, 0, 1},  {"sum.mergeAll", merge_sums, 0, 0b11}, {"any.orderKind", order_kind}};
+    {"counts.add", count_one, 0, 1},    {"map.merge", merge_latest, 0, 1}, {"counts.merge", merge_counts, 0, 1},
+    {"counts.sort", sort_counts, 0, 1}, {"sum.merge", merge_sum, 0, 1},    {"sum.mergeAll", merge_sums, 0, 0b11},
+    {"any.orderKind", order_kind}};
 
 }  // namespace
 }  // namespace m31::words

@@ -5,7 +5,9 @@
 #include "kernel/vm/cell_box.h"
 #include "kernel/vm/convert.h"
 #include "kernel/vm/held_errors.h"
+#include "kernel/vm/map_ops.h"
 #include "kernel/vm/ops.h"
+#include "kernel/vm/work.h"
 #include "kernel/words/running_sum.h"
 #include "kernel/words/streams/native_state.h"
 
@@ -92,13 +94,33 @@ NativeStatus sum_first(NativeCall& call) {
   return done(call, sum.get());
 }
 
-// args: a sum. Returns its value in the result's type. For an Any, a sum of nothing is None.
-NativeStatus sum_value(NativeCall& call) {
-  const RunningSum& sum = *vm::as<RunningSum>(call.args[0]);
-  if (!vm::is_boxed(call.result_type)) return done(call, sum.value().value);
-  if (sum.kind == RunningSum::Kind::nothing || sum.kind == RunningSum::Kind::other) return done(call, sum.other);
+// For an Any, a sum of nothing is None. May collect.
+Slot value_as(vm::Heap& heap, const types::Type* type, const RunningSum& sum) {
+  if (!vm::is_boxed(type)) return sum.value().value;
+  if (sum.kind == RunningSum::Kind::nothing || sum.kind == RunningSum::Kind::other) return sum.other;
   const vm::Held value = sum.value();
-  return done(call, vm::make_box(call.heap, value.type->id, value.value, false));
+  return vm::make_box(heap, value.type->id, value.value, false);
+}
+
+// args: a sum.
+NativeStatus sum_value(NativeCall& call) {
+  return done(call, value_as(call.heap, call.result_type, *vm::as<RunningSum>(call.args[0])));
+}
+
+// args: the place of each key, the sums at these places. The result is a copy of that Map, so no key is hashed again.
+NativeStatus sum_values(NativeCall& call) {
+  const types::Type* const type = call.result_type->args[1];
+  vm::share(call.args[0]);
+  const vm::Root totals(call.heap, vm::own(call.heap, call.args[0]));
+  for (vm::MapEntry& entry : vm::entries_of(totals.get())) entry.value = 0;
+  if (type->is_ref) vm::object(totals.get())->header |= vm::flag_ref_values;
+  for (std::size_t i = 0; i < vm::entries_of(totals.get()).size(); ++i) {
+    vm::note_cancellable_work(sizeof(RunningSum));
+    const Slot sum = vm::list_at(call.args[1], vm::entries_of(call.args[0])[i].value);
+    const Slot total = value_as(call.heap, type, *vm::as<RunningSum>(sum));
+    vm::entries_of(totals.get())[i].value = total;
+  }
+  return done(call, totals.get());
 }
 
 // `sum` and `mean` of cells leave out what is missing. An overflow is only an error if no Float follows.
@@ -162,6 +184,7 @@ constexpr vm::NativeEntry sum_entries[] = {{"sum.float", sum_of_floats},
                                            {"sum.first", sum_first},
                                            {"sum.add", sum_add, 0, 1},
                                            {"sum.value", sum_value},
+                                           {"sum.values", sum_values},
                                            {"sum.addCell", sum_add_cell, 0, 1},
                                            {"sum.addCells", sum_add_cells, 0, 1},
                                            {"sum.ofCells", sum_of_cells}};

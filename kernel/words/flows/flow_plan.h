@@ -17,16 +17,18 @@ class FlowPlan {
 
   struct Work {
     std::size_t bytes = 0, files = 0;
-    std::uint64_t read_ns = 0;      // The mapper needed this to read the split.
-    std::uint64_t handover_ns = 0;  // Copying and merging its result took this.
-    std::uint64_t elapsed_ns = 0;   // The owner got over the split in this time, including what it waited.
+    std::uint64_t read_ns = 0;     // The mapper needed this to read the split.
+    std::uint64_t copy_ns = 0;     // It needed this to copy its result.
+    std::uint64_t merge_ns = 0;    // The owner needed this to take and merge that.
+    std::uint64_t elapsed_ns = 0;  // The owner got over the split in this time, including what it waited.
   };
   void owner_read(std::size_t bytes, std::uint64_t ns);
+  void owner_waited(std::uint64_t ns) { waited_ns_ += ns; }  // It had no input.
   void committed(const Work& work);
   void guess_failed();
-  void cut_was_in_vain();  // Nothing could be split off there.
-  void go_alone();         // The owner reads at least as much input again by itself.
-  void mapper_was_made(std::uint64_t ns) { copy_ns_ += ns; }
+  void cut_was_in_vain();             // Nothing could be split off there.
+  void go_alone(unsigned times = 1);  // The owner reads so many times the input so far by itself.
+  void mapper_was_made(std::uint64_t ns) { mappers_ns_ += ns; }
 
   bool wants_splits() const;
   // Returns whether so much unread text justifies waking other threads.
@@ -54,12 +56,14 @@ class FlowPlan {
   static constexpr std::size_t splits_per_thread = 3;
   static constexpr double first_split_ns = 2e6;
   std::size_t forced_size() const;
-  bool splitting_pays() const;
+  bool are_parts_too_large() const;
+  bool is_quicker_with_splits() const;
+  bool is_bound_by_reading() const;
 
   const unsigned threads_;
   const bool gives_items_;
   const std::size_t forced_bytes_;
-  std::uint64_t bytes_ = 0, work_ns_ = 0, copy_ns_ = 0, steps_ = 0;
+  std::uint64_t bytes_ = 0, work_ns_ = 0, mappers_ns_ = 0, steps_ = 0;
   std::uint64_t alone_until_bytes_ = 0;
   std::size_t pause_bytes_ = 0;
   double ns_per_byte_ = 0, ns_per_file_ = 0, split_ns_ = first_split_ns;
@@ -67,6 +71,7 @@ class FlowPlan {
   unsigned commits_ = 0, failures_ = 0;
   Work split_work_;
   std::uint64_t own_bytes_ = 0, own_ns_ = 0;  // The owner has read this by itself since then.
+  std::uint64_t waited_ns_ = 0;
 };
 
 }  // namespace m31::words

@@ -84,13 +84,13 @@ Slot FlowRun::take_part(vm::Heap& heap) {
   taken_at_ = std::chrono::steady_clock::now();
   const Slot part = taken_->part ? vm::attach(heap, taken_->part.release()) : taken_->scalar_part;
   // What the program does with items is not the price of splitting.
-  if (job_.gives_items) taken_->work.handover_ns += elapsed_ns(taken_at_);
+  if (job_.gives_items) taken_->work.merge_ns = elapsed_ns(taken_at_);
   return part;
 }
 
 void FlowRun::commit(vm::Fibril& fibril) {
   const std::shared_ptr<Attempt> attempt = std::move(taken_);
-  if (!job_.gives_items) attempt->work.handover_ns += elapsed_ns(taken_at_);
+  if (!job_.gives_items) attempt->work.merge_ns = elapsed_ns(taken_at_);
   for (const std::string& warning : attempt->warnings) vm::warn(fibril, warning);
   queue_->skip();
   attempt->work.elapsed_ns = elapsed_ns(std::exchange(at_cut_since_, std::chrono::steady_clock::now()));

@@ -99,7 +99,7 @@ Mapper::Progress Mapper::run() {
   if (status == vm::RunStatus::yielded && !attempt_->patience.is_over(source_->bytes_taken(), attempt_->work.read_ns))
     return Progress::going;
   if (status == vm::RunStatus::blocked && !attempt_->has_succeeded) return Progress::waiting;
-  attempt_->work.read_ns -= std::min(attempt_->work.read_ns, attempt_->work.handover_ns);
+  attempt_->work.read_ns -= std::min(attempt_->work.read_ns, attempt_->work.copy_ns);
   attempt_->work.bytes = source_->bytes_taken();
   attempt_.reset();
   source_.reset();
@@ -130,7 +130,7 @@ NativeStatus Mapper::hand_over(NativeCall& call, const types::Type* type, Slot p
     attempt.part.reset(vm::detach(call.heap, part, true));
   else
     attempt.scalar_part = part;
-  attempt.work.handover_ns = ns_since(began);
+  attempt.work.copy_ns = ns_since(began);
   attempt.has_succeeded = true;
   return NativeStatus::blocked;  // The function does not go on to make the flow's result.
 }

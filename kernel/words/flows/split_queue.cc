@@ -30,6 +30,7 @@ auto SplitQueue::poll(vm::Fibril& fibril) -> State {
   const std::size_t read = std::exchange(given_bytes_, offered_bytes());
   const std::chrono::nanoseconds took = now - std::exchange(given_at_, now);
   if (read > 0) plan_.owner_read(read, static_cast<std::uint64_t>(took.count()));
+  if (std::exchange(is_waiting_, state == State::wait)) plan_.owner_waited(static_cast<std::uint64_t>(took.count()));
   return state;
 }
 

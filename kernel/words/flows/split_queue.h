@@ -79,6 +79,7 @@ class SplitQueue final : public PieceSource {
   std::size_t taken_at_last_start_ = 0;  // The owner had taken so many bytes at the last cut before a text.
   std::chrono::steady_clock::time_point given_at_;
   std::size_t given_bytes_ = 0;  // The reader has been working on so many since then.
+  bool is_waiting_ = false;
 };
 
 }  // namespace m31::words

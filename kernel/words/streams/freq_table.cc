@@ -311,10 +311,22 @@ size_t FreqTable::try_merge(const FreqTable& other, size_t from, size_t count) {
     return from;
   }
   const size_t end = other.slots() - from < count ? other.slots() : from + count;
-  for (; from < end; ++from) {
-    if (!other.used(from) || other.slots_[from].count == 0) continue;
-    const Entry e = other.entry(from);
-    if (!try_add(e.word, e.count)) return from;
+  if (growing()) return from;
+  // Whether a slot is in use cannot be predicted, so those of a group are picked out without a branch.
+  constexpr size_t group = 128;
+  while (from < end) {
+    const Slot* picked[group];
+    size_t picked_count = 0;
+    for (const size_t last = end - from < group ? end : from + group; from < last; ++from) {
+      picked[picked_count] = &other.slots_[from];
+      picked_count += other.slots_[from].count != 0;
+    }
+    for (size_t i = 0; i < picked_count; ++i) {
+      const Slot& slot = *picked[i];
+      const Key key{slot.low, slot.high, hash_of(slot), slot.meta};
+      if (!(size_of(slot) <= inline_max ? try_add_short(key, slot.count) : try_add_long(key, word_of(slot), slot.count, nullptr)))
+        return static_cast<size_t>(&slot - other.slots_);
+    }
   }
   return from;
 }

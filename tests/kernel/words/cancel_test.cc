@@ -288,6 +288,8 @@ const std::map<std::string_view, std::string_view> long_words = {
     {"freq.merge", "a, b = _textCounts(), _textCounts()\n_addTexts(spread(map(0..50000, show)), b)\n_mergeTexts(a, b)"},
     {"counts.sort", "spread([_cell(\"k\\(i)\") for i in 0..50000]) | freq | len"},
     {"counts.merge", "a = [0: 1]\n_mergeCounts(a, [i: 1 for i in 0..50000])"},
+    {"map.merge", "a = [0: 1]\n_mergeMaps(a, [i: 1 for i in 0..50000])"},
+    {"sum.values", "_totals([i: 0 for i in 0..50000], [_noCellSum()])"},
     {"sum.mergeAll", "a, b = [0: 0], [_noCellSum()]\n_mergeSums(a, b, [i: 0 for i in 0..50000], [_noCellSum()])"},
     {"rows.sums", "spread([\"a,b\"] + [\"1,2\" for _ in 0..30000]) | csv | sumBy(.a, .b)"},
     {"rows.count", "spread([\"a,b\"] + [\"1,2\" for _ in 0..30000]) | csv | count({a: 1})"},

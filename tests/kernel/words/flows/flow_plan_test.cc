@@ -14,9 +14,9 @@ FlowPlan plan_after_a_megabyte(unsigned threads, bool gives_items) {
   return plan;
 }
 
-void commit_splits(FlowPlan& plan, int count, std::uint64_t handover_ns, std::uint64_t elapsed_ns = 5 * ms) {
+void commit_splits(FlowPlan& plan, int count, std::uint64_t merge_ns, std::uint64_t elapsed_ns = 5 * ms) {
   for (int i = 0; i < count && plan.wants_splits(); ++i)
-    plan.committed({megabyte, 0, 10 * ms, handover_ns, elapsed_ns});
+    plan.committed({megabyte, 0, 10 * ms, 0, merge_ns, elapsed_ns});
 }
 
 }  // namespace
@@ -52,11 +52,31 @@ TEST_CASE("the owner goes alone when handing over items does not pay, and tries 
 
 TEST_CASE("the owner goes alone when it is slower with splits, but not after one stall") {
   FlowPlan slow = plan_after_a_megabyte(2, false), stalled = plan_after_a_megabyte(2, false);
-  commit_splits(slow, 10, 0, 12 * ms);
+  commit_splits(slow, 10, 6 * ms, 12 * ms);
   CHECK_FALSE(slow.wants_splits());
-  commit_splits(stalled, 100, 0);
-  commit_splits(stalled, 1, 0, 200 * ms);
+  commit_splits(stalled, 100, 6 * ms, 7 * ms);
+  commit_splits(stalled, 1, 6 * ms, 150 * ms);
   CHECK(stalled.wants_splits());
+}
+
+TEST_CASE("the owner goes alone when parts are so large that merging them would take as long as reading") {
+  FlowPlan plan = plan_after_a_megabyte(16, false);
+  for (int i = 0; i < 6; ++i) plan.committed({.bytes = megabyte, .read_ns = 10 * ms, .copy_ns = 4 * ms});
+  CHECK_FALSE(plan.wants_splits());
+}
+
+TEST_CASE("splits that cost next to nothing go on while other programs keep the cores busy") {
+  FlowPlan plan = plan_after_a_megabyte(2, false);
+  commit_splits(plan, 100, ms, 30 * ms);
+  CHECK(plan.wants_splits());
+}
+
+TEST_CASE("a flow that is as quick as reading is not split, unless it waits for its files to be unpacked") {
+  FlowPlan plan(2, false, 0);
+  plan.owner_read(40 * megabyte, 10 * ms);
+  CHECK_FALSE(plan.wants_splits());
+  plan.owner_waited(100 * ms);
+  CHECK(plan.wants_splits());
 }
 
 TEST_CASE("the owner goes alone when most guesses fail, but not when some do") {
