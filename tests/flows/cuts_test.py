@@ -16,8 +16,9 @@ import untidy  # noqa: E402
 
 ROUNDS = int(os.environ.get("M31_TEST_ROUNDS")
              or (1500 if shell.RELEASE else 40))
-# In this case an odd cell follows a commit, while a column is not read.
-KNOWN_HARD = [504]
+# In the first case an odd cell follows a commit, while a column is not read.
+# In the others the numbers of a column become labels within a split.
+KNOWN_HARD = [504, 34057, 34522]
 PLANTED = os.path.join(shell.BUILD_DIR, "m31sh_planted")
 
 

@@ -27,6 +27,7 @@ class RowScanner {
   void bind_columns();
   // Decides how the cells of each column are read, by the first row and the text `ahead` of it (column_survey.h).
   void find_kinds(vm::Fibril& fibril, std::string_view first_row, std::string_view ahead);
+  bool kinds_have_changed() const { return kinds_have_changed_; }
   TableCells& cutter() { return cutter_; }
   const TableForm& form() const { return cutter_.form(); }
   bool has_plain_cells() const {
@@ -94,6 +95,7 @@ class RowScanner {
   Encoding encoding_ = Encoding::utf8;
   bool has_blank_runs_ = false;
   bool has_surveyed_ = false;  // find_kinds has seen a text.
+  bool kinds_have_changed_ = false;
 
   std::vector<Target> targets_;  // These are the columns of the text that are columns of the shape.
   // If the program looks at some columns only, a row is a narrow record of them. The others are searched for codes.

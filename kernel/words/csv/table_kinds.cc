@@ -35,6 +35,7 @@ void RowScanner::find_kinds(vm::Fibril& fibril, std::string_view first_row, std:
     if (column.order == data::DayOrder::unknown)
       column.order = said.order != data::DayOrder::unknown ? said.order : survey.days.order();
     if (column.kind != Column::Kind::any) continue;
+    kinds_have_changed_ |= (survey.has_strings && !column.is_mixed) || (survey.has_codes && !column.is_code);
     column.is_mixed = column.is_mixed || survey.has_strings;
     const bool is_watched = (survey.has_numbers || !survey.has_strings) && is_used(column);
     column.watched_gaps = is_watched && has_file ? origins_max : 0;
@@ -51,6 +52,7 @@ void RowScanner::report_odd_cells(vm::Fibril& fibril) {
   for (const auto& [number, column, cell] : std::exchange(has_odd_cell_, false) ? targets_ : std::span<Target>()) {
     if (column->kind != Column::Kind::any || cell->state != Cell::State::text || is_expected_string(*column, *cell))
       continue;
+    kinds_have_changed_ |= cell->format == data::code_cell && !column->is_code;
     if (cell->format == data::code_cell && !std::exchange(column->is_code, true))
       report_.warn_at_line(fibril, "`" + std::string(cell->text.substr(0, 40)) + "` is a code: the cells of `" +
                                        std::string(column->name) + "` above it were read as numbers" +
@@ -59,7 +61,7 @@ void RowScanner::report_odd_cells(vm::Fibril& fibril) {
     std::uint8_t& watched = is_gap ? column->watched_gaps : column->watched_strings;
     if (watched == 0) continue;
     --watched;
-    column->is_mixed = column->is_mixed || (!is_gap && !trim(cell->text).empty());
+    if (!is_gap && !trim(cell->text).empty()) kinds_have_changed_ |= !std::exchange(column->is_mixed, true);
     if (report_.file().empty()) continue;
     std::string& origin = origins_[static_cast<std::size_t>(cell - cells_.data())];
     origin = report_.line_name() + ", column `" + std::string(column->name) + "`";

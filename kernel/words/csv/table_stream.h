@@ -33,7 +33,11 @@ class TableStream final : public RowStream {
   void read_only(std::vector<std::string> names) override { options_.only = std::move(names); }
   EachText& texts() override { return *texts_; }
   SharedState state() const override;
-  ReadCounts counts() const override { return report_.counts(); }
+  ReadCounts counts() const override {
+    ReadCounts counts = report_.counts();
+    counts.kinds_have_changed = scanner_.kinds_have_changed();
+    return counts;
+  }
   void take_over(const ReaderState& state, const ReadCounts& counts) override;
   void start_in(const ReaderState& state);  // It is new, and reads a split for another reader.
 

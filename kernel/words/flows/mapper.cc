@@ -122,7 +122,7 @@ NativeStatus Mapper::hand_over(NativeCall& call, const types::Type* type, Slot p
     attempt.counts = rows_->counts();
     attempt.last_text = rows_->texts().number();
   }
-  if (source_->cut() == CutSource::Cut::none || attempt.counts.were_reported ||
+  if (source_->cut() == CutSource::Cut::none || attempt.counts.were_reported || attempt.counts.kinds_have_changed ||
       (job_.gives_items && !attempt.warnings.empty()))
     return call.raise(ErrorKind::value_error, "only the owner can read this split");
   const auto began = std::chrono::steady_clock::now();

@@ -20,6 +20,9 @@ struct ReadCounts {
   std::uint64_t rows = 0;
   bool are_absolute = false;
   bool were_reported = false;  // Counts that were not absolute have got into a warning or a cell.
+  // A column is read in another way from some row on. Its cells before and after that are equal as keys in a way that
+  // is not transitive (7, 7.0 and the label 7), so only the owner can group them as the sequential run does.
+  bool kinds_have_changed = false;
 };
 
 class ReaderState {
