@@ -4,6 +4,8 @@
 #include <cctype>
 #include <charconv>
 
+#include "runtime/wire/command_words.h"
+
 namespace m31::runtime {
 
 namespace {
@@ -23,6 +25,45 @@ bool parse_whole(std::string_view digits, Number& number, int base) {
   return error == std::errc() && end == digits.end();
 }
 
+// An IPv6 address needs brackets if a port follows.
+std::optional<Address> parse_ssh(std::string_view text) {
+  if (text.starts_with("//")) text = text.substr(2, text.size() - (text.size() > 2 && text.ends_with('/') ? 3 : 2));
+  if (!is_word_with(text, ".-_@:/[]%")) return std::nullopt;
+  Address address{.kind = Address::Kind::ssh, .host = std::string(text), .port = 0};
+  if (text.starts_with("ssh://")) return address;  // ssh reads this itself.
+  const std::string_view user = text.substr(0, text.rfind('@') + 1);
+  std::string_view host = text.substr(user.size());
+  if (std::ranges::count(host, ':') == 1 || host.contains("]:")) {
+    const std::size_t colon = host.rfind(':');
+    if (!parse_whole(host.substr(colon + 1), address.port, 10) || address.port == 0) return std::nullopt;
+    host = host.substr(0, colon);
+  }
+  if (host.starts_with('[') && host.ends_with(']') && host.contains(':')) host = host.substr(1, host.size() - 2);
+  if (!is_word_with(host, ".-_:/%")) return std::nullopt;
+  address.host = std::string(user) + std::string(host);
+  return address;
+}
+
+std::string ssh_text(const Address& address) {
+  if (address.port == 0) return "ssh:" + address.host;
+  const std::size_t at = address.host.rfind('@') + 1;
+  const std::string host = address.host.substr(at);
+  return "ssh:" + address.host.substr(0, at) + (host.contains(':') ? "[" + host + "]" : host) + ":" +
+         std::to_string(address.port);
+}
+
+std::expected<Address, std::string> parse_exec(std::string_view text) {
+  const std::string_view name = text.substr(0, text.find('='));
+  auto words = split_words(text.substr(std::min(text.size(), name.size() + 1)));
+  if (!words) return std::unexpected(words.error());
+  if (!is_agent_name(name) || words->empty())
+    return std::unexpected("`exec:" + printable(text) +
+                           "` needs a name and a command, as in 'exec:pod1=kubectl exec -i pod1 --'");
+  return Address{.kind = Address::Kind::exec, .host = std::string(name), .words = std::move(*words)};
+}
+
+}  // namespace
+
 std::expected<Address, std::string> parse_address(std::string_view text) {
   const std::string quoted = "`" + printable(text) + "`";
   const auto skip = [&](std::string_view prefix) {
@@ -35,7 +76,9 @@ std::expected<Address, std::string> parse_address(std::string_view text) {
   if (skip("local:")) {
     if (is_agent_name(text)) return Address{.host = std::string(text)};
   } else if (skip("ssh:")) {
-    if (is_word_with(text, ".-_@:/[]%")) return Address{Address::Kind::ssh, std::string(text)};
+    if (auto address = parse_ssh(text)) return *address;
+  } else if (skip("exec:")) {
+    return parse_exec(text);
   } else if (skip("m31://")) {
     const std::size_t slash = text.find('/');
     const auto key = slash == text.npos ? std::nullopt : parse_key(text.substr(slash + 1));
@@ -48,10 +91,9 @@ std::expected<Address, std::string> parse_address(std::string_view text) {
     }
   }
   return std::unexpected(quoted +
-                         " is no address of an agent: write ssh:HOST, local, or m31://HOST:PORT/KEY as m31d prints it");
+                         " is no address of an agent: write ssh:HOST, slurm:N, exec:NAME=COMMAND, @FILE, local, or "
+                         "m31://HOST:PORT/KEY as m31d prints it");
 }
-
-}  // namespace
 
 std::string key_text(const Key& key) {
   constexpr std::string_view digits = "0123456789abcdef";
@@ -73,7 +115,11 @@ std::string Address::text() const {
     case Kind::local:
       return host.empty() ? "local" : "local:" + host;
     case Kind::ssh:
-      return "ssh:" + host;
+      return ssh_text(*this);
+    case Kind::exec:
+      return "exec:" + host;
+    case Kind::slurm:
+      return "slurm";
     case Kind::curve:
       return "m31://" + host_and_port();
     case Kind::member:
@@ -82,18 +128,6 @@ std::string Address::text() const {
       return "via " + host;
   }
   return {};
-}
-
-std::expected<std::vector<Address>, std::string> parse_addresses(std::string_view list) {
-  std::vector<Address> all;
-  for (std::size_t from = 0; from <= list.size();) {
-    const std::size_t comma = std::min(list.find(',', from), list.size());
-    auto address = parse_address(list.substr(from, comma - from));
-    if (!address) return std::unexpected(address.error());
-    all.push_back(std::move(*address));
-    from = comma + 1;
-  }
-  return all;
 }
 
 std::optional<Address> parse_host_and_port(std::string_view text, std::uint16_t port) {

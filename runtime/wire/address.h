@@ -1,7 +1,9 @@
 // Where an agent is, as people write it:
 //
 //   local, local:NAME      the agents of this user on this machine, or one of them
-//   ssh:[USER@]HOST        one that is started there for as long as the connection lasts
+//   ssh:[USER@]HOST[:PORT] one that is started there for as long as the connection lasts; also ssh://..
+//   exec:NAME=COMMAND      likewise, by any command that runs `sh -c SCRIPT` elsewhere
+//   slurm:N                likewise, by srun (address_list.h)
 //   m31://HOST[:PORT]/KEY  one that listens there, and its public key
 //   NAME                   a member of this machine's constellation, and with it all others
 #pragma once
@@ -26,18 +28,20 @@ std::optional<Key> parse_key(std::string_view text);
 inline constexpr std::uint16_t default_port = 3131;
 
 struct Address {
-  enum class Kind : std::uint8_t { local, ssh, curve, member, relay } kind = Kind::local;
-  std::string host;  // local, member: the agent's name, or empty; relay: that of the agent that relays
-  std::uint16_t port = default_port;
+  enum class Kind : std::uint8_t { local, ssh, exec, slurm, curve, member, relay } kind = Kind::local;
+  std::string host;  // local, member, exec, slurm: the agent's name, or empty; relay: that of the agent that relays
+  std::uint16_t port = default_port;  // For ssh, 0 leaves it to the configuration.
   Key key{};
-  std::size_t via = 0;  // relay: which worker that is
+  std::size_t via = 0;             // relay: which worker that is
+  std::vector<std::string> words;  // These are the command of exec, or the options of srun.
 
   std::string host_and_port() const { return host + ":" + std::to_string(port); }
+  bool is_launched() const { return kind == Kind::ssh || kind == Kind::exec || kind == Kind::slurm; }
   std::string text() const;  // without its key
   bool operator==(const Address&) const = default;
 };
 
-std::expected<std::vector<Address>, std::string> parse_addresses(std::string_view list);  // separated by commas
+std::expected<Address, std::string> parse_address(std::string_view text);
 std::optional<Address> parse_host_and_port(std::string_view text,
                                            std::uint16_t port = default_port);  // IPv6 in brackets
 bool is_agent_name(std::string_view text);  // up to 64 letters, digits, `.`, `-` and `_`

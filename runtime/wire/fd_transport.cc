@@ -7,13 +7,13 @@
 
 namespace m31::runtime {
 
-void FdTransport::accept_from(int listener) {
-  loop_.watch(listener, EPOLLIN, [this, listener](std::uint32_t) {
-    if (Fd socket(::accept4(listener, nullptr, nullptr, SOCK_CLOEXEC)); socket.is_open())
+void FdTransport::accept_from(const Fd& listener) {
+  loop_.watch(listener.get(), EPOLLIN, [this, &listener](std::uint32_t) {
+    if (Fd socket(::accept4(listener.get(), nullptr, nullptr, SOCK_CLOEXEC)); socket.is_open())
       return adopt(std::move(socket), {});
     // Out of descriptors, it would be told of the same connection again at once.
-    loop_.unwatch(listener);
-    loop_.add_timer(deadline_after(std::chrono::milliseconds(100)), [this, listener] { accept_from(listener); });
+    loop_.unwatch(listener.get());
+    loop_.add_timer(deadline_after(std::chrono::milliseconds(100)), [this, &listener] { accept_from(listener); });
   });
 }
 
@@ -38,19 +38,21 @@ void FdTransport::connect(ConnectionId id, const Address& to) {
     connections_[id].relay_closing = end.closing;
     return end.socket.is_open() ? connected(std::move(end.socket)) : fail(id, end.closing.get().text);
   }
-  auto& ssh = connections_[id].ssh;
-  ssh = std::make_unique<SshSession>(loop_, to.host);
-  if (const auto started = ssh->start(connected); !started) fail(id, started.error());
+  const auto waits = [this, id](const std::string& why) { events_.waits(id, why); };
+  auto& launcher = connections_[id].launcher;
+  launcher = std::make_unique<Launcher>(launchers_, to, Launcher::Handlers{connected, waits});
+  if (const auto started = launcher->start(); !started) fail(id, started.error());
 }
 
 void FdTransport::open(ConnectionId id, Fd in, Fd out, std::string_view peer) {
   Connection& connection = connections_[id];
   FrameStream::Handlers handlers;
   handlers.came = [this, id](std::string_view frame) { events_.came(id, frame); };
-  handlers.ended = [this, id, ssh = connection.ssh.get(), relay = connection.relay_closing](const std::string& why) {
+  handlers.ended = [this, id, launcher = connection.launcher.get(),
+                    relay = connection.relay_closing](const std::string& why) {
     if (const std::string said = relay.valid() ? closing_or(relay, why).text : ""; !said.empty()) return fail(id, said);
-    const std::string said = ssh ? ssh->last_error_line() : "";
-    fail(id, said.empty() ? why : why + "; ssh said last: " + said);
+    const std::string said = launcher ? launcher->last_error_line() : "";
+    fail(id, said.empty() ? why : why + "; the last message was: " + said);
   };
   connection.stream =
       std::make_unique<FrameStream>(loop_, std::move(in), std::move(out), frame_bytes_max, std::move(handlers));

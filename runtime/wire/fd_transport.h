@@ -1,11 +1,11 @@
-// FdTransport: connections that the system authenticates: Unix sockets of one user, and the pipes of ssh.
+// FdTransport: connections that the system authenticates: Unix sockets of one user, and the pipes of launchers.
 #pragma once
 
 #include <map>
 #include <memory>
 
+#include "runtime/launchers/launcher.h"
 #include "runtime/wire/frame_stream.h"
-#include "runtime/wire/ssh_session.h"
 #include "runtime/wire/transport.h"
 #include "runtime/wire/tunnels.h"
 
@@ -15,9 +15,9 @@ class FdTransport final : public Transport {
  public:
   // `last_id` is shared with the other transports of the same Events.
   FdTransport(EventLoop& loop, Events& events, ConnectionId& last_id)
-      : loop_(loop), events_(events), last_id_(last_id) {}
+      : loop_(loop), events_(events), last_id_(last_id), launchers_(loop) {}
 
-  void accept_from(int listener);                         // which outlives the loop's run
+  void accept_from(const Fd& listener);                   // It outlives the loop's run. Unwatch it before it is closed.
   void adopt(Fd in, Fd out, std::string_view peer = {});  // as a connection that somebody dialled
   bool empty() const { return connections_.empty(); }
 
@@ -29,7 +29,7 @@ class FdTransport final : public Transport {
 
  private:
   struct Connection {
-    std::unique_ptr<SshSession> ssh;
+    std::unique_ptr<Launcher> launcher;
     std::shared_future<TunnelClosing> relay_closing;
     std::unique_ptr<FrameStream> stream;
   };
@@ -40,6 +40,7 @@ class FdTransport final : public Transport {
   EventLoop& loop_;
   Events& events_;
   ConnectionId& last_id_;
+  Launcher::Shared launchers_;
   std::map<ConnectionId, Connection> connections_;
 };
 

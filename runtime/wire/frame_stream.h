@@ -50,6 +50,7 @@ class FrameStream {
   void send(std::string_view frame);
   void pause(bool is_paused);  // its socket; frames that were read already still come
   std::size_t held_bytes() const { return unsent_.size() + receiving_->reader.held_bytes(); }
+  std::size_t unsent_bytes() const { return unsent_.size() - sent_; }
 
  private:
   struct Receiving {  // outlives the stream while a handler runs
@@ -57,7 +58,6 @@ class FrameStream {
     Handlers handlers;
     bool is_destroyed = false;
   };
-  std::size_t unsent_bytes() const { return unsent_.size() - sent_; }
   void watch();
   void receive();
   void flush();

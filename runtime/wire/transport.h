@@ -26,6 +26,7 @@ class Transport {
    public:
     // `peer`: the key of who dialled; empty where the system vouches that it is this user.
     virtual void opened(ConnectionId id, std::string_view peer) = 0;
+    virtual void waits(ConnectionId, std::string_view /*why*/) {}  // It is being dialled, and that takes a while.
     virtual void came(ConnectionId id, std::string_view frame) = 0;
     virtual void closed(ConnectionId id, std::string_view why) = 0;  // the last of it
 

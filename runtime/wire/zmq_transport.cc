@@ -11,6 +11,7 @@ namespace {
 
 constexpr int handshake_ms = 5000, last_frames_linger_ms = 100, queued_frames_max = 256, keepalive_idle_s = 60;
 constexpr int handshake_failures = ZMQ_EVENT_HANDSHAKE_FAILED_NO_DETAIL | ZMQ_EVENT_HANDSHAKE_FAILED_PROTOCOL;
+constexpr std::chrono::milliseconds ipv4_lookup_time{500};
 constexpr std::int64_t curve_overhead_bytes = 64;
 
 std::string endpoint_of(const Address& address) {
@@ -105,12 +106,32 @@ void ZmqTransport::on_routed(const ZmqMessage& message) {
 }
 
 ConnectionId ZmqTransport::dial(const Address& to) {
-  const ConnectionId id = ++last_id_;
+  const bool is_ipv4 = to.host.find_first_not_of("0123456789.") == std::string::npos;
+  connect(++last_id_, to, is_ipv4 ? Try::ipv4_last : to.host.starts_with('[') ? Try::ipv6_last : Try::ipv4_first);
+  return last_id_;
+}
+
+// libzmq tries only one address of a name, and reports nothing if it finds none. So IPv6 is tried when IPv4 was
+// refused, or has found no address for a while. In the latter case the resolver may only have been slow.
+void ZmqTransport::connect(ConnectionId id, const Address& to, Try which) {
+  dealers_.erase(id);
+  const auto has_address = std::make_shared<bool>(false);
+  if (which == Try::ipv4_first)
+    loop_.add_timer(deadline_after(ipv4_lookup_time), [this, id, to, has_address] {
+      if (!*has_address && dealers_.contains(id)) connect(id, to, Try::ipv6_early);
+    });
+  const auto on_event = [this, id, to, which, has_address](int event, int) {
+    *has_address = true;
+    if (event == ZMQ_EVENT_CLOSED && which == Try::ipv4_first) return connect(id, to, Try::ipv6_last);
+    if (event == ZMQ_EVENT_CLOSED && which == Try::ipv6_early) return connect(id, to, Try::ipv4_last);
+    if (event != ZMQ_EVENT_CONNECT_DELAYED) on_dealer_event(id, event);
+  };
   const auto came = [this, id](const ZmqMessage& message) {
     message.parts[0].empty() ? fail(id, "the connection was closed") : events_.came(id, message.parts[0]);
   };
   ZmqSocket& dealer = dealers_.try_emplace(id, loop_, context_, ZMQ_DEALER, came).first->second;
   set_common_options(dealer, to, keys_);
+  dealer.set(ZMQ_IPV6, int{which == Try::ipv6_early || which == Try::ipv6_last});
   dealer.set(ZMQ_CURVE_PUBLICKEY, keys_.public_key);
   dealer.set(ZMQ_CURVE_SERVERKEY, to.key);
   dealer.set(ZMQ_RECONNECT_IVL, -1);
@@ -121,11 +142,10 @@ ConnectionId ZmqTransport::dial(const Address& to) {
   routing_id[0] |= 1;  // a leading zero is reserved
   dealer.set(ZMQ_ROUTING_ID, routing_id);
   dealer.monitor(ZMQ_EVENT_HANDSHAKE_SUCCEEDED | ZMQ_EVENT_HANDSHAKE_FAILED_AUTH | handshake_failures |
-                     ZMQ_EVENT_DISCONNECTED | ZMQ_EVENT_CLOSED,
-                 [this, id](int event, int) { on_dealer_event(id, event); });
+                     ZMQ_EVENT_DISCONNECTED | ZMQ_EVENT_CLOSED | ZMQ_EVENT_CONNECT_DELAYED,
+                 on_event);
   if (auto connected = dealer.connect(endpoint_of(to)); !connected)
     loop_.post([this, id, why = connected.error()] { fail(id, why); });
-  return id;
 }
 
 void ZmqTransport::on_dealer_event(ConnectionId id, int event) {

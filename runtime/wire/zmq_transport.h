@@ -35,6 +35,8 @@ class ZmqTransport final : public Transport {
   void bind_router_later();
   void authenticate(const ZmqMessage& request);
   void on_routed(const ZmqMessage& message);
+  enum class Try : std::uint8_t { ipv4_first, ipv6_early, ipv6_last, ipv4_last };
+  void connect(ConnectionId id, const Address& to, Try which);
   void on_dealer_event(ConnectionId id, int event);
   void fail(ConnectionId id, std::string_view why);
 

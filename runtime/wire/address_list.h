@@ -1,0 +1,30 @@
+// Lists of addresses, as `--connect` takes them. Commas or line ends separate the addresses.
+//
+//   ssh:web[1-20]   a range, or several with commas between them; leading zeros are kept
+//   @FILE           a file with one address on each line, where a plain host name means ssh:HOST
+//   slurm:N         N agents, named slurm-1 and so on; `slurm:` alone stands for the tasks of this allocation
+//
+// `exec:NAME=COMMAND`, and `slurm:N` with options of srun after a blank, take the rest of their line.
+#pragma once
+
+#include <expected>
+#include <functional>
+#include <span>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "runtime/wire/address.h"
+
+namespace m31::runtime {
+
+// Says whether a name is that of a member or of an agent on this machine. Only host files need it.
+using IsKnownAgent = std::function<bool(const std::string& name)>;
+
+std::expected<std::vector<Address>, std::string> parse_addresses(std::string_view list,
+                                                                 const IsKnownAgent& is_known = nullptr);
+
+// Returns a list that parse_addresses reads as these addresses on any machine.
+std::string list_of(std::span<const Address> addresses);
+
+}  // namespace m31::runtime
