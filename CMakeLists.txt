@@ -274,6 +274,12 @@ endif()
 add_library(m31_json MODULE runtime/plugins/json/json_plugin.cc)
 set_target_properties(m31_json PROPERTIES PREFIX "" POSITION_INDEPENDENT_CODE ON CXX_VISIBILITY_PRESET hidden)
 target_link_libraries(m31_json PRIVATE simdjson::simdjson)
+# A launcher copies the libraries of these two beside them (runtime/launchers/bootstrap.cc). Unlike RUNPATH, RPATH also
+# holds for the libraries that those need.
+foreach(part m31-parse m31_json)
+  set_target_properties(${part} PROPERTIES INSTALL_RPATH $ORIGIN BUILD_WITH_INSTALL_RPATH ON)
+  target_link_options(${part} PRIVATE LINKER:--disable-new-dtags)
+endforeach()
 
 foreach(part m31d m31-duck m31-parse m31-jail m31_http m31_json)
   foreach(face m31sh m31-kernel)

@@ -21,6 +21,7 @@ class CallServer final : private CodeSource, private KeptRoots {
  public:
   CallServer(int socket, NodeOptions options) : socket_(socket), node_(std::move(options)) {
     state_.node = &node_;
+    state_.fibrils_max = node_.options().fibrils_max;
     state_.code = this;
     state_.kept = this;
     state_.sink = &sink_;
@@ -47,6 +48,9 @@ class CallServer final : private CodeSource, private KeptRoots {
       for (const std::string& cell : request->cells) code_.add(cell);
       const auto restored = vm::restore(request->state, CodeCache::find_in, &code_, {}, {});
       if (!restored) return;
+      // A call may have waited for a slow login until the shell gave it up.
+      if (pollfd hangup{.fd = socket_, .events = POLLRDHUP}; ::poll(&hangup, 1, 0) > 0) return vm::destroy(*restored);
+      if (request->has_input) return run_with_input(*restored, reader);
       run(*restored);
     }
   }
@@ -81,6 +85,21 @@ class CallServer final : private CodeSource, private KeptRoots {
     if (!state_.interrupted) send_batch();
   }
 
+  void run_with_input(vm::Fibril* vm, FrameReader& reader) {
+    input_ = make_socket_pair();
+    state_.stdin_fd = input_.theirs.get();
+    std::thread pump = start_quiet_thread([&] {
+      while (const auto frame = await_frame(socket_, reader))
+        if (frame->empty() || !write_all(input_.ours.get(), *frame)) break;
+      ::shutdown(input_.ours.get(), SHUT_WR);
+    });
+    run(vm);
+    // Closing a socket with unread input would lose the last answer, so the shell closes first.
+    ::shutdown(input_.ours.get(), SHUT_RDWR);
+    pump.join();
+    while (await_frame(socket_, reader)) continue;
+  }
+
   void on_event(const Event& event) {
     if (event.kind == Event::Kind::value) items_.write(event.value);
     for (const syntax::Diagnostic& warning : event.diagnostics) batch_.warnings.push_back(warning.message);
@@ -95,6 +114,7 @@ class CallServer final : private CodeSource, private KeptRoots {
   }
 
   const int socket_;
+  SocketPair input_;
   Node node_;
   CodeCache code_;
   Cell cell_;

@@ -13,6 +13,7 @@
 #include "runtime/node/node.h"
 #include "runtime/remote/face_terminal.h"
 #include "runtime/remote/session_client.h"
+#include "runtime/wire/address_list.h"
 #include "runtime/wire/codec.h"
 
 namespace m31::runtime {
@@ -318,15 +319,15 @@ class RemoteSession final : public Session, private Canceller {
   bool has_caught_up_ = false, needs_flush_ = false, was_cut_short_ = false, is_terminal_lent_ = false;
 };
 
-SessionRequest request_for(const std::string& name, const NodeOptions& node, const SessionOptions& options) {
-  const std::size_t comma = node.connect.find(',');
+SessionRequest request_for(const std::string& name, const NodeOptions& node, std::span<const Address> agents,
+                           const SessionOptions& options) {
   const char* terminal_type = std::getenv("TERM");
   return {.name = name,
           .is_interactive = !name.empty() || options.interactive,
           .hears_between_cells = !name.empty() || options.between_cells,
           .has_terminal = !name.empty() || TerminalLoan::is_possible(),
           .terminal_type = terminal_type ? terminal_type : "",
-          .connect = comma == std::string::npos ? "" : node.connect.substr(comma + 1),
+          .connect = list_of(agents),
           .place = node.place,
           .processors = static_cast<std::uint16_t>(node.processors),
           .fibrils_max = node.fibrils_max,
@@ -338,10 +339,14 @@ SessionRequest request_for(const std::string& name, const NodeOptions& node, con
 
 std::expected<std::unique_ptr<Session>, std::string> attach_session(NodeOptions node_options, const std::string& name,
                                                                     SessionOptions options) {
-  const SessionRequest request = request_for(name, node_options, options);
-  const std::string address =
-      node_options.connect.empty() ? "local" : node_options.connect.substr(0, node_options.connect.find(','));
-  auto node = make_node({.connect = address, .make_driver = std::move(node_options.make_driver)});
+  const std::vector<Address> named = parse_addresses(node_options.connect).value_or(std::vector<Address>());
+  const Address first = named.empty() ? Address{} : named[0];
+  // The session computes on the other agents. `local` stands for several, so the session needs it too.
+  const SessionRequest request =
+      request_for(name, node_options, std::span(named).subspan(first == Address{} ? 0 : 1), options);
+  auto node = make_node({.connect = list_of({&first, 1}),
+                         .make_driver = std::move(node_options.make_driver),
+                         .tell = std::move(node_options.tell)});
   const std::vector<std::string> problems = node->constellation()->await_agents(std::chrono::milliseconds(0));
   const std::vector<AgentInfo> agents = node->constellation()->agents();
   if (agents.empty() || !agents[0].is_requested || agents[0].status.state == WorkerStatus::State::unreachable)

@@ -3,6 +3,7 @@
 #include "runtime/constellation/constellation.h"
 #include "runtime/remote/remote_session.h"
 #include "runtime/remote/session_folder.h"
+#include "runtime/wire/address_list.h"
 #include "runtime/wire/codec.h"
 #include "runtime/wire/local_sockets.h"
 

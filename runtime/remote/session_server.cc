@@ -64,6 +64,7 @@ void SessionServer::run(NodeOptions options, Fd first_face, Fd listener) {
   options.make_driver = [this](std::string_view name, Node&) -> std::unique_ptr<Driver> {
     return attach::is_face_driver(name) ? std::make_unique<FaceDriver>(*this, name) : nullptr;
   };
+  options.tell = [this](const std::string& line) { io_.post([this, line] { say(note_event(line)); }); };
   auto node = make_node(std::move(options));
   for (const std::string& problem : await_agents(*node).problems) say(note_event("warning: " + problem));
   auto session = Session::make(node, session_options());

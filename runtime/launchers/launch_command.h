@@ -1,0 +1,23 @@
+// What differs between the kinds of launcher: the command for an address, and what to say when it fails.
+#pragma once
+
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "runtime/launchers/bootstrap.h"
+#include "runtime/launchers/keeper.h"
+#include "runtime/wire/address.h"
+
+namespace m31::runtime {
+
+// REQUIRES: address.is_launched().
+KeptCommand launch_command(const Address& address, const std::vector<AgentFile>& files);
+
+// Returns a sentence for a launcher that ended before its agent started. `said` has the lines of its standard error.
+std::string explain_failed_launch(const Address& address, const std::vector<std::string>& said);
+
+// Returns whether an ssh server turned the connection away before the login, as it does beyond its MaxStartups.
+bool was_turned_away(const std::vector<std::string>& said);
+
+}  // namespace m31::runtime
