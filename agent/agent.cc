@@ -7,7 +7,6 @@
 #include <csignal>
 
 #include "runtime/concurrency/event_count.h"
-#include "runtime/concurrency/random.h"
 #include "runtime/constellation/key_files.h"
 #include "runtime/offload/process_executor.h"
 #include "runtime/wire/build_id.h"
@@ -20,6 +19,8 @@ using namespace runtime;
 namespace {
 
 constexpr std::size_t process_bytes_min = std::size_t{128} << 20, unaccounted_bytes_max = std::size_t{128} << 20;
+
+constexpr std::uint64_t address_check_ticks = 20;
 
 std::size_t allocated_bytes() {
   const struct mallinfo2 heap = ::mallinfo2();
@@ -50,7 +51,7 @@ std::expected<void, std::string> Agent::run() {
   if (is_member())
     if (auto described = describe_self(); !described) return described;
   if (options_.local) {
-    network_.fds().accept_from(options_.local->socket.get());
+    network_.fds().accept_from(options_.local->socket);
     log_("agent", "m31 " + std::string(build_id()) + " is ready with " + std::to_string(options_.cores) +
                       (options_.cores == 1 ? " core" : " cores") + ":  m31sh --connect " + address);
   } else {
@@ -115,9 +116,27 @@ Address Agent::public_address() const {
   return at;
 }
 
+// systemd removes $XDG_RUNTIME_DIR when the user's last login ends, and makes an empty one at the next.
+void Agent::keep_local_socket() {
+  LocalListener& local = *options_.local;
+  if (local.socket.is_open() && ::access(local.path.c_str(), F_OK) == 0) return;
+  loop_.unwatch(local.socket.get());
+  local = {.name = local.name};
+  auto again = listen_locally(local.name);
+  if (!again) return;
+  local = std::move(*again);
+  network_.fds().accept_from(local.socket);
+  log_("agent", "its socket was removed, and it has made a new one");
+}
+
 void Agent::tick() {
   follow_members();
-  if (access_.take_change()) worker_.check_roles();
+  if (options_.local) keep_local_socket();
+  if (++ticks_ % address_check_ticks == 0 && is_member()) correct_address();
+  if (access_.take_change()) {
+    for (Client& client : clients_) announce(client);
+    worker_.check_roles();
+  }
   worker_.tick();
   logins_.reap(std::ref(log_));
   // No option of libzmq bounds a message of many parts, and it says nothing of one before its last.

@@ -6,6 +6,7 @@
 
 #include "agent/access.h"
 #include "agent/log.h"
+#include "runtime/concurrency/random.h"
 #include "runtime/constellation/constellation.h"
 #include "runtime/constellation/worker.h"
 #include "runtime/remote/login_process.h"
@@ -52,6 +53,7 @@ class Agent {
   std::expected<void, std::string> listen();
   runtime::Address public_address() const;
   void tick();
+  void keep_local_socket();
 
   // ---- services.cc
   std::shared_ptr<runtime::Multiplexer> accept(std::string_view peer, runtime::Multiplexer::Send send);
@@ -66,6 +68,7 @@ class Agent {
   bool on_announcement(Client& from, std::string_view bytes);
   void follow_members();
   std::expected<void, std::string> describe_self();
+  void correct_address();
   Served invite(const InviteRequest& request);
   Served join(const Identity& peer, const std::string& line);
 
@@ -85,6 +88,8 @@ class Agent {
   runtime::LoginProcesses logins_;
   runtime::Fd signals_;
   bool is_stopping_ = false;
+  const std::uint64_t instance_ = runtime::random_word() | 1;
+  std::uint64_t ticks_ = 0;
 };
 
 }  // namespace m31::agent

@@ -1,6 +1,7 @@
 // The agent as a member: it keeps its own line right, tells its clients of each change, invites and lets join.
 #include "agent/agent.h"
 #include "runtime/wire/codec.h"
+#include "runtime/wire/host_names.h"
 
 namespace m31::agent {
 
@@ -10,8 +11,10 @@ using namespace runtime;
 void Agent::announce(Client& to) {
   const bool is_peer = is_member() && members_.peer(to.identity.key);
   const bool is_told = std::exchange(to.is_member, is_peer) || is_peer;
+  const bool gives_login = access_.roles_of(to.identity).value_or(0) & login_role;
   if (const auto tunnels = to.tunnels.lock())
-    tunnels->notify(codec::encode(Announcement{is_told, options_.labels, is_told ? members_.list().text() : ""}));
+    tunnels->notify(codec::encode(Announcement{is_told, options_.labels, is_told ? members_.list().text() : "",
+                                               gives_login, instance_, machine_identity()}));
 }
 
 bool Agent::on_announcement(Client& from, std::string_view bytes) {
@@ -65,13 +68,23 @@ std::expected<void, std::string> Agent::describe_self() {
   return joined ? written : joined;
 }
 
+// A service may start before the network is up, and a machine may get another address later.
+void Agent::correct_address() {
+  const bool listens_everywhere = listens_at_.host == "0.0.0.0" || listens_at_.host == "[::]";
+  const auto told = parse_host_and_port(member_address_);
+  if (!listens_everywhere || !options_.advertise.empty() || !told || !is_outdated_address(told->host)) return;
+  const std::string before = std::exchange(member_address_, {});
+  if (const auto described = describe_self(); !described) log_("members", described.error());
+  if (member_address_ != before) log_("agent", "its address is now " + member_address_);
+}
+
 Agent::Served Agent::invite(const InviteRequest& request) {
   if (!options_.member_lock.is_open()) return std::string();  // another agent of this machine is asked next
   if (const Member* self = members_.self(); self && ((request.roles | run_role | work_role) & ~self->roles))
     return std::unexpected("this machine has the roles " + roles_text(self->roles) +
                            " and cannot hand on more: invite on a member that has them (m31d status)");
   if (std::exchange(options_.listens_by_default, false)) {
-    listens_at_.host = "0.0.0.0";
+    listens_at_.host = needs_ipv6(request.advertise) ? "[::]" : "0.0.0.0";
     network_.curve()->restart_listener(listens_at_);
     log_("agent", "listens at " + listens_at_.host_and_port() + " from now on");
   }

@@ -25,12 +25,12 @@ bool is_ready(const AgentInfo& agent) { return agent.status.state == WorkerStatu
 
 std::expected<DirectoryOptions, std::string> parse_invitation(const std::string& text) {
   const std::size_t slash = text.rfind('/');
-  const auto addresses = parse_addresses(text.substr(0, slash));
+  const auto address = parse_address(text.substr(0, slash));
   const auto secret = parse_key(text.substr(slash + 1));
-  if (!addresses || !secret || addresses->size() != 1 || addresses->front().kind != Address::Kind::curve)
+  if (!address || !secret || address->kind != Address::Kind::curve)
     return std::unexpected(
         "that is no whole invitation: `m31d invite` prints one on a member, m31://HOST:PORT/KEY/SECRET");
-  return DirectoryOptions{*addresses, key_pair_of(*secret)};
+  return DirectoryOptions{{*address}, key_pair_of(*secret)};
 }
 
 std::expected<Membership, std::string> ask_to_join(const DirectoryOptions& invitation, const Member& self) {

@@ -1,5 +1,4 @@
 // m31d: the command line of the node agent.
-#include <sched.h>
 #include <sys/prctl.h>
 #include <sys/wait.h>
 
@@ -9,6 +8,8 @@
 
 #include "agent/arguments.h"
 #include "agent/commands.h"
+#include "agent/resources.h"
+#include "runtime/launchers/keeper.h"
 #include "runtime/offload/turn_process.h"
 #include "runtime/parse/confine.h"
 #include "runtime/remote/login_process.h"
@@ -27,14 +28,12 @@ int status_of(const Done& done) { return done ? 0 : fail(done.error()); }
 
 // Of one of `count` agents that share this machine.
 AgentOptions share_of_machine(const Arguments& arguments, unsigned count) {
-  cpu_set_t usable;
-  const unsigned cores = ::sched_getaffinity(0, sizeof usable, &usable) == 0 ? CPU_COUNT(&usable) : 1;
-  const auto memory_bytes = static_cast<std::size_t>(::sysconf(_SC_PHYS_PAGES) * ::sysconf(_SC_PAGESIZE));
+  const auto [cores, memory_bytes] = usable_resources();
   return {.name = !arguments.name.empty() ? arguments.name
                   : arguments.local       ? "local"
                                           : machine_name(),
           .cores = arguments.cores ? arguments.cores : std::max(1U, cores / count),
-          .memory_bytes_max = arguments.memory_bytes ? arguments.memory_bytes : memory_bytes / 2 / count,
+          .memory_bytes_max = arguments.memory_bytes ? arguments.memory_bytes : memory_bytes / count,
           .forget_after_s = arguments.forget_after_s.value_or(m31::runtime::usual_forget_after_s),
           .labels = arguments.labels.value_or(std::vector<std::string>()),
           .advertise = arguments.advertise};
@@ -130,6 +129,7 @@ int run(const Arguments& arguments) {
 int main(int argc, char** argv) {
   if (argc == 4 && std::string_view(argv[1]) == turn_process_flag)
     turn_process_main(std::atoi(argv[2]), std::strtoull(argv[3], nullptr, 10));
+  if (argc >= 4 && std::string_view(argv[1]) == keeper_flag) keeper_main(argv + 2);
   if (argc == 2 && std::string_view(argv[1]) == login_process_flag) login_process_main();
   const auto arguments = parse_arguments(argc, argv);
   return arguments ? run(*arguments) : arguments.error();

@@ -33,7 +33,7 @@ class Node;
 enum class Place : std::uint8_t { automatic, agents, away, last = away };
 
 struct NodeOptions {
-  std::string connect;                // addresses of agents, with commas between them (docs/constellation.md); "": none
+  std::string connect;                // addresses of agents, as --connect takes them (docs/constellation.md); "": none
   Place place = Place::automatic;
   unsigned processors = 0;            // 0: one per core
   std::string store_directory;        // "" : $XDG_DATA_HOME/m31/store
@@ -47,6 +47,8 @@ struct NodeOptions {
   // Makes the driver of a name, in place of the node's own where it gives one. For tests.
   std::function<std::unique_ptr<Driver>(std::string_view name, Node& node)> make_driver;
   std::string name;                   // of the agent that has started this process: for `on:` the same as "here"
+  // Takes a sentence about the agents for the user, such as why a job is pending. It is called on any thread and must not block.
+  std::function<void(const std::string&)> tell;
 };
 
 // For a program that starts a thread before its first session, before that thread: it spares the session a wait of some 15 ms.
@@ -56,12 +58,14 @@ void prepare_process();
 std::shared_ptr<Node> make_node(NodeOptions options);
 
 // Sets `connect` and `place` from what a person wrote; where that is empty, from $M31_CONSTELLATION and $M31_PLACE. Else says what is wrong.
-std::expected<void, std::string> choose_agents(std::string connect, std::string place, NodeOptions& options);
+std::expected<void, std::string> choose_agents(std::string connect, std::string place, NodeOptions& options,
+                                               std::string_view slurm_options = {});
 struct Connected {
   std::vector<std::string> problems;  // a sentence for each agent that is not ready; they are dialled on
   bool has_agents = false;
 };
-Connected await_agents(Node& node);   // until each was tried once
+// Waits until each was tried once, or for 10 s after the first has answered. Unless one `is_needed`, it waits 10 s at most.
+Connected await_agents(Node& node, bool is_needed = false);
 
 // What a cell asks the front end to change. A front end ignores the settings that do not apply to it.
 namespace setting {

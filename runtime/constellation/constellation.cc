@@ -16,6 +16,8 @@ namespace {
 
 // `m31d --local 3 & m31sh --connect` starts both at once.
 constexpr auto first_local_agent_within = std::chrono::milliseconds(500);
+constexpr std::chrono::milliseconds others_within{10'000}, report_every{1500};
+constexpr std::size_t awaited_shown_max = 3;
 
 }  // namespace
 
@@ -84,22 +86,64 @@ void Constellation::settle() {
   has_free_slot_.store(dispatcher.open_turns() < dispatcher.slots(), std::memory_order_relaxed);
 }
 
-std::vector<std::string> Constellation::await_agents(std::chrono::milliseconds patience) {
+bool Constellation::is_any(WorkerStatus::State state, bool counts_members) const {
+  for (WorkerId worker = 0; worker < coordinator_.worker_count(); ++worker)
+    if (coordinator_.status(worker).state == state &&
+        (counts_members || directory_.entry(worker).origin != Directory::Entry::Origin::member))
+      return true;
+  return false;
+}
+
+// Returns a phrase for each of the first few agents that were named and are still connecting, and one for the others.
+std::vector<std::string> Constellation::awaited(bool only_jobs) const {
+  std::vector<std::string> phrases;
+  for (WorkerId worker = 0; worker < coordinator_.worker_count(); ++worker) {
+    const WorkerStatus& status = coordinator_.status(worker);
+    if (status.state != WorkerStatus::State::connecting || !directory_.entry(worker).is_requested) continue;
+    if (only_jobs && (status.address.kind != Address::Kind::slurm || status.why.empty())) continue;
+    phrases.push_back(status.why.empty() ? status.name : status.name + ": " + status.why);
+  }
+  if (const std::size_t count = phrases.size(); count > awaited_shown_max + 1) {
+    phrases.resize(awaited_shown_max);
+    phrases.push_back(fmt::format("{} more agents", count - awaited_shown_max));
+  }
+  return phrases;
+}
+
+// Returns false if it gave up waiting for some.
+bool Constellation::await_named(std::unique_lock<std::mutex>& lock, bool is_needed) {
+  using State = WorkerStatus::State;
+  SteadyTime deadline = is_needed ? SteadyTime::max() : deadline_after(others_within);
+  SteadyTime report_at = deadline_after(report_every);
+  std::vector<std::string> reported;
+  for (;; changed_.wait(lock)) {  // for a tick at most
+    const bool has_agent = is_any(State::ready, true);
+    if (!is_any(State::connecting, directory_.setup_errors().empty() && !has_agent)) return true;
+    if (has_agent) deadline = std::min(deadline, deadline_after(others_within));
+    const SteadyTime now = std::chrono::steady_clock::now();
+    if (now >= deadline) return false;
+    if (now < report_at) continue;
+    report_at = now + report_every;
+    // The log of a script only needs the waits that may last for hours.
+    const std::vector<std::string> before = std::exchange(reported, awaited(::isatty(STDERR_FILENO) != 1));
+    for (const std::string& phrase : reported)
+      if (!std::ranges::count(before, phrase)) log_(notice, "waiting for " + phrase);
+  }
+}
+
+std::vector<std::string> Constellation::await_agents(std::chrono::milliseconds patience, bool is_needed) {
   using State = WorkerStatus::State;
   using Origin = Directory::Entry::Origin;
-  const auto some_is = [this](State state, bool counts_members) {
-    for (WorkerId worker = 0; worker < coordinator_.worker_count(); ++worker)
-      if (coordinator_.status(worker).state == state &&
-          (counts_members || directory_.entry(worker).origin != Origin::member))
-        return true;
-    return false;
-  };
   const auto now = std::chrono::system_clock::now;
   std::unique_lock lock(mutex_);
   std::vector<std::string> problems = directory_.setup_errors();
   changed_.wait_until(lock, now() + first_local_agent_within, [&] { return !directory_.lacks_local_agent(); });
-  changed_.wait(lock, [&] { return !some_is(State::connecting, problems.empty() && !some_is(State::ready, true)); });
-  changed_.wait_until(lock, now() + patience, [&] { return !some_is(State::connecting, true); });
+  if (await_named(lock, is_needed))
+    changed_.wait_until(lock, now() + patience, [&] { return !is_any(State::connecting, true); });
+  else
+    for (const std::string& phrase : awaited(false))
+      problems.push_back("the program starts while it is still waiting for " + phrase);
+  coordinator_.settle_names();
   std::vector<std::pair<WorkerStatus, Address>> failed;
   for (WorkerId worker = 0; worker < coordinator_.worker_count(); ++worker) {
     const WorkerStatus& status = coordinator_.status(worker);
@@ -113,6 +157,8 @@ std::vector<std::string> Constellation::await_agents(std::chrono::milliseconds p
   for (const auto& [status, route] : failed) {
     const bool may_be_host = route.kind == Address::Kind::curve && !status.why.starts_with(unknown_key);
     const std::string advice = may_be_host ? advice_on_host(route.host) : "";
+    // The jobs of `slurm:N` mostly fail for the same reason.
+    if (std::ranges::count(problems, status.title() + ": " + status.why)) continue;
     problems.push_back(status.title() + ": " + status.why);
     if (!advice.empty())
       problems.back() +=
@@ -156,11 +202,18 @@ std::expected<WorkerId, std::string> Constellation::find(std::string_view node) 
   return std::unexpected("no node has the name or label `" + printable(node) + "`: there are " + names);
 }
 
-std::expected<std::string, std::string> Constellation::resolve(std::string_view node) {
+auto Constellation::candidates(std::string_view node) -> std::expected<std::vector<Candidate>, std::string> {
   const std::lock_guard lock(mutex_);
-  const auto worker = find(node);
-  if (!worker) return std::unexpected(worker.error());
-  return coordinator_.status(*worker).name;
+  const auto first = find(node);
+  if (!first) return std::unexpected(first.error());
+  std::vector<Candidate> found;
+  for (const WorkerId worker : directory_.matching(node))
+    if (const WorkerStatus& status = coordinator_.status(worker);
+        directory_.entry(worker).gives_login && status.state == WorkerStatus::State::ready)
+      found.push_back({status.name, std::max<unsigned>(1, coordinator_.dispatcher().load(worker).cores)});
+  // The call then fails there with the reason.
+  if (found.empty()) found.push_back({coordinator_.status(*first).name});
+  return found;
 }
 
 TunnelEnd Constellation::open(std::string_view node, Service service, std::string_view argument) {

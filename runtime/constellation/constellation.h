@@ -35,9 +35,11 @@ class Constellation {
   explicit Constellation(const DirectoryOptions& options);
   ~Constellation();
 
-  // Waits until each agent was tried once; once one answers, only so long for members that were not named.
-  // Gives a sentence for each that is not ready.
-  std::vector<std::string> await_agents(std::chrono::milliseconds patience = std::chrono::seconds(1));
+  // Waits until each agent was tried once, but at most 10 s after the first has answered, and only for `patience` for
+  // members that were not named. Unless one `is_needed`, the 10 s begin now. Returns a sentence for each that is not
+  // ready.
+  std::vector<std::string> await_agents(std::chrono::milliseconds patience = std::chrono::seconds(1),
+                                        bool is_needed = true);
   void await_each(const std::function<bool(const AgentInfo&)>& holds, std::chrono::milliseconds at_most);
   bool has_agents();
   std::vector<AgentInfo> agents();
@@ -51,7 +53,12 @@ class Constellation {
   TunnelEnd open(std::string_view node, Service service, std::string_view argument);
   std::expected<std::string, std::string> ask(std::string_view node, Service service,
                                               std::string_view argument);  // waits
-  std::expected<std::string, std::string> resolve(std::string_view node);  // to a name
+  // Returns the nodes that may serve a call on this name or label, which are at least one.
+  struct Candidate {
+    std::string name;
+    unsigned cores = 1;
+  };
+  std::expected<std::vector<Candidate>, std::string> candidates(std::string_view node);
   bool takes_turns(std::string_view node);
 
   // As the Dispatcher's.
@@ -84,6 +91,9 @@ class Constellation {
 
   std::expected<WorkerId, std::string> find(std::string_view node);
   std::vector<WorkerId> with_slots(std::string_view node);
+  bool is_any(WorkerStatus::State state, bool counts_members) const;
+  std::vector<std::string> awaited(bool only_jobs) const;
+  bool await_named(std::unique_lock<std::mutex>& lock, bool is_needed);
   void tick();
   void settle();
 

@@ -1,5 +1,7 @@
 #include "runtime/constellation/coordinator.h"
 
+#include <fmt/format.h>
+
 #include <algorithm>
 
 namespace m31::runtime {
@@ -7,18 +9,23 @@ namespace m31::runtime {
 namespace {
 
 constexpr std::uint64_t silent_after_ns = 2'000'000'000, first_backoff_ns = 50'000'000;
+constexpr std::uint64_t first_probe_ns = 2'000'000'000, probe_pause_ns_max = 30'000'000'000;
+constexpr unsigned resubmissions_max = 3;
 
 struct Timeouts {
   std::uint64_t dial_ns, silence_ns, backoff_ns_max;
 };
 
-// Dialling by ssh may copy the agent, and a server bans who fails too often.
+// A launcher may copy the agent, and an ssh server bans who fails too often. A job may be pending for any time.
 Timeouts timeouts_of(const Address& address) {
   switch (address.kind) {
     case Address::Kind::local:
       return {1'000'000'000, 3'000'000'000, 200'000'000};
     case Address::Kind::ssh:
+    case Address::Kind::exec:
       return {300'000'000'000, 30'000'000'000, 60'000'000'000};
+    case Address::Kind::slurm:
+      return {UINT64_MAX, 30'000'000'000, 2'000'000'000};
     default:
       break;
   }
@@ -37,8 +44,26 @@ WorkerId Coordinator::add_worker(const Address& address) {
   peers_.push_back({dispatcher_.add_worker(),
                     make_link(),
                     {.address = address, .name = address.host, .is_member = address.kind == Address::Kind::member}});
-  if (address.kind != Address::Kind::member) set_routes(peers_.back().id, {address});
-  return peers_.back().id;
+  Peer& peer = peers_.back();
+  if (address.is_launched() || peer.status.is_member) peer.status.name = names_.claim(peer.id, address.host);
+  if (!peer.status.is_member) set_routes(peer.id, {address});
+  return peer.id;
+}
+
+void Coordinator::drop(WorkerId worker, WorkerId heir) {
+  set_routes(worker, {});
+  names_.release(worker);
+  if (names_.name_of(heir)) peers_[heir].status.name = names_.claim_again(heir);
+}
+
+void Coordinator::settle_names() {
+  if (std::exchange(has_started_, true)) return;
+  std::set<std::size_t> members;
+  for (const Peer& peer : peers_)
+    if (peer.status.is_member) members.insert(peer.id);
+  names_.reorder(members);
+  for (Peer& peer : peers_)
+    if (const std::string* name = names_.name_of(peer.id)) peer.status.name = *name;
 }
 
 void Coordinator::set_routes(WorkerId worker, std::vector<Address> routes) {
@@ -58,15 +83,19 @@ Multiplexer::Send Coordinator::sender_to(WorkerId worker) {
   };
 }
 
-bool Coordinator::dial(Peer& peer) {
+const Address* Coordinator::next_route(const Peer& peer) {
   const auto route =
       std::ranges::find_if(peer.routes, [&](const Address& each) { return !std::ranges::count(peer.tried, each); });
-  if (route == peer.routes.end()) return false;
+  return route == peer.routes.end() ? nullptr : &*route;
+}
+
+void Coordinator::dial(Peer& peer) {
+  const Address* const route = next_route(peer);
+  if (!route) return;
   peer.status.address = peer.tried.emplace_back(*route);
   peer.connection = transport_.dial(peer.status.address);
   peer.since_ns = options_.now_ns();
   connections_[peer.connection] = peer.id;
-  return true;
 }
 
 void Coordinator::tick() {
@@ -79,6 +108,7 @@ void Coordinator::tick() {
     }
     check_timeouts(peer, now_ns);
     if (!peer.connection && now_ns >= peer.dial_at_ns) dial(peer);
+    if (peer.offer && peer.status.address.kind == Address::Kind::relay) seek_direct_route(peer, now_ns);
     flush(peer);
   }
 }
@@ -99,6 +129,30 @@ void Coordinator::check_timeouts(Peer& peer, std::uint64_t now_ns) {
                false);
 }
 
+// A link cannot move to another route, so it is only changed while nothing is under way on it.
+void Coordinator::seek_direct_route(Peer& peer, std::uint64_t now_ns) {
+  RouteProbe& probe = peer.probe;
+  if (probe.has_succeeded && (!peer.multiplexer || peer.multiplexer->empty())) {
+    if (dispatcher_.load(peer.id).turns > 0) return;
+    transport_.send(peer.connection, Link::bye("the direct route works again"));
+    close_connection(peer);
+    end_link(peer);
+    set_state(peer, WorkerStatus::State::connecting);
+    return dial(peer);
+  }
+  if (std::exchange(probe.has_succeeded, false)) offer_slots(peer);
+  if (now_ns < probe.due_ns || peer.routes.empty() || peer.routes[0].kind != Address::Kind::curve) return;
+  end_probe(peer);
+  if (probe.pause_ns > 0) connections_[probe.connection = transport_.dial(peer.routes[0])] = peer.id;
+  probe.pause_ns = std::clamp(2 * probe.pause_ns, first_probe_ns, probe_pause_ns_max);
+  probe.due_ns = now_ns + probe.pause_ns;
+}
+
+void Coordinator::end_probe(Peer& peer) {
+  transport_.close(peer.probe.connection);
+  connections_.erase(std::exchange(peer.probe.connection, 0));
+}
+
 void Coordinator::say_bye() {
   for (const Peer& peer : peers_)
     if (peer.is_opened) transport_.send(peer.connection, Link::bye("it has ended"));
@@ -106,14 +160,25 @@ void Coordinator::say_bye() {
 
 void Coordinator::opened(ConnectionId id, std::string_view) {
   Peer& peer = peer_at(id);
+  if (id == peer.probe.connection) {
+    end_probe(peer);
+    peer.probe.has_succeeded = true;
+    return offer_slots(peer);
+  }
   peer.is_opened = true;
   peer.since_ns = options_.now_ns();
   peer.link.opened(peer.since_ns);
   flush(peer);
 }
 
+void Coordinator::waits(ConnectionId id, std::string_view why) {
+  WorkerStatus& status = peer_at(id).status;
+  if (status.state == WorkerStatus::State::connecting) status.why = why;
+}
+
 void Coordinator::came(ConnectionId id, std::string_view frame) {
   Peer& peer = peer_at(id);
+  if (id == peer.probe.connection) return opened(id, {});
   if (const auto received = receive(peer, frame); !received) {
     if (received.error().kind != LinkEnd::Kind::bye) transport_.send(id, Link::bye(received.error().why));
     if (received.error().kind == LinkEnd::Kind::replaced) peer.backoff_ns = 0;
@@ -129,7 +194,7 @@ std::expected<void, LinkEnd> Coordinator::receive(Peer& peer, std::string_view f
   const bool was_open = peer.link.is_open();
   if (auto taken = peer.link.came(frame, now_ns); !taken) return taken;
   if (!was_open) {
-    if (peer.status.address.kind != Address::Kind::ssh) peer.status.name = peer.link.peer_name();
+    if (!peer.status.address.is_launched()) peer.status.name = names_.claim(peer.id, peer.link.peer_name());
     dispatcher_.set_round_trip(peer.id, now_ns - peer.since_ns);
   }
   while (const auto bytes = peer.link.next_message()) {
@@ -146,7 +211,10 @@ std::expected<void, LinkEnd> Coordinator::receive(Peer& peer, std::string_view f
   return std::unexpected(LinkEnd{LinkEnd::Kind::refused, "there is no memory for its result"});
 }
 
-void Coordinator::closed(ConnectionId id, std::string_view why) { disconnect(peer_at(id), why, false); }
+void Coordinator::closed(ConnectionId id, std::string_view why) {
+  Peer& peer = peer_at(id);
+  id == peer.probe.connection ? end_probe(peer) : disconnect(peer, why, false);
+}
 
 void Coordinator::flush(Peer& peer) {
   while (const auto frame = peer.link.next_frame(options_.now_ns())) {
@@ -156,25 +224,44 @@ void Coordinator::flush(Peer& peer) {
 }
 
 void Coordinator::set_state(Peer& peer, WorkerStatus::State state) {
-  const bool is_ready = state == WorkerStatus::State::ready;
-  if (is_ready) peer.backoff_ns = 0;
+  if (state == WorkerStatus::State::ready) peer.backoff_ns = 0;
   peer.tried.clear();
-  dispatcher_.set_slots(peer.id, is_ready ? peer.offer.value_or(OfferSlots{}) : OfferSlots{});
-  if (std::exchange(peer.status.state, state) != state)
-    options_.log("nodes", peer.status.title() + " is " + peer.status.text());
+  const bool has_changed = std::exchange(peer.status.state, state) != state;
+  if (has_changed && state == WorkerStatus::State::connecting) peer.status.why.clear();
+  offer_slots(peer);
+  if (has_changed) options_.log("nodes", peer.status.title() + " is " + peer.status.text());
+}
+
+void Coordinator::offer_slots(const Peer& peer) {
+  const bool takes_turns = peer.status.state == WorkerStatus::State::ready && !peer.probe.has_succeeded;
+  dispatcher_.set_slots(peer.id, takes_turns ? peer.offer.value_or(OfferSlots{}) : OfferSlots{});
+}
+
+void Coordinator::close_connection(Peer& peer) {
+  if (peer.probe.connection) end_probe(peer);
+  peer.probe = {};
+  transport_.close(peer.connection);
+  connections_.erase(std::exchange(peer.connection, 0));
+  peer.is_opened = false;
+  peer.link.closed();
+}
+
+void Coordinator::end_link(Peer& peer) {
+  dispatcher_.forget_cells(peer.id);
+  peer.link = make_link();
+  peer.offer.reset();
 }
 
 void Coordinator::disconnect(Peer& peer, std::string_view why, bool ends_link) {
   // Only over TCP does an agent wait for the next connection. Its turns stay open until dialling fails.
   ends_link = ends_link || peer.status.address.kind != Address::Kind::curve;
-  const bool keeps_turns = peer.link.is_open() && !ends_link;
+  const bool was_open = peer.link.is_open(), was_running = peer.offer.has_value();
+  const bool keeps_turns = was_open && !ends_link;
   if (peer.tried.size() <= 1) peer.status.why = why;  // the first route is the one to mend
-  transport_.close(peer.connection);
-  connections_.erase(std::exchange(peer.connection, 0));
-  peer.is_opened = false;
-  peer.link.closed();
-  const bool was_greeted = !peer.link.peer_name().empty();
-  if (!was_greeted && !peer.tried.empty() && dial(peer)) return;
+  close_connection(peer);
+  const bool has_next_route = !was_open && !peer.tried.empty() && next_route(peer);
+  if (peer.link.peer_name().empty() && has_next_route) return dial(peer);
+  std::vector<Address> tried = peer.tried;
   set_state(peer, WorkerStatus::State::unreachable);
   // What was sent through a tunnel must not arrive after its sender was told that it is lost.
   if (!keeps_turns && peer.multiplexer && !peer.multiplexer->empty()) {
@@ -182,20 +269,33 @@ void Coordinator::disconnect(Peer& peer, std::string_view why, bool ends_link) {
     ends_link = true;
   }
   if (!keeps_turns) dispatcher_.give_up_turns(peer.id);
-  if (ends_link) {
-    dispatcher_.forget_cells(peer.id);
-    peer.link = make_link();
-    peer.offer.reset();
+  if (ends_link || has_next_route) end_link(peer);
+  if (has_next_route) {
+    peer.tried = std::move(tried);
+    return dial(peer);
   }
+  if (peer.status.address.kind == Address::Kind::slurm && !peer.routes.empty()) resubmit(peer, was_running);
   const std::uint64_t backoff_ns_max = timeouts_of(peer.status.address).backoff_ns_max;
   peer.backoff_ns = std::min(std::max({2 * peer.backoff_ns, first_backoff_ns, backoff_ns_max / 40}), backoff_ns_max);
   peer.dial_at_ns = options_.now_ns() + peer.backoff_ns / 2 + random_() % (peer.backoff_ns / 2);
 }
 
+// Each dial submits a job. One that never started would only fail again.
+void Coordinator::resubmit(Peer& peer, bool was_running) {
+  const std::string lost = peer.status.name + " was lost (" + peer.status.why + ")";
+  if (was_running && peer.resubmissions < resubmissions_max) {
+    options_.log(notice, fmt::format("{}, so it is submitted again: {} of at most {} times", lost, ++peer.resubmissions,
+                                     resubmissions_max));
+    return set_state(peer, WorkerStatus::State::connecting);
+  }
+  peer.routes.clear();
+  if (has_started_) options_.log(notice, lost + ", and is not submitted again");
+}
+
 std::string WorkerStatus::text() const {
   switch (state) {
     case State::connecting:
-      return "connecting";
+      return why.empty() ? "connecting" : "connecting: " + why;
     case State::ready:
       return "ready";
     case State::silent:

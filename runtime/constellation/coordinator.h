@@ -11,15 +11,19 @@
 #include <random>
 
 #include "runtime/constellation/endpoint.h"
+#include "runtime/constellation/node_names.h"
 #include "runtime/offload/dispatcher.h"
 
 namespace m31::runtime {
 
+// Lines of this category of the log are for the user, even without --trace.
+inline constexpr std::string_view notice = "notice";
+
 struct WorkerStatus {
   enum class State : std::uint8_t { connecting, ready, silent, unreachable } state = State::connecting;
   Address address;   // of the route that was dialled last
-  std::string name;  // its own, once it has said it
-  std::string why;   // it was last unreachable
+  std::string name;  // No other worker has it. Unless it is launched, this is its own once it has said that.
+  std::string why;   // it was last unreachable, or is still connecting
   bool is_member = false;
   std::string title() const { return is_member ? name : address.text(); }
   std::string text() const;
@@ -37,6 +41,11 @@ class Coordinator final : public Transport::Events {
     return peers_[worker].routes.empty() ? Address{} : peers_[worker].routes[0];
   }
   bool has_link(WorkerId worker) const { return peers_[worker].offer.has_value(); }
+  // The worker is not dialled again. Its heir may have its name.
+  void drop(WorkerId worker, WorkerId heir);
+  const std::string& own_name(WorkerId worker) const { return peers_[worker].link.peer_name(); }
+  // Until now, the first to claim a name has it. This gives it to the first that was added, so that runs are alike.
+  void settle_names();
   void tick();
   void say_bye();
 
@@ -46,10 +55,18 @@ class Coordinator final : public Transport::Events {
   std::uint64_t sent_bytes() const { return sent_bytes_; }
 
   void opened(ConnectionId id, std::string_view peer) override;
+  void waits(ConnectionId id, std::string_view why) override;
   void came(ConnectionId id, std::string_view frame) override;
   void closed(ConnectionId id, std::string_view why) override;
 
  private:
+  // While a link goes through a relay, a connection that carries nothing finds out whether the direct route works
+  // again.
+  struct RouteProbe {
+    ConnectionId connection = 0;
+    std::uint64_t due_ns = 0, pause_ns = 0;
+    bool has_succeeded = false;  // The worker gets no new turns, so that the link can be changed.
+  };
   struct Peer {
     WorkerId id;
     Link link;
@@ -61,16 +78,25 @@ class Coordinator final : public Transport::Events {
     bool is_opened = false;
     std::uint64_t since_ns = 0;  // it was dialled, then opened
     std::uint64_t dial_at_ns = 0, backoff_ns = 0;
+    unsigned resubmissions = 0;
+    RouteProbe probe;
   };
 
   Link make_link() { return {random_() | 1, options_.name, options_.limits}; }
   Peer& peer_at(ConnectionId id) { return peers_[connections_.at(id)]; }
-  bool dial(Peer& peer);  // false: all of its routes were tried
+  static const Address* next_route(const Peer& peer);  // It is null if all were tried.
+  void dial(Peer& peer);
   void check_timeouts(Peer& peer, std::uint64_t now_ns);
   std::expected<void, LinkEnd> receive(Peer& peer, std::string_view frame);
   void flush(Peer& peer);
   void set_state(Peer& peer, WorkerStatus::State state);
   void disconnect(Peer& peer, std::string_view why, bool ends_link);
+  void close_connection(Peer& peer);
+  void end_link(Peer& peer);
+  void resubmit(Peer& peer, bool was_running);
+  void seek_direct_route(Peer& peer, std::uint64_t now_ns);
+  void end_probe(Peer& peer);
+  void offer_slots(const Peer& peer);
 
   Transport& transport_;
   const EndpointOptions options_;
@@ -78,6 +104,8 @@ class Coordinator final : public Transport::Events {
   PauseDetector pauses_;
   Dispatcher dispatcher_;
   std::deque<Peer> peers_;
+  NodeNames names_;
+  bool has_started_ = false;
   std::map<ConnectionId, WorkerId> connections_;
   std::uint64_t sent_bytes_ = 0;
 };

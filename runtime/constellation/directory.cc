@@ -83,6 +83,10 @@ bool Directory::on_announcement(WorkerId worker, std::string_view bytes) {
   if (!said || !told || !std::ranges::all_of(said->labels, is_agent_name)) return false;
   Entry& entry = entries_[worker];
   entry.labels = std::move(said->labels);
+  entry.gives_login = said->gives_login;
+  entry.machine = std::move(said->machine);
+  if (std::exchange(entry.instance, said->instance) != said->instance)
+    loop_.defer([this, worker] { drop_duplicate_of(worker); });
   if (!told->all().empty()) entry.told = std::make_shared<Membership>(std::move(*told));
   const Key& key = entry.address.kind == Address::Kind::local ? members_.own_key() : entry.address.key;
   if (!said->is_member_agent || options_.keys || !members_.peer(key)) return true;
@@ -92,6 +96,29 @@ bool Directory::on_announcement(WorkerId worker, std::string_view bytes) {
     if (const auto merged = members_.merge(*entry.told, key); !merged) options_.log("members", merged.error());
   announce(entry);
   return true;
+}
+
+// Two launched agents on one machine are meant to be two. One that only repeats an agent that runs there anyway is not.
+void Directory::drop_duplicate_of(WorkerId worker) {
+  const auto is_launched = [this](WorkerId each) { return entries_[each].address.is_launched(); };
+  const auto claimed_name = [&](WorkerId each) {
+    return is_launched(each) ? entries_[each].address.host : coordinator_.own_name(each);
+  };
+  const Entry& entry = entries_[worker];
+  for (WorkerId other = 0; other < entries_.size() && !entry.is_duplicate; ++other) {
+    const Entry& known = entries_[other];
+    if (other == worker || known.is_duplicate || known.instance == 0) continue;
+    const bool is_same_machine = is_launched(worker) != is_launched(other) && !known.machine.empty() &&
+                                 known.machine == entry.machine && claimed_name(other) == claimed_name(worker);
+    if (known.instance != entry.instance && !is_same_machine) continue;
+    // The one that gives a login stays, or else the member, which others may need as a relay.
+    const auto rank = [&](WorkerId each) {
+      return std::tuple(!entries_[each].gives_login, !entries_[each].member, each);
+    };
+    const WorkerId dropped = rank(worker) < rank(other) ? other : worker;
+    entries_[dropped].is_duplicate = true;
+    coordinator_.drop(dropped, dropped == worker ? other : worker);
+  }
 }
 
 void Directory::announce(Entry& to) {
@@ -119,7 +146,7 @@ void Directory::follow_members() {
     if (members_.self() && member.works() && !(options_.serve && key == members_.own_key())) add_member(member);
   for (WorkerId worker = 0; worker < entries_.size(); ++worker) {
     const Entry& entry = entries_[worker];
-    if (!entry.member || is_this_machine(worker)) continue;
+    if (!entry.member || is_this_machine(worker) || entry.is_duplicate) continue;
     const Member* member = options_.serve ? members_.peer(*entry.member) : members_.list().find(*entry.member);
     coordinator_.set_routes(worker, member && member->works() ? routes_to(entry, *member) : std::vector<Address>());
   }
@@ -138,8 +165,9 @@ std::vector<Address> Directory::routes_to(const Entry& entry, const Member& memb
     for (WorkerId via = 0; !options_.serve && via < entries_.size() && routes.size() < routes_max; ++via) {
       const Member* relay = members_.peer(entries_[via].member.value_or(Key{}));
       const WorkerStatus& status = coordinator_.status(via);
-      if (relay && relay != &member && !relay->address.empty() && (relay->roles & login_role) == login &&
-          status.address.kind != Address::Kind::relay && status.state != WorkerStatus::State::unreachable)
+      if (relay && relay != &member && !entries_[via].is_duplicate && !relay->address.empty() &&
+          (relay->roles & login_role) == login && status.address.kind != Address::Kind::relay &&
+          status.state != WorkerStatus::State::unreachable)
         routes.push_back({.kind = Address::Kind::relay, .host = relay->name, .key = member.key, .via = via});
     }
   return routes;
@@ -147,6 +175,7 @@ std::vector<Address> Directory::routes_to(const Entry& entry, const Member& memb
 
 bool Directory::is_listed(WorkerId worker) const {
   const Entry& entry = entries_[worker];
+  if (entry.is_duplicate) return false;
   if (entry.origin == Entry::Origin::discovered) return answers(coordinator_.status(worker));
   return !entry.member || members_.list().find(*entry.member);
 }

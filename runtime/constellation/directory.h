@@ -31,6 +31,10 @@ class Directory {
     std::shared_ptr<const Membership> told = std::make_shared<Membership>();  // by it, last
     std::shared_ptr<Tunnels> tunnels;
     bool is_requested = false;  // by one of the addresses, not only as another member
+    bool gives_login = false;
+    bool is_duplicate = false;  // Another entry stands for the same agent or machine.
+    std::uint64_t instance = 0;
+    std::string machine;
   };
 
   Directory(EventLoop& loop, Network& network, Coordinator& coordinator, DirectoryOptions options);
@@ -54,6 +58,7 @@ class Directory {
   WorkerId add_member(const Member& member);
   bool enable_curve();
   bool on_announcement(WorkerId worker, std::string_view bytes);
+  void drop_duplicate_of(WorkerId worker);
   void announce(Entry& to);
   void follow_members();
   std::vector<Address> routes_to(const Entry& entry, const Member& member) const;

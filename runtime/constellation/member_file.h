@@ -14,7 +14,11 @@ struct Announcement {
   bool is_member_agent = false;
   std::vector<std::string> labels;
   std::string members;  // Membership::text; empty unless both are members
-  auto fields() { return std::tie(is_member_agent, labels, members); }
+  // Only an agent fills in the rest.
+  bool gives_login = false;
+  std::uint64_t instance = 0;  // This random number tells it from all other agents.
+  std::string machine;
+  auto fields() { return std::tie(is_member_agent, labels, members, gives_login, instance, machine); }
 };
 
 class MemberFile {

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "runtime/io/descriptor_limit.h"
 #include "runtime/wire/codec.h"
 
 namespace m31::runtime {
@@ -9,17 +10,70 @@ namespace m31::runtime {
 namespace {
 // On one node. A call that has begun to answer is a flow, whose reader may wait for a later call: it does not count.
 constexpr int unanswered_calls_max = 64, idle_processes_max = 4;
-constexpr std::size_t batches_ahead = 4;
+constexpr std::size_t batches_ahead = 4, unsent_input_bytes_max = std::size_t{256} << 10, descriptors_per_call = 5;
+constexpr std::chrono::seconds idle_time_max{20};
 }  // namespace
 
-RemoteCalls::CallId RemoteCalls::start(SessionId session, std::string node, std::string state) {
+std::string RemoteCalls::choose_node(std::span<const Constellation::Candidate> candidates) {
+  const std::lock_guard lock(busy_mutex_);
+  const auto load = [this](const Constellation::Candidate& node) {
+    return static_cast<double>(busy_[node.name]) / node.cores;
+  };
+  const std::string& name = std::ranges::min_element(candidates, {}, load)->name;
+  ++busy_[name];
+  return name;
+}
+
+RemoteCalls::CallId RemoteCalls::start(std::string node, Order order) {
   const CallId id = ++last_id_;
-  io_.post([this, id, session, node = std::move(node), state = std::move(state)]() mutable {
-    calls_[id] = {session, node, std::move(state)};
+  io_.post([this, id, node = std::move(node), order = std::move(order)]() mutable {
+    OpenCall& call = calls_[id] = {node, std::move(order)};
+    if (call.order.limit.count() > 0)
+      call.timer = io_.loop().add_timer(
+          deadline_after(std::chrono::ceil<std::chrono::milliseconds>(call.order.limit)), [this, &call] {
+            const std::string limit =
+                data::show(types::basic(types::TypeKind::duration), data::Datum::of_int(call.order.limit.count()));
+            fail(call, {ErrorKind::timeout, "the call did not end within " + limit + ", and was stopped"});
+          });
+    raise_descriptor_limit(descriptors_per_call * (processes_.size() + 1));
     waiting_[node].push_back(id);
     start_waiting(node);
   });
   return id;
+}
+
+void RemoteCalls::send(CallId id, std::string text, std::function<void(bool)> done) {
+  io_.post([this, id, text = std::move(text), done = std::move(done)]() mutable {
+    if (const Process* process = calls_.at(id).process) process->stream->send(text);
+    await_room(id, std::move(done));
+  });
+}
+
+void RemoteCalls::await_room(CallId id, std::function<void(bool)> done) {
+  const auto call = calls_.find(id);
+  const Process* const process = call == calls_.end() ? nullptr : call->second.process;
+  if (!process || process->stream->unsent_bytes() < unsent_input_bytes_max) return done(process != nullptr);
+  io_.loop().add_timer(deadline_after(std::chrono::milliseconds(5)),
+                       [this, id, done = std::move(done)] { await_room(id, done); });
+}
+
+void RemoteCalls::stop(CallId id) {
+  io_.post([this, id] { fail(calls_.at(id), {ErrorKind::killed, "the call was stopped"}); });
+}
+
+void RemoteCalls::note_end(OpenCall& call) {
+  io_.loop().cancel_timer(call.timer);
+  if (std::exchange(call.is_over, true)) return;
+  const std::lock_guard lock(busy_mutex_);
+  --busy_[call.node];
+}
+
+void RemoteCalls::fail(OpenCall& call, Failure failure) {
+  if (call.is_over) return;
+  note_end(call);
+  if (Process* process = std::exchange(call.process, nullptr)) remove(*process);
+  call.batches.emplace_back(std::unexpected(std::move(failure)));
+  deliver(call);
 }
 
 void RemoteCalls::next(CallId id, std::function<void(Batch)> take) {
@@ -31,14 +85,17 @@ void RemoteCalls::next(CallId id, std::function<void(Batch)> take) {
 
 void RemoteCalls::end(CallId id) {
   io_.post([this, id] {
-    if (Process* process = calls_.extract(id).mapped().process) remove(*process);
+    const auto call = calls_.extract(id);
+    note_end(call.mapped());
+    if (call.mapped().process) remove(*call.mapped().process);
   });
 }
 
 void RemoteCalls::forget(SessionId session) {
   if (last_id_ == 0) return;
   io_.post([this, session] {
-    processes_.remove_if([&](const Process& each) { return each.session == session && !each.call; });
+    for (auto next = processes_.begin(); next != processes_.end();)
+      if (Process& process = *next++; process.session == session && !process.call) remove(process);
   });
 }
 
@@ -46,30 +103,31 @@ void RemoteCalls::start_waiting(const std::string& node) {
   const auto is_unanswered = [&](const Process& each) { return each.node == node && !each.has_answered; };
   for (auto& queue = waiting_[node]; !queue.empty(); queue.pop_front()) {
     if (std::ranges::count_if(processes_, is_unanswered) >= unanswered_calls_max) return;
-    if (!calls_.contains(queue.front())) continue;
+    if (!calls_.contains(queue.front()) || calls_[queue.front()].is_over) continue;
     OpenCall& call = calls_[queue.front()];
     if (const auto found = process_for(call)) {
       Process& process = *(call.process = *found);
-      const CallRequest request{constellation_.cells(call.session, process.cells), std::move(call.state)};
+      const CallRequest request{constellation_.cells(call.order.session, process.cells), std::move(call.order.state),
+                                call.order.has_input};
+      io_.loop().cancel_timer(process.idle_timer);
       process.call = queue.front();
       process.has_answered = false;
       process.cells += request.cells.size();
       process.stream->send(codec::encode(request));
     } else {
-      call.batches.emplace_back(std::unexpected(found.error()));
-      deliver(call);
+      fail(call, found.error());
     }
   }
 }
 
 std::expected<RemoteCalls::Process*, Failure> RemoteCalls::process_for(const OpenCall& call) {
   for (Process& process : processes_)
-    if (!process.call && process.session == call.session && process.node == call.node) return &process;
+    if (!process.call && process.session == call.order.session && process.node == call.node) return &process;
   TunnelEnd end = constellation_.open(call.node, Service::call, {});
   if (!end.socket.is_open())
     return std::unexpected(
         Failure{ErrorKind::io_error, "nothing was done, for " + end.closing.get().text, EHOSTUNREACH});
-  Process& process = processes_.emplace_back(call.session, call.node, end.closing);
+  Process& process = processes_.emplace_back(call.order.session, call.node, end.closing);
   FrameStream::Handlers handlers{[this, &process](std::string_view frame) { on_frame(process, frame); },
                                  [this, &process](const std::string& why) { on_end(process, why); }};
   process.stream = std::make_unique<FrameStream>(io_.loop(), std::move(end.socket), Fd(), call_message_bytes_max,
@@ -86,31 +144,32 @@ void RemoteCalls::on_frame(Process& process, std::string_view frame) {
     process.call = 0;
     process.stream->pause(false);
     call.process = nullptr;
+    note_end(call);
   }
   call.batches.emplace_back(std::move(*batch));
   deliver(call);
+  if (!process.call && call.order.has_input) return remove(process);
   start_waiting(call.node);
+  if (process.call) return;
   const auto is_idle = [&](const Process& each) { return each.node == call.node && !each.call; };
-  if (!process.call && std::ranges::count_if(processes_, is_idle) > idle_processes_max) remove(process);
+  if (std::ranges::count_if(processes_, is_idle) > idle_processes_max) return remove(process);
+  // An open tunnel keeps a link on its relay.
+  process.idle_timer = io_.loop().add_timer(deadline_after(idle_time_max), [this, &process] { remove(process); });
 }
 
 void RemoteCalls::on_end(Process& process, const std::string& why) {
-  if (process.call) {
-    const TunnelClosing closing = closing_or(process.closing, why);
-    const std::string reason = closing.kind == TunnelClosing::Kind::done ? "its process there has died" : closing.text;
-    OpenCall& call = calls_.at(process.call);
-    call.process = nullptr;
-    call.batches.emplace_back(std::unexpected(
-        closing.kind == TunnelClosing::Kind::refused
-            ? Failure{ErrorKind::denied, reason}
-            : Failure{ErrorKind::unknown,
-                      "no answer came, so it may have been done wholly, in part or not at all: " + reason}));
-    deliver(call);
-  }
-  remove(process);
+  if (!process.call) return remove(process);
+  const TunnelClosing closing = closing_or(process.closing, why);
+  const std::string reason = closing.kind == TunnelClosing::Kind::done ? "its process there has died" : closing.text;
+  fail(calls_.at(process.call),
+       closing.kind == TunnelClosing::Kind::refused
+           ? Failure{ErrorKind::denied, reason}
+           : Failure{ErrorKind::unknown,
+                     "no answer came, so it may have been done wholly, in part or not at all: " + reason});
 }
 
 void RemoteCalls::remove(Process& process) {
+  io_.loop().cancel_timer(process.idle_timer);
   io_.loop().defer([this, node = process.node] { start_waiting(node); });
   processes_.remove_if([&](const Process& each) { return &each == &process; });
 }

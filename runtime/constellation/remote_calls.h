@@ -2,7 +2,7 @@
 // machine's files and programs (runtime/remote/call_server.h), and the items that it gives come back in batches.
 //
 // A call is never repeated: when its link breaks, it fails with Unknown. A process has one call at a time and is kept
-// for the next. Closing its tunnel ends it.
+// for the next for a while. Closing its tunnel ends it.
 //
 // Thread: any; the work is done on the I/O thread.
 #pragma once
@@ -21,7 +21,9 @@ inline constexpr std::size_t call_message_bytes_max = std::size_t{1} << 30;
 struct CallRequest {
   std::vector<std::string> cells;  // that this process has not had
   std::string state;               // of a fibril that has not begun
-  auto fields() { return std::tie(cells, state); }
+  // The frames that follow are its standard input, up to an empty one. The process then serves no other call.
+  bool has_input = false;
+  auto fields() { return std::tie(cells, state, has_input); }
 };
 
 struct CallBatch {
@@ -39,7 +41,18 @@ class RemoteCalls {
 
   RemoteCalls(IoThread& io, Constellation& constellation) : io_(io), constellation_(constellation) {}
 
-  CallId start(SessionId session, std::string node, std::string state);
+  struct Order {
+    SessionId session = 0;
+    std::string state;
+    std::chrono::nanoseconds limit{0};  // After so long it is ended, and fails with Timeout. 0 means never.
+    bool has_input = false;
+  };
+  // Returns the name of the node with the fewest calls for its cores, and counts one more call there for `start`.
+  std::string choose_node(std::span<const Constellation::Candidate> candidates);
+  CallId start(std::string node, Order order);
+  // Calls `done` when the text is under way, or with false if the call is over.
+  void send(CallId id, std::string text, std::function<void(bool)> done);
+  void stop(CallId id);                                   // It fails with Killed, unless it is over.
   void next(CallId id, std::function<void(Batch)> take);  // one at a time, and none after the last or a failure
   void end(CallId id);
   void forget(SessionId session);
@@ -53,10 +66,13 @@ class RemoteCalls {
     std::size_t cells = 0;
     CallId call = 0;  // 0: it is idle
     bool has_answered = false;
+    EventLoop::TimerId idle_timer;
   };
   struct OpenCall {
-    SessionId session = 0;
-    std::string node, state;
+    std::string node;
+    Order order;
+    EventLoop::TimerId timer;
+    bool is_over = false;
     std::deque<Batch> batches;
     std::function<void(Batch)> take;
     Process* process = nullptr;
@@ -67,6 +83,9 @@ class RemoteCalls {
   void on_frame(Process& process, std::string_view frame);
   void on_end(Process& process, const std::string& why);
   void remove(Process& process);
+  void await_room(CallId id, std::function<void(bool)> done);
+  void note_end(OpenCall& call);
+  void fail(OpenCall& call, Failure failure);
   void deliver(OpenCall& call);
 
   IoThread& io_;
@@ -75,6 +94,8 @@ class RemoteCalls {
   std::map<CallId, OpenCall> calls_;
   std::map<std::string, std::deque<CallId>> waiting_;  // by node
   std::list<Process> processes_;
+  std::mutex busy_mutex_;
+  std::map<std::string, unsigned> busy_;  // This counts the calls of each node that are not over.
 };
 
 }  // namespace m31::runtime

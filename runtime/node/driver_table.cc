@@ -15,6 +15,7 @@ std::unique_ptr<Driver> make_driver(std::string_view name, Node& node) {
   if (name == "fs") return std::make_unique<FsDriver>(node.options().store_directory, node.traces("store"));
   if (name == "stored") return std::make_unique<StoredDriver>(node.io(), node.options().store_directory);
   if (name == "host") return make_host_driver(node.io());
+  if (name == "copy") return make_copy_driver(node.io());
   if (name == "stdin") return make_ask_driver(node.io());
   if (name == "sh") return make_sh_driver(node.io(), beside_executable("m31-jail"), [&node](Sandbox& sandbox) {
     node.scheduler().end_sandbox(sandbox, ErrorKind::limit_exceeded, sandbox.describe(Resource::time));

@@ -7,10 +7,13 @@
 #include "kernel/base/memory.h"
 #include "runtime/constellation/remote_calls.h"
 #include "runtime/drivers/drivers.h"
+#include "runtime/io/descriptor_limit.h"
 #include "runtime/node/driver_table.h"
 #include "runtime/node/free_memory.h"
 #include "runtime/node/perf_map.h"
 #include "runtime/scheduler/processor_lock.h"
+#include "runtime/wire/address_list.h"
+#include "runtime/wire/command_words.h"
 #include "runtime/wire/local_sockets.h"
 
 namespace m31::runtime {
@@ -18,13 +21,15 @@ namespace m31::runtime {
 namespace {
 constexpr std::size_t failed_drivers_max = 64;  // one that fails on and on is kept as it is
 
-std::unique_ptr<Constellation> connect_to(const std::string& addresses, bool traces) {
-  if (addresses.empty()) return nullptr;
-  DirectoryOptions options{parse_addresses(addresses).value_or(std::vector<Address>())};
-  if (traces)
-    options.log = [](std::string_view category, const std::string& line) {
-      std::fputs((std::string(category) + ": " + line + "\n").c_str(), stderr);
-    };
+std::unique_ptr<Constellation> connect_to(const NodeOptions& node, bool traces) {
+  if (node.connect.empty()) return nullptr;
+  DirectoryOptions options{parse_addresses(node.connect).value_or(std::vector<Address>())};
+  options.log = [traces, tell = node.tell](std::string_view category, const std::string& line) {
+    if (category == notice && tell) return tell(line);
+    if (traces) std::fputs((std::string(category) + ": " + line + "\n").c_str(), stderr);
+  };
+  // Each launcher takes three descriptors here, and each call two more.
+  raise_descriptor_limit(8 * options.addresses.size());
   return std::make_unique<Constellation>(options);
 }
 
@@ -36,6 +41,16 @@ std::expected<void, std::string> check_member_name(const std::string& name) {
                          "` is no address of an agent, and no member that  m31d status  lists: write ssh:" + name +
                          ", local, or m31://HOST:PORT/KEY as m31d prints it");
 }
+
+std::expected<void, std::string> add_slurm_options(std::vector<Address>& addresses, std::string_view options) {
+  const auto words = split_words(options);
+  if (!words) return std::unexpected(words.error());
+  if (!words->empty() && !std::ranges::count(addresses, Address::Kind::slurm, &Address::kind))
+    return std::unexpected("--slurm-args needs agents from Slurm: add  --connect slurm:N");
+  for (Address& address : addresses)
+    if (address.kind == Address::Kind::slurm) address.words.insert(address.words.begin(), words->begin(), words->end());
+  return {};
+}
 }  // namespace
 
 // Registering for membarrier(2) waits for an RCU grace period, unless there is only one thread.
@@ -43,26 +58,30 @@ void prepare_process() { can_order_threads(); }
 
 std::shared_ptr<Node> make_node(NodeOptions options) { return std::make_shared<Node>(std::move(options)); }
 
-std::expected<void, std::string> choose_agents(std::string connect, std::string place, NodeOptions& options) {
+std::expected<void, std::string> choose_agents(std::string connect, std::string place, NodeOptions& options,
+                                               std::string_view slurm_options) {
   if (const char* set = std::getenv("M31_CONSTELLATION"); set && connect.empty()) connect = set;
   if (connect.empty() && !place.empty()) return std::unexpected("--place needs agents: name them with --connect");
-  if (connect.empty()) return {};
+  if (connect.empty() && slurm_options.empty()) return {};
   if (const char* set = std::getenv("M31_PLACE"); set && place.empty()) place = set;
-  const auto addresses = parse_addresses(connect);
+  const auto is_known = [](const std::string& name) { return check_member_name(name).has_value(); };
+  auto addresses = connect.empty() ? std::vector<Address>() : parse_addresses(connect, is_known);
   if (!addresses) return std::unexpected(addresses.error());
+  if (auto added = add_slurm_options(*addresses, slurm_options); !added) return added;
   for (const Address& address : *addresses)
     if (address.kind == Address::Kind::member)
       if (auto known = check_member_name(address.host); !known) return known;
-  options.connect = std::move(connect);
+  options.connect = list_of(*addresses);
   options.place = place == "away" ? Place::away : place == "agents" ? Place::agents : Place::automatic;
   if (options.place == Place::automatic && !place.empty() && place != "auto")
     return std::unexpected("`" + printable(place) + "` is no placement: write auto, agents or away");
   return {};
 }
 
-Connected await_agents(Node& node) {
+Connected await_agents(Node& node, bool is_needed) {
   Constellation* agents = node.constellation();
-  return agents ? Connected{agents->await_agents(), agents->has_agents()} : Connected{};
+  return agents ? Connected{agents->await_agents(std::chrono::seconds(1), is_needed), agents->has_agents()}
+                : Connected{};
 }
 
 SchedulerOptions Node::scheduler_options() {
@@ -78,7 +97,7 @@ SchedulerOptions Node::scheduler_options() {
 
 Node::Node(NodeOptions options)
     : options_(std::move(options)),
-      constellation_(connect_to(options_.connect, traces("nodes"))),
+      constellation_(connect_to(options_, traces("nodes"))),
       remote_calls_(constellation_ ? std::make_unique<RemoteCalls>(io_, *constellation_) : nullptr),
       scheduler_(scheduler_options(), slabs_) {
   keep_memory_reserve();

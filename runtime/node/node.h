@@ -36,10 +36,10 @@ class Node {
   Driver* driver(std::string_view name);   // made at first use, and anew once it has failed; null when there is none
   std::shared_ptr<ParseClient> parsers();  // for driver_table.cc, under the driver's lock
   Driver* driver_if_made(std::string_view name);
+  void cancel_calls(std::uint64_t fibril);  // of all drivers that were made
 
  private:
   SchedulerOptions scheduler_options();
-  void cancel_calls(std::uint64_t fibril);  // of all drivers that were made
 
   const NodeOptions options_;
   SchedulerSlabs slabs_;

@@ -7,11 +7,12 @@
 namespace m31::runtime {
 
 namespace {
-constexpr auto withdrawal_grace = std::chrono::milliseconds(50);
+constexpr auto withdrawal_grace = std::chrono::milliseconds(50), warm_up_delay = std::chrono::milliseconds(1000);
 constexpr std::size_t cell_overhead_bytes = 256;
 }  // namespace
 
 ProcessExecutor::~ProcessExecutor() {
+  loop_.cancel_timer(warm_up_timer_);
   for (const Process& process : processes_) loop_.cancel_timer(process.kill_timer);
 }
 
@@ -34,7 +35,12 @@ std::size_t ProcessExecutor::held_bytes() const {
 void ProcessExecutor::on(AddCell& added) {
   std::vector<std::string>& cells = cells_[added.session];
   cell_bytes_ += cells.emplace_back(encode(std::move(added))).size() + cell_overhead_bytes;
-  if (processes_.empty()) start_process();
+  // A process is made ready for turns, but not for a short program that only makes calls on many nodes.
+  if (processes_.empty() && warm_up_timer_.second == 0)
+    warm_up_timer_ = loop_.add_timer(deadline_after(warm_up_delay), [this] {
+      warm_up_timer_ = {};
+      if (processes_.empty()) start_process();
+    });
   for (Process& process : processes_) send_cells(process);
 }
 

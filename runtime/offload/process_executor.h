@@ -60,6 +60,7 @@ class ProcessExecutor final : public Executor {
   std::size_t cell_bytes_ = 0;
   std::deque<TurnOrder> waiting_;  // for a process whose turn was withdrawn
   std::list<Process> processes_;
+  EventLoop::TimerId warm_up_timer_;
 };
 
 }  // namespace m31::runtime
