@@ -298,6 +298,19 @@ void Kernel::on_event(const std::string& cell, int number, const Event& event) {
 
 void Kernel::on_late_event(const Event& event) { show(event.cell, event); }
 
+void Kernel::tell(const std::string& line) {
+  std::fprintf(stderr, "m31-kernel: %s\n", line.c_str());
+  const std::lock_guard lock(notes_mutex_);
+  notes_ += line + "\n";
+  if (!cell_for_notes_.empty()) publisher_.text(cell_for_notes_, "stderr", std::exchange(notes_, {}));
+}
+
+void Kernel::show_notes_in(std::string cell) {
+  const std::lock_guard lock(notes_mutex_);
+  cell_for_notes_ = std::move(cell);
+  if (!cell_for_notes_.empty()) publisher_.text(cell_for_notes_, "stderr", std::exchange(notes_, {}));
+}
+
 void Kernel::show(const std::string& cell, const Event& event) {
   switch (event.kind) {
     case Event::Kind::page:
@@ -361,6 +374,7 @@ void Kernel::evaluate(Request& request) {
     const std::string cell = is_kept ? "[" + std::to_string(executed_) + "]" : "[*" + std::to_string(++unnumbered_) + "]";
     publisher_.begin(cell, request.header, silent);
     if (!silent) wire_.publish(request.header, {.type = "execute_input", .content = {{"code", code}, {"execution_count", executed_}}});
+    if (!silent) show_notes_in(cell);
     questions_.begin(request);
     reply_ = Json::object();
     payload_ = Json::array();
@@ -376,6 +390,7 @@ void Kernel::evaluate(Request& request) {
       publisher_.error(cell, reply_);
     }
     questions_.end();
+    show_notes_in({});
     publisher_.end(cell);
     reply_["status"] = outcome == Outcome::ok ? "ok" : "error";
     reply_["execution_count"] = executed_;

@@ -42,9 +42,12 @@ class Kernel final : public Listener {
   std::chrono::milliseconds on_turn() override;
   // What a fibril says that has outlived its cell, while no cell runs. On a thread of the session's.
   void on_late_event(const runtime::Event& event);
+  // Shows a sentence about the agents in the cell that is running, or else in the next one. Any thread.
+  void tell(const std::string& line);
 
  private:
   void evaluate(Request& request);
+  void show_notes_in(std::string cell);           // empty: keep them
   void announce(Request& request);                // once
   void on_event(const std::string& cell, int number, const runtime::Event& event);
   void show(const std::string& cell, const runtime::Event& event);
@@ -68,6 +71,8 @@ class Kernel final : public Listener {
   const int parent_process_;
   const std::vector<std::string> past_inputs_;    // of sessions before this one
   std::thread helper_, wire_thread_;
+  std::mutex notes_mutex_;                        // guards these two
+  std::string notes_, cell_for_notes_;
 
   mutable std::mutex mutex_;                      // guards all below
   std::condition_variable changed_;

@@ -7,7 +7,7 @@
 namespace m31::jupyter {
 
 struct Agents {                                   // the options of these names; empty: not given
-  std::string connect, attach;
+  std::string connect, attach, slurm_options;
 };
 
 // PREFIX/share/jupyter/kernels; the user's own without a prefix, which Jupyter looks into.

@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <cstdio>
 #include <cstdlib>
+#include <filesystem>
 #include <string>
 #include <vector>
 
@@ -34,6 +35,7 @@ constexpr const char* usage =
     "  --prefix DIR        below DIR\n"
     "  -f FILE             serve the connection that FILE describes: Jupyter does this\n"
     "  --connect AGENTS    compute on these, too (default: $M31_CONSTELLATION)\n"
+    "  --slurm-args TEXT   options of srun for each agent of slurm:N\n"
     "  --attach NAME       run cells in that session at the first agent; installed as the kernel `m31-NAME`\n";
 constexpr std::size_t text_bytes_default = std::size_t{2} << 20;
 
@@ -49,16 +51,19 @@ int wrong(const std::string& what) {
   return 2;
 }
 
-// Takes `--name VALUE` out of the options.
+// Takes each `--name VALUE` out of the options, and returns the values as lines.
 std::string take_option(std::vector<std::string>& options, std::string_view name) {
-  const auto found = std::ranges::find(options, name);
-  if (options.end() - found < 2) return {};
-  std::string value = found[1];
-  options.erase(found, found + 2);
-  return value;
+  std::string values;
+  for (auto found = std::ranges::find(options, name); options.end() - found >= 2; found = std::ranges::find(options, name)) {
+    values += (values.empty() ? "" : "\n") + found[1];
+    options.erase(found, found + 2);
+  }
+  return values;
 }
 
-int install(const std::vector<std::string>& options, const jupyter::Agents& agents) {
+int install(const std::vector<std::string>& options, jupyter::Agents agents) {
+  // The kernel starts in the folder of each notebook, where a relative path would lead nowhere.
+  if (agents.connect.starts_with('@') && !agents.connect.starts_with("@~/")) agents.connect = "@" + std::filesystem::absolute(agents.connect.substr(1)).string();
   std::string prefix;
   for (std::size_t i = 0; i < options.size(); ++i) {
     if (options[i] == "--user") continue;
@@ -89,7 +94,8 @@ int serve(const std::string& connection_file, const jupyter::Agents& agents) {
   jupyter::Kernel kernel(**wire, publisher, questions, comms);
 
   runtime::NodeOptions node_options;
-  if (const auto chosen = runtime::choose_agents(agents.connect, {}, node_options); !chosen) return wrong(chosen.error());
+  if (const auto chosen = runtime::choose_agents(agents.connect, {}, node_options, agents.slurm_options); !chosen) return wrong(chosen.error());
+  node_options.tell = [&](const std::string& line) { kernel.tell(line); };
   node_options.make_driver = [&](std::string_view name, runtime::Node&) -> std::unique_ptr<runtime::Driver> {
     if (name == "stdin") return questions.make_driver();
     if (name == "comm") return comms.make_driver();
@@ -106,7 +112,7 @@ int serve(const std::string& connection_file, const jupyter::Agents& agents) {
     return attached ? kernel.run(**attached) : 1;
   }
   const auto node = runtime::make_node(node_options);
-  for (const std::string& problem : runtime::await_agents(*node).problems) std::fprintf(stderr, "m31-kernel: warning: %s\n", problem.c_str());
+  for (const std::string& problem : runtime::await_agents(*node).problems) kernel.tell("warning: " + problem);
   const auto session = runtime::Session::make(node, session_options);
   return kernel.run(*session);
 }
@@ -115,7 +121,7 @@ int serve(const std::string& connection_file, const jupyter::Agents& agents) {
 
 int main(int argc, char** argv) {
   std::vector<std::string> options(argv + 1, argv + argc);
-  const jupyter::Agents agents{take_option(options, "--connect"), take_option(options, "--attach")};
+  const jupyter::Agents agents{take_option(options, "--connect"), take_option(options, "--attach"), take_option(options, "--slurm-args")};
   if (!agents.attach.empty() && !runtime::is_agent_name(agents.attach)) return wrong("--attach takes up to 64 letters, digits, `.`, `-` and `_`");
   if (options.empty()) return wrong("Jupyter starts it, with -f FILE; once it has to be installed");
   if (options[0] == "--help" || options[0] == "-h") return std::fputs(usage, stdout), 0;

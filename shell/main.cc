@@ -71,7 +71,7 @@ int exit_code(Outcome outcome) {
 
 // One that answers is enough to begin with. Those that only the environment names are not even needed: a laptop may be away from them.
 bool reach_agents(m31::runtime::Node& node, bool are_needed) {
-  const m31::runtime::Connected connected = m31::runtime::await_agents(node);
+  const m31::runtime::Connected connected = m31::runtime::await_agents(node, are_needed);
   const bool goes_on = connected.has_agents || !are_needed;
   for (const std::string& problem : connected.problems) std::fprintf(stderr, "m31sh: %s%s\n", goes_on ? "warning: " : "", problem.c_str());
   return goes_on;
@@ -137,7 +137,7 @@ int run(Options options) {
   node_options.trace = options.trace;
   if (options.fibrils_max > 0) node_options.fibrils_max = options.fibrils_max;
   node_options.memory_bytes_max = options.memory_bytes_max;
-  if (const auto chosen = m31::runtime::choose_agents(options.connect, options.place, node_options); !chosen) {
+  if (const auto chosen = m31::runtime::choose_agents(options.connect, options.place, node_options, options.slurm_options); !chosen) {
     std::fprintf(stderr, "m31sh: %s\n", chosen.error().c_str());
     return 2;
   }
@@ -157,6 +157,12 @@ int run(Options options) {
   if (session_options.interactive && ::isatty(0) == 1) session_options.between_cells = session_options.lost_errors;
   session_options.abridges = session_options.stream_value == StreamValue::texts && !(program && options.interactive);
   session_options.has_backlog = [&late] { return !late.empty(); };
+  // Once there is a prompt, it shows these above the line that is being typed.
+  std::atomic<bool> has_prompt{false};
+  node_options.tell = [&](const std::string& line) {
+    if (!has_prompt) return void(std::fprintf(stderr, "m31sh: %s\n", line.c_str()));
+    late.post({.kind = m31::runtime::Event::Kind::note, .text = "[" + line + "]\n"});
+  };
   if (program && !options.dump.empty()) return dump(*Session::make(m31::runtime::make_node({}), session_options), options, *program);
   const auto session = open_session(options, node_options, session_options);
   if (!session) return 1;
@@ -183,6 +189,7 @@ int run(Options options) {
       return *status == 0 && !is_written ? 1 : *status;
     }
   }
+  has_prompt = prompt != nullptr;
   if (prompt) code = prompt->run();
   running.store(nullptr);
   return code;

@@ -42,7 +42,7 @@ std::vector<const char*> with_default_values(int argc, const char* const* argv) 
     const std::string_view word = argv[i];
     if (word != "--connect" && word != "--attach") continue;
     const std::string_view next = i + 1 < argc ? argv[i + 1] : "-";
-    if (next.starts_with('-') || (!next.contains(':') && (next.ends_with(".m31") || next.contains('/'))))
+    if (next.starts_with('-') || (!next.contains(':') && !next.starts_with('@') && !next.contains(",@") && (next.ends_with(".m31") || next.contains('/'))))
       words[i] = word == "--connect" ? connect_locally : attach_unnamed;
   }
   return words;
@@ -74,8 +74,9 @@ std::expected<Options, Usage> parse_options(int argc, const char* const* argv) {
       ->type_name("N")->check(CLI::PositiveNumber.description(""));
   app.add_option("--memory", options.memory_bytes_max, "how much memory to take at most, as in 4GB (default: what the machine has left)")
       ->type_name("SIZE")->transform(CLI::AsSizeValue(false).description(""))->check(CLI::PositiveNumber.description(""));
-  app.add_option("--connect", options.connect, "compute on agents, too: MEMBER,ssh:HOST,m31://HOST/KEY,.. (default: this machine's)")
-      ->type_name("[AGENTS]")->join(',');
+  auto* connect = app.add_option("--connect", options.connect, "compute on agents, too: ssh:HOST,slurm:N,@FILE,MEMBER,.. or exec:NAME=COMMAND (default: this machine's)")
+      ->type_name("[AGENTS]")->join('\n');
+  app.add_option("--slurm-args", options.slurm_options, "options of srun for each agent of slurm:N, as in '-p gpu -c 8'")->type_name("OPTIONS")->join(' ');
   app.add_option("--attach", options.attach, "run in a session at the first agent; one with a name goes on without this shell")
       ->type_name("[NAME]");
   app.add_option("--place", options.place, "what runs on agents: auto (what gains), agents (all that is spawned), away (all)")
@@ -94,6 +95,8 @@ std::expected<Options, Usage> parse_options(int argc, const char* const* argv) {
   std::vector<std::string> rest = app.remaining();
   std::ranges::replace(rest, std::string(connect_locally), std::string("--connect"));   // the script's own
   std::ranges::replace(rest, std::string(attach_unnamed), std::string("--attach"));
+  if (connect->count() > 0 && options.connect.empty())
+    return std::unexpected(Usage{"m31sh: --connect was given an empty list: name agents, or leave the option out\n", 2});
   if (options.attach == ",") options.attach = "";
   if (options.connect == "local,local") options.connect = "local";
   if (!rest.empty() && rest[0] == "--") {

@@ -8,9 +8,10 @@ _m31-kernel() {
         --prefix) _filedir -d; return ;;
         -f) _filedir; return ;;
         --connect) return ;;
+        --slurm-args) return ;;
         --attach) return ;;
       esac
-      flags='-h --help --version --install --user --prefix -f --connect --attach' files=0 ;;
+      flags='-h --help --version --install --user --prefix -f --connect --slurm-args --attach' files=0 ;;
   esac
   [[ $split == true ]] && return
   [[ $cur == -* ]] && names=$flags files=0

@@ -33,10 +33,11 @@ _m31sh() {
         --processors) return ;;
         --fibrils) return ;;
         --memory) return ;;
+        --slurm-args) return ;;
         --place) mapfile -t COMPREPLY < <(compgen -W 'auto agents away' -- "$cur"); return ;;
       esac
       ((cword == 1)) && names='check doc fmt lsp sessions store test'
-      flags='-h --help -V --version -c -e --code -i --interactive --no-config --tsv --csv --json --m31 --dump --trace --processors --fibrils --memory --connect --attach --place' files=1 ;;
+      flags='-h --help -V --version -c -e --code -i --interactive --no-config --tsv --csv --json --m31 --dump --trace --processors --fibrils --memory --connect --slurm-args --attach --place' files=1 ;;
   esac
   [[ $split == true ]] && return
   [[ $cur == -* ]] && names=$flags files=0
