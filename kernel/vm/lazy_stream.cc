@@ -129,6 +129,14 @@ StreamStage stage_of(Slot stream) {
   return {function.name, frame.registers()[0]};
 }
 
+std::vector<const FnCode*> resting_functions(const Heap& heap) {
+  std::vector<const FnCode*> functions;
+  for (const External* each = heap.externals; each; each = each->next)
+    if (each->kind() == ObjectKind::handle && (each->header & flag_ref_items) && static_cast<const Handle*>(each)->word)
+      functions.push_back(code_of(static_cast<const Handle*>(each)->word));
+  return functions;
+}
+
 Slot make_lazy_stream(Fibril& f, const Instruction* begin) {
   const std::uint32_t registers = f.code->register_count, slots = registers + rest_count;
   Root stream(f.heap, make_handle(f.heap, new LazyStream));

@@ -13,6 +13,7 @@
 #pragma once
 
 #include <atomic>
+#include <vector>
 
 #include "kernel/vm/heap.h"
 #include "kernel/vm/native.h"
@@ -64,6 +65,9 @@ class LazyStream final : public ChunkSource, public ItemSource {
 Slot make_stream_over(Heap& heap, Slot from, HostObject* adopted);
 
 StreamStage stage_of(Slot stream);
+
+// Returns the functions behind the lazy streams in a heap.
+std::vector<const code::FnCode*> resting_functions(const Heap& heap);
 
 // ---- for the interpreter
 // At make_stream: its frame as a stream that begins at `begin`.

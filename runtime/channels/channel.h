@@ -157,6 +157,8 @@ class Channel {
     }
   }
 
+  std::atomic<bool> is_excused{false};   // an error on it is not reported if nobody receives it
+
   // ---- counts
   void retain_here(bool sender) { ++(sender ? senders_ : receivers_); }
   void retain_elsewhere(bool sender) {

@@ -28,6 +28,7 @@ class CallQueue {
   void call(Call call, Answer answer);
   void cancel(std::uint64_t fibril);
   bool has_failed() const { return failed_.load(std::memory_order_relaxed); }
+  unsigned at_once() const { return servers_; }   // I/O thread only
 
  private:
   struct Waiting {

@@ -9,6 +9,8 @@
 //         host.list(pattern) -> List[String], host.exists(path) -> Bool, host.env(name, default) -> String,
 //         host.folder() -> String, host.zone() -> String
 //   sh    sh.text(input, command, jail Bool) -> String, sh.run(input, command, jail) -> {status Int, output String, errors String}
+//         sh.runFor(command, limit Duration, jail) -> (status, output, errors, whether it was killed at the limit)
+//   copy  the steps of host.copy: copy_driver.cc
 //   stdin stdin.ask(question) -> String, stdin.secret(question) -> String: a line from the terminal
 //
 // Thread: made and destroyed anywhere; call() and cancel() may be called from any thread, and answers come
@@ -34,6 +36,7 @@ std::unique_ptr<Driver> make_http_driver(IoThread& io, const NodeOptions& option
 std::unique_ptr<Driver> make_jam_driver(IoThread& io, std::shared_ptr<ParseClient> parsers);
 std::unique_ptr<Driver> make_ask_driver(IoThread& io);
 std::unique_ptr<Driver> make_host_driver(IoThread& io);
+std::unique_ptr<Driver> make_copy_driver(IoThread& io);
 std::unique_ptr<Driver> make_sh_driver(IoThread& io, std::string jail_path, EndSandbox end_sandbox = {});   // of m31-jail
 
 }  // namespace m31::runtime

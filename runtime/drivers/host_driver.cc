@@ -18,7 +18,8 @@ namespace {
 using data::Datum;
 using data::DatumKind;
 
-constexpr unsigned host_at_once_max = 8;
+// Calls that wait for a pipe must not hold up the others. The pool bounds those that use the disk.
+constexpr unsigned host_at_once_max = 256;
 
 // Pairs of path and size; 0 for what is no file with a size.
 Datum with_sizes(const std::vector<std::string>& paths) {
@@ -69,6 +70,7 @@ class HostDriver final : public Driver {
       const char* value = std::getenv(path.c_str());
       return value ? Datum::of_text(std::string_view(value)) : call.args[1];
     }
+    if (operation != "list" && operation != "sized") path = with_home(path);
     if (operation == "read" || operation == "readBytes") return read(self, path);
     Reply reply = std::unexpected(Failure{ErrorKind::unknown, call.operation + " is no operation of host"});
     bool ran = self.run_blocking(io_.pool(), [&] {

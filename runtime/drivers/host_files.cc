@@ -80,6 +80,17 @@ Failure file_failure(std::string_view what, std::string_view path, int error) {
                     system_message(error), error};
 }
 
+std::string with_home(const std::string& path) {
+  if (!path.starts_with('~')) return path;
+  const std::string user = path.substr(0, path.find('/'));
+  if (user.find_first_of("*?[\\") != std::string::npos) return path;
+  glob_t found{};
+  const bool is_known = glob(user.c_str(), GLOB_TILDE_CHECK, nullptr, &found) == 0 && found.gl_pathc == 1;
+  const std::string home = is_known ? found.gl_pathv[0] : user;
+  globfree(&found);
+  return home + path.substr(user.size());
+}
+
 std::expected<OpenFile, Failure> open_to_read(const std::string& path) {
   // O_NONBLOCK: a named pipe without a writer must not hold up the pool.
   OpenFile file;

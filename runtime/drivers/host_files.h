@@ -13,6 +13,9 @@ namespace m31::runtime {
 
 inline constexpr std::size_t file_bytes_max = std::size_t{8} << 30;
 
+// Returns the path with the home folder in place of a leading `~` or `~USER`, if there is such a user.
+std::string with_home(const std::string& path);
+
 // An open descriptor to read from, and what is known of it.
 struct OpenFile {
   int fd = -1;

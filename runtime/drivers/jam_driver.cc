@@ -34,7 +34,7 @@ class JamDriver final : public Driver {
     const bool is_of_file = call.operation == "host.sql";
     std::error_code ignored;
     // The helper may have started in another folder; and SQLite takes no absolute path for a URI.
-    const std::string path = is_of_file ? std::filesystem::absolute(call.args[0].text.view(), ignored).native() : "";
+    const std::string path = is_of_file ? std::filesystem::absolute(with_home(std::string(call.args[0].text.view())), ignored).native() : "";
     data::Text base = task == ParseTask::sql ? data::Text((call.sandbox ? "" : time_zone()) + "\n" + path)
                       : task == ParseTask::read_xlsx ? call.args[0].text : data::Text();
     auto done = [answer = std::move(answer)](std::expected<data::Text, Failure> payload) {

@@ -23,6 +23,7 @@ class Channel;
 class Driver;
 class Processor;
 struct FibrilRecord;
+struct PendingCall;
 struct Waiter;
 
 class FibrilHost final : public vm::Host {
@@ -82,6 +83,8 @@ class FibrilHost final : public vm::Host {
   vm::HostStatus inspect(vm::HostCall& call, std::string_view name);      // sys.fibrils, sys.kill, ..
   vm::HostStatus trace(vm::HostCall& call, std::string_view name);        // trace.begin, trace.enter, profile.end, ..
   vm::HostStatus remote(vm::HostCall& call, std::string_view name);       // `on:`
+  vm::HostStatus own_operation(vm::HostCall& call, std::string_view name);   // host_fibril.cc
+  static void limit_call(FibrilRecord& fibril, const std::shared_ptr<PendingCall>& pending);   // likewise
   vm::HostStatus call_driver(vm::HostCall& call, std::string_view name);
   vm::HostStatus after_output(vm::HostCall& call);
   vm::HostStatus sleep(vm::HostCall& call);

@@ -97,12 +97,19 @@ struct PendingMessage {
   ~PendingMessage();                   // on a processor
 };
 
+// A `timeout:` that is in force for a fibril's calls of drivers.
+struct CallLimit {
+  std::uint64_t deadline_ns = 0;
+  std::string message;
+};
+
 struct FibrilExtra {
   FibrilExtra();
   ~FibrilExtra();
   Timer timer;
   std::unique_ptr<Select> select;
   std::shared_ptr<PendingCall> call;
+  std::unique_ptr<CallLimit> call_limit;
   std::unique_ptr<ReplayLog> log;      // torment only
   std::unique_ptr<WriteBuffer> writes;
   std::unique_ptr<OffloadRecord> offload;

@@ -121,6 +121,7 @@ HostStatus FibrilHost::operation(HostCall& call, std::string_view name) {
   const AttachedSection attached;
   if (name.starts_with("sandbox.")) return sandbox_operation(call, name);
   if (name.starts_with("remote.")) return remote(call, name);
+  if (name.starts_with("fibril.")) return own_operation(call, name);
   if (record_of(call.fibril).sandbox) [[unlikely]] {
     bool is_done = false;
     HostStatus status = admit(call, name, is_done);
@@ -310,6 +311,7 @@ Call FibrilHost::question_of(HostCall& call, std::string_view name) {
 
 void FibrilHost::ask_driver(Driver& driver, FibrilRecord& fibril, Call question) {
   auto pending = processor_.open_call(fibril, FibrilState::calling);
+  limit_call(fibril, pending);
   if (driver.name() == "fs") processor_.poll_for_reply(*pending);
   const auto asking = driver.name() == "stdin" ? fibril.part->session->question_token : nullptr;
   driver.call(std::move(question), [pending, asking](Reply reply) {

@@ -20,7 +20,8 @@ using vm::HostStatus;
 
 namespace {
 
-OpenProgram& program_of(HostCall& call) { return static_cast<ProgramHold*>(vm::as<vm::Handle>(call.args[0])->object)->program(); }
+ProgramHandle& handle_of(HostCall& call) { return *static_cast<ProgramHandle*>(vm::as<vm::Handle>(call.args[0])->object); }
+OpenProgram& program_of(HostCall& call) { return static_cast<ProgramHold&>(handle_of(call)).program(); }
 
 // The answer to a question that is asked of a program itself.
 Answer answer_to(Processor& processor, FibrilRecord& fibril) {
@@ -90,7 +91,7 @@ HostStatus FibrilHost::flow_through_program(HostCall& call) {
 
 HostStatus FibrilHost::stop_program(HostCall& call) {
   if (flush_first(call)) return HostStatus::blocked;
-  program_of(call).end();
+  handle_of(call).stop();
   *call.result = 0;
   return HostStatus::done;
 }
@@ -127,7 +128,7 @@ HostStatus FibrilHost::status_of_program(HostCall& call) {
 
 // args: handle, then ends of channels, which the caller holds. The program runs on as long as anybody holds one of them.
 HostStatus FibrilHost::keep_program(HostCall& call) {
-  auto* lifetime = new ProgramHold(static_cast<ProgramHold*>(vm::as<vm::Handle>(call.args[0])->object)->shared());
+  auto* lifetime = new ProgramLifetime(handle_of(call));
   for (std::uint32_t i = 1; i < call.arg_count; ++i) {
     vm::HostObject* end = vm::as<vm::Handle>(call.args[i])->object;
     const bool is_sender = call.types[i]->kind == types::TypeKind::sender;

@@ -1,6 +1,7 @@
-// The operations behind `on:` (share/m31/output.m31): remote.start(node, function) gives a handle, and each
+// The operations behind `on:` (share/m31/remote.m31): remote.start(node, function, ..) gives a handle, and each
 // remote.next(handle, _) some of the items that the function gives there; none at their end.
 #include "runtime/constellation/remote_calls.h"
+#include "runtime/drivers/sh/program_handle.h"
 #include "runtime/fibrils/callback.h"
 #include "runtime/fibrils/fibril_host.h"
 #include "runtime/node/node.h"
@@ -13,7 +14,7 @@ namespace m31::runtime {
 
 namespace {
 
-class RemoteCallHandle final : public vm::HostObject {
+class RemoteCallHandle final : public ProgramHandle {
  public:
   RemoteCallHandle(RemoteCalls& calls, RemoteCalls::CallId id, const std::string& node)
       : calls_(calls), id_(id), prefix_("on " + node + ": ") {}
@@ -35,6 +36,15 @@ class RemoteCallHandle final : public vm::HostObject {
     };
     end_ ? take(*end_) : calls_.next(id_, take);
   }
+
+  void send(const std::shared_ptr<PendingCall>& pending, std::string text) {
+    calls_.send(id_, std::move(text), [pending](bool is_sent) {
+      const Reply reply = is_sent ? Reply() : std::unexpected(Failure{ErrorKind::closed, "the call has ended"});
+      pending->processor->deliver([pending, reply] { pending->processor->on_reply(*pending, reply); });
+    });
+  }
+
+  void stop() override { calls_.stop(id_); }
 
  private:
   ~RemoteCallHandle() = default;
@@ -83,22 +93,24 @@ vm::HostStatus start_remote_call(vm::HostCall& call) {
   if (!node.constellation() || wanted.empty())
     return call.raise(ErrorKind::not_found,
                       "no node is called `" + printable(wanted) + "`: sys.nodes() lists those of  m31sh --connect");
-  const auto name = node.constellation()->resolve(wanted);
-  if (!name) return call.raise(ErrorKind::not_found, name.error());
+  const auto candidates = node.constellation()->candidates(wanted);
+  if (!candidates) return call.raise(ErrorKind::not_found, candidates.error());
   const std::unique_ptr<vm::Fibril, void (*)(vm::Fibril*)> child(
       Callback(fibril, call.args[1], call.types[1]).make_call(), vm::destroy);
   std::vector<vm::HostObject*> handles;
   auto state = vm::serialise_to_migrate(*child, handles, state_bytes_max);
   if (!state && state.error() == vm::Immobile::too_large)
-    return call.raise(ErrorKind::limit_exceeded, "on " + *name + ": a call takes at most 256 MiB with it");
+    return call.raise(ErrorKind::limit_exceeded, "on " + wanted + ": a call takes at most 256 MiB with it");
   if (!state || !handles.empty())
     return call.raise(ErrorKind::value_error,
-                      "on " + *name +
+                      "on " + wanted +
                           ": a word of this flow holds a channel or a sandbox, which stay here: give the "
                           "flow a name before that word");
   RemoteCalls& calls = *node.remote_calls();
-  const auto id = calls.start(fibril.part->session->id(), *name, std::move(*state));
-  *call.result = vm::make_handle(vm::heap_of(call.fibril), new RemoteCallHandle(calls, id, *name));
+  const std::string name = calls.choose_node(*candidates);
+  const auto id = calls.start(
+      name, {fibril.part->session->id(), std::move(*state), std::chrono::nanoseconds(call.args[2]), call.args[3] != 0});
+  *call.result = vm::make_handle(vm::heap_of(call.fibril), new RemoteCallHandle(calls, id, name));
   return vm::HostStatus::done;
 }
 
@@ -117,7 +129,9 @@ vm::HostStatus FibrilHost::remote(vm::HostCall& call, std::string_view name) {
   if (name == "remote.start") return start_remote_call(call);
   auto* handle = dynamic_cast<RemoteCallHandle*>(vm::as<vm::Handle>(call.args[0])->object);
   if (!handle) return call.raise(ErrorKind::type_error, "this is no call on another node");
-  handle->answer(processor_.open_call(fibril, FibrilState::calling), *this);
+  const auto pending = processor_.open_call(fibril, FibrilState::calling);
+  name == "remote.send" ? handle->send(pending, std::string(vm::text_of(call.args[1])))
+                        : handle->answer(pending, *this);
   return vm::HostStatus::blocked;
 }
 

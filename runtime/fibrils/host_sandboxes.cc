@@ -24,13 +24,15 @@ namespace {
 std::string_view capability_of(std::string_view operation) {
   const std::size_t dot = operation.find('.');
   const std::string_view driver = operation.substr(0, dot);
-  if (driver == "sandbox" || driver == "jam" || driver == "trace" || driver == "profile") return {};
+  if (driver == "sandbox" || driver == "jam" || driver == "trace" || driver == "profile" || driver == "fibril") return {};
   if (driver == "env") return operation.substr(dot + 1);   // a function of the environment
   return driver == "stored" ? "fs" : driver == "comm" ? "host" : driver;
 }
 
 // Whose last argument says whether in a jail.
-bool starts_program(std::string_view operation) { return operation == "sh.text" || operation == "sh.run" || operation == "sh.start" || operation == "sh.flow"; }
+bool starts_program(std::string_view operation) {
+  return operation == "sh.text" || operation == "sh.run" || operation == "sh.runFor" || operation == "sh.start" || operation == "sh.flow";
+}
 
 std::vector<std::string> names_in(std::string_view listed) {
   std::vector<std::string> names;
@@ -63,6 +65,7 @@ constexpr std::pair<std::string_view, std::string_view> bypasses[] = {
     {"http.send", "http.req"}, {"host.sql", "host.read"},  {"host.append", "host.write"}, {"host.mkdir", "host.write"}, {"host.remove", "host.write"},
     {"fs.delete", "fs.put"},   {"fs.delete", "fs.invoke"}, {"fs.deleteIf", "fs.put"},     {"fs.deleteIf", "fs.invoke"}, {"fs.deleteIf", "fs.delete"},
     {"fs.putIf", "fs.put"},    {"fs.invokeIf", "fs.invoke"}, {"fs.count", "fs.search"},   {"fs.version", "fs.get"},
+    {"sh.runFor", "sh.run"},   {"sh.runFor", "sh.text"},
 };
 
 Sandbox& sandbox_of(const HostCall& call) { return *static_cast<Sandbox*>(vm::as<vm::Handle>(call.args[0])->object); }

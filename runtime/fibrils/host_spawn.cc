@@ -1,6 +1,7 @@
 // Spawn: a new fibril on this processor, with copies of its arguments and of the globals that its code reads, and
 // two buffered channels between it and its parent.
 #include "kernel/base/ensure.h"
+#include "kernel/vm/lazy_stream.h"
 #include "runtime/channels/message_copy.h"
 #include "runtime/fibrils/fibril_host.h"
 #include "runtime/fibrils/new_fibril.h"
@@ -91,6 +92,9 @@ HostStatus FibrilHost::spawn(HostCall& call, const code::FnCode* code) {
       give_argument(*child.vm, at, call.args[i], call.types[i]->is_ref);
     if (closure) give_captures(*child.vm, closure);
     give_globals(*child.vm, call.fibril, *code->instance, *parent.cell);
+    // `parallel` hands its stream to a fibril.
+    for (const code::FnCode* resting : vm::resting_functions(vm::heap_of(*child.vm)))
+      give_globals(*child.vm, call.fibril, *resting->instance, *parent.cell);
   }
   Channel* const in = processor_.make_channel(spawn_capacity, code->instance->in && code->instance->in->is_ref);
   Channel* const out = processor_.make_channel(spawn_capacity, code->instance->out && code->instance->out->is_ref);

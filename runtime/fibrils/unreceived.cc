@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "kernel/vm/look.h"
+#include "runtime/channels/channel.h"
 #include "runtime/channels/message_copy.h"
 #include "runtime/inspect/error_report.h"
 #include "runtime/scheduler/processor.h"
@@ -45,9 +46,20 @@ std::vector<vm::FrameInfo> ErrorOrigin::receive() {
   return std::move(told_.raised_at);
 }
 
-void UnreceivedErrors::expect(ErrorOrigin& origin) {
+void UnreceivedErrors::expect(ErrorOrigin& origin, const Channel* on) {
   const std::lock_guard lock(mutex_);
-  if (home_) expected_.insert(&origin);
+  origin.channel_id_ = on ? on->id() : 0;
+  if (home_ && !(on && on->is_excused.load(std::memory_order_relaxed))) expected_.insert(&origin);
+}
+
+void UnreceivedErrors::excuse(std::span<Channel* const> channels) {
+  const std::lock_guard lock(mutex_);
+  std::unordered_set<std::uint64_t> ids;
+  for (Channel* channel : channels) {
+    channel->is_excused.store(true, std::memory_order_relaxed);
+    if (!expected_.empty()) ids.insert(channel->id());
+  }
+  std::erase_if(expected_, [&](const ErrorOrigin* origin) { return ids.contains(origin->channel_id_); });
 }
 
 void UnreceivedErrors::forget(ErrorOrigin& origin) {
@@ -133,7 +145,7 @@ std::uint64_t pack_error(FibrilRecord& fibril, vm::Slot error, bool is_heard) {
   vm::Root kept(heap, error);
   auto* origin = new ErrorOrigin(
       errors, {fibril.cell, is_heard ? std::string() : headline_of(*fibril.vm, error), vm::take_trace(*fibril.vm)});
-  if (!is_heard) errors->expect(*origin);
+  if (!is_heard) errors->expect(*origin, fibril.out);
   vm::Root handle(heap, vm::make_handle(heap, origin));
   const vm::Slot pair = vm::make_fixed(heap, 2, 0b11);
   vm::field_slot(pair, 0) = kept.get();

@@ -14,6 +14,7 @@
 #include <cstdint>
 #include <memory>
 #include <mutex>
+#include <span>
 #include <string>
 #include <unordered_set>
 #include <vector>
@@ -22,6 +23,7 @@
 
 namespace m31::runtime {
 
+class Channel;
 struct Cell;
 struct Event;
 struct FibrilRecord;
@@ -43,7 +45,8 @@ class UnreceivedErrors {
   explicit UnreceivedErrors(Processor& home) : home_(&home) {}
 
   // ---- any thread
-  void expect(ErrorOrigin& origin);                                            // it may be received
+  void expect(ErrorOrigin& origin, const Channel* on);                         // it may be received there
+  void excuse(std::span<Channel* const> channels);                             // errors on these are never lost
   void forget(ErrorOrigin& origin);                                            // it was
   void lose(ErrorOrigin& origin);                                              // it never will be
   bool has_some() const { return has_some_.load(std::memory_order_acquire); }  // to tell, now or soon
@@ -85,6 +88,7 @@ class ErrorOrigin final : public vm::HostObject {
   std::atomic<std::uint32_t> count_{1};
   const std::shared_ptr<UnreceivedErrors> errors_;
   LostError told_;
+  std::uint64_t channel_id_ = 0;
 };
 
 // `error`: boxed, in the heap of `fibril`, which has ended with it. `is_heard`: somebody was told of it already, or it

@@ -3,6 +3,7 @@
 
 #include "kernel/checker/infer/carried.h"
 #include "kernel/checker/infer/inference.h"
+#include "kernel/checker/infer/local_effects.h"
 
 namespace m31::types {
 
@@ -318,7 +319,12 @@ Expr* Inference::spawn_value(Expr* callee, std::vector<Arg> args, const Node& no
   }
   if (!check_sent(*this, result, callee_span, target->shown)) return poison(node.span);
   if (box) kids.insert(kids.begin(), box);
-  if (box && vars.resolve(box->type)->kind == TypeKind::string) box = nullptr;
+  if (box && vars.resolve(box->type)->kind == TypeKind::string) {
+    if (const std::string_view effect = local_effect_of(*target); !effect.empty() && box->text != "here")
+      reporter.warn(callee_span, "`on` moves only the computation, so `" + std::string(effect) + "` in this function still acts on the shell's machine",
+                    "pass `on:` to that call, as in `" + std::string(effect == "sh" ? "sh(command" : "host.read(path") + ", on: node)`");
+    box = nullptr;
+  }
   instance.uses.resize(uses_before);
   if (std::find(instance.uses.begin(), instance.uses.end(), target) == instance.uses.end()) {
     instance.uses.push_back(target);

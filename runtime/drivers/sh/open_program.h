@@ -15,6 +15,7 @@
 
 #include "kernel/vm/value.h"
 #include "runtime/drivers/driver.h"
+#include "runtime/drivers/sh/program_handle.h"
 #include "runtime/drivers/sh/sh_program.h"
 #include "runtime/drivers/stream_source.h"
 #include "runtime/io/io_thread.h"
@@ -75,7 +76,7 @@ class OpenProgram : public std::enable_shared_from_this<OpenProgram> {
 };
 
 // An object behind a handle or in a channel that keeps the program running; the last of its kind to go ends it.
-class ProgramHold final : public vm::HostObject {
+class ProgramHold final : public ProgramHandle {
  public:
   explicit ProgramHold(std::shared_ptr<OpenProgram> program) : program_(std::move(program)) {}
   void retain() override { count_.fetch_add(1, std::memory_order_relaxed); }
@@ -87,7 +88,7 @@ class ProgramHold final : public vm::HostObject {
   std::uint64_t identity() const override { return program_->number(); }
   std::uint8_t role() const override { return static_cast<std::uint8_t>(vm::HandleRole::stream); }   // it stays on its node, as streams do
   OpenProgram& program() const { return *program_; }
-  const std::shared_ptr<OpenProgram>& shared() const { return program_; }
+  void stop() override { program_->end(); }
 
  private:
   ~ProgramHold() = default;

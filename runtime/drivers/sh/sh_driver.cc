@@ -18,6 +18,7 @@
 #include "kernel/base/growing_bytes.h"
 #include "kernel/words/streams/native_state.h"
 #include "runtime/drivers/drivers.h"
+#include "runtime/io/descriptor_limit.h"
 
 namespace m31::runtime {
 namespace {
@@ -25,7 +26,7 @@ namespace {
 using data::Datum;
 using data::DatumKind;
 
-constexpr unsigned sh_at_once_max = 8;
+constexpr unsigned sh_at_once_max = 256, descriptors_per_program = 6;
 constexpr std::size_t output_bytes_max = std::size_t{256} << 20;
 constexpr unsigned open_max = 64;                     // each takes four descriptors
 
@@ -39,6 +40,8 @@ struct ShDriver::Run {
   words::GrowingBytes taken;
   std::string said;                // the last of it, or all
   std::optional<Failure> too_much;
+  std::chrono::nanoseconds limit{0};   // 0: none
+  bool is_late = false;
   unsigned pumps = 0;              // that have not ended
   NativeFibril* caller = nullptr;
 
@@ -94,6 +97,7 @@ ShDriver::ShDriver(IoThread& io, std::string jail_path, EndSandbox end_sandbox)
       queue_(io, sh_at_once_max, [this](NativeFibril& self, const Call& call) { return perform(self, call); }) {}
 
 Reply ShDriver::perform(NativeFibril& self, const Call& call) {
+  if (call.operation == "sh.runFor") return run_for(self, call);
   constexpr DatumKind wanted[] = {DatumKind::text, DatumKind::text, DatumKind::boolean};
   if ((call.operation != "sh.text" && call.operation != "sh.run") || !std::ranges::equal(call.args, wanted, {}, &Datum::kind))
     return std::unexpected(Failure{ErrorKind::unknown, call.operation + " is no operation of sh with these arguments"});
@@ -109,8 +113,19 @@ Reply ShDriver::perform(NativeFibril& self, const Call& call) {
   return Datum::of_text(text_of(run->taken));
 }
 
+Reply ShDriver::run_for(NativeFibril& self, const Call& call) {
+  const ShCommand command{std::string(call.args.at(0).text.view()), call.args.at(2).integer != 0, std::make_shared<ProgramCharges>(call.sandbox, end_sandbox_)};
+  auto run = std::make_shared<Run>();
+  run->limit = std::chrono::nanoseconds(call.args[1].integer);
+  const auto status = run_to_its_end(self, command, run, true);
+  if (!status) return std::unexpected(status.error());
+  return Datum::of_items({Datum::of_int(exit_status_of(*status)), Datum::of_text(text_of(run->taken)), Datum::of_text(data::Text(run->said)),
+                          Datum::of_bool(run->is_late)});
+}
+
 // Its wait status.
 std::expected<int, Failure> ShDriver::run_to_its_end(NativeFibril& self, const ShCommand& command, const std::shared_ptr<Run>& run, bool keeps_errors) {
+  raise_descriptor_limit(std::size_t{descriptors_per_program} * (queue_.at_once() + open_));
   auto started = ShProgram::start(command, jail_path_, terminal_);
   if (!started) return std::unexpected(started.error());
   run->program = std::move(*started);
@@ -140,7 +155,14 @@ std::expected<int, Failure> ShDriver::run_to_its_end(NativeFibril& self, const S
           return true;
         });
       })};
+  EventLoop::TimerId timer;
+  if (run->limit.count() > 0)
+    timer = io_.loop().add_timer(deadline_after(std::chrono::ceil<std::chrono::milliseconds>(run->limit)), [run] {
+      run->is_late = true;
+      run->program->kill();
+    });
   const bool ended = run->program->await_end(self);
+  io_.loop().cancel_timer(timer);
   if (!ended) run->program->kill();
   auto status = run->program->finish(self, io_);
   // Others that it started may hold its pipes, for as long as they like.

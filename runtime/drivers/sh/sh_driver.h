@@ -29,6 +29,7 @@ class ShDriver final : public Driver {
  private:
   struct Run;
   Reply perform(NativeFibril& self, const Call& call);
+  Reply run_for(NativeFibril& self, const Call& call);
   std::expected<int, Failure> run_to_its_end(NativeFibril& self, const ShCommand& command, const std::shared_ptr<Run>& run, bool keeps_errors);
   std::weak_ptr<NativeFibril> start_pump(const std::shared_ptr<Run>& run, std::function<void(NativeFibril&, Run&)> body);
   std::expected<std::shared_ptr<OpenProgram>, Failure> open_here(NativeFibril& self, const ShCommand& command);

@@ -1,0 +1,45 @@
+// The operations by which functions of the library manage their own fibrils. They need no capability.
+#include "kernel/vm/ops.h"
+#include "runtime/channels/channel.h"
+#include "runtime/fibrils/fibril_host.h"
+#include "runtime/fibrils/unreceived.h"
+#include "runtime/node/node.h"
+#include "runtime/scheduler/processor.h"
+#include "runtime/scheduler/session_state.h"
+
+namespace m31::runtime {
+
+vm::HostStatus FibrilHost::own_operation(vm::HostCall& call, std::string_view name) {
+  FibrilRecord& fibril = record_of(call.fibril);
+  if (name == "fibril.limit") {
+    const auto limit_ns = static_cast<std::uint64_t>(call.args[0]);
+    fibril.extra().call_limit.reset(
+        limit_ns ? new CallLimit{monotonic_ns() + limit_ns, std::string(vm::text_of(call.args[1]))} : nullptr);
+  } else if (name == "fibril.excuse") {
+    std::vector<Channel*> channels(vm::list_count(call.args[0]));
+    for (std::size_t i = 0; i < channels.size(); ++i)
+      channels[i] = &static_cast<ReceiverEnd*>(vm::as<vm::Handle>(vm::list_at(call.args[0], i))->object)->channel();
+    fibril.part->session->errors->excuse(channels);
+  }
+  *call.result = name == "fibril.same" ? call.args[0] : 0;
+  return vm::HostStatus::done;
+}
+
+void FibrilHost::limit_call(FibrilRecord& fibril, const std::shared_ptr<PendingCall>& pending) {
+  const CallLimit* const limit = fibril.extra().call_limit.get();
+  if (!limit) return;
+  const std::chrono::nanoseconds left(limit->deadline_ns - std::min(limit->deadline_ns, monotonic_ns()));
+  Node& node = node_of(fibril);
+  node.io().after(std::chrono::ceil<std::chrono::milliseconds>(left), [&node, waiting = std::weak_ptr(pending)] {
+    const auto call = waiting.lock();
+    if (!call) return;
+    call->processor->deliver([&node, call] {
+      if (!call->fibril) return;
+      node.cancel_calls(call->fibril->id);
+      call->processor->on_reply(
+          *call, std::unexpected(Failure{ErrorKind::timeout, call->fibril->extra().call_limit->message}));
+    });
+  });
+}
+
+}  // namespace m31::runtime
