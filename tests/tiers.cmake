@@ -8,7 +8,7 @@ set(release_all "[^ ]*_long$" jupyter/notebook_test tables/duckdb_test constella
 set(release_ci architecture/lint architecture/headers constellation/ demo/kill jupyter/tools packaging/)
 
 # The other builds run these in `./m31 test ci`, and the rest in `./m31 test all`.
-set(torment_ci kernel/ store/ runtime/ shell/ lang/ flows/cuts fuzz/ jit/ sim/ demo/figure2 "constellation/(turns|remote_calls)")
+set(torment_ci kernel/ store/ runtime/ shell/ lang/ flows/cuts fuzz/ jit/ sim/ demo/figure2 cli/parallel "constellation/(turns|remote_calls|many_nodes)")
 set(tsan_ci runtime/ store/ flows/cuts "constellation/(turns|remote_calls)" "constellation/attached/cli/(ask|sh_terminal)_test")
 
 # These would only repeat the release build's work, or take hours, under a sanitizer.
@@ -19,7 +19,7 @@ set(serial architecture/lint architecture/headers)
 # These start first, so that no core is idle while the last of them runs.
 set(slow "[^ ]*_long$" lang/programs runtime/drivers/parse "cli/(bombs|streams|world)" demo/kill constellation/same_output tty/editor jupyter/)
 # These mostly wait, so that more of them can run at a time.
-set(waiting "constellation/(network|sessions)")
+set(waiting "constellation/(network|sessions|routes|slurm|launchers)")
 
 set(test_environment
     M31_BUILD_DIR=${CMAKE_BINARY_DIR} M31_SOURCE_DIR=${CMAKE_SOURCE_DIR}

@@ -1,5 +1,6 @@
 """What the tests of the constellation share: agents in a test's own
 folders, and what can be seen of their processes."""
+import glob
 import os
 import pathlib
 import re
@@ -46,6 +47,24 @@ def children_of(pid):
     found = subprocess.run(["pgrep", "-P", str(pid)], capture_output=True,
                            check=False)
     return [int(each) for each in found.stdout.split()]
+
+
+def children_named(pid, name):
+    return [each for each in children_of(pid)
+            if status_of(each, "Name") == name]
+
+
+def link_target(path):
+    try:
+        return os.readlink(path)
+    except OSError:
+        return ""
+
+
+def runs_from(folder):
+    """Returns whether a program in this folder is running."""
+    return any(link_target(each).startswith(folder)
+               for each in glob.glob("/proc/[0-9]*/exe"))
 
 
 def turn_counts(trace):

@@ -11,6 +11,16 @@ import sys
 import agents
 import shell
 
+# `./m31 test ci` unpacks Debian's packages of servers here.
+SERVERS = pathlib.Path(shell.SOURCE_DIR, "build", "servers")
+
+
+def sshd_command(host_key, *options):
+    settings = ("StrictModes no", "PidFile none", "PasswordAuthentication no",
+                *options)
+    return [SERVERS / "usr/sbin/sshd", "-D", "-f", "/dev/null", "-h", host_key,
+            *(word for each in settings for word in ("-o", each))]
+
 
 def isolate():
     """Starts this test anew in namespaces, with which all it made ends."""
@@ -116,18 +126,18 @@ class Machine:
         return self.test.agent("--listen", "0.0.0.0", "--cores", "1",
                                *arguments, prefix=self.prefix)
 
-    def serve_ssh(self, client):
-        """By dropbear, whose package starts no server on this machine."""
+    def serve_ssh(self, client, *options):
         identity = client.home / ".ssh/id_ed25519.pub"
         if not identity.exists():
             sh("ssh-keygen -q -t ed25519 -N '' -f .ssh/id_ed25519; umask 077;"
                " echo StrictHostKeyChecking accept-new > .ssh/config",
                client.prefix)
         sh(f"umask 077; chmod 700 .; cat {identity} > .ssh/authorized_keys;"
-           " dropbearkey -t ed25519 -f .ssh/host 2>&1", self.prefix)
+           " ssh-keygen -q -t ed25519 -N '' -f .ssh/host", self.prefix)
         sh("sysctl net.ipv4.ip_unprivileged_port_start=0", self.as_root)
-        self.start("dropbear", "-F", "-E", "-s", "-r", ".ssh/host",
-                   "-P", "run/dropbear.pid", stderr=subprocess.DEVNULL)
+        self.sshd = self.start(
+            *sshd_command(self.home / ".ssh/host", *options),
+            stderr=subprocess.DEVNULL)
         agents.eventually(lambda: client.run("ssh", self.name, "true")[0] == 0)
 
     def cut(self, other):

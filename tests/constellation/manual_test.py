@@ -31,6 +31,9 @@ class Manual(agents.AgentTest):
     def test_members(self):
         self.type_page("members.md")
 
+    def test_machines(self):
+        self.type_page("machines.md")
+
     def type_page(self, file):
         page = pathlib.Path(shell.SOURCE_DIR, "docs", file).read_text()
         hosts = {name: machines.Machine(self, name)
@@ -53,7 +56,7 @@ class Manual(agents.AgentTest):
                                  output)
             self.assertTrue(found, f"{host}$ {command}\n{output}")
             words.update(found.groupdict())
-        self.assertTrue(words)
+        self.assertTrue(list(commands(page)))
 
 
 if __name__ == "__main__":

@@ -1,0 +1,180 @@
+#!/usr/bin/python3
+"""Agents that a command starts: their addresses, their copies, their end."""
+import glob
+import os
+import pathlib
+import signal
+import subprocess
+import unittest
+
+import agents
+import shell
+
+# In place of ssh, it notes its arguments and runs the command here.
+SSH = """echo "$@" | cut -d' ' -f12-15 >> dialled
+while [ "$1" != -- ]; do shift; done
+[ "$2" != stuck ] || exec sleep 600
+exec sh -c "$3"
+"""
+# It notes what it is told, and only ends when it is killed.
+STUBBORN = """trap 'echo terminated >> told' TERM
+echo $$ > pid
+"$@"
+echo input ended >> told
+while :; do sleep 0.05; done
+"""
+NAMES = 'sys.agents() | map(.name) | join(" ")'
+
+
+class Launchers(agents.AgentTest):
+    def setUp(self):
+        super().setUp()
+        self.environment["M31_SSH"] = "sh " + self.write("ssh", SSH)
+
+    def on(self, connect, code=NAMES, *options, **environment):
+        return self.run_shell("--connect", connect, *options, "-c", code,
+                              **environment)
+
+    def text_of(self, name):
+        file = pathlib.Path(self.path(name))
+        return file.read_text() if file.exists() else ""
+
+    def await_end_of_launcher(self):
+        pid = self.text_of("pid").strip()
+        agents.eventually(lambda: agents.status_of(pid, "State") in ("", "Z"))
+
+    def test_ranges_ports_and_host_files(self):
+        self.write("hosts", "\ufeff# web\r\nweb[09-10]\r\n\r\n"
+                   "ann@db:2222 # old\r\nexec:pod=env A=1,2 B='#'\r\n")
+        self.assertEqual(self.assert_ok(self.on("@hosts,ssh:web10")).text,
+                         "web09 web10 ann@db pod\n")
+        self.assertIn("-p 2222 -- ann@db\n", self.text_of("dialled"))
+
+    def test_a_command_gets_its_words_as_they_are(self):
+        done = self.on("exec:a=env 'WHO=$(touch bad) x,y' \"B=;\"",
+                       'host.env("WHO", on: "a") + host.env("B", on: "a")',
+                       "--connect", "ssh:b")
+        self.assertEqual(self.assert_ok(done).text, "$(touch bad) x,y;\n")
+        self.assertFalse(os.path.exists(self.path("bad")))
+
+    def test_each_mistake_gives_one_sentence(self):
+        self.write("bad", "good\nweb;rm\n")
+        self.write("wide", "web\n".encode("utf-16"))
+        self.write("empty", "# none\n")
+        for connect, status, *said in [
+                ("", 2, "empty list"),
+                ("ssh:$(reboot)", 2, "no address", "ssh:HOST"),
+                ("ssh:web[3-1]", 2, "web[1-20]"),
+                ("ssh:a[1-999]b[1-999]", 2, "at most 4096"),
+                ("ssh:web:99999", 2, "no address"),
+                ("@missing/hosts", 2, "cannot read the host file"),
+                ("@bad", 2, "bad, line 2"),
+                ("@wide", 2, "UTF-8"),
+                ("@empty", 2, "is empty"),
+                ("slurm:", 2, "slurm:4"),
+                ("slurm:x", 2, "slurm:4"),
+                ("exec:kubectl exec pod", 2, "exec:pod1=kubectl"),
+                ("exec:a=env 'x", 2, "quote"),
+                ("exec:a=no-such-program x", 1, "no-such-program", "install"),
+                ("exec:a=false", 1, "`false sh -c cat`"),
+                ("slurm:2", 1, "cannot run srun", "login node")]:
+            done = self.on(connect, PATH=self.path_without_srun())
+            self.assertEqual((done.status, done.complaint.count("\n")),
+                             (status, 1), done.complaint)
+            for each in said:
+                self.assertIn(each, done.complaint)
+
+    def path_without_srun(self):
+        if not os.path.exists(self.path("bin")):
+            os.mkdir(self.path("bin"))
+            os.symlink("/bin/false", self.path("bin/false"))
+        return self.path("bin")
+
+    def test_a_hanging_login_holds_up_no_other_host(self):
+        done = self.assert_ok(self.on("ssh:stuck,ssh:good", """
+print(sh.each("echo hey") | map(r => (r.node, r.state)))
+print(sh.each("echo hey", timeout: 1s) | map(.state) | first)"""))
+        self.assertEqual(done.text,
+                         '[("stuck", "down"), ("good", "ok")]\ntimeout\n')
+        self.assertIn("still waiting for stuck", done.complaint)
+
+    def test_a_launcher_is_ended_in_order_however_the_shell_ends(self):
+        self.write("stubborn", STUBBORN)
+        for number in (signal.SIGINT, signal.SIGKILL):
+            self.write("told", "")
+            process = self.start("--connect", "exec:a=sh stubborn", "-c",
+                                 'print("up"); stdin | count',
+                                 stdin=subprocess.PIPE)
+            self.assertEqual(process.stdout.readline(), b"up\n")
+            process.send_signal(number)
+            self.await_end_of_launcher()
+            self.assertEqual(sorted(self.text_of("told").splitlines()),
+                             ["input ended", "terminated"])
+
+    def test_a_launcher_that_still_waits_is_ended(self):
+        process = self.start(
+            "--connect", "exec:a=sh -c 'echo $$ > pid; exec sleep 600'")
+        agents.eventually(lambda: self.text_of("pid"))
+        process.terminate()
+        self.await_end_of_launcher()
+
+    def test_a_damaged_copy_is_replaced(self):
+        query = 'print([{n: 1}] | sql("select n + 1 as n from rows"))'
+        damages = [
+            lambda to: os.truncate(to + "/m31d", 100_000),
+            lambda to: os.remove(to + "/libsqlite3.so.0"),
+            lambda to: os.chmod(to + "/m31-parse", 0o600),
+            lambda to: pathlib.Path(to, "m31-parse").write_bytes(
+                bytes(os.path.getsize(to + "/m31-parse")))]
+        for damage in [*damages, None]:
+            done = self.assert_ok(self.on("ssh:a", query, "--attach"))
+            self.assertEqual(done.text, "[{n: 2}]\n")
+            copy, = glob.glob(self.path("cache/m31/*"))
+            if damage:
+                agents.eventually(lambda: not agents.runs_from(copy))
+                damage(copy)
+
+    @unittest.skipUnless(shell.RELEASE, "sanitizers need libraries")
+    def test_the_copy_takes_only_the_c_library_from_its_machine(self):
+        self.assert_ok(self.on("ssh:a"))
+        copy, = glob.glob(self.path("cache/m31/*"))
+        listed = subprocess.run(
+            ["ldd", "m31d", "m31-parse", "m31-duck", "m31_json.so"], cwd=copy,
+            capture_output=True, text=True, check=True).stdout
+        self.assertEqual(
+            {line.split()[0] for line in listed.splitlines()
+             if "=>" in line and copy not in line}, {"libc.so.6", "libm.so.6"})
+
+    def test_without_a_home_a_temporary_folder_is_used(self):
+        os.mkdir(self.path("tmp"))
+        for home in ("-u HOME", "HOME=/dev/null"):
+            self.assert_ok(self.on(f"exec:a=env -u XDG_CACHE_HOME {home}",
+                                   TMPDIR=self.path("tmp")))
+        self.assertEqual(len(glob.glob(self.path("tmp/*/*/m31d"))), 1)
+
+    def test_an_installed_agent_of_the_same_build_is_not_copied(self):
+        self.assert_ok(self.on(f"exec:a=env PATH={shell.BUILD_DIR}:/bin"))
+        self.assertFalse(os.path.exists(self.path("cache/m31")))
+
+    def test_names_are_unique_and_an_agent_is_listed_once(self):
+        self.assertEqual(
+            self.on("ssh:a:1,ssh:a:2,ssh:a-2,ssh:here,ssh:a:1").text,
+            "a a-3 a-2 here-2\n")
+        agent = self.agent("--name", "b", "--listen", "127.0.0.1:0")
+        self.assertEqual(self.on(agent.address + ",local,ssh:b").text, "b\n")
+
+    def test_an_attached_session_computes_on_the_other_agents(self):
+        self.assertEqual(self.on("ssh:web[1-3]", NAMES, "--attach").text,
+                         "web2 web3\n")
+        self.agent("--local", "1", "--name", "x")
+        self.agent("--local", "1", "--name", "y")
+        self.assertIn("y", self.on("local", NAMES, "--attach").text)
+
+    def test_an_agent_makes_its_socket_again_after_a_logout(self):
+        self.agent("--local", "1", "--name", "x")
+        os.rename(self.path("m31"), self.path("removed"))
+        agents.eventually(lambda: self.on("local").text == "x\n")
+
+
+if __name__ == "__main__":
+    unittest.main()
