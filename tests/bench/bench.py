@@ -3,7 +3,7 @@
 
     bench.py --build DIR [--rounds N] [start] [words] [fibrils] [calls] [interpreter] [compile] [oneliners]
              [sandbox] [notebook] [bombs] [scaling] [constellation] [compiled] [prompt] [tables] [flows] [strings] [store]
-             [interrupts] [instructions]
+             [interrupts] [instructions] [machines]
 
 Results are compared before times are: a peer that answers differently ends the benchmark with an error. Times alone mean
 little on a shared machine, so every line says how many times the reference's median it took.
@@ -27,6 +27,7 @@ import generate  # noqa: E402
 import flows  # noqa: E402
 import instructions  # noqa: E402
 import interrupts  # noqa: E402
+import many_machines  # noqa: E402
 import neighbour  # noqa: E402
 import notebooks  # noqa: E402
 import oneliners  # noqa: E402
@@ -307,6 +308,7 @@ def main():
              "compiled": lambda: compiled.measure(bench),
              "prompt": lambda: prompt.measure(bench),
              "flows": lambda: flows.measure(bench),
+             "machines": lambda: many_machines.measure(bench),
              "tables": lambda: tables.measure(bench),
              "strings": lambda: texts_and_maps.measure(bench),
              "store": lambda: store.measure(bench),
