@@ -140,11 +140,14 @@ TEST_CASE("whatever comes, the parsers' memory and time are bounded") {
   std::string deep, wide;
   for (int i = 0; i < 100'000; ++i) deep += "<div>";
   for (int i = 0; i < 100'000; ++i) wide += "<a href=" + std::to_string(i) + ">";
+  ParseStage hurried({.deadline = 5s, .helpers_max = 1});   // In a sanitized build the usual deadline races with the helper's limit on processor time.
   for (const std::string& page : {deep + "<a href=/deep>", wide, std::string(1 << 20, '<'), "<a " + std::string(1 << 20, 'x') + "=1>"}) {
-    const std::string said = told(stage.links("http://h/", page));
+    const std::string said = told(hurried.links("http://h/", page));
+    CAPTURE(said);
     CHECK((said.empty() || said.starts_with("Timeout: ")));
   }
-  const auto helpers = helpers_of(stage.io, *stage.parsers);
+  auto helpers = helpers_of(stage.io, *stage.parsers);
+  for (pid_t helper : helpers_of(hurried.io, *hurried.parsers)) helpers.push_back(helper);
   const std::uint64_t own = peak_bytes_of(getpid());
   CHECK(own > 0);
 #if !defined(__SANITIZE_ADDRESS__) && !defined(__SANITIZE_THREAD__)
