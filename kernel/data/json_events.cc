@@ -6,7 +6,7 @@
 #include <utility>
 
 // The vector code of RapidJSON looks at whole aligned blocks, the last of which may end behind the text.
-#if defined(__SSE2__) && !defined(__SANITIZE_ADDRESS__)
+#if defined(__SSE2__) && !defined(__SANITIZE_ADDRESS__) && !defined(__SANITIZE_THREAD__)
 #define RAPIDJSON_SSE2 1
 #endif
 #include <rapidjson/error/en.h>

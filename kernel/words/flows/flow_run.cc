@@ -204,7 +204,7 @@ NativeStatus FlowRun::next_part(NativeCall& call, const code::FnCode* code, std:
   if (queue_->cut() == CutSource::Cut::none) return done(call, 0);
   if (!std::exchange(is_at_cut_, true)) at_cut_since_ = std::chrono::steady_clock::now();
   if (rows_ && !state_) note_state(rows_->state());
-  job_.code = code;
+  if (!job_.code) job_.code = code;  // Mappers read it from now on.
   if (queue_->plan().wants_splits() || !mappers_) add_mappers(call.fibril, arguments);
   const Next next = find_next(call);
   if (next == Next::blocked) return NativeStatus::blocked;
