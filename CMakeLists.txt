@@ -204,13 +204,13 @@ m31_library(m31_store SOURCES ${store_sources} LINK m31_kernel ${LMDB_WITH_OWN_L
 m31_sources(runtime_sources RECURSE IN runtime EXCLUDE "/runtime/plugins/" "/runtime/parse/" "/runtime/jail/" "_main\\.cc$")
 m31_batches(runtime_sources)
 file(GLOB_RECURSE build_id_files CONFIGURE_DEPENDS RELATIVE ${CMAKE_SOURCE_DIR}
-     kernel/* share/m31/* runtime/wire/* runtime/offload/* runtime/constellation/* runtime/remote/* runtime/drivers/store/write_buffer* agent/*)
+     kernel/* share/m31/* runtime/wire/* runtime/launchers/* runtime/offload/* runtime/constellation/* runtime/remote/* runtime/drivers/store/write_buffer* agent/*)
 list(FILTER build_id_files INCLUDE REGEX "/[a-z0-9_]+\\.(cc|h|def|inc|m31)$")
 list(APPEND build_id_files ${zones_cc}) # They come from the build machine, and a fibril must get the same answers on every node.
 set(build_id_cc ${CMAKE_BINARY_DIR}/generated/build_id.cc)
 add_custom_command(OUTPUT ${build_id_cc} DEPENDS ${build_id_files} WORKING_DIRECTORY ${CMAKE_SOURCE_DIR} VERBATIM
                    COMMAND ${CMAKE_COMMAND} -DVERSION=${PROJECT_VERSION} "-DFILES=${build_id_files}" -DOUTPUT=${build_id_cc}
-                           -P runtime/wire/build_id.cmake)
+                           -P runtime/launchers/build_id.cmake)
 m31_library(m31_runtime SOURCES ${runtime_sources} ${build_id_cc} runtime/parse/confine.cc
             LINK m31_store m31_kernel ${BOOST_CONTEXT_ARCHIVE} Threads::Threads ${CMAKE_DL_LIBS})
 target_compile_options(m31_runtime PRIVATE -Wno-maybe-uninitialized) # g++ 12 misreads the moves of std::expected

@@ -8,8 +8,8 @@
 
 #include "runtime/concurrency/event_count.h"
 #include "runtime/constellation/key_files.h"
+#include "runtime/launchers/build_id.h"
 #include "runtime/offload/process_executor.h"
-#include "runtime/wire/build_id.h"
 #include "runtime/wire/host_names.h"
 
 namespace m31::agent {

@@ -3,7 +3,7 @@
 #include <CLI/CLI.hpp>
 
 #include "runtime/constellation/membership.h"
-#include "runtime/wire/build_id.h"
+#include "runtime/launchers/build_id.h"
 
 namespace m31::agent {
 

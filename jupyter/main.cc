@@ -15,9 +15,9 @@
 #include "jupyter/publisher.h"
 #include "jupyter/questions.h"
 #include "jupyter/wire.h"
+#include "runtime/addresses/address.h"
 #include "runtime/drivers/driver.h"
 #include "runtime/remote/remote_session.h"
-#include "runtime/wire/address.h"
 
 namespace {
 

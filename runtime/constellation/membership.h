@@ -11,7 +11,7 @@
 
 #include <map>
 
-#include "runtime/wire/address.h"
+#include "runtime/addresses/address.h"
 
 namespace m31::runtime {
 

@@ -18,13 +18,13 @@
 #include "runtime/drivers/stream_source.h"
 #include "runtime/fibrils/fibril_host.h"
 #include "runtime/fibrils/host_streams.h"
+#include "runtime/launchers/build_id.h"
 #include "runtime/node/node.h"
 #include "runtime/offload/turn_state.h"
 #include "runtime/sandbox/attenuation.h"
 #include "runtime/sandbox/sandbox.h"
 #include "runtime/scheduler/processor.h"
 #include "runtime/scheduler/session_state.h"
-#include "runtime/wire/build_id.h"
 
 namespace m31::runtime {
 

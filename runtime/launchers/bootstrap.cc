@@ -11,7 +11,7 @@
 
 #include "runtime/drivers/beside.h"
 #include "runtime/drivers/spawn_process.h"
-#include "runtime/wire/build_id.h"
+#include "runtime/launchers/build_id.h"
 
 namespace m31::runtime {
 namespace {

@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <cstdlib>
 
-#include "runtime/wire/command_words.h"
+#include "runtime/addresses/command_words.h"
 
 namespace m31::runtime {
 namespace {

@@ -5,9 +5,9 @@
 #include <string_view>
 #include <vector>
 
+#include "runtime/addresses/address.h"
 #include "runtime/launchers/bootstrap.h"
 #include "runtime/launchers/keeper.h"
-#include "runtime/wire/address.h"
 
 namespace m31::runtime {
 

@@ -8,9 +8,9 @@
 #include <string>
 #include <vector>
 
+#include "runtime/addresses/address.h"
 #include "runtime/launchers/keeper.h"
 #include "runtime/launchers/slurm_queue.h"
-#include "runtime/wire/address.h"
 
 namespace m31::runtime {
 

@@ -8,8 +8,8 @@
 #include <csignal>
 #include <sstream>
 
+#include "runtime/addresses/address.h"
 #include "runtime/drivers/spawn_process.h"
-#include "runtime/wire/address.h"
 
 namespace m31::runtime {
 namespace {

@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "kernel/base/memory.h"
+#include "runtime/addresses/command_words.h"
 #include "runtime/constellation/remote_calls.h"
 #include "runtime/drivers/drivers.h"
 #include "runtime/io/descriptor_limit.h"
@@ -13,7 +14,6 @@
 #include "runtime/node/perf_map.h"
 #include "runtime/scheduler/processor_lock.h"
 #include "runtime/wire/address_list.h"
-#include "runtime/wire/command_words.h"
 #include "runtime/wire/local_sockets.h"
 
 namespace m31::runtime {

@@ -7,12 +7,12 @@
 #include <csignal>
 #include <fstream>
 
+#include "runtime/addresses/address.h"
 #include "runtime/constellation/state_files.h"
 #include "runtime/drivers/spawn_process.h"
 #include "runtime/remote/call_server.h"
 #include "runtime/remote/session_folder.h"
 #include "runtime/remote/session_server.h"
-#include "runtime/wire/address.h"
 #include "runtime/wire/codec.h"
 
 namespace m31::runtime {

@@ -8,8 +8,8 @@
 #include <filesystem>
 #include <fstream>
 
+#include "runtime/addresses/address.h"
 #include "runtime/constellation/state_files.h"
-#include "runtime/wire/address.h"
 #include "runtime/wire/codec.h"
 #include "runtime/wire/local_sockets.h"
 

@@ -5,8 +5,8 @@
 
 #include <csignal>
 
-#include "runtime/wire/address.h"
-#include "runtime/wire/build_id.h"
+#include "runtime/addresses/address.h"
+#include "runtime/launchers/build_id.h"
 #include "runtime/wire/codec.h"
 #include "runtime/wire/value_codec.h"
 

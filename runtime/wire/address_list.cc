@@ -8,8 +8,8 @@
 #include <charconv>
 #include <cstdlib>
 
+#include "runtime/addresses/command_words.h"
 #include "runtime/io/fd.h"
-#include "runtime/wire/command_words.h"
 
 namespace m31::runtime {
 namespace {

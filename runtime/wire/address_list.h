@@ -14,7 +14,7 @@
 #include <string_view>
 #include <vector>
 
-#include "runtime/wire/address.h"
+#include "runtime/addresses/address.h"
 
 namespace m31::runtime {
 

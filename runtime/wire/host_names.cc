@@ -11,7 +11,7 @@
 #include <ranges>
 #include <vector>
 
-#include "runtime/wire/address.h"
+#include "runtime/addresses/address.h"
 #include "runtime/wire/local_sockets.h"
 
 namespace m31::runtime {

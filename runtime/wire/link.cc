@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <utility>
 
-#include "runtime/wire/build_id.h"
+#include "runtime/launchers/build_id.h"
 #include "runtime/wire/codec.h"
 
 namespace m31::runtime {

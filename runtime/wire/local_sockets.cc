@@ -10,7 +10,7 @@
 #include <algorithm>
 #include <cstdlib>
 
-#include "runtime/wire/address.h"
+#include "runtime/addresses/address.h"
 
 namespace m31::runtime {
 

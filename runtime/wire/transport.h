@@ -9,7 +9,7 @@
 #include <string>
 #include <string_view>
 
-#include "runtime/wire/address.h"
+#include "runtime/addresses/address.h"
 
 namespace m31::runtime {
 

@@ -1,9 +1,9 @@
 // m31sh sessions: lists the sessions at agents, or ends one.
 #include <cstdio>
 
+#include "runtime/addresses/address.h"
 #include "runtime/concurrency/text_columns.h"
 #include "runtime/remote/remote_session.h"
-#include "runtime/wire/address.h"
 #include "shell/tools/tools.h"
 
 namespace m31::shell {

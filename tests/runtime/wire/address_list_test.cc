@@ -2,7 +2,7 @@
 
 #include <catch2/catch.hpp>
 
-#include "runtime/wire/command_words.h"
+#include "runtime/addresses/command_words.h"
 
 namespace m31::runtime {
 namespace {

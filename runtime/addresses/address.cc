@@ -1,10 +1,10 @@
-#include "runtime/wire/address.h"
+#include "runtime/addresses/address.h"
 
 #include <algorithm>
 #include <cctype>
 #include <charconv>
 
-#include "runtime/wire/command_words.h"
+#include "runtime/addresses/command_words.h"
 
 namespace m31::runtime {
 
