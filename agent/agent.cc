@@ -118,6 +118,7 @@ Address Agent::public_address() const {
 
 // systemd removes $XDG_RUNTIME_DIR when the user's last login ends, and makes an empty one at the next.
 void Agent::keep_local_socket() {
+  if (!options_.local) return;
   LocalListener& local = *options_.local;
   if (local.socket.is_open() && ::access(local.path.c_str(), F_OK) == 0) return;
   loop_.unwatch(local.socket.get());

@@ -170,10 +170,11 @@ std::expected<std::string, Failure> read_step(const std::string& source, const C
   const Fd file(::open(path.c_str(), O_RDONLY | O_CLOEXEC | O_NONBLOCK));
   std::string data(static_cast<std::size_t>(std::clamp<std::int64_t>(step.size_bytes, 0, batch_bytes)), '\0');
   std::size_t size = 0;
-  for (ssize_t count = 1; count > 0 && size < data.size(); size += static_cast<std::size_t>(count))
-    if (!file.is_open() || (count = ::pread(file.get(), data.data() + size, data.size() - size,
-                                            step.offset + static_cast<off_t>(size))) < 0)
-      return std::unexpected(file_failure("read", path, errno));
+  for (ssize_t count = 1; count > 0 && size < data.size(); size += static_cast<std::size_t>(count)) {
+    const off_t offset = step.offset + static_cast<off_t>(size);
+    count = file.is_open() ? ::pread(file.get(), data.data() + size, data.size() - size, offset) : -1;
+    if (count < 0) return std::unexpected(file_failure("read", path, errno));
+  }
   if (size < data.size())
     return std::unexpected(
         Failure{ErrorKind::io_error, "cannot copy " + path + ": it became shorter meanwhile; copy it again", EAGAIN});

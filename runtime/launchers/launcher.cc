@@ -124,7 +124,7 @@ std::string Launcher::last_error_line() {
 void Launcher::finish() {
   loop_.unwatch(socket_.get());
   shared_.slurm_queue.unwatch(pending_job_);
-  keeper_->note_running_agent();
+  if (keeper_) keeper_->note_running_agent();
   std::exchange(handlers_.finished, nullptr)(std::move(socket_));
 }
 

@@ -54,9 +54,11 @@ std::expected<std::string, std::string> read_host_file(const std::string& path) 
   const Fd file(::open((path.starts_with("~/") && home ? home + path.substr(1) : path).c_str(), O_RDONLY | O_CLOEXEC));
   std::string text(host_file_bytes_max + 1, '\0');
   std::size_t size = 0;
-  for (ssize_t count = 1; count > 0 && size < text.size(); size += static_cast<std::size_t>(count))
-    if (!file.is_open() || (count = ::read(file.get(), text.data() + size, text.size() - size)) < 0)
+  for (ssize_t count = 1; count > 0 && size < text.size(); size += static_cast<std::size_t>(count)) {
+    count = file.is_open() ? ::read(file.get(), text.data() + size, text.size() - size) : -1;
+    if (count < 0)
       return std::unexpected("cannot read the host file `" + printable(path) + "`: " + system_message(errno));
+  }
   text.resize(size);
   if (size > host_file_bytes_max || text.contains('\0'))
     return std::unexpected("`" + printable(path) +

@@ -56,7 +56,8 @@ def start_sshd(folder):
 def measure_hosts(bench):
     folder = pathlib.Path(bench.folder)
     (folder / "hosts").write_text("".join(f"h{n}\n" for n in range(HOSTS)))
-    ours = ["env", f"M31_SSH=ssh -F {folder}/ssh_config", bench.shell, "--connect"]
+    ours = ["env", f"M31_SSH=ssh -F {folder}/ssh_config", bench.shell,
+            "--connect"]
     each = ["-c", 'sh.each("echo answer", jail: False) | map(.output)']
     with start_sshd(folder) as server:
         try:

@@ -11,7 +11,8 @@ import shell  # noqa: E402
 
 # A call notes that it has begun, and ends when the file of its number exists.
 CALL = r'''fn call(n: Int):
-  sh("echo \(n) $$ >> begun; until [ -e \(n) ]; do sleep 0.01; done; [ ! -s \(n) ] && printf \(n)", jail: False)
+  sh("echo \(n) $$ >> begun; until [ -e \(n) ]; do sleep 0.01; done; " +
+     "[ ! -s \(n) ] && printf \(n)", jail: False)
 '''
 
 
@@ -48,7 +49,7 @@ class Parallel(shell.ShellTest):
         self.release(4, 3, 1, 0)
         self.assertEqual(process.stdout.read(), '["0", "1", "2", "3", "4"]\n')
 
-    def test_after_an_error_calls_finish_and_the_first_in_order_is_raised(self):
+    def test_after_errors_calls_finish_and_the_first_in_order_is_raised(self):
         process = self.begin("for x in spread(0..9) | parallel(call, jobs: 3):"
                              " print(x)")
         self.await_begun(0, 1, 2)
@@ -79,7 +80,7 @@ class Parallel(shell.ShellTest):
         shell.eventually(lambda: all(map(is_gone, self.begun(1))))
 
     def test_resume_repeats_only_the_calls_that_were_under_way(self):
-        code = 'print([0, 1, 1, 2, 3, 4] | parallel(call, jobs: 2, resume: "r"))'
+        code = 'print(parallel([0, 1, 1, 2, 3, 4], call, 2, resume: "r"))'
         self.release(0, 1)
         process = self.begin(code)
         self.await_begun(0, 1, 1, 2, 3)
@@ -96,22 +97,27 @@ class Parallel(shell.ShellTest):
     def test_resume_returns_values_of_any_kind_as_they_were(self):
         self.assert_prints(r'''
 type Shape = Dot() | Line(long: Duration)
-fn make(n: Int): {n: n / 3, shapes: [Dot(), Line(90min)], raw: b"\xff", done: sh.Done(n, "a\n\"\\(", ""), seen: [n: None]}
+fn make(n: Int): {n: n / 3, shapes: [Dot(), Line(90min)], raw: b"\xff",
+                  done: sh.Done(n, "a\n\"\\(", ""), seen: [n: None]}
 first = 0..3 | parallel(make, resume: "r")
-print(first == parallel(0..3, make, resume: "r"), fs.list("/parallel/r/*") | len)
+print(first == parallel(0..3, make, resume: "r"),
+      fs.list("/parallel/r/*") | len)
 for _ in 0..2: [1] | parallel(n => print("once"), resume: "s")''',
                            "True 3\nonce")
 
     def test_retries(self):
         self.assert_prints(r'''
-fn flaky(n: Int): sh("echo >> \(n); [ $(wc -l < \(n)) = 3 ] && printf \(n)", jail: False)
+fn flaky(n: Int):
+  sh("echo >> \(n); [ $(wc -l < \(n)) = 3 ] && printf \(n)", jail: False)
 print(0..2 | parallel(flaky, retries: 2))
-try: [7] | parallel(flaky, retries: 1) catch (e: ShellError): print(host.size("7"))''',
+try: [7] | parallel(flaky, retries: 1)
+catch (e: ShellError): print(host.size("7"))''',
                            '["0", "1"]\n2')
 
     def test_odd_arguments(self):
         self.assert_prints("0..0 | parallel(n => n) | len", "0")
-        self.assert_prints("sandbox({sys}).run(() => 0..3 | parallel(n => n) | sum)", "3")
+        self.assert_prints(
+            "sandbox({sys}).run(() => 0..3 | parallel(n => n) | sum)", "3")
         for arguments, said in [("jobs: -1", "negative"),
                                 ('resume: "../x"', "letters")]:
             self.assert_fails(

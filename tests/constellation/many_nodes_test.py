@@ -19,7 +19,8 @@ class ManyNodes(agents.AgentTest):
         for name in "ab":
             os.mkdir(self.path(name))
             self.nodes[name] = self.agent(
-                "--local", "1", "--cores", "2", "--name", name, "--label", "web",
+                "--local", "1", "--cores", "2", "--name", name,
+                "--label", "web",
                 prefix=["env", "-C", self.path(name)], WHO=name,
                 HOME=self.path(name))
         self.environment["M31_CONSTELLATION"] = "local"
@@ -39,7 +40,8 @@ class ManyNodes(agents.AgentTest):
         done = self.run_shell("--connect", "local:b,local:c,local:a", "-c", """
 rows = sh.each("echo $WHO; echo oh >&2; [ $WHO = a ] || exit 3")
 for r in rows: print(r.node, r.state, r.status, r.output, r.errors[0..2])
-print(sh.each("true", on: "web") | map(.node), sh.each("true", on: ["a"]) | len)""")
+print(sh.each("true", on: "web") | map(.node),
+      sh.each("true", on: ["a"]) | len)""")
         self.assertEqual(self.assert_ok(done).text.splitlines(), [
             "b failed 3 b oh", "c down None  un", "a ok 0 a oh",
             '["b", "a"] 1'])
@@ -87,7 +89,8 @@ print(sh("echo hey", on: "a", timeout: 1h).trim()); stdin | count""")
         for name in "ab":
             self.write(name + "/log", name + "1\n")
         process = self.begin("""fn show3():
-  for row in sh.follow("echo $$ > pid; exec tail -f log", jail: False) | take(3):
+  rows = sh.follow("echo $$ > pid; exec tail -f log", jail: False)
+  for row in rows | take(3):
     print(row.node, row.line)
 show3(); stdin | count""")
         self.assertEqual(sorted(process.stdout.readline() for _ in "ab"),
@@ -127,7 +130,7 @@ try: late.status.recv() catch (e: Timeout): print("late")
 print(p.status.recv(), q.status.recv())''', "b\né\tx\nTrue oh\nlate\n3 137")
 
     def test_a_started_program_ends_when_nobody_holds_it(self):
-        self.begin(f"""fn start():
+        self.begin("""fn start():
   p = sh.start("echo $$ > pid; echo up; exec sleep 600", jail: False, on: "a")
   p.output.recv()
 sys.gather([spawn start()]); stdin | count""")
@@ -135,8 +138,10 @@ sys.gather([spawn start()]); stdin | count""")
 
     def test_calls_on_a_label_go_to_the_least_busy_node(self):
         self.assert_prints('''
-meet = "touch ../$WHO.$$; until [ $(ls ../?.* | wc -l) = 6 ]; do sleep 0.01; done; echo $WHO"
-sys.gather([spawn sh(meet, jail: False, on: "web") for _ in 0..6]) | sort | join("") | words | join("")''',
+meet = ("touch ../$WHO.$$; until [ $(ls ../?.* | wc -l) = 6 ]; " +
+        "do sleep 0.01; done; echo $WHO")
+names = sys.gather([spawn sh(meet, jail: False, on: "web") for _ in 0..6])
+names | sort | join("") | words | join("")''',
                            "aaabbb")
 
     def test_a_tilde_is_the_home_folder_there(self):
@@ -144,7 +149,8 @@ sys.gather([spawn sh(meet, jail: False, on: "web") for _ in 0..6]) | sort | join
 host.mkdir("~/d", on: "a")
 host.write("~/d/f", b"\xff", on: "a")
 host.append("~/d/f", "x", on: "a")
-print(host.exists("~", on: "a"), host.size("~/d/f", on: "a"), host.readBytes("a/d/f"))
+print(host.exists("~", on: "a"), host.size("~/d/f", on: "a"),
+      host.readBytes("a/d/f"))
 host.remove("~/d/f", on: "a")
 host.exists("a/d/f")''', 'True 2 b"\\xffx"\nFalse')
 
@@ -165,7 +171,9 @@ _ = sys.gather([spawn goes("a", on: "a")])'''))
         os.symlink("sub", self.path("d/link"))
         os.chmod(self.path("d/sub"), 0o550)
         self.assert_prints('''
-for _ in 0..2: print(host.copy("d", "~/e", to: "web") | map(r => (r.state, r.files, r.bytes)))
+for _ in 0..2:
+  rows = host.copy("d", "~/e", to: "web")
+  print(rows | map(r => (r.state, r.files, r.bytes)))
 _ = host.copy("e", "back", from: sys.agents())
 _ = host.copy("e/none", "d/sub/empty", from: "a")''', "\n".join(
             ['[("ok", 3, 9000000), ("ok", 3, 9000000)]'] * 2))
@@ -195,14 +203,18 @@ _ = host.copy("e/none", "d/sub/empty", from: "a")''', "\n".join(
 
     def test_parallel_uses_all_nodes_and_retries_on_another(self):
         self.assert_prints('''
-meet = "touch ../$WHO.$$; until [ $(ls ../?.* | wc -l) -ge 4 ]; do sleep 0.01; done; printf $WHO"
-print(0..4 | parallel((_, node) => sh(meet, jail: False, on: node), on: "web") | sort)
-0..9 | parallel((_, node) => sh("[ $WHO = b ] && printf b", on: node), on: sys.agents(), retries: 1) | join("")''',
+meet = ("touch ../$WHO.$$; until [ $(ls ../?.* | wc -l) -ge 4 ]; " +
+        "do sleep 0.01; done; printf $WHO")
+print(0..4 | parallel((_, node) => sh(meet, jail: False, on: node),
+                      on: "web") | sort)
+0..9 | parallel((_, node) => sh("[ $WHO = b ] && printf b", on: node),
+                on: sys.agents(), retries: 1) | join("")''',
                            '["a", "a", "b", "b"]\nbbbbbbbbb')
 
     def test_parallel_repeats_a_lost_call_only_with_retries(self):
         process = self.begin(f'''
-fn call(n: Int, node: String): sh("[ $WHO = a ] || {{ {SLEEP}; }}; printf \\(n)", jail: False, on: node)
+fn call(n: Int, node: String):
+  sh("[ $WHO = a ] || {{ {SLEEP}; }}; printf \\(n)", jail: False, on: node)
 once = spawn parallel(0..6, call, on: "web", jobs: 1)
 print(0..6 | parallel(call, on: "web", jobs: 1, retries: 1) | join(""))
 try: once[1].recv() catch (e: Unknown): print("unknown")''')

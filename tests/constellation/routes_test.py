@@ -49,7 +49,7 @@ class Routes(agents.AgentTest):
             "m31sh", "--connect", "big", "-c", "sys.agents()[0].address"),
             "m31://big:3131")
 
-    def test_an_agent_that_starts_before_the_network_corrects_its_address(self):
+    def test_an_agent_started_before_the_network_corrects_its_address(self):
         self.write("hosts", "127.0.1.1 big\n")
         machines.sh("ip address flush dev eth0 scope global", self.big.as_root)
         self.assertIn("127.0.0.1", self.big.start_agent().invite())

@@ -37,7 +37,7 @@ class Slurm(crawl.CrawlTest):
         self.assertEqual(job.stdout.readline(), "up\n")
         return job
 
-    def test_agents_have_the_cores_of_their_jobs_which_end_with_the_shell(self):
+    def test_agents_have_their_jobs_cores_and_end_with_the_shell(self):
         self.assertEqual(self.cluster.output(
             "m31sh", "--connect", "slurm:2", "--slurm-args", "-c 3", "-c",
             'print([(n.name, n.cores) for n in sys.agents()])\n'
