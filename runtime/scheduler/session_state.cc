@@ -29,7 +29,9 @@ void SessionState::kill_running_cell() {
 
 void SessionState::emit(Event event) {
   if (sink) {
-    has_spoken = event.kind != Event::Kind::pause;
+    // A pause erases the progress bar, so the bar itself must not ask for one.
+    const bool is_bar = event.kind == Event::Kind::progress && !event.type && (event.done > 0 || event.total > 0);
+    if (!is_bar) has_spoken = event.kind != Event::Kind::pause;
     (*sink)(std::move(event));
   } else if (lost_errors && event.kind == Event::Kind::lost_error) {
     lost_errors(std::move(event));

@@ -149,6 +149,18 @@ for c in drop(cs, 2): c[0].send(1)
 while len(sys.fibrils()) > 1: sys.sleep(1ms)'''))
         self.assertEqual((done.text, done.complaint), ("caught\n", ""))
 
+    def test_the_progress_bar_stays_while_calls_are_under_way(self):
+        ours, terminal = os.openpty()
+        self.addCleanup(os.close, ours)
+        self.environment["TERM"] = "xterm"
+        self.release(0)
+        self.start("-c", CALL + "x = 0..2 | parallel(call)", stderr=terminal)
+        os.close(terminal)
+        shown = b""
+        while shown.count(b"1 of 2") < 3:
+            shown += os.read(ours, 4096)
+        self.assertNotIn(b"\r\x1b[K", shown[shown.index(b"1 of 2"):])
+
     def test_progress_takes_a_list_of_fibrils(self):
         self.assert_prints("[spawn Int.incr(i) for i in 0..3] | progress"
                            " | sys.gather | sum", "6")
