@@ -24,8 +24,9 @@ def compare(bench, name, commands, goal):
         raise SystemExit(f"{name}: the answers differ: {runs}")
     print(f"  {name:24}" + "".join(f"{who:>14} {run.seconds:5.2f} s"
                                    for who, run in runs.items()))
-    bench.goal(f"{name}, times {list(runs)[1]}",
-               ours.seconds / theirs.seconds, goal)
+    if goal:
+        bench.goal(f"{name}, times {list(runs)[1]}",
+                   ours.seconds / theirs.seconds, goal)
 
 
 def start_sshd(folder):
@@ -79,11 +80,12 @@ def measure(bench):
         print("  hosts: not measured, for sshd or parallel-ssh is missing")
     if not shutil.which("parallel"):
         return print("  programs: not measured, for GNU parallel is missing")
-    for jail in ("False", "True"):
+    # GNU parallel has no jail, so only the first is a comparison of equals.
+    for jail, goal in (("False", 0.5), ("True", None)):
         compare(bench, f"{PROGRAMS} programs, jail: {jail}", {
             "m31sh": [bench.shell, "-c",
                       f'0..{PROGRAMS} | parallel(n => sh("/bin/echo answer'
                       f' \\(n)", jail: {jail}).trim())'],
             "GNU parallel": ["env", f"PARALLEL_HOME={bench.folder}",
                              "parallel", "-k", "/bin/echo", "answer", ":::",
-                             *map(str, range(PROGRAMS))]}, 0.5)
+                             *map(str, range(PROGRAMS))]}, goal)
