@@ -8,17 +8,32 @@
 #include <cstring>
 #include <system_error>
 
+#include "runtime/drivers/beside.h"
 #include "runtime/drivers/call_queue.h"
 #include "runtime/drivers/http/http_proxy.h"
 
 namespace m31::runtime {
 namespace {
 
+constexpr unsigned requests_at_once_max = 64, to_one_host_max = 16;
+constexpr std::int64_t connect_timeout_ms_max = 15'000;
+constexpr std::int32_t redirects_max = 10;
+
 Failure too_late(const std::string& where, const HttpRequest& request) {
   return {ErrorKind::timeout, where + " was not fetched within the timeout of " + std::to_string(request.timeout_ms) + " ms"};
 }
 
 }  // namespace
+
+std::unique_ptr<HttpClient> make_http_client(IoThread& io, const NodeOptions& options) {
+  HttpLimits limits{.at_once_max = requests_at_once_max, .to_one_host_max = to_one_host_max};
+  limits.silence_ms = options.http_silence_ms;
+  limits.connect_timeout_ms = std::min<std::int64_t>(limits.silence_ms, connect_timeout_ms_max);
+  limits.body_bytes_max = static_cast<std::int64_t>(options.http_body_bytes_max);
+  limits.redirects_max = redirects_max;
+  const std::string& folder = options.plugin_directory;
+  return std::make_unique<HttpClient>(io, folder.empty() ? beside_executable("m31_http.so") : folder + "/m31_http.so", limits);
+}
 
 HttpClient::Transfer::~Transfer() {
   if (buffer) buffer->drop();
@@ -72,7 +87,7 @@ std::expected<void, Failure> HttpClient::load(NativeFibril& self) {
     loaded_ = Loaded::loading;
     bool ran = self.run_blocking(io_.pool(), [this] { read_plugin(); });
     if (ran && plugin_) {
-      M31HttpHost host{this, &watch, &set_timer, &body, &finished};
+      M31HttpHost host{this, &watch, &set_timer, &body, &head, &finished};
       const M31HttpLimits limits{limits_.connect_timeout_ms, limits_.body_bytes_max};
       http_ = plugin_->open(&host, &limits);
       if (!http_) load_error_ = "out of memory";
@@ -153,8 +168,9 @@ class HttpClient::Turn {
     has_it_ = waiting.is_next;
     if (!has_it_) client.waiting_.remove(&waiting);
   }
-  ~Turn() {
-    if (has_it_) client_.end_turn(host_);
+  ~Turn() { end(); }
+  void end() {
+    if (std::exchange(has_it_, false)) client_.end_turn(host_);
   }
   Turn(const Turn&) = delete;
   explicit operator bool() const { return has_it_; }
@@ -192,26 +208,29 @@ std::expected<HttpResponse, Failure> HttpClient::fetch_one(NativeFibril& self, c
   const std::string where = address == first ? first : first + " (redirected to " + address.substr(0, 300) + ")";
   auto host = find_host(self, where, url, deadline);
   if (!host) return std::unexpected(std::move(host.error()));
-  const Turn turn(*this, self, url, deadline);
+  Turn turn(*this, self, url, deadline);
   if (!turn) return std::unexpected(call_was_cancelled());
   Transfer transfer;
   transfer.waiter = &self;
+  if (asked.sink) transfer.sink = &asked.sink;
   std::uint64_t request = next_request_++;
   transfers_[request] = &transfer;
   const std::string headers = asked.header_lines();
   const M31HttpRequest what{address.c_str(), asked.method.c_str(), headers.c_str(), asked.body.view().data(), asked.body.view().size(),
-                            is_loopback(url.host), host->empty() ? nullptr : host->c_str()};
+                            is_loopback(url.host), host->empty() ? nullptr : host->c_str(), transfer.sink != nullptr};
   const bool started = plugin_->start(http_, request, &what);
-  const Wake wake = started ? wait_for_answer(self, request, transfer, deadline) : Wake::ready;
+  const Wake wake = started ? wait_for_answer(self, request, transfer, turn, deadline) : Wake::ready;
   transfers_.erase(request);
   if (!started) return std::unexpected(Failure{ErrorKind::io_error, address + " could not be requested: out of memory"});
-  if (!transfer.is_finished) {
-    plugin_->cancel(http_, request);
+  if (!transfer.is_finished) plugin_->cancel(http_, request);
+  if (!transfer.is_finished && transfer.wish != BodyWish::stop) {
     if (wake == Wake::cancelled) return std::unexpected(call_was_cancelled());
     const std::string limit = std::to_string(limits_.silence_ms) + " ms";
     if (transfer.received_bytes == 0) return std::unexpected(Failure{ErrorKind::timeout, where + " did not answer within " + limit});
-    return std::unexpected(Failure{ErrorKind::timeout, where + " fell silent: after " + std::to_string(transfer.body_bytes) + " bytes of its answer nothing came for " + limit});
+    return std::unexpected(Failure{ErrorKind::timeout, where + " fell silent: after " + std::to_string(transfer.sink ? transfer.received_bytes : transfer.body_bytes) +
+                                                   " bytes of its answer nothing came for " + limit});
   }
+  if (transfer.wish == BodyWish::stop) transfer.outcome = M31_HTTP_OK;
   if (transfer.outcome != M31_HTTP_OK || (asked.checks_status && transfer.response.status >= 400)) return std::unexpected(explain(where, transfer));
   redirect = std::move(transfer.redirect);
   transfer.response.url = address;
@@ -220,12 +239,17 @@ std::expected<HttpResponse, Failure> HttpClient::fetch_one(NativeFibril& self, c
 }
 
 // Until it is finished, or nothing has come for too long. That is looked at now and then: a byte is worth no timer of its own.
-Wake HttpClient::wait_for_answer(NativeFibril& self, std::uint64_t request, Transfer& transfer, SteadyTime deadline) {
+Wake HttpClient::wait_for_answer(NativeFibril& self, std::uint64_t request, Transfer& transfer, Turn& turn, SteadyTime deadline) {
   const std::chrono::milliseconds silence(limits_.silence_ms), look_every = std::max(silence / 10, std::chrono::milliseconds(1));
   SteadyTime heard_at = std::chrono::steady_clock::now(), look_at = heard_at + look_every;
-  while (!transfer.is_finished) {
+  while (!transfer.is_finished && transfer.wish != BodyWish::stop) {
     const Wake wake = self.park(deadline == SteadyTime::max() ? look_at : deadline);
     if (wake == Wake::cancelled) return wake;
+    if (transfer.wish == BodyWish::pause) {
+      turn.end();                                // Nobody knows for how long, so it must not keep others waiting.
+      heard_at = std::chrono::steady_clock::now();
+      io_.post([this, request] { plugin_->resume(http_, request); });   // libcurl needs a larger stack than this one.
+    }
     if (transfer.is_finished || wake == Wake::ready) continue;
     if (deadline != SteadyTime::max()) return Wake::timed_out;
     look_at = std::chrono::steady_clock::now() + look_every;
@@ -297,8 +321,21 @@ int HttpClient::body(void* context, std::uint64_t request, const char* bytes, st
                      std::int64_t expected_bytes) {
   auto* self = static_cast<HttpClient*>(context);
   auto found = self->transfers_.find(request);
-  return found != self->transfers_.end() &&
-         found->second->append({bytes, size_bytes}, expected_bytes, self->limits_.body_bytes_max);
+  if (found == self->transfers_.end()) return M31_HTTP_STOP;
+  Transfer& transfer = *found->second;
+  if (!transfer.sink || transfer.response.status >= 300)
+    return transfer.append({bytes, size_bytes}, expected_bytes, self->limits_.body_bytes_max) ? M31_HTTP_MORE : M31_HTTP_STOP;
+  if (transfer.wish != BodyWish::stop) transfer.wish = (*transfer.sink)(transfer.response, {bytes, size_bytes});
+  if (transfer.wish == BodyWish::stop) transfer.waiter->wake();
+  return transfer.wish == BodyWish::more ? M31_HTTP_MORE : transfer.wish == BodyWish::pause ? M31_HTTP_PAUSE : M31_HTTP_STOP;
+}
+
+void HttpClient::head(void* context, std::uint64_t request, std::int32_t status, const char* headers) {
+  auto* self = static_cast<HttpClient*>(context);
+  const auto found = self->transfers_.find(request);
+  if (found == self->transfers_.end()) return;
+  found->second->response.status = status;
+  found->second->response.header_lines = headers;
 }
 
 void HttpClient::finished(void* context, std::uint64_t request, const M31HttpResult* result) {

@@ -12,6 +12,7 @@
 #include <expected>
 #include <functional>
 #include <list>
+#include <memory>
 #include <string>
 #include <unordered_map>
 #include <vector>
@@ -23,6 +24,7 @@
 #include "runtime/drivers/http/http_names.h"
 #include "runtime/io/io_thread.h"
 #include "runtime/plugins/http/http_abi.h"
+#include "runtime/session.h"
 
 namespace m31::runtime {
 
@@ -58,6 +60,8 @@ class HttpClient {
     std::string reason, message, redirect;
     data::Buffer* buffer = nullptr;
     std::size_t body_bytes = 0;
+    const BodySink* sink = nullptr;
+    BodyWish wish = BodyWish::more;              // The sink said this last.
 
     ~Transfer();
     bool append(std::string_view bytes, std::int64_t expected_bytes, std::int64_t limit_bytes);
@@ -77,7 +81,7 @@ class HttpClient {
   std::expected<std::string, Failure> find_host(NativeFibril& self, const std::string& where, const Url& url, SteadyTime deadline);
   bool take_turn(const std::string& host);
   void end_turn(const std::string& host);
-  Wake wait_for_answer(NativeFibril& self, std::uint64_t request, Transfer& transfer, SteadyTime deadline);
+  Wake wait_for_answer(NativeFibril& self, std::uint64_t request, Transfer& transfer, Turn& turn, SteadyTime deadline);
   std::expected<void, Failure> load(NativeFibril& self);
   void read_plugin();                                   // on the pool
   Failure explain(const std::string& where, const Transfer& transfer) const;
@@ -85,6 +89,7 @@ class HttpClient {
   static void watch(void* context, int fd, unsigned events);
   static void set_timer(void* context, std::int64_t after_ms);
   static int body(void* context, std::uint64_t request, const char* bytes, std::size_t size_bytes, std::int64_t expected_bytes);
+  static void head(void* context, std::uint64_t request, std::int32_t status, const char* headers);
   static void finished(void* context, std::uint64_t request, const M31HttpResult* result);
 
   IoThread& io_;
@@ -103,5 +108,7 @@ class HttpClient {
   unsigned turns_taken_ = 0;
   std::list<Waiting*> waiting_;                // for a turn, first come first
 };
+
+std::unique_ptr<HttpClient> make_http_client(IoThread& io, const NodeOptions& options);
 
 }  // namespace m31::runtime

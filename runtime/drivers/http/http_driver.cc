@@ -1,5 +1,4 @@
 // The driver `http`: requests, and the links of pages.
-#include "runtime/drivers/beside.h"
 #include "runtime/drivers/call_queue.h"
 #include "runtime/drivers/drivers.h"
 #include "runtime/drivers/http/http_client.h"
@@ -13,9 +12,6 @@ using data::Datum;
 using data::DatumKind;
 
 constexpr unsigned calls_at_once_max = 1000;     // most of them wait: for a name, or for their turn
-constexpr unsigned requests_at_once_max = 64, to_one_host_max = 16;
-constexpr std::int64_t connect_timeout_ms_max = 15'000;
-constexpr std::int32_t redirects_max = 10;
 
 // Fields of `type Response` (share/m31/http.m31), in order; an Answer has the headers behind them.
 enum ResponseField : std::size_t { field_url, field_status, field_content_type, field_body, response_fields };
@@ -37,26 +33,12 @@ Datum map_of_headers(const HttpHeaders& headers) {
   return Datum::of_pairs(std::move(entries));
 }
 
-std::string plugin_path(const NodeOptions& options) {
-  if (options.plugin_directory.empty()) return beside_executable("m31_http.so");
-  return options.plugin_directory + "/m31_http.so";
-}
-
-HttpLimits limits_of(const NodeOptions& options) {
-  HttpLimits limits{.at_once_max = requests_at_once_max, .to_one_host_max = to_one_host_max};
-  limits.silence_ms = options.http_silence_ms;
-  limits.connect_timeout_ms = std::min<std::int64_t>(limits.silence_ms, connect_timeout_ms_max);
-  limits.body_bytes_max = static_cast<std::int64_t>(options.http_body_bytes_max);
-  limits.redirects_max = redirects_max;
-  return limits;
-}
-
 class HttpDriver final : public Driver {
  public:
   HttpDriver(IoThread& io, const NodeOptions& options, std::shared_ptr<ParseClient> parsers)
       : io_(io),
         parsers_(std::move(parsers)),
-        client_(io, plugin_path(options), limits_of(options)),
+        client_(make_http_client(io, options)),
         requests_(io, calls_at_once_max, [this](NativeFibril& self, const Call& call) { return request(self, call); }) {}
   ~HttpDriver() override { io_.stop(); }
 
@@ -82,7 +64,7 @@ class HttpDriver final : public Driver {
   Reply request(NativeFibril& self, const Call& call) {
     const bool is_plain = call.operation == "http.req";
     if (call.args.size() != (is_plain ? 1 : 2) || call.args[0].kind != DatumKind::text) return std::unexpected(misused(call));
-    auto response = client_.fetch(self, call.args[0].text.view(), is_plain ? HttpRequest() : request_of(call.args[1]), call.allows);
+    auto response = client_->fetch(self, call.args[0].text.view(), is_plain ? HttpRequest() : request_of(call.args[1]), call.allows);
     if (!response) return std::unexpected(std::move(response.error()));
     std::vector<Datum> fields(response_fields);
     fields[field_url] = Datum::of_text(std::string_view(response->url));
@@ -109,7 +91,7 @@ class HttpDriver final : public Driver {
 
   IoThread& io_;
   std::shared_ptr<ParseClient> parsers_;
-  HttpClient client_;
+  std::unique_ptr<HttpClient> client_;
   CallQueue requests_;
 };
 

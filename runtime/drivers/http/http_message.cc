@@ -1,6 +1,7 @@
 #include "runtime/drivers/http/http_message.h"
 
 #include <algorithm>
+#include <charconv>
 #include <unordered_map>
 
 #include "kernel/base/utf8.h"
@@ -73,6 +74,18 @@ HttpHeaders HttpResponse::headers() const {
     all[place->second].second.append(is_new ? "" : ", ").append(words::trim(line.substr(colon + 1)));
   }
   return all;
+}
+
+std::string HttpResponse::header(std::string_view lower_name) const {
+  for (auto& [name, value] : headers())
+    if (name == lower_name) return std::move(value);
+  return {};
+}
+
+std::optional<std::uint64_t> whole_number(std::string_view text) {
+  std::uint64_t number = 0;
+  const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), number);
+  return error == std::errc() && end == text.data() + text.size() ? std::optional(number) : std::nullopt;
 }
 
 std::string media_type(std::string_view sent) {

@@ -1,6 +1,9 @@
 // What is sent over HTTP and what comes back, and the rules for their headers (RFC 9110). Pure.
 #pragma once
 
+#include <cstdint>
+#include <functional>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <utility>
@@ -12,12 +15,21 @@ namespace m31::runtime {
 
 using HttpHeaders = std::vector<std::pair<std::string, std::string>>;
 
+struct HttpResponse;
+
+// A sink takes the body of a successful response as it comes, without decoding it. After `pause` the same bytes are
+// offered again when the fibril that waits for the response is woken. After `stop` the response counts as complete.
+// It is called from within libcurl, so it must neither wait nor make a request.
+enum class BodyWish : std::uint8_t { more, pause, stop };
+using BodySink = std::function<BodyWish(const HttpResponse& head, std::string_view bytes)>;
+
 struct HttpRequest {
   std::string method = "GET";
   HttpHeaders headers;
   data::Text body;
   std::int64_t timeout_ms = 0;  // for all of it, in the place of the limit for silence; 0: none
   bool checks_status = true;    // 400 and more is a failure
+  BodySink sink;                // If it is null, the body is in the response.
 
   // Why it cannot be sent; empty: it can. A `Host` would lead past a sandbox's list of addresses.
   std::string fault(bool may_name_host) const;
@@ -34,8 +46,12 @@ struct HttpResponse {
   std::string header_lines;
   data::Text body;
 
-  HttpHeaders headers() const;  // names in lower case, each once
+  HttpHeaders headers() const;                            // names in lower case, each once
+  std::string header(std::string_view lower_name) const;  // It is empty if there is none.
 };
+
+// Returns the number in a header that has only digits.
+std::optional<std::uint64_t> whole_number(std::string_view text);
 
 // "Text/HTML; charset=utf-8" -> "text/html"
 std::string media_type(std::string_view sent);

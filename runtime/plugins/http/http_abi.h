@@ -16,7 +16,7 @@
 extern "C" {
 #endif
 
-#define M31_HTTP_ABI 4u
+#define M31_HTTP_ABI 5u
 
 enum M31HttpOutcome {
   M31_HTTP_OK = 0,         /* an answer came, whatever its status */
@@ -32,6 +32,9 @@ enum M31HttpOutcome {
 
 enum { M31_HTTP_READ = 1, M31_HTTP_WRITE = 2, M31_HTTP_ERROR = 4 };
 
+/* What the host wants after a part of a body. After a pause, the same part is offered again. */
+enum { M31_HTTP_STOP = 0, M31_HTTP_MORE = 1, M31_HTTP_PAUSE = 2 };
+
 typedef struct M31HttpRequest {
   const char* url;         /* absolute */
   const char* method;
@@ -40,6 +43,7 @@ typedef struct M31HttpRequest {
   size_t body_bytes;
   int direct;              /* through no proxy */
   const char* addresses;   /* "host:port:address,.." of the host or proxy that is connected to; null: libcurl looks for them, on a thread */
+  int is_raw;              /* The body is neither decoded nor limited in size, and the host may pause it. */
 } M31HttpRequest;
 
 typedef struct M31HttpResult {
@@ -57,8 +61,10 @@ typedef struct M31HttpHost {
   void* context;
   void (*watch)(void* context, int fd, unsigned events);   /* 0: no longer */
   void (*set_timer)(void* context, int64_t after_ms);      /* replaces the one before; -1: none */
-  /* More of a body, decoded. expected_bytes: what the answer says its whole size is, or -1. 0: refuse the rest. */
+  /* More of a body, decoded. expected_bytes: what the answer says its whole size is, or -1. */
   int (*body)(void* context, uint64_t request, const char* bytes, size_t size_bytes, int64_t expected_bytes);
+  /* The status and the headers of the answer to a raw request, before the first part of its body. */
+  void (*head)(void* context, uint64_t request, int32_t status, const char* headers);
   void (*finished)(void* context, uint64_t request, const M31HttpResult* result);
 } M31HttpHost;
 
@@ -74,6 +80,7 @@ typedef struct M31HttpPlugin {
   /* 0: could not be started, and `finished` will not be called. */
   int (*start)(M31Http* http, uint64_t request, const M31HttpRequest* what);
   int64_t (*received)(M31Http* http, uint64_t request);                     /* bytes so far in both directions, headers too */
+  void (*resume)(M31Http* http, uint64_t request);                          /* after a pause; it may have ended since */
   void (*cancel)(M31Http* http, uint64_t request);                          /* `finished` will not be called */
   void (*on_fd)(M31Http* http, int fd, unsigned events);
   void (*on_timer)(M31Http* http);

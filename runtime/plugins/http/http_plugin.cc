@@ -6,6 +6,7 @@
 #include <sstream>
 #include <string>
 #include <unordered_map>
+#include <utility>
 
 #include "runtime/plugins/http/content_decoder.h"
 #include "runtime/plugins/http/http_abi.h"
@@ -18,6 +19,7 @@ struct Request {
   std::size_t header_bytes = 0;         // that came
   std::uint64_t id = 0;
   bool refused = false;                 // the host wanted no more of the body
+  bool has_told_head = false;
   std::string reason, answered_headers;
   std::optional<m31::runtime::ContentDecoder> decoder;   // It is made when the body begins.
   char error[CURL_ERROR_SIZE] = "";
@@ -65,6 +67,19 @@ size_t on_body(char* bytes, size_t, size_t size_bytes, void* context) {
     return !request->refused;
   });
   return is_taken ? size_bytes : 0;
+}
+
+size_t on_raw_body(char* bytes, size_t, size_t size_bytes, void* context) {
+  auto* request = static_cast<Request*>(context);
+  const M31HttpHost& host = request->owner->host;
+  if (!std::exchange(request->has_told_head, true)) {
+    long status = 0;
+    curl_easy_getinfo(request->easy, CURLINFO_RESPONSE_CODE, &status);
+    host.head(host.context, request->id, static_cast<std::int32_t>(status), request->answered_headers.c_str());
+  }
+  const int wish = host.body(host.context, request->id, bytes, size_bytes, -1);
+  request->refused = wish == M31_HTTP_STOP;
+  return wish == M31_HTTP_MORE ? size_bytes : wish == M31_HTTP_PAUSE ? CURL_WRITEFUNC_PAUSE : 0;
 }
 
 // Keeps the headers, and the words after the status: "HTTP/1.1 404 Not Found".
@@ -216,12 +231,14 @@ int start(M31Http* http, std::uint64_t id, const M31HttpRequest* what) {
   curl_easy_setopt(easy, CURLOPT_QUICK_EXIT, 1L);            // a thread of its that looks for a host is not waited for
   curl_easy_setopt(easy, CURLOPT_CONNECTTIMEOUT_MS, static_cast<long>(http->limits.connect_timeout_ms));
   // libcurl would apply the limit to the Content-Length of a response to HEAD, which has no body.
-  if (std::string_view(what->method) != "HEAD") curl_easy_setopt(easy, CURLOPT_MAXFILESIZE_LARGE, static_cast<curl_off_t>(http->limits.body_bytes_max));
-  curl_easy_setopt(easy, CURLOPT_ACCEPT_ENCODING, m31::runtime::ContentDecoder::accepted);
+  if (std::string_view(what->method) != "HEAD" && !what->is_raw) curl_easy_setopt(easy, CURLOPT_MAXFILESIZE_LARGE, static_cast<curl_off_t>(http->limits.body_bytes_max));
+  curl_easy_setopt(easy, CURLOPT_ACCEPT_ENCODING, what->is_raw ? "identity" : m31::runtime::ContentDecoder::accepted);
   curl_easy_setopt(easy, CURLOPT_HTTP_CONTENT_DECODING, 0L);
-  curl_easy_setopt(easy, CURLOPT_HTTP_VERSION, static_cast<long>(CURL_HTTP_VERSION_2TLS));
+  // HTTP/2 would put all ranges on one connection, and buffer what comes for a paused one.
+  curl_easy_setopt(easy, CURLOPT_HTTP_VERSION, static_cast<long>(what->is_raw ? CURL_HTTP_VERSION_1_1 : CURL_HTTP_VERSION_2TLS));
+  if (what->is_raw) curl_easy_setopt(easy, CURLOPT_BUFFERSIZE, 256L << 10);
   curl_easy_setopt(easy, CURLOPT_USERAGENT, "m31/" M31_VERSION);
-  curl_easy_setopt(easy, CURLOPT_WRITEFUNCTION, on_body);
+  curl_easy_setopt(easy, CURLOPT_WRITEFUNCTION, what->is_raw ? on_raw_body : on_body);
   curl_easy_setopt(easy, CURLOPT_WRITEDATA, request.get());
   curl_easy_setopt(easy, CURLOPT_HEADERFUNCTION, on_header);
   curl_easy_setopt(easy, CURLOPT_HEADERDATA, request.get());
@@ -246,6 +263,10 @@ std::int64_t received(M31Http* http, std::uint64_t id) {
   return body_bytes + header_bytes + sent_bytes;
 }
 
+void resume(M31Http* http, std::uint64_t id) {
+  if (const auto found = http->requests.find(id); found != http->requests.end()) curl_easy_pause(found->second->easy, CURLPAUSE_CONT);
+}
+
 void on_fd(M31Http* http, int fd, unsigned events) {
   int running = 0;
   int mask = (events & M31_HTTP_READ ? CURL_CSELECT_IN : 0) | (events & M31_HTTP_WRITE ? CURL_CSELECT_OUT : 0) |
@@ -266,7 +287,7 @@ void close(M31Http* http) {
   delete http;
 }
 
-constexpr M31HttpPlugin plugin{open, start, received, drop, on_fd, on_timer, close};
+constexpr M31HttpPlugin plugin{open, start, received, resume, drop, on_fd, on_timer, close};
 
 }  // namespace
 
