@@ -30,6 +30,7 @@ const char* noun(ParseTask task) {
     case ParseTask::write_xlsx: return "table";
     case ParseTask::sql: return "query";
     case ParseTask::links: return "page";
+    case ParseTask::s3_listing: return "listing";
     case ParseTask::unzip:
     case ParseTask::files: return "archive";
     case ParseTask::gunzip: return "gzip data";

@@ -15,6 +15,7 @@
 #include "runtime/parse/confine.h"
 #include "runtime/parse/links.h"
 #include "runtime/parse/parse_frame.h"
+#include "runtime/parse/s3_listing.h"
 #include "runtime/parse/tables.h"
 
 namespace m31::runtime {
@@ -58,6 +59,7 @@ ParseResult perform(const ParseRequestHead& head, std::string_view base, std::st
     case ParseTask::read_xlsx: return read_xlsx(base, body, head.entries_max, payload);
     case ParseTask::write_xlsx: return write_xlsx(body, payload);
     case ParseTask::sql: return run_sql(base, body, payload);
+    case ParseTask::s3_listing: return read_s3_listing(body, payload);
   }
   return std::unexpected(Refusal{ParseVerdict::bad_data, "unknown task"});
 }
@@ -66,7 +68,7 @@ ParseResult perform(const ParseRequestHead& head, std::string_view base, std::st
 bool serve_one() {
   ParseRequestHead head;
   if (!read_all(reinterpret_cast<char*>(&head), sizeof head) || head.magic != parse_magic) return false;
-  limit_processor_time(head.task >= ParseTask::write_xlsx ? long_task_s : processor_time_s);
+  limit_processor_time(head.task == ParseTask::write_xlsx || head.task == ParseTask::sql ? long_task_s : processor_time_s);
   std::size_t size_bytes = head.base_bytes + head.body_bytes;
   std::unique_ptr<char[]> input(new char[size_bytes]);
   if (!read_all(input.get(), size_bytes)) return false;

@@ -27,7 +27,7 @@ ORDER = {
                "words/csv", "words/json", "words/flows", "words",
                "checker", "checker/infer", "assist"],
     "runtime": ["", "concurrency", "addresses", "io", "parse", "jail", "plugins/duck", "plugins/http", "plugins/json", "sandbox", "drivers",
-                "drivers/http", "drivers/sh", "drivers/store", "launchers", "wire", "offload", "constellation", "channels", "fibrils",
+                "drivers/http", "drivers/objects", "drivers/sh", "drivers/store", "launchers", "wire", "offload", "constellation", "channels", "fibrils",
                 "fault_injection", "liveness", "scheduler", "node", "inspect", "session", "remote"],
     "shell": ["editor", "", "prompt", "tools", "lsp"],
 }
@@ -59,7 +59,7 @@ HOMES = [
     (r"simdjson\.h", r"runtime/plugins/json/.*\.cc"),
     (r"utf8proc\.h", r"(kernel|shell|runtime/parse)/.*\.cc"),
     (r"xxhash\.h", r"(kernel|store|runtime)/.*\.cc"),
-    (r"sodium/.*", r"(kernel/words|runtime/(wire|constellation))/.*\.cc"),
+    (r"sodium/.*", r"(kernel/words|runtime/(wire|constellation|drivers/objects))/.*\.cc"),
     (r"re2/.*", r"(kernel/words/.*|runtime/session/typed_lines)\.cc"),
     (r"CLI/.*", r"(shell|agent)/.*\.cc"),
     (r"nlohmann/.*", r"(shell/.*\.cc|jupyter/.*)"),

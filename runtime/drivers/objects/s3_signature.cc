@@ -1,0 +1,90 @@
+#include "runtime/drivers/objects/s3_signature.h"
+
+#include <fmt/chrono.h>
+#include <fmt/format.h>
+#include <sodium/crypto_auth_hmacsha256.h>
+#include <sodium/crypto_hash_sha256.h>
+
+#include <algorithm>
+#include <array>
+#include <vector>
+
+namespace m31::runtime {
+namespace {
+
+using Digest = std::array<unsigned char, crypto_hash_sha256_BYTES>;
+
+const unsigned char* bytes_of(std::string_view text) { return reinterpret_cast<const unsigned char*>(text.data()); }
+std::string hex(const Digest& digest) { return fmt::format("{:02x}", fmt::join(digest, "")); }
+
+Digest sha256(std::string_view text) {
+  Digest digest{};
+  crypto_hash_sha256(digest.data(), bytes_of(text), text.size());
+  return digest;
+}
+
+Digest hmac(const unsigned char* key, std::size_t key_bytes, std::string_view text) {
+  crypto_auth_hmacsha256_state state;
+  Digest digest{};
+  crypto_auth_hmacsha256_init(&state, key, key_bytes);
+  crypto_auth_hmacsha256_update(&state, bytes_of(text), text.size());
+  crypto_auth_hmacsha256_final(&state, digest.data());
+  return digest;
+}
+
+// `query` is empty or starts with a question mark.
+std::string canonical_query(std::string_view query) {
+  std::vector<std::pair<std::string_view, std::string_view>> parameters;
+  while (query.size() > 1) {
+    const std::string_view parameter = query.substr(1, query.find('&', 1) - 1);
+    const std::size_t equals = std::min(parameter.find('='), parameter.size());
+    parameters.emplace_back(parameter.substr(0, equals), parameter.substr(std::min(equals + 1, parameter.size())));
+    query.remove_prefix(parameter.size() + 1);
+  }
+  std::ranges::sort(parameters);
+  std::string canonical;
+  for (const auto& [name, value] : parameters)
+    canonical += fmt::format("{}{}={}", canonical.empty() ? "" : "&", name, value);
+  return canonical;
+}
+
+}  // namespace
+
+std::string aws_encoded(std::string_view text, std::string_view kept) {
+  std::string encoded;
+  for (const char c : text) {
+    const auto byte = static_cast<unsigned char>(c);
+    if ((byte < 0x80 && std::isalnum(byte) != 0) || std::string_view("-._~").contains(c) || kept.contains(c))
+      encoded += c;
+    else
+      encoded += fmt::format("%{:02X}", byte);
+  }
+  return encoded;
+}
+
+HttpHeaders sign_s3_get(const Url& url, const AwsCredentials& credentials, std::string_view region, std::time_t now) {
+  const std::string moment = fmt::format("{:%Y%m%dT%H%M%SZ}", fmt::gmtime(now)), day = moment.substr(0, 8);
+  const std::string body_hash = hex(sha256(""));
+  HttpHeaders headers{{"x-amz-content-sha256", body_hash}, {"x-amz-date", moment}};
+  if (!credentials.session_token.empty()) headers.emplace_back("x-amz-security-token", credentials.session_token);
+
+  std::string names = "host", lines = fmt::format("host:{}{}{}\n", url.host, url.port.empty() ? "" : ":", url.port);
+  for (const auto& [name, value] : headers) {
+    names += ";" + name;
+    lines += fmt::format("{}:{}\n", name, value);
+  }
+  const std::string request =
+      fmt::format("GET\n{}\n{}\n{}\n{}\n{}", url.path, canonical_query(url.query), lines, names, body_hash);
+  const std::string scope = fmt::format("{}/{}/s3/aws4_request", day, region);
+  const std::string signed_text = fmt::format("AWS4-HMAC-SHA256\n{}\n{}\n{}", moment, scope, hex(sha256(request)));
+
+  const std::string secret = "AWS4" + credentials.secret_key;
+  Digest digest = hmac(bytes_of(secret), secret.size(), day);
+  for (const std::string_view step : std::array<std::string_view, 4>{region, "s3", "aws4_request", signed_text})
+    digest = hmac(digest.data(), digest.size(), step);
+  headers.emplace_back("authorization", fmt::format("AWS4-HMAC-SHA256 Credential={}/{},SignedHeaders={},Signature={}",
+                                                    credentials.key_id, scope, names, hex(digest)));
+  return headers;
+}
+
+}  // namespace m31::runtime

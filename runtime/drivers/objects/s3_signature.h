@@ -1,0 +1,21 @@
+// Signs requests to S3 with AWS Signature Version 4. libcurl 7.88 can sign too, but it does not make queries canonical.
+#pragma once
+
+#include <ctime>
+#include <string>
+#include <string_view>
+
+#include "runtime/addresses/url.h"
+#include "runtime/drivers/http/http_message.h"
+#include "runtime/drivers/objects/aws_settings.h"
+
+namespace m31::runtime {
+
+// Percent-encodes every byte but letters, digits, "-._~" and those in `kept`.
+std::string aws_encoded(std::string_view text, std::string_view kept = {});
+
+// Returns the headers that authorise a GET. Other headers are not signed, so a proxy may change them.
+// REQUIRES: the path, and the names and values in the query, were encoded by aws_encoded.
+HttpHeaders sign_s3_get(const Url& url, const AwsCredentials& credentials, std::string_view region, std::time_t now);
+
+}  // namespace m31::runtime
