@@ -236,8 +236,10 @@ class StreamSource final : public FlowSource {
   State poll(vm::Fibril& fibril) override { return next_chunk(fibril, true); }
   bool can_look() const override { return true; }
   State look(vm::Fibril& fibril) override { return next_chunk(fibril, false); }
-  // Only regular files can be read twice.
-  std::size_t text_count() const override { return flow_->from == Flow::From::files && is_all_there() ? flow_->paths.size() : 0; }
+  // Only regular files and objects can be read twice.
+  std::size_t text_count() const override {
+    return (flow_->from == Flow::From::files || flow_->from == Flow::From::objects) && is_all_there() ? flow_->paths.size() : 0;
+  }
   ChunkSource* open_texts(std::size_t first, std::size_t end, const std::function<void()>& wake) const override {
     auto* const part = new StreamSource(producer_->reopen(*flow_, first, end), flow_, wake ? [wake](vm::Fibril&) { return wake; } : make_wake_);
     part->is_part_ = true;
@@ -305,8 +307,8 @@ std::string plan_of(const Flow& flow) {
   constexpr std::size_t named_max = 3;
   const std::string size = flow.total > 0 ? ", " + size_text(flow.total) : "";
   if (flow.from == Flow::From::descriptor) return flow.paths[0] + size;
-  std::string text = std::to_string(flow.paths.size()) + (flow.from == Flow::From::stored ? " stored" : "") + (flow.paths.size() == 1 ? " file" : " files") +
-                     (flow.from == Flow::From::stored ? "" : " of this machine") + size;
+  std::string text = std::to_string(flow.paths.size()) + (flow.from == Flow::From::stored ? " stored" : flow.from == Flow::From::objects ? " remote" : "") +
+                     (flow.paths.size() == 1 ? " file" : " files") + (flow.from == Flow::From::files ? " of this machine" : "") + size;
   for (std::size_t i = 0; i < std::min(flow.paths.size(), named_max); ++i) text += (i ? ", " : ": ") + flow.paths[i];
   return text + (flow.paths.size() > named_max ? ", .." : "");
 }

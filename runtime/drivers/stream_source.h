@@ -22,6 +22,7 @@
 
 #include "kernel/vm/native.h"
 #include "runtime/drivers/chunk_intake.h"
+#include "runtime/drivers/driver.h"
 #include "runtime/io/io_thread.h"
 
 namespace m31::runtime {
@@ -37,7 +38,7 @@ using Refusal = std::string (*)(vm::Fibril& fibril, std::string_view capability)
 // What a source reads, and how far its consumer has come: for explain, fs.import and the progress bar. The first four are set
 // before anybody else sees it; any thread may look at the others.
 struct Flow {
-  enum class From : std::uint8_t { descriptor, files, stored, space } from = From::descriptor;
+  enum class From : std::uint8_t { descriptor, files, stored, objects, space } from = From::descriptor;
   std::vector<std::string> paths;          // of files; of a descriptor and a space its name
   vm::About about;
   std::uint64_t total = 0;                 // bytes, of a space records, as far as is known before; 0: not known
@@ -59,6 +60,13 @@ class ChunkProducer {
   virtual std::shared_ptr<ChunkProducer> reopen(const Flow&, std::size_t, std::size_t) const { return nullptr; }
   ChunkIntake intake;
 };
+
+// An opened flow, on its way from a driver's thread to the processor that makes a value of it.
+struct OpenedFlow {
+  std::shared_ptr<ChunkProducer> producer;
+  std::shared_ptr<Flow> flow;
+};
+using FlowOpened = std::function<void(std::expected<OpenedFlow, Failure>)>;
 
 class FlowSource : public vm::ChunkSource {
  public:

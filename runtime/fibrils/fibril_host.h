@@ -13,6 +13,7 @@
 #include <vector>
 
 #include "kernel/vm/host.h"
+#include "runtime/drivers/stream_source.h"
 #include "runtime/sandbox/sandbox.h"
 
 namespace m31::runtime {
@@ -92,7 +93,9 @@ class FibrilHost final : public vm::Host {
   Call question_of(vm::HostCall& call, std::string_view name);   // without its arguments
   void ask_driver(Driver& driver, FibrilRecord& fibril, Call question);
   vm::HostStatus open_files(vm::HostCall& call);
+  FlowOpened await_flow(vm::HostCall& call, std::string_view capability);   // The fibril waits until the result is called.
   vm::HostStatus open_stored(vm::HostCall& call);
+  vm::HostStatus open_objects(vm::HostCall& call);
   vm::HostStatus open_space(vm::HostCall& call);
   vm::HostStatus import_files(vm::HostCall& call);
   // Programs of the machine (host_programs.cc). The first may move what the arguments of the call are.

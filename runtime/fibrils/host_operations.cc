@@ -13,6 +13,7 @@
 #include "runtime/drivers/beside.h"
 #include "runtime/drivers/host_files.h"
 #include "runtime/drivers/json_loader.h"
+#include "runtime/drivers/objects/object_driver.h"
 #include "runtime/drivers/store/record_flow.h"
 #include "runtime/drivers/store/stored_driver.h"
 #include "runtime/drivers/stream_source.h"
@@ -34,7 +35,7 @@ using vm::HostStatus;
 namespace {
 
 enum class Builtin : std::uint8_t {
-  args, bytecode, cd, clock_now, clock_ticks, duck, exit, files, flush, info, inspect, print, progress, random_float, random_int, records, script, show,
+  args, bytecode, cd, clock_now, clock_ticks, duck, exit, files, flush, info, inspect, objects, print, progress, random_float, random_int, records, script, show,
   sh_close, sh_flow, sh_keep, sh_lines, sh_start, sh_status, sh_stop, sh_write, sleep, stdin_, stored_files, stored_import, trace, write
 };
 
@@ -46,7 +47,7 @@ constexpr BuiltinName builtins[] = {           // sorted by name
     {"clock.now", Builtin::clock_now}, {"clock.ticks", Builtin::clock_ticks},   {"fs.delete", Builtin::write},
     {"fs.flush", Builtin::flush},
     {"fs.invoke", Builtin::write},     {"fs.put", Builtin::write},              {"fs.records", Builtin::records},
-    {"host.files", Builtin::files},
+    {"host.files", Builtin::files},    {"http.files", Builtin::objects},
     {"print", Builtin::print},         {"print.clear", Builtin::show},          {"print.error", Builtin::show}, {"print.page", Builtin::show},
     {"print.place", Builtin::show},    {"print.preview", Builtin::show}, {"print.progress", Builtin::progress},
     {"print.row", Builtin::show},          {"print.rows", Builtin::show}, {"print.view", Builtin::show},
@@ -228,6 +229,7 @@ HostStatus FibrilHost::do_operation(HostCall& call, std::string_view name) {
       return HostStatus::done;
     }
     case Builtin::files: return open_files(call);
+    case Builtin::objects: return open_objects(call);
     case Builtin::records: return open_space(call);
     case Builtin::stored_files: return open_stored(call);
     case Builtin::stored_import: return import_files(call);
@@ -342,6 +344,9 @@ HostStatus FibrilHost::open_files(HostCall& call) {
   Call question = question_of(call, "host.sized");
   question.args.push_back(vm::read(call.types[0], call.args[0]));
   const std::string pattern = data::show(call.types[0], question.args[0]);
+  const std::string_view written = question.args[0].text.view();
+  if (written.starts_with("s3://") || written.starts_with("https://") || written.starts_with("http://"))
+    return call.raise(ErrorKind::not_found, "no file matches " + pattern + ": `files` reads this machine's files, and http.files(" + pattern + ") reads from a server");
   auto pending = processor_.open_call(fibril, FibrilState::calling);
   driver->call(std::move(question), [&node, pending, pattern](Reply reply) {
     pending->processor->deliver([&node, pending, pattern, reply = std::move(reply)] {
@@ -362,19 +367,32 @@ HostStatus FibrilHost::open_files(HostCall& call) {
   return HostStatus::blocked;
 }
 
-HostStatus FibrilHost::open_stored(HostCall& call) {
-  if (flush_first(call)) return HostStatus::blocked;
-  Node& node = node_of(record_of(call.fibril));
-  auto& driver = static_cast<StoredDriver&>(*node.driver("stored"));
+FlowOpened FibrilHost::await_flow(HostCall& call, std::string_view capability) {
   auto pending = processor_.open_call(record_of(call.fibril), FibrilState::calling);
-  driver.open_flow(std::string(vm::text_of(call.args[0])), [&node, pending](std::expected<StoredFlow, Failure> opened) {
-    pending->processor->deliver([&node, pending, opened = std::move(opened)] {
+  return [pending, capability](std::expected<OpenedFlow, Failure> opened) {
+    pending->processor->deliver([pending, capability, opened = std::move(opened)] {
       if (!opened) return pending->processor->on_reply(*pending, std::unexpected(opened.error()));
       FlowSource* source = make_source(opened->producer, opened->flow, make_wake);
-      source->ask(refusal_to_read, "fs");
+      source->ask(refusal_to_read, capability);
       pending->processor->on_flow(*pending, source, opened->flow);
     });
-  });
+  };
+}
+
+HostStatus FibrilHost::open_stored(HostCall& call) {
+  if (flush_first(call)) return HostStatus::blocked;
+  auto& driver = static_cast<StoredDriver&>(*node_of(record_of(call.fibril)).driver("stored"));
+  driver.open_flow(std::string(vm::text_of(call.args[0])), await_flow(call, "fs"));
+  return HostStatus::blocked;
+}
+
+HostStatus FibrilHost::open_objects(HostCall& call) {
+  if (flush_first(call)) return HostStatus::blocked;
+  FibrilRecord& fibril = record_of(call.fibril);
+  Call question = question_of(call, "http.files");
+  question.args.push_back(vm::read(call.types[0], call.args[0]));
+  if (fibril.sandbox) question.sandbox = hold(*fibril.sandbox);
+  static_cast<ObjectDriver&>(*node_of(fibril).driver("objects")).open_flow(std::move(question), await_flow(call, "http"));
   return HostStatus::blocked;
 }
 

@@ -65,7 +65,7 @@ constexpr std::pair<std::string_view, std::string_view> bypasses[] = {
     {"http.send", "http.req"}, {"host.sql", "host.read"},  {"host.append", "host.write"}, {"host.mkdir", "host.write"}, {"host.remove", "host.write"},
     {"fs.delete", "fs.put"},   {"fs.delete", "fs.invoke"}, {"fs.deleteIf", "fs.put"},     {"fs.deleteIf", "fs.invoke"}, {"fs.deleteIf", "fs.delete"},
     {"fs.putIf", "fs.put"},    {"fs.invokeIf", "fs.invoke"}, {"fs.count", "fs.search"},   {"fs.version", "fs.get"},
-    {"sh.runFor", "sh.run"},   {"sh.runFor", "sh.text"},
+    {"sh.runFor", "sh.run"},   {"sh.runFor", "sh.text"}, {"http.files", "http.req"}, {"http.files", "http.send"},
 };
 
 Sandbox& sandbox_of(const HostCall& call) { return *static_cast<Sandbox*>(vm::as<vm::Handle>(call.args[0])->object); }

@@ -2,6 +2,7 @@
 
 #include "runtime/drivers/beside.h"
 #include "runtime/drivers/drivers.h"
+#include "runtime/drivers/objects/object_driver.h"
 #include "runtime/drivers/store/fs.h"
 #include "runtime/drivers/store/stored_driver.h"
 #include "runtime/node/node.h"
@@ -11,6 +12,7 @@ namespace m31::runtime {
 
 std::unique_ptr<Driver> make_driver(std::string_view name, Node& node) {
   if (name == "http") return make_http_driver(node.io(), node.options(), node.parsers());
+  if (name == "objects") return std::make_unique<ObjectDriver>(node.io(), node.options(), node.parsers());
   if (name == "jam") return make_jam_driver(node.io(), node.parsers());
   if (name == "fs") return std::make_unique<FsDriver>(node.options().store_directory, node.traces("store"));
   if (name == "stored") return std::make_unique<StoredDriver>(node.io(), node.options().store_directory);

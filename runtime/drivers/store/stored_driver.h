@@ -31,7 +31,7 @@ class StoredDriver final : public Driver {
   bool has_failed() const override { return queue_.has_failed(); }
 
   // The stored files that match a pattern, as a flow. Called back on the pool.
-  using FlowAnswer = std::function<void(std::expected<StoredFlow, Failure>)>;
+  using FlowAnswer = std::function<void(std::expected<OpenedFlow, Failure>)>;
   void open_flow(std::string pattern, FlowAnswer answer);
 
   // The text of a stored module, for who checks programs. Blocks.

@@ -84,7 +84,7 @@ vm::About about_files(const std::vector<store::FileRecord>& files) {
 
 }  // namespace
 
-StoredFlow make_stored_flow(IoThread& io, std::vector<store::FileRecord> files, store::FileReader reader) {
+OpenedFlow make_stored_flow(IoThread& io, std::vector<store::FileRecord> files, store::FileReader reader) {
   auto flow = std::make_shared<Flow>();
   flow->from = Flow::From::stored;
   flow->about = about_files(files);

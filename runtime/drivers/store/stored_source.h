@@ -11,12 +11,6 @@
 
 namespace m31::runtime {
 
-// An opened flow, from the driver's thread to the processor that makes a value of it.
-struct StoredFlow {
-  std::shared_ptr<ChunkProducer> producer;
-  std::shared_ptr<Flow> flow;
-};
-
-StoredFlow make_stored_flow(IoThread& io, std::vector<store::FileRecord> files, store::FileReader reader);
+OpenedFlow make_stored_flow(IoThread& io, std::vector<store::FileRecord> files, store::FileReader reader);
 
 }  // namespace m31::runtime

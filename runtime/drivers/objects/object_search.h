@@ -1,0 +1,24 @@
+// Finds the objects that an address stands for: one URL, one key of a bucket, or the keys that match a pattern.
+#pragma once
+
+#include <memory>
+#include <vector>
+
+#include "runtime/drivers/objects/object_server.h"
+#include "runtime/drivers/objects/remote_object.h"
+#include "runtime/drivers/parse_client.h"
+
+namespace m31::runtime {
+
+// All readers of a flow share this, on the I/O thread.
+struct ObjectSet {
+  ObjectServer server;
+  std::vector<RemoteObject> objects;  // They are in the order of their keys, and there is at least one.
+  std::uint64_t total_bytes = 0;      // It is 0 if that is not known.
+};
+
+// The address is the first argument of `call`. The credentials of this machine are only used outside of sandboxes.
+std::expected<std::shared_ptr<ObjectSet>, Failure> find_objects(NativeFibril& self, IoThread& io, HttpClient& client,
+                                                                ParseClient& parsers, const Call& call);
+
+}  // namespace m31::runtime

@@ -1,0 +1,84 @@
+#include "runtime/drivers/objects/object_server.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <cerrno>
+
+#include "runtime/concurrency/random.h"
+#include "runtime/drivers/call_queue.h"
+
+namespace m31::runtime {
+namespace {
+
+// The pauses between so many tries add up to about ten seconds.
+constexpr unsigned tries_max = 8;
+constexpr std::chrono::milliseconds first_pause{100};
+constexpr std::uint64_t asked_pause_s_max = 30;
+// A timeout has taken half a minute already, so it counts as several tries.
+constexpr unsigned tries_per_timeout = 3;
+
+// The random part keeps requests that failed together from coming back together.
+std::chrono::milliseconds pause_after(unsigned failures, const std::expected<HttpResponse, Failure>& outcome) {
+  const auto usual = std::chrono::duration_cast<std::chrono::milliseconds>(first_pause * (1U << (failures - 1)) *
+                                                                           (1 + random_fraction()) / 2);
+  const std::uint64_t asked_s = outcome ? whole_number(outcome->header("retry-after")).value_or(0) : 0;
+  return std::max<std::chrono::milliseconds>(usual, std::chrono::seconds(std::min(asked_s, asked_pause_s_max)));
+}
+
+}  // namespace
+
+std::expected<HttpResponse, Failure> ObjectServer::get(NativeFibril& self, const Get& what) {
+  for (unsigned failures = 0, tries = 1;; ++tries) {
+    const std::uint64_t progress = what.progress ? *what.progress : 0;
+    auto outcome = try_once(self, what);
+    if (self.cancelled()) return std::unexpected(call_was_cancelled());
+    has_answered_ |= outcome.has_value();
+    if (outcome && (outcome->status < 300 || outcome->status == 412 || outcome->status == 416)) return outcome;
+    if (outcome && bucket_ && bucket_->follows_region(*outcome)) continue;
+    if (what.progress && *what.progress > progress) failures = 0;
+    failures += !outcome && outcome.error().kind == ErrorKind::timeout ? tries_per_timeout : 1;
+    if (!may_pass(outcome) || failures >= tries_max) {
+      Failure failure = explain(what, outcome);
+      if (failures >= tries_max) failure.message += fmt::format(", and it was tried {} times", tries);
+      return std::unexpected(std::move(failure));
+    }
+    if (self.sleep_until(deadline_after(pause_after(failures, outcome))) == Wake::cancelled)
+      return std::unexpected(call_was_cancelled());
+  }
+}
+
+std::expected<HttpResponse, Failure> ObjectServer::try_once(NativeFibril& self, const Get& what) {
+  HttpRequest request{.checks_status = false, .sink = what.sink};
+  if (what.begin) request.headers = what.begin();
+  if (!bucket_) return client_.fetch(self, what.target, std::move(request), allows_);
+  const Url url = bucket_->url_of(what.target);
+  if (allows_ && !allows_(url))
+    return std::unexpected(Failure{ErrorKind::denied, "the sandbox does not grant " + url.text()});
+  std::ranges::move(bucket_->authorisation(url), std::back_inserter(request.headers));
+  return client_.fetch(self, url.text(), std::move(request), allows_);
+}
+
+bool ObjectServer::may_pass(const std::expected<HttpResponse, Failure>& outcome) const {
+  if (outcome) {
+    const int status = outcome->status;
+    return (status >= 500 && status != 501 && status != 505) || status == 429 || status == 408 ||
+           (bucket_ && S3Bucket::asks_for_patience(*outcome));
+  }
+  const Failure& failure = outcome.error();
+  // A server that has never answered is more likely mistyped than restarting, and the user should hear that at once.
+  if (failure.kind == ErrorKind::io_error || failure.kind == ErrorKind::timeout)
+    return has_answered_ || failure.code == ECONNRESET || failure.code == EPIPE;
+  return failure.kind == ErrorKind::http_error;
+}
+
+Failure ObjectServer::explain(const Get& what, const std::expected<HttpResponse, Failure>& outcome) const {
+  if (outcome && bucket_) return bucket_->explain(what.name, *outcome);
+  if (outcome)
+    return {ErrorKind::http_error, fmt::format("{} answered {}", what.name, outcome->status), outcome->status};
+  Failure failure = outcome.error();
+  if (bucket_) failure.message = fmt::format("cannot read {}: {}", what.name, failure.message);
+  return failure;
+}
+
+}  // namespace m31::runtime

@@ -1,0 +1,42 @@
+// ObjectServer: gets things from a web server or an S3 bucket, and tries again when a trouble may pass.
+//
+// It is used by native fibrils on the I/O thread, any number at a time.
+#pragma once
+
+#include <cstdint>
+#include <functional>
+#include <optional>
+
+#include "runtime/drivers/http/http_client.h"
+#include "runtime/drivers/objects/s3_bucket.h"
+
+namespace m31::runtime {
+
+class ObjectServer {
+ public:
+  // `allows` is the grant of the sandbox around the program, or null if it has all of `http`.
+  ObjectServer(HttpClient& client, std::function<bool(const Url&)> allows, std::optional<S3Bucket> bucket)
+      : client_(client), allows_(std::move(allows)), bucket_(std::move(bucket)) {}
+
+  struct Get {
+    std::string name;                         // Messages call it so.
+    std::string target;                       // This is a URL, or what S3Bucket::url_of takes.
+    std::function<HttpHeaders()> begin;       // It is called before each try, and returns its headers. It may be null.
+    BodySink sink;                            // It may be null.
+    const std::uint64_t* progress = nullptr;  // A try that has increased this number does not count as failed.
+  };
+  // The response has a status below 300, or 412 or 416, which only the caller can explain.
+  std::expected<HttpResponse, Failure> get(NativeFibril& self, const Get& what);
+
+ private:
+  std::expected<HttpResponse, Failure> try_once(NativeFibril& self, const Get& what);
+  bool may_pass(const std::expected<HttpResponse, Failure>& outcome) const;
+  Failure explain(const Get& what, const std::expected<HttpResponse, Failure>& outcome) const;
+
+  HttpClient& client_;
+  const std::function<bool(const Url&)> allows_;
+  std::optional<S3Bucket> bucket_;
+  bool has_answered_ = false;
+};
+
+}  // namespace m31::runtime

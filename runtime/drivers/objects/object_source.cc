@@ -1,0 +1,170 @@
+#include "runtime/drivers/objects/object_source.h"
+
+#include <algorithm>
+#include <cstring>
+#include <deque>
+#include <utility>
+
+#include "runtime/drivers/objects/range_download.h"
+
+namespace m31::runtime {
+namespace {
+
+constexpr std::size_t range_bytes = RangeDownload::held_bytes_max;
+constexpr std::size_t downloads_max = 16, ahead_bytes_max = 8 * range_bytes;
+
+// Apart from the three functions of a ChunkProducer, it is used on the I/O thread.
+class ObjectProducer final : public ChunkProducer, public std::enable_shared_from_this<ObjectProducer> {
+ public:
+  ObjectProducer(IoThread& io, std::shared_ptr<ObjectSet> set, std::size_t first, std::size_t end)
+      : io_(io), set_(std::move(set)), next_(first), end_(end) {}
+
+  void start() override {
+    if (!intake.claim()) return;
+    io_.post([self = shared_from_this()] {
+      self->has_claim_ = true;
+      self->advance();
+    });
+  }
+
+  void abandon() override {
+    intake.close();
+    io_.post([self = shared_from_this()] { self->stop(); });
+  }
+
+  std::shared_ptr<ChunkProducer> reopen(const Flow&, std::size_t first, std::size_t end) const override {
+    return std::make_shared<ObjectProducer>(io_, set_, first, end);
+  }
+
+ private:
+  struct Part {
+    std::shared_ptr<RangeDownload> download;
+    std::size_t object = 0, size_bytes = 0;
+    bool begins_object = false;
+  };
+
+  void note_news() {
+    if (std::exchange(has_news_, true)) return;
+    io_.post([self = shared_from_this()] {
+      self->has_news_ = false;
+      self->advance();
+    });
+  }
+
+  void advance() {
+    if (is_stopped_) return;
+    plan();
+    while (has_claim_ && !is_stopped_ && hand_over()) plan();
+  }
+
+  void stop() {
+    is_stopped_ = true;
+    for (const Part& part : std::exchange(parts_, {})) part.download->cancel();
+    leader_ = nullptr;
+  }
+
+  // It reads further ahead as the flow lasts, so that `take(3)` costs one request.
+  bool has_room() const {
+    return parts_.empty() || (parts_.size() < std::min(downloads_max, 1 + parts_given_) &&
+                              planned_bytes_ + range_bytes <= ahead_bytes_max);
+  }
+
+  void plan() {
+    while (follows_leader() && next_ < end_ && has_room()) {
+      const RemoteObject& object = set_->objects[next_];
+      const std::uint64_t size_bytes = object.version.size_bytes.value_or(RangeDownload::no_end);
+      if (offset_ >= size_bytes) {
+        next_object();
+        continue;
+      }
+      const bool is_leader = offset_ == 0 && (size_bytes > range_bytes || !object.has_ranges);
+      const std::uint64_t length = std::min<std::uint64_t>(range_bytes, size_bytes - offset_);
+      download(object.has_ranges || offset_ > 0 ? offset_ + length : RangeDownload::no_end, length);
+      offset_ += length;
+      if (is_leader) leader_ = parts_.back().download;
+    }
+  }
+
+  // Nothing is planned beyond the first request for a large object until it is known how much that one brings.
+  bool follows_leader() {
+    if (!leader_) return true;
+    const bool is_whole = leader_->end() == RangeDownload::no_end;
+    if (is_whole ? !leader_->is_over() : !leader_->has_begun()) return false;
+    if (is_whole) next_object();
+    leader_ = nullptr;
+    return true;
+  }
+
+  void next_object() {
+    ++next_;
+    offset_ = 0;
+  }
+
+  void download(std::uint64_t end, std::size_t size_bytes) {
+    auto download = std::make_shared<RangeDownload>(set_->objects[next_], offset_, end, [this] { note_news(); });
+    parts_.push_back({download, next_, size_bytes, offset_ == 0});
+    planned_bytes_ += size_bytes;
+    io_.fibrils().start(
+        [self = shared_from_this(), download](NativeFibril& fibril) { download->run(fibril, self->set_->server); });
+  }
+
+  // Returns false if there is nothing to do for now.
+  bool hand_over() {
+    if (parts_.empty()) {
+      has_claim_ = false;
+      intake.end();
+      return false;
+    }
+    Part& part = parts_.front();
+    if (!part.download->held().empty()) {
+      copy_bytes(part);
+      has_claim_ = intake.go_on();
+    } else if (!part.download->is_over()) {
+      return false;
+    } else if (!part.download->fault().empty()) {
+      intake.fail(part.download->fault());
+      stop();
+    } else {
+      planned_bytes_ -= part.size_bytes;
+      ++parts_given_;
+      parts_.pop_front();
+    }
+    return true;
+  }
+
+  void copy_bytes(Part& part) {
+    const std::span<char> room = intake.room();
+    // The line end between two objects comes with the first bytes of the second.
+    const std::size_t separator = part.begins_object && !ends_line_ ? 1 : 0;
+    room[0] = '\n';
+    if (std::exchange(part.begins_object, false)) intake.begin_text(separator, part.object);
+    const std::string_view bytes = part.download->held().substr(0, room.size() - separator);
+    std::memcpy(room.data() + separator, bytes.data(), bytes.size());
+    ends_line_ = bytes.ends_with('\n');
+    part.download->take(bytes.size());
+    intake.commit(separator + bytes.size());
+  }
+
+  IoThread& io_;
+  const std::shared_ptr<ObjectSet> set_;
+  std::size_t next_;  // This object is planned up to offset_.
+  const std::size_t end_;
+  std::uint64_t offset_ = 0;
+  std::deque<Part> parts_;
+  std::shared_ptr<RangeDownload> leader_;
+  std::size_t planned_bytes_ = 0, parts_given_ = 0;
+  bool has_claim_ = false, has_news_ = false, is_stopped_ = false, ends_line_ = true;
+};
+
+}  // namespace
+
+OpenedFlow make_object_flow(IoThread& io, std::shared_ptr<ObjectSet> set) {
+  auto flow = std::make_shared<Flow>();
+  flow->from = Flow::From::objects;
+  flow->total = set->total_bytes;
+  for (const RemoteObject& object : set->objects) flow->paths.push_back(object.name);
+  const std::size_t count = set->objects.size();
+  return {std::make_shared<ObjectProducer>(io, std::move(set), 0, count), std::move(flow)};
+}
+
+}  // namespace m31::runtime
