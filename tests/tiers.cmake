@@ -5,11 +5,11 @@
 set(release_quick constellation/local)
 set(attached_sample "constellation/attached/cli/(ask|sh_terminal|pipes|scripts|modules|interrupt)_test")
 set(release_all "[^ ]*_long$" jupyter/notebook_test tables/duckdb_test constellation/attached/)
-set(release_ci architecture/lint architecture/headers constellation/ demo/kill jupyter/tools packaging/)
+set(release_ci architecture/lint architecture/headers constellation/ demo/kill flows/minio jupyter/tools packaging/)
 
 # The other builds run these in `./m31 test ci`, and the rest in `./m31 test all`.
-set(torment_ci kernel/ store/ runtime/ shell/ lang/ flows/cuts fuzz/ jit/ sim/ demo/figure2 cli/parallel "constellation/(turns|remote_calls|many_nodes)")
-set(tsan_ci runtime/ store/ flows/cuts "constellation/(turns|remote_calls)" "constellation/attached/cli/(ask|sh_terminal)_test")
+set(torment_ci kernel/ store/ runtime/ shell/ lang/ "flows/(cuts|objects)" fuzz/ jit/ sim/ demo/figure2 cli/parallel "constellation/(turns|remote_calls|many_nodes)")
+set(tsan_ci runtime/ store/ "flows/(cuts|objects)" "constellation/(turns|remote_calls)" "constellation/attached/cli/(ask|sh_terminal)_test")
 
 # These would only repeat the release build's work, or take hours, under a sanitizer.
 set(release_only "[^ ]*_long$" "architecture/(lint|build|summary|determinism)" packaging/)
@@ -19,7 +19,7 @@ set(serial architecture/lint architecture/headers)
 # These start first, so that no core is idle while the last of them runs.
 set(slow "[^ ]*_long$" lang/programs runtime/drivers/parse "cli/(bombs|streams|world)" demo/kill constellation/same_output tty/editor jupyter/)
 # These mostly wait, so that more of them can run at a time.
-set(waiting "constellation/(network|sessions|routes|slurm|launchers)")
+set(waiting "constellation/(network|sessions|routes|slurm|launchers)" flows/objects)
 
 set(test_environment
     M31_BUILD_DIR=${CMAKE_BINARY_DIR} M31_SOURCE_DIR=${CMAKE_SOURCE_DIR}

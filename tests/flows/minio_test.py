@@ -1,0 +1,170 @@
+"""http.files against MinIO, which listens on loopback only."""
+import contextlib
+import gzip
+import hashlib
+import hmac
+import http.client
+import itertools
+import os
+import pathlib
+import re
+import socket
+import subprocess
+import tempfile
+import time
+import unittest
+import urllib.parse
+from concurrent.futures import ThreadPoolExecutor
+
+from object_servers import Answer, ObjectTest, from_port, shell, without
+
+MINIO = pathlib.Path(__file__).parents[2] / "build/minio/bin/minio"
+KEY, SECRET = "tester", "secret-of-the-test-server"
+ODD_KEYS = [f"day={n % 7}/grüße {n} a+b&c%41.txt" for n in range(2500)]
+LARGE = b"n,text\n" + b"".join(b"%d,%s\n" % (n, b"x" * 90)
+                               for n in range(200_000))
+SUM_OF_LARGE = 'http.files("s3://data/large*") | csv | map(.n) | sum'
+
+
+def ask(port, method, path, body=b"", service="s3", **headers):
+    """Sends a request that is signed independently of the product."""
+    moment = time.strftime("%Y%m%dT%H%M%SZ", time.gmtime())
+    path, digest = urllib.parse.quote(path), hashlib.sha256(body).hexdigest()
+    signed = {"host": f"127.0.0.1:{port}", "x-amz-content-sha256": digest,
+              "x-amz-date": moment}
+    request = "\n".join([method, path, "",
+                         *(f"{name}:{signed[name]}" for name in signed), "",
+                         ";".join(signed), digest])
+    scope = f"{moment[:8]}/us-east-1/{service}/aws4_request"
+    key = f"AWS4{SECRET}".encode()
+    for step in (*scope.split("/"), f"AWS4-HMAC-SHA256\n{moment}\n{scope}\n"
+                 + hashlib.sha256(request.encode()).hexdigest()):
+        key = hmac.digest(key, step.encode(), "sha256")
+    with contextlib.closing(
+            http.client.HTTPConnection("127.0.0.1", port)) as connection:
+        connection.request(method, path, body, {
+            **signed, **headers, "authorization":
+            f"AWS4-HMAC-SHA256 Credential={KEY}/{scope},"
+            f"SignedHeaders={';'.join(signed)},Signature={key.hex()}"})
+        response = connection.getresponse()
+        return response.status, response.read().decode()
+
+
+@unittest.skipUnless(MINIO.exists(), "needs minio-server")
+class Minio(ObjectTest):
+    @classmethod
+    def put(cls, key, body):
+        status, said = ask(cls.port, "PUT", "/data/" + key, body)
+        assert status == 200, said
+
+    @classmethod
+    def setUpClass(cls):
+        folder = cls.enterClassContext(tempfile.TemporaryDirectory())
+        with socket.create_server(("127.0.0.1", 0)) as free:
+            cls.port = free.getsockname()[1]
+        server = subprocess.Popen(
+            [MINIO, "server", "--quiet", "--address", f"127.0.0.1:{cls.port}",
+             folder + "/drive"], stdout=subprocess.DEVNULL, env={
+                "HOME": folder, "PATH": os.environ["PATH"],
+                "MINIO_ROOT_USER": KEY, "MINIO_ROOT_PASSWORD": SECRET,
+                "MINIO_UPDATE": "off", "MINIO_BROWSER": "off",
+                "MINIO_DRIVE_SYNC": "off", "MINIO_CI_CD": "on"})
+        cls.addClassCleanup(shell.end, server)
+
+        def has_bucket():
+            with contextlib.suppress(ConnectionError):
+                return ask(cls.port, "PUT", "/data")[0] == 200
+        shell.eventually(has_bucket)
+        with ThreadPoolExecutor(8) as pool:
+            list(pool.map(lambda key: cls.put(key, key.encode()), ODD_KEYS))
+        cls.put("large.csv", LARGE)
+
+    def setUp(self):
+        super().setUp()
+        self.server.answer = self.usual
+        self.environment.update(AWS_ACCESS_KEY_ID=KEY,
+                                AWS_SECRET_ACCESS_KEY=SECRET)
+
+    def usual(self, request):
+        return from_port(self.port, request)
+
+    def test_thousands_of_odd_keys_are_read_in_order(self):
+        self.environment["AWS_ENDPOINT_URL"] = f"http://127.0.0.1:{self.port}"
+        self.assert_prints('http.files("s3://data/**/*.txt")',
+                           "\n".join(sorted(ODD_KEYS)))
+        self.assert_prints('http.files("s3://data/day=3/grüße 1? a+*")',
+                           f"{ODD_KEYS[10]}\n{ODD_KEYS[17]}")
+        self.assert_prints(f'http.files("s3://data/{ODD_KEYS[5]}")',
+                           ODD_KEYS[5])
+
+    def test_split_flows_print_what_local_files_give(self):
+        for number in range(12):
+            table = gzip.compress(b"city,amount\n" + b"".join(
+                b"c%d,%d.5\n" % (n % 5, n * number) for n in range(20_000)))
+            self.put(f"2026/{number:02}.csv.gz", table)
+            self.write(f"{number:02}.csv.gz", table)
+        rest = '*.csv.gz") | csv | sumBy(.city, .amount)'
+        local = self.assert_ok(self.code('files("' + rest)).text.rstrip()
+        for size in ("0", "50"):
+            self.assert_prints('http.files("s3://data/2026/' + rest, local,
+                               M31_SPLIT_BYTES=size)
+
+    def test_every_third_request_may_be_throttled(self):
+        counter = itertools.count()
+        self.server.answer = lambda it: (
+            self.usual(it) if next(counter) % 3 else
+            Answer(503, b"<Error><Code>SlowDown</Code></Error>"))
+        self.assert_prints(SUM_OF_LARGE, str(sum(range(200_000))))
+
+    def test_a_server_without_ranges(self):
+        self.server.answer = lambda it: self.usual(without("range", it))
+        self.assert_prints(SUM_OF_LARGE, str(sum(range(200_000))))
+        self.assertEqual(len(self.server.requests), 2)
+
+    def test_an_object_that_is_replaced_midway(self):
+        def replacing(request):
+            if len(self.server.requests) == 3:
+                self.put("changing.csv", LARGE.replace(b"x", b"y"))
+            return self.usual(request)
+        self.put("changing.csv", LARGE)
+        self.server.answer = replacing
+        done = self.code('http.files("s3://data/chang*") | count')
+        self.assert_fails(done, "s3://data/changing.csv: it was replaced")
+        self.assertEqual(done.text, "")
+
+    def test_refusals_name_their_cause_and_no_secret(self):
+        nobody = {"AWS_ACCESS_KEY_ID": "", "AWS_SECRET_ACCESS_KEY": ""}
+        for address, settings, *said in [
+                ("none/*", {}, "NotFound", "no bucket `none`"),
+                ("data/none", {}, "NotFound", "no such object"),
+                ("data/*.txt", {}, "NotFound", "no object matches"),
+                ("data/l*", nobody, "Denied", "no credentials were found"),
+                ("data/l*", {"AWS_ACCESS_KEY_ID": "other"}, "Denied",
+                 "does not know the access key from the AWS_* variables"),
+                ("data/large.csv", {"AWS_SECRET_ACCESS_KEY": SECRET + "x"},
+                 "Denied", "the secret key from the AWS_* variables is wrong"),
+                ("data/l*", {"AWS_SESSION_TOKEN": "x"}, "session token")]:
+            done = self.code(f'http.files("s3://{address}") | count',
+                             **settings)
+            self.assert_fails(done, "s3://" + address, *said)
+            self.assertNotIn(SECRET, done.complaint)
+        self.assertNotIn(SECRET, repr(self.server.requests))
+
+    def test_a_session_token_from_a_profile(self):
+        _, said = ask(self.port, "POST", "/",
+                      b"Action=AssumeRole&Version=2011-06-15", "sts",
+                      **{"content-type": "application/x-www-form-urlencoded"})
+        self.write("credentials", "[temporary]\n" + "".join(
+            f"aws_{name} = {re.search(f'<{tag}>([^<]*)', said)[1]}\n"
+            for name, tag in [("access_key_id", "AccessKeyId"),
+                              ("secret_access_key", "SecretAccessKey"),
+                              ("session_token", "SessionToken")]))
+        self.assert_prints(
+            'http.files("s3://data/large.csv") | first', "n,text",
+            AWS_ACCESS_KEY_ID="", AWS_SECRET_ACCESS_KEY="",
+            AWS_PROFILE="temporary",
+            AWS_SHARED_CREDENTIALS_FILE=self.path("credentials"))
+
+
+if __name__ == "__main__":
+    unittest.main()
