@@ -98,18 +98,17 @@ class EndRewriter {
     const Expr &reading = *at[-1], &merging = **at, &part = *merging.kids[0]->kids[0];
     const ExprBuilder build(arena_, function_, reading);
     const FlowLoop flow(build, chain_.head->type);
-    const Expr* const read = build.block({with_stream(reading, [&](const Expr*) { return flow.segment(); }),
-                                          build.if_else(flow.call("flow.isMapper", bool_type()),
-                                                        flow.call("flow.handOver", no_type(), {&part}), build.none())});
+    const Expr* const read = with_stream(reading, [&](const Expr*) { return flow.segment(); });
+    const Expr* const hand_over = build.if_else(flow.call("flow.handsOver", bool_type()),
+                                                flow.call("flow.handOver", no_type(), {&part}), build.none());
     const Expr* const merge =
         substituted(arena_, function_, *merging.kids[1], [&](const ExprBuilder&, const Expr& each) {
           return each.op == Op::native && each.text == "flow.refuse" ? flow.call("flow.refuse", no_type()) : nullptr;
         });
     const Expr* const take = build.set(merging.index, flow.call("flow.takePart", part.type));
     at[-1] = flow.begin(parameter(build, 0), false);
-    at[0] = build.make(
-        Op::finally_, no_type(),
-        {flow.loop(read, function_, build.block({take, merge, build.none()})), flow.call("flow.end", no_type())});
+    const Expr* const loop = flow.loop(read, function_, build.block({take, merge, build.none()}));
+    at[0] = build.make(Op::finally_, no_type(), {build.block({loop, hand_over}), flow.call("flow.end", no_type())});
     return build.make(Op::block, function_.body->type, statements);
   }
 

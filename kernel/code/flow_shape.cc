@@ -73,6 +73,10 @@ std::string_view stage_name(const Expr& call) {
   return call.text.substr(0, call.text.find('.'));
 }
 
+bool is_stage_name(std::string_view name) {
+  return std::ranges::count(lazy_stages, name) > 0 || std::ranges::count(text_stages, name) > 0;
+}
+
 bool is_library_call(const Expr& expr) { return expr.op == Op::call && expr.callee->is_of_library; }
 
 bool is_itemwise(const Expr& call) {
@@ -88,6 +92,7 @@ bool is_lazy_stage(const Expr& stage) {
 bool may_be_source(const Expr& head) {
   const Expr& value = value_of(head);
   if (!is_stream(value)) return false;
+  if (value.op == Op::native && value.text == "share.text") return true;
   if (value.op == Op::native) return (is_reader(value) || value.text == "rows.only") && may_be_source(*value.kids[0]);
   return value.op != Op::call || !(value.callee->gives_items || is_library_call(value));
 }

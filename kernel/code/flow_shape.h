@@ -24,6 +24,8 @@ struct FlowChain {
 
 // Returns the name by which a program calls this function or native word.
 std::string_view stage_name(const core::Expr& call);
+// Returns whether the library's function of this name treats each item of a stream by itself.
+bool is_stage_name(std::string_view name);
 bool is_library_call(const core::Expr& expr);
 // Returns whether the call treats each item of a stream by itself, though its function may have effects.
 bool is_itemwise(const core::Expr& call);

@@ -1,9 +1,11 @@
 // The native words that kernel/code/flow_cut.h puts into the function of a flow. Their first argument is what
-// `flow.begin` returned: a FlowRun in the owner, the Mapper in a mapper, and the source itself if it is not split.
+// `flow.begin` returned: a FlowRun in the owner, the Mapper in a mapper, a NodeFlow if its files lie on several nodes,
+// and the source itself if it is not split.
 #include <fmt/format.h>
 
 #include "kernel/vm/layout.h"
 #include "kernel/words/flows/flow_run.h"
+#include "kernel/words/flows/node_sources.h"
 
 namespace m31::words {
 namespace {
@@ -11,37 +13,78 @@ namespace {
 // Smaller flows end before they are split.
 constexpr std::uint64_t explained_bytes_min = std::uint64_t{4} << 20;
 
-FlowRun* run_of(const NativeCall& call) { return native_object<FlowRun>(call.args[0]); }
+// A reduction over a NodeSource. A node's share of the files may be split among its cores like any other flow.
+struct NodeFlow final : NativeObject {
+  Counted<NodeSource> source;
+  Counted<vm::HostObject> head;
+  Counted<FlowRun> run;
+};
+
+template <class Source>
+Source* node_source_of(const NativeCall& call) {
+  const auto* const flow = native_object<NodeFlow>(call.args[0]);
+  return flow ? dynamic_cast<Source*>(flow->source.get()) : nullptr;
+}
+
+FlowRun* run_of(const NativeCall& call) {
+  if (auto* const run = native_object<FlowRun>(call.args[0])) return run;
+  const auto* const flow = native_object<NodeFlow>(call.args[0]);
+  return flow ? flow->run.get() : nullptr;
+}
 Mapper* mapper_of(const NativeCall& call) { return native_object<Mapper>(call.args[0]); }
 
 // args: the source, whether the parts are items.
 NativeStatus flow_begin(NativeCall& call) {
-  FlowRun* const run = FlowRun::begin(call.fibril, call.args[0], call.args[1] != 0);
-  return done(call, run ? vm::make_handle(call.heap, run) : call.args[0]);
+  const bool gives_items = call.args[1] != 0;
+  NodeSource* const source = gives_items ? nullptr : NodeSource::under(call.args[0]);
+  if (!source) {
+    FlowRun* const run = FlowRun::begin(call.fibril, call.args[0], gives_items);
+    return done(call, run ? vm::make_handle(call.heap, run) : call.args[0]);
+  }
+  source->is_reduced = true;
+  Counted<NodeFlow> flow(new NodeFlow);
+  flow->source = retained(*source);
+  flow->run.reset(FlowRun::begin(call.fibril, call.args[0], false));
+  flow->head = retained(*vm::as<vm::Handle>(call.args[0])->object);
+  return done(call, vm::make_handle(call.heap, flow.release()));
 }
 
 NativeStatus flow_segment(NativeCall& call) {
   if (FlowRun* const run = run_of(call)) return done(call, vm::make_handle(call.heap, run->open_segment()));
+  if (const auto* const flow = native_object<NodeFlow>(call.args[0]))
+    return done(call, vm::make_handle(call.heap, retained(*flow->head).release()));
   Mapper* const mapper = mapper_of(call);
   return mapper ? mapper->open_split(call) : done(call, call.args[0]);
 }
 
-NativeStatus flow_is_mapper(NativeCall& call) { return done(call, mapper_of(call) != nullptr); }
+NativeStatus flow_hands_over(NativeCall& call) {
+  return done(call, mapper_of(call) != nullptr || node_source_of<ShareSource>(call) != nullptr);
+}
 
-// args: the mapper, its part.
-NativeStatus flow_hand_over(NativeCall& call) { return mapper_of(call)->hand_over(call, call.types[1], call.args[1]); }
+// args: the flow, its part.
+NativeStatus flow_hand_over(NativeCall& call) {
+  if (Mapper* const mapper = mapper_of(call)) return mapper->hand_over(call, call.types[1], call.args[1]);
+  return node_source_of<ShareSource>(call)->hand_over(call, call.types[1], call.args[1]);
+}
 
 // args: the flow, the function for mappers as a closure, and its arguments.
 NativeStatus flow_next_part(NativeCall& call) {
   FlowRun* const run = run_of(call);
-  if (!run) return done(call, 0);
+  if (!run) {
+    const auto* const parts = node_source_of<PartsSource>(call);
+    return done(call, parts && parts->has_part());
+  }
   const auto* const code = static_cast<const code::FnCode*>(vm::as<vm::Closure>(call.args[1])->code);
   return run->next_part(call, code, {call.args + 2, call.arg_count - 2});
 }
 
-NativeStatus flow_take_part(NativeCall& call) { return done(call, run_of(call)->take_part(call.heap)); }
+NativeStatus flow_take_part(NativeCall& call) {
+  FlowRun* const run = run_of(call);
+  return run ? done(call, run->take_part(call.heap)) : node_source_of<PartsSource>(call)->take_part(call);
+}
 
 NativeStatus flow_refuse(NativeCall& call) {
+  if (auto* const parts = node_source_of<PartsSource>(call)) return parts->refuse(call);
   run_of(call)->refuse_part();
   return done(call, 0);
 }
@@ -83,7 +126,7 @@ NativeStatus explain_splits(NativeCall& call) {
 }
 
 constexpr vm::NativeEntry flow_entries[] = {
-    {"flow.begin", flow_begin, 1},     {"flow.segment", flow_segment, 1}, {"flow.isMapper", flow_is_mapper},
+    {"flow.begin", flow_begin, 1},     {"flow.segment", flow_segment, 1}, {"flow.handsOver", flow_hands_over},
     {"flow.handOver", flow_hand_over}, {"flow.nextPart", flow_next_part}, {"flow.takePart", flow_take_part},
     {"flow.refuse", flow_refuse},      {"flow.goesOn", flow_goes_on},     {"flow.end", flow_end},
     {"flow.parts", flow_parts},        {"explain.splits", explain_splits}};

@@ -3,6 +3,7 @@
 #include "kernel/vm/layout.h"
 #include "kernel/vm/map_ops.h"
 #include "kernel/words/flows/mapper.h"
+#include "kernel/words/flows/node_sources.h"
 #include "kernel/words/slot_order.h"
 #include "kernel/words/streams/native_state.h"
 #include "kernel/words/streams/ranking.h"
@@ -23,6 +24,8 @@ class FreqJob final : public NativeObject {
   NativeStatus run(NativeCall& call);    // add, and then make_map
 
   // Once the owner has merged a mapper's table, the mapper counts in it again, and finds most words there already.
+  FreqTable& table() { return table_; }
+
   enum class Use : std::uint8_t { counting, spare, retired };
   std::atomic<Use> use{Use::counting};
   void reuse() {
@@ -230,6 +233,25 @@ constexpr vm::NativeEntry freq_entries[] = {{"freq.list", freq_list}, {"freq.str
                                             {"freq.add", freq_add},   {"freq.merge", freq_merge},  {"freq.finish", freq_finish}};
 
 }  // namespace
+
+data::Datum counts_in_table(Slot table) {
+  std::vector<data::Datum> pairs;
+  job_in(table).table().for_each([&](const FreqTable::Entry& entry) {
+    if (entry.count == 0) return;
+    pairs.push_back(data::Datum::of_text(entry.word));
+    pairs.push_back(data::Datum::of_int(entry.count));
+  });
+  return data::Datum::of_pairs(std::move(pairs));
+}
+
+Slot table_of_counts(vm::Heap& heap, const data::Datum& counts) {
+  Counted<FreqJob> made(new FreqJob);
+  for (std::size_t i = 0; i + 1 < counts.items.size(); i += 2) made->table().add(counts.items[i].text.view(), counts.items[i + 1].integer);
+  vm::Root list(heap, vm::make_list(heap, true, 1));
+  vm::list_append(heap, list, vm::make_handle(heap, made.release()));
+  return list.get();
+}
+
 }  // namespace m31::words
 
 namespace m31::vm {
