@@ -43,11 +43,11 @@ class Library {
 
   static constexpr std::string_view open_names[] = {"text",     "collections", "streams", "numbers", "statistics", "coding",
                                                       "channels", "output",      "drawing", "view",       "interchange", "sums", "flow_ends",
-                                                      "remote", "remote_files", "remote_programs",
+                                                      "remote", "remote_files", "remote_flows", "remote_programs",
                                                       "script_words", "plot_words", "table_words", "format_words", "cell_words", "summary_words",
                                                       "parallel_words"};
   // The words of the modules from here on came after the first release: whatever else a program means by such a name comes first.
-  static constexpr std::size_t first_fallback = 16;
+  static constexpr std::size_t first_fallback = 17;
   static bool is_fallback(std::string_view module);
   static constexpr std::size_t open_count = std::size(open_names);
   static constexpr std::string_view open_type_names[] = {"errors", "shown", "set_words"};

@@ -3,9 +3,12 @@
 //   files(p, on: n) | a | b | c    becomes    _reduced(source => source | a | b, p, on: n) | c
 //
 // The whole chain is tried first. Where that cannot go, its last word stays here, and the rest is tried in turn.
+//
+// On several nodes, only the words that treat each item by itself can run there, and a reduction after them.
 #include <algorithm>
 
 #include "kernel/checker/infer/inference.h"
+#include "kernel/code/flow_shape.h"
 
 namespace m31::types {
 
@@ -16,9 +19,8 @@ namespace {
 
 constexpr std::string_view source_name = "<source>";
 
-bool has_on_argument(const Node& call) {
-  return std::ranges::any_of(call.kids, [](const Node* kid) { return kid->is(Kind::named_arg) && kid->text == "on"; });
-}
+bool is_on_argument(const Node* argument) { return argument->is(Kind::named_arg) && argument->text == "on"; }
+bool has_on_argument(const Node& call) { return std::ranges::any_of(call.kids, is_on_argument); }
 
 // Inside a function these would mean something else.
 bool jumps_or_assigns(const Node& node) {
@@ -50,6 +52,49 @@ const Node* lambda_of_source(Arena& arena, const Node& chain, const Node& head) 
       with_kids(arena, {.kind = Kind::expr_stmt, .span = chain.span}, {with_source(arena, chain, head)});
   const Node* body = with_kids(arena, {.kind = Kind::block, .span = chain.span}, {statement});
   return with_kids(arena, {.kind = Kind::lambda, .span = chain.span}, {param, body});
+}
+
+// Returns the name of the library's function that this step of a chain calls, or nothing if it may call another.
+std::string_view library_word(Inference& inference, const Node& step) {
+  const Node& function = step.is(Kind::method_call) ? step : step[1].is(Kind::call) ? step[1][0] : step[1];
+  if (!function.is(Kind::name) && &function != &step) return {};
+  const std::string_view name = function.text;
+  const auto global = inference.checker.globals.find(name);
+  if (const auto* const var = inference.lookup(name);
+      var ? inference.is_callable(var->type)
+          : global != inference.checker.globals.end() && inference.is_callable(global->second.type))
+    return {};
+  for (const auto& level : inference.functions_named(name, inference.context, nullptr, {}).levels)
+    for (const FnDef* each : level)
+      if (!each->context.module || !each->context.module->is_library) return {};
+  return name;
+}
+
+// Returns whether each node can apply the chain to its own files. A reduction only finds its source under a reader
+// that comes first.
+bool is_itemwise(Inference& inference, const Node& chain, const Node& head, bool is_reduced) {
+  for (const Node* step = &chain; step != &head; step = step->kids[0]) {
+    const std::string_view name = library_word(inference, *step);
+    const bool is_reader = name == "csv" || name == "tsv" || name == "json";
+    const bool fits =
+        is_reduced ? is_reader && step->kids[0] == &head : is_reader || name == "typed" || name == "withFile";
+    if (!fits && !code::is_stage_name(name)) return false;
+  }
+  return true;
+}
+
+// These lead to a loop over `_parts` (share/m31/flow_ends.m31).
+bool is_reduction(std::string_view name) {
+  constexpr std::string_view names[] = {"Set",     "all",  "any",   "contains", "count", "countBy", "find",   "freq",
+                                        "isEmpty", "last", "len",   "max",      "maxBy", "mean",    "meanBy", "min",
+                                        "minBy",   "sum",  "sumBy", "toMap",    "toSet", "top",     "topBy"};
+  return std::ranges::count(names, name) > 0;
+}
+
+bool is_on_several_nodes(Inference& inference, const Node& head) {
+  const Node& on = **std::ranges::find_if(head.kids, is_on_argument);
+  const TypeKind kind = inference.try_inferring([&] { return inference.infer(on[0]); }).type->kind;
+  return kind != TypeKind::string && kind != TypeKind::any;
 }
 
 }  // namespace
@@ -103,10 +148,14 @@ Expr* Inference::push_down(const Node& chain) {
     if (!head->is(Kind::pipe) && !head->is(Kind::method_call)) return nullptr;
   if (head == &chain || jumps_or_assigns(chain) || try_inferring([&] { return infer(*head); }).has_errors)
     return nullptr;
-  const Node* lambda = lambda_of_source(checker.arena, chain, *head);
-  const auto words = [&] {
+  const bool is_on_several = is_on_several_nodes(*this, *head);
+  const bool is_merged = is_on_several && is_reduction(library_word(*this, chain));
+  if (is_on_several && !is_itemwise(*this, is_merged ? chain[0] : chain, *head, is_merged)) return nullptr;
+  // Returns a function that applies the words after `from` up to `to`. Each such function needs its own node as an
+  // identity.
+  const auto words = [&](const Node& from, const Node& to, const Node* identity) {
     Arg arg;
-    arg.value = infer_lambda(*lambda, &chain);
+    arg.value = infer_lambda(*lambda_of_source(checker.arena, to, from), identity);
     arg.span = chain.span;
     return arg;
   };
@@ -117,7 +166,7 @@ Expr* Inference::push_down(const Node& chain) {
   };
   const Type* carried = nullptr;
   Trial trial = try_inferring([&] {
-    const Arg arg = words();
+    const Arg arg = words(*head, chain, &chain);
     carried = arg.value->type;
     return call_library("_tried", {arg});
   });
@@ -130,8 +179,11 @@ Expr* Inference::push_down(const Node& chain) {
       !std::ranges::all_of(trial.globals, is_data))
     return nullptr;
   std::vector<Arg> args = args_of(*head, 1);
-  args.insert(args.begin(), words());
+  if (is_on_several && is_stream == is_merged) return nullptr;
+  if (is_merged) args.insert(args.begin(), {words(*head, chain[0], &chain[0]), words(chain[0], chain, head->kids[0])});
+  args.insert(args.begin(), words(*head, chain, &chain));
   last_pushed_down_ = &chain;
+  if (is_on_several) return call_library(is_merged ? "_reducedOnEach" : "_streamedOnEach", std::move(args));
   return call_library(is_stream ? "_streamed" : "_reduced", std::move(args));
 }
 
