@@ -6,9 +6,9 @@
 #include <set>
 #include <sstream>
 
+#include "kernel/data/codec.h"
 #include "runtime/concurrency/text_columns.h"
 #include "runtime/constellation/key_files.h"
-#include "runtime/wire/codec.h"
 
 namespace m31::agent {
 

@@ -11,8 +11,8 @@
 //   sessions     logins           -                     SessionInfo of each
 //   end_session  logins           its name              -
 #include "agent/agent.h"
+#include "kernel/data/codec.h"
 #include "runtime/remote/session_folder.h"
-#include "runtime/wire/codec.h"
 
 namespace m31::agent {
 

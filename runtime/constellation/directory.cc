@@ -2,8 +2,8 @@
 
 #include <algorithm>
 
+#include "kernel/data/codec.h"
 #include "runtime/constellation/key_files.h"
-#include "runtime/wire/codec.h"
 #include "runtime/wire/local_sockets.h"
 
 namespace m31::runtime {

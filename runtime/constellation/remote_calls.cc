@@ -2,8 +2,8 @@
 
 #include <algorithm>
 
+#include "kernel/data/codec.h"
 #include "runtime/io/descriptor_limit.h"
-#include "runtime/wire/codec.h"
 
 namespace m31::runtime {
 

@@ -1,6 +1,6 @@
 #include "runtime/offload/messages.h"
 
-#include "runtime/wire/codec.h"
+#include "kernel/data/codec.h"
 
 namespace m31::runtime {
 

@@ -1,5 +1,5 @@
 // What a coordinator and a worker say about turns; an agent says the same to its turn processes. Their bytes are those
-// of runtime/wire/codec.h.
+// of kernel/data/codec.h.
 //
 // A turn is a transaction: a state in, a state and effects out. Nobody sees anything of it before the coordinator takes
 // its result, so it may be run twice, or half.

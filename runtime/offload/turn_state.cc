@@ -1,6 +1,6 @@
 #include "runtime/offload/turn_state.h"
 
-#include "runtime/wire/codec.h"
+#include "kernel/data/codec.h"
 
 namespace m31::runtime {
 

@@ -2,12 +2,12 @@
 
 #include <poll.h>
 
+#include "kernel/data/codec.h"
 #include "runtime/constellation/remote_calls.h"
 #include "runtime/node/node.h"
 #include "runtime/offload/code_cache.h"
 #include "runtime/offload/turn_state.h"
 #include "runtime/scheduler/session_state.h"
-#include "runtime/wire/codec.h"
 #include "runtime/wire/value_codec.h"
 
 namespace m31::runtime {

@@ -7,13 +7,13 @@
 #include <csignal>
 #include <fstream>
 
+#include "kernel/data/codec.h"
 #include "runtime/addresses/address.h"
 #include "runtime/constellation/state_files.h"
 #include "runtime/drivers/spawn_process.h"
 #include "runtime/remote/call_server.h"
 #include "runtime/remote/session_folder.h"
 #include "runtime/remote/session_server.h"
-#include "runtime/wire/codec.h"
 
 namespace m31::runtime {
 

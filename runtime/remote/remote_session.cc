@@ -8,13 +8,13 @@
 #include <set>
 
 #include "kernel/base/cancel.h"
+#include "kernel/data/codec.h"
 #include "runtime/constellation/constellation.h"
 #include "runtime/drivers/terminal_loan.h"
 #include "runtime/node/node.h"
 #include "runtime/remote/face_terminal.h"
 #include "runtime/remote/session_client.h"
 #include "runtime/wire/address_list.h"
-#include "runtime/wire/codec.h"
 
 namespace m31::runtime {
 

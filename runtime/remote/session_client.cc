@@ -3,10 +3,10 @@
 #include <fcntl.h>
 #include <sys/epoll.h>
 
+#include "kernel/data/codec.h"
 #include "runtime/concurrency/random.h"
 #include "runtime/constellation/constellation.h"
 #include "runtime/node/node.h"
-#include "runtime/wire/codec.h"
 #include "runtime/wire/local_sockets.h"
 #include "runtime/wire/value_codec.h"
 

@@ -8,9 +8,9 @@
 #include <filesystem>
 #include <fstream>
 
+#include "kernel/data/codec.h"
 #include "runtime/addresses/address.h"
 #include "runtime/constellation/state_files.h"
-#include "runtime/wire/codec.h"
 #include "runtime/wire/local_sockets.h"
 
 namespace m31::runtime {

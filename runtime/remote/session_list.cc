@@ -1,10 +1,10 @@
 #include <algorithm>
 
+#include "kernel/data/codec.h"
 #include "runtime/constellation/constellation.h"
 #include "runtime/remote/remote_session.h"
 #include "runtime/remote/session_folder.h"
 #include "runtime/wire/address_list.h"
-#include "runtime/wire/codec.h"
 #include "runtime/wire/local_sockets.h"
 
 namespace m31::runtime {

@@ -2,7 +2,7 @@
 
 #include <algorithm>
 
-#include "runtime/wire/codec.h"
+#include "kernel/data/codec.h"
 #include "runtime/wire/value_codec.h"
 
 namespace m31::runtime::attach {

@@ -5,9 +5,9 @@
 
 #include <csignal>
 
+#include "kernel/data/codec.h"
 #include "runtime/addresses/address.h"
 #include "runtime/launchers/build_id.h"
-#include "runtime/wire/codec.h"
 #include "runtime/wire/value_codec.h"
 
 namespace m31::runtime {

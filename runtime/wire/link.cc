@@ -3,8 +3,8 @@
 #include <algorithm>
 #include <utility>
 
+#include "kernel/data/codec.h"
 #include "runtime/launchers/build_id.h"
-#include "runtime/wire/codec.h"
 
 namespace m31::runtime {
 

@@ -4,7 +4,7 @@
 
 #include <array>
 
-#include "runtime/wire/codec.h"
+#include "kernel/data/codec.h"
 #include "runtime/wire/transport.h"
 
 namespace m31::runtime {

@@ -3,7 +3,7 @@
 #include <bit>
 
 #include "kernel/base/cancel.h"
-#include "runtime/wire/codec.h"
+#include "kernel/data/codec.h"
 
 namespace m31::runtime {
 

@@ -2,7 +2,7 @@
 
 #include <set>
 
-#include "runtime/wire/codec.h"
+#include "kernel/data/codec.h"
 
 namespace m31::sim {
 

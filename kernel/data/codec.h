@@ -1,7 +1,8 @@
 // The bytes of frames and messages. A structure lists its members once, in `fields()`, and is written and read by that.
 //
 // Numbers, flags and enumerations are varints; a text is its size and its bytes; a vector is its count and its items; a
-// variant is the index of its alternative and that. An enumeration names its greatest value `last`.
+// variant is the index of its alternative and that; an optional is a flag and its value. An enumeration names its
+// greatest value `last`. A class that needs more than `fields()` has `write_to` and `read_from`.
 // What is read may be hostile: no size is believed beyond the bytes that are there.
 #pragma once
 
@@ -14,8 +15,9 @@
 #include <vector>
 
 #include "kernel/data/varint.h"
+#include "kernel/types/type.h"
 
-namespace m31::runtime::codec {
+namespace m31::codec {
 
 inline constexpr std::uint64_t items_max = 1 << 20;  // of a vector
 
@@ -25,6 +27,13 @@ void write(const T& value, std::string& to) {
     data::write_varint(static_cast<std::uint64_t>(value), to);
   } else if constexpr (std::is_convertible_v<T, std::string_view>) {
     data::write_sized(value, to);
+  } else if constexpr (std::is_same_v<T, const types::Type*>) {
+    data::write_sized(value ? types::encode_type(value) : std::string(), to);
+  } else if constexpr (requires { value.write_to(to); }) {
+    value.write_to(to);
+  } else if constexpr (requires { value.has_value(); }) {
+    write(value.has_value(), to);
+    if (value) write(*value, to);
   } else if constexpr (requires { value.index(); }) {
     data::write_varint(value.index(), to);
     std::visit([&](const auto& held) { write(held, to); }, value);
@@ -50,6 +59,15 @@ bool read(std::string_view& bytes, T& value) {
     std::string_view text;
     if (!data::read_sized(bytes, text)) return false;
     value = text;
+  } else if constexpr (std::is_same_v<T, const types::Type*>) {
+    std::string_view text;
+    if (!data::read_sized(bytes, text)) return false;
+    value = nullptr;
+    return text.empty() || (value = types::decode_type(text).value_or(nullptr)) != nullptr;
+  } else if constexpr (requires { value.read_from(bytes); }) {
+    return value.read_from(bytes);
+  } else if constexpr (requires { value.has_value(); }) {
+    return data::read_varint(bytes, number) && (number == 0 || (number == 1 && read(bytes, value.emplace())));
   } else if constexpr (requires { value.index(); }) {
     const auto read_alternative = [&]<std::size_t... index>(std::index_sequence<index...>) {
       return ((number == index && read(bytes, value.template emplace<index>())) || ...);
@@ -80,4 +98,4 @@ std::optional<T> decode(std::string_view bytes) {
   return value;
 }
 
-}  // namespace m31::runtime::codec
+}  // namespace m31::codec
