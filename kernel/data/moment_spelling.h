@@ -11,7 +11,7 @@
 
 namespace m31::data {
 
-enum class DayOrder : std::uint8_t { unknown, day_first, month_first };
+enum class DayOrder : std::uint8_t { unknown, day_first, month_first, last = month_first };
 
 // The parts of such a string. In 01/02/2025 they do not say which is the day.
 struct SpeltMoment {

@@ -54,11 +54,12 @@ class RowScanner {
   vm::Slot make_row(vm::Heap& heap) const;
 
   // This is what it knows about the text at hand.
-  enum class Encoding : std::uint8_t { utf8, windows_1252, unknown };
+  enum class Encoding : std::uint8_t { utf8, windows_1252, unknown, last = unknown };
   struct Memory {
     TableForm form;
     TableCells::Memory cutter;
     Encoding encoding = Encoding::utf8;
+    auto fields() { return std::tie(form, cutter.first, cutter.second, encoding); }
     bool operator==(const Memory&) const = default;
   };
   Memory memory() const { return {form(), cutter_.memory(), encoding_}; }

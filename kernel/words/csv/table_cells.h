@@ -59,7 +59,7 @@ class TableCells final : public RecordEnds {
   bool has_odd_backslash() const { return has_odd_backslash_; }
 
   // This is what it has learnt from the rows so far.
-  enum class Backslash : std::uint8_t { unknown, text, escape };
+  enum class Backslash : std::uint8_t { unknown, text, escape, last = escape };
   using Memory = std::pair<Backslash, bool>;
   Memory memory() const { return {backslash_, has_several_}; }
   void remember(Memory memory) { std::tie(backslash_, has_several_) = memory; }

@@ -11,6 +11,7 @@
 #include <optional>
 #include <string>
 #include <string_view>
+#include <tuple>
 #include <vector>
 
 #include "kernel/data/moment_spelling.h"
@@ -29,6 +30,9 @@ struct FormSaid {
   data::DayOrder order = data::DayOrder::unknown;
   std::vector<std::string> missing;  // These cells are None.
 
+  auto fields() {
+    return std::tie(separator, decimal, has_names, skipped_lines, has_blank_runs, is_formatted, order, missing);
+  }
   bool is_missing(std::string_view cell) const { return std::ranges::find(missing, cell) != missing.end(); }
 };
 
@@ -43,6 +47,10 @@ struct TableForm {
   std::size_t skipped_lines = 0, skipped_bytes = 0;  // above the row with the names, or the first row
   std::string told;  // of what was found against the usual: "the cells are separated by `;`"; empty: nothing
 
+  auto fields() {
+    return std::tie(separator, decimal, has_groups, has_names, is_padded, has_comments, is_fenced, skipped_lines,
+                    skipped_bytes, told);
+  }
   bool operator==(const TableForm&) const = default;
   // Returns the form of the rows alone, without what concerns the beginning of the text.
   TableForm without_preamble() const {

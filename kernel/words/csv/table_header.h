@@ -21,6 +21,10 @@ class TableHeader {
  public:
   explicit TableHeader(const types::Type* row) : row_(row) {}
   bool operator==(const TableHeader&) const = default;
+  auto fields() {
+    return std::tie(row_, is_declared_, shape_, names_, place_of_name_, places_, first_places_, spare_, first_spare_,
+                    first_form_, line_, first_width_, begins_with_data_);
+  }
   TableHeader between_texts() const;  // Returns a copy without what the next text sets anew.
 
   // From now on a row has these fields only. REQUIRES: is_dynamic, and not is_known.

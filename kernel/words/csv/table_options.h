@@ -17,6 +17,7 @@ struct TableOptions {
   bool is_of_text = false;  // The table is a String of the program, which has no lines that a person could count.
   std::optional<std::vector<std::string>> only;  // The program looks at no other columns.
 
+  auto fields() { return std::tie(usual, row, said, is_of_text, only); }
   bool is_tsv(const TableForm& form) const { return usual == '\t' && form.separator == '\t'; }
 };
 

@@ -1,5 +1,6 @@
 #include "kernel/words/csv/table_state.h"
 
+#include "kernel/data/codec.h"
 #include "kernel/words/csv/csv_marks.h"
 #include "kernel/words/csv/table_stream.h"
 
@@ -27,6 +28,14 @@ bool TableState::equals(const ReaderState& other, bool before_text) const {
     return is_in_text == that.is_in_text && reported == that.reported && scanner == that.scanner &&
            header == that.header;
   return scanner.form.has_names == that.scanner.form.has_names && header.between_texts() == that.header.between_texts();
+}
+
+std::string TableState::encode() const { return tag + codec::encode(*this); }
+
+SharedState TableState::decode(std::string_view bytes) {
+  auto state = std::make_shared<TableState>(TableOptions(), TableHeader(nullptr));
+  bytes.remove_prefix(1);
+  return codec::read(bytes, *state) && state->options.row ? state : nullptr;
 }
 
 RowStream* TableState::open(ChunkReader input) const {

@@ -47,6 +47,7 @@ class JsonDocuments {
     bool is_in_text = false, is_in_list = false;
     std::size_t indent = 0;  // The last value began after so many bytes of its line,
     char opening = 0;        // and with this one. The next ones probably do too.
+    auto fields() { return std::tie(is_in_text, is_in_list, indent, opening); }
     // Returns the start of the first line that begins like that, or npos.
     std::size_t guess_begin(std::string_view text) const;
   };

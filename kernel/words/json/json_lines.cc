@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "kernel/data/codec.h"
 #include "kernel/vm/convert.h"
 #include "kernel/vm/ops.h"
 
@@ -73,11 +74,19 @@ struct JsonLines::State final : ReaderState {
     return reader;
   }
   std::size_t guess_begin(std::string_view text) const override { return documents.guess_begin(text); }
+  std::string encode() const override { return state_tag + codec::encode(*this); }
 
   const types::Type* item = nullptr;
   std::optional<std::vector<std::string>> only;
   JsonDocuments::Memory documents;
+  auto fields() { return std::tie(item, only, documents); }
 };
+
+SharedState JsonLines::decode_state(std::string_view bytes) {
+  auto state = std::make_shared<State>();
+  bytes.remove_prefix(1);
+  return codec::read(bytes, *state) && state->item ? state : nullptr;
+}
 
 SharedState JsonLines::state() const {
   auto state = std::make_shared<State>();

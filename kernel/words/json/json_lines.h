@@ -32,6 +32,8 @@ class JsonLines final : public RowStream {
   SharedState state() const override;
   ReadCounts counts() const override { return documents_.counts(); }
   void take_over(const ReaderState& state, const ReadCounts& counts) override;
+  static constexpr char state_tag = 'j';
+  static SharedState decode_state(std::string_view bytes);  // Returns null if they are malformed.
 
  private:
   struct State;

@@ -7,7 +7,9 @@
 #include <cstddef>
 #include <cstdint>
 #include <memory>
+#include <string>
 #include <string_view>
+#include <tuple>
 
 namespace m31::words {
 
@@ -23,6 +25,7 @@ struct ReadCounts {
   // A column is read in another way from some row on. Its cells before and after that are equal as keys in a way that
   // is not transitive (7, 7.0 and the label 7), so only the owner can group them as the sequential run does.
   bool kinds_have_changed = false;
+  auto fields() { return std::tie(lines, rows, are_absolute, were_reported, kinds_have_changed); }
 };
 
 class ReaderState {
@@ -35,6 +38,8 @@ class ReaderState {
   virtual RowStream* open(ChunkReader input) const = 0;
   // Returns where a record probably begins in `text`, which starts with a line, or npos.
   virtual std::size_t guess_begin(std::string_view text) const = 0;
+  // Returns it as bytes for another process. The first byte is the `tag` of its class, which can decode them.
+  virtual std::string encode() const = 0;
 };
 
 using SharedState = std::shared_ptr<const ReaderState>;

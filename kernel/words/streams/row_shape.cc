@@ -1,7 +1,9 @@
 #include "kernel/words/streams/row_shape.h"
 
+#include <algorithm>
 #include <charconv>
 
+#include "kernel/data/codec.h"
 #include "kernel/data/datum.h"
 #include "kernel/data/figures.h"
 #include "kernel/data/moment.h"
@@ -132,6 +134,19 @@ std::expected<RowShape, std::string> RowShape::of(const Type* row) {
                              ": Int, Float, String, Bool, time.Date, time.Time, Any, and T? of them can be read");
   }
   return shape;
+}
+
+void RowShape::write_to(std::string& bytes) const {
+  codec::write(type_, bytes);
+  for (const Column& column : columns_) codec::write(column, bytes);
+}
+
+bool RowShape::read_from(std::string_view& bytes) {
+  if (!codec::read(bytes, type_)) return false;
+  if (!type_) return true;
+  auto shape = of(type_);
+  if (shape) *this = std::move(*shape);
+  return shape && std::ranges::all_of(columns_, [&](Column& column) { return codec::read(bytes, column); });
 }
 
 RowShape RowShape::of_cells(std::span<const std::string> names) {

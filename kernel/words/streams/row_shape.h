@@ -42,6 +42,7 @@ struct Column {
   std::string_view name;
   const types::Type* type = nullptr;       // of the value that is boxed when it is optional
 
+  auto fields() { return std::tie(is_code, is_mixed, watched_gaps, watched_strings, order); }   // The row's type gives the others.
   // Returns whether they read cells alike.
   bool operator==(const Column& other) const {
     const auto what_matters = [](const Column& c) { return std::tie(c.name, c.type, c.optional, c.is_code, c.is_mixed, c.watched_gaps, c.watched_strings, c.order); };
@@ -56,6 +57,8 @@ class RowShape {
 
   static RowShape of_cells(std::span<const std::string> names);   // Each column is an Any.
   bool operator==(const RowShape&) const = default;
+  void write_to(std::string& bytes) const;                        // These two are for kernel/data/codec.h.
+  bool read_from(std::string_view& bytes);
 
   const types::Type* type() const { return type_; }
   std::span<const Column> columns() const { return columns_; }

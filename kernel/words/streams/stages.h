@@ -19,7 +19,7 @@
 
 namespace m31::words {
 
-enum class Stage : uint8_t { lines, words, split, lower, upper, trim };
+enum class Stage : uint8_t { lines, words, split, lower, upper, trim, last = trim };
 
 std::string_view name_of(Stage stage);
 constexpr bool tokenises(Stage stage) { return stage == Stage::words || stage == Stage::split; }
