@@ -1,0 +1,73 @@
+#include "kernel/words/flows/split_schedule.h"
+
+#include <catch2/catch.hpp>
+#include <string>
+
+namespace {
+
+using m31::words::SplitSchedule;
+using Reach = SplitSchedule::Reach;
+constexpr std::uint64_t millisecond = 1'000'000, split_ns = 100 * millisecond;
+
+// Returns the orders as, for example, "start 7 at 1; ".
+std::string orders_of(SplitSchedule& schedule, std::uint64_t now_ms) {
+  constexpr std::array names = {"start ", "stop ", "dismiss ", "give up "};
+  std::string all;
+  while (const auto order = schedule.next_order(now_ms * millisecond))
+    all += names.at(static_cast<std::size_t>(order->kind)) + std::to_string(order->ticket) + " at " +
+           std::to_string(order->mapper) + "; ";
+  return all;
+}
+
+}  // namespace
+
+TEST_CASE("a split only goes to a mapper that can get its text") {
+  SplitSchedule schedule;
+  schedule.add_mapper(1, Reach::blocks);
+  schedule.add_mapper(2, Reach::shared_files);
+  schedule.add(7, Reach::here, split_ns);
+  schedule.add(8, Reach::shared_files, split_ns);
+  schedule.add(9, Reach::shared_files, split_ns);
+  schedule.add(10, Reach::blocks, split_ns);
+  CHECK(orders_of(schedule, 0) == "give up 7 at 0; start 8 at 2; start 10 at 1; ");
+  CHECK(schedule.finished(1, 50 * millisecond) == 10);
+  CHECK(orders_of(schedule, 50).empty());
+}
+
+TEST_CASE("a late split is tried again before later ones, and the mapper that lost rests") {
+  SplitSchedule schedule;
+  schedule.add_mapper(1, Reach::shared_files);
+  schedule.add(7, Reach::blocks, split_ns);
+  schedule.add(8, Reach::blocks, split_ns);
+  CHECK(orders_of(schedule, 0) == "start 7 at 1; ");
+  CHECK(orders_of(schedule, 400).empty());
+  schedule.add_mapper(2, Reach::here);
+  CHECK(orders_of(schedule, 400) == "start 7 at 2; ");
+  CHECK(schedule.finished(2, 500 * millisecond) == 7);
+  schedule.add(9, Reach::blocks, split_ns);
+  CHECK(orders_of(schedule, 500) == "stop 7 at 1; start 8 at 2; ");
+  CHECK(schedule.finished(1, 501 * millisecond) == std::nullopt);
+  CHECK(orders_of(schedule, 900).empty());
+  CHECK(orders_of(schedule, 1100) == "start 9 at 1; ");
+}
+
+TEST_CASE("a split that has ended two mappers is not given to a third agent") {
+  SplitSchedule schedule;
+  for (const unsigned id : {1U, 2U, 3U}) schedule.add_mapper(id, Reach::blocks);
+  schedule.add(7, Reach::blocks, split_ns);
+  CHECK(orders_of(schedule, 0) == "start 7 at 1; ");
+  schedule.remove_mapper(1);
+  CHECK(orders_of(schedule, 1) == "start 7 at 2; ");
+  schedule.remove_mapper(2);
+  CHECK(orders_of(schedule, 2) == "give up 7 at 0; ");
+}
+
+TEST_CASE("the only mapper is dismissed if it never answers, and the owner gets its split") {
+  SplitSchedule schedule;
+  schedule.add_mapper(1, Reach::shared_files);
+  schedule.add(7, Reach::blocks, split_ns);
+  CHECK(orders_of(schedule, 0) == "start 7 at 1; ");
+  CHECK(orders_of(schedule, 400).empty());
+  CHECK(orders_of(schedule, 5400) == "dismiss 0 at 1; give up 7 at 0; ");
+  CHECK(schedule.finished(1, 5500 * millisecond) == std::nullopt);
+}
