@@ -65,6 +65,11 @@ HttpHeaders S3Bucket::authorisation(const Url& url) const {
   return sign_s3_get(url, settings_.credentials, settings_.region, std::time(nullptr));
 }
 
+Url S3Bucket::presigned(const Url& url) const {
+  if (settings_.credentials.key_id.empty()) return url;
+  return presign_s3_get(url, settings_.credentials, settings_.region, std::time(nullptr), std::chrono::minutes(15));
+}
+
 bool S3Bucket::follows_region(const HttpResponse& response) {
   std::string region = response.header("x-amz-bucket-region");
   if (region.empty()) region = error_field(response, "Region");

@@ -19,6 +19,7 @@ class S3Bucket {
   // `target` is an encoded key, or a query with its question mark.
   Url url_of(std::string_view target) const;
   HttpHeaders authorisation(const Url& url) const;
+  Url presigned(const Url& url) const;  // Anybody can get the object with the result, for 15 minutes.
   // Returns true if the response says that the bucket is in another region, to which later requests then go.
   bool follows_region(const HttpResponse& response);
   // `what` is the address of the object, or the pattern that was being listed.

@@ -48,6 +48,43 @@ std::string canonical_query(std::string_view query) {
   return canonical;
 }
 
+class Signer {
+ public:
+  Signer(const AwsCredentials& credentials, std::string_view region, std::time_t now)
+      : credentials_(credentials),
+        region_(region),
+        moment_(fmt::format("{:%Y%m%dT%H%M%SZ}", fmt::gmtime(now))),
+        scope_(fmt::format("{}/{}/s3/aws4_request", moment_.substr(0, 8), region)) {}
+
+  const std::string& moment() const { return moment_; }
+  std::string credential() const { return credentials_.key_id + "/" + scope_; }
+
+  // `headers` are those that are signed beside the host, in their order.
+  static std::string names_of(const HttpHeaders& headers) {
+    std::string names = "host";
+    for (const auto& [name, value] : headers) names += ";" + name;
+    return names;
+  }
+
+  std::string signature(const Url& url, const HttpHeaders& headers, std::string_view body_hash) const {
+    std::string lines = fmt::format("host:{}{}{}\n", url.host, url.port.empty() ? "" : ":", url.port);
+    for (const auto& [name, value] : headers) lines += fmt::format("{}:{}\n", name, value);
+    const std::string request = fmt::format("GET\n{}\n{}\n{}\n{}\n{}", url.path, canonical_query(url.query), lines,
+                                            names_of(headers), body_hash);
+    const std::string signed_text = fmt::format("AWS4-HMAC-SHA256\n{}\n{}\n{}", moment_, scope_, hex(sha256(request)));
+    const std::string secret = "AWS4" + credentials_.secret_key;
+    Digest digest = hmac(bytes_of(secret), secret.size(), moment_.substr(0, 8));
+    for (const std::string_view step : std::array<std::string_view, 4>{region_, "s3", "aws4_request", signed_text})
+      digest = hmac(digest.data(), digest.size(), step);
+    return hex(digest);
+  }
+
+ private:
+  const AwsCredentials& credentials_;
+  const std::string_view region_;
+  const std::string moment_, scope_;
+};
+
 }  // namespace
 
 std::string aws_encoded(std::string_view text, std::string_view kept) {
@@ -63,28 +100,27 @@ std::string aws_encoded(std::string_view text, std::string_view kept) {
 }
 
 HttpHeaders sign_s3_get(const Url& url, const AwsCredentials& credentials, std::string_view region, std::time_t now) {
-  const std::string moment = fmt::format("{:%Y%m%dT%H%M%SZ}", fmt::gmtime(now)), day = moment.substr(0, 8);
+  const Signer signer(credentials, region, now);
   const std::string body_hash = hex(sha256(""));
-  HttpHeaders headers{{"x-amz-content-sha256", body_hash}, {"x-amz-date", moment}};
+  HttpHeaders headers{{"x-amz-content-sha256", body_hash}, {"x-amz-date", signer.moment()}};
   if (!credentials.session_token.empty()) headers.emplace_back("x-amz-security-token", credentials.session_token);
-
-  std::string names = "host", lines = fmt::format("host:{}{}{}\n", url.host, url.port.empty() ? "" : ":", url.port);
-  for (const auto& [name, value] : headers) {
-    names += ";" + name;
-    lines += fmt::format("{}:{}\n", name, value);
-  }
-  const std::string request =
-      fmt::format("GET\n{}\n{}\n{}\n{}\n{}", url.path, canonical_query(url.query), lines, names, body_hash);
-  const std::string scope = fmt::format("{}/{}/s3/aws4_request", day, region);
-  const std::string signed_text = fmt::format("AWS4-HMAC-SHA256\n{}\n{}\n{}", moment, scope, hex(sha256(request)));
-
-  const std::string secret = "AWS4" + credentials.secret_key;
-  Digest digest = hmac(bytes_of(secret), secret.size(), day);
-  for (const std::string_view step : std::array<std::string_view, 4>{region, "s3", "aws4_request", signed_text})
-    digest = hmac(digest.data(), digest.size(), step);
-  headers.emplace_back("authorization", fmt::format("AWS4-HMAC-SHA256 Credential={}/{},SignedHeaders={},Signature={}",
-                                                    credentials.key_id, scope, names, hex(digest)));
+  std::string authorisation =
+      fmt::format("AWS4-HMAC-SHA256 Credential={},SignedHeaders={},Signature={}", signer.credential(),
+                  Signer::names_of(headers), signer.signature(url, headers, body_hash));
+  headers.emplace_back("authorization", std::move(authorisation));
   return headers;
+}
+
+Url presign_s3_get(Url url, const AwsCredentials& credentials, std::string_view region, std::time_t now,
+                   std::chrono::seconds valid_for) {
+  const Signer signer(credentials, region, now);
+  url.query = fmt::format("?X-Amz-Algorithm=AWS4-HMAC-SHA256&X-Amz-Credential={}&X-Amz-Date={}&X-Amz-Expires={}",
+                          aws_encoded(signer.credential()), signer.moment(), valid_for.count());
+  if (!credentials.session_token.empty())
+    url.query += "&X-Amz-Security-Token=" + aws_encoded(credentials.session_token);
+  url.query += "&X-Amz-SignedHeaders=host";
+  url.query += "&X-Amz-Signature=" + signer.signature(url, {}, "UNSIGNED-PAYLOAD");
+  return url;
 }
 
 }  // namespace m31::runtime

@@ -1,6 +1,7 @@
 // Signs requests to S3 with AWS Signature Version 4. libcurl 7.88 can sign too, but it does not make queries canonical.
 #pragma once
 
+#include <chrono>
 #include <ctime>
 #include <string>
 #include <string_view>
@@ -17,5 +18,9 @@ std::string aws_encoded(std::string_view text, std::string_view kept = {});
 // Returns the headers that authorise a GET. Other headers are not signed, so a proxy may change them.
 // REQUIRES: the path, and the names and values in the query, were encoded by aws_encoded.
 HttpHeaders sign_s3_get(const Url& url, const AwsCredentials& credentials, std::string_view region, std::time_t now);
+// Returns the URL with a query that authorises a GET for a time. It holds the key's id and the session token, but not
+// the secret key. REQUIRES: `url` has no query.
+Url presign_s3_get(Url url, const AwsCredentials& credentials, std::string_view region, std::time_t now,
+                   std::chrono::seconds valid_for);
 
 }  // namespace m31::runtime

@@ -10,9 +10,11 @@ namespace {
 
 // The keys, the time and the signatures are those of the examples in Amazon's S3 API reference, on the page "Signature
 // Calculations for the Authorization Header".
+const AwsCredentials example{"AKIAIOSFODNN7EXAMPLE", "wJalrXUtnFEMI/K7MDENG/bPxRfiCYEXAMPLEKEY"};
+constexpr std::time_t example_time = 1369353600;
+
 std::string signature_of(std::string_view address) {
-  const AwsCredentials example{"AKIAIOSFODNN7EXAMPLE", "wJalrXUtnFEMI/K7MDENG/bPxRfiCYEXAMPLEKEY"};
-  return sign_s3_get(parse_url(address, nullptr).value(), example, "us-east-1", 1369353600).back().second;
+  return sign_s3_get(parse_url(address, nullptr).value(), example, "us-east-1", example_time).back().second;
 }
 
 std::string url_in(std::string bucket, AwsSettings settings, std::string_view target) {
@@ -29,6 +31,16 @@ TEST_CASE("signatures equal the published examples") {
         start + "fea454ca298b7da1c68078a5d1bdbfbbe0d65c699e0f91ac7a200a0136783543");
   CHECK(signature_of("https://examplebucket.s3.amazonaws.com/?prefix=J&max-keys=2") ==
         start + "34b48302e7b5fa45bde8084f4b7868a86f0a534bc59db6670ed5711ef69dc6f7");
+}
+
+// This example is on the page "Authenticating Requests: Using Query Parameters".
+TEST_CASE("a presigned URL equals the published example") {
+  const Url url = parse_url("https://examplebucket.s3.amazonaws.com/test.txt", nullptr).value();
+  CHECK(presign_s3_get(url, example, "us-east-1", example_time, std::chrono::hours(24)).query ==
+        "?X-Amz-Algorithm=AWS4-HMAC-SHA256&X-Amz-Credential=AKIAIOSFODNN7EXAMPLE%2F20130524%2Fus-east-1%2Fs3%2Faws4_"
+        "request"
+        "&X-Amz-Date=20130524T000000Z&X-Amz-Expires=86400&X-Amz-SignedHeaders=host"
+        "&X-Amz-Signature=aeeed9bbccd4d02ee5c0109b86d86835f995330da4c265957d157751f604d404");
 }
 
 TEST_CASE("keys are encoded once, in upper case") {
