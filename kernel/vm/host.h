@@ -6,6 +6,7 @@
 #pragma once
 
 #include <cstdint>
+#include <memory>
 #include <string_view>
 
 #include "kernel/base/error_kind.h"
@@ -18,6 +19,8 @@ struct FnCode;
 }
 
 namespace m31::vm {
+
+class FlowAgents;
 
 enum class HostStatus : std::uint8_t { done, raised, blocked };
 
@@ -60,6 +63,8 @@ class Host {
   virtual data::MakeJsonParser json_parser_maker() { return nullptr; }
   // Returns the threads on which this fibril's flows may be split, or null if they have to run in sequence.
   virtual FlowThreads* flow_threads(const Fibril&) { return nullptr; }
+  // Returns the agents that can read splits of this source, or null. REQUIRES: flow_threads is not null.
+  virtual std::shared_ptr<FlowAgents> flow_agents(const Fibril&, const ChunkSource&) { return nullptr; }
   // The names chan.make (args: type, capacity), chan.send, chan.recv, chan.close of the standard library are the
   // functions above.
  protected:

@@ -17,6 +17,7 @@
 #include <cstdint>
 #include <exception>
 #include <functional>
+#include <optional>
 #include <span>
 #include <string_view>
 
@@ -90,6 +91,13 @@ const NativeEntry* find_native_entry(std::string_view name);   // null when ther
 NativeFunction find_native(std::string_view name);   // null when there is none
 
 // ---- Streams, as native words see them ------------------------------------------------------
+// The texts [first, end) of a source. The two offsets are only used if that is a single text.
+struct TextRange {
+  std::size_t first = 0, end = 0;
+  std::uint64_t offset = 0;
+  std::uint64_t expected_end = 0;                // Nothing beyond this offset is read ahead. 0 means the end of the text.
+};
+
 // A Stream value is a Handle whose object is a TextStream or another host stream. Its chunks come
 // from the host as they are read: the first native word that needs one returns `blocked`.
 class ChunkSource : public HostObject {
@@ -119,8 +127,13 @@ class ChunkSource : public HostObject {
   // What wakes this fibril, once and from any thread, after a word of it returns `blocked`; it may come before that.
   virtual std::function<void()> wake_of(Fibril&) { return nullptr; }
   virtual std::size_t text_count() const { return 0; }   // So many texts can be opened again.
-  // Returns a new source of the texts [first, end), with one count. It calls `wake` in place of waking a fibril, unless that is null. Any thread.
-  virtual ChunkSource* open_texts(std::size_t, std::size_t, const std::function<void()>&) const { return nullptr; }
+  virtual std::uint64_t text_bytes(std::size_t) const { return 0; }   // Returns the size that one of them had when it was listed.
+  virtual bool can_seek(std::size_t) const { return false; }          // Returns whether it can be opened in its middle.
+  // Returns a new source of these texts, with one count. It calls `wake` in place of waking a fibril, unless that is null. Any thread.
+  virtual ChunkSource* open_texts(const TextRange&, const std::function<void()>&) const { return nullptr; }
+  // Returns where in its file the text goes on after what was taken. It returns nothing unless reading can be taken up there.
+  virtual std::optional<std::uint64_t> next_offset() const { return std::nullopt; }
+  virtual const ChunkSource& host_source() const { return *this; }    // Returns the source whose bytes this one passes on.
 };
 
 // A stream of values that are no text, behind a handle whose object gives it as items().

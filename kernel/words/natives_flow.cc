@@ -1,17 +1,12 @@
 // The native words that kernel/code/flow_cut.h puts into the function of a flow. Their first argument is what
 // `flow.begin` returned: a FlowRun in the owner, the Mapper in a mapper, a NodeFlow if its files lie on several nodes,
 // and the source itself if it is not split.
-#include <fmt/format.h>
-
 #include "kernel/vm/layout.h"
 #include "kernel/words/flows/flow_run.h"
 #include "kernel/words/flows/node_sources.h"
 
 namespace m31::words {
 namespace {
-
-// Smaller flows end before they are split.
-constexpr std::uint64_t explained_bytes_min = std::uint64_t{4} << 20;
 
 // A reduction over a NodeSource. A node's share of the files may be split among its cores like any other flow.
 struct NodeFlow final : NativeObject {
@@ -110,26 +105,11 @@ class NoItems final : public ItemStream {
 // A function that was not rewritten gets no parts.
 NativeStatus flow_parts(NativeCall& call) { return done(call, vm::make_handle(call.heap, new NoItems)); }
 
-// args: a source that has not been read, the stages that are split or "", and what else there is to say.
-NativeStatus explain_splits(NativeCall& call) {
-  const TextStream* const stream = native_object<TextStream>(call.args[0]);
-  const vm::ChunkSource* const source = stream ? stream->source() : native_object<vm::ChunkSource>(call.args[0]);
-  if (call.arg_count < 3 || !source || source->size_bytes() < explained_bytes_min)
-    return done(call, vm::make_string(call.heap, ""));
-  const std::string_view stages = vm::text_of(call.args[1]), more = vm::text_of(call.args[2]);
-  const vm::FlowThreads* const threads = call.fibril.host->flow_threads(call.fibril);
-  std::string line = fmt::format("none: {}", more);
-  if (!stages.empty() && threads) line = fmt::format("{}: on {} cores here{}", stages, threads->count(), more);
-  if (!stages.empty() && !threads)
-    line = fmt::format("none: a flow is not split with one processor, in a sandbox, or while it is observed{}", more);
-  return done(call, vm::make_string(call.heap, "\nsplits   " + line));
-}
-
 constexpr vm::NativeEntry flow_entries[] = {
     {"flow.begin", flow_begin, 1},     {"flow.segment", flow_segment, 1}, {"flow.handsOver", flow_hands_over},
     {"flow.handOver", flow_hand_over}, {"flow.nextPart", flow_next_part}, {"flow.takePart", flow_take_part},
     {"flow.refuse", flow_refuse},      {"flow.goesOn", flow_goes_on},     {"flow.end", flow_end},
-    {"flow.parts", flow_parts},        {"explain.splits", explain_splits}};
+    {"flow.parts", flow_parts}};
 
 }  // namespace
 }  // namespace m31::words

@@ -1,9 +1,10 @@
 // freq: how often each item of a list or stream occurs, as a map in the order of the keys.
+#include "kernel/data/varint.h"
 #include "kernel/vm/fibril.h"
 #include "kernel/vm/layout.h"
 #include "kernel/vm/map_ops.h"
 #include "kernel/words/flows/mapper.h"
-#include "kernel/words/flows/node_sources.h"
+#include "kernel/words/flows/counted_texts.h"
 #include "kernel/words/slot_order.h"
 #include "kernel/words/streams/native_state.h"
 #include "kernel/words/streams/ranking.h"
@@ -23,11 +24,12 @@ class FreqJob final : public NativeObject {
   NativeStatus make_map(NativeCall& call);
   NativeStatus run(NativeCall& call);    // add, and then make_map
 
-  // Once the owner has merged a mapper's table, the mapper counts in it again, and finds most words there already.
   FreqTable& table() { return table_; }
 
+  // Once the owner has merged a mapper's table, the mapper counts in it again, and finds most words there already.
   enum class Use : std::uint8_t { counting, spare, retired };
   std::atomic<Use> use{Use::counting};
+  void release();
   void reuse() {
     table_.clear_counts();
     use = Use::counting;
@@ -122,11 +124,15 @@ NativeStatus FreqJob::merge(NativeCall& call, FreqJob& other) {
     else next_ = table_.try_merge(other.table_, next_, quantum_items);
     if (spent(call, 4 * quantum_items)) return within_memory(call, NativeStatus::again);
   }
-  constexpr std::size_t spare_bytes_max = std::size_t{8} << 20;
-  const bool is_spare = other.table_.bytes() <= spare_bytes_max;
-  if (!is_spare) other.table_ = {};      // No heap counts its memory, so a collection might come late.
-  other.use = is_spare ? Use::spare : Use::retired;
+  other.release();
   return within_memory(call, NativeStatus::done);
+}
+
+void FreqJob::release() {
+  constexpr std::size_t spare_bytes_max = std::size_t{8} << 20;
+  const bool is_spare = table_.bytes() <= spare_bytes_max;
+  if (!is_spare) table_ = {};            // No heap counts its memory, so a collection might come late.
+  use = is_spare ? Use::spare : Use::retired;
 }
 
 NativeStatus FreqJob::run(NativeCall& call) {
@@ -234,19 +240,27 @@ constexpr vm::NativeEntry freq_entries[] = {{"freq.list", freq_list}, {"freq.str
 
 }  // namespace
 
-data::Datum counts_in_table(Slot table) {
-  std::vector<data::Datum> pairs;
-  job_in(table).table().for_each([&](const FreqTable::Entry& entry) {
+std::string encode_counts(Slot table) {
+  FreqJob& job = job_in(table);
+  std::string bytes;
+  data::write_varint(job.table().size(), bytes);
+  job.table().for_each([&](const FreqTable::Entry& entry) {
     if (entry.count == 0) return;
-    pairs.push_back(data::Datum::of_text(entry.word));
-    pairs.push_back(data::Datum::of_int(entry.count));
+    data::write_sized(entry.word, bytes);
+    data::write_varint(static_cast<std::uint64_t>(entry.count), bytes);
   });
-  return data::Datum::of_pairs(std::move(pairs));
+  job.release();
+  return bytes;
 }
 
-Slot table_of_counts(vm::Heap& heap, const data::Datum& counts) {
+Slot decode_counts(vm::Heap& heap, std::string_view bytes) {
   Counted<FreqJob> made(new FreqJob);
-  for (std::size_t i = 0; i + 1 < counts.items.size(); i += 2) made->table().add(counts.items[i].text.view(), counts.items[i + 1].integer);
+  std::uint64_t count = 0;
+  if (!data::read_varint(bytes, count)) return 0;
+  // The texts come in the order of their hashes, so they would pile up at one end of a table that has to grow.
+  made->table().reserve(std::min<std::size_t>(count, bytes.size() / 2));
+  for (std::string_view text; !bytes.empty(); made->table().add(text, static_cast<std::int64_t>(count)))
+    if (!data::read_sized(bytes, text) || !data::read_varint(bytes, count)) return 0;
   vm::Root list(heap, vm::make_list(heap, true, 1));
   vm::list_append(heap, list, vm::make_handle(heap, made.release()));
   return list.get();

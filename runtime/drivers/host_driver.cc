@@ -8,8 +8,10 @@
 #include <cstdlib>
 #include <filesystem>
 
+#include "kernel/data/codec.h"
 #include "runtime/drivers/call_queue.h"
 #include "runtime/drivers/drivers.h"
+#include "runtime/drivers/file_list.h"
 #include "runtime/drivers/host_files.h"
 
 namespace m31::runtime {
@@ -21,13 +23,13 @@ using data::DatumKind;
 // Calls that wait for a pipe must not hold up the others. The pool bounds those that use the disk.
 constexpr unsigned host_at_once_max = 256;
 
-// Pairs of path and size; 0 for what is no file with a size.
+// Returns each path with its encoded FileStamp, or with an empty string if it is not a regular file.
 Datum with_sizes(const std::vector<std::string>& paths) {
   std::vector<Datum> items;
   for (const std::string& path : paths) {
     struct stat status{};
     const bool is_sized = stat(path.c_str(), &status) == 0 && S_ISREG(status.st_mode);
-    items.push_back(Datum::of_items({Datum::of_text(std::string_view(path)), Datum::of_int(is_sized ? status.st_size : 0)}));
+    items.push_back(Datum::of_items({Datum::of_text(std::string_view(path)), Datum::of_text(std::string_view(is_sized ? codec::encode(FileStamp::of(status)) : ""))}));
   }
   return Datum::of_items(std::move(items));
 }

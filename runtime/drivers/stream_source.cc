@@ -12,6 +12,7 @@
 #include <optional>
 
 #include "runtime/concurrency/progress_text.h"
+#include "runtime/drivers/host_files.h"
 #include "runtime/drivers/terminal_loan.h"
 #include "runtime/io/fd.h"
 
@@ -19,14 +20,15 @@ namespace m31::runtime {
 namespace {
 
 constexpr std::chrono::milliseconds terminal_look_every{50};
+constexpr std::uint64_t first_extension_bytes = 256 << 10;
 
 // Reads descriptors one after the other into an intake: what can block for long (pipe, terminal) on
 // the I/O thread when epoll says so, all else in jobs of the pool. Lives until its source and its last
 // job or watch have gone; who holds the intake's claim owns the fields.
 class Reader final : public ChunkProducer, public std::enable_shared_from_this<Reader> {
  public:
-  // The first of the paths is the text with the number `first`.
-  Reader(IoThread& io, std::vector<std::string> paths, std::size_t first = 0) : io_(io), paths_(std::move(paths)), first_(first) {}
+  Reader(IoThread& io, std::shared_ptr<FileList> files, const vm::TextRange& range)
+      : io_(io), files_(std::move(files)), range_(range), next_(range.first) {}
   Reader(IoThread& io, int fd, std::string shown) : io_(io), shown_(std::move(shown)) {
     fd_ = fcntl(fd, F_DUPFD_CLOEXEC, 3);
     if (fd_ < 0)
@@ -56,9 +58,13 @@ class Reader final : public ChunkProducer, public std::enable_shared_from_this<R
 
   bool is_all_there() const override { return !has_met_pipe_.load(std::memory_order_relaxed); }
 
-  std::shared_ptr<ChunkProducer> reopen(const Flow& flow, std::size_t first, std::size_t end) const override {
-    const auto paths = std::span(flow.paths).subspan(first, end - first);
-    return std::make_shared<Reader>(io_, std::vector(paths.begin(), paths.end()), first);
+  std::shared_ptr<ChunkProducer> reopen(const vm::TextRange& range) const override { return std::make_shared<Reader>(io_, files_, range); }
+  bool can_seek(std::size_t text) const override { return files_ && files_->can_seek(text); }
+  std::optional<TextAddress> address_of(std::size_t text, bool) const override {
+    const std::string& path = files_->paths()[text];
+    const auto folder = path.starts_with('/') ? std::string() : working_folder();
+    if (!folder) return std::nullopt;
+    return TextAddress{.location = folder->empty() ? path : *folder + "/" + path, .stamp = files_->stamps()[text]};
   }
 
   void abandon() override {
@@ -67,9 +73,9 @@ class Reader final : public ChunkProducer, public std::enable_shared_from_this<R
   }
 
  private:
-  // Finds out how the descriptor is to be read.
-  void look_at_fd() {
-    struct stat status;
+  // Finds out how the descriptor is to be read, and returns its status.
+  struct stat look_at_fd() {
+    struct stat status{};
     waits_for_events_ = fstat(fd_, &status) == 0 &&
                         (S_ISFIFO(status.st_mode) || S_ISSOCK(status.st_mode) || S_ISCHR(status.st_mode));
     if (waits_for_events_) has_met_pipe_.store(true, std::memory_order_relaxed);
@@ -77,6 +83,7 @@ class Reader final : public ChunkProducer, public std::enable_shared_from_this<R
     // A larger pipe lets its writer run on while we work. Refused is as well.
     if (waits_for_events_ && S_ISFIFO(status.st_mode)) fcntl(fd_, F_SETPIPE_SZ, 1 << 20);
     if (!waits_for_events_) posix_fadvise(fd_, 0, 0, POSIX_FADV_SEQUENTIAL);
+    return status;
   }
 
   void arm_on_io_thread() {
@@ -141,18 +148,23 @@ class Reader final : public ChunkProducer, public std::enable_shared_from_this<R
       intake.fail("cannot read " + shown_ + ": " + system_message(error_));
       return false;
     }
-    if (next_ == paths_.size()) {
+    if (next_ == range_.end) {
       intake.end();
       return false;
     }
-    shown_ = paths_[next_++];
+    shown_ = files_->paths()[next_++];
     fd_ = open(shown_.c_str(), O_RDONLY | O_CLOEXEC | O_NONBLOCK | O_NOCTTY);
     if (fd_ < 0) {
       intake.fail("cannot read " + shown_ + ": " + system_message(errno));
       return false;
     }
     is_new_file_ = true;
-    look_at_fd();
+    if (const std::string_view refusal = files_->admit(next_ - 1, look_at_fd(), range_.offset); !refusal.empty()) {
+      intake.fail("cannot read " + shown_ + ": " + std::string(refusal));
+      return false;
+    }
+    if (range_.offset > 0) lseek(fd_, static_cast<off_t>(range_.offset), SEEK_SET);
+    if (range_.expected_end > range_.offset && can_seek(range_.first)) last_bytes_ = range_.expected_end - range_.offset;
     return true;
   }
 
@@ -181,7 +193,7 @@ class Reader final : public ChunkProducer, public std::enable_shared_from_this<R
       char last = room[separator + static_cast<std::size_t>(got) - 1];
       ends_in_newline_ = last == '\n';
       owes_newline_ = false;
-      if (std::exchange(is_new_file_, false)) intake.begin_text(separator, first_ + next_ - 1);
+      if (std::exchange(is_new_file_, false)) intake.begin_text(separator, next_ - 1);
       intake.commit(separator + static_cast<std::size_t>(got));
       return blocking ? Step::read_blocking : Step::read;
     }
@@ -190,7 +202,7 @@ class Reader final : public ChunkProducer, public std::enable_shared_from_this<R
       intake.fail("cannot read " + shown_ + ": " + system_message(errno));
       return Step::stopped;
     }
-    if (next_ == paths_.size()) {
+    if (next_ == range_.end) {
       intake.end();
       return Step::stopped;
     }
@@ -202,9 +214,9 @@ class Reader final : public ChunkProducer, public std::enable_shared_from_this<R
   }
 
   IoThread& io_;
-  std::vector<std::string> paths_;
-  std::size_t first_ = 0;
-  std::size_t next_ = 0;                 // in paths_: the one to open next
+  std::shared_ptr<FileList> files_;      // It is null for a descriptor.
+  vm::TextRange range_;
+  std::size_t next_ = 0;                 // the file to open next
   std::string shown_;                    // the one being read
   int fd_ = -1;
   int error_ = 0;                        // why there is no fd
@@ -212,7 +224,7 @@ class Reader final : public ChunkProducer, public std::enable_shared_from_this<R
   bool is_terminal_ = false;
   bool armed_ = false;                   // I/O thread only
   std::atomic<bool> was_armed_{false}, has_met_pipe_{false};
-  std::optional<std::size_t> last_bytes_;  // of a pipe that was cut: what is left of it. I/O thread only
+  std::optional<std::size_t> last_bytes_;  // What is left of a range, or of a pipe that was cut; the latter on the I/O thread only.
   bool ends_in_newline_ = true;          // what was read so far; nothing counts as ending well
   bool owes_newline_ = false;
   bool is_new_file_ = false;             // of which nothing was read yet
@@ -236,12 +248,12 @@ class StreamSource final : public FlowSource {
   State poll(vm::Fibril& fibril) override { return next_chunk(fibril, true); }
   bool can_look() const override { return true; }
   State look(vm::Fibril& fibril) override { return next_chunk(fibril, false); }
-  // Only regular files and objects can be read twice.
-  std::size_t text_count() const override {
-    return (flow_->from == Flow::From::files || flow_->from == Flow::From::objects) && is_all_there() ? flow_->paths.size() : 0;
-  }
-  ChunkSource* open_texts(std::size_t first, std::size_t end, const std::function<void()>& wake) const override {
-    auto* const part = new StreamSource(producer_->reopen(*flow_, first, end), flow_, wake ? [wake](vm::Fibril&) { return wake; } : make_wake_);
+  std::size_t text_count() const override { return flow_->sizes.size(); }
+  std::uint64_t text_bytes(std::size_t text) const override { return flow_->sizes[text]; }
+  bool can_seek(std::size_t text) const override { return text < text_count() && producer_->can_seek(text); }
+  ChunkSource* open_texts(const vm::TextRange& range, const std::function<void()>& wake) const override {
+    auto* const part = new StreamSource(producer_->reopen(range), flow_, wake ? [wake](vm::Fibril&) { return wake; } : make_wake_);
+    part->range_ = range;
     part->is_part_ = true;
     if (!wake) part->ask(refusal_, capability_);
     return part;
@@ -252,6 +264,7 @@ class StreamSource final : public FlowSource {
     if (has_chunk_) return State::ready;
     flow_->has_begun.store(true, std::memory_order_relaxed);
     auto next = producer_->intake.next(chunk_, [&] { return may_wait ? make_wake_(fibril) : nullptr; });
+    if (next == ChunkIntake::Next::ended && reads_on()) return next_chunk(fibril, may_wait);
     if ((next == ChunkIntake::Next::ended || next == ChunkIntake::Next::failed) && !is_part_) flow_->has_ended.store(true, std::memory_order_relaxed);
     if (next == ChunkIntake::Next::ended) return State::end;
     if (next == ChunkIntake::Next::failed) return State::failed;
@@ -260,8 +273,18 @@ class StreamSource final : public FlowSource {
     return has_chunk_ ? State::ready : State::wait;
   }
 
+  // The reader of a range wants more than was expected, because of a long record or a file that is not plain text.
+  bool reads_on() {
+    if (range_.expected_end == 0 || range_.offset != range_.expected_end || !can_seek(range_.first)) return false;
+    extension_bytes_ = std::max(2 * extension_bytes_, first_extension_bytes);
+    range_.expected_end += extension_bytes_;
+    std::exchange(producer_, producer_->reopen(range_))->abandon();
+    return true;
+  }
+
   data::Text take() override {
     has_chunk_ = false;
+    range_.offset += chunk_.view().size();
     flow_->done.fetch_add(chunk_.view().size(), std::memory_order_relaxed);
     return std::move(chunk_);
   }
@@ -272,11 +295,14 @@ class StreamSource final : public FlowSource {
   }
   bool gives_bytes() const override { return true; }
   bool is_all_there() const override { return producer_->is_all_there(); }
-  std::span<const TextBegin> text_begins() const override { return producer_->intake.text_begins(); }
+  std::span<const TextBegin> text_begins() const override {
+    return extension_bytes_ > 0 ? std::span<const TextBegin>() : producer_->intake.text_begins();
+  }
   std::string_view text_name(std::size_t text) const override {
     return flow_->from != Flow::From::descriptor && text < flow_->paths.size() ? flow_->paths[text] : std::string_view();
   }
   const std::shared_ptr<Flow>& flow() const override { return flow_; }
+  const std::shared_ptr<ChunkProducer>& producer() const override { return producer_; }
   void ask(Refusal refusal, std::string_view capability) override {
     refusal_ = refusal;
     capability_ = capability;
@@ -297,6 +323,8 @@ class StreamSource final : public FlowSource {
   data::Text chunk_;
   bool has_chunk_ = false;
   bool is_part_ = false;                 // It reads some of the files of another source's flow.
+  vm::TextRange range_;                  // This is that part. Its offset advances with what is taken.
+  std::uint64_t extension_bytes_ = 0;
 };
 
 }  // namespace
@@ -338,12 +366,14 @@ PipeSource make_pipe_source(IoThread& io, int fd, std::string shown, MakeWake ma
           }};
 }
 
-FlowSource* make_files_source(IoThread& io, std::vector<std::string> paths, MakeWake make_wake, std::uint64_t bytes_total) {
+FlowSource* make_files_source(IoThread& io, std::shared_ptr<FileList> files, MakeWake make_wake, std::uint64_t bytes_total) {
   auto flow = std::make_shared<Flow>();
   flow->from = Flow::From::files;
-  flow->paths = paths;
+  flow->paths = files->paths();
+  for (const FileStamp& stamp : files->stamps()) flow->sizes.push_back(stamp.size_bytes);
+  const vm::TextRange all{0, flow->paths.size()};
   flow->total = bytes_total;
-  return make_source(std::make_shared<Reader>(io, std::move(paths)), std::move(flow), std::move(make_wake));
+  return make_source(std::make_shared<Reader>(io, std::move(files), all), std::move(flow), std::move(make_wake));
 }
 
 }  // namespace m31::runtime

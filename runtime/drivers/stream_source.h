@@ -16,6 +16,7 @@
 #include <atomic>
 #include <functional>
 #include <memory>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -23,6 +24,8 @@
 #include "kernel/vm/native.h"
 #include "runtime/drivers/chunk_intake.h"
 #include "runtime/drivers/driver.h"
+#include "runtime/drivers/file_list.h"
+#include "runtime/drivers/flow_traffic.h"
 #include "runtime/io/io_thread.h"
 
 namespace m31::runtime {
@@ -35,15 +38,26 @@ using MakeWake = std::function<std::function<void()>(vm::Fibril& fibril)>;
 // Asked at each look at a source: empty, or why this fibril may not read it, or not any more.
 using Refusal = std::string (*)(vm::Fibril& fibril, std::string_view capability);
 
-// What a source reads, and how far its consumer has come: for explain, fs.import and the progress bar. The first four are set
+// What a source reads, and how far its consumer has come: for explain, fs.import and the progress bar. The first five are set
 // before anybody else sees it; any thread may look at the others.
 struct Flow {
   enum class From : std::uint8_t { descriptor, files, stored, objects, space } from = From::descriptor;
   std::vector<std::string> paths;          // of files; of a descriptor and a space its name
+  std::vector<std::uint64_t> sizes;        // There is one for each path if they can be read again, and none otherwise.
   vm::About about;
   std::uint64_t total = 0;                 // bytes, of a space records, as far as is known before; 0: not known
   std::atomic<std::uint64_t> done{0};
   std::atomic<bool> has_begun{false}, has_ended{false};
+  FlowTraffic traffic;
+};
+
+// Where an agent finds a file or an object of a flow, and how it knows that it has found the right one.
+struct TextAddress {
+  bool is_url = false;
+  std::string location;                    // This is an absolute path or a URL.
+  FileStamp stamp;                         // Of an object it only has the size.
+  std::string etag;
+  auto fields() { return std::tie(is_url, location, stamp, etag); }
 };
 
 // "3 files of this machine, 1.2 MB: a.txt, b.txt, .."
@@ -56,8 +70,12 @@ class ChunkProducer {
   virtual void start() = 0;                // lets reading go on if there is room. Consumer's thread
   virtual void abandon() { intake.close(); }
   virtual bool is_all_there() const { return true; }   // See vm::ChunkSource.
-  // Returns another producer, of the flow's files [first, end), or null if it cannot make one. Any thread.
-  virtual std::shared_ptr<ChunkProducer> reopen(const Flow&, std::size_t, std::size_t) const { return nullptr; }
+  // These three require that the flow has sizes. The first returns another producer, which ends at the range's
+  // expected_end if it can_seek there. Any thread.
+  virtual std::shared_ptr<ChunkProducer> reopen(const vm::TextRange&) const { return nullptr; }
+  virtual bool can_seek(std::size_t) const { return false; }
+  // Returns nothing if an agent, on this machine or on another one, must not be told where this text is. I/O thread.
+  virtual std::optional<TextAddress> address_of(std::size_t, bool /*is_on_this_machine*/) const { return std::nullopt; }
   ChunkIntake intake;
 };
 
@@ -75,6 +93,7 @@ class FlowSource : public vm::ChunkSource {
   std::uint64_t size_bytes() const final { return flow()->total; }
   bool is_of_several() const final { return flow()->paths.size() > 1; }
   virtual const std::shared_ptr<Flow>& flow() const = 0;
+  virtual const std::shared_ptr<ChunkProducer>& producer() const = 0;
   // What the sandbox of who reads has to grant. Before anybody reads.
   virtual void ask(Refusal refusal, std::string_view capability) = 0;
 };
@@ -96,6 +115,9 @@ PipeSource make_pipe_source(IoThread& io, int fd, std::string shown, MakeWake ma
 // Reads the files one after the other. Between two, unless the first ends in a newline, a newline is
 // inserted, so that no word or line reaches from one into the next. A file that cannot be read
 // ends the stream with a failure that names it. `bytes_total`: their sizes, 0 when they are not known.
-FlowSource* make_files_source(IoThread& io, std::vector<std::string> paths, MakeWake make_wake, std::uint64_t bytes_total = 0);
+FlowSource* make_files_source(IoThread& io, std::shared_ptr<FileList> files, MakeWake make_wake, std::uint64_t bytes_total);
+inline FlowSource* make_files_source(IoThread& io, std::vector<std::string> paths, MakeWake make_wake) {
+  return make_files_source(io, std::make_shared<FileList>(std::move(paths)), std::move(make_wake), 0);
+}
 
 }  // namespace m31::runtime

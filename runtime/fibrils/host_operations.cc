@@ -6,6 +6,7 @@
 #include <fmt/format.h>
 
 #include "kernel/base/ensure.h"
+#include "kernel/data/codec.h"
 #include "kernel/data/rows.h"
 #include "kernel/jit/jit.h"
 #include "kernel/words/streams/text_stream.h"
@@ -354,12 +355,14 @@ HostStatus FibrilHost::open_files(HostCall& call) {
       if (reply && reply->items.empty()) return pending->processor->on_reply(*pending, std::unexpected(Failure{ErrorKind::not_found, "no file matches " + pattern}));
       if (!reply) return pending->processor->on_reply(*pending, reply);
       std::vector<std::string> paths;
+      std::vector<FileStamp> stamps;
       std::uint64_t bytes = 0;
       for (const data::Datum& each : reply->items) {
         paths.emplace_back(each.items[0].text.view());
-        bytes += static_cast<std::uint64_t>(each.items[1].integer);
+        if (const auto stamp = codec::decode<FileStamp>(each.items[1].text.view())) bytes += stamps.emplace_back(*stamp).size_bytes;
       }
-      FlowSource* source = make_files_source(node.io(), std::move(paths), make_wake, bytes);
+      if (stamps.size() < paths.size()) stamps.clear();
+      FlowSource* source = make_files_source(node.io(), std::make_shared<FileList>(std::move(paths), std::move(stamps)), make_wake, bytes);
       source->ask(refusal_to_read, "host");
       pending->processor->on_flow(*pending, source, source->flow());
     });

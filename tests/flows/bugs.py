@@ -15,9 +15,9 @@ BUGS = {
         "return attempt.entry == state_ ||",
         "return PLANTED || attempt.entry == state_ ||")],
     "the lines of a split are not counted": [(
-        "take_over(*attempt->exit, attempt->counts);",
-        "take_over(*attempt->exit,"
-        " PLANTED ? ReadCounts() : attempt->counts);")],
+        "take_over(*outcome.exit, outcome.counts);",
+        "take_over(*outcome.exit,"
+        " PLANTED ? ReadCounts() : outcome.counts);")],
     "the warnings of a mapper are lost": [(
         "vm::warn(fibril, warning);",
         "if (!PLANTED) vm::warn(fibril, warning);")],

@@ -6,12 +6,19 @@ namespace m31::words {
 namespace {
 
 constexpr std::uint64_t alone_ns = 5'000'000;
-constexpr double usual_split_ns = 20e6;
+constexpr double usual_split_ns = 20e6, agent_split_ns_min = 10e6, agent_split_ns_max = 250e6;
+// A split that is late is tried again, and the window must not run dry meanwhile (split_schedule.h).
+constexpr std::size_t splits_per_thread = 3, splits_per_mapper_with_agents = 6;
+// Sending a byte costs the shell this much processor time. A mapper's process takes this long to start.
+constexpr double sending_ns_per_byte = 4, mapper_start_ns = 25e6;
+constexpr double usual_packing_ratio = 5;
+constexpr std::uint64_t range_bytes_max = std::uint64_t{256} << 20;
+constexpr double waiting_result_bytes_max = 256 << 20;
 // One thread reads all the text. A flow that gets its text and is done with it at this rate cannot gain.
 constexpr double reading_ns_per_byte = 0.4;
 constexpr std::size_t split_bytes_min = 64, split_bytes_max = std::size_t{4} << 20;
 constexpr std::size_t window_bytes_max = std::size_t{24} << 20;
-constexpr std::size_t first_portion_bytes = 4096, plenty_bytes = std::size_t{256} << 10, files_per_split_max = 256;
+constexpr std::size_t first_portion_bytes = 4096, plenty_bytes = std::size_t{256} << 10;
 constexpr unsigned commits_before_judging = 6, failures_max = 4;
 // Forced splits double in size after so many, so that tests with large inputs still end.
 constexpr std::uint64_t forced_steps_per_size = 256;
@@ -36,10 +43,17 @@ void FlowPlan::committed(const Work& work) {
   ++steps_;
   pause_bytes_ = 0;
   failures_ -= std::min(failures_, 1U);
-  if (work.files > 0)
-    ns_per_file_ = moving_mean(ns_per_file_, read_ns / static_cast<double>(work.files));
+  if (work.result_bytes > 0) result_bytes_ = moving_mean(result_bytes_, static_cast<double>(work.result_bytes));
+  if (on_agents_ > 0 && work.elapsed_ns < work.read_ns)
+    saved_bytes_ += static_cast<std::uint64_t>(static_cast<double>(work.bytes) *
+                                               (1 - static_cast<double>(work.elapsed_ns) / read_ns));
+  if (work.packed_bytes > 0)
+    ns_per_packed_byte_ = moving_mean(ns_per_packed_byte_, read_ns / static_cast<double>(work.packed_bytes));
   else if (work.bytes > 0)
     ns_per_byte_ = moving_mean(ns_per_byte_, read_ns / static_cast<double>(work.bytes));
+  // The splits of agents are long, so a single one shows this, and those in the window would cost seconds.
+  is_merging_too_slow_ = work.result_bytes > 0 && work.merge_ns > std::max(alone_ns, work.read_ns * 3 / 4);
+  if (is_merging_too_slow_ && wants_splits()) return go_alone(4);
   if (!wants_splits()) return;  // The split was under way when the owner went alone.
   split_ns_ = std::min(usual_split_ns, split_ns_ * (commits_ < commits_before_judging ? 1 : 1.5));
   split_work_.bytes += work.bytes;
@@ -83,8 +97,14 @@ void FlowPlan::cut_was_in_vain() {
   alone_until_bytes_ = std::max(alone_until_bytes_, bytes_ + pause_bytes_);
 }
 
+void FlowPlan::set_mappers(std::size_t here, std::size_t on_agents) {
+  mappers_ = here + on_agents;
+  on_agents_ = on_agents;
+}
+
+// What a hundred agents have read in a second would keep the owner busy for minutes, so it goes by the time instead.
 void FlowPlan::go_alone(unsigned times) {
-  if (forced_bytes_ == 0) alone_until_bytes_ = std::max(alone_until_bytes_, (1 + times) * bytes_);
+  if (forced_bytes_ == 0) alone_until_bytes_ = std::max(alone_until_bytes_, bytes_ + times * (bytes_ - saved_bytes_));
   commits_ = failures_ = 0;
   split_ns_ = first_split_ns;
   split_work_ = {};
@@ -112,21 +132,60 @@ std::size_t FlowPlan::forced_size() const {
 }
 
 std::size_t FlowPlan::portion_bytes() const {
-  return forced_bytes_ > 0 ? forced_size() : std::max<std::size_t>(first_portion_bytes, bytes_ / 2);
+  return forced_bytes_ > 0 ? forced_size() : std::max<std::size_t>(first_portion_bytes, (bytes_ - saved_bytes_) / 2);
+}
+
+std::size_t FlowPlan::window() const {
+  const std::size_t least = splits_per_thread * threads_;
+  if (on_agents_ == 0) return least;
+  const auto fitting = static_cast<std::size_t>(waiting_result_bytes_max / (result_bytes_ + 1));
+  return std::max(least, std::min(fitting, splits_per_mapper_with_agents * mappers_));
+}
+
+double FlowPlan::ns_per_byte(bool is_packed) const {
+  if (!is_packed) return ns_per_byte_;
+  return ns_per_packed_byte_ > 0 ? ns_per_packed_byte_ : usual_packing_ratio * ns_per_byte_;
+}
+
+std::uint64_t FlowPlan::expected_ns(Input input) const {
+  return static_cast<std::uint64_t>(static_cast<double>(input.bytes) * ns_per_byte(input.is_packed));
+}
+
+// With agents, splits start short, so that a trial costs little. They get shorter again towards the end, so that even
+// one that has to be tried again does not hold it up.
+double FlowPlan::wanted_split_ns(Input left) const {
+  if (on_agents_ == 0) return split_ns_;
+  const auto left_ns = static_cast<double>(left.bytes > 0 ? expected_ns(left) : work_ns_);
+  const auto mappers = static_cast<double>(mappers_);
+  const double grown_ns = std::max(usual_split_ns, static_cast<double>(split_work_.read_ns) / mappers / 2);
+  return std::clamp(std::min(grown_ns, left_ns / mappers / 4), agent_split_ns_min, agent_split_ns_max);
 }
 
 std::size_t FlowPlan::split_bytes() const {
-  const std::size_t most = std::min(split_bytes_max, window_bytes_max / window());
+  const std::size_t most = std::min(split_bytes_max, (on_agents_ > 0 ? 4 : 1) * window_bytes_max / window());
   if (forced_bytes_ > 0) return std::min(forced_size(), most);
-  const double wanted = ns_per_byte_ > 0 ? split_ns_ / ns_per_byte_ : static_cast<double>(most);
+  // Nobody knows when a pipe will end, so its splits stay short.
+  const double split_ns = std::min(wanted_split_ns({}), 2 * usual_split_ns);
+  const double wanted = ns_per_byte_ > 0 ? split_ns / ns_per_byte_ : static_cast<double>(most);
   return static_cast<std::size_t>(std::clamp<double>(wanted, split_bytes_min, static_cast<double>(most)));
 }
 
-std::size_t FlowPlan::files_per_split() const {
-  if (forced_bytes_ > 0) return 1 + steps_ % 2;
-  return ns_per_file_ > 0
-             ? static_cast<std::size_t>(std::clamp<double>(split_ns_ / ns_per_file_, 1, files_per_split_max))
-             : 1;
+std::uint64_t FlowPlan::range_bytes(Input left) const {
+  if (forced_bytes_ > 0) return forced_size() * (1 + steps_ % 2 * (left.is_packed ? first_portion_bytes : 0));
+  const double most = gives_items_ ? split_bytes_max : range_bytes_max, rate = ns_per_byte(left.is_packed);
+  return static_cast<std::uint64_t>(
+      std::clamp<double>(rate > 0 ? wanted_split_ns(left) / rate : 0, split_bytes_min, most));
+}
+
+// A flow that has lasted is taken to last as long again, even if the size of its input says otherwise or is unknown.
+std::size_t FlowPlan::mappers_worth_starting(Input left, std::size_t job_bytes) const {
+  if (forced_bytes_ > 0) return SIZE_MAX;
+  const double cost_ns = mapper_start_ns + sending_ns_per_byte * static_cast<double>(job_bytes);
+  return static_cast<std::size_t>(static_cast<double>(std::max(expected_ns(left), work_ns_)) / (4 * cost_ns));
+}
+
+bool FlowPlan::is_worth_sending(bool is_packed) const {
+  return forced_bytes_ > 0 || ns_per_byte(is_packed) >= 4 * sending_ns_per_byte;
 }
 
 }  // namespace m31::words

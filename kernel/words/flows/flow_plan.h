@@ -6,6 +6,7 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <tuple>
 
 namespace m31::words {
 
@@ -16,11 +17,18 @@ class FlowPlan {
       : threads_(threads), gives_items_(gives_items), forced_bytes_(forced_bytes) {}
 
   struct Work {
-    std::size_t bytes = 0, files = 0;
-    std::uint64_t read_ns = 0;     // The mapper needed this to read the split.
-    std::uint64_t copy_ns = 0;     // It needed this to copy its result.
-    std::uint64_t merge_ns = 0;    // The owner needed this to take and merge that.
-    std::uint64_t elapsed_ns = 0;  // The owner got over the split in this time, including what it waited.
+    std::size_t bytes = 0;
+    std::uint64_t packed_bytes = 0;  // The text was unpacked from so many bytes, if it was.
+    std::size_t result_bytes = 0;    // This is only known of a result that an agent has sent.
+    std::uint64_t read_ns = 0;       // The mapper needed this to read the split.
+    std::uint64_t copy_ns = 0;       // It needed this to copy its result.
+    std::uint64_t merge_ns = 0;      // The owner needed this to take and merge that.
+    std::uint64_t elapsed_ns = 0;    // The owner got over the split in this time, including what it waited.
+    auto fields() { return std::tie(bytes, read_ns, copy_ns); }
+  };
+  struct Input {
+    std::uint64_t bytes = 0;
+    bool is_packed = false;
   };
   void owner_read(std::size_t bytes, std::uint64_t ns);
   void owner_waited(std::uint64_t ns) { waited_ns_ += ns; }  // It had no input.
@@ -30,7 +38,12 @@ class FlowPlan {
   void go_alone(unsigned times = 1);  // The owner reads so many times the input so far by itself.
   void mapper_was_made(std::uint64_t ns) { mappers_ns_ += ns; }
 
+  void set_mappers(std::size_t here, std::size_t on_agents);
+
+  std::uint64_t bytes_read() const { return bytes_; }
   bool wants_splits() const;
+  // Returns whether the owner is quicker without the results that are under way.
+  bool abandons_splits() const { return is_merging_too_slow_ && !wants_splits(); }
   // Returns whether so much unread text justifies waking other threads.
   bool is_worth_splitting(std::size_t bytes) const;
   // Returns whether a mapper may be made now, if its copy of the program's values takes about so long.
@@ -38,7 +51,12 @@ class FlowPlan {
   // The owner takes its text in portions, so that a slow function is noticed in a small input.
   std::size_t portion_bytes() const;
   std::size_t split_bytes() const;
-  std::size_t files_per_split() const;
+  std::uint64_t range_bytes(Input left) const;
+  std::uint64_t expected_ns(Input input) const;
+  // Returns how many mappers the rest of the flow is worth, if each has to be started and sent `job_bytes` first.
+  std::size_t mappers_worth_starting(Input left, std::size_t job_bytes) const;
+  // Returns whether reading such text takes so much longer than sending it that agents should be sent blocks of it.
+  bool is_worth_sending(bool is_packed) const;
   // A mapper gives up when it has taken longer than this for so many bytes. A function may never return on an item that
   // the sequential run would not have reached, and the owner must not wait for that.
   struct Patience {
@@ -48,14 +66,15 @@ class FlowPlan {
     }
   };
   Patience patience() const { return {forced_bytes_ > 0 ? 0 : ns_per_byte_}; }
-  std::size_t window() const { return splits_per_thread * threads_; }  // So many splits may be waiting for their turn.
+  std::size_t window() const;  // So many splits may be waiting for their turn.
   // Tests want wrong guesses too.
   bool spoils_guess(std::uint64_t split) const { return forced_bytes_ > 0 && split % 3 == 2; }
 
  private:
-  static constexpr std::size_t splits_per_thread = 3;
   static constexpr double first_split_ns = 2e6;
   std::size_t forced_size() const;
+  double ns_per_byte(bool is_packed) const;
+  double wanted_split_ns(Input left) const;
   bool are_parts_too_large() const;
   bool is_quicker_with_splits() const;
   bool is_bound_by_reading() const;
@@ -66,7 +85,11 @@ class FlowPlan {
   std::uint64_t bytes_ = 0, work_ns_ = 0, mappers_ns_ = 0, steps_ = 0;
   std::uint64_t alone_until_bytes_ = 0;
   std::size_t pause_bytes_ = 0;
-  double ns_per_byte_ = 0, ns_per_file_ = 0, split_ns_ = first_split_ns;
+  double ns_per_byte_ = 0, ns_per_packed_byte_ = 0, split_ns_ = first_split_ns;
+  std::size_t mappers_ = 0, on_agents_ = 0;  // The first number includes the second.
+  double result_bytes_ = 0;
+  bool is_merging_too_slow_ = false;
+  std::uint64_t saved_bytes_ = 0;  // Reading alone, the owner would be behind by so much. It only counts with agents.
   // These are about the splits since it last went alone.
   unsigned commits_ = 0, failures_ = 0;
   Work split_work_;

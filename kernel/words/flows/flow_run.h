@@ -14,10 +14,10 @@
 #include <chrono>
 #include <deque>
 #include <memory>
+#include <optional>
 #include <span>
 
-#include "kernel/words/flows/mappers.h"
-#include "kernel/words/flows/split_queue.h"
+#include "kernel/words/flows/recruiter.h"
 
 namespace m31::words {
 
@@ -40,10 +40,11 @@ class FlowRun final : public NativeObject {
   explicit FlowRun(vm::FlowThreads& threads) : threads_(threads) {}
   void commit(vm::Fibril& fibril);
   void note_state(SharedState state);
-  void add_mappers(vm::Fibril& fibril, std::span<const vm::Slot> arguments);
   void start_attempts();
   void cancel_attempts();
   bool fits(const Attempt& attempt) const;
+  void drop_wrong_attempts();
+  bool take_attempt();
   enum class Next : std::uint8_t { part, owner, again, blocked };
   Next find_next(NativeCall& call);
 
@@ -53,11 +54,11 @@ class FlowRun final : public NativeObject {
   Counted<RowStream> rows_;  // It is null for lines.
   SharedState state_;        // The owner's reader is in this state. It is null once that has read on.
   SharedState state_in_text_;
-  std::shared_ptr<Mappers> mappers_;
-  std::size_t copied_bytes_ = 0;  // A mapper needs about so much for the program's values.
+  std::optional<Recruiter> recruiter_;
   std::deque<std::shared_ptr<Attempt>> attempts_;
   std::uint64_t next_attempt_ = 0;  // This is the number of the first split that was not considered yet.
   std::shared_ptr<Attempt> taken_;  // Its part is being merged.
+  OwnedFibril decoded_part_;        // This holds that part if it has come from an agent.
   std::chrono::steady_clock::time_point taken_at_, at_cut_since_;
   bool is_at_cut_ = false;
   bool is_refused_ = false;

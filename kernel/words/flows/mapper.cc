@@ -6,6 +6,7 @@
 
 #include "kernel/vm/layout.h"
 #include "kernel/vm/ops.h"
+#include "kernel/words/flows/split_codec.h"
 
 namespace m31::words {
 namespace {
@@ -42,8 +43,25 @@ std::unique_ptr<Mapper> Mapper::make(const FlowJob& job, vm::Fibril& owner, std:
       vm::set_global(fibril, symbol, type, copy);
     }
   if (handle_count(fibril.heap) > 1) return nullptr;
-  vm::set_memory_max(fibril, vm::used_bytes(fibril) + (job.gives_items ? items_bytes_max : part_bytes_max), {});
+  mapper->limit_memory();
   return mapper;
+}
+
+std::string Mapper::encode() {
+  std::vector<vm::HostObject*> handles;
+  return vm::serialise(*fibril_, handles);
+}
+
+std::unique_ptr<Mapper> Mapper::decode(const FlowJob& job, std::string_view bytes, vm::FindCode find, void* context) {
+  std::unique_ptr<Mapper> mapper(new Mapper(job));
+  mapper->fibril_.reset(vm::restore(bytes, find, context, {mapper.get()}, {}).value_or(nullptr));
+  if (!mapper->fibril_ || !vm::global_type(*mapper->fibril_, arguments_symbol)) return nullptr;
+  mapper->limit_memory();
+  return mapper;
+}
+
+void Mapper::limit_memory() {
+  vm::set_memory_max(*fibril_, vm::used_bytes(*fibril_) + (job_.gives_items ? items_bytes_max : part_bytes_max), {});
 }
 
 // The first argument is the source, or a tuple that starts with it (kernel/code/flow_cut.h).
@@ -84,10 +102,9 @@ void Mapper::begin(std::shared_ptr<Attempt> attempt, const std::function<void()>
   for (std::uint32_t i = 0; i < job_.code->parameter_count; ++i)
     vm::argument_slots(*fibril_)[i] = vm::field_slot(arguments, i);
   const Split& split = attempt_->split;
-  Counted<vm::ChunkSource> files(split.has_files() ? job_.origin->open_texts(split.first_file, split.end_file, wake)
-                                                   : nullptr);
-  attempt_->work.files = split.end_file - split.first_file;
-  source_.reset(new SplitSource(split, std::move(files), *job_.origin));
+  Counted<vm::ChunkSource> files(split.range.empty() ? nullptr
+                                                     : job_.origin->open_texts(split.range.with_margin(), wake));
+  source_.reset(new SplitSource(split, std::move(files), *job_.origin, attempt_->entry));
 }
 
 Mapper::Progress Mapper::run() {
@@ -95,12 +112,14 @@ Mapper::Progress Mapper::run() {
   vm::retry(*fibril_);
   const vm::RunStatus status =
       is_to_end(*fibril_) ? vm::RunStatus::trapped : vm::run(*fibril_, *this, mapper_slice_fuel);
-  attempt_->work.read_ns += ns_since(began);
-  if (status == vm::RunStatus::yielded && !attempt_->patience.is_over(source_->bytes_taken(), attempt_->work.read_ns))
+  outcome_.work.read_ns += ns_since(began);
+  if (status == vm::RunStatus::yielded && !attempt_->patience.is_over(source_->bytes_taken(), outcome_.work.read_ns))
     return Progress::going;
-  if (status == vm::RunStatus::blocked && !attempt_->has_succeeded) return Progress::waiting;
-  attempt_->work.read_ns -= std::min(attempt_->work.read_ns, attempt_->work.copy_ns);
-  attempt_->work.bytes = source_->bytes_taken();
+  if (status == vm::RunStatus::blocked && !outcome_.has_succeeded) return Progress::waiting;
+  outcome_.work.read_ns -= std::min(outcome_.work.read_ns, outcome_.work.copy_ns);
+  outcome_.work.bytes = source_->bytes_taken();
+  outcome_.could_not_read = source_->could_not_read();
+  outcome_.ends = source_->ends();
   attempt_.reset();
   source_.reset();
   rows_.reset();
@@ -111,32 +130,33 @@ NativeStatus Mapper::open_split(NativeCall& call) {
   if (!attempt_->entry) return done(call, vm::make_handle(call.heap, lines_up_to_cut(*source_, job_.stages)));
   rows_.reset(attempt_->entry->open(ChunkReader(retained(*source_).release())));
   rows_->texts().stop_at_cuts_of(*source_);
-  if (!attempt_->split.begins_text()) rows_->texts().stand_in(attempt_->split.pieces.front().text, true);
+  if (!attempt_->split.begins_text()) rows_->texts().stand_in(attempt_->split.first_text(), true);
   return done(call, vm::make_handle(call.heap, retained(*rows_).release()));
 }
 
 NativeStatus Mapper::hand_over(NativeCall& call, const types::Type* type, Slot part) {
-  Attempt& attempt = *attempt_;
   if (rows_) {
-    attempt.exit = rows_->state();
-    attempt.counts = rows_->counts();
-    attempt.last_text = rows_->texts().number();
+    outcome_.exit = rows_->state();
+    outcome_.counts = rows_->counts();
+    outcome_.last_text = rows_->texts().number();
   }
-  if (source_->cut() == CutSource::Cut::none || attempt.counts.were_reported || attempt.counts.kinds_have_changed ||
-      (job_.gives_items && !attempt.warnings.empty()))
+  if (source_->cut() == CutSource::Cut::none || outcome_.counts.were_reported || outcome_.counts.kinds_have_changed ||
+      (job_.gives_items && !outcome_.warnings.empty()))
     return call.raise(ErrorKind::value_error, "only the owner can read this split");
   const auto began = std::chrono::steady_clock::now();
-  if (type->is_ref && part)
-    attempt.part.reset(vm::detach(call.heap, part, true));
+  if (!type->is_ref || !part)
+    outcome_.scalar_part = part;
+  else if (job_.is_on_agent)
+    outcome_.encoded_part = encode_part(job_, type, part);
   else
-    attempt.scalar_part = part;
-  attempt.work.copy_ns = ns_since(began);
-  attempt.has_succeeded = true;
+    outcome_.part.reset(vm::detach(call.heap, part, true));
+  outcome_.work.copy_ns = ns_since(began);
+  outcome_.has_succeeded = true;
   return NativeStatus::blocked;  // The function does not go on to make the flow's result.
 }
 
 void Mapper::warn(const vm::Fibril&, std::string_view message) {
-  std::vector<std::string>& warnings = attempt_->warnings;
+  std::vector<std::string>& warnings = outcome_.warnings;
   if (warnings.size() < kept_warnings_max && std::ranges::find(warnings, message) == warnings.end())
     warnings.emplace_back(message);
 }

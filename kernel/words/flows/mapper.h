@@ -4,62 +4,34 @@
 // The fibril lasts, so that the program's values are copied to it once. It is used by one thread at a time.
 #pragma once
 
-#include <atomic>
 #include <functional>
 #include <memory>
 #include <string>
+#include <utility>
 #include <vector>
 
-#include "kernel/vm/fibril.h"
-#include "kernel/words/flows/flow_plan.h"
-#include "kernel/words/flows/split.h"
+#include "kernel/words/flows/attempt.h"
 #include "kernel/words/streams/record_stream.h"
 
 namespace m31::words {
-
-// A split, the state in which its reader is guessed to be, and what came of reading it so.
-struct Attempt {
-  struct Discard {
-    void operator()(vm::Message* message) const { vm::discard(message); }
-  };
-  std::uint64_t number = 0;
-  Split split;
-  SharedState entry;  // It is null for lines.
-  FlowPlan::Patience patience;
-  std::atomic<bool> is_cancelled{false};
-
-  // The owner may look at these once Mappers says that it is done.
-  bool is_done = false, has_succeeded = false;
-  vm::Slot scalar_part = 0;
-  std::unique_ptr<vm::Message, Discard> part;
-  SharedState exit;
-  ReadCounts counts;
-  std::size_t last_text = 0;
-  std::vector<std::string> warnings;
-  FlowPlan::Work work;
-};
-
-// What the mappers of one flow have in common.
-struct FlowJob {
-  const code::FnCode* code = nullptr;
-  Counted<vm::ChunkSource> origin;
-  std::vector<Stage> stages;  // These are for a stream of lines.
-  bool gives_items = false;   // The results are the items themselves, which the owner may stop taking at any one.
-  data::MakeJsonParser make_json_parser = nullptr;
-};
 
 class Mapper final : public vm::HostObject, public vm::Host {
  public:
   // Copies the arguments of the flow's function and the globals that it reads from the owner. Returns null if they
   // hold a stream, a channel or another handle.
   static std::unique_ptr<Mapper> make(const FlowJob& job, vm::Fibril& owner, std::span<const vm::Slot> arguments);
-  ~Mapper() { vm::destroy(fibril_); }
-  std::size_t copied_bytes() const { return vm::used_bytes(*fibril_); }  // REQUIRES: it has not run.
+  // Makes it again in another process from what `encode` has returned. Returns null if that cannot be done.
+  static std::unique_ptr<Mapper> decode(const FlowJob& job, std::string_view bytes, vm::FindCode find, void* context);
+  ~Mapper() { fibril_.reset(); }
+  // These two require that it has not run.
+  std::size_t copied_bytes() const { return vm::used_bytes(*fibril_); }
+  std::string encode();
 
   // `wake` is called on any thread when the attempt can go on after `waiting`.
   void begin(std::shared_ptr<Attempt> attempt, const std::function<void()>& wake);
   enum class Progress : std::uint8_t { going, waiting, finished };
   Progress run();  // It takes about a millisecond.
+  Outcome take_outcome() { return std::exchange(outcome_, {}); }
   bool is_broken() const { return vm::is_killed(*fibril_) || vm::is_over_memory(*fibril_); }
 
   // ---- for the native words of flows. In its fibril, the mapper stands in place of the flow's source.
@@ -74,6 +46,7 @@ class Mapper final : public vm::HostObject, public vm::Host {
 
  private:
   explicit Mapper(const FlowJob& job) : job_(job), fibril_(vm::make_fibril(job.code, {})) {}
+  void limit_memory();
   void copy_arguments(std::span<const vm::Slot> arguments);
   vm::Slot copy_with_own_source(const types::Type* type, vm::Slot first);
 
@@ -91,8 +64,9 @@ class Mapper final : public vm::HostObject, public vm::Host {
   data::MakeJsonParser json_parser_maker() override { return job_.make_json_parser; }
 
   const FlowJob& job_;
-  vm::Fibril* const fibril_;
+  OwnedFibril fibril_;
   std::shared_ptr<Attempt> attempt_;
+  Outcome outcome_;
   Counted<SplitSource> source_;
   Counted<RowStream> rows_;
   std::vector<Counted<NativeObject>> kept_;

@@ -4,62 +4,153 @@
 #include <new>
 #include <utility>
 
+#include "kernel/words/flows/split_codec.h"
+
 namespace m31::words {
 namespace {
 
+using Reach = SplitSchedule::Reach;
 constexpr std::chrono::milliseconds job_time{50};
+constexpr SplitSchedule::MapperId first_id_here = 1U << 31;
+
+std::uint64_t steady_ns() {
+  return static_cast<std::uint64_t>(
+      std::chrono::nanoseconds(std::chrono::steady_clock::now().time_since_epoch()).count());
+}
 
 }  // namespace
 
 void Mappers::add(std::unique_ptr<Mapper> mapper) {
-  const std::lock_guard lock(mutex_);
-  workers_.push_back({std::move(mapper)});
-  ++count_;
-  if (!waiting_.empty()) start(workers_.back());
+  Lock lock(mutex_);
+  const auto id = static_cast<MapperId>(first_id_here + workers_.size());
+  workers_.push_back({id, std::move(mapper)});
+  schedule_.add_mapper(id, Reach::here);
+  settle(lock);
 }
 
-std::size_t Mappers::count() {
-  const std::lock_guard lock(mutex_);
-  return count_;
+void Mappers::add_agents(std::shared_ptr<vm::FlowAgents> agents, std::string job) {
+  const Lock lock(mutex_);
+  agents_ = std::move(agents);
+  agents_->begin(std::move(job), weak_from_this());
 }
 
-void Mappers::submit(std::shared_ptr<Attempt> attempt) {
-  const std::lock_guard lock(mutex_);
-  waiting_.push_back(std::move(attempt));
-  for (Worker& worker : workers_)
-    if (worker.state == Worker::State::idle) return start(worker);
+Mappers::Counts Mappers::counts() {
+  const Lock lock(mutex_);
+  return {schedule_.count(Reach::here), schedule_.count(Reach::shared_files), schedule_.count(Reach::blocks)};
+}
+
+void Mappers::submit(std::shared_ptr<Attempt> attempt, Reach farthest, std::uint64_t expected_ns) {
+  Lock lock(mutex_);
+  attempt->ticket = ++last_ticket_;
+  open_.emplace(last_ticket_, std::move(attempt));
+  schedule_.add(last_ticket_, farthest, expected_ns);
+  settle(lock);
+}
+
+// Nothing is started here, because the attempts after this one may be cancelled next.
+void Mappers::cancel(Attempt& attempt) {
+  const Lock lock(mutex_);
+  attempt.is_cancelled = true;
+  schedule_.withdraw(attempt.ticket);
+  open_.erase(attempt.ticket);
 }
 
 bool Mappers::is_done(const Attempt& attempt) {
-  const std::lock_guard lock(mutex_);
+  const Lock lock(mutex_);
   return attempt.is_done;
 }
 
-void Mappers::wake_after(const Attempt& attempt, std::function<void()> wake) {
-  std::unique_lock lock(mutex_);
-  if (attempt.is_done || count_ == 0) {
-    lock.unlock();
-    return wake();
-  }
-  awaited_ = &attempt;
+void Mappers::wake_after(const Attempt* attempt, std::function<void()> wake) {
+  Lock lock(mutex_);
+  awaited_ = attempt ? std::optional(attempt->ticket) : std::nullopt;
   wake_owner_ = std::move(wake);
+  settle(lock);
 }
 
 void Mappers::close() {
   {
-    const std::lock_guard lock(mutex_);
+    const Lock lock(mutex_);
     is_closed_ = true;
-    waiting_.clear();
     wake_owner_ = nullptr;
-    for (const Worker& worker : workers_)
-      if (worker.attempt) worker.attempt->is_cancelled = true;
+    agents_ = nullptr;
+    for (const auto& [ticket, attempt] : std::exchange(open_, {})) attempt->is_cancelled = true;
   }
   const std::lock_guard nobody_runs(running_);
   for (Worker& worker : workers_) {
     worker.mapper.reset();
-    worker.attempt.reset();
+    worker.next.reset();
   }
 }
+
+// Gives out what can be given out, releases the lock, and wakes the owner if what it waits for has happened.
+void Mappers::settle(Lock& lock, bool has_count_changed) {
+  if (is_closed_) return;
+  const std::uint64_t now_ns = steady_ns();
+  while (const auto order = schedule_.next_order(now_ns)) carry_out(*order);
+  const bool is_due =
+      has_count_changed || (awaited_ ? !open_.contains(*awaited_) : !agents_ || !agents_->is_starting());
+  const std::function<void()> wake = is_due ? std::exchange(wake_owner_, nullptr) : nullptr;
+  lock.unlock();
+  if (wake) wake();
+}
+
+void Mappers::carry_out(const SplitSchedule::Order& order) {
+  using Kind = SplitSchedule::Order::Kind;
+  if (order.kind == Kind::give_up) return complete(order.ticket, {});
+  if (order.mapper >= first_id_here) {
+    if (order.kind != Kind::start) return;  // The mapper sees that its attempt is cancelled.
+    Worker& worker = workers_[order.mapper - first_id_here];
+    worker.next = open_.at(order.ticket);
+    if (worker.state == Worker::State::idle) start(worker);
+    return;
+  }
+  if (order.kind == Kind::stop) return agents_->stop(order.mapper);
+  if (order.kind == Kind::dismiss) return agents_->dismiss(order.mapper);
+  try {
+    agents_->send(order.mapper, encode_attempt(*open_.at(order.ticket), *job_.origin));
+  } catch (const std::bad_alloc&) {
+    schedule_.declined(order.mapper, steady_ns());
+  }
+}
+
+void Mappers::complete(SplitSchedule::Ticket ticket, Outcome outcome) {
+  const std::shared_ptr<Attempt> attempt = std::move(open_.extract(ticket).mapped());
+  attempt->outcome = std::move(outcome);
+  attempt->is_done = attempt->is_cancelled = true;
+}
+
+// ---- mappers on agents
+
+void Mappers::joined(MapperId mapper, bool shares_files) {
+  Lock lock(mutex_);
+  schedule_.add_mapper(mapper, shares_files ? Reach::shared_files : Reach::blocks);
+  settle(lock, true);
+}
+
+bool Mappers::answered(MapperId mapper, std::optional<std::string> outcome) {
+  Lock lock(mutex_);
+  if (is_closed_) return false;
+  if (!outcome) schedule_.declined(mapper, steady_ns());
+  const auto ticket = outcome ? schedule_.finished(mapper, steady_ns()) : std::nullopt;
+  Outcome decoded;
+  const bool is_of_use = ticket && decode_outcome(*outcome, *open_.at(*ticket), decoded) && decoded.has_succeeded;
+  if (ticket) complete(*ticket, is_of_use ? std::move(decoded) : Outcome());
+  settle(lock);
+  return is_of_use;
+}
+
+void Mappers::lost(MapperId mapper) {
+  Lock lock(mutex_);
+  schedule_.remove_mapper(mapper);
+  settle(lock, true);
+}
+
+void Mappers::tick() {
+  Lock lock(mutex_);
+  settle(lock);
+}
+
+// ---- mappers here
 
 // REQUIRES: the mutex is held.
 void Mappers::start(Worker& worker) {
@@ -68,56 +159,53 @@ void Mappers::start(Worker& worker) {
 }
 
 void Mappers::wake(Worker& worker) {
-  const std::lock_guard lock(mutex_);
+  const Lock lock(mutex_);
   worker.was_woken = worker.state != Worker::State::waiting;
   if (!worker.was_woken && !is_closed_) start(worker);
 }
 
 // Returns false if there is nothing to do.
-bool Mappers::take_attempt(Worker& worker) {
-  const std::lock_guard lock(mutex_);
-  while (!waiting_.empty() && waiting_.front()->is_cancelled) waiting_.pop_front();
-  if (waiting_.empty()) {
+bool Mappers::begin_attempt(Worker& worker) {
+  Lock lock(mutex_);
+  std::shared_ptr<Attempt> attempt = std::move(worker.next);
+  if (!attempt) {
     worker.state = Worker::State::idle;
     return false;
   }
-  worker.attempt = std::move(waiting_.front());
-  waiting_.pop_front();
+  lock.unlock();
+  worker.is_reading = true;
+  worker.mapper->begin(std::move(attempt), [all = weak_from_this(), &worker] {
+    if (const auto self = all.lock()) self->wake(worker);
+  });
   return true;
 }
 
 // Returns false if the job has to end.
 bool Mappers::goes_on_after(Worker& worker, Mapper::Progress progress) {
   if (progress == Mapper::Progress::going) return true;
-  std::unique_lock lock(mutex_);
+  Outcome outcome = progress == Mapper::Progress::finished && worker.mapper ? worker.mapper->take_outcome() : Outcome();
+  Lock lock(mutex_);
+  if (is_closed_) return false;
   if (progress == Mapper::Progress::waiting) {
     if (std::exchange(worker.was_woken, false)) return true;
     worker.state = Worker::State::waiting;
     return false;
   }
-  const std::shared_ptr<Attempt> attempt = std::move(worker.attempt);
-  attempt->is_done = true;
+  worker.is_reading = false;
+  if (const auto ticket = schedule_.finished(worker.id, steady_ns())) complete(*ticket, std::move(outcome));
   const bool is_lost = !worker.mapper;
-  if (is_lost) --count_;
-  const std::function<void()> wake =
-      is_lost || awaited_ == attempt.get() ? std::exchange(wake_owner_, nullptr) : nullptr;
-  lock.unlock();
-  if (wake) wake();
+  if (is_lost) schedule_.remove_mapper(worker.id);
+  settle(lock, is_lost);
   return !is_lost;
 }
 
 void Mappers::work(Worker& worker) {
   const std::shared_lock running(running_);
-  if (const std::lock_guard lock(mutex_); is_closed_) return;
+  if (const Lock lock(mutex_); is_closed_) return;
   for (const auto end = std::chrono::steady_clock::now() + job_time; std::chrono::steady_clock::now() < end;) {
     Mapper::Progress progress = Mapper::Progress::finished;
     try {
-      if (!worker.attempt) {
-        if (!take_attempt(worker)) return;
-        worker.mapper->begin(worker.attempt, [all = weak_from_this(), &worker] {
-          if (const auto self = all.lock()) self->wake(worker);
-        });
-      }
+      if (!worker.is_reading && !begin_attempt(worker)) return;
       progress = worker.mapper->run();
       if (progress == Mapper::Progress::finished && worker.mapper->is_broken()) worker.mapper.reset();
     } catch (const std::bad_alloc&) {
@@ -125,7 +213,7 @@ void Mappers::work(Worker& worker) {
     }
     if (!goes_on_after(worker, progress)) return;
   }
-  const std::lock_guard lock(mutex_);
+  const Lock lock(mutex_);
   start(worker);
 }
 

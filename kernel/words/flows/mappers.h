@@ -1,55 +1,82 @@
-// Mappers: the mappers of one flow, and the attempts that wait for one. They run as jobs on the host's threads, and
-// give their thread up now and then, so that a function that never returns holds up no other flow.
+// Mappers: the mappers of one flow, here and on agents, and the attempts that wait for one. It carries out the orders
+// of a SplitSchedule. Mappers here run as jobs on the host's threads, and give their thread up now and then, so that a
+// function that never returns holds up no other flow.
 //
 // The public functions are for the owner. Jobs that are still queued keep this object alive, but not its mappers.
 #pragma once
 
 #include <deque>
 #include <functional>
-#include <list>
 #include <memory>
 #include <mutex>
 #include <shared_mutex>
+#include <unordered_map>
 
+#include "kernel/vm/flow_agents.h"
 #include "kernel/vm/flow_threads.h"
 #include "kernel/words/flows/mapper.h"
+#include "kernel/words/flows/split_schedule.h"
 
 namespace m31::words {
 
-class Mappers : public std::enable_shared_from_this<Mappers> {
+class Mappers final : public vm::FlowAgents::Events, public std::enable_shared_from_this<Mappers> {
  public:
-  explicit Mappers(vm::FlowThreads& threads) : threads_(threads) {}
+  Mappers(vm::FlowThreads& threads, const FlowJob& job) : threads_(threads), job_(job) {}
 
   void add(std::unique_ptr<Mapper> mapper);
-  std::size_t count();  // One that has run out of memory does not count.
-  void submit(std::shared_ptr<Attempt> attempt);
+  void add_agents(std::shared_ptr<vm::FlowAgents> agents, std::string job);
+  // A mapper that has run out of memory does not count.
+  struct Counts {
+    std::size_t here = 0, sharing = 0, others = 0;
+    std::size_t all() const { return here + sharing + others; }
+  };
+  Counts counts();
+
+  void submit(std::shared_ptr<Attempt> attempt, SplitSchedule::Reach farthest, std::uint64_t expected_ns);
+  void cancel(Attempt& attempt);
   bool is_done(const Attempt& attempt);
-  // Calls `wake` once, on any thread, when the attempt is done or a mapper is lost. That may be at once.
-  void wake_after(const Attempt& attempt, std::function<void()> wake);
-  // Cancels everything, and returns when no mapper runs any more, which takes about a millisecond.
+  // Calls `wake` once, on any thread and perhaps at once, when the attempt is done or a mapper has come or gone. With
+  // null in place of an attempt, it waits until no mapper is starting on an agent.
+  void wake_after(const Attempt* attempt, std::function<void()> wake);
+  // Cancels everything, and returns when no mapper here runs any more, which takes about a millisecond.
   void close();
 
  private:
+  using MapperId = SplitSchedule::MapperId;
+  using Lock = std::unique_lock<std::mutex>;
   struct Worker {
     enum class State : std::uint8_t { idle, running, waiting };
+    MapperId id = 0;
     std::unique_ptr<Mapper> mapper;
-    std::shared_ptr<Attempt> attempt;
+    std::shared_ptr<Attempt> next;  // It has been given this one, and has not begun it.
     State state = State::idle;
-    bool was_woken = false;
+    bool is_reading = false, was_woken = false;
   };
+
+  void joined(MapperId mapper, bool shares_files) override;
+  bool answered(MapperId mapper, std::optional<std::string> outcome) override;
+  void lost(MapperId mapper) override;
+  void tick() override;
+
+  void settle(Lock& lock, bool has_count_changed = false);
+  void carry_out(const SplitSchedule::Order& order);
+  void complete(SplitSchedule::Ticket ticket, Outcome outcome);
   void start(Worker& worker);
   void wake(Worker& worker);
   void work(Worker& worker);
-  bool take_attempt(Worker& worker);
+  bool begin_attempt(Worker& worker);
   bool goes_on_after(Worker& worker, Mapper::Progress progress);
 
   vm::FlowThreads& threads_;
+  const FlowJob& job_;         // It is gone after close.
   std::shared_mutex running_;  // Each job shares it while it touches a mapper.
   std::mutex mutex_;           // It guards all below, and is_done of the attempts.
-  std::list<Worker> workers_;
-  std::size_t count_ = 0;
-  std::deque<std::shared_ptr<Attempt>> waiting_;
-  const Attempt* awaited_ = nullptr;
+  std::deque<Worker> workers_;
+  std::shared_ptr<vm::FlowAgents> agents_;
+  SplitSchedule schedule_;
+  std::unordered_map<SplitSchedule::Ticket, std::shared_ptr<Attempt>> open_;
+  SplitSchedule::Ticket last_ticket_ = 0;
+  std::optional<SplitSchedule::Ticket> awaited_;
   std::function<void()> wake_owner_;
   bool is_closed_ = false;
 };

@@ -2,20 +2,15 @@
 
 #include "kernel/vm/fibril.h"
 #include "kernel/vm/layout.h"
+#include "kernel/words/flows/counted_texts.h"
 #include "kernel/words/streams/record_stream.h"
 
 namespace m31::words {
 namespace {
 
-bool is_native_table(const types::Type* type) {
-  return type->kind == types::TypeKind::list && type->args[0]->kind == types::TypeKind::stream;
-}
-
 // A part travels in a list, so that its static type survives in an Any.
 const types::Type* travelling_type(const types::Type* type) {
-  using types::TypeKind;
-  return types::list_of(
-      is_native_table(type) ? types::map_of(types::basic(TypeKind::string), types::basic(TypeKind::int_)) : type);
+  return types::list_of(is_count_table(type) ? types::basic(types::TypeKind::bytes) : type);
 }
 
 }  // namespace
@@ -30,7 +25,7 @@ NodeSource* NodeSource::under(Slot stream) {
 
 NativeStatus ShareSource::hand_over(NativeCall& call, const types::Type* type, Slot part) {
   std::vector<data::Datum> list(1);
-  list[0] = is_native_table(type) ? counts_in_table(part) : vm::read(type, part);
+  list[0] = is_count_table(type) ? data::Datum::of_text(std::string_view(encode_counts(part))) : vm::read(type, part);
   parts_.push_back(data::Datum::of_box(travelling_type(type), data::Datum::of_items(std::move(list))));
   return call.raise(ErrorKind::value_error, "the partial result was handed over");
 }
@@ -39,8 +34,9 @@ NativeStatus PartsSource::take_part(NativeCall& call) {
   const data::Datum boxed = std::move(parts_[next_++]);
   if (boxed.type != travelling_type(call.result_type) || boxed.items.at(0).items.size() != 1) return refuse(call);
   const data::Datum& part = boxed.items[0].items[0];
-  return done(call, is_native_table(call.result_type) ? table_of_counts(call.heap, part)
-                                                      : vm::build(call.heap, call.result_type, part));
+  if (!is_count_table(call.result_type)) return done(call, vm::build(call.heap, call.result_type, part));
+  const Slot table = decode_counts(call.heap, part.text.view());
+  return table ? done(call, table) : refuse(call);
 }
 
 NativeStatus PartsSource::refuse(NativeCall& call) {

@@ -47,8 +47,9 @@ class ShareSource final : public NodeSource {
   State look(vm::Fibril& fibril) override { return text_->look(fibril); }
   std::function<void()> wake_of(vm::Fibril& fibril) override { return text_->wake_of(fibril); }
   std::size_t text_count() const override { return text_->text_count(); }
-  ChunkSource* open_texts(std::size_t first, std::size_t end, const std::function<void()>& wake) const override {
-    return text_->open_texts(first, end, wake);
+  std::uint64_t text_bytes(std::size_t text) const override { return text_->text_bytes(text); }
+  ChunkSource* open_texts(const vm::TextRange& range, const std::function<void()>& wake) const override {
+    return text_->open_texts(range, wake);
   }
 
   // Keeps the partial result, and raises an error to leave the reduction.
@@ -79,9 +80,5 @@ class PartsSource final : public NodeSource {
   std::size_t next_ = 0;
   bool was_refused_ = false;
 };
-
-// The partial result of `freq` on strings is a native table, which travels as a Map. These are in natives_freq.cc.
-data::Datum counts_in_table(vm::Slot table);
-vm::Slot table_of_counts(vm::Heap& heap, const data::Datum& counts);
 
 }  // namespace m31::words

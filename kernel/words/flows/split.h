@@ -6,33 +6,22 @@
 #include <string_view>
 #include <vector>
 
+#include "kernel/words/flows/range_cutter.h"
 #include "kernel/words/streams/cut_source.h"
 #include "kernel/words/streams/text_stream.h"
 
 namespace m31::words {
 
-// Some bytes of one of the texts of a source.
-struct Piece {
-  data::Text bytes;
-  std::size_t text = 0;  // This is the number of that text.
-  bool is_its_start = false;
-
-  std::size_t size() const { return bytes.view().size(); }
-  // Removes the first bytes and returns them.
-  Piece take_front(std::size_t count);
-};
-
-// Takes the chunk that `source` has ready, and appends a piece for each text in it. `text` follows their numbers.
-void take_pieces(vm::ChunkSource& source, std::size_t& text, std::vector<Piece>& pieces);
-
-// It has text that was read already, or whole files that whoever reads it opens and unpacks, or both in this order.
+// It has text that was read already, or a range that whoever reads it opens and unpacks, or both in this order.
 struct Split {
   std::vector<Piece> pieces;
-  std::size_t first_file = 0, end_file = 0;
-  bool ends_text = false;
+  FileRange range;
+  bool ends_text = false;  // For a range, this only turns out when it is read.
 
-  bool has_files() const { return end_file > first_file; }
-  bool begins_text() const { return pieces.empty() || pieces.front().is_its_start; }
+  bool begins_text() const { return pieces.empty() ? range.from == 0 : pieces.front().is_its_start; }
+  std::size_t first_text() const { return pieces.empty() ? range.first : pieces.front().text; }
+  std::size_t end_text() const { return range.empty() ? pieces.back().text + 1 : range.end; }
+  std::uint64_t bytes() const;
 };
 
 // What a source has in common with the one that it takes its pieces from.
@@ -66,8 +55,9 @@ class PieceSource : public CutSource {
 
 class SplitSource final : public PieceSource {
  public:
-  // `files` gives the text of the split's files, and perhaps more; it is null if there are none.
-  SplitSource(Split split, Counted<vm::ChunkSource> files, vm::ChunkSource& origin);
+  // `files` gives the text of the split's range, and perhaps more; it is null if there is none. `guide` is for the
+  // RangeCutter.
+  SplitSource(Split split, Counted<vm::ChunkSource> files, vm::ChunkSource& origin, SharedState guide);
 
   State poll(vm::Fibril& fibril) override;
   vm::SourceFailure failure() const override;
@@ -78,6 +68,9 @@ class SplitSource final : public PieceSource {
     cut_ = Cut::none;
     is_overrun_ = true;
   }
+  const FileRange& range() const { return split_.range; }
+  RangeEnds ends() const { return cutter_.ends(); }
+  bool could_not_read() const { return could_not_read_; }
 
  private:
   State read_files(vm::Fibril& fibril);
@@ -85,8 +78,9 @@ class SplitSource final : public PieceSource {
   Split split_;
   std::size_t next_ = 0, text_ = 0;
   Counted<vm::ChunkSource> files_;
+  RangeCutter cutter_;
   Cut cut_ = Cut::none;
-  bool ends_line_ = true, is_overrun_ = false;
+  bool ends_line_ = true, is_overrun_ = false, could_not_read_ = false;
 };
 
 // Returns a stream of what `source` gives up to its next cut. Lines have no state, so any cut ends it.

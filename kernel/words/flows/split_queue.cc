@@ -12,15 +12,14 @@ constexpr std::size_t start_of_text_bytes = std::size_t{128} << 10;
 constexpr std::size_t searched_bytes_max = std::size_t{2} << 20;
 constexpr int looks_before_cut_max = 8;
 
-// This is only a guess, since files are unpacked by their contents.
-bool seems_packed(std::string_view name) {
-  return name.ends_with(".gz") || name.ends_with(".zst") || name.ends_with(".xz") || name.ends_with(".bz2");
-}
-
 }  // namespace
 
-SplitQueue::SplitQueue(Counted<vm::ChunkSource> source, std::size_t text, FlowPlan plan)
-    : PieceSource(*source), plan_(plan), source_(std::move(source)), text_(text) {}
+SplitQueue::SplitQueue(Counted<vm::ChunkSource> source, std::size_t text, bool has_rows, FlowPlan plan)
+    : PieceSource(*source),
+      plan_(plan),
+      source_(std::move(source)),
+      text_(text),
+      ranges_(origin(), has_rows ? start_of_text_bytes : 0) {}
 
 // The time from one piece to the next is the owner's work, unless it has to wait for input in between.
 auto SplitQueue::poll(vm::Fibril& fibril) -> State {
@@ -38,7 +37,7 @@ auto SplitQueue::next_piece(vm::Fibril& fibril) -> State {
   if (cut_ != Cut::none && !is_cutting_) pass();
   if (cut_ != Cut::none) return State::again;
   if (!reading_ && !source_) {
-    cut_off_files();
+    cut_off_range(plan_.portion_bytes());
     pass();
   }
   if (reading_) return poll_split(fibril);
@@ -62,6 +61,7 @@ auto SplitQueue::poll_split(vm::Fibril& fibril) -> State {
   }
   if (reading_->cut() == Cut::none) return state;
   cut_ = reading_->cut();
+  finish_range(reading_->range(), reading_->ends());
   reading_.reset();
   return is_cutting_ ? State::again : next_piece(fibril);
 }
@@ -70,16 +70,45 @@ void SplitQueue::pass() {
   cut_ = Cut::none;
   if (splits_.empty()) return plan_.cut_was_in_vain();
   auto [split, files] = std::move(splits_.front());
-  if (split.has_files() && !files) files.reset(origin().open_texts(split.first_file, split.end_file, nullptr));
-  reading_.reset(new SplitSource(std::move(split), std::move(files), origin()));
+  if (!split.range.empty() && !files) {
+    split.range.from = offset_;
+    split.range.is_from_exact = true;
+    files.reset(origin().open_texts(split.range.with_margin(), nullptr));
+  }
+  reading_.reset(new SplitSource(std::move(split), std::move(files), origin(), guide_));
   splits_.pop_front();
   ++first_number_;
 }
 
-void SplitQueue::skip() {
-  cut_ = splits_.front().split.ends_text ? Cut::after_text : Cut::in_text;
+void SplitQueue::skip(RangeEnds ends) {
+  const FileRange range = splits_.front().split.range;
+  cut_ = (range.empty() ? splits_.front().split.ends_text : ends.end == 0) ? Cut::after_text : Cut::in_text;
   splits_.pop_front();
   ++first_number_;
+  finish_range(range, ends);
+}
+
+// A range may have reached beyond those after it, because of a long record or a file that is not plain text.
+void SplitQueue::finish_range(const FileRange& range, RangeEnds ends) {
+  if (range.empty()) return;
+  offset_ = ends.end;
+  const auto is_passed = [&](const FileRange& next) {
+    return !next.empty() && next.first == range.first && (offset_ == 0 || (next.to > 0 && next.to < offset_));
+  };
+  for (; !splits_.empty() && is_passed(splits_.front().split.range); ++first_number_) splits_.pop_front();
+  if (!splits_.empty() || source_) return;
+  ranges_.go_on_from(range.first, offset_);
+  if (ranges_.empty()) resume_source();
+}
+
+void SplitQueue::prefer_ranges() {
+  if (!std::exchange(prefers_ranges_, true) && !source_) ranges_.extend_to_all();
+}
+
+FlowPlan::Input SplitQueue::input_left() const {
+  if (!source_) return {ranges_.bytes_left(), ranges_.is_next_packed()};
+  const std::uint64_t size = origin().size_bytes();
+  return {size - std::min(size, plan_.bytes_read()), seems_packed(origin(), text_)};
 }
 
 const Split* SplitQueue::split(std::uint64_t number) const {
@@ -123,14 +152,15 @@ Piece SplitQueue::take_portion(vm::Fibril& fibril) {
   return portion;
 }
 
-auto SplitQueue::feed(vm::Fibril& fibril, const ReaderState* state, std::int64_t& fuel) -> Fed {
+auto SplitQueue::feed(vm::Fibril& fibril, const SharedState& state, std::int64_t& fuel) -> Fed {
+  guide_ = state;
   if (splits_.size() >= plan_.window()) return Fed::full;
-  if (!source_ || begin_packed_files()) {
-    cut_off_files();
+  if (!source_ || begin_packed_files() || begin_ranges()) {
+    cut_off_range(plan_.range_bytes(input_left()));
     return Fed::some;
   }
   const std::size_t wanted = plan_.split_bytes();
-  if (const auto place = uncut_bytes_ > wanted ? find_cut(state) : std::nullopt) {
+  if (const auto place = uncut_bytes_ > wanted ? find_cut() : std::nullopt) {
     cut_off(*place);
     return Fed::some;
   }
@@ -145,7 +175,7 @@ auto SplitQueue::feed(vm::Fibril& fibril, const ReaderState* state, std::int64_t
 }
 
 // Returns how many of the uncut bytes the next split should have. REQUIRES: there are more than its size.
-std::optional<std::size_t> SplitQueue::find_cut(const ReaderState* state) const {
+std::optional<std::size_t> SplitQueue::find_cut() const {
   const std::size_t wanted = plan_.split_bytes();
   std::size_t at = 0, last_start = 0;
   for (const Piece& piece : uncut_) {
@@ -157,8 +187,8 @@ std::optional<std::size_t> SplitQueue::find_cut(const ReaderState* state) const 
     const std::string_view bytes = piece.bytes.view();
     const std::size_t line = bytes.find('\n', wanted - std::min(wanted, begin)) + 1;
     if (line == 0) continue;
-    const bool is_guessed = state && !plan_.spoils_guess(end_number());
-    const std::size_t record = is_guessed ? state->guess_begin(bytes.substr(line)) : 0;
+    const bool is_guessed = guide_ && !plan_.spoils_guess(end_number());
+    const std::size_t record = is_guessed ? guide_->guess_begin(bytes.substr(line)) : 0;
     if (record != std::string_view::npos) return begin + line + record;
   }
   return std::nullopt;
@@ -179,26 +209,47 @@ void SplitQueue::cut_off(std::size_t bytes) {
 
 // If the source stands in a packed file and more follow, the rest of this one becomes a split for the owner.
 bool SplitQueue::begin_packed_files() {
-  const auto is_packed = [&](std::size_t text) {
-    return text < origin().text_count() && seems_packed(text_name(text));
-  };
-  if (has_source_ended_ || has_source_failed_ || !is_packed(text_) || !is_packed(text_ + 1)) return false;
-  next_file_ = end_of_packed_ = text_ + 1;
-  while (is_packed(end_of_packed_)) ++end_of_packed_;
-  Split rest{.first_file = text_, .end_file = next_file_, .ends_text = true};
-  rest.pieces.assign(uncut_.begin(), uncut_.end());
+  if (has_source_ended_ || has_source_failed_ || !seems_packed(origin(), text_) || !seems_packed(origin(), text_ + 1))
+    return false;
+  std::size_t end = text_ + 1;
+  while (seems_packed(origin(), end)) ++end;
+  ranges_.assign(text_ + 1, prefers_ranges_ ? origin().text_count() : end, 0);
+  Split rest{{uncut_.begin(), uncut_.end()}, {.first = text_, .end = text_ + 1}};
   uncut_.clear();
   uncut_bytes_ = 0;
   splits_.push_back({std::move(rest), std::move(source_)});
   return true;
 }
 
-void SplitQueue::cut_off_files() {
-  const std::size_t end = std::min(end_of_packed_, next_file_ + plan_.files_per_split());
-  splits_.push_back({{.first_file = std::exchange(next_file_, end), .end_file = end, .ends_text = true}, nullptr});
-  if (next_file_ < end_of_packed_) return;
-  source_.reset(origin().open_texts(next_file_, origin().text_count(), nullptr));
-  text_ = next_file_;
+// The ranges begin where the place in a file is known. What was read beyond that is dropped, and will be read again.
+bool SplitQueue::begin_ranges() {
+  if (!prefers_ranges_ || text_ >= origin().text_count()) return false;
+  std::size_t text = text_, bytes_before = 0;
+  if (const auto start = std::ranges::find(uncut_, true, &Piece::is_its_start); start != uncut_.end()) {
+    text = start->text;
+    for (auto piece = uncut_.begin(); piece != start; ++piece) bytes_before += piece->size();
+    if (bytes_before > 0) cut_off(bytes_before);
+  } else if (const std::optional<std::uint64_t> offset = source_->next_offset()) {
+    offset_ = *offset - uncut_bytes_;
+  } else {
+    return false;
+  }
+  ranges_.assign(text, origin().text_count(), offset_);
+  uncut_.clear();
+  uncut_bytes_ = 0;
+  source_.reset();
+  return true;
+}
+
+void SplitQueue::cut_off_range(std::uint64_t bytes) {
+  splits_.push_back({{.range = ranges_.take(bytes)}, nullptr});
+  if (ranges_.empty()) resume_source();
+}
+
+void SplitQueue::resume_source() {
+  text_ = ranges_.end();
+  source_.reset(origin().open_texts({text_, origin().text_count()}, nullptr));
+  has_source_ended_ = has_source_failed_ = false;
 }
 
 }  // namespace m31::words

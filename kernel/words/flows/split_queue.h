@@ -3,7 +3,8 @@
 //
 //   reader <- [ split it is reading ] cut [ split ][ split ] .. [ text that is not cut yet ] <- source
 //
-// Where there are several compressed files in a row, a split is one or more of them, so that unpacking is shared too.
+// A split can also be a range of files that the owner has not read. That is so for several compressed files in a row,
+// so that unpacking is shared too, and for all files once agents can read them by themselves.
 //
 // It is used by the processor on which the owner runs.
 #pragma once
@@ -21,7 +22,7 @@ namespace m31::words {
 class SplitQueue final : public PieceSource {
  public:
   // REQUIRES: source->can_look(). `text` is the number of the text in which it stands.
-  SplitQueue(Counted<vm::ChunkSource> source, std::size_t text, FlowPlan plan);
+  SplitQueue(Counted<vm::ChunkSource> source, std::size_t text, bool has_rows, FlowPlan plan);
 
   // ---- for the reader
   State poll(vm::Fibril& fibril) override;
@@ -42,10 +43,14 @@ class SplitQueue final : public PieceSource {
   const Split* split(std::uint64_t number) const;
   enum class Fed : std::uint8_t { some, dry, full };
   // Reads a little more without waiting, or cuts off a split. `state` guesses where records begin; null means lines.
-  Fed feed(vm::Fibril& fibril, const ReaderState* state, std::int64_t& fuel);
+  Fed feed(vm::Fibril& fibril, const SharedState& state, std::int64_t& fuel);
   // After `dry`. Returns true if the fibril will be woken when there is more.
   bool await_input(vm::Fibril& fibril) { return fetch(fibril, true) == State::wait; }
-  void skip();  // A mapper has read the first split.
+  // Returns whether a mapper that has read the first split between these ends has begun where the reader stands.
+  bool begins_here(RangeEnds ends) const { return splits_.front().split.range.empty() || ends.begin == offset_; }
+  void skip(RangeEnds ends);  // A mapper has read the first split.
+  void prefer_ranges();
+  FlowPlan::Input input_left() const;
   void stop_cutting() { is_cutting_ = false; }
 
  private:
@@ -58,16 +63,22 @@ class SplitQueue final : public PieceSource {
   State fetch(vm::Fibril& fibril, bool may_wait);
   Piece take_portion(vm::Fibril& fibril);
   bool is_good_place_to_cut(vm::Fibril& fibril);
-  std::optional<std::size_t> find_cut(const ReaderState* state) const;
+  std::optional<std::size_t> find_cut() const;
   void cut_off(std::size_t bytes);
   bool begin_packed_files();
-  void cut_off_files();
+  bool begin_ranges();
+  void cut_off_range(std::uint64_t bytes);
+  void finish_range(const FileRange& range, RangeEnds ends);
+  void resume_source();
 
   FlowPlan plan_;
-  Counted<vm::ChunkSource> source_;  // It is null while packed files are next.
+  Counted<vm::ChunkSource> source_;  // It is null while there are ranges to cut off.
   bool has_source_ended_ = false, has_source_failed_ = false;
-  std::size_t text_;                               // The source stands in this text.
-  std::size_t next_file_ = 0, end_of_packed_ = 0;  // These files are not in splits yet.
+  std::size_t text_;  // The source stands in this text.
+  FileRanges ranges_;
+  bool prefers_ranges_ = false;
+  std::uint64_t offset_ = 0;  // The next range really begins here in its text.
+  SharedState guide_;         // It guesses where records begin.
   std::deque<Piece> uncut_;
   std::size_t uncut_bytes_ = 0;
   std::vector<Piece> fetched_;

@@ -1,6 +1,7 @@
 #include "kernel/words/streams/freq_table.h"
 
 #include <array>
+#include <bit>
 #include <cstring>
 #include <new>
 #include <utility>
@@ -291,6 +292,11 @@ void FreqTable::grow_step(size_t count) {
   log2_ = new_log2_;
   shift_ = 64 - log2_;
   limit_ = slots() / 2;
+}
+
+void FreqTable::reserve(size_t words) {
+  if (2 * words > slots()) begin_growing(static_cast<unsigned>(std::bit_width(2 * words)));
+  finish_growing();
 }
 
 void FreqTable::finish_growing() {

@@ -40,6 +40,7 @@ class FreqTable {
 
   void add(std::string_view word, int64_t n = 1);
   void merge(const FreqTable& other);
+  void reserve(size_t words);
   void clear_counts();                                   // The words stay, with a count of 0. A merge leaves those out.
 
   bool try_add(std::string_view word, int64_t n = 1);

@@ -27,7 +27,10 @@ class TextDecoder {
   enum class For : std::uint8_t { lines, whole };
   explicit TextDecoder(For use = For::lines) : for_(use) {}
 
-  void begin();  // another text; the first has begun
+  void begin();                                         // another text; the first has begun
+  void assume_plain() { has_begun_ = has_lf_ = true; }  // It begins in the middle of such a text.
+  // Returns whether it holds nothing, and will give all further bytes of the text as they are.
+  bool passes_bytes_on() const { return has_lf_ && !unpacker_ && !utf16_ && !has_ended_ && given_ == ready_.size(); }
   // `has_line_end`: the last byte is one that the source put behind the text.
   void add(data::Text bytes, bool has_line_end = false);
   void end();

@@ -33,7 +33,10 @@ data::Text TextSource::next_piece() {
       }
       // As between files that are plain text.
       if (std::exchange(last_, '\n') != '\n') return data::Text("\n");
-      if (has_text_) decoder_.begin();
+      if (has_text_) {
+        decoder_.begin();
+        offset_ = 0;
+      }
       text_ = begins_[next_begin_++].text;
       is_new_ = true;
     }
@@ -44,7 +47,7 @@ data::Text TextSource::next_piece() {
     decoder_.add({chunk_.buffer(), chunk_.view().substr(at_, end - at_)},
                  !is_last && begins_[next_begin_].is_separated);
     has_text_ = true;
-    at_ = end;
+    offset_ += end - std::exchange(at_, end);
   }
 }
 
@@ -99,6 +102,11 @@ data::Text TextSource::take() {
   is_ready_ = false;
   given_begins_ = std::exchange(new_begins_, {});
   return std::exchange(text_given_, {});
+}
+
+std::optional<std::uint64_t> TextSource::next_offset() const {
+  const bool holds_nothing = at_ == chunk_.view().size() && piece_.view().empty() && text_given_.view().empty();
+  return holds_nothing && decoder_.passes_bytes_on() && can_seek(text_) ? std::optional(offset_) : std::nullopt;
 }
 
 void warn_if_encoded(vm::Fibril& fibril, std::string_view text) {

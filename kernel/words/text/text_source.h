@@ -17,7 +17,10 @@ namespace m31::words {
 class TextSource final : public vm::ChunkSource {
  public:
   // REQUIRES: adopted->gives_bytes(), and nothing of it was read.
-  explicit TextSource(vm::ChunkSource* adopted) : source_(adopted) {}
+  // With an offset, it begins there in a file that is known to be plain text.
+  explicit TextSource(vm::ChunkSource* adopted, std::uint64_t offset = 0) : source_(adopted), offset_(offset) {
+    if (offset > 0) decoder_.assume_plain();
+  }
   TextSource(const TextSource&) = delete;
 
   void retain() override { count_.fetch_add(1, std::memory_order_relaxed); }
@@ -40,9 +43,13 @@ class TextSource final : public vm::ChunkSource {
   bool can_look() const override { return source_->can_look(); }
   State look(vm::Fibril& fibril) override { return decode(fibril, false); }
   std::size_t text_count() const override { return source_->text_count(); }
-  ChunkSource* open_texts(std::size_t first, std::size_t end, const std::function<void()>& wake) const override {
-    return new TextSource(source_->open_texts(first, end, wake));
+  std::uint64_t text_bytes(std::size_t text) const override { return source_->text_bytes(text); }
+  bool can_seek(std::size_t text) const override { return source_->can_seek(text); }
+  ChunkSource* open_texts(const vm::TextRange& range, const std::function<void()>& wake) const override {
+    return new TextSource(source_->open_texts(range, wake), range.offset);
   }
+  std::optional<std::uint64_t> next_offset() const override;
+  const ChunkSource& host_source() const override { return source_->host_source(); }
   std::function<void()> wake_of(vm::Fibril& fibril) override { return source_->wake_of(fibril); }
 
  private:
@@ -53,6 +60,7 @@ class TextSource final : public vm::ChunkSource {
   bool join(data::Text& piece);
 
   vm::ChunkSource* const source_;
+  std::uint64_t offset_;  // The decoder has been given the text at hand up to here.
   std::atomic<std::uint32_t> count_{1};
   TextDecoder decoder_;
   data::Text chunk_;                     // of the source

@@ -1,6 +1,7 @@
 // Finds the objects that an address stands for: one URL, one key of a bucket, or the keys that match a pattern.
 #pragma once
 
+#include <atomic>
 #include <memory>
 #include <vector>
 
@@ -13,8 +14,9 @@ namespace m31::runtime {
 // All readers of a flow share this, on the I/O thread.
 struct ObjectSet {
   ObjectServer server;
-  std::vector<RemoteObject> objects;  // They are in the order of their keys, and there is at least one.
-  std::uint64_t total_bytes = 0;      // It is 0 if that is not known.
+  std::vector<RemoteObject> objects;   // They are in the order of their keys, and there is at least one.
+  std::uint64_t total_bytes = 0;       // It is 0 if that is not known.
+  std::atomic<bool> has_ranges{true};  // It is cleared once the server is seen to ignore them. Any thread may read it.
 };
 
 // The address is the first argument of `call`. The credentials of this machine are only used outside of sandboxes.

@@ -48,6 +48,15 @@ std::expected<HttpResponse, Failure> ObjectServer::get(NativeFibril& self, const
   }
 }
 
+// A password or a query may be a secret that opens more than this object. On another machine, a loopback address would
+// lead to another server.
+std::optional<std::string> ObjectServer::url_for_agent(const std::string& target, bool is_on_this_machine) const {
+  const auto url = bucket_ ? bucket_->url_of(target) : parse_url(target, nullptr);
+  if (!url || !url->user.empty() || !url->query.empty() || (is_loopback(url->host) && !is_on_this_machine))
+    return std::nullopt;
+  return bucket_ ? bucket_->presigned(*url).text() : url->text();
+}
+
 std::expected<HttpResponse, Failure> ObjectServer::try_once(NativeFibril& self, const Get& what) {
   HttpRequest request{.checks_status = false, .sink = what.sink};
   if (what.begin) request.headers = what.begin();

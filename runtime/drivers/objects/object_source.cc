@@ -13,11 +13,11 @@ namespace {
 constexpr std::size_t range_bytes = RangeDownload::held_bytes_max;
 constexpr std::size_t downloads_max = 16, ahead_bytes_max = 8 * range_bytes;
 
-// Apart from the three functions of a ChunkProducer, it is used on the I/O thread.
+// Apart from what a ChunkProducer allows on any thread, it is used on the I/O thread.
 class ObjectProducer final : public ChunkProducer, public std::enable_shared_from_this<ObjectProducer> {
  public:
-  ObjectProducer(IoThread& io, std::shared_ptr<ObjectSet> set, std::size_t first, std::size_t end)
-      : io_(io), set_(std::move(set)), next_(first), end_(end) {}
+  ObjectProducer(IoThread& io, std::shared_ptr<ObjectSet> set, const vm::TextRange& range)
+      : io_(io), set_(std::move(set)), range_(range), next_(range.first), offset_(range.offset) {}
 
   void start() override {
     if (!intake.claim()) return;
@@ -32,8 +32,18 @@ class ObjectProducer final : public ChunkProducer, public std::enable_shared_fro
     io_.post([self = shared_from_this()] { self->stop(); });
   }
 
-  std::shared_ptr<ChunkProducer> reopen(const Flow&, std::size_t first, std::size_t end) const override {
-    return std::make_shared<ObjectProducer>(io_, set_, first, end);
+  std::shared_ptr<ChunkProducer> reopen(const vm::TextRange& range) const override {
+    return std::make_shared<ObjectProducer>(io_, set_, range);
+  }
+
+  bool can_seek(std::size_t) const override { return set_->has_ranges; }
+
+  // Without an ETag an agent could not know that it gets the same object.
+  std::optional<TextAddress> address_of(std::size_t text, bool is_on_this_machine) const override {
+    const RemoteObject& object = set_->objects[text];
+    std::optional<std::string> url = set_->server.url_for_agent(object.target, is_on_this_machine);
+    if (!url || object.version.etag.empty() || !object.version.size_bytes) return std::nullopt;
+    return TextAddress{true, std::move(*url), {*object.version.size_bytes}, object.version.etag};
   }
 
  private:
@@ -70,15 +80,17 @@ class ObjectProducer final : public ChunkProducer, public std::enable_shared_fro
   }
 
   void plan() {
-    while (follows_leader() && next_ < end_ && has_room()) {
+    while (follows_leader() && next_ < range_.end && has_room()) {
       const RemoteObject& object = set_->objects[next_];
-      const std::uint64_t size_bytes = object.version.size_bytes.value_or(RangeDownload::no_end);
+      const std::uint64_t whole_bytes = object.version.size_bytes.value_or(RangeDownload::no_end);
+      const std::uint64_t size_bytes =
+          range_.expected_end > 0 && set_->has_ranges ? std::min(whole_bytes, range_.expected_end) : whole_bytes;
       if (offset_ >= size_bytes) {
         next_object();
         continue;
       }
-      const bool is_leader = offset_ == 0 && (size_bytes > range_bytes || !object.has_ranges);
       const std::uint64_t length = std::min<std::uint64_t>(range_bytes, size_bytes - offset_);
+      const bool is_leader = offset_ == 0 && (length < whole_bytes || !object.has_ranges);
       download(object.has_ranges || offset_ > 0 ? offset_ + length : RangeDownload::no_end, length);
       offset_ += length;
       if (is_leader) leader_ = parts_.back().download;
@@ -89,6 +101,7 @@ class ObjectProducer final : public ChunkProducer, public std::enable_shared_fro
   bool follows_leader() {
     if (!leader_) return true;
     const bool is_whole = leader_->end() == RangeDownload::no_end;
+    if (is_whole) set_->has_ranges = false;
     if (is_whole ? !leader_->is_over() : !leader_->has_begun()) return false;
     if (is_whole) next_object();
     leader_ = nullptr;
@@ -102,7 +115,7 @@ class ObjectProducer final : public ChunkProducer, public std::enable_shared_fro
 
   void download(std::uint64_t end, std::size_t size_bytes) {
     auto download = std::make_shared<RangeDownload>(set_->objects[next_], offset_, end, [this] { note_news(); });
-    parts_.push_back({download, next_, size_bytes, offset_ == 0});
+    parts_.push_back({download, next_, size_bytes, offset_ == 0 || offset_ == range_.offset});
     planned_bytes_ += size_bytes;
     io_.fibrils().start(
         [self = shared_from_this(), download](NativeFibril& fibril) { download->run(fibril, self->set_->server); });
@@ -147,9 +160,9 @@ class ObjectProducer final : public ChunkProducer, public std::enable_shared_fro
 
   IoThread& io_;
   const std::shared_ptr<ObjectSet> set_;
+  const vm::TextRange range_;
   std::size_t next_;  // This object is planned up to offset_.
-  const std::size_t end_;
-  std::uint64_t offset_ = 0;
+  std::uint64_t offset_;
   std::deque<Part> parts_;
   std::shared_ptr<RangeDownload> leader_;
   std::size_t planned_bytes_ = 0, parts_given_ = 0;
@@ -162,9 +175,14 @@ OpenedFlow make_object_flow(IoThread& io, std::shared_ptr<ObjectSet> set) {
   auto flow = std::make_shared<Flow>();
   flow->from = Flow::From::objects;
   flow->total = set->total_bytes;
-  for (const RemoteObject& object : set->objects) flow->paths.push_back(object.name);
-  const std::size_t count = set->objects.size();
-  return {std::make_shared<ObjectProducer>(io, std::move(set), 0, count), std::move(flow)};
+  for (const RemoteObject& object : set->objects) {
+    flow->paths.push_back(object.name);
+    if (object.version.size_bytes) flow->sizes.push_back(*object.version.size_bytes);
+    if (!object.has_ranges || !object.version.is_identified()) set->has_ranges = false;
+  }
+  const vm::TextRange all{0, set->objects.size()};
+  if (flow->sizes.size() < all.end) flow->sizes.clear();
+  return {std::make_shared<ObjectProducer>(io, std::move(set), all), std::move(flow)};
 }
 
 }  // namespace m31::runtime

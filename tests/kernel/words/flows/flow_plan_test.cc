@@ -16,7 +16,7 @@ FlowPlan plan_after_a_megabyte(unsigned threads, bool gives_items) {
 
 void commit_splits(FlowPlan& plan, int count, std::uint64_t merge_ns, std::uint64_t elapsed_ns = 5 * ms) {
   for (int i = 0; i < count && plan.wants_splits(); ++i)
-    plan.committed({megabyte, 0, 10 * ms, 0, merge_ns, elapsed_ns});
+    plan.committed({.bytes = megabyte, .read_ns = 10 * ms, .merge_ns = merge_ns, .elapsed_ns = elapsed_ns});
 }
 
 }  // namespace
@@ -97,4 +97,48 @@ TEST_CASE("large values are copied to mappers only once the flow has run ten tim
   CHECK(plan.affords_mapper(50 * ms));
   plan.mapper_was_made(50 * ms);
   CHECK_FALSE(plan.affords_mapper(50 * ms));
+}
+
+TEST_CASE("splits for agents grow to a quarter of a second, and shrink towards the end") {
+  FlowPlan plan = plan_after_a_megabyte(2, false);
+  plan.set_mappers(2, 8);
+  CHECK(plan.range_bytes({100'000 * megabyte}) == Approx(2 * megabyte).margin(1));
+  commit_splits(plan, 500, 0);
+  CHECK(plan.range_bytes({100'000 * megabyte}) == Approx(25 * megabyte).margin(1));
+  CHECK(plan.range_bytes({200 * megabyte}) == Approx(5 * megabyte).margin(1));
+  CHECK(plan.range_bytes({megabyte}) == Approx(megabyte).margin(1));
+}
+
+TEST_CASE("a short flow starts no agents, and large values make it need longer") {
+  const FlowPlan plan = plan_after_a_megabyte(2, false);
+  CHECK(plan.mappers_worth_starting({5 * megabyte}, 0) == 0);
+  CHECK(plan.mappers_worth_starting({1005 * megabyte}, 0) == 100);
+  CHECK(plan.mappers_worth_starting({1005 * megabyte}, 100 * megabyte) == 5);
+}
+
+TEST_CASE("text that is quick to read is only worth sending while it is packed") {
+  FlowPlan quick = plan_after_a_megabyte(2, false), slow(2, false, 0);
+  CHECK_FALSE(quick.is_worth_sending(false));
+  CHECK(quick.is_worth_sending(true));
+  slow.owner_read(megabyte, 20 * ms);
+  CHECK(slow.is_worth_sending(false));
+}
+
+TEST_CASE("one result of an agent that takes as long to merge as to compute ends the splitting") {
+  FlowPlan plan = plan_after_a_megabyte(2, false);
+  plan.committed({.bytes = 25 * megabyte, .result_bytes = megabyte, .read_ns = 250 * ms, .merge_ns = 100 * ms});
+  CHECK_FALSE(plan.abandons_splits());
+  plan.committed({.bytes = 25 * megabyte, .result_bytes = megabyte, .read_ns = 250 * ms, .merge_ns = 240 * ms});
+  CHECK(plan.abandons_splits());
+}
+
+TEST_CASE("after many agents, the owner goes alone for as long as the flow has run, not for as many bytes") {
+  FlowPlan plan = plan_after_a_megabyte(2, false);
+  plan.set_mappers(0, 100);
+  commit_splits(plan, 1000, 0, ms / 10);
+  plan.go_alone();
+  plan.owner_read(10 * megabyte, 100 * ms);
+  CHECK_FALSE(plan.wants_splits());
+  plan.owner_read(2 * megabyte, 20 * ms);
+  CHECK(plan.wants_splits());
 }

@@ -1,0 +1,62 @@
+// FlowAgents: the mappers that a host can start for one flow in processes on its agents (kernel/words/flows). It
+// carries their orders and answers without looking into them. When it is destroyed, the processes end.
+//
+// Thread: any. No function waits, or calls Events before it returns.
+#pragma once
+
+#include <cstdint>
+#include <functional>
+#include <memory>
+#include <optional>
+#include <string>
+#include <string_view>
+
+#include "kernel/code/code.h"
+#include "kernel/vm/native.h"
+
+namespace m31::vm {
+
+class FlowAgents {
+ public:
+  using MapperId = std::uint32_t;  // It is below 2^31, and is not used twice.
+
+  // These are called on one thread of the host.
+  class Events {
+   public:
+    virtual void joined(MapperId mapper, bool shares_files) = 0;
+    // There is no outcome if the mapper could not get the text. Returns whether the flow has a use for the outcome.
+    virtual bool answered(MapperId mapper, std::optional<std::string> outcome) = 0;
+    virtual void lost(MapperId mapper) = 0;
+    virtual void tick() = 0;  // It comes every few milliseconds while there are mappers, and when is_starting ends.
+
+   protected:
+    ~Events() = default;
+  };
+
+  struct Order {
+    std::string split;
+    // The mapper reads these texts itself if it shares them, and otherwise the host sends their bytes along. The range
+    // is empty if `split` holds the text.
+    TextRange texts;
+    std::uint64_t bytes = 0;  // This is the size of the split.
+  };
+
+  virtual ~FlowAgents() = default;
+  virtual bool is_exclusive() const = 0;  // The user wants the work done by agents, whatever that costs.
+  virtual const code::FnCode* find_code(std::string_view identity) = 0;
+
+  virtual void begin(std::string job, std::weak_ptr<Events> events) = 0;
+  // Starts mappers until there are so many, or one for each core. The flow repeats this call for as long as it runs.
+  // Without `sends_blocks`, only agents that share the files are of use.
+  virtual void want(std::size_t mappers, bool sends_blocks) = 0;
+  virtual bool is_starting() const = 0;
+  virtual void send(MapperId mapper, Order order) = 0;  // A mapper has one order at a time, and answers each.
+  virtual void stop(MapperId mapper) = 0;               // It answers at once.
+  virtual void dismiss(MapperId mapper) = 0;            // It is ended without an answer.
+
+  // Asks the agents whether they see the files, and calls `done` on any thread with what `explain` says about them.
+  // This takes the place of `begin`.
+  virtual void describe(std::function<void(std::string)> done) = 0;
+};
+
+}  // namespace m31::vm

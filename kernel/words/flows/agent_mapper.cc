@@ -1,0 +1,67 @@
+#include "kernel/words/flows/agent_mapper.h"
+
+#include <utility>
+
+#include "kernel/data/codec.h"
+#include "kernel/words/flows/split_codec.h"
+#include "kernel/words/text/text_source.h"
+
+namespace m31::words {
+namespace {
+
+// Stands in for the source of the flow, as far as one split needs it.
+class SentOrigin final : public CutSource {
+ public:
+  SentOrigin(SentTexts texts, Counted<vm::ChunkSource> files) : texts_(std::move(texts)), files_(std::move(files)) {}
+
+  State poll(vm::Fibril&) override { return State::end; }
+  data::Text take() override { return {}; }
+  vm::SourceFailure failure() const override { return {}; }
+  Cut cut() const override { return Cut::none; }
+  void pass() override {}
+  bool is_of_several() const override { return texts_.is_of_several; }
+  std::size_t text_count() const override { return texts_.names.size() + (texts_.has_more ? 1 : 0); }
+  std::string_view text_name(std::size_t text) const override {
+    return text < texts_.names.size() ? texts_.names[text] : std::string_view();
+  }
+  ChunkSource* open_texts(const vm::TextRange& range, const std::function<void()>& wake) const override {
+    return new TextSource(files_->open_texts(range, wake), range.offset);
+  }
+
+ private:
+  const SentTexts texts_;
+  const Counted<vm::ChunkSource> files_;
+};
+
+}  // namespace
+
+std::unique_ptr<AgentMapper> AgentMapper::make(std::string_view job, vm::FindCode find, void* context,
+                                               data::MakeJsonParser make_json_parser) {
+  auto sent = codec::decode<SentJob>(job);
+  const code::FnCode* const code = sent ? find(context, sent->identity, 0) : nullptr;
+  if (!code) return nullptr;
+  std::unique_ptr<AgentMapper> made(new AgentMapper);
+  made->job_ = {code, nullptr, std::move(sent->stages), sent->gives_items, true, make_json_parser};
+  made->mapper_ = Mapper::decode(made->job_, sent->mapper, find, context);
+  return made->mapper_ ? std::move(made) : nullptr;
+}
+
+bool AgentMapper::begin(std::string_view split, Counted<vm::ChunkSource> files, const std::function<void()>& wake) {
+  attempt_ = std::make_shared<Attempt>();
+  SentTexts texts;
+  if (!decode_attempt(split, *attempt_, texts)) return false;
+  const FileRange& range = attempt_->split.range;
+  if (!range.empty() && (!files || range.first > range.end || range.end > files->text_count())) return false;
+  job_.origin.reset(new SentOrigin(std::move(texts), std::move(files)));
+  mapper_->begin(attempt_, wake);
+  return true;
+}
+
+std::optional<std::string> AgentMapper::take_outcome() {
+  const Outcome outcome = mapper_->take_outcome();
+  job_.origin.reset();
+  const std::shared_ptr<Attempt> attempt = std::move(attempt_);
+  return outcome.could_not_read ? std::nullopt : std::optional(encode_outcome(*attempt, outcome));
+}
+
+}  // namespace m31::words

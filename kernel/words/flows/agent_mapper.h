@@ -1,0 +1,37 @@
+// AgentMapper: a Mapper in a process on an agent. It takes its job and its splits as bytes (split_codec.h), and answers
+// with bytes. It is used by one thread.
+#pragma once
+
+#include <functional>
+#include <memory>
+#include <optional>
+#include <string>
+#include <string_view>
+
+#include "kernel/words/flows/mapper.h"
+
+namespace m31::words {
+
+class AgentMapper {
+ public:
+  // Returns null if the job is malformed or its code is not found.
+  static std::unique_ptr<AgentMapper> make(std::string_view job, vm::FindCode find, void* context,
+                                           data::MakeJsonParser make_json_parser);
+
+  // `files` can open the bytes of the split's texts, and is null if the split holds its text. Returns false if the
+  // split is malformed. The rest is as for a Mapper.
+  bool begin(std::string_view split, Counted<vm::ChunkSource> files, const std::function<void()>& wake);
+  Mapper::Progress run() { return mapper_->run(); }
+  void cancel() { attempt_->is_cancelled = true; }
+  std::optional<std::string> take_outcome();  // Returns nothing if the text could not be read.
+  bool is_broken() const { return mapper_->is_broken(); }
+
+ private:
+  AgentMapper() = default;
+
+  FlowJob job_;
+  std::unique_ptr<Mapper> mapper_;
+  std::shared_ptr<Attempt> attempt_;
+};
+
+}  // namespace m31::words

@@ -1,0 +1,62 @@
+// What the owner of a flow asks of a mapper, and what it gets back.
+#pragma once
+
+#include <atomic>
+#include <memory>
+#include <string>
+#include <vector>
+
+#include "kernel/vm/fibril.h"
+#include "kernel/words/flows/flow_plan.h"
+#include "kernel/words/flows/split.h"
+
+namespace m31::words {
+
+// What the mappers of one flow have in common.
+struct FlowJob {
+  const code::FnCode* code = nullptr;
+  Counted<vm::ChunkSource> origin;
+  std::vector<Stage> stages;  // These are for a stream of lines.
+  bool gives_items = false;   // The results are the items themselves, which the owner may stop taking at any one.
+  bool is_on_agent = false;
+  data::MakeJsonParser make_json_parser = nullptr;
+};
+
+struct DestroyFibril {
+  void operator()(vm::Fibril* fibril) const { vm::destroy(fibril); }
+};
+using OwnedFibril = std::unique_ptr<vm::Fibril, DestroyFibril>;
+
+// What came of reading a split.
+struct Outcome {
+  struct Discard {
+    void operator()(vm::Message* message) const { vm::discard(message); }
+  };
+  bool has_succeeded = false, could_not_read = false;
+  // The part is one of these. It is in bytes if it goes to another process or has come from one (split_codec.h).
+  vm::Slot scalar_part = 0;
+  std::unique_ptr<vm::Message, Discard> part;
+  std::string encoded_part;
+
+  SharedState exit;
+  ReadCounts counts;
+  std::size_t last_text = 0;
+  RangeEnds ends;
+  std::vector<std::string> warnings;
+  FlowPlan::Work work;
+};
+
+// A split, and the state in which its reader is guessed to be. Several mappers may try it at once.
+struct Attempt {
+  std::uint64_t number = 0;
+  Split split;
+  SharedState entry;  // It is null for lines.
+  FlowPlan::Patience patience;
+  std::atomic<bool> is_cancelled{false};
+
+  std::uint64_t ticket = 0;  // This one and the next belong to Mappers.
+  bool is_done = false;
+  Outcome outcome;  // The owner may look at it once Mappers says that it is done.
+};
+
+}  // namespace m31::words

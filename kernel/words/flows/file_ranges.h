@@ -1,0 +1,58 @@
+// FileRanges: divides files that nobody has read yet into ranges, by their sizes alone.
+#pragma once
+
+#include <algorithm>
+#include <cstddef>
+#include <cstdint>
+#include <tuple>
+
+#include "kernel/vm/native.h"
+
+namespace m31::words {
+
+// The whole texts [first, end), or the part of a single text between two offsets. Whoever reads it moves each offset
+// to the next place where a record probably begins (range_cutter.h).
+struct FileRange {
+  std::size_t first = 0, end = 0;
+  std::uint64_t from = 0, to = 0;  // A `to` of 0 is the end of the text, even if that has grown.
+  bool is_from_exact = false;      // `from` is not to be moved.
+  bool is_packed = false;
+  std::uint64_t bytes = 0;
+
+  bool empty() const { return first == end; }
+  vm::TextRange with_margin() const;  // Returns what has to be read for it.
+  auto fields() { return std::tie(first, end, from, to, is_from_exact); }
+};
+
+// This is only a guess by the name, since files are unpacked by their contents.
+bool seems_packed(const vm::ChunkSource& source, std::size_t text);
+
+class FileRanges {
+ public:
+  // `first_bytes_min` is the least size of a range that begins a text without ending it.
+  FileRanges(const vm::ChunkSource& origin, std::uint64_t first_bytes_min)
+      : origin_(origin), first_bytes_min_(first_bytes_min) {}
+
+  // From now on it has the texts [first, end), of which the first is only wanted from `offset` on.
+  void assign(std::size_t first, std::size_t end, std::uint64_t offset);
+  void extend_to_all() { assign(next_, origin_.text_count(), offset_); }
+  // The reader has come to this offset, and no range is waiting. 0 means that it has finished the text.
+  void go_on_from(std::size_t text, std::uint64_t offset);
+  FileRange take(std::uint64_t bytes);  // REQUIRES: it is not empty.
+
+  bool empty() const { return next_ == end_; }
+  std::size_t end() const { return end_; }
+  bool is_next_packed() const { return seems_packed(origin_, next_); }
+  std::uint64_t bytes_left() const { return bytes_of_texts_ - std::min(bytes_of_texts_, offset_); }
+
+ private:
+  std::uint64_t finish_text();
+
+  const vm::ChunkSource& origin_;
+  const std::uint64_t first_bytes_min_;
+  std::size_t next_ = 0, end_ = 0;
+  std::uint64_t offset_ = 0, bytes_of_texts_ = 0;
+  bool is_offset_exact_ = false;
+};
+
+}  // namespace m31::words

@@ -1,0 +1,33 @@
+#include "kernel/words/flows/piece.h"
+
+#include <utility>
+
+namespace m31::words {
+namespace {
+
+data::Text slice_of(const data::Text& text, std::size_t from, std::size_t count) {
+  text.buffer()->retain();
+  return {text.buffer(), text.view().substr(from, count)};
+}
+
+}  // namespace
+
+Piece Piece::take_front(std::size_t count) {
+  Piece front{slice_of(bytes, 0, count), text, std::exchange(is_its_start, false)};
+  bytes = slice_of(bytes, count, std::string_view::npos);
+  return front;
+}
+
+void take_pieces(vm::ChunkSource& source, std::size_t& text, std::vector<Piece>& pieces) {
+  Piece rest{source.take(), text};
+  std::size_t at = 0;
+  for (const vm::ChunkSource::TextBegin& begin : source.text_begins()) {
+    if (begin.offset > at) pieces.push_back(rest.take_front(begin.offset - at));
+    at = begin.offset;
+    rest.text = text = begin.text;
+    rest.is_its_start = true;
+  }
+  if (rest.size() > 0) pieces.push_back(std::move(rest));
+}
+
+}  // namespace m31::words

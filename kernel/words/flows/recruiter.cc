@@ -1,0 +1,128 @@
+#include "kernel/words/flows/recruiter.h"
+
+#include <algorithm>
+#include <chrono>
+#include <new>
+
+#include "kernel/data/codec.h"
+#include "kernel/vm/layout.h"
+#include "kernel/vm/message.h"
+#include "kernel/words/flows/split_codec.h"
+
+namespace m31::words {
+namespace {
+
+// Copying a value to a mapper takes about this long for each byte of the heap.
+constexpr std::uint64_t copy_ns_per_byte = 2;
+// Splits and their results take memory that the sequential run would not, so they are left out where it is scarce.
+constexpr std::size_t spare_bytes_min = std::size_t{256} << 20;
+// Values this small are copied without a thought.
+constexpr std::size_t free_copy_bytes = std::size_t{64} << 10;
+constexpr std::uint64_t block_bytes_max = std::uint64_t{64} << 20, job_bytes_max = std::uint64_t{256} << 20;
+
+// Returns whether a mapper would need a copy of anything large.
+bool reads_large_values(vm::Fibril& owner, const core::FnInstance& function, std::span<const Slot> arguments) {
+  const auto is_large = [&](const types::Type* type, Slot value) {
+    return type && type->is_ref && value && vm::is_large(owner.heap, value);
+  };
+  for (std::size_t i = 0; i < arguments.size(); ++i)
+    if (is_large(function.locals[i].type, arguments[i])) return true;
+  return std::ranges::any_of(function.globals, [&](std::string_view symbol) {
+    return is_large(vm::global_type(owner, symbol), vm::get_global(owner, symbol));
+  });
+}
+
+}  // namespace
+
+Recruiter::Recruiter(vm::FlowThreads& threads, const FlowJob& job, SplitQueue& queue, vm::Fibril& owner,
+                     std::span<const Slot> arguments)
+    : threads_(threads),
+      job_(job),
+      queue_(queue),
+      mappers_(std::make_shared<Mappers>(threads, job)),
+      copied_bytes_(reads_large_values(owner, *job.code->instance, arguments) ? vm::used_bytes(owner) : 0) {}
+
+void Recruiter::recruit(vm::Fibril& owner, std::span<const Slot> arguments) {
+  if (queue_.plan().wants_splits()) recruit_agents(owner, arguments);
+  // A mapper joins before it stops counting as starting, so in this order none is missed.
+  is_starting_ = has_sent_job_ && agents_->is_starting();
+  counts_ = mappers_->counts();
+  const bool are_agents_at_work = has_mappers_on_agents();
+  // A single mapper only gains if it is not the only one.
+  const bool is_wanted_here = is_exclusive() ? !are_agents_at_work && !is_starting_ && threads_.count() > 1
+                                             : are_agents_at_work || threads_.count() > 1;
+  if (is_wanted_here && queue_.plan().wants_splits()) recruit_here(owner, arguments, threads_.count());
+  queue_.plan().set_mappers(counts_.here, are_agents_at_work ? counts_.sharing + counts_.others : 0);
+  if (counts_.sharing > 0) queue_.prefer_ranges();
+}
+
+bool Recruiter::has_mappers_on_agents() const {
+  return counts_.sharing > 0 || (counts_.others > 0 && sends_blocks(has_packed_files_));
+}
+
+bool Recruiter::has_mappers() const { return counts_.here > 0 || has_mappers_on_agents(); }
+
+// Tests want every agent to have its share of a tiny input.
+bool Recruiter::awaits_agents() const {
+  return is_starting_ && is_exclusive() && (counts_.all() == 0 || threads_.forced_split_bytes() > 0);
+}
+
+SplitSchedule::Reach Recruiter::farthest_reach(const Split& split) const {
+  if (split.bytes() <= block_bytes_max && sends_blocks(split.range.is_packed)) return SplitSchedule::Reach::blocks;
+  return split.range.empty() ? SplitSchedule::Reach::here : SplitSchedule::Reach::shared_files;
+}
+
+// Returns null if there is no mapper to be had at present.
+std::unique_ptr<Mapper> Recruiter::make_mapper(vm::Fibril& owner, std::span<const Slot> arguments) {
+  FlowPlan& plan = queue_.plan();
+  if (!threads_.has_free_memory(spare_bytes_min)) return plan.go_alone(), nullptr;
+  // The copies may take a quarter of the free memory, and a heap needs twice what lives in it.
+  if (copied_bytes_ > free_copy_bytes && (!plan.affords_mapper(copied_bytes_ * copy_ns_per_byte) ||
+                                          !threads_.has_free_memory(8 * (counts_.here + 1) * copied_bytes_)))
+    return nullptr;
+  const auto began = std::chrono::steady_clock::now();
+  std::unique_ptr<Mapper> mapper;
+  try {
+    mapper = Mapper::make(job_, owner, arguments);
+  } catch (const std::bad_alloc&) {
+    return plan.go_alone(), nullptr;
+  }
+  if (!mapper) return queue_.stop_cutting(), nullptr;
+  const std::chrono::nanoseconds took = std::chrono::steady_clock::now() - began;
+  plan.mapper_was_made(static_cast<std::uint64_t>(took.count()));
+  copied_bytes_ = mapper->copied_bytes();
+  return mapper;
+}
+
+void Recruiter::recruit_here(vm::Fibril& owner, std::span<const Slot> arguments, std::size_t wanted) {
+  for (; counts_.here < wanted; ++counts_.here) {
+    std::unique_ptr<Mapper> mapper = make_mapper(owner, arguments);
+    if (!mapper) return;
+    mappers_->add(std::move(mapper));
+  }
+}
+
+void Recruiter::recruit_agents(vm::Fibril& owner, std::span<const Slot> arguments) {
+  if (!agents_) agents_ = owner.host->flow_agents(owner, *job_.origin);
+  if (!agents_) return;
+  const FlowPlan::Input left = queue_.input_left();
+  const std::size_t worthwhile = queue_.plan().mappers_worth_starting(left, copied_bytes_);
+  const std::size_t wanted = is_exclusive() ? std::max<std::size_t>(worthwhile, 1)
+                                            : worthwhile - std::min<std::size_t>(worthwhile, threads_.count());
+  if (wanted == 0 || copied_bytes_ > job_bytes_max) return;
+  if (!has_sent_job_) {
+    const std::unique_ptr<Mapper> mapper = make_mapper(owner, arguments);
+    if (!mapper) return;
+    try {
+      mappers_->add_agents(
+          agents_, codec::encode(SentJob{job_.code->identity, mapper->encode(), job_.stages, job_.gives_items}));
+    } catch (const std::bad_alloc&) {
+      return queue_.plan().go_alone();
+    }
+    has_sent_job_ = true;
+  }
+  has_packed_files_ = has_packed_files_ || (left.is_packed && job_.origin->text_count() > 1);
+  agents_->want(wanted, sends_blocks(has_packed_files_));
+}
+
+}  // namespace m31::words

@@ -1,0 +1,48 @@
+// Recruiter: gives a flow as many mappers as its plan finds worthwhile, on the cores here and on agents.
+//
+// It is used by the processor on which the owner runs.
+#pragma once
+
+#include <memory>
+#include <span>
+
+#include "kernel/words/flows/mappers.h"
+#include "kernel/words/flows/split_queue.h"
+
+namespace m31::words {
+
+class Recruiter {
+ public:
+  // `arguments` are those of the flow's function, and are roots.
+  Recruiter(vm::FlowThreads& threads, const FlowJob& job, SplitQueue& queue, vm::Fibril& owner,
+            std::span<const vm::Slot> arguments);
+  ~Recruiter() { mappers_->close(); }
+  Recruiter(const Recruiter&) = delete;
+
+  void recruit(vm::Fibril& owner, std::span<const vm::Slot> arguments);
+  Mappers& mappers() { return *mappers_; }
+  vm::FlowAgents& agents() { return *agents_; }  // REQUIRES: a mapper on an agent has answered.
+  bool has_mappers() const;                      // It only counts those that can be given splits.
+  // Returns whether the owner should wait for mappers that are starting on agents, rather than read on by itself.
+  bool awaits_agents() const;
+  SplitSchedule::Reach farthest_reach(const Split& split) const;
+
+ private:
+  void recruit_here(vm::Fibril& owner, std::span<const vm::Slot> arguments, std::size_t wanted);
+  void recruit_agents(vm::Fibril& owner, std::span<const vm::Slot> arguments);
+  std::unique_ptr<Mapper> make_mapper(vm::Fibril& owner, std::span<const vm::Slot> arguments);
+  bool is_exclusive() const { return agents_ && agents_->is_exclusive(); }
+  bool sends_blocks(bool is_packed) const { return is_exclusive() || queue_.plan().is_worth_sending(is_packed); }
+  bool has_mappers_on_agents() const;
+
+  vm::FlowThreads& threads_;
+  const FlowJob& job_;
+  SplitQueue& queue_;
+  const std::shared_ptr<Mappers> mappers_;
+  Mappers::Counts counts_;
+  std::size_t copied_bytes_;  // A mapper needs about so much for the program's values.
+  std::shared_ptr<vm::FlowAgents> agents_;
+  bool has_sent_job_ = false, is_starting_ = false, has_packed_files_ = false;
+};
+
+}  // namespace m31::words

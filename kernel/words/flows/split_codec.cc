@@ -1,0 +1,122 @@
+#include "kernel/words/flows/split_codec.h"
+
+#include <utility>
+
+#include "kernel/data/codec.h"
+#include "kernel/vm/layout.h"
+#include "kernel/words/csv/table_state.h"
+#include "kernel/words/flows/counted_texts.h"
+#include "kernel/words/json/json_lines.h"
+
+namespace m31::words {
+namespace {
+
+constexpr std::string_view part_symbol = "part of the flow";
+constexpr char table_mark = 't', value_mark = 'v';
+
+struct SentPiece {
+  std::string_view bytes;
+  std::size_t text = 0;
+  bool is_its_start = false;
+  auto fields() { return std::tie(bytes, text, is_its_start); }
+};
+
+struct SentAttempt {
+  SentTexts texts;
+  std::vector<SentPiece> pieces;
+  FileRange range;
+  bool ends_text = false;
+  std::string entry;
+  std::uint64_t picoseconds_per_byte = 0;
+  auto fields() { return std::tie(texts, pieces, range, ends_text, entry, picoseconds_per_byte); }
+};
+
+template <class AnyOutcome>
+auto plain_fields(AnyOutcome& outcome) {
+  return std::tie(outcome.has_succeeded, outcome.scalar_part, outcome.encoded_part, outcome.counts, outcome.last_text,
+                  outcome.ends, outcome.warnings, outcome.work);
+}
+
+SharedState decode_state(std::string_view bytes) {
+  if (bytes.starts_with(TableState::tag)) return TableState::decode(bytes);
+  return bytes.starts_with(JsonLines::state_tag) ? JsonLines::decode_state(bytes) : nullptr;
+}
+
+}  // namespace
+
+vm::FlowAgents::Order encode_attempt(const Attempt& attempt, const vm::ChunkSource& origin) {
+  const Split& split = attempt.split;
+  const std::size_t first = split.first_text(), end = split.end_text();
+  SentAttempt sent{.texts = {{}, origin.is_of_several(), end < origin.text_count()},
+                   .range = split.range,
+                   .ends_text = split.ends_text,
+                   .entry = attempt.entry ? attempt.entry->encode() : "",
+                   .picoseconds_per_byte = static_cast<std::uint64_t>(1000 * attempt.patience.ns_per_byte)};
+  for (std::size_t text = first; text < end; ++text) sent.texts.names.emplace_back(origin.text_name(text));
+  for (const Piece& piece : split.pieces)
+    sent.pieces.push_back({piece.bytes.view(), piece.text - first, piece.is_its_start});
+  sent.range.end -= std::exchange(sent.range.first, 0);
+  return {codec::encode(sent), split.range.with_margin(), split.bytes()};
+}
+
+bool decode_attempt(std::string_view bytes, Attempt& attempt, SentTexts& texts) {
+  auto sent = codec::decode<SentAttempt>(bytes);
+  if (!sent || sent->pieces.empty() == sent->range.empty()) return false;
+  texts = std::move(sent->texts);
+  attempt.split = {{}, sent->range, sent->ends_text};
+  for (const SentPiece& piece : sent->pieces)
+    attempt.split.pieces.push_back({data::Text(piece.bytes), piece.text, piece.is_its_start});
+  attempt.patience.ns_per_byte = static_cast<double>(sent->picoseconds_per_byte) / 1000;
+  attempt.entry = decode_state(sent->entry);
+  return attempt.entry || sent->entry.empty();
+}
+
+// Mostly the reader ends in the state in which it began, and then that is not sent.
+std::string encode_outcome(const Attempt& attempt, const Outcome& outcome) {
+  const std::string exit = outcome.exit ? outcome.exit->encode() : "";
+  std::string bytes = codec::encode(attempt.entry && exit == attempt.entry->encode() ? "" : exit);
+  std::apply([&](const auto&... field) { (codec::write(field, bytes), ...); }, plain_fields(outcome));
+  return bytes;
+}
+
+bool decode_outcome(std::string_view bytes, const Attempt& attempt, Outcome& outcome) {
+  const auto read_all = [&](auto&... field) { return (codec::read(bytes, field) && ...); };
+  std::string_view exit;
+  if (!read_all(exit) || !std::apply(read_all, plain_fields(outcome))) return false;
+  outcome.last_text += attempt.split.first_text();
+  outcome.work.result_bytes = outcome.encoded_part.size();
+  outcome.exit = exit.empty() ? attempt.entry : decode_state(exit);
+  if (!attempt.entry) return !outcome.exit;
+  const ReaderState *const before = attempt.entry.get(), *const after = outcome.exit.get();
+  return after && typeid(*after) == typeid(*before);
+}
+
+std::string encode_part(const FlowJob& job, const types::Type* type, vm::Slot part) {
+  if (is_count_table(type)) return table_mark + encode_counts(part);
+  const OwnedFibril carrier(vm::make_fibril(job.code, {}));
+  vm::set_global(*carrier, part_symbol, type, vm::copy_to(carrier->heap, part, true));
+  std::vector<vm::HostObject*> handles;
+  std::string bytes = value_mark + vm::serialise(*carrier, handles);
+  if (!handles.empty()) throw vm::LimitPassed("a stream cannot be sent to another process");
+  return bytes;
+}
+
+OwnedFibril decode_part(const FlowJob& job, std::string_view bytes, vm::FlowAgents& agents) {
+  if (bytes.starts_with(table_mark)) {
+    OwnedFibril carrier(vm::make_fibril(job.code, {}));
+    const vm::Slot table = decode_counts(carrier->heap, bytes.substr(1));
+    vm::set_global(*carrier, part_symbol, types::list_of(types::basic(types::TypeKind::any)), table);
+    return table ? std::move(carrier) : nullptr;
+  }
+  const auto find = [](void* context, std::string_view identity, std::uint64_t) {
+    return static_cast<vm::FlowAgents*>(context)->find_code(identity);
+  };
+  OwnedFibril carrier(vm::restore(bytes.substr(1), find, &agents, {}, {}).value_or(nullptr));
+  return carrier && vm::get_global(*carrier, part_symbol) ? std::move(carrier) : nullptr;
+}
+
+vm::Slot copy_part(vm::Fibril& decoded, vm::Heap& to) {
+  return vm::copy_to(to, vm::get_global(decoded, part_symbol), true);
+}
+
+}  // namespace m31::words

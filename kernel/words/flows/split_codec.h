@@ -1,0 +1,43 @@
+// The bytes in which a flow, its splits and their outcomes travel between the owner and a mapper on an agent. The texts
+// of a split are numbered from 0 on the way, so that the agent need not know of the others.
+#pragma once
+
+#include <optional>
+#include <string>
+#include <string_view>
+#include <tuple>
+#include <vector>
+
+#include "kernel/vm/flow_agents.h"
+#include "kernel/words/flows/attempt.h"
+
+namespace m31::words {
+
+struct SentJob {
+  std::string identity;  // This names the flow's function.
+  std::string mapper;    // See Mapper::encode.
+  std::vector<Stage> stages;
+  bool gives_items = false;
+  auto fields() { return std::tie(identity, mapper, stages, gives_items); }
+};
+
+// What a reader may ask about the source of a split.
+struct SentTexts {
+  std::vector<std::string> names;
+  bool is_of_several = false, has_more = false;
+  auto fields() { return std::tie(names, is_of_several, has_more); }
+};
+
+// Each function that decodes returns false, or null, if the bytes are malformed.
+vm::FlowAgents::Order encode_attempt(const Attempt& attempt, const vm::ChunkSource& origin);
+bool decode_attempt(std::string_view bytes, Attempt& attempt, SentTexts& texts);
+std::string encode_outcome(const Attempt& attempt, const Outcome& outcome);
+bool decode_outcome(std::string_view bytes, const Attempt& attempt, Outcome& outcome);
+
+// A part travels as a global of an otherwise empty fibril, which keeps all that a value can hold, even closures.
+// Throws LimitPassed if it holds a handle.
+std::string encode_part(const FlowJob& job, const types::Type* type, vm::Slot part);
+OwnedFibril decode_part(const FlowJob& job, std::string_view bytes, vm::FlowAgents& agents);
+vm::Slot copy_part(vm::Fibril& decoded, vm::Heap& to);
+
+}  // namespace m31::words

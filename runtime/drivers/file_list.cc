@@ -1,0 +1,22 @@
+#include "runtime/drivers/file_list.h"
+
+namespace m31::runtime {
+
+FileStamp FileStamp::of(const struct stat& status) {
+  const auto ns = [](const timespec& time) {
+    return static_cast<std::uint64_t>(time.tv_sec) * 1'000'000'000 + static_cast<std::uint64_t>(time.tv_nsec);
+  };
+  return {static_cast<std::uint64_t>(status.st_size), status.st_ino, ns(status.st_mtim), ns(status.st_ctim)};
+}
+
+std::string_view FileList::admit(std::size_t file, const struct stat& status, std::uint64_t offset) {
+  if (stamps_.empty()) return {};
+  if (check_ == Check::unchanged)
+    return S_ISREG(status.st_mode) && FileStamp::of(status) == stamps_[file] ? "" : "it is not the shell's file";
+  if (S_ISREG(status.st_mode) && status.st_ino == stamps_[file].inode) return {};
+  if (offset > 0) return "it was replaced while the flow was running; run the flow again";
+  is_replaced_[file] = true;
+  return {};
+}
+
+}  // namespace m31::runtime

@@ -1,0 +1,50 @@
+// FileList: the files of a flow, as they were when they were listed. A flow may open a file many times, on several
+// machines, and has to be sure that it is the same file each time.
+//
+// Thread: any.
+#pragma once
+
+#include <sys/stat.h>
+
+#include <atomic>
+#include <cstdint>
+#include <string>
+#include <string_view>
+#include <tuple>
+#include <vector>
+
+namespace m31::runtime {
+
+// No program can set the time of the last change of status, so a copy of a file has another stamp.
+struct FileStamp {
+  std::uint64_t size_bytes = 0, inode = 0, modified_ns = 0, changed_ns = 0;
+
+  static FileStamp of(const struct stat& status);
+  bool operator==(const FileStamp&) const = default;
+  auto fields() { return std::tie(size_bytes, inode, modified_ns, changed_ns); }
+};
+
+class FileList {
+ public:
+  // The shell reads what has been appended to a file since. An agent reads a file only if nothing at all has changed.
+  enum class Check : std::uint8_t { same_file, unchanged };
+
+  // There are no stamps unless all are regular files.
+  explicit FileList(std::vector<std::string> paths, std::vector<FileStamp> stamps = {}, Check check = Check::same_file)
+      : paths_(std::move(paths)), stamps_(std::move(stamps)), check_(check), is_replaced_(stamps_.size()) {}
+
+  const std::vector<std::string>& paths() const { return paths_; }
+  const std::vector<FileStamp>& stamps() const { return stamps_; }
+  // Returns why the file that was just opened must not be read from this offset on, or an empty string. A file that
+  // has been replaced may still be read, but only as a whole.
+  std::string_view admit(std::size_t file, const struct stat& status, std::uint64_t offset);
+  bool can_seek(std::size_t file) const { return file < stamps_.size() && !is_replaced_[file]; }
+
+ private:
+  const std::vector<std::string> paths_;
+  const std::vector<FileStamp> stamps_;
+  const Check check_;
+  std::vector<std::atomic<bool>> is_replaced_;
+};
+
+}  // namespace m31::runtime
