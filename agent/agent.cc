@@ -63,11 +63,13 @@ std::expected<void, std::string> Agent::run() {
   return {};
 }
 
+std::size_t Agent::bytes_per_slot() const {
+  return std::max(options_.memory_bytes_max / slot_count(), process_bytes_min);
+}
+
 WorkerOptions Agent::worker_options() {
-  const std::size_t slots = std::size_t{slots_per_core} * options_.cores;
   // Its own image, even after an upgrade has replaced the file.
-  ExecutorOptions executor{"/proc/self/exe", slots, std::max(options_.memory_bytes_max / slots, process_bytes_min),
-                           std::ref(log_)};
+  ExecutorOptions executor{"/proc/self/exe", slot_count(), bytes_per_slot(), std::ref(log_)};
   return {{.name = options_.name, .now_ns = monotonic_ns, .seed = random_word(), .log = std::ref(log_)},
           options_.cores,
           options_.memory_bytes_max,
@@ -140,6 +142,7 @@ void Agent::tick() {
   }
   worker_.tick();
   logins_.reap(std::ref(log_));
+  reap_mappers();
   // No option of libzmq bounds a message of many parts, and it says nothing of one before its last.
   if (network_.curve() && allocated_bytes() > unaccounted_bytes_max + 4 * worker_.held_bytes()) {
     log_("wire", "refused an unfinished message that takes too much memory: all shells have to connect again");

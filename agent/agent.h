@@ -9,6 +9,7 @@
 #include "runtime/concurrency/random.h"
 #include "runtime/constellation/constellation.h"
 #include "runtime/constellation/worker.h"
+#include "runtime/offload/turn_process.h"
 #include "runtime/remote/login_process.h"
 #include "runtime/wire/local_sockets.h"
 
@@ -46,9 +47,12 @@ class Agent {
     Identity identity;
     std::weak_ptr<runtime::Tunnels> tunnels;
     bool is_member = false, is_member_agent = false;
+    std::list<runtime::TurnProcess> confined_mappers;
   };
 
   runtime::WorkerOptions worker_options();
+  std::size_t slot_count() const { return std::size_t{runtime::slots_per_core} * options_.cores; }
+  std::size_t bytes_per_slot() const;
   void watch_signals();
   std::expected<void, std::string> listen();
   runtime::Address public_address() const;
@@ -61,6 +65,8 @@ class Agent {
   Served relay(const Identity& peer, const std::string& to);
   Served accept_relayed(const runtime::Key& relay, const std::string& from);  // any thread
   Served log_in(const Identity& peer, runtime::Service service, const std::string& argument);
+  Served start_mapper(Client& client);
+  void reap_mappers();
 
   // ---- agent_membership.cc
   bool is_member() const { return options_.member_lock.is_open() && members_.self(); }

@@ -10,9 +10,11 @@
 //   attach       logins           SessionRequest        the session's socket
 //   sessions     logins           -                     SessionInfo of each
 //   end_session  logins           its name              -
+//   map          runs             -                     a process for the splits of a flow; confined without a login
 #include "agent/agent.h"
 #include "kernel/data/codec.h"
 #include "runtime/remote/session_folder.h"
+#include "runtime/splits/split_server.h"
 
 namespace m31::agent {
 
@@ -21,7 +23,8 @@ using namespace runtime;
 std::shared_ptr<Multiplexer> Agent::accept(std::string_view peer, Multiplexer::Send send) {
   Client& client = clients_.emplace_back(Identity(peer, own_key_));
   Tunnels::Handlers handlers{[this, &client](Service service, const std::string& argument) {
-                               return serve(client.identity, service, argument);
+                               return service == Service::map ? start_mapper(client)
+                                                              : serve(client.identity, service, argument);
                              },
                              [this, &client](std::string_view notice) { return on_announcement(client, notice); }};
   const auto tunnels = std::make_shared<Tunnels>(loop_, false, std::move(send), std::move(handlers));
@@ -53,6 +56,8 @@ Agent::Served Agent::serve(const Identity& peer, Service service, const std::str
     case Service::sessions:
     case Service::end_session:
       return log_in(peer, service, argument);
+    case Service::map:
+      break;
   }
   log_("auth", "refused a request of the key " + key_text(peer.key));
   return std::unexpected(options_.name + " does not do that for this key");
@@ -93,11 +98,28 @@ Agent::Served Agent::log_in(const Identity& peer, Service service, const std::st
   if (service == Service::sessions) return codec::encode(list_sessions());
   const LoginOptions options{options_.name, options_.memory_bytes_max, is_member()};
   log_("login", who + (service == Service::call     ? " uses programs and files"
+                       : service == Service::map    ? " runs the splits of a flow"
                        : service == Service::attach ? " attaches a session"
                                                     : " ends a session"));
   if (service == Service::call) return logins_.start_for_calls(options);
+  if (service == Service::map) return logins_.start_for_splits(options);
   if (service == Service::attach) return logins_.open_session(argument, options);
   return end_session(argument);
+}
+
+Agent::Served Agent::start_mapper(Client& client) {
+  const Roles roles = access_.roles_of(client.identity).value_or(0);
+  if (!(roles & run_role)) return std::unexpected("its key lacks the role run");
+  if (roles & login_role) return log_in(client.identity, Service::map, {});
+  reap_mappers();
+  if (client.confined_mappers.size() >= slot_count()) return std::unexpected("more mappers than slots");
+  return client.confined_mappers.emplace_back().start("/proc/self/exe", bytes_per_slot(), true, confined_mapper_flag);
+}
+
+void Agent::reap_mappers() {
+  for (Client& client : clients_)
+    client.confined_mappers.remove_if(
+        [&](TurnProcess& process) { return client.tunnels.expired() || process.has_ended(); });
 }
 
 }  // namespace m31::agent

@@ -241,6 +241,23 @@ bool Constellation::takes_turns(std::string_view node) {
   return !with_slots(node).empty();
 }
 
+auto Constellation::working() -> std::vector<Working> {
+  const std::lock_guard lock(mutex_);
+  std::vector<Working> found;
+  for (const WorkerId worker : with_slots({})) {
+    const WorkerStatus& status = coordinator_.status(worker);
+    found.push_back({worker, status.name, coordinator_.dispatcher().load(worker).cores,
+                     directory_.entry(worker).gives_login,
+                     status.address.kind == Address::Kind::local || directory_.is_this_machine(worker)});
+  }
+  return found;
+}
+
+TunnelEnd Constellation::open(WorkerId worker, Service service) {
+  const std::lock_guard lock(mutex_);
+  return directory_.open(worker, service, {});
+}
+
 std::vector<std::string> Constellation::cells(SessionId session, std::size_t from) {
   Update dispatcher(*this);
   const std::vector<std::string>& all = dispatcher->cells(session);
@@ -276,6 +293,9 @@ void Constellation::reserve_later(SessionId session, const TurnCost& cost, const
 
 void Constellation::start(TurnOrder order, Dispatcher::Done done) {
   Update(*this)->start(std::move(order), std::move(done), monotonic_ns());
+}
+std::optional<TurnId> Constellation::hold(SessionId session, WorkerId worker, Dispatcher::Done lost) {
+  return Update(*this)->hold(session, worker, std::move(lost));
 }
 void Constellation::recall(TurnId id) { Update(*this)->recall(id); }
 void Constellation::withdraw(TurnId id) { Update(*this)->withdraw(id); }

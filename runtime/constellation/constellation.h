@@ -60,6 +60,16 @@ class Constellation {
   };
   std::expected<std::vector<Candidate>, std::string> candidates(std::string_view node);
   bool takes_turns(std::string_view node);
+  // Returns the agents that take turns now, and could therefore run the mappers of a flow.
+  struct Working {
+    WorkerId worker = 0;
+    std::string name;
+    unsigned cores = 0;
+    bool gives_login = false, is_on_this_machine = false;
+  };
+  std::vector<Working> working();
+  TunnelEnd open(WorkerId worker, Service service);
+  void log(std::string_view category, const std::string& line) const { log_(category, line); }
 
   // As the Dispatcher's.
   std::vector<std::string> cells(SessionId session, std::size_t from);
@@ -67,6 +77,7 @@ class Constellation {
   void forget(SessionId session);
   std::optional<Reservation> reserve(SessionId session, const TurnCost& cost);
   void start(TurnOrder order, Dispatcher::Done done);
+  std::optional<TurnId> hold(SessionId session, WorkerId worker, Dispatcher::Done lost);
   void recall(TurnId id);
   void withdraw(TurnId id);
 

@@ -111,14 +111,6 @@ void FibrilHost::warn(const vm::Fibril& vm, std::string_view message) {
 
 data::MakeJsonParser FibrilHost::json_parser_maker() { return make_json_parser; }
 
-// A sandbox must not be charged for guesses, and whoever observes a fibril wants to see all of its work.
-vm::FlowThreads* FibrilHost::flow_threads(const vm::Fibril& vm) {
-  const FibrilRecord& fibril = record_of(vm);
-  const bool is_observed = fibril.extra_ && (fibril.extra_->trace || fibril.extra_->profile || !fibril.extra_->followed.empty());
-  MapperThreads& threads = node_of(fibril).mapper_threads();
-  return fibril.sandbox || is_observed || threads.count() < 2 ? nullptr : &threads;
-}
-
 HostStatus FibrilHost::operation(HostCall& call, std::string_view name) {
   const AttachedSection attached;
   if (name.starts_with("sandbox.")) return sandbox_operation(call, name);

@@ -52,6 +52,14 @@ void Dispatcher::start(TurnOrder order, Done done, std::uint64_t now_ns) {
   send_(turn.worker, std::move(order));
 }
 
+std::optional<TurnId> Dispatcher::hold(SessionId session, WorkerId worker, Done lost) {
+  WorkerLoad& load = loads_[worker];
+  if (load.turns >= std::min(load.cores, load.slots)) return std::nullopt;
+  ++load.turns;
+  turns_[++last_turn_] = {worker, session, std::move(lost)};
+  return last_turn_;
+}
+
 void Dispatcher::recall(TurnId id) {
   if (const auto turn = turns_.find(id); turn != turns_.end()) send_(turn->second.worker, RecallTurn{id});
 }

@@ -38,6 +38,8 @@ class Dispatcher {
   std::optional<Reservation> reserve(SessionId session, const TurnCost& cost,
                                      std::span<const WorkerId> among = {});  // empty: all
   void start(TurnOrder order, Done done, std::uint64_t now_ns);
+  // Keeps a slot for work that is not a turn, if the worker has an idle core. `lost` is called as for a turn.
+  std::optional<TurnId> hold(SessionId session, WorkerId worker, Done lost);
   void recall(TurnId id);
   void withdraw(TurnId id);
 

@@ -72,7 +72,7 @@ void be_first_victim_of_oom_killer() {
 }  // namespace
 
 std::expected<Fd, std::string> TurnProcess::start(const std::string& program, std::size_t memory_bytes_max,
-                                                  bool dies_with_thread) {
+                                                  bool dies_with_thread, const char* flag) {
   SocketPair sockets = make_socket_pair();
   if (!sockets.ours.is_open()) return std::unexpected(system_message(errno));
   posix_spawn_file_actions_t actions;
@@ -82,12 +82,17 @@ std::expected<Fd, std::string> TurnProcess::start(const std::string& program, st
   posix_spawn_file_actions_addchdir_np(&actions, "/");
   const std::string parent = std::to_string(dies_with_thread ? ::getpid() : 0),
                     memory = std::to_string(memory_bytes_max);
-  const char* arguments[] = {"m31d", turn_process_flag, parent.c_str(), memory.c_str(), nullptr};
+  const char* arguments[] = {"m31d", flag, parent.c_str(), memory.c_str(), nullptr};
   char* no_environment[] = {nullptr};
   if (const int error =
           spawn_process(pid_, program.c_str(), actions, const_cast<char**>(arguments), no_environment, agent_fd + 1))
     return std::unexpected(program + ": " + system_message(error));
   return std::move(sockets.ours);
+}
+
+bool TurnProcess::has_ended() {
+  if (pid_ != 0 && ::waitpid(pid_, nullptr, WNOHANG) != 0) pid_ = 0;
+  return pid_ == 0;
 }
 
 int TurnProcess::end() {
@@ -98,10 +103,15 @@ int TurnProcess::end() {
   return status;
 }
 
-void turn_process_main(int parent_pid, std::size_t memory_bytes_max) {
-  ::prctl(PR_SET_NAME, "m31d-turns");
+int confine_as_turn_process(int parent_pid, std::size_t memory_bytes_max) {
   be_first_victim_of_oom_killer();
   if (confine_process(parent_pid, memory_bytes_max) != Confined::wholly) ::_exit(1);
+  return agent_fd;
+}
+
+void turn_process_main(int parent_pid, std::size_t memory_bytes_max) {
+  ::prctl(PR_SET_NAME, "m31d-turns");
+  confine_as_turn_process(parent_pid, memory_bytes_max);
   TurnServer().serve();
 }
 

@@ -23,13 +23,18 @@ class TurnProcess {
   TurnProcess(const TurnProcess&) = delete;
 
   // Gives the socket to it. `dies_with_thread`: with the calling one, even in the middle of a turn.
-  std::expected<Fd, std::string> start(const std::string& program, std::size_t memory_bytes_max, bool dies_with_thread);
+  // With another flag, the program confines itself in the same way to do other work.
+  std::expected<Fd, std::string> start(const std::string& program, std::size_t memory_bytes_max, bool dies_with_thread,
+                                       const char* flag = turn_process_flag);
+  bool has_ended();
   int end();  // kills it if it lives; its wait status
 
  private:
   pid_t pid_ = 0;
 };
 
+// Gives up all rights, or exits if it cannot. Returns the socket to the agent.
+int confine_as_turn_process(int parent_pid, std::size_t memory_bytes_max);
 [[noreturn]] void turn_process_main(int parent_pid, std::size_t memory_bytes_max);
 
 }  // namespace m31::runtime

@@ -7,13 +7,16 @@
 #include <csignal>
 #include <fstream>
 
+#include "kernel/base/memory.h"
 #include "kernel/data/codec.h"
 #include "runtime/addresses/address.h"
 #include "runtime/constellation/state_files.h"
 #include "runtime/drivers/spawn_process.h"
+#include "runtime/node/free_memory.h"
 #include "runtime/remote/call_server.h"
 #include "runtime/remote/session_folder.h"
 #include "runtime/remote/session_server.h"
+#include "runtime/splits/split_server.h"
 
 namespace m31::runtime {
 
@@ -21,7 +24,8 @@ struct LoginStart {  // its standard input
   LoginOptions options;
   bool is_session = false, has_died_before = false;
   SessionRequest request;
-  auto fields() { return std::tie(options, is_session, has_died_before, request); }
+  bool is_mapper = false;
+  auto fields() { return std::tie(options, is_session, has_died_before, request, is_mapper); }
 };
 
 namespace {
@@ -80,6 +84,10 @@ std::expected<Fd, std::string> LoginProcesses::start_for_calls(const LoginOption
   return spawn({options}, {});
 }
 
+std::expected<Fd, std::string> LoginProcesses::start_for_splits(const LoginOptions& options) {
+  return spawn({.options = options, .is_mapper = true}, {});
+}
+
 std::expected<Fd, std::string> LoginProcesses::open_session(std::string_view bytes, const LoginOptions& options) {
   const auto request = bytes.size() < login_start_bytes_max / 2 ? codec::decode<SessionRequest>(bytes) : std::nullopt;
   if (!request) return std::unexpected("a malformed request");
@@ -104,6 +112,11 @@ void login_process_main() {
   if (!start) ::_exit(2);  // the socket stays, so that /dev/stdin cannot be opened, and does not seem empty
   ::prctl(PR_SET_NAME, start->is_session ? "m31d-session" : "m31d-call");
   std::ofstream("/proc/self/oom_score_adj") << 200;  // before the agent, after its turns
+  if (start->is_mapper) {
+    limit_memory(start->options.memory_bytes_max, true);
+    ask_before_memory(has_free_memory);
+    serve_splits_with_files(login_client_fd);
+  }
   if (start->is_session)
     SessionServer(start->request, start->has_died_before)
         .run(node_options_of(*start), Fd(login_client_fd), Fd(start->request.name.empty() ? -1 : login_listener_fd));

@@ -23,8 +23,9 @@ struct LoginStart;
 
 class LoginProcesses {
  public:
-  // Both give a socket to it.
+  // Each of these returns a socket to it.
   std::expected<Fd, std::string> start_for_calls(const LoginOptions& options);
+  std::expected<Fd, std::string> start_for_splits(const LoginOptions& options);
   // `request`: a SessionRequest. The session is started unless it runs.
   std::expected<Fd, std::string> open_session(std::string_view request, const LoginOptions& options);
   void reap(const Log& log);

@@ -543,7 +543,7 @@ void SessionImplementation::tell_progress(std::uint64_t elapsed_ns) {
   SessionState::Progress flows = state_.progress();
   if (state_.question_token.use_count() > 1 || (flows.reads_stdin && ::isatty(state_.stdin_fd) == 1)) return;
   const std::size_t agents = node_->constellation() ? node_->constellation()->working_agents() : 0;
-  const std::string nodes = agents > 0 ? ", " + std::to_string(agents + 1) + " nodes" : "";
+  const std::string nodes = !flows.traffic.empty() ? "; " + flows.traffic : agents > 0 ? ", " + std::to_string(agents + 1) + " nodes" : "";
   if (state_.counted > 0 || state_.to_count > 0) std::tie(flows.flows, flows.done, flows.total, flows.is_records) = std::tuple(1, state_.counted.load(), state_.to_count.load(), true);
   if (flows.flows > 0)
     return state_.emit({.kind = Event::Kind::progress,

@@ -27,7 +27,8 @@ enum class Service : std::uint8_t {
   attach,
   sessions,
   end_session,
-  last = end_session
+  map,
+  last = map
 };
 
 struct TunnelClosing {

@@ -1,0 +1,67 @@
+#include "runtime/splits/remote_mappers.h"
+
+#include <thread>
+
+#include "runtime/splits/agent_survey.h"
+
+namespace m31::runtime {
+namespace {
+
+// Agents that come or return while a flow runs are noticed within this time.
+constexpr std::chrono::milliseconds repeat_wish_every{250};
+
+}  // namespace
+
+RemoteMappers::RemoteMappers(IoThread& io, Constellation& constellation, const FlowSource& source,
+                             const Options& options)
+    : io_(io),
+      constellation_(constellation),
+      options_(options),
+      sharing_(std::make_shared<FlowSharing>(io, source.flow(), source.producer())),
+      fleet_(std::make_shared<MapperFleet>(io, constellation, sharing_, options.session, uses_this_machine())) {}
+
+RemoteMappers::~RemoteMappers() {
+  io_.post([fleet = fleet_] { fleet->close(); });
+}
+
+// If the shell uses all cores anyway, agents on its machine would only compete with it.
+bool RemoteMappers::uses_this_machine() const {
+  return options_.is_exclusive || options_.cores_here < std::thread::hardware_concurrency();
+}
+
+void RemoteMappers::begin(std::string job, std::weak_ptr<Events> events) {
+  io_.post([fleet = fleet_, job = std::move(job), events = std::move(events)]() mutable {
+    fleet->begin(std::move(job), std::move(events));
+  });
+}
+
+void RemoteMappers::want(std::size_t mappers, bool sends_blocks) {
+  if (mappers / 2 < wanted_ && (sends_blocks_ || !sends_blocks) && std::chrono::steady_clock::now() < repeat_at_)
+    return;
+  wanted_ = mappers;
+  sends_blocks_ = sends_blocks;
+  repeat_at_ = deadline_after(repeat_wish_every);
+  fleet_->announce_wish();
+  io_.post([fleet = fleet_, mappers, sends_blocks] { fleet->want(mappers, sends_blocks); });
+}
+
+void RemoteMappers::send(MapperId mapper, Order order) {
+  io_.post([fleet = fleet_, mapper, order = std::move(order)]() mutable { fleet->send(mapper, std::move(order)); });
+}
+
+void RemoteMappers::stop(MapperId mapper) {
+  io_.post([fleet = fleet_, mapper] { fleet->stop(mapper); });
+}
+
+void RemoteMappers::dismiss(MapperId mapper) {
+  io_.post([fleet = fleet_, mapper] { fleet->remove(mapper); });
+}
+
+void RemoteMappers::describe(std::function<void(std::string)> done) {
+  const SurveyOptions survey{uses_this_machine(), options_.is_exclusive ? 0 : options_.cores_here};
+  io_.post([&io = io_, &constellation = constellation_, sharing = sharing_, survey, done = std::move(done)] {
+    survey_agents(io, constellation, sharing, survey, done);
+  });
+}
+
+}  // namespace m31::runtime

@@ -1,0 +1,48 @@
+// RemoteMappers: the agents as one flow sees them. It passes each call on to a MapperFleet on the I/O thread.
+#pragma once
+
+#include <memory>
+
+#include "kernel/vm/flow_agents.h"
+#include "runtime/offload/turn_state.h"
+#include "runtime/splits/mapper_fleet.h"
+
+namespace m31::runtime {
+
+class RemoteMappers final : public vm::FlowAgents {
+ public:
+  struct Options {
+    SessionId session = 0;
+    CodeSource* code = nullptr;
+    bool is_exclusive = false;
+    unsigned cores_here = 1;  // The shell runs its own mappers on so many.
+  };
+  RemoteMappers(IoThread& io, Constellation& constellation, const FlowSource& source, const Options& options);
+  ~RemoteMappers() override;
+  RemoteMappers(const RemoteMappers&) = delete;
+
+  bool is_exclusive() const override { return options_.is_exclusive; }
+  const code::FnCode* find_code(std::string_view identity) override { return options_.code->find(identity); }
+  void begin(std::string job, std::weak_ptr<Events> events) override;
+  void want(std::size_t mappers, bool sends_blocks) override;
+  bool is_starting() const override { return fleet_->is_starting(); }
+  void send(MapperId mapper, Order order) override;
+  void stop(MapperId mapper) override;
+  void dismiss(MapperId mapper) override;
+  void describe(std::function<void(std::string)> done) override;
+
+ private:
+  bool uses_this_machine() const;
+
+  IoThread& io_;
+  Constellation& constellation_;
+  const Options options_;
+  const std::shared_ptr<FlowSharing> sharing_;
+  const std::shared_ptr<MapperFleet> fleet_;
+  // These are about the last wish that was passed on. Only the owner of the flow uses them.
+  std::size_t wanted_ = 0;
+  bool sends_blocks_ = false;
+  SteadyTime repeat_at_;
+};
+
+}  // namespace m31::runtime

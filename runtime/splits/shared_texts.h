@@ -1,0 +1,33 @@
+// SharedTexts: opens the files and objects that the shell names by their addresses, in a mapper's process. Only a
+// process that was started for a key with the role `login` has one.
+#pragma once
+
+#include <memory>
+#include <span>
+#include <string_view>
+
+#include "kernel/words/streams/text_stream.h"
+#include "runtime/drivers/http/http_client.h"
+#include "runtime/drivers/stream_source.h"
+#include "runtime/session.h"
+
+namespace m31::runtime {
+
+class SharedTexts {
+ public:
+  SharedTexts() = default;
+  ~SharedTexts() { io_.stop(); }
+  SharedTexts(const SharedTexts&) = delete;
+
+  // Reading fails unless each text is exactly the one that the shell has listed. REQUIRES: there is an address.
+  words::Counted<FlowSource> open(std::span<const TextAddress> addresses);
+  // Returns whether the text is there and begins with bytes that have this hash. It waits for them.
+  bool has_sample(const TextAddress& address, std::string_view hash);
+
+ private:
+  const NodeOptions options_;
+  IoThread io_;
+  std::unique_ptr<HttpClient> client_;
+};
+
+}  // namespace m31::runtime

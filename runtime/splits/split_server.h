@@ -1,0 +1,16 @@
+// The process in which a mapper runs on an agent (split_messages.h). It serves one flow, and exits when the shell
+// closes its tunnel.
+#pragma once
+
+#include <cstddef>
+
+namespace m31::runtime {
+
+inline constexpr const char* confined_mapper_flag = "--splits";  // Its arguments are those of a turn process.
+
+// This one is confined like a turn process, so it can only read the text that it is sent.
+[[noreturn]] void confined_mapper_main(int parent_pid, std::size_t memory_bytes_max);
+// This one also reads files and URLs. It is for a key with the role `login`.
+[[noreturn]] void serve_splits_with_files(int socket);
+
+}  // namespace m31::runtime
