@@ -3,10 +3,12 @@
 //   m31_sim --seeds COUNT [FIRST]   until one fails
 //   m31_sim --seed N                that one again, with all that happens
 //   m31_sim --nodes N               no faults: what so many agents cost their coordinator
+//   m31_sim --flow N [SEED]         a flow over shared files on so many agents, of which some are slow and some die
 #include <algorithm>
 #include <cstdio>
 #include <ctime>
 
+#include "tests/sim/flows.h"
 #include "tests/sim/nodes.h"
 
 namespace {
@@ -149,7 +151,9 @@ int main(int argc, char** argv) {
   const auto number = [&](int i) { return i < argc ? std::strtoul(argv[i], nullptr, 10) : 0; };
   if (mode == "--seeds") return run_seeds(number(3), number(2), false);
   if (mode == "--seed") return run_seeds(number(2), 1, true);
-  if (mode != "--nodes") return std::fputs("usage: m31_sim --seeds COUNT [FIRST] | --seed N | --nodes N\n", stderr), 2;
+  if (mode == "--flow" && number(2) > 0) return simulate_flow(number(2), number(3)), 0;
+  if (mode != "--nodes")
+    return std::fputs("usage: m31_sim --seeds COUNT [FIRST] | --seed N | --nodes N | --flow N [SEED]\n", stderr), 2;
   Simulation(0, {}, false).run_at_scale(number(2));
   return 0;
 }

@@ -1,6 +1,7 @@
 #!/usr/bin/python3
 """The protocol holds under simulated faults, and the simulator would tell."""
 import os
+import re
 import subprocess
 import sys
 import unittest
@@ -25,6 +26,13 @@ class Simulator(unittest.TestCase):
         count = int(os.environ.get("M31_TEST_ROUNDS") or 1000 // shell.SLOW)
         done = simulate("--seeds", str(count), str(seeds.SEED))
         self.assertEqual(done.stdout, f"{count} seeds are clean\n")
+
+    def test_a_flow_gets_most_of_the_speed_of_its_nodes(self):
+        for nodes in (1, 10, 100) if shell.RELEASE else (10,):
+            for seed in range(3):
+                line = simulate("--flow", str(nodes), str(seed)).stdout
+                efficiency = float(re.search(r"efficiency (\S+);", line)[1])
+                self.assertGreaterEqual(efficiency, 0.8, line)
 
     def test_planted_bugs_are_found_and_replay(self):
         self.assertEqual(
