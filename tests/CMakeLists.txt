@@ -105,6 +105,7 @@ if(NOT SANITIZE)
 endif()
 
 m31_test(constellation/network_test_long SCRIPT constellation/network_test ARGUMENTS Network.stopped_for_a_minute)
+m31_test(constellation/agent_cuts_test_long SCRIPT constellation/agent_cuts_test ENVIRONMENT M31_TEST_ROUNDS=10000)
 m31_test(constellation/kills_test_long SCRIPT constellation/kills_test ENVIRONMENT M31_TEST_RUNS=3)
 foreach(script fuzz/programs_test jit/compiled_test sim/simulator_test)
   m31_test(${script}_long SCRIPT ${script} ENVIRONMENT M31_TEST_ROUNDS=50000)

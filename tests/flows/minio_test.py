@@ -10,6 +10,7 @@ import pathlib
 import re
 import socket
 import subprocess
+import sys
 import tempfile
 import time
 import unittest
@@ -17,6 +18,9 @@ import urllib.parse
 from concurrent.futures import ThreadPoolExecutor
 
 from object_servers import Answer, ObjectTest, from_port, shell, without
+
+sys.path.insert(0, str(pathlib.Path(__file__).parents[1] / "constellation"))
+from flow_agents import FlowAgentTest, traffic  # noqa: E402
 
 MINIO = pathlib.Path(__file__).parents[2] / "build/minio/bin/minio"
 KEY, SECRET = "tester", "secret-of-the-test-server"
@@ -51,7 +55,7 @@ def ask(port, method, path, body=b"", service="s3", **headers):
 
 
 @unittest.skipUnless(MINIO.exists(), "needs minio-server")
-class Minio(ObjectTest):
+class Minio(ObjectTest, FlowAgentTest):
     @classmethod
     def put(cls, key, body):
         status, said = ask(cls.port, "PUT", "/data/" + key, body)
@@ -150,7 +154,9 @@ class Minio(ObjectTest):
             self.assertNotIn(SECRET, done.complaint)
         self.assertNotIn(SECRET, repr(self.server.requests))
 
-    def test_a_session_token_from_a_profile(self):
+    def assume_role(self):
+        """Makes the shell use temporary credentials from a profile, and
+        returns their secret key."""
         _, said = ask(self.port, "POST", "/",
                       b"Action=AssumeRole&Version=2011-06-15", "sts",
                       **{"content-type": "application/x-www-form-urlencoded"})
@@ -159,11 +165,66 @@ class Minio(ObjectTest):
             for name, tag in [("access_key_id", "AccessKeyId"),
                               ("secret_access_key", "SecretAccessKey"),
                               ("session_token", "SessionToken")]))
-        self.assert_prints(
-            'http.files("s3://data/large.csv") | first', "n,text",
+        self.environment.update(
             AWS_ACCESS_KEY_ID="", AWS_SECRET_ACCESS_KEY="",
             AWS_PROFILE="temporary",
             AWS_SHARED_CREDENTIALS_FILE=self.path("credentials"))
+        return re.search("<SecretAccessKey>([^<]*)", said)[1]
+
+    def test_a_session_token_from_a_profile(self):
+        self.assume_role()
+        self.assert_prints('http.files("s3://data/large.csv") | first',
+                           "n,text")
+
+    def test_agents_read_objects_and_are_sent_no_secret(self):
+        self.environment["AWS_SECRET_ACCESS_KEY"] = ""
+        sent = self.tapped("a")
+        self.environment["AWS_SECRET_ACCESS_KEY"] = SECRET
+        for choose_credentials in (lambda: SECRET, self.assume_role):
+            secret = choose_credentials()
+            for code, expected in [
+                    (SUM_OF_LARGE, sum(range(200_000))),
+                    ('http.files("s3://data/day=3/*") | sumBy(len)',
+                     sum(map(len, ODD_KEYS[3::7])))]:
+                done = self.on_agents(code, M31_SPLIT_BYTES="500000")
+                self.assertEqual(int(self.assert_ok(done).text), expected)
+                self.assertEqual(traffic(done.complaint)[0], {"a"})
+            self.assertIn(b"X-Amz-Signature=", sent)
+            self.assertNotIn(secret.encode(), sent)
+
+    def test_an_agent_elsewhere_is_not_told_of_a_loopback_server(self):
+        done = self.on_agents(SUM_OF_LARGE, connect="exec:far=env",
+                              M31_SPLIT_BYTES="500000")
+        self.assertEqual(int(self.assert_ok(done).text), sum(range(200_000)))
+        self.assertEqual(traffic(done.complaint), (set(), {"far"}))
+        self.assertNotIn("X-Amz-Signature", repr(self.server.requests))
+
+    def test_troubles_of_the_server_while_agents_read(self):
+        self.local("a")
+        counter = itertools.count()
+        for answer in [lambda it: self.usual(without("range", it)),
+                       lambda it: (self.usual(it) if next(counter) % 5
+                                   else Answer(503)),
+                       lambda it: (Answer(403) if "X-Amz-Signature" in it.path
+                                   and next(counter) % 2 else self.usual(it))]:
+            self.server.answer = answer
+            done = self.on_agents(SUM_OF_LARGE, M31_SPLIT_BYTES="2000000")
+            self.assertEqual(int(self.assert_ok(done).text),
+                             sum(range(200_000)))
+
+    def test_an_object_that_is_replaced_while_agents_read(self):
+        def replacing(request):
+            if sum("X-Amz-Sig" in each.path
+                   for each in self.server.requests) == 3:
+                self.put("changing.csv", LARGE.replace(b"x", b"y"))
+            return self.usual(request)
+        self.local("a")
+        self.put("changing.csv", LARGE)
+        self.server.answer = replacing
+        done = self.on_agents('http.files("s3://data/chang*") | sumBy(len)',
+                              M31_SPLIT_BYTES="2000000")
+        self.assert_fails(done, "s3://data/changing.csv: it was replaced")
+        self.assertEqual(done.text, "")
 
 
 if __name__ == "__main__":

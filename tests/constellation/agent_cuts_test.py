@@ -1,0 +1,39 @@
+"""Untidy files print the same on 0, 1 and 3 agents, whether those read the
+files or are sent blocks. M31_TEST_ROUNDS sets the number of cases."""
+import os
+import sys
+import unittest
+from concurrent.futures import ThreadPoolExecutor
+
+import flow_agents
+import shell
+
+sys.path.insert(0, os.path.join(os.path.dirname(__file__), "..", "flows"))
+import cuts_test  # noqa: E402
+
+ROUNDS = int(os.environ.get("M31_TEST_ROUNDS")
+             or (400 if shell.RELEASE else 12))
+
+
+class AgentCuts(flow_agents.FlowAgentTest):
+    def test_agents_change_nothing(self):
+        for name in ("a", "b"):
+            self.local(name)
+        confined = self.without_login("c", cores=2).address
+        constellations = ["local:a", confined, "local," + confined]
+
+        def difference(number):
+            return cuts_test.difference(
+                number, M31_CONSTELLATION=constellations[number % 3],
+                M31_PLACE="auto" if number % 12 > 9 else "agents",
+                XDG_RUNTIME_DIR=self.folder,
+                XDG_STATE_HOME=self.environment["XDG_STATE_HOME"])
+
+        numbers = [*range(ROUNDS), *cuts_test.KNOWN_HARD]
+        with ThreadPoolExecutor(2) as pool:
+            found = [each for each in pool.map(difference, numbers) if each]
+        self.assertFalse(len(found), "\n\n".join(found[:5]))
+
+
+if __name__ == "__main__":
+    unittest.main()
