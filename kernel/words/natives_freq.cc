@@ -25,6 +25,8 @@ class FreqJob final : public NativeObject {
   NativeStatus run(NativeCall& call);    // add, and then make_map
 
   FreqTable& table() { return table_; }
+  // It stands for the table of another process, and can only be merged. Returns false if the bytes are malformed.
+  bool receive(std::string_view bytes);
 
   // Once the owner has merged a mapper's table, the mapper counts in it again, and finds most words there already.
   enum class Use : std::uint8_t { counting, spare, retired };
@@ -38,9 +40,12 @@ class FreqJob final : public NativeObject {
  private:
   NativeStatus count_list(NativeCall& call, Slot list);
   NativeStatus count_stream(NativeCall& call, Slot stream);
+  NativeStatus merge_received(NativeCall& call, FreqJob& other);
   NativeStatus within_memory(NativeCall& call, NativeStatus status);
 
   FreqTable table_;
+  std::string received_;
+  std::size_t received_count_ = 0;
   std::unique_ptr<StreamPass> pass_;     // of the stream that is being added
   bool counted_ = false;
   std::size_t next_ = 0;                 // item of the list, slot of the other table, or item of the ranking
@@ -118,7 +123,32 @@ NativeStatus FreqJob::add(NativeCall& call) {
   return within_memory(call, is_list ? count_list(call, first_argument(call)) : count_stream(call, first_argument(call)));
 }
 
+bool FreqJob::receive(std::string_view bytes) {
+  received_ = bytes;
+  std::uint64_t count = 0;
+  for (std::string_view text; !bytes.empty(); ++received_count_)
+    if (!data::read_sized(bytes, text) || !data::read_varint(bytes, count)) return false;
+  return true;
+}
+
+NativeStatus FreqJob::merge_received(NativeCall& call, FreqJob& other) {
+  // The texts come in the order of their hashes, so they would pile up at one end of a table that is too small.
+  if (next_ == 0) table_.reserve(other.received_count_);
+  for (std::size_t added = 1; next_ < other.received_.size(); ++added) {
+    std::string_view rest = std::string_view(other.received_).substr(next_), text;
+    std::uint64_t count = 0;
+    data::read_sized(rest, text);
+    data::read_varint(rest, count);
+    if (!table_.growing() && table_.try_add(text, static_cast<std::int64_t>(count))) next_ = other.received_.size() - rest.size();
+    else table_.grow_step(quantum_items);
+    if (added % quantum_items == 0 && spent(call, 16 * quantum_items)) return within_memory(call, NativeStatus::again);
+  }
+  std::string().swap(other.received_);   // No heap counts its memory, so a collection might come late.
+  return within_memory(call, NativeStatus::done);
+}
+
 NativeStatus FreqJob::merge(NativeCall& call, FreqJob& other) {
+  if (!other.received_.empty()) return merge_received(call, other);
   while (next_ < other.table_.slots()) {
     if (table_.growing()) table_.grow_step(quantum_items);
     else next_ = table_.try_merge(other.table_, next_, quantum_items);
@@ -243,7 +273,6 @@ constexpr vm::NativeEntry freq_entries[] = {{"freq.list", freq_list}, {"freq.str
 std::string encode_counts(Slot table) {
   FreqJob& job = job_in(table);
   std::string bytes;
-  data::write_varint(job.table().size(), bytes);
   job.table().for_each([&](const FreqTable::Entry& entry) {
     if (entry.count == 0) return;
     data::write_sized(entry.word, bytes);
@@ -255,12 +284,7 @@ std::string encode_counts(Slot table) {
 
 Slot decode_counts(vm::Heap& heap, std::string_view bytes) {
   Counted<FreqJob> made(new FreqJob);
-  std::uint64_t count = 0;
-  if (!data::read_varint(bytes, count)) return 0;
-  // The texts come in the order of their hashes, so they would pile up at one end of a table that has to grow.
-  made->table().reserve(std::min<std::size_t>(count, bytes.size() / 2));
-  for (std::string_view text; !bytes.empty(); made->table().add(text, static_cast<std::int64_t>(count)))
-    if (!data::read_sized(bytes, text) || !data::read_varint(bytes, count)) return 0;
+  if (!made->receive(bytes)) return 0;
   vm::Root list(heap, vm::make_list(heap, true, 1));
   vm::list_append(heap, list, vm::make_handle(heap, made.release()));
   return list.get();

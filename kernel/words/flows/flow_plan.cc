@@ -12,6 +12,7 @@ constexpr std::size_t splits_per_thread = 3, splits_per_mapper_with_agents = 6;
 // Sending a byte costs the shell this much processor time. A mapper's process takes this long to start.
 constexpr double sending_ns_per_byte = 4, mapper_start_ns = 25e6;
 constexpr double usual_packing_ratio = 5;
+constexpr double handovers_per_split = 20;  // A split should take so many times as long as taking over its result.
 constexpr std::uint64_t range_bytes_max = std::uint64_t{256} << 20;
 constexpr double waiting_result_bytes_max = 256 << 20;
 // One thread reads all the text. A flow that gets its text and is done with it at this rate cannot gain.
@@ -43,7 +44,10 @@ void FlowPlan::committed(const Work& work) {
   ++steps_;
   pause_bytes_ = 0;
   failures_ -= std::min(failures_, 1U);
-  if (work.result_bytes > 0) result_bytes_ = moving_mean(result_bytes_, static_cast<double>(work.result_bytes));
+  if (work.result_bytes > 0) {
+    result_bytes_ = moving_mean(result_bytes_, static_cast<double>(work.result_bytes));
+    handover_ns_ = moving_mean(handover_ns_, static_cast<double>(work.merge_ns) + sending_ns_per_byte * result_bytes_);
+  }
   if (on_agents_ > 0 && work.elapsed_ns < work.read_ns)
     saved_bytes_ += static_cast<std::uint64_t>(static_cast<double>(work.bytes) *
                                                (1 - static_cast<double>(work.elapsed_ns) / read_ns));
@@ -51,9 +55,10 @@ void FlowPlan::committed(const Work& work) {
     ns_per_packed_byte_ = moving_mean(ns_per_packed_byte_, read_ns / static_cast<double>(work.packed_bytes));
   else if (work.bytes > 0)
     ns_per_byte_ = moving_mean(ns_per_byte_, read_ns / static_cast<double>(work.bytes));
-  // The splits of agents are long, so a single one shows this, and those in the window would cost seconds.
+  if (awaits_longer_splits(work)) return;
+  // One such result is proof enough, since the splits in the window would cost seconds.
   is_merging_too_slow_ = work.result_bytes > 0 && work.merge_ns > std::max(alone_ns, work.read_ns * 3 / 4);
-  if (is_merging_too_slow_ && wants_splits()) return go_alone(4);
+  if (is_merging_too_slow_ && wants_splits()) return go_alone(8);
   if (!wants_splits()) return;  // The split was under way when the owner went alone.
   split_ns_ = std::min(usual_split_ns, split_ns_ * (commits_ < commits_before_judging ? 1 : 1.5));
   split_work_.bytes += work.bytes;
@@ -62,10 +67,21 @@ void FlowPlan::committed(const Work& work) {
   split_work_.merge_ns += work.merge_ns;
   split_work_.elapsed_ns += work.elapsed_ns;
   if (++commits_ < commits_before_judging) return;
-  if (are_parts_too_large())
-    go_alone(2);
-  else if (!is_quicker_with_splits())
-    go_alone(gives_items_ ? 2 : 1);
+  if (are_parts_too_large()) return go_alone(2);
+  if (is_quicker_with_splits()) return;
+  if (gives_items_ || on_agents_ > 0 || split_ns_ == usual_split_ns) return go_alone(gives_items_ ? 2 : 1);
+  // A table of counts is hardly larger for a long split than for a short one, so long splits may still pay.
+  split_ns_ = usual_split_ns;
+  split_work_ = {};
+  commits_ = 0;
+}
+
+// A large result of a short split says little, since that of a long split may be no larger. If both sides spend more
+// time on it than on reading, though, its keys are nearly all different.
+bool FlowPlan::awaits_longer_splits(const Work& work) const {
+  const bool is_hopeless = work.copy_ns > work.read_ns / 2 && work.merge_ns > work.read_ns * 3 / 2;
+  return !gives_items_ && work.result_bytes > 0 && !is_hopeless &&
+         3 * static_cast<double>(work.read_ns) < std::min(handovers_per_split * handover_ns_, agent_split_ns_max);
 }
 
 // Merging a part and collecting its garbage take the owner about three times as long as copying it took the mapper.
@@ -108,6 +124,7 @@ void FlowPlan::go_alone(unsigned times) {
   commits_ = failures_ = 0;
   split_ns_ = first_split_ns;
   split_work_ = {};
+  handover_ns_ = 0;
   own_bytes_ = own_ns_ = waited_ns_ = 0;
 }
 
@@ -139,7 +156,9 @@ std::size_t FlowPlan::window() const {
   const std::size_t least = splits_per_thread * threads_;
   if (on_agents_ == 0) return least;
   const auto fitting = static_cast<std::size_t>(waiting_result_bytes_max / (result_bytes_ + 1));
-  return std::max(least, std::min(fitting, splits_per_mapper_with_agents * mappers_));
+  // The first splits are cut before anything is known about their results.
+  const std::size_t growing = std::min(2 * mappers_ + commits_, splits_per_mapper_with_agents * mappers_);
+  return std::max(least, std::min(fitting, growing));
 }
 
 double FlowPlan::ns_per_byte(bool is_packed) const {
@@ -158,7 +177,10 @@ double FlowPlan::wanted_split_ns(Input left) const {
   const auto left_ns = static_cast<double>(left.bytes > 0 ? expected_ns(left) : work_ns_);
   const auto mappers = static_cast<double>(mappers_);
   const double grown_ns = std::max(usual_split_ns, static_cast<double>(split_work_.read_ns) / mappers / 2);
-  return std::clamp(std::min(grown_ns, left_ns / mappers / 4), agent_split_ns_min, agent_split_ns_max);
+  const double least_ns = std::max(
+      agent_split_ns_min,
+      std::clamp(left_ns / mappers, handovers_per_split / 4 * handover_ns_, handovers_per_split * handover_ns_));
+  return std::min(std::max(std::min(grown_ns, left_ns / mappers / 4), least_ns), agent_split_ns_max);
 }
 
 std::size_t FlowPlan::split_bytes() const {

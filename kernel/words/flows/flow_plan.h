@@ -75,6 +75,7 @@ class FlowPlan {
   std::size_t forced_size() const;
   double ns_per_byte(bool is_packed) const;
   double wanted_split_ns(Input left) const;
+  bool awaits_longer_splits(const Work& work) const;
   bool are_parts_too_large() const;
   bool is_quicker_with_splits() const;
   bool is_bound_by_reading() const;
@@ -86,8 +87,8 @@ class FlowPlan {
   std::uint64_t alone_until_bytes_ = 0;
   std::size_t pause_bytes_ = 0;
   double ns_per_byte_ = 0, ns_per_packed_byte_ = 0, split_ns_ = first_split_ns;
-  std::size_t mappers_ = 0, on_agents_ = 0;  // The first number includes the second.
-  double result_bytes_ = 0;
+  std::size_t mappers_ = 0, on_agents_ = 0;    // The first number includes the second.
+  double result_bytes_ = 0, handover_ns_ = 0;  // A result from an agent is so large, and costs the shell so long.
   bool is_merging_too_slow_ = false;
   std::uint64_t saved_bytes_ = 0;  // Reading alone, the owner would be behind by so much. It only counts with agents.
   // These are about the splits since it last went alone.

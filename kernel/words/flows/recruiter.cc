@@ -64,7 +64,7 @@ bool Recruiter::has_mappers() const { return counts_.here > 0 || has_mappers_on_
 
 // Tests want every agent to have its share of a tiny input.
 bool Recruiter::awaits_agents() const {
-  return is_starting_ && is_exclusive() && (counts_.all() == 0 || threads_.forced_split_bytes() > 0);
+  return is_starting_ && ((is_exclusive() && counts_.all() == 0) || threads_.forced_split_bytes() > 0);
 }
 
 SplitSchedule::Reach Recruiter::farthest_reach(const Split& split) const {

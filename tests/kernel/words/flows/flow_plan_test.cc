@@ -52,7 +52,7 @@ TEST_CASE("the owner goes alone when handing over items does not pay, and tries 
 
 TEST_CASE("the owner goes alone when it is slower with splits, but not after one stall") {
   FlowPlan slow = plan_after_a_megabyte(2, false), stalled = plan_after_a_megabyte(2, false);
-  commit_splits(slow, 10, 6 * ms, 12 * ms);
+  commit_splits(slow, 12, 6 * ms, 12 * ms);
   CHECK_FALSE(slow.wants_splits());
   commit_splits(stalled, 100, 6 * ms, 7 * ms);
   commit_splits(stalled, 1, 6 * ms, 150 * ms);
@@ -130,6 +130,19 @@ TEST_CASE("one result of an agent that takes as long to merge as to compute ends
   CHECK_FALSE(plan.abandons_splits());
   plan.committed({.bytes = 25 * megabyte, .result_bytes = megabyte, .read_ns = 250 * ms, .merge_ns = 240 * ms});
   CHECK(plan.abandons_splits());
+}
+
+TEST_CASE("large results of short splits lead to longer splits first") {
+  FlowPlan here = plan_after_a_megabyte(2, false), there = plan_after_a_megabyte(2, false);
+  commit_splits(here, 6, 6 * ms, 12 * ms);
+  CHECK(here.wants_splits());
+  CHECK(here.split_bytes() == Approx(2 * megabyte).margin(1));
+  there.set_mappers(0, 2);
+  for (int i = 0; i < 10; ++i)
+    there.committed(
+        {.bytes = megabyte, .result_bytes = megabyte, .read_ns = 10 * ms, .merge_ns = 10 * ms, .elapsed_ns = 15 * ms});
+  CHECK(there.wants_splits());
+  CHECK(there.range_bytes({1000 * megabyte}) == Approx(25 * megabyte).margin(1));
 }
 
 TEST_CASE("after many agents, the owner goes alone for as long as the flow has run, not for as many bytes") {
