@@ -12,7 +12,7 @@ sys.path.insert(0, os.path.join(os.path.dirname(__file__), "..", "flows"))
 import cuts_test  # noqa: E402
 
 ROUNDS = int(os.environ.get("M31_TEST_ROUNDS")
-             or (400 if shell.RELEASE else 12))
+             or (250 if shell.RELEASE else 12))
 
 
 class AgentCuts(flow_agents.FlowAgentTest):
@@ -22,9 +22,12 @@ class AgentCuts(flow_agents.FlowAgentTest):
         confined = self.without_login("c", cores=2).address
         constellations = ["local:a", confined, "local," + confined]
 
+        # Only a file of more than 128 KiB is divided before it is opened.
         def difference(number):
+            is_large = number % 7 == 6 and not shell.TORMENT
             return cuts_test.difference(
-                number, M31_CONSTELLATION=constellations[number % 3],
+                number, scale=400 if is_large else 1,
+                M31_CONSTELLATION=constellations[number % 3],
                 M31_PLACE="auto" if number % 12 > 9 else "agents",
                 XDG_RUNTIME_DIR=self.folder,
                 XDG_STATE_HOME=self.environment["XDG_STATE_HOME"])

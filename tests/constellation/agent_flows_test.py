@@ -158,6 +158,19 @@ class AgentFlows(flow_agents.FlowAgentTest):
                              stdin=file.read())
         self.assertEqual(ways, (set(), {"a"}))
 
+    @unittest.skipUnless(shell.RELEASE and os.cpu_count() > 1,
+                         "its file is large, and the agent needs a core")
+    def test_the_shell_does_not_wait_for_a_slow_link(self):
+        sent = self.tapped("a", seconds_per_megabyte=50)
+        self.write("data/x.txt", ("x" * 999 + "\n") * (LINES // 10))
+        with open(self.path("data/x.txt"), "rb") as file:
+            done = self.run_shell(
+                "--connect", "--processors=1", "--trace=nodes", "-c",
+                "stdin | sumBy(len)", stdin=file, M31_SPLIT_BYTES="1000000")
+        self.assertEqual(int(self.assert_ok(done).text), 999 * (LINES // 10))
+        self.assertEqual(traffic(done.complaint), (set(), set()))
+        shell.eventually(lambda: b"x" * 999 in sent)
+
     @unittest.skipUnless(shell.RELEASE, "its file is large")
     def test_explain_says_which_agent_reads_what(self):
         self.local("a")

@@ -33,11 +33,11 @@ def run(folder, case, processors, program=shell.SHELL, **environment):
     return done.returncode, done.stdout, done.stderr
 
 
-def difference(number, program=shell.SHELL, **environment):
+def difference(number, program=shell.SHELL, scale=1, **environment):
     """Describes how a split run differs from the sequential one, if at all."""
     r = seeds.generator("cuts", number)
-    case = untidy.case(r)
-    size = str(r.choice([1, 7, 20, 50, 120, 400, 2000]))
+    case = untidy.case(r, scale)
+    size = str(r.choice([1, 7, 20, 50, 120, 400, 2000]) * min(scale, 30))
     with tempfile.TemporaryDirectory() as folder:
         for name, data in case.files.items():
             with open(os.path.join(folder, name), "wb") as file:

@@ -32,7 +32,7 @@ class Case(NamedTuple):
     stdin: str  # This is the name of a file, or empty.
 
 
-def table(r, names, separator, oddness):
+def table(r, names, separator, oddness, scale):
     def cell(name):
         if name == "p":
             return "x"
@@ -57,7 +57,7 @@ def table(r, names, separator, oddness):
         lines += [row() for _ in range(r.randint(0, 3))]
         lines += [separator.join("x" * 33000 if name == "p" else "7"
                                  for name in names)] * 2
-    lines += [row() for _ in range(r.randint(0, 80))]
+    lines += [row() for _ in range(r.randint(0, 80) * scale)]
     if r.random() < oddness:
         lines += [separator * (len(names) - 1)] * 2
     if r.random() < oddness / 2:
@@ -65,7 +65,7 @@ def table(r, names, separator, oddness):
     return r.choice(["\n", "\n", "\r\n"]).join(lines) + r.choice(["\n", ""])
 
 
-def documents(r, oddness):
+def documents(r, oddness, scale):
     def value():
         odd = r.random() < oddness / 3
         return r.choice(ODD_VALUES) if odd else str(r.randint(1, 99))
@@ -82,7 +82,7 @@ def documents(r, oddness):
         gap = "\n  " if r.random() < oddness else ""
         return "{" + gap + ("," + (gap or " ")).join(fields) + gap[:1] + "}"
 
-    values = [document() for _ in range(r.randint(0, 60))]
+    values = [document() for _ in range(r.randint(0, 60) * scale)]
     if r.random() < 0.15:
         return "[\n" + ",\n".join(values) + "\n]\n"
     ends = ["\n"] * 19 + [" "]
@@ -117,9 +117,11 @@ def flow(r, kind):
     return text
 
 
-def case(r):
+def case(r, scale=1):
+    """With a scale, files have so many times the rows, but not as many times
+    the oddities."""
     kind = r.choice(["csv", "csv", "csv", "tsv", "json", "json", "txt"])
-    oddness = r.choice([0, 0.01, 0.03, 0.1, 0.3])
+    oddness = r.choice([0, 0.01, 0.03, 0.1, 0.3]) / scale ** 0.7
     names = ["a", "b", "c", "d"][:r.randint(2, 4)]
     names += ["p"] * (kind != "txt" and r.random() < 0.7)
     r.shuffle(names)
@@ -129,8 +131,8 @@ def case(r):
     for number in range(r.choice([1, 1, 2, 5])):
         if r.random() < oddness:
             names = r.sample(names + ["e"], len(names))
-        text = (documents(r, oddness) if kind == "json"
-                else table(r, names, separator, oddness))
+        text = (documents(r, oddness, scale) if kind == "json"
+                else table(r, names, separator, oddness, scale))
         data = text.encode("latin-1")
         if is_packed and r.random() < 0.9:
             cut_off = 5 if r.random() < oddness / 3 else 0
