@@ -5,6 +5,7 @@ import resource
 import subprocess
 import time
 
+import agent_flows
 import processes
 
 # The flow, the same in SQL, and the goal as a multiple of DuckDB's time.
@@ -125,3 +126,4 @@ def measure(bench):
                        ours.seconds / runs["DuckDB"].seconds, goal)
         if name != NAMES[-1]:
             bench.goal(f"{name}, MB", ours.megabytes, 100)
+    agent_flows.measure(bench)
