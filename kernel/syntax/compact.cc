@@ -79,13 +79,13 @@ class Decoder {
   Decoder(std::string_view bytes, Tree& tree) : bytes_(bytes), tree_(tree) {}
 
   std::expected<const Node*, std::string> decode() {
-    if (bytes_.size() > tree_bytes_max) return std::unexpected("a syntax tree of more than 4 MiB");
+    if (bytes_.size() > tree_bytes_max) return std::unexpected("the syntax tree is larger than 4 MiB");
     if (bytes_.size() < 2 || bytes_[0] != magic) return std::unexpected("not a syntax tree");
-    if (bytes_[1] != version) return std::unexpected("a syntax tree of another version");
+    if (bytes_[1] != version) return std::unexpected("the syntax tree has an unsupported version");
     at_ = 2;
     strings();
     const Node* root = error_ ? nullptr : node(1);
-    if (!error_ && at_ != bytes_.size()) fail("bytes behind the syntax tree");
+    if (!error_ && at_ != bytes_.size()) fail("unexpected data after the syntax tree");
     if (error_) return std::unexpected(std::string(error_) + " at byte " + std::to_string(at_));
     return root;
   }
@@ -104,7 +104,7 @@ class Decoder {
       value |= (byte & 0x7f) << shift;
       if (byte < 0x80) return value;
     }
-    fail("a broken number in the syntax tree");
+    fail("a malformed number in the syntax tree");
     return 0;
   }
 
@@ -124,12 +124,12 @@ class Decoder {
   std::string_view string() {
     std::uint64_t index = varint();
     if (index < strings_.size()) return strings_[index];
-    fail("a string that is not there");
+    fail("a reference to an unknown string");
     return {};
   }
 
   const Node* node(unsigned height) {
-    if (height > height_max) fail("too deep a syntax tree");
+    if (height > height_max) fail("the syntax tree is nested too deeply");
     if (!error_ && at_ >= bytes_.size()) fail("the syntax tree ends early");
     if (error_) return nullptr;
     unsigned kind = static_cast<unsigned char>(bytes_[at_++]);

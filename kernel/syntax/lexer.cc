@@ -138,7 +138,7 @@ bool Lexer::skip_blank() {
       if (line_first_ && begin + 1 < size_ && text_[begin + 1] == '#') doc_comment(begin);
     } else if (c == '\\' && (peek(1) == '\n' || (peek(1) == '\r' && peek(2) == '\n'))) {
       error(at_, at_ + 1, "a backslash does not continue a line",
-            "end the line with an operator, begin the next one with `|` `.` or `,`, or use brackets");
+            "end the line with an operator, begin the next line with `|`, `.` or `,`, or use parentheses");
       at_ += text_[at_ + 1] == '\r' ? 3 : 2;   // read on as it was meant
       line_begin_ = at_;
     } else {
@@ -267,18 +267,18 @@ void Lexer::stray() {
     char text[96];
     std::string advice;
     if (code_point < 0) {
-      std::snprintf(text, sizeof text, "byte 0x%02x is not UTF-8 text", c);
-      advice = "outside strings and comments a program is UTF-8";
+      std::snprintf(text, sizeof text, "byte 0x%02x is not valid UTF-8", c);
+      advice = "a program must be UTF-8, except inside strings and comments";
     } else if (code_point < 0x20 || code_point == 0x7f) {
-      std::snprintf(text, sizeof text, "byte 0x%02x does not belong in a program", c);
-      advice = "is this file a program? in a string, write it as an escape";
+      std::snprintf(text, sizeof text, "byte 0x%02x is not allowed in a program", c);
+      advice = "check that this file is a program; inside a string, write the byte as an escape sequence";
     } else if (code_point >= 0x80) {
-      std::snprintf(text, sizeof text, "the character `%.*s` (U+%04X) does not belong here", static_cast<int>(bytes),
+      std::snprintf(text, sizeof text, "the character `%.*s` (U+%04X) is not allowed here", static_cast<int>(bytes),
                     text_.data() + begin, static_cast<unsigned>(code_point));
       if (code_point == 0xA0 || (code_point >= 0x2000 && code_point <= 0x200B) || code_point == 0x3000)
-        advice = "it looks like a space: write a plain one";
+        advice = "replace this Unicode space with an ordinary space";
       else if (code_point >= 0x2018 && code_point <= 0x201F)
-        advice = "strings stand in straight quotes: \" or '";
+        advice = "strings use straight quotes: \" or '";
     } else {
       std::snprintf(text, sizeof text, "the character `%c` has no meaning here", c);
     }
@@ -294,8 +294,8 @@ void Lexer::open(Tok closer, Tok kind) {
   std::uint32_t begin = at_++;
   if (open_.size() >= nesting_max) {
     out_.diagnostics.clear();
-    error(begin, at_, "brackets nest deeper than " + std::to_string(nesting_max),
-          "give the inner parts names of their own");
+    error(begin, at_, "brackets are nested more than " + std::to_string(nesting_max) + " levels deep",
+          "assign the inner parts to variables");
     out_.fatal = true;
     return;
   }
@@ -331,7 +331,7 @@ void Lexer::close(Tok kind) {
       std::string spelling(1, text_[begin]);
       std::size_t first = out_.diagnostics.size();
       if (open_.empty()) {
-        error(begin, at_, "`" + spelling + "` closes nothing", "delete it", {{{begin, at_}, ""}});
+        error(begin, at_, "`" + spelling + "` has no matching opening bracket", "delete it", {{{begin, at_}, ""}});
       } else {
         const Open& top = open_.back();
         std::string right(closing_of(top.closer));
@@ -357,10 +357,10 @@ void Lexer::close(Tok kind) {
       std::string name = "`" + std::string(bracket_of(top.closer)) + "`";
       std::size_t first = out_.diagnostics.size();
       error(top.begin, top.begin + 1, name + " is never closed",
-            "write `" + std::string(closing_of(top.closer)) + "` before this place ends");
+            "write `" + std::string(closing_of(top.closer)) + "` before the enclosing bracket is closed");
       if (out_.diagnostics.size() > first)
         out_.diagnostics.back().notes.push_back(
-            {source_, {begin, begin + 1}, std::string("here `") + text_[begin] + "` closes the bracket around it"});
+            {source_, {begin, begin + 1}, std::string("this `") + text_[begin] + "` closes the enclosing bracket"});
       out_.trusted_end = top.begin;
     }
     close_down_to(floor, begin);

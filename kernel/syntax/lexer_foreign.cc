@@ -22,7 +22,7 @@ bool Lexer::foreign_template() {
   }
   ++at_;
   right += '"';
-  error(begin, at_, "a text stands in quotes, not in backticks", "write `" + right + "`", {{{begin, at_}, right}});
+  error(begin, at_, "strings use quotes, not backticks", "write `" + right + "`", {{{begin, at_}, right}});
   push(Tok::string, begin);
   return true;
 }

@@ -58,10 +58,10 @@ void Lexer::based_number(unsigned base) {
     value = value * base + digit;
   }
   if (!any || wrong)
-    error(begin, at_, "`" + std::string(slice(begin, at_)) + "` is not a number of base " + std::to_string(base),
-          base == 2 ? "its digits are 0 and 1" : base == 8 ? "its digits are 0 to 7" : "its digits are 0 to 9 and a to f");
+    error(begin, at_, "`" + std::string(slice(begin, at_)) + "` is not a valid number in base " + std::to_string(base),
+          base == 2 ? "the valid digits are 0 and 1" : base == 8 ? "the valid digits are 0 to 7" : "the valid digits are 0 to 9 and a to f");
   else if (overflow || value > magnitude_max)
-    error(begin, at_, "this number does not fit into an Int", "an Int goes up to 9223372036854775807");
+    error(begin, at_, "this number does not fit into an Int", "the largest Int is 9223372036854775807");
   push(Tok::int_number, begin).magnitude = value > magnitude_max ? 0 : value;
 }
 
@@ -111,7 +111,7 @@ void Lexer::number() {
   }
   if (overflow) {
     error(begin, at_, real ? "this number does not fit into a Float" : "this number does not fit into an Int",
-          real ? "" : "an Int goes up to 9223372036854775807; with `.0` it is a Float");
+          real ? "" : "the largest Int is 9223372036854775807; add `.0` to make it a Float");
     whole = 0;
     value = 0;
   }
@@ -142,8 +142,8 @@ bool Lexer::unit(std::uint32_t begin, bool real, std::uint64_t whole, double val
     out_.tokens.back().text = slice(begin, at_);
     return true;
   }
-  error(name_begin, at_, "`" + std::string(name) + "` is no unit",
-        "units are ns us ms s min h d and kb mb gb tb kib mib gib tib; a name does not begin with a digit");
+  error(name_begin, at_, "`" + std::string(name) + "` is not a known unit",
+        "the units are ns us ms s min h d and kb mb gb tb kib mib gib tib; a name cannot begin with a digit");
   push(real ? Tok::float_number : Tok::int_number, begin).magnitude = 0;
   return true;
 }

@@ -123,8 +123,8 @@ Lexer::PartEnd Lexer::string_part(const StringForm& form, std::uint32_t opened, 
         out_.tokens[token].end = at_;
         if (open_.size() >= nesting_max) {
           out_.diagnostics.clear();
-          error(hole, at_, "brackets nest deeper than " + std::to_string(nesting_max),
-                "give the inner parts names of their own");
+          error(hole, at_, "brackets are nested more than " + std::to_string(nesting_max) + " levels deep",
+                "assign the inner parts to variables");
           out_.fatal = true;
         }
         open_.push_back({Tok::string_close, token, form, line_starts, opened});
@@ -161,7 +161,7 @@ Lexer::PartEnd Lexer::string_part(const StringForm& form, std::uint32_t opened, 
   } else if (!consequence) {
     error(opened, at_, "this string is not closed on its line",
           std::string("write ") + form.quote + " where it ends, or use " + std::string(3, form.quote) +
-              " for a text of several lines");
+              " for a multi-line string");
   }
   out_.trusted_end = std::min(out_.trusted_end, opened);
   return PartEnd::broken;
@@ -240,9 +240,9 @@ void Lexer::escape(const StringForm& form, std::string& value) {
   if (at_ > size_) at_ = size_;
   std::string spelling(slice(begin, at_));
   bool printable = spelling.size() > 1 && static_cast<unsigned char>(spelling[1]) >= 0x20;
-  error(begin, at_, printable ? "`" + spelling + "` is no escape" : "a backslash before this byte is no escape",
-        form.bytes ? "escapes here are \\n \\t \\r \\0 \\e \\\\ \\\" \\' \\xHH"
-                   : "write `\\\\` for a backslash, or r\"..\" for a text without escapes",
+  error(begin, at_, printable ? "`" + spelling + "` is not a valid escape sequence" : "a backslash followed by this byte is not a valid escape sequence",
+        form.bytes ? "the escape sequences in a bytes literal are \\n \\t \\r \\0 \\e \\\\ \\\" \\' \\xHH"
+                   : "write `\\\\` for a backslash, or r\"..\" for a raw string",
         {{{begin, begin + 1}, "\\\\"}});
 }
 

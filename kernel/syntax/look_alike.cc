@@ -56,8 +56,8 @@ std::vector<Diagnostic> names_that_look_alike(const SourcePtr& source, const std
     made.severity = Severity::warning;
     made.source = source;
     made.span = {token.begin, token.end};
-    made.message = "`" + std::string(token.text) + "` looks like another name, with other letters";
-    made.advice = "write `" + std::string(other) + "`, or take a name that nobody mistakes";
+    made.message = "`" + std::string(token.text) + "` looks like another name, but uses different characters";
+    made.advice = "write `" + std::string(other) + "`, or choose a name that cannot be confused with it";
     made.edits.push_back({made.span, std::string(other)});
   }
   return found;

@@ -127,9 +127,9 @@ Diagnostic* Parser::unexpected(std::string_view wanted) {
   if (!right.empty())
     return error(span, std::move(message), "write `" + right + "`", {{span, right}});
   std::string advice;
-  if (kind == Tok::foreign_bits) advice = "bits have words: bitAnd bitOr bitXor bitNot shl shr";
-  if (kind == Tok::word_for_ && wanted.ends_with("`)`")) advice = "what `for` gives is a list, in square brackets: `[x for x in xs]`";
-  if (kind == Tok::foreign_step) advice = "write `x += 1` to count; strings and lists join with `+`";
+  if (kind == Tok::foreign_bits) advice = "use the functions `bitAnd`, `bitOr`, `bitXor`, `bitNot`, `shl` and `shr` instead";
+  if (kind == Tok::word_for_ && wanted.ends_with("`)`")) advice = "write a list comprehension in square brackets: `[x for x in xs]`";
+  if (kind == Tok::foreign_step) advice = "write `x += 1` to increment, or use `+` to concatenate strings and lists";
   if (kind == Tok::semicolon && wanted.starts_with("`,`")) return error(span, std::move(message), "write `,`", {{span, ","}});
   if (wanted == "the end of the statement" && token().after_blank && (kind == Tok::name || is_word(kind)))
     return error(span, std::move(message), "begin a new line there, or write `;` before it", {{{previous().end, previous().end}, ";"}});
@@ -150,7 +150,7 @@ void Parser::too_deep() {
   if (fatal_) return;
   panic_ = false;
   Span span{token().begin, token().end};
-  error(span, "this nests deeper than " + std::to_string(nesting_max), "give the inner parts names of their own");
+  error(span, "this code is nested more than " + std::to_string(nesting_max) + " levels deep", "assign the inner parts to variables");
   fatal_ = true;
 }
 
@@ -204,8 +204,8 @@ Node* Parser::make(Kind kind, Span span, std::string_view text, std::span<const 
   heights_.push_back(static_cast<std::uint16_t>(height + 1));
   if (height + 1 > height_max && !fatal_) {
     panic_ = false;
-    error(span, "this expression has more than " + std::to_string(height_max) + " operations, one inside the other",
-          "give parts of it names of their own");
+    error(span, "this expression has more than " + std::to_string(height_max) + " nested operations",
+          "assign parts of it to variables");
     fatal_ = true;
   }
   return node;
@@ -243,8 +243,8 @@ const Node* Parser::program() {
     if (fatal_ || token().kind == Tok::end_of_text) break;
     // A line further left than the first one.
     Span span{token().begin, token().end};
-    error(span, "this line begins further left than the first line",
-          "the first line sets the column in which statements begin");
+    error(span, "this line is indented less than the first line",
+          "start every top-level statement in the same column as the first line");
     stack_.back().column = token().column;
     recover(depth);
   }
@@ -272,7 +272,7 @@ Parsed parse(SourcePtr source) {
   if (source->text().size() >= 0x7fff'0000u) {
     Diagnostic diagnostic;
     diagnostic.source = source;
-    diagnostic.message = "a program of more than 2 GiB";
+    diagnostic.message = "the program is larger than 2 GiB";
     result.diagnostics.push_back(std::move(diagnostic));
     return result;
   }

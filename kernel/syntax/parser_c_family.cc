@@ -54,8 +54,8 @@ bool Parser::foreign_braces(std::string_view wanted) {
   const auto encloses = [&](const Token& each) { return is_opener(each.kind) && each.match > open; };
   while (first > 0 && !tokens_[first].line_first && !encloses(tokens_[first - 1])) --first;
   const std::string head = tokens_text(first, open) + opens;
-  error({tokens_[open].begin, tokens_[open].end}, "a block has no braces",
-        closer.line_first ? "write `" + head + "`, indent what belongs to it, and delete its `}`"
+  error({tokens_[open].begin, tokens_[open].end}, "blocks use `:` and indentation, not braces",
+        closer.line_first ? "write `" + head + "`, indent the body, and delete the closing `}`"
                           : "write `" + head + " " + tokens_text(open + 1, close) + "`",
         std::move(edits));
   return true;
@@ -102,8 +102,8 @@ bool Parser::foreign_for() {
     return false;
   }
   const Span head{token().begin, tokens_[close].end};
-  const char* const message = "`for` names an item and what it goes through, without brackets";
-  if (right.empty()) return error(head, message, "count with `for i in 0..n:`; any other loop is a `while`");
+  const char* const message = "a `for` loop has the form `for item in items:`, without parentheses";
+  if (right.empty()) return error(head, message, "write `for i in 0..n:` to count, or use `while` for other loops");
   const Tok after = token_at(close + 1).kind;
   error(head, message, "write `for " + right + ":`",
         {{head,
@@ -119,9 +119,9 @@ bool Parser::foreign_function(std::uint32_t open) {
   const std::uint32_t close = tokens_[open].match;
   const std::string params = tokens_text(open, close + 1);
   const Span span{tokens_[open - 1].begin, tokens_[open - 1].end}, behind{token_at(close).end, token_at(close).end};
-  const char* const message = "`function` begins nothing here";
+  const char* const message = "`function` is not a keyword";
   if (open < 4 || tokens_text(open - 3, open - 1) != "<-")
-    return error(span, message, "a function as a value is written `" + params + " => ..`",
+    return error(span, message, "an anonymous function is written `" + params + " => ..`",
                  {{span, ""}, {behind, " =>"}});
   const Token& name = tokens_[open - 4];
   std::vector<Edit> edits{{{name.begin, span.end}, "fn " + std::string(name.text)}};
@@ -136,8 +136,8 @@ bool Parser::foreign_declaration() {
   if (at_ == 0 || before.kind != Tok::name || !see(Tok::name)) return false;
   const Span both{before.begin, token().end};
   if (before.text == "let" && token().text == "mut" && token_at(at_ + 1).kind == Tok::name)
-    return error(both, "`let mut` begins nothing here",
-                 "a name is made by assigning to it, and may change: delete `let mut`",
+    return error(both, "variables are not declared with `let mut`",
+                 "an assignment creates a variable, which can be changed later: delete `let mut`",
                  {{{before.begin, token_at(at_ + 1).begin}, ""}});
   const std::string_view type = type_for_c(before);
   const Tok next = token_at(at_ + 1).kind;
@@ -146,7 +146,7 @@ bool Parser::foreign_declaration() {
     return false;
   const std::string right =
       next == Tok::open_paren ? fmt::format("fn {}", token().text) : fmt::format("{}: {}", token().text, type);
-  return error(both, "a type stands behind its name, or nowhere", "write `" + right + "`", {{both, right}});
+  return error(both, "a type annotation is optional and goes after the name", "write `" + right + "`", {{both, right}});
 }
 
 // println!("{} of {n}", x), vec![1]. At the `!`.
@@ -155,7 +155,7 @@ bool Parser::foreign_macro() {
   if (!see(Tok::foreign_not) || name.kind != Tok::name || name.end != token().begin) return false;
   const Span span{name.begin, token().end};
   if (name.text == "vec")
-    return error(span, "there are no macros", "a list is written `[1, 2]`: delete `vec!`", {{span, ""}});
+    return error(span, "M31 has no macros", "a list is written `[1, 2]`: delete `vec!`", {{span, ""}});
   if ((name.text != "println" && name.text != "format") || token_at(at_ + 1).kind != Tok::open_paren ||
       token_at(at_ + 2).kind != Tok::string)
     return false;
@@ -176,7 +176,7 @@ bool Parser::foreign_macro() {
     open += put.size();
   }
   if (name.text == "println") text = "print(" + text + ")";
-  return error(span, "there are no macros", "write `" + text + "`", {{{name.begin, token_at(close).end}, text}});
+  return error(span, "M31 has no macros", "write `" + text + "`", {{{name.begin, token_at(close).end}, text}});
 }
 
 }  // namespace m31::syntax

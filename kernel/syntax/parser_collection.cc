@@ -28,12 +28,12 @@ const Node* Parser::parenthesised() {
   };
   const bool asserts = statements[0]->is(Kind::assert_);
   if (see(Tok::comma) && asserts) {
-    error_here("an assert in brackets has no message", "write it on a line of its own");
+    error_here("an `assert` inside parentheses cannot have a message", "write it on a line of its own");
     return none();
   }
   if (see(Tok::comma)) {
     if (is_assignment(statements[0])) {
-      error_here("an assignment among the items of a tuple", "to name arguments of a call, write `f(a: 1, b: 2)`");
+      error_here("a tuple cannot contain an assignment", "to name arguments of a call, write `f(a: 1, b: 2)`");
       return none();
     }
     Items items{expression_of(statements[0])};
@@ -76,8 +76,8 @@ const Node* Parser::square() {
         value = make(Kind::map_entry, from(item), {}, {key, value});
       }
       if (!panic_ && (entry ? plain : entries)) {
-        error(from(item), entry ? "an entry of a map among the items of a list" : "an item without a key among the entries of a map",
-              entry ? "a map has keys only: `[1: .., \"a\": 2]`" : "write `key: value`");
+        error(from(item), entry ? "a list cannot contain a `key: value` entry" : "this map entry has no key",
+              entry ? "in a map, every item needs a key: `[1: .., \"a\": 2]`" : "write `key: value`");
         return none();
       }
       (entry ? entries : plain) = true;
@@ -107,9 +107,9 @@ const Node* Parser::comprehension(const Node* element, std::uint32_t first) {
       const Node* condition = expression();
       if (see(Tok::word_else_)) {   // [a if c else b ..]
         Span condition_span = from(condition_token);
-        error(at, "`if` does not follow the value",
+        error(at, "a conditional expression must begin with `if`",
               kids.size() == 1 ? "write `if " + source_text(condition_span) + ": " + source_text(element->span) + " else: ..`"
-                               : "a clause `if` has no `else`");
+                               : "the `if` clause of a comprehension cannot have an `else`");
         return none();
       }
       kids.push_back(make(Kind::if_clause, from(clause), {}, {condition}));
@@ -124,7 +124,7 @@ const Node* Parser::comprehension(const Node* element, std::uint32_t first) {
 bool Parser::field_key(std::string_view& key) {
   if (!see(Tok::name) && !see(Tok::string) && !is_word(look())) {
     if (literal_ahead() || see(Tok::open_paren) || see(Tok::string_open))
-      error_here("the keys of a record are names, found " + found(), "a map is written in square brackets: [1: \"a\"]");
+      error_here("the keys of a record must be names, found " + found(), "a map is written in square brackets: [1: \"a\"]");
     else
       unexpected("a field");
     return false;
@@ -164,7 +164,7 @@ const Node* Parser::record() {
       if (see(Tok::assign)) {
         if (previous().line_first && foreign_braces({})) return none();
         Span span{previous().end, token().end};
-        mistake({token().begin, token().end}, "a field's value follows `:`", "write `" + std::string(key) + ": ..`", {{span, token_at(at_ + 1).after_blank ? ":" : ": "}});
+        mistake({token().begin, token().end}, "expected `:` between the field's name and its value", "write `" + std::string(key) + ": ..`", {{span, token_at(at_ + 1).after_blank ? ":" : ": "}});
         advance();
         value = expression();
       } else if (take(Tok::colon)) {

@@ -49,7 +49,7 @@ const Node* Parser::if_expression() {
     advance();
     if (see(Tok::word_if_)) {
       Span span{previous().begin, token().end};
-      error(span, "`else if` is one word here", "write `elif`", {{span, "elif"}});
+      error(span, "M31 uses `elif` instead of `else if`", "write `elif`", {{span, "elif"}});
       return none();
     }
     if (!expect(Tok::colon, " after `else`")) return none();
@@ -68,7 +68,7 @@ const Node* Parser::for_expression() {
   if (foreign_for()) return none();
   const Node* pattern = patterns();
   if (!expect(Tok::word_in, " after the pattern of `for`")) return none();
-  const Node* items = header("what `for` goes through");
+  const Node* items = header("the value that `for` iterates over");
   const Node* block = body(begins, "`for ..:`");
   return make(Kind::for_, from(first), {}, {pattern, items, block});
 }
@@ -122,12 +122,12 @@ const Node* Parser::arm() {
   mode_.many = mode_.header = mode_.pipe_line = false;
   if (see_name("case") && token_at(at_ + 1).kind != Tok::fat_arrow && token_at(at_ + 1).kind != Tok::word_if_) {
     Span span{token().begin, token_at(at_ + 1).begin};
-    error({token().begin, token().end}, "an arm begins with its pattern", "delete `case`; an arm is written `pattern => value`", {{span, ""}});
+    error({token().begin, token().end}, "a `match` arm does not begin with `case`", "delete `case`; an arm is written `pattern => value`", {{span, ""}});
     return none();
   }
   if (see(Tok::word_else_)) {
     Span span{token().begin, token().end};
-    error(span, "expected a pattern, found `else`", "the arm for everything else is `_ => ..`", {{span, "_"}});
+    error(span, "expected a pattern, found `else`", "write the default arm as `_ => ..`", {{span, "_"}});
     return none();
   }
   const Node* matched = pattern(true);
@@ -152,7 +152,7 @@ const Node* Parser::arm() {
       return none();
     }
     Diagnostic* made = unexpected("`=>` after the pattern");
-    if (made && after_semicolon) made->advice = "here `;` separates arms: put an arm's statements, or the whole `match`, in brackets";
+    if (made && after_semicolon) made->advice = "here `;` separates arms: put an arm's statements, or the whole `match`, in parentheses";
     return none();
   }
   take(Tok::fat_arrow);
@@ -226,7 +226,7 @@ const Node* Parser::try_expression() {
       if (caught->is(Kind::pat_bind) && see(Tok::colon) && type_name.kind == Tok::name && token_at(at_ + 2).kind == Tok::colon) {
         std::string typed = std::string(caught->text) + ": " + std::string(type_name.text);
         Span span{caught->span.begin, type_name.end};
-        mistake(span, "the pattern of a `catch` with a type is bracketed", "write `catch (" + typed + "):`", {{span, "(" + typed + ")"}});
+        mistake(span, "a `catch` pattern with a type needs parentheses", "write `catch (" + typed + "):`", {{span, "(" + typed + ")"}});
         advance();
         advance();
       }

@@ -76,7 +76,7 @@ void Parser::foreign_conditional(const Node* value) {
   }
   diagnostics.resize(before);
   panic_ = false;
-  error(at, "`if` does not follow the value", advice, std::move(edits));
+  error(at, "a conditional expression must begin with `if`", advice, std::move(edits));
 }
 
 const Node* Parser::pipe() {
@@ -91,9 +91,9 @@ const Node* Parser::pipe() {
     if (level_of(look()) != level_none || see(Tok::power)) {
       std::uint32_t begin = tokens_[first].begin, end = previous().end;
       std::string text = source_text({begin, end}), op = source_text({token().begin, token().end});
-      std::string advice = "`|` binds loosest: put the pipe in brackets";
+      std::string advice = "`|` has the lowest precedence: put the pipeline in parentheses";
       if (text.size() <= quoted_max && text.find('\n') == std::string::npos) advice = "write `(" + text + ") " + op + " ..`";
-      error({token().begin, token().end}, "an operator right of `|`", advice, {{{begin, begin}, "("}, {{end, end}, ")"}});
+      error({token().begin, token().end}, "an operator after a pipeline needs parentheses", advice, {{{begin, begin}, "("}, {{end, end}, ")"}});
       return none();
     }
   }
@@ -103,7 +103,7 @@ const Node* Parser::pipe() {
 const Node* Parser::pipe_callee() {
   std::uint32_t first = at_;
   if (see(Tok::word_select) && token_at(at_ + 1).kind == Tok::open_paren) {
-    error_here("`select` waits for channels, and takes no values", "`filter(x => ..)` keeps some of them, `map(x => ..)` makes others of them");
+    error_here("`select` is a keyword for waiting on channels, not a function", "use `filter(x => ..)` to keep some items, or `map(x => ..)` to transform them");
     return none();
   }
   if (lambda_ahead() || opens_block(look())) {
@@ -117,8 +117,8 @@ const Node* Parser::pipe_callee() {
     }
     if (diagnostics.size() > before) return none();
     error({begin, is_lambda && !edits.empty() ? edits[1].span.end : token().end},
-          "right of `|` stands a name, a call or a bracketed expression",
-          is_lambda ? "put the function in brackets: `| (x => ..)`" : "put it in brackets", std::move(edits));
+          "`|` must be followed by a name, a call or an expression in parentheses",
+          is_lambda ? "put the function in parentheses: `| (x => ..)`" : "put it in parentheses", std::move(edits));
     return none();
   }
   const Node* node = postfix();
@@ -145,7 +145,7 @@ const Node* Parser::pipe_callee() {
     case Kind::spawn:
     case Kind::move:
     case Kind::import:
-      error(node->span, "right of `|` stands a name, a call or a bracketed expression");
+      error(node->span, "`|` must be followed by a name, a call or an expression in parentheses");
       return none();
     default:
       return node;
@@ -195,7 +195,7 @@ const Node* Parser::operators(int level) {
       Node* made = make(Kind::range, from(first), {}, {left, to});
       made->number = op == Tok::dots_equal;
       left = made;
-      if (see(Tok::dots) || see(Tok::dots_equal)) error_here("a range has two ends");
+      if (see(Tok::dots) || see(Tok::dots_equal)) error_here("ranges cannot be chained");
       continue;
     }
     const Node* right = nullptr;
@@ -253,7 +253,7 @@ const Node* Parser::unary() {
     return make(Kind::unary, from(first), "-", {operand});
   }
   if (see(Tok::word_not_) || see(Tok::foreign_not)) {
-    error_here("`not` binds looser than the operator before it", "put it in brackets: `(not ..)`");
+    error_here("`not` has lower precedence than the operator before it", "put it in parentheses: `(not ..)`");
     return none();
   }
   const Node* node = postfix();

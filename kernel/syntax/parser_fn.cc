@@ -44,7 +44,7 @@ const Node* Parser::parameter() {
   if (see(Tok::open_paren)) {
     const Node* taken = pattern(true);
     if (!taken->is(Kind::pat_tuple)) {
-      error(from(first), "a parameter is a name or a tuple of names", "match the value in the body");
+      error(from(first), "a parameter must be a name or a tuple of names", "use `match` on the value in the function's body");
       return none();
     }
     return make(Kind::param, from(first), {}, {none(), none(), taken});
@@ -53,9 +53,9 @@ const Node* Parser::parameter() {
   if (var) advance();
   if (!see(Tok::name)) {
     if (is_word(look()))
-      error_here("the reserved word " + found() + " cannot name a parameter", "take another name");
+      error_here("the reserved word " + found() + " cannot be used as a parameter name", "choose another name");
     else if (see(Tok::spread))
-      error_here("a parameter cannot take the rest", "take a list");
+      error_here("functions cannot have a `...` rest parameter", "use a parameter that takes a list");
     else
       unexpected("a parameter");
     return none();
@@ -100,7 +100,7 @@ const Node* Parser::uses() {
   const Node* named = record();
   for (const Node* field : named->kids) {
     const bool is_name = field->is(Kind::record_field) && (*field)[0].is(Kind::name) && (*field)[0].text == field->text;
-    if (!is_name) error(field->span, "`uses` names capabilities, and nothing else", "write their names: `uses {fs, http}`");
+    if (!is_name) error(field->span, "`uses` can only list the names of capabilities", "write their names: `uses {fs, http}`");
   }
   return named;
 }
@@ -113,9 +113,9 @@ const Node* Parser::fn() {
   // Of a module also `import`: reserved words may follow the dot of m.import(..).
   if (!see(Tok::name) && !see(Tok::word_import) && !is_definable_operator(look())) {
     if (see(Tok::open_paren))
-      error_here("a function needs a name", "a function without one is written `x => ..` or `(x, y) => ..`");
+      error_here("a function needs a name", "an anonymous function is written `x => ..` or `(x, y) => ..`");
     else if (is_word(look()))
-      error_here("the reserved word " + found() + " cannot name a function", "take another name");
+      error_here("the reserved word " + found() + " cannot be used as a function name", "choose another name");
     else
       unexpected("the function's name");
     return none();

@@ -13,17 +13,17 @@ struct Foreign {
   std::string_view word, advice;
 };
 constexpr Foreign foreign_words[] = {
-    {"let", "a name is made by assigning to it: delete `let`"},
-    {"var", "a name is made by assigning to it: delete `var`"},
-    {"val", "a name is made by assigning to it: delete `val`"},
-    {"const", "a name is made by assigning to it: delete `const`"},
+    {"let", "an assignment is enough to create a variable: delete `let`"},
+    {"var", "an assignment is enough to create a variable: delete `var`"},
+    {"val", "an assignment is enough to create a variable: delete `val`"},
+    {"const", "an assignment is enough to create a variable: delete `const`"},
     {"def", "a function is written `fn name(args): ..`"},
     {"func", "a function is written `fn name(args): ..`"},
     {"function", "a function is written `fn name(args): ..`"},
     {"defp", "a function is written `fn name(args): ..`"},
     {"class", "a record type is written `type Name = {field: Type}`"},
     {"struct", "a record type is written `type Name = {field: Type}`"},
-    {"interface", "functions overload on the types of their arguments: there are no interfaces"},
+    {"interface", "there are no interfaces; overload functions on the types of their arguments instead"},
     {"enum", "a sum type is written `type Name = A(x: Int) | B()`"},
     {"switch", "write `match x:` with arms `pattern => ..`"},
     {"case", "write `match x:` with arms `pattern => ..`"},
@@ -35,20 +35,20 @@ constexpr Foreign foreign_words[] = {
     {"except", "write `catch e:`"},
     {"throw", "write `raise`"},
     {"await", "a call waits for its result: delete `await`"},
-    {"async", "a function that shall run beside is started by `spawn f(args)`"},
-    {"yield", "a fibril sends what it makes: `PARENT.send(x)`"},
+    {"async", "to run a function concurrently, write `spawn f(args)`"},
+    {"yield", "to produce values one at a time, send them from a fibril: `PARENT.send(x)`"},
     {"from", "write `import name`"},
     {"use", "write `import name`"},
     {"require", "write `import name`"},
-    {"new", "a value is made by its type's name: delete `new`"},
-    {"public", "all that a module holds can be reached: delete `public`"},
-    {"export", "all that a module holds can be reached: delete `export`"},
-    {"private", "all that a module holds can be reached: delete `private`"},
-    {"static", "a function belongs to no type: delete `static`"},
-    {"global", "a function reads top-level names, and gives back what it makes of them"},
-    {"nonlocal", "a function takes the values of names around it, and gives back what it makes of them"},
-    {"with", "what is opened ends with its last use: `x = ..`"},
-    {"del", "take it out of its collection by a method"},
+    {"new", "call the type's name to construct a value: delete `new`"},
+    {"public", "modules have no visibility keywords: delete `public`"},
+    {"export", "modules have no visibility keywords: delete `export`"},
+    {"private", "modules have no visibility keywords: delete `private`"},
+    {"static", "functions are not members of types: delete `static`"},
+    {"global", "a function can read top-level variables but cannot assign to them; return the new value instead"},
+    {"nonlocal", "a function captures the values of enclosing variables; return the new value instead"},
+    {"with", "a resource is closed after its last use, so an assignment is enough: `x = ..`"},
+    {"del", "use a method of the collection, such as `remove`"},
 };
 constexpr std::string_view printing_words[] = {"echo", "puts", "println"};
 
@@ -83,7 +83,7 @@ bool Parser::foreign_operator() {
       return error(span, "`" + std::string(theirs) + "` is not an operator", "write `" + std::string(ours) + "`", {{span, std::string(ours)}});
   }
   if (!see(Tok::foreign_bits) || token().text != "^") return false;
-  return error_here("`^` is not an operator", "a power is written `**`; bits have words: bitAnd bitOr bitXor bitNot shl shr", {{here(), "**"}});
+  return error_here("`^` is not an operator", "use `**` for a power, or `bitXor` for a bitwise exclusive or", {{here(), "**"}});
 }
 
 // print(len "abc"). At the argument, in brackets.
@@ -93,7 +93,7 @@ bool Parser::foreign_call() {
   std::uint32_t end = at_;
   while (end < tokens_[stack_.back().token].match && tokens_[end].kind != Tok::comma) end = group_end(end);
   const std::string right = std::string(name.text) + "(" + tokens_text(at_, end) + ")";
-  return error_here("expected `,` or `)`, found " + found(), "write `,` before it, or, to call `" + std::string(name.text) + "`, `" + right + "`");
+  return error_here("expected `,` or `)`, found " + found(), "write `,` before it, or call `" + std::string(name.text) + "` as `" + right + "`");
 }
 
 // `word ..` at the beginning of a statement: after the word.
@@ -116,12 +116,12 @@ bool Parser::foreign_statement() {
       const Token& last = named ? token_at(at_ + 2) : token();
       if (token().kind == Tok::name && token().text[0] >= 'A' && token().text[0] <= 'Z') {
         const std::string text = "catch (" + std::string(named ? last.text : "_") + ": " + std::string(token().text) + ")";
-        error(at, "`except` begins nothing here", "write `" + text + ":`", {{{before.begin, last.end}, text}});
+        error(at, "`except` is not a keyword", "write `" + text + ":`", {{{before.begin, last.end}, text}});
         return true;
       }
       edits = {{at, "catch"}};
     }
-    error(at, "`" + word + "` begins nothing here", std::string(right), std::move(edits));
+    error(at, "`" + word + "` is not a keyword", std::string(right), std::move(edits));
     return true;
   }
   if (look() == Tok::word_else_ || look() == Tok::word_if_ || see_name("is") || see_name("div") || see_name("mod")) return false;
@@ -135,7 +135,7 @@ bool Parser::foreign_statement() {
     while (token_at(last + 1).kind != Tok::end_of_text && token_at(last + 1).kind != Tok::semicolon && !token_at(last + 1).line_first) ++last;
     edits = {{{before.begin, token().begin}, right + "("}, {{tokens_[last].end, tokens_[last].end}, ")"}};
   }
-  error_here("expected the end of the statement, found " + found(), "to call `" + right + "`, put its arguments in brackets: " + right + "(..)", std::move(edits));
+  error_here("expected the end of the statement, found " + found(), "to call `" + right + "`, put its arguments in parentheses: " + right + "(..)", std::move(edits));
   return true;
 }
 
@@ -150,12 +150,12 @@ bool Parser::foreign_command() {
     rest.remove_prefix(1);
     if (rest.find_first_of("\"\\") != rest.npos) return false;
     if (rest.find(' ') == rest.npos) {             // a name, perhaps
-      error({line.begin, line.begin + 1}, "`!` is not an operator", "write `not`; a command of this machine is run by `sh(\"" + std::string(rest) + "\")`",
+      error({line.begin, line.begin + 1}, "`!` is not an operator", "write `not`; to run an external command, write `sh(\"" + std::string(rest) + "\")`",
             {{{line.begin, line.begin + 1}, "not "}});
       return true;
     }
     const std::string right = "sh(\"" + std::string(rest) + "\")";
-    error(line, "`!` begins no command", "write `" + right + "`", {{line, right}});
+    error(line, "`!` does not run a shell command", "write `" + right + "`", {{line, right}});
     return true;
   }
   const bool is_whole_cell = rest.starts_with("%%");
@@ -165,10 +165,10 @@ bool Parser::foreign_command() {
   for (const auto& [theirs, ours] : functions) {
     if (name != theirs) continue;
     const std::string right = std::string(ours) + "(() => " + (is_whole_cell || rest.empty() ? ".." : std::string(rest)) + ")";
-    error(line, "`%` begins no command", "write `" + right + "`", is_whole_cell || rest.empty() ? std::vector<Edit>{} : std::vector<Edit>{{line, right}});
+    error(line, "M31 has no `%` magic commands", "write `" + right + "`", is_whole_cell || rest.empty() ? std::vector<Edit>{} : std::vector<Edit>{{line, right}});
     return true;
   }
-  error(line, "`%` begins no command", "what others do with `%name` are functions: `time(f)`, `bench(f)`, `profile(f)`, `sh(\"..\")`");
+  error(line, "M31 has no `%` magic commands", "use a function instead: `time(f)`, `bench(f)`, `profile(f)`, `sh(\"..\")`");
   return true;
 }
 
@@ -182,7 +182,7 @@ bool Parser::foreign_lambda() {
   if (at_ == 0 || previous().kind != Tok::name || previous().text != "lambda" || token_at(colon).kind != Tok::colon) return false;
   if (count != 1) names = "(" + names + ")";
   const Span whole{previous().begin, tokens_[colon].end};
-  error({previous().begin, previous().end}, "`lambda` begins nothing here", "a function as a value is written `" + names + " => ..`", {{whole, names + " =>"}});
+  error({previous().begin, previous().end}, "`lambda` is not a keyword", "an anonymous function is written `" + names + " => ..`", {{whole, names + " =>"}});
   return true;
 }
 
@@ -208,7 +208,7 @@ bool Parser::foreign_choice() {
   const std::string condition = source_text({tokens_[first].begin, previous().begin});
   const std::string text = "if " + condition.substr(0, condition.find_last_not_of(' ') + 1) + ": " +
                            source_text({token().begin, tokens_[colon - 1].end}) + " else: " + source_text({tokens_[colon + 1].begin, tokens_[end - 1].end});
-  error({previous().begin, previous().end}, "`? :` chooses nothing here", "write `" + text + "`", {{{tokens_[first].begin, tokens_[end - 1].end}, text}});
+  error({previous().begin, previous().end}, "M31 has no `? :` operator", "write `" + text + "`", {{{tokens_[first].begin, tokens_[end - 1].end}, text}});
   return true;
 }
 
@@ -224,7 +224,7 @@ bool Parser::foreign_format() {
     right.replace(open, close + 1 - open, interpolation_for(std::string_view(text).substr(open + 1, close - open - 1)));
     close = text.rfind('}', open);
   }
-  error({prefix.begin, prefix.end}, "a text takes no `f` before it", "every text may hold expressions: write `" + right + "`", {{{prefix.begin, token().end}, right}});
+  error({prefix.begin, prefix.end}, "strings do not take an `f` prefix", "an ordinary string can contain expressions: write `" + right + "`", {{{prefix.begin, token().end}, right}});
   return true;
 }
 
@@ -255,19 +255,19 @@ bool Parser::foreign_here(std::string_view wanted) {
   }
   if (kind == Tok::bar && wanted.starts_with("an expression") && token_at(at_ + 1).kind == Tok::name && token_at(at_ + 2).kind == Tok::bar) {
     const std::string name(tokens_[at_ + 1].text);
-    error(span, message, "a function as a value is written `" + name + " => ..`", {{{span.begin, tokens_[at_ + 2].end}, name + " =>"}});
+    error(span, message, "an anonymous function is written `" + name + " => ..`", {{{span.begin, tokens_[at_ + 2].end}, name + " =>"}});
     return true;
   }
   if ((kind == Tok::star || kind == Tok::power) && wanted.starts_with("an expression") && bracket_depth_ > 0 && stack_.back().bracket &&
       tokens_[stack_.back().token].kind == Tok::open_square)
     return write(span, "...");
   if ((kind == Tok::star || kind == Tok::power) && wanted.starts_with("an expression")) {
-    error(span, message, "`...` spreads in lists and records, and takes the rest in patterns: `[first, ...rest]`");
+    error(span, message, "use `...` to spread a list or record, or to match the rest in a pattern: `[first, ...rest]`");
     return true;
   }
   if (kind == Tok::open_brace && before.kind == Tok::name && adjacent && token().match < tokens_.size()) {
     const Token& closer = tokens_[token().match];
-    error(span, message, "a value is made by a call: `" + std::string(before.text) + "(..)`", {{span, "("}, {{closer.begin, closer.end}, ")"}});
+    error(span, message, "construct a value with a call: `" + std::string(before.text) + "(..)`", {{span, "("}, {{closer.begin, closer.end}, ")"}});
     return true;
   }
   if (kind == Tok::less && before.kind == Tok::name && adjacent && wanted.starts_with("`,`")) {
@@ -284,7 +284,7 @@ bool Parser::foreign_here(std::string_view wanted) {
   if (kind == Tok::word_for_ && wanted.starts_with("`,` or `}`") && bracket_depth_ > 0) {
     const Token& opener = tokens_[stack_.back().token];
     const Token& closer = tokens_[opener.match];
-    error(span, message, "a map is made by `[k: v for x in xs]`", {{{opener.begin, opener.end}, "["}, {{closer.begin, closer.end}, "]"}});
+    error(span, message, "a map comprehension is written `[k: v for x in xs]`", {{{opener.begin, opener.end}, "["}, {{closer.begin, closer.end}, "]"}});
     return true;
   }
   const bool minus_last = before.kind == Tok::minus && ends_statement() && at_ > 1;

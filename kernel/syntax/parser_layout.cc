@@ -53,8 +53,8 @@ void Parser::pop_block(std::uint32_t column) {
   if (panic_ || around.bracket || !next.line_first || next.kind == Tok::end_of_text || handled_ == at_) return;
   if (next.column > around.column && next.column < column && !continues_a_line(next.kind) &&
       !continues_a_block(next.kind))
-    error({next.begin, next.end}, "this line's indentation fits no block around it",
-          "the blocks around it begin in columns " + std::to_string(around.column + 1) + " and " +
+    error({next.begin, next.end}, "this line's indentation does not match any enclosing block",
+          "the enclosing blocks begin in columns " + std::to_string(around.column + 1) + " and " +
               std::to_string(column + 1));
 }
 
@@ -68,7 +68,7 @@ void Parser::tab_in_indentation(const Token& where) {
     for (std::uint32_t i = each.begin - each.column; i < each.begin; ++i)
       if (source_->text()[i] == '\t') edits.push_back({{i, i + 1}, "    "});
   }
-  mistake({where.begin - where.column, where.begin}, "a tab in the indentation", "indent with spaces", std::move(edits));
+  mistake({where.begin - where.column, where.begin}, "tabs are not allowed in indentation", "indent with spaces", std::move(edits));
 }
 
 void Parser::block_lines(Items& out, Line line) {
@@ -93,17 +93,17 @@ void Parser::block_lines(Items& out, Line line) {
           bool of_try = next.kind == Tok::word_catch_ || next.kind == Tok::word_finally_;
           if (next.kind == Tok::word_else_ && token_at(at_ + 1).kind == Tok::fat_arrow) {
             Span span{next.begin, next.end};
-            error(span, "expected a pattern, found `else`", "the arm for everything else is `_ => ..`", {{span, "_"}});
+            error(span, "expected a pattern, found `else`", "write the default arm as `_ => ..`", {{span, "_"}});
             return;
           }
           error({next.begin, next.end}, std::string("no ") + (of_try ? "`try`" : "`if`") + " begins in the column of this " +
                                             std::string(spelling_of(next.kind)),
-                "write it in the column of the statement that it goes on with");
+                "align it with the statement that it continues");
         } else if (tab_said_) {
           panic_ = true;
         } else {
-          error({next.begin, next.end}, "this line is indented deeper, but nothing opened a block",
-                "a block follows `:` or `=>`; a line that continues begins with `|` `.` or `,`");
+          error({next.begin, next.end}, "this line is indented, but the previous line does not open a block",
+                "open a block with `:` or `=>`, or begin a continuation line with `|`, `.` or `,`");
         }
       } else {
         after_statement();
@@ -186,19 +186,19 @@ void Parser::check_unreachable(const Items& statements, bool one_line) {
     if (leaves.is(Kind::return_)) word = "return";
     if (leaves.is(Kind::raise)) word = "raise";
     if (word.empty()) continue;
-    std::string message = "this never runs: `" + std::string(word) + "` before it leaves the block";
+    std::string message = "this statement is unreachable: the preceding `" + std::string(word) + "` leaves the block";
     Span span = statements[i + 1]->span;
     Diagnostic* made = nullptr;
     if (one_line && mode_.statement < tokens_.size()) {
       std::uint32_t begin = tokens_[mode_.statement].begin;
       std::string inner = source_text({begin, leaves.span.end});
-      std::string advice = "for the statement after it, write brackets";
+      std::string advice = "put the preceding statement in parentheses to end its block";
       if (inner.size() <= 60 && inner.find('\n') == std::string::npos) advice = "write `(" + inner + ");` before it";
       made = mistake(span, message, advice, {{{begin, begin}, "("}, {{leaves.span.end, leaves.span.end}, ")"}});
     } else {
       made = mistake(span, message, "delete it, or indent it less");
     }
-    if (made) made->notes.push_back({source_, leaves.span, "leaves here"});
+    if (made) made->notes.push_back({source_, leaves.span, "the block is left here"});
     return;
   }
 }

@@ -78,7 +78,7 @@ const Node* Parser::pattern_literal() {
   advance();
   const Node* high = literal_ahead() || see(Tok::minus) ? signed_literal() : none();
   if (!*high && (is_inclusive || !*low || see(Tok::name)))
-    error_here("the ends of a range in a pattern are written out", "compare with other values in a guard: `n if n in 0..limit`");
+    error_here("the bounds of a range in a pattern must be literals", "compare with other values in a guard: `n if n in 0..limit`");
   if (panic_) return none();
   Node* made = make(Kind::pat_range, from(first), {}, {low, high});
   made->number = is_inclusive;
@@ -104,7 +104,7 @@ const Node* Parser::pattern_atom(bool typed) {
       closer = Tok::close_brace;
       break;
     case Tok::string_open:
-      error_here("a string in a pattern has no \\( )", "compare in a guard: `s if s == ..`");
+      error_here("a string in a pattern cannot contain `\\(..)`", "compare in a guard: `s if s == ..`");
       return none();
     default:
       unexpected("a pattern");
@@ -118,7 +118,7 @@ const Node* Parser::pattern_atom(bool typed) {
   while (!panic_ && !see(closer)) {
     std::uint32_t item = at_;
     if (see(Tok::spread) && closer != Tok::close_paren) {
-      if (rest) error_here("a second `...` in one pattern", "one takes the rest: name the elements before and after it");
+      if (rest) error_here("a pattern can contain only one `...`", "keep one `...` for the rest, and name the elements before and after it");
       rest = true;
       items.push_back(rest_pattern());
     } else if (closer == Tok::close_brace) {
@@ -129,7 +129,7 @@ const Node* Parser::pattern_atom(bool typed) {
       if (take(Tok::colon))
         of_field = pattern(true);
       else if (is_name && is_capitalised(key))
-        error(from(item), "a capitalised name never binds", "write `" + std::string(key) + ": ` and a name that begins with a small letter");
+        error(from(item), "a capitalised name in a pattern cannot bind a variable", "write `" + std::string(key) + ": ` and a name that begins with a lowercase letter");
       else if (is_name)
         of_field = key == "_" ? make(Kind::pat_wild, from(item)) : make(Kind::pat_bind, from(item), key, {none()});
       else
@@ -171,7 +171,7 @@ const Node* Parser::pattern_name(bool typed) {
   // `_: "none"` is an arm with the wrong sign, which is said where the arm expects its arrow.
   bool type_follows = typed && see(Tok::colon) && begins_type(token_at(at_ + 1).kind);
   if (type_follows && is_capitalised(text)) {
-    error(from(first), "a capitalised name never binds", "begin it with a small letter");
+    error(from(first), "a capitalised name in a pattern cannot bind a variable", "begin it with a lowercase letter");
     return none();
   }
   if (type_follows) {

@@ -15,8 +15,8 @@ const Node* Parser::postfix_of(const Node* node, std::uint32_t first) {
       case Tok::dot:
       case Tok::safe_dot:
         if (token().line_first && handled_ != at_ && !stack_.back().bracket && mode_.pipe_line) {
-          error_here("a line that begins with `.` after one that begins with `|`",
-                     "put the lines above in brackets, or write it at the end of the line above");
+          error_here("a line that begins with `.` cannot follow a line that begins with `|`",
+                     "put the lines above in parentheses, or write it at the end of the line above");
           return none();
         }
         node = member(node, first);
@@ -46,9 +46,9 @@ const Node* Parser::member(const Node* object, std::uint32_t first) {
   advance();
   if (!see(Tok::name) && !is_word(look())) {
     if (see(Tok::int_number) || see(Tok::float_number))
-      error_here("expected a name after `.`, found " + found(), "items are taken by `[0]`; a number begins with a digit: 0.5");
+      error_here("expected a name after `.`, found " + found(), "write `[0]` to get an item; a number must begin with a digit, as in `0.5`");
     else if (see(Tok::open_square))
-      error_here("expected a name after `.`, found " + found(), "an item is taken by `xs[0]`, and a function that takes it is `x => x[0]`");
+      error_here("expected a name after `.`, found " + found(), "write `xs[0]` to get an item, or `x => x[0]` for a function that gets it");
     else
       unexpected("a name after `.`");
     return none();
@@ -111,14 +111,14 @@ void Parser::python_slice(std::uint32_t first) {
   Span span{token().begin, token().end};
   const Token& closer = tokens_[tokens_[first - 1].match];
   std::string text = source_text({tokens_[first].begin, closer.begin});
-  std::string advice = text == "::-1" ? "backwards is `reverse(xs)`" : "a slice is written with `..`: xs[1..3]";
+  std::string advice = text == "::-1" ? "to reverse a list, write `reverse(xs)`" : "a slice is written with `..`: xs[1..3]";
   std::vector<Edit> edits;
   if (text.find(':') == text.rfind(':') && text.size() <= quoted_max && text.find('\n') == std::string::npos) {
     text.replace(text.find(':'), 1, "..");
     advice = "write `[" + text + "]`";
     edits.push_back({span, ".."});
   }
-  error(span, "a slice is not written with `:`", advice, std::move(edits));
+  error(span, "slices use `..`, not `:`", advice, std::move(edits));
 }
 
 // At `(`.
@@ -145,7 +145,7 @@ const Node* Parser::argument() {
   if ((see(Tok::name) || is_word(look())) && (colon || equals) && !block) {
     std::string_view name = token().text;
     if (!see(Tok::name) && (equals || !see(Tok::word_else_))) {
-      error_here("the reserved word " + found() + " cannot name an argument", "take another name for the parameter");
+      error_here("the reserved word " + found() + " cannot be used as an argument name", "choose another name for the parameter");
       return none();
     }
     advance();
@@ -156,7 +156,7 @@ const Node* Parser::argument() {
     const Node* value = expression();
     if (equals && !panic_) {
       std::string shown = value->span.end - value->span.begin > quoted_max ? ".." : source_text(value->span);
-      mistake(span, "an argument is named with `:`", "write `" + std::string(name) + ": " + shown + "`", {{wide, blank ? ":" : ": "}});
+      mistake(span, "named arguments use `:`, not `=`", "write `" + std::string(name) + ": " + shown + "`", {{wide, blank ? ":" : ": "}});
     }
     return make(Kind::named_arg, from(first), name, {value});
   }

@@ -31,7 +31,7 @@ Node* Parser::literal() {
   advance();
   switch (kind) {
     case Tok::int_number: {
-      if (raw.magnitude >> 63) error(span, "this number does not fit into an Int", "an Int goes up to 9223372036854775807");
+      if (raw.magnitude >> 63) error(span, "this number does not fit into an Int", "the largest Int is 9223372036854775807");
       Node* made = make(Kind::int_lit, span, raw.text);
       made->number = static_cast<std::int64_t>(raw.magnitude);
       return made;
@@ -67,7 +67,7 @@ const Node* Parser::primary() {
   // fn(A) -> B as a value is the type.
   if (kind == Tok::word_fn && token_at(at_ + 1).kind == Tok::open_paren && token_at(group_end(at_ + 1)).kind == Tok::arrow) return type_function();
   if (opens_block(kind) && mode_.header) {
-    error_here("a block in the head of another", "put it in brackets");
+    error_here("a block cannot begin in the header of another block", "put it in parentheses");
     return none();
   }
   switch (kind) {
@@ -131,21 +131,21 @@ const Node* Parser::expected_expression() {
   std::string advice;
   if (!panic_ && token().kind != Tok::bad && foreign_here(wanted)) return none();
   if (see(Tok::word_else_) || see(Tok::word_elif_)) {
-    error_here(found() + " without an `if`", "an `if ..:` stands before it");
+    error_here(found() + " without an `if`", "write an `if ..:` before it");
     return none();
   }
   if (see(Tok::word_catch_) || see(Tok::word_finally_)) {
-    error_here(found() + " without a `try`", "a `try: ..` stands before it");
+    error_here(found() + " without a `try`", "write a `try: ..` before it");
     return none();
   }
   if (see(Tok::spread))
-    advice = "`...` spreads inside brackets";
+    advice = "`...` can only be used inside brackets";
   else if (see(Tok::plus))
-    advice = "a number needs no `+`";
+    advice = "there is no unary `+`; delete it";
   else if (after_operator && !see(Tok::bad) && (previous().kind == Tok::dots || previous().kind == Tok::dots_equal))
-    advice = "a range has two ends: `0..n`";
+    advice = "a range needs a start and an end: `0..n`";
   else if (after_operator && !see(Tok::bad))
-    advice = "a value stands on both sides of an operator";
+    advice = "this operator needs a value on both sides";
   if (advice.empty())
     unexpected(wanted);
   else
@@ -167,7 +167,7 @@ const Node* Parser::interpolation() {
     open_bracket();
     bracket_mode();
     if (at_ == match) {
-      error({previous().end - 2, previous().end}, "`\\(` `)` holds no expression", "write an expression, or `\\\\(` for the characters");
+      error({previous().end - 2, previous().end}, "the interpolation `\\()` is empty", "write an expression, or `\\\\(` for a literal backslash and parenthesis");
       return none();
     }
     const Node* value = expression();
@@ -192,7 +192,7 @@ const Node* Parser::field_fn() {
   Span nowhere{token().begin, token().begin};
   const Node* it = make(Kind::name, nowhere, "it");
   if (token_at(at_ + 1).kind == Tok::int_number && token_at(at_ + 1).begin == token().end) {
-    error({token().begin, token_at(at_ + 1).end}, "a number begins with a digit", "write `0." + source_text({token_at(at_ + 1).begin, token_at(at_ + 1).end}) + "`",
+    error({token().begin, token_at(at_ + 1).end}, "a number must begin with a digit", "write `0." + source_text({token_at(at_ + 1).begin, token_at(at_ + 1).end}) + "`",
           {{{token().begin, token().begin}, "0"}});
     return none();
   }

@@ -57,13 +57,13 @@ const Node* Parser::statement_of_expression(std::uint32_t first, std::string_vie
       return none();
     }
   if (several && (!plain || left->kids.empty())) {
-    error_here("several names are assigned by `=` only", "write an assignment for each");
+    error_here("only `=` can assign to several variables at once", "write a separate assignment for each variable");
     return none();
   }
   advance_joined();
   const Node* value = rhs();
   if (see(Tok::assign)) {
-    error_here("assignments do not chain", "write two: `b = ..; a = b`");
+    error_here("assignments cannot be chained", "write two assignments: `b = ..; a = b`");
     return none();
   }
   if (panic_) return none();
@@ -86,7 +86,7 @@ const Node* Parser::rhs() {
   Items items{node};
   while (take(Tok::comma)) {
     if (ends_statement() && !panic_) {
-      error_here("expected an expression after `,`", "a line that continues a list begins with `,`");
+      error_here("expected an expression after `,`", "to continue on the next line, move the `,` to the start of that line");
       return none();
     }
     items.push_back(expression());
@@ -101,15 +101,15 @@ bool Parser::is_place(const Node& node) const {
 }
 
 void Parser::bad_target(const Node& node) {
-  std::string advice = "a target is a variable, followed by fields and indices";
+  std::string advice = "assign to a variable, optionally followed by fields and indices";
   if (node.is(Kind::binary) || node.is(Kind::compare_chain)) advice = "`==` compares; " + advice;
   if (node.is(Kind::slice)) advice = "a slice cannot be assigned to";
   if (node.is(Kind::list) && node.size() > 1 && std::ranges::all_of(node.kids, [&](const Node* each) { return is_place(*each); })) {
     const std::string names = source_text({node[0].span.begin, node.kids.back()->span.end});
-    error(node.span, "cannot assign to this", "write `" + names + " = ..`", {{node.span, names}});
+    error(node.span, "cannot assign to this expression", "write `" + names + " = ..`", {{node.span, names}});
     return;
   }
-  error(node.span, "cannot assign to this", advice);
+  error(node.span, "cannot assign to this expression", advice);
 }
 
 // ------------------------------------------------------------------- targets inside brackets
@@ -169,25 +169,25 @@ const Node* Parser::typed_assign(std::string_view doc) {
   std::uint32_t first = at_;
   const Node* name = make(Kind::name, {token().begin, token().end}, token().text);
   if (name->text == "except") {
-    error(name->span, "`except:` opens no block", "write `catch e:`", {{name->span, "catch e"}});
+    error(name->span, "`except:` does not open a block", "write `catch e:`", {{name->span, "catch e"}});
     return none();
   }
   advance();
   advance();
   if (token().kind == Tok::assign && token().begin == previous().end) {
     Span span{previous().begin, token().end};
-    error(span, "`:=` is not needed", "write `=`", {{span, "="}});
+    error(span, "`:=` is not an operator", "write `=`", {{span, "="}});
     return none();
   }
   if (ends_statement()) {
-    error(name->span, "`" + std::string(name->text) + ":` opens no block",
-          "blocks follow if elif else for while match select try catch finally fn");
+    error(name->span, "`" + std::string(name->text) + ":` does not open a block",
+          "a block can follow `if`, `elif`, `else`, `for`, `while`, `match`, `select`, `try`, `catch`, `finally` or `fn`");
     return none();
   }
   const Node* declared = type();
   if (!see(Tok::assign)) {
     if (!panic_ && ends_statement())
-      error_here("a name with a type needs a value", "write `" + source_text(from(first)) + " = ..`");
+      error_here("a variable with a type annotation needs a value", "write `" + source_text(from(first)) + " = ..`");
     else
       unexpected("`=` after the type");
     return none();
@@ -261,7 +261,7 @@ const Node* Parser::assertion() {
 const Node* Parser::test() {
   std::uint32_t first = at_;
   if (bodies_ > 0 || bracket_depth_ > 0) {
-    error({token().begin, token().end}, "a test stands by itself, not inside of something", "move it to the beginning of a line");
+    error({token().begin, token().end}, "a test must be declared at the top level", "move it out of the enclosing block or brackets");
     return none();
   }
   advance();
@@ -278,7 +278,7 @@ void Parser::after_statement() {
   if (foreign_choice() || foreign_format() || foreign_lambda() || foreign_operator() || foreign_declaration() || foreign_statement()) return;
   if (see(Tok::foreign_step)) {
     Span span{token().begin, token().end};
-    error(span, "`++` is not an operator", "write `+= 1`; strings and lists join with `+`", {{span, " += 1"}});
+    error(span, "`++` is not an operator", "write `+= 1` to increment, or use `+` to concatenate strings and lists", {{span, " += 1"}});
     return;
   }
   if (see(Tok::fat_arrow)) {
@@ -286,11 +286,11 @@ void Parser::after_statement() {
     return;
   }
   if (see(Tok::word_else_) || see(Tok::word_elif_)) {
-    error_here(found() + " without an `if`", "an `if ..:` stands before it");
+    error_here(found() + " without an `if`", "write an `if ..:` before it");
     return;
   }
   if (see(Tok::word_catch_) || see(Tok::word_finally_)) {
-    error_here(found() + " without a `try`", "a `try: ..` stands before it");
+    error_here(found() + " without a `try`", "write a `try: ..` before it");
     return;
   }
   unexpected("the end of the statement");

@@ -72,7 +72,7 @@ const Node* Parser::type_atom() {
     default:
       if (token().kind == Tok::end_of_text && operand_at_ == at_) wants_more = diagnostics.empty();
       if (!panic_ && see(Tok::open_square))
-        error_here("expected a type, found `[`", "the type of a list is List[T], of a map Map[K, V]");
+        error_here("expected a type, found `[`", "write `List[T]` for a list, or `Map[K, V]` for a map");
       else
         unexpected("a type");
       return none();
@@ -97,7 +97,7 @@ const Node* Parser::type_field() {
   if (!expect(Tok::colon, " after the field's name")) return none();
   const Node* declared = type();
   if (see(Tok::assign))
-    error_here("a field has no default", "a function that makes the value can have one: `fn make(" + source_text(from(first)) + " = ..): ..`");
+    error_here("fields cannot have default values", "put the default in a function that constructs the value: `fn make(" + source_text(from(first)) + " = ..): ..`");
   return make(Kind::type_field, from(first), key, {declared});
 }
 
