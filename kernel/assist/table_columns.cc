@@ -179,7 +179,7 @@ std::vector<syntax::Diagnostic> misspelt_columns(const syntax::SourcePtr& source
     if (!of.are_all || std::ranges::count(of.names, name)) return;
     std::string advice;
     for (std::size_t i = 0; i < of.names.size() && i <= listed_max; ++i)
-      advice += (i == 0 ? "they have " : ", ") + (i < listed_max ? of.names[i] : "..");
+      advice += (i == 0 ? "the columns are " : ", ") + (i < listed_max ? of.names[i] : "..");
     std::vector<syntax::Edit> edits;
     if (const std::string near = types::nearest_name(name, of.names); !near.empty()) {
       advice = "did you mean `" + near + "`?";

@@ -84,7 +84,7 @@ struct Decoder {
 
   bool read_text(Datum& to, DatumKind kind) {
     std::string_view text;
-    if (!read_sized(bytes, text)) return fail("a text is cut off");
+    if (!read_sized(bytes, text)) return fail("a string is cut off");
     if (!charge(text.size() + (text.empty() ? 0 : sizeof(Buffer)))) return false;
     to.kind = kind;
     if (keeps) to.text = Text(text);
@@ -140,7 +140,7 @@ struct Decoder {
       if (!structure) return fail("a value's type is malformed");
       held = *structure;
       if (held->kind == TypeKind::any || held->kind == TypeKind::union_ || held->kind == TypeKind::never)
-        return fail("a boxed value has a type that no value has");
+        return fail("a boxed value does not have a concrete type");
     } else {
       std::uint64_t member = 0;
       if (!read_varint(bytes, member) || member >= type->args.size()) return fail("a union's member is unknown");
@@ -154,7 +154,7 @@ struct Decoder {
   }
 
   bool read(const Type* type, Datum& to, std::size_t level) {
-    if (level >= levels_max) return fail("a value is nested too deep");
+    if (level >= levels_max) return fail("a value is nested too deeply");
     ++level;
     switch (type->kind) {
       case TypeKind::never: return fail("no value has the type Never");

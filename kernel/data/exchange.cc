@@ -93,7 +93,7 @@ struct JsonWriter {
           return true;
         }
         [[fallthrough]];
-      default: return fail("a " + types::show(key.type) + " is no key of a JSON object");
+      default: return fail("a " + types::show(key.type) + " cannot be the key of a JSON object");
     }
   }
 
@@ -110,18 +110,18 @@ struct JsonWriter {
   }
 
   bool write(const Type* declared, const Datum& whole, unsigned level) {
-    if (level > written_levels_max) return fail("a value is nested too deep for JSON");
+    if (level > written_levels_max) return fail("a value is nested too deeply for JSON");
     cancellable_work(sizeof(Datum), text.size());
     ++level;
     const auto [type, held] = part_of(declared, whole);
     const Datum& value = *held;
-    if (value.kind == DatumKind::handle) return fail("`" + show(type, value) + "` has no form in JSON");
+    if (value.kind == DatumKind::handle) return fail("`" + show(type, value) + "` cannot be represented in JSON");
     switch (type->kind) {
       case TypeKind::none: text += "null"; return true;
       case TypeKind::boolean: text += value.integer ? "true" : "false"; return true;
       case TypeKind::int_: text += std::to_string(value.integer); return true;
       case TypeKind::float_: {
-        if (!std::isfinite(value.real)) return fail("JSON has no " + show(type, value));
+        if (!std::isfinite(value.real)) return fail("JSON cannot represent " + show(type, value));
         text += show(type, value);
         return true;
       }
@@ -164,7 +164,7 @@ struct JsonWriter {
         }
         return write_fields(constructor.fields, constructor.types, value, !type->decl->is_sum, level);
       }
-      default: return fail("a " + types::show(type) + " has no form in JSON");
+      default: return fail("a " + types::show(type) + " cannot be represented in JSON");
     }
   }
 };
@@ -280,7 +280,7 @@ struct TableWriter {
 
   bool write(Part whole) {
     if (whole.value->kind == DatumKind::handle) {
-      fault = "`" + show(whole.type, *whole.value) + "` is no table";
+      fault = "`" + show(whole.type, *whole.value) + "` is not a table";
       return false;
     }
     if (whole.type->kind == TypeKind::none) return true;

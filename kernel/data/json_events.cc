@@ -43,7 +43,7 @@ struct Handler {
   bool RawNumber(const char* text, rapidjson::SizeType size, bool) {
     const char* const end = text + size;
     const std::string_view number(text, size);
-    if (end[-1] > '9') return unusual(number, "is no number in JSON");
+    if (end[-1] > '9') return unusual(number, "is not a valid JSON number");
     if (number.find_first_of(".eE") == std::string_view::npos) {
       std::int64_t whole = 0;
       const auto [stopped, error] = std::from_chars(text, end, whole);
@@ -57,7 +57,7 @@ struct Handler {
   }
   bool String(const char* text, rapidjson::SizeType size, bool) { return events.text({text, size}), true; }
   bool StartObject() {
-    if (++levels > json_levels_max) return stop("the text is nested too deep");
+    if (++levels > json_levels_max) return stop("the input is nested too deeply");
     if (levels > 1 || !goes_on) events.begin_object();
     return true;
   }
@@ -67,7 +67,7 @@ struct Handler {
     return true;
   }
   bool StartArray() {
-    if (++levels > json_levels_max) return stop("the text is nested too deep");
+    if (++levels > json_levels_max) return stop("the input is nested too deeply");
     if (levels > 1 || !goes_on) events.begin_list();
     return true;
   }
@@ -123,7 +123,7 @@ std::expected<void, JsonError> parse(char* text, std::size_t size, std::size_t b
 // A NUL would end the text for the parser: no JSON holds one.
 std::expected<void, JsonError> prepare(char* text, std::size_t size) {
   if (const void* nul = std::memchr(text, 0, size))
-    return std::unexpected(JsonError{static_cast<std::size_t>(static_cast<const char*>(nul) - text), "a NUL stands in the text, as in UTF-16 without a byte order mark"});
+    return std::unexpected(JsonError{static_cast<std::size_t>(static_cast<const char*>(nul) - text), "the input contains a NUL byte; it may be UTF-16 without a byte order mark"});
   if (size >= 3 && std::memcmp(text, "\xef\xbb\xbf", 3) == 0) std::memset(text, ' ', 3);
   return {};
 }
@@ -133,14 +133,14 @@ bool is_space(char c) { return c == ' ' || c == '\n' || c == '\r' || c == '\t'; 
 // What people write that is no JSON, and what JSON has for it; empty when that cannot be told.
 std::string_view advice(std::string_view text, std::size_t at) {
   const std::string_view here = text.substr(at);
-  if (here.empty()) return "the text ends before the value does";
-  if (here.starts_with('\'')) return "JSON writes texts and names in double quotes";
+  if (here.empty()) return "the input ends in the middle of a value";
+  if (here.starts_with('\'')) return "JSON strings and keys must be in double quotes";
   if (here.starts_with("//") || here.starts_with("/*") || here.starts_with('#')) return "JSON has no comments";
   if (here.starts_with("```")) return "the lines with ``` are Markdown, not JSON; remove them";
-  if (here.starts_with("True") || here.starts_with("False") || here.starts_with("None")) return "JSON writes true, false and null";
+  if (here.starts_with("True") || here.starts_with("False") || here.starts_with("None")) return "JSON uses true, false and null";
   std::string_view before = text.substr(0, at);
   while (!before.empty() && is_space(before.back())) before.remove_suffix(1);
-  if ((here[0] == ']' || here[0] == '}') && before.ends_with(',')) return "no comma stands before the bracket that closes";
+  if ((here[0] == ']' || here[0] == '}') && before.ends_with(',')) return "JSON does not allow a comma before a closing bracket";
   return {};
 }
 

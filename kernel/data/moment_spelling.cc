@@ -232,11 +232,11 @@ std::string moment_advice(const types::Type* type, std::string_view text, DayOrd
     return layout.empty() ? "" : fmt::format("; time.parseAs(text, \"{}\") reads this string", layout);
   }
   if (spelt->civil_day(own_order(*spelt, order)))
-    return is_time(type) ? "; a time.Time lies between the years 1677 and 2262"
+    return is_time(type) ? "; a time.Time must be between the years 1677 and 2262"
                          : "; it has a time of day, so its type is time.Time";
   if (!spelt->civil_day(DayOrder::day_first) && !spelt->civil_day(DayOrder::month_first)) return {};
   if (order == DayOrder::unknown)
-    return "; the column does not settle whether the day or the month comes first: add `dayFirst: True` or "
+    return "; the column does not show whether the day or the month comes first: add `dayFirst: True` or "
            "`dayFirst: False`";
   return fmt::format("; the {} comes first in this column", order == DayOrder::day_first ? "day" : "month");
 }

@@ -60,8 +60,8 @@ class Reader {
   }
 
   bool read(const Node& node, const Type* wanted, TypedDatum& to, unsigned level) {
-    if (level > read_levels_max) return fail(node, "the value is nested too deep");
-    if (steps_ == 0) return fail(node, "too much is left open by the types that are wanted");
+    if (level > read_levels_max) return fail(node, "the value is nested too deeply");
+    if (steps_ == 0) return fail(node, "the expected type allows too many alternatives to try");
     --steps_;
     cancellable_work(sizeof(Datum));
     if (wanted && wanted->kind == TypeKind::any) {
@@ -103,14 +103,14 @@ class Reader {
         break;
       default: break;
     }
-    return spells_type(node) ? read_type_value(node, to) : fail(node, "this is no constructor of a value");
+    return spells_type(node) ? read_type_value(node, to) : fail(node, "this is not a literal or a constructor");
   }
 
  private:
   bool read_type_value(const Node& node, TypedDatum& to) {
     const Type* found = read_type(node, declared_, types_);
     if (types_ > read_text_types_max) return made(node);
-    if (!found) return fail(node, "this is no constructor of a value, and no type that is known here");
+    if (!found) return fail(node, "this is not a literal, a constructor or a known type");
     const Type* type = types::unary_of(TypeKind::type_value, found);
     if (to.type && to.type != type) return misfits(node, to.type, type);
     to.type = type;
@@ -136,7 +136,7 @@ class Reader {
   }
 
   bool made(const Node& node) {
-    if (++types_ > read_text_types_max) return fail(node, "the text has too many different shapes");
+    if (++types_ > read_text_types_max) return fail(node, "the input contains too many different types");
     return true;
   }
 
@@ -168,18 +168,18 @@ class Reader {
   }
 
   bool read_negative(const Node& node, TypedDatum& to) {
-    if (node.text != "-") return fail(node, "this is no constructor of a value");
+    if (node.text != "-") return fail(node, "this is not a literal or a constructor");
     const Node& of = node[0];
     TypedDatum value;
     bool is_number = of.is(Kind::int_lit) || of.is(Kind::float_lit) || of.is(Kind::duration_lit) || of.is(Kind::member);
-    if (!is_number) return fail(node, "this is no constructor of a value");
+    if (!is_number) return fail(node, "this is not a literal or a constructor");
     value.type = to.type;
     const Type* wanted = to.type;
     if (!read(of, wanted, value, 0)) return false;
     if (value.type->kind == TypeKind::float_) return simple(node, TypeKind::float_, Datum::of_float(-value.value.real), to);
     if (value.type->kind == TypeKind::int_ || value.type->kind == TypeKind::duration)
       return simple(node, value.type->kind, Datum::of_int(-value.value.integer), to);
-    return fail(node, "this is no constructor of a value");
+    return fail(node, "this is not a literal or a constructor");
   }
 
   static bool whole(const Node& node, std::int64_t& value) {
@@ -191,7 +191,7 @@ class Reader {
 
   bool read_range(const Node& node, TypedDatum& to) {
     std::int64_t from = 0, end = 0;
-    if (!whole(node[0], from) || !whole(node[1], end)) return fail(node, "a range goes from an Int to an Int");
+    if (!whole(node[0], from) || !whole(node[1], end)) return fail(node, "the bounds of a range must be Ints");
     if (node.number == 1 && end != std::numeric_limits<std::int64_t>::max()) ++end;
     return simple(node, TypeKind::range, Datum::of_items({Datum::of_int(from), Datum::of_int(end)}), to);
   }
@@ -265,7 +265,7 @@ class Reader {
     std::vector<TypedDatum> parts;
     for (const Node* entry : node.kids) {
       if (entry->is(Kind::none)) continue;
-      if (!entry->is(Kind::map_entry)) return fail(*entry, "this is no constructor of a value");
+      if (!entry->is(Kind::map_entry)) return fail(*entry, "this is not a literal or a constructor");
       for (std::size_t i = 0; i < 2; ++i) {
         TypedDatum part;
         if (!read((*entry)[i], wanted ? wanted->args[i] : nullptr, part, level + 1)) return false;
@@ -277,7 +277,7 @@ class Reader {
       if (!made(node)) return false;
       const Type* any = types::basic(TypeKind::any);
       const Type* key = parts.empty() ? types::basic(TypeKind::string) : join(parts, 0, 2);
-      if (!types::is_hashable(key)) return fail(node, "a " + types::show(key) + " is no key of a Map");
+      if (!types::is_hashable(key)) return fail(node, "a " + types::show(key) + " cannot be the key of a Map");
       to.type = types::map_of(key, parts.empty() ? any : join(parts, 1, 2));
     }
     std::vector<Datum> items;
@@ -297,7 +297,7 @@ class Reader {
     std::unordered_set<std::string_view> seen;
     for (std::size_t i = 0; i < node.size(); ++i) {
       const Node& field = node[i];
-      if (!field.is(Kind::record_field)) return fail(field, "this is no constructor of a value");
+      if (!field.is(Kind::record_field)) return fail(field, "this is not a literal or a constructor");
       if (!seen.insert(field.text).second) return fail(field, "the field `" + std::string(field.text) + "` is given twice");
       std::size_t place = i;
       if (wanted) {
@@ -321,7 +321,7 @@ class Reader {
     if (callee.is(Kind::name)) return read_named(node, std::string(callee.text), wanted, to, level);
     if (callee.is(Kind::member) && callee[0].is(Kind::name))
       return read_named(node, std::string(callee[0].text) + "." + std::string(callee.text), wanted, to, level);
-    return fail(node, "this is no constructor of a value");
+    return fail(node, "this is not a literal or a constructor");
   }
 
   bool read_named(const Node& node, const std::string& name, const Type* wanted, TypedDatum& to, unsigned level) {
@@ -336,10 +336,10 @@ class Reader {
       if (wrong_kind(node, wanted, TypeKind::named, "value made by " + name)) return false;
       for (std::uint32_t tag = 0; tag < wanted->constructors.size(); ++tag)
         if (std::string(prefix_of(wanted)) + std::string(wanted->constructors[tag].name) == name) found = {wanted, tag};
-      if (!found.type) return fail(node, "expected " + types::show(wanted) + ", which is not made by `" + name + "`");
+      if (!found.type) return fail(node, "expected " + types::show(wanted) + ", which has no constructor `" + name + "`");
     } else {
       auto known = known_.find(name);
-      if (known == known_.end()) return fail(node, "`" + name + "` is no constructor that is known here");
+      if (known == known_.end()) return fail(node, "`" + name + "` is not a known constructor");
       found = known->second;
     }
     const types::Constructor& constructor = found.type->constructors[found.tag];
@@ -352,7 +352,7 @@ class Reader {
         place = static_cast<std::size_t>(std::find(constructor.fields.begin(), constructor.fields.end(), arg->text) - constructor.fields.begin());
         arg = arg->kids[0];
       }
-      if (place >= items.size() || given[place]) return fail(*arg, "`" + name + "` does not take this");
+      if (place >= items.size() || given[place]) return fail(*arg, "`" + name + "` does not take this argument");
       TypedDatum part;
       if (!read(*arg, constructor.types[place], part, level + 1)) return false;
       items[place] = std::move(part.value);
@@ -381,16 +381,16 @@ std::string placed(const syntax::Source& source, syntax::Span span, const std::s
 
 std::expected<TypedDatum, std::string> read_text(std::string_view text, std::span<const Type* const> known, const Type* wanted) {
   if (text.size() > read_text_bytes_max)
-    return std::unexpected("a text of " + std::to_string(text.size()) + " bytes is too long: " + std::to_string(read_text_bytes_max) + " are allowed");
+    return std::unexpected("a string of " + std::to_string(text.size()) + " bytes is too long: the limit is " + std::to_string(read_text_bytes_max) + " bytes");
   auto source = std::make_shared<syntax::Source>("data", std::string(text));
   syntax::Parsed parsed = syntax::parse(source);
   for (const syntax::Diagnostic& each : parsed.diagnostics)
     if (each.severity == syntax::Severity::error) return std::unexpected(placed(*source, each.span, each.message));
-  if (!parsed.tree) return std::unexpected("this is no value");
+  if (!parsed.tree) return std::unexpected("the input is not a valid value");
   const Node& root = *parsed.tree->root;
   if (root.size() != 1) {
-    if (root.size() == 0) return std::unexpected("there is no value in the text");
-    return std::unexpected(placed(*source, root[1].span, "one value is read, and here begins another statement"));
+    if (root.size() == 0) return std::unexpected("the input contains no value");
+    return std::unexpected(placed(*source, root[1].span, "expected a single value, but another statement begins here"));
   }
   const Node* node = root.kids[0];
   if (node->is(Kind::expr_stmt)) node = node->kids[0];

@@ -49,7 +49,7 @@ struct Fitting {
   std::string what;
 
   bool fail(const Type* type) {
-    if (what.empty()) what = "a value is no " + types::show(type);
+    if (what.empty()) what = "a value is not of type " + types::show(type);
     return false;
   }
 
@@ -73,7 +73,7 @@ struct Fitting {
 
   bool fits(const Type* type, const Datum& value, std::size_t levels) {
     if (levels == 0) {
-      what = "a value is nested too deep to be kept";
+      what = "a value is nested too deeply to be stored";
       return false;
     }
     --levels;
@@ -109,7 +109,7 @@ struct Fitting {
           if (!fits(type->args[i % 2], value.items[i], levels)) return false;
         return true;
       default:
-        what = types::show(type) + " lives in a running program only and cannot be kept";
+        what = types::show(type) + " exists only in a running program and cannot be stored";
         return false;
     }
   }
@@ -130,7 +130,7 @@ std::expected<Datum, std::string> zeros(std::span<const Type* const> types, std:
 }
 
 std::expected<Datum, std::string> zero(const Type* type, std::size_t levels, std::size_t& parts) {
-  if (levels == 0 || ++parts > zero_parts_max) return std::unexpected("its type has no value to start from: there is no end to it");
+  if (levels == 0 || ++parts > zero_parts_max) return std::unexpected("its type has no default value, because the value would be infinite or too large");
   --levels;
   switch (type->kind) {
     case TypeKind::none:
@@ -162,7 +162,7 @@ std::expected<Datum, std::string> zero(const Type* type, std::size_t levels, std
     }
     default: break;
   }
-  return std::unexpected("there is no " + types::show(type) + " to start from");
+  return std::unexpected("the type " + types::show(type) + " has no default value");
 }
 
 }  // namespace

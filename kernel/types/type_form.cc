@@ -257,7 +257,7 @@ struct Decoder {
       constructors.push_back({part.name, part.fields, part.types});
     }
     if (count == 0) return type;   // was written before its declaration was resolved
-    if (!decl->is_sum && count != 1) return fail("a record type has other than one constructor");
+    if (!decl->is_sum && count != 1) return fail("a record type must have exactly one constructor");
     set_constructors(type, constructors);
     if (!same(type->constructors, constructors)) return fail("a declaration differs from the one known by its fingerprint");
     return type;
@@ -293,7 +293,7 @@ struct Decoder {
     if (kind == TypeKind::tuple) return tuple_of(args);
     if (kind == TypeKind::union_) {
       const Type* type = union_of(args);
-      return type->kind == TypeKind::union_ && type->args.size() == args.size() ? type : fail("a union's members are not apart");
+      return type->kind == TypeKind::union_ && type->args.size() == args.size() ? type : fail("a union's members are not distinct");
     }
     if (args.size() != (kind == TypeKind::map ? 2u : 1u)) return fail("a type has the wrong number of arguments");
     if (kind == TypeKind::list) return list_of(args[0]);
@@ -302,7 +302,7 @@ struct Decoder {
   }
 
   const Type* read(std::size_t level) {
-    if (level >= levels_max) return fail("a type is nested too deep");
+    if (level >= levels_max) return fail("a type is nested too deeply");
     if (++types_read > types_max) return fail("a type has too many parts");
     if (bytes.empty()) return fail("a type is cut off");
     char letter = bytes[0];

@@ -111,7 +111,7 @@ bool grow_for_frame(Fibril& f, const code::FnCode* callee, const code::Instructi
     kill(f, ErrorKind::limit_exceeded, f.rare->stack_message);
     return false;
   }
-  return raise_error(f, ErrorKind::stack_overflow, fmt::format("calls nested without end in {}", callee->instance->name));
+  return raise_error(f, ErrorKind::stack_overflow, fmt::format("calls are nested too deeply in {}", callee->instance->name));
 }
 
 Heap& heap_of(Fibril& fibril) { return fibril.heap; }

@@ -37,7 +37,7 @@ do_native: {
   const FnCode::CallSite& site = code->call_sites[ins.b];
   f.pc = ip;
   if (!site.native) [[unlikely]]
-    RAISE(raise_error(f, ErrorKind::not_found, fmt::format("this node has no native word {}", site.name)));
+    RAISE(raise_error(f, ErrorKind::not_found, fmt::format("this node has no native function {}", site.name)));
   if (fuel < 0) goto out_of_fuel;
   std::int64_t spent = std::max(fuel, native_fuel_min);
   NativeCall call{f, f.heap, r + ins.a, site.arg_count, site.types, site.result, r + ins.c, spent};

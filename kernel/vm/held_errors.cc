@@ -26,8 +26,8 @@ namespace {
 
 // Why a text is no number, and how to have it as one. "" where it says none.
 std::string why_no_number(std::string_view text, data::CellFormat format) {
-  if (format == data::missing_cell) return "the cell " + quoted(text) + " stands for a missing number: csv({column: Float?}) reads it as None";
-  if (data::is_code_cell(format)) return "the cell " + quoted(text) + " is a code, which makes its column one of texts: csv({column: Int}) reads numbers";
+  if (format == data::missing_cell) return "the cell " + quoted(text) + " marks a missing number: csv({column: Float?}) reads it as None";
+  if (data::is_code_cell(format)) return "the cell " + quoted(text) + " is a code, so its column is read as strings: csv({column: Int}) reads it as numbers";
   data::CellNumber number;
   if (!data::read_number(text, number)) {
     if (data::read_formatted(text, ',', number) && !data::read_formatted(text, '.', number))
@@ -35,8 +35,8 @@ std::string why_no_number(std::string_view text, data::CellFormat format) {
     if (data::read_formatted(text, '.', number)) return "`formatted: True` makes csv and typed read " + quoted(text) + " as a number";
     return format && data::may_mark_missing(text) ? "`missing: [" + quoted(text) + "]` makes csv and typed read it as a missing value" : "";
   }
-  if (!format) return quoted(text) + " is a text: Float.parse gives its number";
-  return "the cell " + quoted(text) + " is a text, as there are codes like 01001 in its column: csv({column: Int}) reads numbers";
+  if (!format) return quoted(text) + " is a string: Float.parse converts it to a number";
+  return "the cell " + quoted(text) + " is a string, because its column has codes like 01001: csv({column: Int}) reads it as numbers";
 }
 
 }  // namespace
@@ -62,13 +62,13 @@ std::string about_text(Slot boxed) {
   const Held x = held(boxed);
   const std::string about = about_number_text(boxed);
   const bool names_it = x.type->kind != types::TypeKind::string || !why_no_number(text_of(x.value), cell_format(boxed)).empty();
-  return names_it ? about : "; " + quoted(text_of(x.value)) + " is a text" + about;
+  return names_it ? about : "; " + quoted(text_of(x.value)) + " is a string" + about;
 }
 
 std::string refused_in_sum(Slot boxed) {
   const std::string_view text = text_of(held(boxed).value);
   const std::string why = why_no_number(text, cell_format(boxed));
-  return "sums are of numbers" + (why.empty() ? ", and this is the text " + quoted(text) + about_origin(boxed) : about_origin(boxed) + "; " + why);
+  return "only numbers can be summed" + (why.empty() ? ", but found the string " + quoted(text) + about_origin(boxed) : about_origin(boxed) + "; " + why);
 }
 
 bool is_beside_code(Slot boxed) {
@@ -84,13 +84,13 @@ NativeStatus refuse_field(NativeCall& call, Held x, std::string_view name) {
       if (const MapEntry& entry = entries_of(x.value)[i]; entry.hash)
         keys.push_back(keys.size() < keys_max ? quoted(text_of(entry.key)) : "..");
   if (x.type->kind == types::TypeKind::list)
-    return call.raise(ErrorKind::type_error, fmt::format("a list has no field {0}: `map(.{0})` gives that of its items, and `flatten` before it those of a stream of lists", name));
+    return call.raise(ErrorKind::type_error, fmt::format("a list has no field {0}: use `map(.{0})` to get the field of each item; for a stream of lists, add `flatten` before it", name));
   for (const std::string_view field : types::field_names(x.type))
     if (words::lower(field) == words::lower(name))
       return call.raise(ErrorKind::type_error, fmt::format("a value of type {} has no field {}; it has {}, and letter case matters", types::show(x.type), name, field));
   if (data::is_moment(x.type))
     return call.raise(ErrorKind::type_error, fmt::format("a value of type {0} has no field {1}; a function is called as `.{1}()`", types::show(x.type), name));
-  const std::string known = keys.empty() ? "" : fmt::format("; its keys are {}; where one may be missing, get(\"{}\", ..) gives another value", fmt::join(keys, ", "), name);
+  const std::string known = keys.empty() ? "" : fmt::format("; its keys are {}; if the key may be missing, get(\"{}\", ..) returns a default", fmt::join(keys, ", "), name);
   return call.raise(ErrorKind::type_error, fmt::format("a value of type {} has no field {}{}", types::show(x.type), name, known));
 }
 

@@ -161,8 +161,8 @@ bool resume_stream(Fibril& f) {
   const FnCode* callee = code_of(fixed);
   const RestingFrame frame(fixed, callee->register_count);
   if (&stream_of(frame) != wanted) return true;
-  if (wanted->runs_) return raise_error(f, ErrorKind::value_error, "this stream ended with an error before: a stream is used once");
-  if (frame.rest(turn_rest) != wanted->turn_) return raise_error(f, ErrorKind::value_error, "this stream was used before: a stream is used once");
+  if (wanted->runs_) return raise_error(f, ErrorKind::value_error, "this stream has already ended with an error: a stream can be used only once");
+  if (frame.rest(turn_rest) != wanted->turn_) return raise_error(f, ErrorKind::value_error, "this stream was used before: a stream can be used only once");
 
   Slot* window = f.base + distance_to_callee(*f.code, *f.pc);
   Slot* r = f.base;

@@ -115,7 +115,7 @@ NativeStatus index(NativeCall& call) {
     auto at = static_cast<std::int64_t>(key.value);
     if (at < 0) at += count;
     if (at < 0 || at >= count)
-      return call.raise(ErrorKind::index_error, fmt::format("index {} of {} items", static_cast<std::int64_t>(key.value), count));
+      return call.raise(ErrorKind::index_error, fmt::format("index {} is out of range for {} items", static_cast<std::int64_t>(key.value), count));
     auto i = static_cast<std::uint32_t>(at);
     if (list) return done(call, boxed_part(call.heap, x.type->args[0], list_at(x.value, i)));
     return done(call, boxed_part(call.heap, x.type->args[i], field_slot(x.value, i)));
@@ -144,7 +144,7 @@ NativeStatus with_part(NativeCall& call) {
   const Held x = held(call.args[0]), key = held(call.args[1]);
   const bool is_map = x.type->kind == TypeKind::map, is_list = x.type->kind == TypeKind::list && key.type->kind == TypeKind::int_;
   const bool is_record = !types::field_names(x.type).empty() && key.type->kind == TypeKind::string;
-  if (!is_map && !is_list && !is_record) return cannot(call, x.type, fmt::format("has no part to change at a key of type {}", types::show(key.type)));
+  if (!is_map && !is_list && !is_record) return cannot(call, x.type, fmt::format("cannot be updated at a key of type {}", types::show(key.type)));
   const int at = is_record ? types::field_index(x.type, text_of(key.value)) : 0;
   if (at < 0) return refuse_field(call, x, text_of(key.value));
   share(x.value);
@@ -185,7 +185,7 @@ NativeStatus items(NativeCall& call) {
       count = static_cast<std::size_t>(length);
       break;
     }
-    default: return cannot(call, x.type, "cannot be walked through");
+    default: return cannot(call, x.type, "cannot be iterated over");
   }
   if (count == 0 && x.type->kind == TypeKind::list && x.type->args[0]->kind == TypeKind::record) return done(call, make_empty_table(call.heap, x.type->args[0]));
   call.fuel -= static_cast<std::int64_t>(count / 8);
@@ -319,8 +319,8 @@ NativeStatus membership(NativeCall& call, Slot item, Held in) {
     default: {
       Texts texts;
       if (texts.of(item, call.args[2])) found = texts.b.contains(texts.a);
-      else if (in.type->kind == TypeKind::string) return cannot(call, held(item).type, "is never in a String");
-      else return cannot(call, in.type, "contains nothing");
+      else if (in.type->kind == TypeKind::string) return cannot(call, held(item).type, "cannot be searched for in a String");
+      else return cannot(call, in.type, "cannot be searched with `in`");
     }
   }
   return result_of(call, types::basic(TypeKind::boolean), found);
@@ -332,7 +332,7 @@ std::string about_one(const NativeCall& call) {
   for (const auto& [one, other] : {std::pair(held(a), held(b)), std::pair(held(b), held(a))})
     if (data::is_moment(one.type) && other.type->kind == TypeKind::string)
       return cell_format(one.type == held(a).type ? b : a) ? "; `typed` converts a column of dates" + about_origin(one.type == held(a).type ? b : a)
-                                                           : "; a day is written time.date(2026, 1, 31), a time time.at(2026, 1, 31, 12, 30)";
+                                                           : "; write a date as time.date(2026, 1, 31), and a time as time.at(2026, 1, 31, 12, 30)";
   if ((data::is_moment(held(a).type) && !b) || (!a && data::is_moment(held(b).type))) return "; a value is missing: leave such rows out with `filter`";
   return is_number(held(a)) ? about_text(b) : is_number(held(b)) ? about_text(a) : "";
 }
@@ -472,7 +472,7 @@ NativeStatus binary(NativeCall& call) {
     const std::string number(a.type != string ? texts.a : b.type != string ? texts.b : "");
     for (Slot& operand : std::span(call.args + 1, 2)) operand = held(operand).type == string ? held(operand).value : make_string(call.heap, number);
     Slot joined = 0;
-    if (!op_concat(call.fibril, call.args + 1, 2, &joined)) return call.raise(ErrorKind::limit_exceeded, "the memory limit does not allow so long a text");
+    if (!op_concat(call.fibril, call.args + 1, 2, &joined)) return call.raise(ErrorKind::limit_exceeded, "the string would be larger than the memory limit allows");
     return result_of(call, string, joined);
   }
   return no_such(call, op, a, b);
@@ -480,7 +480,7 @@ NativeStatus binary(NativeCall& call) {
 
 // What stands in the place of a function that has more variables or calls than an instruction can name.
 NativeStatus too_large(NativeCall& call) {
-  return call.raise(ErrorKind::limit_exceeded, "this function is too large: more than 60,000 variables or calls in one");
+  return call.raise(ErrorKind::limit_exceeded, "this function is too large: it has more than 60,000 variables or calls");
 }
 
 constexpr NativeEntry any_words[] = {

@@ -71,7 +71,7 @@ NativeStatus any_entries(NativeCall& call) {
   if (x.type->kind == TypeKind::map) count = as<Map>(x.value)->used;
   else if (x.type->kind == TypeKind::list) count = list_count(x.value);
   else if (!names.empty()) count = names.size();
-  else return call.raise(ErrorKind::type_error, fmt::format("a value of type {} has no pairs to walk through", types::show(x.type)));
+  else return call.raise(ErrorKind::type_error, fmt::format("a value of type {} cannot be iterated over as pairs", types::show(x.type)));
   call.fuel -= static_cast<std::int64_t>(count / 4);
   // Key or value of the ith. What x holds may have moved since the last.
   const auto part = [&](std::size_t i, std::uint32_t side) -> Held {

@@ -64,12 +64,12 @@ std::string takes(const Called& way) {
 // The parameters that arguments with names stand for; what is wrong with them, or nothing.
 std::string match_names(const Called& way, const std::vector<std::string_view>& names, std::vector<int>& arg_of_param) {
   arg_of_param.assign(way.types.size(), -1);
-  if (way.names.empty()) return fmt::format("the arguments of this function have no names: it is {}", way.shown());
+  if (way.names.empty()) return fmt::format("this function does not take named arguments: it is {}", way.shown());
   for (std::size_t i = 0, next = 0; i < names.size(); ++i) {
     const auto named = std::find(way.names.begin(), way.names.end(), names[i]);
     const std::size_t param = names[i].empty() ? next++ : static_cast<std::size_t>(named - way.names.begin());
     if (param == way.types.size() && !names[i].empty())
-      return fmt::format("`{}` is no parameter of {}: they are {}", names[i], way.shown(), fmt::join(way.names, ", "));
+      return fmt::format("`{}` is not a parameter of {}: its parameters are {}", names[i], way.shown(), fmt::join(way.names, ", "));
     if (param >= way.types.size()) return fmt::format("this function takes {}, found {}: it is {}", takes(way), names.size(), way.shown());
     if (arg_of_param[param] >= 0) return fmt::format("the argument `{}` is given twice", way.names[param]);
     arg_of_param[param] = static_cast<int>(i);
@@ -158,7 +158,7 @@ NativeStatus bind_function(NativeCall& call, const Type* type, const std::vector
       if (i < names.size() && !names[i].empty()) given += fmt::format("{}: ", names[i]);
       given += types::show(held(call.args[first_arg + i]).type);
     }
-    misfit = fmt::format("none of the functions of this name takes ({}): they are {}", given, all);
+    misfit = fmt::format("no overload of this function takes ({}): the overloads are {}", given, all);
   }
   return call.raise(ErrorKind::type_error, misfit);
 }
@@ -194,7 +194,7 @@ NativeStatus any_bind(NativeCall& call) {
   if (f.type->kind != TypeKind::type_value) return call.raise(ErrorKind::type_error, fmt::format("a value of type {} cannot be called", types::show(f.type)));
   const Type* type = f.type->args[0];
   if (type->kind == TypeKind::named && !type->decl->is_sum && type->constructors.size() == 1) return make_declared(call, type, names);
-  return call.raise(ErrorKind::type_error, fmt::format("the type {} is no function", types::show(type)));
+  return call.raise(ErrorKind::type_error, fmt::format("the type {} cannot be called as a function", types::show(type)));
 }
 
 constexpr NativeEntry held_call_entries[] = {{"any.bind", any_bind}};

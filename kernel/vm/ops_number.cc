@@ -13,7 +13,7 @@ bool raise_overflow(Fibril& f, const char* op, Slot a, Slot b) {
 }
 
 bool raise_shift(Fibril& f, Slot by) {
-  return raise_error(f, ErrorKind::value_error, fmt::format("a shift by {} is not one by 0 to 63 bits", static_cast<std::int64_t>(by)));
+  return raise_error(f, ErrorKind::value_error, fmt::format("cannot shift by {}: the count must be from 0 to 63 bits", static_cast<std::int64_t>(by)));
 }
 
 static bool raise_zero(Fibril& f, const char* op, std::int64_t a) {
@@ -51,7 +51,7 @@ bool op_mod(Fibril& f, Slot x, Slot y, Slot* result) {
 bool op_pow(Fibril& f, Slot x, Slot y, Slot* result) {
   auto base = static_cast<std::int64_t>(x), exponent = static_cast<std::int64_t>(y);
   if (exponent < 0)
-    return raise_error(f, ErrorKind::value_error, fmt::format("{} ** {}: a negative exponent of an Int", base, exponent));
+    return raise_error(f, ErrorKind::value_error, fmt::format("{} ** {}: an Int cannot be raised to a negative exponent", base, exponent));
   std::int64_t power = 1;
   for (std::int64_t left = exponent; left > 0; left >>= 1) {
     if ((left & 1) && __builtin_mul_overflow(power, base, &power)) return raise_overflow(f, "**", x, y);

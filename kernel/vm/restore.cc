@@ -59,7 +59,7 @@ class Reader {
     if (problem_.empty()) problem_ = what;
     return false;
   }
-  bool number(std::uint64_t& value) { return data::read_varint(bytes_, value) || fail("cut short"); }
+  bool number(std::uint64_t& value) { return data::read_varint(bytes_, value) || fail("the data is truncated"); }
   bool number_below(std::uint64_t& value, std::uint64_t end) {
     return number(value) && (value < end || fail("a number out of range"));
   }
@@ -85,11 +85,11 @@ class Reader {
   bool has_ended() const { return state_ >= static_cast<std::uint64_t>(State::done); }
   bool check_state();
   bool check_references(const ReadObject& o);
-  bool is_object(std::uint64_t n) { return n <= objects_.size() || fail("a reference to nothing"); }
+  bool is_object(std::uint64_t n) { return n <= objects_.size() || fail("a reference to a missing object"); }
   bool has_safepoint(const code::FnCode& code, std::uint32_t pc, bool under_way) {
     std::uint32_t key = 2 * pc + under_way;
     return std::any_of(code.safepoints.begin(), code.safepoints.end(), [&](auto& point) { return point.key == key; }) ||
-           fail("a place in code where nothing is suspended");
+           fail("a code position that is not a suspension point");
   }
 
   void lay_out();
@@ -121,7 +121,7 @@ bool Reader::read_types() {
   if (!count(n)) return false;
   for (std::uint64_t i = 0; i < n; ++i) {
     std::string_view encoded;
-    if (!data::read_sized(bytes_, encoded)) return fail("cut short");
+    if (!data::read_sized(bytes_, encoded)) return fail("the data is truncated");
     auto type = types::decode_type(encoded);
     if (!type) return fail(type.error());
     types_.push_back(*type);
@@ -135,7 +135,7 @@ bool Reader::read_codes() {
   for (std::uint64_t i = 0; i < n; ++i) {
     std::string_view identity;
     std::uint64_t hash;
-    if (!data::read_sized(bytes_, identity) || !number(hash)) return fail("cut short");
+    if (!data::read_sized(bytes_, identity) || !number(hash)) return fail("the data is truncated");
     const code::FnCode* code = find_code_(context_, identity, hash);
     if (!code || code->hash != hash) return fail("code that is not known here, or differs");
     codes_.push_back(code);
@@ -175,7 +175,7 @@ bool Reader::read_object(ReadObject& o) {
       o.refs = o.number != 0;
       return o.number == serial_empty_table ? slots(o.slots, 1) : count(n) && slots(o.slots, n);
     case SerialKind::map: return flag(o.refs) && flag(o.ref_values) && count(n) && slots(o.slots, 3 * n);
-    case SerialKind::str: return number_below(o.number, 2) && (data::read_sized(bytes_, o.text) || fail("cut short"));
+    case SerialKind::str: return number_below(o.number, 2) && (data::read_sized(bytes_, o.text) || fail("the data is truncated"));
     case SerialKind::handle: return number_below(o.number, handles_.size()) && number(o.word);
   }
   return false;
@@ -222,7 +222,7 @@ bool Reader::read_frames() {
       const code::Instruction& call = code->instructions[pc];
       expected = call.a - frame_header_slots;
     }
-    if (registers != expected) return fail("a frame of another size");
+    if (registers != expected) return fail("a frame of the wrong size");
     if (!frames_.empty()) {
       const ReadFrame& caller = frames_.back();
       const code::Instruction& call = caller.code->instructions[caller.pc];
@@ -257,24 +257,24 @@ bool Reader::read_trace() {
 bool Reader::check_state() {
   bool blocked = state_ == static_cast<std::uint64_t>(State::blocked);
   auto completed = static_cast<Completion>(completed_);
-  if (!blocked) return completed == Completion::none || fail("a completion of nothing");
+  if (!blocked) return completed == Completion::none || fail("a result for a fibril that is not blocked");
   const ReadFrame& top = frames_.back();
   const code::Instruction& ins = top.code->instructions[top.pc];
   auto op = static_cast<code::Op>(ins.op);
-  if (op < code::Op::native || op > code::Op::select) return fail("waits where nothing is waited for");
+  if (op < code::Op::native || op > code::Op::select) return fail("it is blocked at an instruction that cannot block");
   const auto& site = top.code->call_sites[ins.b];
   if (completed == Completion::select && (op != code::Op::select || 3 * select_arm_ >= site.types.size()))
-    return fail("an arm of no select");
+    return fail("an invalid `select` arm");
   if (completed == Completion::value && (op == code::Op::select || completion_is_ref_ != site.result->is_ref))
-    return fail("a completion of another type");
-  if (completed == Completion::error && error_ == 0) return fail("no error where one is raised");
+    return fail("a result of the wrong type");
+  if (completed == Completion::error && error_ == 0) return fail("a raised error without a value");
   return true;
 }
 
 bool Reader::read() {
   std::uint64_t version, n;
   if (!number(version)) return false;
-  if (version != serial_version) return fail("another version");
+  if (version != serial_version) return fail("an unsupported format version");
   if (!number_below(state_, 4) || !number_below(completed_, 4) || !number_below(select_arm_, UINT32_MAX)) return false;
   if (!read_types() || !read_codes() || !count(n)) return false;
   objects_.reserve(n);
@@ -290,14 +290,14 @@ bool Reader::read() {
   for (std::uint64_t i = 0; i < n; ++i) {
     ReadGlobal global;
     std::uint64_t type;
-    if (!data::read_sized(bytes_, global.name)) return fail("cut short");
+    if (!data::read_sized(bytes_, global.name)) return fail("the data is truncated");
     if (!number_below(type, types_.size()) || !number(global.slot)) return false;
     global.type = types_[type];
     if (global.type->is_ref && !is_object(global.slot)) return false;
     globals_.push_back(global);
   }
   if (!read_frames() || !read_trace() || !check_state()) return false;
-  return bytes_.empty() || fail("more than a fibril");
+  return bytes_.empty() || fail("unexpected data after the fibril");
 }
 
 void Reader::lay_out() {
@@ -498,9 +498,9 @@ Fibril* Reader::make(const Limits& limits) {
 std::expected<Fibril*, std::string> restore(std::string_view bytes, FindCode find_code, void* context,
                                             const std::vector<HostObject*>& handles, const Limits& limits) {
   Reader reader(bytes, find_code, context, handles);
-  if (!reader.read()) return std::unexpected("a fibril that cannot be restored: " + reader.problem());
+  if (!reader.read()) return std::unexpected("cannot restore the fibril: " + reader.problem());
   Fibril* fibril = reader.make(limits);
-  if (!fibril) return std::unexpected("a fibril that cannot be restored: " + reader.problem());
+  if (!fibril) return std::unexpected("cannot restore the fibril: " + reader.problem());
   return fibril;
 }
 

@@ -121,7 +121,7 @@ NativeStatus text_of_codes(NativeCall& call) {
     }
     return job.at < count;
   });
-  if (failed) return call.raise(ErrorKind::value_error, std::to_string(wrong) + " is no code point");
+  if (failed) return call.raise(ErrorKind::value_error, std::to_string(wrong) + " is not a valid code point");
   return status;
 }
 
@@ -129,7 +129,7 @@ NativeStatus text_of_codes(NativeCall& call) {
 NativeStatus count_text(NativeCall& call) {
   enum : std::uint32_t { argument, position, number, slot_count };
   const std::string_view part = vm::text_of(call.args[1]);
-  if (part.empty()) return call.raise(ErrorKind::value_error, "count wants a text to look for that is not empty");
+  if (part.empty()) return call.raise(ErrorKind::value_error, "count requires a non-empty string to search for");
   const std::string_view text = vm::text_of(first_argument(call));
   std::size_t at = 0, count = 0;
   if (resumed(call)) at = state_slot(call, position), count = state_slot(call, number);

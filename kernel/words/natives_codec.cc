@@ -47,7 +47,7 @@ NativeStatus hex(NativeCall& call) {
 }
 
 NativeStatus unhex(NativeCall& call) {
-  if (vm::text_of(first_argument(call)).size() % 2) return call.raise(ErrorKind::value_error, "hex has two digits for each byte");
+  if (vm::text_of(first_argument(call)).size() % 2) return call.raise(ErrorKind::value_error, "a hex string must have two digits for each byte");
   std::size_t wrong = std::string_view::npos;
   const NativeStatus status = run_text_job(call, [&](TextJob& job) {
     const std::string_view text = vm::text_of(first_argument(call));
@@ -62,7 +62,7 @@ NativeStatus unhex(NativeCall& call) {
     }
     return job.at < text.size();
   });
-  if (wrong != std::string_view::npos) return call.raise(ErrorKind::value_error, "no hex digit at byte " + std::to_string(wrong));
+  if (wrong != std::string_view::npos) return call.raise(ErrorKind::value_error, "invalid hex digit at byte " + std::to_string(wrong));
   return status;
 }
 
@@ -113,7 +113,7 @@ NativeStatus unbase64(NativeCall& call) {
     if (job.at >= text.size() && count == 6) wrong = text.size();
     return job.at < text.size();
   });
-  if (wrong != std::string_view::npos) return call.raise(ErrorKind::value_error, "this is no base64: look at byte " + std::to_string(wrong));
+  if (wrong != std::string_view::npos) return call.raise(ErrorKind::value_error, "invalid base64 at byte " + std::to_string(wrong));
   return status;
 }
 

@@ -65,7 +65,7 @@ NativeStatus split_rows(NativeCall& call) {
           ErrorKind::type_error,
           fmt::format("`{}` takes rows, such as records: item {} is {}{}", vm::text_of(call.args[1]), i,
                       types::show(type),
-                      type->kind == TypeKind::list ? "; `flatten` before it gives the items of a JSON array" : ""));
+                      type->kind == TypeKind::list ? "; add `flatten` before it to get the items of a JSON array" : ""));
     const auto fields = vm::field_types(type, 0);
     if (std::exchange(last, type) != type) {
       places.clear();
@@ -89,7 +89,7 @@ NativeStatus zip_columns(NativeCall& call) {
   std::vector<std::string_view> names;
   for (const vm::MapEntry& entry : vm::entries_of(call.args[0])) {
     if (!entry.hash || names.size() == data::table_columns_max)
-      return call.raise(ErrorKind::limit_exceeded, "a table has 16,384 columns at most");
+      return call.raise(ErrorKind::limit_exceeded, "a table can have at most 16,384 columns");
     names.push_back(vm::text_of(entry.key));
     if (const std::size_t first = vm::list_count(column_at(call.args[0], 0)); vm::list_count(entry.value) != first)
       return call.raise(ErrorKind::value_error,
@@ -143,7 +143,7 @@ NativeStatus read_columns(NativeCall& call) {
     state_slot(call, of_cache) = list_of_nones(call.heap, shared_boxes);
   }
   auto* const stream = native_object<TableStream>(state_slot(call, of_stream));
-  if (!stream) return call.raise(ErrorKind::type_error, "this stream is not one of csv");
+  if (!stream) return call.raise(ErrorKind::type_error, "this is not a stream of CSV rows");
   Root table(call.heap, state_slot(call, of_table)), cache(call.heap, state_slot(call, of_cache));
   const Type* last = nullptr;
   std::vector<std::size_t> places;
@@ -181,7 +181,7 @@ NativeStatus reshape_row(NativeCall& call) {
   const Type* const type = row().type;
   const bool is_map = type->kind == TypeKind::map && type->args[0]->kind == TypeKind::string;
   if (!is_map && (!data::has_cells(type) || type->kind == TypeKind::tuple))
-    return call.raise(ErrorKind::type_error, "a row is a record or a Map, and this is " + types::show(type));
+    return call.raise(ErrorKind::type_error, "a row must be a record or a Map, not " + types::show(type));
   const std::size_t width = is_map ? vm::entries_of(row().value).size() : data::cell_names(type).size();
   vm::note_cancellable_work(cell_work * width);
   std::vector<std::string_view> names;

@@ -37,15 +37,15 @@ NativeStatus read_said(NativeCall& call, FormSaid& said) {
   said.has_blank_runs = given(0).type->kind == TypeKind::string && vm::text_of(given(0).value) == "blanks";
   if (said.has_blank_runs) said.separator = ' ';
   else if (!read_mark(given(0), can_separate, said.separator))
-    return call.raise(ErrorKind::value_error, "separator: what stands between cells is one character, such as \";\" or \"\\t\"" +
-                                                  std::string(means_blanks(vm::text_of(given(0).value)) ? "; \"blanks\" is any run of blanks" : ""));
+    return call.raise(ErrorKind::value_error, "separator must be a single character, such as \";\" or \"\\t\"" +
+                                                  std::string(means_blanks(vm::text_of(given(0).value)) ? "; \"blanks\" matches any run of blanks" : ""));
   if (!read_mark(
           given(1), [](char c) { return c == '.' || c == ','; }, said.decimal))
-    return call.raise(ErrorKind::value_error, "decimal: the mark is \".\" or \",\"");
+    return call.raise(ErrorKind::value_error, "decimal must be \".\" or \",\"");
   if (const vm::Held header = given(2); header.type->kind == TypeKind::boolean) said.has_names = header.value != 0;
   if (const vm::Held skip = given(3); skip.type->kind == TypeKind::int_) {
     if (static_cast<std::int64_t>(skip.value) < 0)
-      return call.raise(ErrorKind::value_error, "skip: so many lines stand above the table, and there are none less than 0");
+      return call.raise(ErrorKind::value_error, "skip must be 0 or greater");
     said.skipped_lines = skip.value;
   }
   if (const vm::Held first_is_day = given(4); first_is_day.type->kind == TypeKind::boolean)

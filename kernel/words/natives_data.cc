@@ -28,7 +28,7 @@ using types::TypeKind;
 NativeStatus read_data(NativeCall& call) {
   const std::string_view text = vm::text_of(call.args[0]);
   // A byte of text becomes a node of the tree and a value.
-  if (text.size() > vm::room_bytes(call.heap) / 64) return call.raise(ErrorKind::limit_exceeded, "the memory limit does not allow to read a text of " + std::to_string(text.size()) + " bytes");
+  if (text.size() > vm::room_bytes(call.heap) / 64) return call.raise(ErrorKind::limit_exceeded, "the memory limit is too low to read a string of " + std::to_string(text.size()) + " bytes");
   call.fuel -= static_cast<std::int64_t>(text.size());
   const Type* const known = call.types[1]->args[0];
   const Type* const wanted = call.types[2]->args[0];

@@ -18,7 +18,7 @@ NativeStatus text(NativeCall& call, std::string_view made) { return done(call, v
 NativeStatus fixed(NativeCall& call) {
   const auto digits = static_cast<std::int64_t>(call.args[1]);
   if (digits < 0 || digits > digits_max)
-    return call.raise(ErrorKind::value_error, "fixed wants from 0 to " + std::to_string(digits_max) + " digits, not " + std::to_string(digits));
+    return call.raise(ErrorKind::value_error, "fixed requires from 0 to " + std::to_string(digits_max) + " digits, not " + std::to_string(digits));
   char out[1024];
   const auto end = std::to_chars(out, out + sizeof out, vm::float_of(call.args[0]), std::chars_format::fixed, static_cast<int>(digits)).ptr;
   std::string_view made(out, static_cast<std::size_t>(end - out));
@@ -31,7 +31,7 @@ NativeStatus fixed(NativeCall& call) {
 NativeStatus scientific(NativeCall& call) {
   const auto digits = static_cast<std::int64_t>(call.args[1]);
   if (digits < 0 || digits > digits_max)
-    return call.raise(ErrorKind::value_error, "scientific wants from 0 to " + std::to_string(digits_max) + " digits, not " + std::to_string(digits));
+    return call.raise(ErrorKind::value_error, "scientific requires from 0 to " + std::to_string(digits_max) + " digits, not " + std::to_string(digits));
   char out[1024];
   const auto end = std::to_chars(out, out + sizeof out, vm::float_of(call.args[0]), std::chars_format::scientific, static_cast<int>(digits)).ptr;
   return text(call, {out, static_cast<std::size_t>(end - out)});
@@ -39,7 +39,7 @@ NativeStatus scientific(NativeCall& call) {
 
 bool is_base(std::int64_t base) { return base >= 2 && base <= 36; }
 NativeStatus refuse_base(NativeCall& call, std::int64_t base) {
-  return call.raise(ErrorKind::value_error, "a base lies from 2 to 36, not " + std::to_string(base));
+  return call.raise(ErrorKind::value_error, "the base must be from 2 to 36, not " + std::to_string(base));
 }
 
 NativeStatus in_base(NativeCall& call) {
@@ -59,7 +59,7 @@ NativeStatus parse_base(NativeCall& call) {
   const std::string shown = "\"" + std::string(given.substr(0, 40)) + "\"";
   if (error == std::errc::result_out_of_range) return call.raise(ErrorKind::value_error, shown + " is too large for Int");
   if (error != std::errc() || end != given.data() + given.size())
-    return call.raise(ErrorKind::value_error, shown + " is no Int in base " + std::to_string(base));
+    return call.raise(ErrorKind::value_error, shown + " is not a valid Int in base " + std::to_string(base));
   return done(call, static_cast<Slot>(number));
 }
 

@@ -100,8 +100,8 @@ NativeStatus FreqJob::make_map(NativeCall& call) {
 NativeStatus FreqJob::count_stream(NativeCall& call, Slot handle) {
   if (!pass_) {
     TextStream* const stream = TextStream::behind(handle);
-    if (!stream) return call.raise(ErrorKind::type_error, "this stream is not one of text");
-    if (!stream->can_use()) return call.raise(ErrorKind::value_error, "this stream was used before: a stream is used once");
+    if (!stream) return call.raise(ErrorKind::type_error, "this is not a stream of text");
+    if (!stream->can_use()) return call.raise(ErrorKind::value_error, "this stream was used before: a stream can be used only once");
     pass_ = std::make_unique<StreamPass>(*stream, table_);
   }
   return pass_->run(call);
@@ -109,7 +109,7 @@ NativeStatus FreqJob::count_stream(NativeCall& call, Slot handle) {
 
 NativeStatus FreqJob::within_memory(NativeCall& call, NativeStatus status) {
   if (table_.bytes() > vm::room_bytes(call.heap)) {
-    vm::kill(call.fibril, ErrorKind::limit_exceeded, "the memory limit was reached while counting " + std::to_string(table_.size()) + " different texts");
+    vm::kill(call.fibril, ErrorKind::limit_exceeded, "the memory limit was reached while counting " + std::to_string(table_.size()) + " distinct strings");
     return NativeStatus::again;
   }
   if (status != NativeStatus::done) return status;

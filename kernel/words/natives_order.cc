@@ -68,7 +68,7 @@ NativeStatus sort_list(NativeCall& call) {
 // args: the list, a key for each of its items, whether what stands for a missing number comes first.
 NativeStatus sort_keys(NativeCall& call) {
   const std::size_t count = vm::list_count(first_argument(call));
-  if (vm::list_count(call.args[1]) != count) return call.raise(ErrorKind::value_error, "as many keys as items are wanted");
+  if (vm::list_count(call.args[1]) != count) return call.raise(ErrorKind::value_error, "the number of keys must equal the number of items");
   const types::Type* const type = call.types[1]->args[0];
   const bool none_is_last = vm::is_boxed(type) && !is_missing_first(call, 2);
   if (const auto order = resumed(call) ? std::nullopt : radix_order(type, {items_of(call.args[1]), count}, none_is_last))

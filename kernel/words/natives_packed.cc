@@ -165,7 +165,7 @@ NativeStatus unpack_table(NativeCall& call) {
   for (const std::string& name : names) column_named(call.heap, table, name, 0);
   for (std::size_t i = 0; !bytes.empty(); i = (i + 1) % names.size()) {
     Packed packed;
-    if (names.empty() || !packed.read(bytes)) return call.raise(ErrorKind::bad_data, "the parser's answer is damaged");
+    if (names.empty() || !packed.read(bytes)) return call.raise(ErrorKind::bad_data, "the parser's reply is malformed");
     vm::note_cancellable_work(cell_work);
     const Slot cell = unpacked_cell(call, packed);
     vm::share(cell);

@@ -14,7 +14,7 @@ NativeStatus drawn(NativeCall& call) {
   {
     const data::Datum value = vm::read(call.types[0], call.args[0]);
     const auto plot = data::plot_of(call.types[0], value);
-    if (!plot) return call.raise(ErrorKind::value_error, "there is no drawing of kind " + data::show(types::basic(types::TypeKind::string), value.items[0]));
+    if (!plot) return call.raise(ErrorKind::value_error, "unknown plot kind " + data::show(types::basic(types::TypeKind::string), value.items[0]));
     std::size_t points = 0;
     for (const data::PlotSeries& each : plot->series) points += each.y.size();
     text = draw(*plot);

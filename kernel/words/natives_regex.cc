@@ -35,8 +35,8 @@ std::shared_ptr<const RE2> pattern_of(NativeCall& call, std::uint32_t at) {
 
 bool text_fits(NativeCall& call, std::string_view text) {
   if (text.size() <= regex_text_bytes_max) return true;
-  call.raise(ErrorKind::limit_exceeded, "regular expressions look at texts of at most " + std::to_string(regex_text_bytes_max >> 20) +
-                                  " MiB: take its lines");
+  call.raise(ErrorKind::limit_exceeded, "regular expressions can search strings of at most " + std::to_string(regex_text_bytes_max >> 20) +
+                                  " MiB: split the string into lines");
   return false;
 }
 
@@ -47,7 +47,7 @@ NativeStatus check(NativeCall& call) {
 }
 
 NativeStatus refuse_hard(NativeCall& call) {
-  return call.raise(ErrorKind::limit_exceeded, "this regular expression is too hard for a text of this size: take its lines");
+  return call.raise(ErrorKind::limit_exceeded, "this regular expression is too expensive for a string of this size: split the string into lines");
 }
 
 // A search that is kept while its word is interrupted.
@@ -201,7 +201,7 @@ bool rewrite_fits(NativeCall& call, const RE2& regex) {
     return false;
   }
   if (regex.CheckRewriteString(with, &wrong)) return true;
-  call.raise(ErrorKind::value_error, "replace: a \\ is followed by a digit or by another \\");
+  call.raise(ErrorKind::value_error, "replace: a \\ must be followed by a digit or by another \\");
   return false;
 }
 
@@ -286,7 +286,7 @@ class ChangedLines final : public vm::ChunkSource {
       is_in_line_ = found == Found::again;
       if (is_in_line_) return State::again;
       if (found == Found::too_hard) {
-        failure_ = "a line is too long for a regular expression, or would become so";
+        failure_ = "a line is, or would become, too long for a regular expression";
         return State::failed;
       }
       fuel -= static_cast<std::int64_t>(line.size() / 16 + 8);
@@ -363,15 +363,15 @@ NativeStatus changed_lines(NativeCall& call) {
     with = vm::text_of(call.args[2]);
   }
   TextStream* const stream = TextStream::behind(call.args[0]);
-  if (!stream) return call.raise(ErrorKind::type_error, "this stream is not one of text");
-  if (!stream->can_use()) return call.raise(ErrorKind::value_error, "this stream was used before: a stream is used once");
+  if (!stream) return call.raise(ErrorKind::type_error, "this is not a stream of text");
+  if (!stream->can_use()) return call.raise(ErrorKind::value_error, "this stream was used before: a stream can be used only once");
   return done(call, vm::make_stream_over(call.heap, call.args[0], new ChangedLines(*stream, change, std::move(regex), std::move(with))));
 }
 
 // The text as a pattern that matches it and nothing else.
 NativeStatus quote(NativeCall& call) {
   const std::string_view text = vm::text_of(call.args[0]);
-  if (text.size() > pattern_bytes_max) return call.raise(ErrorKind::value_error, "this text is too long for a regular expression");
+  if (text.size() > pattern_bytes_max) return call.raise(ErrorKind::value_error, "this string is too long for a regular expression");
   return done(call, vm::make_string(call.heap, RE2::QuoteMeta(piece_of(text))));
 }
 

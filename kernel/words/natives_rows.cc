@@ -71,7 +71,7 @@ class CellOnStack {
 // Null: raised.
 RowStream* rows_of(NativeCall& call, Slot stream) {
   auto* const rows = native_object<RowStream>(stream);
-  if (!rows) call.raise(ErrorKind::type_error, "this stream is not one of rows");
+  if (!rows) call.raise(ErrorKind::type_error, "this is not a stream of rows");
   return rows;
 }
 

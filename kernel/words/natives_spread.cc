@@ -45,7 +45,7 @@ class SpreadList final : public ItemStream {
 
 NativeStatus spread_list(NativeCall& call) {
   const types::Type* item = call.types[0]->args[0];
-  if (!data::is_storable(item)) return call.raise(ErrorKind::type_error, "a list of " + types::show(item) + " cannot be spread: only values can");
+  if (!data::is_storable(item)) return call.raise(ErrorKind::type_error, "a list of " + types::show(item) + " cannot be spread: its items must be plain data");
   data::Datum list = vm::read(call.types[0], call.args[0]);
   // An Any in it may hold a function.
   constexpr std::size_t levels_max = 5'000;

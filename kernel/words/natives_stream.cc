@@ -35,10 +35,10 @@ class OneText final : public vm::ChunkSource {
 ChunkReader reader_of_lines(data::Text text) { return ChunkReader(new OneText(with_line_ends(std::move(text)))); }
 
 NativeStatus used_twice(NativeCall& call) {
-  return call.raise(ErrorKind::value_error, "this stream was used before: a stream is used once");
+  return call.raise(ErrorKind::value_error, "this stream was used before: a stream can be used only once");
 }
 
-NativeStatus not_text(NativeCall& call) { return call.raise(ErrorKind::type_error, "this stream is not one of lines of text: give the word to each of its items, `map(x => ..)`"); }
+NativeStatus not_text(NativeCall& call) { return call.raise(ErrorKind::type_error, "this is not a stream of lines of text: apply the function to each item with `map(x => ..)`"); }
 
 NativeStatus add_stage(NativeCall& call, Stage stage) {
   TextStream* const stream = TextStream::behind(call.args[0]);

@@ -54,7 +54,7 @@ NativeStatus index_string(NativeCall& call) {
   const auto from = byte_of(call.heap, call.args[0], static_cast<std::size_t>(index));   // one below 0 is beyond every end
   const std::string_view text = text_at(call, 0);
   if (!from || *from == text.size()) {
-    return call.raise(ErrorKind::index_error, "index " + std::to_string(wanted) + " of a text of length " + std::to_string(count()));
+    return call.raise(ErrorKind::index_error, "index " + std::to_string(wanted) + " of a string of length " + std::to_string(count()));
   }
   const std::size_t size = decode(text.data() + *from, text.data() + text.size()).size;
   return done(call, vm::slice_string(call.heap, call.args[0], *from, size));
@@ -72,7 +72,7 @@ NativeStatus slice_native(NativeCall& call) {
   const auto begin = from < 0 ? std::nullopt : byte_of(call.heap, call.args[0], static_cast<std::size_t>(from));
   const auto end = to < from ? std::nullopt : byte_of(call.heap, call.args[0], static_cast<std::size_t>(to));
   if (!begin || !end) {
-    return call.raise(ErrorKind::index_error, "slice " + std::to_string(from) + ".." + std::to_string(to) + " of a text of length " +
+    return call.raise(ErrorKind::index_error, "slice " + std::to_string(from) + ".." + std::to_string(to) + " of a string of length " +
                                         std::to_string(length()));
   }
   return done(call, slice_code_points(call.heap, call.args[0], *begin, *end, static_cast<std::size_t>(to - from)));
@@ -122,7 +122,7 @@ NativeStatus split_line(NativeCall& call, char separator) {
 
 // args: the text, the separator. As Python has it: n separators make n + 1 parts, some of them empty.
 NativeStatus split_separator(NativeCall& call) {
-  if (text_at(call, 1).empty()) return call.raise(ErrorKind::value_error, "split wants a separator that is not empty");
+  if (text_at(call, 1).empty()) return call.raise(ErrorKind::value_error, "split requires a non-empty separator");
   if (!resumed(call) && text_at(call, 1).size() == 1 && vm::text_of(call.args[0]).size() < line_bytes) return split_line(call, text_at(call, 1)[0]);
   enum : std::uint32_t { argument, out, position, slot_count };
   std::size_t at = 0;
@@ -155,7 +155,7 @@ NativeStatus split_separator(NativeCall& call) {
 
 // ----------------------------------------------------------------------------------------------- making
 NativeStatus replace_string(NativeCall& call) {
-  if (text_at(call, 1).empty()) return call.raise(ErrorKind::value_error, "replace wants a text to look for that is not empty");
+  if (text_at(call, 1).empty()) return call.raise(ErrorKind::value_error, "replace requires a non-empty string to search for");
   if (!resumed(call) && find_from(text_at(call, 0), text_at(call, 1), 0) == std::string_view::npos) {
     spent(call, text_at(call, 0).size());
     return done(call, call.args[0]);
@@ -199,7 +199,7 @@ NativeStatus reverse_string(NativeCall& call) {
 
 NativeStatus repeat_string(NativeCall& call) {
   const auto times = static_cast<std::int64_t>(call.args[1]);
-  if (times < 0) return call.raise(ErrorKind::value_error, "repeat wants a number of times that is not negative, not " + std::to_string(times));
+  if (times < 0) return call.raise(ErrorKind::value_error, "repeat requires a count of 0 or greater, not " + std::to_string(times));
   const std::size_t unit = vm::text_of(first_argument(call)).size();
   std::size_t size;
   if (__builtin_mul_overflow(unit, static_cast<std::size_t>(times), &size) || too_large(call, size)) return refuse_size(call);
@@ -269,7 +269,7 @@ NativeStatus parse_number(NativeCall& call, std::string_view kind, Slot (*slot)(
     return call.raise(ErrorKind::value_error, "\"" + shortened(text) + "\" is too large for " + std::string(kind));
   }
   if (error != std::errc() || end != text.data() + text.size()) {
-    return call.raise(ErrorKind::value_error, "\"" + shortened(text) + "\" is no " + std::string(kind));
+    return call.raise(ErrorKind::value_error, "\"" + shortened(text) + "\" is not a valid " + std::string(kind));
   }
   return done(call, slot(number));
 }

@@ -245,7 +245,7 @@ void warn_of_odd_date(const TypedColumn& column, std::size_t row) {
 
 void warn_of_day_order(const TypedColumn& column, const DateSurvey& survey, std::size_t row) {
   const char* const why =
-      column.said().order != data::DayOrder::unknown ? "does not exist in the order that `dayFirst` gives"
+      column.said().order != data::DayOrder::unknown ? "is not a valid date in the order that `dayFirst` specifies"
       : survey.vote.is_split() ? "is among dates of which some have the day first and others the month"
                                : "may have the day or the month first";
   const bool can_be_said = column.said().order == data::DayOrder::unknown && !survey.vote.is_split();
@@ -379,7 +379,7 @@ class AskedType {
   }
 
   std::string advice(Slot cell) const {
-    if (TypedColumn::is_gap(cell)) return fmt::format("; {}? takes what is missing", types::show(column_.type));
+    if (TypedColumn::is_gap(cell)) return fmt::format("; {}? allows missing values", types::show(column_.type));
     return cell_advice(column_, TypedColumn::text(cell));
   }
 
@@ -410,7 +410,7 @@ NativeStatus typed_as_asked(NativeCall& call) {
 // Returns the names of the fields of Type[{..}].
 NativeStatus typed_field_names(NativeCall& call) {
   const auto names = types::field_names(call.types[0]->args[0]);
-  if (names.empty()) return call.raise(ErrorKind::type_error, "the types of columns are a record: {amount: Float}");
+  if (names.empty()) return call.raise(ErrorKind::type_error, "the column types must be a record, such as {amount: Float}");
   vm::Root made(call.heap, vm::make_list(call.heap, true, names.size()));
   for (const std::string_view name : names) {
     const Slot text = vm::make_string(call.heap, name);

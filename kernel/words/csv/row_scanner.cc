@@ -121,8 +121,8 @@ std::string_view RowScanner::as_utf8(vm::Fibril& fibril, std::string_view record
     if (!is_windows_1252(record) || !is_windows_1252(ahead)) {
       encoding_ = Encoding::unknown;
       report_.warn_at_line(fibril,
-                           "the text is neither UTF-8 nor Windows-1252: bytes that are no UTF-8 stay as they are "
-                           "(`iconv` knows other encodings)");
+                           "the text is neither UTF-8 nor Windows-1252: invalid UTF-8 bytes are left unchanged "
+                           "(`iconv` converts other encodings)");
       return record;
     }
     encoding_ = Encoding::windows_1252;
@@ -230,7 +230,7 @@ bool RowScanner::read_cell_by_cell(vm::Fibril& fibril, std::string_view record, 
     if (!put(column, text, cell)) return report_.fail(misfit(column, cell));
   }
   if (cutter_.has_odd_backslash()) [[unlikely]]
-    report_.warn_at_line(fibril, "a backslash begins none of \\t \\n \\r \\\\, which were read as escapes so far");
+    report_.warn_at_line(fibril, "a backslash here does not begin \\t \\n \\r or \\\\, but earlier ones were read as escapes");
   return number >= width || fill_short_row(fibril, record, number, is_row);
 }
 
@@ -243,7 +243,7 @@ bool RowScanner::fill_short_row(vm::Fibril& fibril, std::string_view record, std
   }
   if (report_.is_new(TableReport::Oddity::short_rows))
     report_.warn_at_line(fibril,
-                         "rows with fewer cells than there are columns, as this one, have empty ones for the others");
+                         "the row has fewer cells than there are columns; such rows are padded with empty cells");
   return true;
 }
 

@@ -305,8 +305,8 @@ void find_decimal(const Candidate& made, bool is_said, TableForm& form) {
       form.told += form.told.empty() ? "a comma is the decimal mark" : ", and a comma is the decimal mark";
     } else {
       form.told += std::string(form.told.empty() ? "" : "; ") +
-                   "both `,` and `.` mark decimals in it, and only those with `.` are read as numbers: say `decimal: "
-                   "\",\"` if the others are";
+                   "both `,` and `.` appear as decimal marks, and only cells with `.` are read as numbers: add `decimal: "
+                   "\",\"` to read those with `,`";
     }
   }
   form.has_groups = (form.decimal == ',' ? grouped_by_points : grouped_by_commas) > 0;
@@ -445,9 +445,9 @@ std::optional<TableForm> form_of(std::string_view text, bool is_whole, char usua
   if (has_table && form.has_names && !said.has_names) {
     const std::string line_of_names = std::to_string(form.skipped_lines + 1);
     if (begins_with_data(best.grid, best.names))
-      tell("line " + line_of_names + " is read as the names of the columns: say `header: False` if it is a row");
+      tell("line " + line_of_names + " is read as the names of the columns: add `header: False` if it is a data row");
     else if (has_units_below(best.grid, best.names))
-      tell("the first row seems to hold units, and is read as the others");
+      tell("the first row seems to hold units, but is read as a data row");
   }
   form.is_padded = has_table && form.separator != ' ' && is_padded(best, text);
   return form;

@@ -119,7 +119,7 @@ bool TableHeader::read_first_row(vm::Fibril& fibril, TableReport& report, TableC
 
 void TableHeader::name_spare(vm::Fibril& fibril, TableReport& report) {
   report.warn_at_line(
-      fibril, "a cell stands below no name, and is in `column " + std::to_string(spare_ + 1) + "` from here on");
+      fibril, "a cell has no header; from here on its column is `column " + std::to_string(spare_ + 1) + "`");
   for (std::size_t i = std::exchange(spare_, 0); i < places_.size(); ++i) {
     places_[i] = static_cast<int>(names_.size());
     place_of_name_.push_back(places_[i]);
@@ -138,7 +138,7 @@ bool TableHeader::read_nameless(vm::Fibril& fibril, TableReport& report, std::si
       for (const Column& column : shape->columns()) names.emplace_back(column.name);
     if (names.size() > count)
       return report.fail("it has " + std::to_string(count) + " cells, and " + std::to_string(names.size()) +
-                         " columns are wanted");
+                         " columns are required");
   }
   names.resize(count);
   if (!read_names(fibril, report, std::move(names))) return false;
@@ -213,7 +213,7 @@ bool TableHeader::read_later_names(vm::Fibril& fibril, TableReport& report, std:
     missing += (missing.empty() ? "`" : ", `") + std::string(columns[i].name) + "`";
   }
   if (!missing.empty())
-    report.warn_at_line(fibril, "there is no column " + missing + " as in the files before: its cells are empty here");
+    report.warn_at_line(fibril, "there is no column " + missing + ", unlike in earlier files: its cells are empty here");
   return true;
 }
 

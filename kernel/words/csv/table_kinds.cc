@@ -6,7 +6,7 @@ namespace m31::words {
 namespace {
 
 std::string advice_on_codes(const Column& column) {
-  return ", csv({\"" + std::string(column.name) + "\": String}) reads all as texts";
+  return ", csv({\"" + std::string(column.name) + "\": String}) reads them all as strings";
 }
 
 // Returns whether a string was expected there: beside codes, or as a number that may be either of two.
@@ -42,7 +42,7 @@ void RowScanner::find_kinds(vm::Fibril& fibril, std::string_view first_row, std:
     column.watched_strings = is_watched ? origins_max : 0;
     if (survey.has_codes && !std::exchange(column.is_code, true) && is_later)
       report_.warn_of_text(fibril, "there are codes like 01001 in `" + std::string(column.name) +
-                                       "`, whose cells in the files before were read as numbers" +
+                                       "`, whose cells in earlier files were read as numbers" +
                                        advice_on_codes(column));
   }
 }
@@ -71,7 +71,7 @@ void RowScanner::report_odd_cells(vm::Fibril& fibril) {
   const std::string_view doubtful = std::exchange(doubtful_, {});
   if (!doubtful.empty() && report_.is_new(TableReport::Oddity::doubtful_number))
     report_.warn_at_line(fibril, "`" + std::string(doubtful.substr(0, 40)) +
-                                     "` stays a text: where a comma marks decimals it may be one number or another");
+                                     "` is kept as a string: it is ambiguous when the decimal mark is a comma");
 }
 
 }  // namespace m31::words

@@ -189,7 +189,7 @@ NativeStatus TableStream::read_record(NativeCall& call, std::string_view record,
   report_.count_row();
   if (!scanner_.read(call.fibril, record, ahead_, found)) return call.raise(ErrorKind::bad_data, report_.fault());
   if (header_.is_repeated_by(record))
-    report_.warn_at_line(call.fibril, "the names of the columns stand there again, and are read as a row");
+    report_.warn_at_line(call.fibril, "the header is repeated here, and is read as a data row");
   if (found) {
     finish_row(call.fibril, record);
   } else {
@@ -203,9 +203,9 @@ void TableStream::end_text(vm::Fibril& fibril) {
   if (const std::uint64_t count = std::exchange(empty_rows_, 0))
     report_.warn_of_text(fibril, "below the table " +
                                      (count == 1 ? "is a row" : "are " + std::to_string(count) + " rows") +
-                                     " of empty cells, passed over");
+                                     " of empty cells, which the reader skips");
   if (std::exchange(is_total_, false))
-    report_.warn_at_line(fibril, "the last row seems to hold the sums of those above it, and is read as one of them");
+    report_.warn_at_line(fibril, "the last row seems to hold totals, but is read as a data row");
   source_.reset();
 }
 
@@ -286,7 +286,7 @@ void TableStream::take_form(vm::Fibril& fibril, const TableForm& found) {
   texts_->skip(form.skipped_bytes);
   if (!form.told.empty()) report_.warn_of_text(fibril, form.told);
   if (header_.seems_foreign(texts_->head().substr(0, form_bytes_max - form.skipped_bytes), form))
-    report_.warn_at_line(fibril, "it names no column of the files before, and is read as a row of theirs");
+    report_.warn_at_line(fibril, "this line names no column of the earlier files, so it is read as a data row");
 }
 
 void TableStream::begin_records(bool is_at_start) {

@@ -14,7 +14,7 @@
 
 namespace m31::words {
 
-inline constexpr std::string_view json_over_memory = "the memory limit does not allow to read this JSON";
+inline constexpr std::string_view json_over_memory = "reading this JSON would exceed the memory limit";
 
 // The value of a number that is no Int and no usual Float, in a column of Floats.
 inline bool read_unusual_number(std::string_view number, double& value) {

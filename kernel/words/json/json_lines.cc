@@ -139,7 +139,7 @@ NativeStatus JsonLines::next_row(NativeCall& call, std::span<const std::string> 
     if (row == Row::cells) return NativeStatus::done;
     if (row_->is_list())
       vm::warn(call.fibril, (documents_.name().empty() ? "json" : std::string(documents_.name())) +
-                                ": a list is one value; `json | flatten` gives its items");
+                                ": a list is read as one value; use `json | flatten` to get its items");
     if (const Answer answer = give_whole(call, shape_.type())) return *answer;
   }
 }

@@ -25,8 +25,8 @@ std::expected<std::shared_ptr<const re2::RE2>, std::string> compiled(std::string
     return at->regex;
   }
   if (pattern.size() > pattern_bytes_max)
-    return std::unexpected("a regular expression of " + std::to_string(pattern.size()) + " bytes: at most " +
-                           std::to_string(pattern_bytes_max) + " are compiled");
+    return std::unexpected("a regular expression of " + std::to_string(pattern.size()) + " bytes is too long: at most " +
+                           std::to_string(pattern_bytes_max) + " bytes are allowed");
   re2::RE2::Options options;
   options.set_log_errors(false);
   options.set_max_mem(pattern_memory_bytes_max);

@@ -78,16 +78,16 @@ RecordSource::Step RecordSource::next(vm::Fibril& fibril, RecordEnds& ends) {
 TextStream* untouched_stream(NativeCall& call, std::string_view word) {
   TextStream* const stream = TextStream::behind(call.args[0]);
   if (!stream) {
-    call.raise(ErrorKind::type_error, "this stream is not one of text");
+    call.raise(ErrorKind::type_error, "this is not a stream of text");
     return nullptr;
   }
   if (!stream->can_use()) {
-    call.raise(ErrorKind::value_error, "this stream was used before: a stream is used once");
+    call.raise(ErrorKind::value_error, "this stream was used before: a stream can be used only once");
     return nullptr;
   }
   const std::vector<Stage>& stages = stream->stages();
   if (!stages.empty() && (stages.size() != 1 || stages[0] != Stage::lines)) {
-    call.raise(ErrorKind::value_error, std::string(word) + " reads the text as it came: put it first, before words that change the lines");
+    call.raise(ErrorKind::value_error, std::string(word) + " reads the unmodified text: put it first, before functions that change the lines");
     return nullptr;
   }
   return stream;

@@ -119,7 +119,7 @@ std::expected<RowShape, std::string> RowShape::of(const Type* row) {
     names = row->constructors[0].fields;
     fields = row->constructors[0].types;
   } else {
-    return std::unexpected("a row is a record, and " + types::show(row) + " is none");
+    return std::unexpected("the row type must be a record, not " + types::show(row));
   }
   for (std::size_t i = 0; i < fields.size(); ++i) {
     Column& column = shape.columns_.emplace_back();
@@ -131,7 +131,7 @@ std::expected<RowShape, std::string> RowShape::of(const Type* row) {
     }
     if (!kind_of(column.type, column.kind))
       return std::unexpected("the column `" + std::string(names[i]) + "` cannot hold a " + types::show(fields[i]) +
-                             ": Int, Float, String, Bool, time.Date, time.Time, Any, and T? of them can be read");
+                             ": the supported types are Int, Float, String, Bool, time.Date, time.Time, Any, and their optional forms (T?)");
   }
   return shape;
 }

@@ -43,7 +43,7 @@ inline bool too_large(NativeCall& call, std::size_t bytes) {
   return bytes > vm::room_bytes(call.heap) || bytes > (std::size_t{1} << 40);
 }
 inline NativeStatus refuse_size(NativeCall& call) {
-  return call.raise(ErrorKind::limit_exceeded, "the text would be larger than the memory limit allows");
+  return call.raise(ErrorKind::limit_exceeded, "the string would be larger than the memory limit allows");
 }
 
 // What the job has made, as the result.

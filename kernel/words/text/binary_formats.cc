@@ -16,10 +16,10 @@ struct BinaryFormat {
 };
 constexpr BinaryFormat binary_formats[] = {
     {"PK\x03\x04",
-     "a zip archive, as .xlsx, .ods and .docx are (`host.readBytes(path) | xlsx` reads a workbook, and "
+     "a zip archive, such as an .xlsx, .ods or .docx file (`host.readBytes(path) | xlsx` reads a workbook, and "
      "`jam.unzip` other archives)"},
     {"PK\x05\x06", "an empty zip archive"},
-    {"\xd0\xcf\x11\xe0", "an Office document of the old kind (save it as .xlsx or .csv)"},
+    {"\xd0\xcf\x11\xe0", "an Office document in a legacy format (save it as .xlsx or .csv)"},
     {"%PDF-", "a PDF document"},
     {"PAR1\x15", "a Parquet file (`duck.query` reads it)"},
     {"SQLite format 3\0"sv, "an SQLite database (`host.sql` reads it)"},

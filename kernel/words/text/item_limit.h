@@ -14,7 +14,7 @@ inline constexpr std::size_t item_bytes_max = std::size_t{1} << 30;
 inline void expect_item(std::size_t bytes) {
   if (bytes > item_bytes_max) [[unlikely]]
     throw vm::LimitPassed(
-        "a line or word of more than 1 GiB cannot be held: cut the text before, as in `stdin | sh(\"fold -b\") | ..`");
+        "a line or word of more than 1 GiB is too long: split the input first, as in `stdin | sh(\"fold -b\") | ..`");
 }
 
 }  // namespace m31::words

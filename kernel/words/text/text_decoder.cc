@@ -165,7 +165,7 @@ std::expected<data::Text, std::string> whole_text(data::Text bytes, std::size_t 
     fits = gather();
   }
   if (!fits)
-    return std::unexpected("it has more than " + std::to_string(text_bytes_max >> 20) +
+    return std::unexpected("it is larger than " + std::to_string(text_bytes_max >> 20) +
                            " MiB when it is unpacked; files(..) streams it");
   if (!decoder.fault().empty()) return std::unexpected(std::string(decoder.fault()));
   return joined.empty() ? std::move(text) : data::Text(joined);

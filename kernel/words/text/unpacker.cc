@@ -55,7 +55,7 @@ bool Unpacker::begin_member(std::string_view& data) {
     codec_ = format_.make();
     return true;
   }
-  if (!format_.ignores_tail) fail("is followed by something else");
+  if (!format_.ignores_tail) fail("is followed by unexpected bytes");
   is_in_tail_ = true;
   data = {};
   return false;
