@@ -142,7 +142,7 @@ std::optional<Stop> Applier::store(Group& group, SortedCursor& records, SortedCu
     std::string_view before = fields_before_[0];
     auto key = data::decode(space.key.type, before, decoded_bytes_max);
     if (!key || !data::equal(*key, group.last->command->key))
-      return Stop{0, group.last->batch, in_space(*group.space, ErrorCode::bad_record, "two long keys have one hash")};
+      return Stop{0, group.last->batch, in_space(*group.space, ErrorCode::bad_record, "two long keys have the same hash")};
     fields_[0] = fields_before_[0];
   }
   write_record({group.space->type_fingerprint, group.version, first_stamp_ + group.last->batch, body_of(group)}, record_);
@@ -198,7 +198,7 @@ std::optional<Stop> Applier::erase(Group& group, SortedCursor& records, SortedCu
   for (std::uint32_t attribute : space.indexed) fields_.push_back(fields_before_[attribute + 1]);
   bool is_sound = noted != 0 || read_noted(space, behind.value(), fields_);
   for (std::size_t i = 0; is_sound && i < fields_.size(); ++i) is_sound = unindexed_.add(space, space.indexed[i], fields_[i], group.key, false);
-  if (!is_sound) return Stop{0, group.last->batch, in_space(space, ErrorCode::damaged, "what is noted of a record is malformed")};
+  if (!is_sound) return Stop{0, group.last->batch, in_space(space, ErrorCode::damaged, "the pending index update of a record is malformed")};
   int code = 0;
   if (space.space.options.versioning) code = keep_version(group.key, old_copy_);
   if (code == 0 && noted == 0) code = behind.remove();
@@ -292,7 +292,7 @@ std::expected<bool, Stop> Applier::admit(const Batch& batch, std::uint32_t numbe
   if (code == 0 && bytes.size() == 4) newest = read_u32(bytes);
   if (code != 0 && code != lmdb::not_found) return std::unexpected(Stop{code});
   if (token.epoch < newest)
-    return refuse(ErrorCode::conflict, "the fibril was started again since (epoch " + std::to_string(newest) + ", this is " +
+    return refuse(ErrorCode::conflict, "the fibril has been restarted since then (epoch " + std::to_string(newest) + ", this is " +
                                            std::to_string(token.epoch) + ")");
   std::string value;
   append_u32(token.epoch, value);

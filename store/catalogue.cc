@@ -127,7 +127,7 @@ Result<bool> check_format(lmdb::Transaction& txn, bool may_write, const std::str
   if (!format) return std::unexpected(format.error());
   if (*format > store_format)
     return std::unexpected(Error{ErrorCode::newer_format, "the store in " + directory + " has format " + std::to_string(*format) +
-                                                              ", this program knows formats up to " +
+                                                              ", but this program supports formats up to " +
                                                               std::to_string(store_format) + ": use the newer program that wrote it"});
   if (*format != 0) return true;
   if (!may_write) return false;
@@ -175,7 +175,7 @@ std::string fault_of(const Space& space) {
   auto fault_of_attribute = [](const Attribute& attribute) -> std::string {
     if (attribute.name.empty()) return "an attribute has no name";
     if (attribute.type == nullptr || !data::is_storable(attribute.type))
-      return attribute.name + (attribute.type ? ": a value of type " + types::show(attribute.type) + " cannot be kept" : " has no type");
+      return attribute.name + (attribute.type ? ": a value of type " + types::show(attribute.type) + " cannot be stored" : " has no type");
     if (auto zero = data::zero(attribute.type); !zero) return attribute.name + ": " + zero.error();
     return {};
   };

@@ -47,7 +47,7 @@ Result<FileCheck> check_files(lmdb::Transaction& txn, std::size_t listed_max, co
         continue;
       }
       ++check.files;
-      if (file_key(file.path()) != objects->key()) check.faults.push_back("file " + std::string(file.path()) + " stands under another's path");
+      if (file_key(file.path()) != objects->key()) check.faults.push_back("file " + std::string(file.path()) + " is stored under the wrong path");
       check.chunks += check_chunks(txn, file, check.faults);
       named.insert(chunk_range(file_part(file.path()), file.upload));
       if (check.files <= listed_max)
@@ -61,7 +61,7 @@ Result<FileCheck> check_files(lmdb::Transaction& txn, std::size_t listed_max, co
     int code = notes->seek_at_least(std::string_view(&kind, 1));
     for (; code == 0 && notes->key().starts_with(kind); code = notes->next()) {
       if (notes->key().size() != 17 || notes->value().size() != 12) {
-        check.faults.emplace_back("a note of an upload is malformed");
+        check.faults.emplace_back("an upload record is malformed");
         continue;
       }
       ++check.waiting;

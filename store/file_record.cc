@@ -78,11 +78,11 @@ void write_file_record(const FileRecord& record, std::string& to) {
 
 const char* read_file_record(std::string_view bytes, FileRecord& record) {
   if (bytes.size() < file_summed_at) return "a stored file's record is cut short";
-  if (bytes[0] != format) return "a stored file's record has a format of a newer version";
-  if (bytes[1] != kind_file) return "an object is no file";
+  if (bytes[0] != format) return "a stored file's record has a newer format";
+  if (bytes[1] != kind_file) return "a stored object is not a file";
   std::uint64_t sum = 0;
   std::memcpy(&sum, bytes.data() + file_sum_at, sizeof sum);
-  if (sum != sum_of_file(bytes)) return "a stored file's record does not fit its checksum";
+  if (sum != sum_of_file(bytes)) return "a stored file's record does not match its checksum";
   bytes.remove_prefix(file_summed_at);
   std::string_view origin;
   const bool whole = data::read_varint(bytes, record.version) && read_u64_le(bytes, record.stamp) &&

@@ -188,12 +188,12 @@ Result<std::size_t> FileReader::read(const FileRecord& file, std::uint64_t at, s
     if (code == lmdb::not_found)
       return std::unexpected(Error{ErrorCode::stale, std::string(file.path()) + " was replaced or removed while it was read; read it again"});
     if (code) return std::unexpected(lmdb::error_of(code, "cannot read", environment_->directory()));
-    if (bytes.size() != chunk_head_bytes + expected) return std::unexpected(damaged("a chunk of a stored file has another length", file.path(), environment_->directory()));
+    if (bytes.size() != chunk_head_bytes + expected) return std::unexpected(damaged("a chunk of a stored file has the wrong length", file.path(), environment_->directory()));
     std::uint64_t sum = 0;
     std::memcpy(&sum, bytes.data(), sizeof sum);
     bytes.remove_prefix(chunk_head_bytes);
     if (skipped == 0 && sum != chunk_sum(bytes))
-      return std::unexpected(damaged("a chunk of a stored file does not fit its checksum", file.path(), environment_->directory()));
+      return std::unexpected(damaged("a chunk of a stored file does not match its checksum", file.path(), environment_->directory()));
     const std::size_t size = std::min(expected - skipped, to.size() - done);
     std::memcpy(to.data() + done, bytes.data() + skipped, size);
     done += size;

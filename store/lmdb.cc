@@ -106,18 +106,18 @@ Error error_of(int code, std::string_view doing, const std::string& directory) {
     case EDQUOT:
     case EFBIG:
     case MDB_MAP_FULL:
-      return {ErrorCode::full, where + ": no space is left (" + mdb_strerror(code) + "); what was acknowledged is kept, make room and try again"};
+      return {ErrorCode::full, where + ": no space is left (" + mdb_strerror(code) + "); acknowledged writes are kept; free some space and try again"};
     case ENOMEM:
       return {ErrorCode::no_memory, where + ": there is not enough address space or memory (" + std::strerror(code) +
-                                        "); what was acknowledged is kept, raise the limit (ulimit -v) and try again"};
+                                        "); acknowledged writes are kept; raise the limit (ulimit -v) and try again"};
     case EIO:
-      return {ErrorCode::io, where + ": the disk failed or is full (" + std::strerror(code) + "); what was acknowledged is kept"};
+      return {ErrorCode::io, where + ": the disk failed or is full (" + std::strerror(code) + "); acknowledged writes are kept"};
     case MDB_CORRUPTED:
     case MDB_PAGE_NOTFOUND:
     case MDB_INVALID:
       return {ErrorCode::damaged, where + ": its file is damaged (" + mdb_strerror(code) + ")"};
     case MDB_PANIC:
-      return {ErrorCode::io, where + ": an earlier write failed half-way; what was acknowledged is kept, start the program again"};
+      return {ErrorCode::io, where + ": an earlier write failed half-way; acknowledged writes are kept; restart the program"};
     case MDB_VERSION_MISMATCH:
       return {ErrorCode::newer_format, where + ": its file was written by another version of LMDB"};
     default: return {ErrorCode::io, where + ": " + mdb_strerror(code)};
@@ -153,7 +153,7 @@ Result<std::shared_ptr<Environment>> Environment::open_file(const std::string& p
   if (code == 0 && stat(path.c_str(), &status) == 0 && static_cast<std::size_t>(status.st_size) < made->used_bytes())
     return std::unexpected(Error{ErrorCode::damaged, path + " is cut off: it has " + std::to_string(status.st_size) + " of " + std::to_string(made->used_bytes()) + " bytes"});
   if (code == 0) code = made->open_databases(MDB_RDONLY);
-  if (code == MDB_INVALID || code == MDB_NOTFOUND || code == EBADF) return std::unexpected(Error{ErrorCode::damaged, path + " is no backup of a store, or is damaged"});
+  if (code == MDB_INVALID || code == MDB_NOTFOUND || code == EBADF) return std::unexpected(Error{ErrorCode::damaged, path + " is not a backup of a store, or is damaged"});
   if (code) return std::unexpected(error_of(code, "cannot open", path));
   return made;
 }
@@ -206,8 +206,8 @@ Result<void> Environment::open_files() {
     code = open_library(directory_, MDB_RDONLY | (is_registered_ ? 0 : MDB_NOLOCK));
     if (code == 0 && !is_registered_ && process_locks_.may_be_in_use()) code = open_copy();
     if (code == EBUSY)
-      return std::unexpected(Error{ErrorCode::io, "cannot read the store in " + directory_ + ": others change it faster than it can be copied, and " +
-                                                      "lock.mdb cannot be written to here, by which they would spare what is read; try again"});
+      return std::unexpected(Error{ErrorCode::io, "cannot read the store in " + directory_ + ": other processes change it faster than it can be copied, and " +
+                                                      "lock.mdb is not writable here, so they cannot be made to preserve the pages being read; try again"});
     if (code == ENOENT || code == EBADF) code = refusal_;   // there is none yet, or an empty file
   }
   if (code) return failed(code);

@@ -128,7 +128,7 @@ Result<Space> LmdbStore::add_space(const Space& asked) {
     if (!found) return std::nullopt;
     std::string text = difference(found->space, wanted);
     if (text.empty()) return found->space;
-    return std::unexpected(Error{ErrorCode::different_space, "space " + wanted.name + " is there and different: " + text});
+    return std::unexpected(Error{ErrorCode::different_space, "space " + wanted.name + " already exists with a different definition: " + text});
   };
   {
     auto txn = read();

@@ -194,7 +194,7 @@ void Search::read_places() {
     }
     for (std::size_t i = 0; i < count; ++i) {
       const int code = txn_.get(lmdb::Database::records, {keys[i], record_key_prefix_bytes + places_[first + i].key.size()}, records[i]);
-      if (code == lmdb::not_found) error_ = damaged(space_, "an index entry leads nowhere", directory_);
+      if (code == lmdb::not_found) error_ = damaged(space_, "an index entry refers to a missing record", directory_);
       if (!stands(code)) return;
       __builtin_prefetch(records[i].data() + records[i].size() / 2);
       __builtin_prefetch(records[i].data() + records[i].size());

@@ -89,7 +89,7 @@ void Verifier::check_index(const KnownSpace& space, std::string_view key, const 
   int code = txn_.get(lmdb::Database::behind, key, noted);
   if (code == 0) {
     ++result_.behind;
-    if (!read_noted(space, noted, expected)) return fault(space, key, "what is noted of a record is malformed");
+    if (!read_noted(space, noted, expected)) return fault(space, key, "the pending index update of a record is malformed");
   }
   for (std::size_t i = 0; i < expected.size(); ++i) {
     std::string entry;
@@ -117,7 +117,7 @@ void Verifier::check_record(std::string_view key, std::string_view bytes) {
   std::string_view key_field = fields[0];
   auto key_value = data::decode(space->space.key.type, key_field, decoded_bytes_max);
   if (!key_value || record_key(space->first_partition, space->space.options.partitions, space->space.key.type, *key_value) != key)
-    return fault(*space, key, "a record stands under another's key");
+    return fault(*space, key, "a record is stored under the wrong key");
   for (std::size_t i = 1; i < fields.size(); ++i) {
     std::string_view field = fields[i];
     if (!data::decode(space->field_types[i], field, decoded_bytes_max)) return fault(*space, key, "a field is malformed");
@@ -131,7 +131,7 @@ void Verifier::check_counts() {
   const bool are_all_known = result_.faults.empty();   // a damaged record does not tell its entries
   if (are_all_known && result_.index_entries != present)
     fault("the index has " + std::to_string(result_.index_entries - present) + " entries too many");
-  if (are_all_known && result_.behind != txn_.entry_count(lmdb::Database::behind)) fault("records are noted that are not there");
+  if (are_all_known && result_.behind != txn_.entry_count(lmdb::Database::behind)) fault("there are pending index updates for records that do not exist");
   for (const auto& known : catalogue_.spaces()) {
     auto count = read_number(txn_, count_key(known->space.id), directory_);
     std::uint64_t found = records_by_space_[known->space.id];

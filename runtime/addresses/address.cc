@@ -83,15 +83,15 @@ std::expected<Address, std::string> parse_address(std::string_view text) {
     const std::size_t slash = text.find('/');
     const auto key = slash == text.npos ? std::nullopt : parse_key(text.substr(slash + 1));
     if (std::ranges::count(text, '/') == 2)
-      return std::unexpected("that is an invitation: first run  m31d join INVITATION");
-    if (!key) return std::unexpected(quoted + " does not end in the agent's key: `m31d key` prints it there");
+      return std::unexpected("this is an invitation, not an address: first run `m31d join INVITATION`");
+    if (!key) return std::unexpected(quoted + " does not end in the agent's key: run `m31d key` on that machine to print it");
     if (auto address = parse_host_and_port(text.substr(0, slash))) {
       address->key = *key;
       return *address;
     }
   }
   return std::unexpected(quoted +
-                         " is no address of an agent: write ssh:HOST, slurm:N, exec:NAME=COMMAND, @FILE, local, or "
+                         " is not an agent address: write ssh:HOST, slurm:N, exec:NAME=COMMAND, @FILE, local, or "
                          "m31://HOST:PORT/KEY as m31d prints it");
 }
 

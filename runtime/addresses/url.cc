@@ -85,7 +85,7 @@ std::expected<void, std::string> set_port(Url& url, std::string_view digits) {
   if (digits.empty()) return {};
   auto [end, error] = std::from_chars(digits.data(), digits.data() + digits.size(), port);
   if (error != std::errc() || end != digits.data() + digits.size() || port > 65535)
-    return std::unexpected("'" + std::string(digits) + "' is no port (0 to 65535)");
+    return std::unexpected("'" + std::string(digits) + "' is not a valid port (0 to 65535)");
   if (port != (url.scheme == "http" ? 80u : 443u)) url.port = std::to_string(port);
   return {};
 }
@@ -99,7 +99,7 @@ std::expected<void, std::string> set_host(Url& url, std::string_view host) {
     bool refused = bracketed ? !(is_digit(c) || (lower(c) >= 'a' && lower(c) <= 'f') || c == ':' || c == '.')
                              : static_cast<unsigned char>(c) <= ' ' || c == 0x7f ||
                                    std::string_view("#%/:<>?@[\\]^|\"`{}").find(c) != std::string_view::npos;
-    if (refused) return std::unexpected("'" + std::string(host) + "' is no name of a host");
+    if (refused) return std::unexpected("'" + std::string(host) + "' is not a valid host name");
   }
   url.host = lowered(host);
   return {};
@@ -170,7 +170,7 @@ std::expected<Url, std::string> parse_url(std::string_view written, const Url* b
   }
   std::string scheme = lowered(text.substr(0, colon));
   std::string_view rest = text.substr(colon + 1);
-  if (scheme != "http" && scheme != "https") return std::unexpected("only http and https are spoken here, not " + scheme);
+  if (scheme != "http" && scheme != "https") return std::unexpected("only http and https are supported, not " + scheme);
   bool slashes = rest.size() >= 2 && is_slash(rest[0]) && is_slash(rest[1]);
   if (!slashes && base && base->scheme == scheme) return relative_to(*base, rest);
   while (!rest.empty() && is_slash(rest.front())) rest.remove_prefix(1);

@@ -162,10 +162,10 @@ std::vector<std::string> Constellation::await_agents(std::chrono::milliseconds p
     problems.push_back(status.title() + ": " + status.why);
     if (!advice.empty())
       problems.back() +=
-          "\n  " + advice + (status.is_member ? ". There, end the agent and run  m31d --advertise IP &" : "");
+          "\n  " + advice + (status.is_member ? ". On that machine, stop the agent and run `m31d --advertise IP &`" : "");
   }
   if (lacks_local_agent)
-    problems.emplace_back("no agent runs on this machine: start one with  m31d &  or several with  m31d --local 2 &");
+    problems.emplace_back("no agent is running on this machine: start one with `m31d &` or several with `m31d --local 2 &`");
   return problems;
 }
 
@@ -199,7 +199,7 @@ std::expected<WorkerId, std::string> Constellation::find(std::string_view node) 
   if (!found.empty()) return found.front();
   std::string names = "here";
   for (const WorkerId worker : directory_.matching({})) names += ", " + coordinator_.status(worker).name;
-  return std::unexpected("no node has the name or label `" + printable(node) + "`: there are " + names);
+  return std::unexpected("no node has the name or label `" + printable(node) + "`: the nodes are " + names);
 }
 
 auto Constellation::candidates(std::string_view node) -> std::expected<std::vector<Candidate>, std::string> {

@@ -73,7 +73,7 @@ void Coordinator::set_routes(WorkerId worker, std::vector<Address> routes) {
   if (!peer.routes.empty() || (had_none && peer.status.state != WorkerStatus::State::connecting)) return;
   if (peer.is_opened) transport_.send(peer.connection, Link::bye("it is not used any more"));
   peer.tried.clear();
-  disconnect(peer, "it has no agent with an open port, and no member relays to it: run there  m31d status", true);
+  disconnect(peer, "it has no agent with an open port, and no member relays to it: run `m31d status` on that machine", true);
 }
 
 Multiplexer::Send Coordinator::sender_to(WorkerId worker) {
@@ -208,7 +208,7 @@ std::expected<void, LinkEnd> Coordinator::receive(Peer& peer, std::string_view f
   }
   return {};
 } catch (const std::bad_alloc&) {
-  return std::unexpected(LinkEnd{LinkEnd::Kind::refused, "there is no memory for its result"});
+  return std::unexpected(LinkEnd{LinkEnd::Kind::refused, "there is not enough memory for its result"});
 }
 
 void Coordinator::closed(ConnectionId id, std::string_view why) {

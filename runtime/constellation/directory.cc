@@ -56,7 +56,7 @@ std::optional<WorkerId> Directory::add(const Address& address, Entry::Origin ori
   Tunnels::Handlers handlers;
   handlers.noticed = [this, worker](std::string_view bytes) { return on_announcement(worker, bytes); };
   handlers.serve = [this, &entry](Service service, const std::string& argument) -> Tunnels::Served {
-    if (!options_.serve || !entry.member) return std::unexpected("this is no agent");
+    if (!options_.serve || !entry.member) return std::unexpected("this node is not an agent");
     return options_.serve(*entry.member, service, argument);
   };
   entry.tunnels = std::make_shared<Tunnels>(loop_, true, coordinator_.sender_to(worker), std::move(handlers));

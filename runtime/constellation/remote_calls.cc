@@ -126,7 +126,7 @@ std::expected<RemoteCalls::Process*, Failure> RemoteCalls::process_for(const Ope
   TunnelEnd end = constellation_.open(call.node, Service::call, {});
   if (!end.socket.is_open())
     return std::unexpected(
-        Failure{ErrorKind::io_error, "nothing was done, for " + end.closing.get().text, EHOSTUNREACH});
+        Failure{ErrorKind::io_error, "the call was not started: " + end.closing.get().text, EHOSTUNREACH});
   Process& process = processes_.emplace_back(call.order.session, call.node, end.closing);
   FrameStream::Handlers handlers{[this, &process](std::string_view frame) { on_frame(process, frame); },
                                  [this, &process](const std::string& why) { on_end(process, why); }};
@@ -160,12 +160,12 @@ void RemoteCalls::on_frame(Process& process, std::string_view frame) {
 void RemoteCalls::on_end(Process& process, const std::string& why) {
   if (!process.call) return remove(process);
   const TunnelClosing closing = closing_or(process.closing, why);
-  const std::string reason = closing.kind == TunnelClosing::Kind::done ? "its process there has died" : closing.text;
+  const std::string reason = closing.kind == TunnelClosing::Kind::done ? "its process on that node has died" : closing.text;
   fail(calls_.at(process.call),
        closing.kind == TunnelClosing::Kind::refused
            ? Failure{ErrorKind::denied, reason}
            : Failure{ErrorKind::unknown,
-                     "no answer came, so it may have been done wholly, in part or not at all: " + reason});
+                     "no reply was received, so the call may have run completely, in part or not at all: " + reason});
 }
 
 void RemoteCalls::remove(Process& process) {

@@ -21,7 +21,7 @@ void Worker::tick() {
     auto& [id, connection] = *next++;
     if (was_paused) connection.opened_ns = now_ns;
     if (!connection.client && now_ns >= connection.opened_ns + hello_within_ns)
-      refuse(id, "no hello, or an unfinished one");
+      refuse(id, "it did not send a complete hello in time");
   }
   for (auto next = clients_.begin(); next != clients_.end();) {
     Client& client = *next++;
@@ -41,7 +41,7 @@ void Worker::check_roles() {
   for (auto next = clients_.begin(); next != clients_.end();) {
     Client& client = *next++;
     const auto roles = options_.roles_of(client.key);
-    if (!roles || (std::exchange(client.roles, *roles) & ~*roles)) forget(client, "its key has lost its rights");
+    if (!roles || (std::exchange(client.roles, *roles) & ~*roles)) forget(client, "its key has lost a role or is not admitted any more");
   }
   share_slots();
 }
@@ -68,7 +68,7 @@ void Worker::came(ConnectionId id, std::string_view frame) {
   if (const auto received = receive(**client, frame); !received) {
     const LinkEnd& end = received.error();
     if (end.kind == LinkEnd::Kind::bye) close(std::exchange((*client)->connection, 0));
-    return forget(**client, end.kind == LinkEnd::Kind::bye ? "it said bye" : "refused: " + end.why);
+    return forget(**client, end.kind == LinkEnd::Kind::bye ? "it ended the connection" : "refused: " + end.why);
   }
   if (known) {
     flush(*known);
@@ -78,20 +78,20 @@ void Worker::came(ConnectionId id, std::string_view frame) {
   }
   while (held_bytes() > options_.held_bytes_max)
     forget(*std::ranges::max_element(clients_, {}, &Client::held_bytes),
-           "refused: its messages and code are over the agent's --memory");
+           "refused: its messages and code exceed the agent's --memory");
 }
 
 std::expected<Worker::Client*, std::string> Worker::greet(ConnectionId id, std::string_view hello) {
   const auto incarnation = Link::incarnation_in(hello);
-  if (!incarnation) return std::unexpected("a frame that is no hello");
+  if (!incarnation) return std::unexpected("its first frame is not a hello");
   Connection& connection = connections_.at(id);
   auto client = std::ranges::find_if(
       clients_, [&](const Client& each) { return each.key == connection.key && each.incarnation == *incarnation; });
   if (client == clients_.end()) {
     const auto roles = options_.roles_of(connection.key);  // its connection may be older than its removal
-    if (!roles) return std::unexpected("it does not admit this key: run there  m31d status");
+    if (!roles) return std::unexpected("it does not admit this key: run `m31d status` on that machine");
     if (std::ranges::count(clients_, connection.key, &Client::key) >= clients_max)
-      return std::unexpected("the agent serves " + std::to_string(clients_max) + " shells of this key already");
+      return std::unexpected("the agent already serves " + std::to_string(clients_max) + " shells with this key");
     client =
         clients_.insert(client, {connection.key, *incarnation, Link(random_() | 1, options_.name, options_.limits)});
     const auto send = [this, client](std::string_view message) {
@@ -114,10 +114,10 @@ std::expected<void, LinkEnd> Worker::receive(Client& client, std::string_view fr
     auto message = decode_to_worker(*bytes);
     if (!message) return std::unexpected(LinkEnd{LinkEnd::Kind::refused, "a malformed message"});
     if (!(client.roles & run_role))
-      return std::unexpected(LinkEnd{LinkEnd::Kind::refused, "its key lacks the role run"});
+      return std::unexpected(LinkEnd{LinkEnd::Kind::refused, "its key lacks the role `run`"});
     if (std::holds_alternative<TurnOrder>(*message) &&
         client.executor->turns() >= std::size_t{slots_per_core} * options_.cores)
-      return std::unexpected(LinkEnd{LinkEnd::Kind::refused, "more turns than slots"});
+      return std::unexpected(LinkEnd{LinkEnd::Kind::refused, "it sent more turns than there are slots"});
     client.executor->handle(std::move(*message));
   }
   return {};

@@ -48,7 +48,7 @@ class AskDriver final : public Driver {
   static Reply perform(NativeFibril& self, const Call& call) {
     const bool is_secret = call.operation == "stdin.secret";
     if (call.args.size() != 1 || call.args[0].kind != data::DatumKind::text || (!is_secret && call.operation != "stdin.ask"))
-      return std::unexpected(Failure{ErrorKind::unknown, call.operation + " is no operation of stdin with these arguments"});
+      return std::unexpected(Failure{ErrorKind::unknown, call.operation + " is not an operation of stdin with these arguments"});
     const std::string_view question = call.args[0].text.view();
     const int to = ::isatty(1) == 1 ? 1 : 2;
     if (!question.empty() && ::write(to, question.data(), question.size()) < 0)
@@ -69,7 +69,7 @@ class AskDriver final : public Driver {
       if (got < 0) return std::unexpected(Failure{ErrorKind::io_error, "ask: standard input cannot be read", errno});
       if (got == 0 && line.empty()) return std::unexpected(Failure{ErrorKind::ended, "ask: standard input has ended"});
       if (got == 0 || c == '\n') break;
-      if (line.size() >= line_bytes_max) return std::unexpected(Failure{ErrorKind::limit_exceeded, "ask: a line of more than 1 MB"});
+      if (line.size() >= line_bytes_max) return std::unexpected(Failure{ErrorKind::limit_exceeded, "ask: the line is longer than 1 MB"});
       line += c;
     }
     if (line.ends_with('\r')) line.pop_back();

@@ -49,7 +49,7 @@ void CallQueue::start_server() {
 }
 
 Reply CallQueue::perform(NativeFibril& self, const Call& call) {
-  std::string why = "it threw what is no std::exception";
+  std::string why = "it threw an exception that is not a std::exception";
   try {
     return perform_(self, call);
   } catch (const std::exception& error) {

@@ -177,7 +177,7 @@ std::expected<std::string, Failure> read_step(const std::string& source, const C
   }
   if (size < data.size())
     return std::unexpected(
-        Failure{ErrorKind::io_error, "cannot copy " + path + ": it became shorter meanwhile; copy it again", EAGAIN});
+        Failure{ErrorKind::io_error, "cannot copy " + path + ": it became shorter during the copy; copy it again", EAGAIN});
   return data;
 }
 

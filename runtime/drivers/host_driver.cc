@@ -41,7 +41,7 @@ Reply status_of(const std::string& path, bool wants_size) {
   if (wants_size) return Datum::of_int(status.st_size);
   std::int64_t at_ns = 0;
   if (__builtin_mul_overflow(status.st_mtim.tv_sec, 1'000'000'000, &at_ns) || __builtin_add_overflow(at_ns, status.st_mtim.tv_nsec, &at_ns))
-    return std::unexpected(file_failure("tell the time of", path, EOVERFLOW));
+    return std::unexpected(file_failure("get the modification time of", path, EOVERFLOW));
   return Datum::of_items({Datum::of_int(at_ns), Datum::of_text(std::string_view("UTC"))});
 }
 
@@ -63,18 +63,18 @@ class HostDriver final : public Driver {
     const std::size_t wanted = takes_two ? 2 : operation == "folder" || operation == "zone" ? 0 : 1;
     bool fits = call.args.size() == wanted;
     for (const Datum& arg : call.args) fits = fits && arg.kind == DatumKind::text;
-    if (!fits) return std::unexpected(Failure{ErrorKind::unknown, call.operation + " is no operation of host with these arguments"});
+    if (!fits) return std::unexpected(Failure{ErrorKind::unknown, call.operation + " is not an operation of host with these arguments"});
     if (wanted == 0) return about_here(self, operation == "zone");
     std::string path(call.args[0].text.view());
     if (path.find('\0') != std::string::npos)
-      return std::unexpected(Failure{ErrorKind::not_found, "no path and no name holds a NUL byte"});
+      return std::unexpected(Failure{ErrorKind::not_found, "a path or name cannot contain a NUL byte"});
     if (operation == "env") {
       const char* value = std::getenv(path.c_str());
       return value ? Datum::of_text(std::string_view(value)) : call.args[1];
     }
     if (operation != "list" && operation != "sized") path = with_home(path);
     if (operation == "read" || operation == "readBytes") return read(self, path);
-    Reply reply = std::unexpected(Failure{ErrorKind::unknown, call.operation + " is no operation of host"});
+    Reply reply = std::unexpected(Failure{ErrorKind::unknown, call.operation + " is not an operation of host"});
     bool ran = self.run_blocking(io_.pool(), [&] {
       if (operation == "write" || operation == "append") {
         auto written = (operation == "write" ? write_whole : append_to)(path, call.args[1].text.view());
@@ -142,7 +142,7 @@ class HostDriver final : public Driver {
       if (got == 0) return data::Text(all);
       if (got < 0 && errno != EINTR && errno != EAGAIN) return std::unexpected(file_failure("read", path, errno));
       if (all.size() > unending_bytes_max)
-        return std::unexpected(Failure{ErrorKind::io_error, "cannot read " + path + " whole: it gave more than " +
+        return std::unexpected(Failure{ErrorKind::io_error, "cannot read " + path + " whole: it produced more than " +
                                                       std::to_string(unending_bytes_max >> 20) + " MiB and had not ended", EFBIG});
     }
   }

@@ -57,7 +57,7 @@ std::expected<void, Failure> add_matches(const std::string& pattern, std::vector
     const std::string folder = std::move(waiting.back());
     waiting.pop_back();
     if (++folders > folders_max)
-      return std::unexpected(Failure{ErrorKind::io_error, "`" + pattern + "` looks into more than " + std::to_string(folders_max) + " folders", E2BIG});
+      return std::unexpected(Failure{ErrorKind::io_error, "`" + pattern + "` searches more than " + std::to_string(folders_max) + " folders", E2BIG});
     if (auto added = add_matches(quoted(folder) + after, paths, folders); !added) return added;
     std::vector<std::string> inside;
     if (auto added = add_found(quoted(folder) + "*/", inside); !added) return added;
@@ -110,7 +110,7 @@ std::expected<OpenFile, Failure> open_to_read(const std::string& path) {
 std::expected<data::Text, Failure> read_whole(const OpenFile& file, const std::string& path) {
   if (file.size_bytes > file_bytes_max)
     return std::unexpected(Failure{ErrorKind::io_error, "cannot read " + path + " whole: it has more than " +
-                                                  std::to_string(file_bytes_max >> 30) + " GiB; files(..) streams it", EFBIG});
+                                                  std::to_string(file_bytes_max >> 30) + " GiB; use `files(..)` to stream it", EFBIG});
   // One byte more than it should have shows its end without a second buffer. Files under /proc have no size.
   std::size_t capacity = std::max<std::size_t>(file.size_bytes + 1, 4096);
   data::Buffer* buffer = data::Buffer::make(capacity);

@@ -51,7 +51,7 @@ class JamDriver final : public Driver {
                                                       : ParseTask::files;
     if ((task == ParseTask::files && call.operation != "jam.files") || call.args.size() != 1 ||
         call.args[0].kind != data::DatumKind::text)
-      return answer(std::unexpected(Failure{ErrorKind::unknown, call.operation + " is no operation of jam with these arguments"}));
+      return answer(std::unexpected(Failure{ErrorKind::unknown, call.operation + " is not an operation of jam with these arguments"}));
     auto done = [task, answer = std::move(answer)](std::expected<data::Text, Failure> payload) {
       if (!payload) return answer(std::unexpected(std::move(payload.error())));
       if (task != ParseTask::files) return answer(data::Datum::of_text(std::move(*payload)));

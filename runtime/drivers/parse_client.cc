@@ -127,7 +127,7 @@ ParseClient::Payload ParseClient::perform(NativeFibril& self, Helper& helper, co
   }
   if (helper.pid < 0)
     if (int error = start(helper))
-      return std::unexpected(Failure{ErrorKind::io_error, "cannot start " + helper_path_ + ", which parses what comes from outside: " +
+      return std::unexpected(Failure{ErrorKind::io_error, "cannot start " + helper_path_ + ", which parses untrusted input: " +
                                                     system_message(error), error});
   SteadyTime deadline = deadline_after(job.may_take_long ? std::chrono::seconds(long_task_s + 10) : limits_.deadline);
   std::string_view base = job.base.view(), body = job.body.view();

@@ -83,10 +83,10 @@ std::optional<std::string> TerminalLoan::lend(pid_t group, const std::string& co
     return {};
   }
   if (group_ > 0)
-    return "`" + command_ + "` has it: programs that ask something of who sits there run one after the other";
+    return "`" + command_ + "` is using it: run interactive programs one at a time";
   Fd terminal = open_terminal();
   if (!terminal.is_open()) return "there is none";
-  if (tcgetpgrp(terminal.get()) != getpgrp()) return "this process runs in the background of it";
+  if (tcgetpgrp(terminal.get()) != getpgrp()) return "this process runs in the background";
   if (tcgetattr(terminal.get(), &settings_) != 0 || tcsetpgrp(terminal.get(), group) != 0) return system_message(errno);
   terminal_ = std::move(terminal);
   group_ = group;

@@ -27,7 +27,7 @@ store::Token next_token(FibrilRecord& fibril) {
 // Says where the writes that could not be made were written.
 std::string with_line(const FibrilRecord& fibril, const std::string& message) {
   const std::uint32_t line = fibril.extra_->first_write_line;
-  return line ? message + " (of writes from line " + std::to_string(line) + " on)" : message;
+  return line ? message + " (in the writes made from line " + std::to_string(line) + " on)" : message;
 }
 
 }  // namespace

@@ -86,7 +86,7 @@ HostStatus FibrilHost::call_back(HostCall& call, Callback& callback, std::string
   FibrilRecord* fibril = start_callback(caller, callback, [&](vm::Fibril& child) {
     for (std::uint32_t i = 0; i < call.arg_count; ++i) give_argument(child, i, call.args[i], call.types[i]->is_ref);
   });
-  if (!fibril) return call.raise(ErrorKind::limit_exceeded, "too many fibrils are alive for the function in the place of `" + std::string(operation) + "`");
+  if (!fibril) return call.raise(ErrorKind::limit_exceeded, "too many fibrils are alive to run the sandbox's hook for `" + std::string(operation) + "`");
   fibril->extra().answers =
       std::make_unique<Answering>(Answering{processor_.open_call(caller, FibrilState::calling), call.result_type->is_ref, false});
   return HostStatus::blocked;
@@ -104,7 +104,7 @@ HostStatus FibrilHost::call_back_any(HostCall& call, Callback& callback, std::st
   FibrilRecord* fibril = start_callback(caller, callback, [&](vm::Fibril& child) {
     vm::argument_slots(child)[0] = vm::build(vm::heap_of(child), types::list_of(any), data::Datum::of_items(std::move(asked)));
   });
-  if (!fibril) return call.raise(ErrorKind::limit_exceeded, "too many fibrils are alive for the function in the place of `" + std::string(operation) + "`");
+  if (!fibril) return call.raise(ErrorKind::limit_exceeded, "too many fibrils are alive to run the sandbox's hook for `" + std::string(operation) + "`");
   fibril->extra().answers =
       std::make_unique<Answering>(Answering{processor_.open_call(caller, FibrilState::calling), true, false, std::string(operation)});
   return HostStatus::blocked;
@@ -123,7 +123,7 @@ bool FibrilHost::ask_to_spawn(HostCall& call, Sandbox* sandbox, std::string_view
       vm::argument_slots(child)[0] = vm::make_string(vm::heap_of(child), what);
     });
     if (!fibril) {
-      status = call.raise(ErrorKind::limit_exceeded, "too many fibrils are alive for the function in the place of `onSpawn`");
+      status = call.raise(ErrorKind::limit_exceeded, "too many fibrils are alive to run the sandbox's hook for `onSpawn`");
       return true;
     }
     fibril->extra().answers = std::make_unique<Answering>(Answering{processor_.open_call(caller, FibrilState::calling), false, true});
@@ -165,9 +165,9 @@ std::string FibrilHost::track_in(Sandbox* sandbox, FibrilRecord* parent) {
 
 HostStatus FibrilHost::begin_recording(HostCall& call, Sandbox& sandbox, std::string_view operation) {
   if (!types::is_sendable(call.result_type))
-    return call.raise(ErrorKind::denied, "`" + std::string(operation) + "` gives a stream, and a recording holds values: read it outside of the sandbox, and hand in what it gave");
+    return call.raise(ErrorKind::denied, "`" + std::string(operation) + "` returns a stream, which cannot be recorded: read it outside the sandbox and pass the values in");
   if (call.result_type->kind == types::TypeKind::fibril)
-    return call.raise(ErrorKind::denied, "`" + std::string(operation) + "` starts a program that runs on, and a recording holds values: `sh.run` gives one");
+    return call.raise(ErrorKind::denied, "`" + std::string(operation) + "` starts a program that keeps running, which cannot be recorded: use `sh.run` instead");
   record_of(call.fibril).extra().recording = std::make_unique<Recording>(Recording{hold(sandbox), std::string(operation), Tape::shown(call)});
   return HostStatus::done;
 }
@@ -196,7 +196,7 @@ HostStatus FibrilHost::replay_from(HostCall& call, Tape& tape, std::string_view 
   const types::Type* type = (*entry)->failed ? types::basic(types::TypeKind::any) : call.result_type;
   std::string_view bytes = (*entry)->gave;
   const auto value = data::decode(type, bytes, Tape::bytes_max);
-  if (!value || !bytes.empty()) return call.raise(ErrorKind::bad_data, "replay: what `" + std::string(operation) + "` gave cannot be read");
+  if (!value || !bytes.empty()) return call.raise(ErrorKind::bad_data, "replay: the recorded result of `" + std::string(operation) + "` cannot be read");
   const vm::Slot built = vm::build(vm::heap_of(call.fibril), type, *value);
   if ((*entry)->failed) return raise_value(fibril, built);
   *call.result = built;
@@ -223,7 +223,7 @@ void Processor::answer(FibrilRecord& fibril, std::uint64_t packed, bool is_ref, 
       const types::Type* wanted = vm::pending_type(*caller->vm);
       const data::Datum gave = vm::read(any, parting->take(vm::heap_of(*caller->vm)));
       const bool is_wanted = wanted->kind != types::TypeKind::none;
-      auto value = is_wanted ? convert(wanted, any, gave, "what stands for `" + converts + "`") : std::expected<data::Datum, Failure>();
+      auto value = is_wanted ? convert(wanted, any, gave, "the result of the hook for `" + converts + "`") : std::expected<data::Datum, Failure>();
       if (value) here.resume(*caller, *value);
       else here.resume_error(*caller, value.error().kind, value.error().message, value.error().code);
     } else {

@@ -61,9 +61,9 @@ vm::Slot incoming(FibrilRecord& fibril, std::uint64_t packed, bool is_ref) {
   return unpack(vm::heap_of(*fibril.vm), packed, true);
 }
 
-constexpr std::string_view closed_message = "send: nobody holds a receiver of this channel any more";
+constexpr std::string_view closed_message = "send: this channel has no receiver any more";
 constexpr std::string_view closed_end_message = "send: this end of the channel was closed";
-constexpr std::string_view ended_message = "recv: the channel has ended: nobody holds a sender of it any more";
+constexpr std::string_view ended_message = "recv: the channel has ended: it has no sender any more";
 
 }  // namespace
 

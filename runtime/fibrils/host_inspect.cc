@@ -138,7 +138,7 @@ void act_on(Processor& here, Pending pending, Scope scope, Target target, Act ac
           if (done) return here.on_reply(*pending, std::move(*done));
         // Its first worker may have come meanwhile, and be where it has gone.
         if (here.scheduler().has_workers() && tries < tries_max) return act_on(here, pending, scope, target, act, tries + 1);
-        here.on_reply(*pending, std::unexpected(Failure{ErrorKind::stale, target.shown + " is no fibril of this session any more: it has ended. sys.fibrils() lists those that live"}));
+        here.on_reply(*pending, std::unexpected(Failure{ErrorKind::stale, target.shown + " is not a live fibril of this session: it has ended; `sys.fibrils()` lists the live fibrils"}));
       });
 }
 
@@ -192,13 +192,13 @@ HostStatus FibrilHost::inspect(HostCall& call, std::string_view name) {
     vm::HostObject* object = vm::as<vm::Handle>(call.args[0])->object;
     object->retain();
     target.receiver = {object, [](vm::HostObject* held) { held->drop(); }};
-    target.shown = "what sends to /chan/" + std::to_string(object->identity());
+    target.shown = "the sender of /chan/" + std::to_string(object->identity());
   } else {
     target.shown = vm::text_of(call.args[0]);
     target.id = fibril_named(target.shown);
     if (target.id == 0)
       return call.raise(ErrorKind::not_found, std::string(name) + ": `" + target.shown.substr(0, 100) +
-                                        "` names no fibril: a name looks like /fibril/0123456789abcdef, and sys.fibrils() lists them");
+                                        "` is not the name of a fibril: a name looks like /fibril/0123456789abcdef, and `sys.fibrils()` lists them");
   }
   const std::string who = asker.is_root ? "the program" : name_of(asker);
   Act act;

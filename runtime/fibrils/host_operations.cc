@@ -169,7 +169,7 @@ HostStatus FibrilHost::do_operation(HostCall& call, std::string_view name) {
       const std::string_view name = vm::text_of(call.args[0]);
       std::string listing = session.code->listing(name);
       if (listing.empty())
-        listing = "`" + std::string(name) + "` has no code by itself: it is native, or generic and not called before\n";
+        listing = "`" + std::string(name) + "` has no bytecode: it is native, or it is generic and has not been called yet\n";
       processor_.say(record_of(call.fibril), {.kind = Event::Kind::output, .text = std::move(listing)});
       *call.result = 0;
       return HostStatus::done;
@@ -178,7 +178,7 @@ HostStatus FibrilHost::do_operation(HostCall& call, std::string_view name) {
       if (flush_first(call)) return HostStatus::blocked;
       const auto status = static_cast<std::int64_t>(call.args[0]);
       if (status < 0 || status > 255)
-        return call.raise(ErrorKind::value_error, "shell.exit: a status lies from 0 to 255, not " + std::to_string(status));
+        return call.raise(ErrorKind::value_error, "shell.exit: the status must be from 0 to 255, not " + std::to_string(status));
       processor_.report_trouble(session, {ErrorKind::killed, "the program has called shell.exit", static_cast<int>(status)});
       // It waits for its end.
       FibrilRecord& fibril = record_of(call.fibril);
@@ -204,7 +204,7 @@ HostStatus FibrilHost::do_operation(HostCall& call, std::string_view name) {
     case Builtin::random_float: *call.result = vm::slot_of_float(random_fraction()); return HostStatus::done;
     case Builtin::random_int: {
       const auto from = static_cast<std::int64_t>(call.args[0]), to = static_cast<std::int64_t>(call.args[1]);
-      if (from >= to) return call.raise(ErrorKind::value_error, "random.int: nothing lies from " + std::to_string(from) + " up to " + std::to_string(to));
+      if (from >= to) return call.raise(ErrorKind::value_error, "random.int: the range from " + std::to_string(from) + " up to " + std::to_string(to) + " is empty");
       *call.result = call.args[0] + random_below(call.args[1] - call.args[0]);
       return HostStatus::done;
     }
@@ -317,7 +317,7 @@ void FibrilHost::ask_driver(Driver& driver, FibrilRecord& fibril, Call question)
 HostStatus FibrilHost::call_driver(HostCall& call, std::string_view name) {
   if (flush_first(call)) return HostStatus::blocked;
   Driver* driver = node_of(record_of(call.fibril)).driver(name == "host.sql" ? "jam" : name.substr(0, name.find('.')));
-  if (!driver) return call.raise(ErrorKind::unknown, std::string(name) + ": nobody here serves this operation");
+  if (!driver) return call.raise(ErrorKind::unknown, std::string(name) + ": this operation is not available here");
   Call question = question_of(call, name);
   for (std::uint32_t i = 0; i < call.arg_count; ++i) question.args.push_back(vm::read(call.types[i], call.args[i]));
   if (name.starts_with("stdin.")) processor_.say(record_of(call.fibril), {.kind = Event::Kind::pause});
@@ -332,7 +332,7 @@ HostStatus FibrilHost::open_files(HostCall& call) {
   if (flush_first(call)) return HostStatus::blocked;
   Node& node = node_of(record_of(call.fibril));
   Driver* driver = node.driver("host");
-  if (!driver) return call.raise(ErrorKind::unknown, "host.files: nobody here serves this operation");
+  if (!driver) return call.raise(ErrorKind::unknown, "host.files: this operation is not available here");
   FibrilRecord& fibril = record_of(call.fibril);
   Call question = question_of(call, "host.sized");
   question.args.push_back(vm::read(call.types[0], call.args[0]));
@@ -420,10 +420,10 @@ HostStatus FibrilHost::import_files(HostCall& call) {
   if (flush_first(call)) return HostStatus::blocked;
   words::TextStream* stream = words::TextStream::behind(call.args[0]);
   const auto* source = stream && stream->can_use() ? dynamic_cast<const FlowSource*>(stream->source()) : nullptr;
-  if (stream && !stream->can_use()) return call.raise(ErrorKind::value_error, "this stream was used before: a stream is used once");
+  if (stream && !stream->can_use()) return call.raise(ErrorKind::value_error, "this stream was used before: a stream can be used only once");
   const bool is_untouched = stream && stream->stages().size() == 1 && stream->stages()[0] == words::Stage::lines;
   if (!source || source->flow()->from != Flow::From::files || !is_untouched)
-    return call.raise(ErrorKind::value_error, "fs.import stores whole files: give it `files(..)` as it is, without words after it");
+    return call.raise(ErrorKind::value_error, "fs.import stores whole files: pass it `files(..)` directly, with no stages after it");
   Call question = question_of(call, "stored.import");
   std::vector<data::Datum> paths;
   for (const std::string& path : source->flow()->paths) paths.push_back(data::Datum::of_text(std::string_view(path)));

@@ -67,8 +67,8 @@ HostStatus FibrilHost::open_program(HostCall& call) {
 HostStatus FibrilHost::flow_through_program(HostCall& call) {
   if (flush_first(call)) return HostStatus::blocked;
   words::TextStream* const stream = words::TextStream::behind(call.args[0]);
-  if (!stream) return call.raise(ErrorKind::type_error, "sh: this stream is not one of text");
-  if (!stream->can_use()) return call.raise(ErrorKind::value_error, "this stream was used before: a stream is used once");
+  if (!stream) return call.raise(ErrorKind::type_error, "sh: this is not a stream of strings");
+  if (!stream->can_use()) return call.raise(ErrorKind::value_error, "this stream was used before: a stream can be used only once");
   auto& driver = static_cast<ShDriver&>(*node_of(record_of(call.fibril)).driver("sh"));
   auto input = std::make_shared<ProgramFlow::Input>(stream->stages(), stream->is_plain_text(), stream->hand_on());
   ShCommand command{std::string(vm::text_of(call.args[1])), call.args[2] != 0};
@@ -99,7 +99,7 @@ HostStatus FibrilHost::stop_program(HostCall& call) {
 // args: handle, whether of standard error. Result: a stream of what it writes there.
 HostStatus FibrilHost::lines_of_program(HostCall& call) {
   FlowSource* const source = program_of(call).read_output(call.args[1] != 0, make_wake, refusal_to_read);
-  if (!source) return call.raise(ErrorKind::value_error, "sh: what a program writes can be read once");
+  if (!source) return call.raise(ErrorKind::value_error, "sh: the output of a program can be read only once");
   *call.result = vm::make_handle(vm::heap_of(call.fibril), source);
   return HostStatus::done;
 }

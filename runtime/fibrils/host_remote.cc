@@ -92,7 +92,7 @@ vm::HostStatus start_remote_call(vm::HostCall& call) {
   const std::string wanted(vm::text_of(call.args[0]));
   if (!node.constellation() || wanted.empty())
     return call.raise(ErrorKind::not_found,
-                      "no node is called `" + printable(wanted) + "`: sys.nodes() lists those of  m31sh --connect");
+                      "no node is called `" + printable(wanted) + "`: `sys.nodes()` lists the nodes that `m31sh --connect` has connected");
   const auto candidates = node.constellation()->candidates(wanted);
   if (!candidates) return call.raise(ErrorKind::not_found, candidates.error());
   const std::unique_ptr<vm::Fibril, void (*)(vm::Fibril*)> child(
@@ -100,12 +100,12 @@ vm::HostStatus start_remote_call(vm::HostCall& call) {
   std::vector<vm::HostObject*> handles;
   auto state = vm::serialise_to_migrate(*child, handles, state_bytes_max);
   if (!state && state.error() == vm::Immobile::too_large)
-    return call.raise(ErrorKind::limit_exceeded, "on " + wanted + ": a call takes at most 256 MiB with it");
+    return call.raise(ErrorKind::limit_exceeded, "on " + wanted + ": a call can send at most 256 MiB");
   if (!state || !handles.empty())
     return call.raise(ErrorKind::value_error,
                       "on " + wanted +
-                          ": a word of this flow holds a channel or a sandbox, which stay here: give the "
-                          "flow a name before that word");
+                          ": a stage of this flow holds a channel or a sandbox, which cannot leave this node: "
+                          "assign the flow to a name before that stage");
   RemoteCalls& calls = *node.remote_calls();
   const std::string name = calls.choose_node(*candidates);
   const auto id = calls.start(
@@ -119,7 +119,7 @@ vm::HostStatus start_remote_call(vm::HostCall& call) {
 vm::HostStatus FibrilHost::remote(vm::HostCall& call, std::string_view name) {
   FibrilRecord& fibril = record_of(call.fibril);
   if (fibril.sandbox)
-    return call.raise(ErrorKind::denied, "`on:` is for the session's owner: no sandbox grants another machine");
+    return call.raise(ErrorKind::denied, "`on:` cannot be used in a sandbox: a sandbox cannot grant access to another machine");
   if (name == "remote.isHere") {
     const std::string& own = node_of(fibril).options().name;
     *call.result = !own.empty() && vm::text_of(call.args[0]) == own;
@@ -128,7 +128,7 @@ vm::HostStatus FibrilHost::remote(vm::HostCall& call, std::string_view name) {
   if (flush_first(call)) return vm::HostStatus::blocked;
   if (name == "remote.start") return start_remote_call(call);
   auto* handle = dynamic_cast<RemoteCallHandle*>(vm::as<vm::Handle>(call.args[0])->object);
-  if (!handle) return call.raise(ErrorKind::type_error, "this is no call on another node");
+  if (!handle) return call.raise(ErrorKind::type_error, "this is not a call on another node");
   const auto pending = processor_.open_call(fibril, FibrilState::calling);
   name == "remote.send" ? handle->send(pending, std::string(vm::text_of(call.args[1])))
                         : handle->answer(pending, *this);

@@ -75,7 +75,7 @@ Sandbox& sandbox_of(const HostCall& call) { return *static_cast<Sandbox*>(vm::as
 HostStatus FibrilHost::put_sandbox(HostCall& call, std::optional<std::vector<Grant>> granted,
                                std::span<const std::int64_t, resource_count> limits, Sandbox* around, std::shared_ptr<Tape> tape) {
   if (around && around->depth() >= Sandbox::depth_max)
-    return call.raise(ErrorKind::limit_exceeded, "sandbox: " + std::to_string(Sandbox::depth_max) + " sandboxes stand around this one already");
+    return call.raise(ErrorKind::limit_exceeded, "sandbox: sandboxes can be nested at most " + std::to_string(Sandbox::depth_max) + " deep");
   auto* sandbox = new Sandbox(around, std::move(granted), limits, monotonic_ns());
   if (tape) sandbox->set_tape(std::move(tape));
   *call.result = vm::make_handle(vm::heap_of(call.fibril), sandbox);
@@ -91,7 +91,7 @@ HostStatus FibrilHost::make_sandbox(HostCall& call) {
   std::array<std::int64_t, resource_count> limits;
   for (std::size_t i = 0; i < resource_count; ++i) {
     limits[i] = static_cast<std::int64_t>(call.args[i + 1]);
-    if (limits[i] < 0 && limits[i] != no_limit) return call.raise(ErrorKind::value_error, "sandbox: a limit is not below zero");
+    if (limits[i] < 0 && limits[i] != no_limit) return call.raise(ErrorKind::value_error, "sandbox: a limit cannot be negative");
   }
   Sandbox* around = maker.sandbox;
   std::vector<Grant> granted;
@@ -151,7 +151,7 @@ HostStatus FibrilHost::sandbox_operation(HostCall& call, std::string_view name) 
     Sandbox& sandbox = sandbox_of(call);
     // Who is inside could take out what stands around it.
     if (fibril.sandbox && (fibril.sandbox == &sandbox || !sandbox.is_inside(*fibril.sandbox)))
-      return call.raise(ErrorKind::denied, "box.on: only who is around a sandbox changes what it calls");
+      return call.raise(ErrorKind::denied, "box.on: only code outside a sandbox can change its hooks");
     keep_callback(fibril, sandbox, std::string(vm::text_of(call.args[1])), std::make_shared<Callback>(fibril, call.args[2], call.types[2]));
     return HostStatus::done;
   }
@@ -162,20 +162,20 @@ HostStatus FibrilHost::sandbox_operation(HostCall& call, std::string_view name) 
   }
   if (name == "sandbox.log") {
     const Tape* tape = sandbox_of(call).tape();
-    if (!tape || !tape->is_recording()) return call.raise(ErrorKind::value_error, "log: this sandbox records nothing: `record(box)` gives one that does");
+    if (!tape || !tape->is_recording()) return call.raise(ErrorKind::value_error, "log: this sandbox is not recording: `record(box)` returns one that is");
     *call.result = vm::build(vm::heap_of(call.fibril), call.result_type, datum_of(tape->entries()));
     return HostStatus::done;
   }
   if (name == "sandbox.enter") {
     SessionState& session = *fibril.part->session;
-    if (!fibril.is_root) return call.raise(ErrorKind::denied, "only the prompt itself enters a sandbox");
+    if (!fibril.is_root) return call.raise(ErrorKind::denied, "only the prompt itself can enter a sandbox");
     session.entering = {hold(sandbox_of(call)), std::string(vm::text_of(call.args[1]))};
     return HostStatus::done;
   }
   if (name == "sandbox.policy") {
     const Sandbox& sandbox = sandbox_of(call);
     if (sandbox.has_functions())
-      return call.raise(ErrorKind::value_error, "policy: functions of its maker's stand in this sandbox, and run where they were put in: no data holds them");
+      return call.raise(ErrorKind::value_error, "policy: this sandbox contains functions supplied by its creator, which cannot be represented as data");
     *call.result = vm::build(vm::heap_of(call.fibril), call.result_type, policy_of(sandbox));
     return HostStatus::done;
   }
@@ -189,7 +189,7 @@ HostStatus FibrilHost::sandbox_operation(HostCall& call, std::string_view name) 
     }
     return put_sandbox(call, std::move(policy->grants), policy->limits, fibril.sandbox, nullptr);
   }
-  return call.raise(ErrorKind::unknown, std::string(name) + ": nobody here serves this operation");
+  return call.raise(ErrorKind::unknown, std::string(name) + ": this operation is not available here");
 }
 
 // Asked of each sandbox from the innermost on; the first that has something of its own to do for the operation does it, by the authority
@@ -233,25 +233,25 @@ HostStatus FibrilHost::admit(HostCall& call, std::string_view operation, bool& i
     }
     // Who sees all that is printed would not see this.
     if (capability == "print" && operation != "print" && sandbox->callback("print"))
-      return call.raise(ErrorKind::denied, "the sandbox /sandbox/" + std::to_string(sandbox->identity()) + " has a `print` of its own, which takes text: print it");
+      return call.raise(ErrorKind::denied, "the sandbox /sandbox/" + std::to_string(sandbox->identity()) + " has its own `print`, which accepts only strings: use `print` instead");
     for (const auto& [bypassing, basic] : bypasses)
       if (bypassing == as_written(operation) && sandbox->callback(basic))
-        return call.raise(ErrorKind::denied, "the sandbox /sandbox/" + std::to_string(sandbox->identity()) + " has a function in the place of `" + std::string(basic) +
-                                      "`, and none for `" + std::string(operation) + "`");
+        return call.raise(ErrorKind::denied, "the sandbox /sandbox/" + std::to_string(sandbox->identity()) + " has a hook for `" + std::string(basic) +
+                                      "`, but none for `" + std::string(operation) + "`");
     const Attenuation* restriction = nullptr;
     if (std::string why = sandbox->own_refusal(capability, &restriction); !why.empty()) return call.raise(ErrorKind::denied, why);
     if (restriction)
       if (std::string why = restriction->refusal(operation, subject); !why.empty())
         return call.raise(ErrorKind::denied, "the sandbox /sandbox/" + std::to_string(sandbox->identity()) + " grants `" + std::string(capability) + "` " + why);
     if (starts_program(operation) && !call.args[call.arg_count - 1])
-      return call.raise(ErrorKind::denied, "sh: in a sandbox programs run in a jail; `jail: False` is for the session's owner, outside");
+      return call.raise(ErrorKind::denied, "sh: in a sandbox, programs always run in a jail; `jail: False` is allowed only outside sandboxes");
     if (Tape* tape = sandbox->tape()) {
       if (!tape->is_recording()) return replay_from(call, *tape, operation);
       if (const HostStatus refused = begin_recording(call, *sandbox, operation); refused != HostStatus::done) return refused;
     }
   }
   if (operation.starts_with("env."))
-    return call.raise(ErrorKind::denied, "`" + std::string(capability) + "` is a function of an environment, and no sandbox around this one has it any more");
+    return call.raise(ErrorKind::denied, "`" + std::string(capability) + "` is a function of an environment, and no enclosing sandbox provides it any more");
   is_done = false;
   return charge_all(nullptr);
 }

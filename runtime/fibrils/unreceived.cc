@@ -125,12 +125,12 @@ void UnreceivedErrors::tell_rest(SessionState& session) {
   session.emit({.kind = Event::Kind::lost_error,
                 .cell = left_out_of_->name,
                 .text = "error: " + std::to_string(count) + (count == 1 ? " more fibril" : " more fibrils") +
-                        " ended with an error that nobody received\n"});
+                        " ended with an error that was never received\n"});
 }
 
 void UnreceivedErrors::say(SessionState& session, const LostError& lost) {
   ErrorReport report = report_error(lost.headline, vm::told(lost.raised_at));
-  report.text += "  nobody received this error of a fibril\n";
+  report.text += "  a fibril ended with this error, and it was never received\n";
   session.emit({.kind = Event::Kind::lost_error,
                 .cell = lost.cell->name,
                 .text = std::move(report.text),

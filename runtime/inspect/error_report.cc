@@ -27,7 +27,7 @@ void add_calls(std::span<const vm::FrameInfo> trace, std::string& to) {
     std::size_t same = i + 1;
     while (same < trace.size() && trace[same].function == trace[i].function && trace[same].line == trace[i].line) ++same;
     add_frame(trace[i], to);
-    if (same - i > 1) to += "  ... and " + std::to_string(same - i - 1) + " times more\n";
+    if (same - i > 1) to += "  ... and " + std::to_string(same - i - 1) + (same - i == 2 ? " more time\n" : " more times\n");
     i = same;
     if (told + 1 == frames_shown && i < trace.size()) to += "  ... called by " + std::to_string(trace.size() - i) + " more\n";
   }
@@ -36,7 +36,7 @@ void add_calls(std::span<const vm::FrameInfo> trace, std::string& to) {
 // Advice is no part of an error's message, which programs print and compare.
 std::string advice_on(std::string_view headline) {
   if (headline.starts_with("NotFound: no space has the attributes"))
-    return "`fs.status()` lists the spaces; a new one is made as in `fs.addSpace({key: \"task\", value: {due: Int}})`";
+    return "`fs.status()` lists the spaces; to create one, write for example `fs.addSpace({key: \"task\", value: {due: Int}})`";
   return {};
 }
 
@@ -92,7 +92,7 @@ ErrorReport report_error(const std::string& headline, const std::vector<vm::Fram
   for (std::size_t i = 0; i < fibrils.size(); ++i) {
     if (i > 0) report.text += "  received from that fibril\n";
     if (i + 1 == fibrils_shown && fibrils.size() > fibrils_shown) {
-      report.text += "  ... by " + std::to_string(fibrils.size() - fibrils_shown) + " fibrils, one from the other\n";
+      report.text += "  ... passed on through " + std::to_string(fibrils.size() - fibrils_shown) + " more fibrils\n";
       i = fibrils.size() - 1;
     }
     add_calls(fibrils[i], report.text);

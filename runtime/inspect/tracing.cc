@@ -178,7 +178,7 @@ HostStatus FibrilHost::trace(HostCall& call, std::string_view name) {
     std::string text;
     if (branch && branch->nested > 0) {
       --branch->nested;
-      text = "what is traced within a trace is told by the outer one";
+      text = "a nested trace is reported by the outer trace";
     } else if (branch) {
       branch->end(depth);
       text = branch->text(call.args[0] != 0);

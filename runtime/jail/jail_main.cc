@@ -118,7 +118,7 @@ int main(int argc, char** argv) {
   int parent_pid = 0;
   std::uint64_t memory_bytes = 0;
   if (argc != 4 || !read_number(argv[1], parent_pid) || !read_number(argv[2], memory_bytes) || fcntl(jail_report_fd, F_SETFD, FD_CLOEXEC) != 0) {
-    std::fputs("m31-jail is started by m31 to run programs for `sh`; it is of no use by hand\n", stderr);
+    std::fputs("m31-jail is started by m31 to run programs for `sh`; it is not meant to be run directly\n", stderr);
     return 2;
   }
   prctl(PR_SET_PDEATHSIG, SIGKILL);

@@ -47,7 +47,7 @@ bool set_recursively(const char* path, std::uint64_t attributes) {
 
 // A read-only mount does not keep anybody from writing to a device, or from opening one that should not be seen: so /dev is made anew.
 std::optional<JailTrouble> make_files_read_only(std::uint64_t scratch_bytes) {
-  if (mount(nullptr, "/", nullptr, MS_REC | MS_PRIVATE, nullptr) != 0) return trouble("keep its mounts to itself");
+  if (mount(nullptr, "/", nullptr, MS_REC | MS_PRIVATE, nullptr) != 0) return trouble("make its mounts private");
   int kept[std::size(devices)];
   for (std::size_t i = 0; i < std::size(devices); ++i)
     kept[i] = open_tree(AT_FDCWD, (std::string("/dev/") + devices[i]).c_str(), OPEN_TREE_CLONE | OPEN_TREE_CLOEXEC);
@@ -112,11 +112,11 @@ std::optional<JailTrouble> leave_namespaces() {
   constexpr int apart = CLONE_NEWNS | CLONE_NEWPID | CLONE_NEWNET | CLONE_NEWIPC | CLONE_NEWUTS;
   if (unshare(apart) == 0) return {};
   const std::string uid = std::to_string(geteuid()), gid = std::to_string(getegid());
-  if (unshare(CLONE_NEWUSER | apart) != 0) return trouble("make namespaces");
+  if (unshare(CLONE_NEWUSER | apart) != 0) return trouble("create namespaces");
   is_in_own_user_namespace = true;
   if (!write_file("/proc/self/setgroups", "deny") || !write_file("/proc/self/uid_map", uid + " " + uid + " 1") ||
       !write_file("/proc/self/gid_map", gid + " " + gid + " 1"))
-    return trouble("say who its user is");
+    return trouble("map its user and group IDs");
   return {};
 }
 
@@ -124,7 +124,7 @@ std::optional<JailTrouble> confine_jail(std::uint64_t memory_bytes) {
   if (auto failed = make_files_read_only(memory_bytes == 0 ? scratch_bytes_max : std::min(scratch_bytes_max, memory_bytes))) return failed;
   set_limits(memory_bytes);
   if (prctl(PR_SET_NO_NEW_PRIVS, 1, 0, 0, 0) != 0) return trouble("refuse new privileges");
-  if (!give_up_rights(geteuid() == 0 && !is_in_own_user_namespace)) return trouble("give up its rights");
+  if (!give_up_rights(geteuid() == 0 && !is_in_own_user_namespace)) return trouble("drop its privileges");
   if (const int error = refuse_writes_elsewhere()) return JailTrouble{"refuse writes", error};
   if (const int error = refuse_calls_that_reach_out(memory_bytes != 0 && memory_bytes < jail_memory_unlimited)) return JailTrouble{"filter system calls", error};
   return {};

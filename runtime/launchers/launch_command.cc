@@ -60,9 +60,9 @@ KeptCommand srun_command(const Address& address, const std::string& script) {
 std::string explain_srun(const Words& said) {
   const auto cause =
       std::ranges::find_if(said, [](const std::string& line) { return !line.starts_with("srun: job "); });
-  if (cause == said.end()) return "srun ended before the agent started: see what became of its job with  sacct";
+  if (cause == said.end()) return "srun ended before the agent started: check the state of its job with `sacct`";
   if (cause->starts_with(cannot_run)) return *cause + ": run m31sh on a login node of the cluster";
-  return *cause + ": compare --slurm-args with what  sinfo  lists";
+  return *cause + ": compare --slurm-args with what `sinfo` lists";
 }
 
 }  // namespace
@@ -81,11 +81,11 @@ std::string explain_failed_launch(const Address& address, const Words& said) {
   const bool is_ssh = address.kind == Address::Kind::ssh;
   const std::string last = !said.empty() ? said.back() : is_ssh ? "ssh ended" : "its command ended";
   if (last.starts_with(cannot_run))
-    return last + (is_ssh ? ": install openssh-client" : ": install it, or write its whole path");
+    return last + (is_ssh ? ": install openssh-client" : ": install it, or give its full path");
   if (!is_ssh)
     return last + " (`" + printable(quoted_words(address.words)) + " sh -c cat` has to copy its input to its output)";
   const std::string port = address.port != 0 ? "-p " + std::to_string(address.port) + " " : "";
-  return last + " (`ssh " + port + address.host + " true` has to work without a question)";
+  return last + " (`ssh " + port + address.host + " true` has to work without prompting)";
 }
 
 bool was_turned_away(const Words& said) {

@@ -68,7 +68,7 @@ std::string who_waits(const std::vector<Waiting>& all, std::uint64_t fibrils) {
       if (auto& of = holders[end]; of.empty() || of.back() != &each) of.push_back(&each);
   std::vector<const Waiting*> told;
   const auto is_told = [&](const Waiting* each) { return std::find(told.begin(), told.end(), each) != told.end(); };
-  std::string text = "nobody is left who could go on: ";
+  std::string text = "all fibrils are blocked: ";
   const auto tell = [&](const Waiting& each) -> const Waiting* {
     if (!told.empty()) text += "; ";
     told.push_back(&each);
@@ -85,16 +85,16 @@ std::string who_waits(const std::vector<Waiting>& all, std::uint64_t fibrils) {
     const std::vector<const Waiting*>& of = holders[end];
     for (const Waiting* holder : of)
       if (!next && !is_told(holder)) next = holder;
-    if (of.empty()) text += "nobody holds";
-    else text += (next ? next : of[0])->name + " holds";
-    if (of.size() > 1) text += ", and " + std::to_string(of.size() - 1) + " more";
+    if (of.empty()) text += "is not held by any fibril";
+    else text += "is held by " + (next ? next : of[0])->name;
+    if (of.size() > 1) text += " and " + std::to_string(of.size() - 1) + " more";
     return next;
   };
   const auto root = std::find_if(all.begin(), all.end(), [](const Waiting& each) { return each.is_root; });
   for (const Waiting* each = root == all.end() ? nullptr : &*root; each && told.size() < told_max;) each = tell(*each);
   for (const Waiting& each : all)
     if (told.size() < told_max && !is_told(&each)) tell(each);
-  if (fibrils > told.size()) text += "; and " + std::to_string(fibrils - told.size()) + " more fibrils";
+  if (fibrils > told.size()) text += "; and " + std::to_string(fibrils - told.size()) + (fibrils - told.size() == 1 ? " more fibril" : " more fibrils");
   return text;
 }
 

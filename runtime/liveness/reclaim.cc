@@ -244,7 +244,7 @@ void Reclaim::condemn(std::shared_ptr<Look> look) {
       [look](Processor& processor) {
         Warnings warnings;
         look->each_here(processor, [&](FibrilRecord& fibril) {
-          std::string why = sentence_of(fibril) + ", and nobody who could still go on can reach the other end: it was ended";
+          std::string why = sentence_of(fibril) + ", but no fibril that could still run can reach the other end, so it was terminated";
           if (warnings.size() < warnings_max) {
             warnings.push_back(diagnostic_at(fibril));
             warnings.back().severity = syntax::Severity::warning;
@@ -260,7 +260,7 @@ void Reclaim::condemn(std::shared_ptr<Look> look) {
           for (syntax::Diagnostic& warning : warnings)
             if (event.diagnostics.size() < warnings_max) event.diagnostics.push_back(std::move(warning));
         if (const std::size_t told = event.diagnostics.size(); told < look->found.size() && told > 0)
-          event.diagnostics.back().message += ", and so were " + std::to_string(look->found.size() - told) + " more";
+          event.diagnostics.back().message += ", as were " + std::to_string(look->found.size() - told) + " more";
         look->session.emit(std::move(event));
         end(look);
       });

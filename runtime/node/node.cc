@@ -38,7 +38,7 @@ std::expected<void, std::string> check_member_name(const std::string& name) {
   if ((members.self() && members.list().named(name)) || std::ranges::count(local_agent_names(), name)) return {};
   if (!members.self() && members.list().named(name)) return std::unexpected(members.why_no_member());
   return std::unexpected("`" + name +
-                         "` is no address of an agent, and no member that  m31d status  lists: write ssh:" + name +
+                         "` is not an agent address or a member listed by `m31d status`: write ssh:" + name +
                          ", local, or m31://HOST:PORT/KEY as m31d prints it");
 }
 
@@ -46,7 +46,7 @@ std::expected<void, std::string> add_slurm_options(std::vector<Address>& address
   const auto words = split_words(options);
   if (!words) return std::unexpected(words.error());
   if (!words->empty() && !std::ranges::count(addresses, Address::Kind::slurm, &Address::kind))
-    return std::unexpected("--slurm-args needs agents from Slurm: add  --connect slurm:N");
+    return std::unexpected("--slurm-args needs agents from Slurm: add `--connect slurm:N`");
   for (Address& address : addresses)
     if (address.kind == Address::Kind::slurm) address.words.insert(address.words.begin(), words->begin(), words->end());
   return {};
@@ -74,7 +74,7 @@ std::expected<void, std::string> choose_agents(std::string connect, std::string 
   options.connect = list_of(*addresses);
   options.place = place == "away" ? Place::away : place == "agents" ? Place::agents : Place::automatic;
   if (options.place == Place::automatic && !place.empty() && place != "auto")
-    return std::unexpected("`" + printable(place) + "` is no placement: write auto, agents or away");
+    return std::unexpected("`" + printable(place) + "` is not a valid placement: write auto, agents or away");
   return {};
 }
 

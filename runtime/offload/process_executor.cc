@@ -131,7 +131,7 @@ void ProcessExecutor::remove(Process& process) {
   loop_.cancel_timer(process.kill_timer);
   const int status = process.child.end();
   if (!process.is_withdrawn) {
-    options_.log("turn", WIFSIGNALED(status) ? "a process died of signal " + std::to_string(WTERMSIG(status))
+    options_.log("turn", WIFSIGNALED(status) ? "a process was killed by signal " + std::to_string(WTERMSIG(status))
                                              : "a process died with status " + std::to_string(WEXITSTATUS(status)));
     if (process.is_busy) done_({process.turn, TurnEnd::crashed});
   }

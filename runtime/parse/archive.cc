@@ -20,7 +20,7 @@ bool is_bomb(std::uint64_t packed_bytes, std::uint64_t unpacked_bytes) {
 
 Refusal bomb(std::uint64_t packed_bytes, std::uint64_t unpacked_bytes) {
   return {ParseVerdict::too_large, std::to_string(packed_bytes) + " bytes unpack to more than " +
-                                       std::to_string(unpacked_bytes) + ": taken for a bomb"};
+                                       std::to_string(unpacked_bytes) + ": rejected as a possible decompression bomb"};
 }
 
 // A name for messages: short, printable.
@@ -41,13 +41,13 @@ class Zip {
  public:
   static std::expected<Zip, Refusal> open(std::string_view bytes, std::uint64_t entries_max) {
     // libzip takes nothing at all for an archive with nothing in it.
-    if (bytes.empty()) return std::unexpected(bad_data("this is no zip archive: it is empty"));
+    if (bytes.empty()) return std::unexpected(bad_data("not a zip archive: the input is empty"));
     zip_error_t error;
     zip_error_init(&error);
     zip_source_t* source = zip_source_buffer_create(bytes.data(), bytes.size(), 0, &error);
     zip_t* zip = source ? zip_open_from_source(source, ZIP_RDONLY, &error) : nullptr;
     if (!zip) {
-      Refusal refusal = bad_data(std::string("this is no zip archive that can be read: ") + zip_error_strerror(&error));
+      Refusal refusal = bad_data(std::string("not a readable zip archive: ") + zip_error_strerror(&error));
       if (source) zip_source_free(source);
       zip_error_fini(&error);
       return std::unexpected(refusal);
@@ -178,9 +178,9 @@ ParseResult gunzip(std::string_view gzip, Payload& to) {
       continue;
     }
     if (status == Z_BUF_ERROR || (status == Z_OK && left.empty() && stream.avail_out > 0))
-      return std::unexpected(bad_data(gzip.empty() ? "this is no gzip data: it is empty" : "the gzip data is cut off"));
+      return std::unexpected(bad_data(gzip.empty() ? "not gzip data: the input is empty" : "the gzip data is cut off"));
     if (status != Z_OK)
-      return std::unexpected(bad_data(std::string("this is no gzip data that can be read: ") + (stream.msg ? stream.msg : "damaged")));
+      return std::unexpected(bad_data(std::string("not readable gzip data: ") + (stream.msg ? stream.msg : "damaged")));
   }
 }
 

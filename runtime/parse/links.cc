@@ -92,7 +92,7 @@ ParseResult find_links(std::string_view base_address, std::string_view html, Pay
   auto base = parse_url(base_address, nullptr);
   if (!base)
     return std::unexpected(Refusal{ParseVerdict::bad_data, "the page's address '" + std::string(base_address.substr(0, 200)) +
-                                                               "' is none: " + base.error()});
+                                                               "' is not a valid URL: " + base.error()});
   std::string decoded;
   if (is_western(html)) {
     words::append_windows_1252(decoded, html);

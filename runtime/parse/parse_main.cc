@@ -86,7 +86,7 @@ int main(int argc, char** argv) {
   std::string_view parent = argc >= 2 ? argv[1] : "";
   int parent_pid = 0;
   if (std::from_chars(parent.data(), parent.data() + parent.size(), parent_pid).ec != std::errc()) {
-    std::fputs("m31-parse is started by m31 to parse HTML and archives; it is of no use by hand\n", stderr);
+    std::fputs("m31-parse is started by m31 to parse HTML and archives; it is not meant to be run directly\n", stderr);
     return 2;
   }
   const bool opens_files = argc == 3;
@@ -95,7 +95,7 @@ int main(int argc, char** argv) {
     while (m31::runtime::serve_one()) {
     }
   } catch (const std::bad_alloc&) {
-    m31::runtime::reply(m31::runtime::ParseVerdict::too_large, "parsing it takes more memory than is given to it");
+    m31::runtime::reply(m31::runtime::ParseVerdict::too_large, "parsing it takes more memory than the parser is allowed");
     _exit(3);
   }
   _exit(0);

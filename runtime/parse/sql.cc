@@ -125,12 +125,12 @@ class Query {
     if (!query && sqlite3_errcode(database_) != SQLITE_OK) return refused("sql: " + complaint(database_));
     if (!query || prepare(database_, rest) || sqlite3_errcode(database_) != SQLITE_OK ||
         !sqlite3_stmt_readonly(query.get()))
-      return refused("sql takes one query, which changes nothing");
+      return refused("sql takes exactly one query, which must be read-only");
     loaded.warn_of_computed_times(text[0]);
     int given = 0;
     for (data::PackedCell cell; cell.read(request);) bind_cell(query.get(), ++given, cell);
     if (const int wanted = sqlite3_bind_parameter_count(query.get()); given != wanted)
-      return refused(fmt::format("sql: the query has {} parameters, and {} are given", wanted, given));
+      return refused(fmt::format("sql: the query has {} parameters, but {} are given", wanted, given));
     return loaded.write_result(query.get(), table);
   }
 

@@ -149,7 +149,7 @@ class BookReader {
     if (book_.substr(0, 100).contains("vnd.oasis.opendocument"))
       return refused("xlsx: this is an OpenDocument file: save it as .xlsx");
     const std::string book = relations_of("")["officeDocument"].path;
-    if (result_ && book.empty()) return refused("xlsx: this archive is no workbook");
+    if (result_ && book.empty()) return refused("xlsx: this archive is not a workbook");
     if (book.ends_with(".bin")) return refused("xlsx: this is a binary .xlsb: save it as .xlsx");
     auto parts = relations_of(book);
     const std::string path = find_sheet(book, wanted, parts);
@@ -263,7 +263,7 @@ class BookReader {
     const std::string_view text = words::trim(cell.value);
     const double number = number_in<double>(text, NAN);
     if (cell.type == "s") {
-      if (!(number >= 0 && number < shared_texts_)) result_ = refused("xlsx: a cell names a text that is not there");
+      if (!(number >= 0 && number < shared_texts_)) result_ = refused("xlsx: a cell refers to a shared string that does not exist");
       return {.kind = Kind::text, .has_text = true, .number = number};
     }
     if (cell.type == "b") return {.kind = Kind::boolean, .number = text == "0" || text == "false" ? 0.0 : 1.0};

@@ -114,7 +114,7 @@ bool is_same_row(const Sheet& sheet, const SheetRow& a, const SheetRow& b) {
 void warn_of_names(Sheet& sheet, std::size_t head) {
   const std::size_t first = std::ranges::find_if(sheet.rows, filled_cells) - sheet.rows.begin();
   if (head > first)
-    sheet.warn(fmt::format("the names of the columns are in row {}, below `{}`; say `skip: {}` if they are in row {}",
+    sheet.warn(fmt::format("the names of the columns are in row {}, below `{}`; pass `skip: {}` if they are in row {}",
                            head + 1, first_text(sheet, sheet.rows[first]), first, first + 1));
   else if (head < sheet.rows.size() && !could_be_names(sheet.rows[head]))
     sheet.warn(fmt::format("row {} is read as the names of the columns, although it looks like data", head + 1));

@@ -75,7 +75,7 @@ void LoginProcesses::reap(const Log& log) {
   std::erase_if(children_, [&](pid_t child) {
     int status = 0;
     if (::waitpid(child, &status, WNOHANG) == 0) return false;
-    if (WIFSIGNALED(status)) log("login", "a process died of signal " + std::to_string(WTERMSIG(status)));
+    if (WIFSIGNALED(status)) log("login", "a process was killed by signal " + std::to_string(WTERMSIG(status)));
     return true;
   });
 }

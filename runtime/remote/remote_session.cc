@@ -71,7 +71,7 @@ class RemoteSession final : public Session, private Canceller {
     if (shown_ < welcome_.unsent) {
       sink(note(fmt::format("events {} to {} may have been shown before", shown_, welcome_.unsent - 1)));
       read_until(sink, [this] { return shown_ >= welcome_.unsent; });
-      sink(note(fmt::format("new from event {} on", shown_)));
+      sink(note(fmt::format("the output from event {} on is new", shown_)));
     }
     read_until(sink, [this] { return shown_ >= welcome_.end && ended_.number == cells_; });
     read_between_cells();
@@ -350,7 +350,7 @@ std::expected<std::unique_ptr<Session>, std::string> attach_session(NodeOptions 
   const std::vector<std::string> problems = node->constellation()->await_agents(std::chrono::milliseconds(0));
   const std::vector<AgentInfo> agents = node->constellation()->agents();
   if (agents.empty() || !agents[0].is_requested || agents[0].status.state == WorkerStatus::State::unreachable)
-    return std::unexpected(problems.empty() ? "that agent is no member any more: see  m31d status" : problems[0]);
+    return std::unexpected(problems.empty() ? "that agent is not a member any more: see `m31d status`" : problems[0]);
   auto session = std::make_unique<RemoteSession>(std::move(node), agents[0].status.name, request, std::move(options));
   if (const auto connected = session->connect(); !connected) return std::unexpected(connected.error());
   return session;

@@ -80,7 +80,7 @@ void SessionClient::on_closed(const TunnelClosing& closing) {
     return end(is_leaving_ ? "detached" : has_closed ? std::string(session_has_died) : closing.text);
   disconnect();
   if (was_attached && !has_closed)
-    handlers_.note("the link is lost (" + closing.text + "): the session goes on. Trying again; Ctrl-C gives up");
+    handlers_.note("the link is lost (" + closing.text + "), but the session keeps running; reconnecting (press Ctrl-C to give up)");
   io_.after(std::chrono::milliseconds(100), [this] { connect(); });
 }
 
@@ -106,7 +106,7 @@ void SessionClient::heard(std::uint64_t next) { send(attach::Heard{heard_ = next
 
 // Not between cells: Jupyter interrupts a kernel before it ends it, and the fibrils of the session are to go on.
 void SessionClient::interrupt() {
-  if (is_in_cell_) is_attached_ ? send(attach::Interrupt{}) : end("it cannot be reached, and goes on");
+  if (is_in_cell_) is_attached_ ? send(attach::Interrupt{}) : end("it cannot be reached, and keeps running");
 }
 
 void SessionClient::serve(const attach::DriverCall& message) {
@@ -116,7 +116,7 @@ void SessionClient::serve(const attach::DriverCall& message) {
   Driver* driver = attach::is_face_driver(name) ? node_.driver(name) : nullptr;
   auto call = attach::decode_call(message);
   if (!driver || !call)
-    return send(attach::DriverReply{message.id, message.operation + ": nobody here serves this operation", true});
+    return send(attach::DriverReply{message.id, message.operation + ": this operation is not available here", true});
   calls_[message.id] = {driver, message.fibril};
   driver->call(std::move(*call), [this, id = message.id](const Reply& reply) {
     io_.post([this, id, reply] {

@@ -32,9 +32,9 @@ Fd session_socket(const std::string& path, Use use) {
 
 std::expected<SessionFiles, std::string> SessionFiles::of(const std::string& name) {
   if (name.contains(':'))
-    return std::unexpected("name the agent apart from its session:  --connect AGENT --attach NAME");
+    return std::unexpected("give the agent and the session separately: `--connect AGENT --attach NAME`");
   if (!is_agent_name(name))
-    return std::unexpected("the name of a session has up to 64 letters, digits, `.`, `-` and `_`");
+    return std::unexpected("a session name must consist of at most 64 letters, digits, `.`, `-` and `_`");
   if (const auto made = make_state_folder(); !made) return std::unexpected(made.error());
   std::error_code ignored;
   std::filesystem::create_directories(sessions_folder(), ignored);

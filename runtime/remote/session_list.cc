@@ -51,14 +51,14 @@ std::expected<void, std::string> end_found_session(const std::string& connect, c
     return list.sessions;
   };
   const auto found = find();
-  if (found.empty()) return std::unexpected("no session is called " + printable(name) + ": see  m31sh sessions");
+  if (found.empty()) return std::unexpected("no session is called " + printable(name) + ": see `m31sh sessions`");
   const auto& [agent, info] = found.front();
-  if (found.size() > 1) return std::unexpected("several are called so: say which, as in  --end " + agent + ":" + name);
+  if (found.size() > 1) return std::unexpected("several sessions have this name: specify one, as in `--end " + agent + ":" + name + "`");
   const auto ended = agent == "here" ? end_session(info.name) : agents.ask(agent, Service::end_session, info.name);
   if (!ended) return std::unexpected(ended.error());
   for (auto pause = std::chrono::milliseconds(5); !find().empty(); pause *= 2) {
     if (pause > std::chrono::seconds(6))
-      return std::unexpected("it does not end: run there  kill -9 " + std::to_string(info.pid));
+      return std::unexpected("the session did not end: run `kill -9 " + std::to_string(info.pid) + "` on its machine");
     std::this_thread::sleep_for(pause);
   }
   return {};

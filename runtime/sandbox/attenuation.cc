@@ -64,19 +64,19 @@ std::expected<std::shared_ptr<const Attenuation>, std::string> Attenuation::read
   for (std::size_t i = 0; only && i < only->items.size(); ++i) {
     std::vector<Name>& names = made->only_.emplace_back();
     for (const data::Datum& each : only->items[i].items) {
-      if (++count > names_max) return std::unexpected("more than " + std::to_string(names_max) + " names are no list to choose from");
+      if (++count > names_max) return std::unexpected("`only` accepts at most " + std::to_string(names_max) + " names");
       Name& name = names.emplace_back();
       name.written = std::string(each.text.view());
       if (made->is_http_) {
         auto url = parse_request_url(name.written);
-        if (!url) return std::unexpected("`" + name.written + "` is no address: " + url.error());
+        if (!url) return std::unexpected("`" + name.written + "` is not a valid URL: " + url.error());
         name.url.push_back(std::move(*url));
       } else if (name.written.starts_with('/')) {
         auto pattern = PathPattern::read(name.written);
-        if (!pattern) return std::unexpected("`" + name.written + "` is no pattern of files: " + pattern.error());
+        if (!pattern) return std::unexpected("`" + name.written + "` is not a valid file pattern: " + pattern.error());
         name.path.push_back(std::move(*pattern));
       } else if (capability != "fs" || name.written.find('/') != std::string::npos) {
-        return std::unexpected("`" + name.written + "` is no path: write it from `/` on");
+        return std::unexpected("`" + name.written + "` is not an absolute path: start it with `/`");
       }
     }
   }

@@ -61,7 +61,7 @@ std::expected<Policy, std::string> read_policy(const types::Type* type, const Da
     std::size_t at = 0;
     while (at < resource_count && name_of(static_cast<Resource>(at)) != name) ++at;
     if (at == resource_count) return std::unexpected("there is no limit `" + std::string(name) + "`");
-    if (limits[i + 1].integer < 0) return std::unexpected("a limit is not below zero");
+    if (limits[i + 1].integer < 0) return std::unexpected("a limit cannot be negative");
     policy.limits[at] = limits[i + 1].integer;
   }
   return policy;

@@ -43,7 +43,7 @@ std::expected<const Tape::Entry*, std::string> Tape::next(const std::string& tra
   if (found == tracks_.end() || found->second.empty()) return std::unexpected("the recording ends before " + now);
   const Entry& entry = entries_[found->second.back()];
   if (entry.operation != operation || entry.asked != asked)
-    return std::unexpected("the recorded run asked " + entry.operation + "(" + entry.asked + ") here, this one asks " + now);
+    return std::unexpected("the recorded run called " + entry.operation + "(" + entry.asked + ") here, but this run calls " + now);
   found->second.pop_back();
   return &entry;
 }

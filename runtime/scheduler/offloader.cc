@@ -153,7 +153,7 @@ bool Offloader::can_grant_wish(FibrilRecord& fibril) {
   const std::string& wish = offload_of(fibril).wish;
   if (constellation_.takes_turns(wish)) return true;
   processor_.host_.warn(*fibril.vm, "no node with the name or label `" + wish +
-                                        "` takes turns now, so its fibrils run elsewhere: see sys.nodes()");
+                                        "` is accepting work, so its fibrils run elsewhere: see `sys.nodes()`");
   return false;
 }
 
@@ -329,7 +329,7 @@ void Offloader::learn_costs(FibrilRecord& fibril, const TurnResult& result, cons
 void Offloader::keep_here(FibrilRecord& fibril, TurnEnd why, std::uint64_t wasted_ns) {
   if (is_to_stop(fibril)) return;
   OffloadRecord& record = offload_of(fibril);
-  if (processor_.traces_) processor_.trace(fibril, "is here as before its turn: " + std::string(describe(why)));
+  if (processor_.traces_) processor_.trace(fibril, "is restored to its state before the turn: " + std::string(describe(why)));
   auto& counts = constellation_.turn_counts;
   ++(why == TurnEnd::lost || why == TurnEnd::crashed ? counts.lost
      : why == TurnEnd::holds_stream                  ? counts.held_stream

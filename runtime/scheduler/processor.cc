@@ -444,7 +444,7 @@ void Processor::destroy(FibrilRecord& fibril) {
   ENSURE(!fibril.waiter.is_linked(), fibril.id);
   if (fibril.extra_ && fibril.extra_->answers) {
     vm::Heap& heap = vm::heap_of(*fibril.vm);
-    answer(fibril, pack(heap, vm::make_error(heap, ErrorKind::killed, "the function in the sandbox's place was ended"), true), true, true);
+    answer(fibril, pack(heap, vm::make_error(heap, ErrorKind::killed, "the sandbox's hook was terminated"), true), true, true);
   }
   vm::destroy(fibril.vm);                        // drops every end it held
   SandboxAccounting(fibril).leave();

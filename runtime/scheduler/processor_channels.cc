@@ -103,10 +103,10 @@ void Processor::finish_wait(Waiter& waiter) {
         return resume_error(fibril, vm::memory_error());
       }
     case WaitOutcome::ended:
-      return resume_error(fibril, ErrorKind::ended, "recv: the channel has ended: nobody holds a sender of it any more");
+      return resume_error(fibril, ErrorKind::ended, "recv: the channel has ended: it has no sender any more");
     case WaitOutcome::closed:
       discard_packed(waiter.value, references);
-      return resume_error(fibril, ErrorKind::closed, "send: nobody holds a receiver of this channel any more");
+      return resume_error(fibril, ErrorKind::closed, "send: this channel has no receiver any more");
     case WaitOutcome::pending:
     case WaitOutcome::withdrawn: ENSURE(false, fibril.id, static_cast<std::uint64_t>(waiter.outcome));
   }

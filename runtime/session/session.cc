@@ -358,7 +358,7 @@ Outcome SessionImplementation::run_cell(const types::Checked& checked, const std
   if (checked.undoes) {
     const auto [cell, names] = globals_.undo();
     sink({.kind = Event::Kind::setting, .setting = setting::Undone{cell}});
-    sink({.kind = Event::Kind::note, .text = "took back " + cell + ": " + names + "\n"});
+    sink({.kind = Event::Kind::note, .text = "undid " + cell + ": " + names + "\n"});
   }
   vm::Fibril* made = nullptr;
   try {

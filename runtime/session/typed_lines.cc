@@ -18,21 +18,21 @@ struct Habit {
 };
 constexpr Habit habits[] = {
     {R"((?:import|from) (?:pandas|numpy|csv|statistics)\b.*|(?:library|require)\(\w+\))",
-     "tables and statistics need no import", "help"},
-    {R"((?:import|from) matplotlib\b.*)", "plots need no import", "help(plot)"},
-    {R"((?:import|from) math\b.*)", "its functions need no import", "help(numbers)"},
-    {R"(import os|(?:const \w+ = )?require\(.fs.\);?)", "files are reached through `host`", "help(host)"},
-    {R"((\w+) *(?:=|<-) *(?:pd\.read_csv|read[._]csv)\(([^,]+)\))", "`csv` reads tables",
+     "tables and statistics are built in and need no import", "help"},
+    {R"((?:import|from) matplotlib\b.*)", "plotting is built in and needs no import", "help(plot)"},
+    {R"((?:import|from) math\b.*)", "the math functions are built in and need no import", "help(numbers)"},
+    {R"(import os|(?:const \w+ = )?require\(.fs.\);?)", "file operations are in the module `host`, which needs no import", "help(host)"},
+    {R"((\w+) *(?:=|<-) *(?:pd\.read_csv|read[._]csv)\(([^,]+)\))", "CSV files are read with `files` and `csv`",
      R"(\1 = files(\2) | csv | list)"},
-    {R"((?:pd\.read_csv|read[._]csv)\(([^,]+)\))", "`csv` reads tables", R"(files(\1) | csv)"},
-    {R"(open\(([^,]+)\)\.read\(\))", "files are read through `host`", R"(host.read(\1))"},
-    {R"((?:type|class|typeof)\((.+)\)|typeof (.+))", "a command tells types", R"(:type \1\2)"},
-    {R"((?:dir|ls|globals)\(\))", "Tab lists the names, and `help` the modules", "help"},
-    {R"(getwd\(\)|os\.getcwd\(\))", "this is called otherwise", "pwd"},
-    {R"((\d+):(\d+))", "a range is written with dots", R"(\1..=\2)"},
-    {R"(echo ([\w ,.!]+))", "`print` writes a line", R"(print("\1"))"},
-    {R"(echo \$(\w+))", "`host` has the environment", R"(host.env("\1"))"},
-    {R"(%time(?:it)? (.+))", "a command measures", R"(:bench \1)"},
+    {R"((?:pd\.read_csv|read[._]csv)\(([^,]+)\))", "CSV files are read with `files` and `csv`", R"(files(\1) | csv)"},
+    {R"(open\(([^,]+)\)\.read\(\))", "files are read with `host.read`", R"(host.read(\1))"},
+    {R"((?:type|class|typeof)\((.+)\)|typeof (.+))", "the type of an expression is shown by the command `:type`", R"(:type \1\2)"},
+    {R"((?:dir|ls|globals)\(\))", "there is no such function: Tab lists the names, `help` lists the modules, and `ls` lists files", "help"},
+    {R"(getwd\(\)|os\.getcwd\(\))", "the working directory is shown by the command `pwd`", "pwd"},
+    {R"((\d+):(\d+))", "a range is written with `..` or `..=`, not with `:`", R"(\1..=\2)"},
+    {R"(echo ([\w ,.!]+))", "there is no `echo` command; use `print` to write a line", R"(print("\1"))"},
+    {R"(echo \$(\w+))", "environment variables are not expanded here; read them with `host.env`", R"(host.env("\1"))"},
+    {R"(%time(?:it)? (.+))", "there are no `%` magics; use `:bench` to time an expression", R"(:bench \1)"},
 };
 
 std::string literal(std::string_view text) {
@@ -97,7 +97,7 @@ void advise_on_habit(Event& event) {
   if (RE2::FullMatch(line, RE2(R"(([a-z][\w-]+)(?: +(?:--?)?[\w.~"'][^()]*| +/\w.*)?)"), &word) && word != "print" &&
       word != "test" && !std::ranges::count(assist::keywords(), word) &&
       (line != word || event.diagnostics[0].edits.empty()) && is_program(word))
-    advise("`" + word + "` is a program of this machine", "!" + line);
+    advise("`" + word + "` is an external program, so it needs a leading `!`", "!" + line);
 }
 
 std::string corrected_cell(const std::vector<syntax::Diagnostic>& diagnostics, std::string_view name) {

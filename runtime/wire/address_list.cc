@@ -121,7 +121,7 @@ class ListParser {
       const auto from = number_in(first), to = number_in(last);
       if (!from || !to || *from > *to)
         return std::unexpected("`" + printable(item) +
-                               "` has a wrong range: write one like web[1-20] or node[01-04,07]");
+                               "` has an invalid range: write one like web[1-20] or node[01-04,07]");
       for (std::size_t number = *from; number <= *to; ++number)
         if (Done added =
                 add_each(fmt::format("{}{:0{}}{}", item.substr(0, open), number, first.size(), item.substr(close + 1)));

@@ -36,7 +36,7 @@ std::expected<void, std::string> FrameReader::read_some(int fd) {
   try {
     if (count > 0) bytes_.append(some.data(), static_cast<std::size_t>(count));
   } catch (const std::bad_alloc&) {
-    return std::unexpected("there is no memory for a frame");
+    return std::unexpected("there is not enough memory for a frame");
   }
   return {};
 }

@@ -71,9 +71,9 @@ std::vector<std::string> own_addresses() {
 std::string advice_on_host(const std::string& host) {
   if (host.starts_with('[') || host == "localhost") return {};
   const std::string address = resolve_host(host);
-  if (address.empty()) return "`" + host + "` is no known host here: write its IP address";
+  if (address.empty()) return "`" + host + "` cannot be resolved on this machine: write its IP address";
   if (address == host || !is_loopback(address)) return {};
-  return "`" + host + "` is " + address + " here, which is this machine's loopback (/etc/hosts): write its IP address";
+  return "`" + host + "` resolves to " + address + ", this machine's loopback address (/etc/hosts): write its IP address";
 }
 
 std::string reachable_host() {

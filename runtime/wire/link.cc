@@ -72,9 +72,9 @@ std::expected<void, LinkEnd> Link::on(const Hello& hello) {
     return refuse_frame("a malformed hello");
   if (hello.build != build_id())
     return refuse_frame(name_ + " has m31 " + std::string(build_id()) + ", " + std::string(hello.name) + " has " +
-                        printable(hello.build) + ": install the same build on both, and start  m31d  again");
+                        printable(hello.build) + ": install the same build on both, and restart `m31d`");
   if (peer_incarnation_ != 0 && hello.incarnation != peer_incarnation_)
-    return std::unexpected(LinkEnd{LinkEnd::Kind::replaced, "it was started anew"});
+    return std::unexpected(LinkEnd{LinkEnd::Kind::replaced, "it was restarted"});
   peer_incarnation_ = hello.incarnation;
   peer_name_ = hello.name;
   is_greeted_ = true;
@@ -99,7 +99,7 @@ std::expected<void, LinkEnd> Link::on(const Data& data) {
 }
 
 std::expected<void, LinkEnd> Link::on(const Seen& seen) {
-  if (seen.count > first_unseen_ + unseen_.size()) return refuse_frame("an acknowledgement of what was not sent");
+  if (seen.count > first_unseen_ + unseen_.size()) return refuse_frame("an acknowledgement of data that was not sent");
   for (; first_unseen_ < seen.count; ++first_unseen_) {
     if (in_flight_ > 0) {
       --in_flight_;

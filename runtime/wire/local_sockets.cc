@@ -24,9 +24,9 @@ std::expected<std::string, std::string> sockets_folder() {
       runtime && *runtime == '/' ? std::string(runtime) + "/m31" : "/tmp/m31-" + std::to_string(::geteuid());
   struct stat status {};
   if ((::mkdir(folder.c_str(), 0700) != 0 && errno != EEXIST) || ::lstat(folder.c_str(), &status) != 0)
-    return std::unexpected(folder + ": " + system_message(errno) + ": set XDG_RUNTIME_DIR to a folder of yours");
+    return std::unexpected(folder + ": " + system_message(errno) + ": set XDG_RUNTIME_DIR to a folder that you own");
   if (!S_ISDIR(status.st_mode) || status.st_uid != ::geteuid() || (status.st_mode & 077) != 0)
-    return std::unexpected(folder + " is not a folder of yours alone: remove it, or set XDG_RUNTIME_DIR");
+    return std::unexpected(folder + " is not a private folder that you own: remove it, or set XDG_RUNTIME_DIR");
   return folder;
 }
 
@@ -73,7 +73,7 @@ std::expected<Fd, std::string> connect_locally(const std::string& name) {
   Fd socket = make_local_socket();
   if (::connect(socket.get(), reinterpret_cast<const sockaddr*>(&*address), sizeof *address) == 0) return socket;
   return std::unexpected(errno == ENOENT || errno == ECONNREFUSED
-                             ? std::string(no_such_agent) + ": start it with  m31d --name " + name
+                             ? std::string(no_such_agent) + ": start it with `m31d --name " + name + "`"
                              : system_message(errno));
 }
 

@@ -16,7 +16,7 @@ struct LocalListener {
   Fd lock;  // holds the name for as long as its process lives
 };
 
-inline constexpr std::string_view no_such_agent = "no such agent runs";  // how that error begins
+inline constexpr std::string_view no_such_agent = "no such agent is running";  // how that error begins
 
 // Under the first name that is free: `name`, `name-2`, ..
 std::expected<LocalListener, std::string> listen_locally(const std::string& name);

@@ -154,13 +154,13 @@ void ZmqTransport::on_dealer_event(ConnectionId id, int event) {
       return events_.opened(id, {});
     case ZMQ_EVENT_HANDSHAKE_FAILED_AUTH:
       return fail(id,
-                  std::string(unknown_key) + ": run there  m31d invite  or  m31d admit " + key_text(keys_.public_key));
+                  std::string(unknown_key) + ": on that machine, run `m31d invite` or `m31d admit " + key_text(keys_.public_key) + "`");
     case ZMQ_EVENT_CLOSED:
-      return fail(id, "nothing listens there: check host and port, or run there  m31d --listen 0.0.0.0");
+      return fail(id, "nothing listens there: check the host and port, or run `m31d --listen 0.0.0.0` on that machine");
     case ZMQ_EVENT_DISCONNECTED:
       return fail(id, "the connection was closed");
     default:
-      return fail(id, "no agent with that key answers there: compare it with  m31d key");
+      return fail(id, "no agent with that key answers there: compare the key with the output of `m31d key`");
   }
 }
 

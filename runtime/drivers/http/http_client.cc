@@ -79,7 +79,7 @@ void HttpClient::read_plugin() {
   }
   auto entry = reinterpret_cast<decltype(&m31_http_plugin)>(dlsym(library, "m31_http_plugin"));
   if (entry) plugin_ = entry(M31_HTTP_ABI);
-  if (!plugin_) load_error_ = plugin_path_ + " is of another version than this program";
+  if (!plugin_) load_error_ = plugin_path_ + " is from a different version than this program";
 }
 
 std::expected<void, Failure> HttpClient::load(NativeFibril& self) {
@@ -102,7 +102,7 @@ std::expected<void, Failure> HttpClient::load(NativeFibril& self) {
     if (wake == Wake::cancelled) return std::unexpected(call_was_cancelled());
   }
   if (loaded_ == Loaded::failed)
-    return std::unexpected(Failure{ErrorKind::io_error, "cannot load what speaks HTTP: " + load_error_});
+    return std::unexpected(Failure{ErrorKind::io_error, "cannot load the HTTP plugin: " + load_error_});
   return {};
 }
 
@@ -123,7 +123,7 @@ std::expected<HttpResponse, Failure> HttpClient::fetch(NativeFibril& self, std::
     if (!response && std::chrono::steady_clock::now() >= deadline) return std::unexpected(too_late(first, request));
     if (!response || redirect.empty()) return response;
     auto next = parse_url(redirect, nullptr);
-    if (!next) return std::unexpected(Failure{ErrorKind::http_error, first + " redirects to what cannot be fetched, " + redirect.substr(0, 300) + ": " + next.error()});
+    if (!next) return std::unexpected(Failure{ErrorKind::http_error, first + " redirects to an address that cannot be fetched, " + redirect.substr(0, 300) + ": " + next.error()});
     if (allows && !allows(*next)) return std::unexpected(Failure{ErrorKind::denied, first + " leads to " + next->text().substr(0, 300) + ", which the sandbox does not grant"});
     if (hops == limits_.redirects_max)
       return std::unexpected(Failure{ErrorKind::http_error, first + " redirects too often (at most " + std::to_string(limits_.redirects_max) + " times)"});
@@ -195,7 +195,7 @@ std::expected<std::string, Failure> HttpClient::find_host(NativeFibril& self, co
     case HostNames::Found::Outcome::found: return peer.host + ":" + peer.port + ":" + found.addresses;
     case HostNames::Found::Outcome::cancelled: return std::unexpected(call_was_cancelled());
     case HostNames::Found::Outcome::timed_out:
-      return std::unexpected(Failure{ErrorKind::timeout, where + " cannot be reached: no name server told the address of " + (peer.is_proxy ? who : peer.host) + " within " +
+      return std::unexpected(Failure{ErrorKind::timeout, where + " cannot be reached: no name server returned the address of " + (peer.is_proxy ? who : peer.host) + " within " +
                                                     std::to_string(limits_.connect_timeout_ms) + " ms"});
     case HostNames::Found::Outcome::unknown: break;
   }
@@ -227,8 +227,8 @@ std::expected<HttpResponse, Failure> HttpClient::fetch_one(NativeFibril& self, c
     if (wake == Wake::cancelled) return std::unexpected(call_was_cancelled());
     const std::string limit = std::to_string(limits_.silence_ms) + " ms";
     if (transfer.received_bytes == 0) return std::unexpected(Failure{ErrorKind::timeout, where + " did not answer within " + limit});
-    return std::unexpected(Failure{ErrorKind::timeout, where + " fell silent: after " + std::to_string(transfer.sink ? transfer.received_bytes : transfer.body_bytes) +
-                                                   " bytes of its answer nothing came for " + limit});
+    return std::unexpected(Failure{ErrorKind::timeout, where + " stopped responding: after " + std::to_string(transfer.sink ? transfer.received_bytes : transfer.body_bytes) +
+                                                   " bytes of its response, nothing arrived for " + limit});
   }
   if (transfer.wish == BodyWish::stop) transfer.outcome = M31_HTTP_OK;
   if (transfer.outcome != M31_HTTP_OK || (asked.checks_status && transfer.response.status >= 400)) return std::unexpected(explain(where, transfer));
@@ -282,11 +282,11 @@ Failure HttpClient::explain(const std::string& where, const Transfer& transfer) 
     }
     case M31_HTTP_TOO_LARGE:
       return {ErrorKind::http_error, where + " sends more than " + std::to_string(limits_.body_bytes_max) +
-                               " bytes, the most that is taken into memory", response.status};
-    case M31_HTTP_BAD_ADDRESS: return {ErrorKind::http_error, where + " is no address that can be fetched" + details};
+                               " bytes, which is the limit for a response held in memory", response.status};
+    case M31_HTTP_BAD_ADDRESS: return {ErrorKind::http_error, where + " is not an address that can be fetched" + details};
     case M31_HTTP_BAD_ANSWER:
-      return {ErrorKind::http_error, where + " sent an answer that is cut off or no HTTP" + details, response.status};
-    case M31_HTTP_TLS: return {ErrorKind::io_error, where + " cannot be reached safely" + details};
+      return {ErrorKind::http_error, where + " sent a response that is truncated or is not valid HTTP" + details, response.status};
+    case M31_HTTP_TLS: return {ErrorKind::io_error, where + " cannot be reached securely" + details};
     case M31_HTTP_FAILED: break;
   }
   return {ErrorKind::io_error, where + " could not be fetched" + details, transfer.system_error};

@@ -58,7 +58,7 @@ class HttpDriver final : public Driver {
 
  private:
   static Failure misused(const Call& call) {
-    return {ErrorKind::unknown, call.operation + " is no operation of http with these arguments"};
+    return {ErrorKind::unknown, call.operation + " is not an operation of http with these arguments"};
   }
 
   Reply request(NativeFibril& self, const Call& call) {

@@ -24,19 +24,19 @@ std::string in_backticks(std::string_view text) { return "`" + data::without_con
 
 std::string HttpRequest::fault(bool may_name_host) const {
   if (!is_http_token(method) || method == "CONNECT")
-    return in_backticks(method) + " is no method: write GET, POST, PUT, PATCH, DELETE or HEAD";
-  if (method == "HEAD" && !body.view().empty()) return "HEAD has no body";
+    return in_backticks(method) + " is not a supported HTTP method: write GET, POST, PUT, PATCH, DELETE or HEAD";
+  if (method == "HEAD" && !body.view().empty()) return "a HEAD request cannot have a body";
   std::size_t bytes = 0;
   for (const auto& [name, value] : headers) {
     bytes += name.size() + value.size();
     if (bytes > sent_header_bytes_max) return "its headers have more than 64 KiB";
-    if (!is_http_token(name)) return in_backticks(name) + " is no name of a header";
+    if (!is_http_token(name)) return in_backticks(name) + " is not a valid header name";
     if (std::ranges::any_of(value, [](unsigned char c) { return c < ' ' && c != '\t'; }))
       return "the header " + in_backticks(name) +
-             " holds a line end or control character; `trim` takes one off its end";
+             " contains a line break or control character; use `trim` to remove a trailing line break";
     const std::string lower = words::lower(name);
     if (lower == "content-length" || lower == "transfer-encoding")
-      return in_backticks(name) + " follows from the body: leave it out";
+      return in_backticks(name) + " is set automatically from the body: leave it out";
     if (lower == "host" && !may_name_host) return "`Host` cannot be set where a sandbox grants some addresses only";
   }
   return {};

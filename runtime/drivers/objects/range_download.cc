@@ -28,7 +28,7 @@ void RangeDownload::run(NativeFibril& self, ObjectServer& server) {
     else if (!has_head_)
       accepts(*response);
     if (end_ == no_end && position_ >= object_.version.size_bytes.value_or(0) && unwanted_bytes_ == 0) break;
-    if (position_ == before && position_ < end_) fail("the server sends less of it than its size");
+    if (position_ == before && position_ < end_) fail("the server sent fewer bytes than the object's size");
   }
   fibril_ = nullptr;
   is_over_ = true;
@@ -65,10 +65,10 @@ bool RangeDownload::accepts(const HttpResponse& head) {
   const ObjectVersion version = ObjectVersion::of(head);
   if (version.differs_from(object_.version)) return fail(was_replaced);
   const std::optional<std::uint64_t> offset = offset_of_body(head);
-  if (!offset || *offset > position_) return fail("the server sends another range than was asked for");
+  if (!offset || *offset > position_) return fail("the server sent a different range than was requested");
   unwanted_bytes_ = position_ - *offset;
   if (unwanted_bytes_ > 0 && !object_.version.is_identified())
-    return fail("the connection broke, and the server offers neither ranges nor an ETag to go on with");
+    return fail("the connection broke, and the server offers neither ranges nor an ETag to resume with");
   if (position_ > 0 || head.status == 206) return true;
   if (has_asked_for_range_) object_.has_ranges = false;
   if (!object_.has_ranges) end_ = no_end;

@@ -13,7 +13,7 @@ namespace {
 
 std::atomic<std::uint64_t> programs{0};
 
-Failure reads_no_more(const std::string& command) { return {ErrorKind::closed, "send: `" + shown_command(command) + "` reads no more"}; }
+Failure reads_no_more(const std::string& command) { return {ErrorKind::closed, "send: `" + shown_command(command) + "` has stopped reading its input"}; }
 
 }  // namespace
 

@@ -100,7 +100,7 @@ Reply ShDriver::perform(NativeFibril& self, const Call& call) {
   if (call.operation == "sh.runFor") return run_for(self, call);
   constexpr DatumKind wanted[] = {DatumKind::text, DatumKind::text, DatumKind::boolean};
   if ((call.operation != "sh.text" && call.operation != "sh.run") || !std::ranges::equal(call.args, wanted, {}, &Datum::kind))
-    return std::unexpected(Failure{ErrorKind::unknown, call.operation + " is no operation of sh with these arguments"});
+    return std::unexpected(Failure{ErrorKind::unknown, call.operation + " is not an operation of sh with these arguments"});
   const ShCommand command{std::string(call.args[1].text.view()), call.args[2].integer != 0, std::make_shared<ProgramCharges>(call.sandbox, end_sandbox_)};
   const bool gives_status = call.operation == "sh.run";
   auto run = std::make_shared<Run>();
@@ -133,7 +133,7 @@ std::expected<int, Failure> ShDriver::run_to_its_end(NativeFibril& self, const S
   run->caller = &self;
   const auto has_room = [shown = shown_command(command.text)](Run& it, std::size_t kept_bytes, std::size_t more_bytes) {
     if (kept_bytes + more_bytes > output_bytes_max)
-      it.stop_for({ErrorKind::io_error, "`" + shown + "` gave more than " + std::to_string(output_bytes_max >> 20) + " MiB and was stopped", EFBIG});
+      it.stop_for({ErrorKind::io_error, "`" + shown + "` wrote more than " + std::to_string(output_bytes_max >> 20) + " MiB and was stopped", EFBIG});
     else if (!it.charges->keep(more_bytes))
       it.stop_for(it.charges->over_memory());
     return !it.too_much;
@@ -199,7 +199,7 @@ void ShDriver::open(ShCommand command, std::shared_ptr<Sandbox> sandbox, Opened 
 std::expected<std::shared_ptr<OpenProgram>, Failure> ShDriver::open_here(NativeFibril& self, const ShCommand& command) {
   if (self.cancelled()) return std::unexpected(node_is_stopping());
   if (open_ == open_max)
-    return std::unexpected(Failure{ErrorKind::limit_exceeded, "sh.start: " + std::to_string(open_max) + " programs run already; one ends when its ends are dropped"});
+    return std::unexpected(Failure{ErrorKind::limit_exceeded, "sh.start: " + std::to_string(open_max) + " programs are already running; a program ends when its channel ends are dropped"});
   auto program = ShProgram::start(command, jail_path_, terminal_);
   if (!program) return std::unexpected(program.error());
   ++open_;

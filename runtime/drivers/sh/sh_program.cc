@@ -35,22 +35,22 @@ int open_pipe(Fd& ours, Fd& theirs, bool ours_reads) {
 }
 
 Failure no_jail(const std::string& why) {
-  return {ErrorKind::denied, "sh: programs run in a jail, and there is none to be had here: " + why + "; `sh(\"..\", jail: False)` runs this one without"};
+  return {ErrorKind::denied, "sh: programs run in a jail, but no jail can be created here: " + why + "; `sh(\"..\", jail: False)` runs this program without one"};
 }
 
 // Why a machine gives no namespaces is the same few things everywhere.
 std::string hint_for(int error) {
   if (error == EPERM || error == ENOSPC || error == EUSERS)
-    return " (are user namespaces switched off? see user.max_user_namespaces and kernel.unprivileged_userns_clone; in a container, its own rules)";
+    return " (are user namespaces switched off? see user.max_user_namespaces and kernel.unprivileged_userns_clone; in a container, also check its security settings)";
   return error == ENOSYS || error == EINVAL ? " (the kernel is older than Linux 5.12)" : "";
 }
 
 }  // namespace
 
 std::expected<std::unique_ptr<ShProgram>, Failure> ShProgram::start(const ShCommand& command, const std::string& jail_path, TerminalLoan& terminal) {
-  if (command.text.find('\0') != std::string::npos) return std::unexpected(Failure{ErrorKind::value_error, "no command holds a NUL byte"});
+  if (command.text.find('\0') != std::string::npos) return std::unexpected(Failure{ErrorKind::value_error, "a command cannot contain a NUL byte"});
   if (command.text.size() >= command_bytes_max)
-    return std::unexpected(Failure{ErrorKind::value_error, "a command has at most " + std::to_string(command_bytes_max >> 10) + " KiB: give it the rest as input"});
+    return std::unexpected(Failure{ErrorKind::value_error, "a command can be at most " + std::to_string(command_bytes_max >> 10) + " KiB long: pass the rest as input"});
   std::unique_ptr<ShProgram> program(new ShProgram(command, terminal));
   program->is_jailed_ = command.in_jail;
   Fd in, out, err, report;
@@ -126,7 +126,7 @@ void ShProgram::look_whether_stopped() {
   }
   if (!wants_terminal && !(is_suspended_ && terminal_.is_ours())) return;
   if (auto why_not = terminal_.lend(pid_, command_))
-    return end_for({ErrorKind::io_error, "sh: `" + shown_command(command_) + "` wants the terminal, and " + *why_not});
+    return end_for({ErrorKind::io_error, "sh: `" + shown_command(command_) + "` needs the terminal, but " + *why_not});
   is_suspended_ = false;
   ::kill(-pid_, SIGCONT);
 }
@@ -201,13 +201,13 @@ bool says_any(std::string_view said, std::initializer_list<std::string_view> sig
 // What the program ran into that is not of its own making, as far as its words tell; empty: nothing.
 std::string advice_for(const ShCommand& command, std::string_view said) {
   if (command.charges && command.charges->limits_memory() && says_any(said, {"emory", "ENOMEM"}))
-    return " (it may have as much memory as its sandbox has left)";
+    return " (it can use only as much memory as its sandbox has left)";
   if (says_any(said, {"/dev/tty", "terminal is required", "not a terminal"})) {
-    if (command.in_jail) return " (it ran in a jail, where there is no terminal; `jail: False` is without)";
-    return TerminalLoan::is_possible() ? "" : " (this process has no terminal that a program could ask)";
+    if (command.in_jail) return " (it ran in a jail, where there is no terminal; `jail: False` runs it without a jail)";
+    return TerminalLoan::is_possible() ? "" : " (this process has no terminal that a program could use)";
   }
   if (command.in_jail && says_any(said, {"Read-only file system", "Operation not permitted", "resolve", "Network is unreachable"}))
-    return " (it ran in a jail: it writes in $TMPDIR only and has no network; `jail: False` is without)";
+    return " (it ran in a jail: it can write only in $TMPDIR and has no network; `jail: False` runs it without a jail)";
   return {};
 }
 }  // namespace

@@ -23,7 +23,7 @@ FileImport::~FileImport() {
 
 Failure FileImport::failed(const store::Error& error) const {
   Failure failure = failure_of(error);
-  if (!rows_.empty()) failure.message += " (" + std::to_string(rows_.size()) + " files were looked at before; what was stored of them is kept)";
+  if (!rows_.empty()) failure.message += " (" + std::to_string(rows_.size()) + " files were processed before this error; those that were stored are kept)";
   return failure;
 }
 
@@ -42,7 +42,7 @@ std::expected<void, Failure> FileImport::open_next() {
   fd_ = file->fd;
   const std::string& to = to_[next_++];
   if (file->may_wait)
-    return std::unexpected(Failure{ErrorKind::io_error, "cannot store " + path + ": it is no regular file, and may have no end", EINVAL});
+    return std::unexpected(Failure{ErrorKind::io_error, "cannot store " + path + ": it is not a regular file, and may never end", EINVAL});
   auto before = files_.find(to);
   if (!before) return std::unexpected(failed(before.error()));
   before_ = std::move(*before);

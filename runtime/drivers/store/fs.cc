@@ -142,7 +142,7 @@ void FsDriver::trace_flush(const std::vector<store::Space>& spaces, const store:
 bool FsDriver::open() {
   if (store_) return true;
   if (directory_.empty()) {
-    open_failure_ = {ErrorKind::store_error, "there is no place for a store: neither XDG_DATA_HOME nor HOME is set", 0};
+    open_failure_ = {ErrorKind::store_error, "there is no directory for the store: neither XDG_DATA_HOME nor HOME is set", 0};
     return false;
   }
   auto opened = store::Store::open(directory_);
@@ -208,7 +208,7 @@ void FsDriver::forget_killed_sessions() {
 
 void FsDriver::answer_read(Request& request) {
   if (!open()) return request.answer(std::unexpected(open_failure_));
-  Reply reply = std::unexpected(Failure{ErrorKind::store_error, request.call.operation + " failed: its result takes more memory than there is"});
+  Reply reply = std::unexpected(Failure{ErrorKind::store_error, request.call.operation + " failed: there is not enough memory for its result"});
   try {
     reply = read_or_declare(*store_, request.call);
   } catch (const std::bad_alloc&) {

@@ -20,7 +20,7 @@ std::unexpected<Failure> fail(ErrorKind kind, std::string message) {
 bool is_boxed(const Type* type) { return type->kind == TypeKind::any || type->kind == TypeKind::union_; }
 
 std::unexpected<Failure> wrong_arguments(const Call& call) {
-  return fail(ErrorKind::unknown, call.operation + " is no operation of fs with these arguments");
+  return fail(ErrorKind::unknown, call.operation + " is not an operation of fs with these arguments");
 }
 
 bool has_text(const Call& call, std::size_t index) { return index < call.args.size() && call.args[index].kind == DatumKind::text; }
@@ -179,7 +179,7 @@ Reply add_space(store::Store& store, const Call& call) {
   if (const Datum* flag = field("versioning", DatumKind::boolean)) wanted.options.versioning = flag->integer != 0;
   if (const Datum* flag = field("strict", DatumKind::boolean)) wanted.options.strict = flag->integer != 0;
   if (wanted.options.strict && wanted.options.failures > 0)
-    return fail(ErrorKind::store_error, "space " + wanted.name + ": strict, and " + std::to_string(wanted.options.failures) +
+    return fail(ErrorKind::store_error, "space " + wanted.name + ": it is strict, but " + std::to_string(wanted.options.failures) +
                                   " failures cannot be survived by one node; leave strict out or let more nodes join");
   auto made = store.add_space(wanted);
   if (!made) return std::unexpected(failure_of(made.error()));
@@ -301,7 +301,7 @@ std::expected<const store::Space*, Failure> find_space(const std::vector<store::
     if (space.name == name) return &space;
   std::string known;
   for (const store::Space& space : spaces) known += (known.empty() ? "" : ", ") + space.name;
-  return fail(ErrorKind::not_found, "there is no space " + std::string(name) + (known.empty() ? "; there is none at all" : "; there are " + known));
+  return fail(ErrorKind::not_found, "there is no space " + std::string(name) + (known.empty() ? "; the store has no spaces" : "; there are " + known));
 }
 
 std::expected<const store::Space*, Failure> space_of_fields(const std::vector<store::Space>& spaces,
@@ -321,7 +321,7 @@ std::expected<const store::Space*, Failure> space_of_fields(const std::vector<st
     return fail(ErrorKind::not_found, "no space has the attributes " + names);
   }
   for (const store::Space* space : fitting) names += (names.empty() ? "" : ", ") + space->name;
-  return fail(ErrorKind::store_error, "several spaces fit: " + names + "; say which with fs.space(\"" + fitting[0]->name + "\")");
+  return fail(ErrorKind::store_error, "several spaces fit: " + names + "; choose one with fs.space(\"" + fitting[0]->name + "\")");
 }
 
 bool is_write(std::string_view operation) {
@@ -335,7 +335,7 @@ std::expected<store::Command, Failure> command_of(const std::vector<store::Space
   std::size_t count = call.args.size();
   if (count > 1 && call.operation.contains("If")) {
     const std::int64_t version = call.args[--count].integer;
-    if (version < 0) return fail(ErrorKind::value_error, "version: " + std::to_string(version) + " is negative; 0 means that the record must not be there");
+    if (version < 0) return fail(ErrorKind::value_error, "version: " + std::to_string(version) + " is negative; 0 means that the record must not exist");
     command.if_version = version;
   }
   if (call.operation.ends_with("Any")) return command_of_record(spaces, call, std::move(command));

@@ -17,11 +17,11 @@ using data::DatumKind;
 constexpr unsigned stored_at_once_max = 2;
 
 Failure not_stored(const std::string& path) {
-  return {ErrorKind::not_found, "there is no stored file " + path + "; fs.ls() shows those there are, fs.import(files(..)) stores some", 0};
+  return {ErrorKind::not_found, "there is no stored file " + path + "; `fs.ls()` lists the stored files, and `fs.import(files(..))` stores files", 0};
 }
 
 Failure none_matches(std::string_view pattern) {
-  return {ErrorKind::not_found, "no stored file matches " + std::string(pattern) + "; fs.ls() shows those there are, fs.import(files(..)) stores some", 0};
+  return {ErrorKind::not_found, "no stored file matches " + std::string(pattern) + "; `fs.ls()` lists the stored files, and `fs.import(files(..))` stores files", 0};
 }
 
 std::expected<PathPattern, Failure> pattern_of(std::string_view written) {
@@ -34,7 +34,7 @@ std::expected<void, Failure> check_path(const std::string& path) {
   if (path.size() > store::path_bytes_max)
     return std::unexpected(Failure{ErrorKind::value_error, "a path of a stored file has at most " + std::to_string(store::path_bytes_max) + " bytes", 0});
   if (path == "/" || path.find('\0') != std::string::npos)
-    return std::unexpected(Failure{ErrorKind::value_error, "this is no path of a file: " + (path == "/" ? path : std::string("it holds a NUL byte")), 0});
+    return std::unexpected(Failure{ErrorKind::value_error, "not a valid file path: " + (path == "/" ? path : std::string("it contains a NUL byte")), 0});
   return {};
 }
 
@@ -150,7 +150,7 @@ Reply StoredDriver::answer(const Call& call) {
   const std::size_t wanted = operation == "write" ? 2 : 1;
   bool fits = call.args.size() == wanted;
   for (const Datum& arg : call.args) fits = fits && arg.kind == DatumKind::text;
-  if (!fits) return std::unexpected(Failure{ErrorKind::unknown, call.operation + " is no operation on stored files with these arguments"});
+  if (!fits) return std::unexpected(Failure{ErrorKind::unknown, call.operation + " is not an operation on stored files with these arguments"});
   const std::string_view written = call.args[0].text.view();
   if (operation == "entries") return entries(written);
   if (operation == "remove") return remove(written);
@@ -175,7 +175,7 @@ Reply StoredDriver::answer(const Call& call) {
     if (!found) return std::unexpected(failure_of(found.error()));
     return Datum::of_bool(found->has_value());
   }
-  return std::unexpected(Failure{ErrorKind::unknown, call.operation + " is no operation on stored files"});
+  return std::unexpected(Failure{ErrorKind::unknown, call.operation + " is not an operation on stored files"});
 }
 
 Reply StoredDriver::entries(std::string_view start) {
@@ -208,7 +208,7 @@ Reply StoredDriver::read(const std::string& path) {
   if (file.size_bytes == 0) return Datum::of_text(std::string_view());
   if (file.size_bytes > file_bytes_max)
     return std::unexpected(Failure{ErrorKind::io_error, "cannot read " + path + " whole: it has more than " + std::to_string(file_bytes_max >> 30) +
-                                                  " GiB; fs.files(..) streams it", EFBIG});
+                                                  " GiB; use `fs.files(..)` to stream it", EFBIG});
   data::Buffer* buffer = data::Buffer::make(file.size_bytes);
   data::Text text(buffer, std::string_view(buffer->bytes, file.size_bytes));
   for (std::uint64_t at = 0; at < file.size_bytes;) {
@@ -264,7 +264,7 @@ Reply StoredDriver::import(NativeFibril& self, const Call& call) {
     const auto [other, is_new] = taken.emplace(target, path);
     if (!is_new)
       return std::unexpected(Failure{ErrorKind::value_error, path + " and " + other->second + " would both be stored as " + target +
-                                                       "; import them apart, with `under:`", 0});
+                                                       "; import them separately, with `under:`", 0});
     from.push_back(std::move(path));
     to.push_back(std::move(target));
   }
