@@ -44,9 +44,9 @@ std::string Access::why_no_login(const Identity& peer) const {
   const bool is_relay = peer.relay && (roles_of(peer.key) & login_role);
   const Key& key = is_relay ? *peer.relay : peer.key;
   const Member* member = members_.peer(key);
-  if (member && (member->roles & login_role)) return "it allows no logins: run there  m31d --allow-login";
-  return std::string(is_relay ? "the agent that relays to it" : "this machine") +
-         " may not log in there: run there  m31d admit --login " + key_text(key);
+  if (member && (member->roles & login_role)) return "that machine does not allow logins: run `m31d --allow-login` there";
+  return std::string(is_relay ? "the agent that relays the connection" : "this machine") +
+         " is not allowed to log in there: on that machine, run `m31d admit --login " + key_text(key) + "`";
 }
 
 bool Access::take_change() {

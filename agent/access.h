@@ -11,7 +11,7 @@ namespace m31::agent {
 inline constexpr std::chrono::seconds invitation_time_max = std::chrono::minutes(10);
 
 inline constexpr std::string_view invitation_is_over =
-    "the invitation was used or has ended: ask for another with  m31d invite";
+    "the invitation has expired or was already used: create another with `m31d invite` on a member";
 
 // Who is at the other end of a connection, as its transport says: "" for this user, a key, or "KEY via KEY".
 struct Identity {

@@ -105,8 +105,8 @@ std::expected<void, std::string> Agent::listen() {
   if (!port && options_.listens_by_default)
     port = network_.curve()->listen({at.kind, at.host, 0}, admits, std::ref(log_));
   if (!port)
-    return std::unexpected("cannot listen at " + at.text() + ": " + port.error() +
-                           "\ntry: --listen with an IP address of this machine, or 0.0.0.0 for all, and a free port");
+    return std::unexpected("cannot listen on " + at.text() + ": " + port.error() +
+                           "\ntry: pass --listen a free port and an IP address of this machine, or 0.0.0.0 for all addresses");
   at.port = *port;
   return {};
 }
@@ -129,7 +129,7 @@ void Agent::keep_local_socket() {
   if (!again) return;
   local = std::move(*again);
   network_.fds().accept_from(local.socket);
-  log_("agent", "its socket was removed, and it has made a new one");
+  log_("agent", "the local socket was removed, so the agent created a new one");
 }
 
 void Agent::tick() {
@@ -145,7 +145,7 @@ void Agent::tick() {
   reap_mappers();
   // No option of libzmq bounds a message of many parts, and it says nothing of one before its last.
   if (network_.curve() && allocated_bytes() > unaccounted_bytes_max + 4 * worker_.held_bytes()) {
-    log_("wire", "refused an unfinished message that takes too much memory: all shells have to connect again");
+    log_("wire", "rejected an incomplete message that used too much memory: all shells must reconnect");
     network_.curve()->restart_listener(listens_at_);
   }
   loop_.add_timer(std::chrono::steady_clock::now() + std::chrono::nanoseconds(tick_ns), [this] { tick(); });

@@ -42,7 +42,7 @@ void Agent::follow_members() {
   worker_.check_roles();
   if (!is_member() || peers_) return;
   const auto serve = [this](const Key& by, Service service, const std::string& argument) {
-    return service == Service::relayed ? accept_relayed(by, argument) : std::unexpected("dial this agent for that");
+    return service == Service::relayed ? accept_relayed(by, argument) : std::unexpected("this request needs a direct connection to the agent");
   };
   peers_ = std::make_unique<Constellation>(DirectoryOptions{.serve = serve, .log = std::ref(log_)});
 }
@@ -75,18 +75,18 @@ void Agent::correct_address() {
   if (!listens_everywhere || !options_.advertise.empty() || !told || !is_outdated_address(told->host)) return;
   const std::string before = std::exchange(member_address_, {});
   if (const auto described = describe_self(); !described) log_("members", described.error());
-  if (member_address_ != before) log_("agent", "its address is now " + member_address_);
+  if (member_address_ != before) log_("agent", "the address of this agent changed to " + member_address_);
 }
 
 Agent::Served Agent::invite(const InviteRequest& request) {
   if (!options_.member_lock.is_open()) return std::string();  // another agent of this machine is asked next
   if (const Member* self = members_.self(); self && ((request.roles | run_role | work_role) & ~self->roles))
-    return std::unexpected("this machine has the roles " + roles_text(self->roles) +
-                           " and cannot hand on more: invite on a member that has them (m31d status)");
+    return std::unexpected("this machine only has the roles " + roles_text(self->roles) +
+                           " and cannot grant others: run `m31d invite` on a member that has them (see `m31d status`)");
   if (std::exchange(options_.listens_by_default, false)) {
     listens_at_.host = needs_ipv6(request.advertise) ? "[::]" : "0.0.0.0";
     network_.curve()->restart_listener(listens_at_);
-    log_("agent", "listens at " + listens_at_.host_and_port() + " from now on");
+    log_("agent", "listening on " + listens_at_.host_and_port() + " for other members");
   }
   if (!request.advertise.empty()) options_.advertise = request.advertise;
   member_address_.clear();
@@ -96,7 +96,7 @@ Agent::Served Agent::invite(const InviteRequest& request) {
   if (done) done = describe_self();
   if (done && (request.roles & login_role)) done = allow_login();
   if (!done) return std::unexpected(done.error());
-  log_("members", "made an invitation for " + roles_text(request.roles));
+  log_("members", "created an invitation for " + roles_text(request.roles));
   const Key secret = access_.invite(request.roles, std::chrono::seconds(request.seconds));
   return "m31://" + member_address_ + "/" + key_text(own_key_) + "/" + key_text(secret);
 }

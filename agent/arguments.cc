@@ -11,10 +11,10 @@ namespace {
 
 constexpr const char* examples =
     "Examples:\n"
-    "  m31d --local 3 &             three agents for  m31sh --connect\n"
-    "  m31d & m31d invite           the first machine of a constellation\n"
-    "  m31d --join INVITATION &     each further one\n"
-    "With  m31sh --connect ssh:HOST  none has to be started.";
+    "  m31d --local 3 &             start three local agents for `m31sh --connect`\n"
+    "  m31d & m31d invite           start a constellation, and invite another machine\n"
+    "  m31d --join INVITATION &     join that constellation from the other machine\n"
+    "You do not need to start an agent for `m31sh --connect ssh:HOST`.";
 
 template <class Fits>
 std::function<std::string(const std::string&)> takes(const char* what, Fits fits) {
@@ -22,88 +22,88 @@ std::function<std::string(const std::string&)> takes(const char* what, Fits fits
 }
 
 const auto as_name = takes("up to 64 letters, digits, `.`, `-` and `_`", runtime::is_agent_name);
-const auto as_host = takes("an IP address and perhaps a port, as in 0.0.0.0:3131 or [::]",
+const auto as_host = takes("an IP address with an optional port, such as 0.0.0.0:3131 or [::]",
                            [](const std::string& text) { return runtime::parse_host_and_port(text); });
 
 void add_advertise(CLI::App& to, Arguments& arguments) {
-  to.add_option("--advertise", arguments.advertise, "where other members reach this one, as behind a NAT")
+  to.add_option("--advertise", arguments.advertise, "address at which other members reach this agent, for example through a NAT")
       ->type_name("HOST[:PORT]")
       ->check(as_host);
 }
 
 void add_name(CLI::App& to, Arguments& arguments) {
-  to.add_option("--name", arguments.name, "what others call it (default: the host's name)")
+  to.add_option("--name", arguments.name, "name of this machine in the constellation (default: the host name)")
       ->type_name("NAME")
       ->check(as_name);
 }
 
 void add_options(CLI::App& app, Arguments& arguments) {
-  auto* listen = app.add_option("--listen", arguments.listen, "where known keys connect (default 127.0.0.1:3131)")
+  auto* listen = app.add_option("--listen", arguments.listen, "address on which to accept connections from known keys (default: 127.0.0.1:3131)")
                      ->type_name("IP[:PORT]")
                      ->check(as_host);
   add_advertise(app, arguments);
-  auto* join = app.add_option("--join", arguments.invitation, "first become a member; -: read it from standard input")
+  auto* join = app.add_option("--join", arguments.invitation, "join a constellation before starting; - reads the invitation from standard input")
                    ->type_name("INVITATION");
-  app.add_flag("--allow-login", arguments.allow_login, "from now on, members with the role login may act as you here");
-  auto* local = app.add_option("--local", arguments.local, "N agents that share this machine and open no port");
+  app.add_flag("--allow-login", arguments.allow_login, "let members with the login role act as your user on this machine; the setting is saved");
+  auto* local = app.add_option("--local", arguments.local, "start N agents that share this machine and open no network port");
   local->type_name("N")->check(CLI::Range(1U, 256U).description(""))->excludes(listen, join);
-  app.add_flag("--stdio", arguments.stdio, "serve one shell on standard input and output")
+  app.add_flag("--stdio", arguments.stdio, "serve a single shell over standard input and output")
       ->excludes(listen, local, join);
   add_name(app, arguments);
   const auto set_labels = [&](std::vector<std::string> labels) {
     std::erase(labels, "");
     if (labels.size() > runtime::labels_max || !std::ranges::all_of(labels, runtime::is_agent_name))
-      throw CLI::ValidationError("--label takes up to 16 words of letters, digits, `.`, `-` and `_`");
+      throw CLI::ValidationError("--label takes up to 16 labels, each made of letters, digits, `.`, `-` and `_`");
     arguments.labels = std::move(labels);
   };
-  app.add_option_function<std::vector<std::string>>("--label", set_labels, "for `on:`, as in gpu,ssd")
+  app.add_option_function<std::vector<std::string>>("--label", set_labels, "comma-separated labels by which `on:` can select this agent, such as gpu,ssd")
       ->type_name("WORDS")
       ->delimiter(',');
-  app.add_option("--cores", arguments.cores, "how many to offer (default: all)")
+  app.add_option("--cores", arguments.cores, "number of cores to offer (default: all)")
       ->type_name("N")
       ->check(CLI::Range(1U, 4096U).description(""));
   app.add_option("--memory", arguments.memory_bytes,
-                 "for a session, and for the turns of a shell, as in 8GB (default: half of the machine's)")
+                 "memory limit for each session and for the work of each shell, such as 8GB (default: half of the machine's memory)")
       ->type_name("SIZE")
       ->transform(CLI::AsSizeValue(false).description(""))
       ->check(CLI::PositiveNumber.description(""));
   app.add_option("--forget-after", arguments.forget_after_s,
-                 "drop the work of a shell that is silent for so long (default 30)")
+                 "discard the work of a shell that has not responded for this long (default: 30)")
       ->type_name("SECONDS")
       ->check(CLI::Range(3U, 86'400U).description(""));
 }
 
 void add_commands(CLI::App& app, Arguments& arguments) {
-  constexpr const char *login = "it may also use programs, files and sessions",
-                       *member = "a member (default: this one)";
+  constexpr const char *login = "also allow the other machine to run programs, access files and open sessions",
+                       *member = "name of a member (default: this machine)";
   app.require_subcommand(0, 1);
-  app.add_subcommand("status", "list the members, and say what keeps any from answering");
-  auto* invite = app.add_subcommand("invite", "print an invitation for one more machine, and open the agent's port");
+  app.add_subcommand("status", "list the members, and explain why any of them cannot be reached");
+  auto* invite = app.add_subcommand("invite", "print a single-use invitation for another machine, and open the agent's port");
   invite->add_flag("--login", arguments.login, login);
-  invite->add_option("--only", arguments.only, "it may only use others (run), or only be used (work)")
+  invite->add_option("--only", arguments.only, "grant only one role: run (submit work to others) or work (accept work from others)")
       ->type_name("ROLE")
       ->check(CLI::IsMember({"run", "work"}));
-  invite->add_option("--seconds", arguments.seconds, "how long it holds (default 600)")
+  invite->add_option("--seconds", arguments.seconds, "number of seconds for which the invitation is valid (default and maximum: 600)")
       ->type_name("N")
       ->check(CLI::Range(1U, 600U).description(""));
   add_advertise(*invite, arguments);
-  auto* join = app.add_subcommand("join", "become a member without starting an agent");
-  join->add_option("INVITATION", arguments.invitation, "-: read it from standard input")->required();
+  auto* join = app.add_subcommand("join", "join a constellation without starting an agent");
+  join->add_option("INVITATION", arguments.invitation, "output of `m31d invite`, or - to read it from standard input")->required();
   add_name(*join, arguments);
-  auto* drain = app.add_subcommand("drain", "give a member no more turns");
+  auto* drain = app.add_subcommand("drain", "stop sending new work to a member");
   drain->add_option("NAME", arguments.subject, member);
-  drain->add_flag("--undo", arguments.undo, "give it turns again");
-  app.add_subcommand("leave", "end this machine's membership");
-  app.add_subcommand("remove", "refuse a member everywhere, or an admitted key here")
-      ->add_option("NAME", arguments.subject, "or its key")
+  drain->add_flag("--undo", arguments.undo, "resume sending work to the member");
+  app.add_subcommand("leave", "remove this machine from its constellation");
+  app.add_subcommand("remove", "remove a member from the constellation, or revoke a key that was admitted here")
+      ->add_option("NAME", arguments.subject, "name or public key to remove")
       ->required()
       ->check(takes("a name or a key", [](const std::string& text) { return !text.empty(); }));
   app.add_subcommand("log", "print the last 1000 lines of an agent's log")
       ->add_option("NAME", arguments.subject, member);
   app.add_subcommand("key", "print this machine's public key");
-  auto* admit = app.add_subcommand("admit", "let the machine with that key compute here, without being a member");
-  admit->add_option("KEY", arguments.subject, "what `m31d key` prints there")->required();
-  admit->add_option("NAME", arguments.name, "to remember it by");
+  auto* admit = app.add_subcommand("admit", "allow the machine with the given key to use this agent without becoming a member");
+  admit->add_option("KEY", arguments.subject, "output of `m31d key` on the other machine")->required();
+  admit->add_option("NAME", arguments.name, "name under which to record the key");
   admit->add_flag("--login", arguments.login, login);
 }
 
@@ -111,7 +111,7 @@ void add_commands(CLI::App& app, Arguments& arguments) {
 
 std::expected<Arguments, int> parse_arguments(int argc, char** argv) {
   Arguments arguments;
-  CLI::App app{"The node agent: computes for the shells that connect to it.", "m31d"};
+  CLI::App app{"The M31 agent. It runs work for the shells that connect to it.", "m31d"};
   app.set_version_flag("-V,--version", "m31d " + std::string(runtime::build_id()));
   add_options(app, arguments);
   add_commands(app, arguments);

@@ -16,7 +16,7 @@ using namespace runtime;
 
 namespace {
 
-constexpr const char* no_agent_here = "no agent runs on this machine: start it with  m31d &";
+constexpr const char* no_agent_here = "no agent is running on this machine: start one with `m31d &`";
 constexpr auto gossip_wait = std::chrono::seconds(2);
 
 DirectoryOptions all_members() { return {.addresses = {{.kind = Address::Kind::member}}}; }
@@ -29,7 +29,7 @@ std::expected<DirectoryOptions, std::string> parse_invitation(const std::string&
   const auto secret = parse_key(text.substr(slash + 1));
   if (!address || !secret || address->kind != Address::Kind::curve)
     return std::unexpected(
-        "that is no whole invitation: `m31d invite` prints one on a member, m31://HOST:PORT/KEY/SECRET");
+        "the invitation is incomplete or malformed: run `m31d invite` on a member to get one of the form m31://HOST:PORT/KEY/SECRET");
   return DirectoryOptions{{*address}, key_pair_of(*secret)};
 }
 
@@ -41,7 +41,7 @@ std::expected<Membership, std::string> ask_to_join(const DirectoryOptions& invit
   const auto answer = inviter.ask("", Service::join, self.line());
   if (!answer) return std::unexpected(answer.error());
   auto list = Membership::parse(*answer);
-  if (!list || !list->find(self.key)) return std::unexpected("its answer is malformed");
+  if (!list || !list->find(self.key)) return std::unexpected("the inviting agent sent a malformed reply");
   return *list;
 }
 
@@ -71,9 +71,9 @@ Done print_key() {
 
 Done admit(const Key& key, const std::string& name, bool may_log_in) {
   if (MemberFile().list().is_removed(key))
-    return std::unexpected("that key was removed from the constellation: only  m31d invite  brings it back");
+    return std::unexpected("that key was removed from the constellation: use `m31d invite` to let it join again");
   if (auto admitted = admit_key(key, name, may_log_in); !admitted) return admitted;
-  fmt::print("admitted: it stands in {}\n", state_path("keys"));
+  fmt::print("admitted: the key was added to {}\n", state_path("keys"));
   return {};
 }
 
@@ -88,9 +88,9 @@ Done invite(const InviteRequest& request) {
     std::puts(invitation->c_str());
     if (::isatty(STDOUT_FILENO) == 1)
       fmt::print(
-          "This invitation ({}) holds once, for {} s. On the other machine:\n"
-          "  m31d --join INVITATION &    lends its cores; with --allow-login its programs and files, too\n"
-          "  m31d join INVITATION        only uses the others\n",
+          "This invitation (roles: {}) can be used once within {} s. On the other machine, run one of:\n"
+          "  m31d --join INVITATION &    to share its cores (add --allow-login to share its programs and files)\n"
+          "  m31d join INVITATION        to use the other machines without sharing its own cores\n",
           roles_text(request.roles), request.seconds);
     return {};
   }
@@ -105,12 +105,11 @@ Done join(std::string invitation, const std::string& name, bool starts_agent) {
   const Key& inviter = options->addresses[0].key;
   if (inviter == keys->public_key)
     return std::unexpected(
-        "this machine has the key of the one that invites: where a home folder is shared, set XDG_STATE_HOME to a "
-        "folder of each machine's own");
+        "this machine has the same key as the inviting machine: if they share a home directory, set XDG_STATE_HOME to a different directory on each");
   MemberFile members;
   const bool is_another = !members.list().all().contains(inviter);
   if (members.self() && members.list().all().size() > 1 && is_another)
-    return std::unexpected("this machine is a member of another constellation: first run  m31d leave");
+    return std::unexpected("this machine is a member of another constellation: run `m31d leave` first");
   const auto told = ask_to_join(*options, {.key = keys->public_key, .name = name, .has_agent = starts_agent});
   if (!told && starts_agent && members.peer(inviter)) return {};  // the same command again, after a restart
   if (!told) return std::unexpected(told.error());
@@ -127,7 +126,7 @@ Done set_state(const std::string& name, Member::State state) {
   MemberFile members;
   if (!members.self()) return std::unexpected(members.why_no_member());
   if (!name.empty() && name != members.self()->name && (~members.self()->roles & (run_role | work_role)))
-    return std::unexpected("only a member with the roles run and work can do that to another: see  m31d status");
+    return std::unexpected("only a member with the roles run and work can drain or remove another member: see `m31d status`");
   Constellation peers(all_members());
   peers.await_agents();
   Member member;
@@ -139,7 +138,7 @@ Done set_state(const std::string& name, Member::State state) {
     list.change(member);
   });
   if (!written) return written;
-  if (member.name.empty()) return std::unexpected("no member is called " + printable(name) + ": see  m31d status");
+  if (member.name.empty()) return std::unexpected("there is no member named " + printable(name) + ": see `m31d status`");
   const auto has_heard = [&](const AgentInfo& agent) {
     const auto told = agent.told->all().find(member.key);
     return told != agent.told->all().end() && told->second.state == state;
@@ -156,7 +155,7 @@ Done set_state(const std::string& name, Member::State state) {
     for (const char* file : {"listen", "allow-login"}) ::unlink(state_path(file).c_str());
   fmt::print("{}: {}\n", member.name, member.state_text());
   if (!unreached.empty())
-    fmt::print(stderr, "m31d: warning: not told yet: {}. Each hears of it from the first member that it meets\n",
+    fmt::print(stderr, "m31d: warning: could not reach {}; they will get the change when they next contact a member\n",
                fmt::join(unreached, ", "));
   return {};
 }

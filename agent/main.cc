@@ -75,7 +75,7 @@ Done join_as_told(const Arguments& arguments, bool starts_agent) {
 }
 
 int serve(Arguments arguments) {
-  if (!has_seccomp()) return fail("this kernel has no seccomp filters, without which the code of others is not run");
+  if (!has_seccomp()) return fail("this Linux kernel does not support seccomp filters, which the agent needs to run code from other machines");
   std::signal(SIGPIPE, SIG_IGN);
   if (arguments.stdio) return serve_one(share_of_machine(arguments, 1));
   Fd member_lock = arguments.local ? Fd() : lock_state_file("agent", false);
@@ -83,7 +83,7 @@ int serve(Arguments arguments) {
   if (joins && status_of(join_as_told(arguments, true)) != 0) return 1;
   if (arguments.allow_login && status_of(allow_login()) != 0) return 1;
   if ((joins || arguments.allow_login) && !arguments.local && !member_lock.is_open()) {
-    std::puts("done: the agent that runs here already goes on, with its own name, labels and port");
+    std::puts("done: an agent is already running here, and it keeps its name, labels and port");
     return 0;
   }
   if (member_lock.is_open()) recall_settings(arguments);
@@ -108,7 +108,7 @@ int run(const Arguments& arguments) {
   if (command.empty()) return serve(arguments);
   if (command == "admit") {
     const auto key = parse_key(subject);
-    if (!key) return fail("`" + printable(subject) + "` is no key: `m31d key` prints one on the other machine", 2);
+    if (!key) return fail("`" + printable(subject) + "` is not a valid key: run `m31d key` on the other machine to print its key", 2);
     return status_of(admit(*key, arguments.name, arguments.login));
   }
   if (command == "invite") {

@@ -59,14 +59,14 @@ Agent::Served Agent::serve(const Identity& peer, Service service, const std::str
     case Service::map:
       break;
   }
-  log_("auth", "refused a request of the key " + key_text(peer.key));
-  return std::unexpected(options_.name + " does not do that for this key");
+  log_("auth", "refused a request from the key " + key_text(peer.key));
+  return std::unexpected(options_.name + " does not allow this request from this key");
 }
 
 // Over the link that the other has dialled, or else over the one to it.
 Agent::Served Agent::relay(const Identity& peer, const std::string& to) {
   const Member* member = members_.list().named(to);
-  if (!member) return std::unexpected("it is no member");
+  if (!member) return std::unexpected("it is not a member of the constellation");
   std::shared_ptr<Tunnels> latest;
   for (const Client& client : clients_)
     if (client.is_member_agent && client.identity.key == member->key) latest = client.tunnels.lock();
@@ -76,13 +76,13 @@ Agent::Served Agent::relay(const Identity& peer, const std::string& to) {
   else if (peers_)
     end = peers_->open(member->name, Service::relayed, key_text(peer.key));
   if (end.socket.is_open()) return std::move(end.socket);
-  return std::unexpected("its agent is not connected to " + options_.name + ": run there  m31d status");
+  return std::unexpected("its agent is not connected to " + options_.name + ": run `m31d status` on that machine");
 }
 
 Agent::Served Agent::accept_relayed(const Key& relay, const std::string& from) {
   const auto key = parse_key(from);
   SocketPair sockets = make_socket_pair();
-  if (!key || !sockets.ours.is_open()) return std::unexpected("it cannot be relayed");
+  if (!key || !sockets.ours.is_open()) return std::unexpected("the connection cannot be relayed");
   loop_.post([this, socket = std::move(sockets.ours), peer = Identity::relayed(*key, relay)]() mutable {
     network_.fds().adopt(std::move(socket), {}, peer);
   });
@@ -92,7 +92,7 @@ Agent::Served Agent::accept_relayed(const Key& relay, const std::string& from) {
 Agent::Served Agent::log_in(const Identity& peer, Service service, const std::string& argument) {
   const std::string who = access_.is_owner(peer) ? "this user" : "the key " + key_text(peer.key);
   if (!(access_.roles_of(peer).value_or(0) & login_role)) {
-    log_("auth", "refused a login of " + who);
+    log_("auth", "refused a login by " + who);
     return std::unexpected(access_.why_no_login(peer));
   }
   if (service == Service::sessions) return codec::encode(list_sessions());
@@ -109,10 +109,10 @@ Agent::Served Agent::log_in(const Identity& peer, Service service, const std::st
 
 Agent::Served Agent::start_mapper(Client& client) {
   const Roles roles = access_.roles_of(client.identity).value_or(0);
-  if (!(roles & run_role)) return std::unexpected("its key lacks the role run");
+  if (!(roles & run_role)) return std::unexpected("the key of this machine does not have the run role");
   if (roles & login_role) return log_in(client.identity, Service::map, {});
   reap_mappers();
-  if (client.confined_mappers.size() >= slot_count()) return std::unexpected("more mappers than slots");
+  if (client.confined_mappers.size() >= slot_count()) return std::unexpected("the agent has no free slot for another mapper");
   return client.confined_mappers.emplace_back().start("/proc/self/exe", bytes_per_slot(), true, confined_mapper_flag);
 }
 

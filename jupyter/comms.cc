@@ -63,7 +63,7 @@ void Comms::perform(Call call, Answer answer) {
     answer(std::move(said));
   };
   if (operation == "open") {
-    if (comms_.size() >= comms_max) return reply(failed(ErrorKind::limit_exceeded, "comm.open: " + std::to_string(comms_max) + " comms are open"));
+    if (comms_.size() >= comms_max) return reply(failed(ErrorKind::limit_exceeded, "comm.open: " + std::to_string(comms_max) + " comms are already open, which is the limit"));
     Json data = data_of(second);
     char id[40];
     std::snprintf(id, sizeof id, "m31-%016llx%08llx", static_cast<unsigned long long>(call.session_low), static_cast<unsigned long long>(++opened_));
@@ -87,7 +87,7 @@ void Comms::perform(Call call, Answer answer) {
     comm.bytes -= data.size();
     return reply(Datum::of_items({Datum::of_text(std::string_view(id)), Datum::of_text(std::string_view(data))}));
   }
-  if (operation != "send" && operation != "receive" && operation != "close") return reply(failed(ErrorKind::unknown, call.operation + " is no operation of comm"));
+  if (operation != "send" && operation != "receive" && operation != "close") return reply(failed(ErrorKind::unknown, call.operation + " is not a comm operation"));
   if (found == comms_.end()) return reply(failed(ErrorKind::closed, "comm." + operation + ": this comm is closed"));
   Comm& comm = found->second;
   if (operation == "receive") {

@@ -56,7 +56,7 @@ Json error_content(const Event& event) {
 }
 
 Json interrupted_content() {
-  const std::string message = "the cell was stopped, its names are kept";
+  const std::string message = "the cell was stopped; its definitions are kept";
   return content("Interrupted", message, Json::array({"\x1b[1;31minterrupted\x1b[0m: " + message}));
 }
 

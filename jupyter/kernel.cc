@@ -84,7 +84,7 @@ Json kernel_info() {
            {{"name", "m31"}, {"version", M31_VERSION}, {"mimetype", "text/x-m31"}, {"file_extension", ".m31"},
             // Notebook 6 goes by the name (kernel.js); JupyterLab knows no such mode, and goes by the MIME type.
             {"codemirror_mode", {{"name", "m31"}, {"mime", "text/x-python"}}}, {"pygments_lexer", "python"}, {"nbconvert_exporter", "script"}}},
-          {"banner", "M31 " M31_VERSION ": a small typed language, fibrils, channels and a store.\n`help()` lists its words, `x?` says what x is."},
+          {"banner", "M31 " M31_VERSION ": a statically typed language with streams, fibrils, channels and a store.\nUse `help()` for an overview of the library, and `x?` to describe x."},
           {"debugger", false},
           {"help_links", Json::array()}};
 }
@@ -227,7 +227,7 @@ void Kernel::on_request(Request request) {
       return changed_.notify_all();
     }
     lock.unlock();
-    wire_.reply(request, reply_type(type), failed("LimitExceeded", "too many requests wait"));
+    wire_.reply(request, reply_type(type), failed("LimitExceeded", "too many requests are waiting"));
     return;
   }
   if (type == "input_reply") return questions_.on_reply(request);
@@ -261,7 +261,7 @@ void Kernel::answer_at_once(const Request& request, const std::string& type) {
   }
   if (type == "debug_request") return reply(no_debugger(request.content));
   // Of a protocol that is newer than ours: whoever asks must not wait.
-  if (type.ends_with("_request")) reply(failed("Unknown", "this kernel answers no " + type));
+  if (type.ends_with("_request")) reply(failed("Unknown", "this kernel does not support " + type));
 }
 
 void Kernel::help_out() {

@@ -30,7 +30,7 @@ std::expected<std::string, std::string> install_kernelspec(const std::string& di
   const std::filesystem::path folder = std::filesystem::path(directory) / (agents.attach.empty() ? "m31" : "m31-" + agents.attach);
   std::error_code error;
   std::filesystem::create_directories(folder, error);
-  if (error) return std::unexpected("cannot make " + folder.string() + ": " + error.message());
+  if (error) return std::unexpected("cannot create " + folder.string() + ": " + error.message());
   std::vector<std::string> command = {executable, "-f", "{connection_file}"};
   if (!agents.connect.empty()) command.insert(command.end(), {"--connect", agents.connect});
   if (!agents.slurm_options.empty()) command.insert(command.end(), {"--slurm-args", agents.slurm_options});
@@ -47,7 +47,7 @@ std::expected<std::string, std::string> install_kernelspec(const std::string& di
   };
   bool is_well = write("kernel.json", spec.dump(2) + "\n");
   for (const SpecFile& each : spec_files()) is_well = write(each.name, each.bytes) && is_well;
-  if (!is_well) return std::unexpected("cannot write into " + folder.string());
+  if (!is_well) return std::unexpected("cannot write to " + folder.string());
   return folder.string();
 }
 

@@ -28,15 +28,15 @@ constexpr const char* usage =
     "       m31-kernel -f FILE [OPTIONS]\n"
     "\n"
     "Options:\n"
-    "  -h,--help           print this text\n"
-    "  --version           print the version\n"
-    "  --install           make the kernel `m31` known to Jupyter\n"
-    "  --user              for you alone (the default)\n"
-    "  --prefix DIR        below DIR\n"
-    "  -f FILE             serve the connection that FILE describes: Jupyter does this\n"
-    "  --connect AGENTS    compute on these, too (default: $M31_CONSTELLATION)\n"
-    "  --slurm-args TEXT   options of srun for each agent of slurm:N\n"
-    "  --attach NAME       run cells in that session at the first agent; installed as the kernel `m31-NAME`\n";
+    "  -h,--help           print this help message and exit\n"
+    "  --version           print the version and exit\n"
+    "  --install           register the kernel `m31` with Jupyter\n"
+    "  --user              install for the current user only (the default)\n"
+    "  --prefix DIR        install into DIR/share/jupyter/kernels\n"
+    "  -f FILE             run the kernel with the connection file FILE; Jupyter passes this option\n"
+    "  --connect AGENTS    also run work on these agents (default: $M31_CONSTELLATION)\n"
+    "  --slurm-args TEXT   extra srun options for each agent started by slurm:N\n"
+    "  --attach NAME       run cells in the session NAME on the first agent; the kernel is installed as `m31-NAME`\n";
 constexpr std::size_t text_bytes_default = std::size_t{2} << 20;
 
 std::string this_executable() {
@@ -123,10 +123,10 @@ int main(int argc, char** argv) {
   std::vector<std::string> options(argv + 1, argv + argc);
   const jupyter::Agents agents{take_option(options, "--connect"), take_option(options, "--attach"), take_option(options, "--slurm-args")};
   if (!agents.attach.empty() && !runtime::is_agent_name(agents.attach)) return wrong("--attach takes up to 64 letters, digits, `.`, `-` and `_`");
-  if (options.empty()) return wrong("Jupyter starts it, with -f FILE; once it has to be installed");
+  if (options.empty()) return wrong("this program is started by Jupyter: run `m31-kernel --install` once to register it");
   if (options[0] == "--help" || options[0] == "-h") return std::fputs(usage, stdout), 0;
   if (options[0] == "--version") return std::printf("m31-kernel %s\n", M31_VERSION), 0;
   if (options[0] == "--install") return install({options.begin() + 1, options.end()}, agents);
   if (options[0] == "-f" && options.size() >= 2) return serve(options[1], agents);
-  return wrong("no such option: " + options[0]);
+  return wrong("unknown option " + options[0]);
 }

@@ -90,7 +90,7 @@ json of_rich(const data::Rich& rich) {
   if (mime.empty() || mime == "text/plain") return bundle;
   const std::string_view text = rich.text.view(), bytes = rich.bytes.view();
   if (text.size() + bytes.size() > rich_bytes_max) {
-    bundle["text/plain"] = cut(rich.plain.view()) + "\n(" + data::grouped(text.size() + bytes.size()) + " bytes are too many for a notebook)";
+    bundle["text/plain"] = cut(rich.plain.view()) + "\n(" + data::grouped(text.size() + bytes.size()) + " bytes: too large to show in a notebook)";
     return bundle;
   }
   if (!bytes.empty()) {

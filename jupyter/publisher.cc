@@ -88,7 +88,7 @@ void Publisher::text(const std::string& name, const char* stream, std::string_vi
   cell->shown_bytes += fits;
   if (fits == text.size()) return;
   if (cell->left_out_bytes == 0) {
-    add_text(*cell, "stderr", fmt::format("\n[a cell shows {} bytes of text: what follows is left out, but for its end]\n", text_bytes_max_));
+    add_text(*cell, "stderr", fmt::format("\n[a cell shows at most {} bytes of text: further output is dropped, except for its end]\n", text_bytes_max_));
     flush_text(*cell);
   }
   cell->left_out_bytes += text.size() - fits;
@@ -100,7 +100,7 @@ bool Publisher::has_room(Cell& cell, const Json& bundle) {
   for (const auto& [type, data] : bundle.items()) cell.views_bytes += data.is_string() ? data.get_ref<const std::string&>().size() : 1024;
   if (cell.views_bytes <= views_bytes_max) return true;
   if (cell.views_left_out++ == 0)
-    add_text(cell, "stderr", fmt::format("[a cell shows {} MB of views: what follows is left out]\n", views_bytes_max >> 20));
+    add_text(cell, "stderr", fmt::format("[a cell shows at most {} MB of rich output: further output is dropped]\n", views_bytes_max >> 20));
   return false;
 }
 
@@ -197,7 +197,7 @@ void Publisher::end(const std::string& name) {
   flush(*cell);
   if (cell->left_out_bytes == 0) return;
   if (cell->tail.size() > tail_bytes_max) cell->tail.erase(0, whole_characters(cell->tail, cell->tail.size() - tail_bytes_max));
-  add_text(*cell, "stderr", fmt::format("[{} bytes are left out; M31_CELL_TEXT_BYTES says how many are shown]\n", cell->left_out_bytes - cell->tail.size()));
+  add_text(*cell, "stderr", fmt::format("[{} bytes were dropped; set M31_CELL_TEXT_BYTES to raise the limit]\n", cell->left_out_bytes - cell->tail.size()));
   add_text(*cell, "stdout", cell->tail);
   cell->tail.clear();
   flush_text(*cell);

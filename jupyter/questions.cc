@@ -19,7 +19,7 @@ class Questions::StdinDriver final : public runtime::Driver {
   std::string_view name() const override { return "stdin"; }
   void call(Call call, Answer answer) override {
     if (call.args.size() != 1 || call.args[0].kind != data::DatumKind::text)
-      return answer(std::unexpected(Failure{ErrorKind::unknown, call.operation + " is no operation of stdin with these arguments"}));
+      return answer(std::unexpected(Failure{ErrorKind::unknown, call.operation + " is not a stdin operation, or its arguments are wrong"}));
     questions_.ask({.fibril = call.fibril, .text = std::string(call.args[0].text.view()), .is_secret = call.operation == "stdin.secret", .answer = std::move(answer)});
   }
   void cancel(std::uint64_t fibril) override { questions_.cancel(fibril); }
@@ -43,7 +43,7 @@ void Questions::end() {
     may_ask_ = false;
     left.swap(open_);
   }
-  for (Question& each : left) each.answer(std::unexpected(Failure{ErrorKind::ended, "ask: the cell has ended, and nobody is there to be asked"}));
+  for (Question& each : left) each.answer(std::unexpected(Failure{ErrorKind::ended, "ask: the cell ended before the question was answered"}));
 }
 
 void Questions::send_first() {
@@ -60,7 +60,7 @@ void Questions::ask(Question question) {
       return;
     }
   }
-  question.answer(std::unexpected(Failure{ErrorKind::ended, "ask: this front end answers no questions while the cell runs"}));
+  question.answer(std::unexpected(Failure{ErrorKind::ended, "ask: this front end does not accept input while the cell runs"}));
 }
 
 void Questions::cancel(std::uint64_t fibril) {
@@ -93,9 +93,9 @@ void Questions::on_reply(const Request& reply) {
     if (!open_.empty()) send_first();
   }
   const Json value = reply.content.value("value", Json());
-  if (!value.is_string()) return answered.answer(std::unexpected(Failure{ErrorKind::io_error, "ask: the front end sent no text"}));
+  if (!value.is_string()) return answered.answer(std::unexpected(Failure{ErrorKind::io_error, "ask: the reply from the front end is not a string"}));
   const auto& text = value.get_ref<const std::string&>();
-  if (text.size() > answer_bytes_max) return answered.answer(std::unexpected(Failure{ErrorKind::limit_exceeded, "ask: an answer of more than 16 MB"}));
+  if (text.size() > answer_bytes_max) return answered.answer(std::unexpected(Failure{ErrorKind::limit_exceeded, "ask: the answer is larger than 16 MB"}));
   answered.answer(data::Datum::of_text(std::string_view(text)));
 }
 

@@ -269,7 +269,7 @@ std::expected<std::unique_ptr<Wire>, std::string> Wire::open(const std::string& 
   try {
     return std::make_unique<ZmqWire>(xeus::load_configuration(connection_file));
   } catch (const std::exception& error) {
-    return std::unexpected("cannot serve what " + connection_file + " names: " + error.what());
+    return std::unexpected("cannot start the kernel with the connection file " + connection_file + ": " + error.what());
   }
 }
 

@@ -97,7 +97,7 @@ void Face::exchanged(const std::expected<std::string, std::string>& text, std::s
     return;
   }
   out_.flush();
-  err_.write("m31sh: cannot print the value in this form: " + data::without_controls(text.error()) + "\n");
+  err_.write("m31sh: cannot print the value in this format: " + data::without_controls(text.error()) + "\n");
   err_.flush();
   failed_ = true;
 }

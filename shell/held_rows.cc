@@ -19,8 +19,8 @@ std::string temporary_folder() {
 }
 
 std::unexpected<std::string> spool_failure() {
-  return std::unexpected("its rows cannot be kept in " + temporary_folder() + ": " + std::strerror(errno) +
-                         "; set TMPDIR to a folder with more room");
+  return std::unexpected("cannot buffer its rows in " + temporary_folder() + ": " + std::strerror(errno) +
+                         "; set TMPDIR to a directory with more free space");
 }
 
 }  // namespace

@@ -96,7 +96,7 @@ std::unique_ptr<Session> open_session(const Options& options, const m31::runtime
 
 // Ctrl-\ leaves the cell of an attached session running.
 void on_quit(int) {
-  constexpr std::string_view note = "\r\x1b[K[detached: the session goes on]\n";
+  constexpr std::string_view note = "\r\x1b[K[detached: the session keeps running]\n";
   [[maybe_unused]] const ssize_t written = ::write(STDERR_FILENO, note.data(), note.size());
   ::_exit(128 + SIGQUIT);
 }

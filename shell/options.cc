@@ -9,17 +9,17 @@ namespace m31::shell {
 namespace {
 
 constexpr const char* description =
-    "A distributed REPL shell. Without code or a file it opens a prompt, or runs the program on\n"
-    "standard input when that is not a terminal.";
+    "The M31 shell runs programs on one machine or many. Without CODE or a script file, it opens\n"
+    "an interactive prompt, or reads the program from standard input if that is not a terminal.";
 constexpr const char* examples =
     "Examples:\n"
     "  m31sh -c 'stdin | words | lower | freq | top(10)' < book.txt\n"
     "  m31sh -c '1..=10 | map(x => x * x) | sum'\n"
-    "  m31sh script.m31 A B    a script; sys.args() gives A and B\n"
-    "  m31sh -                 a program from standard input\n"
-    "  m31sh --connect ssh:big,ssh:old script.m31    on three machines\n"
-    "  m31sh --connect ssh:big --attach work         in a session that stays there\n"
-    "Tools, each with its own --help:\n";
+    "  m31sh script.m31 A B    run a script; sys.args() returns A and B\n"
+    "  m31sh -                 read the program from standard input\n"
+    "  m31sh --connect ssh:big,ssh:old script.m31    run on this machine and two others\n"
+    "  m31sh --connect ssh:big --attach work         open a persistent session on big\n"
+    "Tools (each has its own --help):\n";
 
 std::vector<std::string> split_list(const std::string& text) {
   std::vector<std::string> items;
@@ -57,29 +57,29 @@ std::expected<Options, Usage> parse_options(int argc, const char* const* argv) {
   app.set_version_flag("-V,--version", "m31sh " M31_VERSION);
   bool tsv = false, csv = false, json = false, m31 = false;
   std::string trace;
-  auto* code = app.add_option("-c,-e,--code", options.code, "run CODE")->type_name("CODE");
-  app.add_flag("-i,--interactive", options.interactive, "open the prompt after CODE or FILE");
-  app.add_flag("--no-config", options.no_config, "do not run ~/.config/m31/config.m31 before the prompt");
-  app.add_flag("--tsv", tsv, "print the value tab-separated, as in a pipe");
-  app.add_flag("--csv", csv, "print the value as CSV, the names of its columns first");
-  app.add_flag("--json", json, "print the value as JSON");
-  app.add_flag("--m31", m31, "print the value as the expression that makes it");
-  app.add_option("--dump", options.dump, "print a stage instead of running")
+  auto* code = app.add_option("-c,-e,--code", options.code, "run CODE instead of a script file")->type_name("CODE");
+  app.add_flag("-i,--interactive", options.interactive, "open the prompt after running CODE or the script");
+  app.add_flag("--no-config", options.no_config, "do not run ~/.config/m31/config.m31 before the first prompt");
+  app.add_flag("--tsv", tsv, "print the result as tab-separated values (the default in a pipe)");
+  app.add_flag("--csv", csv, "print the result as CSV with a header row");
+  app.add_flag("--json", json, "print the result as JSON");
+  app.add_flag("--m31", m31, "print the result as an M31 expression");
+  app.add_option("--dump", options.dump, "print the output of a compiler stage instead of running the program")
       ->type_name("STAGE")
       ->check(CLI::IsMember({"tokens", "ast", "types", "bytecode", "asm"}));
-  app.add_option("--trace", trace, "trace to standard error: store,fibril,turns,nodes")->type_name("LIST");
-  app.add_option("--processors", options.processors, "worker threads (default: one per core)")
+  app.add_option("--trace", trace, "log events to standard error; LIST is any of store,fibril,turns,nodes")->type_name("LIST");
+  app.add_option("--processors", options.processors, "number of worker threads (default: one per core)")
       ->type_name("N")->check(CLI::Range(1U, 256U).description(""));
-  app.add_option("--fibrils", options.fibrils_max, "how many fibrils may live (default 100000)")
+  app.add_option("--fibrils", options.fibrils_max, "maximum number of fibrils that can exist at once (default: 100000)")
       ->type_name("N")->check(CLI::PositiveNumber.description(""));
-  app.add_option("--memory", options.memory_bytes_max, "how much memory to take at most, as in 4GB (default: what the machine has left)")
+  app.add_option("--memory", options.memory_bytes_max, "memory limit, such as 4GB (default: the memory available on the machine)")
       ->type_name("SIZE")->transform(CLI::AsSizeValue(false).description(""))->check(CLI::PositiveNumber.description(""));
-  auto* connect = app.add_option("--connect", options.connect, "compute on agents, too: ssh:HOST,slurm:N,@FILE,MEMBER,.. or exec:NAME=COMMAND (default: this machine's)")
+  auto* connect = app.add_option("--connect", options.connect, "also run work on agents: a comma-separated list of ssh:HOST, slurm:N, @FILE, MEMBER or exec:NAME=COMMAND (without a list: the agents on this machine)")
       ->type_name("[AGENTS]")->join('\n');
-  app.add_option("--slurm-args", options.slurm_options, "options of srun for each agent of slurm:N, as in '-p gpu -c 8'")->type_name("OPTIONS")->join(' ');
-  app.add_option("--attach", options.attach, "run in a session at the first agent; one with a name goes on without this shell")
+  app.add_option("--slurm-args", options.slurm_options, "extra srun options for each agent started by slurm:N, such as '-p gpu -c 8'")->type_name("OPTIONS")->join(' ');
+  app.add_option("--attach", options.attach, "run in a session on the first agent; a named session keeps running after this shell exits")
       ->type_name("[NAME]");
-  app.add_option("--place", options.place, "what runs on agents: auto (what gains), agents (all that is spawned), away (all)")
+  app.add_option("--place", options.place, "what to run on agents: auto (work that benefits; the default), agents (all spawned fibrils), away (the main program too)")
       ->type_name("RULE:{auto,agents,away}");
   // Everything from the first word that is no option on belongs to the script.
   app.prefix_command();
@@ -96,7 +96,7 @@ std::expected<Options, Usage> parse_options(int argc, const char* const* argv) {
   std::ranges::replace(rest, std::string(connect_locally), std::string("--connect"));   // the script's own
   std::ranges::replace(rest, std::string(attach_unnamed), std::string("--attach"));
   if (connect->count() > 0 && options.connect.empty())
-    return std::unexpected(Usage{"m31sh: --connect was given an empty list: name agents, or leave the option out\n", 2});
+    return std::unexpected(Usage{"m31sh: --connect was given an empty list: name at least one agent, or omit the option\n", 2});
   if (options.attach == ",") options.attach = "";
   if (options.connect == "local,local") options.connect = "local";
   if (!rest.empty() && rest[0] == "--") {
@@ -105,7 +105,7 @@ std::expected<Options, Usage> parse_options(int argc, const char* const* argv) {
     return std::unexpected(Usage{"m31sh: unknown option " + rest[0] + "\ntry: m31sh --help\n", 2});
   }
   if (tsv + csv + json + m31 > 1)
-    return std::unexpected(Usage{"m31sh: --tsv, --csv, --json and --m31 exclude each other: choose one\n", 2});
+    return std::unexpected(Usage{"m31sh: --tsv, --csv, --json and --m31 cannot be combined: choose one\n", 2});
   if (tsv) options.form = Form::tsv;
   if (csv) options.form = Form::csv;
   if (json) options.form = Form::json;

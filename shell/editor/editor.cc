@@ -30,7 +30,7 @@ void Editor::remark(std::string text, std::size_t from, std::size_t to) {
 
 Editor::Wants Editor::on(const Key& key, bool is_in_burst) {
   if (key.kind == Key::Kind::named && key.text == "long-paste")
-    remark("not pasted: it has more than 16 MiB; read it from a file");
+    remark("cannot paste more than 16 MiB; read the data from a file instead");
   const auto action = key.kind == Key::Kind::named ? keymap_.find(key.text) : std::nullopt;
   if (has_list() && (list_.kind == List::Kind::search ? on_search(key, action) : on_choices(key, action)))
     return Wants::nothing;

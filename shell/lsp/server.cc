@@ -125,10 +125,10 @@ int Server::serve() {
     if (!body) break;
     const Json message = Json::parse(*body, nullptr, false);
     if (message.is_discarded()) {
-      send({{"jsonrpc", "2.0"}, {"id", nullptr}, {"error", {{"code", parse_error}, {"message", "this is no JSON"}}}});
+      send({{"jsonrpc", "2.0"}, {"id", nullptr}, {"error", {{"code", parse_error}, {"message", "the message is not valid JSON"}}}});
     } else if (!message.is_object() || !message.contains("method") || !message["method"].is_string()) {
       if (!message.is_object() || !(message.contains("result") || message.contains("error")))
-        send({{"jsonrpc", "2.0"}, {"id", nullptr}, {"error", {{"code", invalid_request}, {"message", "this is no request"}}}});
+        send({{"jsonrpc", "2.0"}, {"id", nullptr}, {"error", {{"code", invalid_request}, {"message", "the message is not a valid request"}}}});
     } else {
       dispatch(message);
     }
@@ -143,7 +143,7 @@ void Server::dispatch(const Json& message) {
   try {
     result = answer(method, params);
   } catch (const Json::exception&) {   // a field that is missing or of another type
-    result = std::unexpected(Refused{invalid_params, "the parameters of " + method + " are not what the protocol says"});
+    result = std::unexpected(Refused{invalid_params, "the parameters of " + method + " do not match the protocol"});
   }
   if (!message.contains("id")) return;   // a notification has no answer
   if (result) send({{"jsonrpc", "2.0"}, {"id", message["id"]}, {"result", std::move(*result)}});
@@ -308,8 +308,8 @@ std::expected<Json, Refused> Server::answer(const std::string& method, const Jso
     if (const Json folders = params.value("workspaceFolders", Json()); folders.is_array() && !folders.empty()) folder_ = path_of(folders[0].at("uri").get<std::string>());
     return capabilities();
   }
-  if (!is_initialized_) return std::unexpected(Refused{not_initialized, "the first request is initialize"});
-  if (is_shut_down_) return std::unexpected(Refused{invalid_request, "after shutdown comes exit"});
+  if (!is_initialized_) return std::unexpected(Refused{not_initialized, "the first request must be initialize"});
+  if (is_shut_down_) return std::unexpected(Refused{invalid_request, "only exit is allowed after shutdown"});
   if (method == "initialized" || method == "textDocument/didSave") return Json();
   if (method == "shutdown") {
     is_shut_down_ = true;
@@ -339,7 +339,7 @@ std::expected<Json, Refused> Server::answer(const std::string& method, const Jso
           item["documentation"] = {{"kind", "markdown"}, {"value", "```\n" + text + "```"}};
     return item;
   }
-  if (!method.starts_with("textDocument/")) return std::unexpected(Refused{method_not_found, method + " is not served here"});
+  if (!method.starts_with("textDocument/")) return std::unexpected(Refused{method_not_found, method + " is not supported"});
   Document* asked = document(params);
   if (!asked) return std::unexpected(Refused{invalid_params, "this document is not open"});
   if (method == "textDocument/hover") {
@@ -373,7 +373,7 @@ std::expected<Json, Refused> Server::answer(const std::string& method, const Jso
     if (!formatted || *formatted == text) return Json::array();
     return Json::array({{{"range", json_of(*asked, {0, static_cast<std::uint32_t>(text.size())})}, {"newText", *formatted}}});
   }
-  return std::unexpected(Refused{method_not_found, method + " is not served here"});
+  return std::unexpected(Refused{method_not_found, method + " is not supported"});
 }
 
 }  // namespace

@@ -112,8 +112,8 @@ Workspace::Meant Workspace::field_meant(const std::shared_ptr<const Text>& in, c
   }
   Meant found{in, owners, {}};
   found.keys.push_back("." + name);
-  if (owners.empty()) found.refusal = fmt::format("`{}` is a field of no type that this text declares", name);
-  else if (owners.size() > 1 || !is_clear) found.refusal = fmt::format("more than one type here has a field `{}`, and which is meant is not always known", name);
+  if (owners.empty()) found.refusal = fmt::format("no type declared in this file has a field `{}`", name);
+  else if (owners.size() > 1 || !is_clear) found.refusal = fmt::format("more than one type here has a field `{}`, and some uses of it are ambiguous", name);
   return found;
 }
 
@@ -128,9 +128,9 @@ Workspace::Meant Workspace::meant(const std::shared_ptr<const Text>& in, const N
       if (is_field(inner)) return field_meant(other, name_of(inner));
       return {other, {inner}, other->names.definition(inner) ? "" : fmt::format("`{}` is not defined in {}", inner, path)};
     }
-    return {in, {key}, fmt::format("`{}` is of the library", key)};
+    return {in, {key}, fmt::format("`{}` belongs to the standard library", key)};
   }
-  return {in, {key}, in->names.definition(key) ? "" : fmt::format("`{}` is of the library", name_of(key))};
+  return {in, {key}, in->names.definition(key) ? "" : fmt::format("`{}` belongs to the standard library", name_of(key))};
 }
 
 std::vector<Workspace::Uses> Workspace::uses_of(const Meant& meant) const {
@@ -170,9 +170,9 @@ std::vector<Workspace::Uses> Workspace::uses(const SourcePtr& in, std::uint32_t 
 
 std::expected<syntax::Span, std::string> Workspace::can_rename(const SourcePtr& in, std::uint32_t offset) {
   const auto text = text_of(in);
-  if (!text) return std::unexpected("this text does not parse: mend it first");
+  if (!text) return std::unexpected("this file has syntax errors: fix them first");
   const Named* place = text->names.at(offset);
-  if (!place) return std::unexpected("no name stands here");
+  if (!place) return std::unexpected("there is no name at this position");
   const Meant found = meant(text, *place);
   if (!found.refusal.empty()) return std::unexpected(found.refusal);
   return place->span;
@@ -186,11 +186,11 @@ std::string Workspace::what_is_lost(const std::vector<Edits>& all, const std::st
   for (const Edits& each : all) {
     const auto made = std::make_shared<const syntax::Source>(each.source->name(), texts[normal(each.source->name())]);
     const auto old_text = text_of(each.source), new_text = text_of(made);
-    if (!new_text) return fmt::format("with `{}` there the text does not parse", name);
+    if (!new_text) return fmt::format("renaming to `{}` would cause a syntax error", name);
     const std::vector<Named>& was = old_text->names.all;
     const std::vector<Named>& is = new_text->names.all;
     std::map<std::string, std::string> now, then;
-    const std::string clash = fmt::format("`{}` is a name there already", name);
+    const std::string clash = fmt::format("the name `{}` is already in use", name);
     if (was.size() != is.size()) return clash;
     for (std::size_t i = 0; i < was.size(); ++i) {
       if (std::find(each.left.begin(), each.left.end(), was[i].span.begin) != each.left.end()) continue;
@@ -198,8 +198,8 @@ std::string Workspace::what_is_lost(const std::vector<Edits>& all, const std::st
         return fmt::format("{}: line {}", clash, made->position(is[i].span.begin).line);
     }
     const Checks had = check(each.source, environment_, before, name), has = check(made, environment_, after, name);
-    if (has.errors.size() > had.errors.size()) return fmt::format("with `{}` there {} no longer checks: {}", name, module_of(each.source->name()), has.errors[0]);
-    if (has.asks_any && !had.asks_any) return "an Any is asked for this field, and what it holds is known only when it runs";
+    if (has.errors.size() > had.errors.size()) return fmt::format("renaming to `{}` would cause an error in {}: {}", name, module_of(each.source->name()), has.errors[0]);
+    if (has.asks_any && !had.asks_any) return "this field is also read from a value of type Any, whose fields are only known at run time";
   }
   return {};
 }
@@ -209,7 +209,7 @@ std::expected<std::vector<Workspace::Edits>, std::string> Workspace::rename(cons
   const bool is_word = !name.empty() && !(name[0] >= '0' && name[0] <= '9') && name != "_" &&
                        std::all_of(name.begin(), name.end(), [](char c) { return assist::is_word_byte(static_cast<unsigned char>(c)); });
   const auto words = assist::keywords();
-  if (!is_word || std::find(words.begin(), words.end(), name) != words.end()) return std::unexpected(fmt::format("`{}` is no name: letters, digits and _, and no word of the language", name));
+  if (!is_word || std::find(words.begin(), words.end(), name) != words.end()) return std::unexpected(fmt::format("`{}` is not a valid name: use letters, digits and _, do not start with a digit, and avoid keywords", name));
   const std::vector<Uses> all = uses(in, offset);
   std::string lost;
   // A value that cannot be called hides no function of its name: where the calls mean that one, they stay.

@@ -29,7 +29,7 @@ void run_config(runtime::Session& session, const runtime::EventSink& sink) {
     if (event.kind != Kind::value) sink(std::move(event));
   });
   if (outcome == runtime::Outcome::ill_typed)
-    sink({.kind = Kind::note, .text = "m31sh: going on without the configuration\n"});
+    sink({.kind = Kind::note, .text = "m31sh: continuing without the configuration file\n"});
 }
 
 }  // namespace m31::shell

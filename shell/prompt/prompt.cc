@@ -68,7 +68,7 @@ void Prompt::greet() {
               .get() < 0)
     return;
   tell(
-      "Welcome to M31. Tab completes, Ctrl-D leaves. Three things to try:\n"
+      "Welcome to M31. Press Tab to complete and Ctrl-D to exit. Three things to try:\n"
       "  \"to be or not to be\" | words | freq | bar\n"
       "  0..63 | map(x => sin(x / 10)) | line\n"
       "  help\n");
@@ -148,7 +148,7 @@ Outcome Prompt::run_cell(const std::string& typed, const std::string& code) {
     on(event);
   });
   if (outcome == Outcome::interrupted)
-    face_.on({.kind = Event::Kind::error, .text = "interrupted: the cell was stopped, its names are kept"});
+    face_.on({.kind = Event::Kind::error, .text = "interrupted: the cell was stopped; its definitions are kept"});
   if (outcome == Outcome::ok) proposed_.clear();
   if (outcome == Outcome::ok && is_for_script) transcript_.add(std::move(cell));
   return outcome;

@@ -100,7 +100,7 @@ class TerminalReader : public CellReader {
     if (Clock::now() >= check_at_) check();
     if (Clock::now() >= answer_by_) {
       forget_question();
-      editor_.remark("the session has not answered in time");
+      editor_.remark("the session did not respond in time");
     }
     return std::nullopt;
   }
@@ -184,7 +184,7 @@ class TerminalReader : public CellReader {
   void describe() {
     ask([this, text = editor_.buffer().text(), at = editor_.buffer().cursor] {
       return
-          [this, found = session_.inspect(text, at, 0)] { editor_.remark(found.value_or("nothing is known of it")); };
+          [this, found = session_.inspect(text, at, 0)] { editor_.remark(found.value_or("no help is available for this")); };
     });
   }
 

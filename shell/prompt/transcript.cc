@@ -31,7 +31,7 @@ std::string problems_of(const std::string& path, const std::string& script) {
   for (const syntax::Diagnostic& each :
        types::Program().check(source_of(path, script), session->environment()).diagnostics)
     text += syntax::render(each, {});
-  return text.empty() ? text : "as one program it needs a change:\n" + text;
+  return text.empty() ? text : "the file may need changes before it runs as a script:\n" + text;
 }
 
 }  // namespace

@@ -62,7 +62,7 @@ int run_check(const Arguments& arguments) {
     if (each == "--json") as_json = true;
     else if (each != "--") files.push_back(each);
   if (files.empty()) {
-    std::fputs("m31sh: check wants files\ntry: m31sh check --help\n", stderr);
+    std::fputs("m31sh: check needs at least one file\ntry: m31sh check --help\n", stderr);
     return 2;
   }
   const auto node = runtime::make_node({});

@@ -31,8 +31,8 @@ int run_doc(const Arguments& arguments) {
   if (const int answered = answer_options("doc", arguments, {}); answered >= 0) return answered;
   types::Program program;
   if (arguments.empty()) {
-    show("M31's library: m31sh doc NAME shows more\n\n" + program.overview());
-    std::fputs("\nWords that are always in scope:\n", stdout);
+    show("The M31 standard library. Run `m31sh doc NAME` for details.\n\n" + program.overview());
+    std::fputs("\nNames that are always in scope:\n", stdout);
     std::string line = " ";
     for (const std::string& name : program.names()) {
       if (program.describe(name).kind == types::Description::Kind::module) continue;
@@ -50,7 +50,7 @@ int run_doc(const Arguments& arguments) {
     const types::Description of = program.describe(arguments[i]);
     if (of.kind == types::Description::Kind::nothing) {
       const std::string near = types::nearest_name(arguments[i], program.names());
-      std::fprintf(stderr, "m31sh: there is no `%s`%s\n", arguments[i].c_str(), near.empty() ? "" : (": did you mean `" + near + "`?").c_str());
+      std::fprintf(stderr, "m31sh: the library has nothing named `%s`%s\n", arguments[i].c_str(), near.empty() ? "" : (": did you mean `" + near + "`?").c_str());
       code = 1;
       continue;
     }

@@ -16,7 +16,7 @@ int run_fmt(const Arguments& arguments) {
     if (each == "--check") only_check = true;
     else if (each != "--") files.push_back(each);
   if (files.empty()) {
-    std::fputs("m31sh: fmt wants files\ntry: m31sh fmt --help\n", stderr);
+    std::fputs("m31sh: fmt needs at least one file\ntry: m31sh fmt --help\n", stderr);
     return 2;
   }
   Face face({}, false);

@@ -33,7 +33,7 @@ int print_sessions(const runtime::SessionList& list) {
   std::fflush(stdout);
   for (const std::string& problem : list.problems) complain("warning: " + problem, 0);
   if (!rows.empty()) return 0;
-  return complain("no session was found: begin one with  m31sh --connect AGENT --attach NAME", !list.problems.empty());
+  return complain("no session was found: start one with `m31sh --connect AGENT --attach NAME`", !list.problems.empty());
 }
 
 }  // namespace

@@ -21,14 +21,14 @@ namespace m31::shell {
 namespace {
 
 constexpr std::string_view store_usage = R"(usage:
-  m31sh store check           reads everything, and names what is damaged
-  m31sh store stats           spaces, records, and what takes the room
-  m31sh store backup FILE     the store at one moment; - is standard output
-  m31sh store restore FILE    makes the store what the backup has
-  m31sh store export [SPACE]  everything, or the records of a space, as JSON Lines
+  m31sh store check           read the whole store, and report any damage
+  m31sh store stats           show the spaces, their record counts, and disk usage
+  m31sh store backup FILE     write a consistent snapshot to FILE, or to standard output for -
+  m31sh store restore FILE    restore the store from the backup FILE
+  m31sh store export [SPACE]  print the whole store, or the records of one space, as JSON Lines
 
-  --store PATH   another store, or a backup (default: $XDG_DATA_HOME/m31/store)
-  --replace      backup and restore may replace what is there)";
+  --store PATH   use another store, or a backup file (default: $XDG_DATA_HOME/m31/store)
+  --replace      let backup overwrite a file, and restore overwrite a store)";
 
 struct StoreRequest {
   std::string store = runtime::default_store_directory();
@@ -107,14 +107,14 @@ bool is_part_of_store(const StoreRequest& request) {
 
 int back_up_store(const StoreRequest& request) {
   if (request.operand == "-")
-    return isatty(STDOUT_FILENO) ? store_failure("a backup is not for a terminal: name a file")
+    return isatty(STDOUT_FILENO) ? store_failure("cannot write a backup to a terminal: name a file, or redirect the output")
                                  : status_of(store::back_up(request.store, STDOUT_FILENO));
   std::error_code ignored;
   if (const auto there = std::filesystem::status(request.operand, ignored); exists(there)) {
     if (!is_regular_file(there) || is_part_of_store(request))
       return store_failure(request.operand + " cannot be replaced by a backup: name a new file");
     if (!request.may_replace)
-      return store_failure(request.operand + " is there already\ntry: another name, or --replace");
+      return store_failure(request.operand + " already exists\ntry: choose another name, or add --replace");
   }
   return status_of(store::back_up(request.store, request.operand));
 }
@@ -123,8 +123,8 @@ int restore_store(const StoreRequest& request) {
   std::error_code ignored;
   if (is_part_of_store(request)) return store_failure(request.operand + " is the store itself: name a backup");
   if (!request.may_replace && std::filesystem::exists(request.store + "/data.mdb", ignored))
-    return store_failure("there is a store in " + request.store +
-                         "\ntry: --replace, which loses what it has now, or --store with another directory");
+    return store_failure("there is already a store in " + request.store +
+                         "\ntry: add --replace to overwrite its contents, or choose another directory with --store");
   if (const int status = check_store({.store = request.operand})) return status;
   if (const int status = status_of(store::restore(request.operand, request.store))) return status;
   put_line("restored to " + request.store);
@@ -137,7 +137,7 @@ int export_store(const StoreRequest& request) {
   if (request.operand.empty()) return status_of(store::export_all(*now, put_line));
   const store::KnownSpace* const space = now->catalogue.find(request.operand);
   return space ? status_of(store::export_space(*now, *space, put_line))
-               : store_failure("there is no space " + request.operand + "\ntry: m31sh store stats");
+               : store_failure("the store has no space named " + request.operand + "\ntry: m31sh store stats");
 }
 
 struct StoreVerb {
@@ -154,7 +154,7 @@ constexpr StoreVerb store_verbs[] = {{"check", 0, 0, check_store},
 int wrong_store_usage(const std::string& what) { return store_failure(what + "\n" + std::string(store_usage), 2); }
 
 int run_store_verb(const Arguments& words, StoreRequest request) {
-  if (words.empty()) return wrong_store_usage("store: say what to do");
+  if (words.empty()) return wrong_store_usage("store needs a command");
   const auto* const verb = std::ranges::find(store_verbs, words[0], &StoreVerb::name);
   if (verb == std::end(store_verbs)) return wrong_store_usage("store has no command " + words[0]);
   if (words.size() - 1 < verb->operands_min) return wrong_store_usage("store " + words[0] + " needs a file");

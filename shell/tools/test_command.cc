@@ -106,7 +106,7 @@ Ran FileTests::eval(runtime::LocalSession& session, const std::string& name, con
   });
   if (const auto status = session.exit_status()) {
     ran.outcome = Outcome::failed;
-    ran.trouble += "it ended the session with status " + std::to_string(*status) + "\n";
+    ran.trouble += "the test exited with status " + std::to_string(*status) + "\n";
   }
   return ran;
 }
@@ -165,7 +165,7 @@ void FileTests::report(const std::string& place, const std::string& what, const 
   };
   lines(problem);
   if (!output.empty()) {
-    std::puts("  it printed:");
+    std::puts("  output:");
     lines(output);
   }
 }
@@ -176,7 +176,7 @@ void FileTests::run_test(const Node& test) {
   Ran ran;
   if (!definitions_.empty()) ran = eval(*its_own, source_->name(), definitions_text_);
   if (ran.trouble.empty()) ran = eval(*its_own, source_->name(), only({test[0].span}));
-  if (ran.outcome != Outcome::ok) problem = ran.trouble.empty() ? "it was stopped" : ran.trouble;
+  if (ran.outcome != Outcome::ok) problem = ran.trouble.empty() ? "the test was stopped" : ran.trouble;
   report(source_->name() + ":" + std::to_string(source_->position(test.span.begin).line), "test \"" + std::string(test.text) + "\"", problem, ran.output);
 }
 
@@ -202,14 +202,14 @@ std::string FileTests::problem_of(const Example& example, const std::string& pla
   if (example.how == Example::How::raises) {
     const std::string kind = example.value.substr(0, example.value.find_first_of(" :("));
     if (ran.outcome == Outcome::failed && ran.trouble.find(kind) != std::string::npos) return {};
-    return "it raises no " + kind + (ran.trouble.empty() ? ": it gives " + ran.shown : ":\n" + ran.trouble);
+    return "the example did not raise " + kind + (ran.trouble.empty() ? ": it returned " + ran.shown : ":\n" + ran.trouble);
   }
   if (ran.outcome != Outcome::ok) return ran.trouble;
   if (ran.shown == example.value) return {};
   // Written otherwise, it may be the same value.
   const Ran wanted = run(example.value);
   if (wanted.outcome == Outcome::ok && wanted.shown == ran.shown) return {};
-  return "it gives " + ran.shown;
+  return "the example returned " + ran.shown;
 }
 
 void FileTests::run_example(const Node& of, const Example& example) {
@@ -252,7 +252,7 @@ bool FileTests::run(Face& face) {
 int run_test(const Arguments& arguments) {
   if (const int answered = answer_options("test", arguments, {}); answered >= 0) return answered;
   if (arguments.empty()) {
-    std::fputs("m31sh: test wants files\ntry: m31sh test --help\n", stderr);
+    std::fputs("m31sh: test needs at least one file\ntry: m31sh test --help\n", stderr);
     return 2;
   }
   Face face({}, false);

@@ -9,13 +9,13 @@ namespace m31::shell {
 namespace {
 
 constexpr Tool tools[] = {
-    {"check", "[--json] FILE...|-", "what is wrong with programs, without running them", run_check},
-    {"doc", "[NAME...]", "what a word, type or module of the library is; no name: all there is", run_doc},
-    {"fmt", "[--check] FILE...|-", "programs in the house's layout; --check: says which are not, and exits 1", run_fmt},
-    {"lsp", "", "the language server, for editors: speaks over standard input and output", run_lsp},
-    {"sessions", "[--connect AGENTS] [--end NAME]", "lists the sessions at agents, or ends one", run_sessions},
-    {"store", "check|stats|backup|restore|export [FILE] [--store PATH] [--replace]", "looks after the store, also while it is in use", run_store},
-    {"test", "FILE...", "runs `test \"name\": ..` blocks and the examples of doc comments", run_test},
+    {"check", "[--json] FILE...|-", "report errors and warnings in programs without running them", run_check},
+    {"doc", "[NAME...]", "show help for a library function, type or module; without NAME, list them all", run_doc},
+    {"fmt", "[--check] FILE...|-", "format programs in place; with --check, list unformatted files and exit with status 1", run_fmt},
+    {"lsp", "", "run the language server for editors over standard input and output", run_lsp},
+    {"sessions", "[--connect AGENTS] [--end NAME]", "list the sessions on agents, or end one", run_sessions},
+    {"store", "check|stats|backup|restore|export [FILE] [--store PATH] [--replace]", "check, inspect, back up, restore or export the store, even while it is in use", run_store},
+    {"test", "FILE...", "run the `test \"name\": ..` blocks and the examples in doc comments", run_test},
 };
 
 std::string line_of(const Tool& tool) {
