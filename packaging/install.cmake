@@ -11,10 +11,11 @@ install(SCRIPT packaging/install_for_prefix.cmake)
 
 set(CPACK_GENERATOR DEB)
 set(CPACK_PACKAGE_CONTACT "The M31 authors <maintainers@m31.invalid>")
-set(CPACK_PACKAGE_DESCRIPTION_SUMMARY "distributed shell and Jupyter kernel for questions about data")
-set(CPACK_DEBIAN_PACKAGE_DESCRIPTION "M31 is a small statically typed language with streams, fibrils, channels
-and a store. It runs at a prompt, in scripts, in pipes and in notebooks, on
-one machine or, over ssh, on many.")
+set(CPACK_PACKAGE_DESCRIPTION_SUMMARY "distributed shell and Jupyter kernel for processing data")
+set(CPACK_DEBIAN_PACKAGE_DESCRIPTION "M31 is a shell and statically typed language with streams, lightweight
+threads, channels and a persistent store. Programs run at a prompt, in
+scripts, in pipes and in Jupyter notebooks, either on one machine or on many
+machines over SSH.")
 set(CPACK_DEBIAN_PACKAGE_SECTION shells)
 set(CPACK_DEBIAN_FILE_NAME DEB-DEFAULT)
 set(CPACK_DEBIAN_COMPRESSION_TYPE xz)
