@@ -68,48 +68,48 @@ constexpr std::pair<std::string_view, std::string_view> synonyms[] = {
     {"sep", "separator"},   {"delim", "separator"}, {"delimiter", "separator"}, {"skiprows", "skip"},
 };
 
-constexpr std::string_view about_formats = "a text takes values where they stand: `\"a \\(x)\"`; `fixed(x, 2)` and `padLeft(x, 8)` give them a form";
-constexpr std::string_view about_matches = "`matches(s, pattern)` asks whether it does, `groups` and `findAll` give what it found";
+constexpr std::string_view about_formats = "use string interpolation: `\"a \\(x)\"`; format values with `fixed(x, 2)` or `padLeft(x, 8)`";
+constexpr std::string_view about_matches = "use `matches(s, pattern)` to test for a match, or `groups` and `findAll` to get the matched text";
 
 // Names of other languages that stand for no name here: what is done instead.
 constexpr std::pair<std::string_view, std::string_view> elsewhere[] = {
-    {"Date", "the type of a day is `time.Date`"}, {"Day", "the type of a day is `time.Date`"},
-    {"Time", "the type of a moment is `time.Time`"}, {"DateTime", "the type of a moment is `time.Time`"},
-    {"self", "a function names what it works on: `fn f(p: Point): p.x`, called as `p.f()`"},
-    {"this", "a function names what it works on: `fn f(p: Point): p.x`, called as `p.f()`"},
+    {"Date", "use the type `time.Date` for a date"}, {"Day", "use the type `time.Date` for a date"},
+    {"Time", "use the type `time.Time` for a point in time"}, {"DateTime", "use the type `time.Time` for a point in time"},
+    {"self", "declare the receiver as a parameter: `fn f(p: Point): p.x`, which can be called as `p.f()`"},
+    {"this", "declare the receiver as a parameter: `fn f(p: Point): p.x`, which can be called as `p.f()`"},
     {"console", "write `print(..)`"},
     {"System", "write `print(..)`"},
     {"IO", "write `print(..)`"},
-    {"math", "its functions are always there: `sqrt(x)`, `sin(x)`; numbers like `Float.PI`"},
-    {"Math", "its functions are always there: `sqrt(x)`, `sin(x)`; numbers like `Float.PI`"},
-    {"Enum", "its functions are always there: `xs | map(f)`"},
-    {"os", "what a program may reach are capabilities: `sh(..)`, `host`, `fs`, `sys`; paths are in `path`"},
-    {"re", "a regular expression is made by `re(..)`; `matches`, `findAll`, `replace` take one"},
-    {"open", "a file of this machine is read by `files(\"name\")`, or comes in as `stdin`"},
-    {"isinstance", "`match x:` with arms `_: Int => ..` asks for a type"},
-    {"typeof", "`reflect(x).type` is the type of a value, `:type x` shows it"},
-    {"input", "`ask(\"question\")` asks for a line; `stdin` is the stream of all that come in: `for line in stdin: ..`"},
-    {"end", "a block ends where its lines are indented less"},
-    {"then", "a block follows `:`"},
-    {"lambda", "a function as a value is written `x => ..`"},
-    {"_", "a function as a value is written `x => ..`"},
+    {"math", "math functions need no prefix: `sqrt(x)`, `sin(x)`; constants are written like `Float.PI`"},
+    {"Math", "math functions need no prefix: `sqrt(x)`, `sin(x)`; constants are written like `Float.PI`"},
+    {"Enum", "collection functions need no prefix: `xs | map(f)`"},
+    {"os", "use the capabilities `sh(..)`, `host`, `fs` and `sys` to access the system, and the module `path` for paths"},
+    {"re", "create a regular expression with `re(..)`, and pass it to `matches`, `findAll` or `replace`"},
+    {"open", "read a local file with `files(\"name\")`, or read standard input with `stdin`"},
+    {"isinstance", "to test the type of a value, use `match x:` with arms such as `_: Int => ..`"},
+    {"typeof", "use `reflect(x).type` to get the type of a value, or `:type x` to show it"},
+    {"input", "use `ask(\"question\")` to prompt for a line, or `for line in stdin: ..` to read all input lines"},
+    {"end", "blocks are delimited by indentation and need no `end`"},
+    {"then", "start the block with `:`"},
+    {"lambda", "an anonymous function is written `x => ..`"},
+    {"_", "an anonymous function is written `x => ..`"},
     {"format", about_formats},
     {"sprintf", about_formats},
     {"match", about_matches},
     {"search", about_matches},
-    {"quit", "`shell.exit(status)` ends the session; at a prompt also `:quit`"},
-    {"ls", "`host.list(\"*\")` names files of this machine, `fs.ls()` stored ones; `sh(\"ls\")` runs the program"},
-    {"cat", "`files(\"name\")` gives a file's lines; `sh(\"cat name\")` runs the program"},
-    {"grep", "`xs | matches(r\"..\")` keeps the lines that match; `sh(\"grep ..\")` runs the program"},
+    {"quit", "use `shell.exit(status)` to end the session, or `:quit` at a prompt"},
+    {"ls", "use `host.list(\"*\")` for local files, `fs.ls()` for stored files, or `sh(\"ls\")` to run the program"},
+    {"cat", "use `files(\"name\")` to read the lines of a file, or `sh(\"cat name\")` to run the program"},
+    {"grep", "use `xs | matches(r\"..\")` to keep the lines that match, or `sh(\"grep ..\")` to run the program"},
     {"pwd", "write `host.folder()`"},
-    {"cd", "paths begin at the folder that `host.folder()` names, and can be absolute"},
+    {"cd", "use an absolute path, or one relative to the directory that `host.folder()` returns"},
 };
 
 }  // namespace
 
 std::string advice_for_empty(const Type* type) {
   const char* typed = type->kind == TypeKind::map ? "Map[String, Int] = [:]" : is_set(type) ? "Set[Int] = Set()" : "List[Int] = []";
-  return std::string("write it where the value is made: `x: ") + typed + "`";
+  return std::string("declare the type where the value is created: `x: ") + typed + "`";
 }
 
 std::string_view advice_for_foreign(std::string_view name) {

@@ -129,7 +129,7 @@ std::expected<const core::FnInstance*, std::string> Program::import_cell(std::st
   environment.cell_id = reader.text();
   if (reader.bad || !reader.rest.empty()) return std::unexpected("the cell is malformed");
   const Checked checked = implementation_->check(source, environment, std::move(modules));
-  if (!checked.ok()) return std::unexpected("the cell does not check");
+  if (!checked.ok()) return std::unexpected("the cell does not type-check");
   return checked.cell;
 }
 

@@ -267,8 +267,8 @@ void Checker::run(Instance& instance) {
       syntax::Diagnostic endless;
       endless.source = instance.core->source;
       endless.span = instance.def ? instance.def->node->span : instance.core->span;
-      endless.message = "the types of `" + instance.shown + "` do not settle: its result grows with each call of itself";
-      endless.advice = "give it a result type: `-> T`, where T is a declared type";
+      endless.message = "cannot infer the result type of `" + instance.shown + "`: it grows with each recursive call";
+      endless.advice = "declare the result type: `-> T`, where T is a named type";
       instance.diagnostics.push_back(std::move(endless));
     }
     if (settled || count >= rounds_max) {

@@ -203,13 +203,13 @@ Description describe_built_in(std::string_view name) {
     bool prints;
   };
   static constexpr BuiltIn all[] = {
-      {"print", "print(x, ...)", "Writes its arguments on one line, each as `display` gives it.", true},
-      {"help", "help(x)", "Shows what a word, type, module or value is. At a prompt `x?` and `:help x` are the same.", true},
-      {"reflect", "reflect(x)", "What is known about a value (type, fields, methods, size), or about a function\n"
-                                "(type, parameters, effects, doc, source, fingerprint, overloads), as a record.", false},
-      {"explain", "explain(flow)", "The plan of a pipeline, which does not run: what its source is and how large, which words share a pass over\n"
-                                   "it, what runs natively and what in the VM, what is kept in memory; of fs.search what the store visits.\n"
-                                   "At a prompt also `:explain flow`.", false},
+      {"print", "print(x, ...)", "Prints its arguments on one line, each formatted by `display`.", true},
+      {"help", "help(x)", "Shows the documentation of a function, type, module or value. At a prompt, `x?` and `:help x` do the same.", true},
+      {"reflect", "reflect(x)", "Returns a record that describes a value (type, fields, methods, size) or a function\n"
+                                "(type, parameters, effects, doc, source, fingerprint, overloads).", false},
+      {"explain", "explain(flow)", "Returns the plan of a pipeline without running it: its source and the size of the source, which stages share\n"
+                                   "a pass over the data, what runs natively and what runs in the VM, and what is kept in memory. For `fs.search`,\n"
+                                   "the plan shows what the store reads. At a prompt, `:explain flow` does the same.", false},
 #define KEYWORD(words, form, doc) {words, form, doc, false},
 #include "kernel/checker/keyword_docs.def"
 #undef KEYWORD
@@ -277,24 +277,24 @@ std::string overview(Library& library) {
       text += "  " + module.name + std::string(name.size() < 13 ? 13 - name.size() : 1, ' ') + first_sentence(module.doc) + "\n";
     }
   };
-  text += "Modules whose words are always in scope:\n";
+  text += "Modules whose functions are always in scope:\n";
   list(true);
-  text += "Modules and capabilities, used as `name.word`:\n";
+  text += "Modules and capabilities, used as `name.function`:\n";
   list(false);
   text +=
       "At a prompt:\n"
-      "  :help name  what a word, type or module is; `name?` is the same\n"
-      "  :type e     the type of an expression\n"
-      "  :effects f  what a function may do to the world\n"
-      "  :bytecode f what it is compiled to\n"
-      "  :forget x   takes a name away: a value, a type, all functions of that name\n"
-      "  :undo       takes the last definition back\n"
-      "  :bench e    how long an expression takes\n"
-      "  :page       all of the last result, `_`, in a pager\n"
-      "  :save file  the session as a script, or as an .ipynb\n"
-      "  :keys       what keys do; :history what was typed\n"
-      "  !command    runs a program; ls and cd need no `!`\n"
-      "  :exit n     ends the session; so do :quit and Ctrl-D\n";
+      "  :help name  show help for a function, type or module; `name?` does the same\n"
+      "  :type e     show the type of an expression\n"
+      "  :effects f  show the side effects that a function may have\n"
+      "  :bytecode f show the bytecode of a function\n"
+      "  :forget x   remove a value, a type, or all functions with that name\n"
+      "  :undo       undo the last definition\n"
+      "  :bench e    measure how long an expression takes\n"
+      "  :page       show the whole last result, `_`, in a pager\n"
+      "  :save file  save the session as a script or as an .ipynb notebook\n"
+      "  :keys       list the key bindings; :history lists earlier input\n"
+      "  !command    run an external program; ls and cd need no `!`\n"
+      "  :exit n     end the session; :quit and Ctrl-D also end it\n";
   return text;
 }
 

@@ -55,7 +55,7 @@ class Loading {
     if (auto at = std::find(under_way_.begin(), under_way_.end(), name); at != under_way_.end()) {
       std::string path;
       for (; at != under_way_.end(); ++at) path += *at + " -> ";
-      return say(from, node.span, "modules import each other: " + path + name, "move what both need into a module of its own");
+      return say(from, node.span, "modules import each other: " + path + name, "move the shared definitions into a separate module");
     }
     if (!done_.insert(name).second) return;
     if (done_.size() > modules_max || under_way_.size() > imports_nesting_max)
@@ -65,7 +65,7 @@ class Loading {
     if (!found) {
       // The cell's own import is looked at where it is checked.
       if (!known && !under_way_.empty())
-        say(from, node.span, "the module `" + name + "` is not known", "it would be `" + name + ".m31` beside this file, here, or in M31_PATH, or the stored file /m31/" + name + ".m31");
+        say(from, node.span, "the module `" + name + "` is not known", "create `" + name + ".m31` next to this file, in the current directory or in M31_PATH, or store it as /m31/" + name + ".m31");
       return;
     }
     under_way_.push_back(name);
@@ -86,10 +86,10 @@ class Loading {
     for (const Node* statement : parsed.tree->root->kids) {
       const bool assigns = statement->is(Kind::assign) || statement->is(Kind::multi_assign);
       if (!is_definition(*statement))
-        say(source, statement->span, "a module holds definitions only: functions, types, constants and imports",
-            assigns ? "a constant gets its value once, by `NAME = ..`" : "put this into a function");
+        say(source, statement->span, "a module can only contain definitions: functions, types, constants and imports",
+            assigns ? "a constant is assigned exactly once, with `NAME = ..`" : "move this statement into a function");
       else if (defines_constant(*statement) && !constants.insert((*statement)[0].text).second)
-        say(source, statement->span, "the constant `" + std::string((*statement)[0].text) + "` has a value already", "give this one another name, or delete one of them");
+        say(source, statement->span, "the constant `" + std::string((*statement)[0].text) + "` is already defined", "give this one another name, or delete one of them");
     }
     imports_of(*parsed.tree->root, source);
     changes_.modules.push_back({name, parsed.tree, source});

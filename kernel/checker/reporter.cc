@@ -77,7 +77,7 @@ void Reporter::unknown_name(std::string_view name, Span span, std::string_view w
   if (const std::vector<std::string_view> words = library_.names();
       what == "the module" && std::ranges::find(words, name) != words.end())
     return error(span, message,
-                 "`" + std::string(name) + "(..)` is a function that is always there: delete the import");
+                 "`" + std::string(name) + "(..)` is a function that needs no import: delete the import");
   if (what == "the function" && !name.starts_with('_')) {
     std::vector<std::string> qualified;
     for (std::string_view each : Library::module_names()) {
@@ -88,14 +88,14 @@ void Reporter::unknown_name(std::string_view name, Span span, std::string_view w
     }
     if (qualified.size() == 1) return error(span, message, "write `" + qualified[0] + "(..)`", {{span, qualified[0]}});
     if (!qualified.empty())
-      return error(span, message, "there are `" + qualified[0] + "(..)` and `" + qualified.back() + "(..)`");
+      return error(span, message, "write `" + qualified[0] + "(..)` or `" + qualified.back() + "(..)`");
   }
   std::string near = known_name_like(name, candidates);
   if (near.empty())
     return error(span, message,
                  what == "the function"  ? "define it: `fn " + std::string(name) + "(..): ..`"
                  : what == "the command" ? "`:help` lists the commands"
-                                         : "give it a value before, or look for its name with `help`");
+                                         : "assign a value to it first, or use `help` to look for the right name");
   error(span, message, "did you mean `" + near + "`?", {{span, near}});
 }
 

@@ -11,34 +11,34 @@ struct StoreWord {
 
 inline constexpr StoreWord store_words[] = {
     {"addSpace", "fs.addSpace({key, value, name, opts})",
-     "Makes a space for records, unless it is there.\n"
+     "Creates a space for records, unless it already exists.\n"
      "as in fs.addSpace({key: {id: Int}, value: {task: String, due: Int}, opts: {versioning: True}})"},
     {"put", "fs.put(record, version: Int) -> record",
-     "Stores a record, over what was there. With `version`, raises Conflict unless it has that one.\n"
+     "Stores a record, replacing any with the same key. With `version`, raises Conflict unless the stored version matches.\n"
      "as in fs.put({task: \"milk\", due: 3}, version: 0)"},
     {"invoke", "fs.invoke(record, version: Int) -> record",
-     "Changes some attributes of a record, atomically.\n"
+     "Atomically updates some attributes of a record.\n"
      "as in fs.invoke({task: \"milk\", due: Int.incr(7)})"},
     {"get", "fs.get({key}) -> record?",
-     "The record with this key, or None.\n"
+     "Returns the record with this key, or None.\n"
      "as in fs.get({task: \"milk\"})?.due"},
     {"version", "fs.version({key}) -> Int",
-     "A number that grows when a record is written; 0 if it is not there.\n"
+     "Returns a number that increases whenever the record is written, or 0 if the record does not exist.\n"
      "as in seen = fs.version({task: \"milk\"})"},
     {"delete", "fs.delete({key}, version: Int) -> Bool",
-     "Deletes a record, and says whether it was there.\n"
+     "Deletes a record, and returns whether it existed.\n"
      "as in for r in fs.search({done: True}): fs.delete(r)"},
     {"search", "fs.search(conditions) -> List[record]",
-     "The records with these values, or ranges of values, in the order of their keys.\n"
+     "Returns the records that match these values or ranges of values, in key order.\n"
      "as in fs.search({due: 1..=7, done: False})"},
     {"count", "fs.count(conditions or name of a space) -> Int",
-     "How many records a search would find, or a space has.\n"
+     "Returns the number of records that match the conditions, or that are in the named space.\n"
      "as in fs.count({done: False})"},
     {"space", "fs.space(name) -> Stream[record]",
-     "All records of a space as a flow; a `filter` after it uses the index.\n"
+     "Returns all records of a space as a stream. A `filter` that follows it uses the index.\n"
      "as in fs.space(\"task\") | filter(r => r.due > 7) | take(10)"},
     {"explain", "fs.explain(conditions) -> String",
-     "How a search is done: the records that it reads, and how many match.\n"
+     "Returns the plan of a search: which records it reads, and how many of them match.\n"
      "as in fs.explain({due: 1..=7})"},
 };
 

@@ -24,11 +24,11 @@ Expr* Inference::apply(Expr* callee, std::vector<Arg> args, const Node& node, Sp
     std::vector<Expr*> kids{callee};
     for (Arg& arg : args)
       if (!arg.name.empty())
-        return error(arg.span, "a function value's arguments have no names", "write the value alone",
+        return error(arg.span, "a function value cannot be called with named arguments", "remove the argument name",
                      {{{reporter.name_before(arg.span, arg.name).begin, arg.span.begin}, ""}});
     if (args.size() != count)
       return error(node.span, "this function takes " + std::to_string(count) + (count == 1 ? " argument" : " arguments") + ", found " +
-                                  std::to_string(args.size()), "it is " + show(type));
+                                  std::to_string(args.size()), "its type is " + show(type));
     for (std::size_t i = 0; i < count; ++i)
 {
       Expr* value = value_of(args[i], type->args[i]);
@@ -51,11 +51,11 @@ Expr* Inference::apply(Expr* callee, std::vector<Arg> args, const Node& node, Sp
       std::string advice = "there is no conversion from " + show(from) + " to " + show(of);
       if (of->kind == TypeKind::float_ && from->kind == TypeKind::int_) return prim(Prim::int_to_float, of, node.span, {value});
       if (from->kind == TypeKind::string && (of->kind == TypeKind::int_ || of->kind == TypeKind::float_) && node.is(Kind::call))
-        return error_rewrite(callee_span, "the type " + show(of) + " is no function", node.span, show(of) + ".parse(" + reporter.source_text(args[0].span) + ")");
+        return error_rewrite(callee_span, "the type " + show(of) + " cannot be called as a function", node.span, show(of) + ".parse(" + reporter.source_text(args[0].span) + ")");
       if (from->kind == TypeKind::float_ && of->kind == TypeKind::int_) advice = "write `round(..)`, `floor(..)` or `toInt(..)`";
-      return error(callee_span, "the type " + show(of) + " is no function", advice);
+      return error(callee_span, "the type " + show(of) + " cannot be called as a function", advice);
     }
-    return error(callee_span, "the type " + show(of) + " is no function");
+    return error(callee_span, "the type " + show(of) + " cannot be called as a function");
   }
   if (type->kind == TypeKind::any) return call_held(callee, std::move(args), node, callee_span);
   for (Arg& arg : args) value_of(arg);
@@ -117,15 +117,15 @@ Expr* Inference::apply_template(Expr* callee, const Template& called, std::vecto
   if (args.size() > count || args.size() < least) {
     for (Arg& arg : args) value_of(arg);
     std::string advice = "it takes " + std::to_string(count);
-    if (called.context.source) advice = "it is `" + std::string(called.context.source->text().substr(lambda.span.begin, lambda.span.end - lambda.span.begin)) + "`";
+    if (called.context.source) advice = "the lambda is `" + std::string(called.context.source->text().substr(lambda.span.begin, lambda.span.end - lambda.span.begin)) + "`";
     const Type* only = args.size() == 1 ? vars.resolve(args[0].value->type) : nullptr;
-    if (only && only->kind == TypeKind::tuple && only->args.size() == count) advice = "it is given one tuple: two more brackets take it apart, `((k, v)) => ..`";
+    if (only && only->kind == TypeKind::tuple && only->args.size() == count) advice = "the argument is one tuple; add a pair of parentheses to unpack it: `((k, v)) => ..`";
     return error(callee_span, "this lambda takes " + std::to_string(count) + (count == 1 ? " argument" : " arguments") + ", found " + std::to_string(args.size()), advice);
   }
   std::vector<const Type*> params;
   std::vector<Expr*> kids;
   for (std::size_t i = 0; i < args.size(); ++i) {
-    if (!args[i].name.empty()) return error(args[i].span, "a lambda's arguments have no names", "write the value alone",
+    if (!args[i].name.empty()) return error(args[i].span, "a lambda cannot be called with named arguments", "remove the argument name",
                                                   {{{reporter.name_before(args[i].span, args[i].name).begin, args[i].span.begin}, ""}});
     const Type* declared = nullptr;
     if (is_lambda && lambda[i][1]) {
@@ -143,7 +143,7 @@ Expr* Inference::apply_template(Expr* callee, const Template& called, std::vecto
       return block_of(kids, node.span);
     }
     if (vars.is_open(params.back())) {
-      unknown_.push_back({value->span, "the element type of this value is not known yet, and the function needs it",
+      unknown_.push_back({value->span, "cannot infer the element type of this value, which the function needs",
                           advice_for_empty(params.back())});
       return poison(node.span);
     }
@@ -201,7 +201,7 @@ Expr* Inference::apply_template(Expr* callee, const Template& called, std::vecto
   Instance* made = checker.instantiate(called, params, nullptr, {&instance, context.source, callee_span.end ? callee_span : node.span});
   if (!made && checker.has_too_many) return too_many_functions(node.span, "this lambda");
   if (!made) {
-    return error(node.span, "a lambda calls itself with ever new types: its instances nest without end");
+    return error(node.span, "this lambda calls itself with new types each time, so it would need infinitely many instances");
   }
   use_parent_of(made, callee_span);
   Expr* call = call_instance(made, kids, node.span);
@@ -216,7 +216,7 @@ Expr* Inference::apply_template(Expr* callee, const Template& called, std::vecto
 Expr* Inference::apply_constructor(TypeDef& def, std::uint32_t index, Module& module, std::vector<Arg> args, const Node& node, Span span) {
   if (module.name == "set_words") return make_set(std::move(args), node, span);
   const Node& decl = *def.node;
-  if (!def.decl) return error(span, "`" + def.shown + "` is an abbreviation: it has no constructor");
+  if (!def.decl) return error(span, "`" + def.shown + "` is a type alias and has no constructor");
   std::vector<const Type*> type_args;
   TypeArgs bound;
   for (std::string_view name : def.params) {
@@ -256,7 +256,7 @@ Expr* Inference::apply_constructor(TypeDef& def, std::uint32_t index, Module& mo
     if (field >= count) {
       value_of(arg);
       error(arg.span.end ? arg.span : span, "`" + shown + "` has " + std::to_string(count) + (count == 1 ? " field" : " fields") + ", found " +
-                                                std::to_string(args.size()) + " values", "leave out what it has no field for");
+                                                std::to_string(args.size()) + " values", "remove the extra values");
       break;
     }
     Context before = context;
@@ -299,7 +299,7 @@ void Inference::warn_of_braces(Span span) {
     const std::string root = named.substr(0, named.find('.'));
     if (end == text.size() || (text[end] != '}' && text[end] != ':') || root.empty() || !(lookup(root) || checker.globals.contains(root))) continue;
     const std::string right = "\\(" + named + ")";
-    if (advice.empty()) advice = "a text takes values where they stand: write `" + right + "`";
+    if (advice.empty()) advice = "use string interpolation: write `" + right + "`";
     const std::size_t begin = open > 0 && text[open - 1] == '$' ? open - 1 : open;
     if (text[end] == '}') edits.push_back({{span.begin + static_cast<std::uint32_t>(begin), span.begin + static_cast<std::uint32_t>(end + 1)}, right});
     else has_form = true;
@@ -310,11 +310,11 @@ void Inference::warn_of_braces(Span span) {
     const std::string name = text.substr(dollar + 1, end - dollar - 1), right = "\\(" + name + ")";
     const Span at{span.begin + static_cast<std::uint32_t>(dollar), span.begin + static_cast<std::uint32_t>(end)};
     if (!name.empty() && (lookup(name) || checker.globals.contains(name)))
-      reporter.warn(at, "this prints the `$` and the name behind it", "a text takes values where they stand: write `" + right + "`", {{at, right}});
+      reporter.warn(at, "this prints the `$` and the name literally", "use string interpolation: write `" + right + "`", {{at, right}});
   }
   if (advice.empty()) return;
-  if (has_form) advice += "; `fixed(x, 2)` and `padLeft(x, 8)` give it a form";
-  reporter.warn(span, "this prints the braces and the name between them", advice);
+  if (has_form) advice += "; format the value with `fixed(x, 2)` or `padLeft(x, 8)`";
+  reporter.warn(span, "this prints the braces and the name literally", advice);
   instance.diagnostics.back().edits = std::move(edits);
 }
 
@@ -324,7 +324,7 @@ Expr* Inference::print(std::vector<Arg> args, const Node& node) {
   if (!use_capability("print", name_span)) return poison(node.span);
   std::vector<Expr*> parts;
   for (Arg& arg : args) {
-    if (!arg.name.empty()) return error(arg.span, "print has no parameter `" + std::string(arg.name) + "`", "it puts a space between its values and ends the line");
+    if (!arg.name.empty()) return error(arg.span, "print has no parameter `" + std::string(arg.name) + "`", "`print` always separates its values with a space and ends the line");
     if (!parts.empty()) parts.push_back(string_const(" ", node.span));
     if (arg.node && arg.node->is(Kind::string_lit)) warn_of_braces(arg.node->span);
     parts.push_back(display(value_of(arg), arg.span.end ? arg.span : node.span));

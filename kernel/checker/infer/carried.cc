@@ -7,15 +7,15 @@ namespace m31::types {
 
 namespace {
 
-constexpr const char* advice = "open it in the function, or read it here and send what it gave";
+constexpr const char* advice = "open it inside the function, or read it here and send the data";
 
 }  // namespace
 
 bool check_sent(Inference& inference, const Type* type, syntax::Span span, const std::string& what) {
   type = inference.vars.zonk(type);
   if (type->kind == TypeKind::never || inference.vars.is_open(type) || is_sendable(inference.vars.runtime(type))) return true;
-  inference.error(span, (what.empty() ? "a" : "`" + what + "` gives a") + " value of type " + show(type) + (what.empty() ? " cannot be sent" : ", which cannot be sent to another fibril"),
-                  "read it here and send what it gave");
+  inference.error(span, (what.empty() ? "a" : "`" + what + "` returns a") + " value of type " + show(type) + (what.empty() ? " cannot be sent" : ", which cannot be sent to another fibril"),
+                  "read it here and send the data");
   return false;
 }
 
@@ -23,7 +23,7 @@ bool check_carried(Inference& inference, const std::vector<Capture>& captures, s
   for (const Capture& each : captures) {
     const Type* type = inference.vars.zonk(each.type);
     if (inference.vars.is_open(type) || is_sendable(inference.vars.runtime(type))) continue;
-    inference.error(span, "this function takes `" + each.name + "` with it, and a value of type " + show(type) + " cannot be sent to another fibril", advice);
+    inference.error(span, "this function captures `" + each.name + "`, but a value of type " + show(type) + " cannot be sent to another fibril", advice);
     return false;
   }
   return true;
@@ -38,7 +38,7 @@ void check_globals_carried(Inference& inference, const Instance& spawned, syntax
       const Type* known = inference.vars.zonk(type);
       if (is_sendable(inference.vars.runtime(known)) || !named.insert(symbol).second) continue;
       const std::string_view name = std::string_view(symbol).substr(symbol.find_last_of(". ") + 1);
-      inference.error(span, "`" + spawned.shown + "` reads `" + std::string(name) + "`, and a value of type " + show(known) + " cannot be sent to another fibril", advice);
+      inference.error(span, "`" + spawned.shown + "` reads `" + std::string(name) + "`, but a value of type " + show(known) + " cannot be sent to another fibril", advice);
     }
     for (const Instance* each : reached[i]->uses)
       if (seen.insert(each).second) reached.push_back(each);

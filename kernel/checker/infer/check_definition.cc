@@ -18,7 +18,7 @@ void Inference::check_params(const Node& fn) {
       if (!name.empty() && name != "_" && params[j].text == name)
         error(params[i].span, "two parameters are named `" + std::string(name) + "`", "rename one of them");
     if (params[i][0]) defaults = true;
-    else if (defaults) error(params[i].span, "a parameter without a default stands after one with a default", "move it before, or give it one");
+    else if (defaults) error(params[i].span, "a parameter without a default cannot follow one with a default", "move it before the parameters with defaults, or give it a default");
   }
 }
 
@@ -102,7 +102,7 @@ void Inference::check_type_decl(const Node& decl) {
       error(each->span, "the type `" + std::string(each->text) + "` is not known", "a case without fields is written `" + std::string(each->text) + "()`",
             {{{each->span.end, each->span.end}, "()"}});
     else
-      error(each->span, "`" + reporter.source_text(each->span) + "` is a type, and the others are cases with names", "give the case a name: `Name(value: " + reporter.source_text(each->span) + ")`");
+      error(each->span, "`" + reporter.source_text(each->span) + "` is a type, but the other alternatives are named cases", "give the case a name: `Name(value: " + reporter.source_text(each->span) + ")`");
   }
 }
 

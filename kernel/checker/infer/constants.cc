@@ -105,8 +105,8 @@ Instance* Inference::constant_maker(Module& module, const ConstDef& def, const C
   if (module.is_library) return made;
   const auto effects = reached_effects(*made);
   if (!effects.empty())
-    inner.error(def.value->span, "`" + std::string(def.name) + "` is a constant, and this uses `" + effects.begin()->first + "`",
-                "make it a function, which does this whenever it is called: `fn " + std::string(def.name) + "(): ..`");
+    inner.error(def.value->span, "`" + std::string(def.name) + "` is a constant, so it cannot use `" + effects.begin()->first + "`",
+                "make it a function, which is evaluated on every call: `fn " + std::string(def.name) + "(): ..`");
   return made;
 }
 
@@ -120,7 +120,7 @@ Expr* Inference::constant(Module& module, const ConstDef& def, Span span) {
   if (const auto at = std::find(under_way.begin(), under_way.end(), &def); at != under_way.end()) {
     std::string path;
     for (auto each = at; each != under_way.end(); ++each) path += std::string((*each)->name) + " -> ";
-    return error(span, "the constant `" + std::string(def.name) + "` needs itself: " + path + std::string(def.name), "give one of them a value that reads none of the others");
+    return error(span, "the constant `" + std::string(def.name) + "` depends on itself: " + path + std::string(def.name), "break the cycle: give one of these constants a value that does not depend on the others");
   }
   under_way.push_back(&def);
   Expr* value = nullptr;
@@ -142,7 +142,7 @@ bool Inference::says_constant(const Node& target) {
   else if (!target.is(Kind::name)) return false;
   if (!module || !module->constants.contains(of->text)) return false;
   const std::string text = reporter.source_text(target.span);
-  error(target.span, "`" + text + "` is a constant of a module: nobody changes it", "change a copy: `mine = " + text + "`");
+  error(target.span, "`" + text + "` is a module constant and cannot be modified", "modify a copy instead: `mine = " + text + "`");
   return true;
 }
 

@@ -52,7 +52,7 @@ const Type* Inference::known(const Type* type, Span span) {
   if (type->kind == TypeKind::named && type->constructors.empty()) type = vars.zonk(type);
   if (!is_variable(type)) return type;
   std::string text = reporter.source_text(span);
-  unknown_.push_back({span, "the type of `" + text + "` is not known here", "write it where it is made: `x: T = ..`"});
+  unknown_.push_back({span, "cannot infer the type of `" + text + "`", "declare the type where the value is created: `x: T = ..`"});
   return basic(TypeKind::never);
 }
 
@@ -81,7 +81,7 @@ Expr* Inference::coerce(Expr* value, const Type* to, Span span, std::string_view
     return coerce(coerce(value, unary_of(TypeKind::sandbox, to), span), to, span);   // what it grants is asked when it runs
   if (to->kind == TypeKind::any) {
     if (const Type* whole = vars.zonk(from); !vars.is_open(whole) && !is_sendable(vars.runtime(whole)))
-      return error(span, "a value of type " + show(whole) + " cannot be put into an Any", "an Any can be sent anywhere, and this cannot: give it a type, or read it first");
+      return error(span, "a value of type " + show(whole) + " cannot be stored in an Any", "an Any can only hold values that can be sent to another fibril; declare a specific type, or read the data first");
     if (!holds_template(from)) return make(Op::box, to, span, {value});
     Expr* closed = close_within(value, span);
     return is_poison(closed) ? closed : make(Op::box, to, span, {closed});
@@ -124,7 +124,7 @@ Expr* Inference::coerce(Expr* value, const Type* to, Span span, std::string_view
   if (!what.empty()) message = std::string(what) + ": " + message;
   for (const Type* side : {from, to})
     if (std::string old = about_old_type(side); !old.empty() && show(from) == show(to))
-      return error(span, message + (side == from ? " as it was declared before" : " as it is declared now"), std::move(old));
+      return error(span, message + (side == from ? " (the old definition of the type)" : " (the new definition of the type)"), std::move(old));
   std::string advice, wrapped, more;       // what is written instead
   std::string text = reporter.source_text(span);
   bool shown = !text.empty() && text.size() <= 40 && text.find('\n') == std::string::npos;
@@ -139,19 +139,19 @@ Expr* Inference::coerce(Expr* value, const Type* to, Span span, std::string_view
   else if (target == TypeKind::float_ && given == TypeKind::string) wrapped = "Float.parse(" + text + ")";
   else if (target == TypeKind::bytes && text.starts_with("files(") && text.find(')') + 1 == text.size()) wrapped = "host.readBytes" + text.substr(5);
   else if (target == TypeKind::bytes && given == TypeKind::string)
-    advice = "`host.readBytes(" + text + ")` reads the file of that name; `bytes(" + text + ")` gives the text's own";
-  else if (may_be_none && !is_subset(basic(TypeKind::none), to)) advice = "it may be None: give a default with `??`, or test it: `if " + text + " != None:`";
-  else if (given == TypeKind::union_) advice = "say what happens for each of its types with `match`";
-  else if (target == TypeKind::never) advice = "write the type where the value is made: `x: T = ..`";
+    advice = "`host.readBytes(" + text + ")` reads the file with that name; `bytes(" + text + ")` returns the bytes of the string itself";
+  else if (may_be_none && !is_subset(basic(TypeKind::none), to)) advice = "the value may be None; supply a default with `??`, or test it first: `if " + text + " != None:`";
+  else if (given == TypeKind::union_) advice = "use `match` to handle each of its possible types";
+  else if (target == TypeKind::never) advice = "declare the type where the value is created: `x: T = ..`";
   else if ((given == TypeKind::range || given == TypeKind::stream) && target == TypeKind::list) wrapped = "list(" + text + ")";
   else if (given == TypeKind::list && target == TypeKind::list && to->args[0]->kind == TypeKind::union_ && is_subset(vars.zonk(from->args[0]), to->args[0]))
-    wrapped = "[x for x in " + text + "]", more = ": a list keeps the type of its elements, a new one takes the wider";
+    wrapped = "[x for x in " + text + "]", more = ": the element type of a list is fixed, but a new list can have the wider type";
   else if (given == TypeKind::list && target == TypeKind::list && vars.resolve(from->args[0])->kind == TypeKind::int_ && vars.resolve(to->args[0])->kind == TypeKind::float_)
-    wrapped = "map(" + text + ", toFloat)", more = ": a list keeps the type of its elements";
+    wrapped = "map(" + text + ", toFloat)", more = ": the element type of a list is fixed";
   else if (vars.zonk(from) != to && !vars.is_open(from) && holds_any(vars.zonk(from)) && may_be(vars.zonk(from), to))
-    advice = "its elements are checked where it gets a type: write `x: " + show(to) + " = ..`, and give `x`";
-  else if (target == TypeKind::fn && given == TypeKind::fn) advice = "functions of other types do not convert: write `(x) => f(x)`";
-  else advice = "give it a value of type " + show(to);
+    advice = "assign it to a typed variable, which checks its elements: write `x: " + show(to) + " = ..`, then use `x`";
+  else if (target == TypeKind::fn && given == TypeKind::fn) advice = "function types are not converted; wrap the function in a lambda: `(x) => f(x)`";
+  else advice = "use a value of type " + show(to);
   if (!wrapped.empty()) {
     advice = "write `" + wrapped + "`" + more;
     if (shown) return error(span, message, advice, {{span, wrapped}});
@@ -185,7 +185,7 @@ Expr* Inference::close(Expr* value, const Type* fn_type, Span span, const std::v
   std::size_t count = fn_type->args.size() - 1;
   for (std::size_t i = 0; i < count; ++i)
     if (vars.is_open(fn_type->args[i])) {
-      unknown_.push_back({span, "the types of this function's parameters are not known here", "write them: `(x: Int) => ..`"});
+      unknown_.push_back({span, "cannot infer the parameter types of this function", "declare them: `(x: Int) => ..`"});
       return poison(span);
     }
   const Type* result = fn_type->args.back();
@@ -221,14 +221,14 @@ Expr* Inference::close(Expr* value, const Type* fn_type, Span span, const std::v
     if (vars.is_open(result)) vars.unify(called->type, result);
     const Type* wanted = vars.zonk(result);
     if (made->uses_parent || in.instance.effects.count("PARENT"))
-      in.error(span, "a function that is stored or sent cannot speak to PARENT: whose it would be is not known",
-               "let it take the channel end: `(s: Sender[Int]) => ..`, or spawn it as it is");
+      in.error(span, "a function that is stored or sent cannot use PARENT, because the fibril that will call it is not known",
+               "pass the channel end as a parameter: `(s: Sender[Int]) => ..`, or spawn the function directly");
     if (!fn_type->names.empty())
       for (const auto& [effect, chain] : in.reached_effects(in.instance)) {
         bool named = std::find(fn_type->names.begin(), fn_type->names.end(), effect) != fn_type->names.end();
         if (!named && effect != "chan")
-          in.error(span, "this function uses `" + effect + "`, and " + show(fn_type) + " does not allow it",
-                   "name it in the type: `uses {" + effect + "}`, or do without");
+          in.error(span, "this function uses `" + effect + "`, but the type " + show(fn_type) + " does not allow it",
+                   "add it to the type: `uses {" + effect + "}`, or remove that use");
       }
     if (wanted->kind == TypeKind::none) return in.block_of({called, in.none_const(span)}, span);
     return in.coerce(called, wanted, span, "the function's result");

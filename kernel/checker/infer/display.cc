@@ -52,7 +52,7 @@ class Displayer {
       return in_.native(may_be_text ? "show" : "display", string_, span_, {value});
     }
     ++depth_;
-    Expr* made = in_.coerce(whole(value), string_, span_, "what `display` gives");
+    Expr* made = in_.coerce(whole(value), string_, span_, "the result of `display`");
     --depth_;
     return made;
   }

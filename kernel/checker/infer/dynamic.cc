@@ -192,7 +192,7 @@ Expr* Inference::any_call(const Callable& callable, std::vector<Arg>& args, cons
     // Why the first of them does not take it.
     if (!fits.empty())
       if (Choice first = any_choice(fits[0], args, locals, known_types, node, name_span, true); first.call) return poison(node.span);
-    return error(name_span, "no `" + std::string(callable.name) + "` takes an Any", "give the value a type first: `x: T = ..`");
+    return error(name_span, "no overload of `" + std::string(callable.name) + "` takes an Any", "assign the value to a typed variable first: `x: T = ..`");
   }
   std::vector<Expr*> values;
   for (Choice& each : choices) values.push_back(each.call);

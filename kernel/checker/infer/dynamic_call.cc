@@ -106,7 +106,7 @@ std::vector<HeldWay> Inference::ways_of_held(const Template& made, Span span) {
       const ParamDef& param = def->params[i];
       if (param.is_var) {
         const std::string name(made.name);
-        error(span, "`" + name + "` changes its argument, which a function in an Any cannot", "write a function around it: `(x: T) => ..`");
+        error(span, "`" + name + "` modifies its argument, so it cannot be stored in an Any", "wrap it in a lambda: `(x: T) => ..`");
         return {};
       }
       way.names.push_back(param.name);
@@ -229,7 +229,7 @@ Expr* Inference::close_within(Expr* value, Span span) {
     return make_with(value->op, value->op == Op::make_list ? list_of(types[0]) : map_of(types[0], types[1]), span, items);
   }
   if (type->kind != TypeKind::tuple && type->kind != TypeKind::record)
-    return error(span, "the functions in this value have no type yet, and an Any needs one", "write it where they are made: `fs: List[fn(Int) -> Int] = ..`");
+    return error(span, "cannot infer the types of the functions in this value, which are needed to store it in an Any", "declare the type where the value is created: `fs: List[fn(Int) -> Int] = ..`");
   std::uint32_t local = 0;
   std::vector<Expr*> parts, before{copy_to_temp(value, local)};
   std::vector<const Type*> types;

@@ -44,11 +44,11 @@ void Inference::check_uses(const FnDef& def) {
     for (const Instance* each : chain) through += (through.empty() ? ": it calls `" : ", which calls `") + each->shown + "`";
     std::string written = "{" + demanded + effect + "}";
     if (effect == "any") {
-      error(def.uses->span, "`" + std::string(def.name) + "` calls what an Any holds, which may use anything" + through,
-            "write `uses " + written + "`, or give the function a type first: `f: fn(Int) -> Int uses {} = ..`", {{def.uses->span, written}});
+      error(def.uses->span, "`" + std::string(def.name) + "` calls a function stored in an Any, which may use any capability" + through,
+            "write `uses " + written + "`, or assign the function to a typed variable first: `f: fn(Int) -> Int uses {} = ..`", {{def.uses->span, written}});
       continue;
     }
-    error(def.uses->span, "`" + std::string(def.name) + "` uses `" + effect + "` too" + through, "write `uses " + written + "`, or do without",
+    error(def.uses->span, "`" + std::string(def.name) + "` uses `" + effect + "` but does not declare it" + through, "write `uses " + written + "`, or remove that use",
           {{def.uses->span, written}});
   }
 }

@@ -169,15 +169,15 @@ Expr* Inference::unknown_name(std::string_view name, Span span, std::string_view
 }
 
 Expr* Inference::too_large_type(Span span) {
-  return error(span, "the type of this has more than " + std::to_string(type_parts_max) + " parts, written out",
-               "declare a type for what stands in it again and again: `type Pair = Pair(a: Int, b: Int)`");
+  return error(span, "the type of this expression has more than " + std::to_string(type_parts_max) + " parts when written out in full",
+               "declare a named type for the part that repeats: `type Pair = Pair(a: Int, b: Int)`");
 }
 
 Expr* Inference::too_many_functions(Span span, const std::string& called) {
   if (std::exchange(checker.said_too_many, true)) return poison(span);      // all others follow from the first
-  return error(span, "this program needs more than " + std::to_string(Checker::instances_max) + " functions: one is made for each set of types that " + called +
-                         " and its like are called with",
-               "declare the types of parameters, so that fewer are made: `fn f(x: Any)`");
+  return error(span, "this program needs more than " + std::to_string(Checker::instances_max) + " function instances: one is compiled for each combination of argument types of " + called +
+                         " and of other generic functions",
+               "declare parameter types to reduce the number of instances: `fn f(x: Any)`");
 }
 
 }  // namespace m31::types

@@ -105,8 +105,8 @@ Expr* Inference::call_match(const Match& match, std::vector<Arg>& args, const No
     if (!place) {
       if (arg.node && arg.node->is(Kind::name)) return poison(node.span);
       return error(arg.span.end ? arg.span : node.span,
-                   "`" + std::string(def.name) + "` changes its argument, and nobody would see this change",
-                   "give the value a name: `x = ..`, then `x." + std::string(def.name) + "(..)`");
+                   "`" + std::string(def.name) + "` modifies its argument, but this argument is a temporary value, so the change would be lost",
+                   "assign the value to a variable first: `x = ..`, then `x." + std::string(def.name) + "(..)`");
     }
     if (place->steps.empty() && !place->root->is_global) {
       values[i] = read_local(place->root->local, place->root->type, arg.span);
@@ -188,18 +188,18 @@ Expr* Inference::emit_call(const FnDef& def, const std::vector<Expr*>& values, c
     params.push_back(vars.zonk(values[i]->type));
     if (!vars.is_open(params.back())) continue;
     open = true;
-    unknown_.push_back({values[i]->span, "the element type of this value is not known yet, and `" + std::string(def.name) + "` needs it",
+    unknown_.push_back({values[i]->span, "cannot infer the element type of this value, which `" + std::string(def.name) + "` needs",
                         advice_for_empty(params.back())});
   }
   if (open) {
     if (std::none_of(params.begin(), params.end(), [&](const Type* type) { return vars.is_open(type); }))
-      unknown_.push_back({node.span, "a type parameter of `" + std::string(def.name) + "` is not known here", "give the result a type: `x: T = ..`"});
+      unknown_.push_back({node.span, "cannot infer a type parameter of `" + std::string(def.name) + "`", "declare the type of the result: `x: T = ..`"});
     return result && !vars.is_open(result) ? make(Op::none, result, node.span) : poison(node.span);
   }
   std::vector<Expr*> all = values;
   for (const Capture& capture : def.captures) {
     Var* var = lookup(capture.name);
-    if (!var) return error(name_span, "`" + std::string(def.name) + "` cannot be called here: it takes a local of its function with it");
+    if (!var) return error(name_span, "`" + std::string(def.name) + "` cannot be called here: it captures a local variable that is not in scope");
     all.push_back(read_var(*var, node.span));
     params.push_back(capture.type);
   }
@@ -215,9 +215,9 @@ Expr* Inference::emit_call(const FnDef& def, const std::vector<Expr*>& values, c
     chain += " calls ..";
     std::string first = deep.empty() ? "" : deep.back().substr(0, deep.back().find('('));
     bool itself = deep.size() < 2 || first == deep[deep.size() - 2].substr(0, deep[deep.size() - 2].find('(')) || first == def.name;
-    if (!itself) return error(name_span, "calls of functions without types nest more than " + std::to_string(deep.size()) + " deep here", "the chain: " + chain);
-    return error(name_span, "`" + std::string(def.name) + "` calls itself with ever new types: its instances nest without end",
-                 "the chain: " + chain);
+    if (!itself) return error(name_span, "calls of functions without declared types are nested more than " + std::to_string(deep.size()) + " levels deep", "the call chain is: " + chain);
+    return error(name_span, "`" + std::string(def.name) + "` calls itself with new types each time, so it would need infinitely many instances",
+                 "the call chain is: " + chain);
   }
   use_parent_of(callee, name_span);
   Expr* call = call_instance(callee, all, node.span);
@@ -288,8 +288,8 @@ Expr* Inference::call_per_member(const Callable& callable, std::vector<Arg>& arg
         if (++shown <= 4) there += (shown > 1 ? ", " : "") + describe(*def);
     if (shown > 4) there += ", ..";
     bool none_only = missing.size() == 1 && missing[0] == "None";
-    return error(name_span, "`" + std::string(callable.name) + "` does not take " + all + ", and the argument is " + show(type) + ": every one of its types needs a function",
-                 none_only ? "go on only where it is not None: `?.`, or `if x != None:`" : "say what happens for each with `match`; there is " + there);
+    return error(name_span, "`" + std::string(callable.name) + "` does not accept " + all + ", but the argument has type " + show(type) + ": each member of the union needs an overload",
+                 none_only ? "skip None with `?.`, or test for it first: `if x != None:`" : "use `match` to handle each type; the overloads are " + there);
   }
   const Type* result = join_all(calls, node.span, false);
   Expr* chain = calls.back();

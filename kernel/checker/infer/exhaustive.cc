@@ -292,7 +292,7 @@ void PatternChecker::check_exhaustive(const Node& match, const Type* subject) {
   std::vector<std::string> found = all_missed(rows, in_.vars.zonk(subject));
   if (found.empty()) return;
   if (found[0] == "_") {
-    in_.error(match[0].span, "this `match` does not say what happens with other values of type " + in_.show(subject), "add an arm `_ => ..`");
+    in_.error(match[0].span, "this `match` does not cover all values of type " + in_.show(subject), "add an arm `_ => ..`");
     return;
   }
   std::string all;

@@ -72,7 +72,7 @@ Expr* Inference::explained_source(Expr* value, Span span) {
 
 Expr* Inference::explain(std::vector<Arg> args, const Node& node) {
   if (args.size() != 1 || !args[0].node || !args[0].name.empty())
-    return error(node.span, "explain takes one flow", "write `explain(files(\"*.txt\") | words | freq)`");
+    return error(node.span, "`explain` takes exactly one pipeline", "write `explain(files(\"*.txt\") | words | freq)`");
   const Flow before = flow_;               // nothing is used up by being explained
   const auto looked_at = [&](const Node& each) {
     Expr* value = infer(each);

@@ -64,7 +64,7 @@ Expr* Inference::habit_of_others(std::string_view name, const std::vector<Arg>& 
                         args[1].node->is(Kind::comprehension) || args[1].node->is(Kind::call) ||
                         args[1].node->is(Kind::method_call) || args[1].node->is(Kind::member);
     const std::string values = reporter.source_text(args[1].span);
-    return error_rewrite(name_span, "`join` takes the values first, then what stands between them", node.span,
+    return error_rewrite(name_span, "`join` takes the values first, then the separator", node.span,
                          (is_one ? values : "(" + values + ")") + ".join(" + reporter.source_text(args[0].span) + ")");
   }
   if ((name == "sort" || name == "max" || name == "min") && args.size() == 2 && args[1].node &&
@@ -73,7 +73,7 @@ Expr* Inference::habit_of_others(std::string_view name, const std::vector<Arg>& 
     std::vector<syntax::Edit> edits{{name_span, by}};
     if (!args[1].name.empty())
       edits.push_back({{reporter.name_before(args[1].span, args[1].name).begin, args[1].span.begin}, ""});
-    return error(name_span, "`" + std::string(name) + "` takes no function: `" + by + "` does",
+    return error(name_span, "`" + std::string(name) + "` does not take a function, but `" + by + "` does",
                  "write `" + by + "(.., " + reporter.source_text(args[1].span) + ")`", edits);
   }
   constexpr std::pair<std::string_view, std::string_view> by_function[] = {
@@ -81,18 +81,18 @@ Expr* Inference::habit_of_others(std::string_view name, const std::vector<Arg>& 
   for (const auto& [word, by] : by_function)
     if (name == word && args.size() == 2 && args[1].node &&
         (is_template(type_of(1)) || type_of(1)->kind == TypeKind::fn))
-      return error(name_span, "`" + std::string(word) + "` takes no function: `" + std::string(by) + "` does",
+      return error(name_span, "`" + std::string(word) + "` does not take a function, but `" + std::string(by) + "` does",
                    "write `" + std::string(by) + "(" + reporter.source_text(args[1].span) + ")`",
                    {{name_span, std::string(by)}});
   if ((name == "append" || name == "insert") && args.size() == 2 && is_set(type_of(0)))
-    return error_rewrite(name_span, "a Set is no list", name_span, "add");
+    return error_rewrite(name_span, "a Set is not a list and has no positions", name_span, "add");
   if (name == "pop" && args.size() == 2) {
     const bool is_map = type_of(0)->kind == TypeKind::map;
-    return error_rewrite(name_span, "`pop` takes the last element of a list", name_span,
+    return error_rewrite(name_span, "`pop` only removes the last element of a list", name_span,
                          is_map ? "remove" : "removeAt");
   }
   if (name == "enumerate" && !args.empty() && type_of(0)->kind == TypeKind::string)
-    return error_rewrite(name_span, "no `enumerate` takes a String", args[0].span,
+    return error_rewrite(name_span, "`enumerate` does not accept a String", args[0].span,
                          "chars(" + reporter.source_text(args[0].span) + ")");
   const bool plain = node.is(Kind::call) &&
                      std::all_of(args.begin(), args.end(), [](const Arg& arg) { return arg.node && arg.name.empty(); });
@@ -100,12 +100,12 @@ Expr* Inference::habit_of_others(std::string_view name, const std::vector<Arg>& 
   const auto text_of = [&](std::size_t i) { return reporter.source_text(args[i].span); };
   if ((name == "int" || name == "toInt" || name == "toFloat") && args.size() == 1 &&
       type_of(0)->kind == TypeKind::string)
-    return error_rewrite(name_span, "`" + std::string(name) + "` takes a number, and a text is read", node.span,
+    return error_rewrite(name_span, "`" + std::string(name) + "` takes a number and does not parse strings", node.span,
                          (name == "toFloat" ? "Float.parse(" : "Int.parse(") + text_of(0) + ")");
   if (name == "range" && args.size() == 1) {
     const std::string after = reporter.source_text({node.span.end, node.span.end + 1});
     const std::string numbers = "0.." + text_of(0);
-    return error_rewrite(name_span, "`range` takes two ends, and a range from 0 has a form of its own", node.span,
+    return error_rewrite(name_span, "`range` needs both a start and an end", node.span,
                          after == "." || after == "[" ? "(" + numbers + ")" : numbers);
   }
   if ((name == "max" || name == "min") && args.size() > 2) {
@@ -206,7 +206,7 @@ Expr* Inference::missing_lambda(std::string_view word, const std::vector<Arg>& a
   if (!binds_nothing(*args[1].node) || unknown.size() != 1) return nullptr;
   const std::string name(*unknown.begin());
   return error_rewrite(args[1].span,
-                       "the name `" + name + "` is not known, and `" + std::string(word) + "` takes a function",
+                       "the name `" + name + "` is not known; `" + std::string(word) + "` expects a function here",
                        args[1].span, name + " => " + reporter.source_text(args[1].span));
 }
 
@@ -227,7 +227,7 @@ const Node* Inference::foreign_assignment(const Node& statement) {
     if ((name->text != "const" && name->text != "let") || !target.is(Kind::index) || target.size() < 3 ||
         !is_unknown(target[0]))
       return nullptr;
-    error_rewrite(name->span, "`" + std::string(name->text) + "` begins nothing here", target.span,
+    error_rewrite(name->span, "`" + std::string(name->text) + "` is not a keyword", target.span,
                   reporter.source_text({target[1].span.begin, target.kids.back()->span.end}), " before the `=`");
     return made(Kind::multi_assign, {target.kids.begin() + 1, target.kids.end()}, &statement[1]);
   }
@@ -237,7 +237,7 @@ const Node* Inference::foreign_assignment(const Node& statement) {
   const bool is_variable =
       lookup(name->text) || checker.globals.contains(name->text) || context.module->constants.contains(name->text);
   if (is_variable && reporter.error_count() == 0) return nullptr;
-  error_rewrite({arrow, arrow + 2}, "`<-` assigns nothing", {arrow, arrow + 2}, "=");
+  error_rewrite({arrow, arrow + 2}, "`<-` is not an assignment operator", {arrow, arrow + 2}, "=");
   const Node* negated = without_first(arena, statement[0], Kind::binary, "<");
   const Node* value = negated ? without_first(arena, *negated, Kind::unary, "-") : nullptr;
   return made(Kind::assign, {name},

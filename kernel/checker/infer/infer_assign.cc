@@ -53,7 +53,7 @@ Expr* Inference::assign_name(std::string_view name, Span span, Expr* value, cons
   if (name == "_") return block_of({value, none_const(span)}, span);
   if (is_capability(name) && is_cell_) {
     if (name == "print" || name == "stdin" || name == "fs" || name == "sys" || name == "http")
-      return error(span, "`" + std::string(name) + "` is a capability: it cannot be assigned", "take another name");
+      return error(span, "`" + std::string(name) + "` is a capability and cannot be assigned to", "use a different name");
   }
   const Type* type = vars.resolve(declared ? declared : value->type);
   Var* var = lookup(name);
@@ -65,11 +65,11 @@ Expr* Inference::assign_name(std::string_view name, Span span, Expr* value, cons
     var->is_annotated = declared != nullptr;
   } else if (declared && !var->is_global) {
     if (vars.resolve(var->type)->kind != TypeKind::never && !vars.unify(var->type, declared))
-      return error(span, "`" + std::string(name) + "` has a type already: " + show(var->type), "take another name");
+      return error(span, "`" + std::string(name) + "` already has the type " + show(var->type), "use a different name");
   } else if (declared) {
     // A top-level name takes another type only in another cell.
     if (vars.resolve(var->type)->kind != TypeKind::never && !vars.unify(var->type, declared))
-      return error(span, "`" + std::string(name) + "` has a type already: " + show(var->type), "take another name");
+      return error(span, "`" + std::string(name) + "` already has the type " + show(var->type), "use a different name");
   }
   note_write(*var, value_node ? Span{span.begin, value_node->span.end} : span);
   const Type* of_var = vars.resolve(var->type);
@@ -99,16 +99,16 @@ Expr* Inference::assign_name(std::string_view name, Span span, Expr* value, cons
     set_assigned(*var);
     return poison(span);
   } else if (!var->is_annotated && of_value->kind == TypeKind::none && var->origin == Var::Origin::plain) {
-    return error(value_node ? value_node->span : span, "`" + std::string(name) + "` is " + show(of_var) + ": it cannot become None",
-                 "say so where it is made: `" + std::string(name) + ": " + show(optional_of(vars.zonk(of_var))) + " = ..`",
+    return error(value_node ? value_node->span : span, "`" + std::string(name) + "` has type " + show(of_var) + ", so it cannot be set to None",
+                 "declare the type at its first assignment: `" + std::string(name) + ": " + show(optional_of(vars.zonk(of_var))) + " = ..`",
                  {{{var->declared.end, var->declared.end}, ": " + show(optional_of(vars.zonk(of_var)))}});
   } else {
     std::string what = "`" + std::string(name) + "`";
     if (!var->is_annotated && var->origin == Var::Origin::plain && of_var->kind == TypeKind::int_ && of_value->kind == TypeKind::float_) {
       const std::uint32_t end = var->declared.end;
-      error(value_node ? value_node->span : span, what + ": expected Int, found Float", "say so where it is made: `" + std::string(name) + ": Float = ..`",
+      error(value_node ? value_node->span : span, what + ": expected Int, found Float", "declare the type at its first assignment: `" + std::string(name) + ": Float = ..`",
             var->declared.begin == span.begin ? std::vector<syntax::Edit>{} : std::vector<syntax::Edit>{{{end, end}, ": Float"}});
-      instance.diagnostics.back().notes.push_back({context.source, var->declared, "here it became Int"});
+      instance.diagnostics.back().notes.push_back({context.source, var->declared, "its type was inferred here as Int"});
       return poison(span);
     }
     std::size_t errors = reporter.error_count();
@@ -116,9 +116,9 @@ Expr* Inference::assign_name(std::string_view name, Span span, Expr* value, cons
     if (reporter.error_count() > errors && !var->is_annotated && var->origin == Var::Origin::plain) {
       syntax::Diagnostic& made = instance.diagnostics.back();
       if (made.advice.empty())
-        made.advice = "it was " + show(of_var) + " before: take another name, or say `" + std::string(name) + ": " + show(of_var) + " | " +
-                      show(of_value) + " = ..` where it is made";
-      made.notes.push_back({context.source, var->declared, "here it became " + show(of_var)});
+        made.advice = "its type is " + show(of_var) + "; use a different name, or declare `" + std::string(name) + ": " + show(of_var) + " | " +
+                      show(of_value) + " = ..` at its first assignment";
+      made.notes.push_back({context.source, var->declared, "its type was inferred here as " + show(of_var)});
     }
     return poison(span);
   }
@@ -214,7 +214,7 @@ Expr* Inference::infer_assign(const Node& node) {
   if (!var) {
     infer(node[1]);
     if (checker.globals.count(target.text))
-      return error(target.span, "`" + std::string(target.text) + "` is a top-level name: a function reads it only",
+      return error(target.span, "`" + std::string(target.text) + "` is a top-level variable, which a function can read but not assign to",
                    "return the new value, and assign it at top level");
     return says_constant(target) ? poison(target.span) : unknown_name(target.text, target.span, "the name", names_in_scope());
   }
@@ -238,7 +238,7 @@ Expr* Inference::infer_assign(const Node& node) {
     const std::string what = "`" + var->name + "`";
     if (vars.resolve(value->type)->kind == TypeKind::float_) return coerce(value, var->type, node[1].span, what);
     const std::string right = reporter.source_text(target.span) + " //= " + reporter.source_text(node[1].span);
-    return error(node.span, what + ": expected Int, found Float", "`//` gives an Int: write `" + right + "`", {{node.span, right}});
+    return error(node.span, what + ": expected Int, found Float", "use `//` for integer division: write `" + right + "`", {{node.span, right}});
   }
   return assign_name(target.text, target.span, after, &node, nullptr);
 }
@@ -277,10 +277,10 @@ Expr* Inference::infer_multi_assign(const Node& node) {
   if (type->kind != TypeKind::never && type->kind != TypeKind::tuple) {
     const bool may_be_none = type->kind == TypeKind::union_ && is_subset(basic(TypeKind::none), type);
     error(value_node.span, "expected a tuple of " + std::to_string(count) + ", found " + show(type),
-          may_be_none ? "it may be None: give a default with `??`, or `match` it" : "assign to one name: `x = ..`");
+          may_be_none ? "the value may be None; supply a default with `??`, or use `match`" : "assign it to a single variable: `x = ..`");
     type = basic(TypeKind::never);
   } else if (type->kind == TypeKind::tuple && type->args.size() != count) {
-    error(node.span, std::to_string(count) + " names, and a tuple of " + std::to_string(type->args.size()) + ": " + show(type), "name each part, with `_` for those that do not matter");
+    error(node.span, std::to_string(count) + " names cannot unpack a tuple of " + std::to_string(type->args.size()) + ": " + show(type), "write one name for each element, and `_` for those that you do not need");
     type = basic(TypeKind::never);
   }
   std::uint32_t local = 0;

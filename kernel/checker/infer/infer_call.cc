@@ -35,7 +35,7 @@ std::vector<Arg> Inference::args_of(const Node& node, std::size_t first) {
       arg.name = each->text;
       each = each->kids[0];
     } else if (each->is(Kind::spread)) {
-      error(each->span, "`...` does not spread into arguments", "write the arguments out");
+      error(each->span, "`...` cannot be used in an argument list", "pass each argument separately");
       each = each->kids[0];
     }
     arg.node = each;
@@ -63,7 +63,7 @@ void Inference::warn_of_file_name(std::string_view word, const std::vector<Arg>&
   if (args.empty() || !args[0].value || args[0].value->op != Op::string || std::ranges::find(readers, word) == std::end(readers)) return;
   const std::string_view text = args[0].value->text;
   if (text.find_first_of(" \n,{[") != text.npos || std::ranges::none_of(endings, [&](std::string_view each) { return text.ends_with(each); })) return;
-  reporter.warn(args[0].span, "`" + std::string(word) + "` reads this text itself, not a file of that name",
+  reporter.warn(args[0].span, "`" + std::string(word) + "` parses this string itself, not the file with that name",
        "write `files(\"" + std::string(text) + "\") | " + std::string(word) + "`");
 }
 
@@ -96,7 +96,7 @@ Expr* Inference::call_name(std::string_view name, std::vector<Arg> args, const N
   if (type_def && type_def->decl && type_def->decl->is_sum) {
     std::string all;
     for (std::size_t i = 1; i < type_def->node->size(); ++i) all += (i > 1 ? ", " : "") + std::string((*type_def->node)[i].text) + "(..)";
-    return error(name_span, "`" + std::string(name) + "` is a type, and its values are made by others: " + all, "write one of them");
+    return error(name_span, "`" + std::string(name) + "` is a sum type; its values are created by its constructors: " + all, "call one of these constructors");
   }
   if (!known_function || callable.levels.size() > 0) {
     std::size_t count = 0;
@@ -114,7 +114,7 @@ Expr* Inference::call_name(std::string_view name, std::vector<Arg> args, const N
     const Type* type = vars.resolve(var ? fact_of(key_of(*var), vars.resolve(var->type)) : global->second.type);
     if (type->kind == TypeKind::any)
       return call_held(var ? read_known(*var, name_span) : read_global(global->first, global->second, name_span), std::move(args), node, name_span);
-    return error(name_span, "`" + std::string(name) + "` is " + show(type) + ": it cannot be called", "only functions and types can");
+    return error(name_span, "`" + std::string(name) + "` has type " + show(type) + " and cannot be called", "only functions and types can be called");
   }
   if (const auto found = context.module->constants.find(name); found != context.module->constants.end())
     return apply(constant(*context.module, found->second, name_span), std::move(args), node, name_span);
@@ -125,13 +125,13 @@ Expr* Inference::call_name(std::string_view name, std::vector<Arg> args, const N
   if (const Type* type = type_of_expr(*as_name))
     return apply(make(Op::type_const, unary_of(TypeKind::type_value, type), name_span), std::move(args), node, name_span);
   if (is_capability(name) || name == "PARENT")
-    return error(name_span, "`" + std::string(name) + "` is no function", "write `" + std::string(name) + ".f(..)`");
+    return error(name_span, "`" + std::string(name) + "` is not a function", "write `" + std::string(name) + ".f(..)`");
   if (name == "float" && args.size() == 1 && args[0].node) {
     const Type* from = vars.resolve(value_of(args[0])->type);
     if (from->kind == TypeKind::never) return poison(node.span);
-    return error_rewrite(name_span, "`float` is no function", name_span, from->kind == TypeKind::string ? "Float.parse" : "toFloat");
+    return error_rewrite(name_span, "`float` is not a function", name_span, from->kind == TypeKind::string ? "Float.parse" : "toFloat");
   }
-  if (checker.library.has(name) && !Library::is_open(name)) return error(name_span, "`" + std::string(name) + "` is a module", "write `" + std::string(name) + ".f(..)`");
+  if (checker.library.has(name) && !Library::is_open(name)) return error(name_span, "`" + std::string(name) + "` is a module, not a function", "write `" + std::string(name) + ".f(..)`");
   for (Arg& arg : args) value_of(arg);
   if (!args.empty() && vars.resolve(args[0].value->type)->kind == TypeKind::any)
     if (Expr* call = call_moment_method(*this, name, args, node, name_span)) return call;
@@ -180,7 +180,7 @@ Expr* Inference::call_qualified(const Qualifier& qualifier, std::string_view nam
     std::erase_if(names, [](const std::string& each) { return each[0] == '_' || (each[0] >= 'A' && each[0] <= 'Z'); });
     std::ranges::sort(names);
     constexpr std::size_t names_max = 12;
-    for (std::size_t i = 0; i < std::min(names.size(), names_max); ++i) advice += (i ? ", " : "it has ") + names[i];
+    for (std::size_t i = 0; i < std::min(names.size(), names_max); ++i) advice += (i ? ", " : "its functions include ") + names[i];
     if (names.size() > names_max) advice += ", ..";
   }
   return error(name_span, "`" + of_what + "` has no function `" + std::string(name) + "`", advice,
@@ -210,7 +210,7 @@ Expr* Inference::infer_method_call(const Node& node) {
   if (type->kind == TypeKind::never) return poison(node.span);
   if (type->kind == TypeKind::none) return object;
   if (type->kind != TypeKind::union_ || !is_subset(basic(TypeKind::none), type)) {
-    if (type->kind != TypeKind::any) reporter.warn(name_span, "`?.` after a value that is never None", "write `.`");
+    if (type->kind != TypeKind::any) reporter.warn(name_span, "unnecessary `?.`: this value is never None", "write `.`");
     return call_method(node.text, object, &node[0], std::move(args), node, name_span);
   }
   std::uint32_t local = 0;
@@ -286,7 +286,7 @@ Expr* Inference::call_method(std::string_view name, Expr* object, const Node* ob
   std::vector<syntax::Edit> edits;
   if (!near.empty()) edits.push_back({name_span, near});
   std::string advice = near.empty() ? std::string(advice_for_foreign(name)) : "did you mean `" + near + "`?";
-  if (index >= 0) advice = "its field `" + std::string(name) + "` is no function: write it without `()`";
+  if (index >= 0) advice = "its field `" + std::string(name) + "` is not a function: remove the `()`";
   return error(name_span, "no function `" + std::string(name) + "` is known for " + show(type), advice, edits);
 }
 

@@ -84,8 +84,8 @@ bool Inference::settle_functions(std::vector<Expr*>& values) {
     if (!is_template(mine)) continue;
     const Type* own = own_fn_type(*template_of(mine), value->span);
     if (!own || (fn_type && own != fn_type)) {
-      error(value->span, "which of several functions this is, is known only when it runs, and what they take is not said",
-            "write its type: `f: fn(Int) -> Int = ..`, or those of the parameters: `(x: Int) => ..`");
+      error(value->span, "cannot infer one type for these functions, and the choice between them is made at run time",
+            "declare the function type: `f: fn(Int) -> Int = ..`, or the parameter types: `(x: Int) => ..`");
       return false;
     }
     fn_type = own;
@@ -214,7 +214,7 @@ Expr* Inference::infer_map(const Node& node, const Type* expected) {
   const Type* type = key ? map_of(key, value) : nullptr;
   if (key && (vars.resolve(key)->kind == TypeKind::never || vars.resolve(value)->kind == TypeKind::never)) return poison(node.span);
   if (key && !vars.is_open(key) && !is_hashable(vars.runtime(key)))
-    return error(node.span, "a value of type " + show(key) + " cannot be the key of a map", "numbers, texts, tuples and records of them can");
+    return error(node.span, "a value of type " + show(key) + " cannot be used as a map key", "use numbers, strings, or tuples or records of these as keys");
   Expr* whole = nullptr;
   for (Expr* each : spreads) {
     const Type* of = known(each->type, each->span);
@@ -265,7 +265,7 @@ Expr* Inference::infer_record(const Node& node, const Type* expected) {
       }
       bool declared = type->kind == TypeKind::named && !type->decl->is_sum && !type->constructors.empty();
       if (type->kind != TypeKind::record && !declared)
-        return error(each->span, "`...` in a record takes a record, found " + show(type), "give the value a field: `name: ..`");
+        return error(each->span, "`...` in a record takes a record, found " + show(type), "give the value a field name: `name: ..`");
       if (node.kids[0] == each) update_of = type;
       std::uint32_t local = 0;
       before.push_back(copy_to_temp(base, local));
@@ -350,8 +350,8 @@ Expr* Inference::infer_record(const Node& node, const Type* expected) {
 
 Expr* Inference::infer_range(const Node& node) {
   const Type* integer = basic(TypeKind::int_);
-  if (!node[0] || !node[1]) return error(node.span, "a range needs both ends here", "write `0..n`");
-  Expr* from = infer_as(node[0], integer, "the beginning of a range");
+  if (!node[0] || !node[1]) return error(node.span, "this range needs both a start and an end", "write `0..n`");
+  Expr* from = infer_as(node[0], integer, "the start of a range");
   Expr* to = infer_as(node[1], integer, "the end of a range");
   if (node.number == 1) {
     if (is_int_literal(to) && to->integer < INT64_MAX)

@@ -89,9 +89,9 @@ Expr* Inference::infer_node(const Node& node, const Type* expected, bool wanted)
     case Kind::optional:
       if (const Type* type = type_of_expr(node)) return make(Op::type_const, unary_of(TypeKind::type_value, type), span);
       if (report_unknown_type(node)) return poison(span);
-      return error(span, "`?` after an expression makes a type optional, and this is no type",
-                   node[0].is(Kind::name) || node[0].is(Kind::member) ? "`help(" + reporter.source_text(node[0].span) + ")` tells what it is; `??` gives a default, `?.` goes on unless None"
-                                                                      : "`??` gives a default, `?.` goes on unless None");
+      return error(span, "a trailing `?` makes a type optional, but this expression is not a type",
+                   node[0].is(Kind::name) || node[0].is(Kind::member) ? "`help(" + reporter.source_text(node[0].span) + ")` shows its documentation; `??` supplies a default for None, and `?.` skips None"
+                                                                      : "use `??` to supply a default for None, or `?.` to skip None");
     case Kind::operator_name: {
       Template made;
   made.kind = Template::Kind::operator_;
@@ -131,7 +131,7 @@ Expr* Inference::infer_node(const Node& node, const Type* expected, bool wanted)
     case Kind::break_:
     case Kind::continue_: {
       bool leaves = node.is(Kind::break_);
-      if (breaks_.empty()) return error(span, leaves ? "`break` outside of a loop" : "`continue` outside of a loop", "it stands inside a `for` or `while`");
+      if (breaks_.empty()) return error(span, leaves ? "`break` outside of a loop" : "`continue` outside of a loop", "move it inside a `for` or `while` loop");
       if (leaves) breaks_.back() = true;
       Expr* expr = make(leaves ? Op::break_ : Op::continue_, basic(TypeKind::never), span);
       flow_.reachable = false;
@@ -146,7 +146,7 @@ Expr* Inference::infer_node(const Node& node, const Type* expected, bool wanted)
     case Kind::spawn: return infer_spawn(node);
     case Kind::move: return infer_move(node);
     case Kind::type_decl:
-      if (!is_cell_) return error(span, "a type is declared at top level only", "move it before the function");
+      if (!is_cell_) return error(span, "a type can only be declared at top level", "move it before the function");
       return none_const(span);
     case Kind::type_name:
     case Kind::type_optional:
@@ -157,7 +157,7 @@ Expr* Inference::infer_node(const Node& node, const Type* expected, bool wanted)
       return make(Op::type_const, unary_of(TypeKind::type_value, resolve_type(node, context, context.type_args)), span);
     default: break;
   }
-  return error(span, "this cannot stand here");
+  return error(span, "this is not allowed here");
 }
 
 Expr* Inference::infer_as(const Node& node, const Type* type, std::string_view what) {

@@ -45,7 +45,7 @@ Expr* Inference::infer_match(const Node& node, const Type* expected, bool wanted
       subject = part;
     }
     if (takes_all) {
-      reporter.warn(pattern.span, "this arm is never reached: one before it takes all", "delete it, or move it before that one");
+      reporter.warn(pattern.span, "this arm is unreachable: an earlier arm matches every value", "delete it, or move it before that arm");
       takes_all = false;
     }
     std::size_t wrong = reporter.error_count();
@@ -85,7 +85,7 @@ Expr* Inference::infer_match(const Node& node, const Type* expected, bool wanted
     pop_scope(scope);
   }
   flow_ = after;
-  if (arms.empty()) return error(node.span, "a `match` without arms");
+  if (arms.empty()) return error(node.span, "a `match` needs at least one arm");
   if (type->kind != TypeKind::never && reporter.error_count() == errors) PatternChecker(*this).check_exhaustive(node, type);
   const Type* result = basic(TypeKind::none);
   if (wanted) {

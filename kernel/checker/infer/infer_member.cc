@@ -49,7 +49,7 @@ Qualifier Inference::qualifier_of(const Node& node) {
 Expr* Inference::qualified(const Qualifier& qualifier, std::string_view name, const Node& node, Span name_span) {
   if (!qualifier.capability.empty() && !use_capability(qualifier.capability, node[0].span)) return poison(node.span);
   if (qualifier.is_parent)
-    return error(node.span, "PARENT has no field `" + std::string(name) + "`", "PARENT.send(x) and PARENT.recv() are its two ends");
+    return error(node.span, "PARENT has no field `" + std::string(name) + "`", "use `PARENT.send(x)` or `PARENT.recv()`");
   Module* module = qualifier.module;
   if (module) {
     auto constant_there = module->constants.find(name);
@@ -89,7 +89,7 @@ Expr* Inference::qualified(const Qualifier& qualifier, std::string_view name, co
     for (const auto& [each, def] : module->fns) constants.emplace_back(each);
   }
   if ((qualifier.capability == "fs" || qualifier.capability == "sys") && nearest(name, constants).empty())
-    return error(name_span, "`" + qualifier.capability + "." + std::string(name) + "` is called: it is no value of its own",
+    return error(name_span, "`" + qualifier.capability + "." + std::string(name) + "` can only be called, not used as a value",
                  "write `" + qualifier.capability + "." + std::string(name) + "(..)`");
   std::vector<std::string> names;
   std::string of = qualifier.type ? show(qualifier.type) : module ? module->name : qualifier.capability;
@@ -99,7 +99,7 @@ Expr* Inference::qualified(const Qualifier& qualifier, std::string_view name, co
     for (const auto& [each, def] : module->types) names.emplace_back(each);
   }
   std::string near = nearest(name, names);
-  return error(name_span, "`" + of + "` has no `" + std::string(name) + "`", near.empty() ? "" : "did you mean `" + near + "`?",
+  return error(name_span, "`" + of + "` has no member `" + std::string(name) + "`", near.empty() ? "" : "did you mean `" + near + "`?",
                near.empty() ? std::vector<syntax::Edit>{} : std::vector<syntax::Edit>{{name_span, near}});
 }
 
@@ -192,25 +192,25 @@ Expr* Inference::member_of(Expr* object, std::string_view name, const Node& node
     }
   } else if (type->kind == TypeKind::union_) {
     if (field_of_either(type, name)) return part_of_either(object, name, node.span);
-    std::string advice = "say what happens for each of its types: `match` with arms `x: Type => ..`";
+    std::string advice = "use `match` with arms such as `x: Type => ..` to handle each of its possible types";
     if (is_subset(basic(TypeKind::none), type)) {
       Span dot{name_span.begin - 1, name_span.begin};
       bool plain = name_span.begin > 0 && reporter.source_text(dot) == ".";
-      return error(name_span, "`" + std::string(name) + "` is asked of a value that may be None: it is " + show(type), "write `?." + std::string(name) + "`, or test it: `if .. != None:`",
+      return error(name_span, "`" + std::string(name) + "` cannot be accessed on a value that may be None: its type is " + show(type), "write `?." + std::string(name) + "`, or test the value first: `if .. != None:`",
                    plain ? std::vector<syntax::Edit>{{dot, "?."}} : std::vector<syntax::Edit>{});
     }
-    return error(name_span, "`" + std::string(name) + "` is asked of a value that is " + show(type), advice);
+    return error(name_span, "`" + std::string(name) + "` cannot be accessed on a value of type " + show(type), advice);
   }
   // A function without arguments, written as if it were a field.
   std::vector<Arg> args(1);
   args[0].value = object;
   Callable callable = functions_named(name, context, nullptr, args);
   std::string message = "a value of type " + show(type) + " has no field `" + std::string(name) + "`";
-  if (name == "headers" && show(type) == "http.Response") return error(name_span, message, "what `http.get(url)` gives has them");
+  if (name == "headers" && show(type) == "http.Response") return error(name_span, message, "the headers are in the result of `http.get(url)`");
   if (std::string old = about_old_type(type); !old.empty()) return error(name_span, message, std::move(old));
   if (!callable.empty()) {
     std::string text(name);
-    return error(name_span, message, "to call the function write `." + text + "()`", {{name_span, text + "()"}});
+    return error(name_span, message, "to call the function, write `." + text + "()`", {{name_span, text + "()"}});
   }
   std::string near = nearest(name, names);
   if (near.empty()) {
@@ -226,9 +226,9 @@ Expr* Inference::member_of(Expr* object, std::string_view name, const Node& node
   }
   if (near.empty() && type->kind == TypeKind::map && vars.resolve(type->args[0])->kind == TypeKind::string && object->span.begin < object->span.end && object->span.end + 1 == name_span.begin) {
     const std::string key = "[\"" + std::string(name) + "\"]";
-    return error(name_span, message, "a map's values are taken by their keys: write `" + key + "`", {{{object->span.end, name_span.end}, key}});
+    return error(name_span, message, "look up a value in a map by its key: write `" + key + "`", {{{object->span.end, name_span.end}, key}});
   }
-  return error(name_span, message, near.empty() ? "only records, and values of declared types, have fields" : "did you mean `" + near + "`?",
+  return error(name_span, message, near.empty() ? "only records and values of declared types have fields" : "did you mean `" + near + "`?",
                near.empty() ? std::vector<syntax::Edit>{} : std::vector<syntax::Edit>{{name_span, near}});
 }
 
@@ -241,7 +241,7 @@ Expr* Inference::infer_safe(const Node& node) {
   if (type->kind == TypeKind::any) return any_word("any.fieldUnlessNone", type, node.span, {object, string_const(node.text, name_span)});
   if (type->kind == TypeKind::none) return object;
   if (!is_subset(basic(TypeKind::none), type)) {
-    reporter.warn(name_span, "`?.` after a value that is never None", "write `.`");
+    reporter.warn(name_span, "unnecessary `?.`: this value is never None", "write `.`");
     return member_of(object, node.text, node, name_span);
   }
   std::uint32_t local = 0;
@@ -292,8 +292,8 @@ Expr* Inference::infer_index(const Node& node) {
         Expr* index = infer(node[i]);
         if (!is_int_literal(index) || index->integer < -static_cast<std::int64_t>(type->args.size()) ||
             index->integer >= static_cast<std::int64_t>(type->args.size()))
-          return error(at, "a tuple of " + std::to_string(type->args.size()) + " is indexed by a literal that it holds",
-                       "take it apart: `a, b = ..`");
+          return error(at, "a tuple of " + std::to_string(type->args.size()) + " elements can only be indexed by an integer literal that is in range",
+                       "unpack it instead: `a, b = ..`");
         std::int64_t place = index->integer < 0 ? index->integer + static_cast<std::int64_t>(type->args.size()) : index->integer;
         value = make(Op::field, type->args[static_cast<std::size_t>(place)], node.span, {value});
         value->index = static_cast<std::uint32_t>(place);
@@ -312,15 +312,15 @@ Expr* Inference::infer_index(const Node& node) {
       default:
         infer(node[i]);
         if (is_template(type) && node[0].is(Kind::name))
-          return error_rewrite(node[0].span, "a function has no elements: its arguments stand in round brackets", node.span,
+          return error_rewrite(node[0].span, "a function cannot be indexed; call it with parentheses", node.span,
                                std::string(node[0].text) + "([" + reporter.source_text({node[1].span.begin, node.kids.back()->span.end}) + "])");
         if (type->kind == TypeKind::record)
-          return error(node[0].span, "the fields of a record have names that are written out, and no keys that are looked up: this is " + show(type),
-                       "take a map, which has square brackets: `[\"" + std::string(type->names.empty() ? "key" : type->names[0]) + "\": ..]`");
-        return error(node[0].span, "a value of type " + show(type) + " has no elements",
-                     type->kind == TypeKind::union_    ? "say what happens for each of its types with `match`"
-                     : type->kind == TypeKind::stream ? "a stream is read once, from its beginning: `list(..)` keeps its items"
-                                                      : "a List, Map, String, Bytes, tuple or record has");
+          return error(node[0].span, "a record cannot be indexed by a key; this value has type " + show(type),
+                       "to look up keys, use a map, which is written in square brackets: `[\"" + std::string(type->names.empty() ? "key" : type->names[0]) + "\": ..]`");
+        return error(node[0].span, "a value of type " + show(type) + " cannot be indexed",
+                     type->kind == TypeKind::union_    ? "use `match` to handle each of its possible types"
+                     : type->kind == TypeKind::stream ? "a stream can only be read once, in order; use `list(..)` to collect its items"
+                                                      : "the types that can be indexed include List, Map, String, Bytes and tuples");
     }
   }
   return value;
@@ -335,20 +335,20 @@ Expr* Inference::infer_slice(const Node& node) {
     // Which of those it is, is seen when it runs.
     std::vector<Arg> args(node[2] ? 3 : 2);
     args[0].value = object;
-    args[1].value = node[1] ? infer_as(node[1], integer, "where the slice begins") : int_const(0, node.span);
-    if (node[2]) args[2].value = infer_as(node[2], integer, "where the slice ends");
+    args[1].value = node[1] ? infer_as(node[1], integer, "the start of the slice") : int_const(0, node.span);
+    if (node[2]) args[2].value = infer_as(node[2], integer, "the end of the slice");
     if (node[2] && node.number == 1) args[2].value = prim(Prim::int_add, integer, node.span, {args[2].value, int_const(1, node.span)});
     return call_overloads(functions_named("slice", context, checker.library.find("any"), args), args, node, node.span);
   }
   if (type->kind != TypeKind::list && type->kind != TypeKind::string && type->kind != TypeKind::bytes)
-    return error(node[0].span, "a value of type " + show(type) + " cannot be sliced", "a List, String or Bytes can");
+    return error(node[0].span, "a value of type " + show(type) + " cannot be sliced", "only a List, String or Bytes can be sliced");
   std::uint32_t local = 0;
   Expr* keep = copy_to_temp(object, local);
   auto whole = [&] { return read_local(local, type, node.span); };
-  Expr* from = node[1] ? infer_as(node[1], integer, "where the slice begins") : int_const(0, node.span);
+  Expr* from = node[1] ? infer_as(node[1], integer, "the start of the slice") : int_const(0, node.span);
   Expr* to = nullptr;
   if (node[2]) {
-    to = infer_as(node[2], integer, "where the slice ends");
+    to = infer_as(node[2], integer, "the end of the slice");
     if (node.number == 1) to = is_int_literal(to) ? int_const(to->integer + 1, to->span) : prim(Prim::int_add, integer, node.span, {to, int_const(1, node.span)});
   } else if (type->kind == TypeKind::list) {
     to = make(Op::list_len, integer, node.span, {whole()});

@@ -51,7 +51,7 @@ Expr* Inference::infer_name(const Node& node) {
     if (const Type* type = type_of_expr(node)) return make(Op::type_const, unary_of(TypeKind::type_value, type), span);
   }
   if (name == "PARENT")
-    return error(span, "PARENT is no value of its own", "PARENT.send(x) and PARENT.recv() are its two ends");
+    return error(span, "PARENT cannot be used as a value", "use `PARENT.send(x)` or `PARENT.recv()`");
   if (name == "stdin") {
     if (!use_capability(name, span)) return poison(span);
     return host("stdin", unary_of(TypeKind::stream, basic(TypeKind::string)), span, {});
@@ -147,8 +147,8 @@ Expr* Inference::infer_lambda(const Node& node, const Node* made_for) {
   for (Capture& capture : made.captures) {
     // A captured list whose elements are not known yet cannot be part of what the lambda is.
     if (!vars.is_open(capture.type)) continue;
-    unknown_.push_back({node.span, "the element type of `" + capture.name + "` is not known where this function takes it",
-                        "write its type: `" + capture.name + ": List[Int] = []`"});
+    unknown_.push_back({node.span, "cannot infer the element type of `" + capture.name + "`, which this function captures",
+                        "declare its type: `" + capture.name + ": List[Int] = []`"});
     capture.type = basic(TypeKind::never);
   }
   std::erase_if(made.captures, [](const Capture& capture) { return capture.type->kind == TypeKind::never; });
@@ -167,7 +167,7 @@ Expr* Inference::infer_lambda(const Node& node, const Node* made_for) {
 
 Expr* Inference::infer_move(const Node& node) {
   const Node& operand = node[0];
-  if (!operand.is(Kind::name)) return error(operand.span, "`move` hands off a name", "delete `move`: what has no name is handed off by itself", {{node.span, reporter.source_text(operand.span)}});
+  if (!operand.is(Kind::name)) return error(operand.span, "`move` can only be applied to a variable", "delete `move`: a temporary value is moved automatically", {{node.span, reporter.source_text(operand.span)}});
   Var* var = lookup(operand.text);
   Expr* value = infer(operand);
   if (!var) return value;

@@ -45,7 +45,7 @@ Expr* Inference::infer_select(const Node& node, const Type* expected, bool wante
       const Type* type = known(channel->type, operation->span);
       const Type* item = basic(TypeKind::never);
       if (type->kind == TypeKind::receiver) item = type->args[0];
-      else if (type->kind != TypeKind::never) error((*operation)[0].span, "`recv` in a select is asked of a Receiver, found " + show(type), "it is the second of the two that `chan` and `spawn` give");
+      else if (type->kind != TypeKind::never) error((*operation)[0].span, "`recv` in a `select` requires a Receiver, found " + show(type), "the Receiver is the second value that `chan` and `spawn` return");
       arm.arm.channel = channel;
       if (pattern) {
         std::uint32_t local = fresh_local(item);
@@ -67,14 +67,14 @@ Expr* Inference::infer_select(const Node& node, const Type* expected, bool wante
         channel = infer((*operation)[0]);
         const Type* type = known(channel->type, operation->span);
         value = infer((*operation)[1], type->kind == TypeKind::sender ? type->args[0] : nullptr);
-        if (type->kind == TypeKind::sender) value = coerce(value, type->args[0], (*operation)[1].span, "what is sent");
-        else if (type->kind != TypeKind::never) error((*operation)[0].span, "`send` in a select is asked of a Sender, found " + show(type), "it is the first of the two that `chan` and `spawn` give");
+        if (type->kind == TypeKind::sender) value = coerce(value, type->args[0], (*operation)[1].span, "the value to send");
+        else if (type->kind != TypeKind::never) error((*operation)[0].span, "`send` in a `select` requires a Sender, found " + show(type), "the Sender is the first value that `chan` and `spawn` return");
         check_sent(*this, value->type, (*operation)[1].span);
       }
       arm.arm.channel = channel;
       arm.arm.value = value;
     } else {
-      error(operation->span, "an arm of `select` receives, sends or waits", "write `x = r.recv() => ..`, `s.send(v) => ..` or `after 5s => ..`");
+      error(operation->span, "an arm of `select` must be a receive, a send or a timeout", "write `x = r.recv() => ..`, `s.send(v) => ..` or `after 5s => ..`");
       pop_scope(scope);
       continue;
     }

@@ -45,8 +45,8 @@ Expr* Inference::infer_block(const Node& node, const Type* expected, bool wanted
       std::string_view word = statement.is(Kind::return_) ? "return" : statement.is(Kind::raise) ? "raise" : statement.is(Kind::break_) ? "break" : "continue";
       Span span = node[i + 1].span;
       std::string jump = reporter.source_text(statement.span);
-      error(span, "nothing after `" + std::string(word) + "` in its block is ever run",
-            jump.size() < 40 ? "end the block before it, or put it in brackets: `(if ..: " + jump + ")`" : "delete it");
+      error(span, "the code after `" + std::string(word) + "` in this block is unreachable",
+            jump.size() < 40 ? "end the block before this code, or use parentheses: `(if ..: " + jump + ")`" : "delete it");
       break;
     }
   }
@@ -178,21 +178,21 @@ Expr* Inference::loop_over(const Node& iterable, const Node* pattern, Span span,
       break;
     default: {
       if (type->kind != TypeKind::never) {
-        std::string advice = "it goes through a List, Map, Set, Range, String, Stream or Receiver";
+        std::string advice = "`for` iterates over a List, Map, Set, Range, String, Stream or Receiver";
         std::string text = reporter.source_text(iterable.span);
         std::vector<syntax::Edit> edits;
         if (type->kind == TypeKind::string) {
-          advice = "for its characters write `chars(" + text + ")`, for its lines `lines(" + text + ")`";
+          advice = "to iterate over its characters, write `chars(" + text + ")`; for its lines, write `lines(" + text + ")`";
           edits.push_back({iterable.span, "chars(" + text + ")"});
         }
         if (type->kind == TypeKind::int_) {
-          advice = "for the numbers below it write `0.." + text + "`";
+          advice = "to iterate over the numbers below it, write `0.." + text + "`";
           edits.push_back({iterable.span, "0.." + text});
         }
         if (type->kind == TypeKind::record)
-          advice = "a record has fields; what has keys to go through is a map, in square brackets: `[\"" + std::string(type->names.empty() ? "key" : type->names[0]) + "\": ..]`";
-        if (type->kind == TypeKind::union_) advice = is_subset(basic(TypeKind::none), type) ? "give a default with `??`" : "`match` its types first";
-        error(iterable.span, "a `for` cannot go through " + show(type), advice, edits);
+          advice = "to iterate over keys, use a map instead of a record; a map is written in square brackets: `[\"" + std::string(type->names.empty() ? "key" : type->names[0]) + "\": ..]`";
+        if (type->kind == TypeKind::union_) advice = is_subset(basic(TypeKind::none), type) ? "supply a default with `??`" : "use `match` to narrow its type first";
+        error(iterable.span, "`for` cannot iterate over " + show(type), advice, edits);
       }
       const Type* never = basic(TypeKind::never);
       PatternChecker(*this).bind_irrefutable(*pattern, {never, [this, span] { return poison(span); }});
@@ -219,9 +219,9 @@ void Inference::check_moved_again(const Flow& before) {
     bool new_here = at >= before.assigned.size() || !before.assigned[at];
     if (new_here || at >= flow_.moved.size() || !flow_.moved[at] || (at < before.moved.size() && before.moved[at])) continue;
     bool is_stream = vars.resolve(var.type)->kind == TypeKind::stream;
-    error(var.moved_at, is_stream ? "the stream `" + var.name + "` is used in each turn of the loop, and a stream is used once"
-                                  : "`" + var.name + "` is handed off in each turn of the loop, and it is there for the first only",
-          is_stream ? "keep what comes from it before the loop: `xs = list(" + var.name + ")`" : "delete `move`: the value is then copied",
+    error(var.moved_at, is_stream ? "the stream `" + var.name + "` is used in every iteration of the loop, but a stream can only be used once"
+                                  : "`" + var.name + "` is moved in every iteration of the loop, but it has no value after the first",
+          is_stream ? "collect its items before the loop: `xs = list(" + var.name + ")`" : "delete `move` to copy the value instead",
           is_stream ? std::vector<syntax::Edit>{} : std::vector<syntax::Edit>{{var.moved_at, var.name}});
   }
 }
@@ -273,7 +273,7 @@ Expr* Inference::infer_try(const Node& node, const Type* expected, bool wanted) 
   const Node& last = *node.kids.back();
   const Type* any = basic(TypeKind::any);
   Expr* whole = body;
-  if (catches == 0 && !last) return error(node.span, "`try` without `catch` or `finally` catches nothing", "write `catch e: ..` after it");
+  if (catches == 0 && !last) return error(node.span, "`try` needs a `catch` or a `finally`", "write `catch e: ..` after it");
   if (catches > 0) {
     std::uint32_t local = fresh_local(any);
     struct Handler {
@@ -284,7 +284,7 @@ Expr* Inference::infer_try(const Node& node, const Type* expected, bool wanted) 
     bool catches_all = false;
     for (std::size_t i = 0; i < catches; ++i) {
       const Node& each = node[i + 1];
-      if (catches_all) error(each.span, "this `catch` is never reached: one before it catches all", "move it before that one");
+      if (catches_all) error(each.span, "this `catch` is unreachable: an earlier one catches every error", "move it before that one");
       flow_ = before;
       caught_local_ = local;
       std::size_t scope = push_scope();
@@ -352,7 +352,7 @@ Expr* Inference::infer_try(const Node& node, const Type* expected, bool wanted) 
 
 Expr* Inference::infer_return(const Node& node) {
   Expr* value = node[0] ? infer(node[0], declared_result_) : none_const(node.span);
-  if (is_cell_ && lambda_depth_ == 0) return error(node.span, "`return` outside of a function", "the last expression is the value");
+  if (is_cell_ && lambda_depth_ == 0) return error(node.span, "`return` outside of a function", "delete `return`: the value of the last expression is the result");
   if (declared_result_ && declared_result_->kind != TypeKind::never && node[0]) {
     value = coerce(value, declared_result_, node[0].span, "the result");
   }
@@ -366,8 +366,8 @@ Expr* Inference::infer_raise(const Node& node) {
   const Type* any = basic(TypeKind::any);
   Expr* value = nullptr;
   if (!node[0]) {
-    if (caught_local_ == UINT32_MAX) return error(node.span, "`raise` alone raises again what a `catch` caught, and there is none around",
-                                                  "name the error: `raise errors.ValueError(\"..\")`");
+    if (caught_local_ == UINT32_MAX) return error(node.span, "`raise` without a value can only be used inside a `catch`",
+                                                  "specify the error to raise: `raise errors.ValueError(\"..\")`");
     value = read_local(caught_local_, any, node.span);
   } else {
     value = infer(node[0]);
@@ -377,9 +377,9 @@ Expr* Inference::infer_raise(const Node& node) {
       return value;
     }
     if (type->kind == TypeKind::string)
-      return error_rewrite(node[0].span, "a String is no error: an error has a type", node[0].span, "errors.ValueError(" + reporter.source_text(node[0].span) + ")");
+      return error_rewrite(node[0].span, "a String cannot be raised; wrap it in an error type", node[0].span, "errors.ValueError(" + reporter.source_text(node[0].span) + ")");
     if (type->kind != TypeKind::named && type->kind != TypeKind::any && type->kind != TypeKind::union_)
-      return error(node[0].span, "a value of type " + show(type) + " is no error", "raise a value of a declared type, like `errors.ValueError(\"..\")`");
+      return error(node[0].span, "a value of type " + show(type) + " cannot be raised", "raise a value of a declared type, like `errors.ValueError(\"..\")`");
     value = coerce(value, any, node[0].span);
   }
   flow_.reachable = false;
@@ -416,7 +416,7 @@ Expr* Inference::infer_assert(const Node& node) {
     }
     test = binary(asked.text, sides[0], sides[1], asked, asked.span);
     const Type* type = vars.resolve(test->type);
-    if (type->kind != TypeKind::boolean) test = coerce(test, basic(TypeKind::boolean), asked.span, "what is asserted");
+    if (type->kind != TypeKind::boolean) test = coerce(test, basic(TypeKind::boolean), asked.span, "the asserted condition");
   } else {
     test = condition(asked);
   }
@@ -492,8 +492,8 @@ Expr* Inference::infer_nested_fns(const std::vector<const Node*>& nodes) {
   std::vector<Expr*> parts;
   for (const Capture& capture : taken) {
     if (vars.is_open(capture.type)) {
-      unknown_.push_back({first.span, "the element type of `" + capture.name + "` is not known where `" + own_name + "` takes it",
-                          "write its type: `" + capture.name + ": List[Int] = []`"});
+      unknown_.push_back({first.span, "cannot infer the element type of `" + capture.name + "`, which `" + own_name + "` captures",
+                          "declare its type: `" + capture.name + ": List[Int] = []`"});
       continue;
     }
     Var* var = lookup(capture.name);
@@ -514,7 +514,7 @@ Expr* Inference::infer_command(const Node& node) {
   if (node.text == "forget") return infer_forget(node);
   if (node.text == "undo")                       // Program::check has done it
     return checker.environment.at_prompt && is_cell_ && context.root->size() == 1 && context.root->kids[0] == &node && node.size() == 0
-               ? none_const(node.span) : error(node.span, "`:undo` is a cell by itself", "type it alone, at a prompt");
+               ? none_const(node.span) : error(node.span, "`:undo` must be the only statement in its cell", "type it on its own at a prompt");
   Qualifier qualifier;
   qualifier.module = checker.library.find("shell");
   Span name_span{node.span.begin + 1, std::min<std::uint32_t>(node.span.end, node.span.begin + 1 + static_cast<std::uint32_t>(node.text.size()))};

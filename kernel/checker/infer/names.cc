@@ -94,15 +94,15 @@ Flow Inference::join_flow(const Flow& a, const Flow& b) const {
 
 Expr* Inference::read_var(Var& var, Span span) {
   if (!is_assigned(var) && var.origin == Var::Origin::parameter)
-    return error(span, "this default reads `" + var.name + "`, which has no value yet", "a default reads the parameters before it only: move `" + var.name + "` before it");
+    return error(span, "this default reads `" + var.name + "`, which has no value yet", "a default can only read earlier parameters: move `" + var.name + "` before this one");
   if (!is_assigned(var))
     return error(span, "`" + var.name + "` may have no value here",
-                 "it is set only where a branch or loop was taken: give it a value before");
+                 "it is only assigned inside a branch or loop; give it a value before that");
   if (vars.resolve(var.type)->kind == TypeKind::never) return poison(span);   // what would have set it does not return, or is wrong
   if (var.number < flow_.moved.size() && flow_.moved[var.number] && vars.resolve(var.type)->kind == TypeKind::stream)
-    return error(span, "the stream `" + var.name + "` was used before, and a stream is used once", "keep what comes from it: `xs = list(" + var.name + ")`");
+    return error(span, "the stream `" + var.name + "` has already been used, and a stream can only be used once", "collect its items in a list first: `xs = list(" + var.name + ")`");
   if (var.number < flow_.moved.size() && flow_.moved[var.number])
-    return error(span, "`" + var.name + "` was handed off by `move` before", "delete that `move`, or give the name a new value",
+    return error(span, "`" + var.name + "` cannot be used after it was moved", "delete that `move`, or assign a new value to the variable",
                  {{var.moved_at, var.name}});
   var.reads.push_back(span.begin);
   if (vars.resolve(var.type)->kind == TypeKind::stream) {

@@ -69,7 +69,7 @@ Expr* Inference::condition(const Node& node) {
   else if (type->kind == TypeKind::string) compared = text + " != \"\"";
   else if (type->kind == TypeKind::list || type->kind == TypeKind::map) compared = "count(" + text + ") > 0";
   else if (type->kind == TypeKind::union_) compared = text + " != None";
-  std::string message = "a condition is a Bool, found " + show(type);
+  std::string message = "a condition must be a Bool, found " + show(type);
   if (compared.empty()) return error(node.span, message, "write a comparison");
   return error_rewrite(node.span, message, node.span, compared);
 }
@@ -222,27 +222,27 @@ Expr* Inference::binary(std::string_view op, Expr* left, Expr* right, const Node
     return wrapped;
   };
   if ((a == integer && b == real) || (a == real && b == integer)) {
-    advice = "it wraps Ints around: write `" + instead(a == real ? left : right, "round(", ")") + "`";
+    advice = "wrapping arithmetic requires two Ints: write `" + instead(a == real ? left : right, "round(", ")") + "`";
   } else if (op == "+" && (a->kind == TypeKind::string || b->kind == TypeKind::string) && a->kind != TypeKind::union_ && b->kind != TypeKind::union_) {
-    advice = "to put it into a text write `" + instead(a->kind == TypeKind::string ? right : left, "\"\\(", ")\"") + "`";
+    advice = "to insert the value into a string, write `" + instead(a->kind == TypeKind::string ? right : left, "\"\\(", ")\"") + "`";
   } else if (is_set(a) && is_set(b)) {
-    advice = "sets have words: `union(a, b)`, `intersect(a, b)`, `minus(a, b)`";
+    advice = "for sets, use the functions `union(a, b)`, `intersect(a, b)` and `minus(a, b)`";
   } else if (a == optional_of(integer) || b == optional_of(integer)) {
-    advice = "say what counts where it is None: `(" + reporter.source_text((a == optional_of(integer) ? left : right)->span) + " ?? 0)`";
+    advice = "supply a default for None: `(" + reporter.source_text((a == optional_of(integer) ? left : right)->span) + " ?? 0)`";
   } else if (a->kind == TypeKind::union_ || b->kind == TypeKind::union_) {
-    advice = "say what happens for each of its types with `match`, or give a default with `??`";
+    advice = "use `match` to handle each of its possible types, or supply a default with `??`";
   } else if (op == "*" && a->kind == TypeKind::string && b == integer) {
     const std::string repeated = "repeat(" + reporter.source_text(left->span) + ", " + reporter.source_text(right->span) + ")";
     advice = "write `" + repeated + "`";
     edits.push_back({span, repeated});
   } else if (op == "*" && a->kind == TypeKind::list && b == integer) {
     const std::string item = reporter.source_text(left->span), each = item.size() > 2 && item[0] == '[' ? item.substr(1, item.size() - 2) : "x";
-    advice = "a list of copies is `[" + each + " for _ in 0.." + reporter.source_text(right->span) + "]`";
+    advice = "to repeat an element, write `[" + each + " for _ in 0.." + reporter.source_text(right->span) + "]`";
     if (each != "x" && each.find(',') == std::string::npos) edits.push_back({span, "[" + each + " for _ in 0.." + reporter.source_text(right->span) + "]"});
   } else if (op == "+" && a->kind == TypeKind::list) {
-    advice = "two lists are joined: write `" + instead(right, "[", "]") + "`";
+    advice = "only two lists can be concatenated: write `" + instead(right, "[", "]") + "`";
   } else if (op == "%" && a->kind == TypeKind::string) {
-    advice = "a text takes values where they stand: `\"a \\(x)\"`";
+    advice = "use string interpolation: `\"a \\(x)\"`";
   } else {
     advice = "define it: `fn " + std::string(op) + "(a: " + show(a) + ", b: " + show(b) + "): ..`";
   }
@@ -262,11 +262,11 @@ Expr* Inference::field_fn_operand(std::string_view op, Expr* left, Expr* right, 
     const Type* type = vars.resolve(side->type);
     return (is_template(type) && template_of(type)->kind == Template::Kind::field_fn ? "x" : "") + reporter.source_text(side->span);
   };
-  const std::string what = "`.name` alone is a function, and takes no operators", right_one = "x => " + of_x(left) + " " + std::string(op) + " " + of_x(right);
+  const std::string what = "`.name` on its own is a function and cannot be used with an operator", right_one = "x => " + of_x(left) + " " + std::string(op) + " " + of_x(right);
   // Beside `and .other == 2` it is a part of what one function has to say.
   const std::string before = reporter.source_text({span.begin - std::min(span.begin, 4u), span.begin}), after = reporter.source_text({span.end, span.end + 5});
   if (before.ends_with("and ") || before.ends_with("or ") || after.starts_with(" and ") || after.starts_with(" or "))
-    return error(span, what, "one function says the whole condition: `" + right_one + " and ..`");
+    return error(span, what, "write the whole condition as one lambda: `" + right_one + " and ..`");
   return error_rewrite(span, what, span, right_one);
 }
 
@@ -326,8 +326,8 @@ Expr* Inference::compare(std::string_view op, Expr* left, Expr* right, const Nod
   if (!callable.empty()) return call_overloads(callable, args, node, span);
   if (Expr* said = field_fn_operand(op, left, right, span)) return said;
   std::string advice;
-  if (a->kind == TypeKind::union_ || b->kind == TypeKind::union_) advice = "give a default with `??`, or `match` its types";
-  std::string what = "`" + std::string(op) + "` does not compare " + show(a) + " with " + show(b);
+  if (a->kind == TypeKind::union_ || b->kind == TypeKind::union_) advice = "supply a default with `??`, or use `match` to narrow its type";
+  std::string what = "`" + std::string(op) + "` cannot compare " + show(a) + " with " + show(b);
   if (advice.empty()) advice = "define it: `fn " + std::string(op) + "(a: " + show(a) + ", b: " + show(b) + ") -> Bool: ..`";
   return error(span, what, advice);
 }
@@ -384,7 +384,7 @@ Expr* Inference::equality(bool equal, Expr* left, Expr* right, Span span) {
     }
   }
   a = vars.resolve(left->type);
-  if (is_template(a) || a->kind == TypeKind::fn) return error(span, "functions cannot be compared", "compare what they give");
+  if (is_template(a) || a->kind == TypeKind::fn) return error(span, "functions cannot be compared", "compare their results instead");
   switch (a->kind) {
     case TypeKind::int_:
     case TypeKind::duration:
@@ -434,7 +434,7 @@ Expr* Inference::infer_coalesce(const Node& node) {
   bool is_any = type->kind == TypeKind::any;
   if (type->kind == TypeKind::none) return block_of({left, infer(node[1])}, node.span);
   if (!is_any && (type->kind != TypeKind::union_ || !is_subset(basic(TypeKind::none), type))) {
-    reporter.warn(node.span, "`??` after a value that is never None");
+    reporter.warn(node.span, "unnecessary `??`: this value is never None");
     infer(node[1]);
     return left;
   }
@@ -476,7 +476,7 @@ Expr* Inference::contains(Expr* item, Expr* container, Span span) {
     case TypeKind::never: return block_of({item, container, poison(span)}, span);
     case TypeKind::list:
       // `contains` looks from the container: the item was read first, in the order of the text.
-      return native("contains.list", boolean, span, {container, coerce(item, type->args[0], item->span, "what is looked for")});
+      return native("contains.list", boolean, span, {container, coerce(item, type->args[0], item->span, "the left operand of `in`")});
     case TypeKind::map:
       return native("contains.map", boolean, span, {container, coerce(item, type->args[0], item->span, "the key")});
     case TypeKind::range:
@@ -489,7 +489,7 @@ Expr* Inference::contains(Expr* item, Expr* container, Span span) {
     }
     default: break;
   }
-  return error(span, "`in` looks into a List, Map, Range or String, found " + show(type), "to compare two values write `==`");
+  return error(span, "`in` requires a List, Map, Range or String on its right, found " + show(type), "to compare two values, write `==`");
 }
 
 }  // namespace m31::types

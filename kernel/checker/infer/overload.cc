@@ -291,8 +291,8 @@ Expr* Inference::call_overloads(const Callable& callable, std::vector<Arg>& args
       auto defaults = [](const Match& each) { return std::count(each.arg_of_param.begin(), each.arg_of_param.end(), -1); };
       if (defaults(fits[0]) == defaults(fits[1])) {
         if (has_any) return any_call(callable, args, node, name_span);
-        return error(name_span, "two functions named `" + std::string(callable.name) + "` fit equally well",
-                     describe(*fits[0].def) + " and " + describe(*fits[1].def) + ": give a parameter of one a type");
+        return error(name_span, "this call is ambiguous: two functions named `" + std::string(callable.name) + "` match equally well",
+                     describe(*fits[0].def) + " and " + describe(*fits[1].def) + " both match; declare a parameter type in one of them");
       }
       if (defaults(fits[1]) < defaults(fits[0])) std::swap(fits[0], fits[1]);
       if (!fits[0].def->host.empty()) fits.resize(1);      // `http.req(x)` is the plain one, also where x is an Any
@@ -318,8 +318,8 @@ Expr* Inference::call_overloads(const Callable& callable, std::vector<Arg>& args
     bool empty = (type->kind == TypeKind::list || type->kind == TypeKind::map) && type->args.back()->kind == TypeKind::never;
     if (!empty || !arg.node || !arg.node->is(Kind::name)) continue;
     std::string name(arg.node->text);
-    return error(arg.span, "`" + name + "` was made empty, and nothing there told of what",
-                 "write its type where it is made: `" + name + (type->kind == TypeKind::list ? ": List[Int] = []`" : ": Map[String, Int] = [:]`"));
+    return error(arg.span, "`" + name + "` was created empty, and its element type cannot be inferred",
+                 "declare its type where it is created: `" + name + (type->kind == TypeKind::list ? ": List[Int] = []`" : ": Map[String, Int] = [:]`"));
   }
 
   if (Expr* said = habit_of_others(callable.name, args, node, name_span)) return said;
@@ -333,7 +333,7 @@ Expr* Inference::call_overloads(const Callable& callable, std::vector<Arg>& args
 
   for (const Arg& arg : args)
     if (std::string old = about_old_type(arg.value->type); !old.empty())
-      return error(name_span, "`" + std::string(callable.name) + "` does not take " + show(arg.value->type) + " as it was declared before", std::move(old));
+      return error(name_span, "`" + std::string(callable.name) + "` does not accept a value of the old definition of " + show(arg.value->type), std::move(old));
 
   // Nothing fits: say why, where there is one, else what there is.
   std::string types;
@@ -357,8 +357,8 @@ Expr* Inference::call_overloads(const Callable& callable, std::vector<Arg>& args
     if (std::ranges::find(names, arg.name) != names.end()) continue;
     const std::string near = known_name_like(arg.name, names);
     const Span at = reporter.name_before(arg.span, arg.name);
-    std::string advice = near.empty() ? "it has" : "did you mean `" + near + "`?";
-    if (near.empty() && nearest_def) advice = "it is " + describe(*nearest_def);
+    std::string advice = near.empty() ? "its parameters are" : "did you mean `" + near + "`?";
+    if (near.empty() && nearest_def) advice = "its signature is " + describe(*nearest_def);
     else if (near.empty())
       for (std::size_t i = 0; i < names.size(); ++i) advice += (i ? ", `" : " `") + names[i] + "`";
     return error(at, "`" + std::string(callable.name) + "` has no parameter `" + std::string(arg.name) + "`", advice,
@@ -385,8 +385,8 @@ Expr* Inference::call_overloads(const Callable& callable, std::vector<Arg>& args
     vars.rollback(mark);
     const Type* first = args.empty() || !args[0].node || !args[0].node->is(Kind::name) ? nullptr : vars.resolve(args[0].value->type);
     if (first && first->kind == TypeKind::list && vars.resolve(first->args[0])->kind == TypeKind::int_ && why == "expected Int, found Float")
-      return error(span, "`" + std::string(callable.name) + "` does not fit: " + why, "say so where the list is made: `" + reporter.source_text(args[0].span) + ": List[Float] = ..`");
-    return error(span, "`" + std::string(callable.name) + "` does not fit: " + why, "it is " + describe(*nearest_def));
+      return error(span, "`" + std::string(callable.name) + "` cannot be called with these arguments: " + why, "declare the type where the list is created: `" + reporter.source_text(args[0].span) + ": List[Float] = ..`");
+    return error(span, "`" + std::string(callable.name) + "` cannot be called with these arguments: " + why, "its signature is " + describe(*nearest_def));
   }
   std::string advice;
   std::size_t shown = 0;
@@ -395,20 +395,20 @@ Expr* Inference::call_overloads(const Callable& callable, std::vector<Arg>& args
       advice += ", ..";
       break;
     }
-    advice += (advice.empty() ? "there is " : ", ") + describe(*def);
+    advice += (advice.empty() ? "the candidates are " : ", ") + describe(*def);
   }
   const bool is_of_lists = std::ranges::any_of(all, [](const FnDef* def) {
     return def->context.module->is_library && !def->params.empty() && def->params[0].type && def->params[0].type->is(Kind::type_name) && def->params[0].type->text == "List";
   });
   if (is_of_lists && !args.empty() && vars.resolve(args[0].value->type)->kind == TypeKind::string)
-    advice = "a text is no list: `s[0..2]` is a part of it, `len(s)` its length, `chars(s)` lists its characters";
+    advice = "a String is not a list: use `s[0..2]` for a substring, `len(s)` for its length, or `chars(s)` for its characters";
   std::vector<syntax::Edit> edits;
   for (const auto& [reads, writes] : {std::pair{"json", "toJson"}, {"csv", "toCsv"}, {"tsv", "toTsv"}})
     if (callable.name == reads) {
-      advice = "`" + std::string(reads) + "` reads a text; `" + writes + "` writes one";
+      advice = "`" + std::string(reads) + "` parses a string; use `" + writes + "` to produce one";
       edits.push_back({name_span, writes});
     }
-  return error(name_span, "no `" + std::string(callable.name) + "` takes (" + types + ")", advice, edits);
+  return error(name_span, "no overload of `" + std::string(callable.name) + "` takes (" + types + ")", advice, edits);
 }
 
 }  // namespace m31::types

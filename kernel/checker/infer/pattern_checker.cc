@@ -47,7 +47,7 @@ Expr* PatternChecker::test(const Node& pattern, const Access& subject, Binds& bi
     default:
       break;
   }
-  in_.reporter.error(pattern.span, "this is no pattern");
+  in_.reporter.error(pattern.span, "this is not a valid pattern");
   return nullptr;
 }
 
@@ -71,8 +71,8 @@ Expr* PatternChecker::bind_irrefutable(const Node& pattern, const Access& subjec
       binds.insert(binds.begin(), in_.make(Op::cast, declared, span, {subject.make()}));
     } else if (type->kind != TypeKind::any || !pattern.is(Kind::pat_tuple)) {
       // A tuple in an Any is exempt, because it is checked when it is unpacked.
-      in_.reporter.error(span, "this pattern may not fit a value of type " + in_.show(type),
-                         "take it apart with `match`");
+      in_.reporter.error(span, "this pattern does not match every value of type " + in_.show(type),
+                         "use `match` to handle the other cases");
     }
   }
   binds.push_back(in_.none_const(span));
@@ -105,15 +105,15 @@ Expr* PatternChecker::binding_test(const Site& site) {
       has_type = in_.narrowed(subject, to, part, span);
     } else if (type->kind == TypeKind::float_ && to->kind == TypeKind::int_) {
       in_.reporter.warn(
-          span, "this arm is never taken: the value is a Float",
-          "where Ints and Floats stand together, they are Floats: to keep both write the type, `x: Int | Float = ..`");
+          span, "this arm is unreachable: the value is a Float",
+          "Ints that are mixed with Floats are converted to Float; to keep both types, declare `x: Int | Float = ..`");
       const Type* const number = union_of(std::vector<const Type*>{to, type});
       const Access boxed{number, [&in = in_, whole = subject.make, number, span] {
                            return in.make(Op::box, number, span, {whole()});
                          }};
       has_type = in_.narrowed(boxed, to, part, span);
     } else {
-      return mismatch(site, quoted(pattern), site.is_boxed() ? "its types are " + in_.show(type) : "");
+      return mismatch(site, quoted(pattern), site.is_boxed() ? "its possible types are " + in_.show(type) : "");
     }
   }
   if (pattern.text == "_") return has_type;
@@ -149,7 +149,7 @@ Expr* PatternChecker::literal_test(const Site& site) {
   }
   if (!in_.converts(value, type) ||
       (value->type->kind != type->kind && !(Inference::is_int_literal(value) && type->kind == TypeKind::float_)))
-    return mismatch(site, quoted(pattern) + ", which is " + in_.show(value->type) + ",");
+    return mismatch(site, quoted(pattern) + ", which has type " + in_.show(value->type) + ",");
   return in_.equality(true, subject.make(), value, span);
 }
 
@@ -196,7 +196,7 @@ Expr* PatternChecker::constant_test(const Site& site) {
     Expr* has_type = in_.narrowed(subject, of, part, span);
     return both(has_type, in_.equality(true, part.make(), value, span), span);
   }
-  if (!in_.converts(value, type)) return mismatch(site, quoted(pattern) + ", which is " + in_.show(value->type) + ",");
+  if (!in_.converts(value, type)) return mismatch(site, quoted(pattern) + ", which has type " + in_.show(value->type) + ",");
   return in_.equality(true, subject.make(), value, span);
 }
 
@@ -237,8 +237,8 @@ void PatternChecker::report_unknown_constant(const Node& pattern) {
   const std::string near = nearest(name.text, constructor_names());
   in_.reporter.error(
       pattern.span,
-      "a capitalised name never binds, and no constant or constructor `" + std::string(name.text) + "` is known",
-      near.empty() ? "to bind a name begin it with a small letter: `" + lower + "`" : "did you mean `" + near + "`?",
+      "a capitalised name in a pattern must be a constant or constructor, but `" + std::string(name.text) + "` is not known",
+      near.empty() ? "to bind a variable, start its name with a lower-case letter: `" + lower + "`" : "did you mean `" + near + "`?",
       {{pattern.span, near.empty() ? lower : near}});
 }
 
@@ -262,8 +262,8 @@ Expr* PatternChecker::alternatives_test(const Site& site) {
     if (i == 0)
       names = bound;
     else if (bound != names || (names > 0 && binds.empty()))
-      in_.reporter.error(pattern[i].span, "the alternatives of a pattern bind the same names",
-                         "name in each what the others name");
+      in_.reporter.error(pattern[i].span, "all alternatives of a pattern must bind the same names",
+                         "bind the same names in each alternative");
     if (!binds.empty()) {
       binds.push_back(in_.bool_const(true, span));
       matches = both(matches, in_.block_of(binds, span), span);

@@ -51,7 +51,7 @@ Views view_of_any(Inference& in, const Access& subject, const Type* type, Span s
 }
 
 void report_bound_rest(Reporter& reporter, const Node& rest) {
-  reporter.error(rest.span, "the rest of a record is not bound", "write `...` alone, or name the fields");
+  reporter.error(rest.span, "the rest of a record cannot be bound to a name", "write `...` alone, or name the fields");
 }
 
 void check_field_count(Reporter& reporter, Span span, const Constructor& shape, std::size_t positional,
@@ -60,10 +60,10 @@ void check_field_count(Reporter& reporter, Span span, const Constructor& shape, 
   const std::string has =
       "`" + std::string(shape.name) + "` has " + std::to_string(fields) + (fields == 1 ? " field" : " fields");
   if (positional > fields)
-    reporter.error(span, has + ", found " + std::to_string(positional) + " patterns", "delete what is too many");
+    reporter.error(span, has + ", found " + std::to_string(positional) + " patterns", "delete the extra patterns");
   else if (positional > 0 && all < fields)
     reporter.error(span, has + ", found " + std::to_string(all) + " patterns",
-                   "write `_` for each that does not matter, or name those that do: `" +
+                   "write `_` for each field that you do not need, or match fields by name: `" +
                        std::string(shape.fields.back()) + ": p`");
 }
 

@@ -26,14 +26,14 @@ std::optional<PlaceUse> Inference::place_of(const Node& node, bool for_change) {
     }
     if (!var) {
       if (checker.globals.count(node.text))
-        error(node.span, "`" + std::string(node.text) + "` is a top-level name: a function reads it only, and nobody would see this change",
-              "take it as a parameter marked `var`, or return the new value");
+        error(node.span, "`" + std::string(node.text) + "` is a top-level variable, which a function can read but not modify",
+              "pass it as a `var` parameter, or return the new value");
       else if (!says_constant(node))
         unknown_name(node.text, node.span, "the name", names_in_scope());
       return std::nullopt;
     }
     if (!is_assigned(*var)) {
-      error(node.span, "`" + var->name + "` may have no value here", "give it a value before");
+      error(node.span, "`" + var->name + "` may have no value here", "assign a value to it first");
       return std::nullopt;
     }
     if (var->is_global) {
@@ -65,7 +65,7 @@ std::optional<PlaceUse> Inference::place_of(const Node& node, bool for_change) {
       std::size_t errors = reporter.error_count();
       Span name_span{node.span.end - static_cast<std::uint32_t>(node.text.size()), node.span.end};
       member_of(make(Op::none, type, node[0].span), node.text, node, name_span);
-      if (reporter.error_count() == errors) error(node.span, "this part cannot be changed");
+      if (reporter.error_count() == errors) error(node.span, "this part of the value cannot be modified");
       return std::nullopt;
     }
     core::Step step;
@@ -100,10 +100,10 @@ std::optional<PlaceUse> Inference::place_of(const Node& node, bool for_change) {
       } else {
         infer(node[i]);
         if (type->kind != TypeKind::never)
-          error(node.span, "the parts of a value of type " + show(type) + " are not changed in place",
-                type->kind == TypeKind::string   ? "make a new text: `replace(..)`"
-                : type->kind == TypeKind::record ? "a record has the fields that it was made with: a map is written `[\"key\": 1]`, an empty one `[:]`"
-                                                 : "make a new value, and assign that");
+          error(node.span, "a value of type " + show(type) + " cannot be modified in place",
+                type->kind == TypeKind::string   ? "create a new string, for example with `replace(..)`"
+                : type->kind == TypeKind::record ? "the fields of a record are fixed; to add keys, use a map: `[\"key\": 1]`, or `[:]` for an empty one"
+                                                 : "create a new value and assign that instead");
         return std::nullopt;
       }
       if (vars.resolve(step.key->type)->kind == TypeKind::never) return std::nullopt;
@@ -180,7 +180,7 @@ Expr* Inference::assign_place(const Node& target, std::string_view op, const Nod
     Expr* value = infer(value_node, expected && !is_variable(expected) ? expected : nullptr);
     if (!place) {
       if (reporter.error_count() == 0 && !leaves && unknown_.empty() && vars.resolve(value->type)->kind != TypeKind::never && !says_constant(target))
-        error(target.span, "this cannot be assigned to", "a target is a variable, followed by fields and indices");
+        error(target.span, "cannot assign to this expression", "assign to a variable, optionally followed by fields and indices");
       return poison(span);
     }
     std::string what;
@@ -249,16 +249,16 @@ void Inference::check_changes() {
       }
       if (seen) continue;
       std::string name = "`" + var.name + "`";
-      std::string what = var.origin == Var::Origin::loop        ? "a copy of the element that the loop is at"
-                         : var.origin == Var::Origin::parameter ? "this function's own copy"
-                         : var.origin == Var::Origin::capture   ? "a copy that the function took with it"
-                                                                : "a copy of what was matched";
-      std::string advice = var.origin == Var::Origin::parameter ? "mark the parameter: `var " + var.name + "`, or return the new value"
-                           : var.origin == Var::Origin::loop    ? "change the list itself: `for i in 0..count(xs): xs[i] = ..`, or make a new one: `[.. for " + var.name + " in xs]`"
+      std::string what = var.origin == Var::Origin::loop        ? "a copy of the current element of the loop"
+                         : var.origin == Var::Origin::parameter ? "a copy of the caller's argument"
+                         : var.origin == Var::Origin::capture   ? "a copy that the function captured"
+                                                                : "a copy of the matched value";
+      std::string advice = var.origin == Var::Origin::parameter ? "declare the parameter as `var " + var.name + "`, or return the new value"
+                           : var.origin == Var::Origin::loop    ? "modify the list itself: `for i in 0..count(xs): xs[i] = ..`, or build a new one: `[.. for " + var.name + " in xs]`"
                                                                 : "return the new value";
       std::vector<syntax::Edit> edits;
       if (var.origin == Var::Origin::parameter && instance.def && !instance.def->is_nested) edits.push_back({{var.declared.begin, var.declared.begin}, "var "});
-      error(change.span, "nobody sees this change: " + name + " is " + what, advice, edits);
+      error(change.span, "this change is lost: " + name + " is " + what, advice, edits);
       break;
     }
   }

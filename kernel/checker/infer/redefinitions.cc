@@ -53,7 +53,7 @@ void Inference::check_defined_twice(const std::vector<const Node*>& definitions)
     }
     reporter
         .warn(heading_of(*each),
-              fmt::format("`{}` is defined twice: the last one counts, also for the lines before it", each->text),
+              fmt::format("`{}` is defined twice: the last definition is used, even by the lines before it", each->text),
               "delete one of them, or give it another name")
         .notes.push_back({context.source, heading_of(**same), "this one is never used"});
     *same = each;
@@ -65,12 +65,12 @@ void Inference::check_defined_twice(const std::vector<const Node*>& definitions)
 void Inference::check_older_overloads(const FnDef& def) {
   if (!reporter.is_users_text()) return;
   const auto advice = [&] {
-    return fmt::format("if this one is to replace it, write `:forget {}` on a line before it", def.name);
+    return fmt::format("to replace the old definition, write `:forget {}` on a line before this one", def.name);
   };
   if (const auto value = checker.globals_before_.find(def.name);
       value != checker.globals_before_.end() && is_callable(value->second.type))
     reporter.warn(heading_of(*def.node),
-                  fmt::format("the variable `{}` still holds a function, and calls go to that one", def.name),
+                  fmt::format("the variable `{}` still holds a function, which calls will use instead of this one", def.name),
                   advice());
   for (const FnDef* old : context.module->fns[def.name]) {
     if (!old->context.source || old->context.source == context.source) continue;
@@ -80,7 +80,7 @@ void Inference::check_older_overloads(const FnDef& def) {
         std::min({own.size(), other.size(), std::max(required_count(def), required_count(*old))});
     if (!std::ranges::equal(std::span(own).first(compared), std::span(other).first(compared), types_overlap)) continue;
     reporter.warn(heading_of(*def.node),
-                  fmt::format("`{}` of {} is still there, and answers the calls that fit it better", describe(*old),
+                  fmt::format("`{}` from {} is still defined, and is used for the calls that match it better", describe(*old),
                               old->context.source->name()),
                   advice());
   }
@@ -89,15 +89,15 @@ void Inference::check_older_overloads(const FnDef& def) {
 // SessionChange has done it before the cell was checked.
 Expr* Inference::infer_forget(const Node& node) {
   if (!is_cell_ || std::ranges::find(context.root->kids, &node) == context.root->kids.end())
-    return error(node.span, "`:forget` stands by itself, not inside of something",
+    return error(node.span, "`:forget` can only be used at the top level of a cell",
                  "move it to the beginning of the cell");
   if (node.size() == 0 || !std::ranges::all_of(node.kids, [](const Node* each) { return each->is(Kind::name); }))
-    return error(node.span, "`:forget` takes names", "write `:forget area, total`");
+    return error(node.span, "`:forget` takes one or more names", "write `:forget area, total`");
   // Before a definition it is harmless when the notebook runs from its top.
   for (const Node* name : node.kids)
     if (context.root->size() == 1 && std::ranges::find(checker.forgotten, name->text) == checker.forgotten.end())
       reporter.warn(name->span, fmt::format("no cell has defined `{}`", name->text),
-                    "words of the library cannot be forgotten");
+                    "library functions cannot be forgotten");
   return none_const(node.span);
 }
 
@@ -105,7 +105,7 @@ std::string Inference::about_old_type(const Type* type) const {
   const TypeDef* now = replaced_type_in(type);
   if (!now || !now->source) return {};
   return fmt::format(
-      "the type `{}` was changed in {}, and this value is of the old one: run the cell that made it again", now->shown,
+      "the type `{}` was redefined in {}, but this value has the old type: rerun the cell that created it", now->shown,
       now->source->name());
 }
 

@@ -297,7 +297,7 @@ Expr* Inference::shell_word(std::string_view name, std::vector<Arg> args, const 
     return type->kind == TypeKind::never ? poison(span) : print_text(show(type), span);
   }
   if (of.kind != Description::Kind::function)
-    return error(args[0].span, "`" + reporter.source_text(args[0].span) + "` names no function", "`:type e` shows the type of any expression");
+    return error(args[0].span, "`" + reporter.source_text(args[0].span) + "` is not a function", "`:type e` shows the type of any expression");
   if (name == "effects") {
     std::string text;
     for (const FnDescription& each : of.functions)

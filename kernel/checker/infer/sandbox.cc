@@ -39,7 +39,7 @@ std::optional<Granted> Inference::granted_by(const Node& field) {
     error(span, std::move(message), std::move(advice), std::move(edits));
     return std::nullopt;
   };
-  if (field.is(Kind::spread)) return refused(field.span, "the capabilities of a sandbox are written out", "write `{print, fs}`");
+  if (field.is(Kind::spread)) return refused(field.span, "the capabilities of a sandbox must be listed explicitly", "write `{print, fs}`");
   const Node& value = field[0];
   Granted granted{std::string(field.text), nullptr, nullptr};
   if (value.is(Kind::name) && is_capability(value.text) && !lookup(value.text)) {
@@ -47,7 +47,7 @@ std::optional<Granted> Inference::granted_by(const Node& field) {
     granted.type = capability_of(value.text);
   } else if (const Type* function = value.is(Kind::name) ? environment_function(value.text) : nullptr) {
     if (granted.name != value.text)
-      return refused(field.span, "`" + std::string(value.text) + "` keeps its name in a sandbox", "write `" + std::string(value.text) + "`");
+      return refused(field.span, "`" + std::string(value.text) + "` cannot be renamed in a sandbox", "write `" + std::string(value.text) + "`");
     instance.effects.insert(granted.name);     // handed on from the environment that this runs in
     granted.type = function;
     return granted;
@@ -65,12 +65,12 @@ std::optional<Granted> Inference::granted_by(const Node& field) {
     } else if (module && module->is_library && type->decl->name == module->name + ".Limited" && is_capability(module->name)) {
       granted.type = capability_of(module->name);
     } else {
-      return refused(value.span, "a sandbox grants capabilities and functions, and this is " + show(type),
-                     "give values to what runs in it: `box.run(f, [x])`");
+      return refused(value.span, "a sandbox can only grant capabilities and functions, found " + show(type),
+                     "pass values as arguments instead: `box.run(f, [x])`");
     }
   }
   if (granted.name != granted.type->name)
-    return refused(field.span, "the capability `" + std::string(granted.type->name) + "` keeps its name in a sandbox",
+    return refused(field.span, "the capability `" + std::string(granted.type->name) + "` cannot be renamed in a sandbox",
                    "write `" + std::string(granted.type->name) + "`",
                    granted.value ? std::vector<syntax::Edit>{} : std::vector<syntax::Edit>{{field.span, std::string(granted.type->name)}});
   return granted;
@@ -85,29 +85,29 @@ std::optional<Granted> Inference::granted_function(const Node& field, Granted gr
     type = fn_of(params, basic(TypeKind::none), {});
     granted.type = capability_of("print");
   } else if (is_capability(granted.name)) {
-    error(field.span, "`" + granted.name + "` is a capability of many operations", "put a function in the place of one: `box.on(\"" + granted.name + "...\", f)`");
+    error(field.span, "`" + granted.name + "` is a capability with several operations and cannot be replaced by one function", "replace a single operation: `box.on(\"" + granted.name + "...\", f)`");
     return std::nullopt;
   } else if (const Callable known = functions_named(granted.name, context, nullptr, {}); lookup(granted.name) || checker.globals.contains(granted.name) || granted.name == "sandbox" ||
              (!known.empty() && !known.is_fallback) || checker.library.has(granted.name)) {
-    error(field.span, "`" + granted.name + "` is known here without a sandbox, and what runs in it would call that with what the sandbox grants",
-          "put it in under a name of its own: `" + granted.name + "It: " + reporter.source_text(value.span) + "`");
+    error(field.span, "`" + granted.name + "` is already defined outside the sandbox, so code in the sandbox would call that definition with the sandbox's capabilities",
+          "grant it under a different name: `" + granted.name + "It: " + reporter.source_text(value.span) + "`");
     return std::nullopt;
   } else {
     if (is_template(type)) type = own_fn_type(*template_of(type), value.span);
     if (!type) {
-      error(value.span, "what this function takes is not said", "write the types of its parameters: `(x: Int) => ..`");
+      error(value.span, "cannot infer the parameter types of this function", "declare the types of its parameters: `(x: Int) => ..`");
       return std::nullopt;
     }
     granted.type = type = fn_of(type->args.first(type->args.size() - 1), type->args.back(), {});
     for (const Type* each : type->args)
       if (!is_sendable(vars.runtime(each)) && each->kind != TypeKind::never) {
-        error(value.span, "a function in a sandbox is called by message, and " + show(each) + " cannot be sent", "read it first, and hand in what it gave");
+        error(value.span, "a function granted to a sandbox is called by sending a message, but " + show(each) + " cannot be sent", "read the data first, and pass that instead");
         return std::nullopt;
       }
     const auto [at, is_new] = checker.environment_functions->try_emplace(granted.name, type);
     if (!is_new && at->second != type && checker.environment_functions_of_cell.contains(granted.name)) {
-      error(field.span, "`" + granted.name + "` was put into a sandbox as " + show(at->second) + " before, and this is " + show(type),
-            "a function of environments has one type: give this one another name");
+      error(field.span, "`" + granted.name + "` was previously granted to a sandbox with type " + show(at->second) + ", but here it has type " + show(type),
+            "a granted function must have the same type in every sandbox; give this one a different name");
       return std::nullopt;
     }
     at->second = type;
@@ -138,7 +138,7 @@ Expr* Inference::call_environment(std::string_view name, const Type* fn, std::ve
   }
   if (args.size() != count)
     return error(name_span, "`" + std::string(name) + "` of the sandbox takes " + std::to_string(count) + (count == 1 ? " argument" : " arguments") + ", found " + std::to_string(args.size()),
-                 "it is " + show(fn));
+                 "its type is " + show(fn));
   if (poisoned) return poison(node.span);
   instance.effects.insert(std::string(name));
   return host("env." + std::string(name), fn->args.back(), node.span, kids);
@@ -155,7 +155,7 @@ bool Inference::read_limits(std::span<const LimitGiven> given, Span span, std::v
       for (const Limit& each : limits) names.emplace_back(each.name);
       std::string near = nearest(each_given.name, names);
       error(each_given.span, "there is no limit `" + std::string(each_given.name) + "`",
-            near.empty() ? "there are " + listed(names) : "did you mean `" + near + "`?");
+            near.empty() ? "the limits are " + listed(names) : "did you mean `" + near + "`?");
       continue;
     }
     Expr*& value = values[static_cast<std::size_t>(limit - limits)];
@@ -175,7 +175,7 @@ bool Inference::read_limits(std::span<const LimitGiven> given, Span span, std::v
 Expr* Inference::sandbox_quota(std::vector<Arg>& args, const Node& node) {
   std::vector<LimitGiven> given;
   for (Arg& arg : args) {
-    if (arg.name.empty() || !arg.node) return error(arg.span, "a quota says what it limits", "write `sys.quota(fibrils: 10)`");
+    if (arg.name.empty() || !arg.node) return error(arg.span, "the arguments of a quota must be named", "write `sys.quota(fibrils: 10)`");
     given.push_back({arg.name, arg.span, arg.node});
   }
   std::vector<Expr*> kids;
@@ -196,9 +196,9 @@ Expr* Inference::sandbox(std::vector<Arg> args, const Node& node, Span name_span
     } else if (arg.name == "checks" && arg.node && arg.node->is(Kind::string_lit) && (arg.node->text == "run" || arg.node->text == "compile")) {
       checks_run = arg.node->text == "run";
     } else if (arg.name == "checks") {
-      error(arg.span, "`checks` says when a sandbox asks: \"compile\" or \"run\"", "write `checks: \"run\"`");
+      error(arg.span, "`checks` must be \"compile\" or \"run\"", "write `checks: \"run\"`");
     } else if (arg.name == "limits") {
-      error(arg.span, "the limits of a sandbox are written out", "write `limits: {time: 5s, memory: 64mb}`");
+      error(arg.span, "the limits of a sandbox must be listed explicitly in a record literal", "write `limits: {time: 5s, memory: 64mb}`");
     } else {
       std::string near = nearest(arg.name, {"limits", "checks"});
       error(arg.span, arg.name.empty() ? "sandbox takes one environment" : "sandbox has no parameter `" + std::string(arg.name) + "`",
@@ -207,7 +207,7 @@ Expr* Inference::sandbox(std::vector<Arg> args, const Node& node, Span name_span
   }
   if (!environment || !environment->is(Kind::record)) {
     if (reporter.error_count() > errors) return poison(node.span);
-    return error(environment ? environment->span : name_span, "sandbox takes the environment of what runs in it, written out",
+    return error(environment ? environment->span : name_span, "`sandbox` requires a record literal that lists what it grants",
                  "write `sandbox({print})`, or `sandbox({})` for one that grants nothing");
   }
   std::vector<Granted> granted;
@@ -221,7 +221,7 @@ Expr* Inference::sandbox(std::vector<Arg> args, const Node& node, Span name_span
   std::vector<Expr*> kids{string_const(listed(names), node.span)};
   std::vector<LimitGiven> given;
   for (const Node* field : bounds ? bounds->kids : std::span<Node* const>()) {
-    if (field->is(Kind::spread)) error(field->span, "the limits of a sandbox are written out", "write `limits: {time: 5s, memory: 64mb}`");
+    if (field->is(Kind::spread)) error(field->span, "the limits of a sandbox must be listed explicitly in a record literal", "write `limits: {time: 5s, memory: 64mb}`");
     else given.push_back({field->text, field->span, field->kids[0]});
   }
   read_limits(given, node.span, kids);

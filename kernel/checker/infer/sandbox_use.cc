@@ -42,7 +42,7 @@ Expr* Inference::call_sandbox(std::string_view name, Expr* box, std::vector<Arg>
   if (name == "on") return sandbox_on(box, args, node, name_span);
   if (name == "revoke" || name == "record" || name == "log" || name == "policy") {
     const std::string called(name);
-    if (!args.empty()) return error(args[0].span, called + " takes no argument", "write `box." + called + "()`");
+    if (!args.empty()) return error(args[0].span, called + " takes no arguments", "write `box." + called + "()`");
     if (name == "record") return host("sandbox.record", vars.resolve(box->type), node.span, {box});
     if (name == "revoke") return host("sandbox.revoke", basic(TypeKind::none), node.span, {box});
     const Type* entry = library_type("sandbox", name == "log" ? "Entry" : "Policy");
@@ -51,14 +51,14 @@ Expr* Inference::call_sandbox(std::string_view name, Expr* box, std::vector<Arg>
   if (name != "run") {
     for (Arg& arg : args) value_of(arg);
     std::string near = nearest(name, std::vector<std::string>(std::begin(methods), std::end(methods)));
-    return error(name_span, "a sandbox has no `" + std::string(name) + "`", near.empty() ? "it has " + listed(methods) : "did you mean `" + near + "`?",
+    return error(name_span, "a sandbox has no method `" + std::string(name) + "`", near.empty() ? "its methods are " + listed(methods) : "did you mean `" + near + "`?",
                  near.empty() ? std::vector<syntax::Edit>{} : std::vector<syntax::Edit>{{name_span, near}});
   }
   Expr* spawned = call_spawn(std::move(args), node, box);
   if (vars.resolve(spawned->type)->kind == TypeKind::never) return spawned;
   const BoxUse& use = box_uses_.back();    // noted by that spawn
   if (use.target->uses_parent)
-    return error(name_span, "`" + use.target->shown + "` speaks to PARENT, and run waits for its result only", "write `s, r = box.spawn(f, [..])`");
+    return error(name_span, "`" + use.target->shown + "` uses PARENT, but `run` only waits for its result", "write `s, r = box.spawn(f, [..])`");
   // The result is the only message. None is not sent: then the end is what comes.
   const Type* result = vars.resolve(use.result);
   const bool is_none = result->kind == TypeKind::none || result->kind == TypeKind::never;
@@ -75,15 +75,15 @@ Expr* Inference::sandbox_on(Expr* box, std::vector<Arg>& args, const Node& node,
   if (args.size() != 2 || !args[0].node || !args[0].node->is(Kind::string_lit)) {
     for (Arg& arg : args)
       if (!arg.node || !arg.node->is(Kind::lambda)) value_of(arg);
-    return error(args.empty() ? name_span : args[0].span, "on takes the name of an operation or event, written out, and a function",
+    return error(args.empty() ? name_span : args[0].span, "`on` takes a string literal that names an operation or event, and a function",
                  "write `box.on(\"print\", text => ..)`");
   }
   const std::string name(args[0].node->text);
   const auto keep = [&](std::string_view operation, const Type* fn) {
     const Type* from = fn->args.back();
     if (from->kind != TypeKind::none && !is_sendable(vars.runtime(from)))
-      return error(args[0].span, "`" + name + "` gives " + show(from) + ", which another fibril cannot make", "put a function in the place of one that gives a value");
-    Expr* function = coerce(value_of(args[1], fn), fn, args[1].span, "what stands for `" + name + "`");
+      return error(args[0].span, "`" + name + "` returns " + show(from) + ", which cannot be sent from another fibril", "replace an operation that returns a plain value instead");
+    Expr* function = coerce(value_of(args[1], fn), fn, args[1].span, "the handler for `" + name + "`");
     if (vars.resolve(function->type)->kind == TypeKind::never) return poison(node.span);
     return host("sandbox.on", basic(TypeKind::none), node.span, {box, string_const(operation, args[0].span), function});
   };
@@ -130,8 +130,8 @@ Expr* Inference::sandbox_on(Expr* box, std::vector<Arg>& args, const Node& node,
   value_of(args[1]);
   std::string near = nearest(name, candidates);
   std::sort(candidates.begin(), candidates.end());
-  return error(args[0].span, "there is no operation or event `" + name + "` of a sandbox",
-               near.empty() ? "there are " + listed(std::vector<std::string_view>(candidates.begin(), candidates.end())) : "did you mean `" + near + "`?");
+  return error(args[0].span, "a sandbox has no operation or event `" + name + "`",
+               near.empty() ? "the operations and events are " + listed(std::vector<std::string_view>(candidates.begin(), candidates.end())) : "did you mean `" + near + "`?");
 }
 
 // The prompt is inside from the next cell on, until :exit.
@@ -141,9 +141,9 @@ Expr* Inference::enter_sandbox(std::vector<Arg>& args, const Node& node) {
   const Type* type = vars.resolve(box->type);
   if (type->kind == TypeKind::never) return poison(node.span);
   if (type->kind != TypeKind::sandbox)
-    return error(args[0].span, "only a sandbox can be entered, and this is " + show(type), "make one: `box = sandbox({print})`");
+    return error(args[0].span, "only a sandbox can be entered, but this value has type " + show(type), "create one: `box = sandbox({print})`");
   if (!checker.environment.at_prompt || !is_cell_ || lambda_depth_ > 0)
-    return error(node.span, "only the prompt itself enters a sandbox", "run what is to run there: `box.run(f, [x])`");
+    return error(node.span, "a sandbox can only be entered directly from the prompt", "to run code in the sandbox, write `box.run(f, [x])`");
   const std::string text = reporter.source_text(args[0].span);
   return host("sandbox.enter", basic(TypeKind::none), node.span, {box, string_const(text.size() > 24 ? "sandbox" : text, args[0].span)});
 }

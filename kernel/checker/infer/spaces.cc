@@ -56,16 +56,16 @@ Expr* refuse_as_record(Inference& in, std::string_view operation, const Type* ty
   std::string message = "fs." + std::string(operation) + " takes a record, found " + show(type);
   const std::string value = in.reporter.source_text(at);
   if ((operation == "delete" || operation == "get") && value.starts_with("\"/"))
-    return in.error(at, std::move(message), std::string("for a stored file: `fs.") + (operation == "get" ? "read(" : "remove(") + value + ")`");
+    return in.error(at, std::move(message), std::string("for a stored file, write `fs.") + (operation == "get" ? "read(" : "remove(") + value + ")`");
   const std::string call = "fs." + std::string(operation) + "(r" + (args.size() > 1 ? ", version: " + in.reporter.source_text(args[1].span) : "") + ")";
-  if (without_none(type)->kind == TypeKind::record) return in.error(at, std::move(message), "it may be None: give it a name, then `if r != None: " + call + "`");
+  if (without_none(type)->kind == TypeKind::record) return in.error(at, std::move(message), "the value may be None; assign it to a variable, then write `if r != None: " + call + "`");
   if ((type->kind == TypeKind::list || type->kind == TypeKind::stream) && type->args[0]->kind == TypeKind::record)
-    return in.error(at, std::move(message), "for each of them: `for r in " + value + ": " + call + "`");
+    return in.error(at, std::move(message), "to process each record, write `for r in " + value + ": " + call + "`");
   std::vector<std::string> keys;
   for (const SpaceShape& space : in.checker.spaces)
     if (space.key_type == type) keys.push_back(space.key);
   if (keys.size() == 1) return in.error_rewrite(at, std::move(message), at, "{" + keys[0] + ": " + value + "}");
-  return in.error(at, std::move(message), "the names of its fields say which space is meant, as in `{task: \"milk\"}`; `fs.status()` lists the spaces");
+  return in.error(at, std::move(message), "the field names select the space, as in `{task: \"milk\"}`; `fs.status()` lists the spaces");
 }
 
 // Only a warning: a space with these very attributes may be there when the call runs.
@@ -79,7 +79,7 @@ void warn_of_misspelt_attribute(Inference& in, std::span<const Field> fields) {
     std::erase_if(names, [&](const std::string& name) { return std::ranges::find(fields, name, &Field::name) != fields.end(); });
     const std::string near = nearest(unknown.name, names);
     if (near.empty()) continue;
-    in.reporter.warn(unknown.span, "no space that is known has these fields", "for the space `" + space.name + "`, write `" + near + "` in place of `" + std::string(unknown.name) + "`");
+    in.reporter.warn(unknown.span, "no known space has these fields", "for the space `" + space.name + "`, write `" + near + "` in place of `" + std::string(unknown.name) + "`");
     return;
   }
 }
@@ -119,8 +119,8 @@ Addition addition_in_invoke(Inference& in, const Node& value) {
     }
   }
   if (std::ranges::any_of(parts, [](const Node* each) { return addition_of(*each).by != nullptr; }))
-    in.reporter.warn(value.span, "this sets the attribute: `Int.incr(n)` and `Int.decr(n)` are plain numbers here",
-            "to add in the store write `Int.incr(n)` as the whole value; to set it write `n + 1`");
+    in.reporter.warn(value.span, "this overwrites the attribute: `Int.incr(n)` and `Int.decr(n)` are treated as plain numbers here",
+            "to increment the stored value, write `Int.incr(n)` as the whole value; to overwrite it, write `n + 1`");
   return {};
 }
 
@@ -148,26 +148,26 @@ Expr* Inference::fs_add_space(std::vector<Arg>& args, const Node& node) {
   if (vars.resolve(value->type)->kind == TypeKind::never) return poison(node.span);
   syntax::SourcePtr source;
   const Node* record = args[0].node ? constant_of(*args[0].node, source) : nullptr;
-  if (!record) return error(at, "fs.addSpace takes a constant record, so that what follows can be checked", "write the record here, or give it a top-level name");
+  if (!record) return error(at, "fs.addSpace requires a constant record, so that later uses of the space can be type-checked", "write the record literal here, or assign it to a top-level name");
   SpaceShape shape;
   const Node* key = field_of(*record, "key");
   const Node* attributes = field_of(*record, "value");
   const Node* name = field_of(*record, "name");
   const Node* options = field_of(*record, "opts");
-  if (!key) return error(at, "a space has a key: `key: \"word\"` is missing in this record");
+  if (!key) return error(at, "a space needs a key: add a field such as `key: \"word\"` to this record");
   shape.key_type = basic(TypeKind::string);
   if (key->is(Kind::string_lit)) {
     shape.key = key->text;
   } else if (key->is(Kind::record) && key->size() == 1 && (*key)[0].is(Kind::record_field)) {
     shape.key = (*key)[0].text;
     shape.key_type = type_of_expr((*key)[0][0]);
-    if (!shape.key_type) return error(at, "the key's type is not a type", "write `key: {id: Int}`");
+    if (!shape.key_type) return error(at, "expected a type for the key", "write `key: {id: Int}`");
   } else {
-    return error(at, "the key of a space is a text, or a record of its name and type", "write `key: \"word\"` or `key: {id: Int}`");
+    return error(at, "the key of a space must be a string, or a record with the key's name and type", "write `key: \"word\"` or `key: {id: Int}`");
   }
   shape.name = name && name->is(Kind::string_lit) ? std::string(name->text) : shape.key;
   if (attributes) {
-    if (!attributes->is(Kind::record)) return error(at, "`value` of a space is a record of its attributes' types", "write `value: {freq: Int}`");
+    if (!attributes->is(Kind::record)) return error(at, "the `value` of a space must be a record of attribute types", "write `value: {freq: Int}`");
     for (const Node* each : attributes->kids) {
       if (!each->is(Kind::record_field)) continue;
       const Type* type = type_of_expr((*each)[0]);
@@ -188,8 +188,8 @@ Expr* Inference::fs_add_space(std::vector<Arg>& args, const Node& node) {
       else if (each->text == "strict" && given.is(Kind::bool_lit)) strict = given.number != 0;
       else {
         std::string near = nearest(each->text, {"partitions", "failures", "versioning", "strict"});
-        return error(at, "a space has no option `" + std::string(each->text) + "` of this value",
-                     near.empty() ? "there are partitions, failures, versioning, strict" : "did you mean `" + near + "`?");
+        return error(at, "the space option `" + std::string(each->text) + "` is unknown or has an invalid value",
+                     near.empty() ? "`partitions` and `failures` take an Int literal; `versioning` and `strict` take True or False" : "did you mean `" + near + "`?");
       }
     }
   bool known_space = false;
@@ -274,16 +274,16 @@ Expr* Inference::fs_record(std::string_view name, std::vector<Arg>& args, const 
   if (fits.size() > 1) {
     std::string all;
     for (const SpaceShape* each : fits) all += (all.empty() ? "" : ", ") + each->name + " " + show(record_of_space(*each));
-    return error(at, "several spaces have these fields: " + all, "name more fields, or the space: `fs.space(\"" + fits[0]->name + "\")`");
+    return error(at, "several spaces have these fields: " + all, "add more fields, or name the space: `fs.space(\"" + fits[0]->name + "\")`");
   }
   if (fits.empty() && keyless && name == "delete")
-    return error(at, "fs.delete takes a record by its key, `" + keyless->key + "`", "for all that match: `for r in fs.search(" + reporter.source_text(at) + "): fs.delete(r)`");
+    return error(at, "fs.delete requires the key of the record, `" + keyless->key + "`", "to delete all matching records, write `for r in fs.search(" + reporter.source_text(at) + "): fs.delete(r)`");
   if (fits.empty()) {
     for (Field& field : fields) {
       if (field.node && addition_of(*field.node).is) {
-        std::string advice = "add the space before: `fs.addSpace({key: .., value: {" + std::string(field.name) + ": Int}})`";
+        std::string advice = "add the space first: `fs.addSpace({key: .., value: {" + std::string(field.name) + ": Int}})`";
         if (keyed.size() == 1) break;
-        return error(field.span, "no space that is known has these fields, so `" + reporter.source_text(field.node->span) + "` cannot be checked", advice);
+        return error(field.span, "no known space has these fields, so `" + reporter.source_text(field.node->span) + "` cannot be checked", advice);
       }
     }
     if (keyed.size() == 1) {
@@ -294,7 +294,7 @@ Expr* Inference::fs_record(std::string_view name, std::vector<Arg>& args, const 
           if (field.node && !addition_of(*field.node).is) infer(*field.node);
           std::string near = nearest(field.name, names);
           return error(field.span, "the space `" + keyed[0]->name + "` has no attribute `" + std::string(field.name) + "`",
-                       near.empty() ? "it is " + show(record_of_space(*keyed[0])) : "did you mean `" + near + "`?");
+                       near.empty() ? "its records have type " + show(record_of_space(*keyed[0])) : "did you mean `" + near + "`?");
         }
     }
     // A space that is not known: checked when it runs.
@@ -316,8 +316,8 @@ Expr* Inference::fs_record(std::string_view name, std::vector<Arg>& args, const 
     bool is_key = field.name == space.key;
     Addition added = !field.node || is_key ? Addition{} : name == "invoke" ? addition_in_invoke(*this, *field.node) : addition_of(*field.node);
     if (added.is) {
-      if (name != "invoke") return error(field.span, "`" + reporter.source_text(field.node->span) + "` changes a record: that is what fs.invoke does");
-      if (type != integer) return error(field.span, what + " is " + show(type) + ": it cannot be incremented");
+      if (name != "invoke") return error(field.span, "`" + reporter.source_text(field.node->span) + "` modifies a record, so it can only be used in fs.invoke");
+      if (type != integer) return error(field.span, what + " has type " + show(type) + " and cannot be incremented");
       kids.push_back(string_const(field.name, field.span));
       kids.push_back(int_const(1, field.span));
       Expr* by = added.by ? infer_as(*added.by, integer) : int_const(1, field.span);
@@ -326,7 +326,7 @@ Expr* Inference::fs_record(std::string_view name, std::vector<Arg>& args, const 
       continue;
     }
     if (!is_key && (name == "delete" || name == "version")) {
-      if (literal) return error(field.span, "fs." + std::string(name) + " takes the key only", "leave `" + std::string(field.name) + "` out");
+      if (literal) return error(field.span, "fs." + std::string(name) + " takes only the key", "leave `" + std::string(field.name) + "` out");
       continue;
     }
     const Type* const held = without_none(type);
@@ -343,7 +343,7 @@ Expr* Inference::fs_record(std::string_view name, std::vector<Arg>& args, const 
       kids[key_at] = value;
       continue;
     }
-    if (name == "get") return error(field.span, "fs.get takes the key only", "fs.search takes conditions on attributes");
+    if (name == "get") return error(field.span, "fs.get takes only the key", "use fs.search for conditions on attributes");
     kids.push_back(string_const(field.name, field.span));
     if (writes) kids.push_back(int_const(0, field.span));
     kids.push_back(value);
@@ -374,7 +374,7 @@ Expr* Inference::call_fs(std::string_view name, std::vector<Arg>& args, const No
   if (name == "addSpace") return fs_add_space(args, node);
   if (name == "space") return fs_space(args, node);
   if (name == "remove" && args.size() == 1 && args[0].node && args[0].node->is(Kind::record))
-    return error_rewrite(node.span, "fs.remove is for stored files", node.span, "fs.delete(" + reporter.source_text(args[0].span) + ")");
+    return error_rewrite(node.span, "fs.remove deletes stored files, not records", node.span, "fs.delete(" + reporter.source_text(args[0].span) + ")");
   return std::ranges::find(store_words, name, &StoreWord::name) == std::end(store_words) ? nullptr : fs_record(name, args, node);
 }
 

@@ -21,7 +21,7 @@ Expr* Inference::parent_call(std::string_view name, std::vector<Arg> args, const
   Span span{node.span.begin, node.span.begin + 6};
   if (is_cell_ && lambda_depth_ == 0) {
     for (Arg& arg : args) value_of(arg);
-    return error(span, "there is no PARENT here: this is the session's own fibril", "only a function that is spawned has one");
+    return error(span, "PARENT is not available in the session's main fibril", "use PARENT only in a spawned function");
   }
   instance.uses_parent = true;
   instance.effects.insert("chan");
@@ -36,7 +36,7 @@ Expr* Inference::parent_call(std::string_view name, std::vector<Arg> args, const
     return send;
   }
   if (name == "recv") {
-    if (!args.empty()) return error(name_span, "PARENT.recv takes no argument", "write `PARENT.recv()`");
+    if (!args.empty()) return error(name_span, "PARENT.recv takes no arguments", "write `PARENT.recv()`");
     if (!in_) in_ = vars.fresh();
     Expr* end = parent_end(1, span);
     end->type = unary_of(TypeKind::receiver, in_);
@@ -44,7 +44,7 @@ Expr* Inference::parent_call(std::string_view name, std::vector<Arg> args, const
   }
   for (Arg& arg : args) value_of(arg);
   std::string near = nearest(name, {"send", "recv"});
-  return error(name_span, "PARENT has no `" + std::string(name) + "`", near.empty() ? "it has send and recv" : "did you mean `" + near + "`?",
+  return error(name_span, "PARENT has no method `" + std::string(name) + "`", near.empty() ? "its methods are `send` and `recv`" : "did you mean `" + near + "`?",
                near.empty() ? std::vector<syntax::Edit>{} : std::vector<syntax::Edit>{{name_span, near}});
 }
 
@@ -52,7 +52,7 @@ Expr* Inference::parent_call(std::string_view name, std::vector<Arg> args, const
 void Inference::use_parent_of(Instance* callee, Span span) {
   if (!callee->uses_parent) return;
   if (is_cell_ && lambda_depth_ == 0) {
-    error(span, "`" + callee->shown + "` speaks to PARENT, and the session's own fibril has none", "spawn it: `sys.spawn(f, [..])`");
+    error(span, "`" + callee->shown + "` uses PARENT, which is not available in the session's main fibril", "spawn it: `sys.spawn(f, [..])`");
     return;
   }
   instance.uses_parent = true;
@@ -61,7 +61,7 @@ void Inference::use_parent_of(Instance* callee, Span span) {
   if (callee->in->kind != TypeKind::never) {
     if (!in_) in_ = vars.fresh();
     if (!vars.unify(in_, callee->in))
-      error(span, "`" + callee->shown + "` receives " + show(callee->in) + " from PARENT, and " + show(in_) + " is received here");
+      error(span, "`" + callee->shown + "` receives " + show(callee->in) + " from PARENT, but " + show(in_) + " is received here");
   }
 }
 
@@ -72,7 +72,7 @@ Expr* Inference::wish_of(Arg& option) {
   if (type->kind == TypeKind::record && field_index(type, "on") >= 0) value = member_of(value, "on", *option.node, option.span);
   else if (option.name != "on") return nullptr;
   if (vars.resolve(value->type)->kind == TypeKind::string) return value;
-  if (!is_poison(value)) reporter.warn(option.span, "`on` is left out: it is no String", "write the name or a label of a node, as in `on: \"gpu\"`");
+  if (!is_poison(value)) reporter.warn(option.span, "`on` is ignored because it is not a String", "write the name or a label of a node, as in `on: \"gpu\"`");
   return nullptr;
 }
 
@@ -83,7 +83,7 @@ Expr* Inference::call_spawn(std::vector<Arg> args, const Node& node, Expr* box) 
     const Node* list = args[1].node;
     if (!list || !list->is(Kind::list)) {
       for (Arg& arg : args) value_of(arg);
-      return error(args[1].span, "the arguments of a spawned function are written out", "write `sys.spawn(f, [x, y])`");
+      return error(args[1].span, "the arguments of a spawned function must be a list literal", "write `sys.spawn(f, [x, y])`");
     }
     for (const Node* each : list->kids) {
       Arg arg;
@@ -168,8 +168,8 @@ Expr* Inference::spawn_value(Expr* callee, std::vector<Arg> args, const Node& no
     const Type* of = vars.zonk(values.back()->type);
     poisoned |= of->kind == TypeKind::never;
     if (vars.is_open(of)) {
-      unknown_.push_back({args[i].span, "the element type of this value is not known yet, and the spawned function needs it",
-                          "write it where the value is made: `x: List[Int] = []`"});
+      unknown_.push_back({args[i].span, "cannot infer the element type of this value, which the spawned function needs",
+                          "declare the type where the value is created: `x: List[Int] = []`"});
       poisoned = true;
     } else if (!is_sendable(vars.runtime(of))) {
       error(args[i].span, "a value of type " + show(of) + " cannot be sent to another fibril");

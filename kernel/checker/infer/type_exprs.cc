@@ -96,7 +96,7 @@ const Type* Inference::instance_of(TypeDef& def, const std::vector<const Type*>&
     return type;
   }
   if (checker.too_large.contains(&def)) return basic(TypeKind::never);   // it was said
-  if (def.is_resolving) return error(def.node->span, "`" + def.shown + "` is an abbreviation of itself", "declare a record or sum type: `type T = A(x: ..) | B()`")->type;
+  if (def.is_resolving) return error(def.node->span, "`" + def.shown + "` is a type alias that refers to itself", "declare a record or sum type: `type T = A(x: ..) | B()`")->type;
   if (abbreviations_open_ == 0) abbreviations_resolved_ = 0;
   if (++abbreviations_resolved_ > abbreviations_max) return basic(TypeKind::never);      // the outermost says so
   def.is_resolving = true;
@@ -122,7 +122,7 @@ const Type* Inference::named_type(std::string_view name, std::vector<const Type*
                                   Span span, bool report) {
   auto wrong_count = [&](std::size_t count) -> const Type* {
     if (report)
-      error(span, "`" + std::string(name) + "` takes " + std::to_string(count) + (count == 1 ? " type" : " types") + ", found " + std::to_string(args.size()),
+      error(span, "`" + std::string(name) + "` takes " + std::to_string(count) + (count == 1 ? " type argument" : " type arguments") + ", found " + std::to_string(args.size()),
             count == 1 ? "write `" + std::string(name) + "[Int]`" : count == 2 ? "write `" + std::string(name) + "[String, Int]`" : "write `" + std::string(name) + "`",
             args.empty() && count == 1 ? std::vector<syntax::Edit>{{span, std::string(name) + "[Int]"}} : std::vector<syntax::Edit>{});
     return basic(TypeKind::never);
@@ -141,7 +141,7 @@ const Type* Inference::named_type(std::string_view name, std::vector<const Type*
     if (found->kind == TypeKind::map) {
       const Type* key = report && !vars.is_open(args[0]) ? vars.runtime(args[0]) : basic(TypeKind::never);
       if (key->kind != TypeKind::never && !is_hashable(key)) {
-        error(span, "a value of type " + show(key) + " cannot be the key of a map", "numbers, texts, tuples and records of them can");
+        error(span, "a value of type " + show(key) + " cannot be used as a map key", "use numbers, strings, or tuples or records of these as keys");
         return basic(TypeKind::never);
       }
       return map_of(args[0], args[1]);

@@ -22,9 +22,9 @@ void Inference::check_captured_writes() {
     const std::string name(captured);
     reporter
         .warn(missed->span,
-              "`" + function + "` does not see this change: it has a copy of `" + name + "` from when it was made",
-              "give `" + name + "` to `" + function + "` as an argument")
-        .notes.push_back({context.source, holder.declared, "made here"});
+              "`" + function + "` does not see this change: it has a copy of `" + name + "` from when it was defined",
+              "pass `" + name + "` to `" + function + "` as an argument")
+        .notes.push_back({context.source, holder.declared, "the function is defined here"});
   };
   for (const Var& var : var_store_) {
     if (var.origin != Var::Origin::plain) continue;
@@ -49,7 +49,7 @@ void Inference::check_shadowing_writes() {
         !checker.globals.contains(var.name))
       continue;
     if (vars.resolve(var.type)->kind == TypeKind::never || reporter.error_count() > 0) continue;
-    reporter.warn(write.span, "this sets a local that nothing reads: the top-level `" + var.name + "` stays as it is",
+    reporter.warn(write.span, "this assigns to a local variable that is never read; the top-level `" + var.name + "` is not changed",
                   "return the new value, and assign it at top level");
   }
 }

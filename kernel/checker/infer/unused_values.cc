@@ -126,8 +126,8 @@ void Inference::check_missing_else(const Node& node, std::size_t first_unused) {
   if (lost == unused_.end()) return;
   unused_.erase(lost, unused_.end());
   reporter.warn({node.span.begin, node[0].span.end},
-                "this `if` has no `else`, so its value is None also where the condition holds",
-                "add `else: ..`; `else: None` if there is no other value");
+                "this `if` has no `else`, so its value is None even when the condition is true",
+                "add `else: ..`, or `else: None` if there is no other value");
 }
 
 void Inference::check_unused_values() {
@@ -148,23 +148,23 @@ void Inference::check_unused_values() {
         node.is(Kind::binary) ? reporter.source_text({node[0].span.end, node[1].span.begin + 1}) : "";
     if (const std::size_t found = std::min(between.find("=="), between.find("<-")); found != between.npos) {
       const auto at = node[0].span.end + static_cast<std::uint32_t>(found);
-      reporter.warn(node.span, "this comparison is thrown away",
+      reporter.warn(node.span, "the result of this comparison is unused",
                     "`=` assigns, `" + std::string(node.text) + "` compares", {{{at, at + 2}, "="}});
     } else if (is_stream && !is_bare) {
-      reporter.warn(node.span, "nothing reads this stream, so its words never run",
-                    "go through it with `for` or `| each(..)`");
+      reporter.warn(node.span, "this stream is never read, so its stages never run",
+                    "consume it with `for` or `| each(..)`");
     } else if (each.unchanged) {
       const std::string name = reporter.source_text(each.unchanged->span), assigns = name + " = ";
-      reporter.warn(node.span, "this result is thrown away: `" + name + "` stays as it is",
+      reporter.warn(node.span, "this result is unused, and `" + name + "` is not modified",
                     fmt::format("write `{}{}`", assigns, text), before(assigns));
     } else if (is_cell_) {
-      reporter.warn(node.span, "this value is thrown away",
-                    "`view(" + text + ")` shows it; else give it a name, or delete it");
+      reporter.warn(node.span, "this value is unused",
+                    "`view(" + text + ")` shows it; otherwise assign it to a variable, or delete it");
     } else if (each.is_last && !(declared_result_ && declared_result_->kind == TypeKind::none)) {
-      reporter.warn(node.span, "the value of this block is thrown away",
+      reporter.warn(node.span, "the value of this block is unused",
                     "if it is the function's result, write `return " + text + "`", before("return "));
     } else {
-      reporter.warn(node.span, "this value is thrown away", "give it a name, or delete it");
+      reporter.warn(node.span, "this value is unused", "assign it to a variable, or delete it");
     }
     if (is_bare && !checker.environment.at_prompt) instance.diagnostics.back().severity = syntax::Severity::error;
   }
