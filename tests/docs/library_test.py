@@ -1,14 +1,14 @@
 #!/usr/bin/python3
-"""Every word of the standard library says what it does with an example, and the example is true.
+"""The examples in the help texts of the standard library are correct.
 
-The comment before a word (`## ..`) holds examples, each to the end of its line, after two spaces or at the line's beginning:
+The comment before a function (`## ...`) holds examples. Each starts a line or follows two spaces, and runs to the end of the line:
 
-  ## In upper case.  upper("ab") gives "AB"            show(upper("ab")) is the text after `gives`
-  ## xs = [1]; xs.append(2); xs gives [1, 2]           statements, and an expression
-  ## Int.parse("x") raises ValueError                  the error's type
-  ## Waits.  as in sys.sleep(250ms)                    what the world answers is not known: it is checked, not run
+  ## Converts to upper case.  upper("ab") gives "AB"   the result is the value after `gives`
+  ## xs = [1]; xs.append(2); xs gives [1, 2]           statements can precede the expression
+  ## Int.parse("x") raises ValueError                  the example fails with this type of error
+  ## Waits.  as in sys.sleep(250ms)                    the result is not stated; library_examples_test.py runs these
 
-A word whose name begins with `_` is for the library's own use.
+A function whose name begins with `_` is private. library_page_test.py requires an example for every other function.
 """
 import glob
 import os
@@ -22,45 +22,7 @@ import jail  # noqa: E402
 import shell  # noqa: E402
 
 ROOT = os.path.dirname(os.path.dirname(os.path.dirname(os.path.abspath(__file__))))
-AS_IN = re.compile(r"(?:^##|  )\s*as in (\S.*)$")
-# What the checker calls by itself, and no program by name.
-LOWERED = {"any"}
-
-
-def example(line):
-    """(code, how, what) of a line of a comment."""
-    found = AS_IN.search(line)
-    if found:
-        return found.group(1), "as in", ""
-    found = re.search(r"^## *(.*) (gives|raises) (.+)$", line)
-    if not found:
-        return None
-    code = re.split(r"(?<=[.:;?)])  +(?=\S)", found.group(1))[-1].strip()
-    return code, found.group(2), found.group(3).strip()
-
-
-def groups(text):
-    """(line number, comment lines, names) of each comment and the definitions under it."""
-    comment, names, begin = [], [], 0
-    for number, line in enumerate(text.splitlines() + ["## end"], 1):
-        if line.startswith("##"):
-            if names:
-                yield begin, comment, names
-                comment, names = [], []
-            if not comment:
-                begin = number
-            comment.append(line)
-        elif not line.strip():
-            if names:
-                yield begin, comment, names
-            comment, names = [], []
-        elif not line.startswith((" ", "#")):
-            found = re.match(r"fn ([A-Za-z_0-9]+|[-+*/%<>=]+)|type (\w+)|(\w+) =", line)
-            names.append(next(name for name in found.groups() if name))
-
-
-def names_word(code, word):
-    return word in code if not word[0].isalpha() else re.search(rf"(?<!\w){re.escape(word)}(?!\w)", code)
+EXAMPLE = re.compile(r"^##(.* (gives|raises) .|( |.*  )as in \S)", re.MULTILINE)
 
 
 def run(m31sh, *paths):
@@ -77,22 +39,15 @@ def run(m31sh, *paths):
 
 
 def main():
-    m31sh, wrong, examples_of_all, words = os.path.join(os.environ["M31_BUILD_DIR"], "m31sh"), [], 0, 0
+    m31sh, wrong, examples_of_all = os.path.join(os.environ["M31_BUILD_DIR"], "m31sh"), [], 0
     paths = sorted(glob.glob(ROOT + "/share/m31/*.m31"))
     for path in paths:
-        module = os.path.basename(path)[:-4]
-        shown = {}
-        for line, comment, names in groups(open(path, encoding="utf-8").read()):
-            examples = [each for each in map(example, comment) if each]
-            examples_of_all += len(examples)
-            for name in names:
-                shown.setdefault(name, (line, []))[1].extend(examples)
-        for name, (line, examples) in shown.items():
-            words += 1
-            if name[0] == "_" or module in LOWERED or module == "errors":
-                continue
-            if not any(names_word(code, name) for code, _, _ in examples):
-                wrong.append(f"share/m31/{module}.m31:{line}: `{name}` has no example")
+        with open(path, encoding="utf-8") as file:
+            paragraphs = file.read().split("\n\n", 1)
+        # The first paragraph is the module's summary, unless it includes definitions.
+        if all(line.startswith("#") for line in paragraphs[0].splitlines()):
+            del paragraphs[0]
+        examples_of_all += len(EXAMPLE.findall("\n".join(paragraphs)))
     said, count = run(m31sh, *paths)
     if not jail.is_here(m31sh):
         said = [line for line in said if not jail.is_wanted(line) and jail.REFUSAL not in line]
@@ -105,7 +60,7 @@ def main():
         file.flush()
         said, count = run(m31sh, file.name)
         assert count == 3 and sum("FAILED" in line for line in said) == 3, said
-    print("\n".join(wrong + [f"{examples_of_all} examples of {words} words, {len(wrong)} lines about what is wrong"]))
+    print("\n".join(wrong + [f"{examples_of_all} examples, {len(wrong)} lines about what is wrong"]))
     return 1 if wrong or not examples_of_all else 0
 
 
