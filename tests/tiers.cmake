@@ -5,7 +5,7 @@
 set(release_quick constellation/local)
 set(attached_sample "constellation/attached/cli/(ask|sh_terminal|pipes|scripts|modules|interrupt)_test")
 set(release_all "[^ ]*_long$" jupyter/notebook_test tables/duckdb_test constellation/attached/)
-set(release_ci architecture/lint architecture/headers constellation/ demo/kill flows/minio jupyter/tools packaging/)
+set(release_ci architecture/lint architecture/headers constellation/ demo/kill demo/demo flows/minio jupyter/tools packaging/)
 
 # The other builds run these in `./m31 test ci`, and the rest in `./m31 test all`.
 set(torment_ci kernel/ store/ runtime/ shell/ lang/ flows/cuts fuzz/ jit/ sim/ demo/figure2 cli/parallel "constellation/(turns|remote_calls|many_nodes|agent_cuts)")

@@ -45,6 +45,12 @@ def is_text(data):
     return b"\0" not in data[:65536] and len(data.strip()) > 0
 
 
+def is_prose(data):
+    """Returns whether most of a text is plain words, unlike a table or a list of changes."""
+    tokens = data.split()
+    return sum(token.isalpha() for token in tokens) > 0.6 * len(tokens)
+
+
 def read_folder(folder):
     """Every text directly in `folder` or below it, by name."""
     for place, folders, files in os.walk(folder):

@@ -1,20 +1,30 @@
 #!/usr/bin/python3
-"""The demo: Figure 2 of the Andromeda paper over a local mirror of real texts, and every count checked.
+"""The demo. It runs Figure 2 of the Andromeda paper on three local agents and kills one of them on the way. Then it runs the
+word count as a one-liner on them. Every count is checked against the classical Unix pipeline.
 
-    demo.py --build DIR      DIR holds m31sh; M31_CORPUS names a folder of texts to use instead of this machine's
+    demo.py --build DIR      DIR holds m31sh and m31d; M31_CORPUS names a folder of texts to use instead of this machine's
 """
 import argparse
 import os
+import subprocess
 import sys
 import threading
 import time
 
 sys.path.insert(0, os.path.dirname(os.path.abspath(__file__)))
 import books as texts  # noqa: E402
+import cluster  # noqa: E402
 import figure2  # noqa: E402
 import mirror  # noqa: E402
 
 TIME_LIMIT_S = 600
+AGENTS = ["alpha", "beta", "gamma"]
+ON_AGENTS = ["--connect", "--place", "agents", "--trace=nodes"]
+# The mirror answers as slowly as a server on the web, so that there is time to kill an agent.
+MIRROR_DELAY_MS = 150
+ONE_LINER = 'files("shelf/*.txt") | words | lower | freq'
+ONE_LINER_BYTES = 600e6
+LETTERS_PIPELINE = r"tr -cs A-Za-z '\n' | tr A-Z a-z | grep . | sort | uniq -c"
 
 
 class Progress:
@@ -38,75 +48,118 @@ def megabytes(count):
     return f"{count / 1e6:.1f} MB"
 
 
-def main():
-    parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
-    parser.add_argument("--build", required=True)
-    options = parser.parse_args()
-    shell = os.path.join(os.path.abspath(options.build), "m31sh")
+def check(expected, table, pipeline):
+    """Prints the most frequent words, and ends the demo unless every count is the expected one."""
+    for word, count in sorted(table.items(), key=lambda entry: (-entry[1], entry[0]))[:5]:
+        print(f"  {count:>12,}  {word.decode('utf-8', 'replace')}")
+    wrong = figure2.differences(expected, table)
+    for word, want, got in wrong[:10]:
+        print(f"  {word.decode('utf-8', 'replace')}: expected {want}, but counted {got}")
+    if wrong:
+        raise SystemExit(f"FAILED: {len(wrong)} of {len(expected)} words have a wrong count.")
+    print(f"CHECKED: all {len(expected):,} words and their {sum(expected.values()):,} occurrences agree with {pipeline}.\n")
 
-    books = texts.all_books()
-    ascii_count = sum(data.isascii() for _, data in books)
-    print(f"{len(books)} texts, {megabytes(sum(len(data) for _, data in books))} "
-          f"({ascii_count} of them ASCII), one of them generated with {texts.PI_COUNT} times the word \"pi\"")
-    served = set()
-    server = mirror.Mirror(books, log=None)
-    server.record = lambda path, status: served.add(path)
+
+def start_mirror(books):
+    server = mirror.Mirror(books, delay_ms=MIRROR_DELAY_MS)
+    server.served = set()
+    server.record = lambda path, status: server.served.add(path)
     for index in range(len(books)):
         server.zip_of(index)
     threading.Thread(target=server.serve_forever, daemon=True).start()
-    documents_count = len(books) + server.pages_count
-    print(f"mirror: http://127.0.0.1:{server.port}/robot/harvest, {server.pages_count} pages of links, "
-          f"{len(books)} zipped books")
+    return server
 
-    run = figure2.Run(shell, server.port)
-    print(f"running share/examples/figure2.m31 over a fresh store (its seed is the mirror instead of {figure2.SEED})")
-    progress = Progress()
-    began_s = time.monotonic()
-    with open(os.path.join(run.folder.name, "stdout"), "w+b") as out, \
-            open(os.path.join(run.folder.name, "stderr"), "w+b") as err:
-        process = run.start(stdout=out, stderr=err)
-        while process.poll() is None:
-            time.sleep(0.1)
-            elapsed_s = time.monotonic() - began_s
-            progress.show(f"  {len(served)} of {documents_count} documents fetched, {elapsed_s:.1f} s")
-            if elapsed_s > TIME_LIMIT_S:
-                process.kill()
-        took_s = time.monotonic() - began_s
-        progress.show(f"  {len(served)} of {documents_count} documents fetched, {took_s:.1f} s", last=True)
+
+def watch_crawl(process, server, agents):
+    """Shows the progress, and kills an agent, if possible while it is computing."""
+    progress, began_s = Progress(), time.monotonic()
+    total = len(server.books) + server.pages_count
+    while True:
+        has_ended = process.poll() is not None
+        elapsed_s = time.monotonic() - began_s
+        line = f"  {len(server.served)} of {total} documents fetched, {elapsed_s:.1f} s"
+        if len(agents.agents) == len(AGENTS) and len(server.served) > total / 3 and not has_ended:
+            if victims := agents.computing() or (AGENTS if len(server.served) > total * 2 / 3 else []):
+                agents.kill(victims[0])
+                progress.show(f"{line}: killed the agent {victims[0]} with SIGKILL", last=True)
+        progress.show(line, last=has_ended)
+        if has_ended:
+            return
+        if elapsed_s > TIME_LIMIT_S:
+            process.kill()
+        time.sleep(0.005)
+
+
+def crawl(run, server, agents):
+    print("1. Figure 2 of the Andromeda paper crawls the mirror, unzips each text, and counts its words into the store.")
+    print("$ m31sh --connect --place agents share/examples/figure2.m31")
+    with open(os.path.join(run.folder.name, "stdout"), "w+", errors="replace") as out, \
+            open(os.path.join(run.folder.name, "stderr"), "w+", errors="replace") as err:
+        process = run.start(*ON_AGENTS, stdout=out, stderr=err)
+        watch_crawl(process, server, agents)
         out.seek(0)
         err.seek(0)
-        answer, complaint = out.read().decode("utf-8", "replace"), err.read().decode("utf-8", "replace")
+        answer, trace = out.read(), err.read()
     if process.returncode != 0:
-        print(complaint, file=sys.stderr)
-        print(f"FAILED: m31sh ended with status {process.returncode}")
-        return 1
-    print("it answers:")
-    for line in answer.splitlines():
-        print(f"  {line}")
-
+        raise SystemExit(f"{trace}FAILED: m31sh ended with status {process.returncode}.")
+    ran, lost = cluster.reported(trace, r"([1-9]\d*) turns ran on agents.* (\d+) were lost")
+    print(f"  The agents finished {ran} turns. Turns that were lost and run again: {lost}.")
+    expected = texts.words_of_all(server.books)
+    if answer.split() != ["pi", str(expected[b"pi"])]:
+        raise SystemExit(f"FAILED: the program should have counted {expected[b'pi']} times \"pi\", but printed: {answer}")
+    print(f"  The program prints how often \"pi\" occurs: {expected[b'pi']}. A second m31sh reads the whole store:")
     table, why = run.table()
     if table is None:
-        print(why, file=sys.stderr)
-        print(f"FAILED: a second m31sh could not read the table with: {figure2.TABLE_CODE}")
-        return 1
-    print("most frequent words in the store, read by a second m31sh:")
-    for word, count in sorted(table.items(), key=lambda entry: (-entry[1], entry[0]))[:12]:
-        print(f"  {count:>9}  {word.decode('utf-8', 'replace')}")
+        raise SystemExit(f"{why}FAILED: m31sh could not read the store with: {figure2.TABLE_CODE}")
+    check(expected, table, "tr -s | sort | uniq -c")
 
-    expected = texts.words_of_all(books)
-    wrong = figure2.differences(expected, table)
-    run.close()
-    pi = expected[b"pi"]
-    if wrong:
-        print(f"FAILED: {len(wrong)} of {len(expected)} words differ from the oracle's counts, the first of them:")
-        for word, want, got in wrong[:10]:
-            print(f"  {word.decode('utf-8', 'replace')}: expected {want}, in the store {got}")
-        return 1
-    if str(pi) not in answer:
-        print(f"FAILED: the program's answer does not say {pi}")
-        return 1
-    print(f"CHECKED: all {len(expected)} words and their {sum(expected.values())} occurrences are exactly the oracle's "
-          f"(tr | sort | uniq -c over each text); \"pi\" {pi} times, {texts.PI_COUNT} of them generated.")
+
+def count_words(run, books):
+    """Many links to one file make an input that is worth distributing, without filling the disk."""
+    text = b"".join(data + b"\n" for _, data in books if data.isascii())
+    copies = min(round(ONE_LINER_BYTES / len(text)), 2000) + 1
+    shelf = os.path.join(run.folder.name, "shelf")
+    os.mkdir(shelf)
+    with open(os.path.join(run.folder.name, "texts.txt"), "wb") as file:
+        file.write(text)
+    for number in range(copies):
+        os.symlink(file.name, os.path.join(shelf, f"{number:04}.txt"))
+    print(f"2. With the agent restarted, one line counts the words of {copies} copies of the ASCII texts, {megabytes(copies * len(text))} in all.")
+    print(f"$ m31sh --connect --place agents -c '{ONE_LINER}'", flush=True)
+    began_s = time.monotonic()
+    done = subprocess.run([run.shell, *ON_AGENTS, "--tsv", "-c", ONE_LINER], cwd=run.folder.name, env=run.environment,
+                          stdin=subprocess.DEVNULL, capture_output=True, timeout=TIME_LIMIT_S, check=False)
+    trace = done.stderr.decode("utf-8", "replace")
+    if done.returncode != 0:
+        raise SystemExit(f"{trace}FAILED: m31sh ended with status {done.returncode}.")
+    (traffic,) = cluster.reported(trace, r"in a flow, (.* read .*)")
+    print(f"  It took {time.monotonic() - began_s:.1f} s: {traffic}.")
+    once = subprocess.run(["sh", "-c", LETTERS_PIPELINE], input=text, stdout=subprocess.PIPE, check=True,
+                          env={**os.environ, "LC_ALL": "C"}).stdout
+    expected = {word: copies * count for word, count in texts.parse_uniq(once).items()}
+    check(expected, figure2.parse_table(done.stdout), "tr -cs A-Za-z | sort | uniq -c")
+
+
+def main():
+    parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
+    parser.add_argument("--build", required=True)
+    build = os.path.abspath(parser.parse_args().build)
+
+    books = [book for book in texts.all_books() if os.environ.get("M31_CORPUS") or texts.is_prose(book[1])]
+    server = start_mirror(books)
+    print(f"A mirror on this machine serves {len(books)} zipped texts, {megabytes(sum(len(data) for _, data in books))}, in place of gutenberg.org.")
+    run = figure2.Run(os.path.join(build, "m31sh"), server.port)
+    run.environment["XDG_RUNTIME_DIR"] = run.folder.name
+    run.environment.pop("M31_CONSTELLATION", None)
+    with run.folder, cluster.Cluster(build, run.environment) as agents:
+        for name in AGENTS:
+            agents.start(name)
+        print(f"Three agents run on this machine, with one core each: {', '.join(AGENTS)}.\n")
+        crawl(run, server, agents)
+        for name in set(AGENTS) - set(agents.agents):
+            agents.start(name)
+        count_words(run, books)
+    print("To try the prompt, run build/release/m31sh. docs/tour.md is an introduction.")
     return 0
 
 

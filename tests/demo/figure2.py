@@ -34,8 +34,8 @@ class Run:
         with open(self.program, "w", encoding="utf-8") as file:
             file.write(text.replace(SEED, f"//127.0.0.1:{port}/robot/harvest"))
 
-    def start(self, **options):
-        return subprocess.Popen([self.shell, self.program], env=self.environment, stdin=subprocess.DEVNULL, **options)
+    def start(self, *arguments, **options):
+        return subprocess.Popen([self.shell, *arguments, self.program], env=self.environment, stdin=subprocess.DEVNULL, **options)
 
     def ask(self, code, timeout_s=300):
         return subprocess.run([self.shell, "--tsv", "-c", code], env=self.environment, stdin=subprocess.DEVNULL,

@@ -1,0 +1,26 @@
+"""The demo runs on agents, survives the loss of one, and checks its work."""
+import os
+import subprocess
+import sys
+import unittest
+
+sys.path.insert(0, os.path.join(os.path.dirname(__file__), "..", "support"))
+import shell  # noqa: E402
+
+
+@unittest.skipUnless(shell.RELEASE, "its input is large")
+class Demo(unittest.TestCase):
+    def test_the_demo_succeeds(self):
+        done = subprocess.run(
+            [sys.executable, "-B",
+             os.path.join(os.path.dirname(__file__), "demo.py"), "--build",
+             shell.BUILD_DIR], capture_output=True, text=True, check=False)
+        self.assertEqual(done.returncode, 0, done.stdout + done.stderr)
+        self.assertEqual(done.stdout.count("\nCHECKED: "), 2)
+        self.assertRegex(done.stdout, r"killed the agent \w+ with SIGKILL")
+        self.assertRegex(done.stdout, r"\w+ read \S+ MB itself")
+        self.assertRegex(done.stdout, r"whole store:\n +[\d,]+  the\n")
+
+
+if __name__ == "__main__":
+    unittest.main()
