@@ -29,6 +29,8 @@ class FlowAgentTest(agents.AgentTest):
 
     def without_login(self, name, cores=1):
         """Starts an agent that admits the shell's key only to compute."""
+        if shell.cached("SANITIZE") == "thread":
+            self.skipTest("ThreadSanitizer cannot see the locks of libzmq")
         own = {"XDG_STATE_HOME": self.path(name + "-state"),
                "XDG_RUNTIME_DIR": self.path(name + "-run")}
         os.mkdir(own["XDG_RUNTIME_DIR"], 0o700)
