@@ -151,6 +151,24 @@ class AgentFlows(flow_agents.FlowAgentTest):
             self.assertEqual(int(self.assert_ok(done).text), expected)
             self.assertEqual(traffic(done.complaint), (set(), sent))
 
+    def test_an_agent_joins_while_packed_files_wait_for_their_turn(self):
+        for number in range(5):
+            self.write(f"data/{number}.gz", gzip.compress(
+                b"0\n" * 9000 + b"%d\n" % (number - 5), compresslevel=0))
+        self.environment["M31_SPLIT_BYTES"] = "4"
+        process = self.start(
+            "--connect", "local," + self.without_login("c").address,
+            "--processors=2", "--place=agents", "--trace=nodes", "-c",
+            'total = 0\nfor n in files("data/*") | map(l => Int.parse(l)):\n'
+            "  total += n\n  if n != -3: continue\n  print(n)\n"
+            '  while not ("a" in sys.nodes().map(.name)): sys.sleep(10ms)\n'
+            "  sys.sleep(300ms)\ntotal")
+        process.stdout.readline()
+        self.local("a")
+        out, err = process.communicate(timeout=60 * shell.PATIENCE)
+        self.assertEqual(out, b"%d\n" % (TOTAL - 15), err)
+        self.assertIn("a", traffic(err.decode())[0])
+
     def test_a_pipe_is_sent_in_blocks(self):
         self.local("a")
         with open(self.path("data/n.txt"), "rb") as file:

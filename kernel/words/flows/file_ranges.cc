@@ -23,12 +23,15 @@ bool seems_packed(const vm::ChunkSource& source, std::size_t text) {
 }
 
 void FileRanges::assign(std::size_t first, std::size_t end, std::uint64_t offset) {
-  is_offset_exact_ = is_offset_exact_ || first != next_ || offset != offset_;
-  next_ = first;
-  end_ = end;
+  next_ = end_ = first;
   offset_ = offset;
+  is_offset_exact_ = true;
   bytes_of_texts_ = 0;
-  for (std::size_t text = first; text < end; ++text) bytes_of_texts_ += origin_.text_bytes(text);
+  extend_to(end);
+}
+
+void FileRanges::extend_to(std::size_t end) {
+  for (; end_ < end; ++end_) bytes_of_texts_ += origin_.text_bytes(end_);
 }
 
 void FileRanges::go_on_from(std::size_t text, std::uint64_t offset) {

@@ -35,7 +35,7 @@ class FileRanges {
 
   // From now on it has the texts [first, end), of which the first is only wanted from `offset` on.
   void assign(std::size_t first, std::size_t end, std::uint64_t offset);
-  void extend_to_all() { assign(next_, origin_.text_count(), offset_); }
+  void extend_to_all() { extend_to(origin_.text_count()); }
   // The reader has come to this offset, and no range is waiting. 0 means that it has finished the text.
   void go_on_from(std::size_t text, std::uint64_t offset);
   FileRange take(std::uint64_t bytes);  // REQUIRES: it is not empty.
@@ -46,6 +46,7 @@ class FileRanges {
   std::uint64_t bytes_left() const { return bytes_of_texts_ - std::min(bytes_of_texts_, offset_); }
 
  private:
+  void extend_to(std::size_t end);
   std::uint64_t finish_text();
 
   const vm::ChunkSource& origin_;

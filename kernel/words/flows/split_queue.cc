@@ -71,13 +71,17 @@ void SplitQueue::pass() {
   if (splits_.empty()) return plan_.cut_was_in_vain();
   auto [split, files] = std::move(splits_.front());
   if (!split.range.empty() && !files) {
-    split.range.from = offset_;
-    split.range.is_from_exact = true;
+    if (!std::exchange(split.range.is_from_exact, true)) split.range.from = offset_;
     files.reset(origin().open_texts(split.range.with_margin(), nullptr));
   }
   reading_.reset(new SplitSource(std::move(split), std::move(files), origin(), guide_));
   splits_.pop_front();
   ++first_number_;
+}
+
+bool SplitQueue::begins_here(RangeEnds ends) const {
+  const FileRange& range = splits_.front().split.range;
+  return range.empty() || range.is_from_exact || ends.begin == offset_;
 }
 
 void SplitQueue::skip(RangeEnds ends) {
@@ -225,16 +229,17 @@ bool SplitQueue::begin_packed_files() {
 bool SplitQueue::begin_ranges() {
   if (!prefers_ranges_ || text_ >= origin().text_count()) return false;
   std::size_t text = text_, bytes_before = 0;
+  std::uint64_t from = 0;
   if (const auto start = std::ranges::find(uncut_, true, &Piece::is_its_start); start != uncut_.end()) {
     text = start->text;
     for (auto piece = uncut_.begin(); piece != start; ++piece) bytes_before += piece->size();
     if (bytes_before > 0) cut_off(bytes_before);
   } else if (const std::optional<std::uint64_t> offset = source_->next_offset()) {
-    offset_ = *offset - uncut_bytes_;
+    from = *offset - uncut_bytes_;
   } else {
     return false;
   }
-  ranges_.assign(text, origin().text_count(), offset_);
+  ranges_.assign(text, origin().text_count(), from);
   uncut_.clear();
   uncut_bytes_ = 0;
   source_.reset();

@@ -47,7 +47,7 @@ class SplitQueue final : public PieceSource {
   // After `dry`. Returns true if the fibril will be woken when there is more.
   bool await_input(vm::Fibril& fibril) { return fetch(fibril, true) == State::wait; }
   // Returns whether a mapper that has read the first split between these ends has begun where the reader stands.
-  bool begins_here(RangeEnds ends) const { return splits_.front().split.range.empty() || ends.begin == offset_; }
+  bool begins_here(RangeEnds ends) const;
   void skip(RangeEnds ends);  // A mapper has read the first split.
   void prefer_ranges();
   FlowPlan::Input input_left() const;
@@ -77,7 +77,7 @@ class SplitQueue final : public PieceSource {
   std::size_t text_;  // The source stands in this text.
   FileRanges ranges_;
   bool prefers_ranges_ = false;
-  std::uint64_t offset_ = 0;  // The next range really begins here in its text.
+  std::uint64_t offset_ = 0;  // The last range that was read has really ended here in its text.
   SharedState guide_;         // It guesses where records begin.
   std::deque<Piece> uncut_;
   std::size_t uncut_bytes_ = 0;
