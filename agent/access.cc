@@ -44,7 +44,8 @@ std::string Access::why_no_login(const Identity& peer) const {
   const bool is_relay = peer.relay && (roles_of(peer.key) & login_role);
   const Key& key = is_relay ? *peer.relay : peer.key;
   const Member* member = members_.peer(key);
-  if (member && (member->roles & login_role)) return "that machine does not allow logins: run `m31d --allow-login` there";
+  if (member && (member->roles & login_role))
+    return "that machine does not allow logins: run `m31d --allow-login` there";
   return std::string(is_relay ? "the agent that relays the connection" : "this machine") +
          " is not allowed to log in there: on that machine, run `m31d admit --login " + key_text(key) + "`";
 }

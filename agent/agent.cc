@@ -105,8 +105,9 @@ std::expected<void, std::string> Agent::listen() {
   if (!port && options_.listens_by_default)
     port = network_.curve()->listen({at.kind, at.host, 0}, admits, std::ref(log_));
   if (!port)
-    return std::unexpected("cannot listen on " + at.text() + ": " + port.error() +
-                           "\ntry: pass --listen a free port and an IP address of this machine, or 0.0.0.0 for all addresses");
+    return std::unexpected(
+        "cannot listen on " + at.text() + ": " + port.error() +
+        "\ntry: pass --listen a free port and an IP address of this machine, or 0.0.0.0 for all addresses");
   at.port = *port;
   return {};
 }

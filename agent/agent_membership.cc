@@ -42,7 +42,8 @@ void Agent::follow_members() {
   worker_.check_roles();
   if (!is_member() || peers_) return;
   const auto serve = [this](const Key& by, Service service, const std::string& argument) {
-    return service == Service::relayed ? accept_relayed(by, argument) : std::unexpected("this request needs a direct connection to the agent");
+    return service == Service::relayed ? accept_relayed(by, argument)
+                                       : std::unexpected("this request needs a direct connection to the agent");
   };
   peers_ = std::make_unique<Constellation>(DirectoryOptions{.serve = serve, .log = std::ref(log_)});
 }

@@ -26,7 +26,8 @@ const auto as_host = takes("an IP address with an optional port, such as 0.0.0.0
                            [](const std::string& text) { return runtime::parse_host_and_port(text); });
 
 void add_advertise(CLI::App& to, Arguments& arguments) {
-  to.add_option("--advertise", arguments.advertise, "address at which other members reach this agent, for example through a NAT")
+  to.add_option("--advertise", arguments.advertise,
+                "address at which other members reach this agent, for example through a NAT")
       ->type_name("HOST[:PORT]")
       ->check(as_host);
 }
@@ -38,14 +39,18 @@ void add_name(CLI::App& to, Arguments& arguments) {
 }
 
 void add_options(CLI::App& app, Arguments& arguments) {
-  auto* listen = app.add_option("--listen", arguments.listen, "address on which to accept connections from known keys (default: 127.0.0.1:3131)")
+  auto* listen = app.add_option("--listen", arguments.listen,
+                                "address on which to accept connections from known keys (default: 127.0.0.1:3131)")
                      ->type_name("IP[:PORT]")
                      ->check(as_host);
   add_advertise(app, arguments);
-  auto* join = app.add_option("--join", arguments.invitation, "join a constellation before starting; - reads the invitation from standard input")
+  auto* join = app.add_option("--join", arguments.invitation,
+                              "join a constellation before starting; - reads the invitation from standard input")
                    ->type_name("INVITATION");
-  app.add_flag("--allow-login", arguments.allow_login, "let members with the login role act as your user on this machine; the setting is saved");
-  auto* local = app.add_option("--local", arguments.local, "start N agents that share this machine and open no network port");
+  app.add_flag("--allow-login", arguments.allow_login,
+               "let members with the login role act as your user on this machine; the setting is saved");
+  auto* local =
+      app.add_option("--local", arguments.local, "start N agents that share this machine and open no network port");
   local->type_name("N")->check(CLI::Range(1U, 256U).description(""))->excludes(listen, join);
   app.add_flag("--stdio", arguments.stdio, "serve a single shell over standard input and output")
       ->excludes(listen, local, join);
@@ -56,14 +61,16 @@ void add_options(CLI::App& app, Arguments& arguments) {
       throw CLI::ValidationError("--label takes up to 16 labels, each made of letters, digits, `.`, `-` and `_`");
     arguments.labels = std::move(labels);
   };
-  app.add_option_function<std::vector<std::string>>("--label", set_labels, "comma-separated labels by which `on:` can select this agent, such as gpu,ssd")
+  app.add_option_function<std::vector<std::string>>(
+         "--label", set_labels, "comma-separated labels by which `on:` can select this agent, such as gpu,ssd")
       ->type_name("WORDS")
       ->delimiter(',');
   app.add_option("--cores", arguments.cores, "number of cores to offer (default: all)")
       ->type_name("N")
       ->check(CLI::Range(1U, 4096U).description(""));
   app.add_option("--memory", arguments.memory_bytes,
-                 "memory limit for each session and for the work of each shell, such as 8GB (default: half of the machine's memory)")
+                 "memory limit for each session and for the work of each shell, such as 8GB (default: half of the "
+                 "machine's memory)")
       ->type_name("SIZE")
       ->transform(CLI::AsSizeValue(false).description(""))
       ->check(CLI::PositiveNumber.description(""));
@@ -78,17 +85,23 @@ void add_commands(CLI::App& app, Arguments& arguments) {
                        *member = "name of a member (default: this machine)";
   app.require_subcommand(0, 1);
   app.add_subcommand("status", "list the members, and explain why any of them cannot be reached");
-  auto* invite = app.add_subcommand("invite", "print a single-use invitation for another machine, and open the agent's port");
+  auto* invite =
+      app.add_subcommand("invite", "print a single-use invitation for another machine, and open the agent's port");
   invite->add_flag("--login", arguments.login, login);
-  invite->add_option("--only", arguments.only, "grant only one role: run (submit work to others) or work (accept work from others)")
+  invite
+      ->add_option("--only", arguments.only,
+                   "grant only one role: run (submit work to others) or work (accept work from others)")
       ->type_name("ROLE")
       ->check(CLI::IsMember({"run", "work"}));
-  invite->add_option("--seconds", arguments.seconds, "number of seconds for which the invitation is valid (default and maximum: 600)")
+  invite
+      ->add_option("--seconds", arguments.seconds,
+                   "number of seconds for which the invitation is valid (default and maximum: 600)")
       ->type_name("N")
       ->check(CLI::Range(1U, 600U).description(""));
   add_advertise(*invite, arguments);
   auto* join = app.add_subcommand("join", "join a constellation without starting an agent");
-  join->add_option("INVITATION", arguments.invitation, "output of `m31d invite`, or - to read it from standard input")->required();
+  join->add_option("INVITATION", arguments.invitation, "output of `m31d invite`, or - to read it from standard input")
+      ->required();
   add_name(*join, arguments);
   auto* drain = app.add_subcommand("drain", "stop sending new work to a member");
   drain->add_option("NAME", arguments.subject, member);
@@ -101,7 +114,8 @@ void add_commands(CLI::App& app, Arguments& arguments) {
   app.add_subcommand("log", "print the last 1000 lines of an agent's log")
       ->add_option("NAME", arguments.subject, member);
   app.add_subcommand("key", "print this machine's public key");
-  auto* admit = app.add_subcommand("admit", "allow the machine with the given key to use this agent without becoming a member");
+  auto* admit =
+      app.add_subcommand("admit", "allow the machine with the given key to use this agent without becoming a member");
   admit->add_option("KEY", arguments.subject, "output of `m31d key` on the other machine")->required();
   admit->add_option("NAME", arguments.name, "name under which to record the key");
   admit->add_flag("--login", arguments.login, login);

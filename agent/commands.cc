@@ -29,7 +29,8 @@ std::expected<DirectoryOptions, std::string> parse_invitation(const std::string&
   const auto secret = parse_key(text.substr(slash + 1));
   if (!address || !secret || address->kind != Address::Kind::curve)
     return std::unexpected(
-        "the invitation is incomplete or malformed: run `m31d invite` on a member to get one of the form m31://HOST:PORT/KEY/SECRET");
+        "the invitation is incomplete or malformed: run `m31d invite` on a member to get one of the form "
+        "m31://HOST:PORT/KEY/SECRET");
   return DirectoryOptions{{*address}, key_pair_of(*secret)};
 }
 
@@ -105,7 +106,8 @@ Done join(std::string invitation, const std::string& name, bool starts_agent) {
   const Key& inviter = options->addresses[0].key;
   if (inviter == keys->public_key)
     return std::unexpected(
-        "this machine has the same key as the inviting machine: if they share a home directory, set XDG_STATE_HOME to a different directory on each");
+        "this machine has the same key as the inviting machine: if they share a home directory, set XDG_STATE_HOME to "
+        "a different directory on each");
   MemberFile members;
   const bool is_another = !members.list().all().contains(inviter);
   if (members.self() && members.list().all().size() > 1 && is_another)
@@ -126,7 +128,8 @@ Done set_state(const std::string& name, Member::State state) {
   MemberFile members;
   if (!members.self()) return std::unexpected(members.why_no_member());
   if (!name.empty() && name != members.self()->name && (~members.self()->roles & (run_role | work_role)))
-    return std::unexpected("only a member with the roles run and work can drain or remove another member: see `m31d status`");
+    return std::unexpected(
+        "only a member with the roles run and work can drain or remove another member: see `m31d status`");
   Constellation peers(all_members());
   peers.await_agents();
   Member member;
@@ -138,7 +141,8 @@ Done set_state(const std::string& name, Member::State state) {
     list.change(member);
   });
   if (!written) return written;
-  if (member.name.empty()) return std::unexpected("there is no member named " + printable(name) + ": see `m31d status`");
+  if (member.name.empty())
+    return std::unexpected("there is no member named " + printable(name) + ": see `m31d status`");
   const auto has_heard = [&](const AgentInfo& agent) {
     const auto told = agent.told->all().find(member.key);
     return told != agent.told->all().end() && told->second.state == state;

@@ -19,7 +19,8 @@ void AgentLog::operator()(std::string_view category, const std::string& line) {
   std::strftime(time, sizeof time, "%FT%TZ ", ::gmtime_r(&now, &parts));
   if (kept_.size() == kept_lines_max) kept_.pop_front();
   kept_.push_back(time + name_ + " " + kind + ": " +
-                  (rate.lines > lines_per_second ? "too many log lines: the rest are dropped for this second" : line) + "\n");
+                  (rate.lines > lines_per_second ? "too many log lines: the rest are dropped for this second" : line) +
+                  "\n");
   std::fputs(kept_.back().c_str(), stderr);
 }
 

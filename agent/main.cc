@@ -75,7 +75,9 @@ Done join_as_told(const Arguments& arguments, bool starts_agent) {
 }
 
 int serve(Arguments arguments) {
-  if (!has_seccomp()) return fail("this Linux kernel does not support seccomp filters, which the agent needs to run code from other machines");
+  if (!has_seccomp())
+    return fail(
+        "this Linux kernel does not support seccomp filters, which the agent needs to run code from other machines");
   std::signal(SIGPIPE, SIG_IGN);
   if (arguments.stdio) return serve_one(share_of_machine(arguments, 1));
   Fd member_lock = arguments.local ? Fd() : lock_state_file("agent", false);
@@ -108,7 +110,9 @@ int run(const Arguments& arguments) {
   if (command.empty()) return serve(arguments);
   if (command == "admit") {
     const auto key = parse_key(subject);
-    if (!key) return fail("`" + printable(subject) + "` is not a valid key: run `m31d key` on the other machine to print its key", 2);
+    if (!key)
+      return fail(
+          "`" + printable(subject) + "` is not a valid key: run `m31d key` on the other machine to print its key", 2);
     return status_of(admit(*key, arguments.name, arguments.login));
   }
   if (command == "invite") {

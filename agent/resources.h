@@ -1,4 +1,4 @@
-// How much of its machine an agent uses unless it is told otherwise.
+// The share of its machine that an agent uses by default.
 #pragma once
 
 #include <cstddef>

@@ -112,7 +112,8 @@ Agent::Served Agent::start_mapper(Client& client) {
   if (!(roles & run_role)) return std::unexpected("the key of this machine does not have the run role");
   if (roles & login_role) return log_in(client.identity, Service::map, {});
   reap_mappers();
-  if (client.confined_mappers.size() >= slot_count()) return std::unexpected("the agent has no free slot for another mapper");
+  if (client.confined_mappers.size() >= slot_count())
+    return std::unexpected("the agent has no free slot for another mapper");
   return client.confined_mappers.emplace_back().start("/proc/self/exe", bytes_per_slot(), true, confined_mapper_flag);
 }
 

@@ -39,7 +39,7 @@ struct NodeOptions {
   std::string store_directory;        // "" : $XDG_DATA_HOME/m31/store
   std::string parse_helper;           // path of m31-parse; "": beside the executable
   std::string plugin_directory;       // where m31_http.so is; "": beside the executable
-  std::size_t fibrils_max = 100'000;  // per session (M31_FIBRILS); an error names limit and fibril
+  std::size_t fibrils_max = 100'000;  // per session (--fibrils); an error names limit and fibril
   std::size_t memory_bytes_max = 0;   // of the process; 0: what the machine has left
   std::uint32_t http_silence_ms = 30'000;   // a server that sends nothing for so long is given up
   std::size_t http_body_bytes_max = std::size_t{256} << 20;

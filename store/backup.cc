@@ -88,7 +88,8 @@ Result<void> restore_in_use(const std::string& backup, const std::string& direct
                 : ECANCELED;
   });
   if (!fits)
-    return refused("its spaces differ from those of the backup; close the shells and notebooks that use it, and try again");
+    return refused(
+        "its spaces differ from those of the backup; close the shells and notebooks that use it, and try again");
   return written;
 }
 

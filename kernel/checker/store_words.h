@@ -14,7 +14,8 @@ inline constexpr StoreWord store_words[] = {
      "Creates a space for records, unless it already exists.\n"
      "as in fs.addSpace({key: {id: Int}, value: {task: String, due: Int}, opts: {versioning: True}})"},
     {"put", "fs.put(record, version: Int) -> record",
-     "Stores a record, replacing any with the same key. With `version`, raises Conflict unless the stored version matches.\n"
+     "Stores a record, replacing any with the same key. With `version`, raises Conflict unless the stored version "
+     "matches.\n"
      "as in fs.put({task: \"milk\", due: 3}, version: 0)"},
     {"invoke", "fs.invoke(record, version: Int) -> record",
      "Atomically updates some attributes of a record.\n"

@@ -16,7 +16,8 @@ vm::Slot list_of_nones(vm::Heap& heap, std::size_t count) {
 std::size_t column_named(vm::Heap& heap, vm::Root& table, std::string_view name, std::size_t rows) {
   if (const vm::MapEntry* known = vm::map_find_text(table.get(), name))
     return known - vm::entries_of(table.get()).data();
-  if (table.as<vm::Map>()->used == data::table_columns_max) throw vm::LimitPassed("a table can have at most 16,384 columns");
+  if (table.as<vm::Map>()->used == data::table_columns_max)
+    throw vm::LimitPassed("a table can have at most 16,384 columns");
   const std::string kept(name);
   vm::map_put_text(heap, table, kept, list_of_nones(heap, rows));
   return table.as<vm::Map>()->used - 1;

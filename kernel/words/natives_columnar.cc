@@ -63,9 +63,9 @@ NativeStatus split_rows(NativeCall& call) {
     if (type != last && !data::has_cells(type))
       return call.raise(
           ErrorKind::type_error,
-          fmt::format("`{}` takes rows, such as records: item {} is {}{}", vm::text_of(call.args[1]), i,
-                      types::show(type),
-                      type->kind == TypeKind::list ? "; add `flatten` before it to get the items of a JSON array" : ""));
+          fmt::format(
+              "`{}` takes rows, such as records: item {} is {}{}", vm::text_of(call.args[1]), i, types::show(type),
+              type->kind == TypeKind::list ? "; add `flatten` before it to get the items of a JSON array" : ""));
     const auto fields = vm::field_types(type, 0);
     if (std::exchange(last, type) != type) {
       places.clear();

@@ -410,7 +410,8 @@ NativeStatus typed_as_asked(NativeCall& call) {
 // Returns the names of the fields of Type[{..}].
 NativeStatus typed_field_names(NativeCall& call) {
   const auto names = types::field_names(call.types[0]->args[0]);
-  if (names.empty()) return call.raise(ErrorKind::type_error, "the column types must be a record, such as {amount: Float}");
+  if (names.empty())
+    return call.raise(ErrorKind::type_error, "the column types must be a record, such as {amount: Float}");
   vm::Root made(call.heap, vm::make_list(call.heap, true, names.size()));
   for (const std::string_view name : names) {
     const Slot text = vm::make_string(call.heap, name);

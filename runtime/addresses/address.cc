@@ -84,7 +84,8 @@ std::expected<Address, std::string> parse_address(std::string_view text) {
     const auto key = slash == text.npos ? std::nullopt : parse_key(text.substr(slash + 1));
     if (std::ranges::count(text, '/') == 2)
       return std::unexpected("this is an invitation, not an address: first run `m31d join INVITATION`");
-    if (!key) return std::unexpected(quoted + " does not end in the agent's key: run `m31d key` on that machine to print it");
+    if (!key)
+      return std::unexpected(quoted + " does not end in the agent's key: run `m31d key` on that machine to print it");
     if (auto address = parse_host_and_port(text.substr(0, slash))) {
       address->key = *key;
       return *address;

@@ -161,11 +161,12 @@ std::vector<std::string> Constellation::await_agents(std::chrono::milliseconds p
     if (std::ranges::count(problems, status.title() + ": " + status.why)) continue;
     problems.push_back(status.title() + ": " + status.why);
     if (!advice.empty())
-      problems.back() +=
-          "\n  " + advice + (status.is_member ? ". On that machine, stop the agent and run `m31d --advertise IP &`" : "");
+      problems.back() += "\n  " + advice +
+                         (status.is_member ? ". On that machine, stop the agent and run `m31d --advertise IP &`" : "");
   }
   if (lacks_local_agent)
-    problems.emplace_back("no agent is running on this machine: start one with `m31d &` or several with `m31d --local 2 &`");
+    problems.emplace_back(
+        "no agent is running on this machine: start one with `m31d &` or several with `m31d --local 2 &`");
   return problems;
 }
 

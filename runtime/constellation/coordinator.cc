@@ -73,7 +73,8 @@ void Coordinator::set_routes(WorkerId worker, std::vector<Address> routes) {
   if (!peer.routes.empty() || (had_none && peer.status.state != WorkerStatus::State::connecting)) return;
   if (peer.is_opened) transport_.send(peer.connection, Link::bye("it is not used any more"));
   peer.tried.clear();
-  disconnect(peer, "it has no agent with an open port, and no member relays to it: run `m31d status` on that machine", true);
+  disconnect(peer, "it has no agent with an open port, and no member relays to it: run `m31d status` on that machine",
+             true);
 }
 
 Multiplexer::Send Coordinator::sender_to(WorkerId worker) {

@@ -52,7 +52,8 @@ std::expected<KeyPair, std::string> load_own_keys() {
   if (::stat(path.c_str(), &status) != 0)  // of two processes that start together, the first counts
     if (const auto made = write_state_file("key", key_text(random_key()) + "\n", false); !made)
       return std::unexpected(made.error());
-  if (status.st_mode & 077) return std::unexpected(path + " is accessible to other users: run `chmod 600 " + path + "`");
+  if (status.st_mode & 077)
+    return std::unexpected(path + " is accessible to other users: run `chmod 600 " + path + "`");
   std::string text;
   std::istringstream(read_state_file("key")) >> text;
   const auto secret = parse_key(text);

@@ -20,7 +20,8 @@ void MemberFile::set(Membership list) {
 
 std::string MemberFile::why_no_member() const {
   if (is_damaged_) return state_path("members") + " is damaged: copy this file from another member";
-  if (list_.is_removed(own_key_)) return "this machine was removed from its constellation: run `m31d invite` on a member to get a new invitation";
+  if (list_.is_removed(own_key_))
+    return "this machine was removed from its constellation: run `m31d invite` on a member to get a new invitation";
   return "this machine is not a member of a constellation: create one with `m31d invite`";
 }
 

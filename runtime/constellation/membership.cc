@@ -107,7 +107,8 @@ std::expected<void, std::string> Membership::join(Member member) {
   if (named(member.name) || member.name == "here" || member.name == "local")
     return std::unexpected("the name " + member.name + " is taken: choose another with `--name NAME`");
   if (members_.size() == members_max && !members_.contains(member.key))
-    return std::unexpected(fmt::format("the constellation has reached its limit of {} members, including removed ones", members_max));
+    return std::unexpected(
+        fmt::format("the constellation has reached its limit of {} members, including removed ones", members_max));
   Member& kept = members_[member.key];
   member.state = Member::State::active;
   member.generation = kept.generation + 1;

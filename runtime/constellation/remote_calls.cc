@@ -160,7 +160,8 @@ void RemoteCalls::on_frame(Process& process, std::string_view frame) {
 void RemoteCalls::on_end(Process& process, const std::string& why) {
   if (!process.call) return remove(process);
   const TunnelClosing closing = closing_or(process.closing, why);
-  const std::string reason = closing.kind == TunnelClosing::Kind::done ? "its process on that node has died" : closing.text;
+  const std::string reason =
+      closing.kind == TunnelClosing::Kind::done ? "its process on that node has died" : closing.text;
   fail(calls_.at(process.call),
        closing.kind == TunnelClosing::Kind::refused
            ? Failure{ErrorKind::denied, reason}

@@ -41,7 +41,8 @@ void Worker::check_roles() {
   for (auto next = clients_.begin(); next != clients_.end();) {
     Client& client = *next++;
     const auto roles = options_.roles_of(client.key);
-    if (!roles || (std::exchange(client.roles, *roles) & ~*roles)) forget(client, "its key has lost a role or is not admitted any more");
+    if (!roles || (std::exchange(client.roles, *roles) & ~*roles))
+      forget(client, "its key has lost a role or is not admitted any more");
   }
   share_slots();
 }

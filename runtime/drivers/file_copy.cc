@@ -176,8 +176,8 @@ std::expected<std::string, Failure> read_step(const std::string& source, const C
     if (count < 0) return std::unexpected(file_failure("read", path, errno));
   }
   if (size < data.size())
-    return std::unexpected(
-        Failure{ErrorKind::io_error, "cannot copy " + path + ": it became shorter during the copy; copy it again", EAGAIN});
+    return std::unexpected(Failure{
+        ErrorKind::io_error, "cannot copy " + path + ": it became shorter during the copy; copy it again", EAGAIN});
   return data;
 }
 

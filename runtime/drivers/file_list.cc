@@ -12,7 +12,9 @@ FileStamp FileStamp::of(const struct stat& status) {
 std::string_view FileList::admit(std::size_t file, const struct stat& status, std::uint64_t offset) {
   if (stamps_.empty()) return {};
   if (check_ == Check::unchanged)
-    return S_ISREG(status.st_mode) && FileStamp::of(status) == stamps_[file] ? "" : "it differs from the file that the shell sees";
+    return S_ISREG(status.st_mode) && FileStamp::of(status) == stamps_[file]
+               ? ""
+               : "it differs from the file that the shell sees";
   if (S_ISREG(status.st_mode) && status.st_ino == stamps_[file].inode) return {};
   if (offset > 0) return "it was replaced while the flow was running; run the flow again";
   is_replaced_[file] = true;

@@ -82,8 +82,7 @@ std::optional<std::string> TerminalLoan::lend(pid_t group, const std::string& co
     if (tcgetpgrp(terminal_.get()) == getpgrp()) tcsetpgrp(terminal_.get(), group);
     return {};
   }
-  if (group_ > 0)
-    return "`" + command_ + "` is using it: run interactive programs one at a time";
+  if (group_ > 0) return "`" + command_ + "` is using it: run interactive programs one at a time";
   Fd terminal = open_terminal();
   if (!terminal.is_open()) return "there is none";
   if (tcgetpgrp(terminal.get()) != getpgrp()) return "this process runs in the background";

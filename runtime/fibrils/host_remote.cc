@@ -92,7 +92,8 @@ vm::HostStatus start_remote_call(vm::HostCall& call) {
   const std::string wanted(vm::text_of(call.args[0]));
   if (!node.constellation() || wanted.empty())
     return call.raise(ErrorKind::not_found,
-                      "no node is called `" + printable(wanted) + "`: `sys.nodes()` lists the nodes that `m31sh --connect` has connected");
+                      "no node is called `" + printable(wanted) +
+                          "`: `sys.nodes()` lists the nodes that `m31sh --connect` has connected");
   const auto candidates = node.constellation()->candidates(wanted);
   if (!candidates) return call.raise(ErrorKind::not_found, candidates.error());
   const std::unique_ptr<vm::Fibril, void (*)(vm::Fibril*)> child(
@@ -119,7 +120,8 @@ vm::HostStatus start_remote_call(vm::HostCall& call) {
 vm::HostStatus FibrilHost::remote(vm::HostCall& call, std::string_view name) {
   FibrilRecord& fibril = record_of(call.fibril);
   if (fibril.sandbox)
-    return call.raise(ErrorKind::denied, "`on:` cannot be used in a sandbox: a sandbox cannot grant access to another machine");
+    return call.raise(ErrorKind::denied,
+                      "`on:` cannot be used in a sandbox: a sandbox cannot grant access to another machine");
   if (name == "remote.isHere") {
     const std::string& own = node_of(fibril).options().name;
     *call.result = !own.empty() && vm::text_of(call.args[0]) == own;

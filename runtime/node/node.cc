@@ -37,9 +37,8 @@ std::expected<void, std::string> check_member_name(const std::string& name) {
   const MemberFile members;
   if ((members.self() && members.list().named(name)) || std::ranges::count(local_agent_names(), name)) return {};
   if (!members.self() && members.list().named(name)) return std::unexpected(members.why_no_member());
-  return std::unexpected("`" + name +
-                         "` is not an agent address or a member listed by `m31d status`: write ssh:" + name +
-                         ", local, or m31://HOST:PORT/KEY as m31d prints it");
+  return std::unexpected("`" + name + "` is not an agent address or a member listed by `m31d status`: write ssh:" +
+                         name + ", local, or m31://HOST:PORT/KEY as m31d prints it");
 }
 
 std::expected<void, std::string> add_slurm_options(std::vector<Address>& addresses, std::string_view options) {

@@ -263,7 +263,8 @@ class BookReader {
     const std::string_view text = words::trim(cell.value);
     const double number = number_in<double>(text, NAN);
     if (cell.type == "s") {
-      if (!(number >= 0 && number < shared_texts_)) result_ = refused("xlsx: a cell refers to a shared string that does not exist");
+      if (!(number >= 0 && number < shared_texts_))
+        result_ = refused("xlsx: a cell refers to a shared string that does not exist");
       return {.kind = Kind::text, .has_text = true, .number = number};
     }
     if (cell.type == "b") return {.kind = Kind::boolean, .number = text == "0" || text == "false" ? 0.0 : 1.0};

@@ -80,7 +80,8 @@ void SessionClient::on_closed(const TunnelClosing& closing) {
     return end(is_leaving_ ? "detached" : has_closed ? std::string(session_has_died) : closing.text);
   disconnect();
   if (was_attached && !has_closed)
-    handlers_.note("the link is lost (" + closing.text + "), but the session keeps running; reconnecting (press Ctrl-C to give up)");
+    handlers_.note("the link is lost (" + closing.text +
+                   "), but the session keeps running; reconnecting (press Ctrl-C to give up)");
   io_.after(std::chrono::milliseconds(100), [this] { connect(); });
 }
 

@@ -53,7 +53,8 @@ std::expected<void, std::string> end_found_session(const std::string& connect, c
   const auto found = find();
   if (found.empty()) return std::unexpected("no session is called " + printable(name) + ": see `m31sh sessions`");
   const auto& [agent, info] = found.front();
-  if (found.size() > 1) return std::unexpected("several sessions have this name: specify one, as in `--end " + agent + ":" + name + "`");
+  if (found.size() > 1)
+    return std::unexpected("several sessions have this name: specify one, as in `--end " + agent + ":" + name + "`");
   const auto ended = agent == "here" ? end_session(info.name) : agents.ask(agent, Service::end_session, info.name);
   if (!ended) return std::unexpected(ended.error());
   for (auto pause = std::chrono::milliseconds(5); !find().empty(); pause *= 2) {

@@ -16,7 +16,8 @@ namespace m31::runtime {
 inline constexpr std::uint32_t session_protocol_version = 1;
 inline constexpr std::size_t session_message_bytes_max = std::size_t{1} << 30;
 
-inline constexpr std::string_view session_has_died = "the session has died: it was killed, perhaps because it used too much memory";
+inline constexpr std::string_view session_has_died =
+    "the session has died: it was killed, perhaps because it used too much memory";
 
 inline Event note_event(const std::string& text) { return {.kind = Event::Kind::note, .text = "[" + text + "]\n"}; }
 

@@ -194,7 +194,8 @@ void SessionServer::on_frame(Connection& from, std::string_view frame) {
   if (!attach || attach->version != session_protocol_version)
     return close(from, "it was started by m31 " + std::string(build_id()) +
                            ": attach with that build, or run `m31sh sessions --end " + request_.name + "`");
-  if (attach->resumes && attach->face != face_id_) return close(from, "another client has attached to it in the meantime");
+  if (attach->resumes && attach->face != face_id_)
+    return close(from, "another client has attached to it in the meantime");
   welcome(from, *attach);
 }
 

@@ -329,7 +329,8 @@ void Offloader::learn_costs(FibrilRecord& fibril, const TurnResult& result, cons
 void Offloader::keep_here(FibrilRecord& fibril, TurnEnd why, std::uint64_t wasted_ns) {
   if (is_to_stop(fibril)) return;
   OffloadRecord& record = offload_of(fibril);
-  if (processor_.traces_) processor_.trace(fibril, "is restored to its state before the turn: " + std::string(describe(why)));
+  if (processor_.traces_)
+    processor_.trace(fibril, "is restored to its state before the turn: " + std::string(describe(why)));
   auto& counts = constellation_.turn_counts;
   ++(why == TurnEnd::lost || why == TurnEnd::crashed ? counts.lost
      : why == TurnEnd::holds_stream                  ? counts.held_stream

@@ -73,7 +73,8 @@ std::string advice_on_host(const std::string& host) {
   const std::string address = resolve_host(host);
   if (address.empty()) return "`" + host + "` cannot be resolved on this machine: write its IP address";
   if (address == host || !is_loopback(address)) return {};
-  return "`" + host + "` resolves to " + address + ", this machine's loopback address (/etc/hosts): write its IP address";
+  return "`" + host + "` resolves to " + address +
+         ", this machine's loopback address (/etc/hosts): write its IP address";
 }
 
 std::string reachable_host() {

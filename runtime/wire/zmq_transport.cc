@@ -153,8 +153,8 @@ void ZmqTransport::on_dealer_event(ConnectionId id, int event) {
     case ZMQ_EVENT_HANDSHAKE_SUCCEEDED:
       return events_.opened(id, {});
     case ZMQ_EVENT_HANDSHAKE_FAILED_AUTH:
-      return fail(id,
-                  std::string(unknown_key) + ": on that machine, run `m31d invite` or `m31d admit " + key_text(keys_.public_key) + "`");
+      return fail(id, std::string(unknown_key) + ": on that machine, run `m31d invite` or `m31d admit " +
+                          key_text(keys_.public_key) + "`");
     case ZMQ_EVENT_CLOSED:
       return fail(id, "nothing listens there: check the host and port, or run `m31d --listen 0.0.0.0` on that machine");
     case ZMQ_EVENT_DISCONNECTED:

@@ -35,7 +35,8 @@ std::expected<void, std::string> Keymap::bind(const std::string& key, const std:
   if (!bound_.contains(key) && !is_key_name(key.substr(key.starts_with("vi-") ? 3 : 0)))
     return std::unexpected("`" + key + "` is not a known key: write keys like ctrl-t, alt-x, f2 or vi-x");
   const auto* row = std::ranges::find(actions, action, &ActionRow::name);
-  if (row == std::end(actions)) return std::unexpected("`" + action + "` is not a known action: `:keys` lists the actions");
+  if (row == std::end(actions))
+    return std::unexpected("`" + action + "` is not a known action: `:keys` lists the actions");
   bound_[key] = row->action;
   return {};
 }

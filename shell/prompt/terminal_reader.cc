@@ -183,8 +183,9 @@ class TerminalReader : public CellReader {
 
   void describe() {
     ask([this, text = editor_.buffer().text(), at = editor_.buffer().cursor] {
-      return
-          [this, found = session_.inspect(text, at, 0)] { editor_.remark(found.value_or("no help is available for this")); };
+      return [this, found = session_.inspect(text, at, 0)] {
+        editor_.remark(found.value_or("no help is available for this"));
+      };
     });
   }
 

@@ -107,8 +107,9 @@ bool is_part_of_store(const StoreRequest& request) {
 
 int back_up_store(const StoreRequest& request) {
   if (request.operand == "-")
-    return isatty(STDOUT_FILENO) ? store_failure("cannot write a backup to a terminal: name a file, or redirect the output")
-                                 : status_of(store::back_up(request.store, STDOUT_FILENO));
+    return isatty(STDOUT_FILENO)
+               ? store_failure("cannot write a backup to a terminal: name a file, or redirect the output")
+               : status_of(store::back_up(request.store, STDOUT_FILENO));
   std::error_code ignored;
   if (const auto there = std::filesystem::status(request.operand, ignored); exists(there)) {
     if (!is_regular_file(there) || is_part_of_store(request))

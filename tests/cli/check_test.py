@@ -73,13 +73,13 @@ class Warnings(shell.ShellTest):
         path = self.write("program.m31", "type R = {w: Float}\nprint([R(2 ?? 0)] | map(.w))\n")
         done = self.assert_ok(self.run_shell(path))
         self.assertEqual(done.out, b"[2.0]\n")
-        self.assertIn(b"warning: `??` after a value that is never None", done.err)
+        self.assertIn(b"warning: unnecessary `??`: this value is never None", done.err)
 
     def test_an_arm_for_ints_where_numbers_are_floats(self):
         for value, pattern in ("[n, 0.5][0]", "a: Int"), ("[n, 0.5]", "[a: Int, b]"):
             done = self.assert_ok(self.code(f'n = 8\nmatch {value}:\n  {pattern} => print("Int", a)\n  _ => print("Float")'))
             self.assertEqual(done.out, b"Float\n")
-            self.assertIn("this arm is never taken: the value is a Float", done.complaint)
+            self.assertIn("this arm is unreachable: the value is a Float", done.complaint)
 
 
 class Dump(shell.ShellTest):

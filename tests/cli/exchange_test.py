@@ -135,7 +135,7 @@ class Exchange(shell.ShellTest):
     def test_what_has_no_form_fails(self):
         done = self.run_shell("--json", "-c", "Float.inf")
         self.assertEqual(done.status, 1)
-        self.assertIn("JSON has no Float.inf", done.complaint)
+        self.assertIn("JSON cannot represent Float.inf", done.complaint)
 
     def test_a_wrong_json_value_is_named_with_its_file(self):
         self.write("a.json", '[\n {"n": 1},\n {"n": 2}\n]')
@@ -144,12 +144,12 @@ class Exchange(shell.ShellTest):
         self.assert_fails(self.code('files("?.json") | json({n: Int}) | count'), "b.json, line 2, column `n`: expected Int")
         self.write("a.json", '{"n": 1}\n[{"n": 1},\n')
         for code in ('files("?.json") | json | count', 'files("?.json") | json({n: Int}) | count'):
-            self.assert_fails(self.code(code), "a.json, line 2", "the text ends before the value does")
+            self.assert_fails(self.code(code), "a.json, line 2", "the input ends in the middle of a value")
 
     def test_who_counts_rows_in_a_list_is_told(self):
         done = self.assert_ok(self.code("stdin | json | count({n: 1})", stdin=b'[{"n": 1}]\n'))
         self.assertEqual(done.text, "0\n")
-        self.assertIn("`json | flatten` gives its items", done.complaint)
+        self.assertIn("`json | flatten` to get its items", done.complaint)
 
     def test_a_wrong_row_is_named(self):
         done = self.code("stdin | csv({n: Int}) | map(.n) | sum", stdin=b"n\n1\ntwo\n")

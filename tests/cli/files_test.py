@@ -87,17 +87,17 @@ class StoredFiles(shell.ShellTest):
 
     def test_what_is_wrong_is_an_error_value(self):
         self.assert_prints('try: fs.files("/none/*.txt") | count catch (e: NotFound): e.message',
-                           "no stored file matches /none/*.txt; fs.ls() shows those there are, fs.import(files(..)) stores some")
+                           "no stored file matches /none/*.txt; `fs.ls()` lists the stored files, and `fs.import(files(..))` stores files")
         self.assertFalse(os.path.exists(self.path("data")))       # to look makes no store
         self.assert_fails(self.code('fs.read("/none")'), "NotFound: there is no stored file /none")
-        self.assert_fails(self.code('fs.import(files("corpus/*.txt") | lower)'), "ValueError", "without words after it")
+        self.assert_fails(self.code('fs.import(files("corpus/*.txt") | lower)'), "ValueError", "with no stages after it")
         self.assert_refused(self.code('fs.import("corpus/a.txt")'), "fs.import")
         self.assert_fails(self.code('fs.import(stdin)', stdin=b"x"), "ValueError", "files(..)")
-        self.assert_refused(self.code('f = files("corpus/*.txt"); fs.import(f); fs.import(f)'), "used before")
+        self.assert_refused(self.code('f = files("corpus/*.txt"); fs.import(f); fs.import(f)'), "has already been used")
         self.assert_fails(self.code('fs.write("/", "x")'), "ValueError")
         self.assert_fails(self.code('fs.import(files("{corpus/a.txt,./corpus/a.txt}"))'), "both be stored as /corpus/a.txt")
         os.mkfifo(self.path("corpus/pipe"))
-        self.assert_fails(self.code('fs.import(files("corpus/p*"))'), "no regular file")
+        self.assert_fails(self.code('fs.import(files("corpus/p*"))'), "not a regular file")
         os.mkdir(self.path("corpus/folder"))
         os.chmod(self.path("corpus/b.txt"), 0)
         if os.geteuid() != 0:

@@ -98,7 +98,7 @@ class Requests(ShellTest):
 
     def test_a_post_is_not_sent_twice(self):
         done = self.code('http.get("@200"); http.post("@drop", "x")')
-        self.assert_fails(done, "cut off")
+        self.assert_fails(done, "truncated")
         self.assertEqual(self.asked, ["GET", "POST"])
 
     def test_texts_stay_in_their_place(self):

@@ -74,11 +74,11 @@ class Rename(shell.ShellTest):
         self.assertIn("[value for value in [1, n]]", self.renamed(text, "x for x", "value")["text.m31"])
         self.assertIn("g = it => it * 2", self.renamed(text, "x => x", "it", 5)["text.m31"])
         self.assertIn("\nall = 5\nprint(f(all))", self.renamed(text, "x = 5", "all")["text.m31"])
-        self.refused(text, "x = n", "y", "`y` is a name there already", "line")
-        self.refused(text, "x = n", "i", "`i` is a name there already")
-        self.refused(text, "x = n", "print", "`print` is a name there already")
+        self.refused(text, "x = n", "y", "`y` is already in use", "line")
+        self.refused(text, "x = n", "i", "`i` is already in use")
+        self.refused(text, "x = n", "print", "`print` is already in use")
         for wrong in ("1x", "", "a b", "match", "a.b", "_"):
-            self.refused(text, "x = n", wrong, "is no name")
+            self.refused(text, "x = n", wrong, "is not a valid name")
 
     def test_parameters_are_named_in_calls(self):
         text = "fn f(a: Int, b = 2): a + b\nfn f(a: String): a\nprint(f(b: 1, a: 2), 3.f(b: 4), 5 | f(b: 6), f(a: \"x\"))\n"
@@ -86,7 +86,7 @@ class Rename(shell.ShellTest):
         self.assertEqual(self.renamed(text, "b = 2", "more")["text.m31"],
                          "fn f(a: Int, more = 2): a + more\nfn f(a: String): a\nprint(f(more: 1, a: 2), 3.f(more: 4), 5 | f(more: 6), f(a: \"x\"))\n")
         self.assertEqual(self.renamed(text, "f(b: 4)", "g")["text.m31"], text.replace("f(", "g("))
-        self.refused(text, "b = 2", "a", "`a` is a name there already")
+        self.refused(text, "b = 2", "a", "`a` is already in use")
 
     def test_a_value_hides_no_function(self):
         text = 'fn count(words: String): words | words | freq\nprint(count("a b"))\n'
@@ -100,11 +100,11 @@ class Rename(shell.ShellTest):
         self.assertEqual(self.renamed(text, "x: Int", "left")["text.m31"],
                          text.replace("x: Int", "left: Int").replace("x: 1", "left: 1").replace(".x", ".left"))
         self.assertEqual(self.renamed(text, "p.x)", "left", 2), self.renamed(text, "x: Int", "left"))
-        self.refused(text, "x: Int", "y", "`y` is a name there already")
+        self.refused(text, "x: Int", "y", "`y` is already in use")
         self.refused(text, "r: Int", "radius", "more than one type here has a field `r`")
         dynamic = "type P = {x: Int}\nq = data(\"{x: 1}\")\nprint(q.x, P(1).x)\n"
         self.client.change(self.uri("text.m31"), dynamic)
-        self.refused(dynamic, "x: Int", "left", "an Any is asked for this field")
+        self.refused(dynamic, "x: Int", "left", "this field is also read from a value of type Any")
         loose = "type P = {x: Int}\nq = {x: 1}\nprint(q.x, P(1).x)\n"
         self.client.change(self.uri("text.m31"), loose)
         self.refused(loose, "x: Int", "left", "more than one type here has a field `x`")
@@ -135,9 +135,9 @@ class Rename(shell.ShellTest):
         def prepare(what, after=0):
             return self.client.ask("textDocument/prepareRename", textDocument={"uri": self.uri("text.m31")}, position=place(text, what, after))
         self.assertEqual(covered(text, prepare("xs, 3", 1)["result"]), "xs")
-        self.assertIn("`sort` is of the library", prepare("sort")["error"]["message"])
-        self.assertIn("no name stands here", prepare("3)")["error"]["message"])
-        self.assertIn("`print` is of the library", prepare("print")["error"]["message"])
+        self.assertIn("`sort` belongs to the standard library", prepare("sort")["error"]["message"])
+        self.assertIn("there is no name at this position", prepare("3)")["error"]["message"])
+        self.assertIn("`print` belongs to the standard library", prepare("print")["error"]["message"])
 
     def test_highlights(self):
         text = "fn f(x: Int): x + 1\nx = f(2)\n"

@@ -85,7 +85,7 @@ class Lsp(shell.ShellTest):
     def test_hover(self):
         self.client.open(URI, TEXT)
         for what, after, said in (("tally(text)", 1, "tally(book: String) -> Map[String, Int]"), ("tally(text)", 1, "Counts words."),
-                                  ("freq", 2, "How often each element occurs"), ("parts | freq", 0, "parts: List[String]"),
+                                  ("freq", 2, "Counts how often each element occurs"), ("parts | freq", 0, "parts: List[String]"),
                                   ("size)", 1, "size: Int"), ("book | words", 0, "book: String")):
             self.assertIn(said, self.at("hover", what, after)["contents"]["value"], what)
         self.assertEqual(covered(TEXT, self.at("hover", "len(text)", 1)["range"]), "len")

@@ -86,15 +86,15 @@ table = [1, 2]
 fn f(): table.append(4)
 fn g(): table += [3]
 """)
-        self.assert_refused(self.code("import m"), "m.m31:1:8: error: `said` is a constant, and this uses `print`", "fn said(): ..",
-                            "`day` is a constant, and this uses `random`", "m.m31:3:10: error: expected Int, found String",
-                            "the constant `loop` needs itself: loop -> other -> loop", "the name `nothing` is not known",
-                            "m.m31:8:9: error: `table` is a constant of a module", "m.m31:9:9: error: `table` is a constant of a module")
+        self.assert_refused(self.code("import m"), "m.m31:1:8: error: `said` is a constant, so it cannot use `print`", "fn said(): ..",
+                            "`day` is a constant, so it cannot use `random`", "m.m31:3:10: error: expected Int, found String",
+                            "the constant `loop` depends on itself: loop -> other -> loop", "the name `nothing` is not known",
+                            "m.m31:8:9: error: `table` is a module constant", "m.m31:9:9: error: `table` is a module constant")
         self.write("m.m31", "x = 1\nx: Int = 2\na, b = (1, 2)\n")
-        self.assert_refused(self.code("import m"), "m.m31:2:1: error: the constant `x` has a value already", "m.m31:3:1: error: a module holds definitions only",
-                            "a constant gets its value once, by `NAME = ..`")
+        self.assert_refused(self.code("import m"), "m.m31:2:1: error: the constant `x` is already defined", "m.m31:3:1: error: a module can only contain definitions",
+                            "a constant is assigned exactly once, with `NAME = ..`")
         self.write("m.m31", "x = 1\n")
-        self.assert_refused(self.code("import m; m.x = 3"), "`m.x` is a constant of a module: nobody changes it")
+        self.assert_refused(self.code("import m; m.x = 3"), "`m.x` is a module constant and cannot be modified")
 
     def store(self, name, text):
         self.write("text", text)

@@ -45,7 +45,7 @@ class OneLanguage(shell.ShellTest):
             self.assertEqual(said_by(done), "8 2 abab\n")
 
     def test_a_question_mark_says_what_to_write_where_it_is_no_prompt(self):
-        self.assert_refused(self.code("x = 1\nx?"), "`help(x)` tells what it is")
+        self.assert_refused(self.code("x = 1\nx?"), "`help(x)` shows its documentation")
 
 
 if __name__ == "__main__":

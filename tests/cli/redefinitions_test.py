@@ -73,7 +73,7 @@ class Prompt(ShellTest):
 
     def test_a_warning_is_told_once(self):
         done = self.cells("fn f(s: String): s.trim(); s", 'f("a")', 'f("b")')
-        self.assertEqual(done.complaint.count("thrown away"), 1)
+        self.assertEqual(done.complaint.count("is unused"), 1)
 
     def test_a_value_in_the_middle_of_a_cell_is_warned_of(self):
         done = self.cells("x = 815; x + 1; print(x)")
@@ -84,7 +84,7 @@ class Prompt(ShellTest):
         done = self.cells("type P = {x: Int}", "ps = [P(1)]",
                           "type P = {x: Int, y: Int?}", "fn px(p: P): p.x",
                           "ps | map(px)", "qs: List[P] = ps", "ps[0].y")
-        self.assertEqual(done.complaint.count("`P` was changed in"), 3)
+        self.assertEqual(done.complaint.count("`P` was redefined in"), 3)
 
 
 if __name__ == "__main__":

@@ -54,7 +54,7 @@ class Reflect(shell.ShellTest):
     def test_mistakes(self):
         self.assert_refused(self.code("reflect(1, 2)"), "reflect takes one value")
         self.assert_refused(self.code("help(nosuch)"), "nosuch")
-        self.assert_refused(self.code(":effects 3"), "names no function")
+        self.assert_refused(self.code(":effects 3"), "is not a function")
 
 
 class Help(shell.ShellTest):
@@ -80,7 +80,7 @@ class Help(shell.ShellTest):
             self.assertIn(said, text)
 
     def test_a_question_mark_is_no_help_in_a_script(self):
-        self.assertNotIn("Without white space", self.code("trim?").text)
+        self.assertNotIn("Removes white space", self.code("trim?").text)
 
     def test_commands(self):
         self.assert_prints(":type [1, 2] | map(x => x + 1)", "List[Int]")

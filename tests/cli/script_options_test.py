@@ -65,7 +65,7 @@ class Options(shell.ShellTest):
         self.assert_refused(self.run_with("", "o.verbos"), "verbose")
         self.assert_fails(self.code("sys.options({p: (1, 2)})"), "`p` is")
         self.assert_fails(self.code('sys.options({n: 1}, help: {m: ""})'),
-                          "`m` is none of n")
+                          "`m` is not one of the options n")
 
 
 class Examples(shell.ShellTest):

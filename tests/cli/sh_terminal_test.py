@@ -185,8 +185,8 @@ fn f():
 sys.gather([sys.spawn(f, []), sys.spawn(f, [])])
 """)
         terminal.wait_for(b"refused: sh: `" + ASKS.encode() +
-                          b"` wants the terminal, and `" + ASKS.encode() +
-                          b"` has it")
+                          b"` needs the terminal, but `" + ASKS.encode() +
+                          b"` is using it")
         terminal.type(b"me\r")
         terminal.wait_for(b"got me")
 
@@ -217,8 +217,8 @@ class WithoutATerminal(shell.ShellTest):
             terminal.wait_for_question()
             terminal.type(b"it\r")
             return terminal.wait_for(b"got it")
-        terminal.wait_for(b"wants the terminal, and this process runs in the "
-                          b"background of it")
+        terminal.wait_for(b"needs the terminal, but this process runs in the "
+                          b"background")
 
 
 if __name__ == "__main__":

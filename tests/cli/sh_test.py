@@ -50,7 +50,7 @@ class Sh(shell.ShellTest):
     def test_what_it_gives_is_bounded(self):
         for mode in self.modes():
             done = self.code(f'try: sh("yes | head -c 300000000", jail: {mode})\ncatch (e: errors.IoError): e.message', timeout_s=100)
-            self.assertIn("gave more than 256 MiB and was stopped", self.assert_ok(done).text)
+            self.assertIn("wrote more than 256 MiB and was stopped", self.assert_ok(done).text)
 
     def test_many_at_once(self):
         for mode in self.modes():
@@ -219,7 +219,7 @@ print(open(os.environ["TMPDIR"] + "/fine").read(), open(here + "/a.txt").read())
         if b"unshare:" in done.stderr or b"setpriv:" in done.stderr or b"cannot create" in done.stderr:
             return                                        # they are, for us too
         self.assertEqual(done.returncode, 1)
-        self.assertIn(b"cannot make namespaces: ", done.stderr)
+        self.assertIn(b"cannot create namespaces: ", done.stderr)
         self.assertIn(b"max_user_namespaces", done.stderr)
 
 

@@ -79,9 +79,9 @@ class Tables(shell.ShellTest):
         done = self.assert_ok(self.read_files(
             {"a.csv": TREES, "b.csv": "Baum,Meter\nTanne,31\n"}))
         self.assertEqual(len(json.loads(done.out)), 4)
-        self.assertIn("in/b.csv, line 1: it names no column", done.complaint)
+        self.assertIn("in/b.csv, line 1: this line names no column", done.complaint)
         _, complaint = self.read(TREES + TREES)
-        self.assertIn("line 4: the names of the columns stand there again",
+        self.assertIn("line 4: the header is repeated here",
                       complaint)
 
     def test_a_quote_that_no_file_closes(self):
@@ -118,7 +118,7 @@ class Tables(shell.ShellTest):
     def test_numbers_that_may_be_two(self):
         found, complaint = self.read("a;b\n1,5;1.234\n2,5;7\n")
         self.assertEqual(found, [{"a": 1.5, "b": "1.234"}, {"a": 2.5, "b": 7}])
-        self.assertIn("csv, line 2: `1.234` stays a text", complaint)
+        self.assertIn("csv, line 2: `1.234` is kept as a string", complaint)
         found, _ = self.read("a;b\n1,5;1.234\n2,5;1.234,5\n")
         self.assertEqual(found[0]["b"], 1234)
         done = self.run_shell("-c", "stdin | csv({b: Float}) | list",
@@ -132,14 +132,14 @@ class Tables(shell.ShellTest):
         done = self.assert_ok(self.code('files("*.csv") | csv | list | toCsv'))
         self.assertEqual(done.text, "kind,m\nfir,31\noak,24\n"
                                     "name,age\nAda,36\nBo,41\n")
-        self.assertIn("b.csv, line 1: it names no column of the files before",
+        self.assertIn("b.csv, line 1: this line names no column of the earlier files",
                       done.complaint)
 
     def test_days_are_no_such_numbers(self):
         found, complaint = self.read("day;m\n03.01.2026;1,5\n14.02.2026;2,5\n")
         self.assertEqual([each["day"] for each in found],
                          ["03.01.2026", "14.02.2026"])
-        self.assertNotIn("stays a text", complaint)
+        self.assertNotIn("is kept as a string", complaint)
 
     def test_marks_between_thousands(self):
         text = 'a,b\n1,"1,250.40"\n2,"1,200"\n3,"x, y"\n'
@@ -164,7 +164,7 @@ class Tables(shell.ShellTest):
                          [{"a": "", "b": ""}, {"a": 1, "b": 2}])
         found, complaint = self.read("a,\n1,\n2,x\n")
         self.assertEqual(found, [{"a": 1}, {"a": 2, "column 2": "x"}])
-        self.assertIn("csv, line 3: a cell stands below no name", complaint)
+        self.assertIn("csv, line 3: a cell has no header", complaint)
         self.assertEqual(self.read("```csv\nm\n31\n24\n```\n")[0],
                          [{"m": 31}, {"m": 24}])
 
@@ -191,7 +191,7 @@ class Tables(shell.ShellTest):
     def test_a_short_row_is_told(self):
         found, complaint = self.read("a,b\n1,2\n3\n")
         self.assertEqual(found, [{"a": 1, "b": 2}, {"a": 3, "b": ""}])
-        self.assertIn("csv, line 3: rows with fewer cells", complaint)
+        self.assertIn("csv, line 3: the row has fewer cells", complaint)
 
     def test_the_same_is_told_once(self):
         done = self.assert_ok(self.code(

@@ -45,7 +45,7 @@ class Assert(shell.ShellTest):
     def test_mistakes(self):
         self.assert_refused(self.code("assert 3"), "Bool")
         self.assert_refused(self.code("assert 1 == nosuch"), "nosuch")
-        self.assert_refused(self.code('fn f():\n  test "x": assert True'), "a test stands by itself")
+        self.assert_refused(self.code('fn f():\n  test "x": assert True'), "a test must be declared at the top level")
 
 
 class Test(shell.ShellTest):
@@ -66,8 +66,8 @@ class Test(shell.ShellTest):
         done = self.run_tests("## One more.  more(1) gives 3\nfn more(n: Int): n + 1\n"
                               'test "wrong":\n  print("before")\n  assert more(1) == 3, "sums"\n', 1)
         self.assertEqual(done.text.count("FAILED"), 2)
-        for said in ("program.m31:1: FAILED more(1) gives 3\n  it gives 2\n", 'program.m31:3: FAILED test "wrong"\n',
-                     "sums: left is 2, right is 3", "program.m31:5:3", "it printed:\n  before\n", "0 passed, 2 failed\n"):
+        for said in ("program.m31:1: FAILED more(1) gives 3\n  the example returned 2\n", 'program.m31:3: FAILED test "wrong"\n',
+                     "sums: left is 2, right is 3", "program.m31:5:3", "  output:\n  before\n", "0 passed, 2 failed\n"):
             self.assertIn(said, done.text)
 
     def test_each_runs_by_itself(self):
@@ -95,7 +95,7 @@ class Test(shell.ShellTest):
 
     def test_fibrils_and_the_end(self):
         self.run_tests('fn sq(n: Int): n * n\ntest "gathers": assert sys.gather([spawn sq(i) for i in 0..4]) == [0, 1, 4, 9]\n', 0)
-        self.assertIn("ended the session with status 3", self.run_tests('test "leaves": :exit 3\ntest "goes on": assert True\n'.replace(":exit 3", "shell.exit(3)"), 1).text)
+        self.assertIn("the test exited with status 3", self.run_tests('test "leaves": :exit 3\ntest "goes on": assert True\n'.replace(":exit 3", "shell.exit(3)"), 1).text)
 
     def test_prose_is_no_example(self):
         self.assertEqual(self.run_tests("## This gives the result that it gives.\n## It raises 3 hopes.\nfn f(x): x\n", 0).text, "0 passed, 0 failed\n")

@@ -63,10 +63,10 @@ class Launchers(agents.AgentTest):
         self.write("empty", "# none\n")
         for connect, status, *said in [
                 ("", 2, "empty list"),
-                ("ssh:$(reboot)", 2, "no address", "ssh:HOST"),
+                ("ssh:$(reboot)", 2, "not an agent address", "ssh:HOST"),
                 ("ssh:web[3-1]", 2, "web[1-20]"),
                 ("ssh:a[1-999]b[1-999]", 2, "at most 4096"),
-                ("ssh:web:99999", 2, "no address"),
+                ("ssh:web:99999", 2, "not an agent address"),
                 ("@missing/hosts", 2, "cannot read the host file"),
                 ("@bad", 2, "bad, line 2"),
                 ("@wide", 2, "UTF-8"),

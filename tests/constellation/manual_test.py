@@ -1,10 +1,6 @@
 #!/usr/bin/python3
-"""The transcripts of the manual, typed on three machines.
-
-In what a command prints, `...` is any text, and a NAME_LIKE_THIS is a word
-that later commands use. After a command with `&`, its first line is awaited.
-"""
-import pathlib
+"""The transcripts of the manual, typed on three machines. After a command
+with `&`, its first line is awaited."""
 import re
 import subprocess
 import unittest
@@ -12,51 +8,46 @@ import unittest
 import agents
 import machines
 import shell
-
-NAME = r"\b[A-Z]+_[A-Z]+\b"
-
-
-def commands(page):
-    """(machine, command, output)"""
-    for block in re.findall(r"^```console\n(.*?)^```", page, re.M | re.S):
-        parts = re.split(r"^(\w+)\$ (.*)\n", block, flags=re.M)
-        yield from zip(parts[1::3], parts[2::3], parts[3::3])
+import transcripts
 
 
 @unittest.skipUnless(shell.RELEASE, "its programs compute for too long")
 class Manual(agents.AgentTest):
     def test_constellation(self):
-        self.type_page("constellation.md")
+        self.type_page("docs/constellation.md")
 
     def test_members(self):
-        self.type_page("members.md")
+        self.type_page("docs/members.md")
 
     def test_machines(self):
-        self.type_page("machines.md")
+        self.type_page("docs/machines.md")
+
+    def test_readme(self):
+        self.type_page("README.md")
+
+    def test_cookbook(self):
+        self.type_page("docs/cookbook.md")
 
     def type_page(self, file):
-        page = pathlib.Path(shell.SOURCE_DIR, "docs", file).read_text()
+        page = transcripts.read_page(file)
         hosts = {name: machines.Machine(self, name)
                  for name in ("laptop", "big", "old")}
         for name in ("big", "old"):
             hosts[name].serve_ssh(hosts["laptop"])
-        for name, text in re.findall(r"^```text (\S+)\n(.*?)^```", page,
-                                     re.M | re.S):
-            (hosts["laptop"].home / name).write_text(text)
+        transcripts.prepare(page, hosts["laptop"].home)
         words = {}
-        for host, command, expected in commands(page):
-            command = re.sub(NAME, lambda name: words[name[0]], command)
+        for host, command, expected in transcripts.commands(page):
+            command = re.sub(transcripts.NAME, lambda name: words[name[0]],
+                             command)
             stays = command.endswith("&")
-            process = hosts[host].start(
+            process = hosts[host or "laptop"].start(
                 "bash", "-c", command.rstrip("&"), stderr=subprocess.STDOUT)
             output = process.stdout.readline() if stays else \
                 process.communicate(timeout=120 * shell.PATIENCE)[0]
-            pattern = re.sub(NAME, r"(?P<\g<0>>\\S+)", re.escape(expected))
-            found = re.fullmatch(re.sub(r"(\\\.){3}(\\ )*", ".*", pattern),
-                                 output)
+            found = transcripts.match(expected, output)
             self.assertTrue(found, f"{host}$ {command}\n{output}")
             words.update(found.groupdict())
-        self.assertTrue(list(commands(page)))
+        self.assertTrue(list(transcripts.commands(page)))
 
 
 if __name__ == "__main__":

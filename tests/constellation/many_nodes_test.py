@@ -96,7 +96,7 @@ show3(); stdin | count""")
         self.assertEqual(sorted(process.stdout.readline() for _ in "ab"),
                          ["a a1\n", "b b1\n"])
         self.nodes["b"].kill()
-        self.assertIn("goes on without b", process.stderr.readline())
+        self.assertIn("continues without b", process.stderr.readline())
         with open(self.path("a/log"), "a") as log:
             log.write("a2\n")
         self.assertEqual(process.stdout.readline(), "a a2\n")

@@ -57,7 +57,8 @@ class Members(crawl.CrawlTest):
         for label, name in [("gpu", "far"), ("ssd", "new")]:
             self.assertEqual(
                 self.laptop.output(*on("big", WORK.format(label))), name)
-        self.assertIn("not told yet: big", far.run("m31d", "remove", "new")[2])
+        self.assertIn("could not reach big",
+                      far.run("m31d", "remove", "new")[2])
         self.big.start_agent().agent.await_log("members: new .*: removed")
 
     def test_drain(self):
@@ -66,7 +67,7 @@ class Members(crawl.CrawlTest):
         self.assertRegex(self.big.output("m31d", "status"), "old +draining")
         _, out, err = self.laptop.run(*on("big", WORK.format("old")))
         self.assertNotIn("old", out)
-        self.assertEqual(err.count("`old` takes turns now"), 1)
+        self.assertEqual(err.count("`old` is accepting work"), 1)
         self.big.output("m31d", "drain", "--undo", "old")
         self.assertEqual(self.laptop.output(*on("big", WORK.format("old"))),
                          "old")
@@ -103,12 +104,12 @@ sh("touch began; sleep 600", jail: False, on: "{each.name}")'''))
 
     def test_a_login_has_to_be_asked_for_and_allowed(self):
         old = self.machine("old").join(self.big)
-        self.assertIn("Denied: on old: it allows no logins: run there  m31d "
-                      "--allow-login",
+        self.assertIn("Denied: on old: that machine does not allow logins: "
+                      "run `m31d --allow-login` there",
                       self.laptop.complaint(*on("big", NAMES)))
         old.output("m31d", "--allow-login")
         self.laptop.output(*on("big", NAMES))
-        self.assertIn("cannot hand on more",
+        self.assertIn("cannot grant others",
                       old.complaint("m31d", "invite", "--login"))
         members = old.home / ".local/state/m31/constellation/members"
         members.write_text(members.read_text().replace("work ", "work,login "))
@@ -133,7 +134,8 @@ sh("touch began; sleep 600", jail: False, on: "{each.name}")'''))
         old.output("m31d", "--join", other.invite())
         old.agent.await_log("nodes: other is ready")
         old.agent.await_log("members: other ")  # from then on it admits it
-        self.assertIn("allows no logins", other.complaint(*on("old", NAMES)))
+        self.assertIn("does not allow logins",
+                      other.complaint(*on("old", NAMES)))
 
     def test_no_login_through_a_relay_that_may_not_log_in(self):
         self.machine("hub").join(self.big, "--listen", "0.0.0.0")
@@ -141,8 +143,8 @@ sh("touch began; sleep 600", jail: False, on: "{each.name}")'''))
         old.agent.await_log("nodes: hub is ready")
         self.laptop.output("m31d", "status")
         self.big.agent.kill()
-        self.assertIn("relays to it may not log in", self.laptop.complaint(
-            *on("hub", 'sh("hostname", on: "old")')))
+        said = self.laptop.complaint(*on("hub", 'sh("hostname", on: "old")'))
+        self.assertIn("relays the connection is not allowed to log in", said)
 
     def test_single_roles(self):
         lent, user = (self.machine(role).start_agent(
@@ -161,7 +163,7 @@ sh("touch began; sleep 600", jail: False, on: "{each.name}")'''))
         one.output("sh", "-c", f"echo {once} | m31d join -")
         shell.let_time_pass(1.2)
         for invitation in (brief, once):
-            self.assertIn("was used or has ended",
+            self.assertIn("has expired or was already used",
                           other.complaint("m31d", "--join", invitation))
         self.big.complaint("m31d", "invite", "--seconds", "601")
         self.assertNotIn(once[-64:], str(self.big.agent))
@@ -174,7 +176,7 @@ sh("touch began; sleep 600", jail: False, on: "{each.name}")'''))
                 (("m31d", "leave"), "m31d invite"),
                 (("m31d", "join", invitation[:-1]), "m31d invite"),
                 (("m31d", "join", invitation.replace(":3131", ":3132")),
-                 "check host and port"),
+                 "check the host and port"),
                 (on(invitation[:-65], "1"), "m31d admit"),
                 (on(invitation, "1"), "m31d join"),
                 (on("big", "1"), "ssh:big")]:

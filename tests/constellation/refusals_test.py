@@ -107,7 +107,7 @@ class Refusals(agents.AgentTest):
             self.server.await_log("before its first frame: refused")
 
     def test_frames_of_an_admitted_key(self):
-        for parts, logged in [([b"\xff" * 9], "a frame that is no hello"),
+        for parts, logged in [([b"\xff" * 9], "frame is not a hello"),
                               ([b"a", b"b"], "a frame of several parts"),
                               ([bytes(1 << 20)], "oversized")]:
             self.dealer().send_multipart(parts)
@@ -117,7 +117,7 @@ class Refusals(agents.AgentTest):
     def test_a_zeromq_message_without_end(self):
         part = zmq.Frame(bytes(60_000))
         self.dealer().send_multipart([part] * 30_000, copy=False)
-        self.server.await_log("refused an unfinished message")
+        self.server.await_log("rejected an incomplete message")
 
     def test_frames_on_the_local_socket(self):
         greeting = framed(protocol.hello(self.build))
@@ -128,7 +128,7 @@ class Refusals(agents.AgentTest):
                 (framed(protocol.hello(b"0.0.9\n")),
                  r"test has 0.0.9\?: install the same build"),
                 (greeting + framed(encode(2, 5, 1, 0, b"")), "out of order"),
-                (greeting + framed(encode(3, 99)), "what was not sent"),
+                (greeting + framed(encode(3, 99)), "that was not sent"),
                 (greeting + framed(encode(2, 0, 1, 0, b"\x63")),
                  "a malformed message")]:
             connection = self.local()
@@ -141,7 +141,7 @@ class Refusals(agents.AgentTest):
         with self.assertRaises(ConnectionError):
             for _ in range(10_000):
                 link.send(bytes(1 << 16), is_last=False)
-        self.server.await_log("over the agent's --memory")
+        self.server.await_log("exceed the agent's --memory")
 
     def test_two_keys_share_no_process_and_it_has_nothing(self):
         other = self.path("other")

@@ -79,7 +79,8 @@ fs.write("/a", sh("hostname"))'''))
             self.assertLessEqual(first[0], last[0] + 1)
             self.assertEqual(lines[-1][0] - first[0] + 1, len(lines))
             if first <= last:
-                marked = read().split("shown before]")[1].split("new from")[0]
+                marked = read().split("shown before]")[1]
+                marked = marked.split("the output from")[0]
                 self.assertGreaterEqual(numbered(marked)[-1], last)
                 longest_ms = max(longest_ms, last[1] - first[1])
             last = lines[-1]

@@ -229,7 +229,8 @@ sys.gather([spawn large()])""")
                 (["--connect"], 1, "m31d --local"),
                 (["--connect", "local:x"], 1, "m31d --name x"),
                 (["--connect", "big:3131"], 2, "ssh:HOST"),
-                (["--connect", "ssh:-oProxyCommand=x"], 2, "no address"),
+                (["--connect", "ssh:-oProxyCommand=x"], 2,
+                 "not an agent address"),
                 (["--connect", "m31://big:3131"], 2, "m31d key"),
                 (["--place", "away"], 2, "--connect"),
                 (["--connect", "--place", "far"], 2, "auto, agents or away")]:
@@ -241,7 +242,7 @@ sys.gather([spawn large()])""")
     def test_a_folder_of_sockets_that_others_can_enter_is_refused(self):
         os.mkdir(self.path("m31"))
         os.chmod(self.path("m31"), 0o755)
-        self.assertIn("not a folder of yours alone",
+        self.assertIn("not a private folder",
                       self.m31d("--local", "1").stderr)
 
 

@@ -117,7 +117,7 @@ class Web(ObjectTest):
             request.headers["range"] = "bytes=7-9"
             return self.usual(request)
         self.spoil({1}, from_later_on)
-        self.assert_fails(self.read(), "another range")
+        self.assert_fails(self.read(), "a different range")
 
     def test_wrong_addresses_are_reported_without_a_retry(self):
         self.assert_fails(self.read("/none"), "HttpError", "answered 404")

@@ -21,7 +21,7 @@ class FrontEnds(KernelCase):
         self.assertEqual(self.run_cell("a", "fn cost(n: Float): n * 1.5"), "")
         self.assertEqual(self.run_cell("c", 'print(cost(2), cost("ab"))'),
                          "3.0 2\n")
-        self.assertIn("still there", self.run_cell("d", "fn cost(n): 0"))
+        self.assertIn("still defined", self.run_cell("d", "fn cost(n): 0"))
 
     def test_a_deadlock_says_how_long_others_sleep(self):
         _, outputs = self.kernel.run("a, b = chan(Int)\n"

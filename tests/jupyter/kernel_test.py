@@ -368,7 +368,7 @@ class Trouble(KernelCase):
                      "fn rare(): (if clock.ticks() - began > 200ms: [1][4])\nbegan = clock.ticks()\nlive(rare, 50ms)\nNone"):
             message_id = self.kernel.client.execute(code, allow_stdin=False)
             self.assertEqual(self.kernel.reply_to(message_id)["content"]["status"], "ok")
-            text = self.heard_below(message_id, "nobody received")
+            text = self.heard_below(message_id, "never received")
             self.assertIn("error: IndexError", text)
             self.assertIn("[1][4]", text)
             self.assertEqual(self.kernel.text_of("1 + 1"), "2\n")
@@ -392,7 +392,7 @@ class Trouble(KernelCase):
         _, outputs = kernel.run(f'line = repeat("x", 99); for i in 0..{count}: print(line)\nprint("the end")', timeout_s=60 * shell.PATIENCE)
         text = text_in(outputs)
         self.assertLess(len(text), 3_000_000)
-        self.assertIn("left out", text)
+        self.assertIn("further output is dropped", text)
         self.assertTrue(text.endswith("the end\n"))
         self.assertEqual(kernel.text_of("1 + 1"), "2\n")
 
@@ -400,7 +400,7 @@ class Trouble(KernelCase):
         count, size = (2000, 19_000) if SLOW == 1 else (40, 1_000_000)
         _, outputs = self.kernel.run(f'for i in 0..{count}: view(html(repeat("y", {size})))', timeout_s=60 * shell.PATIENCE)
         self.assertLess(len([each for each in outputs if each["msg_type"] == "display_data"]), count)
-        self.assertTrue("left out" in text_in(outputs))
+        self.assertTrue("further output is dropped" in text_in(outputs))
 
     def test_a_driver_that_fails(self):
         self.kernel.run("kept = 1")

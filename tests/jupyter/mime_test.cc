@@ -124,5 +124,5 @@ TEST_CASE("a rich value that no maker of the library made does no harm") {
   CHECK(rich("application/json", "repeat(\"[\", 1_000_000)") == json{{"text/plain", "p"}});
   CHECK(rich("", "\"x\"") == json{{"text/plain", "p"}});
   CHECK(rich("text/plain", "\"x\"") == json{{"text/plain", "p"}});
-  CHECK_THAT(rich("text/html", "repeat(\"x\", 40_000_000)").at("text/plain").get<std::string>(), Catch::Contains("40,000,000 bytes are too many"));
+  CHECK_THAT(rich("text/html", "repeat(\"x\", 40_000_000)").at("text/plain").get<std::string>(), Catch::Contains("40,000,000 bytes: too large to show"));
 }

@@ -129,7 +129,7 @@ class Convert(ToolCase):
         self.nbconvert("--execute", "--to", "html", "large.ipynb")
         page = TAG.sub("", self.read("large.html"))
         self.assertGreater(page.count("x" * 99), count // 2)
-        for part in ("left out", "the end of it", "42"):
+        for part in ("further output is dropped", "the end of it", "42"):
             self.assertIn(part, page)
 
 
@@ -262,7 +262,7 @@ class InTheConsole(ToolCase):
         console.cell(7)
         # Help.
         console.line("map?")
-        console.wait("f of every element")
+        console.wait("to every element")
         console.cell(8)
         # What is printed, and rows.
         console.line('print("said"); [{city: "Oslo", n: 4}]')

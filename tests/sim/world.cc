@@ -124,8 +124,8 @@ std::uint64_t World::way_ns(End& from) {
 
 void World::check_sent(End& from, std::string_view frame) const {
   const Seen sent(frame);
-  if (sent.kind == Seen::bye && !sent.text.contains("silent") && !sent.text.contains("anew") &&
-      !sent.text.starts_with("no hello"))
+  if (sent.kind == Seen::bye && !sent.text.contains("silent") && !sent.text.contains("was restarted") &&
+      !sent.text.contains("complete hello"))
     throw Violation("one side took the other for broken: " + std::string(sent.text));
   if (sent.kind != Seen::data) return;
   std::size_t unseen_bytes = 0;

@@ -200,7 +200,7 @@ TEST_CASE("a damaged chunk is an error that names the file") {
     return txn.put(store::lmdb::Database::chunks, store::chunk_key(store::file_part("/f"), file.upload, 0), std::string(1008, 'b'));
   });
   REQUIRE(done.has_value());
-  CHECK(read_path(*files, "/f").starts_with("a chunk of a stored file does not fit its checksum (/f)"));
+  CHECK(read_path(*files, "/f").starts_with("a chunk of a stored file does not match its checksum (/f)"));
   CHECK(store::verify(directory.path())->faults == std::vector<std::string>{"file /f: chunk 0 is damaged"});
 }
 

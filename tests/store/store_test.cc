@@ -68,7 +68,7 @@ TEST_CASE("a space is opened by who asks for an equal one, and told from a diffe
   REQUIRE_FALSE(refused.has_value());
   CHECK(refused.error().code == ErrorCode::different_space);
   CHECK(refused.error().message ==
-        "space word is there and different: its value is {freq: Int}, not {freq: String}; partitions is 8, not 4");
+        "space word already exists with a different definition: its value is {freq: Int}, not {freq: String}; partitions is 8, not 4");
 
   REQUIRE(store->add_space(people_space()).has_value());
   store.reset();
@@ -95,7 +95,7 @@ TEST_CASE("spaces that cannot be kept are refused with the reason") {
   CHECK(refusal(space) == "space word: attribute freq is declared twice");
   space = words_space();
   space.attributes[0].type = types::unary_of(types::TypeKind::sender, int_type());
-  CHECK(refusal(space) == "space word: freq: a value of type Sender[Int] cannot be kept");
+  CHECK(refusal(space) == "space word: freq: a value of type Sender[Int] cannot be stored");
   space = words_space();
   space.options.partitions = 0;
   CHECK(refusal(space) == "space word: partitions must be 1 to 1024, not 0");
@@ -183,7 +183,7 @@ TEST_CASE("a batch that cannot be applied leaves nothing, and the others go on")
   CHECK(results[1].error().message == "space word: \"big\": freq would overflow");
   CHECK(results[2].error().code == ErrorCode::conflict);
   CHECK(results[2].error().message == "space word: \"a\": has version 1, not 7");
-  CHECK(results[3].error().message == "space word: freq: a value is no Int");
+  CHECK(results[3].error().message == "space word: freq: a value is not of type Int");
   CHECK(results[4].error().code == ErrorCode::no_space);
   CHECK(count_of(*store, words, "a") == 2);
   CHECK(count_of(*store, words, "x") == 1);

@@ -86,7 +86,7 @@ class Tools(shell.ShellTest):
         self.environment["XDG_DATA_HOME"] = self.path("other")
         user = self.user('fs.addSpace({key: "id", value: {}})', "")
         self.assert_fails(self.store("restore", "notes", "--replace"),
-                          "other spaces")
+                          "spaces differ")
         user.communicate()
         self.write("other/m31/store/data.mdb", b"damaged" * 5000)
         self.assert_ok(self.store("restore", "notes", "--replace"))
@@ -140,14 +140,15 @@ class Tools(shell.ShellTest):
         self.assertFalse(os.path.exists(self.path("data")))
         data = self.backup()
         self.assertEqual(len(self.store("backup", "-").out), len(data))
-        self.assert_fails(self.store("backup", "notes"), "there already")
+        self.assert_fails(self.store("backup", "notes"), "already exists")
         self.assert_fails(self.store("backup", "no/where"), "No such file")
-        self.assert_fails(self.store("export", "other"), "no space other")
+        self.assert_fails(self.store("export", "other"), "space named other")
         for verb in ("backup", "restore"):
             self.assert_fails(self.store(verb, "data/m31/store/data.mdb",
                                          "--replace"), "name a")
         for content, said in ((data[:len(data) // 2], "cut off"),
-                              (b"", "no backup"), (b"x" * 9999, "no backup")):
+                              (b"", "not a backup"),
+                              (b"x" * 9999, "not a backup")):
             self.assert_fails(self.store("restore", "--replace",
                                          self.write("bad", content)), said)
         for wrong in ([], ["repair"], ["backup"], ["check", "x"], ["--all"]):

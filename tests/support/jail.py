@@ -5,8 +5,8 @@ import subprocess
 
 import shell
 
-REFUSAL = "there is none to be had here"
-WITHOUT = "`sh(\"..\", jail: False)` runs this one without"
+REFUSAL = "no jail can be created here"
+WITHOUT = "`sh(\"..\", jail: False)` runs this program without one"
 
 
 @functools.cache

@@ -60,7 +60,7 @@ class AnyTerminal:
         self.terminal.line("0..9 | spread | map(n => (sys.sleep(1h * (n // 2))"
                            "; {n: n, m: 7}))")
         self.shows("n m 0 7 1 7")
-        self.gives("<C-c>", "its names are kept\nm31>")
+        self.gives("<C-c>", "its definitions are kept\nm31>")
 
     def test_a_program_has_the_terminal_but_not_in_a_sandbox(self):
         self.terminal.line("!echo $((6*7)); read x; test -t 1 && echo $x$x")
@@ -75,7 +75,7 @@ class AnyTerminal:
     def test_save(self):
         self.cell("x = 2")
         self.cell('x = "a"')
-        self.cell(":undo", "took back [2]: x")
+        self.cell(":undo", "undid [2]: x")
         self.cell("[x] | spread", "[2]")
         self.cell("(len(_) + _[0])  # sum", "3")
         self.cell(":save a.m31", "saved a.m31")

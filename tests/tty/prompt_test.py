@@ -63,7 +63,8 @@ def error_of_a_fibril_while_a_line_is_written(t):
         t.tmux('send-keys', '-l', '20 + ')
         t.wait('m31> 20 +')
         os.write(typed.fileno(), b'x')
-        t.wait('nobody received this error of a fibril\nm31> 20 +')
+        t.wait('a fibril ended with this error, and it was never '
+               'received\nm31> 20 +')
     t.line('3')
     t.wait('23\nm31>')
 

@@ -81,7 +81,8 @@ Expr* Inference::habit_of_others(std::string_view name, const std::vector<Arg>& 
   for (const auto& [word, by] : by_function)
     if (name == word && args.size() == 2 && args[1].node &&
         (is_template(type_of(1)) || type_of(1)->kind == TypeKind::fn))
-      return error(name_span, "`" + std::string(word) + "` does not take a function, but `" + std::string(by) + "` does",
+      return error(name_span,
+                   "`" + std::string(word) + "` does not take a function, but `" + std::string(by) + "` does",
                    "write `" + std::string(by) + "(" + reporter.source_text(args[1].span) + ")`",
                    {{name_span, std::string(by)}});
   if ((name == "append" || name == "insert") && args.size() == 2 && is_set(type_of(0)))

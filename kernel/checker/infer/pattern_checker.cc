@@ -196,7 +196,8 @@ Expr* PatternChecker::constant_test(const Site& site) {
     Expr* has_type = in_.narrowed(subject, of, part, span);
     return both(has_type, in_.equality(true, part.make(), value, span), span);
   }
-  if (!in_.converts(value, type)) return mismatch(site, quoted(pattern) + ", which has type " + in_.show(value->type) + ",");
+  if (!in_.converts(value, type))
+    return mismatch(site, quoted(pattern) + ", which has type " + in_.show(value->type) + ",");
   return in_.equality(true, subject.make(), value, span);
 }
 
@@ -235,11 +236,12 @@ void PatternChecker::report_unknown_constant(const Node& pattern) {
   std::string lower(name.text);
   lower[0] = static_cast<char>(lower[0] | 0x20);
   const std::string near = nearest(name.text, constructor_names());
-  in_.reporter.error(
-      pattern.span,
-      "a capitalised name in a pattern must be a constant or constructor, but `" + std::string(name.text) + "` is not known",
-      near.empty() ? "to bind a variable, start its name with a lower-case letter: `" + lower + "`" : "did you mean `" + near + "`?",
-      {{pattern.span, near.empty() ? lower : near}});
+  in_.reporter.error(pattern.span,
+                     "a capitalised name in a pattern must be a constant or constructor, but `" +
+                         std::string(name.text) + "` is not known",
+                     near.empty() ? "to bind a variable, start its name with a lower-case letter: `" + lower + "`"
+                                  : "did you mean `" + near + "`?",
+                     {{pattern.span, near.empty() ? lower : near}});
 }
 
 void PatternChecker::report_type_as_pattern(const Node& pattern) {

@@ -52,9 +52,10 @@ void Inference::check_defined_twice(const std::vector<const Node*>& definitions)
       continue;
     }
     reporter
-        .warn(heading_of(*each),
-              fmt::format("`{}` is defined twice: the last definition is used, even by the lines before it", each->text),
-              "delete one of them, or give it another name")
+        .warn(
+            heading_of(*each),
+            fmt::format("`{}` is defined twice: the last definition is used, even by the lines before it", each->text),
+            "delete one of them, or give it another name")
         .notes.push_back({context.source, heading_of(**same), "this one is never used"});
     *same = each;
   }
@@ -69,9 +70,10 @@ void Inference::check_older_overloads(const FnDef& def) {
   };
   if (const auto value = checker.globals_before_.find(def.name);
       value != checker.globals_before_.end() && is_callable(value->second.type))
-    reporter.warn(heading_of(*def.node),
-                  fmt::format("the variable `{}` still holds a function, which calls will use instead of this one", def.name),
-                  advice());
+    reporter.warn(
+        heading_of(*def.node),
+        fmt::format("the variable `{}` still holds a function, which calls will use instead of this one", def.name),
+        advice());
   for (const FnDef* old : context.module->fns[def.name]) {
     if (!old->context.source || old->context.source == context.source) continue;
     TypeArgs own_args, old_args;
@@ -80,8 +82,8 @@ void Inference::check_older_overloads(const FnDef& def) {
         std::min({own.size(), other.size(), std::max(required_count(def), required_count(*old))});
     if (!std::ranges::equal(std::span(own).first(compared), std::span(other).first(compared), types_overlap)) continue;
     reporter.warn(heading_of(*def.node),
-                  fmt::format("`{}` from {} is still defined, and is used for the calls that match it better", describe(*old),
-                              old->context.source->name()),
+                  fmt::format("`{}` from {} is still defined, and is used for the calls that match it better",
+                              describe(*old), old->context.source->name()),
                   advice());
   }
 }

@@ -49,8 +49,10 @@ void Inference::check_shadowing_writes() {
         !checker.globals.contains(var.name))
       continue;
     if (vars.resolve(var.type)->kind == TypeKind::never || reporter.error_count() > 0) continue;
-    reporter.warn(write.span, "this assigns to a local variable that is never read; the top-level `" + var.name + "` is not changed",
-                  "return the new value, and assign it at top level");
+    reporter.warn(
+        write.span,
+        "this assigns to a local variable that is never read; the top-level `" + var.name + "` is not changed",
+        "return the new value, and assign it at top level");
   }
 }
 

@@ -230,7 +230,8 @@ bool RowScanner::read_cell_by_cell(vm::Fibril& fibril, std::string_view record, 
     if (!put(column, text, cell)) return report_.fail(misfit(column, cell));
   }
   if (cutter_.has_odd_backslash()) [[unlikely]]
-    report_.warn_at_line(fibril, "a backslash here does not begin \\t \\n \\r or \\\\, but earlier ones were read as escapes");
+    report_.warn_at_line(fibril,
+                         "a backslash here does not begin \\t \\n \\r or \\\\, but earlier ones were read as escapes");
   return number >= width || fill_short_row(fibril, record, number, is_row);
 }
 

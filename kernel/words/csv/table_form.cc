@@ -304,9 +304,10 @@ void find_decimal(const Candidate& made, bool is_said, TableForm& form) {
       form.decimal = ',';
       form.told += form.told.empty() ? "a comma is the decimal mark" : ", and a comma is the decimal mark";
     } else {
-      form.told += std::string(form.told.empty() ? "" : "; ") +
-                   "both `,` and `.` appear as decimal marks, and only cells with `.` are read as numbers: add `decimal: "
-                   "\",\"` to read those with `,`";
+      form.told +=
+          std::string(form.told.empty() ? "" : "; ") +
+          "both `,` and `.` appear as decimal marks, and only cells with `.` are read as numbers: add `decimal: "
+          "\",\"` to read those with `,`";
     }
   }
   form.has_groups = (form.decimal == ',' ? grouped_by_points : grouped_by_commas) > 0;

@@ -118,8 +118,8 @@ bool TableHeader::read_first_row(vm::Fibril& fibril, TableReport& report, TableC
 }
 
 void TableHeader::name_spare(vm::Fibril& fibril, TableReport& report) {
-  report.warn_at_line(
-      fibril, "a cell has no header; from here on its column is `column " + std::to_string(spare_ + 1) + "`");
+  report.warn_at_line(fibril,
+                      "a cell has no header; from here on its column is `column " + std::to_string(spare_ + 1) + "`");
   for (std::size_t i = std::exchange(spare_, 0); i < places_.size(); ++i) {
     places_[i] = static_cast<int>(names_.size());
     place_of_name_.push_back(places_[i]);
@@ -213,7 +213,8 @@ bool TableHeader::read_later_names(vm::Fibril& fibril, TableReport& report, std:
     missing += (missing.empty() ? "`" : ", `") + std::string(columns[i].name) + "`";
   }
   if (!missing.empty())
-    report.warn_at_line(fibril, "there is no column " + missing + ", unlike in earlier files: its cells are empty here");
+    report.warn_at_line(fibril,
+                        "there is no column " + missing + ", unlike in earlier files: its cells are empty here");
   return true;
 }
 

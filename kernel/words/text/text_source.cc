@@ -111,8 +111,9 @@ std::optional<std::uint64_t> TextSource::next_offset() const {
 
 void warn_if_encoded(vm::Fibril& fibril, std::string_view text) {
   if (is_encoded(text)) [[unlikely]]
-    vm::warn(fibril,
-             "a string holds compressed data or UTF-16, and is used without decoding: files(..) reads such files as text");
+    vm::warn(
+        fibril,
+        "a string holds compressed data or UTF-16, and is used without decoding: files(..) reads such files as text");
 }
 
 }  // namespace m31::words

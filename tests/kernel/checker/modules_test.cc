@@ -66,7 +66,7 @@ TEST_CASE("what is wrong in a module is said where it stands, and nothing is loa
   prompt.files.texts["needs"] = "import nowhere\n";
   CHECK_THAT(prompt.says("import ill"), Catch::Contains("lib/ill.m31:2:25: error: the result: expected String, found Int"));
   CHECK_THAT(prompt.says("ill.fine()"), Catch::Contains("not known"));
-  CHECK_THAT(prompt.says("import act"), Catch::Contains("lib/act.m31:1:1: error: a module holds definitions only"));
+  CHECK_THAT(prompt.says("import act"), Catch::Contains("lib/act.m31:1:1: error: a module can only contain definitions"));
   CHECK_THAT(prompt.says("import open"), Catch::Contains("lib/open.m31:1:"));
   CHECK_THAT(prompt.says("import needs"), Catch::Contains("lib/needs.m31:1:8: error: the module `nowhere` is not known"));
   CHECK_THAT(prompt.says("import nowhere"), Catch::Contains("the module `nowhere` is not known"));

@@ -30,20 +30,20 @@ TEST_CASE("wrong programs are refused at their place", "[refuse_test]") {
       {"r = {name: \"Ada\"}\nr.nmae", "nmae", "did you mean `name`?"},
       {"x = \"abc\"\nx.upper", "upper", "write `.upper()`"},
       {"f = 3; f(1)", "f", "cannot be called"},
-      {"if 3: print(1)", "3", "a condition is a Bool"},
+      {"if 3: print(1)", "3", "a condition must be a Bool"},
       {"for x in 3: print(x)", "3", "0..3"},
-      {"match 3: 1 => 2", "3", "other values of type Int"},
+      {"match 3: 1 => 2", "3", "does not cover all values of type Int"},
       {"type Light = Red() | Green()\nfn go(l: Light):\n  match l:\n    Red() => 1\ngo(Green())", "l", "`Green()`"},
       {"fn f(x: Int?):\n  match x:\n    None => 0\nf(3)", "x", "_: Int"},
       {"fn f(xs: List[Int]):\n  match xs:\n    [] => 0\n    [x] => x\nf([])", "xs", "[_, ...]"},
       {"fn f():\n  if True: y = 1\n  print(y)\nf()", "y", "may have no value"},
-      {"xs = [1]\nys = move xs\nprint(xs)", "xs", "handed off by `move`"},
-      {"xs = [[1]]\nfor x in xs: x.append(2)", "x", "nobody sees this change"},
-      {"fn f(xs: List[Int]): xs.append(1)\nf([2])", "xs", "mark the parameter"},
-      {"total = 0\nfn add(n: Int): total += n\nadd(1)", "total", "a function reads it only"},
-      {"PARENT.send(1)", "PARENT", "no PARENT here"},
-      {"fn f(n): f([n])\nf(1)", "f", "nest without end"},
-      {"1 + 2; 3", "1 + 2", "thrown away"},
+      {"xs = [1]\nys = move xs\nprint(xs)", "xs", "cannot be used after it was moved"},
+      {"xs = [[1]]\nfor x in xs: x.append(2)", "x", "this change is lost"},
+      {"fn f(xs: List[Int]): xs.append(1)\nf([2])", "xs", "declare the parameter as `var"},
+      {"total = 0\nfn add(n: Int): total += n\nadd(1)", "total", "a function can read but not"},
+      {"PARENT.send(1)", "PARENT", "PARENT is not available"},
+      {"fn f(n): f([n])\nf(1)", "f", "infinitely many instances"},
+      {"1 + 2; 3", "1 + 2", "is unused"},
       {"break", "break", "outside of a loop"},
       {"type A = {x: Foo}", "Foo", "the type `Foo` is not known"},
       {"fn f(a, a): a", "a", "two parameters"},
@@ -114,5 +114,5 @@ TEST_CASE("a result that grows with each call has no type", "[refuse_test]") {
   types::Checked checked = test::check(program, "fn f(n: Int): if n == 0: 1 else: [f(n - 1)]\nf(3)");
   INFO(test::rendered(checked));
   REQUIRE(test::errors_in(checked) == 1);
-  CHECK(checked.diagnostics[0].message.find("do not settle") != std::string::npos);
+  CHECK(checked.diagnostics[0].message.find("grows with each recursive call") != std::string::npos);
 }

@@ -124,5 +124,5 @@ TEST_CASE("decoding is bounded in size and depth") {
   rest = chain;
   auto refused = data::decode(tree, rest, std::size_t{1} << 30);
   REQUIRE_FALSE(refused.has_value());
-  CHECK(refused.error() == "a value is nested too deep");
+  CHECK(refused.error() == "a value is nested too deeply");
 }

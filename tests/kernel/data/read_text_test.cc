@@ -141,7 +141,7 @@ TEST_CASE("hostile texts are refused in bounded time and memory") {
   for (int i = 0; i < 30'000; ++i) shapes += "{f" + std::to_string(i) + ": 1}, ";
   auto found = data::read_text(shapes + "1]", {});
   REQUIRE_FALSE(found.has_value());
-  CHECK(found.error().find("too many different shapes") != std::string::npos);
+  CHECK(found.error().find("too many different types") != std::string::npos);
   // A union inside a union inside a union: every level may be tried in two ways.
   const types::Type* type = basic(TypeKind::int_);
   std::string text = "\"no\"";

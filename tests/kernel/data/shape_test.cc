@@ -29,14 +29,14 @@ TEST_CASE("random values fit their types, zeros too") {
 TEST_CASE("what does not fit is said") {
   const types::Type* integer = basic(TypeKind::int_);
   const types::Type* string = basic(TypeKind::string);
-  CHECK(data::misfit(integer, Datum::of_text("1")) == "a value is no Int");
-  CHECK(data::misfit(types::list_of(integer), Datum::of_items({Datum::of_float(1)})) == "a value is no Int");
-  CHECK(data::misfit(types::tuple_of(std::span(&integer, 1)), Datum::of_items({})) == "a value is no (Int,)");
-  CHECK(data::misfit(types::optional_of(integer), Datum::of_int(1)) == "a value is no Int?");
-  CHECK(data::misfit(types::optional_of(integer), Datum::of_box(string, Datum::of_text("x"))) == "a value is no Int?");
-  CHECK(data::misfit(basic(TypeKind::any), Datum::of_box(string, Datum::of_int(1))) == "a value is no String");
+  CHECK(data::misfit(integer, Datum::of_text("1")) == "a value is not of type Int");
+  CHECK(data::misfit(types::list_of(integer), Datum::of_items({Datum::of_float(1)})) == "a value is not of type Int");
+  CHECK(data::misfit(types::tuple_of(std::span(&integer, 1)), Datum::of_items({})) == "a value is not of type (Int,)");
+  CHECK(data::misfit(types::optional_of(integer), Datum::of_int(1)) == "a value is not of type Int?");
+  CHECK(data::misfit(types::optional_of(integer), Datum::of_box(string, Datum::of_text("x"))) == "a value is not of type Int?");
+  CHECK(data::misfit(basic(TypeKind::any), Datum::of_box(string, Datum::of_int(1))) == "a value is not of type String");
   const types::Type* sender = types::unary_of(TypeKind::sender, integer);
-  CHECK(data::misfit(sender, Datum()) == "Sender[Int] lives in a running program only and cannot be kept");
+  CHECK(data::misfit(sender, Datum()) == "Sender[Int] exists only in a running program and cannot be stored");
   CHECK_FALSE(data::is_storable(types::list_of(sender)));
 
   const types::Type* tree = tests::RandomData::tree(integer);
@@ -46,7 +46,7 @@ TEST_CASE("what does not fit is said") {
     node.tag = 1;
     deep = std::move(node);
   }
-  CHECK(data::misfit(tree, deep) == "a value is nested too deep to be kept");
+  CHECK(data::misfit(tree, deep) == "a value is nested too deeply to be stored");
 }
 
 TEST_CASE("a type without end has no zero") {

@@ -51,7 +51,7 @@ TEST_CASE("an operand's branches, a lambda's body and an arm are one statement")
       {"f(if a: b; c)", "error: expected `,` or `)`, found `;`"},
       {"match x: 1 => if a: b else: c; _ => d",
        "(match x (arm (pat_lit 1) - (if a b c)) (arm _ - d))"},
-      {"y = match x: 1 => a; _ => b; z", "error: expected `=>` after the pattern, found the end of the text"},
+      {"y = match x: 1 => a; _ => b; z", "error: expected `=>` after the pattern, found the end of the input"},
       {"for x in xs: match x: 1 => a; _ => b", "(for (pat_bind:x -) xs (match x (arm (pat_lit 1) - a) (arm _ - b)))"},
       {"if a: match x: 1 => b; _ => c else: d", "(if a (match x (arm (pat_lit 1) - b) (arm _ - c)) d)"},
       {"x = if c: if d: 1 else: 2; y", "(= x (if c (if d 1 2) -)); y"},
@@ -106,9 +106,9 @@ TEST_CASE("lines that continue") {
       {"a |\nf", "(pipe a f)"},
       {"a\n# between\n\n| f", "(pipe a f)"},
   });
-  CHECK(brief("a\n  | f\n  .g()") == "error: a line that begins with `.` after one that begins with `|`");
+  CHECK(brief("a\n  | f\n  .g()") == "error: a line that begins with `.` cannot follow a line that begins with `|`");
   CHECK(brief("(a\n  | f\n  .g())") == "(pipe a (method_call:g f))");
-  CHECK(brief("a\n  b") == "error: this line is indented deeper, but nothing opened a block");
+  CHECK(brief("a\n  b") == "error: this line is indented, but the previous line does not open a block");
   CHECK(brief("a,\nb") == "error: expected an expression after `,`");
 }
 
@@ -134,9 +134,9 @@ TEST_CASE("a block is deeper than the block around it, not than the bracket's li
       {"g(a, b, c,\n          y =>\n  y)", "(call g a b c (lambda (param:y - - -) y))"},
       {"if a:\nb", "error: expected an indented block after `if ..:`"},
       {"if a:\n  if b:\n  c", "error: expected an indented block after `if ..:`"},
-      {"if a:\n    b\n  c", "error: this line's indentation fits no block around it"},
+      {"if a:\n    b\n  c", "error: this line's indentation does not match any enclosing block"},
       {"  a\n  b", "a; b"},
-      {"  a\nb", "error: this line begins further left than the first line"},
+      {"  a\nb", "error: this line is indented less than the first line"},
   });
 }
 

@@ -69,7 +69,7 @@ TEST_CASE("ten thousand levels of anything are one clear error") {
     CHECK(!is_incomplete(text));
     std::string message = parsed.diagnostics[0].message;
     INFO(message);
-    CHECK((message.find("deeper than") != std::string::npos || message.find("one inside the other") != std::string::npos));
+    CHECK((message.find("levels deep") != std::string::npos || message.find("nested operations") != std::string::npos));
   }
 }
 
@@ -126,7 +126,7 @@ TEST_CASE("a compact form that nests too deep, or claims too much, is refused") 
   CHECK(!decode(claims).has_value());
   CHECK(!decode("").has_value());
   CHECK(!decode("M").has_value());
-  CHECK(decode("M\x02").error() == "a syntax tree of another version");
+  CHECK(decode("M\x02").error() == "the syntax tree has an unsupported version");
   CHECK(!decode(std::string("M\1\xff\xff\xff\xff\xff\xff\xff\xff\xff\x7f", 12)).has_value());
   CHECK(!decode(bytes + "x").has_value());
 }

@@ -23,7 +23,7 @@ void check_trees(std::initializer_list<TreeCase> cases) {
 
 TEST_CASE("precedence, loosest first") {
   check_trees({
-      {"a | f or b", "error: an operator right of `|`"},
+      {"a | f or b", "error: an operator after a pipeline needs parentheses"},
       {"a or b | f", "(pipe (or a b) f)"},
       {"a or b and c", "(or a (and b c))"},
       {"not a and b", "(and (not a) b)"},
@@ -152,8 +152,8 @@ TEST_CASE("patterns") {
   CHECK(pattern("[a, ..._, b]") == "(pat_list (pat_bind:a -) (pat_rest) (pat_bind:b -))");
   CHECK(pattern("(a, 1 | 2)") == "(pat_tuple (pat_bind:a -) (pat_or (pat_lit 1) (pat_lit 2)))");
   CHECK(pattern("-5 | 1.5 | \"s\" | True") == "(pat_or (pat_lit -5) (pat_lit (float_lit)) (pat_lit 's') (pat_lit (bool_lit#1)))");
-  CHECK(pattern("A: Int") == "error: a capitalised name never binds");
-  CHECK(pattern("[...a, ...b]") == "error: a second `...` in one pattern");
+  CHECK(pattern("A: Int") == "error: a capitalised name in a pattern cannot bind a variable");
+  CHECK(pattern("[...a, ...b]") == "error: a pattern can contain only one `...`");
   CHECK(brief("try: a catch e: b catch (e: T): c catch T(x) if d: f catch: g") ==
         "(try a (catch (pat_bind:e -) - b) (catch (pat_bind:e T) - c) (catch (pat_ctor T (pat_bind:x -)) d f) (catch - - g) -)");
 }

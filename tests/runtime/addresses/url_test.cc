@@ -53,7 +53,7 @@ TEST_CASE("what pages contain") {
   CHECK(resolve(base, "harvest?offset=1&filetypes[]=txt") == "http://example.org/dir/harvest?offset=1&filetypes[]=txt");
   CHECK(resolve(base, "%2e%2E/up") == "http://example.org/up");
   CHECK(resolve(base, "http://u:p@h/") == "http://u:p@h/");
-  CHECK(resolve(base, "mailto:someone@example.org") == "error: only http and https are spoken here, not mailto");
+  CHECK(resolve(base, "mailto:someone@example.org") == "error: only http and https are supported, not mailto");
   CHECK(resolve(base, "javascript:void(0)").starts_with("error"));
   CHECK(resolve(base, "a:b").starts_with("error"));
   CHECK(resolve(base, "./a:b") == "http://example.org/dir/a:b");

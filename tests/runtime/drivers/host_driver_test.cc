@@ -64,7 +64,7 @@ TEST_CASE("files that cannot be read: which, and why") {
   HostStage stage;
   CHECK(stage.read(stage.at("none")) == "NotFound: cannot read " + stage.at("none") + ": No such file or directory");
   CHECK(stage.read(stage.folder) == "IoError: cannot read " + stage.folder + ": Is a directory");
-  CHECK(stage.read(std::string("a\0b", 3)) == "NotFound: no path and no name holds a NUL byte");
+  CHECK(stage.read(std::string("a\0b", 3)) == "NotFound: a path or name cannot contain a NUL byte");
   CHECK(failure_of(stage.call("host.nothing", {"x"})).starts_with("Unknown: "));
   CHECK(failure_of(stage.call("host.read", {})).starts_with("Unknown: "));
 }

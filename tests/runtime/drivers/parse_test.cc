@@ -297,7 +297,7 @@ TEST_CASE("a cancelled job ends at once, waiting or running; the others are done
 TEST_CASE("no helper, or one that is none: an error value that names it") {
   ParseStage none({}, "/no/such/m31-parse");
   CHECK(failure_of(none.unzip("stored.zip")) ==
-        "IoError: cannot start /no/such/m31-parse, which parses what comes from outside: No such file or directory");
+        "IoError: cannot start /no/such/m31-parse, which parses untrusted input: No such file or directory");
   ParseStage quits({}, "/bin/true");
   CHECK(failure_of(quits.unzip("stored.zip")).starts_with("BadData: the archive could not be parsed: its parser ended with status 0"));
   ParseStage babbles({.deadline = 2s}, "/bin/cat");

@@ -58,7 +58,7 @@ struct Late {
 
 }  // namespace
 
-TEST_CASE("an error that nobody received is told once, with its place and calls") {
+TEST_CASE("an error that was never received is told once, with its place and calls") {
   for (const char* program : {
            "sys.spawn(bad, [1])\nsettle()",         // nobody could
            "ends = sys.spawn(bad, [1])\nsettle()",  // somebody could have
@@ -100,7 +100,7 @@ TEST_CASE("of thousands some are told, then how many there were") {
   const std::size_t told = count(lost, "error: ValueError: wrong");
   CHECK(told >= 5);
   CHECK(told < 100);
-  CHECK(count(lost, "ended with an error that nobody received") >= 1);
+  CHECK(count(lost, "ended with an error that was never received") >= 1);
 }
 
 TEST_CASE("what the store refuses to a fibril is no smaller error") {
@@ -172,7 +172,7 @@ TEST_CASE("between cells it is told below the cell that spawned the fibril, and 
   CHECK(eval("[5]", "1 + 1") == Outcome::ok);
   CHECK(eval("[6]", "fn many(i: Int): (sys.sleep(20ms); worse())\nfor i in 0..300: spawn many(i)\nNone") ==
         Outcome::ok);
-  CHECK(late.waits_for(" more fibrils ended with an error that nobody received") != "nothing came");
+  CHECK(late.waits_for(" more fibrils ended with an error that was never received") != "nothing came");
 }
 
 TEST_CASE("in a sandbox who asked for errors is told; else the session") {

@@ -120,5 +120,5 @@ TEST_CASE("in a sandbox nothing is shown that may not be printed") {
   with.eval(R"(sandbox({print}, limits: {output: 100}).run(() => view(list(1..=1000))))");
   CHECK_THAT(with.error, Catch::Contains("100 bytes of output of the sandbox"));
   with.eval(R"(b = sandbox({print}); b.on("print", (t: String) => t); b.run(() => view(1)))");
-  CHECK_THAT(with.error, Catch::Contains("has a `print` of its own"));
+  CHECK_THAT(with.error, Catch::Contains("has its own `print`"));
 }

@@ -140,9 +140,9 @@ TEST_CASE("who waits for ever is told so", "[session]") {
   CHECK(c.eval("s, r = chan(Int)\nr.recv()") == Outcome::failed);
   CHECK_THAT(c.error, Catch::Contains("Deadlock") && Catch::Contains("recv"));
   CHECK(c.eval("s2, r2 = chan(Int)\nfn f(r: Receiver[Int]): r.recv()\na, b = sys.spawn(f, [r2])\nb.recv()") == Outcome::failed);
-  CHECK_THAT(c.error, Catch::Contains("the program (<test>:4) waits to receive from /chan/") && Catch::Contains("whose sender f#") &&
-                          Catch::Contains(" holds; f#") && Catch::Contains(" (<test>:2) waits to receive from /chan/") &&
-                          Catch::Contains("whose sender the program holds"));
+  CHECK_THAT(c.error, Catch::Contains("the program (<test>:4) waits to receive from /chan/") && Catch::Contains("whose sender is held by f#") &&
+                          Catch::Contains("; f#") && Catch::Contains(" (<test>:2) waits to receive from /chan/") &&
+                          Catch::Contains("whose sender is held by the program"));
 }
 
 TEST_CASE("an end that is only garbage does not keep a channel open", "[session]") {

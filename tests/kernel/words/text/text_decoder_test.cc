@@ -142,5 +142,5 @@ TEST_CASE("gzip data that is cut off or damaged is told") {
 TEST_CASE("a text as a whole is bounded") {
   const std::string data = packed(std::string(3 << 20, 'a'));
   CHECK(words::whole_text(Text(std::string_view(data)), 3 << 20)->view().size() == 3 << 20);
-  CHECK(words::whole_text(Text(std::string_view(data)), 2 << 20).error().starts_with("it has more than 2 MiB"));
+  CHECK(words::whole_text(Text(std::string_view(data)), 2 << 20).error().starts_with("it is larger than 2 MiB"));
 }

@@ -146,7 +146,7 @@ TEST_CASE("a refused connection, an unknown host") {
 TEST_CASE("a redirect loop, and one that leaves the web") {
   HttpStage stage;
   CHECK(failure_of(stage.get("/loop")).find("redirects too often (at most 10 times)") != std::string::npos);
-  CHECK(failure_of(stage.get("/to-file")).ends_with("redirects to what cannot be fetched, file:///etc/passwd: only http and https are spoken here, not file"));
+  CHECK(failure_of(stage.get("/to-file")).ends_with("redirects to an address that cannot be fetched, file:///etc/passwd: only http and https are supported, not file"));
 }
 
 TEST_CASE("an answer that does not come in time") {
@@ -179,7 +179,7 @@ TEST_CASE("addresses that are none") {
   HttpStage stage;
   CHECK(failure_of(stage.get("nonsense")) == "HttpError: 'nonsense' cannot be fetched: it does not begin with https:// or //");
   CHECK(failure_of(stage.get("file:///etc/passwd")) ==
-        "HttpError: 'file:///etc/passwd' cannot be fetched: only http and https are spoken here, not file");
+        "HttpError: 'file:///etc/passwd' cannot be fetched: only http and https are supported, not file");
   CHECK(failure_of(ask(*stage.http, "http.req", {}).get()).starts_with("Unknown: "));
   CHECK(failure_of(ask(*stage.http, "http.nothing", {text_of("x")}).get()).starts_with("Unknown: "));
   CHECK(failure_of(ask(*stage.http, "http.urls", {text_of("x")}).get()).starts_with("Unknown: "));
@@ -241,7 +241,7 @@ TEST_CASE("no plugin: an error value that says so") {
   NodeOptions options = options_of_build();
   options.plugin_directory = "/no/such/folder";
   HttpStage stage(options);
-  CHECK(failure_of(stage.get("/ok")).starts_with("IoError: cannot load what speaks HTTP: /no/such/folder/m31_http.so"));
+  CHECK(failure_of(stage.get("/ok")).starts_with("IoError: cannot load the HTTP plugin: /no/such/folder/m31_http.so"));
   CHECK(failure_of(stage.get("/ok")).starts_with("IoError: cannot load"));
 }
 
@@ -255,7 +255,7 @@ TEST_CASE("two nodes of one process have a client each") {
 TEST_CASE("what takes longer comes whole as long as it comes; one that falls silent is given up") {
   HttpStage stage(with_timeout(1500));
   CHECK(stage.body("/drip") == std::string(20, 'x'));
-  CHECK(failure_of(stage.get("/stall")) == "Timeout: http:" + base() + "/stall fell silent: after 4 bytes of its answer nothing came for 1500 ms");
+  CHECK(failure_of(stage.get("/stall")) == "Timeout: http:" + base() + "/stall stopped responding: after 4 bytes of its response, nothing arrived for 1500 ms");
 }
 
 TEST_CASE("a host that does not answer leaves room for others") {

@@ -32,7 +32,7 @@ struct ShStage {
   bool has_jail() {
     const std::string said = text("true", true);
     if (said.empty()) return true;
-    CHECK(said.starts_with("Denied: sh: programs run in a jail, and there is none to be had here: "));
+    CHECK(said.starts_with("Denied: sh: programs run in a jail, but no jail can be created here: "));
     return false;
   }
 };
@@ -59,8 +59,8 @@ TEST_CASE("input, output and status of a program, free and in a jail") {
 TEST_CASE("a jail that cannot be had is refused with what is missing, and what to write") {
   ShStage stage("/no/such/m31-jail");
   CHECK(stage.text("true", true) ==
-        "Denied: sh: programs run in a jail, and there is none to be had here: cannot start /no/such/m31-jail: No such file or directory; "
-        "`sh(\"..\", jail: False)` runs this one without");
+        "Denied: sh: programs run in a jail, but no jail can be created here: cannot start /no/such/m31-jail: No such file or directory; "
+        "`sh(\"..\", jail: False)` runs this program without one");
   CHECK(stage.text("echo free", false) == "free\n");
 }
 
@@ -69,7 +69,7 @@ TEST_CASE("a program that runs into the restrictions of its jail is told of them
   if (!stage.has_jail()) return;
   CHECK(stage.text("touch /etc/m31-new", true) ==
         "ShellError: `touch /etc/m31-new` ended with status 1: touch: cannot touch '/etc/m31-new': Read-only file system "
-        "(it ran in a jail: it writes in $TMPDIR only and has no network; `jail: False` is without)");
+        "(it ran in a jail: it can write only in $TMPDIR and has no network; `jail: False` runs it without a jail)");
   CHECK(stage.text("echo other >&2; exit 1", true).ends_with(": other"));
 }
 

@@ -101,7 +101,7 @@ TEST_CASE("operations on a known space") {
   REQUIRE(ask_fs(fs, "fs.addSpace", {declaration("word")}).has_value());
   REQUIRE(ask_fs(fs, "fs.addSpace", {declaration("word")}).has_value());
   CHECK(shown(any_type(), ask_fs(fs, "fs.addSpace", {declaration("word", 4)})) ==
-        "StoreError: space word is there and different: partitions is 8, not 4");
+        "StoreError: space word already exists with a different definition: partitions is 8, not 4");
   auto spaces = fs.spaces();
   REQUIRE(spaces.has_value());
   REQUIRE(spaces->size() == 1);
@@ -165,7 +165,7 @@ TEST_CASE("records as Any name their space by their fields") {
   CHECK(shown(any_type(), ask_fs(fs, "fs.getAny", {as_any({"name"}, {text("Aino")})}, any_type())) == "{name: \"Aino\", freq: 4}");
   CHECK(shown(list, ask_fs(fs, "fs.page", {text("word"), text("")}, list)->items[0]) == "[{word: \"pi\", freq: 3}]");
   CHECK(shown(list, ask_fs(fs, "fs.searchAny", {as_any({"freq"}, {number(3)})}, list)) ==
-        "StoreError: several spaces fit: word, name; say which with fs.space(\"word\")");
+        "StoreError: several spaces fit: word, name; choose one with fs.space(\"word\")");
   CHECK(shown(list, ask_fs(fs, "fs.searchAny", {as_any({"colour"}, {number(3)})}, list)) == "NotFound: no space has the attributes colour");
 }
 
