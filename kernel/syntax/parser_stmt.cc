@@ -176,7 +176,7 @@ const Node* Parser::typed_assign(std::string_view doc) {
   advance();
   if (token().kind == Tok::assign && token().begin == previous().end) {
     Span span{previous().begin, token().end};
-    error(span, "`:=` is not an operator", "write `=`", {{span, "="}});
+    error(span, "`:=` is not an assignment operator", "write `=`", {{span, "="}});
     return none();
   }
   if (ends_statement()) {

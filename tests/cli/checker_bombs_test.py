@@ -9,7 +9,7 @@ import shell  # noqa: E402
 
 SECONDS_MAX = 10
 STEPS = 40
-TYPE, FUNCTIONS = "more than 10000 parts", "more than 20000 functions"
+TYPE, FUNCTIONS = "more than 10000 parts", "more than 20000 function instances"
 
 
 def steps(first, step, last=""):

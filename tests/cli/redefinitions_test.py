@@ -58,7 +58,7 @@ class Prompt(ShellTest):
         done = self.cells("fn cost(n: Int): n * 7", new, "cost(100)",
                           ":forget cost", new, "cost(100)")
         self.assertRegex(done.text, r"(?s)700.*150\.0")
-        self.assertEqual(done.complaint.count("`cost(n: Int)` of"), 1)
+        self.assertEqual(done.complaint.count("`cost(n: Int)` from"), 1)
 
     def test_functions_for_other_types_are_overloads(self):
         done = self.cells("fn f(x: Int): 1", "fn f(x: String): 2")

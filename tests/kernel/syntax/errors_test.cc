@@ -43,7 +43,7 @@ constexpr Wrong gallery[] = {
     {"a & b", "  ^", "expected the end of the statement, found a bitwise operator, which M31 does not have",
      "use the functions `bitAnd`, `bitOr`, `bitXor`, `bitNot`, `shl` and `shr` instead", ""},
     {"x++", " ^^", "`++` is not an operator", "write `+= 1` to increment, or use `+` to concatenate strings and lists", "x += 1"},
-    {"x := 3", "  ^^", "`:=` is not an operator", "write `=`", "x = 3"},
+    {"x := 3", "  ^^", "`:=` is not an assignment operator", "write `=`", "x = 3"},
     {"let x = 3", "^^^", "`let` is not a keyword", "an assignment is enough to create a variable: delete `let`", "x = 3"},
     {"def f(x): x", "^^^", "`def` is not a keyword", "a function is written `fn name(args): ..`", "fn f(x): x"},
     {"class A: x", "^^^^^", "`class` is not a keyword", "a record type is written `type Name = {field: Type}`", ""},
