@@ -79,7 +79,8 @@ class Tables(shell.ShellTest):
         done = self.assert_ok(self.read_files(
             {"a.csv": TREES, "b.csv": "Baum,Meter\nTanne,31\n"}))
         self.assertEqual(len(json.loads(done.out)), 4)
-        self.assertIn("in/b.csv, line 1: this line names no column", done.complaint)
+        self.assertIn("in/b.csv, line 1: this line names no column",
+                      done.complaint)
         _, complaint = self.read(TREES + TREES)
         self.assertIn("line 4: the header is repeated here",
                       complaint)
@@ -132,7 +133,8 @@ class Tables(shell.ShellTest):
         done = self.assert_ok(self.code('files("*.csv") | csv | list | toCsv'))
         self.assertEqual(done.text, "kind,m\nfir,31\noak,24\n"
                                     "name,age\nAda,36\nBo,41\n")
-        self.assertIn("b.csv, line 1: this line names no column of the earlier files",
+        self.assertIn("b.csv, line 1: this line names no column of the"
+                      " earlier files",
                       done.complaint)
 
     def test_days_are_no_such_numbers(self):
