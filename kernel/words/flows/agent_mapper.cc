@@ -38,7 +38,8 @@ class SentOrigin final : public CutSource {
 std::unique_ptr<AgentMapper> AgentMapper::make(std::string_view job, vm::FindCode find, void* context,
                                                data::MakeJsonParser make_json_parser) {
   auto sent = codec::decode<SentJob>(job);
-  const code::FnCode* const code = sent ? find(context, sent->identity, 0) : nullptr;
+  if (!sent) return nullptr;
+  const code::FnCode* const code = find(context, sent->identity, 0);
   if (!code) return nullptr;
   std::unique_ptr<AgentMapper> made(new AgentMapper);
   made->job_ = {code, nullptr, std::move(sent->stages), sent->gives_items, true, make_json_parser};

@@ -182,7 +182,7 @@ NativeStatus FlowRun::next_part(NativeCall& call, const code::FnCode* code, std:
   if (!std::exchange(is_at_cut_, true)) at_cut_since_ = std::chrono::steady_clock::now();
   if (rows_ && !state_) note_state(rows_->state());
   if (!job_.code) job_.code = code;  // Mappers read it from now on.
-  if (!recruiter_) recruiter_.emplace(threads_, job_, *queue_, call.fibril, arguments);
+  if (!recruiter_) recruiter_ = std::make_unique<Recruiter>(threads_, job_, *queue_, call.fibril, arguments);
   recruiter_->recruit(call.fibril, arguments);
   const Next next = find_next(call);
   if (next == Next::blocked) return NativeStatus::blocked;

@@ -14,7 +14,6 @@
 #include <chrono>
 #include <deque>
 #include <memory>
-#include <optional>
 #include <span>
 
 #include "kernel/words/flows/recruiter.h"
@@ -54,7 +53,7 @@ class FlowRun final : public NativeObject {
   Counted<RowStream> rows_;  // It is null for lines.
   SharedState state_;        // The owner's reader is in this state. It is null once that has read on.
   SharedState state_in_text_;
-  std::optional<Recruiter> recruiter_;
+  std::unique_ptr<Recruiter> recruiter_;
   std::deque<std::shared_ptr<Attempt>> attempts_;
   std::uint64_t next_attempt_ = 0;  // This is the number of the first split that was not considered yet.
   std::shared_ptr<Attempt> taken_;  // Its part is being merged.

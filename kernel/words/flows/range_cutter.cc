@@ -11,36 +11,36 @@ RangeCutter::RangeCutter(const FileRange& range, SharedState guide)
       to_(range.to),
       guide_(std::move(guide)),
       ends_{range.from},
-      has_begun_(range.is_from_exact || range.from == 0) {
-  if (from_ > 0) at_ = from_;
-}
+      has_begun_(range.is_from_exact || range.from == 0),
+      at_(range.from),
+      knows_offsets_(range.from > 0) {}
 
 void RangeCutter::trim(std::vector<Piece>& pieces, std::optional<std::uint64_t> end_offset, bool is_last) {
-  if (from_ == 0 && (to_ == 0 || (!at_ && !end_offset))) return;
+  if (from_ == 0 && (to_ == 0 || (!knows_offsets_ && !end_offset))) return;
   for (Piece& piece : pieces) {
     piece.is_its_start = piece.is_its_start && from_ == 0;
     held_bytes_ += piece.size();
     held_.push_back(std::move(piece));
   }
   pieces.clear();
-  if (!at_) at_ = *end_offset - held_bytes_;
+  if (end_offset && !std::exchange(knows_offsets_, true)) at_ = *end_offset - held_bytes_;
   if (!has_begun_) {
     has_begun_ = find_record(from_, is_last, pieces);
-    ends_.begin = *at_;
-    is_void_ = (to_ > 0 && *at_ > to_) || (is_last && !has_begun_);
+    ends_.begin = at_;
+    is_void_ = (to_ > 0 && at_ > to_) || (is_last && !has_begun_);
     if (!has_begun_ || is_void_) return;
   }
   if (to_ == 0)
     pass(held_bytes_, pieces);
   else if (find_record(to_, is_last, pieces))
-    ends_.end = *at_;
+    ends_.end = at_;
 }
 
 // Passes the text up to the first record after `offset`. Returns false if it needs more text, or there is no record.
 bool RangeCutter::find_record(std::uint64_t offset, bool is_last, std::vector<Piece>& kept) {
   while (!is_at_line_ && !held_.empty()) {
     const std::string_view bytes = held_.front().bytes.view();
-    const std::size_t line_end = bytes.find('\n', offset - std::min(offset, *at_));
+    const std::size_t line_end = bytes.find('\n', offset - std::min(offset, at_));
     is_at_line_ = line_end != std::string_view::npos;
     pass(is_at_line_ ? line_end + 1 : bytes.size(), kept);
   }
@@ -60,7 +60,7 @@ std::size_t RangeCutter::guess() const {
 
 // What lies before the beginning of the range is dropped.
 void RangeCutter::pass(std::size_t bytes, std::vector<Piece>& kept) {
-  *at_ += bytes;
+  at_ += bytes;
   held_bytes_ -= bytes;
   while (bytes > 0) {
     Piece front = held_.front().take_front(std::min(bytes, held_.front().size()));

@@ -43,7 +43,8 @@ class RangeCutter {
   const SharedState guide_;
   RangeEnds ends_;
   bool has_begun_, is_at_line_ = false, is_void_ = false;
-  std::optional<std::uint64_t> at_;  // The first held piece lies here. It stays unknown unless the file is plain text.
+  std::uint64_t at_;    // The first held piece lies here.
+  bool knows_offsets_;  // It only comes to know them if the file is plain text.
   std::deque<Piece> held_;
   std::size_t held_bytes_ = 0;
 };
