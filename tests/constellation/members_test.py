@@ -191,7 +191,7 @@ sh("touch began; sleep 600", jail: False, on: "{each.name}")'''))
         new = self.machine("new")
         self.write("hosts", "127.0.1.1 big\n")
         self.assertRegex(self.laptop.complaint("m31d", "status"),
-                         "`big` is 127.0.1.1 here.*m31d --advertise IP")
+                         "`big` resolves to 127.0.1.1.*m31d --advertise IP")
         self.assertIn(self.big.ip, self.big.invite())
         new.join(self.big)
 

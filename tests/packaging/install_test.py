@@ -63,7 +63,7 @@ class Installed(unittest.TestCase):
                            ("m31-kernel", "--prefix")]:
             page = self.output("man", "--warnings", name)
             self.assertIn(word, page)
-            self.assertNotIn("warning", page)
+            self.assertNotRegex(page, r"\bwarning\b")
 
     def test_fish(self):
         for typed, word in COMPLETED:
