@@ -86,7 +86,7 @@ class Refusals(agents.AgentTest):
                                   XDG_STATE_HOME=self.path("other"))
         done = attempt()
         self.assert_fails(done, "does not know this key")
-        command = re.search("m31d (admit .*)", done.complaint)[1].split()
+        command = re.search("`m31d (admit .*)`", done.complaint)[1].split()
         self.server.await_log(f"auth: refused the unknown key {command[1]}")
         self.m31d(*command)
         self.assert_ok(attempt())
