@@ -55,7 +55,7 @@ struct Flow {
 struct TextAddress {
   bool is_url = false;
   std::string location;                    // This is an absolute path or a URL.
-  FileStamp stamp;                         // Of an object it only has the size.
+  FileStamp stamp;                         // For an object, only the size is set.
   std::string etag;
   auto fields() { return std::tie(is_url, location, stamp, etag); }
 };

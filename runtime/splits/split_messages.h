@@ -44,7 +44,7 @@ struct StopSplit {  // It may cross the answer on its way, and then means nothin
 using ToMapper = std::variant<ReadSplit, StopSplit>;
 
 struct SplitAnswer {
-  std::optional<std::string> outcome;  // There is none if the text could not be read.
+  std::optional<std::string> outcome;  // It is absent if the text could not be read.
   auto fields() { return std::tie(outcome); }
 };
 

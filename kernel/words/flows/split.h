@@ -55,7 +55,7 @@ class PieceSource : public CutSource {
 
 class SplitSource final : public PieceSource {
  public:
-  // `files` gives the text of the split's range, and perhaps more; it is null if there is none. `guide` is for the
+  // `files` supplies the text of the split's range and perhaps more, or is null without a range. `guide` is for the
   // RangeCutter.
   SplitSource(Split split, Counted<vm::ChunkSource> files, vm::ChunkSource& origin, SharedState guide);
 

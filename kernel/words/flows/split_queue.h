@@ -74,7 +74,7 @@ class SplitQueue final : public PieceSource {
   FlowPlan plan_;
   Counted<vm::ChunkSource> source_;  // It is null while there are ranges to cut off.
   bool has_source_ended_ = false, has_source_failed_ = false;
-  std::size_t text_;  // The source stands in this text.
+  std::size_t text_;  // The source is reading this text.
   FileRanges ranges_;
   bool prefers_ranges_ = false;
   std::uint64_t offset_ = 0;  // The last range that was read has really ended here in its text.

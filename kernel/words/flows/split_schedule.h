@@ -3,7 +3,7 @@
 // Splits are given out in their order. One that takes three times as long as expected on an agent is given to another
 // mapper as well, and the first result counts. A mapper that has lost such a race rests for a while.
 //
-// It is pure: it is told what happened, and answers with orders. The simulator runs it with thousands of mappers.
+// It is pure: it receives events and returns orders. The simulator runs it with thousands of mappers.
 #pragma once
 
 #include <array>

@@ -27,7 +27,7 @@ class ObjectServer {
   };
   // The response has a status below 300, or 412 or 416, which only the caller can explain.
   std::expected<HttpResponse, Failure> get(NativeFibril& self, const Get& what);
-  // Returns a URL with which an agent can get this target and nothing else, or nothing if there is none to give it.
+  // Returns a URL that lets an agent read only this target, or nothing if no such URL may be shared.
   std::optional<std::string> url_for_agent(const std::string& target, bool is_on_this_machine) const;
 
  private:
