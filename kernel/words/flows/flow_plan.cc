@@ -23,6 +23,7 @@ constexpr std::size_t first_portion_bytes = 4096, plenty_bytes = std::size_t{256
 constexpr unsigned commits_before_judging = 6, failures_max = 4;
 // Forced splits double in size after so many, so that tests with large inputs still end.
 constexpr std::uint64_t forced_steps_per_size = 256;
+constexpr double forced_ns_per_byte_max = 2000;
 
 double moving_mean(double mean, double value) { return mean == 0 ? value : (3 * mean + value) / 4; }
 
@@ -150,6 +151,11 @@ std::size_t FlowPlan::forced_size() const {
 
 std::size_t FlowPlan::portion_bytes() const {
   return forced_bytes_ > 0 ? forced_size() : std::max<std::size_t>(first_portion_bytes, (bytes_ - saved_bytes_) / 2);
+}
+
+// Forced splits begin after a few bytes, and a rate that was measured on so few is mostly the cost of starting.
+FlowPlan::Patience FlowPlan::patience() const {
+  return {forced_bytes_ > 0 ? std::min(ns_per_byte_, forced_ns_per_byte_max) : ns_per_byte_};
 }
 
 std::size_t FlowPlan::window() const {

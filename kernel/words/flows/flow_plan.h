@@ -65,7 +65,7 @@ class FlowPlan {
       return static_cast<double>(ns) > 250e6 + 20 * ns_per_byte * static_cast<double>(bytes);
     }
   };
-  Patience patience() const { return {forced_bytes_ > 0 ? 0 : ns_per_byte_}; }
+  Patience patience() const;
   std::size_t window() const;  // So many splits may be waiting for their turn.
   // Tests want wrong guesses too.
   bool spoils_guess(std::uint64_t split) const { return forced_bytes_ > 0 && split % 3 == 2; }

@@ -155,3 +155,12 @@ TEST_CASE("after many agents, the owner goes alone for as long as the flow has r
   plan.owner_read(2 * megabyte, 20 * ms);
   CHECK(plan.wants_splits());
 }
+
+TEST_CASE("a mapper may take longer for a long split than for a short one, also when splits are forced") {
+  for (const std::size_t forced_bytes : {0UL, 4000UL}) {
+    FlowPlan plan(1, false, forced_bytes);
+    plan.owner_read(megabyte, 1000 * ms);
+    CHECK(plan.patience().is_over(100, 500 * ms));
+    CHECK_FALSE(plan.patience().is_over(megabyte / 8, 500 * ms));
+  }
+}
