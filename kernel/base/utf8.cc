@@ -3,6 +3,7 @@
 #include <cstring>
 
 #include "kernel/base/cancel.h"
+#include "kernel/base/letter_case.h"
 
 namespace m31::words {
 namespace {
@@ -37,37 +38,22 @@ void look_around(const char* p, const char*& looked) {
   cancellation_point();
 }
 
-template <class Map>
-void append_mapped(std::string& out, std::string_view text, Map map) {
-  const char* p = text.data();
-  const char* const end = p + text.size();
-  while (p < end) {
-    const Decoded d = decode(p, end);
-    const char32_t mapped = d.well_formed ? map(d.cp) : d.cp;
-    if (mapped == d.cp) {
-      out.append(p, d.size);
-    } else {
-      char bytes[4];
-      out.append(bytes, encode(mapped, bytes));
-    }
-    p += d.size;
-  }
-}
-
 // ASCII runs are mapped in place, eight bytes at a time by the compiler's vectoriser; the rest goes code point by code point.
+// `map` appends the code point at an offset in its other case, or returns false to have it copied.
 template <class AsciiMap, class Map>
 void append_case(std::string& out, std::string_view text, AsciiMap ascii_map, Map map) {
-  while (!text.empty()) {
-    const size_t ascii = ascii_prefix(text);
+  for (size_t at = 0; at < text.size();) {
+    const size_t ascii = ascii_prefix(text.substr(at));
     const size_t start = out.size();
-    out.append(text.data(), ascii);
+    out.append(text.data() + at, ascii);
     char* p = out.data() + start;
     for (size_t i = 0; i < ascii; ++i) p[i] = ascii_map(p[i]);
-    text.remove_prefix(ascii);
-    size_t other = 0;
-    while (other < text.size() && byte_at(text.data() + other) >= 0x80) ++other;
-    append_mapped(out, text.substr(0, other), map);
-    text.remove_prefix(other);
+    at += ascii;
+    while (at < text.size() && byte_at(text.data() + at) >= 0x80) {
+      const Decoded d = decode_multibyte(text.data() + at, text.data() + text.size());
+      if (!d.well_formed || !map(d.cp, at)) out.append(text.data() + at, d.size);
+      at += d.size;
+    }
   }
 }
 
@@ -201,12 +187,21 @@ std::optional<size_t> offset_of(std::string_view text, size_t index) {
 
 void append_lower(std::string& out, std::string_view text) {
   append_case(
-      out, text, [](char c) { return c >= 'A' && c <= 'Z' ? static_cast<char>(c + 32) : c; }, simple_lower);
+      out, text, [](char c) { return c >= 'A' && c <= 'Z' ? static_cast<char>(c + 32) : c; },
+      [&](char32_t cp, size_t at) {
+        const bool differs = char_class(cp) & lower_differs_bit;
+        if (differs) append_full_lower(out, cp, text, at);
+        return differs;
+      });
 }
 
 void append_upper(std::string& out, std::string_view text) {
   append_case(
-      out, text, [](char c) { return c >= 'a' && c <= 'z' ? static_cast<char>(c - 32) : c; }, simple_upper);
+      out, text, [](char c) { return c >= 'a' && c <= 'z' ? static_cast<char>(c - 32) : c; },
+      [&](char32_t cp, size_t) {
+        append_full_upper(out, cp);
+        return true;
+      });
 }
 
 std::string lower(std::string_view text) {

@@ -56,7 +56,7 @@ size_t count_code_points(std::string_view text);
 // Byte offset of code point `index` (text.size() for the one past the last); nothing if there are fewer.
 std::optional<size_t> offset_of(std::string_view text, size_t index);
 
-// Simple case mappings; ill-formed bytes are copied as they are.
+// Full case mappings (letter_case.h); ill-formed bytes are copied as they are.
 void append_lower(std::string& out, std::string_view text);
 void append_upper(std::string& out, std::string_view text);
 std::string lower(std::string_view text);

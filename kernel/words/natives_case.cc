@@ -2,6 +2,7 @@
 #include <algorithm>
 #include <string>
 
+#include "kernel/base/letter_case.h"
 #include "kernel/base/utf8.h"
 #include "kernel/vm/fibril.h"
 #include "kernel/vm/short_text.h"
@@ -15,9 +16,10 @@ using Append = void (*)(std::string&, std::string_view);
 // A long text on its way to another case.
 class CaseJob final : public NativeObject {
  public:
+  explicit CaseJob(bool is_upper) : mapper(is_upper) {}
   std::size_t at = 0;
   GrowingBytes out;
-  std::string part;
+  CaseMapper mapper;
 };
 
 NativeStatus map_text(NativeCall& call, Append append) {
@@ -29,15 +31,12 @@ NativeStatus map_text(NativeCall& call, Append append) {
     spent(call, text.size());
     return done(call, mapped == text ? call.args[0] : vm::make_string(call.heap, mapped));
   }
-  CaseJob& job = job_of<CaseJob>(call, [] { return new CaseJob; });
+  CaseJob& job = job_of<CaseJob>(call, [&] { return new CaseJob(append == append_upper); });
   const std::string_view text = vm::text_of(first_argument(call));
   while (job.at < text.size()) {
-    std::string_view part = text.substr(job.at, quantum_bytes);
-    if (job.at + part.size() < text.size()) part.remove_suffix(incomplete_tail(part));
-    job.part.clear();
-    append(job.part, part);
-    job.out.append(job.part);
+    const std::string_view part = text.substr(job.at, quantum_bytes);
     job.at += part.size();
+    job.out.append(job.mapper.map(part, job.at == text.size()));
     if (spent(call, part.size()) && job.at < text.size()) return NativeStatus::again;
   }
   const std::size_t size = job.out.size();

@@ -4,6 +4,7 @@
 #include <algorithm>
 #include <string>
 
+#include "kernel/base/letter_case.h"
 #include "kernel/base/utf8.h"
 #include "kernel/vm/fibril.h"
 #include "kernel/words/streams/native_state.h"
@@ -57,8 +58,9 @@ NativeStatus title(NativeCall& call) {
       if (!next.well_formed || !letter) {
         job.out.append(text.substr(job.at, next.size));
       } else {
-        char bytes[4];
-        job.out.append(bytes, encode(job.part ? simple_lower(next.cp) : simple_upper(next.cp), bytes));
+        std::string mapped;
+        job.part ? append_full_lower(mapped, next.cp, text, job.at) : append_full_title(mapped, next.cp);
+        job.out.append(mapped);
       }
       job.part = letter;
       job.at += next.size;

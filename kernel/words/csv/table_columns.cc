@@ -3,13 +3,14 @@
 #include <algorithm>
 #include <unordered_map>
 
+#include "kernel/base/letter_case.h"
 #include "kernel/base/utf8.h"
 #include "kernel/data/figures.h"
 
 namespace m31::words {
 namespace {
 
-std::string folded(std::string_view name) { return lower(trim(name)); }
+std::string folded(std::string_view name) { return fold_case(trim(name)); }
 
 }  // namespace
 

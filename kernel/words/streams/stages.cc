@@ -5,6 +5,7 @@
 #include <utility>
 #include <vector>
 
+#include "kernel/base/letter_case.h"
 #include "kernel/base/utf8.h"
 #include "kernel/words/text/item_limit.h"
 #include "kernel/words/text/token_scanner.h"
@@ -73,28 +74,15 @@ class Tokenise final : public PieceSink {
 
 class Case final : public PieceSink {
  public:
-  using Append = void (*)(std::string&, std::string_view);
-  Case(Append append, PieceSink& next) : append_(append), next_(next) {}
+  Case(bool is_upper, PieceSink& next) : mapper_(is_upper), next_(next) {}
   void piece(std::string_view part, bool last) override {
-    // A sequence that the part's end cuts waits for the next part.
-    std::string joined;
-    if (!pending_.empty()) {
-      joined = pending_;
-      joined += part;
-      part = joined;
-    }
-    const size_t tail = last ? 0 : incomplete_tail(part);
-    out_.clear();
-    append_(out_, part.substr(0, part.size() - tail));
-    pending_ = std::string(part.substr(part.size() - tail));
-    if (last || !out_.empty()) next_.piece(out_, last);
+    const std::string_view mapped = mapper_.map(part, last);
+    if (last || !mapped.empty()) next_.piece(mapped, last);
   }
 
  private:
-  Append append_;
+  CaseMapper mapper_;
   PieceSink& next_;
-  std::string pending_;
-  std::string out_;
 };
 
 class Trim final : public PieceSink {
@@ -154,8 +142,8 @@ class Chain final : public PieceSink {
       case Stage::lines: return std::make_unique<Lines>(next);
       case Stage::words: return std::make_unique<Tokenise>(Tokens::words, next);
       case Stage::split: return std::make_unique<Tokenise>(Tokens::split, next);
-      case Stage::lower: return std::make_unique<Case>(append_lower, next);
-      case Stage::upper: return std::make_unique<Case>(append_upper, next);
+      case Stage::lower: return std::make_unique<Case>(false, next);
+      case Stage::upper: return std::make_unique<Case>(true, next);
       case Stage::trim: return std::make_unique<Trim>(next);
     }
     __builtin_unreachable();

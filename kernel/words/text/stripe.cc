@@ -3,6 +3,7 @@
 #include <bit>
 #include <cstring>
 
+#include "kernel/base/letter_case.h"
 #include "kernel/base/utf8.h"
 
 namespace m31::words {
@@ -39,6 +40,7 @@ Stripe::Cut Stripe::settle_high(Tokens tokens, bool lower, bool in_token) {
   const size_t blocks = (size + 63) / 64;
   const char* const end = text + size;
   size_t done = 0;  // bytes before this are settled
+  size_t first_end = 0;  // The bytes before this belong to a token that begins the stripe.
   for (size_t b = 0; b < blocks; ++b) {
     for (uint64_t h = high[b]; h != 0; h &= h - 1) {
       size_t i = b * 64 + static_cast<unsigned>(std::countr_zero(h));
@@ -53,7 +55,11 @@ Stripe::Cut Stripe::settle_high(Tokens tokens, bool lower, bool in_token) {
         } else if (bits & space_bit) {
           clear_bits(token, i, d.size);
         }
-        if (lower && (bits & lower_differs_bit) && d.well_formed) {
+        if (lower && d.cp == capital_sigma) {
+          // A token that touches an end of the stripe may go on beyond it. The scanner lowers its Σ when it is whole.
+          while (first_end < i && token_at(first_end)) ++first_end;
+          if (i + d.size < size && !(in_token && first_end == i)) lower_sigma({text, size}, i).copy(text + i, d.size);
+        } else if (lower && (bits & lower_differs_bit) && d.well_formed) {
           char lowered[4];
           if (encode(page.lower[d.cp & 0xFF], lowered) != d.size) return Cut::irregular;
           std::memcpy(text + i, lowered, d.size);

@@ -27,7 +27,9 @@ void TokenScanner::take_code_point(const char* bytes, const Decoded& decoded) {
     carry_ended_ = !carry_.empty();
     return;
   }
-  if (lower_ && decoded.well_formed && (bits & lower_differs_bit)) {
+  if (lower_ && decoded.cp == dotted_capital_i) {
+    carry(lower_dotted_i.data(), lower_dotted_i.size());
+  } else if (lower_ && decoded.well_formed && (bits & lower_differs_bit) && decoded.cp != capital_sigma) {
     char lowered[4];
     carry(lowered, encode(simple_lower(decoded.cp), lowered));
   } else {

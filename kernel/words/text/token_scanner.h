@@ -15,6 +15,7 @@
 #include <string_view>
 
 #include "kernel/base/growing_bytes.h"
+#include "kernel/base/letter_case.h"
 #include "kernel/base/utf8.h"
 #include "kernel/words/text/item_limit.h"
 #include "kernel/words/text/stripe.h"
@@ -63,6 +64,7 @@ class TokenScanner {
 template <class Sink>
 bool TokenScanner::deliver(Sink& sink) {
   if (!carry_ended_) return true;
+  if (lower_) lower_sigmas({const_cast<char*>(carry_.view().data()), carry_.size()});  // Its form depends on the whole token.
   if (!sink.token(carry_)) return false;
   carry_.clear();
   carry_ended_ = false;

@@ -71,7 +71,7 @@ TEST_CASE("an incomplete tail is one that more bytes could complete") {
 
 TEST_CASE("case and trim equal the reference, and leave ill-formed bytes alone") {
   REQUIRE(words::lower("ABC \xC3\x89 \xFFZ") == "abc \xC3\xA9 \xFFz");
-  REQUIRE(words::upper("stra\xC3\x9F" "e") == "STRA\xE1\xBA\x9E" "E");
+  REQUIRE(words::upper("stra\xC3\x9F" "e") == "STRASSE");
   REQUIRE(words::lower("\xE2\x84\xAA") == "k");
   REQUIRE(words::trim("\xC2\xA0 \t x y\xE3\x80\x80\r\n") == "x y");
   REQUIRE(words::trim(" \xFF ") == "\xFF");
