@@ -184,19 +184,21 @@ bool is_posix_rule(std::string_view text) {
          (rule.standard_s == 0 || !(is_named("utc") || is_named("gmt")));
 }
 
-// "+05:30", "-08", "+0530": seconds.
+// "+05:30", "-08", "+0530", "+00:53:28": seconds.
 std::optional<std::int32_t> fixed_distance(std::string_view text) {
   if (text.size() < 3 || (text[0] != '+' && text[0] != '-')) return std::nullopt;
   std::string digits;
   for (std::size_t i = 1; i < text.size(); ++i) {
-    if (text[i] == ':' && i == 3) continue;
+    if (text[i] == ':' && (i == 3 || (i == 6 && text[3] == ':' && text.size() == 9))) continue;
     if (text[i] < '0' || text[i] > '9') return std::nullopt;
     digits += text[i];
   }
-  if (digits.size() != 2 && digits.size() != 4) return std::nullopt;
-  const int hours = (digits[0] - '0') * 10 + digits[1] - '0', minutes = digits.size() == 4 ? (digits[2] - '0') * 10 + digits[3] - '0' : 0;
-  if (hours > 23 || minutes > 59) return std::nullopt;
-  return (text[0] == '-' ? -1 : 1) * (hours * 3600 + minutes * 60);
+  if (digits.size() != 2 && digits.size() != 4 && digits.size() != 6) return std::nullopt;
+  digits.resize(6, '0');
+  const auto pair_at = [&](std::size_t at) { return (digits[at] - '0') * 10 + digits[at + 1] - '0'; };
+  const int hours = pair_at(0), minutes = pair_at(2), seconds = pair_at(4);
+  if (hours > 23 || minutes > 59 || seconds > 59) return std::nullopt;
+  return (text[0] == '-' ? -1 : 1) * (hours * 3600 + minutes * 60 + seconds);
 }
 
 }  // namespace

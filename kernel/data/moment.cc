@@ -94,21 +94,32 @@ std::string iso_of(const types::Type* type, const Datum& value) {
     text.erase(text.find_last_not_of('0') + 1);
   }
   if (zone == "UTC" || !known) return text + "Z";
-  const std::int64_t minutes = std::abs(floor_div(ahead_s, 60));
-  return text + fmt::format("{}{:02}:{:02}", ahead_s < 0 ? '-' : '+', minutes / 60, minutes % 60);
+  return text + iso_offset(ahead_s);
+}
+
+std::string iso_offset(std::int64_t ahead_s) {
+  const std::int64_t seconds = std::abs(ahead_s);
+  return fmt::format("{}{:02}:{:02}", ahead_s < 0 ? '-' : '+', seconds / 3600, seconds / 60 % 60) + (seconds % 60 ? fmt::format(":{:02}", seconds % 60) : "");
+}
+
+std::optional<CivilDay> read_iso_day(std::string_view text) {
+  IsoReader in{text};
+  CivilDay day{};
+  if (!in.number(4, 9999, day.year) || !in.take('-') || !in.number(2, 12, day.month) || !in.take('-') || !in.number(2, 31, day.day)) return std::nullopt;
+  return in.left.empty() && day.exists() ? std::optional(day) : std::nullopt;
 }
 
 std::optional<Datum> moment_of(const types::Type* type, std::string_view text) {
-  IsoReader in{text};
-  std::int64_t year = 0, month = 0, day = 0;
-  if (!in.number(4, 9999, year) || !in.take('-') || !in.number(2, 12, month) || !in.take('-') || !in.number(2, 31, day)) return std::nullopt;
-  const std::chrono::year_month_day date{std::chrono::year(static_cast<int>(year)), std::chrono::month(static_cast<unsigned>(month)),
-                                         std::chrono::day(static_cast<unsigned>(day))};
-  if (!date.ok()) return std::nullopt;
-  if (is_day(type)) {
-    if (!in.left.empty()) return std::nullopt;
-    return Datum::of_items({Datum::of_int(year), Datum::of_int(month), Datum::of_int(day)});
-  }
+  if (!is_day(type)) return read_iso_time(text);
+  const std::optional<CivilDay> day = read_iso_day(text);
+  return day ? std::optional(day->datum()) : std::nullopt;
+}
+
+std::optional<Datum> read_iso_time(std::string_view text) {
+  constexpr std::size_t day_bytes = 10;
+  const std::optional<CivilDay> date = read_iso_day(text.substr(0, day_bytes));
+  if (!date) return std::nullopt;
+  IsoReader in{text.substr(day_bytes)};
   std::int64_t hour = 0, minute = 0, second = 0, ns = 0;
   if (!in.take('T') || !in.number(2, 23, hour) || !in.take(':') || !in.number(2, 59, minute) || !in.take(':') || !in.number(2, 60, second)) return std::nullopt;
   if (second == 60 && minute % 15 != 14) return std::nullopt;      // a leap second ends a day of UTC, and zones differ by quarters of an hour
@@ -122,16 +133,17 @@ std::optional<Datum> moment_of(const types::Type* type, std::string_view text) {
   if (!in.take('Z')) {
     zone = in.left;
     const bool is_behind = in.take('-');
-    std::int64_t hours = 0, minutes = 0;
+    std::int64_t hours = 0, minutes = 0, seconds = 0;
     if ((!is_behind && !in.take('+')) || !in.number(2, 23, hours) || !in.take(':') || !in.number(2, 59, minutes)) return std::nullopt;
-    ahead_s = (is_behind ? -60 : 60) * (60 * hours + minutes);
+    if (in.take(':') && !in.number(2, 59, seconds)) return std::nullopt;
+    ahead_s = (is_behind ? -1 : 1) * (3600 * hours + 60 * minutes + seconds);
   }
-  const std::int64_t at_s = sys_days(date).time_since_epoch().count() * seconds_per_day + 3600 * hour + 60 * minute + second - ahead_s;
+  const std::int64_t at_s = date->number() * seconds_per_day + 3600 * hour + 60 * minute + second - ahead_s;
   return in.left.empty() ? time_of(at_s, ns, zone) : std::nullopt;
 }
 
 std::optional<Datum> iso_moment_of(const types::Type* type, std::string_view text) {
-  if (auto exact = moment_of(type, text); exact || text.size() < 10 || text.size() > 40 || text[4] != '-' || is_day(type)) return exact;
+  if (auto exact = moment_of(type, text); exact || text.size() < 10 || text.size() > 48 || text[4] != '-' || is_day(type)) return exact;
   std::string whole = std::string(text) + (text.size() == 10 ? "T00:00" : "");
   if (whole[10] == ' ') whole[10] = 'T';
   if (whole.size() >= 16 && whole[16] != ':') whole.insert(16, ":00");

@@ -154,13 +154,17 @@ class SpellingReader {
     if (!take_word("utc")) take_word("gmt");
     const bool is_behind = take("-");
     if (!is_behind && !take("+")) return true;
-    if (digits() != 2 && digits() != 4) return false;
+    if (digits() != 2 && digits() != 4 && digits() != 6) return false;
     const int hours = take_digits(2);
-    int minutes = 0;
-    if ((take(":") || digits() > 0) && !number(2, 2, minutes)) return false;
-    made_.offset_minutes = (is_behind ? -1 : 1) * (60 * hours + minutes);
+    int minutes = 0, seconds = 0;
+    if (digits() == 4)
+      minutes = take_digits(2);
+    else if ((take(":") || digits() > 0) && !number(2, 2, minutes))
+      return false;
+    if ((take(":") || digits() > 0) && !number(2, 2, seconds)) return false;
+    made_.offset_s = (is_behind ? -1 : 1) * (3600 * hours + 60 * minutes + seconds);
     take(" UTC");  // Go prints the name after the offset.
-    return hours < 24 && minutes < 60;
+    return hours < 24 && minutes < 60 && seconds < 60;
   }
 
   std::string_view left_;
@@ -198,11 +202,8 @@ std::optional<Datum> SpeltMoment::as(const types::Type* type, DayOrder order) co
   if (!is_time(type)) return has_time ? std::nullopt : day(order);
   const std::optional<CivilDay> date = civil_day(order);
   if (!date) return std::nullopt;
-  const int ahead = offset_minutes.value_or(0);
-  const std::string zone =
-      offset_minutes ? fmt::format("{}{:02}:{:02}", ahead < 0 ? '-' : '+', std::abs(ahead) / 60, std::abs(ahead) % 60)
-                     : "UTC";
-  return time_of(date->number() * seconds_per_day + second_of_day - 60 * std::int64_t{ahead}, nanosecond, zone);
+  return time_of(date->number() * seconds_per_day + second_of_day - offset_s.value_or(0), nanosecond,
+                 offset_s ? iso_offset(*offset_s) : "UTC");
 }
 
 void DayOrderVote::add(const SpeltMoment& cell) {

@@ -27,7 +27,7 @@ struct SpeltMoment {
   int weekday = 0;  // Monday is 1. It is 0 if the string has none.
   bool has_short_year = false, has_time = false;
   int second_of_day = 0, nanosecond = 0;
-  std::optional<int> offset_minutes;  // Without one, the time is in UTC.
+  std::optional<int> offset_s;  // Without one, the time is in UTC.
 
   static std::optional<SpeltMoment> of(std::string_view text);
 

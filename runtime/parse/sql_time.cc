@@ -29,8 +29,7 @@ std::optional<Instant> instant_in(std::string_view text) {
   const auto day = spelt->civil_day(vote.order());
   if (!day) return std::nullopt;
   return Instant{spelt->has_time,
-                 day->number() * data::seconds_per_day + spelt->second_of_day -
-                     60 * std::int64_t{spelt->offset_minutes.value_or(0)},
+                 day->number() * data::seconds_per_day + spelt->second_of_day - spelt->offset_s.value_or(0),
                  spelt->nanosecond};
 }
 
