@@ -3,6 +3,7 @@
 #include <unordered_set>
 
 #include "kernel/base/cancel.h"
+#include "kernel/data/moment.h"
 
 namespace m31::data {
 namespace {
@@ -155,6 +156,9 @@ std::expected<Datum, std::string> zero(const Type* type, std::size_t levels, std
       return Datum::of_box(type->args[0], std::move(*held));
     }
     case TypeKind::named: {
+      // The zeros of their fields would be a day and a zone that do not exist.
+      if (is_time(type)) return Datum::of_items({Datum::of_int(0), Datum::of_text(std::string_view("UTC"))});
+      if (is_moment(type)) return CivilDay::of_number(0).datum();
       for (std::uint32_t tag = 0; tag < type->constructors.size(); ++tag)
         if (type->constructors[tag].types.empty()) return zeros({}, tag, levels, parts);
       if (!type->constructors.empty()) return zeros(type->constructors[0].types, 0, levels, parts);
