@@ -7,6 +7,7 @@
 #include <unordered_set>
 
 #include "kernel/base/cancel.h"
+#include "kernel/data/printed_moments.h"
 #include "kernel/data/read_type.h"
 #include "kernel/data/set.h"
 #include "kernel/data/shape.h"
@@ -177,7 +178,7 @@ class Reader {
     const Type* wanted = to.type;
     if (!read(of, wanted, value, 0)) return false;
     if (value.type->kind == TypeKind::float_) return simple(node, TypeKind::float_, Datum::of_float(-value.value.real), to);
-    if (value.type->kind == TypeKind::int_ || value.type->kind == TypeKind::duration)
+    if ((value.type->kind == TypeKind::int_ || value.type->kind == TypeKind::duration) && value.value.integer != INT64_MIN)
       return simple(node, value.type->kind, Datum::of_int(-value.value.integer), to);
     return fail(node, "this is not a literal or a constructor");
   }
@@ -377,11 +378,7 @@ std::string placed(const syntax::Source& source, syntax::Span span, const std::s
   return "line " + std::to_string(at.line) + ", column " + std::to_string(at.column) + ": " + message;
 }
 
-}  // namespace
-
-std::expected<TypedDatum, std::string> read_text(std::string_view text, std::span<const Type* const> known, const Type* wanted) {
-  if (text.size() > read_text_bytes_max)
-    return std::unexpected("a string of " + std::to_string(text.size()) + " bytes is too long: the limit is " + std::to_string(read_text_bytes_max) + " bytes");
+std::expected<TypedDatum, std::string> read_expression(std::string_view text, std::span<const Type* const> known, const Type* wanted) {
   auto source = std::make_shared<syntax::Source>("data", std::string(text));
   syntax::Parsed parsed = syntax::parse(source);
   for (const syntax::Diagnostic& each : parsed.diagnostics)
@@ -397,6 +394,19 @@ std::expected<TypedDatum, std::string> read_text(std::string_view text, std::spa
   Reader reader(text, known);
   TypedDatum result;
   if (!reader.read(*node, wanted, result, 0)) return std::unexpected(placed(*source, reader.at, reader.message));
+  return result;
+}
+
+}  // namespace
+
+std::expected<TypedDatum, std::string> read_text(std::string_view text, std::span<const Type* const> known, const Type* wanted) {
+  if (text.size() > read_text_bytes_max)
+    return std::unexpected("a string of " + std::to_string(text.size()) + " bytes is too long: the limit is " + std::to_string(read_text_bytes_max) + " bytes");
+  auto result = read_expression(text, known, wanted);
+  if (result) return result;
+  // The first error is the one to report, because its position refers to the text as it was given.
+  if (const auto rewritten = with_moment_constructors(text); rewritten && rewritten->size() <= read_text_bytes_max)
+    if (auto second = read_expression(*rewritten, known, wanted)) return second;
   return result;
 }
 

@@ -1,4 +1,5 @@
-// Numbers: 42 1_000 0xff 0b101 0o17 1.5e3, durations (5s 250ms 1.5h) and sizes (64mb 4kib).
+// Numbers: 42 1_000 0xff 0b101 0o17 1.5e3, durations (5s, 250ms, 1.5h, 1h 30min) and sizes (64mb 4kib).
+#include <algorithm>
 #include <charconv>
 #include <cmath>
 
@@ -34,6 +35,42 @@ constexpr Unit units[] = {
 };
 
 constexpr std::uint64_t magnitude_max = 1ull << 63;   // of -9223372036854775808
+
+// The unit at the front of `text`. A duration's unit may be followed directly by the next part, as in 1h30min.
+const Unit* unit_at(std::string_view text) {
+  for (const Unit& unit : units) {
+    if (!text.starts_with(unit.name)) continue;
+    const char next = unit.name.size() < text.size() ? text[unit.name.size()] : ' ';
+    if (!is_name_char(next) || (unit.duration && is_digit(next))) return &unit;
+  }
+  return nullptr;
+}
+
+// An amount times its unit. It is larger than magnitude_max if that does not fit.
+unsigned __int128 scaled_by(const Unit& unit, bool real, std::uint64_t whole, double value) {
+  if (!real) return static_cast<unsigned __int128>(whole) * unit.factor;
+  const double scaled = std::nearbyint(value * static_cast<double>(unit.factor));
+  return scaled < 9.2e18 ? static_cast<std::uint64_t>(scaled) : magnitude_max + 1;
+}
+
+// A further part of a duration, such as ` 30min`.
+struct DurationPart {
+  const Unit* unit = nullptr;   // It is null if the text does not begin with one.
+  std::size_t size = 0;
+  unsigned __int128 nanoseconds = 0;
+
+  static DurationPart at(std::string_view text) {
+    const std::size_t begin = std::min(text.find_first_not_of(' '), text.size());
+    const std::size_t end = std::min(text.find_first_not_of("0123456789.", begin), text.size());
+    if (begin == end || !is_digit(text[begin]) || !is_digit(text[end - 1])) return {};
+    const Unit* const unit = unit_at(text.substr(end));
+    double value = 0;
+    if (!unit || !unit->duration || std::from_chars(&text[begin], &text[end], value).ptr != &text[end]) return {};
+    std::uint64_t whole = magnitude_max + 1;
+    std::from_chars(&text[begin], &text[end], whole);
+    return {unit, end + unit->name.size(), scaled_by(*unit, text.substr(begin, end - begin).contains('.'), whole, value)};
+  }
+};
 
 }  // namespace
 
@@ -128,17 +165,34 @@ bool Lexer::unit(std::uint32_t begin, bool real, std::uint64_t whole, double val
   while (at_ < size_ && is_name_char(text_[at_])) ++at_;
   if (at_ == name_begin) return false;
   std::string_view name = slice(name_begin, at_);
-  for (const Unit& unit : units) {
-    if (unit.name != name) continue;
-    unsigned __int128 exact = static_cast<unsigned __int128>(whole) * unit.factor;
-    double scaled = std::nearbyint(value * static_cast<double>(unit.factor));
-    if (real ? !(scaled < 9.2e18) : exact > magnitude_max - 1) {
-      error(begin, at_, unit.duration ? "this duration is too long" : "this size is too large");
-      exact = 0;
-      scaled = 0;
+  const Unit* unit = unit_at(text_.substr(name_begin));
+  // `1h30` has no unit of this name.
+  if (unit && (unit->name == name || DurationPart::at(text_.substr(name_begin + unit->name.size())).unit)) {
+    at_ = name_begin + static_cast<std::uint32_t>(unit->name.size());
+    unsigned __int128 total = scaled_by(*unit, real, whole, value);
+    bool is_ordered = true;
+    for (DurationPart part; unit->duration && (part = DurationPart::at(text_.substr(at_))).unit; unit = part.unit) {
+      is_ordered = is_ordered && part.unit->factor < unit->factor;
+      total = std::min<unsigned __int128>(total + part.nanoseconds, magnitude_max + 1);
+      at_ += static_cast<std::uint32_t>(part.size);
     }
-    push(unit.duration ? Tok::duration : Tok::int_number, begin).magnitude =
-        real ? static_cast<std::uint64_t>(scaled) : static_cast<std::uint64_t>(exact);
+    if (!is_ordered) error(begin, at_, "the units of a duration must go from the largest to the smallest", "write it like `1h 30min`, or add the parts with `+`");
+    // The most negative duration has no positive counterpart, so its minus becomes a part of the token.
+    const std::size_t count = out_.tokens.size();
+    const auto is_minus = [&](std::size_t back) { return back <= count && out_.tokens[count - back].kind == Tok::minus; };
+    if (unit->duration && total == magnitude_max && is_minus(1) && !is_minus(2) && out_.tokens.back().end == begin) {
+      Token& token = out_.tokens.back();
+      token.kind = Tok::duration;
+      token.end = at_;
+      token.magnitude = magnitude_max;
+      token.text = slice(token.begin, at_);
+      return true;
+    }
+    if (total >= magnitude_max) {
+      error(begin, at_, unit->duration ? "this duration is too long" : "this size is too large");
+      total = 0;
+    }
+    push(unit->duration ? Tok::duration : Tok::int_number, begin).magnitude = static_cast<std::uint64_t>(total);
     out_.tokens.back().text = slice(begin, at_);
     return true;
   }

@@ -20,7 +20,7 @@ const Type* Inference::constructing_types() {
   if (context.module != &checker.session && !context.module->is_library) take(*context.module);
   for (const auto& [name, module] : checker.library.user_modules())
     if (module != context.module) take(*module);
-  for (std::string_view library : {"errors", "shown", "sys"})
+  for (std::string_view library : {"errors", "shown", "sys", "time"})
     if (Module* module = checker.library.find(library)) take(*module);
   std::stable_sort(named.begin(), named.end(), [](const auto& a, const auto& b) { return a.first < b.first; });
   std::vector<const Type*> all;
