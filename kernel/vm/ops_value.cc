@@ -3,6 +3,7 @@
 
 #include <algorithm>
 
+#include "kernel/base/utf8.h"
 #include "kernel/vm/cell_box.h"
 #include "kernel/vm/cell_equality.h"
 #include "kernel/vm/convert.h"
@@ -166,6 +167,9 @@ bool op_map_get(Fibril& f, const Type* key_type, Slot map, Slot key, Slot* resul
   }
   std::string shown = data::show(key_type, read(key_type, key));
   if (shown.size() > 200) shown = shown.substr(0, 200) + "...";
+  // The names of HTTP headers, for example, are kept in lower case.
+  if (key_type->kind == TypeKind::string && shown.size() <= 200 && map_find_text(map, words::lower(text_of(key))))
+    shown += ", but there is " + words::lower(shown) + ": letter case matters";
   return raise_error(f, ErrorKind::key_error, "no key " + shown);
 }
 

@@ -25,6 +25,7 @@ struct Failure {
   std::string message;
   std::int64_t code = 0;      // HTTP status, errno; 0 when there is none
   bool ends_caller = false;   // a limit of its sandbox, which the fibril that asked cannot catch
+  data::Text http_reply;      // the headers and body of an HttpError (kernel/data/http_reply.h)
 };
 
 using Reply = std::expected<data::Datum, Failure>;

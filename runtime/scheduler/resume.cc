@@ -1,5 +1,6 @@
 // A fibril's wait has ended: what it waited for becomes the outcome of its host call, and it can run again. The one
 // way back for every wait, so that what fibrils are told can be logged in one place.
+#include "kernel/vm/http_reply.h"
 #include "kernel/vm/raise.h"
 #include "runtime/channels/message_copy.h"
 #include "runtime/fault_injection/replay.h"
@@ -49,7 +50,9 @@ void Processor::on_reply(PendingCall& call, const Reply& reply) {
     vm::kill(*fibril->vm, reply.error().kind, reply.error().message);
     make_runnable(*fibril);                      // its next run is its end
   } else {
-    resume_error(*fibril, reply.error().kind, reply.error().message, reply.error().code);
+    const Failure& failure = reply.error();
+    vm::Heap& heap = vm::heap_of(*fibril->vm);
+    resume_error(*fibril, vm::error_with_reply(heap, vm::make_error(heap, failure.kind, failure.message, failure.code), failure.http_reply));
   }
 }
 

@@ -81,6 +81,41 @@ class Requests(ShellTest):
             'print(a.status, a.headers["x-twice"], a.body)', '404 a, b b""')
         self.assert_fails(self.code('http.get("@404")'), "answered 404")
 
+    def test_headers_of_a_response(self):
+        self.assert_prints(
+            'r = http.req("@200"); held: Any = r; s, in_ = chan(Any, 1)\n'
+            's.send([r]); sent: List[http.Response] = in_.recv()\n'
+            'print(r.headers["x-twice"], r.header("X-TWICE"), r.header("no"),'
+            ' held.headers == r.headers, sent[0].headers == r.headers)',
+            "a, b a, b None True True")
+        self.assert_fails(self.code('http.req("@200").headers["X-Twice"]'),
+                          'there is "x-twice"')
+
+    def test_headers_are_not_a_part_of_the_value(self):
+        self.assert_prints(
+            'r = http.req("@200")\n'
+            'own = http.Response(r.url, r.status, r.contentType, r.body)\n'
+            'print(r == own, show(r) == show(own), toJson(r) == toJson(own),'
+            ' own.headers)', "True True True [:]")
+
+    def test_an_error_has_the_body_and_the_headers(self):
+        for call in ('http.req("@422")', 'http.get("@422")',
+                     '(spawn http.req("@422"))[1].recv()'):
+            self.assert_prints(
+                f'try: {call}\ncatch (e: HttpError):'
+                ' print(json(text(e.body))[0],'
+                ' e.header("X-Twice"), e == HttpError(e.message, 422))',
+                "GET a, b True")
+        self.assert_prints(
+            'try: http.req("@500")\ncatch e: print(e.headers["x-twice"])\n'
+            'print(HttpError("own", 404), HttpError("own", 404).body)',
+            'a, b\nHttpError(message: "own", status: 404) b""')
+
+    def test_the_body_of_an_error_is_limited(self):
+        self.assert_prints(
+            'try: http.post("@400", repeat("x", 2000000))\n'
+            'catch (e: HttpError): print(len(e.body))', str(1 << 20))
+
     def test_an_address_alone_gives_a_response(self):
         self.assert_prints('url: Any = "@200"\n:type http.req(url)',
                            "http.Response")

@@ -231,7 +231,11 @@ std::expected<HttpResponse, Failure> HttpClient::fetch_one(NativeFibril& self, c
                                                    " bytes of its response, nothing arrived for " + limit});
   }
   if (transfer.wish == BodyWish::stop) transfer.outcome = M31_HTTP_OK;
-  if (transfer.outcome != M31_HTTP_OK || (asked.checks_status && transfer.response.status >= 400)) return std::unexpected(explain(where, transfer));
+  if (transfer.outcome != M31_HTTP_OK || (asked.checks_status && transfer.response.status >= 400)) {
+    Failure failure = explain(where, transfer);
+    failure.http_reply = transfer.response.attachment(transfer.take_body().view());
+    return std::unexpected(std::move(failure));
+  }
   redirect = std::move(transfer.redirect);
   transfer.response.url = address;
   transfer.response.body = transfer.take_body();

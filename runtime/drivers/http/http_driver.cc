@@ -72,7 +72,9 @@ class HttpDriver final : public Driver {
     fields[field_content_type] = Datum::of_text(std::string_view(response->content_type));
     fields[field_body] = Datum::of_text(std::move(response->body));
     if (!is_plain) fields.push_back(map_of_headers(response->headers()));
-    return Datum::of_items(std::move(fields));
+    Datum result = Datum::of_items(std::move(fields));
+    if (is_plain) result.text = response->attachment();
+    return result;
   }
 
   void find_links(Call call, Answer answer) {

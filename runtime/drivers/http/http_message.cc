@@ -82,6 +82,13 @@ std::string HttpResponse::header(std::string_view lower_name) const {
   return {};
 }
 
+data::Text HttpResponse::attachment(std::string_view content) const {
+  constexpr std::size_t content_bytes_max = std::size_t{1} << 20;
+  std::string all;
+  for (const auto& [name, value] : headers()) all.append(name).append(": ").append(value).append("\n");
+  return data::Text(std::string_view(all.append("\n").append(content.substr(0, content_bytes_max))));
+}
+
 std::optional<std::uint64_t> whole_number(std::string_view text) {
   std::uint64_t number = 0;
   const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), number);

@@ -48,6 +48,8 @@ struct HttpResponse {
 
   HttpHeaders headers() const;                            // names in lower case, each once
   std::string header(std::string_view lower_name) const;  // It is empty if there is none.
+  // Returns the headers and the first MiB of `content` in the form of kernel/data/http_reply.h.
+  data::Text attachment(std::string_view content = {}) const;
 };
 
 // Returns the number in a header that has only digits.
