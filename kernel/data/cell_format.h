@@ -13,7 +13,7 @@ namespace m31::data {
 //   of a number  1-2 form: plain, with e, with E, its text is kept apart | 3-7 digits behind the point
 //                8 exponent with a plus | 9-10 digits of the exponent
 //                11 it is a label
-//   of a text    1 it stands for a missing number | 2 it is a code | 12 the code equals its number
+//   of a text    1 it stands for a missing number | 2 it is a code | 12 the code equals its number | 13 it is ambiguous
 //   of a Bool, date or time: plain_cell, or kept_text if it is printed as it was spelt
 using CellFormat = std::uint16_t;
 
@@ -25,6 +25,9 @@ inline constexpr CellFormat code_cell = 1 << 2 | 1;
 inline constexpr CellFormat label_cell = 1 << 11 | kept_text;
 // A code that has passed through `typed`, which reads cells by their values: 09 equals 9.
 inline constexpr CellFormat typed_code_cell = 1 << 12 | code_cell;
+// A string such as 1.250 in a table whose decimal mark is a comma. It may be either of two numbers, so it counts as
+// none.
+inline constexpr CellFormat ambiguous_cell = 1 << 13 | plain_cell;
 
 constexpr bool keeps_text(CellFormat format) { return (format & kept_text) == kept_text; }
 constexpr bool is_code_cell(CellFormat format) { return format == code_cell || format == typed_code_cell; }

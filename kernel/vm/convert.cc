@@ -10,7 +10,9 @@
 #include "kernel/data/cell_text.h"
 #include "kernel/data/moment.h"
 #include "kernel/data/moment_spelling.h"
+#include "kernel/data/read_text.h"
 #include "kernel/data/set.h"
+#include "kernel/vm/spelt_number.h"
 #include "kernel/vm/value_ops.h"
 
 namespace m31::vm {
@@ -23,6 +25,7 @@ using types::TypeKind;
 namespace {
 
 constexpr unsigned converted_levels_max = 5'000;
+constexpr std::size_t duration_bytes_max = 64;
 
 // Where a value did not fit: the deepest place that was reached last.
 struct Misfit {
@@ -95,6 +98,11 @@ class Fitting {
     }
     if (casting == Casting::lenient && from->kind == TypeKind::string && value.tag && to->kind == TypeKind::boolean)
       if (const auto truth = data::read_bool(value.text.view())) return result = Datum::of_bool(*truth), true;
+    if (casting == Casting::lenient && from->kind == TypeKind::string && (to->kind == TypeKind::int_ || to->kind == TypeKind::float_))
+      if (const auto number = spelt_number(value.text.view(), data::format_of_cell(from, value)))
+        return fits(number->type, read(number->type, number->value), to, result, level + 1);
+    if (casting != Casting::strict && from->kind == TypeKind::string && to->kind == TypeKind::duration && value.text.view().size() <= duration_bytes_max)
+      if (auto duration = data::read_text(value.text.view(), {}, to)) return result = std::move(duration->value), true;
     if (from->kind == TypeKind::named && to->kind == TypeKind::named && from->decl == to->decl) return fits_declared(from, value, to, result, level);
     auto wanted = types::field_names(to);
     if (!wanted.empty() && from->kind == TypeKind::record && from->names.size() == wanted.size()) {

@@ -9,8 +9,8 @@
 namespace m31::vm {
 
 // A strict cast chooses among patterns and overloads. A lenient one also takes any cell as its text, and a String cell as
-// the date, time or Bool that it spells; in a choice, that would take a value away from the type that fits it. A reader
-// such as json({day: time.Date}) does the same for dates in every string.
+// the number, date, time or Bool that it spells; in a choice, that would take a value away from the type that fits it. A reader
+// such as json({day: time.Date}) does the same for dates in every string. Both read a Duration from a string.
 enum class Casting : std::uint8_t { strict, lenient, reading };
 
 // `value` of type `from` as a value of type `to`: members of unions and Any by what they hold, an Int as a Float, items, entries and

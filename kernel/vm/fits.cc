@@ -5,6 +5,7 @@
 #include "kernel/data/moment.h"
 #include "kernel/vm/cell_box.h"
 #include "kernel/vm/convert.h"
+#include "kernel/vm/spelt_number.h"
 #include "kernel/vm/value_ops.h"
 #include "kernel/vm/work.h"
 
@@ -48,6 +49,19 @@ bool fits(NativeCall& call, Slot boxed, const Type* to, std::string* misfit) {
   data::Datum value = read(any, boxed), made;
   if (!value.items.empty()) call.fuel -= static_cast<std::int64_t>(value.items[0].items.size());
   return convert(any, value, to, made, misfit);
+}
+
+bool fits_as_number(NativeCall& call, Slot boxed, const Type* to) {
+  if (fits(call, boxed, to, nullptr)) return true;
+  if (const std::optional<Held> number = spelt_number(boxed))
+    return types::is_subset(number->type, to) || types::is_subset(types::basic(TypeKind::float_), to);
+  const Held x = held(boxed);
+  if (x.type->kind != TypeKind::list || to->kind != TypeKind::list || !is_boxed(x.type->args[0])) return false;
+  for (std::size_t i = 0; i < list_count(x.value); ++i) {
+    note_cancellable_work(sizeof(Box));
+    if (!fits_as_number(call, list_at(x.value, i), to->args[0])) return false;
+  }
+  return true;
 }
 
 }  // namespace m31::vm

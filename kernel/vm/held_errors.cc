@@ -36,6 +36,7 @@ std::string why_no_number(std::string_view text, data::CellFormat format) {
     return format && data::may_mark_missing(text) ? "`missing: [" + quoted(text) + "]` makes csv and typed read it as a missing value" : "";
   }
   if (!format) return quoted(text) + " is a string: Float.parse converts it to a number";
+  if (format == data::ambiguous_cell) return "the cell " + quoted(text) + " is ambiguous when the decimal mark is a comma: add `formatted: True`, or `decimal: \".\"`";
   return "the cell " + quoted(text) + " is a string, because its column has codes like 01001: csv({column: Int}) reads it as numbers";
 }
 
@@ -69,11 +70,6 @@ std::string refused_in_sum(Slot boxed) {
   const std::string_view text = text_of(held(boxed).value);
   const std::string why = why_no_number(text, cell_format(boxed));
   return "only numbers can be summed" + (why.empty() ? ", but found the string " + quoted(text) + about_origin(boxed) : about_origin(boxed) + "; " + why);
-}
-
-bool is_beside_code(Slot boxed) {
-  data::CellNumber number;
-  return cell_format(boxed) == data::plain_cell && held(boxed).type->kind == types::TypeKind::string && data::read_number(text_of(held(boxed).value), number);
 }
 
 NativeStatus refuse_field(NativeCall& call, Held x, std::string_view name) {

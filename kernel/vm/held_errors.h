@@ -15,8 +15,6 @@ std::string about_text(Slot boxed);
 std::string about_origin(Slot boxed);
 // Sums begin with a number: texts would be joined. What is said of one.
 std::string refused_in_sum(Slot text);
-// Is it the text of a cell that would be a number, were there no code in its column?
-bool is_beside_code(Slot boxed);
 NativeStatus refuse_field(NativeCall& call, Held x, std::string_view name);
 
 }  // namespace m31::vm

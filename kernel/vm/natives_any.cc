@@ -5,6 +5,7 @@
 
 #include "kernel/base/cancel.h"
 #include "kernel/base/utf8.h"
+#include "kernel/data/http_reply.h"
 #include "kernel/data/moment.h"
 #include "kernel/data/moment_spelling.h"
 #include "kernel/data/order.h"
@@ -13,12 +14,14 @@
 #include "kernel/vm/empty_table.h"
 #include "kernel/vm/held.h"
 #include "kernel/vm/held_errors.h"
+#include "kernel/vm/http_reply.h"
 #include "kernel/vm/layout.h"
 #include "kernel/vm/map_ops.h"
 #include "kernel/vm/moment_ops.h"
 #include "kernel/vm/native.h"
 #include "kernel/vm/ops.h"
 #include "kernel/vm/raise.h"
+#include "kernel/vm/spelt_number.h"
 #include "kernel/vm/value_ops.h"
 
 namespace m31::vm {
@@ -92,8 +95,12 @@ NativeStatus field(NativeCall& call) {
   if (x.type->kind == TypeKind::map && x.type->args[0]->kind == TypeKind::string)
     if (const MapEntry* entry = map_find_text(x.value, name))
       return done(call, boxed_part(call.heap, x.type->args[1], entry->value));
+  if (const Type* part = data::reply_part_type(x.type, name)) return done(call, boxed_part(call.heap, part, make_reply_part(call.heap, x.type, x.value, part)));
   return refuse_field(call, x, name);
 }
+
+// x.headers or x.body, where the type of x is known to carry an HTTP reply.
+NativeStatus reply_part(NativeCall& call) { return done(call, make_reply_part(call.heap, call.types[0], call.args[0], call.result_type)); }
 
 // x.name(..), where `name` is a function of dates and times that x did not fit.
 NativeStatus method_field(NativeCall& call) {
@@ -109,6 +116,7 @@ NativeStatus field_unless_none(NativeCall& call) { return call.args[0] ? field(c
 
 NativeStatus index(NativeCall& call) {
   Held x = held(call.args[0]), key = held(call.args[1]);
+  if (key.type->kind == TypeKind::string && x.type->kind == TypeKind::list) key = held_as_number(call.args[1]);
   if ((x.type->kind == TypeKind::list || x.type->kind == TypeKind::tuple) && key.type->kind == TypeKind::int_) {
     bool list = x.type->kind == TypeKind::list;
     auto count = static_cast<std::int64_t>(list ? list_count(x.value) : x.type->args.size());
@@ -337,7 +345,16 @@ std::string about_one(const NativeCall& call) {
   return is_number(held(a)) ? about_text(b) : is_number(held(b)) ? about_text(a) : "";
 }
 
+NativeStatus any_binary(NativeCall& call);
+
+// After an operator has refused its operands, this replaces the cells among them that spell numbers.
+bool has_replaced_operands(NativeCall& call) {
+  const bool first = replace_with_number(call.heap, call.args[1]);
+  return replace_with_number(call.heap, call.args[2]) || first;
+}
+
 NativeStatus no_such(NativeCall& call, std::string_view op, Held a, Held b) {
+  if (has_replaced_operands(call)) return any_binary(call);
   return call.raise(ErrorKind::type_error, fmt::format("{} {} {}: there is no such operation{}", types::show(a.type), op, types::show(b.type), about_one(call)));
 }
 
@@ -418,8 +435,6 @@ std::optional<int> order_across(Slot a, Slot b) {
 
 bool is_exact_as_float(Held x) { return x.type->kind == TypeKind::float_ || (x.type->kind == TypeKind::int_ && x.value + (Slot{1} << 53) <= Slot{1} << 54); }
 
-NativeStatus any_binary(NativeCall& call);
-
 // Filters and sums over rows mostly compare or scale numbers.
 NativeStatus binary(NativeCall& call) {
   const std::string_view op = text_of(call.args[0]);
@@ -446,6 +461,7 @@ NativeStatus binary(NativeCall& call) {
     else if ((is_quantity(a) && is_gap(call.args[2])) || (is_quantity(b) && is_gap(call.args[1])))
       return result_of(call, types::basic(TypeKind::boolean), false);          // neither less nor greater
     else if (const auto across = order_across(call.args[1], call.args[2])) order = *across;
+    else if (has_replaced_operands(call)) return any_binary(call);
     else return call.raise(ErrorKind::type_error, fmt::format("{} and {} have no order{}", types::show(a.type), types::show(b.type), about_one(call)));
     bool holds = op == "<" ? order < 0 : op == "<=" ? order <= 0 : op == ">" ? order > 0 : order >= 0;
     return result_of(call, types::basic(TypeKind::boolean), holds);
@@ -488,6 +504,7 @@ constexpr NativeEntry any_words[] = {
     {"reflect.labels", reflect_pairs<&About::labels>}, {"reflect.provenance", reflect_pairs<&About::provenance>},
     {"reflect.size", reflect_size}, {"reflect.type", reflect_type}, {"reflect.uri", reflect_uri},
     {"any.items", items},   {"any.count", count},   {"any.binary", binary}, {"any.with", with_part}, {"any.isScalar", is_scalar},
+    {"reply.part", reply_part},
 };
 
 }  // namespace

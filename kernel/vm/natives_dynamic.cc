@@ -11,6 +11,7 @@
 #include "kernel/vm/map_ops.h"
 #include "kernel/vm/ops.h"
 #include "kernel/vm/raise.h"
+#include "kernel/vm/spelt_number.h"
 #include "kernel/vm/value_ops.h"
 
 namespace m31::vm {
@@ -36,6 +37,15 @@ NativeStatus any_fits_leniently(NativeCall& call) {
   return done(call, spelt && spelt->has_time == data::is_time(to) && !spelt->needs_request() && data::read_moment(to, text_of(x.value)));
 }
 
+// The same where every function wants a number.
+NativeStatus any_fits_as_number(NativeCall& call) { return done(call, fits_as_number(call, call.args[0], asked_type(call, 1))); }
+
+// Returns the number that a String cell spells, and any other value unchanged.
+NativeStatus any_as_number(NativeCall& call) {
+  if (!replace_with_number(call.heap, call.args[0])) share(call.args[0]);
+  return done(call, call.args[0]);
+}
+
 // name, x, Type[(T, U, ..)]: raises TypeError when x fits none of them.
 NativeStatus any_refuse(NativeCall& call) {
   const Held x = held(call.args[1]);
@@ -59,7 +69,8 @@ NativeStatus any_summand(NativeCall& call) {
   const Slot boxed = call.args[0];
   const Held x = held(boxed);
   if (!boxed || is_missing_cell(boxed)) return done(call, make_box(call.heap, types::basic(TypeKind::int_)->id, 0, false));
-  if (x.type->kind == TypeKind::string) return call.raise(ErrorKind::type_error, refused_in_sum(boxed));
+  if (x.type->kind == TypeKind::string)
+    return replace_with_number(call.heap, call.args[0]) ? done(call, call.args[0]) : call.raise(ErrorKind::type_error, refused_in_sum(boxed));
   return done(call, cell_format(boxed) ? make_box(call.heap, x.type->id, x.value, false) : boxed);
 }
 
@@ -190,6 +201,8 @@ NativeStatus any_has(NativeCall& call) {
 constexpr NativeEntry dynamic_entries[] = {
     {"any.fits", any_fits},
     {"any.fitsLeniently", any_fits_leniently},
+    {"any.fitsAsNumber", any_fits_as_number},
+    {"any.asNumber", any_as_number},
     {"any.refuse", any_refuse},
     {"any.about", any_about},
     {"any.summand", any_summand},

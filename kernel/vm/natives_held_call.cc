@@ -79,7 +79,7 @@ std::string match_names(const Called& way, const std::vector<std::string_view>& 
   return {};
 }
 
-Matched match(NativeCall& call, const Called& way, const std::vector<std::string_view>& names) {
+Matched match(NativeCall& call, const Called& way, const std::vector<std::string_view>& names, bool as_numbers) {
   Matched found{call.arg_count - first_arg, {}, {}};
   if (!names.empty()) {
     found.misfit = match_names(way, names, found.arg_of_param);
@@ -92,7 +92,7 @@ Matched match(NativeCall& call, const Called& way, const std::vector<std::string
     if (found.arg_of(i) < 0) continue;
     const Slot x = call.args[first_arg + static_cast<std::uint32_t>(found.arg_of(i))];
     std::string misfit;
-    if (fits(call, x, way.types[i], &misfit)) continue;
+    if (fits(call, x, way.types[i], &misfit) || (as_numbers && fits_as_number(call, x, way.types[i]))) continue;
     if (misfit.empty()) misfit = fmt::format("expected {}, found {}", types::show(way.types[i]), types::show(held(x).type));
     found.misfit = fmt::format("argument {} of {}: {}", names.empty() ? std::to_string(i + 1) : fmt::format("`{}`", way.names[i]), way.shown(), misfit);
     break;
@@ -113,7 +113,8 @@ Slot bound(NativeCall& call, const code::FnCode* code, std::uint32_t before, std
   return made;
 }
 
-NativeStatus bind_function(NativeCall& call, const Type* type, const std::vector<std::string_view>& names) {
+// `as_numbers` is for a second attempt, in which String cells count as the numbers that they spell.
+NativeStatus bind_function(NativeCall& call, const Type* type, const std::vector<std::string_view>& names, bool as_numbers = false) {
   const auto closure = [&] { return as<Closure>(as<Box>(call.args[0])->value); };
   const auto* code = static_cast<const code::FnCode*>(closure()->code);
   const std::vector<core::Way>& ways = code->instance->ways;
@@ -124,7 +125,7 @@ NativeStatus bind_function(NativeCall& call, const Type* type, const std::vector
     const Type* of = way ? way->type : type;
     const Called called{way ? std::span<const std::string_view>(way->names) : std::span<const std::string_view>(), of->args.first(of->args.size() - 1),
                         way ? &way->optional : nullptr, of};
-    const Matched matched = match(call, called, names);
+    const Matched matched = match(call, called, names, as_numbers);
     if (!matched.misfit.empty()) {
       all += (all.empty() ? "" : ", ") + called.shown();
       misfits_by_types += matched.by_types;
@@ -151,6 +152,7 @@ NativeStatus bind_function(NativeCall& call, const Type* type, const std::vector
       if (called.is_optional(p)) *to++ = matched.arg_of(p) >= 0;
     return done(call, made);
   }
+  if (!as_numbers) return bind_function(call, type, names, true);
   if (ways.size() > 1 && misfits_by_types != 1) {
     std::string given;
     for (std::uint32_t i = 0; first_arg + i < call.arg_count; ++i) {
@@ -166,7 +168,7 @@ NativeStatus bind_function(NativeCall& call, const Type* type, const std::vector
 // P(x: 1, y: 2) of a record type P.
 NativeStatus make_declared(NativeCall& call, const Type* type, const std::vector<std::string_view>& names) {
   const types::Constructor& shape = type->constructors[0];
-  const Matched matched = match(call, {shape.fields, shape.types, nullptr, type}, names);
+  const Matched matched = match(call, {shape.fields, shape.types, nullptr, type}, names, true);
   if (!matched.misfit.empty()) return call.raise(ErrorKind::type_error, matched.misfit);
   Root record(call.heap, make_record(call.heap, type, 0));
   for (std::uint32_t i = 0; i < shape.types.size(); ++i) {

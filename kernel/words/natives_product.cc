@@ -7,6 +7,7 @@
 #include "kernel/vm/convert.h"
 #include "kernel/vm/held.h"
 #include "kernel/vm/held_errors.h"
+#include "kernel/vm/spelt_number.h"
 #include "kernel/words/streams/native_state.h"
 
 namespace m31::words {
@@ -22,7 +23,8 @@ enum TallyKind : std::uint8_t { ints, numbers };
 NativeStatus multiply(NativeCall& call, Slot item) {
   const auto field = [&](TallyField which) -> Slot& { return vm::field_slot(call.args[0], which); };
   if (!item || vm::is_missing_cell(item)) return done(call, 0);
-  const vm::Held x = vm::held(item);
+  vm::Held x = vm::held(item);
+  if (x.type->kind == TypeKind::string) x = vm::held_as_number(item);
   const std::size_t number = field(count_field)++;
   const bool is_float = x.type->kind == TypeKind::float_;
   if (!is_float && x.type->kind != TypeKind::int_) {

@@ -9,6 +9,7 @@
 #include "kernel/vm/held_errors.h"
 #include "kernel/vm/map_ops.h"
 #include "kernel/vm/ops.h"
+#include "kernel/vm/spelt_number.h"
 #include "kernel/vm/value_ops.h"
 #include "kernel/words/running_sum.h"
 #include "kernel/words/streams/record_stream.h"
@@ -115,7 +116,8 @@ NativeStatus add_misfit(NativeCall& call, Slot sum, const Cell* cell, Slot value
 // `value` is in the heap, or is `cell` on the stack.
 NativeStatus add(NativeCall& call, Slot sum, const Cell* cell, Slot value) {
   if (!value) return NativeStatus::done;
-  const Held x = vm::is_missing_cell(value) ? Held{types::basic(TypeKind::int_), 0} : held(value);
+  Held x = vm::is_missing_cell(value) ? Held{types::basic(TypeKind::int_), 0} : held(value);
+  if (x.type->kind == TypeKind::string) [[unlikely]] x = vm::held_as_number(value);
   const auto before = static_cast<Slot>(vm::as<RunningSum>(sum)->whole);
   switch (RunningSum::add(call.heap, sum, x)) {
     case RunningSum::Added::yes: break;

@@ -4,10 +4,12 @@
 #include <string>
 
 #include "kernel/data/moment.h"
+#include "kernel/base/cancel.h"
 #include "kernel/vm/cell_box.h"
 #include "kernel/vm/empty_table.h"
 #include "kernel/vm/held.h"
 #include "kernel/vm/held_errors.h"
+#include "kernel/vm/spelt_number.h"
 #include "kernel/vm/value_ops.h"
 #include "kernel/words/slot_order.h"
 #include "kernel/words/streams/native_state.h"
@@ -65,6 +67,7 @@ struct Search {
   int sign;
   bool only_cells = false;                 // of Anys that have no order only those that stood in a table are refused
   Slot refused[2] = {};
+  bool met_spelt_number = false;           // A number was compared with a String cell that spells one.
 
   // Is `x` to be preferred to the best so far? Where there are numbers, what stands for a missing one is passed over.
   bool prefers(Slot x, Slot best) {
@@ -82,7 +85,8 @@ struct Search {
     const types::Type *const a = vm::held(x).type, *const b = vm::held(best).type;
     if (is_quantity(a) && vm::is_missing_cell(best)) return true;
     if (is_quantity(b) && vm::is_missing_cell(x)) return false;
-    if (!only_cells || (vm::cell_format(x) && vm::cell_format(best))) {
+    met_spelt_number = (is_number(vm::held(x)) && vm::spelt_number(best)) || (is_number(vm::held(best)) && vm::spelt_number(x));
+    if (met_spelt_number || !only_cells || (vm::cell_format(x) && vm::cell_format(best))) {
       refused[0] = x;
       refused[1] = best;
       return false;
@@ -98,6 +102,25 @@ struct Search {
   bool failed() const { return refused[0] || refused[1]; }
 };
 
+// Beside numbers, the String cells that spell numbers are compared as numbers, also with each other.
+NativeStatus extreme_as_numbers(NativeCall& call, Search search, bool only_place) {
+  search.refused[0] = search.refused[1] = 0;
+  vm::Root best(call.heap, 0);
+  std::size_t place = 0;
+  for (std::size_t i = 0; i < vm::list_count(first_argument(call)); ++i) {
+    cancellable_work(sizeof(vm::Box));
+    Slot item = items_of(first_argument(call))[i];
+    vm::replace_with_number(call.heap, item);
+    const bool is_better = i == 0 || search.prefers(item, best.get());
+    if (search.failed()) return search.refuse(call);
+    if (is_better) best.set(item), place = i;
+  }
+  if (only_place) return done(call, place);
+  const Slot item = items_of(first_argument(call))[place];
+  vm::share(item);
+  return done(call, item);
+}
+
 // The place of the largest or smallest item, the first of equal ones, is kept between calls.
 NativeStatus extreme(NativeCall& call, int sign, bool only_place) {
   if (vm::list_count(first_argument(call)) == 0)
@@ -110,7 +133,7 @@ NativeStatus extreme(NativeCall& call, int sign, bool only_place) {
     return !search.failed();
   });
   if (pause) return NativeStatus::again;
-  if (search.failed()) return search.refuse(call);
+  if (search.failed()) return search.met_spelt_number ? extreme_as_numbers(call, search, only_place) : search.refuse(call);
   if (only_place) return done(call, best);
   const Slot item = items_of(first_argument(call))[best];
   if (search.type->is_ref) vm::share(item);

@@ -7,6 +7,7 @@
 #include "kernel/vm/held_errors.h"
 #include "kernel/vm/map_ops.h"
 #include "kernel/vm/ops.h"
+#include "kernel/vm/spelt_number.h"
 #include "kernel/vm/work.h"
 #include "kernel/words/running_sum.h"
 #include "kernel/words/streams/native_state.h"
@@ -58,13 +59,19 @@ NativeStatus raise_sum_overflow(NativeCall& call, Slot sum, vm::Held x) {
   return NativeStatus::raised;
 }
 
+// Returns what a string counts as in a sum by key: 0 if it is a missing cell, or else the number that it spells.
+std::optional<vm::Held> summand_of_string(Slot boxed) {
+  return vm::is_missing_cell(boxed) ? vm::Held{types::basic(TypeKind::int_), 0} : vm::spelt_number(boxed);
+}
+
 // Adds argument 1 as `+` would, except that None counts for nothing and a missing cell for 0. Returns whether it could.
 NativeStatus add_as_plus(NativeCall& call, Slot& sum) {
   vm::Held x = vm::held(call.types[1], call.args[1]);
   if (x.type->kind == TypeKind::none) return done(call, 1);
   if (x.type->kind == TypeKind::string) {
-    if (!vm::is_missing_cell(call.args[1])) return call.raise(ErrorKind::type_error, vm::refused_in_sum(call.args[1]));
-    x = {types::basic(TypeKind::int_), 0};
+    const std::optional<vm::Held> number = summand_of_string(call.args[1]);
+    if (!number) return call.raise(ErrorKind::type_error, vm::refused_in_sum(call.args[1]));
+    x = *number;
   }
   const RunningSum::Added added = RunningSum::add(call.heap, sum, x);
   if (added == RunningSum::Added::overflow) return raise_sum_overflow(call, sum, x);
@@ -83,8 +90,9 @@ NativeStatus sum_first(NativeCall& call) {
   vm::Held x = vm::held(call.types[0], call.args[0]);
   if (x.type->kind == TypeKind::none) return done(call, sum.get());
   if (x.type->kind == TypeKind::string) {
-    if (!vm::is_missing_cell(call.args[0])) return call.raise(ErrorKind::type_error, vm::refused_in_sum(call.args[0]));
-    x = {types::basic(TypeKind::int_), 0};
+    const std::optional<vm::Held> number = summand_of_string(call.args[0]);
+    if (!number) return call.raise(ErrorKind::type_error, vm::refused_in_sum(call.args[0]));
+    x = *number;
   }
   if (RunningSum::add(call.heap, sum.get(), x) == RunningSum::Added::misfit) {
     vm::share(call.args[0]);
@@ -131,14 +139,10 @@ NativeStatus add_cell(NativeCall& call, Slot cell) {
   if (added == RunningSum::Added::overflow && x.type->kind == TypeKind::duration)
     return raise_sum_overflow(call, call.args[0], x);
   if (added != RunningSum::Added::misfit) return done(call, 0);
-  RunningSum& sum = *vm::as<RunningSum>(call.args[0]);
-  if (x.type->kind == TypeKind::string && vm::is_beside_code(cell)) {
-    // The code that makes a string of this number explains more, if it is still to come.
-    vm::share(cell);
-    if (!sum.other) sum.other = cell;
-    ++sum.count;
+  if (const auto number = vm::spelt_number(cell);
+      number && RunningSum::add(call.heap, call.args[0], *number) != RunningSum::Added::misfit)
     return done(call, 0);
-  }
+  const RunningSum& sum = *vm::as<RunningSum>(call.args[0]);
   data::Datum made;
   std::string misfit;
   const TypeKind wanted = sum.kind < RunningSum::Kind::floats ? TypeKind::int_ : TypeKind::float_;
@@ -170,7 +174,6 @@ NativeStatus sum_add_cells(NativeCall& call) {
 // args: a sum of cells.
 NativeStatus sum_of_cells(NativeCall& call) {
   const RunningSum& sum = *vm::as<RunningSum>(call.args[0]);
-  if (sum.other) return call.raise(ErrorKind::type_error, vm::refused_in_sum(sum.other));
   if (sum.kind == RunningSum::Kind::overflowed_ints)
     return call.raise(ErrorKind::overflow, "the sum does not fit in an Int");
   const vm::Held value = sum.value();

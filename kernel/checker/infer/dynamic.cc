@@ -147,6 +147,29 @@ void fit_leniently(const std::vector<Choice>& choices) {
   for (const Choice& each : choices) make_lenient(each.test);
 }
 
+// A choice has one test for each argument of which it wants a type, in their order.
+void collect_fit_tests(const Expr* test, std::vector<const Expr*>& tests) {
+  if (test->op == Op::native) tests.push_back(test);
+  else for (const Expr* kid : test->kids) collect_fit_tests(kid, tests);
+}
+
+// A cell beside a code is a string. It fits as the number that it spells where no function could take it as a string.
+void fit_as_numbers(const std::vector<Choice>& choices) {
+  for (const Choice& choice : choices) {
+    if (!choice.test) return;
+    std::vector<const Expr*> tests;
+    collect_fit_tests(choice.test, tests);
+    for (std::size_t arg = 0, next = 0; arg < choice.wanted.size() && next < tests.size(); ++arg) {
+      if (!choice.wanted[arg]) continue;
+      const Expr* const test = tests[next++];
+      const auto may_take_string = [arg](const Choice& each) {
+        return !each.wanted[arg] || wants(each.wanted[arg], false) || Inference::holds_any(each.wanted[arg]);
+      };
+      if (wants(choice.wanted[arg], true) && std::ranges::none_of(choices, may_take_string)) const_cast<Expr*>(test)->text = "any.fitsAsNumber";
+    }
+  }
+}
+
 }  // namespace
 
 Expr* Inference::any_call(const Callable& callable, std::vector<Arg>& args, const Node& node, Span name_span, const AnyCall& how) {
@@ -183,6 +206,7 @@ Expr* Inference::any_call(const Callable& callable, std::vector<Arg>& args, cons
   }
   numbers_first(choices);
   if (!how.otherwise || how.library_only) fit_leniently(choices);
+  if (!how.otherwise || how.library_only) fit_as_numbers(choices);
   if (choices.empty()) {
     if (how.otherwise) {
       before.push_back(how.otherwise(locals));
