@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "kernel/checker/infer/inference.h"
+#include "kernel/data/http_reply.h"
 
 namespace m31::types {
 
@@ -201,12 +202,12 @@ Expr* Inference::member_of(Expr* object, std::string_view name, const Node& node
     }
     return error(name_span, "`" + std::string(name) + "` cannot be accessed on a value of type " + show(type), advice);
   }
+  if (const Type* part = data::reply_part_type(type, name)) return native("reply.part", part, node.span, {object});
   // A function without arguments, written as if it were a field.
   std::vector<Arg> args(1);
   args[0].value = object;
   Callable callable = functions_named(name, context, nullptr, args);
   std::string message = "a value of type " + show(type) + " has no field `" + std::string(name) + "`";
-  if (name == "headers" && show(type) == "http.Response") return error(name_span, message, "the headers are in the result of `http.get(url)`");
   if (std::string old = about_old_type(type); !old.empty()) return error(name_span, message, std::move(old));
   if (!callable.empty()) {
     std::string text(name);
