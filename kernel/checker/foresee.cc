@@ -4,6 +4,7 @@
 #include <set>
 
 #include "kernel/checker/infer/inference.h"
+#include "kernel/checker/numbered_results.h"
 #include "kernel/checker/program_state.h"
 #include "kernel/checker/session_change.h"
 
@@ -49,6 +50,7 @@ std::vector<Foreseen> Program::foresee(const syntax::SourcePtr& source, const En
     checker.environment_functions = &all.environment_functions;
     checker.check_cell(*parsed.tree->root, source);
     if (diagnostics) *diagnostics = checker.diagnostics();
+    if (diagnostics && environment.at_prompt) advise_on_results(*diagnostics);
     const auto add = [&](std::string_view name, const Type* type) {
       if (!type || name.empty() || std::ranges::find(found, name, &Foreseen::name) != found.end()) return;
       const Type* known = checker.vars.zonk(type);

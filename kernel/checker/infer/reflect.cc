@@ -5,6 +5,7 @@
 
 #include "kernel/checker/describe.h"
 #include "kernel/checker/infer/inference.h"
+#include "kernel/checker/infer/own_names.h"
 
 namespace m31::types {
 
@@ -14,7 +15,7 @@ using syntax::Span;
 
 namespace {
 
-constexpr std::string_view commands[] = {"bench", "bytecode", "effects", "enter", "explain", "help", "profile", "trace", "type"};
+constexpr std::string_view commands[] = {"bench", "bytecode", "effects", "enter", "explain", "help", "names", "profile", "results", "source", "trace", "type"};
 
 constexpr std::string_view this_node = "/node/local";
 
@@ -48,6 +49,7 @@ Description Inference::described(const Node& node, std::vector<const FnDef*>* de
   Description made;
   const auto take = [&](const Callable& callable) {
     for (const auto& level : callable.levels) {
+      if (node.text.starts_with('_') && level[0]->context.module->is_library) continue;        // private
       found.insert(found.end(), level.begin(), level.end());
       if (!context.module->is_library && level[0]->context.module == context.module) break;   // it hides those outside
     }
@@ -159,6 +161,7 @@ Expr* Inference::reflect(std::vector<Arg> args, const Node& node) {
       for (const ParamDescription& each : first.params) params.emplace_back(each.name, each.type.empty() ? "_" : each.type);
       std::vector<std::string> overloads;
       for (const FnDescription& each : of.functions) overloads.push_back(each.signature + shown_effects(each.effects));
+      for (const FnDescription& each : of.functions) instance.named_calls += each.doc + each.source;   // as in tell
       return record_value({{"name", text(of.name)}, {"type", text(overloads[0])}, {"parameters", named_types(params, span)},
                            {"effects", text_list(first.effects, span)}, {"doc", text(of.doc)}, {"source", text(first.source)},
                            {"fingerprint", text(first.fingerprint)}, {"module", text(of.module)},
@@ -169,6 +172,7 @@ Expr* Inference::reflect(std::vector<Arg> args, const Node& node) {
       for (const Member& each : of.members) members.push_back(each.name);
       return record_value({{"name", text(of.name)}, {"type", text("module")}, {"doc", text(of.doc)}, {"members", text_list(members, span)}}, span);
     }
+    instance.named_calls += of.doc + of.type;
     if (of.kind == Description::Kind::type)
       return record_value({{"name", text(of.name)}, {"type", text("Type")}, {"doc", text(of.doc)}, {"source", text(of.type)}}, span);
   }
@@ -234,6 +238,7 @@ Expr* Inference::print_text(std::string_view text, Span span) {
 // By an operation of `print`.
 Expr* Inference::tell(std::string_view operation, Expr* text, Span span) {
   if (!use_capability("print", span)) return poison(span);
+  instance.named_calls += text->text;      // The same question has another answer, and so other code, after a redefinition.
   Expr* call = host(operation, basic(TypeKind::none), span, {text});
   call->integer = 1;
   return call;
@@ -268,6 +273,10 @@ Expr* Inference::shell_word(std::string_view name, std::vector<Arg> args, const 
     Expr* plan = explain(std::move(args), node);
     return vars.resolve(plan->type)->kind == TypeKind::never ? poison(span) : tell("print", plan, span);
   }
+  if (name == "names") return list_own_names(*this, args, node);
+  if (name == "results")                            // The session answers it, because only it knows which values are kept.
+    return error(span, "`:results` must be the only statement in its cell", "type it on its own at a prompt");
+  if (name == "source") return show_source(*this, std::move(args), node);
   if (name == "enter") return enter_sandbox(args, node);
   const bool takes_expression = name == "type" || name == "trace" || name == "profile" || name == "bench";
   if (args.size() != 1 || !args[0].node)
