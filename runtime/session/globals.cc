@@ -1,7 +1,9 @@
 #include "runtime/session/globals.h"
 
+#include <algorithm>
 #include <unordered_set>
 
+#include "kernel/checker/numbered_results.h"
 #include "kernel/vm/look.h"
 #include "runtime/channels/message_copy.h"
 #include "runtime/scheduler/session_state.h"
@@ -9,6 +11,7 @@
 namespace m31::runtime {
 
 void Globals::set(const std::string& name, const Value& value) {
+  results_.forget(name);
   if (value.holder)
     values_[name] = value;
   else
@@ -44,12 +47,15 @@ Globals::Undone Globals::undo() {
   return undone;
 }
 
-void Globals::copy_into(vm::Fibril& root, const types::Checked& checked, Cell& cell) const {
+void Globals::copy_into(vm::Fibril& root, const types::Checked& checked, Cell& cell) {
   for (const types::GlobalBinding& defined : checked.defined)
     cell.global_types[std::string(defined.symbol)] = defined.type;
   for (const std::string_view symbol : checked.cell->globals) {
     const auto known = values_.find(symbol);
-    if (known == values_.end()) continue;
+    if (known == values_.end()) {
+      if (const types::Type* type = results_.copy_into(root, symbol)) cell.global_types[std::string(symbol)] = type;
+      continue;
+    }
     const auto& [type, holder] = known->second;
     if (symbol == "_") cell.global_types["_"] = type;          // which is set only when all else has run
     cell.global_types.try_emplace(std::string(symbol), type);  // not before those that it defines
@@ -58,7 +64,12 @@ void Globals::copy_into(vm::Fibril& root, const types::Checked& checked, Cell& c
 }
 
 void Globals::keep(const types::Checked& checked, const Holder& root) {
+  for (const std::string& name : checked.changed) results_.forget(name);
   for (const auto& [symbol, type] : checked.defined) {
+    if (is_interactive_ && types::result_number(symbol) > 0 && !std::ranges::count(checked.changed, symbol)) {
+      results_.add(symbol, *root, checked.cell->source->text());
+      continue;
+    }
     // A cell that failed may not have come to it. An older value stays if it has the type that the name has now.
     const auto known = values_.find(symbol);
     if (vm::global_type(*root, symbol) == type)
@@ -97,6 +108,7 @@ void Globals::forget_old_values() {
 void Globals::clear() {
   values_.clear();
   steps_.clear();
+  results_ = {};
 }
 
 }  // namespace m31::runtime

@@ -6,6 +6,7 @@
 
 #include "kernel/vm/fibril.h"
 #include "runtime/session/data_completion.h"
+#include "runtime/session/kept_results.h"
 
 namespace m31::runtime {
 
@@ -17,10 +18,11 @@ class Globals {
   Globals(bool is_interactive, DataCompletion& completion) : is_interactive_(is_interactive), completion_(completion) {}
 
   void begin_cell(const types::Checked& checked, const std::string& name);  // what it forgets, and what it may replace
-  void copy_into(vm::Fibril& root, const types::Checked& checked, Cell& cell) const;
+  void copy_into(vm::Fibril& root, const types::Checked& checked, Cell& cell);
   void keep(const types::Checked& checked, const Holder& root);
   void each_holder(const std::function<void(vm::Fibril&)>& visit) const;
   void clear();
+  const KeptResults& results() const { return results_; }
 
   struct Undone {
     std::string cell, names;
@@ -45,6 +47,7 @@ class Globals {
   const bool is_interactive_;
   DataCompletion& completion_;
   Values values_;
+  KeptResults results_;
   std::deque<Step> steps_;  // the latest last; the Program has the same, and perhaps older ones
 };
 

@@ -1,0 +1,37 @@
+// KeptResults: the values of `_1`, `_2` and so on (kernel/checker/numbered_results.h). Each is a copy outside of all
+// heaps, because the heap of a cell also holds everything that the cell has read. Used on the session's processor.
+#pragma once
+
+#include <deque>
+#include <memory>
+
+#include "kernel/vm/fibril.h"
+#include "runtime/session.h"
+
+namespace m31::runtime {
+
+class KeptResults {
+ public:
+  // Keeps the `_` of an ended cell under `name`, if it fits, and drops other results to make room.
+  void add(std::string_view name, vm::Fibril& root, std::string_view code);
+  void forget(std::string_view name);
+  // Sets the global `name` of a new fibril and returns its type. Returns null if there is no such result.
+  const types::Type* copy_into(vm::Fibril& root, std::string_view name);
+  Event listing() const;  // what `:results` shows
+
+ private:
+  struct Discard {
+    void operator()(vm::Message* message) const;
+  };
+  struct Result {
+    std::string name, code, glimpse;
+    const types::Type* type = nullptr;
+    std::unique_ptr<vm::Message, Discard> message;  // null for a scalar and for None
+    vm::Slot scalar = 0;
+    std::size_t bytes = 0;
+  };
+
+  std::deque<Result> results_;  // the latest last
+};
+
+}  // namespace m31::runtime
