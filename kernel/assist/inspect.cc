@@ -86,6 +86,7 @@ std::optional<Inspection> Assistant::inspect(std::string_view text, std::uint32_
   };
   const auto told = [&](const std::string& asked) -> std::optional<Inspection> {
     const Description of = program_.describe(asked);
+    if (asked.substr(asked.rfind('.') + 1).starts_with('_') && types::is_library_module(of.module)) return std::nullopt;   // private
     std::string text = detail > 0 ? wholly(of) : briefly(of);
     if (text.empty()) return std::nullopt;
     return Inspection{std::move(text)};

@@ -5,6 +5,7 @@
 
 #include "kernel/assist/assist.h"
 #include "kernel/assist/place.h"
+#include "kernel/assist/source_question.h"
 #include "kernel/syntax/parser.h"
 
 namespace m31::assist {
@@ -66,6 +67,7 @@ std::string next_indent(std::string_view text) {
 }
 
 Completeness completeness(std::string_view text) {
+  if (!source_asked_for(text).empty()) return Completeness::complete;
   if (syntax::is_incomplete(text)) return Completeness::incomplete;
   return is_right(std::string(text)) ? Completeness::complete : Completeness::invalid;
 }

@@ -13,6 +13,7 @@
 #include "runtime/drivers/store/fs.h"
 #include "runtime/drivers/store/stored_driver.h"
 #include "runtime/node/node.h"
+#include "runtime/session/programs.h"
 
 namespace m31::runtime {
 
@@ -82,19 +83,34 @@ struct OpenText {
   std::size_t begin = 0;
   char quote = 0;
   std::string value;
+  bool is_program = false;  // It is the word of a shell command that names the program.
 };
 
+// Whether the word after this one names a program, if this one could have named one.
+bool precedes_program(std::string_view word) {
+  constexpr std::string_view runners[] = {"!",     "command", "do",    "doas",  "elif",  "else", "env",  "exec",
+                                          "if",    "man",     "nice",  "nohup", "sudo",  "then", "time", "type",
+                                          "until", "watch",   "which", "while", "xargs", "{"};
+  return word.empty() || word.starts_with('-') || word.contains('=') || std::ranges::count(runners, word) > 0;
+}
+
 OpenText open_text(std::string_view before, bool is_command) {
-  OpenText open;
-  for (std::size_t at = before.rfind('\n') + 1; at < before.size(); ++at) {
+  const std::size_t line = before.rfind('\n') + 1;
+  OpenText open{.begin = line, .is_program = is_command};
+  for (std::size_t at = line; at < before.size(); ++at) {
     const char c = before[at];
     if (!is_command && !open.quote && c == '#') return {};
     if (c == '\\' && at + 1 < before.size())
       open.value += before[++at];
     else if (open.quote ? c == open.quote : c == '"' || c == '\'')
-      open = {at + 1, open.quote ? '\0' : c};
+      open = {at + 1, open.quote ? '\0' : c, {}, open.is_program};
     else if (c == ' ' && !open.quote)
+      open = {at + 1, '\0', {}, open.is_program && precedes_program(open.value)};
+    else if (is_command && !open.quote && (c == '<' || c == '>' || (c == '&' && at > 0 && before[at - 1] == '>')))
       open = {at + 1};
+    else if (is_command && !open.quote &&
+             (std::string_view("|;&(`").contains(c) || (c == '!' && open.is_program && open.value.empty())))
+      open = {at + 1, '\0', {}, true};
     else
       open.value += c;
   }
@@ -167,11 +183,17 @@ std::vector<std::string> DataCompletion::stored_names(std::string_view word, con
 
 std::optional<assist::Suggestions> DataCompletion::complete(std::string_view before) {
   constexpr std::string_view commands[] = {"!", "cd ", "ls ", ":save "};
-  const bool is_command =
-      std::ranges::any_of(commands, [&](std::string_view each) { return before.starts_with(each); });
+  const std::string_view line = before.substr(std::min(before.find_first_not_of(' '), before.size()));
+  const bool is_command = std::ranges::any_of(commands, [&](std::string_view each) { return line.starts_with(each); });
   const OpenText open = open_text(before, is_command);
   const auto paths = [&] { return may_use("host") ? host_paths(open.value) : std::vector<std::string>(); };
-  if (is_command) return suggested(paths(), open, before.size(), "path", "\\\"$` '&;|()<>*?[]{}#!\t");
+  if (is_command) {
+    constexpr std::string_view special = "\\\"$` '&;|()<>*?[]{}#!\t";
+    if (open.is_program && !open.value.contains('/') && may_use("sh"))
+      if (const auto programs = programs_starting_with(open.value); !programs.empty())
+        return suggested(programs, open, before.size(), "program", special);
+    return suggested(paths(), open, before.size(), "path", special);
+  }
   if (const assist::Place place = assist::place_at(before, before.size());
       place.kind == assist::Place::Kind::field || place.kind == assist::Place::Kind::member) {
     std::vector<std::string> names = assist::columns_at(before.substr(0, place.word.begin), 0, sources());

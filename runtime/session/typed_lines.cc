@@ -1,13 +1,14 @@
 #include "runtime/session/typed_lines.h"
 
 #include <re2/re2.h>
-#include <unistd.h>
 
 #include <algorithm>
-#include <ranges>
 
 #include "kernel/assist/bindings.h"
+#include "kernel/assist/source_question.h"
 #include "kernel/base/utf8.h"
+#include "kernel/checker/numbered_results.h"
+#include "runtime/session/programs.h"
 
 namespace m31::runtime {
 
@@ -29,8 +30,12 @@ constexpr Habit habits[] = {
     {R"(open\(([^,]+)\)\.read\(\))", "files are read with `host.read`", R"(host.read(\1))"},
     {R"((?:type|class|typeof)\((.+)\)|typeof (.+))", "the type of an expression is shown by the command `:type`",
      R"(:type \1\2)"},
-    {R"((?:dir|ls|globals)\(\))",
-     "there is no such function: Tab lists the names, `help` lists the modules, and `ls` lists files", "help"},
+    {R"((?:dir|ls|globals|locals|vars|objects|varinfo|whos?)\(\)|%?(?:whos|who_ls)|%who|:(?:whos?|vars))",
+     "your variables, functions and types are listed by the command `:names`", ":names"},
+    {"who", "your own names are listed by the command `:names`, and the program `who` needs a leading `!`", ":names"},
+    {R"((?:Out|_oh)\[(\d+)\])", "an earlier result is written as `_` and the number of its cell", R"(_\1)"},
+    {"Out|_oh", "earlier results are listed by the command `:results`", ":results"},
+    {"%edit|%ed", "there are no `%` magics; at the prompt, `:edit` opens the previous cell in an editor", ":edit"},
     {R"(getwd\(\)|os\.getcwd\(\))", "the working directory is shown by the command `pwd`", "pwd"},
     {R"((\d+):(\d+))", "a range is written with `..` or `..=`, not with `:`", R"(\1..=\2)"},
     {R"(echo ([\w ,.!]+))", "there is no `echo` command; use `print` to write a line", R"(print("\1"))"},
@@ -42,11 +47,17 @@ std::string literal(std::string_view text) {
   return data::show(types::basic(types::TypeKind::string), data::Datum::of_text(text));
 }
 
-bool is_program(const std::string& name) {
-  const char* path = std::getenv("PATH");
-  return std::ranges::any_of(std::views::split(std::string_view(path ? path : ""), ':'), [&](const auto& folder) {
-    return ::access((std::string(folder.begin(), folder.end()) + "/" + name).c_str(), X_OK) == 0;
-  });
+// The checker knows the type of a result whose value was too large to keep, or whose cell failed.
+void explain_lost_result(Event& event) {
+  std::string name;
+  if (event.diagnostics.empty() ||
+      !RE2::FullMatch(event.diagnostics[0].message, R"(ValueError: (_[1-9]\d*) is read before it has a value)", &name))
+    return;
+  syntax::Diagnostic& place = event.diagnostics[0];
+  place.message = "ValueError: the result `" + name + "` was not kept, or its cell did not finish";
+  place.advice = types::result_advice;
+  event.text =
+      syntax::render(place, {}) + event.text.substr(std::min(event.text.find("\n  in "), event.text.size() - 1) + 1);
 }
 
 }  // namespace
@@ -67,6 +78,8 @@ std::string expand_line(Session& session, const std::string& text, bool has_term
   };
   if (line.contains('\n')) return text;
   if (line.starts_with('!')) return command(line.substr(1));
+  if (const std::string name(assist::source_asked_for(line)); !name.empty())
+    return (std::ranges::count(assist::keywords(), name) ? ":help " : ":source ") + name;
   if (line.starts_with('?')) return ":help " + line.substr(1);
   if (line == ":page") return ":page _";
   if (line == ":tables") return "shell.tables()";
@@ -84,6 +97,7 @@ std::string expand_line(Session& session, const std::string& text, bool has_term
 }
 
 void advise_on_habit(Event& event) {
+  if (event.kind == Event::Kind::error) return explain_lost_result(event);
   if (event.kind != Event::Kind::diagnostics || event.ok || event.diagnostics.empty() || !event.diagnostics[0].source)
     return;
   const syntax::SourcePtr source = event.diagnostics[0].source;

@@ -12,7 +12,8 @@ std::string expand_line(Session& session, const std::string& text, bool has_term
 // One word of a shell, without its quotes and backslashes.
 std::string unquoted(std::string_view word);
 
-// Where a refused line is such a habit, one error that says what to type takes the place of its errors.
+// Where a refused line is such a habit, one error that says what to type takes the place of its errors. The error
+// of reading a numbered result that is gone is explained, too.
 void advise_on_habit(Event& event);
 
 // The cell of that name with the edits of its diagnostics; empty if an error has none.
