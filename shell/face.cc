@@ -10,6 +10,7 @@
 #include "kernel/data/plot_text.h"
 #include "kernel/data/rich.h"
 #include "kernel/data/width.h"
+#include "shell/editor/word_wrap.h"
 #include "shell/render.h"
 
 namespace m31::shell {
@@ -165,7 +166,7 @@ void Face::on(const runtime::Event& event) {
     }
     case Kind::page:
       clear_progress();
-      out_.write(event.text);
+      out_.write(out_is_terminal_ ? wrap_at_words(event.text, terminal_columns(1)) : event.text);
       if (!event.text.ends_with('\n')) out_.put('\n');
       if (out_is_terminal_) out_.flush();
       break;

@@ -4,6 +4,7 @@
 #include <utf8proc.h>
 
 #include <algorithm>
+#include <utility>
 
 namespace m31::shell {
 
@@ -29,6 +30,9 @@ void Editor::remark(std::string text, std::size_t from, std::size_t to) {
 }
 
 Editor::Wants Editor::on(const Key& key, bool is_in_burst) {
+  if (std::exchange(follows_ctrl_x_, key.kind == Key::Kind::named && key.text == "ctrl-x") &&
+      key.kind != Key::Kind::paste && keymap_.find("ctrl-x," + key.text))
+    return on({Key::Kind::named, "ctrl-x," + key.text}, is_in_burst);
   if (key.kind == Key::Kind::named && key.text == "long-paste")
     remark("cannot paste more than 16 MiB; read the data from a file instead");
   const auto action = key.kind == Key::Kind::named ? keymap_.find(key.text) : std::nullopt;
@@ -121,6 +125,8 @@ Editor::Wants Editor::perform(Action action, bool is_in_burst) {
       return Wants::cancel;
     case Action::describe:
       return Wants::description;
+    case Action::edit:
+      return Wants::edit;
     case Action::clear:
       return Wants::clear;
     case Action::suspend:

@@ -34,7 +34,7 @@ struct Choice {
 
 class Editor {
  public:
-  enum class Wants { nothing, submit, cancel, exit, choices, description, clear, suspend };
+  enum class Wants { nothing, submit, cancel, exit, choices, description, edit, clear, suspend };
 
   // `history`: the oldest first; it changes only before begin().
   Editor(Syntax syntax, const Keymap& keymap, const std::vector<std::string>& history)
@@ -44,7 +44,9 @@ class Editor {
   void begin(std::string prompt, std::string proposed = {});
   // `is_in_burst`: more has come already, as in a paste without brackets, whose lines bring their indentation.
   Wants on(const Key& key, bool is_in_burst = false);
-  void offer(std::size_t from, std::vector<Choice> choices);  // for the bytes from there to the cursor
+  // A choice replaces the bytes from `from` to the cursor, and `rest_bytes` after it.
+  void offer(std::size_t from, std::vector<Choice> choices, std::size_t rest_bytes = 0);
+  void set_text(const std::string& text);  // Replaces the whole cell, as one step for undo.
   // Below the text until it changes; the bytes [from, to) are underlined.
   void remark(std::string text, std::size_t from = 0, std::size_t to = 0);
 
@@ -73,7 +75,6 @@ class Editor {
   // lists.cc
   void take_suggestion(bool one_word);
   void recall(bool is_older);
-  void set_text(const std::string& text);
   void find_matches();
   bool on_search(const Key& key, std::optional<Action> action);  // false: the key is not for the list
   bool on_choices(const Key& key, std::optional<Action> action);
@@ -103,6 +104,7 @@ class Editor {
   Buffer buffer_;
   std::optional<Action> last_;        // none: text was typed
   std::uint64_t whole_revision_ = 0;  // as it was recalled or pasted: it needs no empty line behind a block
+  bool follows_ctrl_x_ = false;
   std::size_t goal_column_ = 0, page_rows_ = 1;
   std::size_t top_line_ = 0;  // where the first line on the screen begins
 
@@ -117,6 +119,7 @@ class Editor {
     std::vector<Choice> items;
     std::size_t selected = SIZE_MAX, from = 0;
     std::string typed;  // the query; what stood there before a choice
+    std::string rest;   // the part of the word after the cursor, which a choice replaces too
   } list_;
 
   struct Remark {

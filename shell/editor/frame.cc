@@ -4,6 +4,7 @@
 
 #include "kernel/data/width.h"
 #include "shell/editor/editor.h"
+#include "shell/editor/word_wrap.h"
 
 namespace m31::shell {
 
@@ -66,6 +67,8 @@ Frame Editor::wrapped(std::size_t line, std::size_t columns, bool has_aids) {
   const auto put = [&](std::string_view part, Style style, bool is_at_cursor) {
     std::size_t column = frame.rows.back().width;
     if (column >= columns || frame.rows.back().add(part, style, columns) < part.size()) {
+      pad(frame.rows.back(), columns);
+      frame.rows.back().continues = true;
       frame.rows.emplace_back().add(part, style);
       column = 0;
     }
@@ -80,7 +83,7 @@ Frame Editor::wrapped(std::size_t line, std::size_t columns, bool has_aids) {
   }
   if (has_cursor && cursor == end) {
     put("", {}, true);
-    add_cut(frame.rows.back(), suggestion(), dim, columns);
+    add_cut(frame.rows.back(), suggestion(), dim, columns - 1);
   }
   return frame;
 }
@@ -124,7 +127,9 @@ std::vector<Row> Editor::list_rows(std::size_t columns, std::size_t rows) const 
 std::vector<Row> Editor::remark_rows(std::size_t columns, std::size_t rows) const {
   std::vector<Row> made;
   if (remark_.revision != buffer_.revision()) return made;
-  for (const auto line : std::views::split(remark_.text, '\n'))
+  // The few rows of a very narrow terminal would hold too little with ragged ends.
+  const std::string text = columns < 30 ? remark_.text : wrap_at_words(remark_.text, columns);
+  for (const auto line : std::views::split(text, '\n'))
     for (std::string_view rest(line.begin(), line.end()); !rest.empty() && made.size() < rows;)
       rest.remove_prefix(made.emplace_back().add(rest, dim, columns));
   return made;
@@ -133,8 +138,9 @@ std::vector<Row> Editor::remark_rows(std::size_t columns, std::size_t rows) cons
 Frame Editor::frame(std::size_t columns, std::size_t rows) {
   highlight_around(rows);
   const std::size_t below_max = std::min(rows - 1, list_rows_max);
+  // Terminals differ in what follows a full row, so only the cell itself uses the last column.
   const std::vector<Row> below =
-      has_list() ? list_rows(columns, below_max) : remark_rows(columns, std::min(below_max, rows / 2));
+      has_list() ? list_rows(columns - 1, below_max) : remark_rows(columns - 1, std::min(below_max, rows / 2));
   const std::size_t room = page_rows_ = rows - below.size();
   std::size_t top = buffer_.line_start(buffer_.cursor);
   Frame frame = wrapped(top, columns, true);
@@ -155,6 +161,7 @@ Frame Editor::frame(std::size_t columns, std::size_t rows) {
   frame.rows.erase(frame.rows.begin(), frame.rows.begin() + hidden);
   frame.cursor_row -= hidden;
   frame.rows.resize(std::min(frame.rows.size(), room));
+  frame.rows.back().continues = false;
   if (list_.kind == List::Kind::search && !below.empty())
     frame.cursor_row = frame.rows.size(), frame.cursor_column = below[0].width;
   frame.rows.insert(frame.rows.end(), below.begin(), below.end());

@@ -32,7 +32,9 @@ std::optional<Action> Keymap::find(const std::string& key) const {
 }
 
 std::expected<void, std::string> Keymap::bind(const std::string& key, const std::string& action) {
-  if (!bound_.contains(key) && !is_key_name(key.substr(key.starts_with("vi-") ? 3 : 0)))
+  if (!bound_.contains(key) && !is_key_name(key.substr(key.starts_with("vi-")       ? 3
+                                                       : key.starts_with("ctrl-x,") ? 7
+                                                                                    : 0)))
     return std::unexpected("`" + key + "` is not a known key: write keys like ctrl-t, alt-x, f2 or vi-x");
   const auto* row = std::ranges::find(actions, action, &ActionRow::name);
   if (row == std::end(actions))

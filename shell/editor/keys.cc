@@ -10,10 +10,14 @@ namespace {
 
 using Sequence = std::pair<std::string_view, std::string_view>;
 // By the final byte of a CSI or SS3 sequence, or by the number before its `~`.
-constexpr Sequence sequences[] = {{"A", "up"},     {"B", "down"},      {"C", "right"}, {"D", "left"},   {"H", "home"},
-                                  {"F", "end"},    {"Z", "shift-tab"}, {"1", "home"},  {"3", "delete"}, {"4", "end"},
-                                  {"5", "pageup"}, {"6", "pagedown"},  {"7", "home"},  {"8", "end"},    {"P", "f1"},
-                                  {"Q", "f2"},     {"R", "f3"},        {"S", "f4"}};
+constexpr Sequence sequences[] = {{"A", "up"},  {"B", "down"},      {"C", "right"},    {"D", "left"},   {"H", "home"},
+                                  {"F", "end"}, {"Z", "shift-tab"}, {"1", "home"},     {"2", "insert"}, {"3", "delete"},
+                                  {"4", "end"}, {"5", "pageup"},    {"6", "pagedown"}, {"7", "home"},   {"8", "end"},
+                                  {"P", "f1"},  {"Q", "f2"},        {"R", "f3"},       {"S", "f4"},     {"11", "f1"},
+                                  {"12", "f2"}, {"13", "f3"},       {"14", "f4"},      {"15", "f5"},    {"17", "f6"},
+                                  {"18", "f7"}, {"19", "f8"},       {"20", "f9"},      {"21", "f10"},   {"23", "f11"},
+                                  {"24", "f12"}};
+constexpr std::size_t unfinished = std::string_view::npos, reply_bytes_max = 4096;
 
 std::string control_name(char byte) {
   switch (byte) {
@@ -34,13 +38,48 @@ std::string control_name(char byte) {
   }
 }
 
-std::string sequence_name(const std::string& body) {
-  const std::string code =
-      body.ends_with('~') ? body.substr(0, body.find_first_of(";~")) : body.substr(body.size() - 1);
+// Returns the length of the escape sequence that `bytes` begin with, 0 if they begin with a key with Alt, or
+// `unfinished`. REQUIRES: ESC and at least one more byte.
+std::size_t sequence_bytes(std::string_view bytes) {
+  const char kind = bytes[1];
+  if (kind == ']' || kind == 'P') {  // a late reply to a program that asked for a colour or the terminal's version
+    if (bytes.size() > reply_bytes_max || (bytes.size() > 2 && !std::string_view("0123456789>!").contains(bytes[2])))
+      return 0;
+    const std::size_t end = bytes.find_first_of("\a\x1b\r\x03", 2);
+    if (end == unfinished || bytes.substr(end) == "\x1b") return unfinished;
+    return bytes[end] == '\a' ? end + 1 : bytes.substr(end).starts_with("\x1b\\") ? end + 2 : 0;
+  }
+  if (kind != '[' && kind != 'O') return 0;
+  if (bytes.starts_with("\x1b[M")) return bytes.size() < 6 ? unfinished : 6;  // a mouse click
+  std::size_t last = bytes.find_first_not_of("0123456789;:<=>?", bytes.starts_with("\x1b[[") ? 3 : 2);
+  if (last == unfinished) return unfinished;
+  // rxvt ends its keys with Shift in `$`, which in the standard is an intermediate byte.
+  if (bytes[last] == '$' && bytes.find_first_not_of("0123456789", 2) == last) return last + 1;
+  if (kind == '[') last = bytes.find_first_not_of(" !\"#$%&'()*+,-./", last);
+  if (last == unfinished) return unfinished;
+  // A key that interrupts a sequence, such as Ctrl-C, is not a part of it.
+  return bytes[last] >= '@' && bytes[last] <= '~' ? last + 1 : last > 2 ? last : 0;
+}
+
+// `sequence` is without its ESC.
+Key key_of_sequence(const std::string& sequence) {
+  const auto named = [](std::string name) { return Key{Key::Kind::named, std::move(name)}; };
+  const std::string body = sequence.substr(1);
+  const char last = sequence.back();
+  if (sequence == "OM") return named("enter");  // the keypad in its application mode
+  if (sequence[0] == 'O' && body.size() == 1 && last >= 'j' && last <= 'y') return {Key::Kind::text, {char(last - 64)}};
+  if (sequence.starts_with("[[") && last >= 'A' && last <= 'E') return named({'f', char(last - 'A' + '1')});  // Linux
+  if ((sequence[0] != '[' && sequence[0] != 'O') || body.starts_with('M') || body.starts_with('['))
+    return named("unknown");
+  // rxvt has small letters for arrows with Shift or Ctrl, and other final bytes than `~` for the keys with a number.
+  const bool is_rxvt_arrow = body.size() == 1 && last >= 'a' && last <= 'd';
+  const std::string code = std::string_view("~$^@").contains(last) ? body.substr(0, body.find_first_of(";~$^@"))
+                                                                   : std::string(1, char(last - 32 * is_rxvt_arrow));
   const auto* known = std::ranges::find(sequences, code, &Sequence::first);
-  if (known == std::end(sequences)) return "unknown";
+  if (known == std::end(sequences)) return named("unknown");
   const auto modifiers = body.contains(';') ? std::strtoul(&body[body.find(';') + 1], nullptr, 10) - 1 : 0;
-  return std::string(modifiers & 2 ? "alt-" : "") + (modifiers & 4 ? "ctrl-" : "") + std::string(known->second);
+  const bool has_ctrl = (modifiers & 4) || last == '^' || last == '@' || (is_rxvt_arrow && sequence[0] == 'O');
+  return named(std::string(modifiers & 2 ? "alt-" : "") + (has_ctrl ? "ctrl-" : "") + std::string(known->second));
 }
 
 }  // namespace
@@ -80,18 +119,25 @@ std::optional<Key> KeyDecoder::next_paste(bool has_rested) {
   return key;
 }
 
+std::optional<Key> KeyDecoder::take_sequence(std::size_t bytes) {
+  const std::string sequence = take(bytes).substr(1);
+  is_in_paste_ = sequence == "[200~";
+  if (is_in_paste_) return next_paste(false);
+  if (expected_positions_ == 0 || !sequence.starts_with('[') || !sequence.ends_with('R') || !sequence.contains(';'))
+    return key_of_sequence(sequence);
+  --expected_positions_;
+  return Key{Key::Kind::position, sequence.substr(1, sequence.size() - 2)};
+}
+
 std::optional<Key> KeyDecoder::next(bool has_rested) {
   if (is_in_paste_) return next_paste(has_rested);
   if (pending_.empty() || (pending_ == "\x1b" && !has_rested)) return std::nullopt;
   const bool has_alt = pending_[0] == '\x1b' && pending_.size() > 1 && pending_[1] != '\x1b';
-  if (has_alt && (pending_[1] == '[' || pending_[1] == 'O')) {
-    const std::size_t last = pending_.find_first_not_of("0123456789;:<=>?", 2);
-    if (last != std::string::npos) {
-      const std::string body = take(last + 1).substr(2);
-      is_in_paste_ = body == "200~";
-      return is_in_paste_ ? next_paste(false) : Key{Key::Kind::named, sequence_name(body)};
-    }
+  if (const std::size_t bytes = has_alt ? sequence_bytes(pending_) : 0; bytes == unfinished) {
     if (!has_rested) return std::nullopt;
+    if (pending_[1] == '[' && pending_.size() > 2) return take_sequence(pending_.size());
+  } else if (bytes > 0) {
+    return take_sequence(bytes);
   }
   const auto lead = static_cast<unsigned char>(pending_[has_alt]);
   const std::size_t whole = has_alt + (lead >= 0xf0 ? 4 : lead >= 0xe0 ? 3 : lead >= 0xc0 ? 2 : 1);

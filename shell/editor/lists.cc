@@ -3,6 +3,7 @@
 #include <cctype>
 #include <ranges>
 #include <unordered_set>
+#include <utility>
 
 #include "kernel/data/width.h"
 #include "shell/editor/editor.h"
@@ -115,24 +116,28 @@ bool Editor::on_search(const Key& key, std::optional<Action> action) {
   return true;
 }
 
-void Editor::offer(std::size_t from, std::vector<Choice> choices) {
+void Editor::offer(std::size_t from, std::vector<Choice> choices, std::size_t rest_bytes) {
   if (choices.empty() || from > buffer_.cursor) return remark("no completions");
   std::string_view common = choices[0].text;
   for (const Choice& each : choices) common = {common.begin(), std::ranges::mismatch(common, each.text).in1};
   while (!common.empty() && (choices[0].text[common.size()] & 0xc0) == 0x80) common.remove_suffix(1);
-  if (common.size() >= buffer_.cursor - from) buffer_.replace(from, buffer_.cursor, common);
+  std::string rest = buffer_.text().substr(buffer_.cursor, rest_bytes);
+  if (common.find(rest, buffer_.cursor - from) != std::string_view::npos)
+    buffer_.replace(from, buffer_.cursor + std::exchange(rest, {}).size(), common);
   if (choices.size() == 1) return remark(choices[0].detail + "\n" + choices[0].doc);
   list_ = {.kind = List::Kind::choices,
            .items = std::move(choices),
            .from = from,
-           .typed = buffer_.text().substr(from, buffer_.cursor - from)};
+           .typed = buffer_.text().substr(from, buffer_.cursor - from),
+           .rest = std::move(rest)};
 }
 
 bool Editor::on_choices(const Key& key, std::optional<Action> action) {
   const bool has_chosen = list_.selected != SIZE_MAX, is_next = action == Action::complete || action == Action::down;
   if (is_next || action == Action::complete_back || action == Action::up) {
     select(is_next);
-    buffer_.replace(list_.from, buffer_.cursor, list_.items[list_.selected].text);
+    buffer_.replace(list_.from, buffer_.cursor + (has_chosen ? 0 : list_.rest.size()),
+                    list_.items[list_.selected].text);
     if (list_.items.size() == 1) list_ = {};
     return true;
   }
@@ -146,7 +151,10 @@ bool Editor::on_choices(const Key& key, std::optional<Action> action) {
     return true;
   }
   const bool gives_up = action == Action::escape || action == Action::cancel;
-  if (gives_up) buffer_.replace(list_.from, buffer_.cursor, list_.typed);
+  if (gives_up && has_chosen) {
+    buffer_.replace(list_.from, buffer_.cursor, list_.typed + list_.rest);
+    buffer_.cursor -= list_.rest.size();
+  }
   list_ = {};
   return gives_up || (has_chosen && action == Action::accept);
 }

@@ -1,5 +1,8 @@
 #include "shell/editor/screen.h"
 
+#include <algorithm>
+#include <utility>
+
 #include "kernel/base/utf8.h"
 #include "kernel/data/width.h"
 
@@ -18,6 +21,33 @@ std::string visible(std::string_view character) {
 }
 
 std::string csi(std::size_t count, char command) { return count == 0 ? "" : "\x1b[" + std::to_string(count) + command; }
+
+// Wraps the lines of a frame as a terminal does when it gets a new width.
+Frame rewrapped(const Frame& frame, std::size_t columns) {
+  Frame made{.rows = {Row()}};
+  for (std::size_t i = 0; i < frame.rows.size(); ++i) {
+    const Row& row = frame.rows[i];
+    std::string text = i > 0 && frame.rows[i - 1].continues && row.width == 0 ? " " : "";
+    for (const Row::Run& run : row.runs) text += run.text;
+    bool seeks_cursor = i == frame.cursor_row;
+    for (std::size_t at = 0, next = 0, column = 0; at < text.size(); at = next) {
+      next = data::next_character(text, at);
+      const std::string_view character = std::string_view(text).substr(at, next - at);
+      if (made.rows.back().add(character, {}, columns) == 0) {
+        made.rows.back().continues = true;
+        made.rows.emplace_back().add(character, {});
+      }
+      const std::size_t width = data::display_width(character);
+      column += width;
+      if (!seeks_cursor || column <= frame.cursor_column) continue;
+      seeks_cursor = false;
+      made.cursor_row = made.rows.size() - 1, made.cursor_column = made.rows.back().width - width;
+    }
+    if (seeks_cursor) made.cursor_row = made.rows.size() - 1, made.cursor_column = made.rows.back().width;
+    if (!row.continues) made.rows.emplace_back();
+  }
+  return made;
+}
 
 }  // namespace
 
@@ -65,24 +95,47 @@ std::string Screen::draw(Frame next, std::size_t columns) {
   if (shown_.rows.size() > next.rows.size()) bytes += move_to(next.rows.size(), 0) + "\x1b[J";
   for (std::size_t i = 0; i < next.rows.size(); ++i) {
     if (i < shown_.rows.size() && shown_.rows[i] == next.rows[i]) continue;
-    bytes += move_to(i, 0) + "\x1b[K" + bytes_of(next.rows[i]);
-    shown_.cursor_column = next.rows[i].width;
+    // The terminal joins two rows only if the text runs from one into the other, and forgets it when either is cleared.
+    const std::size_t first = i - (i > 0 && next.rows[i - 1].continues);
+    for (; next.rows[i].continues; ++i) bytes += move_to(i, 0) + "\x1b[K";
+    bytes += move_to(i, 0) + "\x1b[K";
+    bytes += move_to(first, 0);
+    for (std::size_t row = first; row <= i; ++row) bytes += bytes_of(next.rows[row]);
+    const bool wraps_for_cursor = first < i && next.rows[i].width == 0;
+    if (wraps_for_cursor) bytes += ' ';
+    shown_.cursor_row = i;
+    shown_.cursor_column = next.rows[i].width + wraps_for_cursor;
   }
   bytes += move_to(next.cursor_row, next.cursor_column);
   shown_ = std::move(next);
+  columns_ = columns;
   return bytes;
 }
 
-std::string Screen::erase(std::size_t columns) {
+void Screen::note_erased_at(Position cursor) {
+  if (cursor.row >= erased_.size()) return;
+  scrolled_away_.assign(erased_.begin(), erased_.end() - cursor.row);
+  scrolled_away_.back().continues = false;
+}
+
+std::string Screen::erase(std::size_t columns, std::optional<Position> cursor) {
   if (shown_.rows.empty()) return {};
-  std::size_t above = shown_.cursor_column / columns;
-  // Behind a row that has just room, the cursor has not wrapped yet.
-  if (above > 0 && above * columns == shown_.rows[shown_.cursor_row].width) --above;
-  for (std::size_t i = 0; i < shown_.cursor_row; ++i)
-    above += std::max<std::size_t>(1, (shown_.rows[i].width + columns - 1) / columns);
-  shown_ = {};
+  Frame frame = std::exchange(shown_, {});
+  frame.rows.insert(frame.rows.begin(), scrolled_away_.begin(), scrolled_away_.end());
+  frame.cursor_row += std::exchange(scrolled_away_, {}).size();
+  if (columns != columns_) {
+    Frame wrapped = rewrapped(frame, columns);
+    // The cursor's column shows which kind of terminal this is, unless it would be the same in both.
+    const auto is_at = [&](const Frame& in) {
+      return cursor && std::min(cursor->column, columns - 1) == std::min(in.cursor_column, columns - 1);
+    };
+    if (is_at(wrapped) != is_at(frame)) rewraps_ = is_at(wrapped);
+    if (rewraps_) frame = std::move(wrapped);
+  }
+  erased_.assign(frame.rows.begin(), frame.rows.begin() + frame.cursor_row);
+  if (cursor) note_erased_at(*cursor);
   // From the second column on: some terminals save a screen that is erased whole in their scrollback.
-  return "\r" + csi(above, 'A') + " \x1b[J\r\x1b[K";
+  return "\r" + csi(frame.cursor_row, 'A') + " \x1b[J\r\x1b[K";
 }
 
 }  // namespace m31::shell

@@ -42,6 +42,18 @@ TEST_CASE("emacs keys") {
   CHECK(Typist().type("\033[200~a\r\n\tb\033[201~") == "a\n\tb|");
 }
 
+TEST_CASE("no byte of an escape sequence is typed") {
+  for (const char* sequence :
+       {"\033[[A", "\033[[E", "\033[11~", "\033[24;5~", "\033[23$", "\033[11^", "\033[25@", "\033[?2004;1$y",
+        "\033[M #!", "\033[<0;3;4M", "\033]11;rgb:00/00/00\a", "\033P>|tmux\033\\", "\033[1;"}) {
+    Typist typist;
+    typist.type(sequence);
+    CHECK(typist.type("x") == "x|");
+  }
+  CHECK(Typist().type("ab cd\033Od\033[3$") == "ab |d");
+  CHECK(Typist().type("\033Oq\033Ok\033Or") == "1+2|");
+}
+
 TEST_CASE("vi keys") {
   const auto after = [](const char* keys) { return Typist(true).type(std::string("one two(x) four\0330") + keys); };
   CHECK(after("dw") == "|two(x) four");
