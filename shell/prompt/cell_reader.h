@@ -18,7 +18,8 @@ class CellReader {
  public:
   enum class Got { cell, cancelled, end };  // cancelled: Ctrl-C; end: Ctrl-D at an empty prompt, end of file
   virtual ~CellReader() = default;
-  // `proposed`: what the person may have meant by the last one.
+  // `proposed`: what the person may have meant by the last one. If `cell` is not empty, the user has written it in
+  // an external editor: the line editor begins with it, and without one it is the cell.
   virtual Got read(const std::string& prompt, const std::string& proposed, std::string& cell) = 0;
 };
 

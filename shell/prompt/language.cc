@@ -4,6 +4,7 @@
 #include <ranges>
 
 #include "kernel/assist/assist.h"
+#include "kernel/assist/source_question.h"
 #include "kernel/syntax/lexer.h"
 
 namespace m31::shell {
@@ -113,7 +114,9 @@ std::string clean_paste(std::string_view pasted) {
 
 }  // namespace
 
-bool is_whole_cell(std::string_view lines) { return is_command(lines) || !syntax::is_incomplete(lines); }
+bool is_whole_cell(std::string_view lines) {
+  return is_command(lines) || !assist::source_asked_for(lines).empty() || !syntax::is_incomplete(lines);
+}
 
 Syntax m31_syntax() { return {highlight, is_whole_cell, assist::next_indent, lesser_indent, clean_paste}; }
 

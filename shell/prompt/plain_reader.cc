@@ -16,6 +16,10 @@ class PlainReader : public CellReader {
   explicit PlainReader(Aside aside) : aside_(std::move(aside)) {}
 
   Got read(const std::string& prompt, const std::string&, std::string& cell) override {
+    if (!cell.empty()) {
+      cell += '\n';
+      return put(prompt + cell) ? Got::cell : Got::end;
+    }
     do {
       // Ctrl-D drops an unfinished cell, as Ctrl-C does.
       if (const Got got = add_line(cell.empty() ? prompt : "...> ", cell); got != Got::cell)

@@ -2,13 +2,16 @@
 
 #include <fcntl.h>
 #include <fmt/chrono.h>
-#include <poll.h>
 #include <unistd.h>
 
 #include "kernel/base/utf8.h"
+#include "kernel/checker/numbered_results.h"
 #include "kernel/data/width.h"
 #include "runtime/io/fd.h"
+#include "runtime/session/command_errors.h"
 #include "runtime/session/typed_lines.h"
+#include "shell/editor/word_wrap.h"
+#include "shell/prompt/external_editor.h"
 
 namespace m31::shell {
 
@@ -85,11 +88,8 @@ void Prompt::show_late() {
 // Ctrl-C at an empty prompt is a habit, and ends nothing that is quiet.
 void Prompt::stop_printing_fibrils() {
   if (steady_clock::now() - late_output_at_ > 1s) return;
-  session_.interrupt();
-  // Until they are quiet: a cell that began at once would take the interrupt back.
-  pollfd more{late_.fd(), POLLIN, 0};
-  for (const auto until = steady_clock::now() + 5s; ::poll(&more, 1, 200) > 0 && steady_clock::now() < until;)
-    show_late();
+  session_.eval("", ":stop", [](const Event&) {});
+  show_late();
   late_output_at_ = {};
   tell("interrupted: all fibrils were stopped\n");
 }
@@ -111,13 +111,32 @@ void Prompt::show_history(const std::string& part) {
   tell(text);
 }
 
+void Prompt::show_keys() {
+  std::string text;
+  for (const auto& [keys, action, meaning] : keymap_.rows())
+    text += fmt::format("{:19} {:15} {}\n", keys, action, meaning);
+  tell(::isatty(2) == 1 ? wrap_at_words(text, terminal_columns(2)) : text);
+}
+
+void Prompt::edit_previous_cell() {
+  if (!has_person_) return tell("`:edit` needs a terminal\n");
+  late_.set_slowing(true);
+  const auto edited = edit_externally(previous_);
+  late_.set_slowing(false);
+  if (edited)
+    edited_ = *edited;
+  else
+    tell(edited.error() + "\n");
+}
+
 bool Prompt::run_command(const std::string& line) {
   const std::string name = line.substr(0, line.find(' ')),
                     operand = runtime::unquoted(words::trim(line.substr(name.size())));
   if (line.contains('\n')) return false;
   if (line == ":keys") {
-    for (const auto& [keys, action, meaning] : keymap_.rows())
-      tell(fmt::format("{:19} {:15} {}\n", keys, action, meaning));
+    show_keys();
+  } else if (name == ":edit") {
+    operand.empty() ? edit_previous_cell() : tell("`:edit` takes no argument: it opens the previous cell\n");
   } else if (line == ":clear") {
     if (is_editable()) tell("\x1b[H\x1b[2J");
   } else if (name == ":history") {
@@ -141,6 +160,7 @@ Outcome Prompt::run_cell(const std::string& typed, const std::string& code) {
   const Outcome outcome = session_.eval(cell.name, code, [&](Event event) {
     if (has_person_ && !late_.empty()) show_late();
     runtime::advise_on_habit(event);
+    runtime::quote_as_typed(event, typed, code);
     if (event.kind == Event::Kind::diagnostics) proposed_ = runtime::corrected_cell(event.diagnostics, cell.name);
     cell.is_stream |= event.kind == Event::Kind::progress && event.type;
     cell.has_value |= event.kind == Event::Kind::value;
@@ -166,6 +186,8 @@ void Prompt::run_typed(const std::string& text) {
   const Outcome outcome = run_command(std::string(words::trim(code))) ? Outcome::ok : run_cell(typed, code);
   const std::int64_t took_ms = (steady_clock::now() - began) / 1ms;
   if (is_kept) history_.add_run(typed, {began_s, took_ms, static_cast<unsigned>(outcome)});
+  if (typed == ":edit") return;
+  previous_ = typed;
   if (took_ms > 1000 && has_person_ && outcome != Outcome::interrupted && !session_.exit_status())
     tell(fmt::format(fmt::runtime(may_color(::isatty(2) == 1) ? "\x1b[2mtook {}\x1b[0m\n" : "took {}\n"),
                      duration_text(took_ms)));
@@ -173,12 +195,15 @@ void Prompt::run_typed(const std::string& text) {
 
 int Prompt::run() {
   if (has_person_) greet();
+  // A session at an agent may have results from an earlier visit, whose numbers stay valid.
+  if (!session_.location().empty())
+    for (const std::string& name : session_.names()) cells_ = std::max(cells_, types::result_number(name));
   const Aside aside{late_.fd(), [this] { show_late(); }};
   const auto reader =
       is_editable() ? make_terminal_reader(session_, history_, keymap_, aside) : make_plain_reader(aside);
   while (!session_.exit_status()) {
     history_.refresh();
-    std::string text;
+    std::string text = std::exchange(edited_, {});
     late_.set_slowing(true);
     const auto got = reader->read(prompt_text(session_, has_person_), std::exchange(proposed_, {}), text);
     late_.set_slowing(false);

@@ -23,6 +23,8 @@ class Prompt {
   void run_typed(const std::string& text);
   runtime::Outcome run_cell(const std::string& typed, const std::string& code);
   bool run_command(const std::string& line);  // false: it is none of the prompt's own
+  void show_keys();
+  void edit_previous_cell();
   void show_history(const std::string& part);
   void apply(const runtime::Setting& setting);
   void tell(const std::string& text);
@@ -35,7 +37,8 @@ class Prompt {
   Transcript transcript_;
   const bool has_person_;
   std::string proposed_;
-  unsigned cells_ = 0;
+  std::string previous_, edited_;  // the cell that `:edit` opens, and what the next prompt begins with
+  std::uint64_t cells_ = 0;
   std::chrono::steady_clock::time_point late_output_at_;
 };
 

@@ -6,11 +6,14 @@
 
 #include <chrono>
 #include <csignal>
+#include <cstdio>
 
+#include "kernel/assist/rest_of_word.h"
 #include "runtime/session/typed_lines.h"
 #include "shell/face.h"
 #include "shell/prompt/assist_thread.h"
 #include "shell/prompt/cell_reader.h"
+#include "shell/prompt/external_editor.h"
 #include "shell/prompt/language.h"
 
 namespace m31::shell {
@@ -22,6 +25,7 @@ using Clock = std::chrono::steady_clock;
 
 constexpr auto escape_wait = 30ms, paste_wait = 5000ms, rest_before_check = 400ms, answer_deadline = 1500ms;
 constexpr auto output_interval = 16ms;  // between two drawings for what fibrils print
+constexpr auto position_wait = 200ms;   // for the terminal to report its cursor after a resize
 constexpr int quick_answer_ms = 40;     // keys behind Tab wait so long for its completion
 constexpr Clock::time_point never = Clock::time_point::max();
 
@@ -72,6 +76,7 @@ class TerminalReader : public CellReader {
 
   Got read(const std::string& prompt, const std::string& proposed, std::string& cell) override {
     editor_.begin(prompt, proposed);
+    if (!cell.empty()) editor_.set_text(cell);
     raw_ = std::make_unique<RawMode>(out_);
     std::optional<Got> got = take_keys(false);
     while (!got) got = step();
@@ -86,17 +91,23 @@ class TerminalReader : public CellReader {
     if (!keys_.is_in_paste() && !is_readable(STDIN_FILENO)) draw();
     const auto now = Clock::now(),
                rested_at = keys_.has_begun() ? typed_at_ + (keys_.is_in_paste() ? paste_wait : escape_wait) : never;
-    const auto until = std::min({rested_at, check_at_, answer_by_, now < output_at_ ? output_at_ : never});
+    const auto until =
+        std::min({rested_at, check_at_, answer_by_, position_by_, now < output_at_ ? output_at_ : never});
     const auto wait = std::max<Clock::duration>(until - now, 0ns);
     const timespec timeout{wait / 1s, wait % 1s / 1ns};
-    pollfd all[] = {
-        {STDIN_FILENO, POLLIN, 0}, {assist_.fd(), POLLIN, 0}, {now < output_at_ ? -1 : aside_.fd, POLLIN, 0}};
+    pollfd all[] = {{STDIN_FILENO, POLLIN, 0},
+                    {assist_.fd(), POLLIN, 0},
+                    {now < output_at_ || position_by_ != never ? -1 : aside_.fd, POLLIN, 0}};
     ::ppoll(all, std::size(all), until == never ? nullptr : &timeout, &raw_->unblocked);
     if (out_.error() != 0) return Got::end;
     if (all[2].revents) show_output();
     if (all[1].revents) take_answer();
     if (all[0].revents) return read_keys();
     if (Clock::now() >= rested_at) return take_keys(true);
+    if (Clock::now() >= position_by_) {
+      erase();
+      is_position_late_ = true;
+    }
     if (Clock::now() >= check_at_) check();
     if (Clock::now() >= answer_by_) {
       forget_question();
@@ -118,6 +129,10 @@ class TerminalReader : public CellReader {
   std::optional<Got> take_keys(bool has_rested) {
     using Wants = Editor::Wants;
     while (const auto key = keys_.next(has_rested)) {
+      if (key->kind == Key::Kind::position) {
+        take_position(key->text);
+        continue;
+      }
       forget_question();
       check_at_ = Clock::now() + rest_before_check;
       switch (editor_.on(*key, is_readable(STDIN_FILENO))) {
@@ -135,8 +150,12 @@ class TerminalReader : public CellReader {
         case Wants::description:
           describe();
           break;
+        case Wants::edit:
+          edit();
+          break;
         case Wants::clear:
-          out_.write(screen_.erase(columns_) + "\x1b[H\x1b[2J");
+          erase();
+          out_.write("\x1b[H\x1b[2J");
           break;
         case Wants::suspend:
           leave_screen("");
@@ -168,7 +187,8 @@ class TerminalReader : public CellReader {
 
   void complete() {
     ask([this, text = editor_.buffer().text(), at = editor_.buffer().cursor] {
-      const assist::Suggestions found = session_.complete(text, at);
+      assist::Suggestions found = session_.complete(text, at);
+      assist::cover_rest_of_word(found, text);
       std::vector<Choice> choices;
       choices.reserve(found.items.size());
       for (const auto& [name, kind, signature, doc] : found.items)
@@ -177,7 +197,9 @@ class TerminalReader : public CellReader {
                                ? kind
                                : signature.substr(signature.starts_with(name) && kind != "type" ? name.size() : 0),
                            doc});
-      return [this, from = found.begin, choices] { editor_.offer(from, choices); };
+      return [this, from = found.begin, rest_bytes = std::max<std::size_t>(found.end, at) - at, choices] {
+        editor_.offer(from, choices, rest_bytes);
+      };
     });
   }
 
@@ -205,8 +227,52 @@ class TerminalReader : public CellReader {
     });
   }
 
+  void edit() {
+    forget_question();
+    show_mode(false);
+    erase();
+    raw_.reset();
+    const auto edited = edit_externally(editor_.buffer().text());
+    raw_ = std::make_unique<RawMode>(out_);
+    if (edited) return editor_.set_text(*edited);
+    editor_.remark(edited.error() + "; the cell is unchanged");
+    checked_revision_ = editor_.buffer().revision();  // An error in the cell would replace this remark.
+  }
+
+  void erase(std::optional<Position> cursor = {}) {
+    columns_ = terminal_columns(STDOUT_FILENO);
+    rows_ = terminal_rows(STDOUT_FILENO);
+    out_.write(screen_.erase(columns_, cursor));
+    position_by_ = never;
+    is_position_late_ = false;
+  }
+
+  // Only the terminal knows how it has wrapped and scrolled the frame, so nothing is drawn until it has reported where
+  // its cursor is.
+  void begin_resize(std::size_t columns, std::size_t rows) {
+    columns_ = columns;
+    rows_ = rows;
+    position_by_ = Clock::now() + position_wait;
+    keys_.expect_position();
+    out_.write("\x1b[6n");
+    out_.flush();
+  }
+
+  void take_position(const std::string& report) {
+    Position at;
+    if (std::sscanf(report.c_str(), "%zu;%zu", &at.row, &at.column) != 2) return;
+    at = {at.row - 1, at.column - 1};
+    if (std::exchange(is_position_late_, false)) return screen_.note_erased_at(at);
+    if (std::exchange(position_by_, never) == never) return;
+    // If the size has changed again, the report may be out of date, and the next drawing asks once more.
+    if (terminal_columns(STDOUT_FILENO) == columns_ && terminal_rows(STDOUT_FILENO) == rows_)
+      erase(at);
+    else
+      columns_ = 0;
+  }
+
   void show_output() {
-    out_.write(screen_.erase(terminal_columns(STDOUT_FILENO)));
+    erase();
     out_.flush();
     aside_.show();
     output_at_ = Clock::now() + output_interval;
@@ -214,12 +280,12 @@ class TerminalReader : public CellReader {
 
   void draw() {
     const std::size_t columns = terminal_columns(STDOUT_FILENO), rows = terminal_rows(STDOUT_FILENO);
-    if (columns != columns_ || rows != rows_) out_.write(screen_.erase(columns));
+    if (position_by_ != never) return;
+    if ((columns != columns_ || rows != rows_) && !screen_.is_empty()) return begin_resize(columns, rows);
     columns_ = columns;
     rows_ = rows;
     show_mode(editor_.is_normal_mode());
-    out_.write(screen_.draw(editor_.frame(std::max<std::size_t>(columns, 5) - 1, rows),
-                            columns));  // terminals differ in the last column
+    out_.write(screen_.draw(editor_.frame(std::max<std::size_t>(columns, 4), rows), columns));
     out_.flush();
   }
 
@@ -231,7 +297,7 @@ class TerminalReader : public CellReader {
   void leave_screen(std::string_view mark) {
     forget_question();
     show_mode(false);
-    out_.write(screen_.erase(terminal_columns(STDOUT_FILENO)));
+    erase();
     std::vector<Row> lines = editor_.all_lines();
     lines.back().add(mark, {.dim = true});
     for (const Row& line : lines) out_.write(screen_.bytes_of(line) + "\n");
@@ -246,9 +312,9 @@ class TerminalReader : public CellReader {
   Output out_{STDOUT_FILENO};
   std::unique_ptr<RawMode> raw_;
   std::size_t columns_ = 80, rows_ = 0;
-  bool shows_normal_mode_ = false;
+  bool shows_normal_mode_ = false, is_position_late_ = false;
   std::uint64_t checked_revision_ = 0;
-  Clock::time_point typed_at_, output_at_, check_at_ = never, answer_by_ = never;
+  Clock::time_point typed_at_, output_at_, check_at_ = never, answer_by_ = never, position_by_ = never;
   AssistThread assist_;  // last: it ends first
 };
 

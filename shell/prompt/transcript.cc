@@ -1,6 +1,7 @@
 #include "shell/prompt/transcript.h"
 
 #include <filesystem>
+#include <map>
 #include <nlohmann/json.hpp>
 
 #include "kernel/data/markup.h"
@@ -14,11 +15,16 @@ namespace {
 using syntax::Kind;
 using syntax::Node;
 
-void find_last_results(const Node& node, std::set<std::uint32_t, std::greater<>>& places) {
-  if (node.is(Kind::name) && node.text == "_") places.insert(node.span.begin);
+// The names that a cell mentions, by their offsets, the last first. The targets of assignments are left out on request.
+using Mentions = std::map<std::uint32_t, std::string_view, std::greater<>>;
+void find_names(const Node& node, bool with_targets, Mentions& names) {
+  if (node.is(Kind::name)) names.emplace(node.span.begin, node.text);
   const bool assigns = node.is(Kind::assign) || node.is(Kind::multi_assign);
-  for (const Node* kid : assigns ? node.kids.last(1) : node.kids) find_last_results(*kid, places);
+  for (const Node* kid : assigns && !with_targets ? node.kids.last(1) : node.kids)
+    find_names(*kid, with_targets, names);
 }
+
+std::string result_name(const Transcript::Cell& cell) { return "_" + cell.name.substr(1, cell.name.size() - 2); }
 
 syntax::SourcePtr source_of(const std::string& name, const std::string& text) {
   return std::make_shared<const syntax::Source>(name, text);
@@ -40,9 +46,23 @@ void Transcript::take_back(const std::string& name) {
   std::erase_if(cells_, [&](const Cell& cell) { return cell.name == name; });
 }
 
-// The value of each cell is shown by `view`; one that a later cell reads as `_` gets a name.
+// A name such as `_3` is a result if it is first mentioned after its cell. Otherwise it is the user's own.
+std::set<std::string> Transcript::results_that_are_read() const {
+  std::set<std::string> results, mentioned, read;
+  for (const Cell& cell : cells_) {
+    const syntax::Parsed parsed = syntax::parse(source_of("", cell.code));
+    Mentions names;
+    if (parsed.ok()) find_names(*parsed.tree->root, true, names);
+    for (const auto& [at, name] : names) (results.contains(std::string(name)) ? read : mentioned).emplace(name);
+    if (cell.has_value && !mentioned.contains(result_name(cell))) results.insert(result_name(cell));
+  }
+  return read;
+}
+
+// The value of each cell is shown by `view`; one that a later cell reads as `_` or by its number gets a name.
 std::string Transcript::script() const {
   std::string text;
+  const std::set<std::string> numbered = results_that_are_read();
   auto values = std::ranges::count_if(cells_, &Cell::has_value);
   bool is_read = false;
   for (auto cell = cells_.rbegin(); cell != cells_.rend(); ++cell) {
@@ -52,19 +72,22 @@ std::string Transcript::script() const {
     if (!parsed.ok()) continue;
     const Node& root = *parsed.tree->root;
     std::string code = cell->code;
-    std::set<std::uint32_t, std::greater<>> places;
-    find_last_results(root, places);
+    Mentions places;
+    find_names(root, false, places);
+    std::erase_if(places, [](const auto& each) { return each.second != "_"; });
     syntax::Span value = root.size() > 0 ? root.kids.back()->span : syntax::Span();
-    for (const std::uint32_t at : places) {
+    for (const auto& [at, name] : places) {
       code.replace(at, 1, last);
       value.begin += at < value.begin ? last.size() - 1 : 0;
       value.end += last.size() - 1;
     }
     if (cell->is_stream) code.insert(std::exchange(value.end, value.end + 7), " | list");
-    if (cell->has_value && (std::exchange(is_read, false) || code.find('\n', value.begin) < value.end))
+    const bool is_numbered = numbered.contains(result_name(*cell));
+    if (cell->has_value && (std::exchange(is_read, false) || is_numbered || code.find('\n', value.begin) < value.end))
       code.insert(value.begin, own + " = ") += "\nview(" + own + ")";
     else if (cell->has_value)
       code.insert(value.end, ")").insert(value.begin, "view(");
+    if (is_numbered) code += "\n" + result_name(*cell) + " = " + own;
     is_read |= !places.empty();
     text.insert(0, code + "\n");
   }
@@ -74,12 +97,24 @@ std::string Transcript::script() const {
 std::string Transcript::notebook() const {
   using nlohmann::json;
   json cells = json::array();
-  for (const Cell& cell : cells_)
+  // When the notebook is run from its top, its cells are numbered without the gaps that failed cells have left.
+  const std::set<std::string> numbered = results_that_are_read();
+  std::map<std::string, std::string, std::less<>> new_names;
+  for (const Cell& cell : cells_) {
+    std::string source = cell.typed;
+    const syntax::Parsed parsed = syntax::parse(source_of("", cell.typed));
+    Mentions names;
+    if (parsed.ok()) find_names(*parsed.tree->root, true, names);
+    for (const auto& [at, name] : names)
+      if (const auto renamed = new_names.find(name); renamed != new_names.end())
+        source.replace(at, name.size(), renamed->second);
+    if (numbered.contains(result_name(cell))) new_names[result_name(cell)] = "_" + std::to_string(cells.size() + 1);
     cells.push_back({{"cell_type", "code"},
                      {"execution_count", nullptr},
                      {"metadata", json::object()},
                      {"outputs", json::array()},
-                     {"source", data::well_formed(cell.typed)}});
+                     {"source", data::well_formed(source)}});
+  }
   const json kernel = {{"name", "m31"}, {"display_name", "M31"}, {"language", "m31"}};
   return json{{"cells", cells}, {"metadata", {{"kernelspec", kernel}}}, {"nbformat", 4}, {"nbformat_minor", 4}}.dump(
              1) +

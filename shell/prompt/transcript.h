@@ -21,6 +21,7 @@ class Transcript {
   std::string save(const std::string& path);
 
  private:
+  std::set<std::string> results_that_are_read() const;
   std::string script() const;
   std::string notebook() const;
 
