@@ -24,7 +24,7 @@ LINES = [
     ("h = lambda x: x * 2", "h(4)", "8"),
     ("for i in range(3): print(i)", "0\n1\n2"),
     ("[x**2 for x in range(4)]", "[0, 1, 4, 9]"), ('f"a {1}"', '"a 1"'),
-    ("type(1)", "Int"), ("dir()", "Modules"), ("str(1)", '"1"'),
+    ("type(1)", "Int"), ("dir()", "function"), ("str(1)", '"1"'),
     ('open("sales.csv").read()', "Rome,2"), ("%timeit 1 + 1", "±"),
     ('df = pd.read_csv("sales.csv")', "len(df)", "2"),
     # R

@@ -19,7 +19,7 @@ class Terminal:
                f'TERM=xterm ASAN_OPTIONS=detect_leaks=0 {environment}')
         self.tmux('new-session', '-d', '-c', home, '-x', str(size[0]), '-y', str(size[1]),
                   f'trap : INT; {env} {BUILD}/m31sh {arguments}; echo "exit=$?"; sleep 60')
-        self.wait('exit=' if arguments.startswith('-c') else 'm31>')
+        self.wait('exit=' if arguments.startswith('-c') else 'm31 ' if '--attach' in arguments else 'm31>')
 
     def tmux(self, *arguments):
         return subprocess.run(['tmux', '-u', '-S', self.socket, '-f', '/dev/null'] + list(arguments), check=True,
