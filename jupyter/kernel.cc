@@ -10,6 +10,8 @@
 #include "jupyter/error_content.h"
 #include "jupyter/mime.h"
 #include "kernel/assist/assist.h"
+#include "kernel/assist/rest_of_word.h"
+#include "runtime/session/command_errors.h"
 #include "runtime/session/typed_lines.h"
 
 namespace m31::jupyter {
@@ -92,7 +94,8 @@ Json kernel_info() {
 Json complete_content(runtime::Session& session, const Json& content) {
   const std::string code = content.value("code", std::string());
   const std::uint32_t offset = byte_offset(code, content.value("cursor_pos", std::int64_t{INT64_MAX}));
-  const assist::Suggestions found = session.complete(code, offset);
+  assist::Suggestions found = session.complete(code, offset);
+  assist::cover_rest_of_word(found, code);
   const std::int64_t begin = code_points(code, found.begin), end = code_points(code, found.end);
   Json matches = Json::array(), typed = Json::array();
   for (const assist::Suggestion& each : found.items) {
@@ -379,11 +382,13 @@ void Kernel::evaluate(Request& request) {
     reply_ = Json::object();
     payload_ = Json::array();
     const Json id = request.metadata.value("cellId", Json());
+    const std::string expanded = runtime::expand_line(*session_.load(), code, false);
     const auto sink = [&](Event event) {
       runtime::advise_on_habit(event);
+      runtime::quote_as_typed(event, code, expanded);
       on_event(cell, executed_, event);
     };
-    const Outcome outcome = session_.load()->eval(cell, runtime::expand_line(*session_.load(), code, false), sink,
+    const Outcome outcome = session_.load()->eval(cell, expanded, sink,
                                                   id.is_string() ? id.get<std::string>() : std::string());
     if (outcome == Outcome::interrupted) {
       reply_ = interrupted_content();

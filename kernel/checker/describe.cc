@@ -284,6 +284,10 @@ std::string overview(Library& library) {
   text +=
       "At a prompt:\n"
       "  :help name  show help for a function, type or module; `name?` does the same\n"
+      "  name??      show the help and the source of a function or type\n"
+      "  :names      list your own variables, functions and types\n"
+      "  :results    list the earlier results; `_3` is the result of cell 3\n"
+      "  :edit       edit the previous cell in $EDITOR; Alt-E edits the current one\n"
       "  :type e     show the type of an expression\n"
       "  :effects f  show the side effects that a function may have\n"
       "  :bytecode f show the bytecode of a function\n"

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "kernel/checker/checker.h"
+#include "kernel/checker/numbered_results.h"
 #include "kernel/checker/program_state.h"
 #include "kernel/checker/session_change.h"
 #include "kernel/syntax/hidden_errors.h"
@@ -158,6 +159,7 @@ Checked Program::Implementation::check_tree(std::shared_ptr<const syntax::Tree> 
     for (const std::string& name : checked.changed) undo_steps.back().globals.emplace_back(name, globals_before[name]);
     if (undo_steps.size() > undo_steps_max) undo_steps.pop_front();
   }
+  if (environment.at_prompt) number_result(*this, root, *source, checked);
   checked.diagnostics.insert(checked.diagnostics.begin(), changes.diagnostics.begin(), changes.diagnostics.end());
   return checked;
 }

@@ -322,6 +322,11 @@ Outcome SessionImplementation::eval(std::string name, std::string source, const 
     sink({.kind = Event::Kind::done});
     return Outcome::ok;
   }
+  if (words::trim(source) == ":results") {
+    sink(globals_.results().listing());
+    sink({.kind = Event::Kind::done});
+    return Outcome::ok;
+  }
   const auto text = std::make_shared<const syntax::Source>(std::move(name), std::move(source));
   if (!ask_to_import(text, sink)) {
     sink({.kind = Event::Kind::done, .ok = false});
