@@ -12,8 +12,13 @@ class Displayer {
   Displayer(Inference& in, syntax::Span span) : in_(in), span_(span) {}
 
   Expr* whole(Expr* value) {
+    // Nothing else can determine the type parameter of a case without fields that is written here.
+    if (value->op == Op::make_variant && value->kids.empty())
+      for (const Type* part : value->type->args)
+        if (const Type* open = in_.vars.resolve(part); is_variable(open)) in_.vars.bind(open, basic(TypeKind::never));
     const Type* type = in_.vars.zonk(value->type);
-    if (const FnDef* def = declared_for(type)) return in_.emit_call(*def, {value}, {}, {.span = span_}, span_);
+    if (TypeArgs type_args; const FnDef* def = declared_for(type, type_args))
+      return in_.emit_call(*def, {value}, type_args, {.span = span_}, span_);
     if (!holds_declared(type)) return in_.native("display", string_, span_, {value});
     std::uint32_t local = 0;
     Expr* keep = in_.copy_to_temp(value, local);
@@ -26,16 +31,29 @@ class Displayer {
   }
 
  private:
-  const FnDef* declared_for(const Type* type) {
-    if (Module* module = type->kind == TypeKind::named ? in_.module_of(type) : nullptr)
-      for (const FnDef* def : in_.checker.library.fns_of(*module, "display"))
-        if (TypeArgs none; def->params.size() == 1 && in_.param_types(*def, none)[0] == type) return def;
-    return nullptr;
+  // A function for exactly this type is preferred to a generic one, whose type parameters are bound in `type_args`.
+  const FnDef* declared_for(const Type* type, TypeArgs& type_args) {
+    Module* module = type->kind == TypeKind::named ? in_.module_of(type) : nullptr;
+    if (!module) return nullptr;
+    const FnDef* generic = nullptr;
+    for (const FnDef* def : in_.checker.library.fns_of(*module, "display")) {
+      TypeArgs own;
+      const Type* param = def->params.size() == 1 ? in_.param_types(*def, own)[0] : nullptr;
+      if (param == type) {
+        type_args.clear();
+        return def;
+      }
+      if (!param || own.empty() || param->decl != type->decl || in_.vars.is_open(type)) continue;
+      if (!in_.vars.unify(param, type) || (generic && generic->type_params.size() < own.size())) continue;
+      generic = def;
+      type_args = own;
+    }
+    return generic;
   }
 
   // Of the program's own. Days and times are known to the native word.
   bool holds_declared(const Type* type) {
-    if (const FnDef* def = declared_for(type)) return !def->context.module->is_library;
+    if (TypeArgs type_args; const FnDef* def = declared_for(type, type_args)) return !def->context.module->is_library;
     constexpr TypeKind opened[] = {TypeKind::list, TypeKind::map, TypeKind::tuple, TypeKind::record, TypeKind::union_};
     return std::ranges::count(opened, type->kind) &&
            std::ranges::any_of(type->args, [&](const Type* each) { return holds_declared(each); });
