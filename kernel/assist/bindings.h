@@ -9,6 +9,7 @@
 #include "kernel/assist/place.h"
 #include "kernel/checker/program.h"
 #include "kernel/syntax/ast.h"
+#include "kernel/syntax/targets.h"
 
 namespace m31::assist {
 
@@ -25,13 +26,14 @@ void each_binding(const syntax::Node& node, const Visit& visit) {
     case Kind::pat_rest:
       if (!node.text.empty()) visit(node.text, node, Bound::Kind::variable);
       break;
-    case Kind::assign:
     case Kind::typed_assign:
       if (node[0].is(Kind::name)) visit(node[0].text, node[0], Bound::Kind::variable);
       break;
+    case Kind::assign:
     case Kind::multi_assign:
-      for (std::size_t i = 0; i + 1 < node.size(); ++i)
-        if (node[i].is(Kind::name)) visit(node[i].text, node[i], Bound::Kind::variable);
+      syntax::each_assigned_place(node, [&](const syntax::Node& place) {
+        if (place.is(Kind::name)) visit(place.text, place, Bound::Kind::variable);
+      });
       break;
     default: break;
   }

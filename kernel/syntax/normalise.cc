@@ -5,6 +5,7 @@
 #include <vector>
 
 #include "kernel/syntax/shape.h"
+#include "kernel/syntax/targets.h"
 
 namespace m31::syntax {
 
@@ -148,13 +149,13 @@ class Normaliser {
     };
     switch (node_.kind) {
       case Kind::assign:
-        target(node_[0], node_.text == "=" && node_[1].is(Kind::lambda));
+        each_assigned_place(node_, [&](const Node& place) { target(place, node_.text == "=" && node_[1].is(Kind::lambda)); });
         break;
       case Kind::typed_assign:
         target(node_[0], node_[1].is(Kind::type_fn));
         break;
       case Kind::multi_assign:
-        for (std::size_t i = 0; i + 1 < node_.size(); ++i) target(node_[i], false);
+        each_assigned_place(node_, [&](const Node& place) { target(place, false); });
         break;
       case Kind::fn:
         declare(node_.text, false, true);

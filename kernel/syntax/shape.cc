@@ -2,6 +2,8 @@
 
 #include <algorithm>
 
+#include "kernel/syntax/targets.h"
+
 namespace m31::syntax {
 
 namespace {
@@ -197,7 +199,7 @@ bool fits(char letter, const Node& node) {
     case 'd':
       return is_literal(kind);
     case 'g':
-      return is_place(node);
+      return is_target(node);
     default:
       return false;
   }

@@ -7,6 +7,7 @@
 #include "kernel/assist/place.h"
 #include "kernel/checker/describe.h"
 #include "kernel/syntax/lexer.h"
+#include "kernel/syntax/targets.h"
 
 namespace m31::shell {
 
@@ -163,9 +164,10 @@ std::vector<Symbol> Document::symbols() const {
       all.push_back({statement->is(Kind::fn) ? Symbol::Kind::function : Symbol::Kind::type, std::string(statement->text), statement->span,
                      name_in(*statement, statement->text, text)});
     } else if (statement->is(Kind::assign) || statement->is(Kind::typed_assign) || statement->is(Kind::multi_assign)) {
-      for (const Node* target : statement->kids)
-        if (target != statement->kids.back() && target->is(Kind::name) && variables.insert(target->text).second)
-          all.push_back({Symbol::Kind::variable, std::string(target->text), statement->span, target->span});
+      syntax::each_assigned_place(*statement, [&](const Node& target) {
+        if (target.is(Kind::name) && variables.insert(target.text).second)
+          all.push_back({Symbol::Kind::variable, std::string(target.text), statement->span, target.span});
+      });
     }
   }
   return all;

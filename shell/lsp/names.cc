@@ -4,6 +4,7 @@
 #include <map>
 
 #include "kernel/assist/bindings.h"
+#include "kernel/syntax/targets.h"
 
 namespace m31::shell {
 
@@ -55,9 +56,8 @@ class Reader {
     };
     if (node.is(Kind::fn)) return declare(node.text);
     if (node.is(Kind::lambda)) return;
-    if (node.is(Kind::assign) || node.is(Kind::typed_assign)) target(node[0]);
-    if (node.is(Kind::multi_assign))
-      for (std::size_t i = 0; i + 1 < node.size(); ++i) target(node[i]);
+    if (node.is(Kind::typed_assign)) target(node[0]);
+    if (node.is(Kind::assign) || node.is(Kind::multi_assign)) syntax::each_assigned_place(node, target);
     for (const Node* kid : node.kids) declare_assigned(*kid, in_lambda);
   }
 

@@ -2,6 +2,7 @@
 #include <algorithm>
 
 #include "kernel/checker/infer/inference.h"
+#include "kernel/syntax/targets.h"
 
 namespace m31::types {
 
@@ -31,13 +32,14 @@ void Inference::check_names(const Node& fn) {
       case Kind::pat_bind:
       case Kind::pat_rest:
       case Kind::fn: bound.insert(node.text); break;
-      case Kind::assign:
       case Kind::typed_assign:
         if (node[0].is(Kind::name)) bound.insert(node[0].text);
         break;
+      case Kind::assign:
       case Kind::multi_assign:
-        for (const Node* target : node.kids)
-          if (target->is(Kind::name)) bound.insert(target->text);
+        syntax::each_assigned_place(node, [&](const Node& target) {
+          if (target.is(Kind::name)) bound.insert(target.text);
+        });
         break;
       case Kind::import:
       case Kind::type_params:

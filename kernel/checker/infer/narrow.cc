@@ -6,6 +6,7 @@
 #include <algorithm>
 
 #include "kernel/checker/infer/inference.h"
+#include "kernel/syntax/targets.h"
 
 namespace m31::types {
 
@@ -135,9 +136,8 @@ void Inference::forget_assigned(const Node& node) {
   auto target = [&](const Node& each) {
     if (std::optional<Path> path = path_of(each)) forget(path->key);
   };
-  if (node.is(Kind::assign) || node.is(Kind::typed_assign)) target(node[0]);
-  if (node.is(Kind::multi_assign))
-    for (std::size_t i = 0; i + 1 < node.size(); ++i) target(node[i]);
+  if (node.is(Kind::typed_assign)) target(node[0]);
+  if (node.is(Kind::assign) || node.is(Kind::multi_assign)) syntax::each_assigned_place(node, target);
   for (const Node* kid : node.kids) forget_assigned(*kid);
 }
 
