@@ -6,6 +6,7 @@
 
 #include "kernel/base/ensure.h"
 #include "kernel/checker/infer/inference.h"
+#include "kernel/checker/infer/rounds.h"
 
 namespace m31::types {
 
@@ -14,8 +15,9 @@ using syntax::Node;
 
 namespace {
 
-constexpr unsigned rounds_max = 12;
+constexpr unsigned rounds_max = 12, hint_rounds_max = 100;
 constexpr std::size_t nesting_of_one_max = 24, nesting_max = 300;
+constexpr std::ptrdiff_t probes_max = 1000;
 
 void complete_for(void* context, const Type* named) { static_cast<Checker*>(context)->complete(named); }
 
@@ -122,6 +124,7 @@ void Checker::load_errors() {
 void Checker::begin_cell_round() {
   defined.clear();
   defined_names_.clear();
+  open_global_read = open_global_failed = false;
   globals = globals_before_;
   spaces = spaces_before_;
   // What was checked before saw names that are not there yet.
@@ -208,6 +211,19 @@ Instance* Checker::ensure_checked(Instance& instance, const Use& use) {
     instance.used_in = use.source;
     instance.used_at = use.span;
   }
+  const bool probes = use.by && use.by->effort != Effort::plain && instance.state != Instance::State::running &&
+                      std::ranges::any_of(instance.params, [&](const Type* type) { return holds_unknown(vars, type); });
+  if (probes) {
+    // A recursive function may pass on a new empty collection each time.
+    const auto is_same = [&](const Instance* each) { return each->is_probe && each->def == instance.def && each->lambda == instance.lambda; };
+    if (std::ranges::count_if(stack_, is_same) >= 2) return nullptr;
+    // Each probe may start others for its own empty collections, so their number could grow exponentially.
+    if (!instance.is_probe && std::ranges::count_if(instances_, &Instance::is_probe) >= probes_max) return nullptr;
+    const Effort effort = std::min(use.by->effort, Effort::overloads);
+    if (instance.effort != effort) instance.state = Instance::State::fresh;
+    instance.effort = effort;
+    instance.is_probe = true;
+  }
   switch (instance.state) {
     case Instance::State::done: break;
     case Instance::State::running:
@@ -282,7 +298,9 @@ void Checker::run(Instance& instance) {
 }
 
 void Checker::round(Instance& instance) {
-  for (unsigned count = 0; count < rounds_max; ++count) {
+  Rounds rounds(*this, instance);
+  for (unsigned count = 1;; ++count) {
+    rounds.begin_round();
     instance.diagnostics.clear();
     instance.boxed.clear();
     instance.uses.clear();
@@ -302,7 +320,12 @@ void Checker::round(Instance& instance) {
       inference.run_lambda(*instance.lambda);
     else
       inference.run_cell(*cell_root_);
-    if (!inference.learned) break;
+    if (!rounds.needs_another(inference)) return rounds.drop_follow_up_errors(inference);
+    if (count < hint_rounds_max) continue;
+    if (inference.reporter.error_count() == 0)
+      inference.reporter.error(core.span, "cannot infer the types of the variables in `" + instance.shown + "`: they keep changing",
+                               "declare the type of a variable at its first assignment: `x: T = ..`");
+    return;
   }
 }
 

@@ -10,6 +10,7 @@
 
 #include <deque>
 #include <map>
+#include <optional>
 #include <set>
 #include <string>
 #include <unordered_map>
@@ -33,6 +34,21 @@ struct Global {
   const syntax::Node* cell = nullptr;      // that set it last
 };
 
+// What a round does about the types of empty collections that are not known yet (infer/rounds.h).
+enum class Effort {
+  plain,       // It skips what needs them.
+  patient,     // It also looks into the functions that get them, and postpones the choice between overloads.
+  operands,    // It assumes that an operand has the type of the other one.
+  overloads,   // It takes the first of the overloads that fit equally well.
+  empty,       // Nothing is ever added to these collections, so their elements have the type Never.
+};
+
+struct Widening {                          // of a variable (infer/widening.h)
+  const Type* type = nullptr;
+  syntax::Span cause;
+  bool is_of_earlier_cell = false;
+};
+
 struct Instance {
   core::FnInstance* core = nullptr;
   const FnDef* def = nullptr;              // or a template's lambda, or neither: a cell
@@ -51,6 +67,14 @@ struct Instance {
   bool changed = false;                    // a round gave other estimates
   std::unordered_map<std::string, const Type*> name_hints;
   std::unordered_map<const syntax::Node*, const Type*> literal_hints;
+  struct Hints {
+    std::unordered_map<std::string, const Type*> names;
+    std::unordered_map<const syntax::Node*, const Type*> literals;
+  };
+  std::optional<Hints> plain_hints;        // as they were before the first widening or greater effort
+  std::map<std::string, Widening, std::less<>> widened;
+  Effort effort = Effort::plain;
+  bool is_probe = false;                   // It is checked only to find the unknown parts of its parameters' types.
   const Type* in_hint = nullptr;
   std::set<std::string> unsettled;         // places of which no fact is kept: a call in a loop changes them
   // of the last round
@@ -151,6 +175,11 @@ class Checker {
   std::vector<Module*> new_modules;        // that the cell's imports brought
   std::vector<std::string> defined;        // globals that the cell sets, in order, each once
   void note_defined(std::string_view name);
+  // In this round of the cell, a function has read a top-level variable whose type was not fully known; it has failed, too.
+  bool open_global_read = false, open_global_failed = false;
+  Effort cell_effort() const { return cell_ ? cell_->effort : Effort::plain; }
+  // By lambda or body of a nested function: the locals that it would capture if they had a type.
+  std::unordered_map<const syntax::Node*, std::vector<std::string>> untyped_captures;
 
  private:
   friend class Inference;

@@ -212,7 +212,7 @@ const Type* Variables::with_unknowns(const Type* type) {
     case TypeKind::list: return list_of(args[0]);
     case TypeKind::map: return map_of(args[0], args[1]);
     case TypeKind::record: return record_of(type->names, args);
-    default: return type;
+    default: return is_set(type) ? named_of(type->decl, args) : type;
   }
 }
 

@@ -1,5 +1,8 @@
 // Calls of values: closures, lambdas and other templates, types, constructors; print.
+#include <algorithm>
+
 #include "kernel/checker/infer/inference.h"
+#include "kernel/checker/infer/rounds.h"
 
 namespace m31::types {
 
@@ -145,7 +148,7 @@ Expr* Inference::apply_template(Expr* callee, const Template& called, std::vecto
     if (vars.is_open(params.back())) {
       unknown_.push_back({value->span, "cannot infer the element type of this value, which the function needs",
                           advice_for_empty(params.back())});
-      return poison(node.span);
+      if (instance.effort == Effort::plain) return poison(node.span);
     }
   }
   std::vector<Expr*> before;
@@ -198,7 +201,9 @@ Expr* Inference::apply_template(Expr* callee, const Template& called, std::vecto
       params.push_back(called.captures[i].type);
     }
   }
-  Instance* made = checker.instantiate(called, params, nullptr, {&instance, context.source, callee_span.end ? callee_span : node.span});
+  const auto instantiate = [&] { return checker.instantiate(called, params, nullptr, {&instance, context.source, callee_span.end ? callee_span : node.span}); };
+  if (std::ranges::any_of(std::span(params).first(count), [&](const Type* type) { return vars.is_open(type); })) return probe_call(*this, node.span, instantiate);
+  Instance* made = instantiate();
   if (!made && checker.has_too_many) return too_many_functions(node.span, "this lambda");
   if (!made) {
     return error(node.span, "this lambda calls itself with new types each time, so it would need infinitely many instances");

@@ -119,6 +119,9 @@ Expr* Inference::coerce(Expr* value, const Type* to, Span span, std::string_view
     if (to->kind != TypeKind::never && vars.unify(from, to)) return value;
     vars.rollback(mark);
     if (fits_as_floats(value, to)) return literal_to_floats(value, to, span);
+    // A list of Never is always empty.
+    if (from->kind == TypeKind::list && to->kind == TypeKind::list && vars.resolve(from->args[0])->kind == TypeKind::never)
+      return block_of({value, empty_of(to, span)}, span);
   }
   std::string message = "expected " + show(to) + ", found " + show(from);
   if (!what.empty()) message = std::string(what) + ": " + message;
@@ -131,7 +134,16 @@ Expr* Inference::coerce(Expr* value, const Type* to, Span span, std::string_view
   if (!shown) text = "x";
   TypeKind target = to->kind, given = from->kind;
   bool may_be_none = given == TypeKind::union_ && is_subset(basic(TypeKind::none), from);
-  if (target == TypeKind::int_ && given == TypeKind::float_) wrapped = "round(" + text + ")", more = ", `floor(..)` or `int(..)`";
+  // The mistake is more likely where the variable became a Float, and that is one place for all of its uses.
+  if (const auto widened = instance.widened.find(text); widened != instance.widened.end() && target == TypeKind::int_ && given == TypeKind::float_) {
+    error(widened->second.cause, "this makes `" + text + "` a Float, but it is also used as an Int",
+          "to keep it an Int, divide with `//` or use `round(..)`; otherwise write `round(" + text + ")` where an Int is required");
+    instance.diagnostics.back().notes.push_back({context.source, span, "an Int is required here"});
+    return poison(span);
+  }
+  if (target == TypeKind::duration && is_int_literal(value)) wrapped = text + "ms", more = " or `" + text + "s`: a duration needs a unit";
+  else if (target == TypeKind::duration && (given == TypeKind::int_ || given == TypeKind::float_)) advice = "multiply the number by a unit, such as `1ms` or `1s`";
+  else if (target == TypeKind::int_ && given == TypeKind::float_) wrapped = "round(" + text + ")", more = ", `floor(..)` or `int(..)`";
   else if (target == TypeKind::string && given == TypeKind::bytes) wrapped = "text(" + text + ")";
   else if (target == TypeKind::string && given != TypeKind::union_) wrapped = "\"\\(" + text + ")\"";
   else if (given == TypeKind::string && is_quoted_number(text, target)) wrapped = text.substr(1, text.size() - 2);

@@ -4,6 +4,7 @@
 #include "kernel/checker/infer/carried.h"
 #include "kernel/checker/infer/inference.h"
 #include "kernel/checker/infer/narrowed_place.h"
+#include "kernel/checker/infer/rounds.h"
 
 namespace m31::types {
 
@@ -194,7 +195,14 @@ Expr* Inference::emit_call(const FnDef& def, const std::vector<Expr*>& values, c
   if (open) {
     if (std::none_of(params.begin(), params.end(), [&](const Type* type) { return vars.is_open(type); }))
       unknown_.push_back({node.span, "cannot infer a type parameter of `" + std::string(def.name) + "`", "declare the type of the result: `x: T = ..`"});
-    return result && !vars.is_open(result) ? make(Op::none, result, node.span) : poison(node.span);
+    Expr* probed = probe_call(*this, node.span, [&]() -> Instance* {
+      if (result && def.context.module->is_library) return nullptr;
+      for (const Capture& capture : def.captures) params.push_back(capture.type);
+      return checker.instantiate(def, params, settled, nullptr, {&instance, context.source, name_span});
+    });
+    // What is done with an unknown `V?`, as `get` returns it, is only a guess about V.
+    const Effort needed = !result || !vars.is_open(result) ? Effort::plain : result->kind == TypeKind::union_ ? Effort::operands : Effort::patient;
+    return result && instance.effort >= needed ? make(Op::none, result, node.span) : probed;
   }
   std::vector<Expr*> all = values;
   for (const Capture& capture : def.captures) {

@@ -1,7 +1,11 @@
 // Assignments to names.
 #include <algorithm>
 
+#include "kernel/checker/infer/destructure.h"
 #include "kernel/checker/infer/inference.h"
+#include "kernel/checker/infer/iterables.h"
+#include "kernel/checker/infer/widening.h"
+#include "kernel/syntax/targets.h"
 
 namespace m31::types {
 
@@ -33,10 +37,19 @@ bool is_constant(const Node& node) {
 
 void collect_assigned(const Node& node, std::string_view name, std::vector<const Node*>& values) {
   if (node.is(Kind::assign) || node.is(Kind::typed_assign) || node.is(Kind::multi_assign))
-    for (const Node* target : node.kids.first(node.size() - 1))
-      if (target->is(Kind::name) && target->text == name) values.push_back(node.kids.back());
+    syntax::each_assigned_place(node, [&](const Node& target) {
+      if (target.is(Kind::name) && target.text == name) values.push_back(node.kids.back());
+    });
   if ((node.is(Kind::param) || node.is(Kind::pat_bind)) && node.text == name) values.push_back(&node);
   for (const Node* kid : node.kids) collect_assigned(*kid, name, values);
+}
+
+// Returns the function's name if `value` is a call such as `append(name, x)` or `name.append(x)`, and otherwise nothing.
+std::string_view called_on(std::string_view name, const Node* value) {
+  if (!value || (!value->is(Kind::method_call) && (!value->is(Kind::call) || value->size() < 2 || !(*value)[0].is(Kind::name)))) return {};
+  const Node& object = (*value)[value->is(Kind::call) ? 1 : 0];
+  if (!object.is(Kind::name) || object.text != name) return {};
+  return value->is(Kind::call) ? (*value)[0].text : value->text;
 }
 
 }  // namespace
@@ -61,8 +74,14 @@ Expr* Inference::assign_name(std::string_view name, Span span, Expr* value, cons
   auto hint = instance.name_hints.find(std::string(name));
   if (!var) {
     if (hint != instance.name_hints.end() && !declared) type = hint->second;
+    // A loop that has read the variable of an earlier cell will read it again, so both must have one type.
+    if (const auto earlier = checker.globals.find(name); is_cell_ && !loops_.empty() && !declared && earlier != checker.globals.end() && instance.globals.contains(earlier->first)) {
+      Var old{.name = earlier->first, .type = earlier->second.type};
+      widen_place(*this, {.root = &old, .type = old.type}, type, span);
+    }
     var = is_cell_ && lambda_depth_ == 0 ? declare_global(name, type, span) : declare(name, type, span, Var::Origin::plain);
     var->is_annotated = declared != nullptr;
+    var->is_created_here = true;
   } else if (declared && !var->is_global) {
     if (vars.resolve(var->type)->kind != TypeKind::never && !vars.unify(var->type, declared))
       return error(span, "`" + std::string(name) + "` already has the type " + show(var->type), "use a different name");
@@ -80,6 +99,8 @@ Expr* Inference::assign_name(std::string_view name, Span span, Expr* value, cons
   }
   if (of_value->kind == TypeKind::never) {
     set_assigned(*var);
+    // It began as None, and the value that would have given it its type is wrong.
+    if (of_var->kind == TypeKind::none && value_node && reporter.is_wrong_within(value_node->span)) var->type = of_value;
     if (var->is_global && !checker.globals.count(name)) checker.globals[std::string(name)] = {var->type, nullptr, nullptr};
     return value->op == Op::none ? poison(span) : value;
   }
@@ -98,19 +119,22 @@ Expr* Inference::assign_name(std::string_view name, Span span, Expr* value, cons
     learned = true;
     set_assigned(*var);
     return poison(span);
+  } else if (Expr* wide = instance.widened.contains(name) ? as_wider(*this, value, of_var) : nullptr) {
+    value = wide;
+  } else if (widen_place(*this, {.root = var, .type = of_var}, of_value, value_node ? Span{span.begin, value_node->span.end} : span)) {
+    set_assigned(*var);
+    return poison(span);
+  } else if (const std::string function(called_on(name, value_node)); of_value->kind == TypeKind::none && !function.empty()) {
+    const Span whole{span.begin, value_node->span.end};
+    const std::string rest = value_node->is(Kind::call) && value_node->size() > 2 ? reporter.source_text({(*value_node)[2].span.begin, value_node->kids.back()->span.end}) : "";
+    return error_rewrite(whole, "`" + function + "` returns None, not a new value for `" + std::string(name) + "`", whole,
+                         value_node->is(Kind::call) ? std::string(name) + "." + function + "(" + rest + ")" : reporter.source_text(value_node->span));
   } else if (!var->is_annotated && of_value->kind == TypeKind::none && var->origin == Var::Origin::plain) {
     return error(value_node ? value_node->span : span, "`" + std::string(name) + "` has type " + show(of_var) + ", so it cannot be set to None",
                  "declare the type at its first assignment: `" + std::string(name) + ": " + show(optional_of(vars.zonk(of_var))) + " = ..`",
                  {{{var->declared.end, var->declared.end}, ": " + show(optional_of(vars.zonk(of_var)))}});
   } else {
     std::string what = "`" + std::string(name) + "`";
-    if (!var->is_annotated && var->origin == Var::Origin::plain && of_var->kind == TypeKind::int_ && of_value->kind == TypeKind::float_) {
-      const std::uint32_t end = var->declared.end;
-      error(value_node ? value_node->span : span, what + ": expected Int, found Float", "declare the type at its first assignment: `" + std::string(name) + ": Float = ..`",
-            var->declared.begin == span.begin ? std::vector<syntax::Edit>{} : std::vector<syntax::Edit>{{{end, end}, ": Float"}});
-      instance.diagnostics.back().notes.push_back({context.source, var->declared, "its type was inferred here as Int"});
-      return poison(span);
-    }
     std::size_t errors = reporter.error_count();
     coerce(value, of_var, value_node ? value_node->span : span, what);
     if (reporter.error_count() > errors && !var->is_annotated && var->origin == Var::Origin::plain) {
@@ -185,6 +209,7 @@ Expr* Inference::in_place(Var& var, const Node& assignment, const Expr* value) {
 Expr* Inference::infer_assign(const Node& node) {
   const Node& target = node[0];
   std::string_view op = node.text.empty() ? std::string_view("=") : node.text;
+  if (syntax::takes_apart(target)) return assign_target(*this, target, infer(node[1]));
   if (!target.is(Kind::name)) return assign_place(target, op, node[1]);
   if (op == "=") {
     Var* var = lookup(target.text);
@@ -224,6 +249,7 @@ Expr* Inference::infer_assign(const Node& node) {
   Expr* value = infer(node[1], nullptr);
   const Type* type = vars.resolve(before->type);
   if (op == "+" && type->kind == TypeKind::list && vars.resolve(value->type)->kind == TypeKind::list) {
+    if (!converts(value, type) && widen_place(*this, {.root = var, .type = var->type}, value->type, node.span)) return poison(node.span);
     const bool is_plain_global = before->op == Op::global && writes == writes_.size() && converts(value, type);
     note_write(*var, node.span);
     if (is_plain_global) return change_list(*var, "list.extend", {coerce(value, type, node[1].span)}, node.span);
@@ -246,7 +272,7 @@ Expr* Inference::infer_assign(const Node& node) {
 Expr* Inference::infer_typed_assign(const Node& node) {
   const Type* declared = resolve_type(node[1], context, context.type_args);
   Expr* value = infer(node[2], declared);
-  if (declared->kind == TypeKind::never) return poison(node.span);
+  if (declared->kind == TypeKind::never) return assign_name(node[0].text, node[0].span, poison(node.span), nullptr, nullptr);
   if (vars.resolve(value->type)->kind != TypeKind::never) {
     std::size_t errors = reporter.error_count();
     value = as_declared(value, declared, node[2].span);
@@ -267,7 +293,7 @@ Expr* Inference::infer_multi_assign(const Node& node) {
   const Node& value_node = *node.kids.back();
   std::size_t count = node.size() - 1;
   // a, b = b, a: both values first.
-  Expr* value = infer(value_node);
+  Expr* value = as_list(*this, infer(value_node));
   const Type* type = known(value->type, value_node.span);
   std::vector<Expr*> parts;
   if (type->kind == TypeKind::any || type->kind == TypeKind::list) {
@@ -294,14 +320,7 @@ Expr* Inference::infer_multi_assign(const Node& node) {
       part = make(Op::field, type->args[i], target.span, {read_local(local, type, target.span)});
       part->index = static_cast<std::uint32_t>(i);
     }
-    if (target.is(Kind::name)) {
-      parts.push_back(assign_name(target.text, target.span, part, nullptr, nullptr));
-      continue;
-    }
-    std::optional<PlaceUse> place = place_of(target, true);
-    if (!place) continue;
-    forget_changed(target);
-    parts.push_back(set_place(*place, coerce(part, place->type, target.span), target.span));
+    parts.push_back(assign_target(*this, target, part));
   }
   parts.push_back(none_const(node.span));
   return block_of(parts, node.span);

@@ -2,6 +2,7 @@
 #include <algorithm>
 
 #include "kernel/checker/infer/inference.h"
+#include "kernel/checker/infer/iterables.h"
 
 namespace m31::types {
 
@@ -152,11 +153,11 @@ Expr* Inference::infer_list(const Node& node, const Type* expected) {
   std::vector<std::pair<bool, Expr*>> all;
   std::vector<const Type*> items;
   for (const Node* each : node.kids) {
-    Expr* value = each->is(Kind::spread) ? infer((*each)[0], expected) : infer(*each, item);
+    Expr* value = each->is(Kind::spread) ? as_list(*this, infer((*each)[0], expected)) : infer(*each, item);
     const Type* of = known(value->type, each->span);
     if (of->kind == TypeKind::never) return poison(node.span);
     const bool is_spread = each->is(Kind::spread);
-    if (is_spread && of->kind != TypeKind::list) return error(each->span, "`...` in a list takes a List, found " + show(of), "write the value without `...`");
+    if (is_spread && of->kind != TypeKind::list) return error(each->span, "`...` in a list takes a collection, found " + show(of), "write the value without `...`");
     items.push_back(is_spread ? of->args[0] : of);
     all.emplace_back(is_spread, value);
   }
@@ -416,7 +417,8 @@ Expr* Inference::infer_comprehension(const Node& node, const Type* expected) {
   flow_ = before;
   flow_.moved = moved;
   if (!type) return poison(node.span);
-  bool poisoned = vars.resolve(type->args.back())->kind == TypeKind::never;
+  bool poisoned = vars.resolve(type->args.back())->kind == TypeKind::never || vars.resolve(type->args[0])->kind == TypeKind::never;
+  if (poisoned && reporter.is_wrong_within(node.span)) return poison(node.span);
   start->type = type;
   core_fn.locals[result].type = type;
   Expr* whole = block_of({set_local(result, start, node.span), loop, read_local(result, type, node.span)}, node.span);

@@ -2,6 +2,7 @@
 #include <algorithm>
 
 #include "kernel/checker/infer/inference.h"
+#include "kernel/checker/infer/widening.h"
 
 namespace m31::types {
 
@@ -37,10 +38,31 @@ Expr* Inference::infer(const Node& node, const Type* expected, bool wanted) {
     if (leaves != evaluated_.end()) value = block_of({evaluated_.begin() + static_cast<std::ptrdiff_t>(mark), leaves + 1}, node.span);
   }
   if (checker.vars.is_too_large(value->type)) value = too_large_type(node.span);
+  value = with_element_types(node, value);
   if (!space_filters_.empty()) narrow_spaces(node, *value);
   evaluated_.resize(mark);
   evaluated_.push_back(value);
   return value;
+}
+
+// An empty collection that a function or an earlier cell has made gets its type from its use, as `[]` does.
+Expr* Inference::with_element_types(const Node& node, Expr* value) {
+  const bool is_call = node.is(Kind::call) || node.is(Kind::method_call) || node.is(Kind::pipe);
+  if (value->type->args.empty() || (!is_call && (!node.is(Kind::name) || lookup(node.text)))) return value;
+  const Type* type = vars.resolve(value->type);
+  const Type* open = vars.with_unknowns(type);
+  if (open == type) return value;
+  has_empty_result_ = true;
+  if (instance.effort == Effort::plain) return value;
+  if (const auto hint = instance.literal_hints.find(&node); hint != instance.literal_hints.end()) open = hint->second;
+  else if (instance.effort == Effort::empty) return value;
+  else open_literals_.emplace_back(&node, open);
+  if (!vars.is_open(open)) {
+    Expr* typed = as_wider(*this, value, open);
+    return typed ? typed : value;
+  }
+  unknown_.push_back({node.span, "cannot infer the element type of this value", advice_for_empty(open)});
+  return make(Op::none, open, node.span);
 }
 
 Expr* Inference::infer_node(const Node& node, const Type* expected, bool wanted) {

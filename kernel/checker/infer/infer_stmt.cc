@@ -94,8 +94,7 @@ Expr* Inference::loop_over(const Node& iterable, const Node* pattern, Span span,
   const Type* type = known(items->type, iterable.span);
   const bool is_of_set = is_set(type);
   if (is_of_set) items = map_of_set(items);
-  // Words of collections take no text: `count("banana", "a")` must not mean its characters.
-  if (type->kind == TypeKind::string && !context.module->is_library) items = call_word("chars", {items}, iterable.span, "text");
+  if (type->kind == TypeKind::string) items = call_word("chars", {items}, iterable.span, "text");
   if (type->kind != TypeKind::never) type = vars.resolve(items->type);
   if (iterable.is(Kind::range) && iterable[0].is(Kind::int_lit) && iterable[1].is(Kind::int_lit) && iterable[0].number > iterable[1].number) {
     const std::string down = "(" + reporter.source_text(iterable.span) + ").step(-1)";
@@ -172,7 +171,7 @@ Expr* Inference::loop_over(const Node& iterable, const Node* pattern, Span span,
         finish(Op::for_list, tuple_of(pair));
         break;
       }
-      if (!context.module->is_library) items = call_word("_walked", {items}, iterable.span, "any");
+      items = call_word("_walked", {items}, iterable.span, "any");
       items = any_word("any.items", list_of(type), iterable.span, {items});
       finish(Op::for_list, type);
       break;
@@ -181,10 +180,6 @@ Expr* Inference::loop_over(const Node& iterable, const Node* pattern, Span span,
         std::string advice = "`for` iterates over a List, Map, Set, Range, String, Stream or Receiver";
         std::string text = reporter.source_text(iterable.span);
         std::vector<syntax::Edit> edits;
-        if (type->kind == TypeKind::string) {
-          advice = "to iterate over its characters, write `chars(" + text + ")`; for its lines, write `lines(" + text + ")`";
-          edits.push_back({iterable.span, "chars(" + text + ")"});
-        }
         if (type->kind == TypeKind::int_) {
           advice = "to iterate over the numbers below it, write `0.." + text + "`";
           edits.push_back({iterable.span, "0.." + text});
@@ -493,8 +488,11 @@ Expr* Inference::infer_nested_fns(const std::vector<const Node*>& nodes) {
   for (const Capture& capture : taken) {
     if (vars.is_open(capture.type)) {
       unknown_.push_back({first.span, "cannot infer the element type of `" + capture.name + "`, which `" + own_name + "` captures",
-                          "declare its type: `" + capture.name + ": List[Int] = []`"});
-      continue;
+                          advice_for_empty(vars.resolve(capture.type))});
+      if (instance.effort == Effort::plain) {
+        for (const FnDef* def : defs) checker.untyped_captures[def->body].push_back(capture.name);
+        continue;
+      }
     }
     Var* var = lookup(capture.name);
     std::string hidden = capture.name + "@" + own_name;

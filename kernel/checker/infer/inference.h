@@ -28,6 +28,7 @@ struct Var {                               // a local, or a top-level name
   const Type* type = nullptr;
   std::uint32_t local = 0, number = 0;     // number: in Flow
   bool is_global = false, is_annotated = false, is_caught = false, is_var_param = false;
+  bool is_created_here = false;            // by an assignment in this code, not in an earlier cell
   Origin origin = Origin::plain;
   syntax::Span declared, moved_at;
   std::vector<std::uint32_t> reads;        // offsets
@@ -144,6 +145,7 @@ class Inference {
   void run_cell(const syntax::Node& root);
   void run_made(const std::function<Expr*(Inference&)>& body);
   bool learned = false;                    // a hint was added: another round
+  std::map<std::string, Widening> widenings;   // that this round has found necessary
   unsigned hidden_names = 0;               // so many locals that no program names were made
 
   using Node = syntax::Node;
@@ -186,6 +188,7 @@ class Inference {
   Expr* infer(const Node& node, const Type* expected = nullptr, bool wanted = true);
   Expr* infer_node(const Node& node, const Type* expected, bool wanted);
   std::vector<Expr*>::iterator leaving_since(std::size_t mark);   // in evaluated_: the first part that never gives a value
+  Expr* with_element_types(const Node& node, Expr* value);
   Expr* infer_as(const Node& node, const Type* type, std::string_view what = {});   // infers and converts
   Expr* infer_name(const Node& node);
   Expr* infer_member(const Node& node);
@@ -228,7 +231,8 @@ class Inference {
   Expr* declared_equality(std::string_view op, Expr* left, Expr* right, const Node& node, Span span);
   Expr* equality(bool equal, Expr* left, Expr* right, Span span);
   Expr* contains(Expr* item, Expr* container, Span span);
-  Expr* condition(const Node& node);
+  Expr* condition(const Node& node) { return as_condition(infer(node), node); }
+  Expr* as_condition(Expr* value, const Node& node);
 
   // ---- convert.cc: unions, Any, conversions
   Expr* coerce(Expr* value, const Type* to, Span span, std::string_view what = {});
@@ -624,6 +628,7 @@ class Inference {
   std::vector<BoxUse> box_uses_;
   std::vector<std::pair<const Node*, const Type*>> open_literals_;
   std::vector<Unknown> unknown_;
+  bool has_empty_result_ = false;          // A call has returned a collection without an element type.
   const Type* declared_result_ = nullptr;
   const Type* in_ = nullptr;               // what PARENT.recv gives
   bool is_cell_ = false;
@@ -648,6 +653,7 @@ class Inference {
   // Of a call that may or may not give what has a default: the value of that parameter, or the default.
   std::function<Expr*(std::size_t param, Expr* fallback)> or_default_;
   friend class Checker;
+  friend class Rounds;
 };
 
 }  // namespace m31::types

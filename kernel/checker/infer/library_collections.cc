@@ -25,10 +25,8 @@ Expr* Inference::make_set(std::vector<Arg> args, const Node& node, Span name_spa
   }
   const std::string given = reporter.source_text({args[0].span.begin, args.back().span.end});
   const TypeKind kind = vars.resolve(value_of(args[0])->type)->kind;
-  if (args.size() > 1 || kind == TypeKind::string || kind == TypeKind::int_ || kind == TypeKind::float_)
-    return error_rewrite(
-        name_span, "`Set` takes one collection", node.span,
-        args.size() == 1 && kind == TypeKind::string ? "Set(chars(" + given + "))" : "Set([" + given + "])");
+  if (args.size() > 1 || kind == TypeKind::int_ || kind == TypeKind::float_)
+    return error_rewrite(name_span, "`Set` takes one collection", node.span, "Set([" + given + "])");
   if (args[0].value->op == Op::make_list && args[0].value->kids.empty()) return make_set({}, node, name_span);
   Expr* members = call_word("_members", {args[0].value}, node.span, "set_words");
   const Type* map = vars.resolve(members->type);

@@ -131,6 +131,7 @@ Expr* Inference::literal_to_floats(const Expr* literal, const Type* to, Span spa
 // `xs = []`, then an Int, then a Float: it was made for Floats, which the next round knows. False: `container` is no
 // such literal.
 bool Inference::holds_floats_after_all(const Type* container) {
+  if (instance.effort != Effort::plain) return false;  // The variable is widened instead.
   for (const auto& [node, type] : open_literals_) {
     if (type != container || vars.resolve(type->args.back())->kind != TypeKind::int_) continue;
     const Type* real = basic(TypeKind::float_);

@@ -56,10 +56,27 @@ bool is_ordered(const Type* type) {
   }
 }
 
+// Returns the advice for an operator that is not defined on these types. `result` is what its definition would declare.
+std::string advice_for_operands(const Inference& in, std::string_view op, const Type* a, const Type* b, std::string_view result) {
+  const auto either = [&](const auto& test) { return test(a) || test(b); };
+  const auto is_number = [](const Type* type) { return type->kind == TypeKind::int_ || type->kind == TypeKind::float_; };
+  if (either([](const Type* type) { return type->kind == TypeKind::union_ && without_none(type) != type; }))
+    return "supply a default with `??`, or use `match` to narrow its type";
+  if (either([](const Type* type) { return type->kind == TypeKind::union_; }))
+    return "use `match` to handle each of its possible types; if it comes from a list such as `[\"a\", 1]`, write the tuple `(\"a\", 1)` instead, whose elements keep their own types";
+  if (either(is_number) && either([](const Type* type) { return type->kind == TypeKind::duration; }))
+    return "give the number a unit, as in `100ms` or `n * 1s`";
+  if (either(is_number) && either([](const Type* type) { return type->kind == TypeKind::string; }))
+    return "convert the string with `Int.parse(..)` or `Float.parse(..)`";
+  if (either(is_number) && either([](const Type* type) { return type->kind == TypeKind::boolean; })) return "convert the Bool with `int(..)`";
+  if (!either([](const Type* type) { return type->kind == TypeKind::named || type->kind == TypeKind::record || type->kind == TypeKind::tuple; }))
+    return "convert the operands to a type that has this operator";
+  return "define it: `fn " + std::string(op) + "(a: " + in.show(a) + ", b: " + in.show(b) + ")" + std::string(result) + ": ..`";
+}
+
 }  // namespace
 
-Expr* Inference::condition(const Node& node) {
-  Expr* value = infer(node);
+Expr* Inference::as_condition(Expr* value, const Node& node) {
   const Type* type = known(value->type, node.span);
   if (type->kind == TypeKind::boolean || type->kind == TypeKind::never) return value;
   if (type->kind == TypeKind::any) return coerce(value, basic(TypeKind::boolean), node.span);
@@ -113,12 +130,24 @@ Expr* Inference::infer_unary(const Node& node) {
 Expr* Inference::infer_binary(const Node& node) {
   std::string_view op = node.text;
   if (op == "and" || op == "or") {
-    Expr* left = condition(node[0]);
+    Expr* left = infer(node[0]);
     Flow before = flow_;
     assume(node[0], op == "and");
-    Expr* right = condition(node[1]);
+    Expr* right = infer(node[1]);
     flow_ = join_flow(before, flow_);
     const Type* boolean = basic(TypeKind::boolean);
+    const auto is_value = [&](const Expr* side) {
+      const TypeKind kind = vars.resolve(side->type)->kind;
+      return kind != TypeKind::boolean && kind != TypeKind::any && kind != TypeKind::never && kind != TypeKind::variable;
+    };
+    if (op == "or" && is_value(left) && is_value(right)) {
+      const std::string message = "`or` combines Bools and cannot supply a default, found " + show(left->type);
+      const std::string value = reporter.source_text(node[0].span), fallback = reporter.source_text(node[1].span);
+      if (is_subset(basic(TypeKind::none), vars.resolve(left->type))) return error_rewrite(node.span, message, node.span, value + " ?? " + fallback);
+      return error(node.span, message, "write a comparison on each side, or choose a value with `if ..: " + value + " else: " + fallback + "`");
+    }
+    left = as_condition(left, node[0]);
+    right = as_condition(right, node[1]);
     return op == "and" ? if_expr(left, right, bool_const(false, node.span), boolean, node.span)
                        : if_expr(left, bool_const(true, node.span), right, boolean, node.span);
   }
@@ -144,6 +173,7 @@ Expr* Inference::binary(std::string_view op, Expr* left, Expr* right, const Node
   }
   if (op == "in") return contains(left, right, span);
   if (op == "not in") return prim(Prim::not_, basic(TypeKind::boolean), span, {contains(left, right, span)});
+  if (instance.effort >= Effort::operands && is_variable(vars.resolve(left->type)) != is_variable(vars.resolve(right->type))) vars.unify(left->type, right->type);
   const Type* a = known(left->type, left->span);
   const Type* b = known(right->type, right->span);
   if (a->kind == TypeKind::never || b->kind == TypeKind::never) return block_of({left, right, poison(span)}, span);
@@ -230,7 +260,7 @@ Expr* Inference::binary(std::string_view op, Expr* left, Expr* right, const Node
   } else if (a == optional_of(integer) || b == optional_of(integer)) {
     advice = "supply a default for None: `(" + reporter.source_text((a == optional_of(integer) ? left : right)->span) + " ?? 0)`";
   } else if (a->kind == TypeKind::union_ || b->kind == TypeKind::union_) {
-    advice = "use `match` to handle each of its possible types, or supply a default with `??`";
+    advice = advice_for_operands(*this, op, a, b, "");
   } else if (op == "*" && a->kind == TypeKind::string && b == integer) {
     const std::string repeated = "repeat(" + reporter.source_text(left->span) + ", " + reporter.source_text(right->span) + ")";
     advice = "write `" + repeated + "`";
@@ -244,7 +274,7 @@ Expr* Inference::binary(std::string_view op, Expr* left, Expr* right, const Node
   } else if (op == "%" && a->kind == TypeKind::string) {
     advice = "use string interpolation: `\"a \\(x)\"`";
   } else {
-    advice = "define it: `fn " + std::string(op) + "(a: " + show(a) + ", b: " + show(b) + "): ..`";
+    advice = advice_for_operands(*this, op, a, b, "");
   }
   return error(span, what, advice, edits);
 }
@@ -325,11 +355,7 @@ Expr* Inference::compare(std::string_view op, Expr* left, Expr* right, const Nod
   Callable callable = functions_named(op, context, nullptr, args);
   if (!callable.empty()) return call_overloads(callable, args, node, span);
   if (Expr* said = field_fn_operand(op, left, right, span)) return said;
-  std::string advice;
-  if (a->kind == TypeKind::union_ || b->kind == TypeKind::union_) advice = "supply a default with `??`, or use `match` to narrow its type";
-  std::string what = "`" + std::string(op) + "` cannot compare " + show(a) + " with " + show(b);
-  if (advice.empty()) advice = "define it: `fn " + std::string(op) + "(a: " + show(a) + ", b: " + show(b) + ") -> Bool: ..`";
-  return error(span, what, advice);
+  return error(span, "`" + std::string(op) + "` cannot compare " + show(a) + " with " + show(b), advice_for_operands(*this, op, a, b, " -> Bool"));
 }
 
 // A program's own `==` for a type of its own; `!=` is its opposite. Null: there is none. Keys, patterns and words go by the structure.
@@ -433,6 +459,11 @@ Expr* Inference::infer_coalesce(const Node& node) {
   if (type->kind == TypeKind::never) return poison(node.span);
   bool is_any = type->kind == TypeKind::any;
   if (type->kind == TypeKind::none) return block_of({left, infer(node[1])}, node.span);
+  if (instance.effort >= Effort::operands && is_variable(without_none(type))) {
+    vars.unify(without_none(type), without_none(vars.resolve(infer(node[1])->type)));
+    unknown_.push_back({left->span, "cannot infer the type of this value", "declare the type where the value is created: `x: T = ..`"});
+    return make(Op::none, without_none(type), node.span);
+  }
   if (!is_any && (type->kind != TypeKind::union_ || !is_subset(basic(TypeKind::none), type))) {
     reporter.warn(node.span, "unnecessary `??`: this value is never None");
     infer(node[1]);

@@ -7,6 +7,8 @@
 
 #include "kernel/checker/infer/float_results.h"
 #include "kernel/checker/infer/inference.h"
+#include "kernel/checker/infer/iterables.h"
+#include "kernel/checker/infer/widening.h"
 #include "kernel/checker/infer/written_rows.h"
 
 namespace m31::types {
@@ -280,12 +282,21 @@ Expr* Inference::call_overloads(const Callable& callable, std::vector<Arg>& args
   if (callable.name == "table" || callable.name == "toCsv" || callable.name == "toTsv" || callable.name == "toJson")
     if (Expr* done = call_with_lists(callable, args, node, name_span)) return done;
   if (Expr* done = call_with_entries(callable, args, node, name_span)) return done;
+  allow_string_in_any(*this, callable, args);
   const auto call_best = [&](const std::vector<const FnDef*>& level, bool mixes) -> Expr* {
     std::vector<Match> fits;
     for (const FnDef* def : level)
       if (std::optional<Match> found = match(*def, args, nullptr, mixes)) fits.push_back(*found);
     if (fits.empty()) return nullptr;
     std::stable_sort(fits.begin(), fits.end(), [](const Match& a, const Match& b) { return a.score < b.score; });
+    // The choice would decide the type of an empty collection, which the code that fills it knows better.
+    const auto open = std::ranges::find_if(args, [&](const Arg& arg) { return instance.effort != Effort::plain && vars.is_open(arg.value->type); });
+    if (fits.size() > 1 && open != args.end()) {
+      if (instance.effort >= Effort::overloads) return call_match(fits[0], args, node, name_span);
+      unknown_.push_back({open->value->span, "cannot infer the element type of this value, which `" + std::string(callable.name) + "` needs",
+                          advice_for_empty(vars.resolve(open->value->type))});
+      return poison(node.span);
+    }
     if (fits.size() > 1 && fits[0].score == fits[1].score && !same_params(*fits[0].def, *fits[1].def)) {
       // Fewer defaults used is nearer.
       auto defaults = [](const Match& each) { return std::count(each.arg_of_param.begin(), each.arg_of_param.end(), -1); };
@@ -312,11 +323,14 @@ Expr* Inference::call_overloads(const Callable& callable, std::vector<Arg>& args
   if (std::ranges::any_of(args, [&](const Arg& arg) { return vars.resolve(arg.value->type)->kind == TypeKind::float_; }) &&
       std::ranges::any_of(args, [&](const Arg& arg) { return holds_floats_after_all(arg.value->type); }))
     return poison(node.span);
+  if (widen_argument(*this, callable, args, node.span)) return poison(node.span);
+  if (Expr* done = call_with_iterables(*this, callable, args, node, name_span)) return done;
 
   for (Arg& arg : args) {
     const Type* type = vars.zonk(arg.value->type);
     bool empty = (type->kind == TypeKind::list || type->kind == TypeKind::map) && type->args.back()->kind == TypeKind::never;
     if (!empty || !arg.node || !arg.node->is(Kind::name)) continue;
+    if (reporter.is_wrong_below(0)) return poison(node.span);
     std::string name(arg.node->text);
     return error(arg.span, "`" + name + "` was created empty, and its element type cannot be inferred",
                  "declare its type where it is created: `" + name + (type->kind == TypeKind::list ? ": List[Int] = []`" : ": Map[String, Int] = [:]`"));
@@ -383,9 +397,6 @@ Expr* Inference::call_overloads(const Callable& callable, std::vector<Arg>& args
         break;
       }
     vars.rollback(mark);
-    const Type* first = args.empty() || !args[0].node || !args[0].node->is(Kind::name) ? nullptr : vars.resolve(args[0].value->type);
-    if (first && first->kind == TypeKind::list && vars.resolve(first->args[0])->kind == TypeKind::int_ && why == "expected Int, found Float")
-      return error(span, "`" + std::string(callable.name) + "` cannot be called with these arguments: " + why, "declare the type where the list is created: `" + reporter.source_text(args[0].span) + ": List[Float] = ..`");
     return error(span, "`" + std::string(callable.name) + "` cannot be called with these arguments: " + why, "its signature is " + describe(*nearest_def));
   }
   std::string advice;
@@ -397,11 +408,6 @@ Expr* Inference::call_overloads(const Callable& callable, std::vector<Arg>& args
     }
     advice += (advice.empty() ? "the candidates are " : ", ") + describe(*def);
   }
-  const bool is_of_lists = std::ranges::any_of(all, [](const FnDef* def) {
-    return def->context.module->is_library && !def->params.empty() && def->params[0].type && def->params[0].type->is(Kind::type_name) && def->params[0].type->text == "List";
-  });
-  if (is_of_lists && !args.empty() && vars.resolve(args[0].value->type)->kind == TypeKind::string)
-    advice = "a String is not a list: use `s[0..2]` for a substring, `len(s)` for its length, or `chars(s)` for its characters";
   std::vector<syntax::Edit> edits;
   for (const auto& [reads, writes] : {std::pair{"json", "toJson"}, {"csv", "toCsv"}, {"tsv", "toTsv"}})
     if (callable.name == reads) {

@@ -4,12 +4,27 @@
 
 #include "kernel/checker/infer/inference.h"
 #include "kernel/checker/infer/narrowed_place.h"
+#include "kernel/checker/infer/widening.h"
 
 namespace m31::types {
 
 using syntax::Kind;
 using syntax::Node;
 using syntax::Span;
+
+namespace {
+
+// The object is an element of a collection that is always empty. It is read, so that the program raises the usual error.
+std::nullopt_t no_place(Inference& in, const Node& object) {
+  if (in.instance.effort == Effort::empty) in.infer(object);
+  return std::nullopt;
+}
+
+bool is_rooted_in_variable(Inference& in, const Node& place) {
+  return place.is(Kind::name) ? in.lookup(place.text) != nullptr : place.size() > 0 && is_rooted_in_variable(in, place[0]);
+}
+
+}  // namespace
 
 // Null with a message when it cannot be changed; null without one when it is no place at all.
 std::optional<PlaceUse> Inference::place_of(const Node& node, bool for_change) {
@@ -55,7 +70,7 @@ std::optional<PlaceUse> Inference::place_of(const Node& node, bool for_change) {
     std::optional<PlaceUse> place = place_of(node[0], for_change);
     if (!place) return std::nullopt;
     const Type* type = known(place->type, node[0].span);
-    if (type->kind == TypeKind::never) return std::nullopt;
+    if (type->kind == TypeKind::never) return no_place(*this, node[0]);
     if (type->kind == TypeKind::any) {
       place->keys.push_back(coerce(string_const(node.text, node.span), type, node.span));
       return place;
@@ -82,6 +97,7 @@ std::optional<PlaceUse> Inference::place_of(const Node& node, bool for_change) {
     if (!place) return std::nullopt;
     for (std::size_t i = 1; i < node.size(); ++i) {
       const Type* type = known(place->type, node[0].span);
+      if (type->kind == TypeKind::never && instance.effort == Effort::empty) return no_place(*this, node[0]);
       if (type->kind == TypeKind::any) {
         place->keys.push_back(infer_as(node[i], type));
         if (vars.resolve(place->keys.back()->type)->kind == TypeKind::never) return std::nullopt;
@@ -179,7 +195,8 @@ Expr* Inference::assign_place(const Node& target, std::string_view op, const Nod
     if (place) expected = vars.resolve(place->type);
     Expr* value = infer(value_node, expected && !is_variable(expected) ? expected : nullptr);
     if (!place) {
-      if (reporter.error_count() == 0 && !leaves && unknown_.empty() && vars.resolve(value->type)->kind != TypeKind::never && !says_constant(target))
+      if (reporter.error_count() == 0 && !leaves && unknown_.empty() && vars.resolve(value->type)->kind != TypeKind::never && !says_constant(target) &&
+          !is_rooted_in_variable(*this, target))
         error(target.span, "cannot assign to this expression", "assign to a variable, optionally followed by fields and indices");
       return poison(span);
     }
@@ -188,6 +205,8 @@ Expr* Inference::assign_place(const Node& target, std::string_view op, const Nod
     else what = "an element";
     const Type* given = vars.resolve(value->type);
     if (given->kind == TypeKind::float_ && vars.resolve(place->type)->kind == TypeKind::int_ && holds_floats_after_all(place->steps.back().container)) return poison(span);
+    if (!converts(value, place->type) && widen_place(*this, *place, given, span)) return poison(span);
+    if (Expr* wide = instance.widened.contains(place->root->name) ? as_wider(*this, value, place->type) : nullptr) value = wide;
     value = coerce(value, place->type, value_node.span, what);
     if (given->kind == TypeKind::int_ && value->op == Op::box) given = vars.resolve(value->kids[0]->type);      // it may have become a Float
     if (std::optional<Path> path = path_of(target)) {
@@ -209,12 +228,16 @@ Expr* Inference::assign_place(const Node& target, std::string_view op, const Nod
   auto read_operand = [&] { return literal ? value : read_local(operand, value->type, value_node.span); };
   if (vars.resolve(value->type)->kind == TypeKind::never) return poison(span);
   Expr* changed = modify(*place, span, [&](std::uint32_t hole) {
-    if (op == "+" && of->kind == TypeKind::list && vars.resolve(value->type)->kind == TypeKind::list)
+    const auto widens = [&](Expr* given) { return !converts(given, of) && widen_place(*this, *place, given->type, span); };
+    if (op == "+" && of->kind == TypeKind::list && vars.resolve(value->type)->kind == TypeKind::list) {
+      if (widens(value)) return poison(span);
       return native("list.extend", basic(TypeKind::none), span, {read_local(hole, of, span), coerce(list_to_floats(read_operand(), of), of, value_node.span)});
+    }
     Node* as_binary = checker.arena.make<Node>();
     as_binary->kind = Kind::binary;
     as_binary->span = span;
     Expr* after = binary(op, read_local(hole, of, target.span), read_operand(), *as_binary, span);
+    if (widens(after)) return poison(span);
     return set_local(hole, coerce(after, of, value_node.span), span);
   });
   if (!keep) return changed;

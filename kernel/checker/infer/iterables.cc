@@ -1,0 +1,124 @@
+#include "kernel/checker/infer/iterables.h"
+
+#include <algorithm>
+
+namespace m31::types {
+namespace {
+
+using syntax::Kind;
+using syntax::Node;
+
+// Returns null for a list, and for a type that `for` cannot iterate over.
+const Type* item_type_of(const Type* type) {
+  if (type->kind == TypeKind::string) return type;
+  if (type->kind == TypeKind::range || Inference::is_steps(type)) return basic(TypeKind::int_);
+  const bool has_items =
+      type->kind == TypeKind::map || type->kind == TypeKind::stream || type->kind == TypeKind::receiver || is_set(type);
+  return has_items ? type->args[0] : nullptr;
+}
+
+enum class Conversion { none, list, pairs, stream };
+
+// Returns how an argument of this type becomes what the parameter declares.
+Conversion conversion_for(const FnDef& def, const ParamDef& param, const Type* type) {
+  if (param.is_var || !param.type || !param.type->is(Kind::type_name) || param.type->size() != 1 || !item_type_of(type))
+    return Conversion::none;
+  if (param.type->text == "Stream") return type->kind == TypeKind::receiver ? Conversion::stream : Conversion::none;
+  if (param.type->text != "List") return Conversion::none;
+  const Node& item = (*param.type)[0];
+  if (type->kind == TypeKind::map && item.is(Kind::type_tuple)) return Conversion::pairs;
+  // A parameter of type List[String] takes lines or names, for which nobody means the characters of one string.
+  const bool takes_characters = std::ranges::count(def.type_params, item.text) || def.name == "join";
+  return type->kind != TypeKind::string || takes_characters ? Conversion::list : Conversion::none;
+}
+
+// Returns the conversion of each argument, or nothing if `def` cannot be called with them.
+std::vector<Conversion> conversions_for(Inference& in, const FnDef& def, std::vector<Arg> args) {
+  std::vector<Conversion> all(args.size(), Conversion::none);
+  for (std::size_t i = 0; i < args.size(); ++i) {
+    const auto param = args[i].name.empty()
+                           ? def.params.begin() + static_cast<std::ptrdiff_t>(std::min(i, def.params.size()))
+                           : std::ranges::find(def.params, args[i].name, &ParamDef::name);
+    if (param == def.params.end()) return {};
+    const Type* type = in.vars.zonk(args[i].value->type);
+    all[i] = conversion_for(def, *param, type);
+    if (all[i] == Conversion::none) continue;
+    const Type* item = all[i] == Conversion::pairs ? tuple_of(type->args) : item_type_of(type);
+    args[i].value = in.make(Op::none, all[i] == Conversion::stream ? unary_of(TypeKind::stream, item) : list_of(item),
+                            args[i].span);
+  }
+  const bool converts = std::ranges::any_of(all, [](Conversion each) { return each != Conversion::none; });
+  return converts && in.match(def, args, nullptr, true) ? all : std::vector<Conversion>{};
+}
+
+}  // namespace
+
+Expr* as_list(Inference& in, Expr* value) {
+  const Type* type = in.vars.resolve(value->type);
+  if (type->kind == TypeKind::string) return in.call_word("chars", {value}, value->span, "text");
+  return item_type_of(type) ? in.call_word("list", {value}, value->span, "collections") : value;
+}
+
+Expr* call_with_iterables(Inference& in, const Callable& callable, const std::vector<Arg>& args, const Node& node,
+                          syntax::Span name_span) {
+  const auto kind_of = [&](std::size_t i) { return in.vars.resolve(args[i].value->type)->kind; };
+  const bool is_on_string = args.size() == 2 && kind_of(0) == TypeKind::string;
+  // In `", ".join(xs)` the string is the separator, so that call is reported as a mistake.
+  if (is_on_string && callable.name == "join" &&
+      (kind_of(1) != TypeKind::string || (node.is(Kind::method_call) && node[0].is(Kind::string_lit))))
+    return nullptr;
+  const FnDef* chosen = nullptr;
+  std::vector<Conversion> conversions;
+  for (const auto& level : callable.levels)
+    for (const FnDef* def : level) {
+      if (!def->context.module->is_library) continue;
+      std::vector<Conversion> found = conversions_for(in, *def, args);
+      // A stream is better than a list, because it does not wait until the channel is closed.
+      if (found.empty() || (chosen && std::ranges::count(found, Conversion::stream) == 0)) continue;
+      chosen = def;
+      conversions = std::move(found);
+    }
+  if (!chosen) return nullptr;
+  // Among the characters, a part that is longer than one of them would never be found.
+  if (is_on_string && callable.name == "indexOf")
+    return in.call_word("find", {args[0].value, args[1].value}, node.span, "text");
+  // Like `take` and `last`, `drop` keeps the values of a map.
+  if (callable.name == "drop" && kind_of(0) == TypeKind::map) {
+    Expr* pairs = in.call_word("pairs", {args[0].value}, node.span, "collections");
+    return in.call_word("toMap", {in.call_word("drop", {pairs, args[1].value}, node.span, "collections")}, node.span,
+                        "collections");
+  }
+  std::vector<Arg> converted = args;
+  for (std::size_t i = 0; i < args.size(); ++i) {
+    Expr*& value = converted[i].value;
+    if (conversions[i] == Conversion::none) continue;
+    value = conversions[i] == Conversion::list
+                ? as_list(in, value)
+                : in.call_word(conversions[i] == Conversion::pairs ? "pairs" : "_oneByOne", {value}, value->span,
+                               "collections");
+    converted[i].node = nullptr;
+  }
+  Callable library = callable;
+  for (auto& level : library.levels)
+    std::erase_if(level, [](const FnDef* def) { return !def->context.module->is_library; });
+  std::erase_if(library.levels, [](const auto& level) { return level.empty(); });
+  return in.call_overloads(library, converted, node, name_span);
+}
+
+void allow_string_in_any(Inference& in, const Callable& callable, std::vector<Arg>& args) {
+  if (args.empty() || in.vars.resolve(args[0].value->type)->kind != TypeKind::any || in.context.module->is_library ||
+      callable.name == "join" || callable.name == "indexOf")
+    return;
+  std::vector<Arg> with_string = args;
+  with_string[0].value = in.make(Op::none, basic(TypeKind::string), args[0].span);
+  bool takes_characters = false;
+  for (const auto& level : callable.levels)
+    for (const FnDef* def : level) {
+      if (!def->context.module->is_library || in.match(*def, with_string, nullptr, true)) return;
+      const std::vector<Conversion> found = conversions_for(in, *def, with_string);
+      takes_characters |= !found.empty() && found[0] == Conversion::list;
+    }
+  if (takes_characters) args[0].value = in.call_word("_walked", {args[0].value}, args[0].value->span, "any");
+}
+
+}  // namespace m31::types
