@@ -123,8 +123,6 @@ bool Rounds::try_harder(const Inference& round, Effort limit) {
     if (round.open_literals_.empty() && round.unknown_.empty() && instance_.literal_hints.empty() &&
         !round.has_empty_result_)
       return false;
-    const auto is_too_large = [&](const auto& literal) { return checker_.vars.is_too_large(literal.second); };
-    if (std::ranges::any_of(round.open_literals_, is_too_large)) return false;
     leave_plain_rounds();
     instance_.literal_hints.clear();  // An overload that was chosen too early may have determined them.
     instance_.effort = Effort::patient;
