@@ -157,7 +157,6 @@ class Parser {
   bool tuple_commas() const { return bracket_depth_ == 0; }
   bool target_list_ahead() const;
   const Node* target_list_in_brackets(std::string_view doc);
-  bool is_place(const Node& node) const;
   void bad_target(const Node& node);
   const Node* as_statement(const Node* node);
   void after_statement();                 // something follows that does not belong there

@@ -38,13 +38,13 @@ void Parser::parameters(Items& out) {
   close_bracket("`,` or `)`");
 }
 
-// ["var"] name [":" type] ["=" expr]  or  a tuple pattern
+// ["var"] name [":" type] ["=" expr]  or  a pattern that takes the argument apart
 const Node* Parser::parameter() {
   std::uint32_t first = at_;
-  if (see(Tok::open_paren)) {
+  if (see(Tok::open_paren) || see(Tok::open_square) || see(Tok::open_brace)) {
     const Node* taken = pattern(true);
-    if (!taken->is(Kind::pat_tuple)) {
-      error(from(first), "a parameter must be a name or a tuple of names", "use `match` on the value in the function's body");
+    if (!taken->is(Kind::pat_tuple) && !taken->is(Kind::pat_list) && !taken->is(Kind::pat_record)) {
+      error(from(first), "a parameter must be a name, or a tuple, list or record of names", "use `match` on the value in the function's body");
       return none();
     }
     return make(Kind::param, from(first), {}, {none(), none(), taken});

@@ -2,6 +2,7 @@
 #include <algorithm>
 
 #include "kernel/syntax/parser_core.h"
+#include "kernel/syntax/targets.h"
 
 namespace m31::syntax {
 
@@ -52,11 +53,11 @@ const Node* Parser::statement_of_expression(std::uint32_t first, std::string_vie
   std::string_view op = token().text;
   bool several = left->is(Kind::tuple);
   for (const Node* target : several ? left->kids : std::span<const Node* const>(&left, 1))
-    if (!is_place(*target)) {
+    if (!is_target(*target)) {
       bad_target(*target);
       return none();
     }
-  if (several && (!plain || left->kids.empty())) {
+  if (takes_apart(*left) && (!plain || left->kids.empty())) {
     error_here("only `=` can assign to several variables at once", "write a separate assignment for each variable");
     return none();
   }
@@ -94,21 +95,11 @@ const Node* Parser::rhs() {
   return make(Kind::tuple, from(first), {}, items);
 }
 
-bool Parser::is_place(const Node& node) const {
-  const Node* at = &node;
-  while (at->is(Kind::member) || at->is(Kind::index)) at = at->kids[0];
-  return at->is(Kind::name);
-}
-
 void Parser::bad_target(const Node& node) {
   std::string advice = "assign to a variable, optionally followed by fields and indices";
   if (node.is(Kind::binary) || node.is(Kind::compare_chain)) advice = "`==` compares; " + advice;
   if (node.is(Kind::slice)) advice = "a slice cannot be assigned to";
-  if (node.is(Kind::list) && node.size() > 1 && std::ranges::all_of(node.kids, [&](const Node* each) { return is_place(*each); })) {
-    const std::string names = source_text({node[0].span.begin, node.kids.back()->span.end});
-    error(node.span, "cannot assign to this expression", "write `" + names + " = ..`", {{node.span, names}});
-    return;
-  }
+  if (std::ranges::count(node.kids, Kind::spread, &Node::kind)) advice = "take the rest with a slice, as in `first, rest = xs[0], xs[1..]`, or use `match`";
   error(node.span, "cannot assign to this expression", advice);
 }
 
@@ -130,6 +121,8 @@ bool Parser::target_list_ahead() const {
       case Tok::dot:
         ++i;
         break;
+      case Tok::open_paren:
+      case Tok::open_brace:
       case Tok::open_square:
         i = group_end(i);
         break;
@@ -149,7 +142,7 @@ const Node* Parser::target_list_in_brackets(std::string_view) {
   for (;;) {
     const Node* target = postfix();
     if (panic_) return none();
-    if (!is_place(*target)) {
+    if (!is_target(*target)) {
       bad_target(*target);
       return none();
     }

@@ -92,9 +92,6 @@ Expr* Inference::habit_of_others(std::string_view name, const std::vector<Arg>& 
     return error_rewrite(name_span, "`pop` only removes the last element of a list", name_span,
                          is_map ? "remove" : "removeAt");
   }
-  if (name == "enumerate" && !args.empty() && type_of(0)->kind == TypeKind::string)
-    return error_rewrite(name_span, "`enumerate` does not accept a String", args[0].span,
-                         "chars(" + reporter.source_text(args[0].span) + ")");
   const bool plain = node.is(Kind::call) &&
                      std::all_of(args.begin(), args.end(), [](const Arg& arg) { return arg.node && arg.name.empty(); });
   if (!plain) return nullptr;

@@ -109,14 +109,15 @@ std::vector<Capture> Inference::captures_of(const Node& body, const std::vector<
   names_in(body, names);
   for (std::string_view name : bound) names.erase(name);
   std::vector<Capture> captures;
+  std::vector<std::string>& untyped = checker.untyped_captures[&body] = {};
   auto take = [&](const std::string& name) {
     for (const Capture& each : captures)
       if (each.name == name) return;
     Var* var = lookup(name);
     if (!var || var->is_global || !is_assigned(*var)) return;
     const Type* type = fact_of(key_of(*var), vars.resolve(var->type));
-    if (type->kind == TypeKind::never) return;
-    captures.push_back({name, type});
+    if (type->kind == TypeKind::never) untyped.push_back(name);
+    else captures.push_back({name, type});
   };
   std::vector<std::string> sorted;
   for (std::string_view name : names) sorted.emplace_back(name);
@@ -148,7 +149,9 @@ Expr* Inference::infer_lambda(const Node& node, const Node* made_for) {
     // A captured list whose elements are not known yet cannot be part of what the lambda is.
     if (!vars.is_open(capture.type)) continue;
     unknown_.push_back({node.span, "cannot infer the element type of `" + capture.name + "`, which this function captures",
-                        "declare its type: `" + capture.name + ": List[Int] = []`"});
+                        advice_for_empty(vars.resolve(capture.type))});
+    if (instance.effort != Effort::plain) continue;
+    checker.untyped_captures[&node].push_back(capture.name);
     capture.type = basic(TypeKind::never);
   }
   std::erase_if(made.captures, [](const Capture& capture) { return capture.type->kind == TypeKind::never; });

@@ -5,6 +5,7 @@
 #include "kernel/base/ensure.h"
 #include "kernel/checker/infer/inference.h"
 #include "kernel/checker/infer/pattern_checker.h"
+#include "kernel/checker/infer/widening.h"
 #include "kernel/checker/infer/written_rows.h"
 
 namespace m31::types {
@@ -123,6 +124,7 @@ Expr* Inference::read_var(Var& var, Span span) {
 Expr* Inference::read_global(const std::string& symbol, const Global& global, Span span) {
   const Type* type = known(global.type, span);
   if (type->kind == TypeKind::never) return poison(span);
+  checker.open_global_read |= !is_cell_ && vars.is_open(type);
   Expr* expr = make(Op::global, type, span);
   expr->text = checker.arena.copy(std::string_view(symbol));
   instance.globals[symbol] = type;
@@ -156,6 +158,9 @@ void Inference::begin_params(const std::vector<ParamDef>& params, const std::vec
   }
   core_fn.parameter_count = static_cast<std::uint32_t>(instance.params.size());
   core_fn.capture_count = 0;
+  const auto untyped = checker.untyped_captures.find(instance.lambda ? instance.lambda->node : instance.def->body);
+  if (untyped != checker.untyped_captures.end())
+    for (const std::string& name : untyped->second) declare(name, basic(TypeKind::never), {}, Var::Origin::pattern);
   for (auto& [var, pattern] : patterns) {
     std::uint32_t local = var->local;
     const Type* type = var->type;
@@ -376,7 +381,7 @@ std::vector<Expr*> Inference::empty_globals(const Node& root) {
   std::vector<Expr*> parts;
   for (auto& [name, global] : checker.globals) {
     const Type* type = global.type ? vars.resolve(global.type) : nullptr;
-    if (!type || (type->kind != TypeKind::list && type->kind != TypeKind::map && !is_set(type)) || vars.resolve(type->args[0])->kind != TypeKind::never) continue;
+    if (!type || (type->kind != TypeKind::list && type->kind != TypeKind::map && !is_set(type)) || vars.resolve(type->args.back())->kind != TypeKind::never) continue;
     if (!mentioned.count(name) || assigned.count(name)) continue;
     const Node*& node = checker.empty_globals[name];
     if (!node) node = checker.arena.make<Node>();
@@ -429,6 +434,7 @@ void Inference::run_cell(const Node& root) {
   checker.last_result = nullptr;
   core_fn.parameter_count = core_fn.capture_count = 0;
   std::vector<Expr*> parts = empty_globals(root);
+  for (Expr* each : widen_earlier_globals(*this, root.span)) parts.push_back(each);
   parts.push_back(infer_block(root, nullptr, true));
   Expr* body = block_of(parts, parts.back()->span);
   for (const Node* statement : root.kids)
