@@ -1,9 +1,24 @@
 // Brackets, blocks and the lines in them; and what never runs.
 #include <utility>
 
+#include "kernel/syntax/foreign_forms.h"
 #include "kernel/syntax/parser_core.h"
 
 namespace m31::syntax {
+
+namespace {
+
+// Python allows `else` after more statements than `if`. Returns an empty string if `before` is none of them.
+std::string_view instead_of_else(const Node& before) {
+  const Kind kind = before.is(Kind::expr_stmt) ? before[0].kind : before.kind;
+  if (kind == Kind::for_ || kind == Kind::while_)
+    return "a loop has no `else`: set `found = False` before it and `found = True` before `break`, then write `if not found:`";
+  if (kind == Kind::try_) return "`try` has no `else`: move these statements to the end of the `try` block";
+  if (kind == Kind::arm) return "write the default arm as `_ => ..`";
+  return kind == Kind::select_arm ? "write the default arm as `after 0s => ..`" : "";
+}
+
+}  // namespace
 
 std::uint32_t Parser::block_column() const { return stack_.back().column; }
 
@@ -76,6 +91,7 @@ void Parser::block_lines(Items& out, Line line) {
   for (;;) {
     if (token().kind == Tok::end_of_text) return;
     std::uint32_t begun = at_;
+    const std::size_t reported = diagnostics.size();
     begin_statement();
     if (token().tab_indent) tab_in_indentation(token());
     do {
@@ -96,9 +112,10 @@ void Parser::block_lines(Items& out, Line line) {
             error(span, "expected a pattern, found `else`", "write the default arm as `_ => ..`", {{span, "_"}});
             return;
           }
+          const std::string_view instead = next.kind == Tok::word_else_ ? instead_of_else(*out.back()) : "";
           error({next.begin, next.end}, std::string("no ") + (of_try ? "`try`" : "`if`") + " begins in the column of this " +
                                             std::string(spelling_of(next.kind)),
-                "align it with the statement that it continues");
+                std::string(instead.empty() ? "align it with the statement that it continues" : instead));
         } else if (tab_said_) {
           panic_ = true;
         } else {
@@ -109,6 +126,7 @@ void Parser::block_lines(Items& out, Line line) {
         after_statement();
       }
     }
+    if (diagnostics.size() > reported && !fatal_ && token().kind != Tok::bad) recognise_foreign_form(lexed_, begun, diagnostics);
     recover(depth);
     Tok kind = look();
     if (kind == Tok::block_end || kind == Tok::end_of_text) return;
