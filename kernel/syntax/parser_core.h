@@ -18,6 +18,7 @@
 #include <utility>
 #include <vector>
 
+#include "kernel/syntax/foreign_formats.h"
 #include "kernel/syntax/lexer.h"
 #include "kernel/syntax/parser.h"
 
@@ -34,7 +35,6 @@ inline bool continues_a_block(Tok kind) {
   return kind == Tok::word_else_ || kind == Tok::word_elif_ || kind == Tok::word_catch_ || kind == Tok::word_finally_;
 }
 
-std::string interpolation_for(std::string_view hole);   // of a format of Python or Rust: "x:.2f" -> "\(fixed(x, 2))"
 bool is_capitalised(std::string_view name);   // such a one never binds
 
 class Parser {
