@@ -2,6 +2,7 @@
 #include <algorithm>
 
 #include "kernel/checker/infer/inference.h"
+#include "kernel/checker/infer/lost_changes.h"
 
 namespace m31::types {
 
@@ -39,9 +40,19 @@ void Inference::check_captured_writes() {
   }
 }
 
-// `count = count + 1` in a function makes a local.
+// `count = count + 1` in a function makes a local, and `row = rows[0]` makes a copy.
 void Inference::check_shadowing_writes() {
-  if (!reporter.is_users_text() || is_cell_ || !context.module->name.empty()) return;
+  if (!reporter.is_users_text()) return;
+  const Node* code = instance.def ? instance.def->node : instance.lambda ? instance.lambda->node : context.root;
+  if (code) warn_of_decrements(reporter, *code);
+  // At a prompt, a later cell may still read a top-level variable.
+  if (code && reporter.error_count() == 0 && !(is_cell_ && checker.environment.at_prompt)) {
+    std::vector<std::uint32_t> written;
+    written.reserve(writes_.size());
+    for (const Write& write : writes_) written.push_back(write.span.begin);
+    warn_of_changed_copies(reporter, *code, std::move(written));
+  }
+  if (is_cell_ || !context.module->name.empty()) return;
   for (const Write& write : writes_) {
     const Var& var = *write.var;
     const bool is_first_alone = write.span.begin == var.declared.begin && write.span.end > var.declared.end;
