@@ -2,6 +2,8 @@
 
 #include <algorithm>
 
+#include "kernel/checker/infer/pattern_advice.h"
+
 namespace m31::types {
 
 using syntax::Kind;
@@ -327,7 +329,7 @@ void PatternChecker::bind_none_of(const Node& pattern) {
 
 Expr* PatternChecker::mismatch(const Site& site, const std::string& what, const std::string& advice) {
   in_.reporter.error(site.pattern.span, what + " never matches a value of type " + in_.show(site.type),
-                     advice.empty() ? "delete the arm" : advice);
+                     advice.empty() ? advice_for_pattern(in_, site.pattern, site.type) : advice);
   bind_none_of(site.pattern);
   return in_.bool_const(false, site.pattern.span);
 }
