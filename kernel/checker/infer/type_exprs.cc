@@ -1,4 +1,5 @@
 // Types as they are written: in type positions, and as expressions.
+#include "kernel/checker/infer/heap_constructor.h"
 #include "kernel/checker/infer/inference.h"
 
 namespace m31::types {
@@ -59,6 +60,7 @@ TypeDef* Inference::find_type(std::string_view name, const Context& where) {
   });
   if (open) return note(open);
   for (std::string_view module : Library::open_type_names) {
+    if (module == "heap_words" && !means_library_heap(*this, name, where)) continue;
     const Module& library = *checker.library.find(module);
     if (auto there = library.types.find(name); there != library.types.end()) return note(there->second);
   }
@@ -74,6 +76,7 @@ bool Inference::find_constructor(std::string_view name, const Context& where, Co
   }
   if (name.empty() || name[0] < 'A' || name[0] > 'Z') return false;
   for (std::string_view each : Library::open_type_names) {
+    if (each == "heap_words" && !means_library_heap(*this, name, where)) continue;
     Module* library = checker.library.find(each);
     auto there = library->constructors.find(name);
     if (there == library->constructors.end()) continue;
@@ -185,7 +188,7 @@ const Type* Inference::resolve_type(const Node& node, const Context& where, cons
     case Kind::type_name: {
       std::vector<const Type*> args;
       for (const Node* each : node.kids) args.push_back(resolve_type(*each, where, type_args, report));
-      const bool is_of_set = where.module && where.module->name == "set_words";       // one that stays empty
+      const bool is_of_set = where.module && (where.module->name == "set_words" || where.module->name == "heap_words");       // one that stays empty
       for (const Type* arg : args)
         if (arg->kind == TypeKind::never && !is_of_set && node.text != "List" && node.text != "Sender" && node.text != "Receiver") return arg;
       return named_type(node.text, std::move(args), where, type_args, node.span, report);
