@@ -242,6 +242,7 @@ void Lexer::operators() {
       break;
   }
   char first = text_[at_];
+  if (first == '/' && foreign_regex()) return;
   for (const Spelling& spelling : spellings)
     if (spelling.text[0] == first && operator_is(spelling.text, spelling.kind)) return;
   constexpr std::size_t told_max = 100;

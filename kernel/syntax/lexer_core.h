@@ -53,6 +53,8 @@ class Lexer {
   // lexer_foreign.cc: true when one was met, and said
   bool foreign_template();
   bool foreign_dollar();
+  // lexer_regex.cc: likewise
+  bool foreign_regex();
   // lexer_number.cc
   void number();
   void based_number(unsigned base);

@@ -58,18 +58,6 @@ bool begins_operand(Tok kind) {
 
 }  // namespace
 
-std::string interpolation_for(std::string_view hole) {
-  const std::size_t colon = hole.rfind(':');
-  if (colon == hole.npos || hole.find_first_not_of("0123456789.<>?dfs", colon + 1) != hole.npos) return "\\(" + std::string(hole) + ")";
-  std::string value(hole.substr(0, colon));
-  const std::string_view form = hole.substr(colon + 1);
-  const auto number_at = [&](std::size_t at) { return std::string(form.substr(at, form.find_first_not_of("0123456789", at) - at)); };
-  if (const std::size_t dot = form.find('.'); dot != form.npos) value = "fixed(" + value + ", " + number_at(dot + 1) + ")";
-  if (const std::string width = number_at(form.starts_with('<') || form.starts_with('>')); !width.empty())
-    value = (form[0] == '<' ? "padRight(display(" : "padLeft(display(") + value + "), " + (width[0] == '0' ? width.substr(1) + ", \"0\")" : width + ")");
-  return "\\(" + value + ")";
-}
-
 // The operator that the token at hand is a part of, or stands behind.
 bool Parser::foreign_operator() {
   constexpr std::pair<std::string_view, std::string_view> operators[] = {
@@ -217,13 +205,7 @@ bool Parser::foreign_format() {
   const Token& prefix = previous();
   if (at_ == 0 || prefix.kind != Tok::name || (prefix.text != "f" && prefix.text != "F") || prefix.end != token().begin) return false;
   if (token().kind != Tok::string && token().kind != Tok::string_open) return false;
-  const std::string text = source_text({token().begin, token().end});
-  std::string right = text;
-  for (std::size_t close = text.rfind('}'); close != text.npos && text.rfind('{', close) != text.npos;) {
-    const std::size_t open = text.rfind('{', close);
-    right.replace(open, close + 1 - open, interpolation_for(std::string_view(text).substr(open + 1, close - open - 1)));
-    close = text.rfind('}', open);
-  }
+  const std::string right = without_format_fields(source_text({token().begin, token().end}));
   error({prefix.begin, prefix.end}, "strings do not take an `f` prefix", "an ordinary string can contain expressions: write `" + right + "`", {{{prefix.begin, token().end}, right}});
   return true;
 }

@@ -5,6 +5,7 @@
 
 #include "kernel/base/utf8.h"
 #include "kernel/checker/library.h"
+#include "runtime/inspect/error_advice.h"
 
 namespace m31::runtime {
 
@@ -31,13 +32,6 @@ void add_calls(std::span<const vm::FrameInfo> trace, std::string& to) {
     i = same;
     if (told + 1 == frames_shown && i < trace.size()) to += "  ... called by " + std::to_string(trace.size() - i) + " more\n";
   }
-}
-
-// Advice is no part of an error's message, which programs print and compare.
-std::string advice_on(std::string_view headline) {
-  if (headline.starts_with("NotFound: no space has the attributes"))
-    return "`fs.status()` lists the spaces; to create one, write for example `fs.addSpace({key: \"task\", value: {due: Int}})`";
-  return {};
 }
 
 }  // namespace
@@ -75,7 +69,7 @@ ErrorReport report_error(const std::string& headline, const std::vector<vm::Fram
     place.source = frame.function->source;
     place.span = {frame.offset, frame.offset + 1};
     place.message = words::escape_controls(headline);
-    place.advice = advice_on(headline);
+    place.advice = advice_on(headline, place.source->text(), frame.offset);
     report.text = syntax::render(place, {});
     report.places.push_back(std::move(place));
     break;

@@ -1,6 +1,7 @@
 // Calls of values: closures, lambdas and other templates, types, constructors; print.
 #include <algorithm>
 
+#include "kernel/checker/infer/heap_constructor.h"
 #include "kernel/checker/infer/inference.h"
 #include "kernel/checker/infer/rounds.h"
 
@@ -220,6 +221,7 @@ Expr* Inference::apply_template(Expr* callee, const Template& called, std::vecto
 
 Expr* Inference::apply_constructor(TypeDef& def, std::uint32_t index, Module& module, std::vector<Arg> args, const Node& node, Span span) {
   if (module.name == "set_words") return make_set(std::move(args), node, span);
+  if (module.name == "heap_words") return make_heap(*this, def, std::move(args), node, span);
   const Node& decl = *def.node;
   if (!def.decl) return error(span, "`" + def.shown + "` is a type alias and has no constructor");
   std::vector<const Type*> type_args;

@@ -4,6 +4,7 @@
 #include "kernel/checker/infer/destructure.h"
 #include "kernel/checker/infer/inference.h"
 #include "kernel/checker/infer/iterables.h"
+#include "kernel/checker/infer/pattern_advice.h"
 #include "kernel/checker/infer/widening.h"
 #include "kernel/syntax/targets.h"
 
@@ -301,9 +302,7 @@ Expr* Inference::infer_multi_assign(const Node& node) {
     type = vars.resolve(value->type);
   }
   if (type->kind != TypeKind::never && type->kind != TypeKind::tuple) {
-    const bool may_be_none = type->kind == TypeKind::union_ && is_subset(basic(TypeKind::none), type);
-    error(value_node.span, "expected a tuple of " + std::to_string(count) + ", found " + show(type),
-          may_be_none ? "the value may be None; supply a default with `??`, or use `match`" : "assign it to a single variable: `x = ..`");
+    error(value_node.span, "expected a tuple of " + std::to_string(count) + ", found " + show(type), advice_for_targets(*this, node, type));
     type = basic(TypeKind::never);
   } else if (type->kind == TypeKind::tuple && type->args.size() != count) {
     error(node.span, std::to_string(count) + " names cannot unpack a tuple of " + std::to_string(type->args.size()) + ": " + show(type), "write one name for each element, and `_` for those that you do not need");
