@@ -246,7 +246,7 @@ void Lexer::operators() {
   for (const Spelling& spelling : spellings)
     if (spelling.text[0] == first && operator_is(spelling.text, spelling.kind)) return;
   constexpr std::size_t told_max = 100;
-  if (stray_reported_ || out_.diagnostics.size() >= told_max || (!foreign_template() && !foreign_dollar())) stray();
+  if (stray_reported_ || out_.diagnostics.size() >= told_max || (!foreign_template() && !foreign_dollar() && !foreign_backslash())) stray();
 }
 
 // A byte that begins nothing. One message for the whole text: a file that is no program has many.

@@ -53,6 +53,7 @@ class Lexer {
   // lexer_foreign.cc: true when one was met, and said
   bool foreign_template();
   bool foreign_dollar();
+  bool foreign_backslash();
   // lexer_regex.cc: likewise
   bool foreign_regex();
   // lexer_number.cc

@@ -53,4 +53,27 @@ bool Lexer::foreign_dollar() {
   return true;
 }
 
+// Haskell's `\x y -> ..` and R's `\(x, y) ..`
+bool Lexer::foreign_backslash() {
+  if (peek() != '\\') return false;
+  const std::uint32_t begin = at_;
+  const bool has_parentheses = peek(1) == '(';
+  std::uint32_t end = begin + 1 + has_parentheses;
+  std::string names;
+  for (; end < size_ && (is_name_char(text_[end]) || text_[end] == ' ' || text_[end] == ','); ++end)
+    if (is_name_char(text_[end])) (names += !names.empty() && !is_name_char(text_[end - 1]) ? ", " : "") += text_[end];
+  if (names.empty() || (has_parentheses && text_.substr(end++, 1) != ")")) return false;
+  const std::size_t arrow = std::min(text_.find_first_not_of(' ', end), text_.size());
+  if (text_.substr(arrow, 2) == "->" || text_.substr(arrow, 2) == "=>")
+    end = static_cast<std::uint32_t>(arrow) + 2;
+  else if (!has_parentheses)
+    return false;
+  const std::string right = (names.contains(',') ? "(" + names + ")" : names) + " =>";
+  at_ = end;
+  error(begin, end, "a backslash does not start a function", "an anonymous function is written `" + right + " ..`",
+        {{{begin, end}, right}});
+  push(Tok::bad, begin);
+  return true;
+}
+
 }  // namespace m31::syntax

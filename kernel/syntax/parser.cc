@@ -5,6 +5,7 @@
 #include "kernel/base/cancel.h"
 #include "kernel/syntax/look_alike.h"
 #include "kernel/syntax/parser_core.h"
+#include "kernel/syntax/shell_lines.h"
 
 namespace m31::syntax {
 
@@ -127,7 +128,7 @@ Diagnostic* Parser::unexpected(std::string_view wanted) {
   if (!right.empty())
     return error(span, std::move(message), "write `" + right + "`", {{span, right}});
   std::string advice;
-  if (kind == Tok::foreign_bits) advice = "use the functions `bitAnd`, `bitOr`, `bitXor`, `bitNot`, `shl` and `shr` instead";
+  if (kind == Tok::foreign_bits) advice = "use the functions `bitAnd`, `bitOr`, `bitXor`, `bitNot`, `shl` and `shr` instead; for sets, use `intersect` and `union`";
   if (kind == Tok::word_for_ && wanted.ends_with("`)`")) advice = "write a list comprehension in square brackets: `[x for x in xs]`";
   if (kind == Tok::foreign_step) advice = "write `x += 1` to increment, or use `+` to concatenate strings and lists";
   if (kind == Tok::semicolon && wanted.starts_with("`,`")) return error(span, std::move(message), "write `,`", {{span, ","}});
@@ -285,6 +286,7 @@ Parsed parse(SourcePtr source) {
     merge(lexed.diagnostics, std::move(parser.diagnostics), lexed.trusted_end);
   }
   result.diagnostics = std::move(lexed.diagnostics);
+  report_shell_lines(source, result.diagnostics, false);
   if (!result.diagnostics.empty()) return result;
   result.tree = std::move(tree);
   result.diagnostics = names_that_look_alike(source, lexed.tokens);

@@ -36,6 +36,8 @@ constexpr Foreign foreign_words[] = {
     {"throw", "write `raise`"},
     {"await", "a call waits for its result: delete `await`"},
     {"async", "to run a function concurrently, write `spawn f(args)`"},
+    {"go", "write `spawn`"},
+    {"defer", "put the following statements in `try: ..`, and this call in `finally: ..`"},
     {"yield", "to produce values one at a time, send them from a fibril: `PARENT.send(x)`"},
     {"from", "write `import name`"},
     {"use", "write `import name`"},
@@ -78,6 +80,8 @@ bool Parser::foreign_operator() {
 bool Parser::foreign_call() {
   const Token& name = previous();
   if (!stack_.back().bracket || name.kind != Tok::name || !begins_operand(look()) || is_word(look()) || token().line_first) return false;
+  if (name.text == "new" || name.text == "await")
+    return error({name.begin, name.end}, "`" + std::string(name.text) + "` is not a keyword", "delete `" + std::string(name.text) + "`", {{{name.begin, token().begin}, ""}});
   std::uint32_t end = at_;
   while (end < tokens_[stack_.back().token].match && tokens_[end].kind != Tok::comma) end = group_end(end);
   const std::string right = std::string(name.text) + "(" + tokens_text(at_, end) + ")";
@@ -244,7 +248,9 @@ bool Parser::foreign_here(std::string_view wanted) {
       tokens_[stack_.back().token].kind == Tok::open_square)
     return write(span, "...");
   if ((kind == Tok::star || kind == Tok::power) && wanted.starts_with("an expression")) {
-    error(span, message, "use `...` to spread a list or record, or to match the rest in a pattern: `[first, ...rest]`");
+    const bool is_argument = stack_.back().bracket && tokens_[stack_.back().token].kind == Tok::open_paren;
+    error(span, message, is_argument ? "arguments cannot be spread: pass each one separately, or pass the list itself; to print its elements, write `print(xs | map(display) | join(\" \"))`"
+                                     : "use `...` to spread a list or record, or to match the rest in a pattern: `[first, ...rest]`");
     return true;
   }
   if (kind == Tok::open_brace && before.kind == Tok::name && adjacent && token().match < tokens_.size()) {

@@ -41,7 +41,7 @@ constexpr Wrong gallery[] = {
     {"a === b", "  ^^^", "`===` is not an operator", "write `==`", "a == b"},
     {"a <> b", "  ^^", "expected the end of the statement, found `<>`", "write `!=`", "a != b"},
     {"a & b", "  ^", "expected the end of the statement, found a bitwise operator, which M31 does not have",
-     "use the functions `bitAnd`, `bitOr`, `bitXor`, `bitNot`, `shl` and `shr` instead", ""},
+     "use the functions `bitAnd`, `bitOr`, `bitXor`, `bitNot`, `shl` and `shr` instead; for sets, use `intersect` and `union`", ""},
     {"x++", " ^^", "`++` is not an operator", "write `+= 1` to increment, or use `+` to concatenate strings and lists", "x += 1"},
     {"x := 3", "  ^^", "`:=` is not an assignment operator", "write `=`", "x = 3"},
     {"let x = 3", "^^^", "`let` is not a keyword", "an assignment is enough to create a variable: delete `let`", "x = 3"},
