@@ -147,7 +147,9 @@ Datum read_value(const Type* type, Slot value, unsigned level, Reading& reading)
     }
     case TypeKind::fn: {
       const auto* code = static_cast<const code::FnCode*>(as<Closure>(value)->code);
-      return reading.noted(handle_datum("<fn " + code->instance->name + ">"), value);
+      std::string_view name = code->instance->name;     // "f.<closure>", or ".<closure>" for a lambda
+      name = name.substr(0, name.rfind(".<closure>"));
+      return reading.noted(handle_datum(name.empty() ? "<fn>" : "<fn " + std::string(name) + ">"), value);
     }
     case TypeKind::sender:
     case TypeKind::receiver:

@@ -22,7 +22,9 @@ void add_frame(const vm::FrameInfo& frame, std::string& to) {
 }
 
 // A call of the same from the same line is told once, with a count.
-void add_calls(std::span<const vm::FrameInfo> trace, std::string& to) {
+void add_calls(std::span<const vm::FrameInfo> all, std::string& to) {
+  std::vector<vm::FrameInfo> trace(all.begin(), all.end());
+  std::erase_if(trace, [](const vm::FrameInfo& frame) { return frame.function && is_internal(*frame.function); });
   std::size_t told = 0;
   for (std::size_t i = 0; i < trace.size() && told < frames_shown; ++told) {
     std::size_t same = i + 1;
@@ -59,6 +61,18 @@ bool is_users(const core::FnInstance& function) {
   constexpr std::string_view folder = "m31/", ending = ".m31";
   if (!name.starts_with(folder) || !name.ends_with(ending)) return true;
   return !types::Library::is_standard(name.substr(folder.size(), name.size() - folder.size() - ending.size()));
+}
+
+bool is_internal(const core::FnInstance& function) {
+  const std::string& name = function.name;
+  if (name.ends_with("<closure>") || name.ends_with("<spawn>") || name.ends_with(" in an Any>")) return true;
+  return !is_users(function) && (name.starts_with('_') || name.contains("._"));
+}
+
+std::string fibril_name_for(const core::FnInstance& function) {
+  if (!is_internal(function)) return function.name;
+  const bool wraps_public_function = function.name.ends_with(".<spawn>") && (is_users(function) || !function.name.starts_with('_'));
+  return wraps_public_function ? function.name.substr(0, function.name.rfind('.')) : "<library>";
 }
 
 ErrorReport report_error(const std::string& headline, const std::vector<vm::FrameInfo>& trace) {

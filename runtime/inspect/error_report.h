@@ -21,5 +21,9 @@ ErrorReport report_error(const std::string& headline, const std::vector<vm::Fram
 
 // Has it a source of the user's own? The library's is not the user's to mend.
 bool is_users(const core::FnInstance& function);
+// Returns whether traces leave the function out, because the checker generated it or it is private to the library.
+bool is_internal(const core::FnInstance& function);
+// Returns the name of a fibril that started in this function.
+std::string fibril_name_for(const core::FnInstance& function);
 
 }  // namespace m31::runtime

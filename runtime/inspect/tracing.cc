@@ -8,6 +8,7 @@
 #include "kernel/vm/look.h"
 #include "runtime/fibrils/fibril_host.h"
 #include "runtime/fibrils/fibril_record.h"
+#include "runtime/inspect/error_report.h"
 #include "runtime/inspect/timeline.h"
 #include "runtime/scheduler/processor.h"
 
@@ -118,7 +119,7 @@ void Profile::add(const std::vector<vm::FrameInfo>& frames, std::uint64_t ns) {
   std::lock_guard lock(mutex_);
   std::vector<const core::FnInstance*> seen;     // each counts once, however often it called itself
   for (const vm::FrameInfo& frame : frames) {
-    if (!frame.function || std::find(seen.begin(), seen.end(), frame.function) != seen.end()) continue;
+    if (!frame.function || is_internal(*frame.function) || std::find(seen.begin(), seen.end(), frame.function) != seen.end()) continue;
     Row& row = functions_[frame.function];
     if (seen.empty()) row.own_ns += ns;
     row.total_ns += ns;
@@ -160,10 +161,10 @@ void hand_down_tracing(FibrilRecord& parent, FibrilRecord& child) {
   const FibrilExtra& of = *parent.extra_;
   if (of.profile) child.extra().profile = of.profile;
   for (const Followed& each : of.followed)
-    child.extra().followed.push_back({each.timeline, each.timeline->add_lane(child.instance->name, false, monotonic_ns())});
+    child.extra().followed.push_back({each.timeline, each.timeline->add_lane(fibril_name_for(*child.instance), false, monotonic_ns())});
   if (!of.trace) return;
   child.extra().trace = std::make_shared<TraceBranch>(false);
-  of.trace->spawned(vm::stack_depth(*parent.vm), "spawned " + child.instance->name, child.extra().trace);
+  of.trace->spawned(vm::stack_depth(*parent.vm), "spawned " + fibril_name_for(*child.instance), child.extra().trace);
 }
 
 HostStatus FibrilHost::trace(HostCall& call, std::string_view name) {
@@ -202,7 +203,7 @@ HostStatus FibrilHost::trace(HostCall& call, std::string_view name) {
   } else if (name == "trace.follow") {
     const std::uint64_t now_ns = monotonic_ns();
     auto timeline = std::make_shared<Timeline>(now_ns);
-    const std::size_t lane = timeline->add_lane(fibril.is_root ? "main" : fibril.instance->name, true, now_ns);
+    const std::size_t lane = timeline->add_lane(fibril.is_root ? "main" : fibril_name_for(*fibril.instance), true, now_ns);
     fibril.extra().followed.push_back({std::move(timeline), lane, true});
   } else if (name == "trace.followed") {
     std::vector<Datum> rows;
