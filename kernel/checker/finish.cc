@@ -2,6 +2,7 @@
 #include <algorithm>
 
 #include "kernel/checker/checker.h"
+#include "kernel/checker/library_errors.h"
 
 namespace m31::types {
 
@@ -38,9 +39,11 @@ void Checker::finish(Instance& cell) {
       for (Instance* each : all[i]->uses)
         if (inner.insert(each).second) all.push_back(each);
     std::vector<std::string> identities;
-    for (std::size_t i = 1; i < all.size(); ++i) identities.push_back(all[i]->context.identity);
+    // Code is cached by identity and refers to its source, so the same text in another cell needs another identity.
+    const auto placed = [](const Instance& each) { return each.context.identity + (each.core->source ? each.core->source->name() : ""); };
+    for (std::size_t i = 1; i < all.size(); ++i) identities.push_back(placed(*all[i]));
     std::sort(identities.begin(), identities.end());
-    std::string whole = instance->context.identity + instance->named_calls;
+    std::string whole = placed(*instance) + instance->named_calls;
     for (const std::string& each : identities) whole += ";" + each;
     for (const auto& [symbol, type] : instance->globals) whole += "$" + symbol + ":" + encode_type(vars.runtime(type));
     core.identity = core.name + "-" + syntax::hash_bytes(whole).hex();
@@ -111,31 +114,23 @@ std::vector<syntax::Diagnostic> Checker::diagnostics() const {
   }
   std::vector<syntax::Diagnostic> all;
   std::set<std::tuple<const syntax::Source*, std::uint32_t, std::uint32_t, std::string>> known;
+  const auto add = [&](syntax::Diagnostic diagnostic) {
+    if (known.insert({diagnostic.source.get(), diagnostic.span.begin, diagnostic.span.end, diagnostic.message}).second) all.push_back(std::move(diagnostic));
+  };
+  for (syntax::Diagnostic& diagnostic : library_diagnostics(reached, vars)) add(std::move(diagnostic));
   for (const Instance* instance : reached)
     for (syntax::Diagnostic diagnostic : instance->diagnostics) {
-      const Instance* user = instance;
-      bool in_library = instance->context.module && instance->context.module->is_library;
-      if (in_library) {
-        std::string name = instance->shown;
-        syntax::Note note{diagnostic.source, diagnostic.span, "inside " + name};
-        while (user && user->context.module->is_library) {
-          diagnostic.source = user->used_in;
-          diagnostic.span = user->used_at;
-          user = user->user;
-        }
-        diagnostic.message = "in " + name + ": " + diagnostic.message;
-        diagnostic.edits.clear();
-        diagnostic.notes.push_back(note);
-      } else if (instance != cell_ && instance->user && instance->user != instance) {
+      if (is_in_library(instance)) break;
+      if (instance != cell_ && instance->user && instance->user != instance) {
         bool generic = instance->lambda != nullptr;
         if (instance->def) {
           const bool by_itself = instance->used_in == instance->def->context.source && instance->used_at.begin == instance->def->node->span.begin;
           for (const ParamDef& param : instance->def->params) generic |= !param.type && !by_itself;
         }
-        if (generic) diagnostic.notes.push_back({instance->used_in, instance->used_at, "in " + instance->shown + ", used here"});
+        const Instance& used = is_in_library(instance->user) ? library_entry_of(*instance->user) : *instance;
+        if (generic) diagnostic.notes.push_back({used.used_in, used.used_at, "in " + instance->shown + ", used here"});
       }
-      if (!known.insert({diagnostic.source.get(), diagnostic.span.begin, diagnostic.span.end, diagnostic.message}).second) continue;
-      all.push_back(std::move(diagnostic));
+      add(std::move(diagnostic));
     }
   for (const Instance* first : cell_->checked_again) {
     std::vector<const Instance*> below;

@@ -2,6 +2,7 @@
 #include <algorithm>
 
 #include "kernel/checker/infer/inference.h"
+#include "kernel/checker/private_names.h"
 
 namespace m31::types {
 
@@ -69,7 +70,8 @@ std::map<std::string, std::vector<const Instance*>> Inference::reached_effects(c
     for (const std::string& effect : reached[i].first->effects) {
       if (effects.count(effect)) continue;
       std::vector<const Instance*>& chain = effects[effect];
-      for (std::size_t at = i; at != SIZE_MAX; at = reached[at].second) chain.insert(chain.begin(), reached[at].first);
+      for (std::size_t at = i; at != SIZE_MAX; at = reached[at].second)
+        if (!is_internal(*reached[at].first)) chain.insert(chain.begin(), reached[at].first);
     }
     reach(*reached[i].first, i);
   }
