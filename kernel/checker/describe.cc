@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "kernel/checker/infer/inference.h"
+#include "kernel/checker/private_names.h"
 #include "kernel/checker/store_words.h"
 #include "kernel/syntax/parser.h"
 #include "kernel/syntax/printer.h"
@@ -101,9 +102,41 @@ void shown_doc(std::string& to, std::string_view doc) {
   }
 }
 
+// The kind is `value`, because `reflect(Int)` and `:type Int` treat a built-in type as one.
+Description describe_built_in_type(std::string_view name) {
+  struct BuiltInType {
+    std::string_view name, module, doc;
+  };
+  static constexpr BuiltInType all[] = {
+      {"Int", "int", "A signed 64-bit integer, such as `42`. Arithmetic that overflows raises Overflow."},
+      {"Float", "float", "A 64-bit floating-point number, such as `1.5` or `2e9`."},
+      {"String", "string", "An immutable string, such as `\"abc\"`. The module `text` has the functions on strings."},
+      {"Duration", "duration", "A length of time, written as a number with a unit, such as `250ms` or `2h`."},
+      {"Bool", "", "The type of `True` and `False`."},
+      {"Bytes", "", "An immutable sequence of bytes. `bytes(s)` and `text(b)` convert from and to a String."},
+      {"List", "", "`List[T]` is a sequence, such as `[1, 2]`. The module `collections` has the functions on lists."},
+      {"Map", "", "`Map[K, V]` maps keys to values, as in `[\"a\": 1]`. `[:]` is empty, and `toMap(pairs)` builds one."},
+      {"Range", "", "Consecutive integers. `0..3` excludes its end, and `0..=3` includes it."},
+      {"Stream", "", "`Stream[T]` is a sequence that is read once, on demand. The module `streams` has its functions."},
+      {"Sender", "", "`Sender[T]` is the end of a channel that has `send` and `close`. `chan` and `spawn` return one."},
+      {"Receiver", "", "`Receiver[T]` is the end of a channel that has `recv`, and that `for` can iterate over."},
+      {"Any", "", "A value whose type is checked at run time, such as the result of `json(text)`."},
+      {"Never", "", "The result type of a function that does not return."},
+  };
+  Description made;
+  made.name = name;
+  const auto* found = std::ranges::find(all, name, &BuiltInType::name);
+  if (found == std::end(all)) return made;
+  made.kind = Description::Kind::value;
+  made.type = "built-in type";
+  made.doc = found->doc;
+  if (Library library; !found->module.empty()) made.members = describe_module(library, found->module).members;
+  return made;
+}
+
 }  // namespace
 
-std::string nearest_name(std::string_view name, const std::vector<std::string>& candidates) { return nearest(name, candidates); }
+std::string nearest_name(std::string_view name, const std::vector<std::string>& candidates) { return known_name_like(name, candidates); }
 
 bool is_library_module(std::string_view name) { return Library::is_standard(name); }
 
@@ -187,9 +220,10 @@ FnDescription describe(const FnDef& def, Checker& checker) {
 
 Description describe(std::string name, const std::vector<const FnDef*>& defs, Checker& checker) {
   Description made;
-  made.kind = Description::Kind::function;
   made.name = std::move(name);
   for (const FnDef* def : defs) {
+    if (is_private(*def)) continue;
+    made.kind = Description::Kind::function;
     if (made.functions.empty()) made.module = def->context.module->name;
     made.functions.push_back(describe(*def, checker));
     if (made.doc.empty()) made.doc = made.functions.back().doc;
@@ -210,6 +244,14 @@ Description describe_built_in(std::string_view name) {
       {"explain", "explain(flow)", "Returns the plan of a pipeline without running it: its source and the size of the source, which stages share\n"
                                    "a pass over the data, what runs natively and what runs in the VM, and what is kept in memory. For `fs.search`,\n"
                                    "the plan shows what the store reads. At a prompt, `:explain flow` does the same.", false},
+      {"sys.spawn", "sys.spawn(f, [arguments], on: String) -> (Sender[In], Receiver[Out])",
+       "Starts a fibril that calls `f` with the arguments in the list, and returns the ends of its two channels.\n"
+       "The optional `on` is the name or a label of the node to run it on. `spawn f(x)` does the same.\n"
+       "as in s, r = sys.spawn(Int.incr, [1]); r.recv()", false},
+      {"sys.quota", "sys.quota(fibrils: Int, ...)",
+       "Returns the capability `sys` with limits that are shared by all sandboxes that are granted it.\n"
+       "as in sandbox({sys: sys.quota(fibrils: 10)})", false},
+      {"record", "record(box: Sandbox) -> Sandbox", "Returns a sandbox that also records the result of each operation, for `replay`.", false},
 #define KEYWORD(words, form, doc) {words, form, doc, false},
 #include "kernel/checker/keyword_docs.def"
 #undef KEYWORD
@@ -227,11 +269,12 @@ Description describe_built_in(std::string_view name) {
     if ((" " + std::string(each.name) + " ").contains(" " + made.name + " ")) add(each.signature, each.doc, each.prints ? "print" : nullptr);
   for (const StoreWord& each : store_words)
     if (name.starts_with("fs.") && name.substr(3) == each.name) add(each.signature, each.doc, "fs");
-  return made;
+  return made.kind == Description::Kind::nothing ? describe_built_in_type(name) : made;
 }
 
 Description describe(const TypeDef& def) {
   Description made;
+  if (is_private(*def.module, def.node->text)) return made;
   made.kind = Description::Kind::type;
   made.name = def.shown;
   made.module = def.module->name;
@@ -274,6 +317,7 @@ std::string overview(Library& library) {
     for (std::string_view name : Library::module_names()) {
       if (Library::is_open(name) != open) continue;
       const Description module = describe_module(library, name);
+      if (module.members.empty() || name == "any") continue;   // only the checker calls their functions
       text += "  " + module.name + std::string(name.size() < 13 ? 13 - name.size() : 1, ' ') + first_sentence(module.doc) + "\n";
     }
   };
@@ -298,6 +342,7 @@ std::string overview(Library& library) {
       "  :save file  save the session as a script or as an .ipynb notebook\n"
       "  :keys       list the key bindings; :history lists earlier input\n"
       "  !command    run an external program; ls and cd need no `!`\n"
+      "  :stop       stop all fibrils\n"
       "  :exit n     end the session; :quit and Ctrl-D also end it\n";
   return text;
 }

@@ -242,6 +242,7 @@ std::vector<std::string_view> Library::names_of(const Module& module) const {
 
 std::vector<std::string_view> Library::names() const {
   std::vector<std::string_view> all = index().names();
+  std::erase_if(all, [](std::string_view name) { return name.starts_with('_'); });
   for (const LibrarySource& each : library_sources())
     if (!is_open(each.module)) all.push_back(each.module);
   for (const auto& [name, module] : user_) all.push_back(name);

@@ -7,6 +7,7 @@
 #include "kernel/checker/program_state.h"
 #include "kernel/checker/session_change.h"
 #include "kernel/syntax/hidden_errors.h"
+#include "kernel/syntax/shell_lines.h"
 
 namespace m31::types {
 
@@ -71,6 +72,7 @@ Checked Program::Implementation::check(syntax::SourcePtr source, const Environme
   if (wrong) syntax::add_hidden_errors(source, parsed.diagnostics);
   if (!wrong && environment.at_prompt) parsed.tree = as_help(parsed.tree);
   if (!wrong) checked = check_tree(parsed.tree, source, environment, std::move(given));
+  syntax::report_shell_lines(source, checked.diagnostics, true);
   checked.diagnostics.insert(checked.diagnostics.begin(), parsed.diagnostics.begin(), parsed.diagnostics.end());
   return checked;
 }
@@ -224,8 +226,8 @@ Description Program::describe(std::string_view name) {
   };
   if (dot != std::string_view::npos) {
     std::string of(name.substr(0, dot));
-    if (of == "Int" || of == "Float" || of == "String") of[0] = static_cast<char>(of[0] + 32);
-    if (Module* module = all.library.find(of); module && !in_module(*module) && of == "fs") made = describe_built_in(name);
+    if (of == "Int" || of == "Float" || of == "String" || of == "Duration") of[0] = static_cast<char>(of[0] + 32);
+    if (Module* module = all.library.find(of); module && !in_module(*module)) made = describe_built_in(name);
   } else if (auto global = all.globals.find(name); global != all.globals.end() && !is_template(global->second.type)) {
     made.kind = Description::Kind::value;
     made.type = checker.vars.show(global->second.type);

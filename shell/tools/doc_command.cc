@@ -4,6 +4,7 @@
 #include <cstring>
 #include <unistd.h>
 
+#include "kernel/checker/library.h"
 #include "kernel/checker/program.h"
 #include "shell/tools/tools.h"
 
@@ -56,6 +57,12 @@ int run_doc(const Arguments& arguments) {
     }
     if (i) std::puts("");
     show(types::help_text(of));
+    // `text` is both a function and a module.
+    if (of.kind == types::Description::Kind::function && types::is_library_module(arguments[i])) {
+      types::Library library;
+      std::puts("");
+      show(types::help_text(types::describe_module(library, arguments[i])));
+    }
   }
   return code;
 }
