@@ -5,6 +5,7 @@
 #include "kernel/base/ensure.h"
 #include "kernel/checker/infer/inference.h"
 #include "kernel/checker/infer/pattern_checker.h"
+#include "kernel/checker/infer/shown_functions.h"
 #include "kernel/checker/infer/widening.h"
 #include "kernel/checker/infer/written_rows.h"
 
@@ -411,7 +412,9 @@ Expr* Inference::call_word(std::string_view word, const std::vector<Expr*>& valu
   }
   Node call;
   call.span = span;
-  return call_overloads(functions_named(word, context, module.empty() ? nullptr : checker.library.find(module), args), args, call, span);
+  Context where = context;
+  if (word.starts_with('_')) where = {.module = checker.library.find("host")};   // not a function of the program with that name
+  return call_overloads(functions_named(word, where, module.empty() ? nullptr : checker.library.find(module), args), args, call, span);
 }
 
 // `_`. Not what holds a channel, which would stay open.
@@ -455,6 +458,7 @@ void Inference::run_cell(const Node& root) {
   check_cell_reach();
   if (checker.environment.stream_value >= StreamValue::rows && !checker.environment.at_prompt) body = as_flow(*this, body);
   body = as_last_result(body);
+  if (!is_template(vars.resolve(body->type))) body = with_shown_functions(*this, body);
   // Faces show these as rows.
   if (const Type* last = vars.zonk(body->type); is_steps(last) || (is_set(last) && !vars.is_open(last)))
     body = call_word("list", {body}, body->span, "collections");
