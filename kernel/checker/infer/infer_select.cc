@@ -35,6 +35,8 @@ Expr* Inference::infer_select(const Node& node, const Type* expected, bool wante
       arm.arm.channel = infer_as(*operation, basic(TypeKind::duration), "after");
     } else if (operation->is(Kind::method_call) && operation->text == "recv") {
       arm.arm.kind = core::SelectArm::Kind::receive;
+      if (operation->size() > 1)
+        reporter.warn((*operation)[1].span, "`recv` takes no arguments, so this one is ignored", "delete it; for a timeout, add an arm `after 5s => ..`");
       Expr* channel = nullptr;
       if (qualifier_of((*operation)[0]).is_parent) {
         Expr* recv = parent_call("recv", {}, *operation, operation->span);

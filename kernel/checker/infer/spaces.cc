@@ -1,6 +1,7 @@
 // fs: operations on spaces that are known when the program is checked. What the host gets is said in runtime/drivers/store/fs_call.h.
 #include <algorithm>
 
+#include "kernel/checker/infer/ignored_arguments.h"
 #include "kernel/checker/infer/inference.h"
 #include "kernel/checker/store_words.h"
 
@@ -176,6 +177,7 @@ Expr* Inference::fs_add_space(std::vector<Arg>& args, const Node& node) {
       shape.attribute_types.push_back(type);
     }
   }
+  warn_of_space_fields(*this, *record, at);
   std::int64_t partitions = 8, failures = 0;
   bool versioning = false, strict = false;
   if (options && options->is(Kind::record))

@@ -2,8 +2,10 @@
 #include <algorithm>
 
 #include "kernel/checker/infer/carried.h"
+#include "kernel/checker/infer/ignored_arguments.h"
 #include "kernel/checker/infer/inference.h"
 #include "kernel/checker/infer/local_effects.h"
+#include "kernel/checker/infer/visible_names.h"
 
 namespace m31::types {
 
@@ -28,6 +30,7 @@ Expr* Inference::parent_call(std::string_view name, std::vector<Arg> args, const
   instance.effects.insert("PARENT");
   if (name == "send") {
     if (args.size() != 1) return error(name_span, "PARENT.send takes one value, found " + std::to_string(args.size()), "send a tuple: `PARENT.send((a, b))`");
+    warn_of_argument_names(*this, "PARENT.send", args);
     Expr* value = value_of(args[0]);
     if (vars.resolve(value->type)->kind == TypeKind::never) return block_of({value, poison(node.span)}, node.span);
     Expr* send = host("chan.send", basic(TypeKind::none), node.span, {parent_end(0, span), value});
@@ -65,7 +68,7 @@ void Inference::use_parent_of(Instance* callee, Span span) {
   }
 }
 
-// `on: "gpu"` or `{on: "gpu"}`. Other wishes are checked and left out: none is ever needed.
+// `on: "gpu"` or `{on: "gpu"}`. Returns null for any other option.
 Expr* Inference::wish_of(Arg& option) {
   Expr* value = value_of(option);
   const Type* type = vars.zonk(value->type);
@@ -79,7 +82,8 @@ Expr* Inference::wish_of(Arg& option) {
 Expr* Inference::call_spawn(std::vector<Arg> args, const Node& node, Expr* box) {
   if (args.empty()) return error(node.span, "sys.spawn takes a function and the list of its arguments", "write `sys.spawn(f, [x])`");
   std::vector<Arg> inner;
-  if (args.size() > 1) {
+  const bool has_list = args.size() > 1 && (args[1].name != "on" || (args[1].node && args[1].node->is(Kind::list)));
+  if (has_list) {
     const Node* list = args[1].node;
     if (!list || !list->is(Kind::list)) {
       for (Arg& arg : args) value_of(arg);
@@ -92,8 +96,12 @@ Expr* Inference::call_spawn(std::vector<Arg> args, const Node& node, Expr* box) 
       inner.push_back(arg);
     }
   }
-  for (std::size_t i = 2; i < args.size(); ++i)
-    if (Expr* wish = wish_of(args[i]); wish && !box) box = wish;
+  const bool is_in_sandbox = box != nullptr;
+  for (std::size_t i = has_list ? 2 : 1; i < args.size(); ++i) {
+    Expr* wish = wish_of(args[i]);
+    warn_of_spawn_option(*this, args[i], box != nullptr, is_in_sandbox);
+    if (!box) box = wish;
+  }
   if (args[0].value) {
     Node* none = checker.arena.make<Node>();
     none->span = args[0].span;
@@ -106,7 +114,7 @@ Expr* Inference::spawn_call(const Node& callee, std::vector<Arg> args, const Nod
   if (callee.is(Kind::name) && !lookup(callee.text)) {
     // A name in call position: a value that cannot be called hides no function.
     auto global = checker.globals.find(callee.text);
-    bool hidden = global != checker.globals.end() && !is_callable(global->second.type);
+    bool hidden = global != checker.globals.end() && !is_callable(global->second.type) && !visible_functions(*this, callee.text, nullptr, {}).empty();
     if (hidden) {
       Template made;
   made.kind = Template::Kind::named;
@@ -129,6 +137,7 @@ Expr* Inference::infer_spawn(const Node& node) {
   const bool is_wish = on != args.end() && try_inferring([&] { return spawn_written(node, args, nullptr); }).has_errors;
   box_uses_.resize(box_uses);
   Expr* wish = is_wish ? wish_of(*on) : nullptr;
+  if (is_wish) warn_of_spawn_option(*this, *on, false, false);
   if (is_wish) args.erase(on);
   return spawn_written(node, std::move(args), wish);
 }
@@ -137,6 +146,8 @@ Expr* Inference::spawn_written(const Node& node, std::vector<Arg> args, Expr* wi
   const Node& call = node[0];
   if (call.is(Kind::call)) return spawn_call(call[0], std::move(args), node, wish);
   if (Qualifier qualifier = qualifier_of(call[0])) return spawn_value(qualified(qualifier, call.text, call, call.span), std::move(args), node, call.span, wish);
+  if (call.text.starts_with('_') && visible_functions(*this, call.text, nullptr, {}).empty() && try_inferring([&] { return infer(call); }).has_errors)
+    return infer(call);
   Arg first;
   first.node = &call[0];
   first.span = call[0].span;
@@ -226,6 +237,7 @@ Expr* Inference::spawn_value(Expr* callee, std::vector<Arg> args, const Node& no
   std::size_t uses_before = instance.uses.size();
   auto infer_around = [&](Instance* made, bool sends) -> Expr* {
     made->params = params;
+    made->shown = made->core->name.substr(0, made->core->name.rfind('.'));
     made->context = context;
     made->context.local_fns = local_fns_;
     made->context.identity = "spawn-" + syntax::hash_bytes(local_identity).hex();
@@ -287,7 +299,9 @@ Expr* Inference::spawn_value(Expr* callee, std::vector<Arg> args, const Node& no
     instance.low = std::min(instance.low, made->low);
     return called;
   };
-  Instance* made = checker.synthesize(key, core_fn.name + ".<spawn>", {&instance, context.source, callee_span});
+  // Messages and lists of fibrils show the function that was spawned, not the instance around it.
+  const std::string name = is_template(type) && !template_of(type)->name.empty() ? template_of(type)->name : "<fn>";
+  Instance* made = checker.synthesize(key, name + ".<spawn>", {&instance, context.source, callee_span});
   Expr* called = infer_around(made, false);
   // One plain call of all that was given, in order?
   Instance* target = made;
@@ -309,7 +323,7 @@ Expr* Inference::spawn_value(Expr* callee, std::vector<Arg> args, const Node& no
   const bool is_another = result->kind != TypeKind::none && result->kind != TypeKind::never && out->kind != TypeKind::never && vars.zonk(out) != result;
   const bool may_be_none = result->kind == TypeKind::union_ && is_subset(basic(TypeKind::none), result);
   if (is_another || may_be_none) {               // it is no message as it is
-    target = checker.synthesize(key + "!", core_fn.name + ".<spawn>", {&instance, context.source, callee_span});
+    target = checker.synthesize(key + "!", name + ".<spawn>", {&instance, context.source, callee_span});
     local_identity += "!";
     infer_around(target, true);
     in = target->in;

@@ -1,0 +1,66 @@
+#include "kernel/checker/infer/visible_names.h"
+
+#include <algorithm>
+
+#include "kernel/checker/private_names.h"
+
+namespace m31::types {
+namespace {
+
+bool sees_private_functions(const Inference& in) {
+  return in.context.module->is_library || in.checker.granted(private_functions_capability);
+}
+
+}  // namespace
+
+Callable visible_functions(Inference& in, std::string_view name, Module* qualifier, const std::vector<Arg>& args) {
+  Callable callable = in.functions_named(name, in.context, qualifier, args);
+  if (!name.starts_with('_') || sees_private_functions(in)) return callable;
+  for (auto& level : callable.levels) std::erase_if(level, [](const FnDef* def) { return is_private(*def); });
+  std::erase_if(callable.levels, [](const auto& level) { return level.empty(); });
+  callable.is_fallback = false;
+  return callable;
+}
+
+bool has_visible_function(const Inference& in, const Module& module, std::string_view name) {
+  return module.fns.contains(name) && (sees_private_functions(in) || !is_private(module, name));
+}
+
+std::vector<std::string> suggested_functions(const Module& module) {
+  std::vector<std::string> names;
+  for (const auto& [name, defs] : module.fns)
+    if (!is_private(module, name) && name.find_first_of("+-*/%<>=!") == name.npos) names.emplace_back(name);
+  std::ranges::sort(names);
+  return names;
+}
+
+const Type* variable_type(Inference& in, std::string_view name) {
+  if (const Var* var = in.lookup(name)) return in.vars.resolve(var->type);
+  const auto global = in.checker.globals.find(name);
+  if (global == in.checker.globals.end() || !global->second.type || !in.context.module->name.empty()) return nullptr;
+  return in.vars.resolve(global->second.type);
+}
+
+Qualifier hidden_module(Inference& in, const syntax::Node& object, std::string_view member) {
+  Library& library = in.checker.library;
+  if (!object.is(syntax::Kind::name) || in.context.module->is_library || !variable_type(in, object.text) ||
+      !library.has(object.text) || Library::is_open(object.text))
+    return {};
+  Module* module = library.find(object.text);
+  if (!has_visible_function(in, *module, member) && !module->constructors.contains(member) &&
+      !module->constants.contains(member))
+    return {};
+  return {.module = module, .capability = Inference::is_capability(object.text) ? std::string(object.text) : ""};
+}
+
+Qualifier hidden_module_unless_field(Inference& in, const syntax::Node& object, std::string_view member) {
+  Qualifier hidden = hidden_module(in, object, member);
+  if (!hidden) return hidden;
+  const Type* type = variable_type(in, object.text);
+  const bool may_have_field =
+      type->kind == TypeKind::any || type->kind == TypeKind::never || is_variable(type) ||
+      (type->kind == TypeKind::union_ ? in.field_of_either(type, member) != nullptr : field_index(type, member) >= 0);
+  return may_have_field ? Qualifier() : hidden;
+}
+
+}  // namespace m31::types
