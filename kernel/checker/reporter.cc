@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "kernel/checker/advice.h"
+#include "kernel/checker/habits.h"
 
 namespace m31::types {
 
@@ -72,12 +73,23 @@ bool Reporter::is_users_text() const { return context_.source && !(context_.modu
 void Reporter::unknown_name(std::string_view name, Span span, std::string_view what,
                             const std::vector<std::string>& candidates) {
   std::string message = std::string(what) + " `" + std::string(name) + "` is not known";
-  if (std::string_view advice = advice_for_foreign(name); !advice.empty())
+  if (const std::string_view advice = advice_for_name(name); !advice.empty())
     return error(span, message, std::string(advice));
   if (const std::vector<std::string_view> words = library_.names();
       what == "the module" && std::ranges::find(words, name) != words.end())
     return error(span, message,
                  "`" + std::string(name) + "(..)` is a function that needs no import: delete the import");
+  std::string near = known_name_like(name, candidates);
+  if (what == "the command" && near.starts_with('_')) near.clear();
+  const std::string_view of_prefix = advice_for_prefix(name);
+  if (!of_prefix.empty() && what == "the module")
+    return error(span, message, "delete the import; " + std::string(of_prefix));
+  if (!of_prefix.empty() && source_text({span.end, span.end + 1}) == ".")
+    return error(span, message, std::string(of_prefix));
+  if (span.begin >= 4 && source_text({span.begin - 4, span.begin}) == "map(" && synonyms_of(name).empty())
+    for (const Rewrite& rewrite : rewrites_of(name))
+      if (const std::string parameter[] = {"x"}; rewrite.kinds.size() == 1 && rewrite.kinds != ".")
+        return error_rewrite(span, message, span, "x => " + rewrite.applied_to(parameter));
   if (what == "the function" && !name.starts_with('_')) {
     std::vector<std::string> qualified;
     for (std::string_view each : Library::module_names()) {
@@ -90,12 +102,16 @@ void Reporter::unknown_name(std::string_view name, Span span, std::string_view w
     if (!qualified.empty())
       return error(span, message, "write `" + qualified[0] + "(..)` or `" + qualified.back() + "(..)`");
   }
-  std::string near = known_name_like(name, candidates);
   if (near.empty())
     return error(span, message,
                  what == "the function"  ? "define it: `fn " + std::string(name) + "(..): ..`"
                  : what == "the command" ? "`:help` lists the commands"
-                                         : "assign a value to it first, or use `help` to look for the right name");
+                 : what == "the module"
+                     ? "put the file `" + std::string(name) + ".m31` next to this program, or delete the import"
+                 : what == "the type" ? "declare it, as in `type " + std::string(name) + " = {field: Int}`"
+                 : what == "the constructor"
+                     ? "declare it as a case of a type, as in `type T = " + std::string(name) + "(field: Int) | ..`"
+                     : "assign a value to it first, or use `help` to look for the right name");
   error(span, message, "did you mean `" + near + "`?", {{span, near}});
 }
 

@@ -1,7 +1,10 @@
 // What parses, and is meant as Python, R or JavaScript mean it: what is written here, with the edit that writes it.
 #include <algorithm>
 
+#include "kernel/checker/infer/conversion_advice.h"
+#include "kernel/checker/infer/foreign_calls.h"
 #include "kernel/checker/infer/inference.h"
+#include "kernel/checker/infer/visible_names.h"
 
 namespace m31::types {
 
@@ -10,13 +13,6 @@ using syntax::Node;
 using syntax::Span;
 
 namespace {
-
-using Spellings = std::initializer_list<std::pair<std::string_view, std::string_view>>;
-
-std::string ours_for(std::string_view theirs, Spellings all) {
-  const auto* found = std::ranges::find(all, theirs, &Spellings::value_type::first);
-  return std::string(found == all.end() ? "" : found->second);
-}
 
 // A copy of `node` in which its first operand of a kind has given way to its last part. Null: there is none.
 const Node* without_first(Arena& arena, const Node& node, Kind kind, std::string_view op) {
@@ -31,12 +27,103 @@ const Node* without_first(Arena& arena, const Node& node, Kind kind, std::string
   return copy;
 }
 
+bool is_of_library(const Callable& callable) {
+  return std::ranges::all_of(callable.levels, [](const auto& level) {
+    return std::ranges::all_of(level, [](const FnDef* def) { return def->context.module->is_library; });
+  });
+}
+
+const Node& leftmost(const Node& node) { return node.size() > 0 ? leftmost(node[0]) : node; }
+
+// Handles `xs.count(1)` and `xs.map((x, i) => ..)`. The parameters have no types, so the error would otherwise be found
+// inside the library.
+Expr* wrong_callback(Inference& in, const Callable& callable, std::vector<Arg>& args, const Node& node,
+                     Span name_span) {
+  constexpr std::string_view functions[] = {"map", "each", "flatMap", "filter",   "any",
+                                            "all", "find", "count",   "partition"};
+  if (args.size() != 2 || !args[0].node || !args[1].node || std::ranges::count(functions, callable.name) == 0 ||
+      !is_of_library(callable) || !in.reporter.is_users_text())
+    return nullptr;
+  const auto is_scalar = [](const Type* type) {
+    return type->kind == TypeKind::int_ || type->kind == TypeKind::float_ || type->kind == TypeKind::string ||
+           type->kind == TypeKind::boolean;
+  };
+  const std::string name(callable.name);
+  const Type* values = in.vars.resolve(in.value_of(args[0])->type);
+  const Type* second = in.vars.resolve(in.value_of(args[1])->type);
+  const Type* element = values->kind == TypeKind::list ? in.vars.resolve(values->args[0]) : nullptr;
+  if (is_scalar(second) && (element || name == "partition"))
+    return rewrite_call(
+        in, {name, args, node, name_span, "`" + name + "` takes a function, not a value of type " + in.show(second)});
+  const Node& lambda = *args[1].node;
+  if (!element || (!is_scalar(element) && element->kind != TypeKind::record) || !lambda.is(Kind::lambda) ||
+      lambda.size() != 3 || lambda[1][0])
+    return nullptr;
+  const std::string body = in.reporter.source_text(lambda[2].span), item(lambda[0].text), index(lambda[1].text);
+  const std::string enumerated = "enumerate(" + in.reporter.source_text(args[0].node->span) + ")";
+  const std::string call = name == "filter"
+                               ? "[" + item + " for " + index + ", " + item + " in " + enumerated + " if " + body + "]"
+                               : enumerated + "." + name + "((" + index + ", " + item + ") => " + body + ")";
+  const std::string message = "`" + name + "` passes only the element to its function, not the index";
+  if (call.contains('\n')) return in.error(lambda.span, message, "write `enumerate(xs)." + name + "((i, x) => ..)`");
+  return in.error_rewrite(lambda.span, message, node.span, call);
+}
+
+// Handles `xs.sort((a, b) => b.n - a.n)`.
+Expr* sort_by_comparison(Inference& in, const Node& lambda, Span name_span) {
+  const std::string message = "`sort` does not take a comparison, but `sortBy` takes a key";
+  const Node* expression = lambda.kids[2];
+  while ((expression->is(Kind::block) || expression->is(Kind::expr_stmt)) && expression->size() == 1)
+    expression = expression->kids[0];
+  const Node& body = *expression;
+  const bool has_key =
+      (body.is(Kind::binary) && body.text == "-") || (body.is(Kind::method_call) && body.text == "localeCompare");
+  const std::string_view parameter = has_key ? leftmost(body).text : "";
+  if (!has_key || (parameter != lambda[0].text && parameter != lambda[1].text))
+    return in.error(name_span, message,
+                    "write `sortBy(x => key)`; the key can be a tuple, as in `x => (-x.count, x.name)`");
+  const std::string key = std::string(parameter) + " => " + in.reporter.source_text(body[0].span) +
+                          (parameter == lambda[1].text ? ", descending: True" : "");
+  return in.error(name_span, message, "write `sortBy(.., " + key + ")`", {{name_span, "sortBy"}, {lambda.span, key}});
+}
+
+// Uses the table of habits or a conversion for a call that no overload takes.
+Expr* advise_on_arguments(Inference& in, std::string_view name, const std::vector<Arg>& args, const Node& node,
+                          Span name_span) {
+  if (!node.is(Kind::call) && !node.is(Kind::method_call) && !node.is(Kind::pipe)) return nullptr;
+  // A made-up call has no children.
+  const Node& callee = node.is(Kind::pipe) ? node[1] : node;
+  if (node.size() == 0 || in.reporter.source_text(name_span) != name) return nullptr;
+  Module* module =
+      callee.is(Kind::method_call) || callee.is(Kind::member) ? in.qualifier_of(callee[0]).module : nullptr;
+  const Callable callable = visible_functions(in, name, module, args);
+  std::string types;
+  for (const Arg& arg : args) types += (types.empty() ? "" : ", ") + in.show(arg.value->type);
+  const std::string message = "no overload of `" + std::string(name) + "` takes (" + types + ")";
+  if (!module && is_of_library(callable)) {
+    const Type* first = args.size() == 1 ? in.vars.zonk(args[0].value->type) : nullptr;
+    if (name == "toMap" && first && first->kind == TypeKind::list && first->args[0]->kind == TypeKind::list)
+      return in.error(name_span, message, "write each pair as a tuple, as in `[(\"a\", 1)]`");
+    // Other languages give `split` and `replace` a count.
+    if (const std::string_view advice = advice_for_call(name);
+        !advice.empty() && args.size() == (name == "split" ? 3u : 4u))
+      return in.error(name_span, message, std::string(advice));
+    if (!in.reporter.is_wrong_below(0) ||
+        std::ranges::none_of(args, [&](const Arg& arg) { return in.vars.is_open(arg.value->type); }))
+      if (Expr* said = rewrite_call(in, {std::string(name), args, node, name_span, message})) return said;
+  }
+  // Whoever passes these something other than a string means `toJson`, `toCsv` or `toTsv`.
+  if (name == "json" || name == "csv" || name == "tsv") return nullptr;
+  return suggest_conversion(in, callable, args, node, name_span, message);
+}
+
 }  // namespace
 
 // map(f, xs): words take the values first.
 Expr* Inference::function_first(const Callable& callable, std::vector<Arg>& args, const Node& node, Span name_span) {
   constexpr std::string_view words[] = {"map", "filter", "each",  "fold",   "flatMap", "any",
                                         "all", "find",   "count", "sortBy", "groupBy", "partition"};
+  if (Expr* said = wrong_callback(*this, callable, args, node, name_span)) return said;
   if (!node.is(Kind::call) || args.size() != 2 || !args[0].node || !args[1].node ||
       std::find(std::begin(words), std::end(words), callable.name) == std::end(words))
     return nullptr;
@@ -44,10 +131,7 @@ Expr* Inference::function_first(const Callable& callable, std::vector<Arg>& args
     const Type* type = vars.resolve(value_of(arg)->type);
     return is_template(type) || type->kind == TypeKind::fn;
   };
-  const bool is_library = std::all_of(callable.levels.begin(), callable.levels.end(), [](const auto& level) {
-    return std::all_of(level.begin(), level.end(), [](const FnDef* def) { return def->context.module->is_library; });
-  });
-  if (!is_library || !is_fn(args[0]) || is_fn(args[1])) return nullptr;
+  if (!is_of_library(callable) || !is_fn(args[0]) || is_fn(args[1])) return nullptr;
   const std::string first = reporter.source_text(args[0].span), second = reporter.source_text(args[1].span);
   return error(name_span, "`" + std::string(callable.name) + "` takes the values first, then the function",
                "write `" + second + " | " + std::string(callable.name) + "(" + first + ")`",
@@ -67,14 +151,25 @@ Expr* Inference::habit_of_others(std::string_view name, const std::vector<Arg>& 
     return error_rewrite(name_span, "`join` takes the values first, then the separator", node.span,
                          (is_one ? values : "(" + values + ")") + ".join(" + reporter.source_text(args[0].span) + ")");
   }
-  if ((name == "sort" || name == "max" || name == "min") && args.size() == 2 && args[1].node &&
+  if ((name == "sort" || name == "max" || name == "min") && args.size() >= 2 && args[1].node &&
       (is_template(type_of(1)) || type_of(1)->kind == TypeKind::fn)) {
+    if (name == "sort" && args[1].node->is(Kind::lambda) && args[1].node->size() == 3)
+      return sort_by_comparison(*this, *args[1].node, name_span);
     const std::string by = std::string(name) + "By";
     std::vector<syntax::Edit> edits{{name_span, by}};
     if (!args[1].name.empty())
       edits.push_back({{reporter.name_before(args[1].span, args[1].name).begin, args[1].span.begin}, ""});
+    std::string first = "..", rest = reporter.source_text(args[1].span);
+    if (type_of(0)->kind == TypeKind::map && args[1].name == "key") {  // Python passes the keys of a map
+      first = "keys(" + reporter.source_text(args[0].span) + ")";
+      edits.push_back({args[0].span, first});
+    }
+    if (args.size() == 3 && (args[2].name == "reverse" || args[2].name == "descending")) {
+      rest += ", descending: " + reporter.source_text(args[2].span);
+      edits.push_back({reporter.name_before(args[2].span, args[2].name), "descending"});
+    }
     return error(name_span, "`" + std::string(name) + "` does not take a function, but `" + by + "` does",
-                 "write `" + by + "(.., " + reporter.source_text(args[1].span) + ")`", edits);
+                 "write `" + by + "(" + first + ", " + rest + ")`", edits);
   }
   constexpr std::pair<std::string_view, std::string_view> by_function[] = {
       {"freq", "countBy"}, {"uniq", "uniqBy"}, {"distinct", "uniqBy"}, {"sum", "sumBy"}};
@@ -94,7 +189,7 @@ Expr* Inference::habit_of_others(std::string_view name, const std::vector<Arg>& 
   }
   const bool plain = node.is(Kind::call) &&
                      std::all_of(args.begin(), args.end(), [](const Arg& arg) { return arg.node && arg.name.empty(); });
-  if (!plain) return nullptr;
+  if (!plain) return advise_on_arguments(*this, name, args, node, name_span);
   const auto text_of = [&](std::size_t i) { return reporter.source_text(args[i].span); };
   if ((name == "int" || name == "toInt" || name == "toFloat") && args.size() == 1 &&
       type_of(0)->kind == TypeKind::string)
@@ -111,7 +206,7 @@ Expr* Inference::habit_of_others(std::string_view name, const std::vector<Arg>& 
     return error_rewrite(name_span, "`" + std::string(name) + "` takes two values, or a list", node.span,
                          std::string(name) + "([" + all + "])");
   }
-  return nullptr;
+  return advise_on_arguments(*this, name, args, node, name_span);
 }
 
 bool Inference::is_unknown(const Node& node) {
@@ -120,15 +215,15 @@ bool Inference::is_unknown(const Node& node) {
   Module* module = nullptr;
   return node.is(Kind::name) && !lookup(name) && !checker.globals.contains(name) &&
          !context.module->constants.contains(name) && !is_capability(name) && !qualifier_of(node) &&
-         functions_named(name, context, nullptr, {}).empty() && !find_constructor(name, context, constructor, module) &&
+         visible_functions(*this, name, nullptr, {}).empty() && !find_constructor(name, context, constructor, module) &&
          !environment_function(name);
 }
 
 // Of a function that is not known. REQUIRES: the arguments were read.
 Expr* Inference::foreign_function(std::string_view name, std::vector<Arg>& args, const Node& node, Span name_span) {
   const std::string message = "the function `" + std::string(name) + "` is not known";
-  if (args.empty()) return nullptr;
-  const Type* first = vars.resolve(args[0].value->type);
+  const ForeignCall call{std::string(name), args, node, name_span, message};
+  if (args.empty()) return advise_on_call(*this, call);
   const std::string all = reporter.source_text({args[0].span.begin, args.back().span.end});
   if (name == "c" && node.is(Kind::call)) {
     error(name_span, message, "a list is written `[" + all + "]`",
@@ -151,38 +246,40 @@ Expr* Inference::foreign_function(std::string_view name, std::vector<Arg>& args,
     return error_rewrite(
         name_span, message, {name_span.begin, node.span.end},
         "fold(" + reporter.source_text(args[2].span) + ", " + reporter.source_text(args[1].span) + ")");
-  const std::string unit = ours_for(name, {{"days", "1d"},
-                                           {"hours", "1h"},
-                                           {"minutes", "1min"},
-                                           {"total_seconds", "1s"},
-                                           {"millis", "1ms"},
-                                           {"milliseconds", "1ms"}});
-  if (!unit.empty() && args.size() == 1 && first->kind == TypeKind::duration)
-    return error_rewrite(
-        name_span, message, node.span,
-        "(" + (args[0].node && args[0].node->is(Kind::binary) ? "(" + all + ")" : all) + " / " + unit + ")");
-  const std::string word = ours_for(name, {{"parseInt", "Int.parse"},
-                                           {"atoi", "Int.parse"},
-                                           {"parseFloat", "Float.parse"},
-                                           {"atof", "Float.parse"},
-                                           {"basename", "path.base"},
-                                           {"dirname", "path.dir"}});
-  return word.empty() || node.is(Kind::method_call) ? nullptr : error_rewrite(name_span, message, name_span, word);
+  return advise_on_call(*this, call);
 }
 
-// console.log(x), Math.sqrt(x), JSON.parse(text)
+// console.log(x), Math.sqrt(x), os.path.join(a, b), json.loads(text)
 Expr* Inference::foreign_namespace(const Node& call, Span name_span) {
-  constexpr std::string_view spaces[] = {"console", "JSON", "Math", "math", "np", "Object"};
-  const std::string_view space = call[0].text;
-  if (std::ranges::find(spaces, space) == std::end(spaces) || !is_unknown(call[0])) return nullptr;
-  std::string word = ours_for(
-      std::string(space) + "." + std::string(call.text),
-      {{"console.log", "print"}, {"JSON.parse", "json"}, {"JSON.stringify", "toJson"}, {"Object.entries", "pairs"}});
-  if (word.empty() && !functions_named(call.text, context, nullptr, {}).empty()) word = call.text;
-  if (word.empty()) return nullptr;
-  error(call[0].span, "the name `" + std::string(space) + "` is not known", "write `" + word + "(..)`",
-        {{{call.span.begin, name_span.end}, word}});
-  return call_name(checker.arena.copy(std::string_view(word)), args_of(call, 1), call, name_span);
+  const std::string prefix = foreign_prefix(*this, call[0]);
+  if (prefix.empty() || qualifier_of(call[0])) return nullptr;
+  const Node& root = leftmost(call[0]);
+  const std::string name = prefix + "." + std::string(call.text);
+  const bool has_entry = !rewrites_of(name).empty() || !synonyms_of(name).empty() || !advice_for_call(name).empty();
+  const std::string_view general = advice_for_prefix(root.text);
+  if (!has_entry && general.empty()) return nullptr;
+  const bool is_root_unknown = is_unknown(root);
+  const std::vector<std::string> own = own_names(*this);
+  // `json` is a function, so `json.f()` can be a correct call of `f`. `requests` can be a misspelt variable.
+  if (is_root_unknown ? !has_entry && root.text.size() > 4 && !nearest(root.text, own).empty()
+                      : std::ranges::count(own, root.text) || std::ranges::count(own, call.text) ||
+                            (!has_entry && !visible_functions(*this, call.text, nullptr, {}).empty()))
+    return is_root_unknown
+               ? error(root.span, "the name `" + std::string(root.text) + "` is not known",
+                       "did you mean `" + nearest(root.text, own) + "`?", {{root.span, nearest(root.text, own)}})
+               : nullptr;
+  const std::string message =
+      is_root_unknown ? "the name `" + std::string(root.text) + "` is not known" : "`" + name + "` is not known";
+  std::vector<Arg> args = args_of(call, 1);
+  for (Arg& arg : args) value_of(arg);
+  std::string word = library_function_for(*this, name);
+  if (word.empty()) {
+    if (Expr* said = advise_on_call(*this, {name, args, call, root.span, message})) return said;
+    word = library_function_for(*this, call.text);
+  }
+  if (word.empty()) return error(root.span, message, std::string(general));
+  error(root.span, message, "write `" + word + "(..)`", {{{call.span.begin, name_span.end}, word}});
+  return call_name(checker.arena.copy(std::string_view(word)), std::move(args), call, name_span);
 }
 
 // filter(x > 3): the one name in it that is not known is meant as the parameter.

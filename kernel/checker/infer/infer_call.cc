@@ -1,8 +1,11 @@
 // Calls in all their forms: f(x), x.f(a), m.f(a), x | f(a), values that can be called.
 #include <algorithm>
 
+#include "kernel/checker/infer/foreign_calls.h"
+#include "kernel/checker/infer/ignored_arguments.h"
 #include "kernel/checker/infer/inference.h"
 #include "kernel/checker/infer/moment_methods.h"
+#include "kernel/checker/infer/visible_names.h"
 #include "kernel/checker/store_words.h"
 
 namespace m31::types {
@@ -35,7 +38,7 @@ std::vector<Arg> Inference::args_of(const Node& node, std::size_t first) {
       arg.name = each->text;
       each = each->kids[0];
     } else if (each->is(Kind::spread)) {
-      error(each->span, "`...` cannot be used in an argument list", "pass each argument separately");
+      error(each->span, "`...` cannot be used in an argument list", "pass each argument separately, or pass the list itself; to print its elements, write `print(xs | map(display) | join(\" \"))`");
       each = each->kids[0];
     }
     arg.node = each;
@@ -50,6 +53,7 @@ Expr* Inference::infer_call(const Node& node) {
   std::vector<Arg> args = args_of(node, 1);
   if (callee.is(Kind::name)) return call_name(callee.text, std::move(args), node, callee.span);
   if (const Type* type = type_of_expr(callee)) {
+    if (args.empty() && (type->kind == TypeKind::list || type->kind == TypeKind::map)) return empty_of(type, node.span);
     Expr* value = make(Op::type_const, unary_of(TypeKind::type_value, type), callee.span);
     return apply(value, std::move(args), node, callee.span);
   }
@@ -75,23 +79,34 @@ Expr* Inference::call_name(std::string_view name, std::vector<Arg> args, const N
   if (is_global && is_callable(global->second.type))
     return apply(read_global(global->first, global->second, name_span), std::move(args), node, name_span);
   if (name == "print" && context.module->fns.find(name) == context.module->fns.end()) return print(std::move(args), node);
-  if (name == "sandbox" && context.module->fns.find(name) == context.module->fns.end()) return sandbox(std::move(args), node, name_span);
+  if (name == "sandbox" && context.module->fns.find(name) == context.module->fns.end()) {
+    warn_of_repeated_names(*this, args);
+    return sandbox(std::move(args), node, name_span);
+  }
   if (name == "record" && args.size() == 1 && !lookup(name) && context.module->fns.find(name) == context.module->fns.end()) {
     Expr* box = value_of(args[0]);
     if (is_poison(box)) return poison(node.span);
-    if (vars.resolve(box->type)->kind == TypeKind::sandbox) return call_sandbox(name, box, {}, node, name_span);
+    if (vars.resolve(box->type)->kind == TypeKind::sandbox) {
+      warn_of_argument_names(*this, name, args);
+      return call_sandbox(name, box, {}, node, name_span);
+    }
   }
-  if (const Type* function = environment_function(name)) return call_environment(name, function, args, node, name_span);
+  if (const Type* function = environment_function(name)) {
+    warn_of_argument_names(*this, name, args);
+    return call_environment(name, function, args, node, name_span);
+  }
   if (is_reflection(name)) return reflection(name, std::move(args), node);
   if (name == "_keyFields" && context.module->is_library) return key_fields(value_of(args[0])->type, node.span);
   if (Expr* said = missing_lambda(name, args)) return said;
   // Arguments are read once, before the functions of their types are sought.
-  Callable callable = functions_named(name, context, nullptr, args);
+  Callable callable = visible_functions(*this, name, nullptr, args);
   bool known_function = !callable.empty();
   ConstructorDef constructor;
   Module* module = nullptr;
-  if (!known_function && find_constructor(name, context, constructor, module))
+  if (!known_function && find_constructor(name, context, constructor, module)) {
+    if (name == "Set" && module->is_library && args.size() == 1) warn_of_argument_names(*this, name, args);
     return apply_constructor(*constructor.type, constructor.index, *module, std::move(args), node, name_span);
+  }
   TypeDef* type_def = known_function ? nullptr : find_type(name, context);
   if (type_def && type_def->decl && type_def->decl->is_sum) {
     std::string all;
@@ -103,11 +118,12 @@ Expr* Inference::call_name(std::string_view name, std::vector<Arg> args, const N
     for (const auto& level : callable.levels) count += level.size();
     if (count != 1 || !callable.levels[0][0]->type_params.empty())
       for (Arg& arg : args) value_of(arg);
-    callable = functions_named(name, context, nullptr, args);
+    callable = visible_functions(*this, name, nullptr, args);
   }
   const bool holds_any = (var || is_global) && vars.resolve(var ? var->type : global->second.type)->kind == TypeKind::any;
   if (!callable.empty() && !(callable.is_fallback && (holds_any || context.module->constants.contains(name)))) {
     warn_of_file_name(name, args);
+    warn_of_unused_parameter(*this, callable, args);
     return call_overloads(callable, args, node, name_span);
   }
   if (var || is_global) {
@@ -124,14 +140,17 @@ Expr* Inference::call_name(std::string_view name, std::vector<Arg> args, const N
   as_name->span = name_span;
   if (const Type* type = type_of_expr(*as_name))
     return apply(make(Op::type_const, unary_of(TypeKind::type_value, type), name_span), std::move(args), node, name_span);
-  if (is_capability(name) || name == "PARENT")
-    return error(name_span, "`" + std::string(name) + "` is not a function", "write `" + std::string(name) + ".f(..)`");
+  if (name == "random" && args.empty()) return error_rewrite(name_span, "`random` is not a function", name_span, "random.float");
+  if (name == "stdin") return error(name_span, "`stdin` is not a function", "it is a stream: write `for line in stdin: ..`");
+  if (name == "PARENT") return error(name_span, "`PARENT` is not a function", "use `PARENT.send(x)` or `PARENT.recv()`");
+  const std::string about_module = "call one of its functions, which `help(" + std::string(name) + ")` lists";
+  if (is_capability(name)) return error(name_span, "`" + std::string(name) + "` is not a function", about_module);
   if (name == "float" && args.size() == 1 && args[0].node) {
     const Type* from = vars.resolve(value_of(args[0])->type);
     if (from->kind == TypeKind::never) return poison(node.span);
     return error_rewrite(name_span, "`float` is not a function", name_span, from->kind == TypeKind::string ? "Float.parse" : "toFloat");
   }
-  if (checker.library.has(name) && !Library::is_open(name)) return error(name_span, "`" + std::string(name) + "` is a module, not a function", "write `" + std::string(name) + ".f(..)`");
+  if (checker.library.has(name) && !Library::is_open(name)) return error(name_span, "`" + std::string(name) + "` is a module, not a function", about_module);
   for (Arg& arg : args) value_of(arg);
   if (!args.empty() && vars.resolve(args[0].value->type)->kind == TypeKind::any)
     if (Expr* call = call_moment_method(*this, name, args, node, name_span)) return call;
@@ -143,18 +162,22 @@ Expr* Inference::call_qualified(const Qualifier& qualifier, std::string_view nam
   if (qualifier.is_parent) return parent_call(name, std::move(args), node, name_span);
   Span of{node.span.begin, name_span.begin > node.span.begin ? name_span.begin - 1 : name_span.begin};
   if (node.is(Kind::method_call)) of = node[0].span;
+  if (node.is(Kind::pipe)) of = node[1][0].span;
   if (!qualifier.capability.empty() && !use_capability(qualifier.capability, of)) {
     for (Arg& arg : args)
       if (arg.node && !arg.node->is(Kind::name)) value_of(arg);
     return poison(node.span);
   }
   if (qualifier.capability == "sys" && name == "spawn") return call_spawn(std::move(args), node);
-  if (qualifier.capability == "sys" && name == "quota") return sandbox_quota(args, node);
+  if (qualifier.capability == "sys" && name == "quota") {
+    warn_of_repeated_names(*this, args);
+    return sandbox_quota(args, node);
+  }
   if (qualifier.capability == "fs")
     if (Expr* done = call_fs(name, args, node, name_span)) return done;
   Module* module = qualifier.module;
   if (module && module->name == "shell" && is_shell_word(name)) return shell_word(name, std::move(args), node);
-  if (module && module->fns.count(name)) {
+  if (module && has_visible_function(*this, *module, name)) {
     Callable callable = functions_named(name, context, module, args);
     return call_overloads(callable, args, node, name_span);
   }
@@ -167,7 +190,7 @@ Expr* Inference::call_qualified(const Qualifier& qualifier, std::string_view nam
   for (Arg& arg : args) value_of(arg);
   std::vector<std::string> names;
   if (module) {
-    for (const auto& [each, fns] : module->fns) names.emplace_back(each);
+    names = suggested_functions(*module);
     for (const auto& [each, def] : module->constructors) names.emplace_back(each);
   }
   if (qualifier.capability == "sys") names.emplace_back("spawn");
@@ -175,6 +198,12 @@ Expr* Inference::call_qualified(const Qualifier& qualifier, std::string_view nam
     for (const auto& each : store_words) names.emplace_back(each.name);
   std::string near = nearest(name, names);
   std::string of_what = qualifier.type ? show(qualifier.type) : !qualifier.capability.empty() ? qualifier.capability : module->name;
+  const std::string message = "`" + of_what + "` has no function `" + std::string(name) + "`";
+  if (!module || module->is_library) {
+    if (Expr* said = advise_on_call(*this, {of_what + "." + std::string(name), args, node, name_span, message})) return said;
+    if (const std::string open = library_function_for(*this, name); !open.empty() && name_with_same_meaning(name, names).empty())
+      return error(name_span, message, "write `" + open + "(..)`", {{{of.begin, name_span.end}, open}});
+  }
   std::string advice = near.empty() ? "" : "did you mean `" + near + "`?";
   if (near.empty()) {
     std::erase_if(names, [](const std::string& each) { return each[0] == '_' || (each[0] >= 'A' && each[0] <= 'Z'); });
@@ -183,7 +212,7 @@ Expr* Inference::call_qualified(const Qualifier& qualifier, std::string_view nam
     for (std::size_t i = 0; i < std::min(names.size(), names_max); ++i) advice += (i ? ", " : "its functions include ") + names[i];
     if (names.size() > names_max) advice += ", ..";
   }
-  return error(name_span, "`" + of_what + "` has no function `" + std::string(name) + "`", advice,
+  return error(name_span, message, advice,
                near.empty() ? std::vector<syntax::Edit>{} : std::vector<syntax::Edit>{{name_span, near}});
 }
 
@@ -200,6 +229,15 @@ Expr* Inference::infer_method_call(const Node& node) {
   if (Expr* said = foreign_namespace(node, name_span)) return said;
   if (node.number != 1)
     if (Qualifier qualifier = qualifier_of(node[0])) return call_qualified(qualifier, node.text, std::move(args), node, name_span);
+  if (const Qualifier hidden = node.number == 1 ? Qualifier() : hidden_module_unless_field(*this, node[0], node.text)) {
+    // The variable comes first, as long as there is a function that takes it.
+    const Node* statement = call_statement_;
+    const bool value_fails = try_inferring([&] { return call_method(node.text, infer(node[0]), &node[0], args, node, name_span); }).has_errors;
+    const bool is_module = value_fails && (visible_functions(*this, node.text, nullptr, {}).empty() ||
+                                           !try_inferring([&] { return call_qualified(hidden, node.text, args, node, name_span); }).has_errors);
+    call_statement_ = statement;
+    if (is_module) return call_qualified(hidden, node.text, std::move(args), node, name_span);
+  }
   const Node* statement = call_statement_;
   call_statement_ = nullptr;
   Expr* object = infer(node[0]);
@@ -265,7 +303,7 @@ Expr* Inference::call_method(std::string_view name, Expr* object, const Node* ob
   auto global = checker.globals.find(name);
   if (global != checker.globals.end() && context.module->name.empty() && is_callable(global->second.type))
     return apply(read_global(global->first, global->second, name_span), std::move(args), node, name_span);
-  Callable callable = functions_named(name, context, nullptr, args);
+  Callable callable = visible_functions(*this, name, nullptr, args);
   ConstructorDef constructor;
   Module* module = nullptr;
   if (callable.empty() && find_constructor(name, context, constructor, module))
@@ -279,13 +317,13 @@ Expr* Inference::call_method(std::string_view name, Expr* object, const Node* ob
                                                                                      : type->args[static_cast<std::size_t>(index)])->kind == TypeKind::any;
   if (type->kind == TypeKind::any || is_any_field) return call_held(member_of(object, name, node, name_span), std::move(rest), node, name_span);
   for (Arg& arg : args) value_of(arg);
-  if (Expr* said = foreign_function(name, args, node, name_span)) return said;
-  std::vector<std::string> candidates = names_in_scope();
-  std::vector<std::string> near_ones;
-  std::string near = known_name_like(name, candidates);
+  if (index < 0)
+    if (Expr* said = foreign_function(name, args, node, name_span)) return said;
+  const std::string near = index < 0 ? nearest_method(*this, name, vars.zonk(type)) : "";
   std::vector<syntax::Edit> edits;
   if (!near.empty()) edits.push_back({name_span, near});
-  std::string advice = near.empty() ? std::string(advice_for_foreign(name)) : "did you mean `" + near + "`?";
+  std::string advice = near.empty() ? std::string(advice_for_name(name)) : "did you mean `" + near + "`?";
+  if (advice.empty()) advice = "`help(x)` lists the functions that take a value `x`";
   if (index >= 0) advice = "its field `" + std::string(name) + "` is not a function: remove the `()`";
   return error(name_span, "no function `" + std::string(name) + "` is known for " + show(type), advice, edits);
 }
@@ -321,7 +359,10 @@ Expr* Inference::infer_pipe(const Node& node) {
         if (at != std::string_view::npos)
           name_span = {static_cast<std::uint32_t>(at), static_cast<std::uint32_t>(at + callee.text.size())};
       }
-      if (Qualifier qualifier = qualifier_of(callee[0])) {
+      Qualifier qualifier = qualifier_of(callee[0]);
+      if (!qualifier && (callee.is(Kind::member) || visible_functions(*this, callee.text, nullptr, {}).empty()) && !variable_type(*this, callee.text))
+        qualifier = hidden_module_unless_field(*this, callee[0], callee.text);
+      if (qualifier) {
         if (!qualifier.capability.empty() && !use_capability(qualifier.capability, callee[0].span)) return poison(node.span);
         Qualifier granted = qualifier;
         if (qualifier.capability != "sys" && qualifier.capability != "fs") granted.capability.clear();

@@ -2,7 +2,10 @@
 #include <algorithm>
 #include <utility>
 
+#include "kernel/checker/infer/foreign_calls.h"
 #include "kernel/checker/infer/inference.h"
+#include "kernel/checker/infer/visible_names.h"
+#include "kernel/checker/store_words.h"
 #include "kernel/data/http_reply.h"
 
 namespace m31::types {
@@ -59,7 +62,7 @@ Expr* Inference::qualified(const Qualifier& qualifier, std::string_view name, co
       value->span = node.span;
       return value;
     }
-    if (module->fns.count(name)) {
+    if (has_visible_function(*this, *module, name)) {
       Template made;
   made.kind = Template::Kind::named;
       made.name = name;
@@ -84,29 +87,30 @@ Expr* Inference::qualified(const Qualifier& qualifier, std::string_view name, co
     }
     if (const Type* found = type_of_expr(node)) return make(Op::type_const, unary_of(TypeKind::type_value, found), node.span);
   }
-  std::vector<std::string> constants;
-  if (module) {
-    for (const auto& [each, def] : module->constants) constants.emplace_back(each);
-    for (const auto& [each, def] : module->fns) constants.emplace_back(each);
-  }
-  if ((qualifier.capability == "fs" || qualifier.capability == "sys") && nearest(name, constants).empty())
+  if (Expr* said = rewrite_constant(*this, node)) return said;
+  if ((qualifier.capability == "sys" && (name == "spawn" || name == "quota")) ||
+      (qualifier.capability == "fs" && std::ranges::count(store_words, name, &StoreWord::name)))
     return error(name_span, "`" + qualifier.capability + "." + std::string(name) + "` can only be called, not used as a value",
                  "write `" + qualifier.capability + "." + std::string(name) + "(..)`");
   std::vector<std::string> names;
   std::string of = qualifier.type ? show(qualifier.type) : module ? module->name : qualifier.capability;
   if (module) {
-    for (const auto& [each, def] : module->fns) names.emplace_back(each);
+    names = suggested_functions(*module);
     for (const auto& [each, def] : module->constants) names.emplace_back(each);
-    for (const auto& [each, def] : module->types) names.emplace_back(each);
+    for (const auto& [each, def] : module->types)
+      if (!each.starts_with('_')) names.emplace_back(each);
   }
   std::string near = nearest(name, names);
-  return error(name_span, "`" + of + "` has no member `" + std::string(name) + "`", near.empty() ? "" : "did you mean `" + near + "`?",
+  return error(name_span, "`" + of + "` has no member `" + std::string(name) + "`", !near.empty() ? "did you mean `" + near + "`?" : module ? "`help(" + of + ")` lists its members" : "",
                near.empty() ? std::vector<syntax::Edit>{} : std::vector<syntax::Edit>{{name_span, near}});
 }
 
 Expr* Inference::infer_member(const Node& node) {
   Span name_span{node.span.end - static_cast<std::uint32_t>(std::min<std::size_t>(node.text.size(), node.span.end)), node.span.end};
   if (Qualifier qualifier = qualifier_of(node[0])) return qualified(qualifier, node.text, node, name_span);
+  if (Qualifier hidden = hidden_module_unless_field(*this, node[0], node.text)) return qualified(hidden, node.text, node, name_span);
+  if (is_unknown(node[0]))
+    if (Expr* said = rewrite_constant(*this, node)) return said;
   bool whole = std::exchange(reads_whole_, false);
   Expr* object = infer(node[0]);
   reads_whole_ = whole;
@@ -206,11 +210,21 @@ Expr* Inference::member_of(Expr* object, std::string_view name, const Node& node
   // A function without arguments, written as if it were a field.
   std::vector<Arg> args(1);
   args[0].value = object;
-  Callable callable = functions_named(name, context, nullptr, args);
+  Callable callable = visible_functions(*this, name, nullptr, args);
   std::string message = "a value of type " + show(type) + " has no field `" + std::string(name) + "`";
   if (std::string old = about_old_type(type); !old.empty()) return error(name_span, message, std::move(old));
+  if (name == "days" && type->kind == TypeKind::int_) return error(name_span, message, "delete `.days`: the difference of two dates is a number of days");
+  if (type->kind == TypeKind::duration && node.is(Kind::member)) {
+    args[0].node = &node[0];
+    if (Expr* said = rewrite_call(*this, {std::string(name), args, node, name_span, message})) return said;
+  }
   if (!callable.empty()) {
     std::string text(name);
+    const auto takes_it_alone = [&](const auto& level) {
+      return std::ranges::any_of(level, [](const FnDef* def) { return def->params.size() < 2 || def->params[1].fallback; });
+    };
+    if (node.is(Kind::member) && std::ranges::none_of(callable.levels, takes_it_alone))
+      return error(name_span, message, "call the function with its other arguments, or pass it on as `x => " + reporter.source_text(node.span) + "(x)`");
     return error(name_span, message, "to call the function, write `." + text + "()`", {{name_span, text + "()"}});
   }
   std::string near = nearest(name, names);

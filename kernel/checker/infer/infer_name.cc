@@ -3,6 +3,7 @@
 #include <unordered_set>
 
 #include "kernel/checker/infer/inference.h"
+#include "kernel/checker/infer/visible_names.h"
 
 namespace m31::types {
 
@@ -29,7 +30,7 @@ Expr* Inference::infer_name(const Node& node) {
   auto constant_here = context.module->constants.find(name);
   if (constant_here != context.module->constants.end()) return constant(*context.module, constant_here->second, span);
   std::vector<Arg> none;
-  Callable callable = functions_named(name, context, nullptr, none);
+  Callable callable = visible_functions(*this, name, nullptr, none);
   if (callable.is_fallback && (environment_function(name) || checker.library.has(name))) callable = {};
   TypeDef* type_def = find_type(name, context);
   if (type_def && type_def->module != context.module && context.module->constructors.contains(name)) type_def = nullptr;

@@ -4,6 +4,7 @@
 #include <memory>
 #include <string>
 
+#include "kernel/checker/private_names.h"
 #include "kernel/checker/program.h"
 #include "tests/kernel/vm/lone_host.h"
 
@@ -20,7 +21,7 @@ using AtSuspension = vm::Fibril* (*)(void* context, vm::Fibril* fibril, vm::RunS
 
 class Programs {
  public:
-  types::Environment environment;
+  types::Environment environment{.capabilities = {std::string(types::private_functions_capability)}};
   LoneHost host;
   types::Program program;
   code::Code code;

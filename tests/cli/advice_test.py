@@ -1,0 +1,211 @@
+#!/usr/bin/python3
+"""Advice can be followed as it stands, and names functions that exist."""
+import glob
+import os
+import re
+import sys
+import unittest
+
+sys.path.insert(0, os.path.join(os.path.dirname(__file__), "..", "support"))
+import shell  # noqa: E402
+
+ROOT = os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "..")
+# A variable for each kind of argument in habits.def.
+VARIABLES = {
+    "s": '"a"', "i": "1", "x": "1.5", "y": 'bytes("a")', "d": "1s",
+    "w": "time.now()", "l": "[1, 2]", "B": "[True]", "P": "[(1, 2)]",
+    "N": "[[1]]",
+    "m": "[1: 2]", "t": "Set([1])", "p": "k => k > 1", "a": "1",
+    "g": "(j, k) => j + k", "S": "chan(Int, 1)[0]", "R": "chan(Int, 1)[1]",
+    "F": "spawn Int.incr(1)"}
+BUILT_IN = {"print", "reflect", "Set", "True", "False", "None", "fn", "Point"}
+
+
+def habits(form):
+    """Returns the string arguments of each entry of one form."""
+    with open(f"{ROOT}/kernel/checker/habits.def", encoding="utf-8") as file:
+        lines = [line for line in file if line.startswith(form + "(")]
+    return [[re.sub(r"\\(.)", r"\1", text)
+             for text in re.findall(r'"((?:\\.|[^"\\])*)"', line)]
+            for line in lines]
+
+
+def library():
+    """Returns the text of each module of the standard library."""
+    texts = {}
+    for path in glob.glob(f"{ROOT}/share/m31/*.m31"):
+        with open(path, encoding="utf-8") as file:
+            texts[os.path.basename(path)[:-4]] = file.read()
+    return texts
+
+
+def defines(text, name):
+    return re.search(rf"^(fn|type) {name}\b", text, re.MULTILINE)
+
+
+class Habits(shell.ShellTest):
+    def check(self, lines):
+        path = self.write("habits.m31", "\n".join(lines) + "\n")
+        done = self.run_shell("check", path, timeout_s=600)
+        self.assert_ok(done)
+
+    def test_every_rewrite_is_valid_code(self):
+        lines = []
+        for number, (_, kinds, code) in enumerate(habits("REWRITE")):
+            for at, kind in enumerate(kinds):
+                code = code.replace(f"${at + 1}", "v" + kind)
+            used = [f"  v{kind} = {VARIABLES[kind]}"
+                    for kind in sorted(set(kinds) - {"."})]
+            lines += [f"fn habit{number}():", *used, f"  {code}"]
+        self.assertGreater(len(lines), 300)
+        self.check(lines)
+
+    def test_every_synonym_exists(self):
+        everything = "\n".join(library().values())
+        for _, name in habits("SYNONYM"):
+            is_parameter = re.search(rf"[(,] ?{name}(:| =)", everything)
+            self.assertTrue(
+                name in BUILT_IN or defines(everything, name) or is_parameter,
+                name)
+
+    def test_every_function_in_a_sentence_exists(self):
+        modules = library()
+        everything = "\n".join(modules.values())
+        for _, text in (habits("CALL_ADVICE") + habits("NAME_ADVICE")
+                        + habits("PREFIX")):
+            for prefix, name in re.findall(r"(?:(\w+)\.)?(\w\w+)\(", text):
+                if prefix == "PARENT" or name in BUILT_IN:
+                    continue
+                with self.subTest(name):
+                    self.assertTrue(
+                        defines(modules.get(prefix, everything), name))
+
+
+class Following(shell.ShellTest):
+    """Each case is a wrong expression and the value that its author meant."""
+
+    def follow(self, cases, before=""):
+        def program(codes):
+            return "\n".join([before, *(f"print({code})" for code in codes)])
+
+        done = self.code(program(cases))
+        self.assert_refused(done)
+        self.assertEqual(done.complaint.count(": error: "), len(cases),
+                         done.complaint)
+        advised = re.findall(r"try: write `(.*)`$", done.complaint, re.M)
+        self.assertEqual(len(advised), len(cases), done.complaint)
+        self.assert_prints(program(advised), "\n".join(cases.values()))
+
+    def test_python(self):
+        self.follow({
+            'ord("a")': "97", "chr(96 + 1)": "a", '"7".zfill(3)': "007",
+            'Map(zip(["a"], [1]))': '["a": 1]', '"abab".rfind("a")': "2",
+            '"xxaxx".strip("x")': "a", '"aB".swapcase()': "Ab",
+            "[5, 6].index(6)": "1", "[1, 2, 1].count(1)": "2",
+            "math.factorial(5)": "120", "math.comb(5, 2)": "10",
+            "math.log(8, 2)": "3.0", 'int("ff", 16)': "255",
+            "any([False, True])": "True",
+            "heapq.nlargest(1, [1, 3, 2])": "[3]",
+            're.sub("a+", "-", "baab")': "b-b",
+            're.findall("a", "aba")': '["a", "a"]',
+            'os.path.join("a", "b")': "a/b",
+            'os.path.splitext("a.b")': '("a", ".b")',
+            "functools.reduce((a, b) => a * b, [2, 3])": "6",
+            "itertools.product([1], [2, 3])": "[(1, 2), (1, 3)]",
+            '"a=b".partition("=")': '("a", "b")', "random.randint(4, 4)": "4",
+            "(90min).total_seconds()": "5400.0"})
+
+    def test_javascript(self):
+        self.follow({
+            '("a" + "bc").slice(1)': "bc", '"abc".substr(1, 1)': "b",
+            '"abc".charCodeAt(1)': "98",
+            "[1, 2].at(-1)": "2", "[4, 5].findIndex(x => x > 4)": "1",
+            '["a"].entries()': '[(0, "a")]', "[1].concat([2])": "[1, 2]",
+            "[5, 6].map((x, i) => x + i)": "[5, 7]",
+            "Math.PI": "3.141592653589793",
+            "[5, 6].filter((x, i) => i > 0)": "[6]", 'Number("1.5")': "1.5",
+            'Object.fromEntries([("a", 1)])': '["a": 1]',
+            "String.fromCharCode(97)": "a"})
+
+    def test_go(self):
+        self.follow({
+            'strings.Index("ab", "b")': "1", 'strconv.Atoi("12")': "12",
+            'strings.EqualFold("a", "A")': "True", "time.Second": "1s",
+            "t.Sub(t)": "0s", "(2h).Hours()": "2.0", "rx.get()": "7",
+        }, before="t = time.now(); tx, rx = chan(Int, 1); tx.send(7)")
+
+
+class Sentences(shell.ShellTest):
+    def advises(self, cases):
+        for code, advice in cases.items():
+            with self.subTest(code):
+                done = self.code(code)
+                self.assert_refused(done)
+                self.assertEqual(done.complaint.count(": error: "), 1,
+                                 done.complaint)
+                self.assertIn(advice, done.complaint.partition("try: ")[2])
+
+    def test_other_names(self):
+        self.advises({
+            '"a".ljust(2)': "`padRight`", '"a".isdigit()': "`isDigit`",
+            "Counter([1])": "`freq`", "time.now().Weekday()": "`weekday`",
+            'fmt.Println("a")': "`print(..)`",
+            'strings.Fields("a")': "`split(..)`",
+            "json.dumps([1])": "`toJson(..)`",
+            "random.shuffle([1])": "`shuffle(..)`",
+            "time.sleep(1ms)": "sys.sleep(1ms)",
+            "Promise.all([1])": "sys.gather",
+            'raise Error("bad")': "ValueError",
+            "import itertools": "delete the import",
+            '["a"] | map(ord)': "x => codes(x)[0]", "sys.argv": "sys.args()",
+            "requested = [1]\nrequests.append(1)": "`requested`"})
+
+    def test_conversions(self):
+        self.advises({
+            '[1, 2] | join(" ")': "`[1, 2] | map(show)`",
+            "len(12)": "`show(12)`",
+            'sum(["1"])': ".map(Float.parse)", 'abs("1")': 'Float.parse("1")',
+            "hex(1.5)": "round(1.5)"})
+
+    def test_comparisons_that_are_never_true(self):
+        self.advises({
+            "tx, rx = chan(Int)\nn = rx.recv()\nprint(n == None)": "Ended",
+            'm = ["a": 1]\nprint(m["b"] == None)': ".get(",
+            "n = 1\nprint(n != None)": "delete the test",
+            's = "1"\nprint(s == 1)': "Int.parse(s)"})
+
+    def test_sorting(self):
+        self.advises({
+            "[{n: 1}].sort((a, b) => b.n - a.n)":
+                "sortBy(.., b => b.n, descending: True)",
+            "sort([1], key: x => -x, reverse: True)":
+                "sortBy(.., x => -x, descending: True)"})
+
+    def test_syntax(self):
+        self.advises({
+            "ls -la | grep txt": 'sh("ls -la | grep txt")',
+            "ls -la": 'sh("ls -la")',
+            'git commit -m "a $B"': r'sh("git commit -m \"a $B\"")',
+            "sort -n a.txt | uniq -c": "sh(", "sort xs": "sort(..)",
+            "cat = [1]\ncat | map len": "map(..)", "go print(1)": "`spawn`",
+            "print(*[1])": "join(", "print(new Set([1]))": "delete `new`",
+            r"[1] | map(\x -> x + 1)": "`x => ..`",
+            r"fold([1], 0, \a b -> a + b)": "`(a, b) => ..`"})
+
+
+class HiddenModules(shell.ShellTest):
+    def test_the_module_is_used_if_the_value_has_no_such_function(self):
+        self.assert_prints(
+            "fn f(path: String, random: Int):\n"
+            '  print(path.ext(path), path.join(path, "c"), path | path.base)\n'
+            "  print([path] | map(path.dir), path.upper(), random.int(4, 5))\n"
+            'f("a/b.txt", 1)',
+            '.txt a/b.txt/c b.txt\n["a"] A/B.TXT 4')
+
+    def test_the_value_comes_first(self):
+        self.assert_prints('path = ["a", "b"]\nprint(path.join("-"))', "a-b")
+        self.assert_prints('path = {ext: "x"}\nprint(path.ext)', "x")
+
+
+if __name__ == "__main__":
+    unittest.main()
