@@ -36,8 +36,6 @@ constexpr Foreign foreign_words[] = {
     {"throw", "write `raise`"},
     {"await", "a call waits for its result: delete `await`"},
     {"async", "to run a function concurrently, write `spawn f(args)`"},
-    {"go", "write `spawn`"},
-    {"defer", "put the following statements in `try: ..`, and this call in `finally: ..`"},
     {"yield", "to produce values one at a time, send them from a fibril: `PARENT.send(x)`"},
     {"from", "write `import name`"},
     {"use", "write `import name`"},
@@ -80,8 +78,6 @@ bool Parser::foreign_operator() {
 bool Parser::foreign_call() {
   const Token& name = previous();
   if (!stack_.back().bracket || name.kind != Tok::name || !begins_operand(look()) || is_word(look()) || token().line_first) return false;
-  if (name.text == "new" || name.text == "await")
-    return error({name.begin, name.end}, "`" + std::string(name.text) + "` is not a keyword", "delete `" + std::string(name.text) + "`", {{{name.begin, token().begin}, ""}});
   std::uint32_t end = at_;
   while (end < tokens_[stack_.back().token].match && tokens_[end].kind != Tok::comma) end = group_end(end);
   const std::string right = std::string(name.text) + "(" + tokens_text(at_, end) + ")";

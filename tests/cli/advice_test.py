@@ -187,10 +187,15 @@ class Sentences(shell.ShellTest):
             "ls -la": 'sh("ls -la")',
             'git commit -m "a $B"': r'sh("git commit -m \"a $B\"")',
             "sort -n a.txt | uniq -c": "sh(", "sort xs": "sort(..)",
-            "cat = [1]\ncat | map len": "map(..)", "go print(1)": "`spawn`",
-            "print(*[1])": "join(", "print(new Set([1]))": "delete `new`",
+            "cat = [1]\ncat | map len": "map(..)",
+            "print(*[1])": "join(",
             r"[1] | map(\x -> x + 1)": "`x => ..`",
             r"fold([1], 0, \a b -> a + b)": "`(a, b) => ..`"})
+
+    def test_go_statements(self):
+        self.advises({"tx, rx = chan(Int, 1)\ntx <- 1 + 2": "tx.send(1 + 2)"})
+        done = self.assert_ok(self.code('time.now().format("2006-01-02")'))
+        self.assertIn("%Y-%m-%d", done.complaint)
 
 
 class HiddenModules(shell.ShellTest):

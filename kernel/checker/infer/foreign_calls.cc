@@ -115,6 +115,16 @@ Expr* rewrite_constant(Inference& in, const syntax::Node& member) {
   return nullptr;
 }
 
+void warn_of_go_layout(Inference& in, std::string_view method, const Type* receiver, const std::vector<Arg>& rest) {
+  if (method != "format" || receiver->kind != TypeKind::named || receiver->decl->module != "time" || rest.size() != 1 ||
+      !rest[0].node || !rest[0].node->is(syntax::Kind::string_lit))
+    return;
+  const std::string_view layout = rest[0].node->text;
+  if (!layout.contains('%') && (layout.contains("2006") || layout.contains("15:04") || layout.contains("YYYY")))
+    in.reporter.warn(rest[0].span, "this layout has no `%` directives, so `format` returns it unchanged",
+                     "use the directives of strftime, as in `\"%Y-%m-%d %H:%M\"`");
+}
+
 std::string nearest_method(Inference& in, std::string_view name, const Type* receiver) {
   const std::vector<std::string> methods = in.methods_of(receiver);
   std::vector<std::string> all = in.names_in_scope();

@@ -22,6 +22,9 @@ Expr* advise_on_call(Inference& in, const ForeignCall& call);
 // Handles `math.pi`, for a member expression that is an error.
 Expr* rewrite_constant(Inference& in, const syntax::Node& member);
 
+// Warns about `t.format("2006-01-02")`, which returns the layout itself.
+void warn_of_go_layout(Inference& in, std::string_view method, const Type* receiver, const std::vector<Arg>& rest);
+
 // Returns the function that `receiver.name(..)` probably means, or an empty string.
 std::string nearest_method(Inference& in, std::string_view name, const Type* receiver);
 // Returns the variables and functions in scope that the program defines.

@@ -329,6 +329,12 @@ const Node* Inference::foreign_assignment(const Node& statement) {
   const std::string_view text = context.source->text();
   const auto arrow = static_cast<std::uint32_t>(std::min(text.find_first_not_of(' ', name->span.end), text.size()));
   if (text.substr(arrow, 2) != "<-") return nullptr;
+  if (const Type* type = variable_type(*this, name->text); type && type->kind == TypeKind::sender) {
+    const std::string_view value = text.substr(arrow + 2, statement.span.end - arrow - 2);
+    error_rewrite({arrow, arrow + 2}, "`<-` does not send a value", statement.span,
+                  std::string(name->text) + ".send(" + std::string(value.substr(value.starts_with(' '))) + ")");
+    return arena.make<Node>(Node{.kind = Kind::none_lit, .span = statement.span});
+  }
   const bool is_variable =
       lookup(name->text) || checker.globals.contains(name->text) || context.module->constants.contains(name->text);
   if (is_variable && reporter.error_count() == 0) return nullptr;

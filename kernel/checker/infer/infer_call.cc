@@ -277,6 +277,7 @@ Expr* Inference::call_method(std::string_view name, Expr* object, const Node* ob
   }
   if (type->kind == TypeKind::sandbox && (is_sandbox_method(name) || functions_named(name, context, nullptr, rest).empty()))
     return call_sandbox(name, object, std::move(rest), node, name_span);
+  warn_of_go_layout(*this, name, type, rest);
   int index = field_index(type, name);
   if (index >= 0) {
     auto at = static_cast<std::size_t>(index);
