@@ -6,6 +6,7 @@
 #include "runtime/fibrils/fibril_host.h"
 #include "runtime/fibrils/new_fibril.h"
 #include "runtime/fibrils/offload_record.h"
+#include "runtime/inspect/error_report.h"
 #include "runtime/inspect/tracing.h"
 #include "runtime/node/node.h"
 #include "runtime/sandbox/sandbox.h"
@@ -36,7 +37,7 @@ constexpr std::uint32_t spawn_capacity = 64;  // messages before a sender to its
 std::string name_of(const FibrilRecord& fibril) {
   char id[24];
   std::snprintf(id, sizeof id, "#%llx", static_cast<unsigned long long>(fibril.id >> 32));
-  return (fibril.instance ? fibril.instance->name : std::string("fibril")) + id;
+  return (fibril.instance ? fibril_name_for(*fibril.instance) : std::string("fibril")) + id;
 }
 
 HostStatus FibrilHost::spawn(HostCall& call, const code::FnCode* code) {
@@ -59,7 +60,7 @@ HostStatus FibrilHost::spawn(HostCall& call, const code::FnCode* code) {
   }
   HostStatus asked = HostStatus::done;
   if (parent.sandbox &&
-      ask_to_spawn(call, parent.sandbox, (code ? code : code_of(call.args[0]))->instance->name, asked))
+      ask_to_spawn(call, parent.sandbox, fibril_name_for(*(code ? code : code_of(call.args[0]))->instance), asked))
     return asked;
   if (sandbox)
     if (const Sandbox* refusing = sandbox->try_charge(Resource::fibrils, 1)) {

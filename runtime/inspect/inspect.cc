@@ -107,7 +107,7 @@ std::vector<Field> fields_of(const FibrilRecord& fibril, const Scope& scope, std
   if (fibril.parent) std::snprintf(parent, sizeof parent, "/fibril/%016llx", static_cast<unsigned long long>(fibril.parent));
   std::vector<Field> fields;
   fields.push_back({"uri", text(uri_of(fibril))});
-  fields.push_back({"name", text(fibril.instance ? fibril.instance->name : std::string())});
+  fields.push_back({"name", text(fibril.instance ? fibril_name_for(*fibril.instance) : std::string())});
   fields.push_back({"state", text(fibril.id == scope.asker ? "running" : state_of(fibril, now_ns))});
   fields.push_back({"since", whole_ms(now_ns > fibril.since_ns ? now_ns - fibril.since_ns : 0)});
   fields.push_back({"line", text(place_of(fibril))});
@@ -170,6 +170,7 @@ Datum describe_in_depth(const types::Type* type, const FibrilRecord& fibril, con
   std::vector<Datum> frames;
   const std::vector<vm::Frame> looked_at = fibril.is_detached ? std::vector<vm::Frame>() : vm::look_at_frames(*fibril.vm, frames_max, shown_bytes_max);
   for (const vm::Frame& frame : looked_at) {
+    if (is_internal(*frame.function)) continue;
     std::vector<Datum> variables;
     for (const vm::Variable& each : frame.variables)
       variables.push_back(record(variable_type, {{"name", text(each.name)}, {"type", text(types::show(each.type))}, {"value", text(each.value)}}));

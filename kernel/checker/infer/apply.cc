@@ -331,7 +331,7 @@ Expr* Inference::print(std::vector<Arg> args, const Node& node) {
   if (!use_capability("print", name_span)) return poison(node.span);
   std::vector<Expr*> parts;
   for (Arg& arg : args) {
-    if (!arg.name.empty()) return error(arg.span, "print has no parameter `" + std::string(arg.name) + "`", "`print` always separates its values with a space and ends the line");
+    if (!arg.name.empty()) return error(arg.span, "print has no parameter `" + std::string(arg.name) + "`", advice_for_print(arg.name));
     if (!parts.empty()) parts.push_back(string_const(" ", node.span));
     if (arg.node && arg.node->is(Kind::string_lit)) warn_of_braces(arg.node->span);
     parts.push_back(display(value_of(arg), arg.span.end ? arg.span : node.span));

@@ -145,6 +145,10 @@ Expr* Inference::coerce(Expr* value, const Type* to, Span span, std::string_view
   else if (target == TypeKind::duration && (given == TypeKind::int_ || given == TypeKind::float_)) advice = "multiply the number by a unit, such as `1ms` or `1s`";
   else if (target == TypeKind::int_ && given == TypeKind::float_) wrapped = "round(" + text + ")", more = ", `floor(..)` or `int(..)`";
   else if (target == TypeKind::string && given == TypeKind::bytes) wrapped = "text(" + text + ")";
+  else if (target == TypeKind::string && given == TypeKind::tuple)
+    advice = "use one element of the tuple, such as `" + text + "[0]`; iterating over a sorted Map yields (key, value) pairs";
+  else if (target == TypeKind::string && given == TypeKind::list) advice = "use one element of the list, or combine the elements with `join`";
+  else if (target == TypeKind::map && given == TypeKind::record) advice = "a Map is written in square brackets, with quoted keys: `[\"key\": value]`";
   else if (target == TypeKind::string && given != TypeKind::union_) wrapped = "\"\\(" + text + ")\"";
   else if (given == TypeKind::string && is_quoted_number(text, target)) wrapped = text.substr(1, text.size() - 2);
   else if (target == TypeKind::int_ && given == TypeKind::string) wrapped = "Int.parse(" + text + ")";
@@ -204,7 +208,7 @@ Expr* Inference::close(Expr* value, const Type* fn_type, Span span, const std::v
   std::string key = (ways.empty() ? "close " : "hold ") + closed.identity;
   add_type_key(key, from);
   add_type_key(key, fn_type);
-  Instance* made = checker.synthesize(key, core_fn.name + ".<closure>", {&instance, context.source, span});
+  Instance* made = checker.synthesize(key, closed.name + ".<closure>", {&instance, context.source, span});
   made->params.assign(fn_type->args.begin(), fn_type->args.end() - 1);
   for (const Capture& capture : closed.captures) made->params.push_back(capture.type);
   std::string local = closed.identity;

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "kernel/checker/infer/inference.h"
+#include "kernel/checker/infer/shown_functions.h"
 
 namespace m31::types {
 namespace {
@@ -133,7 +134,7 @@ Expr* Inference::display(Expr* value, Span span) {
     return block_of({value, string_const(shown.name.empty() ? "<fn>" : "<fn " + shown.name + ">", span)}, span);
   }
   if (type->kind == TypeKind::stream || is_steps(type)) return display(call_word("list", {value}, value->span), span);
-  return Displayer(*this, span).whole(value);
+  return Displayer(*this, span).whole(with_shown_functions(*this, value));
 }
 
 }  // namespace m31::types

@@ -5,6 +5,7 @@
 #include "kernel/checker/infer/inference.h"
 #include "kernel/checker/infer/narrowed_place.h"
 #include "kernel/checker/infer/rounds.h"
+#include "kernel/checker/infer/shown_functions.h"
 
 namespace m31::types {
 
@@ -160,6 +161,11 @@ Expr* Inference::emit_call(const FnDef& def, const std::vector<Expr*>& values, c
     Expr* call = make_with(Op::native, result ? result : basic(TypeKind::none), node.span, values);
     call->text = def.native;
     if (def.native == "display" || (def.native == "show" && is_template(vars.resolve(values[0]->type)))) return display(values[0], node.span);
+    if (def.native == "show" || def.native == "table" || def.native == "table.grid") {
+      std::vector<Expr*> shown = values;
+      shown[0] = with_shown_functions(*this, values[0]);
+      call->kids = checker.arena.copy(std::vector<const Expr*>(shown.begin(), shown.end()));
+    }
     if (def.native.starts_with("prim.")) {
       call->op = Op::prim;
       call->index = static_cast<std::uint32_t>(core::prim_named(std::string_view(def.native).substr(5)));

@@ -3,6 +3,7 @@
 #include <unordered_map>
 #include <utility>
 
+#include "kernel/checker/infer/conversion_advice.h"
 #include "kernel/checker/infer/float_results.h"
 #include "kernel/checker/infer/inference.h"
 
@@ -406,7 +407,7 @@ Expr* Inference::equality(bool equal, Expr* left, Expr* right, Span span) {
     } else if (Expr* said = field_fn_operand(equal ? "==" : "!=", left, right, span)) {
       return said;
     } else {
-      return error(span, "a value of type " + show(a) + " never equals one of type " + show(b), "convert one of them first");
+      return error(span, "a value of type " + show(a) + " never equals one of type " + show(b), advice_for_unequal(*this, *left, *right));
     }
   }
   a = vars.resolve(left->type);

@@ -73,7 +73,7 @@ Description Inference::described(const Node& node, std::vector<const FnDef*>* de
     if (!qualifier.module) return made;
     take(functions_named(node.text, context, qualifier.module, none));
     if (found.empty()) {
-      if (qualifier.capability == "fs") made = describe_built_in("fs." + std::string(node.text));
+      made = describe_built_in(qualifier.capability + "." + std::string(node.text));
       if (auto type = qualifier.module->types.find(node.text); type != qualifier.module->types.end()) return types::describe(*type->second);
       if (auto constant = qualifier.module->constants.find(node.text); constant != qualifier.module->constants.end()) {
         made.kind = Description::Kind::constant;
