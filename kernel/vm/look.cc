@@ -119,6 +119,69 @@ void Glimpse::value(const Type* type, Slot slot, unsigned level) {
 
 bool has_bit(const std::uint64_t* bitmap, std::uint32_t i) { return bitmap && (bitmap[i / 64] >> (i % 64) & 1); }
 
+// Finds the handles in one variable.
+class HandleSearch {
+ public:
+  explicit HandleSearch(std::vector<NamedHandle>& found) : found_(found) {}
+
+  void follow_path(const std::string& path, const Type* type, Slot slot) {
+    if (!type->is_ref || !slot || steps_left_ == 0) return;
+    --steps_left_;
+    if (type->kind == TypeKind::list) {
+      for (std::size_t i = 0; i < list_count(slot) && steps_left_ > 0 && type->args[0]->is_ref; ++i, steps_left_ -= steps_left_ > 0)
+        follow_path(path + "[" + std::to_string(i) + "]", type->args[0], list_at(slot, i));
+    } else if (is_pair_of_ends(type)) {   // Any other tuple may stand for the captures of a lambda.
+      for (std::uint32_t i = 0; i < 2; ++i) follow_path(path + "[" + std::to_string(i) + "]", type->args[i], field_slot(slot, i));
+    } else if (type->kind == TypeKind::record) {
+      follow_fields(path, type->names, type->args, slot);
+    } else if (type->kind == TypeKind::named && !is_sum(type)) {
+      follow_fields(path, type->constructors[0].fields, type->constructors[0].types, slot);
+    } else {
+      search_inside(path, slot);
+    }
+  }
+
+ private:
+  static bool is_pair_of_ends(const Type* type) {
+    return type->kind == TypeKind::tuple && type->args.size() == 2 && type->args[0]->kind == TypeKind::sender && type->args[1]->kind == TypeKind::receiver;
+  }
+
+  void follow_fields(const std::string& path, std::span<const std::string_view> names, std::span<const Type* const> types, Slot slot) {
+    for (std::uint32_t i = 0; i < names.size(); ++i) follow_path(path + "." + std::string(names[i]), types[i], field_slot(slot, i));
+  }
+
+  void search_inside(const std::string& path, Slot whole) {
+    for (std::vector<Slot> to_visit{whole}; !to_visit.empty();) {
+      const Slot slot = to_visit.back();
+      to_visit.pop_back();
+      if (object(slot)->kind() == ObjectKind::handle) found_.push_back({as<Handle>(slot)->object, path, slot == whole});
+      visit_slots(object(slot), [&](Slot inner) {
+        if (!inner || steps_left_ == 0) return;
+        --steps_left_;
+        to_visit.push_back(inner);
+      });
+    }
+  }
+
+  std::vector<NamedHandle>& found_;
+  std::size_t steps_left_ = 1000;        // This also bounds the depth of the recursion.
+};
+
+// In `out.send(r.recv())`, the variable is dead during the wait, and only a temporary holds the sender. Returns the variable that a
+// register was copied from, or null.
+const core::Local* origin_of(const code::FnCode& code, std::uint32_t pc, std::uint32_t reg) {
+  const std::vector<core::Local>& locals = code.instance->locals;
+  while (pc-- > 0) {
+    const code::Instruction& step = code.instructions[pc];
+    if (step.a != reg && step.c != reg) continue;
+    const auto op = static_cast<code::Op>(step.op);
+    if (step.a != reg || (op != code::Op::move && op != code::Op::move_share)) return nullptr;
+    reg = step.b;
+    if (reg < locals.size() && !locals[reg].name.empty()) return &locals[reg];
+  }
+  return nullptr;
+}
+
 }  // namespace
 
 std::string glimpse(const Type* type, Slot value, std::size_t bytes_max) {
@@ -173,6 +236,33 @@ void visit_handles(const Fibril& fibril, void (*visit)(void* context, HostObject
 bool holds_handles(const Fibril& fibril) {
   bool found = false;
   visit_handles(fibril, [](void* at, HostObject*) { *static_cast<bool*>(at) = true; }, &found);
+  return found;
+}
+
+std::vector<NamedHandle> named_handles(const Fibril& fibril) {
+  std::vector<NamedHandle> found;
+  const auto search = [&](std::string_view name, const Type* type, Slot value) {
+    if (!name.empty() && !name.contains('@')) HandleSearch(found).follow_path(std::string(name), type, value);
+  };
+  std::size_t frames_left = trace_frames_max;
+  for_each_frame(fibril, [&](Slot* base, const code::FnCode* code, std::uint32_t pc, bool under_way) {
+    if (code->instance->is_of_library || code->instance->is_hidden || frames_left == 0) return;
+    --frames_left;
+    const std::uint64_t* references = live_bitmap(*code, pc, under_way);
+    const std::vector<core::Local>& locals = code->instance->locals;
+    for (std::uint32_t i = 0; i < code->register_count; ++i) {
+      if (!has_bit(references, i) || !base[i]) continue;
+      if (i < locals.size() && !locals[i].name.empty()) {
+        search(locals[i].name, locals[i].type, base[i]);
+      } else if (object(base[i])->kind() == ObjectKind::handle) {
+        const core::Local* origin = origin_of(*code, pc, i);
+        if (origin && (origin->type->kind == TypeKind::sender || origin->type->kind == TypeKind::receiver)) search(origin->name, origin->type, base[i]);
+      }
+    }
+  });
+  if (fibril.globals)
+    for (const Global& global : fibril.globals->table)
+      if (global.symbol) search(code::symbol_name(global.symbol), global.type, global.value);
   return found;
 }
 

@@ -38,6 +38,13 @@ std::size_t stack_depth(const Fibril& fibril);
 void visit_handles(const Fibril& fibril, void (*visit)(void* context, HostObject* object), void* context);
 void visit_handles(const Message& message, void (*visit)(void* context, HostObject* object), void* context);
 bool holds_handles(const Fibril& fibril);
+struct NamedHandle {
+  HostObject* object = nullptr;
+  std::string name;                      // a variable, or a path that begins with one: `pool.jobs`, `senders[2]`
+  bool is_exact = false;                 // If not, the handle is somewhere inside that value, such as in a closure.
+};
+// Returns the handles in its globals and in the live variables of the user's functions. Large values are searched only in part.
+std::vector<NamedHandle> named_handles(const Fibril& fibril);
 // Of a fibril that will not run again, kept for its globals: forgets its frames and its result, and every global that `keeps` does
 // not want; then it collects, if that was anything and it holds handles.
 void forget_all_but(Fibril& fibril, bool (*keeps)(void* context, std::string_view symbol), void* context);
