@@ -141,7 +141,7 @@ class Session {
   virtual Outcome eval(std::string name, std::string source, const EventSink& sink, std::string_view cell_id = {}) = 0;
   // Of a session at an agent: tells what it has said without a face, and follows a cell that runs to its end. Else the first eval does.
   virtual Outcome catch_up(const EventSink&) { return Outcome::ok; }
-  // Ends the cell that runs; between two cells, what they left running. Async-signal-safe.
+  // Ends the cell that runs and the fibrils that it spawned; between cells it does nothing. Async-signal-safe. The cell `:stop` ends all fibrils.
   virtual void interrupt() noexcept = 0;
   // The face is about to end: eval returns soon. The cell of a session at an agent goes on. Any thread.
   virtual void leave() { interrupt(); }

@@ -81,7 +81,7 @@ void Channel::charge_queued(std::uint64_t value, bool is_reference, int sign) {
 
 SendStep Channel::begin_send(Waiter*& receiver) {
   receiver = nullptr;
-  if (receivers_ == 0) return SendStep::closed;
+  if (receivers_ == 0 || was_ended()) return SendStep::closed;
   if (receivers_line_) {
     receiver = pop(receivers_line_);
     return SendStep::hand_over;
@@ -90,7 +90,11 @@ SendStep Channel::begin_send(Waiter*& receiver) {
 }
 
 bool Channel::can_send() const {
-  return receivers_ == 0 || receivers_line_ || queue_.size() < capacity_;
+  return receivers_ == 0 || was_ended() || receivers_line_ || queue_.size() < capacity_;
+}
+
+std::string_view Channel::why_send_fails() const {
+  return was_ended() ? "send: this channel has ended, because one of its senders was closed" : "send: this channel has no receiver any more";
 }
 
 bool Channel::can_receive() const { return !queue_.empty() || senders_line_ || is_closed(); }

@@ -8,11 +8,11 @@
 //   begin_send(w)     hand_over: `w` is a receiver taken from the line, give it the message
 //                     store:     there is room, call store(value)
 //                     wait:      no room, call wait(waiter)
-//                     closed:    nobody will ever receive
+//                     closed:    nobody will ever receive, or the channel was ended
 //   begin_receive     got:       `value` is the message; `w`, if any, is a sender whose turn came: its send is done
 //                     wait:      nothing there, call wait(waiter)
 //                     failed:    `value` is the error of the fibril that was to send; once, then ended
-//                     ended:     all senders are gone and the queue is empty
+//                     ended:     all senders are gone, or the channel was ended, and the queue is empty
 //
 // A message is a slot: the bits of a scalar, or a detached vm::Message when the channel carries references.
 //
@@ -25,6 +25,7 @@
 
 #include <atomic>
 #include <cstdint>
+#include <string_view>
 
 #include "kernel/vm/value.h"
 #include "runtime/channels/message_queue.h"
@@ -128,8 +129,15 @@ class Channel {
 
   // The exit message of a fibril that failed. `error` is a message; REQUIRES: references or not, it is a vm::Message.
   void fail(std::uint64_t error);
-  bool is_closed() const { return senders_ == 0; }
-  bool has_ended() const { return senders_ == 0 && queue_.empty() && !senders_line_; }
+  bool is_closed() const { return senders_ == 0 || was_ended(); }
+  bool has_ended() const { return is_closed() && queue_.empty() && !senders_line_; }
+  // Ends the channel although senders are left (runtime/liveness/closed_channels.h). REQUIRES: !can_receive().
+  void end() { was_ended_.store(true, std::memory_order_relaxed); }
+  bool was_ended() const { return was_ended_.load(std::memory_order_relaxed); }   // any thread
+  // Any thread: a program has called `close` on a sender, as opposed to just dropping it.
+  void note_closed_sender() { has_closed_sender_.store(true, std::memory_order_relaxed); }
+  bool has_closed_sender() const { return has_closed_sender_.load(std::memory_order_relaxed); }
+  std::string_view why_send_fails() const;   // any thread: the message for SendStep::closed
   bool is_failed() const { return failed_; }
   bool has_receivers() const { return receivers_ > 0; }
   bool is_dead() const { return senders_ == 0 && receivers_ == 0 && watchers_.load(std::memory_order_acquire) == 0; }
@@ -193,6 +201,7 @@ class Channel {
   std::int32_t senders_ = 0, receivers_ = 0;
   std::atomic<std::int32_t> senders_elsewhere_{0}, receivers_elsewhere_{0}, watchers_{0};
   bool references_, failed_ = false;
+  std::atomic<bool> has_closed_sender_{false}, was_ended_{false};
 
  public:
   bool is_closing = false;             // its home is telling those who wait; it must not be freed meanwhile

@@ -21,7 +21,7 @@ enum class MessageKind : std::uint8_t {
   fibril,         // (FibrilRecord, SessionState) run it; number 1: it came to do its host call again here
   steal_refused,  // there is no work to give
   say,            // (SessionState, Event) for the session's face
-  stop,           // (SessionState) end its fibrils of generations before `number`
+  stop,           // (SessionState) end its fibrils that are cancelled; `number` identifies the request
   probe,          // (SessionState) is it at rest with you (quiescence.h)? number: the wave; value 1: collect first
   at_rest,        // (SessionState) it is; number as asked; value: messages sent; `received`
   busy,           // (SessionState) it is not; likewise

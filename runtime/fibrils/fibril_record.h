@@ -66,6 +66,7 @@ struct Select {
   std::vector<Waiter> arms;            // never resized while they stand at channels
   std::uint16_t timer_arm = 0;
   bool has_timer = false;
+  bool has_ended_arm = false;          // for the report of a deadlock
 };
 
 // Of a fibril that is the call of a callback: who waits for its result. `is_leave`: the result is leave to go on, not a value.
@@ -188,5 +189,7 @@ std::uint64_t child_id(std::uint64_t parent, std::uint32_t number);
 
 // As messages call it: its function and the beginning of its id.
 std::string name_of(const FibrilRecord& fibril);
+// Returns whether it runs in a sandbox that may not print. No warning or report may then quote its data or its names.
+bool is_muted(const FibrilRecord& fibril);
 
 }  // namespace m31::runtime

@@ -58,7 +58,9 @@ FibrilRecord* FibrilHost::start_callback(FibrilRecord& caller, Callback& callbac
   Unborn child(session, callback.sandbox());
   child.vm = callback.make_call();
   give(*child.vm);
-  const Cell* cell = caller.cell->generation > callback.cell()->generation ? caller.cell : callback.cell();
+  // A hook keeps working after the cell that set it has been stopped.
+  const bool is_callers = caller.cell->generation > callback.cell()->generation || callback.cell()->is_stopped.load(std::memory_order_relaxed);
+  const Cell* cell = is_callers ? caller.cell : callback.cell();
   FibrilRecord& fibril = *processor_.make_record(child.born(), session, cell, child_id(caller.id, caller.spawned++));
   fibril.instance = callback.instance();
   fibril.parent = caller.id;

@@ -61,7 +61,6 @@ vm::Slot incoming(FibrilRecord& fibril, std::uint64_t packed, bool is_ref) {
   return unpack(vm::heap_of(*fibril.vm), packed, true);
 }
 
-constexpr std::string_view closed_message = "send: this channel has no receiver any more";
 constexpr std::string_view closed_end_message = "send: this end of the channel was closed";
 constexpr std::string_view ended_message = "recv: the channel has ended: it has no sender any more";
 
@@ -155,7 +154,7 @@ HostStatus FibrilHost::send(HostCall& call) {
         channel.store(message.take());
         *call.result = 0;
         return after_queueing(call);
-      case SendStep::closed: return call.raise(ErrorKind::closed, closed_message);
+      case SendStep::closed: return call.raise(ErrorKind::closed, channel.why_send_fails());
       case SendStep::wait: break;
     }
   }
@@ -204,12 +203,16 @@ HostStatus FibrilHost::receive(HostCall& call) {
   return HostStatus::blocked;
 }
 
-// Closes this end only; clones of it that others hold stay open.
+// Closes this end only; clones of it that others hold stay open, unless that would be a deadlock (runtime/liveness/closed_channels.h).
 HostStatus FibrilHost::close(HostCall& call) {
   const AttachedSection attached;
   if (flush_first(call)) return HostStatus::blocked;
   auto* handle = vm::as<vm::Handle>(call.args[0]);
   vm::HostObject* object = std::exchange(handle->object, &closed_end);
+  if (!is_closed(object)) {
+    channel_of_sender(object).note_closed_sender();
+    record_of(call.fibril).part->session->reclaim.hurry();
+  }
   object->drop();
   *call.result = 0;
   return HostStatus::done;
@@ -262,7 +265,7 @@ HostStatus FibrilHost::select(HostCall& call, std::uint32_t arm_count) {
           hand_over(call, *receiver, [&] { return pack(vm::heap_of(call.fibril), call.args[3 * i + 2], channel->carries_references()); });
           break;
         case SendStep::store: channel->store(pack(vm::heap_of(call.fibril), call.args[3 * i + 2], channel->carries_references())); break;
-        case SendStep::closed: return call.raise(ErrorKind::closed, closed_message);
+        case SendStep::closed: return call.raise(ErrorKind::closed, channel->why_send_fails());
         case SendStep::wait: ENSURE(false, channel->id());
       }
       *call.result = i;
@@ -290,6 +293,7 @@ HostStatus FibrilHost::select(HostCall& call, std::uint32_t arm_count) {
 
   auto select = std::make_unique<Select>();
   select->arms.reserve(arm_count);
+  select->has_ended_arm = some_ended;
   std::uint64_t deadline_ns = 0;
   for (std::uint32_t i = 0; i < arm_count; ++i) {
     const vm::Slot kind = call.args[3 * i];

@@ -37,7 +37,7 @@ namespace {
 
 enum class Builtin : std::uint8_t {
   args, bytecode, cd, clock_now, clock_ticks, duck, exit, files, flush, info, inspect, objects, print, progress, random_float, random_int, records, script, show,
-  sh_close, sh_flow, sh_keep, sh_lines, sh_start, sh_status, sh_stop, sh_write, sleep, stdin_, stored_files, stored_import, trace, write
+  sh_close, sh_flow, sh_keep, sh_lines, sh_start, sh_status, sh_stop, sh_write, sleep, stdin_, stop, stored_files, stored_import, trace, write
 };
 
 struct BuiltinName {
@@ -58,7 +58,7 @@ constexpr BuiltinName builtins[] = {           // sorted by name
     {"sh.lines", Builtin::sh_lines},   {"sh.start", Builtin::sh_start},         {"sh.status", Builtin::sh_status},
     {"sh.stop", Builtin::sh_stop},     {"sh.write", Builtin::sh_write},
     {"shell.bytecode", Builtin::bytecode}, {"shell.cd", Builtin::cd}, {"shell.exit", Builtin::exit}, {"shell.info", Builtin::info},
-    {"shell.setBinding", Builtin::show}, {"shell.setKeymap", Builtin::show}, {"shell.setTables", Builtin::show},
+    {"shell.setBinding", Builtin::show}, {"shell.setKeymap", Builtin::show}, {"shell.setTables", Builtin::show}, {"shell.stop", Builtin::stop},
     {"stdin", Builtin::stdin_},
     {"stored.files", Builtin::stored_files}, {"stored.import", Builtin::stored_import},
     {"sys.args", Builtin::args},
@@ -100,6 +100,7 @@ std::string refusal_to_read(vm::Fibril& vm, std::string_view capability) {
 void FibrilHost::warn(const vm::Fibril& vm, std::string_view message) {
   const AttachedSection attached;
   const FibrilRecord& fibril = record_of(vm);
+  if (is_muted(fibril)) message = "code in a sandbox caused a warning, which is shown only if the sandbox grants `print`";
   const ToldWarnings::Answer answer = fibril.part->session->warnings.ask(fibril.cell->generation, message);
   if (answer == ToldWarnings::Answer::keep) return;
   Event event{.kind = Event::Kind::diagnostics};
@@ -186,6 +187,12 @@ HostStatus FibrilHost::do_operation(HostCall& call, std::string_view name) {
       processor_.set_timer(fibril, monotonic_ns() + std::uint64_t{3600} * 1'000'000'000);
       return HostStatus::blocked;
     }
+    case Builtin::stop:
+      if (!record_of(call.fibril).is_root || record_of(call.fibril).sandbox)
+        return call.raise(ErrorKind::denied, "shell.stop cannot be called in a spawned fibril or in a sandbox: use `sys.kill` there");
+      session.stops_all_after_cell = true;
+      *call.result = 0;
+      return HostStatus::done;
     case Builtin::info:
       *call.result = vm::make_string(vm::heap_of(call.fibril), fmt::format("m31 {}\n{}", build_id(), jit::status()));
       return HostStatus::done;

@@ -40,6 +40,8 @@ std::string name_of(const FibrilRecord& fibril) {
   return (fibril.instance ? fibril_name_for(*fibril.instance) : std::string("fibril")) + id;
 }
 
+bool is_muted(const FibrilRecord& fibril) { return fibril.sandbox && !fibril.sandbox->may_print(); }
+
 HostStatus FibrilHost::spawn(HostCall& call, const code::FnCode* code) {
   const AttachedSection attached;
   processor_.scheduler().stall_monitor().begin();
@@ -75,8 +77,9 @@ HostStatus FibrilHost::spawn(HostCall& call, const code::FnCode* code) {
     session.fibrils.fetch_sub(1, std::memory_order_relaxed);
     if (sandbox) sandbox->refund(Resource::fibrils, 1);
     // Not for the fibril alone, and not to be caught: its whole cell ends.
-    const std::string message = "the limit of " + std::to_string(session.fibrils_max) +
-                                " fibrils (--fibrils) was reached: fibril " + name_of(parent) + " cannot spawn another";
+    const std::string message =
+        "the limit of " + std::to_string(session.fibrils_max) + " fibrils (--fibrils) was reached: " +
+        (is_muted(parent) ? "a fibril in a sandbox" : "fibril " + name_of(parent)) + " cannot spawn another";
     processor_.report_trouble(session, {ErrorKind::limit_exceeded, message});
     return call.raise(ErrorKind::limit_exceeded, message);
   }

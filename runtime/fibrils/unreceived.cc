@@ -129,6 +129,12 @@ void UnreceivedErrors::tell_rest(SessionState& session) {
 }
 
 void UnreceivedErrors::say(SessionState& session, const LostError& lost) {
+  if (lost.is_muted)
+    return session.emit(
+        {.kind = Event::Kind::lost_error,
+         .cell = lost.cell->name,
+         .text = "error: a fibril in a sandbox without `print` ended with an error that was never received\n"
+                 "  try: receive its result, or show its errors with `box.on(\"onError\", e => print(e))`\n"});
   ErrorReport report = report_error(lost.headline, vm::told(lost.raised_at));
   report.text += "  a fibril ended with this error, and it was never received\n";
   session.emit({.kind = Event::Kind::lost_error,
@@ -143,8 +149,8 @@ std::uint64_t pack_error(FibrilRecord& fibril, vm::Slot error, bool is_heard) {
   vm::Heap& heap = vm::heap_of(*fibril.vm);
   const std::shared_ptr<UnreceivedErrors>& errors = fibril.part->session->errors;
   vm::Root kept(heap, error);
-  auto* origin = new ErrorOrigin(
-      errors, {fibril.cell, is_heard ? std::string() : headline_of(*fibril.vm, error), vm::take_trace(*fibril.vm)});
+  auto* origin = new ErrorOrigin(errors, {fibril.cell, is_heard ? std::string() : headline_of(*fibril.vm, error),
+                                          vm::take_trace(*fibril.vm), is_muted(fibril)});
   if (!is_heard) errors->expect(*origin, fibril.out);
   vm::Root handle(heap, vm::make_handle(heap, origin));
   const vm::Slot pair = vm::make_fixed(heap, 2, 0b11);

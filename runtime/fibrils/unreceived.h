@@ -35,6 +35,7 @@ struct LostError {
   const Cell* cell = nullptr;            // that spawned the fibril
   std::string headline;                  // "ValueError: three is not allowed"
   std::vector<vm::FrameInfo> raised_at;  // as vm::take_trace gives it
+  bool is_muted = false;                 // Its sandbox may not print, so neither of the two is shown.
 };
 
 class UnreceivedErrors {

@@ -1,14 +1,11 @@
 #include "runtime/liveness/deadlock.h"
 
 #include <algorithm>
-#include <string>
-#include <unordered_map>
+#include <numeric>
 
-#include "kernel/vm/look.h"
-#include "runtime/channels/wait_graph.h"
-#include "runtime/inspect/holdings.h"
-#include "runtime/inspect/inspect.h"
 #include "runtime/inspect/survey.h"
+#include "runtime/liveness/closed_channels.h"
+#include "runtime/liveness/deadlock_report.h"
 #include "runtime/scheduler/processor.h"
 #include "runtime/scheduler/scheduler.h"
 #include "runtime/scheduler/session_state.h"
@@ -17,107 +14,128 @@ namespace m31::runtime {
 
 namespace {
 
-constexpr std::size_t told_max = 5, seen_max = 10'000;
+constexpr std::size_t named_fibrils_max = 1000;  // on each processor; the variables of the others are not searched
 constexpr std::uint64_t first_pause_ns = 1'000'000, last_pause_ns = 500'000'000;
 
-struct Waiting {
-  std::uint64_t id = 0;
-  bool is_root = false;
-  std::string name, sentence;
-  std::vector<std::pair<EndKey, bool>> needs;    // and whether that is a sender
-  std::vector<EndKey> holds;
-};
+// One finding on its way through two surveys: the first describes the fibrils, and the second ends channels.
+class Finding : public std::enable_shared_from_this<Finding> {
+ public:
+  Finding(SessionState& session, std::shared_ptr<const DeadlockResolver::Found> found, DeadlockResolver::Done done)
+      : session_(session),
+        found_(std::move(found)),
+        done_(std::move(done)),
+        root_id_(session.root ? session.root->id : 0),
+        root_slices_(session.root ? session.root->slices : 0) {}
 
-void add_holds(Waiting& waiting, const vm::Fibril& vm) {
-  vm::visit_handles(
-      vm,
-      [](void* at, vm::HostObject* object) {
-        if (Channel* channel = channel_behind(object))
-          static_cast<Waiting*>(at)->holds.push_back(end_key(*channel, object->role() == static_cast<std::uint8_t>(vm::HandleRole::sender)));
-      },
-      &waiting);
-}
-
-Waiting describe(const FibrilRecord& fibril) {
-  Waiting waiting{.id = fibril.id, .is_root = fibril.is_root, .name = fibril.is_root ? "the program" : name_of(fibril), .sentence = sentence_of(fibril)};
-  const auto need = [&](const Waiter& waiter) { waiting.needs.emplace_back(end_key(*waiter.channel, !waiter.sends), !waiter.sends); };
-  if (fibril.state == FibrilState::at_channel) need(fibril.waiter);
-  if (fibril.state == FibrilState::selecting)
-    for (const Waiter& arm : fibril.extra_->select->arms) need(arm);
-  if (!fibril.is_detached) add_holds(waiting, *fibril.vm);
-  if (fibril.in) waiting.holds.push_back(end_key(*fibril.in, false));
-  if (fibril.out) waiting.holds.push_back(end_key(*fibril.out, true));
-  return waiting;
-}
-
-std::vector<Waiting> waiting_on(Processor& processor, SessionState& session) {
-  std::vector<Waiting> all;
-  for (FibrilRecord* fibril = processor.first_of(session); fibril; fibril = fibril->next) {
-    if (!fibril->is_root && all.size() >= seen_max) continue;
-    all.push_back(describe(*fibril));
-    if (fibril->is_root && session.kept) session.kept->each_kept([&](vm::Fibril& vm) { add_holds(all.back(), vm); });
+  void begin() {
+    const auto self = shared_from_this();
+    survey<std::vector<BlockedFibril>>(
+        *session_.home, session_, [self](Processor& processor) { return self->describe_on(processor); },
+        [self](std::vector<std::vector<BlockedFibril>> parts) { self->decide(std::move(parts)); });
   }
-  return all;
-}
 
-// From the program along what each waits for, until somebody comes again or nobody is known; then the others.
-std::string who_waits(const std::vector<Waiting>& all, std::uint64_t fibrils) {
-  std::unordered_map<EndKey, std::vector<const Waiting*>> holders;
-  for (const Waiting& each : all)
-    for (EndKey end : each.holds)
-      if (auto& of = holders[end]; of.empty() || of.back() != &each) of.push_back(&each);
-  std::vector<const Waiting*> told;
-  const auto is_told = [&](const Waiting* each) { return std::find(told.begin(), told.end(), each) != told.end(); };
-  std::string text = "all fibrils are blocked: ";
-  const auto tell = [&](const Waiting& each) -> const Waiting* {
-    if (!told.empty()) text += "; ";
-    told.push_back(&each);
-    text += each.sentence;
-    const Waiting* next = nullptr;
-    if (each.needs.size() != 1) {
-      for (const auto& [end, is_sender] : each.needs)
-        for (const Waiting* holder : holders[end])
-          if (!next && !is_told(holder)) next = holder;
-      return next;
+ private:
+  // The fibrils may be killed before the second survey, so the channels that it might end are watched.
+  std::vector<BlockedFibril> describe_on(Processor& processor) const {
+    std::vector<BlockedFibril> all;
+    for (FibrilRecord* fibril = processor.first_of(session_); fibril; fibril = fibril->next) {
+      if (found_) {
+        const auto at = found_->find(fibril->id);
+        if (at == found_->end() || at->second != fibril->slices) continue;
+      }
+      all.push_back(describe_blocked(*fibril, fibril->is_root || all.size() < named_fibrils_max));
+      for (const BlockedFibril::Wait& wait : all.back().waits)
+        if (wait.has_closed_sender) wait.channel->watch();
     }
-    const auto& [end, is_sender] = each.needs[0];
-    text += std::string(", whose ") + (is_sender ? "sender " : "receiver ");
-    const std::vector<const Waiting*>& of = holders[end];
-    for (const Waiting* holder : of)
-      if (!next && !is_told(holder)) next = holder;
-    if (of.empty()) text += "is not held by any fibril";
-    else text += "is held by " + (next ? next : of[0])->name;
-    if (of.size() > 1) text += " and " + std::to_string(of.size() - 1) + " more";
-    return next;
-  };
-  const auto root = std::find_if(all.begin(), all.end(), [](const Waiting& each) { return each.is_root; });
-  for (const Waiting* each = root == all.end() ? nullptr : &*root; each && told.size() < told_max;) each = tell(*each);
-  for (const Waiting& each : all)
-    if (told.size() < told_max && !is_told(&each)) tell(each);
-  if (fibrils > told.size()) text += "; and " + std::to_string(fibrils - told.size()) + (fibrils - told.size() == 1 ? " more fibril" : " more fibrils");
-  return text;
-}
+    return all;
+  }
+
+  void decide(std::vector<std::vector<BlockedFibril>> parts) {
+    std::vector<BlockedFibril> all;
+    for (std::vector<BlockedFibril>& part : parts) std::ranges::move(part, std::back_inserter(all));
+    for (const BlockedFibril& fibril : all)
+      for (const BlockedFibril::Wait& wait : fibril.waits)
+        if (wait.has_closed_sender) watched_.push_back(wait.channel);
+    const bool is_whole = !found_ || found_->size() == all.size();
+    blocked_ = std::make_unique<BlockedFibrils>(std::move(all));
+    if (!is_whole || has_root_gone_on()) return finish({});
+    channels_ = channels_to_end(*blocked_);
+    if (channels_.empty()) return give_up();
+    const auto self = shared_from_this();
+    survey<std::size_t>(
+        *session_.home, session_, [self](Processor& processor) { return self->end_channels_on(processor); },
+        [self](const std::vector<std::size_t>& refused) {
+          // A channel that has just moved may have been missed. It is found again at the next look.
+          if (std::accumulate(refused.begin(), refused.end(), std::size_t{0}) == self->channels_.size())
+            return self->give_up();
+          self->finish({.has_ended_channels = true});
+        });
+  }
+
+  // Returns how many channels stay open because they have further senders, such as one in a message.
+  std::size_t end_channels_on(Processor& processor) const {
+    std::size_t refused = 0;
+    for (const auto& [channel, senders] : channels_) {
+      if (channel->home() != &processor || channel->is_closed()) continue;
+      if (channel->count_of(true) <= senders && !channel->can_receive())
+        processor.end_channel(*channel);
+      else
+        ++refused;
+    }
+    return refused;
+  }
+
+  // Ctrl-C or a limit may have ended the program's wait in the meantime.
+  bool has_root_gone_on() const {
+    if (found_ && !blocked_->root()) return false;
+    const FibrilRecord* root = session_.root;
+    return !blocked_->root() || !root || root->id != root_id_ || root->slices != root_slices_ ||
+           session_.is_cancelled(*root);
+  }
+
+  void give_up() {
+    if (has_root_gone_on()) return finish({});
+    if (!blocked_->root()) return finish({.warnings = deadlock_warnings(*blocked_)});
+    syntax::Diagnostic error = deadlock_error(*blocked_);
+    session_.fail_all({.kind = ErrorKind::deadlock,
+                       .message = std::move(error.message),
+                       .advice = std::move(error.advice),
+                       .notes = std::move(error.notes)});
+    finish({});
+  }
+
+  void finish(DeadlockResolver::Resolution resolution) {
+    for (Channel* channel : watched_) channel->unwatch();
+    std::exchange(done_, nullptr)(std::move(resolution));
+  }
+
+  SessionState& session_;
+  const std::shared_ptr<const DeadlockResolver::Found> found_;
+  DeadlockResolver::Done done_;
+  const std::uint64_t root_id_;
+  const std::uint32_t root_slices_;
+  std::unique_ptr<BlockedFibrils> blocked_;
+  std::vector<Channel*> watched_;
+  std::vector<ChannelToEnd> channels_;
+};
 
 }  // namespace
 
-void tell_deadlock(Processor& home, SessionState& session) {
-  if (!session.root) return;
-  const std::uint64_t id = session.root->id;
-  const std::uint32_t slices = session.root->slices;
-  survey<std::vector<Waiting>>(
-      home, session, [&session](Processor& processor) { return waiting_on(processor, session); },
-      [&session, id, slices](std::vector<std::vector<Waiting>> answers) {
-        if (!session.root || session.root->id != id || session.root->slices != slices) return;
-        std::vector<Waiting> all;
-        for (std::vector<Waiting>& answer : answers) std::move(answer.begin(), answer.end(), std::back_inserter(all));
-        session.fail_all({ErrorKind::deadlock, who_waits(all, session.fibrils.load())});
-      });
+void DeadlockResolver::resolve(SessionState& session, std::uint64_t stamp, std::shared_ptr<const Found> found,
+                               Done done) {
+  if (stamp != stamp_ || stamp_ % 2 == 1) return done({});
+  ++stamp_;
+  std::make_shared<Finding>(session, std::move(found), [this, &session, done = std::move(done)](Resolution resolution) {
+    ++stamp_;
+    session.quiescence.forget();
+    done(std::move(resolution));
+  })->begin();
 }
 
 void DeadlockWatch::look(Processor& home, SessionState& session) {
   if (home.part_of(session).outside > 0) return forget();
   const std::uint64_t now_ns = monotonic_ns();
-  if (next_ns_ == 0) {                           // others may yet send something
+  if (next_ns_ == 0) {  // others may yet send something
     pause_ns_ = first_pause_ns;
     next_ns_ = home.scheduler().has_workers() ? now_ns + pause_ns_ : now_ns;
     session.quiescence.forget();
@@ -126,7 +144,7 @@ void DeadlockWatch::look(Processor& home, SessionState& session) {
   session.quiescence.ask(home, session);
   if (session.quiescence.is_proven()) {
     session.quiescence.forget();
-    tell_deadlock(home, session);
+    session.deadlocks.resolve(session, session.deadlocks.stamp(), nullptr, [](const DeadlockResolver::Resolution&) {});
     return forget();
   }
   pause_ns_ = std::min(pause_ns_ * 2, last_pause_ns);

@@ -17,11 +17,12 @@ namespace m31::runtime {
 
 namespace {
 
-constexpr std::uint64_t first_look_after_ns = 50'000'000, last_look_after_ns = 5'000'000'000;
+constexpr std::uint64_t first_look_after_ns = 50'000'000, look_after_close_ns = 2'000'000, last_look_after_ns = 5'000'000'000;
 constexpr std::uint64_t share_of_time = 100, look_ns_per_fibril = 1'000;
+constexpr std::uint64_t eager_share_of_time = 4;
+constexpr unsigned eager_looks_max = 8;
 constexpr std::uint64_t few_fibrils = 1000;
 constexpr std::size_t collected_bytes_max = std::size_t{512} << 10;   // by a processor, at each look: a millisecond or two
-constexpr std::size_t warnings_max = 5;
 
 bool waits_at_channels(const FibrilRecord& fibril, bool is_condemned = false) {
   if (fibril.is_detached || fibril.is_paused || fibril.dying != FibrilRecord::Dying::no || vm::is_killed(*fibril.vm) != is_condemned) return false;
@@ -150,10 +151,10 @@ Counted count_on(Processor& processor, const Kept& kept) {
 struct Reclaim::Look {
   Processor& home;
   SessionState& session;
-  std::uint64_t began_ns;
+  std::uint64_t began_ns, stamp;
   WaitGraph graph;
   std::vector<Kept> kept;                                   // of each processor
-  std::unordered_map<std::uint64_t, std::uint32_t> found;   // unreachable fibrils, with their slices
+  DeadlockResolver::Found found;                            // unreachable fibrils
 
   // Those on this processor that are as they were when they were seen.
   template <class F>
@@ -178,10 +179,14 @@ void Reclaim::look_if_due(Processor& home, SessionState& session) {
     pause_ns_ = first_look_after_ns;
     last_ns_ = now_ns;
   }
-  next_ns_ = last_ns_ + std::max({pause_ns_, took_ns_ * share_of_time, fibrils * look_ns_per_fibril * share_of_time});
+  if (is_hurried_.load(std::memory_order_relaxed) && is_hurried_.exchange(false, std::memory_order_relaxed))
+    pause_ns_ = look_after_close_ns;
+  const std::uint64_t share = eager_looks_ > 0 ? eager_share_of_time : share_of_time;
+  next_ns_ = last_ns_ + std::max({pause_ns_, took_ns_ * share, fibrils * look_ns_per_fibril * share});
   if (now_ns < next_ns_) return;
   is_looking_ = true;
-  auto look = std::make_shared<Look>(Look{home, session, now_ns, {}, {}, {}});
+  if (eager_looks_ > 0) --eager_looks_;
+  auto look = std::make_shared<Look>(Look{home, session, now_ns, session.deadlocks.stamp(), {}, {}, {}});
   survey<Seen>(
       home, session, [&session](Processor& processor) { return see(processor, session); },
       [this, look](std::vector<Seen> all) {
@@ -230,40 +235,33 @@ void Reclaim::certify(std::shared_ptr<Look> look) {
       },
       [this, look](std::vector<std::size_t> all) {
         if (std::accumulate(all.begin(), all.end(), std::size_t{0}) != look->found.size()) return finish(*look);
-        const FibrilRecord* program = look->session.root;        // perhaps another one by now, which is not found then
-        if (!program || !look->found.contains(program->id)) return condemn(look);
-        tell_deadlock(look->home, look->session);
-        finish(*look);
+        resolve(look);
       });
 }
 
+void Reclaim::resolve(std::shared_ptr<Look> look) {
+  look->session.deadlocks.resolve(look->session, look->stamp, {look, &look->found}, [this, look](DeadlockResolver::Resolution resolution) {
+    if (resolution.has_ended_channels) {
+      hurry();
+      eager_looks_ = eager_looks_max;
+    }
+    if (resolution.warnings.empty()) return finish(*look);
+    look->session.emit({.kind = Event::Kind::diagnostics, .diagnostics = std::move(resolution.warnings)});
+    condemn(look);
+  });
+}
+
 void Reclaim::condemn(std::shared_ptr<Look> look) {
-  using Warnings = std::vector<syntax::Diagnostic>;
-  survey<Warnings>(
+  survey<bool>(
       look->home, look->session,
       [look](Processor& processor) {
-        Warnings warnings;
         look->each_here(processor, [&](FibrilRecord& fibril) {
-          std::string why = sentence_of(fibril) + ", but no fibril that could still run can reach the other end, so it was terminated";
-          if (warnings.size() < warnings_max) {
-            warnings.push_back(diagnostic_at(fibril));
-            warnings.back().severity = syntax::Severity::warning;
-            warnings.back().message = why;
-          }
-          vm::kill(*fibril.vm, ErrorKind::deadlock, why);
+          vm::kill(*fibril.vm, ErrorKind::deadlock,
+                   sentence_of(fibril) + ", but no fibril that could still run can reach the other end, so it was terminated");
         });
-        return warnings;
+        return true;
       },
-      [this, look](std::vector<Warnings> all) {
-        Event event{.kind = Event::Kind::diagnostics};
-        for (Warnings& warnings : all)
-          for (syntax::Diagnostic& warning : warnings)
-            if (event.diagnostics.size() < warnings_max) event.diagnostics.push_back(std::move(warning));
-        if (const std::size_t told = event.diagnostics.size(); told < look->found.size() && told > 0)
-          event.diagnostics.back().message += ", as were " + std::to_string(look->found.size() - told) + " more";
-        look->session.emit(std::move(event));
-        end(look);
-      });
+      [this, look](const std::vector<bool>&) { end(look); });
 }
 
 void Reclaim::end(std::shared_ptr<Look> look) {

@@ -78,8 +78,7 @@ class CallServer final : private CodeSource, private KeptRoots {
     }
     vm = state_.root->vm;
     if (state_.root_state == SessionState::Root::trapped) batch_.raised = encode_value(vm::error_datum(*vm));
-    processor.forget_root(*std::exchange(state_.root, nullptr));
-    state_.root_state = SessionState::Root::none;
+    state_.forget_root();
     vm::destroy(vm);
     batch_.is_last = true;
     if (!state_.interrupted) send_batch();

@@ -105,7 +105,6 @@ void SessionClient::detach() {
 void SessionClient::eval(attach::Eval cell) { send(cell_ = std::move(cell)); }
 void SessionClient::heard(std::uint64_t next) { send(attach::Heard{heard_ = next}); }
 
-// Not between cells: Jupyter interrupts a kernel before it ends it, and the fibrils of the session are to go on.
 void SessionClient::interrupt() {
   if (is_in_cell_) is_attached_ ? send(attach::Interrupt{}) : end("it cannot be reached, and keeps running");
 }

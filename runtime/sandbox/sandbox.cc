@@ -138,6 +138,12 @@ std::string Sandbox::refusal(std::string_view capability) const {
   return {};
 }
 
+bool Sandbox::may_print() const {
+  for (const Sandbox* sandbox = this; sandbox; sandbox = sandbox->parent_)
+    if (!sandbox->own_refusal("print").empty() || sandbox->callback("print")) return false;
+  return true;
+}
+
 std::vector<std::string> Sandbox::names_granted() const {
   std::optional<std::vector<std::string>> names;
   for (const Sandbox* sandbox = this; sandbox; sandbox = sandbox->parent_) {

@@ -71,6 +71,7 @@ class Sandbox final : public vm::HostObject {
   std::string refusal(std::string_view capability) const;
   // Likewise of this sandbox alone; null: it inherits, or grants it. `restriction`: what it takes away from it.
   std::string own_refusal(std::string_view capability, const Attenuation** restriction = nullptr) const;
+  bool may_print() const;                                // Returns whether what it prints reaches the front end unchanged.
   std::vector<std::string> names_granted() const;        // by all around it too; sorted
   void revoke() { revoked_.store(true, std::memory_order_relaxed); }
   bool is_revoked() const;                               // this one or one around it

@@ -44,7 +44,7 @@ TurnEnd convert_state(FibrilRecord& fibril, Step step) {
   struct UnlessEnded final : Canceller {
     explicit UnlessEnded(const FibrilRecord& of) : fibril(of), began_ns(monotonic_ns()) {}
     bool is_cancelled(std::size_t) override {
-      const bool is_ended = fibril.kill_pending || fibril.part->session->interrupted;
+      const bool is_ended = fibril.kill_pending || fibril.part->session->is_interrupted(fibril);
       return is_ended && std::chrono::nanoseconds(monotonic_ns() - began_ns) > recall_wait / 2;
     }
     const FibrilRecord& fibril;

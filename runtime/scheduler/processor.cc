@@ -176,7 +176,7 @@ bool FibrilHost::is_slice_over() {
 bool FibrilHost::is_to_end(const vm::Fibril& vm) {
   const FibrilRecord& fibril = record_of(vm);
   const SessionState& session = *fibril.part->session;
-  if (session.interrupted.load(std::memory_order_relaxed) || session.is_cancelled(fibril)) return true;
+  if (session.is_interrupted(fibril) || session.is_cancelled(fibril)) return true;
   if (fibril.kill_pending.load(std::memory_order_relaxed)) return true;
   return fibril.sandbox && (fibril.sandbox->over() || time_of(this_driver_thread.sandbox_clock) >= this_driver_thread.sandbox_end_ns);
 }
@@ -227,6 +227,7 @@ FibrilRecord* Processor::make_record(vm::Fibril* vm, SessionState& session, cons
   FibrilRecord* fibril = records_.make();
   fibril->vm = vm;
   fibril->cell = cell;
+  cell->fibrils.fetch_add(1, std::memory_order_relaxed);
   fibril->id = id;
   fibril->waiter.fibril = fibril;
   vm::set_host_data(*vm, fibril);
@@ -450,10 +451,12 @@ void Processor::destroy(FibrilRecord& fibril) {
   SandboxAccounting(fibril).leave();
   if (fibril.out) fibril.out->sender_end.drop();
   if (fibril.in) fibril.in->receiver_end.drop();
+  const Cell& cell = *fibril.cell;
   release(fibril);
   records_.destroy(&fibril);
+  const bool is_awaited = cell.fibrils.fetch_sub(1, std::memory_order_acq_rel) == 1 && cell.is_stopped.load(std::memory_order_relaxed);
   Processor* home = session.home;                // the session may be gone once its last fibril is
-  if (session.fibrils.fetch_sub(1, std::memory_order_acq_rel) == 1 && home != this) home->interrupt();
+  if ((session.fibrils.fetch_sub(1, std::memory_order_acq_rel) == 1 || is_awaited) && home != this) home->interrupt();
 }
 
 // The root of a cell is kept: its session reads what it leaves behind.
@@ -482,6 +485,7 @@ void Processor::terminate(FibrilRecord& fibril) {
 
 void Processor::forget_root(FibrilRecord& fibril) {
   ENSURE(fibril.is_root && fibril.state == FibrilState::ending, fibril.id);
+  fibril.cell->fibrils.fetch_sub(1, std::memory_order_acq_rel);
   fibril.part->session->fibrils.fetch_sub(1, std::memory_order_acq_rel);
   SandboxAccounting(fibril).leave();
   release(fibril);

@@ -125,7 +125,7 @@ class Processor final : public ChannelHome {
   void destroy(FibrilRecord& fibril);            // frees it and what it holds
   void kill(FibrilRecord& fibril);               // now, or as soon as what it lent out is back
   // Both begin a pass (termination_pass.h) that ends in some iteration to come.
-  void kill_before(SessionState& session, std::uint32_t generation);
+  void kill_cancelled(SessionState& session, std::uint32_t request);   // does nothing while a pass for that request is under way
   void kill_in(Sandbox& sandbox);                // that is over
   // Ends it with an error of that kind, which it cannot catch and who waits for it gets; what it has not flushed is lost.
   void end(FibrilRecord& fibril, ErrorKind kind, std::string_view message);
@@ -153,6 +153,7 @@ class Processor final : public ChannelHome {
   bool is_attached() const override { return !this_driver_thread.is_detached.load(std::memory_order_relaxed); }
   void end_dropped(Channel& channel, bool sender) override;
   void unwatched(Channel& channel) override;
+  void end_channel(Channel& channel);            // on the home, although it has senders; REQUIRES: it is watched
   void operate(Waiter& waiter);                  // on the home: does it, or lets it wait
   void settle(Waiter& waiter, WaitOutcome outcome);
   void finish_wait(Waiter& waiter);              // on the fibril's processor: outcome is in

@@ -71,9 +71,11 @@ void Processor::finish_wait(Waiter& waiter) {
   std::uint16_t arm = 0;
   if (is_select) {
     // One channel fewer to wait at; only when it was the last has the select ended.
-    if (waiter.outcome == WaitOutcome::ended)
+    if (waiter.outcome == WaitOutcome::ended) {
+      waiter.select->has_ended_arm = true;
       for (const Waiter& other : waiter.select->arms)
         if (other.is_linked()) return;
+    }
     arm = waiter.arm;
     if (fibril.extra().timer.is_set()) external_done(fibril);
     leave_select(fibril, &waiter);
@@ -106,7 +108,7 @@ void Processor::finish_wait(Waiter& waiter) {
       return resume_error(fibril, ErrorKind::ended, "recv: the channel has ended: it has no sender any more");
     case WaitOutcome::closed:
       discard_packed(waiter.value, references);
-      return resume_error(fibril, ErrorKind::closed, "send: this channel has no receiver any more");
+      return resume_error(fibril, ErrorKind::closed, waiter.channel->why_send_fails());
     case WaitOutcome::pending:
     case WaitOutcome::withdrawn: ENSURE(false, fibril.id, static_cast<std::uint64_t>(waiter.outcome));
   }
@@ -148,6 +150,13 @@ void Processor::dropped_here(Channel& channel, bool sender) {
   wind_up(channel);
   channel.is_closing = false;
   if (channel.is_dead()) dispose(channel);
+}
+
+void Processor::end_channel(Channel& channel) {
+  channel.end();
+  channel.is_closing = true;
+  wind_up(channel);
+  channel.is_closing = false;
 }
 
 // Tells those who wait that nobody will come any more, and throws away what nobody will receive. Of many only some at a time, so that others

@@ -88,7 +88,7 @@ void Processor::on_message(const ProcessorMessage& message) {
       break;
     }
     case MessageKind::stop:
-      kill_before(*session, message.number);
+      kill_cancelled(*session, message.number);
       break;
     case MessageKind::probe:
       answer_probe(from, *session, message);

@@ -18,13 +18,19 @@ FibrilRecord& SessionState::make_root(vm::Fibril* vm, const Cell& cell) {
   root = home->make_record(vm, *this, &cell, child_id(incarnation_low, cell.generation));
   root->is_root = true;
   root_state = Root::running;
+  running_cell.store(&cell);
   return *root;
 }
 
+void SessionState::forget_root() {
+  running_cell.store(nullptr);
+  home->forget_root(*std::exchange(root, nullptr));
+  root_state = Root::none;
+}
+
 void SessionState::kill_running_cell() {
-  const std::uint32_t next = generation.load() + 1;     // a cell that was only checked at the time, too
-  oldest_alive.store(next);
-  home->kill_before(*this, next);
+  if (!root->cell->is_stopped.exchange(true)) ++stops;
+  home->kill_cancelled(*this, stops);
 }
 
 void SessionState::emit(Event event) {
@@ -113,17 +119,27 @@ void SessionState::fail_all(Trouble what) {
   if (root && root->is_detached) home->end(*root, trouble->kind, trouble->message);
 }
 
+void SessionState::stop_cell(const Cell& cell) {
+  cell.is_stopped.store(true);
+  // While fibrils of other cells go on, there may always be some message under way.
+  end_cancelled([&] { return cell.fibrils.load() > 0 || (fibrils.load() == 0 && has_something_out()); });
+}
+
 void SessionState::stop_all() {
-  const std::uint32_t next = generation.load() + 1;
-  oldest_alive.store(next);
-  if (has_something_out()) {
+  cancel_all();
+  end_cancelled([&] { return has_something_out(); });
+}
+
+void SessionState::end_cancelled(const std::function<bool()>& is_left) {
+  if (is_left()) {
+    ++stops;
     for (std::uint16_t i = 0; i < home->scheduler().processor_count(); ++i)
       if (Processor& other = home->scheduler().processor(i); other.takes_work())
-        home->post(other, {.kind = MessageKind::stop, .number = next, .subject = this});
-    home->kill_before(*this, next);
-    while (has_something_out()) {
+        home->post(other, {.kind = MessageKind::stop, .number = stops, .subject = this});
+    home->kill_cancelled(*this, stops);
+    while (is_left()) {
       home->run_once();
-      if (has_something_out()) home->idle(monotonic_ns() + 10'000'000);
+      if (is_left()) home->idle(monotonic_ns() + 10'000'000);
     }
   }
   next_trouble.reset();

@@ -17,6 +17,7 @@
 #include "runtime/fibrils/fibril_record.h"
 #include "runtime/fibrils/told_warnings.h"
 #include "runtime/fibrils/unreceived.h"
+#include "runtime/liveness/deadlock.h"
 #include "runtime/liveness/quiescence.h"
 #include "runtime/liveness/reclaim.h"
 #include "runtime/session.h"
@@ -31,6 +32,8 @@ struct Cell {
   std::uint32_t generation = 0;
   std::string name;                              // that eval was given
   std::unordered_map<std::string, const types::Type*> global_types;   // of the names that it reads or defines
+  mutable std::atomic<std::uint64_t> fibrils{0};   // that are alive: its root and all that descend from it
+  mutable std::atomic<bool> is_stopped{false};     // It was interrupted, so its fibrils are to end.
 };
 
 // Why a session as a whole is ended: a limit, a deadlock.
@@ -38,6 +41,8 @@ struct Trouble {
   ErrorKind kind;
   std::string message;
   std::optional<int> exit_status{};   // Set if shell.exit ends the session. The kind and the message are then not shown.
+  std::string advice{};               // This and the notes are shown with the error, but are no part of its message.
+  std::vector<syntax::Note> notes{};
 };
 
 // What a session keeps beside its fibrils: the roots that have ended, for the globals in their heaps.
@@ -64,7 +69,8 @@ struct SessionState {
   std::atomic<std::uint64_t> fibrils{0};
   std::atomic<std::uint32_t> oldest_alive{0};    // fibrils of cells before this generation are to end
   std::atomic<std::uint32_t> generation{0};      // of the cell that runs or ran last
-  std::atomic<bool> interrupted{false};
+  std::atomic<const Cell*> running_cell{nullptr};   // null between cells
+  std::atomic<bool> interrupted{false};          // It applies to the running cell, and is reset when the next one begins.
   std::atomic<std::uint64_t> counted{0}, to_count{0};   // by the word `progress`
   std::atomic<std::uint64_t> messages_in_flight{0};   // output and troubles on their way home
 
@@ -112,10 +118,13 @@ struct SessionState {
   EventSink lost_errors;                         // of these, in its stead
   std::deque<Event> unheard;                     // what fibrils said while nobody was in eval
   std::vector<std::unique_ptr<Cell>> cells;
+  std::uint32_t stops = 0;                       // numbers the requests to end fibrils
+  bool stops_all_after_cell = false;             // by shell.stop
   bool has_spoken = false;                       // since the last Event::Kind::pause
 
   Quiescence quiescence;
   Reclaim reclaim;
+  DeadlockResolver deadlocks;
   std::shared_ptr<UnreceivedErrors> errors;      // of fibrils; any thread may add to it
 
   // A fibril of ours somewhere, or a message that names this session: the exit message of the last fibril may come after its end.
@@ -123,8 +132,12 @@ struct SessionState {
     return fibrils.load(std::memory_order_acquire) > 0 || messages_in_flight.load(std::memory_order_acquire) > 0 || quiescence.is_asking();
   }
   FibrilRecord& make_root(vm::Fibril* vm, const Cell& cell);   // not yet runnable
-  void kill_running_cell();                      // and what earlier ones have left
-  void stop_all();                               // ends every fibril of this session, here and elsewhere; on the home, between two iterations
+  void forget_root();                            // which has ended; its VM state stays
+  void kill_running_cell();                      // begins to end its fibrils on the home
+  void cancel_all() { oldest_alive.store(generation.load() + 1); }   // any thread: no fibril runs another slice
+  // Both end fibrils, here and elsewhere, and wait until they are gone. On the home, between two iterations.
+  void stop_cell(const Cell& cell);
+  void stop_all();
 
   void emit(Event event);
   void set_trouble(Trouble what);                // on the home
@@ -132,8 +145,15 @@ struct SessionState {
   // On the home: ends every fibril of the running cell; its root says why. The first trouble counts.
   void fail_all(Trouble trouble);
   bool is_cancelled(const FibrilRecord& fibril) const {
-    return fibril.cell->generation < oldest_alive.load(std::memory_order_relaxed);
+    return fibril.cell->generation < oldest_alive.load(std::memory_order_relaxed) || fibril.cell->is_stopped.load(std::memory_order_relaxed);
   }
+  // Ctrl-C applies to this fibril, although the home may not have noticed yet.
+  bool is_interrupted(const FibrilRecord& fibril) const {
+    return interrupted.load(std::memory_order_relaxed) && fibril.cell == running_cell.load(std::memory_order_relaxed);
+  }
+
+ private:
+  void end_cancelled(const std::function<bool()>& is_left);
 };
 
 inline Node& node_of(const FibrilRecord& fibril) { return *fibril.part->session->node; }

@@ -8,13 +8,13 @@
 
 namespace m31::runtime {
 
-void Processor::kill_before(SessionState& session, std::uint32_t generation) {
+void Processor::kill_cancelled(SessionState& session, std::uint32_t request) {
   SessionPart& part = part_of(session);
   const auto is_same = [&](const TerminationPass& pass) {
-    return pass.next && pass.part == &part && pass.generation == generation;
+    return pass.next && pass.part == &part && pass.request == request;
   };
   if (part.first && std::ranges::none_of(termination_passes_, is_same))
-    termination_passes_.push_back({&part, part.first, generation});
+    termination_passes_.push_back({&part, part.first, request});
 }
 
 void Processor::kill_in(Sandbox& sandbox) {
@@ -34,7 +34,7 @@ void Processor::continue_terminating() {
     pass.next = fibril->next;
     if (fibril->state == FibrilState::runnable) continue;
     if (pass.sandbox ? fibril->sandbox && fibril->sandbox->is_inside(*pass.sandbox)
-                     : fibril->cell->generation < pass.generation)
+                     : fibril->part->session->is_cancelled(*fibril))
       kill(*fibril);
   } while (!termination_passes_.empty() && !budget.is_over());
 }

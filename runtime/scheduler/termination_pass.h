@@ -15,7 +15,7 @@ struct SessionPart;
 struct TerminationPass {
   const SessionPart* part = nullptr;   // compared, never followed: its session may be gone before the pass has ended
   FibrilRecord* next = nullptr;        // whoever leaves the list is stepped over (Processor::release)
-  std::uint32_t generation = 0;        // ends those of cells before it
+  std::uint32_t request = 0;           // ends those that their session has cancelled
   std::shared_ptr<Sandbox> sandbox{};  // or those in it
 };
 

@@ -46,10 +46,6 @@ void BackgroundDriver::serve() {
       home.run_once();
       session_.errors->tell(session_, home.now_ns());
       if (is_wanted_.load()) break;
-      if (session_.interrupted.exchange(false)) {
-        session_.stop_all();
-        break;
-      }
       session_.reclaim.look_if_due(home, session_);
       const std::uint64_t look_ns = session_.reclaim.next_look_ns(), error_ns = session_.errors->next_ns();
       home.idle(look_ns && error_ns ? std::min(look_ns, error_ns) : std::max(look_ns, error_ns));

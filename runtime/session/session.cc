@@ -17,20 +17,20 @@
 #include "kernel/base/cancel.h"
 #include "kernel/base/ensure.h"
 #include "kernel/base/utf8.h"
+#include "kernel/checker/program.h"
 #include "kernel/code/code.h"
 #include "kernel/syntax/parser.h"
-#include "kernel/checker/program.h"
-#include "runtime/fibrils/callback.h"
-#include "runtime/sandbox/sandbox.h"
 #include "kernel/vm/look.h"
 #include "runtime/concurrency/progress_text.h"
 #include "runtime/constellation/remote_calls.h"
 #include "runtime/drivers/store/fs.h"
 #include "runtime/drivers/store/stored_driver.h"
+#include "runtime/fibrils/callback.h"
 #include "runtime/inspect/error_report.h"
 #include "runtime/liveness/deadlock.h"
 #include "runtime/node/node.h"
 #include "runtime/offload/turn_state.h"
+#include "runtime/sandbox/sandbox.h"
 #include "runtime/scheduler/session_state.h"
 #include "runtime/session/background_driver.h"
 #include "runtime/session/cell_result.h"
@@ -74,12 +74,22 @@ Event lacks_memory(std::string_view for_what) {
   return {.kind = Event::Kind::error, .text = "error: LimitExceeded: there is not enough memory " + std::string(for_what) + "\n", .ok = false};
 }
 
-// `:exit` as the whole cell.
-bool is_exit(std::string_view source) {
+// Returns whether the whole cell is this command.
+bool is_command(std::string_view source, std::string_view command) {
   const auto is_space = [](char c) { return c == ' ' || c == '\n' || c == '\r'; };
   while (!source.empty() && is_space(source.back())) source.remove_suffix(1);
   while (!source.empty() && is_space(source.front())) source.remove_prefix(1);
-  return source == ":exit";
+  return source == command;
+}
+
+// The advice and the notes of a trouble follow the source line, and precede the calls.
+void add_details(ErrorReport& report, const Trouble& trouble) {
+  if (report.places.empty() || trouble.advice.empty()) return;
+  syntax::Diagnostic& place = report.places[0];
+  const std::size_t plain_bytes = syntax::render(place, {}).size();
+  place.advice = trouble.advice;
+  place.notes = trouble.notes;
+  report.text.replace(0, plain_bytes, syntax::render(place, {}));
 }
 
 // Code in the store is for who may use the store; one that cannot be read is none, and the import says so.
@@ -117,6 +127,7 @@ class SessionImplementation final : public LocalSession, private CodeSource, pri
 
   ~SessionImplementation() override {
     if (!state_.home) return;
+    state_.cancel_all();
     background_driver_.end();
     state_.home->enter();
     state_.stop_all();
@@ -178,6 +189,7 @@ class SessionImplementation final : public LocalSession, private CodeSource, pri
   void run_root(vm::Fibril* vm, const core::FnInstance* instance, Sandbox* sandbox);
   bool ask_to_import(const syntax::SourcePtr& text, const EventSink& sink);
   void drive_root();
+  void stop_cell(const Cell& cell);
   void hear_the_rest();
   void tell_progress(std::uint64_t elapsed_ns);
 
@@ -316,7 +328,7 @@ Outcome SessionImplementation::eval(std::string name, std::string source, const 
   }
   state_.interrupted.store(false);               // from here on one stops this cell, also while it is checked
   // Whatever the sandbox grants, or has used up, one gets out of it.
-  if (!entered_.empty() && is_exit(source)) {
+  if (!entered_.empty() && is_command(source, ":exit")) {
     entered_.pop_back();
     see_environment();
     sink({.kind = Event::Kind::done});
@@ -324,6 +336,16 @@ Outcome SessionImplementation::eval(std::string name, std::string source, const 
   }
   if (words::trim(source) == ":results") {
     sink(globals_.results().listing());
+    sink({.kind = Event::Kind::done});
+    return Outcome::ok;
+  }
+  // This works in any sandbox, too, and does not wait for a long step of the fibrils that it stops.
+  if (is_command(source, ":stop")) {
+    state_.cancel_all();
+    {
+      const ProcessorScope scope(state_, background_driver_, sink, options_.interactive);
+      state_.stop_all();
+    }
     sink({.kind = Event::Kind::done});
     return Outcome::ok;
   }
@@ -401,6 +423,7 @@ Outcome SessionImplementation::run_cell(const types::Checked& checked, const std
     }
   } else if (ended == SessionState::Root::trapped) {
     ErrorReport report = report_error(headline(vm::error_datum(*root.vm)), vm::trace(*root.vm));
+    if (state_.trouble) add_details(report, *state_.trouble);
     last = {.kind = Event::Kind::error, .text = std::move(report.text), .diagnostics = std::move(report.places), .ok = false};
     has_last = true;
     outcome = Outcome::failed;
@@ -411,12 +434,12 @@ Outcome SessionImplementation::run_cell(const types::Checked& checked, const std
   } else {
     outcome = Outcome::interrupted;
   }
-  state_.home->forget_root(root);
-  state_.root = nullptr;
-  state_.root_state = SessionState::Root::none;
+  const Cell& cell = *root.cell;
+  state_.forget_root();
   // What a program leaves running ends with it; at a prompt it goes on.
   const bool has_run_away = state_.trouble && state_.trouble->kind != ErrorKind::deadlock;
-  if (!options_.interactive || outcome == Outcome::interrupted || has_run_away) state_.stop_all();
+  if (std::exchange(state_.stops_all_after_cell, false) || !options_.interactive || has_run_away) state_.stop_all();
+  else if (state_.interrupted.load()) stop_cell(cell);
   globals_.keep(checked, std::exchange(holder, nullptr));
   if (options_.interactive) state_.errors->tell(state_, monotonic_ns());
   else state_.errors->tell_all(state_);
@@ -432,7 +455,14 @@ Outcome SessionImplementation::run_cell(const types::Checked& checked, const std
     sink(lacks_memory("to show the value"));
     outcome = Outcome::failed;
   }
+  if (outcome == Outcome::interrupted && !cell.is_stopped.load()) stop_cell(cell);   // while its value was shown
   return outcome;
+}
+
+void SessionImplementation::stop_cell(const Cell& cell) {
+  state_.stop_cell(cell);
+  hear_the_rest();
+  state_.next_trouble.reset();                   // One of its fibrils may have reported it from another processor.
 }
 
 vm::Fibril* SessionImplementation::make_root(const types::Checked& checked) {
@@ -467,8 +497,10 @@ bool SessionImplementation::ask_to_import(const syntax::SourcePtr& text, const E
   for (std::size_t i = 0; may && i < names.size() * asked.size(); ++i) {
     Callback& callback = *asked[i % asked.size()];
     const ProcessorScope scope(state_, background_driver_, sink, options_.interactive);
-    state_.cells.push_back(std::make_unique<Cell>(*callback.cell()));
-    state_.cells.back()->generation = state_.generation.fetch_add(1) + 1;
+    Cell& cell = *state_.cells.emplace_back(std::make_unique<Cell>());
+    cell.generation = state_.generation.fetch_add(1) + 1;
+    cell.name = callback.cell()->name;
+    cell.global_types = callback.cell()->global_types;
     vm::Fibril* vm = callback.make_call();
     vm::argument_slots(*vm)[0] = vm::make_string(vm::heap_of(*vm), names[i / asked.size()]);
     run_root(vm, callback.instance(), callback.sandbox());
@@ -478,8 +510,8 @@ bool SessionImplementation::ask_to_import(const syntax::SourcePtr& text, const E
       ErrorReport report = report_error(headline(vm::error_datum(*vm)), vm::trace(*vm));
       sink({.kind = Event::Kind::error, .text = std::move(report.text), .diagnostics = std::move(report.places), .ok = false});
     }
-    state_.home->forget_root(*std::exchange(state_.root, nullptr));
-    state_.root_state = SessionState::Root::none;
+    state_.forget_root();
+    if (state_.interrupted.load()) stop_cell(cell);
     state_.forget_trouble();
     vm::destroy(vm);
   }

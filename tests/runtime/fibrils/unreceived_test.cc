@@ -176,7 +176,7 @@ TEST_CASE("between cells it is told below the cell that spawned the fibril, and 
 }
 
 TEST_CASE("in a sandbox who asked for errors is told; else the session") {
-  const std::string in_box = "box = sandbox({})\nbox.spawn(bad, [1])\nsettle()";
+  const std::string in_box = "box = sandbox({print})\nbox.spawn(bad, [1])\nsettle()";
   CHECK(count(lost_by(in_box), "wrong 1") >= 1);
   CHECK(lost_by("box = sandbox({})\nbox.on(\"onError\", e => print(\"heard\"))\nbox.spawn(bad, [1])\nsettle()") == "");
   CHECK(lost_by("box = sandbox({})\ntry: box.run(bad, [1])\ncatch e: None") == "");

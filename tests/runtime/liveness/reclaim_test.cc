@@ -33,7 +33,8 @@ TEST_CASE("fibrils that wait for each other and for nobody else are ended, with 
                "  None\n"
                "pair()\n" + std::string(until_alone) + "print(sys.channels())") == Outcome::ok);
   CHECK(c.output == "[]\n");
-  CHECK_THAT(c.diagnostics, Catch::Contains("warning: partner#") && Catch::Contains("(<test>:2) waits to receive from /chan/") && Catch::Contains("it was terminated"));
+  CHECK_THAT(c.diagnostics, Catch::Contains("<test>:2:") && Catch::Contains("warning: deadlock: 2 fibrils of `partner` wait to receive, but the sender "
+                                                                            "is held by `to` in `partner`; they were terminated"));
 }
 
 TEST_CASE("who asks for the result of one that was ended gets Deadlock; it cannot catch that, nor does its finally run", "[reclaim]") {

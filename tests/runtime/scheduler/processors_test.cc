@@ -142,5 +142,5 @@ TEST_CASE("a deadlock that spans processors is found", "[processors]") {
       5000);
   auto c = Conversation::alone({.processors = 4});
   CHECK(c.eval(program) == Outcome::failed);
-  CHECK_THAT(c.error, Catch::Contains("Deadlock") && Catch::Contains("wait#"));
+  CHECK_THAT(c.error, Catch::Contains("Deadlock") && Catch::Contains("the program waits for `wait`, which is blocked"));
 }

@@ -71,7 +71,7 @@ TEST_CASE("what fibrils say before they give their results is heard before the c
   }
 }
 
-TEST_CASE("between cells a fibril is heard as one of the cell that spawned it, and an interrupt ends it") {
+TEST_CASE("between cells a fibril is heard as one of the cell that spawned it, and only `:stop` ends it") {
   Heard between;
   SessionOptions options{.interactive = true};
   options.between_cells = [&](Event event) { between(std::move(event)); };
@@ -86,18 +86,16 @@ TEST_CASE("between cells a fibril is heard as one of the cell that spawned it, a
     const std::vector<Event> during = events_of(*session, "[2]", "sys.sleep(10ms)");
     return std::ranges::any_of(during, [](const Event& each) { return each.kind == Kind::output && each.cell == "[1]"; });
   }));
-  // A cell that begins before the session has noticed the interrupt takes it back, so it may have to be repeated.
-  std::string shown;
-  CHECK(m31::tests::eventually([&] {
-    session->interrupt();
-    m31::tests::let_time_pass(std::chrono::milliseconds(20));
-    const std::vector<Event> last = events_of(*session, "[3]", "[kept, len(sys.fibrils())]");
+  const auto value_of = [&](const std::string& name) {
+    const std::vector<Event> last = events_of(*session, name, "[kept, len(sys.fibrils())]");
     const auto value = std::ranges::find(last, Kind::value, &Event::kind);
     REQUIRE(value != last.end());
-    shown = data::show(value->type, value->value);
-    return shown != "[5, 2]";
-  }));
-  CHECK(shown == "[5, 1]");
+    return data::show(value->type, value->value);
+  };
+  session->interrupt();
+  CHECK(value_of("[3]") == "[5, 2]");
+  events_of(*session, "[4]", ":stop");
+  CHECK(value_of("[5]") == "[5, 1]");
 }
 
 TEST_CASE("the last word of the last fibril is heard, wherever it runs") {

@@ -140,9 +140,15 @@ TEST_CASE("who waits for ever is told so", "[session]") {
   CHECK(c.eval("s, r = chan(Int)\nr.recv()") == Outcome::failed);
   CHECK_THAT(c.error, Catch::Contains("Deadlock") && Catch::Contains("recv"));
   CHECK(c.eval("s2, r2 = chan(Int)\nfn f(r: Receiver[Int]): r.recv()\na, b = sys.spawn(f, [r2])\nb.recv()") == Outcome::failed);
-  CHECK_THAT(c.error, Catch::Contains("the program (<test>:4) waits to receive from /chan/") && Catch::Contains("whose sender is held by f#") &&
-                          Catch::Contains("; f#") && Catch::Contains(" (<test>:2) waits to receive from /chan/") &&
-                          Catch::Contains("whose sender is held by the program"));
+  CHECK(c.error ==
+        "<test>:4:1: error: Deadlock: the program waits for `f`, which is blocked\n"
+        "  4 | b.recv()\n"
+        "    | ^\n"
+        "  try: before the program waits, send the missing value or call `s2.close()`\n"
+        "<test>:2:25: note: `f` waits to receive, but the sender is held by `s2` in the program\n"
+        "  2 | fn f(r: Receiver[Int]): r.recv()\n"
+        "    |                         ^\n"
+        "  in <cell> (<test>:4)\n");
 }
 
 TEST_CASE("an end that is only garbage does not keep a channel open", "[session]") {
