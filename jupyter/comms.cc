@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <cstdio>
+#include <utility>
 #include <vector>
 
 namespace m31::jupyter {
@@ -47,10 +48,23 @@ class Comms::CommDriver final : public runtime::Driver {
 
 std::unique_ptr<runtime::Driver> Comms::make_driver() { return std::make_unique<CommDriver>(*this); }
 
-void Comms::publish(const char* type, Json content) {
+std::string Comms::Comm::deliver(Message message, std::uint64_t fibril) {
+  last_receiver = fibril;
+  unanswered = std::move(message.header);
+  return std::move(message.data);
+}
+
+std::string Comms::Comm::deliver_next(std::uint64_t fibril) {
+  std::string data = deliver(std::move(messages.front()), fibril);
+  messages.pop_front();
+  bytes -= data.size();
+  return data;
+}
+
+void Comms::publish(const char* type, Json content, const Json& parent) {
   // Front ends refuse a widget that does not say its protocol.
-  Json metadata = content.value("target_name", "") == "jupyter.widget" ? Json{{"version", "2.1.0"}} : Json::object();
-  publisher_.message({}, {.type = type, .content = std::move(content), .metadata = std::move(metadata)});
+  Json metadata = content.value("target_name", "") == WidgetState::comm_target ? Json{{"version", "2.1.0"}} : Json::object();
+  publisher_.message(parent, {.type = type, .content = std::move(content), .metadata = std::move(metadata)});
 }
 
 void Comms::perform(Call call, Answer answer) {
@@ -68,6 +82,7 @@ void Comms::perform(Call call, Answer answer) {
     char id[40];
     std::snprintf(id, sizeof id, "m31-%016llx%08llx", static_cast<unsigned long long>(call.session_low), static_cast<unsigned long long>(++opened_));
     comms_[id].target = first;
+    if (first == WidgetState::comm_target) comms_[id].widget.emplace(data);
     lock.unlock();
     publish("comm_open", {{"comm_id", id}, {"target_name", first}, {"data", std::move(data)}});
     return answer(Datum::of_text(std::string_view(id)));
@@ -81,10 +96,7 @@ void Comms::perform(Call call, Answer answer) {
     if (target.opened.empty()) return void(target.acceptors.push_back({call.fibril, std::move(answer)}));
     const std::string id = std::move(target.opened.front());
     target.opened.pop_front();
-    Comm& comm = comms_[id];
-    std::string data = std::move(comm.messages.front());
-    comm.messages.pop_front();
-    comm.bytes -= data.size();
+    const std::string data = comms_[id].deliver_next(call.fibril);
     return reply(Datum::of_items({Datum::of_text(std::string_view(id)), Datum::of_text(std::string_view(data))}));
   }
   if (operation != "send" && operation != "receive" && operation != "close") return reply(failed(ErrorKind::unknown, call.operation + " is not a comm operation"));
@@ -96,12 +108,13 @@ void Comms::perform(Call call, Answer answer) {
       return reply(failed(ErrorKind::ended, "comm.receive: the front end has closed the comm"));
     }
     if (comm.messages.empty()) return void(comm.receivers.push_back({call.fibril, std::move(answer)}));
-    std::string data = std::move(comm.messages.front());
-    comm.messages.pop_front();
-    comm.bytes -= data.size();
+    const std::string data = comm.deliver_next(call.fibril);
     return reply(Datum::of_text(std::string_view(data)));
   }
   const bool is_closed = comm.is_closed;
+  const Json parent = comm.last_receiver == call.fibril ? std::exchange(comm.unanswered, Json()) : Json();
+  Json data = operation == "send" ? data_of(second) : Json::object();
+  if (comm.widget) comm.widget->observe(data);
   std::deque<Waiting> receivers;
   if (operation == "close") {
     receivers.swap(comm.receivers);
@@ -109,8 +122,7 @@ void Comms::perform(Call call, Answer answer) {
   }
   lock.unlock();
   if (operation == "send" && is_closed) return answer(failed(ErrorKind::closed, "comm.send: the front end has closed the comm"));
-  if (!is_closed)
-    publish(operation == "send" ? "comm_msg" : "comm_close", {{"comm_id", first}, {"data", operation == "send" ? data_of(second) : Json::object()}});
+  if (!is_closed) publish(operation == "send" ? "comm_msg" : "comm_close", {{"comm_id", first}, {"data", std::move(data)}}, parent);
   for (Waiting& each : receivers) each.answer(failed(ErrorKind::ended, "comm.receive: the comm was closed"));
   answer(Datum());
 }
@@ -135,7 +147,9 @@ void Comms::cancel(std::uint64_t fibril) {
 void Comms::on_message(const Request& request) {
   const std::string type = request.type(), id = request.content.value("comm_id", std::string());
   if (id.empty() || id.size() > 256) return;
-  std::string data = request.content.value("data", Json::object()).dump(-1, ' ', false, Json::error_handler_t::replace);
+  const Json sent = request.content.value("data", Json::object());
+  std::string data = sent.dump(-1, ' ', false, Json::error_handler_t::replace);
+  std::optional<Json> widget_reply;
   std::vector<Told> told;
   bool refuse = false;
   {
@@ -153,15 +167,20 @@ void Comms::on_message(const Request& request) {
         if (!target->second.acceptors.empty()) {
           Waiting first = std::move(target->second.acceptors.front());
           target->second.acceptors.pop_front();
+          data = comm.deliver({std::move(data), request.header}, first.fibril);
           told.push_back({std::move(first.answer), Datum::of_items({Datum::of_text(std::string_view(id)), Datum::of_text(std::string_view(data))})});
         } else {
           comm.bytes = data.size();
-          comm.messages.push_back(std::move(data));
+          comm.messages.push_back({std::move(data), request.header});
           target->second.opened.push_back(id);
         }
       }
     } else if (found != comms_.end() && !found->second.is_closed) {
       Comm& comm = found->second;
+      if (comm.widget && type == "comm_msg") {
+        comm.widget->observe(sent);
+        widget_reply = comm.widget->reply_to(sent);
+      }
       if (type == "comm_close") {
         comm.is_closed = true;
         for (Waiting& each : comm.receivers) told.push_back({std::move(each.answer), failed(ErrorKind::ended, "comm.receive: the front end has closed the comm")});
@@ -169,16 +188,21 @@ void Comms::on_message(const Request& request) {
       } else if (!comm.receivers.empty()) {
         Waiting first = std::move(comm.receivers.front());
         comm.receivers.pop_front();
+        data = comm.deliver({std::move(data), request.header}, first.fibril);
         told.push_back({std::move(first.answer), Datum::of_text(std::string_view(data))});
       } else if (comm.bytes + data.size() <= waiting_bytes_max) {
         comm.bytes += data.size();
-        comm.messages.push_back(std::move(data));
+        comm.messages.push_back({std::move(data), comm.messages.size() < waiting_headers_max ? request.header : Json()});
       } else {                                   // nobody receives, and the front end goes on
         comm.is_closed = refuse = true;
       }
     }
   }
-  if (refuse) publish("comm_close", {{"comm_id", id}, {"data", Json::object()}});
+  if (widget_reply) {
+    publish("comm_msg", {{"comm_id", id}, {"data", std::move(*widget_reply)}}, request.header);
+    publisher_.repeat_widget_outputs();
+  }
+  if (refuse) publish("comm_close", {{"comm_id", id}, {"data", Json::object()}}, request.header);
   for (Told& each : told) each.answer(std::move(each.reply));
 }
 

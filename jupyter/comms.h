@@ -5,7 +5,10 @@
 //   comm.listen(target)                 comm.accept(target) -> (id, json): waits      comm.open(target, json) -> id
 //   comm.send(id, json)                 comm.receive(id) -> json: waits; Ended when the other side has closed      comm.close(id)
 //
-// Bounds: comms_max open ones, waiting_bytes_max of messages that nobody has received. Thread: any.
+// The first message that a fibril sends on a comm after it has received one there is the reply, and has that message as its parent.
+//
+// Bounds: comms_max open ones, waiting_bytes_max of messages that nobody has received, and waiting_headers_max of their headers.
+// Thread: any.
 #pragma once
 
 #include <cstdint>
@@ -13,16 +16,18 @@
 #include <map>
 #include <memory>
 #include <mutex>
+#include <optional>
 #include <string>
 
 #include "jupyter/publisher.h"
+#include "jupyter/widget_state.h"
 #include "runtime/drivers/driver.h"
 
 namespace m31::jupyter {
 
 class Comms {
  public:
-  static constexpr std::size_t comms_max = 1000, waiting_bytes_max = std::size_t{16} << 20;
+  static constexpr std::size_t comms_max = 1000, waiting_headers_max = 1000, waiting_bytes_max = std::size_t{16} << 20;
   explicit Comms(Publisher& publisher) : publisher_(publisher) {}
   std::unique_ptr<runtime::Driver> make_driver();
 
@@ -35,12 +40,22 @@ class Comms {
     std::uint64_t fibril = 0;
     runtime::Answer answer;
   };
+  struct Message {
+    std::string data;
+    Json header;
+  };
   struct Comm {
     std::string target;
     bool is_closed = false;                       // by the front end
     std::size_t bytes = 0;
-    std::deque<std::string> messages;
+    std::deque<Message> messages;
     std::deque<Waiting> receivers;
+    std::optional<WidgetState> widget;
+    std::uint64_t last_receiver = 0;              // a fibril
+    Json unanswered;                              // the header of what it received; null after its reply
+
+    std::string deliver(Message message, std::uint64_t fibril);   // returns its data
+    std::string deliver_next(std::uint64_t fibril);               // REQUIRES: there are messages
   };
   struct Target {
     std::deque<std::string> opened;               // ids; the opening data is the first of their messages
@@ -48,7 +63,7 @@ class Comms {
   };
   void perform(runtime::Call call, runtime::Answer answer);
   void cancel(std::uint64_t fibril);
-  void publish(const char* type, Json content);
+  void publish(const char* type, Json content, const Json& parent = {});
 
   Publisher& publisher_;
   mutable std::mutex mutex_;                      // guards all below

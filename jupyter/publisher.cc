@@ -17,7 +17,8 @@ std::string place_id(const Json& parent, const std::string& place) { return pare
 
 Json display(Json bundle, const std::string& id) {
   Json content = {{"data", std::move(bundle)}, {"metadata", Json::object()}, {"transient", Json::object()}};
-  if (!id.empty()) content["transient"]["display_id"] = id;
+  // Front ends do not save `transient`, so the JupyterLab extension finds the outputs of a reloaded page by their metadata.
+  if (!id.empty()) content["transient"]["display_id"] = content["metadata"]["m31"]["display_id"] = id;
   return content;
 }
 
@@ -44,8 +45,9 @@ void Publisher::begin(const std::string& name, Json parent_header, bool silent) 
   cell.silent = silent;
   running_ = name;
   while (order_.size() > cells_max) {
-    if (Cell* old = find(order_.front())) flush(*old);
-    cells_.erase(order_.front());
+    Cell* old = find(order_.front());
+    if (old) flush(*old);
+    if (!old || !old->shows_widget) cells_.erase(order_.front());
     order_.pop_front();
   }
 }
@@ -59,8 +61,10 @@ void Publisher::flush_text(Cell& cell) {
 
 void Publisher::flush(Cell& cell) {
   flush_text(cell);
-  for (auto& [place, bundle] : cell.waiting)
+  for (auto& [place, bundle] : cell.waiting) {
+    if (cell.shows_widget) cell.updated[place] = bundle;
     send(cell, {.type = "update_display_data", .content = display(std::move(bundle), place_id(cell.parent, place))});
+  }
   cell.waiting.clear();
 }
 
@@ -132,6 +136,7 @@ void Publisher::view(const std::string& name, Json bundle, const std::string& pl
   if (!has_room(*cell, bundle)) return;
   flush(*cell);
   if (!place.empty()) cell->places.insert(place);
+  cell->shows_widget |= bundle.contains("application/vnd.jupyter.widget-view+json");
   send(*cell, {.type = "display_data", .content = display(std::move(bundle), place.empty() ? "" : place_id(cell->parent, place))});
 }
 
@@ -174,6 +179,7 @@ void Publisher::clear(const std::string& name, bool wait) {
   if (!cell) return;
   flush_text(*cell);
   cell->waiting.clear();
+  cell->updated.clear();
   cell->places.clear();
   cell->shows_progress = false;
   cell->shown_bytes = cell->views_bytes = cell->left_out_bytes = cell->views_left_out = 0;
@@ -181,11 +187,20 @@ void Publisher::clear(const std::string& name, bool wait) {
   send(*cell, {.type = "clear_output", .content = {{"wait", wait}}});
 }
 
-void Publisher::message(const std::string& name, Published message) {
+void Publisher::message(const Json& parent, Published message) {
   const std::lock_guard lock(mutex_);
-  Cell* cell = find(name);
+  Cell* cell = find({});
   if (cell) flush(*cell);
-  wire_.publish(cell ? cell->parent : Json::object(), std::move(message));
+  wire_.publish(!parent.is_null() ? parent : cell ? cell->parent : Json::object(), std::move(message));
+}
+
+void Publisher::repeat_widget_outputs() {
+  const std::lock_guard lock(mutex_);
+  for (auto& [name, cell] : cells_) {
+    if (cell.waiting.empty() && cell.pending.empty()) cell.pending_since = Clock::now();
+    cell.waiting.insert(cell.updated.begin(), cell.updated.end());
+  }
+  look_soon();
 }
 
 void Publisher::end(const std::string& name) {

@@ -5,7 +5,8 @@
 //   bounds    a cell shows text_bytes_max of text and views_bytes_max of the rest; of the text behind it the end is shown when the cell
 //             ends, and how much was left out is said. Who shows thousands of things a second waits
 //
-// A cell is known by the name that eval was given, so that what its fibrils say after it has ended goes under it; the cells_max newest are.
+// A cell is known by the name that eval was given, so that what its fibrils say after it has ended goes under it; the cells_max newest are,
+// and those that show a widget.
 //
 // Thread: any; all but flush_due is called by the session's threads, flush_due on the wire's.
 #pragma once
@@ -37,7 +38,10 @@ class Publisher {
   void error(const std::string& cell, const Json& content);
   void clear(const std::string& cell, bool wait);
   void progress(const std::string& cell, std::uint64_t done, std::uint64_t total, const std::string& text);
-  void message(const std::string& cell, Published message);                               // of a comm
+  // Sends a message of a comm. If `parent` is null, the latest cell is its parent.
+  void message(const Json& parent, Published message);
+  // Sends the latest updates of the cells that show a widget again, because a reloaded page only has the outputs that were saved.
+  void repeat_widget_outputs();
   void end(const std::string& cell);                                                      // it may go on saying things
   void status(const Json& parent_header, const char* state);
   // Whose cell was begun last and has not ended; empty: none.
@@ -50,7 +54,7 @@ class Publisher {
   using Clock = std::chrono::steady_clock;
   struct Cell {
     Json parent;
-    bool silent = false, shows_progress = false;
+    bool silent = false, shows_progress = false, shows_widget = false;
     std::string pending;                          // text of one stream
     const char* stream = "stdout";
     Clock::time_point flushed_at{}, pending_since{};
@@ -58,6 +62,7 @@ class Publisher {
     std::string tail;
     std::set<std::string> places;                 // shown by this cell
     std::map<std::string, Json> waiting;          // place: what it is to show
+    std::map<std::string, Json> updated;          // place: its latest update; only kept if the cell shows a widget
   };
 
   Cell* find(const std::string& cell);            // null: silent, or too old
