@@ -56,6 +56,17 @@ void align(Plot& plot) {
   plot.series = std::move(aligned);
 }
 
+// A plot of rows carries the names of its columns in the note (share/m31/shown.m31).
+void name_axes(Plot& plot) {
+  constexpr std::string_view mark = "axes\t";
+  if (plot.kind == PlotKind::hist) plot.y_name = "count";
+  const std::size_t tab = plot.note.find('\t', mark.size());
+  if (!plot.note.starts_with(mark) || tab == std::string::npos) return;
+  plot.x_name = plot.note.substr(mark.size(), tab - mark.size());
+  plot.y_name = plot.note.substr(tab + 1);
+  plot.note.clear();
+}
+
 // The words behind the kind (share/m31/shown.m31).
 void apply_options(Plot& plot, std::string_view words) {
   if (plot.kind == PlotKind::plot && words.contains(' ')) plot.kind = PlotKind::line;
@@ -108,6 +119,7 @@ std::optional<Plot> plot_of(const types::Type* type, const Datum& value) {
             .height_cells = cells(parts[5]), .series = {}};
   for (const Datum& each : parts[7].items) made.series.push_back(series_of(each, made.kind));
   if (made.has_places() && made.series.size() > 1) align(made);
+  name_axes(made);
   apply_options(made, words);
   return made;
 }

@@ -28,6 +28,7 @@ struct Plot {
   std::size_t width_cells = 0, height_cells = 0;   // of the area that is drawn in; 0: as who draws it likes
   std::vector<PlotSeries> series;
   Axis x_axis = Axis::linear, y_axis = Axis::linear;
+  std::string x_name, y_name;                      // what the axes show, if that is known; an SVG uses them where it has no label
 
   bool has_places() const;             // names along the x axis in place of numbers
   std::size_t place_count() const;

@@ -16,7 +16,9 @@ using Anchor = SvgPage::Anchor;
 
 class Picture {
  public:
-  explicit Picture(const Plot& plot) : plot_(plot), count_(std::min(plot.series.size(), series_max)) {}
+  explicit Picture(const Plot& plot)
+      : plot_(plot), x_label_(plot.x_label.empty() ? plot.x_name : plot.x_label), y_label_(plot.y_label.empty() ? plot.y_name : plot.y_label),
+        count_(std::min(plot.series.size(), series_max)) {}
 
   std::string run() {
     bool is_empty = true;
@@ -86,7 +88,7 @@ class Picture {
     if (!y_label.empty()) page_.upright(17, (area_.top + area_.bottom) / 2, y_label);
     if (!x_label.empty()) page_.text((area_.left + area_.right) / 2, area_.bottom + 36, x_label, Anchor::middle, 90);
   }
-  void frame(double left_labels, double height) { frame(left_labels, height, plot_.x_label, plot_.y_label); }
+  void frame(double left_labels, double height) { frame(left_labels, height, x_label_, y_label_); }
 
   // At `across` on the other axis.
   void error_bar(std::size_t s, std::size_t i, const Scale& scale, double across, bool is_lying = false) {
@@ -140,7 +142,7 @@ class Picture {
   void lying_bars(std::size_t places, std::size_t letters) {
     const double room = std::max(18.0, std::min(9.0 * static_cast<double>(count_) + 6, 60.0));
     const Scale x = scale_of(y_range(plot_, count_), 6, true);
-    frame(static_cast<double>(letters) * letter_width + 8, area_.top + room * static_cast<double>(places) + 30 + (plot_.y_label.empty() ? 0 : 20), plot_.y_label, plot_.x_label);
+    frame(static_cast<double>(letters) * letter_width + 8, area_.top + room * static_cast<double>(places) + 30 + (y_label_.empty() ? 0 : 20), y_label_, x_label_);
     draw_x_axis(page_, area_, x, true);
     const double step = area_.height() / static_cast<double>(places), group = step * 0.76, high = group / static_cast<double>(count_);
     for (std::size_t i = 0; i < places; ++i) {
@@ -262,7 +264,7 @@ class Picture {
     const bool tells_apart = sayings.size() > 1 && sayings.size() <= std::size(svg_colors);
     if (tells_apart) legend(sayings, color_of);
     const double room = lanes > 20 ? 18 : 26;
-    frame(static_cast<double>(letters) * letter_width + 8, area_.top + room * static_cast<double>(lanes) + 32 + (plot_.x_label.empty() ? 0 : 20));
+    frame(static_cast<double>(letters) * letter_width + 8, area_.top + room * static_cast<double>(lanes) + 32 + (x_label_.empty() ? 0 : 20));
     const Scale x = scale_of(x_range(plot_, lanes), 8, false);
     draw_x_axis(page_, area_, x, true);
     std::size_t spans = 0, left_out = 0;
@@ -290,6 +292,7 @@ class Picture {
   }
 
   const Plot& plot_;
+  const std::string x_label_, y_label_;
   const std::size_t count_;              // series that are drawn
   SvgPage page_;
   SvgArea area_;

@@ -56,6 +56,23 @@ class Pictures(unittest.TestCase):
             root = picture(code)
             self.assertTrue(any("<script>" in (text or "") for text in texts(root)), code)
 
+    def test_axes_are_named(self):
+        def axes(code):
+            found = [each for each in picture(code).iter(SVG + "text") if each.text.isalpha()]
+            return tuple(" ".join(each.text for each in found if ("transform" in each.attrib) == is_upright) for is_upright in (False, True))
+        rows = "[{day: 1, rain: 5}, {day: 2, rain: 7}]"
+        for kind in ("bar", "line", "scatter"):
+            self.assertEqual(axes(f"{rows} | {kind}(.day, .rain)"), ("day", "rain"))
+        self.assertEqual(axes(f'{rows} | spread | line(r => r.day, .rain, y: "mm") | logY'), ("day", "mm"))
+        self.assertEqual(axes(f"{rows} | line(.day, r => r.rain * 2)"), ("day", ""))
+        self.assertEqual(axes('csv("day,rain\\n1,5") | scatter(.day, r => r["rain"])'), ("day", "rain"))
+        self.assertEqual(axes('hist([1, 2], x: "age")'), ("age", "count"))
+        self.assertEqual(axes("line([1, 2])"), ("", ""))
+
+    def test_text_has_only_the_labels_that_were_given(self):
+        code = "display([{a: 1, b: 5}] | bar(.a, .b)) == display(bar([(1, 5)]))"
+        self.assertEqual(subprocess.check_output([M31SH, "-c", code], stdin=subprocess.DEVNULL), b"True\n")
+
     def test_many_points(self):
         root = picture("line([sin(toFloat(i)) for i in 0..1_000_000])")
         self.assertTrue(any(text.endswith(" of 1,000,000 points drawn") for text in texts(root)))
