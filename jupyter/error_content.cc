@@ -11,8 +11,17 @@ using runtime::Event;
 
 namespace {
 
-constexpr syntax::RenderOptions in_colour{.color = true, .width_columns = 100};
 constexpr std::string_view mark = "error: ";
+
+// Notebooks show errors on a light or a dark red, depending on the theme, and no colour is readable on both. So what a
+// terminal shows in a bold colour is only bold here.
+std::string render_in_bold(const syntax::Diagnostic& diagnostic) {
+  constexpr std::string_view bold_colour = "\x1b[1;";
+  std::string text = syntax::render(diagnostic, {.color = true, .width_columns = 100});
+  for (std::size_t at = text.find(bold_colour); at != text.npos; at = text.find(bold_colour, at + 1))
+    text.replace(at, text.find('m', at) - at, "\x1b[1");
+  return text;
+}
 
 Json lines_of(std::string_view text) {
   Json lines = Json::array();
@@ -35,7 +44,7 @@ Json error_content(const Event& event) {
   for (const syntax::Diagnostic& each : event.diagnostics) {
     if (each.severity != syntax::Severity::error && event.kind == Event::Kind::diagnostics) continue;
     if (first.empty()) first = each.message;
-    shown += syntax::render(each, in_colour);
+    shown += render_in_bold(each);
     if (event.kind == Event::Kind::error) break;   // the place of the error; the others are in the trace
   }
   if (event.kind == Event::Kind::diagnostics) return content("Refused", first, lines_of(shown));
@@ -57,12 +66,12 @@ Json error_content(const Event& event) {
 
 Json interrupted_content() {
   const std::string message = "the cell was stopped; its definitions are kept";
-  return content("Interrupted", message, Json::array({"\x1b[1;31minterrupted\x1b[0m: " + message}));
+  return content("Interrupted", message, Json::array({"\x1b[1minterrupted\x1b[0m: " + message}));
 }
 
 std::string warnings_text(const Event& event) {
   std::string shown;
-  for (const syntax::Diagnostic& each : event.diagnostics) shown += syntax::render(each, in_colour);
+  for (const syntax::Diagnostic& each : event.diagnostics) shown += render_in_bold(each);
   return shown;
 }
 

@@ -6,9 +6,14 @@ namespace m31::jupyter {
 
 namespace {
 
+// A wider column wraps its text, but stays wide enough to read when the table has to scroll.
+constexpr std::size_t unwrapped_width_max = 40;
+constexpr const char* wrapping = "; white-space: normal; overflow-wrap: anywhere; min-width: 20em";
+
 std::string element(const std::string& tag, const data::Grid::Column& column, const data::Grid::Cell& cell) {
   const std::size_t size = column.is_right ? cell.text.find_last_not_of(' ') + 1 : cell.text.size();
-  std::string html = "<" + tag + " style=\"text-align: " + (column.is_right ? "right" : "left") + (cell.is_dim && size > 0 ? "; color: gray" : "") + "\">";
+  std::string html = "<" + tag + " style=\"text-align: " + (column.is_right ? "right" : "left") + (cell.is_dim && size > 0 ? "; color: gray" : "") +
+                     (column.may_cut && column.width > unwrapped_width_max ? wrapping : "") + "\">";
   html += data::escaped(cell.text.substr(0, size));
   // Blanks as wide as a point, and as a digit.
   for (std::size_t i = size; size > 0 && i < cell.text.size(); ++i) html += i == size && !cell.text.contains('.') ? "&#8200;" : "&#8199;";

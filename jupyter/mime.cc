@@ -19,6 +19,7 @@ using types::TypeKind;
 namespace {
 
 constexpr std::size_t text_bytes_max = 20'000, rich_bytes_max = 32 << 20, levels_max = 500;
+constexpr std::size_t text_table_width = 120, html_table_width = 2'000;   // in characters
 
 // Its beginning, and how much there is of the rest. Cuts where a character begins.
 std::string cut(std::string_view text) {
@@ -109,16 +110,19 @@ json of_rich(const data::Rich& rich) {
 
 json mime_bundle(const types::Type* type, const Datum& value, const data::TableSettings& settings, std::size_t all_rows) {
   if (const auto plot = data::plot_of(type, value))
-    return with_svg_as_html({{"text/plain", data::well_formed(data::draw_text(*plot))}, {"image/svg+xml", data::draw_svg(*plot)}});
+    return with_svg_as_html({{"text/plain", data::well_formed(data::draw_text(*plot))}, {"image/svg+xml", data::draw_svg(*plot)},
+                             {"application/vnd.m31.plot+json", json::object()}});
   if (const auto rich = data::rich_of(type, value)) return with_svg_as_html(of_rich(*rich));
   const Typed whole = data::unboxed({type, &value});
+  const auto grid_within = [&](std::size_t width) {
+    return data::make_grid(whole, {.width = width, .whole_rows = 60, .rows = 20, .all_rows = all_rows, .settings = settings});
+  };
   data::Grid grid;
-  if (whole.type->kind == TypeKind::list || whole.type->kind == TypeKind::map)
-    grid = data::make_grid(whole, {.width = 120, .whole_rows = 60, .rows = 20, .all_rows = all_rows, .settings = settings});
+  if (whole.type->kind == TypeKind::list || whole.type->kind == TypeKind::map) grid = grid_within(text_table_width);
   if (!grid.has_cells) return {{"text/plain", plain_text(whole, all_rows)}};
   std::string text = data::grid_text(grid);
   text.pop_back();
-  return {{"text/plain", cut(text)}, {"text/html", html_table(grid)}};
+  return {{"text/plain", cut(text)}, {"text/html", html_table(grid_within(html_table_width))}};
 }
 
 }  // namespace m31::jupyter

@@ -88,7 +88,8 @@ TEST_CASE("what is left out is counted") {
   CHECK_THAT(plain("repeat(\"ä\", 1_000_000)"), Catch::EndsWith(" more bytes"));
   CHECK(plain("repeat(\"x\", 1_000_000)").size() < 21'000);
   CHECK(bundle_of("[{text: repeat(\"<\", 100_000)}]").dump().size() < 30'000);
-  CHECK_THAT(bundle_of("[[\"k\\(i)\": i for i in 0..40]]").at("text/html").get<std::string>(), Catch::Contains("<p>1 row, 40 columns (1 row, 25 columns shown)</p>"));
+  CHECK_THAT(bundle_of("[[\"k\\(i)\": i for i in 0..40]]").at("text/html").get<std::string>(), !Catch::Contains("<p>"));
+  CHECK_THAT(plain("[[\"k\\(i)\": i for i in 0..40]]"), Catch::EndsWith("1 row, 40 columns (1 row, 25 columns shown)"));
 }
 
 TEST_CASE("ill-formed text comes as U+FFFD") {
