@@ -234,7 +234,7 @@ m31_sources(jupyter_sources RECURSE IN jupyter EXCLUDE "/main\\.cc$")
 set(spec_cc ${CMAKE_BINARY_DIR}/generated/spec_files.cc)
 execute_process(COMMAND /usr/bin/python3 ${CMAKE_SOURCE_DIR}/jupyter/pack_spec.py ${CMAKE_SOURCE_DIR}/share/jupyter ${spec_cc}
                 COMMAND_ERROR_IS_FATAL ANY)
-file(GLOB spec_files CONFIGURE_DEPENDS ${CMAKE_SOURCE_DIR}/share/jupyter/*)
+file(GLOB_RECURSE spec_files CONFIGURE_DEPENDS ${CMAKE_SOURCE_DIR}/share/jupyter/*)
 set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS ${spec_files} ${CMAKE_SOURCE_DIR}/jupyter/pack_spec.py)
 m31_library(m31_jupyter SOURCES ${jupyter_sources} ${spec_cc} LINK m31_runtime xeus-static)
 if(EXISTS ${CMAKE_SOURCE_DIR}/jupyter/main.cc)

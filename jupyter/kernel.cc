@@ -84,7 +84,7 @@ Json kernel_info() {
           {"implementation_version", M31_VERSION},
           {"language_info",
            {{"name", "m31"}, {"version", M31_VERSION}, {"mimetype", "text/x-m31"}, {"file_extension", ".m31"},
-            // Notebook 6 goes by the name (kernel.js); JupyterLab knows no such mode, and goes by the MIME type.
+            // Front ends find the mode of share/jupyter by its name. JupyterLab without the extension falls back on the MIME type.
             {"codemirror_mode", {{"name", "m31"}, {"mime", "text/x-python"}}}, {"pygments_lexer", "python"}, {"nbconvert_exporter", "script"}}},
           {"banner", "M31 " M31_VERSION ": a statically typed language with streams, fibrils, channels and a store.\nUse `help()` for an overview of the library, and `x?` to describe x."},
           {"debugger", false},
@@ -189,7 +189,7 @@ void Kernel::end(int status) {
   if (runtime::Session* session = session_.load()) session->leave();
 }
 
-// The cell that runs, the fibrils of those before it, and what is queued behind it.
+// Stops the cell that runs, with its fibrils, and cancels the cells that are queued behind it.
 void Kernel::interrupt() {
   {
     const std::lock_guard lock(mutex_);

@@ -1,4 +1,5 @@
 // The kernelspec: how Jupyter finds the kernel. A folder `m31` with kernel.json, the logo and kernel.js (how Notebook 6 colours cells).
+// The extension for JupyterLab 4 and Notebook 7 is installed with it. Both are made from the files of share/jupyter.
 #pragma once
 
 #include <expected>
@@ -10,9 +11,10 @@ struct Agents {                                   // the options of these names;
   std::string connect, attach, slurm_options;
 };
 
-// PREFIX/share/jupyter/kernels; the user's own without a prefix, which Jupyter looks into.
-std::string kernels_directory(const std::string& prefix);
-// Writes or replaces the folder below `directory`; `executable` is this program. The folder, or what could not be done.
+// PREFIX/share/jupyter; the user's own without a prefix, which Jupyter looks into.
+std::string data_directory(const std::string& prefix);
+// Writes or replaces the kernelspec and the extension below the data directory; `executable` is this program. Returns the folder of the
+// kernelspec, or what could not be done.
 std::expected<std::string, std::string> install_kernelspec(const std::string& directory, const std::string& executable, const Agents& agents);
 
 }  // namespace m31::jupyter

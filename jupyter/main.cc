@@ -30,9 +30,9 @@ constexpr const char* usage =
     "Options:\n"
     "  -h,--help           print this help message and exit\n"
     "  --version           print the version and exit\n"
-    "  --install           register the kernel `m31` with Jupyter\n"
+    "  --install           register the kernel `m31` and its JupyterLab extension with Jupyter\n"
     "  --user              install for the current user only (the default)\n"
-    "  --prefix DIR        install into DIR/share/jupyter/kernels\n"
+    "  --prefix DIR        install into DIR/share/jupyter\n"
     "  -f FILE             run the kernel with the connection file FILE; Jupyter passes this option\n"
     "  --connect AGENTS    also run work on these agents (default: $M31_CONSTELLATION)\n"
     "  --slurm-args TEXT   extra srun options for each agent started by slurm:N\n"
@@ -70,7 +70,7 @@ int install(const std::vector<std::string>& options, jupyter::Agents agents) {
     if (options[i] != "--prefix" || i + 1 == options.size()) return wrong("--install takes --user or --prefix DIR");
     prefix = options[++i];
   }
-  const auto folder = jupyter::install_kernelspec(jupyter::kernels_directory(prefix), this_executable(), agents);
+  const auto folder = jupyter::install_kernelspec(jupyter::data_directory(prefix), this_executable(), agents);
   if (!folder) {
     std::fprintf(stderr, "m31-kernel: %s\n", folder.error().c_str());
     return 1;

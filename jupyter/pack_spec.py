@@ -4,7 +4,7 @@ import sys
 
 
 def main(folder, out):
-    names = sorted(os.listdir(folder)) if os.path.isdir(folder) else []
+    names = sorted(os.path.relpath(os.path.join(parent, name), folder) for parent, _, files in os.walk(folder) for name in files)
     lines = ["#include <span>", "#include <string_view>", "", "namespace m31::jupyter {", "struct SpecFile {", "  std::string_view name, bytes;", "};"]
     rows = []
     for number, name in enumerate(names):

@@ -55,6 +55,8 @@ class Installed(unittest.TestCase):
             self.output("jupyter-kernelspec", "list", "--json"))[0]
         self.assertEqual(listed["kernelspecs"]["m31"]["spec"]["argv"][0],
                          f"{self.prefix}/bin/m31-kernel")
+        extension = self.prefix / "share/jupyter/labextensions/jupyterlab-m31"
+        self.assertTrue((extension / "package.json").is_file())
         unit = self.prefix / "share/systemd/user/m31d.service"
         self.assertIn(f'ExecStart="{self.prefix}/bin/m31d"', unit.read_text())
 
