@@ -4,7 +4,7 @@
 # In the release build, the first of these lists that matches decides.
 set(release_quick constellation/local)
 set(attached_sample "constellation/attached/cli/(ask|sh_terminal|pipes|scripts|modules|interrupt)_test")
-set(release_all "[^ ]*_long$" jupyter/notebook_test tables/duckdb_test constellation/attached/)
+set(release_all "[^ ]*_long$" jupyter/notebook_test jupyter/lab_test tables/duckdb_test constellation/attached/)
 set(release_ci architecture/lint architecture/headers constellation/ demo/kill demo/demo flows/minio jupyter/tools packaging/)
 
 # The other builds run these in `./m31 test ci`, and the rest in `./m31 test all`.

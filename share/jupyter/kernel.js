@@ -2,32 +2,33 @@
 define(['module', 'base/js/namespace', 'codemirror/lib/codemirror'], function (module, Jupyter, CodeMirror) {
   'use strict';
 
-  function defineMode(mode) {
-    CodeMirror.defineMode('m31', function () {
-      return Object.assign({}, mode.tokenizer, {
-        indent: function (state, textAfter, line) {
-          var column = mode.indentation(state, textAfter, line.search(/\S|$/));
-          return column === null ? CodeMirror.Pass : column;
-        },
-        electricInput: mode.reindentOn,
-        lineComment: '#',
-        closeBrackets: {pairs: "()[]{}''\"\"", triples: "'\""},
-        fold: 'indent'
-      });
+  // The notebook looks for the mode only once, so it has to be defined before mode.js has arrived.
+  var mode = null;
+  CodeMirror.defineMode('m31', function () {
+    if (!mode) return {token: function (stream) { stream.skipToEnd(); }};
+    return Object.assign({}, mode.tokenizer, {
+      indent: function (state, textAfter, line) {
+        var column = mode.indentation(state, textAfter, line.search(/\S|$/));
+        return column === null ? CodeMirror.Pass : column;
+      },
+      electricInput: mode.reindentOn,
+      lineComment: '#',
+      closeBrackets: {pairs: "()[]{}''\"\"", triples: "'\""},
+      fold: 'indent'
     });
-    CodeMirror.defineMIME('text/x-m31', 'm31');
-    if (CodeMirror.modeInfo && !CodeMirror.findModeByName('M31'))
-      CodeMirror.modeInfo.push({name: 'M31', mime: 'text/x-m31', mode: 'm31', ext: ['m31']});
-  }
+  });
+  CodeMirror.defineMIME('text/x-m31', 'm31');
+  if (CodeMirror.modeInfo && !CodeMirror.findModeByName('M31'))
+    CodeMirror.modeInfo.push({name: 'M31', mime: 'text/x-m31', mode: 'm31', ext: ['m31']});
 
   // Cells that were there before the mode was.
-  function renew(indentUnit) {
+  function renew() {
     var notebook = Jupyter && Jupyter.notebook;
     if (!notebook) return;
     notebook.get_cells().forEach(function (cell) {
       if (cell.cell_type !== 'code') return;
-      cell.code_mirror.setOption('indentUnit', indentUnit);
-      cell.code_mirror.setOption('tabSize', indentUnit);
+      cell.code_mirror.setOption('indentUnit', mode.indentUnit);
+      cell.code_mirror.setOption('tabSize', mode.indentUnit);
       cell.code_mirror.setOption('mode', 'm31');
     });
   }
@@ -85,10 +86,10 @@ define(['module', 'base/js/namespace', 'codemirror/lib/codemirror'], function (m
   return {
     onload: function () {
       require(['notebook/js/codecell', 'notebook/js/completer', 'notebook/js/outputarea'], function (codecell, completer, outputarea) {
-        import(new URL('mode.js', new URL(module.uri, document.baseURI))).then(function (mode) {
-          defineMode(mode);
+        import(new URL('mode.js', new URL(module.uri, document.baseURI))).then(function (loaded) {
+          mode = loaded;
           Object.assign(codecell.CodeCell.options_default.cm_config, {indentUnit: mode.indentUnit, tabSize: mode.indentUnit});
-          renew(mode.indentUnit);
+          renew();
         });
         preferSvg(outputarea.OutputArea.display_order);
         completeWhileBusy(completer);

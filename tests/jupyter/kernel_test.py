@@ -51,13 +51,13 @@ class Basics(KernelCase):
         self.assertIn("&lt;b&gt;", data["text/html"])
         self.assertIn("name", data["text/plain"])
 
-    def test_an_error_has_a_name_a_message_and_its_place_in_colour(self):
+    def test_an_error_has_a_name_a_message_and_its_place_in_bold(self):
         reply, outputs = self.kernel.run("fn f(xs): xs[5]\nf([1])")
         self.assertEqual((reply["status"], reply["ename"]), ("error", "IndexError"))
         error = outputs[-1]["content"]
         self.assertEqual((error["ename"], error["evalue"]), (reply["ename"], reply["evalue"]))
         trace = "\n".join(error["traceback"])
-        self.assertIn("\x1b[1;31m", trace)
+        self.assertIn("\x1b[1merror:", trace)
         self.assertIn("^", trace)
         self.assertIn("in f", trace)
 
@@ -167,7 +167,7 @@ class Views(KernelCase):
             updates = [each for each in outputs if each["msg_type"] == "update_display_data"]
             self.assertEqual(updates[-1]["content"]["data"]["text/plain"], "")
 
-    def test_a_live_view_goes_on_between_cells_until_it_is_interrupted(self):
+    def test_a_live_view_goes_on_between_cells_until_it_is_stopped(self):
         kernel = self.fresh()
         message_id = kernel.client.execute("n = 0; live(() => fibrils(), 50ms)", allow_stdin=False)
         kernel.reply_to(message_id)
@@ -178,7 +178,7 @@ class Views(KernelCase):
                 updates.append(message)
         self.assertEqual({each["parent_header"]["msg_id"] for each in updates}, {message_id})
         self.assertIn("<table", updates[-1]["content"]["data"]["text/html"])
-        kernel.manager.interrupt_kernel()
+        kernel.run(":stop")
         self.wait_until_silent(kernel)
         self.assertEqual(kernel.text_of("n"), "0\n")
 

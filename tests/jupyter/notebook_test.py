@@ -12,7 +12,6 @@ HERE = os.path.dirname(os.path.abspath(__file__))
 sys.path[:0] = [os.path.join(HERE, "notebook"), os.path.join(os.path.dirname(HERE), "support")]
 import notebook  # noqa: E402
 import shell  # noqa: E402
-from kernel_client import KernelCase  # noqa: E402
 
 KERNEL = os.path.join(os.path.abspath(shell.BUILD_DIR), "m31-kernel")
 EXAMPLES = os.path.join(shell.SOURCE_DIR, "share", "examples")
@@ -53,19 +52,6 @@ class Notebook(unittest.TestCase):
 
     def tearDown(self):
         self.assertEqual(self.browser.complaints(), [])
-
-
-@unittest.skipIf(why_not(), why_not())
-class JupyterLab(KernelCase):
-    def test_jupyterlab_colours_cells(self):
-        reply = self.kernel.reply_to(self.kernel.client.kernel_info())
-        made = json.loads(subprocess.check_output([
-            "node", os.path.join(notebook.HERE, "lab_language.cjs"),
-            notebook.install_packages(os.path.join(shell.SOURCE_DIR, "build")),
-            json.dumps(reply["content"]["language_info"]),
-            'for x in [17]: print("a") # why']))
-        self.assertLessEqual({"for", "17", '"a"', "# why"},
-                             set(made["coloured"]))
 
 
 class Examples(Notebook):
@@ -210,6 +196,7 @@ class Cells(Notebook):
         self.assertEqual(cell["prompt"], 1)
 
     def test_cells_are_coloured_and_indented(self):
+        self.browser.ask("wait_true", code="Jupyter.notebook.get_cell(0).code_mirror.getMode().lineComment === '#'")
         self.browser.edit(0, 'fn area(r: Float): r * 2.5  # half\n"a \\(area(1)) b"')
         colours = {text.strip(): style for text, style in self.browser.colours(0)}
         for text, style in (("fn", "keyword"), ("area", "variable"), ("Float", "variable-3"), ("2.5", "number"), ("# half", "comment"), ('"a', "string")):

@@ -241,12 +241,12 @@ class InTheConsole(ToolCase):
         console.line("f(6)")
         console.wait("Out[3]: 42")
         console.cell(4)
-        # An error, in colour.
+        # An error, in bold.
         console.line("[1][9]")
         console.wait("IndexError: index 9 in a list of 1 item")
         console.cell(5)
         self.assertIn("^", console.screen())
-        self.assertRegex(console.tmux("capture-pane", "-p", "-e"), "\x1b\\[(1;)?31m(error:|\\^)")
+        self.assertRegex(console.tmux("capture-pane", "-p", "-e"), "\x1b\\[1m(error:|\\^)")
         # A question.
         console.line('ask("name: ") + "!"')
         console.wait("\nname:")           # not where it was typed

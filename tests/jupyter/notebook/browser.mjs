@@ -1,4 +1,4 @@
-// A browser with one page on Jupyter Notebook 6, for a program that asks for things: a line of JSON comes in, {"do": WHAT, ..}, and a line goes
+// A browser with one page on Jupyter, for a program that asks for things: a line of JSON comes in, {"do": WHAT, ..}, and a line goes
 // out, {"value": ..} or {"error": ..}. notebook.py is that program. $M31_NODE_MODULES says where playwright-core is.
 import {createRequire} from 'node:module';
 import {createInterface} from 'node:readline';
@@ -35,12 +35,18 @@ function readCells() {
 }
 
 const actions = {
-  async open({url}) {
+  async visit({url, timeout_ms}) {
     if (page) await page.close();
     page = await context.newPage();
-    page.on('pageerror', error => complaints.push(String(error)));
+    if (timeout_ms) page.setDefaultTimeout(timeout_ms);
+    page.on('pageerror', error => complaints.push(error.stack || String(error)));
     page.on('dialog', dialog => dialog.accept());
     await page.goto(url, {waitUntil: 'domcontentloaded'});
+  },
+  async reload() { await page.reload({waitUntil: 'domcontentloaded'}); },
+  async photograph({path}) { await page.screenshot({path}); },
+  async open({url}) {
+    await actions.visit({url});
     await page.waitForFunction(() => window.Jupyter && Jupyter.notebook && Jupyter.notebook._fully_loaded && Jupyter.notebook.kernel &&
                                      Jupyter.notebook.kernel.is_connected(), null, {timeout: 60_000});
   },
@@ -79,6 +85,14 @@ const actions = {
   },
   async type({text}) { await page.keyboard.type(text); },
   async press({key}) { await page.keyboard.press(key); },
+  // Drags a slider's handle to a fraction of its track.
+  async drag({handle, track, fraction}) {
+    await page.hover(handle);
+    const box = await page.locator(track).boundingBox();
+    await page.mouse.down();
+    await page.mouse.move(box.x + fraction * box.width, box.y + box.height / 2);
+    await page.mouse.up();
+  },
   async click({selector}) { await page.click(selector); },
   async texts({selector}) { return page.locator(selector).allInnerTexts(); },
   async answer({text}) {

@@ -15,9 +15,9 @@ SERVER = ["/usr/bin/python3", "/usr/bin/jupyter-notebook"]
 CHROMIUM = "/usr/bin/chromium"
 
 
-def missing():
+def missing(server=SERVER[1], server_package="jupyter-notebook"):
     """What this machine lacks for it; empty: nothing."""
-    programs = {SERVER[1]: "jupyter-notebook", CHROMIUM: "chromium", "node": "nodejs", "npm": "npm"}
+    programs = {server: server_package, CHROMIUM: "chromium", "node": "nodejs", "npm": "npm"}
     return next((f"needs {package}" for program, package in programs.items() if not shutil.which(program)), "")
 
 
@@ -65,6 +65,7 @@ def end(process, how="terminate"):
 
 class Server:
     """A notebook server over a folder of notebooks."""
+    command = [*SERVER, "--NotebookApp.token=", "--NotebookApp.password=", "--NotebookApp.port_retries=0"]
 
     def __init__(self, folder, notebooks, environment):
         with socket.socket() as found:
@@ -73,8 +74,8 @@ class Server:
         self.log_path = os.path.join(folder, "server.log")
         with open(self.log_path, "wb") as log:
             self.process = subprocess.Popen(
-                [*SERVER, "--no-browser", "--allow-root", "--ip=127.0.0.1", f"--port={self.port}", "--NotebookApp.token=", "--NotebookApp.password=",
-                 "--NotebookApp.port_retries=0", f"--notebook-dir={notebooks}"], cwd=notebooks, env=environment, stdin=subprocess.DEVNULL, stdout=log, stderr=log)
+                [*self.command, "--no-browser", "--allow-root", "--ip=127.0.0.1", f"--port={self.port}", f"--notebook-dir={notebooks}"],
+                cwd=notebooks, env=environment, stdin=subprocess.DEVNULL, stdout=log, stderr=log)
         self.url = f"http://127.0.0.1:{self.port}"
         try:
             shell.eventually(self.answers, lambda: "the notebook server begins:\n" + self.log())
