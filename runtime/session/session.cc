@@ -334,7 +334,7 @@ Outcome SessionImplementation::eval(std::string name, std::string source, const 
     sink({.kind = Event::Kind::done});
     return Outcome::ok;
   }
-  if (words::trim(source) == ":results") {
+  if (is_command(source, ":results")) {
     sink(globals_.results().listing());
     sink({.kind = Event::Kind::done});
     return Outcome::ok;
