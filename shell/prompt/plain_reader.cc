@@ -1,15 +1,38 @@
 #include <poll.h>
+#include <sys/signalfd.h>
 #include <unistd.h>
 
 #include <cerrno>
+#include <csignal>
 #include <utility>
 
+#include "runtime/io/fd.h"
 #include "shell/prompt/cell_reader.h"
 #include "shell/prompt/language.h"
 
 namespace m31::shell {
 
 namespace {
+
+// While it lives, Ctrl-C makes a descriptor readable. A handler would interrupt `poll` only if the signal came during
+// that call, which is rare when fibrils print all the time.
+class HeldInterrupts {
+ public:
+  HeldInterrupts() {
+    sigset_t interrupts;
+    sigemptyset(&interrupts);
+    sigaddset(&interrupts, SIGINT);
+    ::pthread_sigmask(SIG_BLOCK, &interrupts, &before_);
+    fd_.reset(::signalfd(-1, &interrupts, SFD_CLOEXEC));
+  }
+  ~HeldInterrupts() { ::pthread_sigmask(SIG_SETMASK, &before_, nullptr); }
+  HeldInterrupts(const HeldInterrupts&) = delete;
+  int fd() const { return fd_.get(); }
+
+ private:
+  sigset_t before_{};
+  runtime::Fd fd_;
+};
 
 class PlainReader : public CellReader {
  public:
@@ -32,15 +55,20 @@ class PlainReader : public CellReader {
   static bool put(std::string_view text) { return ::write(STDOUT_FILENO, text.data(), text.size()) >= 0; }
 
   Got add_line(std::string_view prompt, std::string& cell) {
+    const HeldInterrupts interrupts;
     if (!put(prompt)) return Got::end;
     while (!pending_.contains('\n')) {
-      pollfd both[] = {{STDIN_FILENO, POLLIN, 0}, {aside_.fd, POLLIN, 0}};
-      const bool is_ready = ::poll(both, 2, -1) > 0;
-      if (is_ready && both[1].revents) {
+      pollfd sources[] = {{STDIN_FILENO, POLLIN, 0}, {aside_.fd, POLLIN, 0}, {interrupts.fd(), POLLIN, 0}};
+      const bool is_ready = ::poll(sources, 3, -1) > 0;
+      if (is_ready && sources[2].revents) {
+        pending_.clear();
+        return Got::cancelled;
+      }
+      if (is_ready && sources[1].revents) {
         put("\n");
         aside_.show();
         if (!put(prompt)) return Got::end;
-        if (!both[0].revents) continue;
+        if (!sources[0].revents) continue;
       }
       char bytes[4096];
       const ssize_t size = is_ready ? ::read(STDIN_FILENO, bytes, sizeof bytes) : -1;
