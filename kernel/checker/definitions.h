@@ -105,7 +105,7 @@ struct Module {
 };
 
 // A function value whose parameter types are not known yet; see variables.h. At run time it is the tuple of its
-// captures, or None when it has none: calling it is a direct call.
+// captures, or a `Type[None]`, which takes no space, when it has none. Calling it is a direct call.
 struct Template {
   enum class Kind { lambda, field_fn, operator_, named, constructor } kind = Kind::lambda;
   const Type* type = nullptr;

@@ -129,7 +129,8 @@ const Type* Variables::runtime(const Type* type) const {
   return rebuild(type, [this](const Type* leaf) -> const Type* {
     if (!is_template(leaf)) return basic(TypeKind::never);
     const Template* payload = template_of(leaf);
-    if (payload->captures.empty()) return basic(TypeKind::none);
+    // Like None, this type has a single value, but an optional can tell the two apart.
+    if (payload->captures.empty()) return unary_of(TypeKind::type_value, basic(TypeKind::none));
     std::vector<const Type*> items;
     for (const Capture& capture : payload->captures) items.push_back(runtime(capture.type));
     return tuple_of(items);

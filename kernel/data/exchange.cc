@@ -27,7 +27,9 @@ struct Part {                              // a value without its box
 
 Part part_of(const Type* type, const Datum& value) {
   if (value.kind == DatumKind::boxed) return part_of(value.type, value.items[0]);
-  if (type->kind == TypeKind::any || type->kind == TypeKind::union_) return {types::basic(TypeKind::none), &value};
+  // A function without captures has the type `Type[None]` at run time, and is written like None.
+  const bool function = type->kind == TypeKind::type_value && type->args[0]->kind == TypeKind::none;
+  if (function || type->kind == TypeKind::any || type->kind == TypeKind::union_) return {types::basic(TypeKind::none), &value};
   return {type, &value};
 }
 
