@@ -1,7 +1,5 @@
-// An http.Response has `headers`, and an HttpError has `headers` and `body`, beside the fields that these types
-// declare. They are not fields: constructors, patterns, printing, equality and the store all ignore them, and they are
-// empty in a value that a program has constructed. They travel with the value as one attachment, which is the `text` of
-// its Datum, and one slot after its fields in a heap (kernel/vm/http_reply.h):
+// An http.Response has `headers`, and an HttpError has `headers` and `body`. They are not fields, but parts of the
+// value's attachment (attachment.h), which has this form:
 //
 //   | "name: value\n" for each header, with the name in lower case | "\n" | the body |
 #pragma once

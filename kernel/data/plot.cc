@@ -56,15 +56,13 @@ void align(Plot& plot) {
   plot.series = std::move(aligned);
 }
 
-// A plot of rows carries the names of its columns in the note (share/m31/shown.m31).
-void name_axes(Plot& plot) {
-  constexpr std::string_view mark = "axes\t";
+// The attachment of a plot of rows (attachment.h) holds the names of its two columns, separated by a tab.
+void name_axes(Plot& plot, std::string_view attachment) {
   if (plot.kind == PlotKind::hist) plot.y_name = "count";
-  const std::size_t tab = plot.note.find('\t', mark.size());
-  if (!plot.note.starts_with(mark) || tab == std::string::npos) return;
-  plot.x_name = plot.note.substr(mark.size(), tab - mark.size());
-  plot.y_name = plot.note.substr(tab + 1);
-  plot.note.clear();
+  const std::size_t tab = attachment.find('\t');
+  if (tab == std::string_view::npos) return;
+  plot.x_name = attachment.substr(0, tab);
+  plot.y_name = attachment.substr(tab + 1);
 }
 
 // The words behind the kind (share/m31/shown.m31).
@@ -119,7 +117,7 @@ std::optional<Plot> plot_of(const types::Type* type, const Datum& value) {
             .height_cells = cells(parts[5]), .series = {}};
   for (const Datum& each : parts[7].items) made.series.push_back(series_of(each, made.kind));
   if (made.has_places() && made.series.size() > 1) align(made);
-  name_axes(made);
+  name_axes(made, whole.value->text.view());
   apply_options(made, words);
   return made;
 }

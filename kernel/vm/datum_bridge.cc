@@ -1,13 +1,13 @@
 // Values in a heap <-> Datum.
 #include "kernel/base/cancel.h"
+#include "kernel/data/attachment.h"
 #include "kernel/data/cell_text.h"
 #include "kernel/data/datum.h"
-#include "kernel/data/http_reply.h"
 #include "kernel/data/varint.h"
+#include "kernel/vm/attachment.h"
 #include "kernel/vm/cell_box.h"
 #include "kernel/vm/convert.h"
 #include "kernel/vm/direct_cast.h"
-#include "kernel/vm/http_reply.h"
 #include "kernel/vm/layout.h"
 #include "kernel/vm/map_ops.h"
 #include "kernel/vm/object_walk.h"
@@ -90,7 +90,7 @@ Datum read_fields(const Type* type, Slot value, unsigned level, Reading& reading
   for (std::uint32_t i = 0; i < fields.size(); ++i)
     datum.items.push_back(read_value(fields[i], field_slot(value, first + i), level + 1, reading));
   if (object(value)->count() > first + fields.size()) [[unlikely]]
-    if (const Slot reply = reply_of(type, value)) datum.text = text_of_slot(reply);
+    if (const Slot attachment = attachment_of(type, value)) datum.text = text_of_slot(attachment);
   return datum;
 }
 
@@ -200,7 +200,7 @@ Slot build_value(Heap& heap, const Type* type, const Datum& value, unsigned leve
         Slot field = build_value(heap, fields[i], value.items[i], level + 1, handles);
         field_slot(record.get(), first + i) = field;
       }
-      if (!value.text.view().empty() && data::carries_reply(type)) [[unlikely]] return with_reply(heap, record.get(), value.text);
+      if (!value.text.view().empty() && data::has_attachment(type)) [[unlikely]] return with_attachment(heap, record.get(), value.text);
       return record.get();
     }
     case TypeKind::list: {

@@ -4,27 +4,18 @@
 #include <string>
 
 #include "kernel/data/http_reply.h"
+#include "kernel/vm/attachment.h"
 #include "kernel/vm/held.h"
 #include "kernel/vm/map_ops.h"
 #include "kernel/vm/value_ops.h"
 
 namespace m31::vm {
 
-Slot with_reply(Heap& heap, Slot record, const data::Text& reply) {
-  const Root plain(heap, record);
-  const Root attachment(heap, make_string(heap, reply, true));
-  const std::uint32_t count = object(plain.get())->count();
-  const Slot made = make_fixed(heap, count + 1, object(plain.get())->high() | 1U << count);
-  std::copy_n(as<Fixed>(plain.get())->slots, count, as<Fixed>(made)->slots);
-  as<Fixed>(made)->slots[count] = attachment.get();
-  return made;
-}
-
 Slot error_with_reply(Heap& heap, Slot boxed, const data::Text& reply) {
   if (reply.view().empty() || !data::is_http_error(held(boxed).type)) return boxed;
   const Root box(heap, boxed);
   try {
-    const Slot record = with_reply(heap, held(boxed).value, reply);
+    const Slot record = with_attachment(heap, held(boxed).value, reply);
     box.as<Box>()->value = record;
   } catch (const std::bad_alloc&) {
     // The error is still worth raising without its attachment.
@@ -33,14 +24,8 @@ Slot error_with_reply(Heap& heap, Slot boxed, const data::Text& reply) {
   return box.get();
 }
 
-Slot reply_of(const types::Type* type, Slot record) {
-  if (!data::carries_reply(type)) return 0;
-  const std::size_t count = field_types(type, 0).size();
-  return object(record)->count() > count ? as<Fixed>(record)->slots[count] : 0;
-}
-
 Slot make_reply_part(Heap& heap, const types::Type* type, Slot record, const types::Type* part) {
-  const Slot reply = reply_of(type, record);
+  const Slot reply = attachment_of(type, record);
   const std::string_view whole = reply ? text_of(reply) : "\n";
   const std::size_t head_size = whole.starts_with('\n') ? 0 : whole.find("\n\n") + 1;
   // Both parts are copied first, because the attachment may move.

@@ -1,5 +1,4 @@
-// The attachment of an http.Response or an HttpError (kernel/data/http_reply.h) in a heap: Bytes in one more slot than
-// the type has fields. The collector, messages and the serialiser go by an object's header, so they keep it.
+// Reads and sets the headers and body (kernel/data/http_reply.h) of an http.Response or an HttpError in a heap.
 #pragma once
 
 #include "kernel/data/text.h"
@@ -10,13 +9,8 @@ namespace m31::vm {
 
 class Heap;
 
-// Returns a copy of a record, which has none yet, with this attachment. May collect.
-Slot with_reply(Heap& heap, Slot record, const data::Text& reply);
-// The same for a boxed error. Any error other than HttpError is returned unchanged.
+// Attaches the reply to a boxed HttpError. Any other error is returned unchanged. May collect.
 Slot error_with_reply(Heap& heap, Slot boxed, const data::Text& reply);
-
-// Returns the attachment of a record, or 0.
-Slot reply_of(const types::Type* type, Slot record);
 
 // Makes the headers if `part` is a Map, and the body if it is Bytes. REQUIRES: data::carries_reply. May collect.
 Slot make_reply_part(Heap& heap, const types::Type* type, Slot record, const types::Type* part);

@@ -2,6 +2,7 @@
 #include "kernel/data/plot_svg.h"
 #include "kernel/data/plot_text.h"
 #include "kernel/data/rich.h"
+#include "kernel/vm/attachment.h"
 #include "kernel/vm/fibril.h"
 #include "kernel/words/streams/text_job.h"
 
@@ -26,9 +27,20 @@ NativeStatus drawn(NativeCall& call) {
 
 std::string as_text(const data::Plot& plot) { return data::draw_text(plot); }
 
+NativeStatus axis_names(NativeCall& call) {
+  const Slot names = vm::attachment_of(call.types[0], call.args[0]);
+  return done(call, vm::make_string(call.heap, std::string(names ? vm::text_of(names) : "")));
+}
+
+NativeStatus with_axis_names(NativeCall& call) {
+  if (vm::attachment_of(call.types[0], call.args[0])) return done(call, call.args[0]);
+  return done(call, vm::with_attachment(call.heap, call.args[0], data::Text(vm::text_of(call.args[1]))));
+}
+
 NativeStatus image_mime(NativeCall& call) { return done(call, vm::make_string(call.heap, data::image_mime(vm::text_of(call.args[0])))); }
 
-constexpr vm::NativeEntry plot_entries[] = {{"plot.text", drawn<as_text>}, {"plot.svg", drawn<data::draw_svg>}, {"image.mime", image_mime}};
+constexpr vm::NativeEntry plot_entries[] = {{"plot.text", drawn<as_text>}, {"plot.svg", drawn<data::draw_svg>}, {"image.mime", image_mime},
+                                            {"plot.axes", axis_names}, {"plot.withAxes", with_axis_names}};
 
 }  // namespace
 }  // namespace m31::words

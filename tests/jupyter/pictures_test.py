@@ -70,7 +70,7 @@ class Pictures(unittest.TestCase):
         self.assertEqual(axes("line([1, 2])"), ("", ""))
 
     def test_text_has_only_the_labels_that_were_given(self):
-        code = "display([{a: 1, b: 5}] | bar(.a, .b)) == display(bar([(1, 5)]))"
+        code = "a, b = [{a: 1, b: 5}] | bar(.a, .b), bar([(1, 5)])\na == b and toJson(a) == toJson(b) and display(a) == display(b)"
         self.assertEqual(subprocess.check_output([M31SH, "-c", code], stdin=subprocess.DEVNULL), b"True\n")
 
     def test_many_points(self):

@@ -181,6 +181,8 @@ const std::set<std::string_view> short_words = {
     "rows.columns",
     "rows.orColumns",
     "image.mime",
+    "plot.axes",
+    "plot.withAxes",
     // data::read_text_bytes_max is what limits it.
     "data.read",
 };
