@@ -2,9 +2,9 @@
 complete -c m31-kernel -f
 complete -c m31-kernel -s h -l help -d 'print this help message and exit'
 complete -c m31-kernel -l version -d 'print the version and exit'
-complete -c m31-kernel -l install -d 'register the kernel `m31` with Jupyter'
+complete -c m31-kernel -l install -d 'register the kernel `m31` and its JupyterLab extension with Jupyter'
 complete -c m31-kernel -l user -d 'install for the current user only (the default)'
-complete -c m31-kernel -l prefix -rF -d 'install into DIR/share/jupyter/kernels'
+complete -c m31-kernel -l prefix -rF -d 'install into DIR/share/jupyter'
 complete -c m31-kernel -s f -rF -d 'run the kernel with the connection file FILE; Jupyter passes this option'
 complete -c m31-kernel -l connect -x -d 'also run work on these agents (default: $M31_CONSTELLATION)'
 complete -c m31-kernel -l slurm-args -x -d 'extra srun options for each agent started by slurm:N'
