@@ -251,6 +251,8 @@ Description describe_built_in(std::string_view name) {
       {"sys.quota", "sys.quota(fibrils: Int, ...)",
        "Returns the capability `sys` with limits that are shared by all sandboxes that are granted it.\n"
        "as in sandbox({sys: sys.quota(fibrils: 10)})", false},
+      {"stdin", "stdin: Stream[String]", "Standard input as a stream of lines, which can be read once, as in `for line in stdin: ..` or `stdin | csv`.", false},
+      {"PARENT", "PARENT.send(x)\nPARENT.recv()", "Sends a value to, or receives a value from, the code that started this fibril with `spawn`.", false},
       {"record", "record(box: Sandbox) -> Sandbox", "Returns a sandbox that also records the result of each operation, for `replay`.", false},
 #define KEYWORD(words, form, doc) {words, form, doc, false},
 #include "kernel/checker/keyword_docs.def"

@@ -282,6 +282,9 @@ void Lexer::stray() {
         advice = "strings use straight quotes: \" or '";
     } else {
       std::snprintf(text, sizeof text, "the character `%c` has no meaning here", c);
+      const std::size_t before = text_.substr(0, begin).find_last_not_of(' ');
+      if (c == '@' && is_name_char(peek()) && (before == text_.npos || text_[before] == '\n'))
+        advice = "M31 has no decorators: delete this line, and pass the function to its wrapper, as in `g = wrapper(f)`";
     }
     error(begin, at_, text, std::move(advice));
     stray_reported_ = true;

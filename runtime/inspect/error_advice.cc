@@ -84,6 +84,18 @@ std::string advice_on_field(std::string_view name, std::string_view code) {
   return ours.empty() ? "" : fmt::format("there is no function `{}`; did you mean `{}`?", name, ours);
 }
 
+// A total that begins as an Int becomes a Float when a Float is added, but the checker cannot see one in an Any.
+std::string advice_on_total(std::string_view code) {
+  if (code.contains("fold(0,") || code.contains("scan(0,") || code.contains(", 0, "))
+    return "the total begins as an Int and cannot hold a Float: begin with `0.0` instead of `0`";
+  const std::size_t space = code.find(' ');
+  const std::string_view next = space == code.npos ? "" : code.substr(space + 1, 2);
+  if (next == "+=" || next == "-=" || next == "*=")
+    return fmt::format("`{}` is an Int and cannot hold a Float: make its first value a Float, such as `{}`",
+                       code.substr(0, space), next == "*=" ? "1.0" : "0.0");
+  return "convert the value with `round(..)`, or give the variable a Float as its first value, such as `0.0`";
+}
+
 // Go passes a layout before the text, and Python passes one after it.
 std::string advice_on_zone(std::string_view zone, std::string_view code) {
   if (!code.contains("parse(") || zone.empty()) return {};
@@ -104,6 +116,7 @@ std::string advice_on(std::string_view headline, std::string_view source, std::s
   code = code.substr(0, code.find('\n'));
   if (headline.starts_with("KeyError: no key ")) return advice_on_key(code);
   if (headline.starts_with("IndexError: index ")) return advice_on_index(code);
+  if (headline == "TypeError: expected Int, found Float") return advice_on_total(code);
   constexpr std::string_view no_zone = "ValueError: there is no time zone \"", no_field = " has no field ";
   if (headline.starts_with(no_zone)) return advice_on_zone(headline.substr(no_zone.size()), code);
   if (const std::size_t at = headline.find(no_field); at != headline.npos && headline.starts_with("TypeError: "))

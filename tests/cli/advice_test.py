@@ -18,7 +18,8 @@ VARIABLES = {
     "m": "[1: 2]", "t": "Set([1])", "p": "k => k > 1", "a": "1",
     "g": "(j, k) => j + k", "S": "chan(Int, 1)[0]", "R": "chan(Int, 1)[1]",
     "F": "spawn Int.incr(1)"}
-BUILT_IN = {"print", "reflect", "Set", "True", "False", "None", "fn", "Point"}
+BUILT_IN = {"print", "reflect", "Set", "True", "False", "None", "fn", "Point",
+            "ValueError"}
 
 
 def habits(form):
@@ -113,6 +114,9 @@ class Following(shell.ShellTest):
             "functools.reduce((a, b) => a * b, [2, 3])": "6",
             "itertools.product([1], [2, 3])": "[(1, 2), (1, 3)]",
             '"a=b".partition("=")': '("a", "b")', "random.randint(4, 4)": "4",
+            '"#a".startsWith((";", "#"))': "True",
+            '"ab".endsWith(["a", "c"])': "False",
+            "product([1], [2, 3])": "[(1, 2), (1, 3)]",
             "(90min).total_seconds()": "5400.0"})
 
     def test_javascript(self):
@@ -125,12 +129,15 @@ class Following(shell.ShellTest):
             "Math.PI": "3.141592653589793",
             "[5, 6].filter((x, i) => i > 0)": "[6]", 'Number("1.5")': "1.5",
             'Object.fromEntries([("a", 1)])': '["a": 1]',
+            '"a b".substring("a b".find("b") ?? 0)': "b",
+            '"a".toString()': "a", "toJson([1], None, 1)": "[\n 1\n]",
             "String.fromCharCode(97)": "a"})
 
     def test_go(self):
         self.follow({
             'strings.Index("ab", "b")': "1", 'strconv.Atoi("12")': "12",
             'strings.EqualFold("a", "A")': "True", "time.Second": "1s",
+            "time.Saturday": "6", '"a".String()': "a",
             "t.Sub(t)": "0s", "(2h).Hours()": "2.0", "rx.get()": "7",
         }, before="t = time.now(); tx, rx = chan(Int, 1); tx.send(7)")
 
@@ -188,7 +195,9 @@ class Sentences(shell.ShellTest):
             'git commit -m "a $B"': r'sh("git commit -m \"a $B\"")',
             "sort -n a.txt | uniq -c": "sh(", "sort xs": "sort(..)",
             "cat = [1]\ncat | map len": "map(..)",
-            "print(*[1])": "join(",
+            "print(*[1])": "join(", "zip(*[(1, 2)])": "unzip([(1, 2)])",
+            "@cache\nfn f(x): x": "no decorators",
+            "fn f(x):\n  yield (x, 1)": "append the values",
             r"[1] | map(\x -> x + 1)": "`x => ..`",
             r"fold([1], 0, \a b -> a + b)": "`(a, b) => ..`"})
 
@@ -196,6 +205,68 @@ class Sentences(shell.ShellTest):
         self.advises({"tx, rx = chan(Int, 1)\ntx <- 1 + 2": "tx.send(1 + 2)"})
         done = self.assert_ok(self.code('time.now().format("2006-01-02")'))
         self.assertIn("%Y-%m-%d", done.complaint)
+
+    def test_go_errors_and_append(self):
+        self.advises({
+            "fn f(e: Error?): e": "`ValueError`",
+            'fmt.Errorf("bad %d", 1)': "string interpolation",
+            "s = {xs: [1]}\ns.xs = append(s.xs, 2)": "`s.xs.append(2)`",
+            "m = [1: [1]]\nm[1] = m[1].append(2)": "`m[1].append(2)`"})
+
+    def test_parameters(self):
+        self.advises({
+            "enumerate([1], start: 1)": "`from`",
+            "product([1], repeat: 2)": "for a in xs for b in xs",
+            "max([1], default: 0)": "isEmpty",
+            '["a": 1s].get("b", 0)': "`0s`"})
+
+    def test_collections(self):
+        self.advises({
+            "h = Heap([1])\nwhile h: h.pop()": "`count(h) > 0`",
+            "s = Set([1])\nif s: print(1)": "`count(s) > 0`",
+            '"a.b".split(".").pop()': "`last`",
+            '["size": 1].size': '`["size"]`', "r = {}\nr.size": "`[:]`",
+            '"a b".substring("a b".find("b"))': '"a b"[',
+            "(a, b), c = 1, 2": "use a single name"})
+
+    def test_an_error_has_no_false_consequences(self):
+        self.advises({
+            "fs = [1]\nfs[0]": "use a different name",
+            "k = missing\nn = [1: 2].get(k) or 0\nprint(n + 1)": "assign",
+            "m = [:]\nkey = None\nfor x in missing:\n  key = x.name\n"
+            '  m[key] = 1\nprint(m["a"])': "assign"})
+
+    def test_a_wrong_argument_does_not_select_a_rewrite(self):
+        for code, advice in {"Promise.all(missing)": "sys.gather",
+                             "Object.entries(missing)": "`pairs(..)`",
+                             "Counter(missing)": "`freq`"}.items():
+            with self.subTest(code):
+                self.assertIn(advice, self.code(code).complaint)
+
+    def test_native_functions_check_arguments_that_have_defaults(self):
+        for code in ('exit("a")', 'shell.exit("a")', ':exit "a"', "exit(1.5)",
+                     '["a", "b"].join(1)', 'top([1], "a")', "view(1, 5)",
+                     'chan(Int, "a")'):
+            with self.subTest(code):
+                self.assert_refused(self.code(code))
+        self.assert_prints('print(top([1, 2, 3], json("2")))', "[3, 2]")
+        for value, status in {"None": 0, "False": 0, "True": 1,
+                              'json("3")': 3}.items():
+            self.assertEqual(self.code(f"exit({value})").status, status)
+
+    def test_a_float_in_an_any_is_added_to_an_int(self):
+        prices = 'prices = json("[1.5]")\n'
+        for code in ("t = 0\nfor p in prices: t += p",
+                     "t = 0\nfor p in prices: t = t + p",
+                     "prices.fold(0, (t, p) => t + p)"):
+            with self.subTest(code):
+                self.assertIn("`0.0`", self.code(prices + code).complaint)
+                self.assert_ok(self.code(prices + code.replace("0", "0.0")))
+
+    def test_built_in_values_are_documented(self):
+        for name, text in {"stdin": "Standard input",
+                           "PARENT": "PARENT.recv()"}.items():
+            self.assertIn(text, self.run_shell("doc", name).text)
 
 
 class HiddenModules(shell.ShellTest):

@@ -123,6 +123,8 @@ Expr* Inference::coerce(Expr* value, const Type* to, Span span, std::string_view
     if (from->kind == TypeKind::list && to->kind == TypeKind::list && vars.resolve(from->args[0])->kind == TypeKind::never)
       return block_of({value, empty_of(to, span)}, span);
   }
+  // The value that would have given the target its type is an error that has been reported.
+  if (to->kind == TypeKind::never && (reporter.error_count() > 0 || reporter.is_wrong_below(0))) return poison(span);
   std::string message = "expected " + show(to) + ", found " + show(from);
   if (!what.empty()) message = std::string(what) + ": " + message;
   for (const Type* side : {from, to})

@@ -108,6 +108,7 @@ Expr* Inference::call_match(const Match& match, std::vector<Arg>& args, const No
       if (arg.node && arg.node->is(Kind::name)) return poison(node.span);
       return error(arg.span.end ? arg.span : node.span,
                    "`" + std::string(def.name) + "` modifies its argument, but this argument is a temporary value, so the change would be lost",
+                   def.name == "pop" && vars.resolve(arg.value->type)->kind == TypeKind::list ? "to get the last element, write `last` instead of `pop`" :
                    "assign the value to a variable first: `x = ..`, then `x." + std::string(def.name) + "(..)`");
     }
     if (place->steps.empty() && !place->root->is_global) {

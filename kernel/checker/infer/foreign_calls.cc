@@ -8,7 +8,8 @@ namespace m31::types {
 namespace {
 
 bool is_of_kind(Inference& in, const Arg& arg, char kind) {
-  const Type* type = in.vars.resolve(arg.value->type);
+  // A value that may be None gets the same advice, and None is reported once the advice has been followed.
+  const Type* type = in.vars.resolve(without_none(in.vars.resolve(arg.value->type)));
   if (type->kind == TypeKind::never || type->kind == TypeKind::any) return !std::string_view("SRF").contains(kind);
   const bool is_list = type->kind == TypeKind::list;
   const auto holds = [&](TypeKind element) { return is_list && in.vars.resolve(type->args[0])->kind == element; };
@@ -89,15 +90,20 @@ Expr* rewrite_call(Inference& in, const ForeignCall& call) {
 }
 
 Expr* advise_on_call(Inference& in, const ForeignCall& call) {
-  if (Expr* said = rewrite_call(in, call)) return said;
-  const std::string_view last = without_prefix(call.name);
-  if (const std::string_view advice = advice_for_call(call.name); !advice.empty())
-    return in.error(call.at, call.message, std::string(advice));
+  const std::string_view last = without_prefix(call.name), own_advice = advice_for_call(call.name);
   const bool has_own_entry = last != call.name && !rewrites_of(call.name).empty();
-  if (!has_own_entry && !library_function_for(in, last).empty()) return nullptr;
+  const bool has_synonym = !has_own_entry && !library_function_for(in, last).empty();
+  // An argument that is an error fits every rewrite, so the choice of one would be a guess.
+  const bool is_guess =
+      has_synonym && !call.args.empty() && in.vars.resolve(call.args[0].value->type)->kind == TypeKind::never;
+  if (!is_guess)
+    if (Expr* said = rewrite_call(in, call)) return said;
+  if (!own_advice.empty()) return in.error(call.at, call.message, std::string(own_advice));
+  if (has_synonym) return nullptr;
   if (const std::string_view advice = advice_for_call(last); !has_own_entry && !advice.empty())
     return in.error(call.at, call.message, std::string(advice));
-  const std::vector<Rewrite> all = rewrites_for(call.name);
+  std::vector<Rewrite> all = rewrites_for(call.name);
+  std::ranges::stable_partition(all, [&](const Rewrite& each) { return each.kinds.size() == call.args.size(); });
   const auto nearest = std::ranges::find_if(all, [&](const Rewrite& each) {
     return !call.args.empty() && !each.kinds.empty() && is_of_kind(in, call.args[0], each.kinds[0]);
   });
@@ -113,6 +119,18 @@ Expr* rewrite_constant(Inference& in, const syntax::Node& member) {
     if (rewrite.kinds == ".")
       return in.error_rewrite(member.span, "`" + name + "` is not known", member.span, std::string(rewrite.code));
   return nullptr;
+}
+
+Expr* assigned_change(Inference& in, syntax::Span target, const syntax::Node& value, const Type* type) {
+  const bool is_call = value.is(syntax::Kind::call) && value.size() > 1 && value[0].is(syntax::Kind::name);
+  if (type->kind != TypeKind::none || (!is_call && !value.is(syntax::Kind::method_call))) return nullptr;
+  const std::string place = in.reporter.source_text(target), function(is_call ? value[0].text : value.text);
+  if (place.empty() || in.reporter.source_text(value[is_call ? 1 : 0].span) != place) return nullptr;
+  const std::string rest =
+      is_call && value.size() > 2 ? in.reporter.source_text({value[2].span.begin, value.kids.back()->span.end}) : "";
+  const syntax::Span whole{target.begin, value.span.end};
+  return in.error_rewrite(whole, "`" + function + "` returns None, not a new value for `" + place + "`", whole,
+                          is_call ? place + "." + function + "(" + rest + ")" : in.reporter.source_text(value.span));
 }
 
 void warn_of_go_layout(Inference& in, std::string_view method, const Type* receiver, const std::vector<Arg>& rest) {

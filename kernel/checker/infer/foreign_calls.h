@@ -21,6 +21,8 @@ Expr* rewrite_call(Inference& in, const ForeignCall& call);
 Expr* advise_on_call(Inference& in, const ForeignCall& call);
 // Handles `math.pi`, for a member expression that is an error.
 Expr* rewrite_constant(Inference& in, const syntax::Node& member);
+// Handles `xs = append(xs, x)`. REQUIRES: `type`, which is that of `value`, does not fit the target.
+Expr* assigned_change(Inference& in, syntax::Span target, const syntax::Node& value, const Type* type);
 
 // Warns about `t.format("2006-01-02")`, which returns the layout itself.
 void warn_of_go_layout(Inference& in, std::string_view method, const Type* receiver, const std::vector<Arg>& rest);

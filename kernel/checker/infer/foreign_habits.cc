@@ -87,6 +87,33 @@ Expr* sort_by_comparison(Inference& in, const Node& lambda, Span name_span) {
   return in.error(name_span, message, "write `sortBy(.., " + key + ")`", {{name_span, "sortBy"}, {lambda.span, key}});
 }
 
+// Handles `s.startsWith(("a", "b"))`.
+Expr* several_affixes(Inference& in, std::string_view name, const std::vector<Arg>& args, const Node& node,
+                      Span name_span) {
+  if ((name != "startsWith" && name != "endsWith") || args.size() != 2 || !args[0].node || !args[1].node ||
+      in.vars.resolve(args[0].value->type)->kind != TypeKind::string)
+    return nullptr;
+  const Node& affixes = *args[1].node;
+  const bool is_tuple = affixes.is(Kind::tuple) && affixes.size() > 0;
+  if (!is_tuple && in.vars.resolve(args[1].value->type)->kind != TypeKind::list) return nullptr;
+  const std::string list =
+      is_tuple ? "[" + in.reporter.source_text({affixes[0].span.begin, affixes.kids.back()->span.end}) + "]"
+               : in.reporter.source_text(affixes.span);
+  const std::string text = as_operand(in.reporter.source_text(args[0].node->span));
+  return in.error_rewrite(name_span, "`" + std::string(name) + "` tests for only one string", node.span,
+                          "any(" + list + ", affix => " + text + "." + std::string(name) + "(affix))");
+}
+
+// Handles `durations.get(key, 0)`, where a list of the overloads would not say what is wrong.
+Expr* wrong_default(Inference& in, std::string_view name, const std::vector<Arg>& args) {
+  if (name != "get" || args.size() != 3) return nullptr;
+  const Type* collection = in.vars.resolve(args[0].value->type);
+  if (collection->kind != TypeKind::map && collection->kind != TypeKind::list) return nullptr;
+  const Type* element = collection->args.back();
+  if (in.vars.is_open(element) || in.converts(args[2].value, element)) return nullptr;
+  return in.coerce(args[2].value, element, args[2].span, "the default of `get`");
+}
+
 // Uses the table of habits or a conversion for a call that no overload takes.
 Expr* advise_on_arguments(Inference& in, std::string_view name, const std::vector<Arg>& args, const Node& node,
                           Span name_span) {
@@ -101,6 +128,8 @@ Expr* advise_on_arguments(Inference& in, std::string_view name, const std::vecto
   for (const Arg& arg : args) types += (types.empty() ? "" : ", ") + in.show(arg.value->type);
   const std::string message = "no overload of `" + std::string(name) + "` takes (" + types + ")";
   if (!module && is_of_library(callable)) {
+    if (Expr* said = several_affixes(in, name, args, node, name_span)) return said;
+    if (Expr* said = wrong_default(in, name, args)) return said;
     const Type* first = args.size() == 1 ? in.vars.zonk(args[0].value->type) : nullptr;
     if (name == "toMap" && first && first->kind == TypeKind::list && first->args[0]->kind == TypeKind::list)
       return in.error(name_span, message, "write each pair as a tuple, as in `[(\"a\", 1)]`");

@@ -2,6 +2,7 @@
 #include <algorithm>
 
 #include "kernel/checker/infer/destructure.h"
+#include "kernel/checker/infer/foreign_calls.h"
 #include "kernel/checker/infer/inference.h"
 #include "kernel/checker/infer/iterables.h"
 #include "kernel/checker/infer/pattern_advice.h"
@@ -45,14 +46,6 @@ void collect_assigned(const Node& node, std::string_view name, std::vector<const
   for (const Node* kid : node.kids) collect_assigned(*kid, name, values);
 }
 
-// Returns the function's name if `value` is a call such as `append(name, x)` or `name.append(x)`, and otherwise nothing.
-std::string_view called_on(std::string_view name, const Node* value) {
-  if (!value || (!value->is(Kind::method_call) && (!value->is(Kind::call) || value->size() < 2 || !(*value)[0].is(Kind::name)))) return {};
-  const Node& object = (*value)[value->is(Kind::call) ? 1 : 0];
-  if (!object.is(Kind::name) || object.text != name) return {};
-  return value->is(Kind::call) ? (*value)[0].text : value->text;
-}
-
 }  // namespace
 
 std::vector<const Node*> Inference::values_assigned(std::string_view name) {
@@ -65,10 +58,9 @@ std::vector<const Node*> Inference::values_assigned(std::string_view name) {
 
 Expr* Inference::assign_name(std::string_view name, Span span, Expr* value, const Node* value_node, const Type* declared) {
   if (name == "_") return block_of({value, none_const(span)}, span);
-  if (is_capability(name) && is_cell_) {
-    if (name == "print" || name == "stdin" || name == "fs" || name == "sys" || name == "http")
-      return error(span, "`" + std::string(name) + "` is a capability and cannot be assigned to", "use a different name");
-  }
+  // The variable is still created, so that its uses are not reported as misuses of the capability.
+  if (is_capability(name) && is_cell_ && !lookup(name) && (name == "print" || name == "stdin" || name == "fs" || name == "sys" || name == "http"))
+    error(span, "`" + std::string(name) + "` is a capability and cannot be assigned to", "use a different name");
   const Type* type = vars.resolve(declared ? declared : value->type);
   Var* var = lookup(name);
   bool is_new = !var;
@@ -101,7 +93,7 @@ Expr* Inference::assign_name(std::string_view name, Span span, Expr* value, cons
   if (of_value->kind == TypeKind::never) {
     set_assigned(*var);
     // It began as None, and the value that would have given it its type is wrong.
-    if (of_var->kind == TypeKind::none && value_node && reporter.is_wrong_within(value_node->span)) var->type = of_value;
+    if (of_var->kind == TypeKind::none && value_node && (reporter.is_wrong_within(value_node->span) || (is_poison(value) && reporter.error_count() > 0))) var->type = of_value;
     if (var->is_global && !checker.globals.count(name)) checker.globals[std::string(name)] = {var->type, nullptr, nullptr};
     return value->op == Op::none ? poison(span) : value;
   }
@@ -125,11 +117,8 @@ Expr* Inference::assign_name(std::string_view name, Span span, Expr* value, cons
   } else if (widen_place(*this, {.root = var, .type = of_var}, of_value, value_node ? Span{span.begin, value_node->span.end} : span)) {
     set_assigned(*var);
     return poison(span);
-  } else if (const std::string function(called_on(name, value_node)); of_value->kind == TypeKind::none && !function.empty()) {
-    const Span whole{span.begin, value_node->span.end};
-    const std::string rest = value_node->is(Kind::call) && value_node->size() > 2 ? reporter.source_text({(*value_node)[2].span.begin, value_node->kids.back()->span.end}) : "";
-    return error_rewrite(whole, "`" + function + "` returns None, not a new value for `" + std::string(name) + "`", whole,
-                         value_node->is(Kind::call) ? std::string(name) + "." + function + "(" + rest + ")" : reporter.source_text(value_node->span));
+  } else if (Expr* said = value_node ? assigned_change(*this, span, *value_node, of_value) : nullptr) {
+    return said;
   } else if (!var->is_annotated && of_value->kind == TypeKind::none && var->origin == Var::Origin::plain) {
     return error(value_node ? value_node->span : span, "`" + std::string(name) + "` has type " + show(of_var) + ", so it cannot be set to None",
                  "declare the type at its first assignment: `" + std::string(name) + ": " + show(optional_of(vars.zonk(of_var))) + " = ..`",

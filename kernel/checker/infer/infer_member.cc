@@ -227,20 +227,23 @@ Expr* Inference::member_of(Expr* object, std::string_view name, const Node& node
       return error(name_span, message, "call the function with its other arguments, or pass it on as `x => " + reporter.source_text(node.span) + "(x)`");
     return error(name_span, message, "to call the function, write `." + text + "()`", {{name_span, text + "()"}});
   }
+  if (type->kind == TypeKind::record && names.empty())
+    return error(name_span, message, "`{}` is a record without fields; to add keys, create a map with `[:]` and read it with `[\"" + std::string(name) + "\"]`");
+  const bool has_string_keys = type->kind == TypeKind::map && vars.resolve(type->args[0])->kind == TypeKind::string;
+  const std::string key = "[\"" + std::string(name) + "\"]";
   std::string near = nearest(name, names);
   if (near.empty()) {
     // The word of another language, written as a field: `xs.length`.
     const std::string word = known_name_like(name, names_in_scope());
     if (!word.empty() && word != name && !functions_named(word, context, nullptr, args).empty())
-      return error(name_span, message, "write `." + word + "()`", {{name_span, word + "()"}});
+      return error(name_span, message, "write `." + word + "()`" + (has_string_keys ? ", or `" + key + "` to look up that key" : ""), {{name_span, word + "()"}});
   }
   if (near.empty() && !names.empty()) {
     std::string all;
     for (const std::string& each : names) all += (all.empty() ? "" : ", ") + each;
     return error(name_span, message, "its fields are " + all);
   }
-  if (near.empty() && type->kind == TypeKind::map && vars.resolve(type->args[0])->kind == TypeKind::string && object->span.begin < object->span.end && object->span.end + 1 == name_span.begin) {
-    const std::string key = "[\"" + std::string(name) + "\"]";
+  if (near.empty() && has_string_keys && object->span.begin < object->span.end && object->span.end + 1 == name_span.begin) {
     return error(name_span, message, "look up a value in a map by its key: write `" + key + "`", {{{object->span.end, name_span.end}, key}});
   }
   return error(name_span, message, near.empty() ? "only records and values of declared types have fields" : "did you mean `" + near + "`?",

@@ -57,6 +57,11 @@ bool is_ordered(const Type* type) {
   }
 }
 
+bool is_counted(const Type* type) {
+  const bool is_heap = type->kind == TypeKind::named && type->decl->name == "Heap";
+  return type->kind == TypeKind::list || type->kind == TypeKind::map || type->kind == TypeKind::range || is_set(type) || is_heap;
+}
+
 // Returns the advice for an operator that is not defined on these types. `result` is what its definition would declare.
 std::string advice_for_operands(const Inference& in, std::string_view op, const Type* a, const Type* b, std::string_view result) {
   const auto either = [&](const auto& test) { return test(a) || test(b); };
@@ -85,7 +90,9 @@ Expr* Inference::as_condition(Expr* value, const Node& node) {
   std::string compared;
   if (type->kind == TypeKind::int_ || type->kind == TypeKind::float_) compared = text + " != 0";
   else if (type->kind == TypeKind::string) compared = text + " != \"\"";
-  else if (type->kind == TypeKind::list || type->kind == TypeKind::map) compared = "count(" + text + ") > 0";
+  else if (type->kind == TypeKind::duration) compared = text + " != 0s";
+  else if (type->kind == TypeKind::bytes) compared = "len(" + text + ") > 0";
+  else if (is_counted(type)) compared = "count(" + text + ") > 0";
   else if (type->kind == TypeKind::union_) compared = text + " != None";
   std::string message = "a condition must be a Bool, found " + show(type);
   if (compared.empty()) return error(node.span, message, "write a comparison");
@@ -141,6 +148,9 @@ Expr* Inference::infer_binary(const Node& node) {
       const TypeKind kind = vars.resolve(side->type)->kind;
       return kind != TypeKind::boolean && kind != TypeKind::any && kind != TypeKind::never && kind != TypeKind::variable;
     };
+    // Whether this is meant as a default cannot be told until the left side has been corrected.
+    const bool is_left_wrong = vars.resolve(left->type)->kind == TypeKind::never && (is_poison(left) || reporter.error_count() > 0);
+    if (op == "or" && is_left_wrong && is_value(right)) return poison(node.span);
     if (op == "or" && is_value(left) && is_value(right)) {
       const std::string message = "`or` combines Bools and cannot supply a default, found " + show(left->type);
       const std::string value = reporter.source_text(node[0].span), fallback = reporter.source_text(node[1].span);

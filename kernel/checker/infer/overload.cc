@@ -5,6 +5,7 @@
 // that an untyped parameter, that Any. Only where none fits on any level an Int is taken for a Float; a literal always is.
 #include <algorithm>
 
+#include "kernel/checker/habits.h"
 #include "kernel/checker/infer/float_results.h"
 #include "kernel/checker/infer/inference.h"
 #include "kernel/checker/infer/iterables.h"
@@ -369,14 +370,16 @@ Expr* Inference::call_overloads(const Callable& callable, std::vector<Arg>& args
       for (const ParamDef& each : def->params)
         if (std::ranges::find(names, each.name) == names.end()) names.emplace_back(each.name);
     if (std::ranges::find(names, arg.name) != names.end()) continue;
-    const std::string near = known_name_like(arg.name, names);
     const Span at = reporter.name_before(arg.span, arg.name);
+    const std::string message = "`" + std::string(callable.name) + "` has no parameter `" + std::string(arg.name) + "`";
+    if (const std::string_view habit = advice_for_call(std::string(callable.name) + ":" + std::string(arg.name)); !habit.empty() && all[0]->context.module->is_library)
+      return error(at, message, std::string(habit));
+    const std::string near = known_name_like(arg.name, names);
     std::string advice = near.empty() ? "its parameters are" : "did you mean `" + near + "`?";
     if (near.empty() && nearest_def) advice = "its signature is " + describe(*nearest_def);
     else if (near.empty())
       for (std::size_t i = 0; i < names.size(); ++i) advice += (i ? ", `" : " `") + names[i] + "`";
-    return error(at, "`" + std::string(callable.name) + "` has no parameter `" + std::string(arg.name) + "`", advice,
-                 near.empty() ? std::vector<syntax::Edit>{} : std::vector<syntax::Edit>{{at, near}});
+    return error(at, message, advice, near.empty() ? std::vector<syntax::Edit>{} : std::vector<syntax::Edit>{{at, near}});
   }
   if (nearest_def) {
     std::string why;

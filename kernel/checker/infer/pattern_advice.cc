@@ -20,6 +20,8 @@ const Node* irrefutable_pattern_of(const Node& node) {
 const Node* owner_of_pattern(const Node& node, syntax::Span part) {
   const Node* pattern = irrefutable_pattern_of(node);
   if (pattern && *pattern && pattern->span.begin <= part.begin && part.end <= pattern->span.end) return &node;
+  const bool is_assignment = node.is(Kind::assign) || node.is(Kind::multi_assign);
+  if (is_assignment && node.span.begin <= part.begin && part.end <= node.kids.back()->span.begin) return &node;
   for (const Node* kid : node.kids)
     if (const Node* found = owner_of_pattern(*kid, part)) return found;
   return nullptr;

@@ -2,6 +2,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "kernel/checker/infer/foreign_calls.h"
 #include "kernel/checker/infer/inference.h"
 #include "kernel/checker/infer/narrowed_place.h"
 #include "kernel/checker/infer/widening.h"
@@ -207,6 +208,7 @@ Expr* Inference::assign_place(const Node& target, std::string_view op, const Nod
     if (given->kind == TypeKind::float_ && vars.resolve(place->type)->kind == TypeKind::int_ && holds_floats_after_all(place->steps.back().container)) return poison(span);
     if (!converts(value, place->type) && widen_place(*this, *place, given, span)) return poison(span);
     if (Expr* wide = instance.widened.contains(place->root->name) ? as_wider(*this, value, place->type) : nullptr) value = wide;
+    if (Expr* said = given->kind == TypeKind::none && !converts(value, place->type) ? assigned_change(*this, target.span, value_node, given) : nullptr) return said;
     value = coerce(value, place->type, value_node.span, what);
     if (given->kind == TypeKind::int_ && value->op == Op::box) given = vars.resolve(value->kids[0]->type);      // it may have become a Float
     if (std::optional<Path> path = path_of(target)) {
