@@ -78,11 +78,14 @@ void Prompt::greet() {
 }
 
 void Prompt::show_late() {
+  bool has_printed = false;
   for (const Event& event : late_.take()) {
-    if (event.kind == Event::Kind::output || event.kind == Event::Kind::view) late_output_at_ = steady_clock::now();
+    has_printed |= event.kind == Event::Kind::output || event.kind == Event::Kind::view;
     on(event);
   }
   face_.on({.kind = Event::Kind::pause});
+  // The time is taken last, because a slow terminal can hold up the writing.
+  if (has_printed) late_output_at_ = steady_clock::now();
 }
 
 // Ctrl-C at an empty prompt is a habit, and ends nothing that is quiet.
