@@ -128,7 +128,9 @@ std::vector<syntax::Diagnostic> Checker::diagnostics() const {
           for (const ParamDef& param : instance->def->params) generic |= !param.type && !by_itself;
         }
         const Instance& used = is_in_library(instance->user) ? library_entry_of(*instance->user) : *instance;
-        if (generic) diagnostic.notes.push_back({used.used_in, used.used_at, "in " + instance->shown + ", used here"});
+        // A note on the call around a lambda would only repeat the line that the error shows.
+        const bool encloses = instance->lambda && used.used_in == diagnostic.source && used.used_at.begin <= diagnostic.span.begin && diagnostic.span.end <= used.used_at.end;
+        if (generic && !encloses) diagnostic.notes.push_back({used.used_in, used.used_at, "in " + instance->shown + ", used here"});
       }
       add(std::move(diagnostic));
     }

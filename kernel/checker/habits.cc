@@ -43,7 +43,7 @@ std::string_view text_of_habit(std::string_view name, Habit::Form form) {
   return found.empty() ? std::string_view() : found[0]->text;
 }
 
-std::string placeholder_for(char kind) {
+std::string name_for_kind(char kind) {
   constexpr std::pair<std::string_view, std::string_view> names[] = {{"s", "s"}, {"i", "n"},   {"lBPN", "xs"},
                                                                      {"m", "m"}, {"t", "set"}, {"pg", "f"},
                                                                      {"w", "t"}, {"S", "tx"},  {"R", "rx"}};
@@ -97,7 +97,7 @@ std::string Rewrite::applied_to(std::span<const std::string> arguments) const {
 std::string Rewrite::example() const {
   std::vector<std::string> names;
   for (const char kind : kinds) {
-    const std::string name = placeholder_for(kind);
+    const std::string name = name_for_kind(kind);
     names.push_back(std::ranges::count(names, name) ? name + std::to_string(names.size() + 1) : name);
   }
   return applied_to(names);
