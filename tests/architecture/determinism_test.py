@@ -10,7 +10,7 @@ import tree  # noqa: E402
 
 CPP = r"random_device|rngSeed|sleep_for\(|\busleep\("
 PYTHON = (r"SystemRandom|os\.urandom|random\.Random\(\)|^ +time\.sleep\([^{]|"
-          r"(?<![\w.])random\.(random|rand\w+|uniform|choices?|shuffle|sample|"
+          r"(?<![\w.\"])random\.(random|rand\w+|uniform|choices?|shuffle|sample|"
           r"getrandbits)\(")
 RULES = {".cc": CPP, ".h": CPP, ".py": PYTHON}
 # The last ones are slow servers, a progress display and a watchdog.

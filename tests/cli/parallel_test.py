@@ -154,12 +154,16 @@ while len(sys.fibrils()) > 1: sys.sleep(1ms)'''))
         self.addCleanup(os.close, ours)
         self.environment["TERM"] = "xterm"
         self.release(0)
-        self.start("-c", CALL + "x = 0..2 | parallel(call)", stderr=terminal)
+        process = self.start("-c", CALL + "x = 0..2 | parallel(call)",
+                             stderr=terminal)
         os.close(terminal)
         shown = b""
         while shown.count(b"1 of 2") < 3:
             shown += os.read(ours, 4096)
         self.assertNotIn(b"\r\x1b[K", shown[shown.index(b"1 of 2"):])
+        # Otherwise the second program would go on polling after the test.
+        self.release(1)
+        self.assertEqual(process.wait(), 0)
 
     def test_progress_takes_a_list_of_fibrils(self):
         self.assert_prints("[spawn Int.incr(i) for i in 0..3] | progress"

@@ -23,11 +23,12 @@ class FrontEnds(KernelCase):
                          "3.0 2\n")
         self.assertIn("still defined", self.run_cell("d", "fn cost(n): 0"))
 
-    def test_a_deadlock_says_how_long_others_sleep(self):
-        _, outputs = self.kernel.run("a, b = chan(Int)\n"
-                                     "spawn (() => sys.sleep(300s))()\n"
-                                     "b.recv()")
-        self.assertRegex(str(outputs), r"sleeps for (2\d\d|300)\.\d s")
+    def test_fibrils_says_how_long_one_sleeps(self):
+        self.kernel.run("_ = spawn (() => sys.sleep(300s))()\n"
+                        "while not any(fibrils(), f => \"sleeps\" in f.state):"
+                        " sys.sleep(1ms)")
+        self.assertRegex(self.kernel.text_of("fibrils() | map(.state)"),
+                         r"sleeps for (2\d\d|300)\.\d s")
 
     def test_dates_just_behind_a_full_second(self):
         shell.let_time_pass(1.002 - time.time() % 1)

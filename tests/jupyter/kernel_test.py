@@ -315,6 +315,7 @@ class Trouble(KernelCase):
 
     def test_interrupt_a_thousand_fibrils(self):
         code = 'fn work(): (while True: None)\nfor i in 1..=1000: sys.spawn(work, [])\nprint("begun")\nwhile True: None'
+        self.kernel.run(":stop")    # An interrupt leaves the fibrils of earlier tests alone.
         message_id = self.kernel.client.execute(code, allow_stdin=False)
         while self.kernel.client.get_iopub_msg(timeout=TIMEOUT_S)["content"].get("text") != "begun\n":
             pass

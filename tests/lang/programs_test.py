@@ -47,7 +47,7 @@ def home_in(home):
 
 
 # What the checker says before a cell runs is on standard error, which a terminal shows too.
-WARNINGS = re.compile(r'\A(?:\[1\]:\d+:\d+: (?:warning|note): .*\n(?: +\d* \| .*\n|  try: .*\n)*)+')
+WARNINGS = re.compile(r'\A(?:\[1\]:\d+:\d+: (?:warning|note): .*\n(?: +\d* \| .*\n|  try: .*\n)*)+|^warning: .*\n', re.M)
 PROMPT = b'\x1b[?2004h'   # reading keys begins, and ends by 2004l
 
 

@@ -234,7 +234,8 @@ for where in ["paid", "paid = 'true'", "day > '30.9.2025'", "zip = 10001",
     def test_localtime_is_that_of_the_session(self):
         code = ("""sql([{n: 1}], "select time('2024-07-01', 'localtime')")""")
         self.assert_prints(code, "02:00:00", TZ="Europe/Berlin")
-        done = self.code(f"sandbox({{}}).run(() => {code})", TZ="Asia/Tokyo")
+        done = self.code(f"sandbox({{print}}).run(() => {code})",
+                         TZ="Asia/Tokyo")
         self.assertIn("is UTC", done.complaint)
 
     def database(self, script):

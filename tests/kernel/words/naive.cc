@@ -81,7 +81,18 @@ bool is_cased(char32_t cp) {
   return category == "Lu" || category == "Ll" || category == "Lt";
 }
 
-// Of the letters that expand, this knows those in random_text. tests/lang/letter_case_test.py checks all of them.
+// A letter without a capital of its own, such as ß, is spelled out by its case folding.
+std::string capitals_of(char32_t cp) {
+  const auto code = static_cast<utf8proc_int32_t>(cp);
+  utf8proc_int32_t folded[4];
+  const utf8proc_ssize_t count = utf8proc_decompose_char(code, folded, 4, UTF8PROC_CASEFOLD, nullptr);
+  if (count < 2 || utf8proc_category(code) == UTF8PROC_CATEGORY_LU) return encoded(static_cast<char32_t>(utf8proc_toupper(code)));
+  std::string out;
+  for (utf8proc_ssize_t i = 0; i < count; ++i) out += encoded(static_cast<char32_t>(utf8proc_toupper(folded[i])));
+  return out;
+}
+
+// tests/lang/letter_case_test.py compares every letter with an independent implementation.
 std::string mapped(std::string_view text, bool is_upper) {
   std::string out;
   const std::vector<CodePoint> all = code_points(text);
@@ -89,10 +100,10 @@ std::string mapped(std::string_view text, bool is_upper) {
   for (size_t i = 0; i < all.size(); ++i) {
     const char32_t cp = all[i].cp, next = i + 1 < all.size() ? all[i + 1].cp : U' ';
     if (!all[i].well_formed) out += all[i].bytes;
-    else if (is_upper && cp == U'ß') out += "SS";
-    else if (!is_upper && cp == U'İ') out += "i\u0307";
-    else if (!is_upper && cp == U'Σ' && follows_cased && !is_cased(next) && !is_mark(next)) out += "ς";
-    else out += encoded(static_cast<char32_t>((is_upper ? utf8proc_toupper : utf8proc_tolower)(static_cast<utf8proc_int32_t>(cp))));
+    else if (is_upper) out += capitals_of(cp);
+    else if (cp == U'İ') out += "i\u0307";
+    else if (cp == U'Σ' && follows_cased && !is_cased(next) && !is_mark(next)) out += "ς";
+    else out += encoded(static_cast<char32_t>(utf8proc_tolower(static_cast<utf8proc_int32_t>(cp))));
     if (!is_mark(cp)) follows_cased = is_cased(cp);
   }
   return out;

@@ -182,10 +182,10 @@ TEST_CASE("in a sandbox who asked for errors is told; else the session") {
   CHECK(lost_by("box = sandbox({})\ntry: box.run(bad, [1])\ncatch e: None") == "");
 }
 
-TEST_CASE("a deadlock says how long a fibril sleeps, not when the machine was started") {
+TEST_CASE("a deadlock names the holder of the sender, and not a sleeping fibril that has no part in it") {
   Conversation with = Conversation::alone();
   with.eval("a, b = chan(Int)\nfn rest(): sys.sleep(30s)\nspawn rest()\nb.recv()");
-  const std::size_t at = with.error.find("sleeps for ");
   CAPTURE(with.error);
-  if (at != std::string::npos) CHECK(std::stod(with.error.substr(at + 11)) <= 30.0);
+  CHECK(count(with.error, "the sender is held by `a`") == 1);
+  CHECK(count(with.error, "sleeps") == 0);
 }
