@@ -13,6 +13,7 @@
 #include "runtime/session/programs.h"
 #include "shell/editor/keys.h"
 #include "shell/face.h"
+#include "shell/prompt/language.h"
 #include "shell/text_file.h"
 
 namespace m31::shell {
@@ -87,7 +88,7 @@ std::expected<std::string, std::string> edit_file(const std::string& path, const
   std::string lines;
   for (std::size_t i = 0, end = edited->find_last_not_of("\r\n") + 1; i < end; ++i)
     if ((*edited)[i] != '\r' || (*edited)[i + 1] != '\n') lines += (*edited)[i];
-  return lines;
+  return indented_with_spaces(lines);
 }
 
 }  // namespace

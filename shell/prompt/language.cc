@@ -118,6 +118,30 @@ bool is_whole_cell(std::string_view lines) {
   return is_command(lines) || !assist::source_asked_for(lines).empty() || !syntax::is_incomplete(lines);
 }
 
+std::string indented_with_spaces(const std::string& text) {
+  if (!text.contains('\t') || is_command(text)) return text;
+  Arena arena;
+  const syntax::SourcePtr source = std::make_shared<const syntax::Source>("", text);
+  std::vector<syntax::Token> firsts = syntax::lex(source, arena).tokens;
+  std::erase_if(firsts, [](const syntax::Token& token) { return !token.line_first || token.column == 0; });
+  const auto has_spaces = [&](const syntax::Token& token) {
+    return std::string_view(text).substr(token.begin - token.column, token.column).contains(' ');
+  };
+  // An editor that mixes tabs with spaces writes a tab for each eight columns.
+  const std::size_t tab_width = std::ranges::any_of(firsts, has_spaces) ? 8 : 2;
+  std::string result;
+  std::size_t copied = 0;
+  for (const syntax::Token& token : firsts) {
+    if (!token.tab_indent) continue;
+    const std::size_t line = token.begin - token.column;
+    std::size_t width = 0;
+    for (std::size_t at = line; at < token.begin; ++at) width += text[at] == '\t' ? tab_width - width % tab_width : 1;
+    result.append(text, copied, line - copied).append(width, ' ');
+    copied = token.begin;
+  }
+  return result.append(text, copied);
+}
+
 Syntax m31_syntax() { return {highlight, is_whole_cell, assist::next_indent, lesser_indent, clean_paste}; }
 
 }  // namespace m31::shell

@@ -159,7 +159,7 @@ bool Prompt::run_command(const std::string& line) {
 Outcome Prompt::run_cell(const std::string& typed, const std::string& code) {
   Transcript::Cell cell{"[" + std::to_string(++cells_) + "]", typed, std::string(words::trim(code))};
   // In a script, what was typed into a sandbox would run outside of it.
-  bool is_for_script = has_person_ && session_.place().empty() && !cell.code.starts_with(':');
+  bool is_for_script = session_.place().empty() && !cell.code.starts_with(':');
   const Outcome outcome = session_.eval(cell.name, code, [&](Event event) {
     if (has_person_ && !late_.empty()) show_late();
     runtime::advise_on_habit(event);

@@ -85,6 +85,14 @@ class Results(CommandTest):
         cells = json.loads((self.home / "a.ipynb").read_text())["cells"]
         self.assertEqual(cells[-1]["source"], "_1 * _2[0] + _9")
 
+    def test_cells_from_a_pipe_are_saved(self):
+        subprocess.run([BUILD + "/m31sh", "-i"], cwd=self.home, check=True,
+                       input=b"x = 1\nx + 1\n:save a.m31\n",
+                       env={"HOME": str(self.home), "TERM": "dumb"},
+                       capture_output=True)
+        self.assertEqual((self.home / "a.m31").read_text(),
+                         "#!/usr/bin/env m31sh\nx = 1\nview(x + 1)\n")
+
     def test_saving_says_which_result_is_missing(self):
         self.cell(":sandboxes", "[]")
         self.cell("len(_1)", "0")

@@ -34,6 +34,17 @@ class ExternalEditor(ScreenTest):
         self.gives("<M-e>", "m31> if True:\n...>   print(42)")
         self.gives("<Enter>", "\n42\nm31>")
 
+    def test_tabs_become_spaces_except_in_strings(self):
+        self.editor_does('cp edited "$2"')
+        edited = self.home / "edited"
+        edited.write_text('if True:\n\tif True:\n\t\tprint(42)\n')
+        self.gives("<M-e>", "...>   if True:\n...>     print(42)")
+        self.gives("<Enter>", "\n42\nm31>")
+        edited.write_text('if True:\n\ts = """\na\n\tb\n"""\n'
+                          '        print(count(s, "\\t") + 6)\n')
+        self.gives("<M-e>", '+ 6)')
+        self.gives("<Enter>", "\n7\nm31>")
+
     def test_the_command_opens_the_previous_cell(self):
         self.editor_does('sed -i "s/1/$1/" "$2"')
         self.cell("6 * 1", "6")
