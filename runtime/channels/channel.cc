@@ -5,6 +5,7 @@
 
 #include "kernel/base/ensure.h"
 #include "kernel/vm/message.h"
+#include "runtime/channels/send_errors.h"
 #include "runtime/sandbox/sandbox.h"
 
 namespace m31::runtime {
@@ -94,7 +95,7 @@ bool Channel::can_send() const {
 }
 
 std::string_view Channel::why_send_fails() const {
-  return was_ended() ? "send: this channel has ended, because one of its senders was closed" : "send: this channel has no receiver any more";
+  return was_ended() ? ended_channel_message : no_receiver_message;
 }
 
 bool Channel::can_receive() const { return !queue_.empty() || senders_line_ || is_closed(); }

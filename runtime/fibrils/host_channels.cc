@@ -2,6 +2,7 @@
 // no system call. Otherwise the fibril's waiter goes to the channel's home and comes back with the outcome.
 #include "kernel/base/ensure.h"
 #include "runtime/channels/message_copy.h"
+#include "runtime/channels/send_errors.h"
 #include "runtime/fibrils/fibril_host.h"
 #include "runtime/sandbox/sandbox.h"
 #include "runtime/scheduler/processor.h"
@@ -61,7 +62,6 @@ vm::Slot incoming(FibrilRecord& fibril, std::uint64_t packed, bool is_ref) {
   return unpack(vm::heap_of(*fibril.vm), packed, true);
 }
 
-constexpr std::string_view closed_end_message = "send: this end of the channel was closed";
 constexpr std::string_view ended_message = "recv: the channel has ended: it has no sender any more";
 
 }  // namespace

@@ -4,8 +4,10 @@
 #include <new>
 
 #include "kernel/base/ensure.h"
+#include "kernel/vm/held.h"
 #include "kernel/vm/raise.h"
 #include "runtime/channels/message_copy.h"
+#include "runtime/channels/send_errors.h"
 #include "runtime/drivers/store/write_buffer.h"
 #include "runtime/fault_injection/replay.h"
 #include "runtime/fault_injection/slice_peer.h"
@@ -350,10 +352,17 @@ void Processor::external_done(FibrilRecord& fibril) {
 
 namespace {
 
+bool is_send_error(vm::Slot error, std::string_view message) {
+  if (!vm::is_error_kind(error, ErrorKind::closed)) return false;
+  const vm::Held closed = vm::held(error);
+  return closed.type->decl->module == "errors" && vm::text_of(vm::field_slot(closed.value, 0)) == message;
+}
+
 // Who was killed, ended by a limit of its sandbox, or left alone at its channels has made no error that anybody must hear of.
 bool was_ended(const FibrilRecord& fibril) {
   if (vm::is_killed(*fibril.vm)) return true;
   const vm::Slot error = vm::error(*fibril.vm);
+  if (is_send_error(error, ended_channel_message)) return false;   // Its receiver did not leave, and misses the message.
   return vm::is_error_kind(error, ErrorKind::ended) || vm::is_error_kind(error, ErrorKind::closed) || (fibril.sandbox && vm::is_error_kind(error, ErrorKind::limit_exceeded));
 }
 
@@ -372,6 +381,8 @@ void Processor::finish(FibrilRecord& fibril, bool failed) {
     session.root_state = failed ? SessionState::Root::trapped : SessionState::Root::done;
     return;
   }
+  if (is_ended && !is_heard && is_send_error(vm::error(*fibril.vm), closed_end_message))
+    host_.warn(*fibril.vm, "a fibril ended with `Closed`, because it sent on a sender that was already closed; call `close` after the last `send`");
   send_exit_message(fibril, failed, is_heard || is_ended);
   free_values(fibril);
   destroy(fibril);
