@@ -162,9 +162,10 @@ Expr* Inference::emit_call(const FnDef& def, const std::vector<Expr*>& values, c
     Expr* call = make_with(Op::native, result ? result : basic(TypeKind::none), node.span, values);
     call->text = def.native;
     if (def.native == "display" || (def.native == "show" && is_template(vars.resolve(values[0]->type)))) return display(values[0], node.span);
-    if (def.native == "show" || def.native == "table" || def.native == "table.grid") {
+    const bool exports = def.native == "json.write" || def.native == "csv.write" || def.native == "tsv.write";
+    if (exports || def.native == "show" || def.native == "table" || def.native == "table.grid") {
       std::vector<Expr*> shown = values;
-      shown[0] = with_shown_functions(*this, values[0]);
+      shown[0] = exports ? with_functions_as_none(*this, values[0]) : with_shown_functions(*this, values[0]);
       call->kids = checker.arena.copy(std::vector<const Expr*>(shown.begin(), shown.end()));
     }
     if (def.native.starts_with("prim.")) {

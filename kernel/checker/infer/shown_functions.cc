@@ -7,11 +7,12 @@ namespace {
 
 class FunctionReplacer {
  public:
-  FunctionReplacer(Inference& in, syntax::Span span) : in_(in), span_(span) {}
+  FunctionReplacer(Inference& in, syntax::Span span, const Type* stand_in_type)
+      : in_(in), span_(span), stand_in_type_(stand_in_type) {}
 
   // Returns the type of the copy.
   const Type* shown_type(const Type* type) {
-    if (is_template(type)) return fn_of({}, none_, {});
+    if (is_template(type)) return stand_in_type_;
     if (!in_.holds_template(type)) return type;
     std::vector<const Type*> args;
     for (const Type* each : type->args) args.push_back(shown_type(each));
@@ -63,6 +64,7 @@ class FunctionReplacer {
   }
 
   Expr* stand_in(const std::string& name, const Type* type) {
+    if (type == none_) return in_.none_const(span_);
     Instance* made =
         in_.checker.synthesize("shown " + name, name + ".<closure>", {&in_.instance, in_.context.source, span_});
     made->begin_made();
@@ -134,14 +136,21 @@ class FunctionReplacer {
 
   Inference& in_;
   const syntax::Span span_;
+  const Type* const stand_in_type_;
   const Type* const none_ = basic(TypeKind::none);
 };
+
+Expr* replace_functions(Inference& in, Expr* value, const Type* stand_in_type) {
+  if (!in.holds_template(value->type) || in.vars.is_open(value->type)) return value;
+  return FunctionReplacer(in, value->span, stand_in_type).copy(value);
+}
 
 }  // namespace
 
 Expr* with_shown_functions(Inference& in, Expr* value) {
-  if (!in.holds_template(value->type) || in.vars.is_open(value->type)) return value;
-  return FunctionReplacer(in, value->span).copy(value);
+  return replace_functions(in, value, fn_of({}, basic(TypeKind::none), {}));
 }
+
+Expr* with_functions_as_none(Inference& in, Expr* value) { return replace_functions(in, value, basic(TypeKind::none)); }
 
 }  // namespace m31::types

@@ -10,4 +10,7 @@ namespace m31::types {
 // The copy is only good for being shown. Returns `value` itself if it holds no such function.
 Expr* with_shown_functions(Inference& in, Expr* value);
 
+// The same with None in the place of each such function, which is how JSON and CSV write it.
+Expr* with_functions_as_none(Inference& in, Expr* value);
+
 }  // namespace m31::types
