@@ -411,6 +411,8 @@ bool is_gap(Slot boxed) { return !boxed || is_missing_cell(boxed); }
 
 NativeStatus is_scalar(NativeCall& call) { return done(call, is_number(held(call.args[0])) || data::is_moment(held(call.args[0]).type)); }
 
+NativeStatus is_map(NativeCall& call) { return done(call, held(call.args[0]).type->kind == TypeKind::map); }
+
 // A cell that keeps its spelling is ordered against a string by the date in it, since their texts sort wrongly.
 std::optional<int> order_against_text(Slot cell, Slot text) {
   const Held x = held(cell), y = held(text);
@@ -482,6 +484,9 @@ NativeStatus binary(NativeCall& call) {
     }
     return joined_lists(call, of_any);
   }
+  if (op == "+" && spelt_number(call.args[1]) && spelt_number(call.args[2]))
+    warn(call.fibril, "`+` joins two cells that look like numbers, because their columns were read as strings; "
+                      "write `Float.parse(a) + Float.parse(b)` to add them, or `\"\\(a)\\(b)\"` to join them");
   if (op == "+" && texts.of(call.args[1], call.args[2])) {
     // The operands become the texts themselves; at most one is the number of a cell.
     const Type* const string = types::basic(TypeKind::string);
@@ -504,7 +509,7 @@ constexpr NativeEntry any_words[] = {
     {"reflect.labels", reflect_pairs<&About::labels>}, {"reflect.provenance", reflect_pairs<&About::provenance>},
     {"reflect.size", reflect_size}, {"reflect.type", reflect_type}, {"reflect.uri", reflect_uri},
     {"any.items", items},   {"any.count", count},   {"any.binary", binary}, {"any.with", with_part}, {"any.isScalar", is_scalar},
-    {"reply.part", reply_part},
+    {"any.isMap", is_map}, {"reply.part", reply_part},
 };
 
 }  // namespace

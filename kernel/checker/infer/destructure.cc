@@ -40,7 +40,7 @@ const Node* pattern_for(Arena& arena, const Node& target, std::vector<const Node
 }
 
 Expr* assign_parts(Inference& in, const Node& target, Expr* value) {
-  if (target.is(Kind::tuple) || target.is(Kind::list)) value = as_list(in, value);
+  if (target.is(Kind::tuple) || target.is(Kind::list)) value = as_list_to_unpack(in, value, target.size());
   const Type* type = in.known(value->type, value->span);
   std::vector<const Node*> places;
   const Node* pattern = pattern_for(in.checker.arena, target, places);

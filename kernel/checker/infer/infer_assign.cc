@@ -283,7 +283,7 @@ Expr* Inference::infer_multi_assign(const Node& node) {
   const Node& value_node = *node.kids.back();
   std::size_t count = node.size() - 1;
   // a, b = b, a: both values first.
-  Expr* value = as_list(*this, infer(value_node));
+  Expr* value = as_list_to_unpack(*this, infer(value_node), count);
   const Type* type = known(value->type, value_node.span);
   std::vector<Expr*> parts;
   if (type->kind == TypeKind::any || type->kind == TypeKind::list) {

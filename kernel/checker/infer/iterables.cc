@@ -51,12 +51,50 @@ std::vector<Conversion> conversions_for(Inference& in, const FnDef& def, std::ve
   return converts && in.match(def, args, nullptr, true) ? all : std::vector<Conversion>{};
 }
 
+// A function with a form of its own for maps never takes their keys instead: `m.get(0)` is not the first key.
+bool has_form_for_maps(const Callable& callable, std::size_t arg_count) {
+  const auto is_for_maps = [&](const FnDef* def) {
+    const auto required = static_cast<std::size_t>(std::ranges::count(def->params, nullptr, &ParamDef::fallback));
+    return required <= arg_count && arg_count <= def->params.size() && def->context.module->is_library &&
+           def->params[0].type && def->params[0].type->text == "Map";
+  };
+  return std::ranges::any_of(callable.levels,
+                             [&](const auto& level) { return std::ranges::any_of(level, is_for_maps); });
+}
+
+// Returns how the first argument, an Any, has to be converted if it holds a value of the type `held`.
+Conversion conversion_in_any(Inference& in, const Callable& callable, std::vector<Arg> args, const Type* held) {
+  args[0].value = in.make(Op::none, held, args[0].span);
+  Conversion conversion = Conversion::none;
+  for (const auto& level : callable.levels)
+    for (const FnDef* def : level) {
+      if (!def->context.module->is_library || in.match(*def, args, nullptr, true)) return Conversion::none;
+      const std::vector<Conversion> found = conversions_for(in, *def, args);
+      if (found.empty()) continue;
+      // Where rows or names are required, a JSON object is a mistake that its keys would only hide.
+      const bool takes_any_items = conversion_for(*def, def->params[0], basic(TypeKind::string)) == Conversion::list;
+      if (found[0] == Conversion::pairs || (found[0] == Conversion::list && takes_any_items)) conversion = found[0];
+    }
+  return conversion;
+}
+
 }  // namespace
 
 Expr* as_list(Inference& in, Expr* value) {
   const Type* type = in.vars.resolve(value->type);
   if (type->kind == TypeKind::string) return in.call_word("chars", {value}, value->span, "text");
-  return item_type_of(type) ? in.call_word("list", {value}, value->span, "collections") : value;
+  const bool has_items = item_type_of(type) || type->kind == TypeKind::any;
+  return has_items ? in.call_word("list", {value}, value->span, "collections") : value;
+}
+
+Expr* as_list_to_unpack(Inference& in, Expr* value, std::size_t count) {
+  const Type* type = in.vars.resolve(value->type);
+  const syntax::Span span = value->span;
+  if (type->kind == TypeKind::any)
+    return in.call_word("_keysIfMap", {in.call_word("_walked", {value}, span, "any")}, span, "any");
+  if (!item_type_of(type)) return value;
+  return in.call_word("_itemsToUnpack", {value, in.int_const(static_cast<std::int64_t>(count), span)}, span,
+                      "collections");
 }
 
 Expr* call_with_iterables(Inference& in, const Callable& callable, const std::vector<Arg>& args, const Node& node,
@@ -67,6 +105,7 @@ Expr* call_with_iterables(Inference& in, const Callable& callable, const std::ve
   if (is_on_string && callable.name == "join" &&
       (kind_of(1) != TypeKind::string || (node.is(Kind::method_call) && node[0].is(Kind::string_lit))))
     return nullptr;
+  if (!args.empty() && kind_of(0) == TypeKind::map && has_form_for_maps(callable, args.size())) return nullptr;
   const FnDef* chosen = nullptr;
   std::vector<Conversion> conversions;
   for (const auto& level : callable.levels)
@@ -105,20 +144,18 @@ Expr* call_with_iterables(Inference& in, const Callable& callable, const std::ve
   return in.call_overloads(library, converted, node, name_span);
 }
 
-void allow_string_in_any(Inference& in, const Callable& callable, std::vector<Arg>& args) {
-  if (args.empty() || in.vars.resolve(args[0].value->type)->kind != TypeKind::any || in.context.module->is_library ||
-      callable.name == "join" || callable.name == "indexOf")
+void allow_iterable_in_any(Inference& in, const Callable& callable, std::vector<Arg>& args) {
+  if (args.empty() || in.vars.resolve(args[0].value->type)->kind != TypeKind::any || in.context.module->is_library)
     return;
-  std::vector<Arg> with_string = args;
-  with_string[0].value = in.make(Op::none, basic(TypeKind::string), args[0].span);
-  bool takes_characters = false;
-  for (const auto& level : callable.levels)
-    for (const FnDef* def : level) {
-      if (!def->context.module->is_library || in.match(*def, with_string, nullptr, true)) return;
-      const std::vector<Conversion> found = conversions_for(in, *def, with_string);
-      takes_characters |= !found.empty() && found[0] == Conversion::list;
-    }
-  if (takes_characters) args[0].value = in.call_word("_walked", {args[0].value}, args[0].value->span, "any");
+  const Type* string = basic(TypeKind::string);
+  const bool has_own_meaning = callable.name == "join" || callable.name == "indexOf";
+  const Conversion of_string = has_own_meaning ? Conversion::none : conversion_in_any(in, callable, args, string);
+  const Conversion of_map = conversion_in_any(in, callable, args, map_of(string, basic(TypeKind::any)));
+  Expr*& value = args[0].value;
+  if (of_string == Conversion::list) value = in.call_word("_walked", {value}, value->span, "any");
+  // `drop` keeps the values of a map, which its form for lists cannot do.
+  if (of_map != Conversion::none && callable.name != "drop" && !has_form_for_maps(callable, args.size()))
+    value = in.call_word(of_map == Conversion::pairs ? "_pairsIfMap" : "_keysIfMap", {value}, value->span, "any");
 }
 
 }  // namespace m31::types

@@ -283,7 +283,7 @@ Expr* Inference::call_overloads(const Callable& callable, std::vector<Arg>& args
   if (callable.name == "table" || callable.name == "toCsv" || callable.name == "toTsv" || callable.name == "toJson")
     if (Expr* done = call_with_lists(callable, args, node, name_span)) return done;
   if (Expr* done = call_with_entries(callable, args, node, name_span)) return done;
-  allow_string_in_any(*this, callable, args);
+  allow_iterable_in_any(*this, callable, args);
   const auto call_best = [&](const std::vector<const FnDef*>& level, bool mixes) -> Expr* {
     std::vector<Match> fits;
     for (const FnDef* def : level)

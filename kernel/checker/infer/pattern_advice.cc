@@ -53,7 +53,18 @@ std::string advice_by_type(const Inference& in, const Node& pattern, const Type*
   return "use a single name instead of this pattern";
 }
 
-std::string advice_for_loop(const Inference& in, const Node& loop, const Node& pattern, const Type* type) {
+// Returns the operand of `enumerate(m)`, `m.enumerate()` or `m | enumerate`, unless it is known not to be a map.
+const Node* enumerated_map(Inference& in, const Node& node) {
+  const auto is_enumerate = [](const Node& callee) { return callee.is(Kind::name) && callee.text == "enumerate"; };
+  const Node* operand = nullptr;
+  if (node.is(Kind::call) && node.size() > 1 && is_enumerate(node[0])) operand = &node[1];
+  if (node.is(Kind::method_call) && node.text == "enumerate") operand = &node[0];
+  if (node.is(Kind::pipe) && is_enumerate(node[1].is(Kind::call) ? node[1][0] : node[1])) operand = &node[0];
+  const Var* var = operand && operand->is(Kind::name) ? in.lookup(operand->text) : nullptr;
+  return var && var->type && in.vars.resolve(var->type)->kind != TypeKind::map ? nullptr : operand;
+}
+
+std::string advice_for_loop(Inference& in, const Node& loop, const Node& pattern, const Type* type) {
   const Node& whole = loop[0];
   const std::string iterable = excerpt_of(in, loop[1].span);
   const bool is_whole = pattern.span.begin == whole.span.begin && pattern.span.end == whole.span.end;
@@ -65,6 +76,9 @@ std::string advice_for_loop(const Inference& in, const Node& loop, const Node& p
   if (whole.is(Kind::pat_list) && is_whole && (is_pair || type->kind != TypeKind::tuple))
     return fmt::format("to iterate over pairs or a map, leave out the brackets: `for {} in {}`", names, iterable);
   const bool nests_second = pattern.span.begin == whole[1].span.begin && whole[0].is(Kind::pat_bind);
+  if (const Node* map = nests_second && pattern.size() == 2 ? enumerated_map(in, loop[1]) : nullptr)
+    return fmt::format("a map supplies only its keys; for its entries, write `pairs({0})` in place of `{0}`",
+                       excerpt_of(in, map->span));
   if (iterable.contains("enumerate") || !(is_whole ? type->kind != TypeKind::tuple : nests_second))
     return advice_by_type(in, pattern, type);
   if (whole[0].is(Kind::pat_wild) || (whole[0].is(Kind::pat_bind) && whole[0].text == "_"))
@@ -74,7 +88,7 @@ std::string advice_for_loop(const Inference& in, const Node& loop, const Node& p
 
 }  // namespace
 
-std::string advice_for_pattern(const Inference& in, const Node& pattern, const Type* type) {
+std::string advice_for_pattern(Inference& in, const Node& pattern, const Type* type) {
   const Node* owner = in.context.root ? owner_of_pattern(*in.context.root, pattern.span) : nullptr;
   if (!owner) return "delete the arm";
   if (owner->is(Kind::for_) || owner->is(Kind::for_clause)) return advice_for_loop(in, *owner, pattern, type);

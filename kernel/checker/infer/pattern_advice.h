@@ -9,7 +9,7 @@
 namespace m31::types {
 
 // `pattern`, which may be a part of a larger one, never matches a value of the resolved type `type`.
-std::string advice_for_pattern(const Inference& in, const syntax::Node& pattern, const Type* type);
+std::string advice_for_pattern(Inference& in, const syntax::Node& pattern, const Type* type);
 // `assignment` has several targets, but its value has the resolved type `type`, which cannot be unpacked.
 std::string advice_for_targets(const Inference& in, const syntax::Node& assignment, const Type* type);
 

@@ -25,6 +25,7 @@ const std::set<std::string_view> short_words = {
     "any.asNumber",
     "reply.part",
     "any.fieldUnlessNone",
+    "any.isMap",
     "any.isScalar",
     "any.method",
     "columns.reshape",
