@@ -26,8 +26,8 @@ namespace {
 
 // Why a text is no number, and how to have it as one. "" where it says none.
 std::string why_no_number(std::string_view text, data::CellFormat format) {
-  if (format == data::missing_cell) return "the cell " + quoted(text) + " marks a missing number: csv({column: Float?}) reads it as None";
-  if (data::is_code_cell(format)) return "the cell " + quoted(text) + " is a code, so its column is read as strings: csv({column: Int}) reads it as numbers";
+  if (format == data::missing_cell) return "the cell " + quoted(text) + " marks a missing number: csv({<column name>: Float?}) reads it as None";
+  if (data::is_code_cell(format)) return "the cell " + quoted(text) + " is a code, so its column is read as strings: csv({<column name>: Int}) reads it as numbers";
   data::CellNumber number;
   if (!data::read_number(text, number)) {
     if (data::read_formatted(text, ',', number) && !data::read_formatted(text, '.', number))
@@ -37,7 +37,7 @@ std::string why_no_number(std::string_view text, data::CellFormat format) {
   }
   if (!format) return quoted(text) + " is a string: Float.parse converts it to a number";
   if (format == data::ambiguous_cell) return "the cell " + quoted(text) + " is ambiguous when the decimal mark is a comma: add `formatted: True`, or `decimal: \".\"`";
-  return "the cell " + quoted(text) + " is a string, because its column has codes like 01001: csv({column: Int}) reads it as numbers";
+  return "the cell " + quoted(text) + " is a string, because its column has codes like 01001: csv({<column name>: Int}) reads it as numbers";
 }
 
 }  // namespace

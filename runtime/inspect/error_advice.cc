@@ -18,6 +18,8 @@ constexpr std::pair<std::string_view, std::string_view> advice_by_headline[] = {
      "`fs.status()` lists the spaces; to create one, write for example `fs.addSpace({key: \"task\", value: {due: "
      "Int}})`"},
     {"ValueError: split requires a non-empty separator", "to split a string into its characters, write `chars(s)`"},
+    {"Closed: send: this channel has ended",
+     "start all producers before you read the channel to its end, or create a new channel for each round"},
     {"IndexError: pop from an empty", "test it with `isEmpty` first, as in `if isEmpty(xs): None else: xs.pop()`"},
     {"IndexError: peek at an empty", "test it with `isEmpty` first"},
     {"KeyError: no such key to remove", "test for the key first: `if key in m: m.remove(key)`"},
@@ -86,6 +88,8 @@ std::string advice_on_field(std::string_view name, std::string_view code) {
 
 // A total that begins as an Int becomes a Float when a Float is added, but the checker cannot see one in an Any.
 std::string advice_on_total(std::string_view code) {
+  if (code.contains("get(") && code.contains(", 0)"))
+    return "the default `0` makes the values Ints, which cannot hold a Float: pass `0.0` to `get` instead";
   if (code.contains("fold(0,") || code.contains("scan(0,") || code.contains(", 0, "))
     return "the total begins as an Int and cannot hold a Float: begin with `0.0` instead of `0`";
   const std::size_t space = code.find(' ');
@@ -117,6 +121,8 @@ std::string advice_on(std::string_view headline, std::string_view source, std::s
   if (headline.starts_with("KeyError: no key ")) return advice_on_key(code);
   if (headline.starts_with("IndexError: index ")) return advice_on_index(code);
   if (headline == "TypeError: expected Int, found Float") return advice_on_total(code);
+  if (headline == "TypeError: expected (Any, Any), found String" && code.contains("enumerate"))
+    return "a map supplies only its keys; for its entries, write `enumerate(pairs(m))`";
   constexpr std::string_view no_zone = "ValueError: there is no time zone \"", no_field = " has no field ";
   if (headline.starts_with(no_zone)) return advice_on_zone(headline.substr(no_zone.size()), code);
   if (const std::size_t at = headline.find(no_field); at != headline.npos && headline.starts_with("TypeError: "))

@@ -263,6 +263,49 @@ class Sentences(shell.ShellTest):
                 self.assertIn("`0.0`", self.code(prices + code).complaint)
                 self.assert_ok(self.code(prices + code.replace("0", "0.0")))
 
+    def test_a_float_in_an_any_is_added_to_a_default(self):
+        code = ('sums = [:]\nfor r in csv("k,v\\na,1.5\\na,2"):\n'
+                "  sums[r.k] = sums.get(r.k, 0) + r.v\nprint(sums)")
+        self.assertIn("pass `0.0` to `get`", self.code(code).complaint)
+        self.assert_prints(code.replace("0", "0.0"), '["a": 3.5]')
+
+    def test_the_entries_of_a_map_are_enumerated(self):
+        loop = "\nfor i, (k, v) in enumerate({}): print(i, k, v)"
+        for value in ('["ab": 1]', 'json(toJson({ab: 1}))'):
+            with self.subTest(value):
+                done = self.code("m = " + value + loop.format("m"))
+                self.assertIn("pairs(m)", done.complaint)
+                self.assert_prints("m = " + value + loop.format("pairs(m)"),
+                                   "0 ab 1")
+
+    def test_an_option_has_the_wrong_type(self):
+        for code in ('sh("true", {stdin: "x"})', 'ask({stdin: "x"})',
+                     'sh.run("true", {stdin: "x"})',
+                     'host.env("A", {stdin: "x"})'):
+            with self.subTest(code):
+                done = self.code(code)
+                self.assert_refused(done)
+                self.assertIn("{stdin: String}", done.complaint)
+
+    def test_joining_cells_that_look_like_numbers_warns_once(self):
+        rows = 'rows = csv("a,b\\n1,2\\n3,4\\n007,007")\n'
+        done = self.code(rows + "print(rows | map(r => r.a + r.b))")
+        self.assertEqual(done.out, b'["12", "34", "007007"]\n')
+        self.assertEqual(done.complaint.count("Float.parse(a) + "), 1)
+        done = self.code(rows + "a, b = rows[0].a, rows[0].b\n"
+                         'print(Float.parse(a) + Float.parse(b), "\\(a)\\(b)",'
+                         ' a + "0", a + rows[2].b)')
+        self.assertEqual((done.out, done.complaint),
+                         (b"3.0 12 10 1007\n", ""))
+
+    def test_a_fibril_that_sends_after_closing_causes_a_warning(self):
+        done = self.code("tx, rx = chan(Int)\n"
+                         "fn late(out: Sender[Int]):\n"
+                         "  out.close()\n  out.send(1)\n"
+                         "spawn late(tx)\nprint(rx | list)")
+        self.assertEqual((done.status, done.out), (0, b"[]\n"))
+        self.assertIn("warning: a fibril ended with `Closed`", done.complaint)
+
     def test_built_in_values_are_documented(self):
         for name, text in {"stdin": "Standard input",
                            "PARENT": "PARENT.recv()"}.items():
