@@ -298,6 +298,19 @@ class Sentences(shell.ShellTest):
         self.assertEqual((done.out, done.complaint),
                          (b"3.0 12 10 1007\n", ""))
 
+    def test_a_producer_that_starts_too_late_is_reported(self):
+        # The second channel ends only when no fibril can run, so the late
+        # producer has failed by then.
+        done = self.code("tx, rx = chan(Int)\nother, idle = chan(Int)\n"
+                         "fn produce(out: Sender[Int]):\n"
+                         "  out.send(1)\n  out.close()\n"
+                         "spawn produce(tx)\nprint(rx | list)\n"
+                         "spawn produce(tx)\nspawn produce(other)\n"
+                         "print(rx | list, idle | list)")
+        self.assertEqual((done.status, done.out), (1, b"[1]\n[] [1]\n"))
+        self.assertIn("Closed: send: this channel has ended", done.complaint)
+        self.assertIn("try: start all producers before", done.complaint)
+
     def test_a_fibril_that_sends_after_closing_causes_a_warning(self):
         done = self.code("tx, rx = chan(Int)\n"
                          "fn late(out: Sender[Int]):\n"
