@@ -121,7 +121,8 @@ class Errors(shell.ShellTest):
                      READ + " | map(r => r.z)", 'files("n*") | csv({a: Bool})',
                      READ + " | each(r => raise errors.ValueError(r.a))",
                      f"r = first({READ})\n"
-                     "_ = sys.spawn(() => Int.parse(r.a), [])"):
+                     "_ = sys.spawn(() => Int.parse(r.a), [])\n"
+                     "while len(fibrils()) > 1: sys.sleep(1ms)"):
             with self.subTest(code):
                 done = self.code(code)
                 self.assert_fails(done)
