@@ -263,6 +263,8 @@ class Parser {
   static bool begins_type(Tok kind);
   const Node* type();
   const Node* type_atom();
+  void refuse_arrow_type(std::uint32_t first);
+  bool is_in_pattern_type_ = false;        // A `=>` after it begins the body of an arm.
   const Node* type_named();
   const Node* type_function();
   const Node* type_field();

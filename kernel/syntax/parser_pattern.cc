@@ -176,7 +176,9 @@ const Node* Parser::pattern_name(bool typed) {
   }
   if (type_follows) {
     advance();
+    is_in_pattern_type_ = true;
     const Node* declared = type();
+    is_in_pattern_type_ = false;
     return make(Kind::pat_bind, from(first), text, {declared});
   }
   if (text == "_" && !see(Tok::open_paren) && !see(Tok::dot)) return make(Kind::pat_wild, from(first));

@@ -77,12 +77,25 @@ const Node* Parser::type_atom() {
         unexpected("a type");
       return none();
   }
+  if (!panic_ && token_at(first).kind == Tok::open_paren) refuse_arrow_type(first);
   while (!panic_ && (see(Tok::question) || see(Tok::coalesce))) {
     unsigned count = see(Tok::question) ? 1 : 2;
     advance();
     for (; count; --count) node = make(Kind::type_optional, from(first), {}, {node});
   }
   return panic_ ? none() : node;
+}
+
+// Reports `(A) -> B` and `(A) => B`, the function types of other languages. The parameters begin at the token `first`.
+void Parser::refuse_arrow_type(std::uint32_t first) {
+  if (is_in_pattern_type_ || (!see(Tok::arrow) && !see(Tok::fat_arrow)) || !begins_type(token_at(at_ + 1).kind)) return;
+  const std::string parameters = source_text(from(first));
+  advance();
+  const std::uint32_t result = at_;
+  type_atom();
+  if (panic_) return;
+  const std::string right = "fn" + parameters + " -> " + source_text(from(result));
+  error(from(first), "a function type begins with `fn`", "write `" + right + "`", {{from(first), right}});
 }
 
 // key ":" type
