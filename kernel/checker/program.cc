@@ -1,6 +1,7 @@
 #include "kernel/checker/program.h"
 
 #include <algorithm>
+#include <utility>
 
 #include "kernel/checker/checker.h"
 #include "kernel/checker/numbered_results.h"
@@ -125,9 +126,12 @@ Checked Program::Implementation::check_tree(std::shared_ptr<const syntax::Tree> 
       checker.finish(*cell);
       checked.cell = cell->core;
       checked.forgotten = change.removed;
-      // A function is checked anew for each cell that calls it; what is odd about it is said once, but each cell that breaks it is told.
+      // A function is checked anew for each cell that calls it; what is odd about it is said once, and again if it is broken anew.
+      const auto broken_before = cell->checked_again.empty() ? broken : std::exchange(broken, {});
       std::erase_if(checked.diagnostics, [&](const syntax::Diagnostic& each) {
-        return each.source && !each.message.contains("no longer checks") && !warned.emplace(each.source, each.span.begin, each.message).second;
+        if (!each.source) return false;
+        if (!each.message.contains("no longer checks")) return !warned.emplace(each.source, each.span.begin, each.message).second;
+        return broken_before.contains(*broken.emplace(each.source, each.span.begin, each.message).first);
       });
       remember(checker.used());
       for (const std::string& name : checker.defined) {
@@ -173,6 +177,7 @@ void Program::Implementation::undo() {
     else globals.erase(name);
   }
   undo_steps.pop_back();
+  broken.clear();
 }
 
 void Program::Implementation::remember(std::vector<UsedInstance> more) {

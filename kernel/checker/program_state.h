@@ -53,6 +53,7 @@ struct Program::Implementation {
   std::vector<UsedInstance> used;          // by the cells that were right, each once
   std::set<std::string> used_keys;
   std::set<std::tuple<syntax::SourcePtr, std::uint32_t, std::string>> warned;   // place and message
+  decltype(warned) broken;                 // the same for the functions that did not check when they were last checked again
   std::deque<UndoStep> undo_steps;         // the latest last
   Cell last_cell;                          // that was right
   std::vector<std::shared_ptr<const syntax::Tree>> trees;

@@ -136,7 +136,7 @@ TEST_CASE("a definition that breaks those that use it reports them", "[program_t
   CHECK(broken.diagnostics[0].message.starts_with("`g()` no longer checks: "));
   CHECK_FALSE(test::check(program, "g()").ok());
   REQUIRE(test::check(program, "n = 1\nfn add(x: Int): x + n\nadd(1)").ok());
-  CHECK(test::check(program, "n = \"a\"").diagnostics.size() == 2);
+  CHECK(test::check(program, "n = \"a\"").diagnostics.size() == 1);
 }
 
 TEST_CASE("a definition that breaks generic functions as they were used reports them", "[program_test]") {
