@@ -87,6 +87,12 @@ std::string Rewrite::applied_to(std::span<const std::string> arguments) const {
       continue;
     }
     const std::string& argument = arguments[static_cast<std::size_t>(code[++i] - '1')];
+    // Other languages count some things from 1, and `m[0]` reads better than `m[1 - 1]`.
+    if (argument.size() == 1 && argument[0] >= '1' && argument[0] <= '9' && code.substr(i + 1).starts_with(" - 1]")) {
+      made += static_cast<char>(argument[0] - 1);
+      i += std::string_view(" - 1").size();
+      continue;
+    }
     const bool is_delimited = (made.ends_with('(') || made.ends_with('[') || made.ends_with(", ")) &&
                               i + 1 < code.size() && std::string_view(",)]").contains(code[i + 1]);
     made += is_delimited ? argument : as_operand(argument);

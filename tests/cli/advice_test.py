@@ -201,6 +201,32 @@ class Sentences(shell.ShellTest):
             r"[1] | map(\x -> x + 1)": "`x => ..`",
             r"fold([1], 0, \a b -> a + b)": "`(a, b) => ..`"})
 
+    def test_types(self):
+        self.advises({
+            "fn app(f: (Int) -> Int): f(1)": "`fn(Int) -> Int`",
+            "type B = {f: (Int, Int) => Bool}": "`fn(Int, Int) -> Bool`",
+            "f: () -> Int = () => 1": "`fn() -> Int`",
+            "tx, rx = chan(int)": "write `Int`",
+            "tx, rx = chan(str, 1)": "write `String`",
+            "tx, rx = chan(5)": "write a type"})
+        self.assert_prints("match (1, 2):\n  p: (Int, Int) => print(p)",
+                           "(1, 2)")
+
+    def test_a_lambda_with_too_few_parameters(self):
+        self.advises({
+            '[1] | parallel(x => x, on: "local")': "`(x, node) => ..`",
+            "[1] | fold(0, x => x)": "`(x, _) => ..`"})
+
+    def test_groups(self):
+        self.advises({'m = ["a"]\nm.group(0)': "use `findAll`",
+                      'm = ["a"]\nm.group(1)': "`m[0]`"})
+
+    def test_the_pairs_of_a_map(self):
+        loop = 'm = ["a": 1]\nfor i, (k, v) in {}: print(i, k, v)'
+        self.advises({loop.format("enumerate(m)"): "`enumerate(pairs(m))`",
+                      loop.format("m | enumerate"): "`pairs(m) | enumerate`"})
+        self.assert_prints(loop.format("enumerate(pairs(m))"), "0 a 1")
+
     def test_go_statements(self):
         self.advises({"tx, rx = chan(Int, 1)\ntx <- 1 + 2": "tx.send(1 + 2)"})
         done = self.assert_ok(self.code('time.now().format("2006-01-02")'))

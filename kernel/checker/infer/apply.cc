@@ -11,6 +11,23 @@ using syntax::Kind;
 using syntax::Node;
 using syntax::Span;
 
+namespace {
+
+// Returns the outline of a lambda that has a parameter for each argument. The added ones are named as the caller names them.
+std::string lambda_taking(const Node& lambda, const std::vector<Arg>& args) {
+  std::vector<std::string_view> names;
+  std::string text;
+  for (std::size_t i = 0; i < args.size(); ++i) {
+    std::string_view name = i + 1 < lambda.size() ? lambda[i].text : args[i].node && args[i].node->is(Kind::name) ? args[i].node->text : "";
+    if (name.empty() || std::ranges::count(names, name)) name = "_";
+    names.push_back(name);
+    text += (i ? ", " : "") + std::string(name);
+  }
+  return "(" + text + ") => ..";
+}
+
+}  // namespace
+
 Expr* Inference::apply(Expr* callee, std::vector<Arg> args, const Node& node, Span callee_span) {
   const Type* type = known(callee->type, callee_span);
   if (type->kind == TypeKind::never) {
@@ -122,6 +139,7 @@ Expr* Inference::apply_template(Expr* callee, const Template& called, std::vecto
     for (Arg& arg : args) value_of(arg);
     std::string advice = "it takes " + std::to_string(count);
     if (called.context.source) advice = "the lambda is `" + std::string(called.context.source->text().substr(lambda.span.begin, lambda.span.end - lambda.span.begin)) + "`";
+    if (is_lambda && args.size() > count && context.module->is_library) advice = "write `" + lambda_taking(lambda, args) + "`";
     const Type* only = args.size() == 1 ? vars.resolve(args[0].value->type) : nullptr;
     if (only && only->kind == TypeKind::tuple && only->args.size() == count) advice = "the argument is one tuple; add a pair of parentheses to unpack it: `((k, v)) => ..`";
     return error(callee_span, "this lambda takes " + std::to_string(count) + (count == 1 ? " argument" : " arguments") + ", found " + std::to_string(args.size()), advice);

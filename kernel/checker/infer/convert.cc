@@ -169,6 +169,7 @@ Expr* Inference::coerce(Expr* value, const Type* to, Span span, std::string_view
   else if (vars.zonk(from) != to && !vars.is_open(from) && holds_any(vars.zonk(from)) && may_be(vars.zonk(from), to))
     advice = "assign it to a typed variable, which checks its elements: write `x: " + show(to) + " = ..`, then use `x`";
   else if (target == TypeKind::fn && given == TypeKind::fn) advice = "function types are not converted; wrap the function in a lambda: `(x) => f(x)`";
+  else if (target == TypeKind::type_value && vars.is_open(to)) advice = "write a type, such as `Int` or `List[String]`";
   else advice = "use a value of type " + show(to);
   if (!wrapped.empty()) {
     advice = "write `" + wrapped + "`" + more;

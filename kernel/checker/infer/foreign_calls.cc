@@ -77,6 +77,11 @@ Expr* rewrite_call(Inference& in, const ForeignCall& call) {
   if (!in.reporter.is_users_text()) return nullptr;
   for (const Rewrite& rewrite : rewrites_for(call.name)) {
     if (!fits_rewrite(in, rewrite, call.args)) continue;
+    if (!call.args.empty() && Inference::is_int_literal(call.args.back().value)) {
+      const std::string_view advice =
+          advice_for_call(std::string(call.name) + ":" + std::to_string(call.args.back().value->integer));
+      if (!advice.empty()) return in.error(call.at, call.message, std::string(advice));
+    }
     std::vector<std::string> texts;
     for (const Arg& arg : call.args) texts.push_back(in.reporter.source_text(arg.node ? arg.node->span : arg.span));
     const bool is_quotable =

@@ -14,6 +14,21 @@ using syntax::Kind;
 using syntax::Node;
 using syntax::Span;
 
+namespace {
+
+// Reports a name such as the `int` of `chan(int)` as a type, if every overload takes a type there.
+bool names_unknown_type(Inference& in, const Callable& callable, const std::vector<Arg>& args) {
+  if (callable.empty() || args.empty() || !args[0].node || !args[0].node->is(Kind::name) || !args[0].name.empty() || args[0].value) return false;
+  for (const auto& level : callable.levels)
+    for (const FnDef* def : level)
+      if (def->params.empty() || !def->params[0].type || def->params[0].type->text != "Type") return false;
+  const Node& name = *args[0].node;
+  if (in.checker.globals.contains(name.text) || in.context.module->constants.contains(name.text)) return false;
+  return !in.type_of_expr(name) && in.report_unknown_type(name, true);
+}
+
+}  // namespace
+
 bool Inference::is_callable(const Type* type) {
   type = vars.resolve(type);
   return is_template(type) || type->kind == TypeKind::fn || type->kind == TypeKind::type_value || type->kind == TypeKind::never;
@@ -100,6 +115,7 @@ Expr* Inference::call_name(std::string_view name, std::vector<Arg> args, const N
   if (Expr* said = missing_lambda(name, args)) return said;
   // Arguments are read once, before the functions of their types are sought.
   Callable callable = visible_functions(*this, name, nullptr, args);
+  if (names_unknown_type(*this, callable, args)) return poison(node.span);
   bool known_function = !callable.empty();
   ConstructorDef constructor;
   Module* module = nullptr;

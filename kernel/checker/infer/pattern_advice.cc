@@ -53,15 +53,13 @@ std::string advice_by_type(const Inference& in, const Node& pattern, const Type*
   return "use a single name instead of this pattern";
 }
 
-// Returns the operand of `enumerate(m)`, `m.enumerate()` or `m | enumerate`, unless it is known not to be a map.
-const Node* enumerated_map(Inference& in, const Node& node) {
-  const auto is_enumerate = [](const Node& callee) { return callee.is(Kind::name) && callee.text == "enumerate"; };
-  const Node* operand = nullptr;
-  if (node.is(Kind::call) && node.size() > 1 && is_enumerate(node[0])) operand = &node[1];
-  if (node.is(Kind::method_call) && node.text == "enumerate") operand = &node[0];
-  if (node.is(Kind::pipe) && is_enumerate(node[1].is(Kind::call) ? node[1][0] : node[1])) operand = &node[0];
-  const Var* var = operand && operand->is(Kind::name) ? in.lookup(operand->text) : nullptr;
-  return var && var->type && in.vars.resolve(var->type)->kind != TypeKind::map ? nullptr : operand;
+// Returns the first argument of a call such as `enumerate(m)` or `m | zip(xs)` if it is a map, and otherwise null.
+const Node* map_passed_in(Inference& in, const Node& call) {
+  const Node* first = call.is(Kind::call) && call.size() > 1              ? &call[1]
+                      : call.is(Kind::method_call) || call.is(Kind::pipe) ? &call[0]
+                                                                          : nullptr;
+  const bool is_map = first && in.try_inferring([&] { return in.infer(*first); }).type->kind == TypeKind::map;
+  return is_map ? first : nullptr;
 }
 
 std::string advice_for_loop(Inference& in, const Node& loop, const Node& pattern, const Type* type) {
@@ -70,15 +68,17 @@ std::string advice_for_loop(Inference& in, const Node& loop, const Node& pattern
   const bool is_whole = pattern.span.begin == whole.span.begin && pattern.span.end == whole.span.end;
   if (whole.size() != 2 || (!whole.is(Kind::pat_tuple) && !whole.is(Kind::pat_list)))
     return advice_by_type(in, pattern, type);
+  const bool wants_pair = !is_whole && pattern.is(Kind::pat_tuple) && pattern.size() == 2;
+  if (const Node* map = wants_pair && type->kind != TypeKind::tuple ? map_passed_in(in, loop[1]) : nullptr)
+    return fmt::format("a function that iterates over a map sees only its keys: write `{}pairs({}){}`",
+                       in.reporter.source_text({loop[1].span.begin, map->span.begin}), excerpt_of(in, map->span),
+                       in.reporter.source_text({map->span.end, loop[1].span.end}));
   const std::string names = children_of(in, whole);
   const bool is_pair = is_whole && type->kind == TypeKind::tuple && type->args.size() == 2;
   // With a list pattern, a loop over a map yields only the keys.
   if (whole.is(Kind::pat_list) && is_whole && (is_pair || type->kind != TypeKind::tuple))
     return fmt::format("to iterate over pairs or a map, leave out the brackets: `for {} in {}`", names, iterable);
   const bool nests_second = pattern.span.begin == whole[1].span.begin && whole[0].is(Kind::pat_bind);
-  if (const Node* map = nests_second && pattern.size() == 2 ? enumerated_map(in, loop[1]) : nullptr)
-    return fmt::format("a map supplies only its keys; for its entries, write `pairs({0})` in place of `{0}`",
-                       excerpt_of(in, map->span));
   if (iterable.contains("enumerate") || !(is_whole ? type->kind != TypeKind::tuple : nests_second))
     return advice_by_type(in, pattern, type);
   if (whole[0].is(Kind::pat_wild) || (whole[0].is(Kind::pat_bind) && whole[0].text == "_"))
