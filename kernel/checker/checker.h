@@ -32,6 +32,7 @@ struct Global {
   const syntax::Node* constant = nullptr;  // what it was last set to, when that is a literal of constants
   syntax::SourcePtr source;
   const syntax::Node* cell = nullptr;      // that set it last
+  bool is_annotated = false;               // Its type was declared, so it is never widened.
 };
 
 // What a round does about the types of empty collections that are not known yet (infer/rounds.h).

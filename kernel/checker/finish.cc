@@ -134,6 +134,10 @@ std::vector<syntax::Diagnostic> Checker::diagnostics() const {
       }
       add(std::move(diagnostic));
     }
+  // A type that is not known is checked as Never, which no value fits.
+  const auto is_unknown_type = [](const syntax::Diagnostic& each) { return each.message.starts_with("the type `") && each.message.ends_with("` is not known"); };
+  if (std::ranges::any_of(all, is_unknown_type))
+    std::erase_if(all, [](const syntax::Diagnostic& each) { return each.message.contains("expected Never,"); });
   for (const Instance* first : cell_->checked_again) {
     std::vector<const Instance*> below;
     if (seen.insert(const_cast<Instance*>(first)).second) below.push_back(first);

@@ -21,7 +21,20 @@ MISTAKES = [
      "typo"),
     ("n = ['a': 1].get('a') or 0\nprint(n + 1)", "?? 0"),
     ("xs = []\nxs = append(xs, 2)\nprint(xs[0] + 1)", "`xs.append(2)`"),
-    ("n = 4\nn = n / 2\nprint([1][n], 0..n)", "divide with `//`"),
+    ("n = 4\nn = 9 / 2\nprint([1][n], 0..n)", "divide with `//`"),
+    ("n = 9\nwhile n > 0: n /= 10", "write `n //= 10`"),
+    ("n = 4\nn = n / 2\nprint([1][n], 0..n)", "write `n // 2`"),
+    ("n = 4\nn = (n + 1) / 2 - 1", "write `(n + 1) // 2 - 1`"),
+    ("n = 7\nn = if n % 2 == 0: n / 2 else: 3 * n + 1", "n // 2 else"),
+    ("n, c = 7, 0\nn, c = n / 10, c + 1", "write `n // 10, c + 1`"),
+    ("xs = [4]\nxs[0] /= 2", "write `xs[0] //= 2`"),
+    ("r = {a: 4}\nr.a = r.a / 2", "write `r.a // 2`"),
+    ("fn f(n: int): n > 1\nprint(f(2))", "write `Int`"),
+    ("fn f(x: Int) -> Typo?: x\nprint(f(1).a)", "Typo"),
+    ("fn f(e: Error?): print(e)\nf(ValueError('x'))", "`Error`"),
+    ("fn f(x: List[Typo]): 1\nfn f(x: String): 2\nf([1])", "Typo"),
+    ("type P = {x: (Typo, Int)}\nprint(P((1, 2)).x)", "Typo"),
+    ("import typo\nfn g(): typo.g(1)\nprint(typo.f(1), g())", "typo"),
     ("r = {next: None}\nr.next = r", "expected None"),
     ("print(2s < 1000)", "give the number a unit"),
 ]
@@ -47,6 +60,52 @@ class Inference(ShellTest):
              "n = 1", "for x in [0.5, 0.25]: n = n + x", "", "print(n)",
              "xs = [1]", "xs.append(0.5)", "print(xs)"],
             "2.5\n1.75\n[1.0, 0.5]\n")
+
+    def complaints_of(self, cells):
+        stdin = "\n".join(cells).encode() + b"\n"
+        return self.run_shell("-i", stdin=stdin).complaint
+
+    def test_a_later_cell_keeps_a_declared_type(self):
+        for change in ("z += 1.5", "xs[0] = 0.5", "xs.append(0.5)",
+                       "for x in [0.5]: z = z + x\n", "z += 1\nz += 0.5"):
+            with self.subTest(change):
+                self.assertIn("expected Int, found Float", self.complaints_of(
+                    ["z: Int = 0", "xs: List[Int] = [1]", change]))
+        self.assert_cells(
+            ["z: Int = 0", "z = [1]", "z.append(0.5)", "print(z)"],
+            "[1.0, 0.5]\n")
+
+    def test_a_later_cell_does_not_widen_by_dividing(self):
+        for change in ("n /= 10", "while n > 0: n = n / 10\n"):
+            self.assertIn("integer division",
+                          self.complaints_of(["n = 12", change]))
+        self.assert_cells(["n = 3", "n, m = n / 2, 1", "print(n)"], "1.5\n")
+
+    def test_a_broken_function_is_reported_once_each_time_it_breaks(self):
+        cells = ["n = 0", "fn g(): [1, 2][n]", "n += 0.5",
+                 "q = []", "q.append(1)", "q = 1"]
+        for more, count in (([], 1), (["n = 0", "n += 0.5"], 2)):
+            complaint = self.complaints_of(cells + more)
+            self.assertEqual(complaint.count("no longer checks"), count)
+
+    def test_a_generic_display_that_does_not_check_is_not_used(self):
+        done = self.code(
+            "type Box[T] = {x: T}\n"
+            "fn display[T](b: Box[T]) -> String: b.x + '!'\n"
+            "print(Box('a'), Box(1), [Box(2)])")
+        self.assertEqual(done.text, "a! Box(x: 1) [Box(x: 2)]\n")
+        self.assertIn("warning: the generic `display` is not used",
+                      done.complaint)
+
+    def test_a_stream_of_a_function_that_always_raises(self):
+        for call in ("parallel(bad)", "spread | parallel(bad) | list",
+                     "spread | map(bad) | list"):
+            with self.subTest(call):
+                self.assert_prints(
+                    "fn bad(i: Int): raise ValueError('x')\n"
+                    f"print(0..0 | {call})\n"
+                    f"try: print(0..3 | {call})\n"
+                    "catch (e: ValueError): print(e.message)", "[]\nx")
 
     def test_a_later_cell_fills_an_empty_collection(self):
         self.assert_cells(

@@ -46,10 +46,22 @@ class Displayer {
       }
       if (!param || own.empty() || param->decl != type->decl || in_.vars.is_open(type)) continue;
       if (!in_.vars.unify(param, type) || (generic && generic->type_params.size() < own.size())) continue;
+      if (!def->context.module->is_library && !checks_for(*def, type, own)) continue;
       generic = def;
       type_args = own;
     }
     return generic;
+  }
+
+  // A generic function may be meant for only some type arguments, and the other values must still be printable.
+  bool checks_for(const FnDef& def, const Type* type, const TypeArgs& type_args) {
+    const Inference::Trial trial = in_.try_inferring(
+        [&] { return in_.emit_call(def, {in_.make(Op::none, type, span_)}, type_args, {.span = span_}, span_); });
+    if (!trial.has_errors && (trial.type == string_ || trial.type->kind == TypeKind::never)) return true;
+    if (in_.reporter.is_users_text())
+      in_.reporter.warn(span_, "the generic `display` is not used, because it does not work for " + in_.show(type),
+                        "it must return a String; call `display(..)` on such a value to see what is wrong");
+    return false;
   }
 
   // Of the program's own. Days and times are known to the native word.

@@ -4,6 +4,7 @@
 #include "kernel/checker/infer/destructure.h"
 #include "kernel/checker/infer/foreign_calls.h"
 #include "kernel/checker/infer/inference.h"
+#include "kernel/checker/infer/int_division.h"
 #include "kernel/checker/infer/iterables.h"
 #include "kernel/checker/infer/pattern_advice.h"
 #include "kernel/checker/infer/widening.h"
@@ -67,13 +68,17 @@ Expr* Inference::assign_name(std::string_view name, Span span, Expr* value, cons
   auto hint = instance.name_hints.find(std::string(name));
   if (!var) {
     if (hint != instance.name_hints.end() && !declared) type = hint->second;
+    bool is_annotated = declared != nullptr;
     // A loop that has read the variable of an earlier cell will read it again, so both must have one type.
     if (const auto earlier = checker.globals.find(name); is_cell_ && !loops_.empty() && !declared && earlier != checker.globals.end() && instance.globals.contains(earlier->first)) {
       Var old{.name = earlier->first, .type = earlier->second.type};
-      widen_place(*this, {.root = &old, .type = old.type}, type, span);
+      if (value_node && !instance.widened.contains(name) && refuse_int_division(*this, span, old.type, *value, value_node->span)) return poison(span);
+      is_annotated = earlier->second.is_annotated && is_wider(vars.zonk(old.type), vars.zonk(type));
+      if (is_annotated) type = old.type;
+      else widen_place(*this, {.root = &old, .type = old.type}, type, span);
     }
     var = is_cell_ && lambda_depth_ == 0 ? declare_global(name, type, span) : declare(name, type, span, Var::Origin::plain);
-    var->is_annotated = declared != nullptr;
+    var->is_annotated = is_annotated;
     var->is_created_here = true;
   } else if (declared && !var->is_global) {
     if (vars.resolve(var->type)->kind != TypeKind::never && !vars.unify(var->type, declared))
@@ -114,6 +119,8 @@ Expr* Inference::assign_name(std::string_view name, Span span, Expr* value, cons
     return poison(span);
   } else if (Expr* wide = instance.widened.contains(name) ? as_wider(*this, value, of_var) : nullptr) {
     value = wide;
+  } else if (value_node && refuse_int_division(*this, span, of_var, *value, value_node->span)) {
+    return poison(span);
   } else if (widen_place(*this, {.root = var, .type = of_var}, of_value, value_node ? Span{span.begin, value_node->span.end} : span)) {
     set_assigned(*var);
     return poison(span);
@@ -143,6 +150,7 @@ Expr* Inference::assign_name(std::string_view name, Span span, Expr* value, cons
     learn({key_of(*var), of_var}, of_value);
   if (!var->is_global) return set_local(var->local, value, span);
   Global& global = checker.globals[std::string(name)];
+  global.is_annotated = declared || var->is_annotated || (global.is_annotated && global.type == vars.zonk(var->type));
   global.type = var->type;
   global.constant = value_node && is_constant(*value_node) ? value_node : nullptr;
   global.source = context.source;
@@ -223,6 +231,7 @@ Expr* Inference::infer_assign(const Node& node) {
     auto global = checker.globals.find(target.text);
     if (global != checker.globals.end()) {
       var = declare_global(target.text, global->second.type, target.span);
+      var->is_annotated = global->second.is_annotated;
       set_assigned(*var);
     }
   }
@@ -302,7 +311,9 @@ Expr* Inference::infer_multi_assign(const Node& node) {
   for (std::size_t i = 0; i < count; ++i) {
     const Node& target = node[i];
     Expr* part = nullptr;
-    if (type->kind == TypeKind::never) {
+    const bool is_new = target.is(Kind::name) && !lookup(target.text);
+    const std::optional<Path> held = !is_new && type->kind != TypeKind::never && value->op == Op::make_tuple ? path_of(target) : std::nullopt;
+    if (type->kind == TypeKind::never || (held && refuse_int_division(*this, target.span, held->type, *value->kids[i], value_node.span))) {
       part = poison(target.span);
     } else {
       part = make(Op::field, type->args[i], target.span, {read_local(local, type, target.span)});

@@ -1,6 +1,7 @@
 // Statements: blocks, if, loops, try, jumps, nested functions.
 #include <algorithm>
 
+#include "kernel/checker/habits.h"
 #include "kernel/checker/infer/inference.h"
 #include "kernel/checker/infer/pattern_checker.h"
 #include "kernel/checker/infer/written_rows.h"
@@ -445,6 +446,10 @@ Expr* Inference::infer_import(const Node& node) {
     for (const auto& [each, module] : checker.library.user_modules()) names.push_back(each);
     for (std::string_view each : {"fs", "http", "sys", "clock", "random", "host", "sh", "jam"}) names.emplace_back(each);
     unknown_name(text, name->span, "the module", names);
+    // Its uses are no further mistakes. Those of another language's module are, since each has its own replacement.
+    const std::vector<std::string> known_names = names_in_scope();
+    if (advice_for_prefix(text).empty() && std::ranges::find(known_names, text) == known_names.end())
+      assign_name(text, name->span, poison(name->span), nullptr, nullptr);
   }
   return none_const(node.span);
 }

@@ -251,6 +251,7 @@ class Inference {
 
   // ---- mixed_numbers.cc: Int and Float together
   Expr* to_float(Expr* value, Span span);
+  static constexpr std::int64_t written_as_int = 1;   // the `index` of a Float constant that to_float has made
   static bool has_int_for_float(const Type* from, const Type* to);
   Expr* union_to_float(Expr* value, const Type* to, Span span);
   const Type* mixed_numbers(const std::vector<const Type*>& types) const;
@@ -464,7 +465,9 @@ class Inference {
   void check_type_decl(const Node& decl);
 
   // ---- type_exprs.cc
+  // Returns Never if the type, or any part of it, is not known.
   const Type* resolve_type(const Node& node, const Context& context, const TypeArgs& type_args, bool report = true);
+  const Type* resolve_parts(const Node& node, const Context& context, const TypeArgs& type_args, bool report);
   const Type* named_type(std::string_view name, std::vector<const Type*> args, const Context& context, const TypeArgs& type_args,
                          Span span, bool report);
   TypeDef* find_type(std::string_view name, const Context& context);
@@ -606,11 +609,13 @@ class Inference {
   static constexpr unsigned abbreviations_max = 10'000;
   unsigned abbreviations_resolved_ = 0;    // for one that is written, those that it stands for counted in
   unsigned abbreviations_open_ = 0;
+  unsigned wrong_types_ = 0;               // how often a written type could not be resolved
   std::vector<Expr*> evaluated_;           // parts of what is being read, in order
   std::vector<core::Step*> made_steps_;
   std::vector<core::Place*> made_places_;
   std::vector<Expr*> returns_;             // return_ nodes: converted when the result is known
   const Type* given_ = nullptr;            // of the items, in a function that is a stream
+  bool has_item_without_value_ = false;    // The code for an item of the stream never returns.
   std::vector<Expr*> sends_;               // host chan.send to PARENT: likewise
   std::vector<const Type*> sent_;          // by functions that are called
   struct ParentCall {                      // of a function that speaks to PARENT: it must send what this channel carries

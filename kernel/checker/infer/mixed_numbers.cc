@@ -43,6 +43,7 @@ Expr* Inference::to_float(Expr* value, Span span) {
   if (!is_int_literal(value)) return prim(Prim::int_to_float, real, span, {value});
   Expr* made = make(Op::real, real, value->span);
   made->real = static_cast<double>(value->integer);
+  made->index = written_as_int;
   return made;
 }
 

@@ -176,6 +176,9 @@ void Inference::set_result(Expr* body, const Type* declared) {
   core_fn.gives_items = given_;
   core_fn.is_of_library = instance.context.module && instance.context.module->is_library;
   if (given_) result = given_->kind == TypeKind::never ? given_ : unary_of(TypeKind::stream, vars.zonk(given_));
+  // A stream whose items all raise an error has no item type. It runs at once, and is an empty list if it had no input.
+  if (!result && has_item_without_value_ && returns_.empty() && vars.resolve(body->type)->kind == TypeKind::none && !reporter.is_wrong_below(0))
+    body = block_of({body, empty_of(list_of(basic(TypeKind::never)), body->span)}, body->span);
   if (!result && !returns_.empty()) {
     std::vector<Expr*> values{body};
     for (Expr* each : returns_)

@@ -229,6 +229,9 @@ Expr* Inference::binary(std::string_view op, Expr* left, Expr* right, const Node
       left = list_to_floats(left, b);
       right = list_to_floats(right, a);
       if (vars.unify(left->type, right->type)) return concat_lists(left, right, span);
+      // A list of Never is empty, or it is made from a list whose element type a later round will know.
+      if (vars.resolve(b->args[0])->kind == TypeKind::never) return concat_lists(left, coerce(right, a, span), span);
+      if (vars.resolve(a->args[0])->kind == TypeKind::never) return concat_lists(coerce(left, b, span), right, span);
     }
     if (a->kind == TypeKind::bytes && b->kind == TypeKind::bytes) {
       const Type* string = basic(TypeKind::string);

@@ -239,6 +239,7 @@ std::optional<Match> Inference::match(const FnDef& def, std::vector<Arg>& args, 
 }
 
 Expr* Inference::call_overloads(const Callable& callable, std::vector<Arg>& args, const Node& node, Span name_span) {
+  const unsigned wrong_types = wrong_types_;
   // With one function only, what it expects helps to read the arguments.
   std::size_t total = 0;
   const FnDef* only = nullptr;
@@ -269,6 +270,7 @@ Expr* Inference::call_overloads(const Callable& callable, std::vector<Arg>& args
     has_union |= type->kind == TypeKind::union_;
   }
   if (poisoned) {
+    has_item_without_value_ |= callable.name == "_give" && context.module->is_library;
     std::vector<Expr*> parts;
     for (Arg& arg : args) parts.push_back(arg.value);
     parts.push_back(poison(node.span));
@@ -327,6 +329,8 @@ Expr* Inference::call_overloads(const Callable& callable, std::vector<Arg>& args
   if (widen_argument(*this, callable, args, node.span)) return poison(node.span);
   if (Expr* done = call_with_iterables(*this, callable, args, node, name_span)) return done;
 
+  // The type of a parameter is not known, and that has been reported.
+  if (wrong_types_ != wrong_types && reporter.error_count() > 0) return poison(node.span);
   for (Arg& arg : args) {
     const Type* type = vars.zonk(arg.value->type);
     bool empty = (type->kind == TypeKind::list || type->kind == TypeKind::map) && type->args.back()->kind == TypeKind::never;

@@ -4,6 +4,7 @@
 
 #include "kernel/checker/infer/foreign_calls.h"
 #include "kernel/checker/infer/inference.h"
+#include "kernel/checker/infer/int_division.h"
 #include "kernel/checker/infer/narrowed_place.h"
 #include "kernel/checker/infer/widening.h"
 
@@ -37,6 +38,7 @@ std::optional<PlaceUse> Inference::place_of(const Node& node, bool for_change) {
       auto global = checker.globals.find(node.text);
       if (global != checker.globals.end()) {
         var = declare_global(node.text, global->second.type, node.span);
+        var->is_annotated = global->second.is_annotated;
         set_assigned(*var);
       }
     }
@@ -206,7 +208,8 @@ Expr* Inference::assign_place(const Node& target, std::string_view op, const Nod
     else what = "an element";
     const Type* given = vars.resolve(value->type);
     if (given->kind == TypeKind::float_ && vars.resolve(place->type)->kind == TypeKind::int_ && holds_floats_after_all(place->steps.back().container)) return poison(span);
-    if (!converts(value, place->type) && widen_place(*this, *place, given, span)) return poison(span);
+    if (!converts(value, place->type) && (refuse_int_division(*this, target.span, place->type, *value, value_node.span) || widen_place(*this, *place, given, span)))
+      return poison(span);
     if (Expr* wide = instance.widened.contains(place->root->name) ? as_wider(*this, value, place->type) : nullptr) value = wide;
     if (Expr* said = given->kind == TypeKind::none && !converts(value, place->type) ? assigned_change(*this, target.span, value_node, given) : nullptr) return said;
     value = coerce(value, place->type, value_node.span, what);
@@ -239,7 +242,7 @@ Expr* Inference::assign_place(const Node& target, std::string_view op, const Nod
     as_binary->kind = Kind::binary;
     as_binary->span = span;
     Expr* after = binary(op, read_local(hole, of, target.span), read_operand(), *as_binary, span);
-    if (widens(after)) return poison(span);
+    if ((!converts(after, of) && refuse_int_division(*this, target.span, of, *after, span)) || widens(after)) return poison(span);
     return set_local(hole, coerce(after, of, value_node.span), span);
   });
   if (!keep) return changed;

@@ -124,6 +124,7 @@ const Type* Inference::instance_of(TypeDef& def, const std::vector<const Type*>&
 const Type* Inference::named_type(std::string_view name, std::vector<const Type*> args, const Context& where, const TypeArgs& type_args,
                                   Span span, bool report) {
   auto wrong_count = [&](std::size_t count) -> const Type* {
+    ++wrong_types_;
     if (report)
       error(span, "`" + std::string(name) + "` takes " + std::to_string(count) + (count == 1 ? " type argument" : " type arguments") + ", found " + std::to_string(args.size()),
             count == 1 ? "write `" + std::string(name) + "[Int]`" : count == 2 ? "write `" + std::string(name) + "[String, Int]`" : "write `" + std::string(name) + "`",
@@ -155,6 +156,7 @@ const Type* Inference::named_type(std::string_view name, std::vector<const Type*
     if (def->params.size() != args.size()) return wrong_count(def->params.size());
     return instance_of(*def, args);
   }
+  ++wrong_types_;
   if (report) {
     std::vector<std::string> names;
     for (const Builtin& each : builtins) names.emplace_back(each.name);
@@ -184,6 +186,12 @@ const Type* Inference::named_type(std::string_view name, std::vector<const Type*
 }
 
 const Type* Inference::resolve_type(const Node& node, const Context& where, const TypeArgs& type_args, bool report) {
+  const unsigned before = wrong_types_;
+  const Type* type = resolve_parts(node, where, type_args, report);
+  return wrong_types_ == before ? type : basic(TypeKind::never);
+}
+
+const Type* Inference::resolve_parts(const Node& node, const Context& where, const TypeArgs& type_args, bool report) {
   switch (node.kind) {
     case Kind::type_name: {
       std::vector<const Type*> args;

@@ -44,14 +44,6 @@ const Type* wider_type(const Type* held, const Type* given) {
   return with_parts(held, parts);
 }
 
-bool is_wider(const Type* from, const Type* to) {
-  if (from->kind == TypeKind::never || is_subset(from, to)) return true;
-  if (from->kind == TypeKind::int_ && to->kind == TypeKind::float_) return true;
-  if (is_optional(to)) return is_wider(without_none(from), without_none(to));
-  if (is_set(from) && is_set(to)) return from->args[0]->kind == TypeKind::never;
-  return have_same_shape(from, to) && std::ranges::equal(from->args, to->args, is_wider);
-}
-
 class Widener {
  public:
   Widener(Inference& in, Span span) : in_(in), span_(span) {}
@@ -153,6 +145,14 @@ bool widen_argument(Inference& in, const Callable& callable, const std::vector<A
     return place && widen_place(in, *place, type, span);
   }
   return false;
+}
+
+bool is_wider(const Type* from, const Type* to) {
+  if (from->kind == TypeKind::never || is_subset(from, to)) return true;
+  if (from->kind == TypeKind::int_ && to->kind == TypeKind::float_) return true;
+  if (is_optional(to)) return is_wider(without_none(from), without_none(to));
+  if (is_set(from) && is_set(to)) return from->args[0]->kind == TypeKind::never;
+  return have_same_shape(from, to) && std::ranges::equal(from->args, to->args, is_wider);
 }
 
 Expr* as_wider(Inference& in, Expr* value, const Type* to) {

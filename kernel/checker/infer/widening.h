@@ -15,6 +15,7 @@ bool widen_place(Inference& in, const PlaceUse& place, const Type* given, syntax
 // Does the same for a collection that a function such as `append` would change, if it were wider.
 bool widen_argument(Inference& in, const Callable& callable, const std::vector<Arg>& args, syntax::Span span);
 
+bool is_wider(const Type* from, const Type* to);
 // Returns `value` as a value of the wider type `to`, or null if that is not wider. Collections are copied.
 Expr* as_wider(Inference& in, Expr* value, const Type* to);
 
