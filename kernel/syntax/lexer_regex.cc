@@ -23,7 +23,10 @@ bool Lexer::foreign_regex() {
   std::size_t at = 0;
   for (bool in_class = false; at < line.size() && (in_class || line[at] != '/'); ++at) {
     if (line[at] == '[' || line[at] == ']') in_class = line[at] == '[';
-    if (line[at] == '\\' && at + 1 < line.size() && line[++at] != '/' && line[at] != '"') pattern += '\\';
+    if (line[at] == '\\' && at + 1 < line.size()) {
+      ++at;
+      if (line[at] != '/' && line[at] != '"') pattern += '\\';
+    }
     pattern += line[at] == '"' ? "\\x22" : line.substr(at, 1);
   }
   if (at == line.size()) return false;

@@ -168,7 +168,7 @@ bool TokenPattern::named_type(Index& at, std::string& ours, int depth) const {
     if (separator == "[" || !literal(">", at)) return false;
     ours += "]";
   }
-  while (!token(at).line_first && literal("[]", at)) ours = "List[" + ours + "]";
+  while (!token(at).line_first && literal("[]", at)) ours.insert(0, "List[").append("]");
   return true;
 }
 

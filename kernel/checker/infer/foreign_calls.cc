@@ -83,6 +83,7 @@ Expr* rewrite_call(Inference& in, const ForeignCall& call) {
       if (!advice.empty()) return in.error(call.at, call.message, std::string(advice));
     }
     std::vector<std::string> texts;
+    texts.reserve(call.args.size());
     for (const Arg& arg : call.args) texts.push_back(in.reporter.source_text(arg.node ? arg.node->span : arg.span));
     const bool is_quotable =
         std::ranges::all_of(call.args, &Arg::node) && std::ranges::all_of(texts, [](const auto& text) {

@@ -58,6 +58,7 @@ void Rounds::begin_round() {
 
 std::vector<const Type*> Rounds::hinted_types() const {
   std::vector<const Type*> types;
+  types.reserve(instance_.literal_hints.size() + instance_.name_hints.size());
   for (const auto& [node, type] : instance_.literal_hints) types.push_back(type);
   for (const auto& [name, type] : instance_.name_hints) types.push_back(type);
   return types;

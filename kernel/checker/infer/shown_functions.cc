@@ -94,6 +94,7 @@ class FunctionReplacer {
     if (type->kind == TypeKind::named && type->decl->is_sum) return variant(of, to);
     const std::span<const Type* const> types = type->kind == TypeKind::named ? type->constructors[0].types : type->args;
     std::vector<Expr*> parts;
+    parts.reserve(types.size());
     for (std::size_t i = 0; i < types.size(); ++i) parts.push_back(copy(in_.read_field(of.make(), i, types[i])));
     return in_.make_with(type->kind == TypeKind::tuple ? Op::make_tuple : Op::make_record, to, span_, parts);
   }
