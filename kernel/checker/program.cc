@@ -126,7 +126,7 @@ Checked Program::Implementation::check_tree(std::shared_ptr<const syntax::Tree> 
       checker.finish(*cell);
       checked.cell = cell->core;
       checked.forgotten = change.removed;
-      // A function is checked anew for each cell that calls it; what is odd about it is said once, and again if it is broken anew.
+      // A function is checked for each cell that calls it. Its warnings are reported once, and again only if a later cell breaks it again.
       const auto broken_before = cell->checked_again.empty() ? broken : std::exchange(broken, {});
       std::erase_if(checked.diagnostics, [&](const syntax::Diagnostic& each) {
         if (!each.source) return false;
