@@ -115,11 +115,14 @@ class AgentFlows(flow_agents.FlowAgentTest):
 
     def test_a_file_that_has_changed_is_read_by_the_shell(self):
         self.local("a")
-        self.write("data/z.txt", "1\n" * 3000)
+        self.write("data/o.txt", "1\n" * 3000)
+        # The shell may have read all of the first file before the agent
+        # joins, so only the last one is sure to be left for the agent.
+        shutil.copy(self.path("data/n.txt"), self.path("data/p.txt"))
         read, _ = self.flow(
             'all = [files("data/*")]\n'
-            'host.append("data/z.txt", "5\\n")\n'
-            "all[0] | sumBy(Int.parse)", TOTAL + 3005)
+            'host.append("data/o.txt", "5\\n")\n'
+            "all[0] | sumBy(Int.parse)", 2 * TOTAL + 3005)
         self.assertEqual(read, {"a"})
 
     def test_a_file_that_is_replaced_is_read_whole_or_not_at_all(self):
