@@ -9,6 +9,8 @@ set(release_ci architecture/lint architecture/headers constellation/ demo/kill d
 
 # The other builds run these in `./m31 test ci`, and the rest in `./m31 test all`.
 set(torment_ci kernel/ store/ runtime/ shell/ lang/ flows/cuts fuzz/ jit/ sim/ demo/figure2 cli/parallel "constellation/(turns|remote_calls|many_nodes)")
+# This one takes minutes, and `ci` has the same programs interpreted, and the tests of jit/, in that build.
+set(torment_all lang/programs_test_compiled)
 set(tsan_ci runtime/ store/ "flows/(cuts|objects)" "constellation/(turns|remote_calls|agent_flows)" "constellation/attached/cli/(ask|sh_terminal)_test")
 
 # These would only repeat the release build's work, or take hours, under a sanitizer.
@@ -36,7 +38,7 @@ if("$ENV{M31_PATIENCE}" MATCHES "^[0-9]+$")
   math(EXPR test_timeout_s "${test_timeout_s} * $ENV{M31_PATIENCE}")
 endif()
 
-foreach(list release_quick release_all release_ci torment_ci tsan_ci release_only serial slow waiting)
+foreach(list release_quick release_all release_ci torment_ci torment_all tsan_ci release_only serial slow waiting)
   list(JOIN ${list} "|" alternatives)
   set(${list} "^(${alternatives})")
 endforeach()
@@ -65,7 +67,7 @@ function(m31_tier var name)
     endif()
   elseif(name MATCHES "^constellation/attached/" AND NOT name MATCHES "${tsan_ci}")
     set(tier "")
-  elseif(TORMENT AND name MATCHES "${torment_ci}")
+  elseif(TORMENT AND name MATCHES "${torment_ci}" AND NOT name MATCHES "${torment_all}")
     set(tier ci)
   endif()
   set(${var} "${tier}" PARENT_SCOPE)
