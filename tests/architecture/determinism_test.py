@@ -10,8 +10,8 @@ import tree  # noqa: E402
 
 CPP = r"random_device|rngSeed|sleep_for\(|\busleep\("
 PYTHON = (r"SystemRandom|os\.urandom|random\.Random\(\)|^ +time\.sleep\([^{]|"
-          r"(?<![\w.\"])random\.(random|rand\w+|uniform|choices?|shuffle|"
-          r"sample|getrandbits)\(")
+          r"(?<![\w.])random\.(random|rand\w+|uniform|choices?|shuffle|sample|"
+          r"getrandbits)\(")
 RULES = {".cc": CPP, ".h": CPP, ".py": PYTHON}
 # The last ones are slow servers, a progress display and a watchdog.
 EXEMPT = ("tests/support/", "tests/bench/", "tests/architecture/",
