@@ -47,7 +47,7 @@ def home_in(home):
 
 
 # What the checker says before a cell runs is on standard error, which a terminal shows too.
-WARNINGS = re.compile(r'\A(?:\[1\]:\d+:\d+: (?:warning|note): .*\n(?: +\d* \| .*\n|  try: .*\n)*)+|^warning: .*\n', re.M)
+WARNINGS = re.compile(r'\A(?:\[1\]:\d+:\d+: (?:warning|note): .*\n(?: +\d* \| .*\n|  try: .*\n)*)+')
 PROMPT = b'\x1b[?2004h'   # reading keys begins, and ends by 2004l
 
 
@@ -103,6 +103,8 @@ def check_faces(m31sh, text, expect, errors, fails):
             return []                                             # it is nothing but its value
         prompt = expect if errors else WARNINGS.sub('', at_prompt(m31sh, valueless).decode(errors='replace'))
         out, err = session.stdout.decode(errors='replace'), session.stderr.decode(errors='replace')
+        for warning in re.findall(r'^warning: .*\n', err, re.M):  # A terminal shows them among the output.
+            prompt = prompt.replace(warning, '', 1)
         if out != expect:                                         # its last value is missing
             expect = run(m31sh, 'file', file.name, valueless, '').stdout.decode(errors='replace')
     problems = []
