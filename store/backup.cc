@@ -8,7 +8,9 @@
 #include <cstring>
 #include <filesystem>
 
+#include "store/feed.h"
 #include "store/files.h"
+#include "store/formats.h"
 #include "store/lmdb_store.h"
 #include "store/snapshot.h"
 
@@ -30,44 +32,66 @@ int sync_directory_of(const std::filesystem::path& file) {
   return code;
 }
 
-// Processes keep what they know of spaces, so one catalogue must be the beginning of the other.
+// Running programs know spaces and attributes by their numbers, so those must mean the same in both.
 bool have_same_spaces(const Catalogue& a, const Catalogue& b) {
   for (std::size_t i = 0; i < std::min(a.spaces().size(), b.spaces().size()); ++i) {
-    const Space &one = a.spaces()[i]->space, &other = b.spaces()[i]->space;
-    if (one.name != other.name || !difference(one, other).empty()) return false;
+    const std::vector<Space>&one = a.spaces()[i]->definitions, &other = b.spaces()[i]->definitions;
+    for (std::size_t j = 0; j < std::min(one.size(), other.size()); ++j)
+      if (one[j].name != other[j].name || !difference(one[j], other[j]).empty()) return false;
   }
   return true;
 }
 
 // The rows of `m` that begin with one of these letters (store/format.md).
-int replace_meta(lmdb::Transaction& from, lmdb::Transaction& to, std::string_view letters) {
+void replace_meta(Tables& from, Tables& to, std::string_view letters) {
   for (const char& letter : letters) {
-    std::vector<std::string> keys;
-    int code = lmdb::for_each(to, Database::meta, {&letter, 1}, [&](std::string_view key, std::string_view) {
-      keys.emplace_back(key);
-      return 0;
+    to.remove_all(Database::meta, {&letter, 1});
+    from.each(Database::meta, {&letter, 1}, {}, [&](auto key, auto value) {
+      to.put(Database::meta, key, value);
+      return true;
     });
-    for (const std::string& key : keys) code = code ? code : to.remove(Database::meta, key);
-    if (code == 0)
-      code = lmdb::for_each(from, Database::meta, {&letter, 1},
-                            [&](auto key, auto value) { return to.put(Database::meta, key, value); });
-    if (code) return code;
   }
-  return 0;
 }
 
-// Tokens stay, for they are of sessions that go on; and the last stamp does not go back.
-int replace_contents(lmdb::Transaction& from, lmdb::Transaction& to, bool has_more_spaces) {
+// The stamp does not go back, and it moves on, so that nobody takes the restored store for the one that they have read.
+void mark_restored(Tables& tables, std::uint64_t stamp_of_backup) {
+  reset_feed(tables);
+  tables.set_number(stamp_key(format_of(tables)),
+                    std::max({last_stamp(tables) + 1, stamp_of_backup + 1, wall_clock_ns()}));
+}
+
+// Tokens stay, for they are of sessions that go on.
+int replace_contents(Snapshot& source, Tables& to, const Catalogue& now) {
   for (unsigned i = 0; i < lmdb::database_count; ++i) {
     const auto database = static_cast<Database>(i);
-    if (database == Database::meta) continue;
-    if (const int code = to.clear(database)) return code;
-    if (const int code =
-            lmdb::for_each(from, database, {}, [&](auto key, auto value) { return to.append(database, key, value); }))
+    if (database == Database::meta || database == Database::changes) continue;
+    if (const int code = to.txn().clear(database)) return code;
+    if (const int code = lmdb::for_each(source.txn, database, {},
+                                        [&](auto key, auto value) { return to.txn().append(database, key, value); }))
       return code;
   }
-  const bool is_later = read_number(from, stamp_key, {}).value_or(0) > read_number(to, stamp_key, {}).value_or(0);
-  return replace_meta(from, to, std::string("cug") + (has_more_spaces ? "snv" : "") + (is_later ? "l" : ""));
+  Tables from(source.txn);
+  const std::size_t restored = source.catalogue.spaces().size();
+  const std::uint64_t branches = std::max(from.number("n/branch"), to.number("n/branch"));
+  replace_meta(from, to, restored > now.spaces().size() ? "bcdghikrusn" : "bcdghikru");
+  if (branches > 0) to.set_number("n/branch", branches);
+  for (std::size_t id = restored; id < now.spaces().size(); ++id)
+    if (const KnownSpace& kept = *now.spaces()[id]; kept.definitions.size() > 1 || !is_plain(kept.space))
+      write_definitions(to, kept.space.id, kept.definitions, kept.versioned_since);
+  note_catalogue_change(to);
+  mark_restored(to, last_stamp(from));
+  return to.code() ? to.code() : from.failure() || to.failure() ? lmdb::unreadable : 0;
+}
+
+// A watcher that comes back with a stamp of the replaced store must not take the backup's feed for its continuation.
+Result<void> end_restored_watches(const std::string& directory) {
+  const auto environment = open_environment(directory, {});
+  if (!environment) return std::unexpected(environment.error());
+  return lmdb::write_whole(**environment, [](lmdb::Transaction& txn) {
+    Tables tables(txn);
+    mark_restored(tables, 0);
+    return tables.code();
+  });
 }
 
 Result<void> restore_in_use(const std::string& backup, const std::string& directory) {
@@ -80,13 +104,15 @@ Result<void> restore_in_use(const std::string& backup, const std::string& direct
   if (!target) return std::unexpected(target.error());
   const LockFile uploads = LockFile::alone(upload_lock_path(**target));
   if (!uploads.is_held()) return refused("files are being stored in it; try again when that is done");
-  bool fits = true;
+  bool fits = true, is_too_new = false;
   auto written = lmdb::write_whole(**target, [&](lmdb::Transaction& txn) {
     Catalogue now;
-    fits = now.refresh(txn, directory) && have_same_spaces(now, source->catalogue);
-    return fits ? replace_contents(source->txn, txn, source->catalogue.spaces().size() > now.spaces().size())
-                : ECANCELED;
+    Tables tables(txn);
+    fits = now.refresh(txn) && have_same_spaces(now, source->catalogue);
+    is_too_new = fits && now.format() < source->catalogue.format();
+    return fits && !is_too_new ? replace_contents(*source, tables, now) : ECANCELED;
   });
+  if (is_too_new) return std::unexpected(needs_upgrade("this backup", directory));
   if (!fits)
     return refused(
         "its spaces differ from those of the backup; close the shells and notebooks that use it, and try again");
@@ -127,7 +153,10 @@ Result<void> restore(const std::string& backup, const std::string& directory) {
   // Who waits for the lock meanwhile would trust what the lock file says of the old data. Empty, it is made anew.
   if (truncate(lock_file.c_str(), 0) != 0 || truncate(lock_file.c_str(), lmdb::lock_file_bytes) != 0)
     return copy_error(errno, backup, lock_file);
-  return back_up(backup, directory + "/data.mdb");
+  if (auto copied = back_up(backup, directory + "/data.mdb"); !copied) return copied;
+  locks.unlock_alone();
+  auto source = Snapshot::open(backup);
+  return source && Tables(source->txn).has_any(Database::meta, "w") ? end_restored_watches(directory) : Result<void>();
 }
 
 }  // namespace m31::store

@@ -1,29 +1,21 @@
 #include "store/catalogue.h"
 
 #include <algorithm>
-#include <ctime>
 #include <set>
 
 #include "kernel/data/shape.h"
 #include "kernel/data/varint.h"
+#include "store/formats.h"
 #include "store/key.h"
 #include "store/record.h"
 
 namespace m31::store {
 namespace {
 
-constexpr std::string_view format_key = "f";
-constexpr std::string_view version_key = "v";
 constexpr std::string_view next_space_key = "n/space";
 constexpr std::string_view next_partition_key = "n/partition";
 constexpr std::uint32_t partitions_max = 1024;
 constexpr std::size_t attributes_max = 1000;
-
-std::string space_key(std::uint32_t id) {
-  std::string key = "s";
-  append_u32(id, key);
-  return key;
-}
 
 void write_attribute(const Attribute& attribute, std::string& to) {
   data::write_sized(attribute.name, to);
@@ -41,46 +33,80 @@ bool read_attribute(std::string_view& bytes, Attribute& attribute) {
   return true;
 }
 
-std::string encode_space(const Space& space, std::uint64_t first_partition) {
-  std::string bytes;
-  data::write_varint(first_partition, bytes);
-  data::write_sized(space.name, bytes);
-  write_attribute(space.key, bytes);
-  data::write_varint(space.attributes.size(), bytes);
-  for (const Attribute& attribute : space.attributes) write_attribute(attribute, bytes);
-  data::write_varint(space.options.partitions, bytes);
-  data::write_varint(space.options.failures, bytes);
-  data::write_varint((space.options.versioning ? 1u : 0u) | (space.options.strict ? 2u : 0u), bytes);
-  return bytes;
+void write_options(const SpaceOptions& options, std::string& to) {
+  data::write_varint(options.partitions, to);
+  data::write_varint(options.failures, to);
+  data::write_varint((options.versioning ? 1u : 0u) | (options.strict ? 2u : 0u), to);
 }
 
-bool decode_space(std::string_view bytes, KnownSpace& known) {
-  Space& space = known.space;
+bool read_options(std::string_view& bytes, SpaceOptions& options) {
+  std::uint64_t partitions = 0, failures = 0, flags = 0;
+  if (!data::read_varint(bytes, partitions) || !data::read_varint(bytes, failures) || !data::read_varint(bytes, flags)) return false;
+  options = {static_cast<std::uint32_t>(partitions), static_cast<std::uint32_t>(failures), (flags & 1) != 0, (flags & 2) != 0};
+  return partitions > 0 && partitions <= partitions_max && flags <= 3;
+}
+
+// The part of a definition that format 1 has.
+void write_plain(const Space& space, std::string& to) {
+  data::write_sized(space.name, to);
+  write_attribute(space.key, to);
+  data::write_varint(space.attributes.size(), to);
+  for (const Attribute& attribute : space.attributes) write_attribute(attribute, to);
+  write_options(space.options, to);
+}
+
+bool read_plain(std::string_view& bytes, Space& space) {
   std::string_view name;
-  std::uint64_t first_partition = 0, attributes = 0, partitions = 0, failures = 0, flags = 0;
-  if (!data::read_varint(bytes, first_partition) || !data::read_sized(bytes, name) || !read_attribute(bytes, space.key) ||
-      !data::read_varint(bytes, attributes) || attributes > attributes_max)
+  std::uint64_t attributes = 0;
+  if (!data::read_sized(bytes, name) || !read_attribute(bytes, space.key) || !data::read_varint(bytes, attributes) || attributes > attributes_max)
     return false;
   space.name = name;
-  for (std::uint64_t i = 0; i < attributes; ++i)
+  for (std::uint32_t i = 0; i < attributes; ++i) {
     if (!read_attribute(bytes, space.attributes.emplace_back())) return false;
-  if (!data::read_varint(bytes, partitions) || !data::read_varint(bytes, failures) || !data::read_varint(bytes, flags)) return false;
-  if (partitions == 0 || partitions > partitions_max || flags > 3 || !bytes.empty()) return false;
-  known.first_partition = static_cast<std::uint32_t>(first_partition);
-  space.options = {static_cast<std::uint32_t>(partitions), static_cast<std::uint32_t>(failures), (flags & 1) != 0, (flags & 2) != 0};
-  if (!fault_of(space).empty()) return false;
-  known.record_type = space.record_type();
-  known.type_fingerprint = fingerprint_of(known.record_type);
-  known.field_types.assign(known.record_type->args.begin(), known.record_type->args.end());
-  for (const Attribute& attribute : space.attributes) {
-    auto zero = data::zero(attribute.type);
-    if (!zero) return false;
-    data::encode(attribute.type, *zero, known.zeros.emplace_back());
-    if (!attribute.queryable) continue;
-    known.indexed.push_back(static_cast<std::uint32_t>(known.zeros.size() - 1));
-    known.indexed_types.push_back(attribute.type);
+    space.attributes.back().number = i;
   }
-  return true;
+  return read_options(bytes, space.options) && fault_of(space).empty();
+}
+
+void write_definition(const Space& space, std::string& to) {
+  write_plain(space, to);
+  data::write_varint(space.options.keep_ns, to);
+  for (const Attribute& attribute : space.attributes) {
+    data::write_varint(attribute.number, to);
+    data::write_varint((attribute.merges_by_adding ? 1u : 0u) | (attribute.fallback ? 2u : 0u), to);
+    if (attribute.fallback) data::encode(attribute.type, *attribute.fallback, to);
+  }
+}
+
+bool read_definition(std::string_view& bytes, Space& space) {
+  if (!read_plain(bytes, space) || !data::read_varint(bytes, space.options.keep_ns)) return false;
+  for (Attribute& attribute : space.attributes) {
+    std::uint64_t number = 0, flags = 0;
+    if (!data::read_varint(bytes, number) || number > UINT16_MAX || !data::read_varint(bytes, flags) || flags > 3) return false;
+    attribute.number = static_cast<std::uint32_t>(number);
+    attribute.merges_by_adding = (flags & 1) != 0;
+    if ((flags & 2) == 0) continue;
+    auto fallback = data::decode(attribute.type, bytes, decoded_bytes_max);
+    if (!fallback) return false;
+    attribute.fallback = std::move(*fallback);
+  }
+  return fault_of(space).empty();
+}
+
+// Row `s` has the first definition. Row `i`, if there is one, has all of them. Returns null if they are malformed.
+std::shared_ptr<const KnownSpace> read_space(Tables& tables, std::uint32_t id) {
+  std::string_view bytes = tables.get(Database::meta, row_of_space('s', id)).value_or("");
+  std::uint64_t first_partition = 0, versioned_since = 0;
+  std::vector<Space> definitions(1);
+  if (!data::read_varint(bytes, first_partition) || !read_plain(bytes, definitions[0]) || !bytes.empty()) return nullptr;
+  if (auto all = tables.get(Database::meta, row_of_space('i', id))) {
+    definitions.clear();
+    if (!data::read_varint(*all, versioned_since)) return nullptr;
+    do {
+      if (!read_definition(*all, definitions.emplace_back())) return nullptr;
+    } while (!all->empty());
+  }
+  return std::make_shared<KnownSpace>(id, static_cast<std::uint32_t>(first_partition), std::move(definitions), versioned_since);
 }
 
 Error damaged(std::string_view what, const std::string& directory) {
@@ -99,7 +125,7 @@ const types::Type* Space::record_type() const {
   return types::record_of(names, types);
 }
 
-Error in_space(const KnownSpace& space, ErrorCode code, const std::string& what) { return {code, "space " + space.space.name + ": " + what}; }
+Error no_such_space(std::uint32_t id) { return {ErrorCode::no_space, "there is no space number " + std::to_string(id)}; }
 
 std::string number_bytes(std::uint64_t value) {
   std::string bytes;
@@ -107,11 +133,7 @@ std::string number_bytes(std::uint64_t value) {
   return bytes;
 }
 
-std::string count_key(std::uint32_t space) {
-  std::string key = "c";
-  append_u32(space, key);
-  return key;
-}
+std::string count_key(std::uint32_t space) { return row_of_space('c', space); }
 
 Result<std::uint64_t> read_number(const lmdb::Transaction& txn, std::string_view key, const std::string& directory) {
   std::string_view bytes;
@@ -122,36 +144,18 @@ Result<std::uint64_t> read_number(const lmdb::Transaction& txn, std::string_view
   return read_u64(bytes);
 }
 
-Result<bool> check_format(lmdb::Transaction& txn, bool may_write, const std::string& directory) {
-  auto format = read_number(txn, format_key, directory);
-  if (!format) return std::unexpected(format.error());
-  if (*format > store_format)
-    return std::unexpected(Error{ErrorCode::newer_format, "the store in " + directory + " has format " + std::to_string(*format) +
-                                                              ", but this program supports formats up to " +
-                                                              std::to_string(store_format) + ": use the newer program that wrote it"});
-  if (*format != 0) return true;
-  if (!may_write) return false;
-  if (int code = txn.put(lmdb::Database::meta, format_key, number_bytes(store_format)))
-    return std::unexpected(lmdb::error_of(code, "cannot write to", directory));
-  return true;
-}
-
-Result<void> Catalogue::refresh(const lmdb::Transaction& txn, const std::string& directory) {
-  auto version = read_number(txn, version_key, directory);
-  if (!version) return std::unexpected(version.error());
-  if (*version == version_) return {};
-  auto next = read_number(txn, next_space_key, directory);
-  if (!next) return std::unexpected(next.error());
-  for (auto id = static_cast<std::uint32_t>(spaces_.size()); id < *next; ++id) {
-    std::string_view bytes;
-    if (int code = txn.get(lmdb::Database::meta, space_key(id), bytes))
-      return std::unexpected(lmdb::error_of(code, "cannot read", directory));
-    auto known = std::make_shared<KnownSpace>();
-    known->space.id = id;
-    if (!decode_space(bytes, *known)) return std::unexpected(damaged("space " + std::to_string(id) + " cannot be read", directory));
-    spaces_.push_back(std::move(known));
-  }
-  version_ = *version;
+Result<void> Catalogue::refresh(lmdb::Transaction& txn) {
+  Tables tables(txn);
+  format_ = format_of(tables);
+  const std::uint64_t version = tables.number(version_key(format_));
+  if (version == version_ || tables.failure()) return tables.checked<void>({});
+  std::vector<std::shared_ptr<const KnownSpace>> spaces;
+  for (std::uint64_t id = 0, end = tables.number(next_space_key); id < end && !tables.failure(); ++id)
+    if (!spaces.emplace_back(read_space(tables, static_cast<std::uint32_t>(id)))) tables.damaged("space " + std::to_string(id) + " cannot be read");
+  if (tables.failure()) return tables.checked<void>({});
+  spaces_ = std::move(spaces);
+  version_ = version;
+  ++reloads_;
   return {};
 }
 
@@ -163,12 +167,10 @@ const KnownSpace* Catalogue::find(std::string_view name) const {
   return nullptr;
 }
 
-Result<std::uint64_t> next_stamp(const lmdb::Transaction& txn, const std::string& directory) {
-  auto last = read_number(txn, stamp_key, directory);
-  if (!last) return last;
-  timespec now;
-  clock_gettime(CLOCK_REALTIME, &now);
-  return std::max(*last + 1, static_cast<std::uint64_t>(now.tv_sec) * 1'000'000'000 + static_cast<std::uint64_t>(now.tv_nsec));
+const KnownSpace* Catalogue::owner_of(std::uint32_t partition) const {
+  for (const auto& known : spaces_)
+    if (known->has_partition(partition)) return known.get();
+  return nullptr;
 }
 
 std::string fault_of(const Space& space) {
@@ -177,6 +179,10 @@ std::string fault_of(const Space& space) {
     if (attribute.type == nullptr || !data::is_storable(attribute.type))
       return attribute.name + (attribute.type ? ": a value of type " + types::show(attribute.type) + " cannot be stored" : " has no type");
     if (auto zero = data::zero(attribute.type); !zero) return attribute.name + ": " + zero.error();
+    if (attribute.fallback && !data::fits(attribute.type, *attribute.fallback))
+      return "the default of " + attribute.name + ": " + data::misfit(attribute.type, *attribute.fallback);
+    if (attribute.merges_by_adding && attribute.type->kind != types::TypeKind::int_)
+      return attribute.name + " has type " + types::show(attribute.type) + ", but only an Int can be merged with \"add\"";
     return {};
   };
   std::string fault = fault_of_attribute(space.key);
@@ -217,27 +223,57 @@ std::string difference(const Space& existing, const Space& wanted) {
   differ("failures", std::to_string(existing.options.failures), std::to_string(wanted.options.failures));
   differ("versioning", flag(existing.options.versioning), flag(wanted.options.versioning));
   differ("strict", flag(existing.options.strict), flag(wanted.options.strict));
+  auto duration = [](std::uint64_t ns) {
+    return ns ? data::display(types::basic(types::TypeKind::duration), data::Datum::of_int(static_cast<std::int64_t>(ns))) : "unlimited";
+  };
+  differ("keep", duration(existing.options.keep_ns), duration(wanted.options.keep_ns));
+  auto fallback_text = [](const Attribute& each) { return data::show(each.type, each.fallback.value_or(*data::zero(each.type))); };
+  for (std::size_t i = 0; text.empty() && i < wanted.attributes.size(); ++i) {
+    const Attribute &has = existing.attributes[i], &wants = wanted.attributes[i];
+    if (wants.fallback) differ("the default of " + has.name, fallback_text(has), fallback_text(wants));
+    if (wants.merges_by_adding && !has.merges_by_adding) differ("the merge rule of " + has.name, "unset", "\"add\"");
+  }
   return text;
 }
 
-Result<std::uint32_t> write_space(lmdb::Transaction& txn, const Space& wanted, const std::string& directory) {
-  auto id = read_number(txn, next_space_key, directory);
-  auto partition = read_number(txn, next_partition_key, directory);
-  auto version = read_number(txn, version_key, directory);
-  if (!id) return std::unexpected(id.error());
-  if (!partition) return std::unexpected(partition.error());
-  if (!version) return std::unexpected(version.error());
-  auto space = static_cast<std::uint32_t>(*id);
-  std::pair<std::string, std::string> entries[] = {
-      {space_key(space), encode_space(wanted, *partition)},
-      {std::string(next_space_key), number_bytes(*id + 1)},
-      {std::string(next_partition_key), number_bytes(*partition + wanted.options.partitions)},
-      {std::string(version_key), number_bytes(*version + 1)},
-      {count_key(space), number_bytes(0)}};
-  for (const auto& [key, value] : entries)
-    if (int code = txn.put(lmdb::Database::meta, key, value))
-      return std::unexpected(lmdb::error_of(code, "cannot write to", directory));
-  return space;
+bool is_plain(const Space& space) {
+  return space.options.keep_ns == 0 && std::ranges::none_of(space.attributes, [](const Attribute& each) { return each.fallback || each.merges_by_adding; });
+}
+
+void write_space(Tables& tables, const Space& wanted) {
+  const std::uint64_t partition = tables.number(next_partition_key);
+  const auto id = static_cast<std::uint32_t>(tables.number(next_space_key));
+  std::string bytes;
+  data::write_varint(partition, bytes);
+  write_plain(wanted, bytes);
+  tables.put(Database::meta, row_of_space('s', id), bytes);
+  tables.set_number(next_space_key, id + 1);
+  tables.set_number(next_partition_key, partition + wanted.options.partitions);
+  tables.set_number(count_key(id), 0);
+  note_catalogue_change(tables);
+  if (!is_plain(wanted)) write_definitions(tables, id, {wanted}, 0);
+}
+
+void write_definitions(Tables& tables, std::uint32_t id, const std::vector<Space>& definitions, std::uint64_t versioned_since) {
+  std::string bytes;
+  data::write_varint(versioned_since, bytes);
+  for (const Space& definition : definitions) write_definition(definition, bytes);
+  tables.put(Database::meta, row_of_space('i', id), bytes);
+  note_catalogue_change(tables);
+}
+
+SpaceOptions read_defaults(Tables& tables) {
+  SpaceOptions options;
+  if (auto bytes = tables.get(Database::meta, "d"); bytes && !(read_options(*bytes, options) && data::read_varint(*bytes, options.keep_ns)))
+    tables.damaged("its defaults cannot be read");
+  return options;
+}
+
+void write_defaults(Tables& tables, const SpaceOptions& options) {
+  std::string bytes;
+  write_options(options, bytes);
+  data::write_varint(options.keep_ns, bytes);
+  tables.put(Database::meta, "d", bytes);
 }
 
 }  // namespace m31::store

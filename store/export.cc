@@ -7,6 +7,9 @@
 
 #include "kernel/data/exchange.h"
 #include "store/file_record.h"
+#include "store/history.h"
+#include "store/labels.h"
+#include "store/marks.h"
 #include "store/search.h"
 
 namespace m31::store {
@@ -28,11 +31,86 @@ std::string json_record(const types::Type* type, const data::Datum& record) {
   return text + "}";
 }
 
-Result<void> export_file(const Snapshot& snapshot, std::string_view stored, const LineWriter& write) {
+// Returns the field `labels` with its comma, or nothing if there are none.
+std::string json_labels(Snapshot& snapshot, std::string_view key) {
+  Tables tables(snapshot.txn);
+  std::string text;
+  for (const Label& label : read_labels(tables, key)) {
+    const data::Datum& value = label.value.items[0];
+    text +=
+        fmt::format("{}{}:{}", text.empty() ? R"(,"labels":{)" : ",", json_text(label.name),
+                    data::to_json(label.value.type, value).value_or(json_text(data::show(label.value.type, value))));
+  }
+  return text.empty() ? text : text + "}";
+}
+
+// Calls `visit` for each record of a space, in the order of keys.
+Result<void> each_record(Snapshot& snapshot, const KnownSpace& space,
+                         const std::function<void(const data::Datum&)>& visit) {
+  for (std::string from;;) {
+    auto page = Search(snapshot.txn, space, {}).page(from);
+    if (!page) return std::unexpected(page.error());
+    for (const data::Datum& record : page->records.decoded()) visit(record);
+    if (page->next.empty()) return {};
+    from = std::move(page->next);
+  }
+}
+
+// Writes the rows of one space in `h` or in a branch, whose keys begin with `prefix` and then the partition.
+void export_versions(Tables& tables, Database database, const std::string& prefix, const KnownSpace& space,
+                     const std::string& head, const LineWriter& write) {
+  tables.each(
+      database, prefix, prefix + partition_prefix(space.first_partition),
+      [&](std::string_view row, std::string_view stored) {
+        row.remove_prefix(prefix.size());
+        if (row.size() < 4 + (prefix.empty() ? 12 : 0) || !space.has_partition(read_u32(row))) return false;
+        const Version version = version_of(tables, space, stored);
+        if (tables.failure()) return false;
+        std::string what;
+        if (version.record) {
+          what = fmt::format(R"("value":{})", json_record(space.record_type, *version.record));
+        } else {  // A tombstone has no key of its own, so the key is taken from any version that the record has had.
+          const std::string key = prefix.empty() ? std::string(row.substr(0, row.size() - 8)) : long_key(row);
+          std::optional<data::Datum> record;
+          if (const auto present = tables.get(Database::records, key))
+            record = version_of(tables, space, *present).record;
+          tables.each(Database::history, key, {}, [&](std::string_view, std::string_view other) {
+            if (!record) record = version_of(tables, space, other).record;
+            return !record;
+          });
+          if (!record || tables.failure()) return true;
+          const types::Type* const type =
+              types::record_of(std::array{std::string_view(space.space.key.name)}, std::array{space.space.key.type});
+          what = fmt::format(R"("deleted":{})", json_record(type, data::Datum::of_items({record->items[0]})));
+        }
+        write(fmt::format(R"({{{},"version":{},"stamp":{},{}}})", head, version.version, version.stamp, what));
+        return true;
+      });
+}
+
+Result<void> export_past_and_branches(Snapshot& snapshot, const LineWriter& write) {
+  Tables tables(snapshot.txn);
+  for (const auto& space : snapshot.catalogue.spaces())
+    export_versions(tables, Database::history, {}, *space, fmt::format(R"("history":{})", json_text(space->space.name)),
+                    write);
+  for (const Mark& tag : all_tags(tables))
+    write(fmt::format(R"({{"tag":{},"stamp":{}}})", json_text(tag.name), tag.stamp));
+  for (const Mark& mark : all_branches(tables)) {
+    const std::string name = json_text(mark.name), prefix = find_branch(tables, mark.name).value_or(Branch{}).prefix();
+    write(fmt::format(R"({{"branch":{},"base":{}}})", name, mark.stamp));
+    for (const auto& space : snapshot.catalogue.spaces())
+      export_versions(tables, Database::branches, prefix, *space,
+                      fmt::format(R"("branch":{},"of":{})", name, json_text(space->space.name)), write);
+  }
+  return tables.checked<void>({});
+}
+
+Result<void> export_file(Snapshot& snapshot, std::string_view stored, const LineWriter& write) {
   FileRecord file;
   if (const char* fault = read_file_record(stored, file)) return std::unexpected(Error{ErrorCode::damaged, fault});
   const std::string path = json_text(file.path());
-  write(fmt::format(R"({{"file":{},"size":{}}})", path, file.size_bytes));
+  write(
+      fmt::format(R"({{"file":{},"size":{}{}}})", path, file.size_bytes, json_labels(snapshot, file_key(file.path()))));
   for (std::uint32_t number = 0; number < file.chunk_count(); ++number) {
     std::string_view chunk;
     snapshot.txn.get(lmdb::Database::chunks, chunk_key(file_part(file.path()), file.upload, number), chunk);
@@ -49,13 +127,8 @@ Result<void> export_file(const Snapshot& snapshot, std::string_view stored, cons
 }  // namespace
 
 Result<void> export_space(Snapshot& snapshot, const KnownSpace& space, const LineWriter& write) {
-  for (std::string from;;) {
-    auto page = Search(snapshot.txn, space, {}, snapshot.environment->directory()).page(from);
-    if (!page) return std::unexpected(page.error());
-    for (const data::Datum& record : page->records.decoded()) write(json_record(space.record_type, record));
-    if (page->next.empty()) return {};
-    from = std::move(page->next);
-  }
+  return each_record(snapshot, space,
+                     [&](const data::Datum& record) { write(json_record(space.record_type, record)); });
 }
 
 Result<void> export_all(Snapshot& snapshot, const LineWriter& write) {
@@ -63,8 +136,10 @@ Result<void> export_all(Snapshot& snapshot, const LineWriter& write) {
   for (const auto& known : snapshot.catalogue.spaces()) {
     const std::string name = json_text(known->space.name);
     write(fmt::format(R"({{"space":{},"type":{}}})", name, json_text(types::show(known->record_type))));
-    done = export_space(snapshot, *known, [&](std::string_view record) {
-      write(fmt::format(R"({{"space":{},"record":{}}})", name, record));
+    const bool has_labels = snapshot.txn.entry_count(Database::labels) > 0;
+    done = each_record(snapshot, *known, [&](const data::Datum& record) {
+      write(fmt::format(R"({{"space":{},"record":{}{}}})", name, json_record(known->record_type, record),
+                        has_labels ? json_labels(snapshot, known->key_of(record.items[0])) : ""));
     });
     if (!done) return done;
   }
@@ -74,7 +149,7 @@ Result<void> export_all(Snapshot& snapshot, const LineWriter& write) {
         return done ? 0 : ECANCELED;
       });
   if (done && code) return std::unexpected(lmdb::error_of(code, "cannot read", snapshot.environment->directory()));
-  return done;
+  return done ? export_past_and_branches(snapshot, write) : done;
 }
 
 }  // namespace m31::store

@@ -15,7 +15,6 @@ namespace {
 constexpr char format = 1, kind_file = 1;
 constexpr std::size_t file_sum_at = 2, file_summed_at = 10;
 constexpr std::size_t labels_max = 1000;
-constexpr std::uint32_t first_part = 0xfffffff0;   // spaces are given theirs from 0 on
 
 bool read_u64_le(std::string_view& bytes, std::uint64_t& value) {
   if (bytes.size() < sizeof value) return false;
@@ -96,7 +95,7 @@ const char* read_file_record(std::string_view bytes, FileRecord& record) {
 }
 
 std::uint32_t file_part(std::string_view path) {
-  return first_part + static_cast<std::uint32_t>(XXH3_64bits(path.data(), path.size()) % file_parts);
+  return first_file_part + static_cast<std::uint32_t>(XXH3_64bits(path.data(), path.size()) % file_parts);
 }
 
 std::string file_key(std::string_view path) {
@@ -110,7 +109,7 @@ std::string file_key(std::string_view path) {
 
 std::string file_prefix_key(std::uint32_t number, std::string_view path_prefix) {
   std::string key;
-  append_u32(first_part + number, key);
+  append_u32(first_file_part + number, key);
   append_u32(0, key);
   append_text_key(path_prefix, key);
   key.resize(key.size() - 2);                      // the text's end

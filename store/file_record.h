@@ -50,7 +50,7 @@ void write_file_record(const FileRecord& record, std::string& to);   // replaces
 const char* read_file_record(std::string_view bytes, FileRecord& record);
 
 // Where a path stands, what all paths of a part that begin so have before them, and where a chunk stands.
-inline constexpr std::uint32_t file_parts = 8;
+inline constexpr std::uint32_t file_parts = 8, first_file_part = 0xfffffff0;   // No space is given these parts.
 std::uint32_t file_part(std::string_view path);
 std::string file_key(std::string_view path);
 std::string file_prefix_key(std::uint32_t number, std::string_view path_prefix);   // number: 0 .. file_parts - 1

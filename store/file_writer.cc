@@ -7,7 +7,7 @@
 #include <cstring>
 
 #include "kernel/base/ensure.h"
-#include "store/catalogue.h"
+#include "store/state_machine.h"
 
 namespace m31::store {
 namespace {
@@ -23,8 +23,8 @@ UploadId random_upload() {
 
 }  // namespace
 
-FileWriter::FileWriter(std::shared_ptr<lmdb::Environment> environment)
-    : environment_(std::move(environment)), lock_(LockFile::shared(upload_lock_path(*environment_))) {}
+FileWriter::FileWriter(std::shared_ptr<lmdb::Environment> environment, std::vector<Label> labels)
+    : environment_(std::move(environment)), labels_(std::move(labels)), lock_(LockFile::shared(upload_lock_path(*environment_))) {}
 
 void FileWriter::begin(std::string path, Provenance provenance) {
   ENSURE(path.size() <= path_bytes_max, path.size());
@@ -87,62 +87,30 @@ Result<void> FileWriter::end() {
   if (auto done = close_chunk(); !done) return done;
   file_.hash = hash_.end();
   ended_.push_back(std::move(file_));
-  ended_noted_.push_back(is_noted_);
   file_ = FileRecord{};
   return ended_.size() >= transaction_files ? flush() : Result<void>();
 }
 
-// Over what stands there under the path.
-int FileWriter::put_record(lmdb::Transaction& txn, FileRecord& record, std::uint64_t stamp) {
-  const std::string key = file_key(record.path());
-  std::string_view bytes;
-  int code = txn.get(lmdb::Database::objects, key, bytes);
-  if (code != 0 && code != lmdb::not_found) return code;
-  FileRecord before;
-  record.version = 1;
-  if (code == 0 && read_file_record(bytes, before) == nullptr) {
-    record.version = before.version + 1;
-    if (before.size_bytes > 0)
-      if ((code = txn.put(lmdb::Database::meta, dead_key(before.upload), dead_value(stamp, file_part(before.path()))))) return code;
-  }
-  record.stamp = stamp;
-  std::string made;
-  write_file_record(record, made);
-  return txn.put(lmdb::Database::objects, key, made);
+void FileWriter::label(const std::string& path) {
+  if (!labels_.empty()) to_label_.push_back(path);
 }
 
 Result<void> FileWriter::flush() {
-  if (chunks_.empty() && ended_.empty()) return {};
+  if (chunks_.empty() && ended_.empty() && to_label_.empty()) return {};
   // A file that is not ended yet, with chunks among these, is noted.
   const bool notes = next_chunk_ > 0 && !is_noted_ && !file_.labels.empty();
-  std::optional<Error> fault;
-  auto written = lmdb::write_whole(*environment_, [&](lmdb::Transaction& txn) {
-    auto stamp = next_stamp(txn, environment_->directory());
-    if (!stamp) {
-      fault = stamp.error();
-      return ECANCELED;
-    }
-    std::uint64_t last = *stamp;
-    for (const Chunk& chunk : chunks_)
-      if (int code = txn.put(lmdb::Database::chunks, chunk.key, chunk.bytes)) return code;
-    if (notes)
-      if (int code = txn.put(lmdb::Database::meta, begun_key(file_.upload), dead_value(last, part_))) return code;
-    for (std::size_t i = 0; i < ended_.size(); ++i) {
-      if (int code = put_record(txn, ended_[i], last++)) return code;
-      if (ended_noted_[i])
-        if (int code = txn.remove(lmdb::Database::meta, begun_key(ended_[i].upload)); code && code != lmdb::not_found) return code;
-    }
-    return txn.put(lmdb::Database::meta, stamp_key, number_bytes(last));
-  });
-  if (fault) return std::unexpected(std::move(*fault));
-  if (!written) return written;
+  std::vector<Change> changes{PutChunks{chunks_}};
+  if (notes) changes.emplace_back(BeginUpload{file_.upload, part_});
+  for (const FileRecord& record : ended_) changes.emplace_back(PutFile{record, labels_});
+  for (const std::string& path : to_label_) changes.emplace_back(SetLabels{{.path = path}, labels_});
+  if (const auto written = commit_changes(*environment_, std::move(changes)); !written) return std::unexpected(written.error());
   if (notes) is_noted_ = true;
   for (Chunk& chunk : chunks_) spare_.push_back(std::move(chunk.bytes));
   spare_.resize(std::min<std::size_t>(spare_.size(), transaction_bytes / chunk_bytes_max));
   chunks_.clear();
   chunk_bytes_ = 0;
   ended_.clear();
-  ended_noted_.clear();
+  to_label_.clear();
   return {};
 }
 

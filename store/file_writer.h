@@ -18,7 +18,8 @@ namespace m31::store {
 
 class FileWriter {
  public:
-  explicit FileWriter(std::shared_ptr<lmdb::Environment> environment);
+  // Each file is given the labels.
+  explicit FileWriter(std::shared_ptr<lmdb::Environment> environment, std::vector<Label> labels = {});
 
   // REQUIRES: no file is open; `path` has path_bytes_max bytes at most and no NUL.
   void begin(std::string path, Provenance provenance);
@@ -27,16 +28,15 @@ class FileWriter {
   Result<void> commit(std::size_t size_bytes);
   Result<void> add(std::string_view bytes);      // both, with a copy
   Result<void> end();
+  // Gives the labels to a file that is stored already, at the next flush.
+  void label(const std::string& path);
   Result<void> flush();
 
  private:
-  struct Chunk {
-    std::string key, bytes;                      // with the head
-  };
   Result<void> close_chunk();
-  int put_record(lmdb::Transaction& txn, FileRecord& record, std::uint64_t stamp);
 
   std::shared_ptr<lmdb::Environment> environment_;
+  std::vector<Label> labels_;
   LockFile lock_;
   FileHash hash_;
   FileRecord file_;                              // the one that is open
@@ -46,8 +46,8 @@ class FileWriter {
   std::size_t filled_ = 0;
   std::vector<Chunk> chunks_;                    // to be written
   std::size_t chunk_bytes_ = 0;
-  std::vector<FileRecord> ended_;                // to be made visible, with whether each was noted:
-  std::vector<bool> ended_noted_;
+  std::vector<FileRecord> ended_;                // to be made visible
+  std::vector<std::string> to_label_;
   std::vector<std::string> spare_;               // buffers of chunks
 };
 

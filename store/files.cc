@@ -3,57 +3,30 @@
 #include <algorithm>
 #include <cerrno>
 #include <cstring>
-#include <ctime>
 
 #include "store/catalogue.h"
 #include "store/key.h"
+#include "store/labels.h"
 #include "store/lmdb_store.h"
+#include "store/result.h"
+#include "store/state_machine.h"
 
 namespace m31::store {
 namespace {
-
-constexpr std::size_t deletions_of_a_transaction_max = 4096;
-
-std::string upload_key(char kind, const UploadId& upload) {
-  std::string key{kind};
-  return key.append(upload.data(), upload.size());
-}
 
 Error damaged(const char* what, std::string_view path, const std::string& directory) {
   return {ErrorCode::damaged, std::string(what) + (path.empty() ? "" : " (" + std::string(path) + ")") + " in the store in " + directory};
 }
 
-// An upload to be deleted: its range in `b`, its note in `m`.
-struct Dead {
-  std::string note;
-  std::string range;
-};
-
 // Notes of one kind; `is_due` looks at the value.
-Result<void> collect(lmdb::Transaction& txn, char kind, const std::function<bool(std::string_view)>& is_due, std::vector<Dead>& to) {
-  auto cursor = txn.cursor(lmdb::Database::meta);
-  if (!cursor) return std::unexpected(cursor.error());
-  const std::string range{kind};
-  for (int code = cursor->seek_at_least(range); code == 0 && cursor->key().starts_with(kind); code = cursor->next()) {
-    if (cursor->key().size() != 17 || cursor->value().size() != 12 || !is_due(cursor->value())) continue;
-    UploadId upload;
-    std::memcpy(upload.data(), cursor->key().data() + 1, upload.size());
-    to.push_back({std::string(cursor->key()), chunk_range(read_u32(cursor->value().substr(8)), upload)});
-  }
-  return {};
+void collect(Tables& tables, std::string_view kind, const std::function<bool(std::string_view)>& is_due, std::vector<std::string>& to) {
+  tables.each(Database::meta, kind, {}, [&](std::string_view note, std::string_view value) {
+    if (note.size() == 17 && value.size() == 12 && is_due(value)) to.emplace_back(note);
+    return true;
+  });
 }
 
 }  // namespace
-
-std::string begun_key(const UploadId& upload) { return upload_key('u', upload); }
-std::string dead_key(const UploadId& upload) { return upload_key('g', upload); }
-
-std::string dead_value(std::uint64_t stamp, std::uint32_t part) {
-  std::string value;
-  append_u64(stamp, value);
-  append_u32(part, value);
-  return value;
-}
 
 std::string upload_lock_path(const lmdb::Environment& environment) { return environment.directory() + "/uploads.lock"; }
 std::string reader_lock_path(const lmdb::Environment& environment) { return environment.directory() + "/readers.lock"; }
@@ -97,76 +70,37 @@ Result<std::vector<FileRecord>> Files::list(std::string_view path_prefix, const 
   return found;
 }
 
+Result<std::vector<std::string>> Files::labeled(const std::vector<Condition>& conditions) {
+  const auto found = LmdbStore(environment_).labeled(conditions);
+  if (!found) return std::unexpected(found.error());
+  std::vector<std::string> paths;
+  for (const Subject& each : *found)
+    if (!each.path.empty()) paths.push_back(each.path);
+  return paths;
+}
+
 Result<std::size_t> Files::remove(const std::vector<std::string>& paths) {
-  std::size_t removed = 0;
-  std::optional<Error> fault;
-  auto written = lmdb::write_whole(*environment_, [&](lmdb::Transaction& txn) {
-    removed = 0;
-    auto stamp = next_stamp(txn, environment_->directory());
-    if (!stamp) {
-      fault = stamp.error();
-      return ECANCELED;
-    }
-    for (const std::string& path : paths) {
-      const std::string key = file_key(path);
-      std::string_view bytes;
-      int code = txn.get(lmdb::Database::objects, key, bytes);
-      if (code == lmdb::not_found) continue;
-      if (code) return code;
-      FileRecord record;
-      // A damaged record can be removed; its chunks stay.
-      const bool is_sound = read_file_record(bytes, record) == nullptr;
-      if (is_sound && record.path() != path) continue;
-      if ((code = txn.remove(lmdb::Database::objects, key))) return code;
-      if (is_sound && record.size_bytes > 0)
-        if ((code = txn.put(lmdb::Database::meta, dead_key(record.upload), dead_value(*stamp, file_part(path))))) return code;
-      ++removed;
-    }
-    return txn.put(lmdb::Database::meta, stamp_key, number_bytes(*stamp));
-  });
-  if (fault) return std::unexpected(std::move(*fault));
-  if (!written) return std::unexpected(written.error());
-  return removed;
+  return map_value(commit_changes(*environment_, {RemoveFiles{paths}}), [](const Outcome& outcome) { return outcome.number; });
 }
 
 Result<void> Files::sweep() {
   if (environment_->is_read_only()) return {};
-  std::vector<Dead> dead;
+  std::vector<std::string> dead;
   const LockFile no_uploads = LockFile::alone(upload_lock_path(*environment_));
   const LockFile no_readers = LockFile::alone(reader_lock_path(*environment_));
   {
     auto txn = environment_->read();
     if (!txn) return std::unexpected(txn.error());
-    if (no_uploads.is_held())
-      if (auto done = collect(*txn, 'u', [](std::string_view) { return true; }, dead); !done) return done;
-    timespec now;
-    clock_gettime(CLOCK_REALTIME, &now);
-    const std::uint64_t kept_ns = dead_bytes_kept_s * 1'000'000'000;
-    const std::uint64_t now_ns = static_cast<std::uint64_t>(now.tv_sec) * 1'000'000'000 + static_cast<std::uint64_t>(now.tv_nsec);
-    const auto is_due = [&](std::string_view value) { return no_readers.is_held() || read_u64(value) + kept_ns < now_ns; };
-    if (auto done = collect(*txn, 'g', is_due, dead); !done) return done;
+    Tables tables(*txn);
+    if (no_uploads.is_held()) collect(tables, "u", [](std::string_view) { return true; }, dead);
+    const std::uint64_t kept_ns = dead_bytes_kept_s * 1'000'000'000, now_ns = wall_clock_ns();
+    collect(tables, "g", [&](std::string_view value) { return no_readers.is_held() || read_u64(value) + kept_ns < now_ns; }, dead);
+    if (tables.failure()) return tables.checked<void>({});
   }
-  // The note goes in the transaction of the last chunks: a kill in between leaves it for the next sweep.
-  for (std::size_t next = 0; next < dead.size();) {
-    std::size_t begun = next;
-    auto written = lmdb::write_whole(*environment_, [&](lmdb::Transaction& txn) {
-      next = begun;
-      std::size_t deletions = 0;
-      auto chunks = txn.cursor(lmdb::Database::chunks);
-      if (!chunks) return lmdb::unreadable;
-      for (; next < dead.size(); ++next) {
-        int code = chunks->seek_at_least(dead[next].range);
-        while (code == 0 && chunks->key().starts_with(dead[next].range)) {
-          if (++deletions > deletions_of_a_transaction_max) return 0;
-          if (int failed = chunks->remove()) return failed;
-          code = chunks->seek_at_least(dead[next].range);
-        }
-        if (code != 0 && code != lmdb::not_found) return code;
-        if ((code = txn.remove(lmdb::Database::meta, dead[next].note)) && code != lmdb::not_found) return code;
-      }
-      return 0;
-    });
-    if (!written) return written;
+  for (std::span<const std::string> left = dead; !left.empty();) {
+    const auto done = commit_changes(*environment_, {DropUploads{left}});
+    if (!done) return std::unexpected(done.error());
+    left = left.subspan(done->number);
   }
   return {};
 }

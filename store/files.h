@@ -17,6 +17,7 @@
 #include <string_view>
 #include <vector>
 
+#include "store/file_changes.h"
 #include "store/file_record.h"
 #include "store/lmdb.h"
 #include "store/lock_file.h"
@@ -35,6 +36,8 @@ class Files {
   Result<std::optional<FileRecord>> find(std::string_view path);
   // Those whose path begins so and that `wants` takes, in the order of their paths.
   Result<std::vector<FileRecord>> list(std::string_view path_prefix, const std::function<bool(std::string_view)>& wants);
+  // Returns the paths of those that have labels for which all conditions hold.
+  Result<std::vector<std::string>> labeled(const std::vector<Condition>& conditions);
   // Removes those that are there, all in one transaction; gives how many there were.
   Result<std::size_t> remove(const std::vector<std::string>& paths);
 
@@ -64,10 +67,5 @@ class FileReader {
 // Lock files of a store's directory: who writes files holds the first, who reads them the second.
 std::string upload_lock_path(const lmdb::Environment& environment);
 std::string reader_lock_path(const lmdb::Environment& environment);
-
-// Database `m`: an upload that has begun and has no record yet, and one that no record names any more.
-std::string begun_key(const UploadId& upload);
-std::string dead_key(const UploadId& upload);
-std::string dead_value(std::uint64_t stamp, std::uint32_t part);
 
 }  // namespace m31::store

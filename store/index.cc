@@ -9,27 +9,28 @@
 
 namespace m31::store {
 
-bool append_index_key(const KnownSpace& space, std::uint32_t attribute, std::string_view field, std::string_view record_key,
+bool append_index_key(const KnownSpace& space, std::uint32_t run, std::uint32_t attribute, std::string_view field, std::string_view record_key,
                       std::string& to) {
   char prefix[index_prefix_bytes];
-  write_index_prefix(space.space.id, static_cast<std::uint16_t>(attribute), prefix);
+  write_index_prefix(space.space.id, run, static_cast<std::uint16_t>(space.space.attributes[attribute].number), prefix);
   to.append(prefix, sizeof prefix);
   if (!append_field_key(space.space.attributes[attribute].type, field, to)) return false;
   to.append(record_key.substr(0, 4)).append(record_key.substr(record_key_prefix_bytes));
   return true;
 }
 
-bool IndexChanges::add(const KnownSpace& space, std::uint32_t attribute, std::string_view field, std::string_view record_key,
-                       bool is_added) {
+bool IndexChanges::add(const KnownSpace& space, std::uint32_t run, std::uint32_t attribute, std::string_view field,
+                       std::string_view record_key, bool is_added) {
+  if (!has_entry(space, attribute, field)) return true;
   Change change;
   change.at = keys_.size();
-  if (!append_index_key(space, attribute, field, record_key, keys_)) {
+  if (!append_index_key(space, run, attribute, field, record_key, keys_)) {
     keys_.resize(change.at);
     return false;
   }
   change.size = static_cast<std::uint32_t>(keys_.size() - change.at);
   change.head = head_of(std::string_view(keys_).substr(change.at + index_prefix_bytes));
-  change.attribute = std::uint64_t{space.space.id} << 32 | attribute;
+  change.attribute = std::uint64_t{space.space.id} << 32 | run << 16 | space.space.attributes[attribute].number;
   change.is_added = is_added;
   changes_.push_back(change);
   return true;
@@ -60,14 +61,15 @@ int IndexChanges::write(lmdb::Transaction& txn) {
 }
 
 void write_noted(const KnownSpace& space, const std::vector<std::string_view>& fields, std::string& to) {
-  to = '\1';
+  to = space.type_fingerprint == space.first_fingerprint ? "\1" : '\2' + number_bytes(space.type_fingerprint);
   for (std::uint32_t attribute : space.indexed) to += fields[attribute + 1];
 }
 
 bool read_noted(const KnownSpace& space, std::string_view noted, std::vector<std::string_view>& fields) {
   fields.clear();
   if (noted.empty()) return true;
-  return noted[0] == '\1' && split_fields(space.indexed_types, noted.substr(1), fields);
+  if (noted[0] == '\1') return space.split_indexed(space.first_fingerprint, noted.substr(1), fields);
+  return noted[0] == '\2' && noted.size() >= 9 && space.split_indexed(read_u64(noted.substr(1)), noted.substr(9), fields);
 }
 
 std::size_t count_behind(lmdb::Transaction& txn, const KnownSpace& space, std::size_t count_max) {
@@ -76,11 +78,12 @@ std::size_t count_behind(lmdb::Transaction& txn, const KnownSpace& space, std::s
   return count;
 }
 
-int index_slice(lmdb::Transaction& txn, const KnownSpace& space, std::string& next) {
+int index_slice(lmdb::Transaction& txn, const KnownSpace& space, std::uint32_t run, std::size_t records_max, std::string& next) {
   const std::string from = std::exchange(next, {});
-  std::size_t left = slice_records_max * 2 / std::max<std::size_t>(2, space.indexed.size());   // the time goes by entries
+  std::size_t left = records_max;
   IndexChanges changes;
-  std::vector<std::string> done;
+  std::vector<std::pair<std::string, std::size_t>> done;   // stretches of notes: the first key, and how many
+  bool follows_done = false;
   {
     auto cursor = txn.cursor(lmdb::Database::records);
     if (!cursor) return lmdb::unreadable;
@@ -92,21 +95,22 @@ int index_slice(lmdb::Transaction& txn, const KnownSpace& space, std::string& ne
         next = key;
         return false;
       }
+      const bool extends_stretch = std::exchange(follows_done, false);
       int found = records.find(key);
       if (found != 0 && found != lmdb::not_found) failed = found;
       RecordView view;
-      if (found != 0 || read_record(records.value(), view) != nullptr || view.type_fingerprint != space.type_fingerprint ||
-          !split_fields(space.field_types, view.body, now) || !read_noted(space, noted, before))
+      if (found != 0 || read_record(records.value(), view) != nullptr || space.split(view, now) != nullptr || !read_noted(space, noted, before))
         return failed == 0;
       bool well_formed = true;
       for (std::size_t i = 0; i < space.indexed.size(); ++i) {
         std::uint32_t attribute = space.indexed[i];
         std::string_view field = now[attribute + 1];
         if (!before.empty() && before[i] == field) continue;
-        if (!before.empty()) well_formed = changes.add(space, attribute, before[i], key, false) && well_formed;
-        well_formed = changes.add(space, attribute, field, key, true) && well_formed;
+        if (!before.empty()) well_formed = changes.add(space, 0, attribute, before[i], key, false) && well_formed;
+        well_formed = changes.add(space, run, attribute, field, key, true) && well_formed;
       }
-      if (well_formed) done.emplace_back(key);
+      if (well_formed) ++(extends_stretch ? done.back() : done.emplace_back(key, 0)).second;
+      follows_done = well_formed;
       return true;
     }, from);
     if (failed) return failed;
@@ -115,9 +119,9 @@ int index_slice(lmdb::Transaction& txn, const KnownSpace& space, std::string& ne
   if (int code = changes.write(txn)) return code;
   auto behind = txn.cursor(lmdb::Database::behind);
   if (!behind) return lmdb::unreadable;
-  for (const std::string& key : done) {
-    int code = behind->seek(key);   // sorted: the page is at hand
-    if (code == 0) code = behind->remove();
+  for (const auto& [key, count] : done) {
+    int code = behind->seek(key);
+    if (code == 0) code = behind->remove_next(count);
     if (code) return code;
   }
   return 0;

@@ -183,11 +183,17 @@ std::string partition_prefix(std::uint32_t partition) {
   return prefix;
 }
 
-void write_index_prefix(std::uint32_t space, std::uint16_t attribute, char* to) {
-  const std::uint64_t space_and_branch = std::byteswap(std::uint64_t{space} << 32);
+std::string short_key(std::string_view record_key) {
+  return std::string(record_key.substr(0, 4)).append(record_key.substr(record_key_prefix_bytes));
+}
+
+std::string long_key(std::string_view short_key) { return std::string(short_key.substr(0, 4)).append(4, '\0').append(short_key.substr(4)); }
+
+void write_index_prefix(std::uint32_t space, std::uint32_t run, std::uint16_t attribute, char* to) {
+  const std::uint64_t space_and_run = std::byteswap(std::uint64_t{space} << 32 | run);
   attribute = std::byteswap(attribute);
-  std::memcpy(to, &space_and_branch, sizeof space_and_branch);
-  std::memcpy(to + sizeof space_and_branch, &attribute, sizeof attribute);
+  std::memcpy(to, &space_and_run, sizeof space_and_run);
+  std::memcpy(to + sizeof space_and_run, &attribute, sizeof attribute);
 }
 
 }  // namespace m31::store

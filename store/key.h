@@ -65,9 +65,12 @@ void append_record_key(std::uint32_t first_partition, std::uint32_t partitions, 
                        const data::Datum& key, std::string& to);
 inline constexpr std::size_t record_key_prefix_bytes = 8;
 std::string partition_prefix(std::uint32_t partition);   // what its record keys begin with
+// These convert between that and [part 4][key], the form in which other databases name a record or a file. REQUIRES: the prefix is there.
+std::string short_key(std::string_view record_key);
+std::string long_key(std::string_view short_key);
 
-// [space 4][branch 4][attribute 2][value]: what index entries of one value begin with; [part 4][key] follows.
-void write_index_prefix(std::uint32_t space, std::uint16_t attribute, char* to);
+// [space 4][run 4][attribute 2][value]: what index entries of one value begin with; [part 4][key] follows.
+void write_index_prefix(std::uint32_t space, std::uint32_t run, std::uint16_t attribute, char* to);
 inline constexpr std::size_t index_prefix_bytes = 10;
 
 }  // namespace m31::store

@@ -42,7 +42,7 @@ constexpr std::size_t spare_bytes = std::size_t{64} << 20;   // of address space
 
 constexpr int copy_reuse_max = 10;
 
-constexpr const char* database_names[database_count] = {"d", "h", "x", "y", "m", "o", "b"};
+constexpr const char* database_names[database_count] = {"d", "h", "x", "y", "m", "o", "b", "branches", "changes", "labels", "labeled"};
 
 MDB_val value_of(std::string_view bytes) { return {bytes.size(), const_cast<char*>(bytes.data())}; }
 std::string_view view_of(const MDB_val& value) { return {static_cast<const char*>(value.mv_data), value.mv_size}; }
@@ -313,6 +313,9 @@ int Environment::open_databases(unsigned read_only) {
   for (unsigned i = 0; i < database_count && !code; ++i) {
     code = mdb_dbi_open(txn, database_names[i], read_only ? 0 : MDB_CREATE, &databases_[i]);
     if (code == 0) code = mdb_set_compare(txn, databases_[i], compare_keys);
+    if (code != MDB_NOTFOUND || !refusal_ || i < static_cast<unsigned>(Database::branches)) continue;
+    databases_[i] = 0;
+    code = 0;
   }
   if (code) {
     mdb_txn_abort(txn);
@@ -424,6 +427,7 @@ Cursor::~Cursor() {
 }
 
 int Cursor::move(std::string_view key, int operation) {
+  if (!cursor_) return not_found;
   MDB_val k = value_of(key), v;
   int code = mdb_cursor_get(cursor_, &k, &v, static_cast<MDB_cursor_op>(operation));
   if (code == 0) {
@@ -455,6 +459,14 @@ int Cursor::replace(std::string_view key, std::string_view value) {
 
 int Cursor::remove() { return mdb_cursor_del(cursor_, 0); }
 
+// After a removal LMDB's cursor stands on the following entry, and the next step only confirms that.
+int Cursor::remove_next(std::size_t count) {
+  int code = 0;
+  for (std::size_t i = 0; code == 0 && i < count; ++i)
+    if (i == 0 || (code = next()) == 0) code = remove();
+  return code;
+}
+
 std::size_t Cursor::page_bytes() const { return stat_of(cursor_).ms_psize; }
 std::size_t Cursor::leaf_pages() const { return stat_of(cursor_).ms_leaf_pages; }
 
@@ -478,6 +490,7 @@ void Transaction::end() {
 }
 
 int Transaction::get(Database database, std::string_view key, std::string_view& value) const {
+  if (!has(database)) return not_found;
   MDB_val k = value_of(key), v;
   int code = mdb_get(txn_, environment_->databases_[static_cast<unsigned>(database)], &k, &v);
   if (code == 0) value = view_of(v);
@@ -503,6 +516,7 @@ int Transaction::remove(Database database, std::string_view key) {
 
 Result<Cursor> Transaction::cursor(Database database) {
   MDB_cursor* cursor = nullptr;
+  if (!has(database)) return Cursor(cursor);
   if (int code = mdb_cursor_open(txn_, environment_->databases_[static_cast<unsigned>(database)], &cursor))
     return std::unexpected(error_of(code, "cannot read", environment_->directory_));
   return Cursor(cursor);
@@ -510,15 +524,17 @@ Result<Cursor> Transaction::cursor(Database database) {
 
 std::uint64_t Transaction::entry_count(Database database) const {
   MDB_stat stat{};
-  mdb_stat(txn_, environment_->databases_[static_cast<unsigned>(database)], &stat);
+  if (has(database)) mdb_stat(txn_, environment_->databases_[static_cast<unsigned>(database)], &stat);
   return stat.ms_entries;
 }
 
 std::uint64_t Transaction::used_bytes(Database database) const {
   MDB_stat stat{};
-  mdb_stat(txn_, environment_->databases_[static_cast<unsigned>(database)], &stat);
+  if (has(database)) mdb_stat(txn_, environment_->databases_[static_cast<unsigned>(database)], &stat);
   return (stat.ms_branch_pages + stat.ms_leaf_pages + stat.ms_overflow_pages) * stat.ms_psize;
 }
+
+std::uint64_t Transaction::number() const { return mdb_txn_id(txn_); }
 
 Result<Transaction> Transaction::nested() {
   Transaction inner;

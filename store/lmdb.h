@@ -43,10 +43,12 @@ inline constexpr std::size_t page_header_bytes = 16;
 constexpr std::size_t node_bytes(std::size_t row_bytes) { return 8 + row_bytes + row_bytes % 2 + 2; }
 
 // The fixed databases: d records, h older versions, x index, y records it is behind on, m everything else, o objects (stored
-// files), b their chunks (store/format.md).
-enum class Database : unsigned { records, history, index, behind, meta, objects, chunks };
-inline constexpr unsigned database_count = 7;
-inline constexpr std::string_view database_titles[database_count] = {"records", "history", "index", "unindexed", "catalogue", "files", "chunks"};
+// files), b their chunks (store/format.md). The last four came with format 2. An older store that cannot be written to lacks them,
+// and they then read as empty.
+enum class Database : unsigned { records, history, index, behind, meta, objects, chunks, branches, changes, labels, labeled };
+inline constexpr unsigned database_count = 11;
+inline constexpr std::string_view database_titles[database_count] = {"records", "history", "index", "unindexed", "catalogue", "files", "chunks",
+                                                                     "branches", "changes", "labels", "label index"};
 
 Error error_of(int code, std::string_view doing, const std::string& directory);
 
@@ -82,6 +84,7 @@ class Environment : public std::enable_shared_from_this<Environment> {
   bool is_outdated() const;
   Result<Transaction> begin(bool is_write);
   int open_databases(unsigned read_only);
+  bool has(Database database) const { return databases_[static_cast<unsigned>(database)] != 0; }
   Result<void> reopen(bool is_write);
   void close_files();
   int enlarge_map(std::size_t bytes_min);
@@ -119,6 +122,7 @@ class Cursor {
   // Of the entry the cursor stands on. REQUIRES: `key` equals key() and is not a view into the store.
   int replace(std::string_view key, std::string_view value);
   int remove();                               // the entry the cursor stands on
+  int remove_next(std::size_t count);         // that entry and those after it. REQUIRES: there are so many
   std::size_t page_bytes() const;
   std::size_t leaf_pages() const;             // of its database
 
@@ -144,6 +148,10 @@ class Transaction {
   Result<Cursor> cursor(Database database);   // must end before the transaction
   std::uint64_t entry_count(Database database) const;
   std::uint64_t used_bytes(Database database) const;
+  bool has(Database database) const { return environment_->has(database); }
+  const std::string& directory() const { return environment_->directory(); }
+  // Two read transactions with the same number see the same state.
+  std::uint64_t number() const;
   // A transaction inside this write transaction; this one is not used while it lives.
   Result<Transaction> nested();
   int commit();                               // on disk when it returns 0; ended either way

@@ -8,11 +8,16 @@
 #include <cstring>
 #include <thread>
 
-#include "kernel/data/shape.h"
+#include "store/expiry.h"
+#include "store/feed.h"
+#include "store/formats.h"
+#include "store/history.h"
 #include "store/index.h"
-#include "store/key.h"
-#include "store/record.h"
+#include "store/labels.h"
+#include "store/preview.h"
+#include "store/result.h"
 #include "store/search.h"
+#include "store/space_changes.h"
 #include "store/tokens.h"
 
 namespace m31::store {
@@ -60,259 +65,163 @@ Result<std::shared_ptr<lmdb::Environment>> open_environment(const std::string& d
                                  "the store in " + directory + " would be on a network file system, where processes do not see each other's locks; choose a local directory"});
   auto environment = lmdb::Environment::open(directory, options.map_bytes);
   if (!environment) return std::unexpected(environment.error());
-  auto txn = (*environment)->read();
-  if (!txn) return std::unexpected(txn.error());
-  auto formatted = check_format(*txn, false, directory);
-  if (!formatted) return std::unexpected(formatted.error());
-  if (!*formatted) {
-    { auto ended = std::move(*txn); }
-    auto writing = (*environment)->write();
-    if (!writing) return std::unexpected(writing.error());
-    formatted = check_format(*writing, true, directory);
-    if (!formatted) return std::unexpected(formatted.error());
-    if (int code = writing->commit()) return std::unexpected(lmdb::error_of(code, "cannot write to", directory));
+  {
+    auto txn = (*environment)->read();
+    if (!txn) return std::unexpected(txn.error());
+    Tables tables(*txn);
+    if (format_of(tables) > 0 || tables.failure()) return tables.checked(std::move(environment));
   }
-  return std::move(*environment);
+  const auto formatted = lmdb::write_whole(**environment, [](lmdb::Transaction& txn) {
+    Tables tables(txn);
+    if (format_of(tables) == 0) raise_format(tables);   // unless another process was faster
+    return tables.code();
+  });
+  if (!formatted) return std::unexpected(formatted.error());
+  return environment;
 }
 
 Result<std::unique_ptr<Store>> open_lmdb_store(const std::string& directory, const OpenOptions& options) {
   auto environment = open_environment(directory, options);
   if (!environment) return std::unexpected(environment.error());
-  return std::make_unique<LmdbStore>(std::move(*environment));
+  return std::make_unique<LmdbStore>(std::move(*environment), options.index);
 }
 
-template <class Body>
-Result<void> LmdbStore::write(Body body) {
-  std::optional<Error> unreadable;
-  auto written = lmdb::write_whole(*environment_, [&](lmdb::Transaction& txn) {
-    if (auto refreshed = catalogue_.refresh(txn, environment_->directory()); !refreshed) {
-      unreadable = refreshed.error();
-      return ECANCELED;
-    }
-    return static_cast<int>(body(txn));
-  });
-  if (unreadable) return std::unexpected(std::move(*unreadable));
-  return written;
-}
-
-Result<lmdb::Transaction> LmdbStore::read() {
+template <class T, class Body>
+Result<T> LmdbStore::reading(Body body) {
   auto txn = environment_->read();
-  if (txn)
-    if (auto refreshed = catalogue_.refresh(*txn, environment_->directory()); !refreshed) return std::unexpected(refreshed.error());
-  return txn;
+  if (!txn) return std::unexpected(txn.error());
+  if (txn->number() != state_read_) {
+    state_read_ = 0;
+    run_counts_.clear();
+    if (auto refreshed = catalogue_.refresh(*txn); !refreshed) return std::unexpected(refreshed.error());
+    state_read_ = txn->number();
+  }
+  Tables tables(*txn);
+  Result<T> result = body(tables);
+  if (tables.failure()) result = std::unexpected(*tables.failure());
+  return result;
 }
 
-// A space never changes, so the catalogue is read only for one that is new here.
-Result<const KnownSpace*> LmdbStore::known(const lmdb::Transaction& txn, std::uint32_t space) {
-  if (const KnownSpace* found = catalogue_.find(space)) return found;
-  if (auto refreshed = catalogue_.refresh(txn, environment_->directory()); !refreshed) return std::unexpected(refreshed.error());
-  if (const KnownSpace* found = catalogue_.find(space)) return found;
-  return std::unexpected(Error{ErrorCode::no_space, "there is no space number " + std::to_string(space)});
+template <class T, class Body>
+Result<T> LmdbStore::reading(std::uint32_t space, const View& view, Body body) {
+  return reading<T>([&](Tables& tables) -> Result<T> {
+    const KnownSpace* const known = catalogue_.find(space);
+    if (!known) return std::unexpected(no_such_space(space));
+    std::optional<ViewReader> reader;
+    if (!view.is_present()) {
+      const auto opened = ViewReader::open(tables, *known, view);
+      if (!opened) return std::unexpected(opened.error());
+      reader = *opened;
+    }
+    return body(tables, *known, reader ? &*reader : nullptr);
+  });
 }
 
 Result<std::vector<Space>> LmdbStore::spaces() {
-  auto txn = read();
-  if (!txn) return std::unexpected(txn.error());
-  std::vector<Space> all;
-  for (const auto& each : catalogue_.spaces()) all.push_back(each->space);
-  return all;
-}
-
-Result<Space> LmdbStore::add_space(const Space& asked) {
-  Space wanted = asked;
-  if (wanted.name.empty()) wanted.name = wanted.key.name;
-  if (std::string fault = fault_of(wanted); !fault.empty())
-    return std::unexpected(Error{ErrorCode::bad_record, "space " + wanted.name + ": " + fault});
-  auto existing = [&]() -> std::optional<Result<Space>> {
-    const KnownSpace* found = catalogue_.find(wanted.name);
-    if (!found) return std::nullopt;
-    std::string text = difference(found->space, wanted);
-    if (text.empty()) return found->space;
-    return std::unexpected(Error{ErrorCode::different_space, "space " + wanted.name + " already exists with a different definition: " + text});
-  };
-  {
-    auto txn = read();
-    if (!txn) return std::unexpected(txn.error());
-    if (auto found = existing()) return *found;
-  }
-  std::optional<Result<Space>> outcome;
-  std::optional<Error> fault;
-  auto written = write([&](lmdb::Transaction& txn) {
-    outcome = existing();   // another process may have been faster
-    if (outcome) return 0;
-    auto id = write_space(txn, wanted, environment_->directory());
-    if (id) return 0;
-    fault = id.error();
-    return fault->code == ErrorCode::full ? lmdb::map_full : ECANCELED;
+  return reading<std::vector<Space>>([&](Tables&) {
+    std::vector<Space> all;
+    for (const auto& each : catalogue_.spaces()) all.push_back(each->space);
+    return all;
   });
-  if (!written) return std::unexpected(fault ? *fault : written.error());
-  if (outcome) return *outcome;
-  auto txn = read();
-  if (!txn) return std::unexpected(txn.error());
-  return *existing();
 }
 
-int LmdbStore::apply_together(lmdb::Transaction& txn, const std::vector<Batch>& batches,
-                              std::vector<Verdict>& verdicts, std::uint64_t first_stamp, bool& stopped) {
-  Applier applier(txn, first_stamp);
-  std::vector<bool> active(batches.size(), false);
-  std::vector<Verdict> decided = verdicts;
-  for (std::uint32_t i = 0; i < batches.size(); ++i) {
-    if (decided[i]) continue;
-    auto is_new = applier.admit(batches[i], i);
-    if (!is_new) {
-      if (is_new.error().code) return is_new.error().code;
-      stopped = true;
-      return 0;
-    }
-    active[i] = *is_new;
-    decided[i] = BatchResult{.applied_before = !*is_new, .last = {}};
+Result<Space> LmdbStore::add_space(const Space& wanted, const GivenOptions& options) {
+  AddSpace asked{wanted, options};
+  if (wanted.name.empty()) asked.space.name = wanted.key.name;
+  asked.space.options = options.over({});
+  if (std::string fault = fault_of(asked.space); !fault.empty())
+    return std::unexpected(Error{ErrorCode::bad_record, "space " + asked.space.name + ": " + fault});
+  for (;;) {   // A space that exists needs no write, so its script also runs on a store that is read-only.
+    auto found = reading<std::optional<Result<Space>>>([&](Tables&) { return existing_space(catalogue_, asked); });
+    if (!found) return std::unexpected(found.error());
+    if (*found) return std::move(**found);
+    if (const auto added = change(asked); !added) return std::unexpected(added.error());
   }
-  if (auto stop = applier.run(prepared_, prepared_.order, active)) {
-    if (stop->code) return stop->code;
-    stopped = true;
-    return 0;
-  }
-  for (auto& [batch, record] : applier.wanted()) (*decided[batch])->last = std::move(record);
-  verdicts = std::move(decided);
-  return 0;
 }
 
-// One nested transaction for each batch, so that one that fails leaves nothing and the others go on.
-int LmdbStore::apply_each(lmdb::Transaction& txn, const std::vector<Batch>& batches,
-                          std::vector<Verdict>& verdicts, std::uint64_t first_stamp) {
-  std::vector<std::vector<std::uint32_t>> steps(batches.size());
-  for (const std::uint32_t step : prepared_.order) steps[prepared_.steps[step].batch].push_back(step);
-  std::vector<bool> active(batches.size(), true);
-  for (std::uint32_t i = 0; i < batches.size(); ++i) {
-    if (verdicts[i]) continue;
-    auto inner = txn.nested();
-    if (!inner) {
-      verdicts[i] = std::unexpected(inner.error());
-      continue;
-    }
-    Applier applier(*inner, first_stamp);
-    std::optional<Stop> stop;
-    auto is_new = applier.admit(batches[i], i);
-    if (!is_new)
-      stop = is_new.error();
-    else if (*is_new)
-      stop = applier.run(prepared_, steps[i], active);
-    if (stop && stop->code) return stop->code;
-    if (stop) {
-      verdicts[i] = std::unexpected(stop->error);
-      continue;
-    }
-    if (int code = inner->commit()) return code;
-    verdicts[i] = BatchResult{.applied_before = !*is_new, .last = {}};
-    for (auto& [batch, record] : applier.wanted()) (*verdicts[i])->last = std::move(record);
-  }
-  return 0;
+Result<SpaceOptions> LmdbStore::defaults() { return reading<SpaceOptions>(read_defaults); }
+
+Result<Outcome> LmdbStore::change(Change change) {
+  // Scripts repeat these at each run, also where they may only read.
+  const auto is_made = reading<bool>([&](Tables& tables) {
+    if (const auto* const branch = std::get_if<AddBranch>(&change)) return find_branch(tables, branch->name).has_value();
+    const auto* const alteration = std::get_if<AlterSpace>(&change);
+    return alteration && map_value(altered_space(catalogue_, *alteration), [](const auto& space) { return !space; }).value_or(false);
+  });
+  if (is_made.value_or(false)) return {};
+  return commit_changes(*environment_, {std::move(change)});
 }
 
-void LmdbStore::apply_some(const std::vector<Batch>& batches, std::vector<Verdict>& verdicts) {
-  auto fail_undecided = [&](const Error& error) {
-    for (Verdict& verdict : verdicts)
-      if (!verdict) verdict = std::unexpected(error);
-  };
-  if (auto txn = read(); !txn) return fail_undecided(txn.error());
-  prepare(catalogue_, batches, verdicts, prepared_);
-  if (std::all_of(verdicts.begin(), verdicts.end(), [](const Verdict& verdict) { return verdict.has_value(); })) return;
-
-  const std::vector<Verdict> before = verdicts;
-  std::optional<Error> fault;
-  bool careful = false;
-  bool stopped = true;
-  while (stopped) {
-    stopped = false;
-    auto written = write([&](lmdb::Transaction& txn) {
-      for (const Batch& batch : batches)
-        if (is_named(batch.token))
-          if (int code = environment_->process_locks().hold_session(batch.token.incarnation_high, batch.token.incarnation_low)) return code;
-      verdicts = before;
-      auto stamp = next_stamp(txn, environment_->directory());
-      if (!stamp) {
-        fault = stamp.error();
-        return 0;
-      }
-      std::uint64_t first_stamp = *stamp;
-      int code = 0;
-      if (careful) {
-        code = apply_each(txn, batches, verdicts, first_stamp);
-      } else {
-        code = apply_together(txn, batches, verdicts, first_stamp, stopped);
-        if (stopped) return ECANCELED;
-      }
-      if (code) return code;
-      return txn.put(lmdb::Database::meta, stamp_key, number_bytes(first_stamp + batches.size()));
-    });
-    if (stopped) {
-      careful = true;   // some batch cannot be applied: find out which
-      continue;
-    }
-    if (!written) {
-      verdicts = before;
-      fault = written.error();
-    }
+std::vector<Result<BatchResult>> LmdbStore::apply_some(std::span<const Batch> batches) {
+  Result<void> done = reading<void>([](Tables&) { return Result<void>(); });
+  const std::vector<Verdict>& refusals = machine_.prepare_writes(batches);
+  for (const Batch& batch : batches)
+    if (done && is_named(batch.token) && !environment_->is_read_only())
+      if (int code = environment_->process_locks().hold_session(batch.token.incarnation_high, batch.token.incarnation_low))
+        done = std::unexpected(lmdb::error_of(code, "cannot write to", environment_->directory()));
+  if (done && !std::ranges::all_of(refusals, &Verdict::has_value)) {
+    state_read_ = 0;
+    auto outcomes = machine_.commit(*environment_, {wall_clock_ns(), {Writes{batches}}});
+    if (outcomes) return std::move(outcomes->front().batches);
+    done = std::unexpected(outcomes.error());
   }
-  if (fault) fail_undecided(*fault);
+  std::vector<Result<BatchResult>> results;
+  for (const Verdict& refusal : refusals) results.push_back(done ? *refusal : std::unexpected(done.error()));
+  return results;
 }
 
 std::vector<Result<BatchResult>> LmdbStore::apply(const std::vector<Batch>& batches) {
   std::vector<Result<BatchResult>> results;
-  auto apply_part = [&](const std::vector<Batch>& part) {
-    std::vector<Verdict> verdicts(part.size());
-    prepared_.clear();   // an exception may have left it filled
-    apply_some(part, verdicts);
-    prepared_.clear();
-    for (std::size_t i = 0; i < part.size(); ++i) {
-      if (!part[i].wants_last || !*verdicts[i] || !(*verdicts[i])->applied_before || part[i].commands.empty()) continue;
-      auto now = get(part[i].commands.back().space, part[i].commands.back().key);
-      if (now)
-        (*verdicts[i])->last = std::move(*now);
-      else
-        verdicts[i] = std::unexpected(now.error());
-    }
-    for (Verdict& verdict : verdicts) results.push_back(std::move(*verdict));
-  };
-  std::size_t commands = 0;
-  for (const Batch& batch : batches) commands += batch.commands.size();
-  if (commands <= commands_max) {
-    if (!batches.empty()) apply_part(batches);
-    return results;
+  for (std::size_t from = 0, to = 0; from < batches.size(); from = to) {
+    for (std::size_t size = 0; to < batches.size() && (to == from || size + batches[to].commands.size() <= commands_max); ++to)
+      size += batches[to].commands.size();
+    std::ranges::move(apply_some(std::span(batches).subspan(from, to - from)), std::back_inserter(results));
   }
-  for (std::size_t from = 0; from < batches.size();) {
-    std::vector<Batch> part;
-    for (std::size_t size = 0; from < batches.size() && (part.empty() || size + batches[from].commands.size() <= commands_max); ++from) {
-      size += batches[from].commands.size();
-      part.push_back(batches[from]);
-    }
-    apply_part(part);
+  for (std::size_t i = 0; i < batches.size(); ++i) {
+    if (!batches[i].wants_last || !results[i] || !results[i]->applied_before || batches[i].commands.empty()) continue;
+    auto now = get(batches[i].commands.back().space, batches[i].commands.back().key, {.branch = batches[i].branch});
+    if (now)
+      results[i]->last = std::move(*now);
+    else
+      results[i] = std::unexpected(now.error());
   }
   return results;
 }
 
-Result<std::optional<Record>> LmdbStore::get(std::uint32_t space, const data::Datum& key) {
-  auto txn = environment_->read();
-  if (!txn) return std::unexpected(txn.error());
-  auto where = known(*txn, space);
-  if (!where) return std::unexpected(where.error());
-  return get_record(*txn, **where, key, environment_->directory());
+Result<std::optional<Record>> LmdbStore::get(std::uint32_t space, const data::Datum& key, const View& view) {
+  return reading<std::optional<Record>>(space, view, [&](Tables& tables, const KnownSpace& known, const ViewReader* reader) {
+    return get_record(tables.txn(), known, key, reader);
+  });
 }
 
-bool LmdbStore::write_slice(std::uint32_t space) {
+Result<Preview> LmdbStore::preview(std::uint32_t space, const data::Datum& key, const std::vector<const Command*>& commands, const View& view) {
+  return reading<Preview>(space, view, [&](Tables& tables, const KnownSpace& known, const ViewReader* reader) {
+    return preview_commands(tables, known, key, commands, reader);
+  });
+}
+
+Result<void> LmdbStore::write_index(const std::function<void(Tables&)>& body) {
+  state_read_ = 0;
+  return lmdb::write_whole(*environment_, [&](lmdb::Transaction& txn) {
+    Tables tables(txn);
+    if (!catalogue_.refresh(txn)) return ECANCELED;
+    body(tables);
+    return tables.code() ? tables.code() : tables.failure() ? ECANCELED : 0;
+  });
+}
+
+void LmdbStore::write_slice(std::uint32_t space) {
   // LMDB's lock is not fair: who takes it again at once is quicker than who was woken.
-  if (catching_up_.contains(space)) std::this_thread::sleep_for(std::chrono::milliseconds(5));
+  if (catching_up_.contains(space)) std::this_thread::sleep_for(std::chrono::milliseconds(1));
   std::string next;
-  const auto written = write([&](lmdb::Transaction& txn) {
+  bool has_more = false;
+  const auto written = write_index([&](Tables& tables) {
     next = catching_up_[space];
-    return index_slice(txn, *catalogue_.find(space), next);
+    has_more = catalogue_.find(space) && index_step(tables, *catalogue_.find(space), limits_, next);
   });
   // Where nothing can be written (a full disk), searches are slower and as right.
-  const bool has_more = written && !next.empty();
-  if (has_more) catching_up_[space] = next;
+  if (written && has_more) catching_up_[space] = next;
   else catching_up_.erase(space);
-  return has_more;
 }
 
 void LmdbStore::catch_up() {
@@ -320,43 +229,109 @@ void LmdbStore::catch_up() {
 }
 
 template <class T, class Body>
-Result<T> LmdbStore::searched(std::uint32_t space, const std::vector<Condition>& conditions, bool may_catch_up, Body body) {
-  {
-    auto txn = environment_->read();
-    if (!txn) return std::unexpected(txn.error());
-    auto where = known(*txn, space);
-    if (!where) return std::unexpected(where.error());
-    if (auto fits = predicate_.assign(**where, conditions); !fits) return std::unexpected(fits.error());
-    if (!may_catch_up || !predicate_.can_use_index() || count_behind(*txn, **where, behind_max + 1) <= behind_max)
-      return body(Search(*txn, **where, predicate_, environment_->directory()));
-  }
+Result<T> LmdbStore::searched(std::uint32_t space, const std::vector<Condition>& conditions, const View& view, bool may_catch_up, Body body) {
+  bool catches_up = false;
+  Result<T> result = reading<T>(space, view, [&](Tables& tables, const KnownSpace& known, const ViewReader* reader) -> Result<T> {
+    if (auto fits = predicate_.assign(known, conditions); !fits) return std::unexpected(fits.error());
+    if (reader || !predicate_.can_use_index()) return body(Search(tables.txn(), known, predicate_, 0, reader));
+    const auto [runs, is_new] = run_counts_.try_emplace(space);
+    if (is_new) runs->second = run_count(tables, known);
+    const std::size_t few = std::min(behind_max, limits_.slice_records);
+    // Runs that this process is working on are merged while it is idle.
+    catches_up = may_catch_up && (count_behind(tables.txn(), known, few + 1) > few || (runs->second > 0 && !catching_up_.contains(space)));
+    return catches_up ? Result<T>() : body(Search(tables.txn(), known, predicate_, runs->second));
+  });
+  if (!catches_up) return result;
   // One slice for each search: so the index gets written also where no process lives long enough to be idle.
   if (!environment_->is_read_only()) write_slice(space);
-  return searched<T>(space, conditions, false, body);
+  return searched<T>(space, conditions, view, false, body);
 }
 
-Result<Records> LmdbStore::search(std::uint32_t space, const std::vector<Condition>& conditions, std::size_t records_max) {
-  return searched<Records>(space, conditions, true, [&](Search search) { return search.records(records_max); });
+Result<Records> LmdbStore::search(std::uint32_t space, const std::vector<Condition>& conditions, std::size_t records_max, const View& view) {
+  return searched<Records>(space, conditions, view, true, [&](Search search) { return search.records(records_max); });
 }
 
-Result<Page> LmdbStore::page(std::uint32_t space, const std::vector<Condition>& conditions, const std::string& from) {
-  return searched<Page>(space, conditions, from.empty(), [&](Search search) { return search.page(from); });
+Result<Page> LmdbStore::page(std::uint32_t space, const std::vector<Condition>& conditions, const std::string& from, const View& view) {
+  return searched<Page>(space, conditions, view, from.empty(), [&](Search search) { return search.page(from); });
 }
 
-Result<std::uint64_t> LmdbStore::count(std::uint32_t space, const std::vector<Condition>& conditions) {
-  return searched<std::uint64_t>(space, conditions, true, [&](Search search) { return search.count(); });
+Result<std::uint64_t> LmdbStore::count(std::uint32_t space, const std::vector<Condition>& conditions, const View& view) {
+  return searched<std::uint64_t>(space, conditions, view, true, [&](Search search) { return search.count(); });
 }
 
-Result<std::string> LmdbStore::explain(std::uint32_t space, const std::vector<Condition>& conditions, Reading reading) {
-  return searched<std::string>(space, conditions, true, [&](Search search) { return search.explain(reading); });
+Result<std::string> LmdbStore::explain(std::uint32_t space, const std::vector<Condition>& conditions, Reading reading, const View& view) {
+  return searched<std::string>(space, conditions, view, true, [&](Search search) { return search.explain(reading); });
+}
+
+Result<Versions> LmdbStore::history(std::uint32_t space, const data::Datum& key, const std::string& from, const View& view) {
+  return reading<Versions>(space, {}, [&](Tables& tables, const KnownSpace& known, const ViewReader*) -> Result<Versions> {
+    if (auto fault = fault_of_key(known, key)) return std::unexpected(std::move(*fault));
+    return read_history(tables, known, key, from, view);
+  });
+}
+
+Result<std::vector<Mark>> LmdbStore::tags() { return reading<std::vector<Mark>>(all_tags); }
+Result<std::vector<Mark>> LmdbStore::branches() { return reading<std::vector<Mark>>(all_branches); }
+
+Result<std::uint64_t> LmdbStore::stamp_at(std::int64_t time_ns) {
+  return reading<std::uint64_t>([&](Tables& tables) {   // 0 would mean the present.
+    return std::max<std::uint64_t>(1, std::min<std::uint64_t>(std::max<std::int64_t>(time_ns, 0), last_stamp(tables)));
+  });
+}
+
+Result<void> LmdbStore::keep_watching(std::uint32_t space) {
+  const auto is_due = reading<bool>(space, {}, [&](Tables& tables, const KnownSpace&, const ViewReader*) { return is_watch_due(tables, space, wall_clock_ns()); });
+  if (!is_due.value_or(false)) return without_value(is_due);
+  return without_value(change(Watch{space}));
+}
+
+Result<std::string> LmdbStore::watch(std::uint32_t space, std::optional<std::uint64_t> since) {
+  if (const auto kept = keep_watching(space); !kept) return std::unexpected(kept.error());
+  return reading<std::string>(space, {}, [&](Tables& tables, const KnownSpace& known, const ViewReader*) {
+    const std::string position = position_after(since.value_or(last_stamp(tables)));
+    return map_value(check_position(tables, known, position), [&] { return position; });
+  });
+}
+
+Result<Versions> LmdbStore::changes(std::uint32_t space, const std::vector<Condition>& conditions, const std::string& from) {
+  if (const auto kept = keep_watching(space); !kept) return std::unexpected(kept.error());
+  return reading<Versions>(space, {}, [&](Tables& tables, const KnownSpace& known, const ViewReader*) {
+    return and_then(predicate_.assign(known, conditions), [&] { return read_feed(tables, known, predicate_, from); });
+  });
+}
+
+Result<std::vector<Label>> LmdbStore::labels(const Subject& subject) {
+  return reading<std::vector<Label>>([&](Tables& tables) {
+    return map_value(key_of_subject(tables, catalogue_, subject), [&](const std::string& key) { return read_labels(tables, key); });
+  });
+}
+
+Result<std::vector<Subject>> LmdbStore::labeled(const std::vector<Condition>& conditions) {
+  return reading<std::vector<Subject>>([&](Tables& tables) { return find_labeled(tables, catalogue_, conditions); });
 }
 
 Result<std::uint64_t> LmdbStore::count_unindexed(std::uint32_t space) {
-  auto txn = environment_->read();
-  if (!txn) return std::unexpected(txn.error());
-  auto where = known(*txn, space);
-  if (!where) return std::unexpected(where.error());
-  return count_behind(*txn, **where, SIZE_MAX);
+  return reading<std::uint64_t>(space, {}, [](Tables& tables, const KnownSpace& known, const ViewReader*) { return count_behind(tables.txn(), known, SIZE_MAX); });
+}
+
+Result<bool> LmdbStore::sweep() {
+  constexpr std::size_t dropped_entries_max = 50'000;
+  bool has_expired = false;
+  std::optional<std::uint32_t> with_dropped;
+  const auto looked = reading<void>([&](Tables& tables) {
+    const std::uint64_t now = std::max(wall_clock_ns(), last_stamp(tables));
+    has_expired = has_feed_to_trim(tables, now);
+    for (const auto& space : catalogue_.spaces()) {
+      has_expired = has_expired || has_versions_to_expire(tables, *space, now);
+      if (count_dropped_entries(tables, *space, 1) > 0) with_dropped = space->space.id;
+    }
+    return Result<void>();
+  });
+  if (!looked || (!has_expired && !with_dropped)) return map_value(looked, [] { return false; });
+  if (!with_dropped) return map_value(change(Sweep{}), [](const Outcome& outcome) { return outcome.number > 0; });
+  return map_value(write_index([&](Tables& tables) {
+           if (const KnownSpace* const space = catalogue_.find(*with_dropped)) remove_dropped_entries(tables, *space, dropped_entries_max);
+         }), [] { return true; });
 }
 
 Result<void> LmdbStore::retire(std::uint64_t incarnation_high, std::uint64_t incarnation_low) {
@@ -370,10 +345,7 @@ Result<void> LmdbStore::retire(std::uint64_t incarnation_high, std::uint64_t inc
   if (!any) return std::unexpected(any.error());
   Result<void> retired;
   if (*any)   // who wrote nothing does not wait for those who write
-    retired = write([&](lmdb::Transaction& txn) {
-      std::size_t all = SIZE_MAX;
-      return remove_tokens(txn, session, all);
-    });
+    retired = without_value(change(RetireSessions{{session}}));
   environment_->process_locks().release_session(session.high, session.low);   // what stays is for others to remove
   return retired;
 }
@@ -388,15 +360,7 @@ Result<bool> LmdbStore::retire_killed() {
   }
   if (!dead) return std::unexpected(dead.error());
   if (dead->empty()) return false;
-  std::size_t rows_left = 0;
-  auto retired = write([&](lmdb::Transaction& txn) {
-    rows_left = rows_max;
-    for (const Incarnation& session : *dead)
-      if (int code = remove_tokens(txn, session, rows_left)) return code;
-    return 0;
-  });
-  if (!retired) return std::unexpected(retired.error());
-  return rows_left == 0 || dead->size() >= sessions_max;
+  return map_value(change(RetireSessions{*dead, rows_max}), [&](const Outcome& outcome) { return outcome.number == rows_max || dead->size() >= sessions_max; });
 }
 
 }  // namespace m31::store

@@ -1,21 +1,24 @@
-// Store on one LMDB environment. The parts: lmdb (the library's C++ face), key, record, catalogue, apply, index, search; format.md has
+// Store on one LMDB environment: it reads, keeps the index, and hands every other write to the state machine. format.md has
 // the layout. Several LmdbStores, of one process or of many, may have the same directory.
 #pragma once
 
+#include <map>
 #include <memory>
 #include <string>
 #include <vector>
 
-#include "store/apply.h"
 #include "store/catalogue.h"
+#include "store/index_runs.h"
 #include "store/lmdb.h"
 #include "store/predicate.h"
+#include "store/state_machine.h"
 #include "store/store.h"
 
 namespace m31::store {
 
 struct OpenOptions {
   std::size_t map_bytes = std::size_t{4} << 30;   // address space, not disk; grows when full
+  IndexLimits index;
 };
 
 // Makes the directory and those above it. Gives an errno.
@@ -29,43 +32,57 @@ bool is_network_file_system(std::uint64_t magic);
 
 class LmdbStore final : public Store {
  public:
-  explicit LmdbStore(std::shared_ptr<lmdb::Environment> environment) : environment_(std::move(environment)) {}
+  explicit LmdbStore(std::shared_ptr<lmdb::Environment> environment, IndexLimits limits = {}) : environment_(std::move(environment)), limits_(limits) {}
 
   Result<std::vector<Space>> spaces() override;
-  Result<Space> add_space(const Space& wanted) override;
+  using Store::add_space;
+  Result<Space> add_space(const Space& wanted, const GivenOptions& options) override;
+  Result<SpaceOptions> defaults() override;
   std::vector<Result<BatchResult>> apply(const std::vector<Batch>& batches) override;
-  Result<std::optional<Record>> get(std::uint32_t space, const data::Datum& key) override;
-  Result<Records> search(std::uint32_t space, const std::vector<Condition>& conditions, std::size_t records_max) override;
-  Result<Page> page(std::uint32_t space, const std::vector<Condition>& conditions, const std::string& from) override;
-  Result<std::uint64_t> count(std::uint32_t space, const std::vector<Condition>& conditions) override;
-  Result<std::string> explain(std::uint32_t space, const std::vector<Condition>& conditions, Reading reading) override;
+  Result<Outcome> change(Change change) override;
+  Result<std::optional<Record>> get(std::uint32_t space, const data::Datum& key, const View& view) override;
+  Result<Preview> preview(std::uint32_t space, const data::Datum& key, const std::vector<const Command*>& commands, const View& view) override;
+  Result<Records> search(std::uint32_t space, const std::vector<Condition>& conditions, std::size_t records_max, const View& view) override;
+  Result<Page> page(std::uint32_t space, const std::vector<Condition>& conditions, const std::string& from, const View& view) override;
+  Result<std::uint64_t> count(std::uint32_t space, const std::vector<Condition>& conditions, const View& view) override;
+  Result<std::string> explain(std::uint32_t space, const std::vector<Condition>& conditions, Reading reading, const View& view) override;
+  Result<Versions> history(std::uint32_t space, const data::Datum& key, const std::string& from, const View& view) override;
+  Result<std::vector<Mark>> tags() override;
+  Result<std::vector<Mark>> branches() override;
+  Result<std::uint64_t> stamp_at(std::int64_t time_ns) override;
+  Result<std::string> watch(std::uint32_t space, std::optional<std::uint64_t> since) override;
+  Result<Versions> changes(std::uint32_t space, const std::vector<Condition>& conditions, const std::string& from) override;
+  Result<std::vector<Label>> labels(const Subject& subject) override;
+  Result<std::vector<Subject>> labeled(const std::vector<Condition>& conditions) override;
   Result<std::uint64_t> count_unindexed(std::uint32_t space) override;
   bool is_behind() const override { return !catching_up_.empty(); }
   void catch_up() override;
+  Result<bool> sweep() override;
   Result<void> retire(std::uint64_t incarnation_high, std::uint64_t incarnation_low) override;
   Result<bool> retire_killed() override;
 
  private:
-  // Runs `body` in write transactions until one commits, enlarging the map when it is full. `body` gives a code of LMDB.
-  template <class Body>
-  Result<void> write(Body body);
-  Result<lmdb::Transaction> read();                        // with the catalogue up to date
-  Result<const KnownSpace*> known(const lmdb::Transaction& txn, std::uint32_t space);
+  // These call `body` in a read transaction, with the catalogue up to date.
+  template <class T, class Body>
+  Result<T> reading(Body body);                            // body(tables)
+  template <class T, class Body>
+  Result<T> reading(std::uint32_t space, const View& view, Body body);   // body(tables, space, reader of the view or null)
   // Gives `body` a Search, after some work on the index if that is behind and could serve.
   template <class T, class Body>
-  Result<T> searched(std::uint32_t space, const std::vector<Condition>& conditions, bool may_catch_up, Body body);
-  bool write_slice(std::uint32_t space);                   // true: more are to come
-  void apply_some(const std::vector<Batch>& batches, std::vector<Verdict>& verdicts);
-  int apply_together(lmdb::Transaction& txn, const std::vector<Batch>& batches,
-                     std::vector<Verdict>& verdicts, std::uint64_t first_stamp, bool& stopped);
-  int apply_each(lmdb::Transaction& txn, const std::vector<Batch>& batches,
-                 std::vector<Verdict>& verdicts, std::uint64_t first_stamp);
+  Result<T> searched(std::uint32_t space, const std::vector<Condition>& conditions, const View& view, bool may_catch_up, Body body);
+  Result<void> write_index(const std::function<void(Tables&)>& body);
+  void write_slice(std::uint32_t space);
+  Result<void> keep_watching(std::uint32_t space);
+  std::vector<Result<BatchResult>> apply_some(std::span<const Batch> batches);
 
   std::shared_ptr<lmdb::Environment> environment_;
+  const IndexLimits limits_;
   Catalogue catalogue_;
-  Prepared prepared_;                                      // the batches being applied
+  StateMachine machine_{catalogue_};
+  std::uint64_t state_read_ = 0;                           // the number of the last read transaction; 0: read the catalogue again
+  std::map<std::uint32_t, std::uint32_t> run_counts_;      // by space, in that state
   Predicate predicate_;                                    // of the search being made
-  std::map<std::uint32_t, std::string> catching_up_;       // by space: the key at which the next slice begins
+  std::map<std::uint32_t, std::string> catching_up_;       // by space: for index_step
 };
 
 }  // namespace m31::store

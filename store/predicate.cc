@@ -81,6 +81,14 @@ Result<void> Predicate::assign(const KnownSpace& space, const std::vector<Condit
     terms_.push_back({field, &condition});
     if (field == 0 || space.space.attributes[field - 1].queryable) narrow(terms_.back());
   }
+  std::erase_if(index_ranges_, [&](const FieldRange& range) {
+    const auto attribute = static_cast<std::uint32_t>(range.field - 1);
+    // The index has no entries for the value that an added attribute has in older records.
+    return space.is_added(attribute) && std::ranges::all_of(terms_, [&](const Term& term) {
+             return term.field != range.field ||
+                    holds(*term.condition, space.field_types[term.field], space.initial(attribute));
+           });
+  });
   return {};
 }
 

@@ -14,13 +14,16 @@ constexpr std::size_t body_bytes_max = 4096;  // a larger one is not kept twice
 constexpr std::size_t bodies_bytes_max = std::size_t{256} << 20;
 constexpr std::size_t kept_bytes_max = std::size_t{16} << 20;
 
+}  // namespace
+
 std::string fault_of(const KnownSpace& known, const Command& command) {
   const Space& space = known.space;
   if (!data::fits(space.key.type, command.key))
     return "key " + space.key.name + ": " + data::misfit(space.key.type, command.key);
   for (const AttributeChange& change : command.changes) {
-    if (change.attribute >= space.attributes.size()) return "there is no attribute " + std::to_string(change.attribute);
-    const Attribute& attribute = space.attributes[change.attribute];
+    const int position = known.position_of(change.attribute);
+    if (position < 0) return "there is no attribute " + std::to_string(change.attribute) + "; it may have been dropped";
+    const Attribute& attribute = space.attributes[position];
     if (change.operation == Operation::add && attribute.type->kind != types::TypeKind::int_)
       return attribute.name + " is a " + types::show(attribute.type) + ": only an Int can be added to";
     if (!data::fits(attribute.type, change.operand))
@@ -29,14 +32,16 @@ std::string fault_of(const KnownSpace& known, const Command& command) {
   return {};
 }
 
+namespace {
+
 // Gives its size, or 0 where the record cannot be told from the command alone.
 std::size_t append_body(const KnownSpace& space, const Command& command, std::vector<const data::Datum*>& operands,
                         std::string& to) {
-  if (!command.replace || command.deletes || command.if_version) return 0;
+  if (!command.replace || command.deletes || command.if_version || command.if_stamp || command.only_checks) return 0;
   operands.assign(space.zeros.size(), nullptr);
   for (const AttributeChange& change : command.changes) {
     if (change.operation != Operation::assign || change.operand.text.view().size() > body_bytes_max) return 0;
-    operands[change.attribute] = &change.operand;
+    operands[space.position_of(change.attribute)] = &change.operand;
   }
   const std::size_t begin = to.size();
   data::encode(space.field_types[0], command.key, to);
@@ -93,7 +98,7 @@ std::optional<Error> add_steps(const Catalogue& catalogue, const Batch& batch, s
     prefetch_commands(batch.commands.size() - i, [&](std::size_t ahead) { return &batch.commands[i + ahead]; });
     const Command& command = batch.commands[i];
     const KnownSpace* space = catalogue.find(command.space);
-    if (!space) return Error{ErrorCode::no_space, "there is no space number " + std::to_string(command.space)};
+    if (!space) return no_such_space(command.space);
     if (const std::string fault = fault_of(*space, command); !fault.empty())
       return in_space(*space, ErrorCode::bad_record, fault);
     Step& step = to.steps.emplace_back();
@@ -104,6 +109,7 @@ std::optional<Error> add_steps(const Catalogue& catalogue, const Batch& batch, s
     if (step.at < bodies_bytes_max)
       step.body_size = static_cast<std::uint16_t>(append_body(*space, command, operands, to.bytes));
     step.is_wanted = batch.wants_last && i + 1 == batch.commands.size();
+    step.forgets_labels = command.deletes || command.forgets_labels;
   }
   return std::nullopt;
 }
@@ -120,7 +126,7 @@ void Prepared::clear() {
   bytes.shrink_to_fit();
 }
 
-void prepare(const Catalogue& catalogue, const std::vector<Batch>& batches, std::vector<Verdict>& verdicts,
+void prepare(const Catalogue& catalogue, std::span<const Batch> batches, std::vector<Verdict>& verdicts,
              Prepared& prepared) {
   constexpr std::size_t usual_bytes = 128;  // of a key and a body
   std::size_t commands = 0;

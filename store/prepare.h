@@ -4,6 +4,7 @@
 
 #include <cstdint>
 #include <optional>
+#include <span>
 #include <string>
 #include <vector>
 
@@ -22,6 +23,7 @@ struct Step {
   std::uint16_t key_size = 0;
   std::uint16_t body_size = 0;  // after the key; 0 but for a small put that depends on nothing stored
   bool is_wanted = false;       // the record after this step is a part of the result
+  bool forgets_labels = false;
 };
 
 struct Prepared {
@@ -50,9 +52,12 @@ struct Prepared {
   for (const AttributeChange& change : command(stride)->changes) __builtin_prefetch(change.operand.text.view().data());
 }
 
+// Returns why a command cannot be applied to any record of the space, or nothing.
+std::string fault_of(const KnownSpace& known, const Command& command);
+
 // Decides the verdict of each batch that cannot be applied to any state; the others' commands are put into `prepared`,
 // which is valid as long as the batches and the catalogue live. REQUIRES: it is empty.
-void prepare(const Catalogue& catalogue, const std::vector<Batch>& batches, std::vector<Verdict>& verdicts,
+void prepare(const Catalogue& catalogue, std::span<const Batch> batches, std::vector<Verdict>& verdicts,
              Prepared& prepared);
 
 }  // namespace m31::store

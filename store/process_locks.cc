@@ -95,6 +95,10 @@ bool ProcessLocks::others_hold(off_t from, off_t to) const { return lock_of_othe
 
 bool ProcessLocks::may_be_in_use() const { return fd_ >= 0 ? others_hold(0, 1) : access(path_.c_str(), F_OK) == 0; }
 
+bool ProcessLocks::has_other_processes() const {
+  return others_hold(namespaces_at, namespaces_end) || has_older_programs();
+}
+
 int ProcessLocks::enter_namespace() {
   struct stat status;
   if (stat("/proc/self/ns/pid", &status) != 0) return 0;  // without /proc there is no telling

@@ -40,6 +40,10 @@ class ProcessLocks {
   // Whether somebody else has the store open; where that cannot be told, yes.
   bool may_be_in_use() const;
 
+  // Returns whether another process has the store open. Unlike may_be_in_use, it can be called while this one has it
+  // open.
+  bool has_other_processes() const;
+
   // Whether nobody has the store open; then nobody can open it until unlock_alone(). REQUIRES: LMDB has not opened it
   // here.
   bool lock_alone() const { return set(0, F_WRLCK) == 0; }

@@ -40,10 +40,8 @@ bool skip_field(const Type* type, std::string_view& bytes) {
 
 }  // namespace
 
-std::uint64_t fingerprint_of(const Type* type) {
-  std::string structure = types::encode_type(type);
-  return XXH3_64bits(structure.data(), structure.size());
-}
+std::uint64_t fingerprint_of(std::string_view structure) { return XXH3_64bits(structure.data(), structure.size()); }
+std::uint64_t fingerprint_of(const Type* type) { return fingerprint_of(types::encode_type(type)); }
 
 void write_record(const RecordView& record, std::string& to) {
   constexpr std::size_t header_bytes_max = summed_at + 8 + data::varint_bytes_max + 8;

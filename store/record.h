@@ -19,6 +19,7 @@
 namespace m31::store {
 
 inline constexpr std::uint8_t record_format = 1;
+inline constexpr std::size_t record_head_bytes = 26;   // without the version
 inline constexpr std::size_t record_bytes_max = 16u << 20;
 inline constexpr std::size_t decoded_bytes_max = 2ull << 30;   // of the largest record: 80 bytes for each of its own
 
@@ -27,10 +28,11 @@ struct RecordView {
   std::uint64_t version = 0;
   std::uint64_t stamp = 0;
   std::string_view body;
-  bool is_tombstone = false;   // flag 1, only in `h`: deleted at this stamp; no body
+  bool is_tombstone = false;   // flag 1, only in `h` and `branches`: deleted at this stamp; no body
 };
 
 std::uint64_t fingerprint_of(const types::Type* type);
+std::uint64_t fingerprint_of(std::string_view structure);
 
 // Replaces `to`.
 void write_record(const RecordView& record, std::string& to);

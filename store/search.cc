@@ -24,10 +24,9 @@ Error damaged(const KnownSpace& space, std::string_view what, const std::string&
 std::expected<Record, const char*> decode_record(const KnownSpace& space, std::string_view bytes) {
   RecordView view;
   if (const char* fault = read_record(bytes, view)) return std::unexpected(fault);
-  if (view.type_fingerprint != space.type_fingerprint) return std::unexpected("a record has another type");
-  auto value = data::decode(space.record_type, view.body, decoded_bytes_max);
-  if (!value || !view.body.empty()) return std::unexpected("a record's body is malformed");
-  return Record{std::move(*value), view.version, view.stamp};
+  Record record{{}, view.version, view.stamp, space.record_type};
+  if (const char* fault = space.decode(view, record.value)) return std::unexpected(fault);
+  return record;
 }
 
 }  // namespace
@@ -42,13 +41,18 @@ std::vector<data::Datum> Records::decoded() const {
   return values;
 }
 
-Result<std::optional<Record>> get_record(const lmdb::Transaction& txn, const KnownSpace& space, const data::Datum& key,
-                                         const std::string& directory) {
-  if (std::string fault = data::misfit(space.space.key.type, key); !fault.empty())
-    return std::unexpected(in_space(space, ErrorCode::bad_record, "key " + space.space.key.name + ": " + fault));
+std::optional<Error> fault_of_key(const KnownSpace& space, const data::Datum& key) {
+  if (data::fits(space.space.key.type, key)) return std::nullopt;
+  return in_space(space, ErrorCode::bad_record, "key " + space.space.key.name + ": " + data::misfit(space.space.key.type, key));
+}
+
+Result<std::optional<Record>> get_record(const lmdb::Transaction& txn, const KnownSpace& space, const data::Datum& key, const ViewReader* view) {
+  if (auto fault = fault_of_key(space, key)) return std::unexpected(std::move(*fault));
+  const std::string& directory = txn.directory();
   std::string_view bytes;
-  int code = txn.get(lmdb::Database::records,
-                     record_key(space.first_partition, space.space.options.partitions, space.space.key.type, key), bytes);
+  int code = 0;
+  if (!view) code = txn.get(lmdb::Database::records, space.key_of(key), bytes);
+  else if (bytes = view->read(space.key_of(key)); bytes.empty() || is_tombstone(bytes)) code = lmdb::not_found;
   if (code == lmdb::not_found) return std::optional<Record>();
   if (code) return std::unexpected(lmdb::error_of(code, "cannot read", directory));
   auto record = decode_record(space, bytes);
@@ -64,6 +68,7 @@ void Search::fail(int code) { error_ = lmdb::error_of(code, "cannot read", direc
 template <class Visit>
 void Search::scan(Visit visit) {
   const FieldRange& range = predicate_.keys();
+  if (view_) return view_->scan(std::max<std::string_view>(first_key_, range.from), range.to, visit);
   const auto key_of = [](const lmdb::Cursor* cursor) { return cursor->key().substr(record_key_prefix_bytes); };
   const auto is_within = [&](const lmdb::Cursor& cursor, std::uint32_t partition) {
     return cursor.key().size() >= record_key_prefix_bytes && read_u32(cursor.key()) == partition && (range.to.empty() || key_of(&cursor) < range.to);
@@ -97,8 +102,14 @@ bool Search::has_fewer_keys_than(std::size_t count) {
 }
 
 bool Search::collect(const FieldRange& range, std::size_t places_max, std::vector<Place>& places) {
+  for (std::uint32_t run = 0; run <= runs_; ++run)
+    if (!collect_run(range, run, places_max, places)) return false;
+  return true;
+}
+
+bool Search::collect_run(const FieldRange& range, std::uint32_t run, std::size_t places_max, std::vector<Place>& places) {
   char bytes[index_prefix_bytes + component_bytes_max];
-  write_index_prefix(space_.space.id, static_cast<std::uint16_t>(range.field - 1), bytes);
+  write_index_prefix(space_.space.id, run, static_cast<std::uint16_t>(space_.space.attributes[range.field - 1].number), bytes);
   const std::string_view from(bytes, index_prefix_bytes + range.from.copy(bytes + index_prefix_bytes, component_bytes_max));
   const std::string_view prefix = from.substr(0, range.point ? from.size() : index_prefix_bytes);
   places.reserve(16);
@@ -161,12 +172,12 @@ void Search::choose(Reading reading) {
   ++reads_;
   RecordView view;
   if (const char* fault = read_record(bytes, view)) return refuse(fault);
-  if (view.type_fingerprint != space_.type_fingerprint) return refuse("a record has another type");
-  if (!split_fields(space_.field_types, view.body, fields_)) return refuse("a record's body is malformed");
+  if (const char* fault = space_.split(view, fields_)) return refuse(fault);
   if (!predicate_.matches(fields_)) return true;
   ++matches_;
   if (!keeps_records_) return true;
-  found_.records.bodies += view.body;
+  if (view.type_fingerprint == space_.type_fingerprint) found_.records.bodies += view.body;
+  else for (const std::string_view field : fields_) found_.records.bodies += field;
   ++found_.records.count;
   return true;
 }
@@ -207,12 +218,12 @@ void Search::read_places() {
 
 void Search::run(Reading reading) {
   if (const data::Datum* key = predicate_.keys().point) {
-    std::string_view bytes;
-    if (stands(txn_.get(lmdb::Database::records, record_key(space_.first_partition, space_.space.options.partitions, space_.space.key.type, *key), bytes)))
-      consider({}, bytes);
+    const std::string record_key = space_.key_of(*key);
+    std::string_view bytes = view_ ? view_->read(record_key) : "";
+    if (view_ ? !bytes.empty() && !is_tombstone(bytes) : stands(txn_.get(lmdb::Database::records, record_key, bytes))) consider({}, bytes);
     return;
   }
-  if (may_use_index_ && predicate_.can_use_index()) choose(reading);
+  if (may_use_index_ && !view_ && predicate_.can_use_index()) choose(reading);
   if (driver_) read_places();
   else scan([this](std::string_view key, std::string_view bytes) { return consider(key, bytes); });
 }
@@ -238,7 +249,7 @@ Result<Page> Search::page(std::string_view from) {
 }
 
 Result<std::uint64_t> Search::count() {
-  if (predicate_.terms().empty()) return read_number(txn_, count_key(space_.space.id), directory_);
+  if (predicate_.terms().empty() && !view_) return read_number(txn_, count_key(space_.space.id), directory_);
   run(Reading::at_once);
   if (error_) return std::unexpected(std::move(*error_));
   return matches_;
@@ -265,6 +276,8 @@ Result<std::string> Search::explain(Reading reading) {
   } else if (driver_) {
     text += "drive " + space_.space.attributes[driver_->field - 1].name + " (" + std::to_string(index_entries_) + " rows)" + filters +
             "\n regions  one index range, for all " + partitions + " partitions";
+  } else if (view_) {
+    text += (has_key ? "read a range of keys" : "read the whole space") + filters + "; a view cannot use the index\n regions  all " + partitions + " partitions visited";
   } else {
     text += (has_key ? "read a range of keys" : "read the whole space (" + std::to_string(*total) + " records)") + filters + "\n regions  all " + partitions +
             " partitions visited";

@@ -11,17 +11,21 @@
 #include "store/key.h"
 #include "store/lmdb.h"
 #include "store/predicate.h"
+#include "store/view_reader.h"
 
 namespace m31::store {
 
+// Returns why a value cannot be a key of the space, or nothing.
+std::optional<Error> fault_of_key(const KnownSpace& space, const data::Datum& key);
+// Without a `view`, these read the present trunk.
 Result<std::optional<Record>> get_record(const lmdb::Transaction& txn, const KnownSpace& space, const data::Datum& key,
-                                         const std::string& directory);
+                                         const ViewReader* view = nullptr);
 
-// For one question. What it is given must outlive it.
+// For one question. What it is given must outlive it. `runs` is the space's run_count, if the predicate can use the index.
 class Search {
  public:
-  Search(lmdb::Transaction& txn, const KnownSpace& space, const Predicate& predicate, const std::string& directory)
-      : txn_(txn), space_(space), predicate_(predicate), directory_(directory), found_{.records = {.type = space.record_type}} {}
+  Search(lmdb::Transaction& txn, const KnownSpace& space, const Predicate& predicate, std::uint32_t runs = 0, const ViewReader* view = nullptr)
+      : txn_(txn), space_(space), predicate_(predicate), directory_(txn.directory()), runs_(runs), view_(view), found_{.records = {.type = space.record_type}} {}
 
   Result<Records> records(std::size_t records_max);               // the first ones in key order
   Result<Page> page(std::string_view from);
@@ -41,6 +45,7 @@ class Search {
   void choose(Reading reading);
   std::size_t places_max(Reading reading);
   bool collect(const FieldRange& range, std::size_t places_max, std::vector<Place>& places);   // false: there are more
+  bool collect_run(const FieldRange& range, std::uint32_t run, std::size_t places_max, std::vector<Place>& places);
   bool has_fewer_keys_than(std::size_t count);
   template <class Visit>
   void scan(Visit visit);
@@ -56,6 +61,8 @@ class Search {
   const KnownSpace& space_;
   const Predicate& predicate_;
   const std::string& directory_;
+  const std::uint32_t runs_;
+  const ViewReader* const view_;
   std::size_t matches_max_ = SIZE_MAX, reads_max_ = SIZE_MAX, bytes_max_ = SIZE_MAX;
   bool keeps_records_ = false, may_use_index_ = true;
   std::string_view first_key_;

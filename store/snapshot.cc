@@ -20,9 +20,8 @@ Result<Snapshot> Snapshot::open(const std::string& path) {
   if (!environment) return std::unexpected(environment.error());
   auto txn = (*environment)->read();
   if (!txn) return std::unexpected(txn.error());
-  if (auto formatted = check_format(*txn, false, path); !formatted) return std::unexpected(formatted.error());
   Catalogue catalogue;
-  if (auto refreshed = catalogue.refresh(*txn, path); !refreshed) return std::unexpected(refreshed.error());
+  if (auto refreshed = catalogue.refresh(*txn); !refreshed) return std::unexpected(refreshed.error());
   return Snapshot{std::move(*environment), std::move(*txn), std::move(catalogue)};
 }
 

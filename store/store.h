@@ -22,7 +22,8 @@
 
 namespace m31::store {
 
-enum class ErrorCode { cannot_open, not_writable, full, no_memory, io, damaged, newer_format, no_space, different_space, bad_record, conflict, network_file_system, too_large, stale };
+enum class ErrorCode { cannot_open, not_writable, full, no_memory, io, damaged, newer_format, no_space, different_space, bad_record, conflict, network_file_system, too_large, stale,
+                       outdated /* a record does not have the stamp that was read */, denied, not_found, older_format };
 
 struct Error {
   ErrorCode code;
@@ -36,6 +37,10 @@ struct Attribute {
   std::string name;
   const types::Type* type = nullptr;
   bool queryable = true;                       // indexed
+  std::optional<data::Datum> fallback;         // for writes that leave it out, instead of the zero of its type
+  bool merges_by_adding = false;               // A merge adds the differences of both sides.
+  std::uint32_t number = 0;                    // The store assigns it, and it is the same after every alteration.
+  std::vector<std::string> former_names;
 };
 
 struct SpaceOptions {
@@ -43,6 +48,20 @@ struct SpaceOptions {
   std::uint32_t failures = 0;
   bool versioning = false;
   bool strict = false;
+  std::uint64_t keep_ns = 0;                   // how long a version is kept after it was replaced; 0: for ever
+};
+
+// The options that a program has written out. The others come from an existing space, or from the store's defaults.
+struct GivenOptions {
+  std::optional<std::uint32_t> partitions, failures;
+  std::optional<bool> versioning, strict;
+  std::optional<std::uint64_t> keep_ns;
+
+  static GivenOptions all_of(const SpaceOptions& all) { return {all.partitions, all.failures, all.versioning, all.strict, all.keep_ns}; }
+  SpaceOptions over(const SpaceOptions& others) const {
+    return {partitions.value_or(others.partitions), failures.value_or(others.failures), versioning.value_or(others.versioning),
+            strict.value_or(others.strict), keep_ns.value_or(others.keep_ns)};
+  }
 };
 
 struct Space {
@@ -51,6 +70,7 @@ struct Space {
   Attribute key;
   std::vector<Attribute> attributes;           // without the key, in the order declared
   SpaceOptions options;
+  std::vector<std::string> dropped;            // names of attributes that it has had
   const types::Type* record_type() const;      // {key, attributes...}
 };
 
@@ -60,7 +80,7 @@ enum class Operation : std::uint8_t {          // built-in, applied to one attri
 };
 
 struct AttributeChange {
-  std::uint32_t attribute = 0;                 // index in Space::attributes
+  std::uint32_t attribute = 0;                 // Attribute::number
   Operation operation = Operation::assign;
   data::Datum operand;
 };
@@ -71,7 +91,10 @@ struct Command {                               // on one record; missing records
   std::vector<AttributeChange> changes;
   bool replace = false;                        // put: attributes not named get their zero
   bool deletes = false;                        // instead of any change
+  bool only_checks = false;                    // It changes nothing, and does not create the record.
+  bool forgets_labels = false;                 // It stands for a delete and a later write.
   std::optional<std::uint64_t> if_version;     // refused with conflict otherwise; 0 = must not exist
+  std::optional<std::uint64_t> if_stamp;       // refused as outdated otherwise; 0 = must not exist
 };
 
 // Identifies one flush of one fibril for ever: incarnation of the process that made the fibril, its number, the epoch of its
@@ -87,12 +110,22 @@ struct Batch {
   Token token;
   std::vector<Command> commands;               // increments of one key already added up
   bool wants_last = false;                     // BatchResult::last is asked for
+  std::string branch;                          // empty: the trunk
+};
+
+// What a read sees: a branch, the trunk as it was at a stamp, or by default the trunk as it is.
+struct View {
+  std::string branch;
+  std::uint64_t at = 0;
+  bool operator==(const View&) const = default;
+  bool is_present() const { return at == 0 && branch.empty(); }
 };
 
 struct Record {
   data::Datum value;                           // of the space's record_type
   std::uint64_t version = 0;
   std::uint64_t stamp = 0;
+  const types::Type* type = nullptr;           // that type when the record was read
 };
 
 struct BatchResult {
@@ -127,6 +160,60 @@ struct Page {
   std::string next;
 };
 
+// A record as it would be after commands that have not been applied.
+struct Preview {
+  std::optional<Record> record;
+  std::uint64_t stamp_read = 0;                // of the stored record; 0: there is none
+  std::optional<Error> refusal;                // why the commands cannot be applied to it
+};
+
+// What one flush made of a record.
+struct Version {
+  std::uint64_t version = 0, stamp = 0;
+  std::optional<data::Datum> record;           // none: it was deleted
+  std::optional<data::Datum> before;           // only in the feed of changes
+};
+
+struct Versions {
+  const types::Type* type = nullptr;           // of the records
+  std::vector<Version> versions;
+  std::string next;                            // where the following page begins
+};
+
+// A tag, or a branch and its base.
+struct Mark {
+  std::string name;
+  std::uint64_t stamp = 0;
+};
+
+// An attribute that the trunk and a branch have changed in different ways. If one of them has deleted the record, `attribute` is
+// empty and the values are whole records. All values are boxed, or None.
+struct MergeConflict {
+  std::string space, attribute;
+  data::Datum key, base, trunk, branch;
+};
+
+// What carries labels: a stored file, or else a record.
+struct Subject {
+  std::string path;
+  std::uint32_t space = 0;
+  data::Datum key;
+};
+
+struct Label {
+  std::string name;
+  data::Datum value;                           // boxed: a String, an Int, a Float, a Bool or a time
+};
+
+// What a change gives back. Each kind of change uses its own fields.
+struct Outcome {
+  std::vector<Result<BatchResult>> batches;
+  std::uint64_t number = 0;
+  std::vector<MergeConflict> conflicts;
+};
+
+struct Change;                                 // store/entry.h
+
 class Store {
  public:
   // Makes the directory when missing. Two processes may hold the same one.
@@ -134,21 +221,49 @@ class Store {
   virtual ~Store() = default;
 
   virtual Result<std::vector<Space>> spaces() = 0;
-  virtual Result<Space> add_space(const Space& wanted) = 0;   // an equal one is opened; a different one is an error that shows the difference
+  // An equal one is opened, and so is one that was equal before it was altered; a different one is an error that shows the difference.
+  virtual Result<Space> add_space(const Space& wanted, const GivenOptions& options) = 0;
+  Result<Space> add_space(const Space& wanted) { return add_space(wanted, GivenOptions::all_of(wanted.options)); }
+  virtual Result<SpaceOptions> defaults() = 0;
   // Applies several fibrils' batches in one transaction with one fsync; each has its own verdict.
   virtual std::vector<Result<BatchResult>> apply(const std::vector<Batch>& batches) = 0;
-  virtual Result<std::optional<Record>> get(std::uint32_t space, const data::Datum& key) = 0;
+  // Applies any other change in a transaction of its own.
+  virtual Result<Outcome> change(Change change) = 0;
+
+  virtual Result<std::optional<Record>> get(std::uint32_t space, const data::Datum& key, const View& view = {}) = 0;
+  // Returns what `commands`, which all have this key, would make of the record.
+  virtual Result<Preview> preview(std::uint32_t space, const data::Datum& key, const std::vector<const Command*>& commands, const View& view) = 0;
   // Records for which all conditions hold, in key order; visits only the index ranges that can match.
-  virtual Result<Records> search(std::uint32_t space, const std::vector<Condition>& conditions, std::size_t records_max) = 0;
+  virtual Result<Records> search(std::uint32_t space, const std::vector<Condition>& conditions, std::size_t records_max, const View& view = {}) = 0;
   // The same page by page, each as it is when its page is read; `from` is the `next` of the page before, or empty. (Keys over
   // 224 bytes that begin alike come in the order of their hashes.)
-  virtual Result<Page> page(std::uint32_t space, const std::vector<Condition>& conditions, const std::string& from) = 0;
-  virtual Result<std::uint64_t> count(std::uint32_t space, const std::vector<Condition>& conditions) = 0;
-  virtual Result<std::string> explain(std::uint32_t space, const std::vector<Condition>& conditions, Reading reading) = 0;
+  virtual Result<Page> page(std::uint32_t space, const std::vector<Condition>& conditions, const std::string& from, const View& view = {}) = 0;
+  virtual Result<std::uint64_t> count(std::uint32_t space, const std::vector<Condition>& conditions, const View& view = {}) = 0;
+  virtual Result<std::string> explain(std::uint32_t space, const std::vector<Condition>& conditions, Reading reading, const View& view = {}) = 0;
+
+  // Returns a page of a record's versions, the newest first. `from` is as for page().
+  virtual Result<Versions> history(std::uint32_t space, const data::Datum& key, const std::string& from, const View& view = {}) = 0;
+  virtual Result<std::vector<Mark>> tags() = 0;
+  virtual Result<std::vector<Mark>> branches() = 0;
+  // Returns the stamp that shows the store as it was at this time, or as it is now if the time has not come yet.
+  virtual Result<std::uint64_t> stamp_at(std::int64_t time_ns) = 0;
+
+  // Has writers record the changes of a space, and returns the position after the stamp `since`, or else the present one.
+  virtual Result<std::string> watch(std::uint32_t space, std::optional<std::uint64_t> since) = 0;
+  // Returns changes after a position in which the record matches before or after. If `next` equals `from`, there are none yet.
+  // A watcher has to call it at least once in ten minutes.
+  virtual Result<Versions> changes(std::uint32_t space, const std::vector<Condition>& conditions, const std::string& from) = 0;
+
+  virtual Result<std::vector<Label>> labels(const Subject& subject) = 0;
+  // Returns what has labels for which all conditions hold, files first, each in the order of their keys. The values are boxed.
+  virtual Result<std::vector<Subject>> labeled(const std::vector<Condition>& conditions) = 0;
+
   virtual Result<std::uint64_t> count_unindexed(std::uint32_t space) = 0;
   // Whether a search has found an index behind and left it so; catch_up() writes the next slice of it.
   virtual bool is_behind() const = 0;
   virtual void catch_up() = 0;
+  // Removes some of the versions and changes that have expired: true while there may be more.
+  virtual Result<bool> sweep() = 0;
   // Forgets tokens of `incarnation` once its session's results are in.
   virtual Result<void> retire(std::uint64_t incarnation_high, std::uint64_t incarnation_low) = 0;
   // Forgets tokens of sessions that were killed, some thousand at a time: true while there may be more.

@@ -1,12 +1,17 @@
 #include "store/store_dump.h"
 
 #include <map>
+#include <set>
 
 #include "kernel/data/datum.h"
+#include "kernel/data/varint.h"
 #include "store/catalogue.h"
 #include "store/file_check.h"
 #include "store/index.h"
+#include "store/index_runs.h"
 #include "store/key.h"
+#include "store/labels.h"
+#include "store/marks.h"
 #include "store/record.h"
 #include "store/search.h"
 #include "store/snapshot.h"
@@ -46,6 +51,13 @@ std::string token_text(std::string_view key, std::string_view value) {
          " epoch " + std::to_string(read_u32(value)) + "\n";
 }
 
+// Checks a record or a tombstone that is not in `d`.
+bool is_sound_version(const KnownSpace& space, std::string_view key, std::string_view bytes) {
+  RecordView view;
+  data::Datum record;
+  return !read_record(bytes, view) && (view.is_tombstone || (!space.decode(view, record) && space.key_of(record.items[0]) == key));
+}
+
 class Verifier {
  public:
   Verifier(lmdb::Transaction& txn, const Catalogue& catalogue, const std::string& directory, std::size_t files_listed_max)
@@ -60,18 +72,17 @@ class Verifier {
   void fault(const KnownSpace& space, std::string_view key, const std::string& what) {
     fault("space " + space.space.name + ": " + what + " at key " + key_text(space, key));
   }
-  const KnownSpace* owner(std::uint32_t partition) const {
-    for (const auto& known : catalogue_.spaces())
-      if (partition >= known->first_partition && partition - known->first_partition < known->space.options.partitions) return known.get();
-    return nullptr;
-  }
+  const KnownSpace* owner(std::uint32_t partition) const { return catalogue_.owner_of(partition); }
   void check_record(std::string_view key, std::string_view bytes);
   void check_index(const KnownSpace& space, std::string_view key, const std::vector<std::string_view>& fields);
   void check_version(std::string_view key, std::string_view bytes);
+  void check_branch_row(std::string_view row, std::string_view bytes);
+  void check_change(std::string_view row, std::string_view bytes);
   void check_tree(lmdb::Database database);
   void check_counts();
 
   lmdb::Transaction& txn_;
+  Tables tables_{txn_};
   const Catalogue& catalogue_;
   const std::string& directory_;
   const std::size_t files_listed_max_;
@@ -79,6 +90,7 @@ class Verifier {
   std::uint64_t expected_entries_ = 0;
   std::uint64_t missing_entries_ = 0;
   std::map<std::uint32_t, std::uint64_t> records_by_space_;
+  std::set<std::string> branch_prefixes_;
 };
 
 // The index has the fields as they are now, or, of a record that it is behind on, as database `y` noted them.
@@ -92,11 +104,14 @@ void Verifier::check_index(const KnownSpace& space, std::string_view key, const 
     if (!read_noted(space, noted, expected)) return fault(space, key, "the pending index update of a record is malformed");
   }
   for (std::size_t i = 0; i < expected.size(); ++i) {
-    std::string entry;
-    if (!append_index_key(space, space.indexed[i], expected[i], key, entry)) return fault(space, key, "a field is malformed");
+    if (!has_entry(space, space.indexed[i], expected[i])) continue;
+    std::string entry, in_run;
+    const std::uint32_t run = run_of_record(tables_, space, key);
+    if (!append_index_key(space, 0, space.indexed[i], expected[i], key, entry)) return fault(space, key, "a field is malformed");
+    if (run > 0) append_index_key(space, run, space.indexed[i], expected[i], key, in_run);
     std::string_view nothing;
     ++expected_entries_;
-    if (txn_.get(lmdb::Database::index, entry, nothing) != 0) {
+    if (txn_.get(lmdb::Database::index, entry, nothing) != 0 && (run == 0 || txn_.get(lmdb::Database::index, in_run, nothing) != 0)) {
       ++missing_entries_;
       fault(space, key, "the index of " + space.space.attributes[space.indexed[i]].name + " lacks a record");
     }
@@ -111,8 +126,7 @@ void Verifier::check_record(std::string_view key, std::string_view bytes) {
   RecordView view;
   std::vector<std::string_view> fields;
   const char* wrong = read_record(bytes, view);
-  if (!wrong && view.type_fingerprint != space->type_fingerprint) wrong = "a record has another type";
-  if (!wrong && !split_fields(space->field_types, view.body, fields)) wrong = "a record's body is malformed";
+  if (!wrong) wrong = space->split(view, fields);
   if (wrong) return fault(*space, key, wrong);
   std::string_view key_field = fields[0];
   auto key_value = data::decode(space->space.key.type, key_field, decoded_bytes_max);
@@ -128,6 +142,8 @@ void Verifier::check_record(std::string_view key, std::string_view bytes) {
 void Verifier::check_counts() {
   result_.index_entries = txn_.entry_count(lmdb::Database::index);
   std::uint64_t present = expected_entries_ - missing_entries_;
+  for (const auto& known : catalogue_.spaces()) present += count_dropped_entries(tables_, *known, SIZE_MAX);
+  if (txn_.entry_count(Database::labeled) > txn_.entry_count(Database::labels)) fault("the label index has entries for labels that do not exist");
   const bool are_all_known = result_.faults.empty();   // a damaged record does not tell its entries
   if (are_all_known && result_.index_entries != present)
     fault("the index has " + std::to_string(result_.index_entries - present) + " entries too many");
@@ -145,7 +161,23 @@ void Verifier::check_version(std::string_view key, std::string_view bytes) {
   const KnownSpace* space = key.size() >= record_key_prefix_bytes + 8 ? owner(read_u32(key)) : nullptr;
   if (!space) return fault("an earlier version belongs to no space");
   RecordView view;
-  if (read_record(bytes, view) || ~view.stamp != read_u64(key.substr(key.size() - 8))) fault(*space, key, "an earlier version is damaged");
+  if (read_record(bytes, view) || ~view.stamp != read_u64(key.substr(key.size() - 8)) || !is_sound_version(*space, key.substr(0, key.size() - 8), bytes))
+    fault(*space, key, "an earlier version is damaged");
+}
+
+void Verifier::check_branch_row(std::string_view row, std::string_view bytes) {
+  const KnownSpace* space = row.size() >= 8 ? owner(read_u32(row.substr(4))) : nullptr;
+  if (!space || !branch_prefixes_.contains(std::string(row.substr(0, 4)))) return fault("a record of a branch belongs to no branch or space");
+  if (const std::string key = long_key(row.substr(4)); !is_sound_version(*space, key, bytes)) fault(*space, key, "a record of a branch is damaged");
+}
+
+void Verifier::check_change(std::string_view row, std::string_view bytes) {
+  const KnownSpace* space = row.size() >= 12 ? owner(read_u32(row.substr(8))) : nullptr;
+  if (!space) return fault("a change in the feed belongs to no space");
+  const std::string key = long_key(row.substr(8));
+  std::string_view before;
+  if (!data::read_sized(bytes, before) || !(before.empty() || is_sound_version(*space, key, before)) || !is_sound_version(*space, key, bytes))
+    fault(*space, key, "a change in the feed is damaged");
 }
 
 // LMDB's pages have no checksums: every entry must be in order, be found from the root, and be counted.
@@ -157,6 +189,9 @@ void Verifier::check_tree(lmdb::Database database) {
   const int code = lmdb::for_each(txn_, database, {}, [&](std::string_view key, std::string_view value) {
     if (database == lmdb::Database::records) check_record(key, value);
     if (database == lmdb::Database::history) check_version(key, value);
+    if (database == lmdb::Database::branches) check_branch_row(key, value);
+    if (database == lmdb::Database::changes) check_change(key, value);
+    if (const char* wrong = database == lmdb::Database::labels ? fault_of_label_row(tables_, key, value) : nullptr) fault(wrong);
     if (is_ordered && (key <= before || txn_.get(database, key, value) != 0)) {
       fault(title + ": entry " + std::to_string(entries) + " is out of order");
       is_ordered = false;
@@ -169,8 +204,12 @@ void Verifier::check_tree(lmdb::Database database) {
 }
 
 Result<Verification> Verifier::run() {
+  for (const Mark& branch : all_branches(tables_)) branch_prefixes_.insert(find_branch(tables_, branch.name).value_or(Branch{}).prefix());
+  all_tags(tables_);
+  read_defaults(tables_);
   for (unsigned i = 0; i < lmdb::database_count; ++i) check_tree(static_cast<lmdb::Database>(i));
   check_counts();
+  if (tables_.failure()) fault(tables_.failure()->message);
   auto meta = txn_.cursor(lmdb::Database::meta);
   if (!meta) return std::unexpected(meta.error());
   int code = meta->seek_at_least("t");
@@ -200,17 +239,17 @@ Result<Verification> verify(const std::string& directory) {
 Result<std::string> dump(const std::string& directory, const DumpOptions& options) {
   auto opened = Snapshot::open(directory);
   if (!opened) return std::unexpected(opened.error());
-  std::string text = "store format " + std::to_string(store_format) + ", " + std::to_string(opened->environment->used_bytes()) + " bytes used\n";
+  std::string text = "store format " + std::to_string(opened->catalogue.format()) + ", " + std::to_string(opened->environment->used_bytes()) + " bytes used\n";
   for (const auto& known : opened->catalogue.spaces()) {
     auto count = read_number(opened->txn, count_key(known->space.id), directory);
     text += space_text(*known, count ? *count : 0);
-    auto records = Search(opened->txn, *known, {}, directory).records(options.records_max);
+    auto records = Search(opened->txn, *known, {}).records(options.records_max);
     if (!records) {
       text += "  " + records.error().message + "\n";
       continue;
     }
     for (const data::Datum& value : records->decoded()) {
-      const auto record = get_record(opened->txn, *known, value.items[0], directory).value_or(std::nullopt);
+      const auto record = get_record(opened->txn, *known, value.items[0]).value_or(std::nullopt);
       text += "  " + data::show(known->record_type, value) + "  version " + (record ? std::to_string(record->version) : "unknown") + "\n";
     }
     if (count && *count > records->count) text += "  and " + std::to_string(*count - records->count) + " more\n";

@@ -7,14 +7,11 @@
 #include <string>
 #include <vector>
 
+#include "store/entry.h"
 #include "store/lmdb.h"
 #include "store/store.h"
 
 namespace m31::store {
-
-struct Incarnation {
-  std::uint64_t high = 0, low = 0;
-};
 
 std::string token_key(const Token& token);
 std::string epoch_key(const Token& token);

@@ -21,7 +21,7 @@ _m31sh() {
       case $prev in
         --store) return ;;
       esac
-      ((cword == 2)) && names='check stats backup restore export'
+      ((cword == 2)) && names='check stats backup restore export upgrade'
       flags='--store --replace --help' files=1 ;;
     test)
       flags='--help' files=1 ;;

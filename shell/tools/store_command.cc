@@ -1,4 +1,4 @@
-// `m31sh store check | stats | backup | restore | export`.
+// `m31sh store check | stats | backup | restore | export | upgrade`.
 #include <fmt/format.h>
 #include <unistd.h>
 
@@ -14,7 +14,10 @@
 #include "shell/tools/tools.h"
 #include "store/backup.h"
 #include "store/export.h"
+#include "store/formats.h"
 #include "store/index.h"
+#include "store/lmdb_store.h"
+#include "store/result.h"
 #include "store/store_dump.h"
 
 namespace m31::shell {
@@ -26,6 +29,7 @@ constexpr std::string_view store_usage = R"(usage:
   m31sh store backup FILE     write a consistent snapshot to FILE, or to standard output for -
   m31sh store restore FILE    restore the store from the backup FILE
   m31sh store export [SPACE]  print the whole store, or the records of one space, as JSON Lines
+  m31sh store upgrade         raise the store to the newest format; older versions of m31sh cannot use it afterwards
 
   --store PATH   use another store, or a backup file (default: $XDG_DATA_HOME/m31/store)
   --replace      let backup overwrite a file, and restore overwrite a store)";
@@ -79,7 +83,7 @@ int show_stats(const StoreRequest& request) {
     put_line(fmt::format("{:<20} {:>12} {:>14}", name, first, second));
   };
   std::uint64_t rest = now->environment->used_bytes();
-  put_line(fmt::format("{}: format {}, {} bytes\n", request.store, store::store_format, rest));
+  put_line(fmt::format("{}: format {}, {} bytes\n", request.store, now->catalogue.format(), rest));
   row("space", "records", "unindexed");
   for (const auto& known : now->catalogue.spaces()) {
     const auto records = store::read_number(now->txn, store::count_key(known->space.id), request.store);
@@ -141,16 +145,27 @@ int export_store(const StoreRequest& request) {
                : store_failure("the store has no space named " + request.operand + "\ntry: m31sh store stats");
 }
 
+int upgrade_store(const StoreRequest& request) {
+  std::error_code ignored;
+  if (std::filesystem::is_regular_file(request.store, ignored))
+    return store_failure(request.store + " is a backup, which needs no upgrade: every later version can restore it");
+  if (const auto there = store::Snapshot::open(request.store); !there) return store_failure(there.error().message);
+  const auto done = store::and_then(store::Store::open(request.store),
+                                    [](const auto& opened) { return opened->change(store::Upgrade{}); });
+  if (!done) return store_failure(done.error().message);
+  put_line(fmt::format("{} {} format {}", request.store, done->number < store::store_format ? "now has" : "already has",
+                       store::store_format));
+  return 0;
+}
+
 struct StoreVerb {
   std::string_view name;
   std::size_t operands_min, operands_max;
   int (*run)(const StoreRequest&);
 };
-constexpr StoreVerb store_verbs[] = {{"check", 0, 0, check_store},
-                                     {"stats", 0, 0, show_stats},
-                                     {"backup", 1, 1, back_up_store},
-                                     {"restore", 1, 1, restore_store},
-                                     {"export", 0, 1, export_store}};
+constexpr StoreVerb store_verbs[] = {{"check", 0, 0, check_store},    {"stats", 0, 0, show_stats},
+                                     {"backup", 1, 1, back_up_store}, {"restore", 1, 1, restore_store},
+                                     {"export", 0, 1, export_store},  {"upgrade", 0, 0, upgrade_store}};
 
 int wrong_store_usage(const std::string& what) { return store_failure(what + "\n" + std::string(store_usage), 2); }
 

@@ -57,9 +57,10 @@ class Failures(shell.ShellTest):
         self.assert_ok(self.code(SPACE))
         path = pathlib.Path(self.path("data/m31/store/data.mdb"))
         data = path.read_bytes()
-        for layout, head, why in ((">cQ", b"f", "use the newer program"),
-                                  ("<II", 0xbeefc0de, "version of LMDB")):
-            other = data.replace(struct.pack(layout, head, 1),
+        for layout, head, ours, why in (
+                (">cQ", b"f", 2, "use the newer program"),
+                ("<II", 0xbeefc0de, 1, "version of LMDB")):
+            other = data.replace(struct.pack(layout, head, ours),
                                  struct.pack(layout, head, 9))
             path.write_bytes(other)
             done = self.code("try: fs.delete({id: 1})\n"

@@ -114,7 +114,7 @@ TEST_CASE("the index is written a slice at a time, and searches are right meanwh
   const std::vector<store::Condition> conditions{{"freq", Datum::of_int(3)}};
   std::vector<std::uint64_t> seen{store->count(words, conditions).value()};
   for (; store->is_behind(); store->catch_up()) seen.push_back(store->count_unindexed(words).value());
-  CHECK(seen == std::vector<std::uint64_t>{4500, 25'000, 5000});
+  CHECK(seen == std::vector<std::uint64_t>{4500, 25'000, 5000, 0});
 
   seen.clear();
   for (store::Page page{.next = "x"}; !page.next.empty(); seen.push_back(page.records.count))

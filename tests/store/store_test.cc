@@ -68,7 +68,7 @@ TEST_CASE("a space is opened by who asks for an equal one, and told from a diffe
   REQUIRE_FALSE(refused.has_value());
   CHECK(refused.error().code == ErrorCode::different_space);
   CHECK(refused.error().message ==
-        "space word already exists with a different definition: its value is {freq: Int}, not {freq: String}; partitions is 8, not 4");
+        "space word already exists with a different definition: its value is {freq: Int}, not {freq: String}; partitions is 8, not 4; use fs.alterSpace to change it");
 
   REQUIRE(store->add_space(people_space()).has_value());
   store.reset();

@@ -274,6 +274,10 @@ Failure failure_of(const store::Error& error) {
     case store::ErrorCode::io:
     case store::ErrorCode::damaged:
     case store::ErrorCode::newer_format:
+    case store::ErrorCode::older_format:
+    case store::ErrorCode::outdated:
+    case store::ErrorCode::denied:
+    case store::ErrorCode::not_found:
     case store::ErrorCode::network_file_system: return {ErrorKind::store_error, error.message, 0};
   }
   return {ErrorKind::store_error, error.message, 0};

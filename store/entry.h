@@ -1,0 +1,124 @@
+// An entry: the changes of one transaction, with the time at which they were asked for. Everything but the index is
+// written by applying entries (store/state_machine.h), so stores that apply the same entries have the same contents.
+//
+// Changes refer to their larger parts instead of owning them. Those must live until the entry has been applied.
+#pragma once
+
+#include <cstdint>
+#include <span>
+#include <string>
+#include <utility>
+#include <variant>
+#include <vector>
+
+#include "store/file_record.h"
+#include "store/store.h"
+
+namespace m31::store {
+
+struct Incarnation {
+  std::uint64_t high = 0, low = 0;
+};
+
+// Each batch has its own stamp, and its own verdict in Outcome::batches.
+struct Writes {
+  std::span<const Batch> batches;
+};
+// Outcome::number is the number of tokens removed.
+struct RetireSessions {
+  std::vector<Incarnation> sessions;
+  std::size_t tokens_max = SIZE_MAX;
+};
+
+struct AddSpace {
+  Space space;
+  GivenOptions options;
+};
+struct AlterSpace {
+  std::string name;
+  std::vector<Attribute> add;
+  std::vector<std::pair<std::string, std::string>> rename;
+  std::vector<std::string> drop;
+  std::vector<Label> fallbacks;                    // Each is the name of an attribute with a boxed value of its type.
+  std::optional<std::vector<std::string>> adding;  // Only these attributes merge by adding from now on.
+  GivenOptions options;
+};
+struct SetDefaults {
+  GivenOptions options;
+};
+
+struct AddTag {
+  std::string name;
+};
+struct RemoveTag {
+  std::string name;
+};
+struct AddBranch {
+  std::string name;
+};
+struct DropBranch {
+  std::string name;
+};
+enum class Side : std::uint8_t { neither, trunk, branch };
+// If Outcome::conflicts is not empty, nothing has changed.
+struct MergeBranch {
+  std::string name;
+  Side preferred = Side::neither;
+};
+
+// Writers record the changes of the space for the next ten minutes.
+struct Watch {
+  std::uint32_t space = 0;
+};
+// Removes a bounded part of what has expired. Outcome::number is 1 if there is more.
+struct Sweep {};
+
+struct SetLabels {
+  Subject subject;
+  std::vector<Label> labels;
+};
+// Outcome::number is 1 if there was such a label.
+struct RemoveLabel {
+  Subject subject;
+  std::string name;
+};
+
+struct Chunk {
+  std::string key, bytes;  // The bytes begin with their checksum.
+};
+struct PutChunks {
+  std::span<const Chunk> chunks;
+};
+// Notes an upload that takes several entries, so that its chunks can be removed if it never ends.
+struct BeginUpload {
+  UploadId upload{};
+  std::uint32_t part = 0;
+};
+struct PutFile {
+  FileRecord record;
+  std::span<const Label> labels;
+};
+// Outcome::number is the number of files that existed.
+struct RemoveFiles {
+  std::span<const std::string> paths;
+};
+// Removes a bounded number of chunks. Each note is the key of a row `u` or `g`. Outcome::number is how many are done.
+struct DropUploads {
+  std::span<const std::string> notes;
+};
+
+// Raises a store of format 1 to format 2. Outcome::number is the format that it had.
+struct Upgrade {};
+
+struct Change : std::variant<Writes, RetireSessions, AddSpace, AlterSpace, SetDefaults, AddTag, RemoveTag, AddBranch,
+                             DropBranch, MergeBranch, Watch, Sweep, SetLabels, RemoveLabel, PutChunks, BeginUpload,
+                             PutFile, RemoveFiles, DropUploads, Upgrade> {
+  using variant::variant;
+};
+
+struct Entry {
+  std::uint64_t clock_ns = 0;  // since 1970
+  std::vector<Change> changes;
+};
+
+}  // namespace m31::store

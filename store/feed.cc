@@ -1,0 +1,156 @@
+#include "store/feed.h"
+
+#include <map>
+
+#include "kernel/data/varint.h"
+#include "store/formats.h"
+#include "store/history.h"
+#include "store/key.h"
+
+namespace m31::store {
+namespace {
+
+constexpr std::string_view feed_bytes_key = "z";
+constexpr std::uint64_t renewal_ns = 60'000'000'000;
+constexpr std::size_t feed_rows_of_a_step_max = 20'000;
+constexpr std::size_t feed_row_head_bytes = 8 + 4;
+
+struct Watched {
+  std::uint64_t complete_after = 0, until = 0;
+};
+
+std::optional<Watched> watched(Tables& tables, std::uint32_t space) {
+  const auto bytes = tables.get(Database::meta, row_of_space('w', space));
+  if (!bytes || bytes->size() != 16) return std::nullopt;
+  return Watched{read_u64(*bytes), read_u64(bytes->substr(8))};
+}
+
+void write_watched(Tables& tables, std::uint32_t space, const Watched& row) {
+  tables.put(Database::meta, row_of_space('w', space), number_bytes(row.complete_after) + number_bytes(row.until));
+}
+
+bool matches(const KnownSpace& space, const Predicate& predicate, std::string_view stored) {
+  RecordView record;
+  std::vector<std::string_view> fields;
+  if (stored.empty()) return false;
+  if (read_record(stored, record)) return true;  // Decoding it reports the damage.
+  return !record.is_tombstone && (space.split(record, fields) || predicate.matches(fields));
+}
+
+}  // namespace
+
+bool FeedWriter::look_up(std::uint32_t space) {
+  const auto row = watched(tables_, space);
+  space_ = space;
+  is_watched_ = row && now_ <= row->until;
+  if (row && !is_watched_) tables_.remove(Database::meta, row_of_space('w', space));
+  return is_watched_;
+}
+
+void FeedWriter::add(std::uint64_t stamp, std::string_view record_key, std::string_view before,
+                     std::string_view after) {
+  row_ = number_bytes(stamp) + short_key(record_key);
+  value_.clear();
+  data::write_sized(before, value_);
+  value_ += after;
+  tables_.put(Database::changes, row_, value_);
+  added_bytes_ += row_.size() + value_.size();
+}
+
+void FeedWriter::finish() {
+  if (added_bytes_ > 0)
+    tables_.set_number(feed_bytes_key, tables_.number(feed_bytes_key) + std::exchange(added_bytes_, 0));
+}
+
+bool is_watch_due(Tables& tables, std::uint32_t space, std::uint64_t now) {
+  const auto row = watched(tables, space);
+  return !row || row->until + renewal_ns < std::max(now, last_stamp(tables)) + feed_kept_ns;
+}
+
+Result<void> renew_watch(Tables& tables, std::uint32_t space, std::uint64_t now) {
+  if (format_of(tables) < 2) return std::unexpected(needs_upgrade("a feed of changes", tables.txn().directory()));
+  write_watched(tables, space,
+                {watched(tables, space).value_or(Watched{last_stamp(tables)}).complete_after, now + feed_kept_ns});
+  return {};
+}
+
+bool has_feed_to_trim(Tables& tables, std::uint64_t now) {
+  bool has = false;
+  tables.each(Database::changes, {}, {}, [&](std::string_view row, std::string_view) {
+    has = row.size() >= feed_row_head_bytes &&
+          (read_u64(row) + feed_kept_ns < now || tables.number(feed_bytes_key) > feed_bytes_max);
+    return false;
+  });
+  return has;
+}
+
+void trim_feed(Tables& tables, const Catalogue& catalogue, std::uint64_t now) {
+  std::uint64_t bytes = tables.number(feed_bytes_key);
+  std::vector<std::string> rows;
+  std::map<std::uint32_t, std::uint64_t> lost;  // the latest stamp that each space has lost a change of
+  tables.each(Database::changes, {}, {}, [&](std::string_view row, std::string_view value) {
+    if (row.size() < feed_row_head_bytes) return false;
+    const bool is_old = read_u64(row) + feed_kept_ns < now && rows.size() < feed_rows_of_a_step_max;
+    if (!is_old && bytes <= feed_bytes_max) return false;
+    bytes -= std::min<std::uint64_t>(bytes, row.size() + value.size());
+    if (const KnownSpace* const space = catalogue.owner_of(read_u32(row.substr(8))))
+      lost[space->space.id] = read_u64(row);
+    rows.emplace_back(row);
+    return true;
+  });
+  for (const std::string& row : rows) tables.remove(Database::changes, row);
+  for (const auto& [space, stamp] : lost)
+    if (const auto row = watched(tables, space))
+      write_watched(tables, space, {std::max(row->complete_after, stamp), row->until});
+  tables.set_number(feed_bytes_key, bytes);
+}
+
+void reset_feed(Tables& tables) {
+  tables.found(tables.txn().clear(Database::changes));
+  tables.remove_all(Database::meta, "w");
+  tables.remove(Database::meta, feed_bytes_key);
+}
+
+// A position is the least row that has not been read.
+std::string position_after(std::uint64_t stamp) { return number_bytes(stamp + 1); }
+
+Result<void> check_position(Tables& tables, const KnownSpace& space, const std::string& from) {
+  const auto row = watched(tables, space.space.id);
+  const std::uint64_t stamp = from.size() < 8 || from.size() > lmdb::key_bytes_max ? 0 : read_u64(from);
+  const bool is_ahead = stamp > last_stamp(tables) + 1;
+  if (row && stamp > row->complete_after && !is_ahead) return {};
+  const std::string why = is_ahead ? "that stamp is later than the last change of this store"
+                                   : "its changes since that stamp are not available, because they are kept for at "
+                                     "most ten minutes, only while somebody watches, and not across a restore";
+  return std::unexpected(
+      in_space(space, ErrorCode::stale, why + "; call fs.watch without `since`, and then read the space again"));
+}
+
+Result<Versions> read_feed(Tables& tables, const KnownSpace& space, const Predicate& predicate,
+                           const std::string& from) {
+  if (const auto is_covered = check_position(tables, space, from); !is_covered)
+    return std::unexpected(is_covered.error());
+  Versions page{.type = space.record_type, .next = position_after(last_stamp(tables))};
+  std::size_t seen = 0, bytes = 0;
+  tables.each(Database::changes, {}, from, [&](std::string_view key, std::string_view after) {
+    if (++seen > feed_rows_of_a_step_max || page.versions.size() == page_records_max || bytes >= page_bytes_max) {
+      page.next = key;
+      return false;
+    }
+    std::string_view before;
+    if (key.size() < feed_row_head_bytes || !data::read_sized(after, before)) {
+      tables.damaged("a change in the feed cannot be read");
+      return false;
+    }
+    if (!space.has_partition(read_u32(key.substr(8))) ||
+        !(matches(space, predicate, before) || matches(space, predicate, after)))
+      return true;
+    Version& change = page.versions.emplace_back(version_of(tables, space, after));
+    if (!before.empty()) change.before = version_of(tables, space, before).record;
+    bytes += before.size() + after.size();
+    return true;
+  });
+  return page;
+}
+
+}  // namespace m31::store

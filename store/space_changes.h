@@ -1,0 +1,22 @@
+// The changes that add and alter spaces, and that set the defaults for new ones. Each is applied by the state machine.
+#pragma once
+
+#include <optional>
+
+#include "store/catalogue.h"
+#include "store/entry.h"
+
+namespace m31::store {
+
+// Returns nothing if there is no space of that name. Otherwise it returns the space, if it has or has had the wanted
+// definition, or an error that shows the difference.
+std::optional<Result<Space>> existing_space(const Catalogue& catalogue, const AddSpace& wanted);
+Result<void> add_space(Tables& tables, const Catalogue& catalogue, const AddSpace& change);
+
+// Returns the space with the alteration made, or nothing if it has been made already.
+Result<std::optional<Space>> altered_space(const Catalogue& catalogue, const AlterSpace& change);
+Result<void> alter_space(Tables& tables, const Catalogue& catalogue, const AlterSpace& change, std::uint64_t stamp);
+
+Result<void> set_defaults(Tables& tables, const SetDefaults& change);
+
+}  // namespace m31::store

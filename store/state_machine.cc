@@ -1,0 +1,261 @@
+#include "store/state_machine.h"
+
+#include <algorithm>
+#include <cerrno>
+#include <chrono>
+
+#include "store/apply.h"
+#include "store/expiry.h"
+#include "store/feed.h"
+#include "store/file_changes.h"
+#include "store/formats.h"
+#include "store/labels.h"
+#include "store/marks.h"
+#include "store/merge.h"
+#include "store/result.h"
+#include "store/space_changes.h"
+#include "store/tokens.h"
+
+namespace m31::store {
+
+// One attempt to apply an entry in a transaction. At first all batches are applied in one pass. If one of them is
+// refused, the transaction is given up, and the next attempt has a nested transaction for each.
+class StateMachine::Application {
+ public:
+  Application(StateMachine& machine, Tables& tables, bool is_careful)
+      : machine_(machine), catalogue_(machine.catalogue_), tables_(tables), is_careful_(is_careful) {}
+
+  Result<std::vector<Outcome>> apply(const Entry& entry) {
+    std::vector<Outcome> outcomes;
+    for (const Change& change : entry.changes) {
+      stamp_ = std::max(last_stamp(tables_) + 1, entry.clock_ns);
+      auto outcome =
+          std::visit([&](const auto& held) { return apply(held); }, static_cast<const Change::variant&>(change));
+      if (!outcome || tables_.failure())
+        return std::unexpected(tables_.failure().value_or(outcome ? Error{} : outcome.error()));
+      tables_.set_number(stamp_key(format_of(tables_)), stamp_);
+      outcomes.push_back(std::move(*outcome));
+    }
+    return tables_.checked<std::vector<Outcome>>(std::move(outcomes));
+  }
+  bool needs_care() const { return needs_care_; }
+
+ private:
+  static Result<Outcome> done(const Result<void>& result) {
+    return map_value(result, [] { return Outcome{}; });
+  }
+  const Catalogue& catalogue() {
+    if (auto refreshed = catalogue_.refresh(tables_.txn()); !refreshed) tables_.fail(refreshed.error());
+    return catalogue_;
+  }
+
+  Result<Outcome> apply(const Writes& change);
+  std::optional<Error> apply_together(std::span<const Batch> batches, std::vector<Verdict>& verdicts);
+  void apply_each(std::span<const Batch> batches, std::vector<Verdict>& verdicts);
+  std::vector<std::vector<std::uint32_t>> steps_by_batch(std::size_t count) const;
+  Result<Outcome> apply(const MergeBranch& change);
+  Result<Outcome> apply(const Sweep& change);
+
+  Result<Outcome> apply(const RetireSessions& change) {
+    std::size_t left = change.tokens_max;
+    for (const Incarnation& session : change.sessions)
+      if (!tables_.failure()) tables_.found(remove_tokens(tables_.txn(), session, left));
+    return Outcome{.number = change.tokens_max - left};
+  }
+  Result<Outcome> apply(const AddSpace& change) { return done(add_space(tables_, catalogue(), change)); }
+  Result<Outcome> apply(const AlterSpace& change) { return done(alter_space(tables_, catalogue(), change, stamp_)); }
+  Result<Outcome> apply(const SetDefaults& change) { return done(set_defaults(tables_, change)); }
+  Result<Outcome> apply(const AddTag& change) { return done(add_tag(tables_, change.name, stamp_)); }
+  Result<Outcome> apply(const RemoveTag& change) { return done(remove_tag(tables_, change.name)); }
+  Result<Outcome> apply(const AddBranch& change) { return done(add_branch(tables_, change.name, stamp_)); }
+  Result<Outcome> apply(const DropBranch& change) { return done(drop_branch(tables_, change.name)); }
+  Result<Outcome> apply(const Watch& change) { return done(renew_watch(tables_, change.space, stamp_)); }
+  Result<Outcome> apply(const SetLabels& change) {
+    return done(and_then(key_of_subject(tables_, catalogue(), change.subject),
+                         [&](const std::string& key) { return set_labels(tables_, key, change.labels); }));
+  }
+  Result<Outcome> apply(const RemoveLabel& change) {
+    return map_value(key_of_subject(tables_, catalogue(), change.subject), [&](const std::string& key) {
+      return Outcome{.number = remove_label(tables_, key, change.name)};
+    });
+  }
+  Result<Outcome> apply(const PutChunks& change) {
+    for (const Chunk& chunk : change.chunks) tables_.put(Database::chunks, chunk.key, chunk.bytes);
+    return {};
+  }
+  Result<Outcome> apply(const BeginUpload& change) {
+    begin_upload(tables_, change, stamp_);
+    return {};
+  }
+  Result<Outcome> apply(const PutFile& change) { return done(put_file(tables_, change, stamp_)); }
+  Result<Outcome> apply(const RemoveFiles& change) { return Outcome{.number = remove_files(tables_, change, stamp_)}; }
+  Result<Outcome> apply(const DropUploads& change) { return Outcome{.number = drop_uploads(tables_, change)}; }
+  Result<Outcome> apply(const Upgrade&) {
+    const std::uint64_t format = format_of(tables_);
+    raise_format(tables_);
+    return Outcome{.number = format};
+  }
+
+  StateMachine& machine_;
+  Catalogue& catalogue_;
+  Tables& tables_;
+  const bool is_careful_;
+  bool needs_care_ = false;
+  std::uint64_t stamp_ = 0;  // of the change that is being applied; afterwards the last one that it has used
+};
+
+std::vector<std::vector<std::uint32_t>> StateMachine::Application::steps_by_batch(std::size_t count) const {
+  std::vector<std::vector<std::uint32_t>> steps(count);
+  for (const std::uint32_t step : machine_.prepared_.order) steps[machine_.prepared_.steps[step].batch].push_back(step);
+  return steps;
+}
+
+std::optional<Error> StateMachine::Application::apply_together(std::span<const Batch> batches,
+                                                               std::vector<Verdict>& verdicts) {
+  const Prepared& prepared = machine_.prepared_;
+  Applier applier(tables_, stamp_);
+  std::vector<bool> is_on_trunk(batches.size(), false);
+  std::vector<std::vector<std::uint32_t>> steps;
+  for (std::uint32_t i = 0; i < batches.size(); ++i) {
+    if (verdicts[i]) continue;
+    const auto is_new = applier.admit(batches[i]);
+    if (!is_new) return is_new.error();
+    verdicts[i] = BatchResult{.applied_before = !*is_new};
+    is_on_trunk[i] = *is_new && batches[i].branch.empty();
+    if (!*is_new || is_on_trunk[i]) continue;
+    // A branch reads the trunk only at its base, so it does not matter that the trunk's batches come later.
+    if (steps.empty()) steps = steps_by_batch(batches.size());
+    if (auto refused = applier.run_on_branch(batches[i].branch, prepared, steps[i])) return refused;
+  }
+  if (auto refused = applier.run(prepared, prepared.order, is_on_trunk)) return refused;
+  for (auto& [batch, record] : applier.wanted()) verdicts[batch] = BatchResult{.last = std::move(record)};
+  return std::nullopt;
+}
+
+void StateMachine::Application::apply_each(std::span<const Batch> batches, std::vector<Verdict>& verdicts) {
+  const Prepared& prepared = machine_.prepared_;
+  const auto steps = steps_by_batch(batches.size());
+  const std::vector<bool> all(batches.size(), true);
+  for (std::uint32_t i = 0; i < batches.size() && !tables_.failure(); ++i) {
+    if (verdicts[i]) continue;
+    auto inner = tables_.txn().nested();
+    if (!inner) return tables_.fail(inner.error());
+    Tables tables(*inner);
+    Applier applier(tables, stamp_);
+    const auto is_new = applier.admit(batches[i]);
+    std::optional<Error> refused = is_new ? std::nullopt : std::optional(is_new.error());
+    if (is_new && *is_new)
+      refused = batches[i].branch.empty() ? applier.run(prepared, steps[i], all)
+                                          : applier.run_on_branch(batches[i].branch, prepared, steps[i]);
+    if (tables.failure()) refused = tables.failure();
+    tables_.found(refused ? tables.code() : inner->commit());
+    BatchResult result{.applied_before = is_new && !*is_new};
+    for (auto& [batch, record] : applier.wanted()) result.last = std::move(record);
+    verdicts[i] = refused ? Result<BatchResult>(std::unexpected(*refused)) : std::move(result);
+  }
+}
+
+Result<Outcome> StateMachine::Application::apply(const Writes& change) {
+  const std::span<const Batch> batches = change.batches;
+  // Another process may have altered a space since the batches were prepared.
+  if (catalogue().reloads() != machine_.prepared_reloads_ || machine_.prepared_batches_ != batches.data())
+    machine_.prepare_writes(batches);
+  std::vector<Verdict> verdicts = machine_.refusals_;
+  if (is_careful_) {
+    apply_each(batches, verdicts);
+  } else if (auto refused = apply_together(batches, verdicts)) {
+    needs_care_ = tables_.code() == 0;
+    return std::unexpected(std::move(*refused));
+  }
+  stamp_ += std::max<std::size_t>(batches.size(), 1) - 1;
+  if (has_feed_to_trim(tables_, stamp_)) trim_feed(tables_, catalogue_, stamp_);
+  Outcome outcome;
+  for (Verdict& verdict : verdicts)
+    if (verdict) outcome.batches.push_back(std::move(*verdict));
+  return outcome;
+}
+
+Result<Outcome> StateMachine::Application::apply(const MergeBranch& change) {
+  const auto branch = find_branch(tables_, change.name);
+  auto plan = and_then(branch, [&](const Branch& found) { return plan_merge(tables_, catalogue(), change, found); });
+  if (!plan) return std::unexpected(plan.error());
+  if (!plan->conflicts.empty() || tables_.failure()) return Outcome{.conflicts = std::move(plan->conflicts)};
+  machine_.prepared_batches_ = nullptr;
+  auto written = apply(Writes{{&plan->batch, 1}});
+  machine_.prepared_batches_ = nullptr;
+  if (!written || tables_.failure()) return written;
+  if (!written->batches[0]) return std::unexpected(written->batches[0].error());
+  reset_branch(tables_, change.name, *branch, stamp_);
+  return Outcome{.number = plan->batch.commands.size()};
+}
+
+Result<Outcome> StateMachine::Application::apply(const Sweep&) {
+  if (has_feed_to_trim(tables_, stamp_)) {
+    trim_feed(tables_, catalogue(), stamp_);
+    return Outcome{.number = 1};
+  }
+  for (const auto& space : catalogue().spaces()) {
+    if (!has_versions_to_expire(tables_, *space, stamp_)) continue;
+    expire_versions(tables_, *space, stamp_);
+    return Outcome{.number = 1};
+  }
+  return {};
+}
+
+const std::vector<Verdict>& StateMachine::prepare_writes(std::span<const Batch> batches) {
+  prepared_batches_ = nullptr;
+  prepared_.clear();
+  refusals_.assign(batches.size(), std::nullopt);
+  prepare(catalogue_, batches, refusals_, prepared_);
+  prepared_batches_ = batches.data();
+  prepared_reloads_ = catalogue_.reloads();
+  return refusals_;
+}
+
+Result<std::vector<Outcome>> StateMachine::commit(lmdb::Environment& environment, const Entry& entry) {
+  const bool changes_spaces = std::ranges::any_of(entry.changes, [](const Change& change) {
+    return std::holds_alternative<AddSpace>(change) || std::holds_alternative<AlterSpace>(change);
+  });
+  Result<std::vector<Outcome>> outcomes;
+  bool needs_care = false;
+  const auto attempt = [&](lmdb::Transaction& txn) {
+    Tables tables(txn);
+    Application application(*this, tables, needs_care);
+    outcomes = application.apply(entry);
+    needs_care |= application.needs_care();
+    if (changes_spaces) catalogue_.forget();
+    if (tables.code() == 0) return outcomes ? 0 : ECANCELED;
+    outcomes = {};  // The caller words this failure as one of writing, or tries again with a larger map.
+    return tables.code();
+  };
+  auto written = lmdb::write_whole(environment, attempt);
+  if (!outcomes && needs_care) {
+    outcomes = {};
+    written = lmdb::write_whole(environment, attempt);
+  }
+  prepared_batches_ = nullptr;
+  prepared_.clear();
+  if (outcomes && !written) return std::unexpected(written.error());
+  return outcomes;
+}
+
+std::uint64_t wall_clock_ns() {
+  const std::chrono::nanoseconds now = std::chrono::system_clock::now().time_since_epoch();
+  return static_cast<std::uint64_t>(std::max<std::int64_t>(now.count(), 0));
+}
+
+Result<Outcome> commit_changes(lmdb::Environment& environment, std::vector<Change> changes) {
+  Catalogue catalogue;
+  StateMachine machine(catalogue);
+  Entry entry{wall_clock_ns(), std::move(changes)};
+  auto outcomes = machine.commit(environment, entry);
+  if (!outcomes && outcomes.error().code == ErrorCode::older_format &&
+      !environment.process_locks().has_other_processes()) {
+    entry.changes.insert(entry.changes.begin(), Upgrade{});
+    outcomes = machine.commit(environment, entry);
+  }
+  if (!outcomes) return std::unexpected(outcomes.error());
+  return std::move(outcomes->back());
+}
+
+}  // namespace m31::store
