@@ -28,6 +28,11 @@ void write_space(const SpaceShape& space, std::string& to) {
     write_sized(space.attributes[i], to);
     write_sized(encode_type(space.attribute_types[i]), to);
   }
+  write_varint(space.aliases.size(), to);
+  for (const auto& [former, present] : space.aliases) {
+    write_sized(former, to);
+    write_sized(present, to);
+  }
 }
 
 void write_source(const syntax::Source& source, std::string& to) {
@@ -68,6 +73,10 @@ struct Reader {
     for (std::uint64_t n = count(items_max); n > 0 && !bad; --n) {
       shape.attributes.emplace_back(text());
       shape.attribute_types.push_back(type());
+    }
+    for (std::uint64_t n = count(items_max); n > 0 && !bad; --n) {
+      const std::string_view former = text();
+      shape.aliases.emplace_back(former, text());
     }
     return shape;
   }

@@ -27,6 +27,7 @@ struct SpaceShape {
   const Type* key_type = nullptr;
   std::vector<std::string> attributes;
   std::vector<const Type*> attribute_types;
+  std::vector<std::pair<std::string, std::string>> aliases;   // former names of attributes, with their present ones
 };
 
 class ModuleLoader;                        // module_loader.h

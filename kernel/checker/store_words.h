@@ -10,9 +10,12 @@ struct StoreWord {
 };
 
 inline constexpr StoreWord store_words[] = {
-    {"addSpace", "fs.addSpace({key, value, name, opts})",
+    {"addSpace", "fs.addSpace({key, value, name, opts, defaults})",
      "Creates a space for records, unless it already exists.\n"
      "as in fs.addSpace({key: {id: Int}, value: {task: String, due: Int}, opts: {versioning: True}})"},
+    {"alterSpace", "fs.alterSpace(name, {add, rename, drop, opts, defaults})",
+     "Changes the attributes or options of a space without rewriting its records. Doing it again changes nothing.\n"
+     "as in fs.alterSpace(\"task\", {add: {owner: String}, rename: {due: \"day\"}, opts: {versioning: True}})"},
     {"put", "fs.put(record, version: Int) -> record",
      "Stores a record, replacing any with the same key. With `version`, raises Conflict unless the stored version "
      "matches.\n"
@@ -41,6 +44,23 @@ inline constexpr StoreWord store_words[] = {
     {"explain", "fs.explain(conditions) -> String",
      "Returns the plan of a search: which records it reads, and how many of them match.\n"
      "as in fs.explain({due: 1..=7})"},
+    {"history", "fs.history({key}) -> Stream[{version: Int, at: time.Time, record: record?}]",
+     "Returns the versions of a record, the newest first. `record` is None where it was deleted. The space must have "
+     "`versioning`.\n"
+     "as in fs.history({task: \"milk\"}) | map(h => (h.at, h.record?.due))"},
+    {"watch", "fs.watch(conditions or name of a space, since: Int) -> Receiver[{before, after, version, stamp}]",
+     "Returns a channel with each later change in which the record matches before or after. With `since`, it begins "
+     "after that stamp.\n"
+     "as in changes = fs.watch({done: True})"},
+    {"label", "fs.label(path or {key}, labels)",
+     "Sets labels on a stored file or a record, and keeps its other labels.\n"
+     "as in fs.label(\"/corpus/a.txt\", {topic: \"physics\", year: 1915})"},
+    {"labels", "fs.labels(path or {key}) -> Map[String, Any]",
+     "Returns the labels of a stored file or a record.\n"
+     "as in fs.labels(\"/corpus/a.txt\")[\"topic\"]"},
+    {"unlabel", "fs.unlabel(path or {key}, name) -> Bool",
+     "Removes a label, and returns whether it existed.\n"
+     "as in fs.unlabel({task: \"milk\"}, \"urgent\")"},
 };
 
 }  // namespace m31::types

@@ -16,6 +16,7 @@
 
 #include "kernel/base/error_kind.h"
 #include "kernel/data/datum.h"
+#include "store/store.h"
 
 namespace m31::runtime {
 
@@ -31,6 +32,7 @@ struct Failure {
 using Reply = std::expected<data::Datum, Failure>;
 
 class Sandbox;
+class StoreTransaction;
 struct Url;
 
 struct Call {
@@ -42,6 +44,8 @@ struct Call {
   std::shared_ptr<Sandbox> sandbox;             // to which programs of this machine are charged; null: none
   std::uint64_t fibril = 0;                     // who asks: tokens, traces
   std::uint64_t session_high = 0, session_low = 0;   // and the incarnation of whose it is: provenance
+  store::View view;                             // of the store, as the sandbox around the caller grants it
+  std::shared_ptr<StoreTransaction> transaction;   // the fs.atomic that the caller is in; null: none
 };
 
 // Ends a sandbox, and with it all that runs there, whose processor time is used up. From any thread.

@@ -49,6 +49,8 @@ void Processor::begin_log(FibrilRecord& fibril) {
 // After a suspension: does it die here? Only where nothing of it is lent to another processor.
 bool Processor::injects_kill(FibrilRecord& fibril) {
   if (!fibril.extra_ || !fibril.extra_->log || fibril.state == FibrilState::colocating || leaving_ || error_to_raise_) return false;
+  // The log cannot tell which writes belonged to a transaction, or at which receive they were flushed.
+  if (fibril.extra_->has_transacted || fibril.extra_->has_watched) return false;
   if (mix(scheduler_.torment().kill_seed + index_, suspensions_++) % one_death_in != 0) return false;
   if (fibril.state == FibrilState::at_channel && fibril.waiter.channel->home() != this) return false;
   return !holds_stream(*fibril.vm);

@@ -56,6 +56,12 @@ class FibrilHost final : public vm::Host {
   bool flush_first(vm::HostCall& call);
   void start_flush(FibrilRecord& fibril);
   vm::HostStatus write(vm::HostCall& call, std::string_view operation);
+  // ---- host_transaction.cc
+  vm::HostStatus begin_transaction(vm::HostCall& call);
+  vm::HostStatus in_transaction(vm::HostCall& call, std::string_view operation);
+  void refuse_in_transaction(FibrilRecord& fibril);
+  vm::HostStatus pause_after_conflict(vm::HostCall& call);
+
   vm::Slot pair_of_handles(vm::Heap& heap, Channel& to, Channel& from);
   bool goes_home(FibrilRecord& fibril, Channel& channel);
   void park(FibrilRecord& fibril, Channel& channel);
@@ -97,7 +103,7 @@ class FibrilHost final : public vm::Host {
   FlowOpened await_flow(vm::HostCall& call, std::string_view capability);   // The fibril waits until the result is called.
   vm::HostStatus open_stored(vm::HostCall& call);
   vm::HostStatus open_objects(vm::HostCall& call);
-  vm::HostStatus open_space(vm::HostCall& call);
+  vm::HostStatus open_space(vm::HostCall& call, std::string_view name);
   vm::HostStatus import_files(vm::HostCall& call);
   // Programs of the machine (host_programs.cc). The first may move what the arguments of the call are.
   std::shared_ptr<Sandbox> sandbox_for_program(vm::HostCall& call);   // to which it is charged; null: none

@@ -16,11 +16,16 @@
 #include "runtime/channels/channel.h"
 #include "runtime/concurrency/timer_heap.h"
 
+namespace m31::store {
+struct Token;
+}
+
 namespace m31::runtime {
 
 class Sandbox;
 class Processor;
 class ReplayLog;
+class StoreTransaction;
 class WriteBuffer;
 class Profile;
 class Timeline;
@@ -113,6 +118,10 @@ struct FibrilExtra {
   std::unique_ptr<CallLimit> call_limit;
   std::unique_ptr<ReplayLog> log;      // torment only
   std::unique_ptr<WriteBuffer> writes;
+  std::shared_ptr<StoreTransaction> transaction;   // of the fs.atomic that it is in
+  std::uint32_t transaction_depth = 0;
+  bool has_transacted = false;
+  bool has_watched = false;            // It has called fs.watch, and may wait for the effect of its own writes.
   std::unique_ptr<OffloadRecord> offload;
   std::unique_ptr<Answering> answers;
   std::shared_ptr<Sandbox> caller_sandbox;   // of the call of a callback: charged with one fibril more, up to
@@ -183,6 +192,8 @@ inline FibrilRecord& record_of(const vm::Fibril& fibril) {
 // What an operation gave that is being recorded. REQUIRES: extra().recording. The value is in its heap.
 void note_outcome(FibrilRecord& fibril, const types::Type* type, vm::Slot value, bool failed);
 bool has_writes(const FibrilRecord& fibril);     // buffered and not flushed
+store::Token next_token(FibrilRecord& fibril);   // for its next flush
+inline bool is_transacting(const FibrilRecord& fibril) { return fibril.extra_ && fibril.extra_->transaction; }
 
 // A fibril's number from its parent's and its place among its siblings; well mixed, never 0.
 std::uint64_t child_id(std::uint64_t parent, std::uint32_t number);

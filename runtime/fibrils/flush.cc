@@ -7,6 +7,7 @@
 #include "runtime/drivers/store/fs.h"
 #include "runtime/fibrils/fibril_host.h"
 #include "runtime/node/node.h"
+#include "runtime/sandbox/attenuation.h"
 #include "runtime/scheduler/processor.h"
 #include "runtime/scheduler/session_state.h"
 
@@ -19,9 +20,10 @@ namespace {
 
 FsDriver& fs_driver(const FibrilRecord& fibril) { return static_cast<FsDriver&>(*node_of(fibril).driver("fs")); }
 
-store::Token next_token(FibrilRecord& fibril) {
-  const SessionState& session = *fibril.part->session;
-  return {session.incarnation_high, session.incarnation_low, fibril.id, fibril.epoch, fibril.extra().flushes++, 0};
+Flush take_writes(FibrilRecord& fibril) {
+  Flush flush = fibril.extra().writes->take();
+  flush.branch = view_in(fibril.sandbox).branch;
+  return flush;
 }
 
 // Says where the writes that could not be made were written.
@@ -32,6 +34,11 @@ std::string with_line(const FibrilRecord& fibril, const std::string& message) {
 
 }  // namespace
 
+store::Token next_token(FibrilRecord& fibril) {
+  const SessionState& session = *fibril.part->session;
+  return {session.incarnation_high, session.incarnation_low, fibril.id, fibril.epoch, fibril.extra().flushes++, 0};
+}
+
 bool has_writes(const FibrilRecord& fibril) {
   return fibril.extra_ && fibril.extra_->writes && !fibril.extra_->writes->empty();
 }
@@ -39,7 +46,7 @@ bool has_writes(const FibrilRecord& fibril) {
 void FibrilHost::start_flush(FibrilRecord& fibril) {
   auto pending = processor_.open_call(fibril, FibrilState::flushing);
   fs_driver(fibril)
-      .flush(next_token(fibril), fibril.extra().writes->take(), false, nullptr, [pending](Reply reply) {
+      .flush(next_token(fibril), take_writes(fibril), false, nullptr, [pending](Reply reply) {
         pending->processor->deliver([pending, reply = std::move(reply)] {
           FibrilRecord* waiting = pending->processor->close_call(*pending);
           if (!waiting) return;
@@ -53,6 +60,10 @@ void FibrilHost::start_flush(FibrilRecord& fibril) {
 
 bool FibrilHost::flush_first(HostCall& call) {
   FibrilRecord& fibril = record_of(call.fibril);
+  if (is_transacting(fibril)) [[unlikely]] {
+    refuse_in_transaction(fibril);
+    return true;
+  }
   if (!has_writes(fibril)) [[likely]]
     return false;
   start_flush(fibril);
@@ -68,7 +79,7 @@ HostStatus FibrilHost::write(HostCall& call, std::string_view operation) {
     buffer_write(*extra.writes, call, operation);
     auto pending = processor_.open_call(fibril, FibrilState::calling);
     fs_driver(fibril)
-        .flush(next_token(fibril), extra.writes->take(), true, call.result_type, [pending](Reply reply) {
+        .flush(next_token(fibril), take_writes(fibril), true, call.result_type, [pending](Reply reply) {
           pending->processor->deliver([pending, reply = std::move(reply)] { pending->processor->on_reply(*pending, reply); });
         });
     return HostStatus::blocked;
@@ -87,7 +98,7 @@ HostStatus FibrilHost::write(HostCall& call, std::string_view operation) {
 bool Processor::flush_at_end(FibrilRecord& fibril) {
   if (!has_writes(fibril)) return false;
   auto pending = open_call(fibril, FibrilState::ending);
-  fs_driver(fibril).flush(next_token(fibril), fibril.extra().writes->take(), false, nullptr, [pending](Reply reply) {
+  fs_driver(fibril).flush(next_token(fibril), take_writes(fibril), false, nullptr, [pending](Reply reply) {
     pending->processor->deliver([pending, reply = std::move(reply)] {
       FibrilRecord* waiting = pending->processor->close_call(*pending);
       if (!waiting) return;

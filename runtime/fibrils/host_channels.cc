@@ -193,6 +193,8 @@ HostStatus FibrilHost::receive(HostCall& call) {
       case ReceiveStep::wait: break;
     }
   }
+  // Others keep their writes while they wait, for a flush at each message would cost an fsync.
+  if (has_writes(fibril) && fibril.extra_->has_watched && flush_first(call)) return HostStatus::blocked;
   if (goes_home(fibril, channel)) return HostStatus::blocked;
   Waiter& waiter = fibril.waiter;
   waiter.channel = &channel;

@@ -22,6 +22,8 @@ vm::HostStatus FibrilHost::own_operation(vm::HostCall& call, std::string_view na
     fibril.part->session->errors->excuse(channels);
   }
   *call.result = name == "fibril.same" ? call.args[0] : 0;
+  // The receivers of a channel that lives on another processor cannot be counted here, so there may be one.
+  if (name == "fibril.heard") *call.result = !fibril.out->home()->is_attached() || fibril.out->count_of(false) > 0;
   return vm::HostStatus::done;
 }
 

@@ -15,6 +15,7 @@
 #include "runtime/drivers/host_files.h"
 #include "runtime/drivers/json_loader.h"
 #include "runtime/drivers/objects/object_driver.h"
+#include "runtime/drivers/store/fs_transaction.h"
 #include "runtime/drivers/store/record_flow.h"
 #include "runtime/drivers/store/stored_driver.h"
 #include "runtime/drivers/stream_source.h"
@@ -36,7 +37,7 @@ using vm::HostStatus;
 namespace {
 
 enum class Builtin : std::uint8_t {
-  args, bytecode, cd, clock_now, clock_ticks, duck, exit, files, flush, info, inspect, objects, print, progress, random_float, random_int, records, script, show,
+  args, begin, bytecode, cd, clock_now, clock_ticks, duck, exit, files, flush, info, inspect, objects, pause, print, progress, random_float, random_int, records, script, show,
   sh_close, sh_flow, sh_keep, sh_lines, sh_start, sh_status, sh_stop, sh_write, sleep, stdin_, stop, stored_files, stored_import, trace, write
 };
 
@@ -45,9 +46,9 @@ struct BuiltinName {
   Builtin builtin;
 };
 constexpr BuiltinName builtins[] = {           // sorted by name
-    {"clock.now", Builtin::clock_now}, {"clock.ticks", Builtin::clock_ticks},   {"fs.delete", Builtin::write},
-    {"fs.flush", Builtin::flush},
-    {"fs.invoke", Builtin::write},     {"fs.put", Builtin::write},              {"fs.records", Builtin::records},
+    {"clock.now", Builtin::clock_now}, {"clock.ticks", Builtin::clock_ticks},   {"fs.begin", Builtin::begin},
+    {"fs.delete", Builtin::write},     {"fs.flush", Builtin::flush},            {"fs.history", Builtin::records}, {"fs.historyAny", Builtin::records},
+    {"fs.invoke", Builtin::write},     {"fs.pause", Builtin::pause},            {"fs.put", Builtin::write},              {"fs.records", Builtin::records},
     {"host.files", Builtin::files},    {"http.files", Builtin::objects},
     {"print", Builtin::print},         {"print.clear", Builtin::show},          {"print.error", Builtin::show}, {"print.page", Builtin::show},
     {"print.place", Builtin::show},    {"print.preview", Builtin::show}, {"print.progress", Builtin::progress},
@@ -127,6 +128,7 @@ HostStatus FibrilHost::operation(HostCall& call, std::string_view name) {
 }
 
 HostStatus FibrilHost::do_operation(HostCall& call, std::string_view name) {
+  if (is_transacting(record_of(call.fibril)) && joins_transaction(name)) [[unlikely]] return in_transaction(call, name);
   const auto* known = std::ranges::lower_bound(builtins, name, {}, &BuiltinName::name);
   if (known == std::end(builtins) || known->name != name) return call_driver(call, name);
   SessionState& session = *record_of(call.fibril).part->session;
@@ -201,8 +203,10 @@ HostStatus FibrilHost::do_operation(HostCall& call, std::string_view name) {
     case Builtin::sleep:
       if (flush_first(call)) return HostStatus::blocked;
       return sleep(call);
+    case Builtin::begin: return begin_transaction(call);
+    case Builtin::pause: return pause_after_conflict(call);
     case Builtin::flush:
-      if (flush_first(call)) return HostStatus::blocked;
+      if (!is_transacting(record_of(call.fibril)) && flush_first(call)) return HostStatus::blocked;
       *call.result = 0;
       return HostStatus::done;
     case Builtin::write: return write(call, name);
@@ -230,7 +234,7 @@ HostStatus FibrilHost::do_operation(HostCall& call, std::string_view name) {
     }
     case Builtin::files: return open_files(call);
     case Builtin::objects: return open_objects(call);
-    case Builtin::records: return open_space(call);
+    case Builtin::records: return open_space(call, name);
     case Builtin::stored_files: return open_stored(call);
     case Builtin::stored_import: return import_files(call);
     case Builtin::sh_start: return open_program(call);
@@ -304,6 +308,7 @@ Call FibrilHost::question_of(HostCall& call, std::string_view name) {
   question.fibril = fibril.id;
   question.session_high = fibril.part->session->incarnation_high;
   question.session_low = fibril.part->session->incarnation_low;
+  if (fibril.sandbox && name.starts_with("fs.")) question.view = view_in(fibril.sandbox);
   if (fibril.sandbox && name.starts_with("http.") && !fibril.sandbox->attenuations("http").empty())
     question.allows = [sandbox = hold(*fibril.sandbox)](const Url& url) {
       return std::ranges::all_of(sandbox->attenuations("http"), [&](const Attenuation* restriction) { return restriction->allows(url); });
@@ -327,6 +332,7 @@ HostStatus FibrilHost::call_driver(HostCall& call, std::string_view name) {
   if (!driver) return call.raise(ErrorKind::unknown, std::string(name) + ": this operation is not available here");
   Call question = question_of(call, name);
   for (std::uint32_t i = 0; i < call.arg_count; ++i) question.args.push_back(vm::read(call.types[i], call.args[i]));
+  if (name == "fs.watch") record_of(call.fibril).extra().has_watched = true;
   if (name.starts_with("stdin.")) processor_.say(record_of(call.fibril), {.kind = Event::Kind::pause});
   if (name.starts_with("sh.")) question.sandbox = sandbox_for_program(call);
   if (Sandbox* around = record_of(call.fibril).sandbox; around && driver->name() == "jam") question.sandbox = hold(*around);
@@ -384,7 +390,7 @@ FlowOpened FibrilHost::await_flow(HostCall& call, std::string_view capability) {
 HostStatus FibrilHost::open_stored(HostCall& call) {
   if (flush_first(call)) return HostStatus::blocked;
   auto& driver = static_cast<StoredDriver&>(*node_of(record_of(call.fibril)).driver("stored"));
-  driver.open_flow(std::string(vm::text_of(call.args[0])), await_flow(call, "fs"));
+  driver.open_flow(std::string(vm::text_of(call.args[0])), call.arg_count > 1 ? vm::read(call.types[1], call.args[1]) : data::Datum(), await_flow(call, "fs"));
   return HostStatus::blocked;
 }
 
@@ -398,15 +404,20 @@ HostStatus FibrilHost::open_objects(HostCall& call) {
   return HostStatus::blocked;
 }
 
-HostStatus FibrilHost::open_space(HostCall& call) {
+HostStatus FibrilHost::open_space(HostCall& call, std::string_view name) {
   if (flush_first(call)) return HostStatus::blocked;
   Driver* fs = node_of(record_of(call.fibril)).driver("fs");
-  Call pages = question_of(call, "fs.page");
+  Call pages = question_of(call, name == "fs.records" ? "fs.page" : name == "fs.history" ? "fs.versions" : "fs.versionsAny");
   pages.args.push_back(vm::read(call.types[0], call.args[0]));
   pages.result_type = types::list_of(call.result_type->args[0]);
   Call count = pages;
   count.operation = "fs.count";
   for (std::uint32_t i = 1; i < call.arg_count; ++i) pages.args.push_back(vm::read(call.types[i], call.args[i]));
+  // The first call only has to fail where the pages would. In a view, counting would read the whole space.
+  if (name != "fs.records" || !pages.view.is_present()) {
+    count = pages;
+    count.args.push_back(data::Datum::of_text(""));
+  }
   auto pending = processor_.open_call(record_of(call.fibril), FibrilState::calling);
   fs->call(std::move(count), [pending, fs, pages = std::move(pages)](Reply reply) {
     pending->processor->deliver([pending, fs, pages, reply = std::move(reply)] {
@@ -437,6 +448,7 @@ HostStatus FibrilHost::import_files(HostCall& call) {
   stream->hand_on();
   question.args.push_back(data::Datum::of_items(std::move(paths)));
   question.args.push_back(data::Datum::of_text(vm::text_of(call.args[1])));
+  if (call.arg_count > 2) question.args.push_back(vm::read(call.types[2], call.args[2]));
   ask_driver(*node_of(record_of(call.fibril)).driver("stored"), record_of(call.fibril), std::move(question));
   return HostStatus::blocked;
 }

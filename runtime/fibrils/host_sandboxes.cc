@@ -66,6 +66,10 @@ constexpr std::pair<std::string_view, std::string_view> bypasses[] = {
     {"fs.delete", "fs.put"},   {"fs.delete", "fs.invoke"}, {"fs.deleteIf", "fs.put"},     {"fs.deleteIf", "fs.invoke"}, {"fs.deleteIf", "fs.delete"},
     {"fs.putIf", "fs.put"},    {"fs.invokeIf", "fs.invoke"}, {"fs.count", "fs.search"},   {"fs.version", "fs.get"},
     {"sh.runFor", "sh.run"},   {"sh.runFor", "sh.text"}, {"http.files", "http.req"}, {"http.files", "http.send"},
+    {"fs.history", "fs.get"},  {"fs.history", "fs.search"}, {"fs.watch", "fs.get"},       {"fs.watch", "fs.search"},    {"fs.labeled", "fs.search"},
+    {"fs.merge", "fs.put"},    {"fs.merge", "fs.invoke"}, {"fs.merge", "fs.delete"},      {"fs.alterSpace", "fs.addSpace"}, {"fs.alterSpace", "fs.put"},
+    // A hook runs in a fibril of its own, which is not in the transaction.
+    {"fs.begin", "fs.get"},    {"fs.begin", "fs.version"}, {"fs.begin", "fs.put"},        {"fs.begin", "fs.invoke"},    {"fs.begin", "fs.delete"},
 };
 
 Sandbox& sandbox_of(const HostCall& call) { return *static_cast<Sandbox*>(vm::as<vm::Handle>(call.args[0])->object); }
@@ -114,6 +118,9 @@ HostStatus FibrilHost::make_sandbox(HostCall& call) {
     }
     auto restriction = Attenuation::read(name, type, vm::read(type, value));
     if (!restriction) return call.raise(ErrorKind::value_error, "sandbox: " + restriction.error());
+    const store::View &view = (*restriction)->view(), outer = view_in(maker.sandbox);
+    if (!view.is_present() && !outer.is_present() && view != outer)
+      return call.raise(ErrorKind::denied, "sandbox: this code has a view of the store, and cannot grant another one; write `fs` to hand on its own");
     std::ranges::find(granted, name, &Grant::name)->restriction = std::move(*restriction);
   }
   if (around != maker.sandbox && around->parent() != maker.sandbox)
@@ -176,6 +183,8 @@ HostStatus FibrilHost::sandbox_operation(HostCall& call, std::string_view name) 
     const Sandbox& sandbox = sandbox_of(call);
     if (sandbox.has_functions())
       return call.raise(ErrorKind::value_error, "policy: this sandbox contains functions supplied by its creator, which cannot be represented as data");
+    if (!view_in(&sandbox).is_present())
+      return call.raise(ErrorKind::value_error, "policy: this sandbox has a view of the store, which a policy cannot describe");
     *call.result = vm::build(vm::heap_of(call.fibril), call.result_type, policy_of(sandbox));
     return HostStatus::done;
   }
@@ -203,7 +212,7 @@ HostStatus FibrilHost::admit(HostCall& call, std::string_view operation, bool& i
     return HostStatus::done;
   }
   // What is kept back goes out before anything is charged, for then the call is done again.
-  const bool is_kept_back = call.result_unused && is_bufferable(operation);
+  const bool is_kept_back = (call.result_unused && is_bufferable(operation)) || is_transacting(fibril);
   if (!is_kept_back && flush_first(call)) return HostStatus::blocked;
   const std::string_view subject = subject_of(call, operation);
   const auto charge = [&](Resource resource, std::size_t bytes, const Sandbox* last) {
@@ -237,7 +246,7 @@ HostStatus FibrilHost::admit(HostCall& call, std::string_view operation, bool& i
     for (const auto& [bypassing, basic] : bypasses)
       if (bypassing == as_written(operation) && sandbox->callback(basic))
         return call.raise(ErrorKind::denied, "the sandbox /sandbox/" + std::to_string(sandbox->identity()) + " has a hook for `" + std::string(basic) +
-                                      "`, but none for `" + std::string(operation) + "`");
+                                      "`, but none for `" + std::string(operation == "fs.begin" ? "fs.atomic" : operation) + "`");
     const Attenuation* restriction = nullptr;
     if (std::string why = sandbox->own_refusal(capability, &restriction); !why.empty()) return call.raise(ErrorKind::denied, why);
     if (restriction)

@@ -1,4 +1,5 @@
 #include "runtime/sandbox/attenuation.h"
+#include "runtime/sandbox/sandbox.h"
 
 #include <algorithm>
 
@@ -8,25 +9,37 @@ namespace {
 
 // What changes nothing. All others of `fs`, `stored` and `host` are writes.
 constexpr std::string_view reads[] = {
-    "fs.count",      "fs.countAny",   "fs.explain",    "fs.explainAny", "fs.explainPages", "fs.get",      "fs.getAny",  "fs.page",
-    "fs.records",    "fs.search",     "fs.searchAny",  "fs.spaces",     "fs.status",     "fs.version",    "fs.versionAny",
-    "host.env",      "host.exists",   "host.files",    "host.folder",   "host.list",     "host.mtime", "host.read",
-    "host.readBytes", "host.size",
-    "host.sized",    "host.sql",      "host.zone",     "stored.entries", "stored.exists", "stored.files",  "stored.list",   "stored.read", "stored.readBytes",
+    "fs.branches", "fs.changes", "fs.count", "fs.countAny", "fs.defaults", "fs.explain", "fs.explainAny", "fs.explainPages", "fs.get",
+    "fs.getAny", "fs.history", "fs.historyAny", "fs.labeled", "fs.labels", "fs.labelsAny", "fs.labelsFile", "fs.page", "fs.records",
+    "fs.schema", "fs.search", "fs.searchAny", "fs.spaces", "fs.status", "fs.tags", "fs.version", "fs.versionAny", "fs.watch", "host.env",
+    "host.exists", "host.files", "host.folder", "host.list", "host.mtime", "host.read", "host.readBytes", "host.size", "host.sized",
+    "host.sql", "host.zone", "stored.entries", "stored.exists", "stored.files", "stored.list", "stored.read", "stored.readBytes",
 };
 static_assert(std::ranges::is_sorted(reads));
 
 // Whose first argument names a space.
-constexpr std::string_view of_a_space[] = {"fs.addSpace", "fs.count", "fs.delete", "fs.deleteIf", "fs.explain", "fs.explainPages", "fs.get", "fs.invoke",
-                                           "fs.invokeIf", "fs.page", "fs.put", "fs.putIf", "fs.records", "fs.search", "fs.version"};
+constexpr std::string_view of_a_space[] = {
+    "fs.addSpace", "fs.alterSpace", "fs.changes", "fs.count", "fs.delete", "fs.deleteIf", "fs.explain", "fs.explainPages", "fs.get",
+    "fs.history", "fs.invoke", "fs.invokeIf", "fs.label", "fs.labels", "fs.page", "fs.put", "fs.putIf", "fs.records", "fs.schema",
+    "fs.search", "fs.unlabel", "fs.version", "fs.watch",
+};
 static_assert(std::ranges::is_sorted(of_a_space));
 // A file, or a pattern of files, of the store or of this machine.
 constexpr std::string_view of_files[] = {
-    "host.append",   "host.exists",  "host.files",  "host.list",   "host.mkdir",       "host.mtime",     "host.read",
-    "host.readBytes", "host.remove", "host.size",   "host.sized",  "host.sql",    "host.write",
-    "stored.exists", "stored.files", "stored.list", "stored.read", "stored.readBytes", "stored.remove",  "stored.write",
+    "fs.labelFile", "fs.labelsFile", "fs.unlabelFile", "host.append", "host.exists", "host.files", "host.list", "host.mkdir", "host.mtime",
+    "host.read", "host.readBytes", "host.remove", "host.size", "host.sized", "host.sql", "host.write", "stored.exists", "stored.files",
+    "stored.list", "stored.read", "stored.readBytes", "stored.remove", "stored.write",
 };
 static_assert(std::ranges::is_sorted(of_files));
+// These reach no record by themselves.
+constexpr std::string_view always_allowed[] = {"fs.abort", "fs.begin", "fs.commit", "fs.pause", "fs.stampOf"};
+static_assert(std::ranges::is_sorted(always_allowed));
+// What a view of the store can serve, each also with `Any` appended.
+constexpr std::string_view in_a_view[] = {
+    "fs.addSpace", "fs.branches", "fs.count", "fs.defaults", "fs.delete", "fs.deleteIf", "fs.explain", "fs.explainPages", "fs.get", "fs.history", "fs.invoke",
+    "fs.invokeIf", "fs.page", "fs.put", "fs.putIf", "fs.records", "fs.schema", "fs.search", "fs.spaces", "fs.status", "fs.tags", "fs.version",
+};
+static_assert(std::ranges::is_sorted(in_a_view));
 
 template <class List>
 bool is_one_of(std::string_view name, const List& list) {
@@ -56,6 +69,16 @@ std::string listed(const std::vector<std::string>& all) {
 
 std::expected<std::shared_ptr<const Attenuation>, std::string> Attenuation::read(std::string_view capability, const types::Type* type,
                                                                                   const data::Datum& limited) {
+  if (const data::Datum* less = field_of(type, limited, "less")) {
+    const auto inner = read(capability, type->constructors[0].types[0], *less);
+    if (!inner) return inner;
+    auto made = std::make_shared<Attenuation>(**inner);
+    const std::int64_t at = field_of(type, limited, "at")->integer;
+    made->view_ = {std::string(field_of(type, limited, "branch")->text.view()), static_cast<std::uint64_t>(at)};
+    if (at < 0 || (at > 0 && !made->view_.branch.empty())) return std::unexpected("this is not a view of the store: make one with fs.at or fs.branch");
+    made->writes_ = made->writes_ && at == 0;
+    return made;
+  }
   auto made = std::make_shared<Attenuation>();
   made->is_http_ = capability == "http";
   if (const data::Datum* writes = field_of(type, limited, "writes")) made->writes_ = writes->integer != 0;
@@ -130,6 +153,9 @@ std::string Attenuation::refusal(std::string_view operation, std::string_view su
     auto url = parse_request_url(subject);
     if (!url || allows(*url)) return {};             // what is no address fails by itself
   } else {
+    if (is_one_of(operation, always_allowed)) return {};
+    if (!view_.is_present() && !is_one_of(operation.substr(0, operation.size() - (operation.ends_with("Any") ? 3 : 0)), in_a_view))
+      return std::string(view_.at ? "as it was at an earlier time" : "on a branch") + ", where only the records of spaces with versioning can be used; do this outside the sandbox, which `:exit` leaves at the prompt";
     if (!writes_ && !is_one_of(operation, reads)) return "for reading only";
     if (only_.empty()) return {};
     if (is_one_of(operation, of_a_space)) {
@@ -148,6 +174,13 @@ std::string Attenuation::refusal(std::string_view operation, std::string_view su
     for (const Name& name : names)
       if (all.size() < 8) all.push_back(name.written);
   return "for " + (all.empty() ? "nothing" : listed(all)) + " only" + (subject.empty() ? "" : ", not for `" + std::string(subject.substr(0, 200)) + "`");
+}
+
+store::View view_in(const Sandbox* sandbox) {
+  if (sandbox)
+    for (const Attenuation* const restriction : sandbox->attenuations("fs"))
+      if (!restriction->view().is_present()) return restriction->view();
+  return {};
 }
 
 }  // namespace m31::runtime

@@ -14,6 +14,7 @@
 #include "kernel/data/datum.h"
 #include "runtime/addresses/path_pattern.h"
 #include "runtime/addresses/url.h"
+#include "store/store.h"
 
 namespace m31::runtime {
 
@@ -25,6 +26,7 @@ class Attenuation {
   static std::expected<std::shared_ptr<const Attenuation>, std::string> read(std::string_view capability, const types::Type* type,
                                                                               const data::Datum& limited);
 
+  const store::View& view() const { return view_; }  // of the store, from an fs.View
   bool writes() const { return writes_; }
   std::vector<std::vector<std::string>> only() const;
 
@@ -44,7 +46,12 @@ class Attenuation {
 
   bool is_http_ = false;
   bool writes_ = true;
+  store::View view_;
   std::vector<std::vector<Name>> only_;              // of each list one must fit
 };
+
+class Sandbox;
+// Returns the view of the store that code in a sandbox has, which may be null.
+store::View view_in(const Sandbox* sandbox);
 
 }  // namespace m31::runtime

@@ -204,7 +204,8 @@ TurnOrder Offloader::order_for(const FibrilRecord& fibril, const Reservation& sl
                   .may_grow = place_ != Place::automatic || !offload_if_any(fibril)->wish.empty()};
   const Sandbox* sandbox = fibril.sandbox;
   if (!sandbox) {  // which would have to be asked at each call
-    order.calls = !has_writes(fibril)                ? WorkerCalls::empty_flush
+    order.calls = is_transacting(fibril)             ? WorkerCalls::clock_and_random
+                  : !has_writes(fibril)              ? WorkerCalls::empty_flush
                   : fibril.extra_->writes->is_full() ? WorkerCalls::clock_and_random
                                                      : WorkerCalls::writes;
     return order;

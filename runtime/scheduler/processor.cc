@@ -373,6 +373,7 @@ void Processor::finish(FibrilRecord& fibril, bool failed) {
   SessionState& session = *fibril.part->session;
   if (traces_) trace(fibril, failed ? "failed" : "ended");
   fibril.failed = failed;
+  if (is_transacting(fibril)) fibril.extra_->transaction.reset();   // It was killed there, and a root fibril goes on with the next cell.
   if (!session.is_in_trouble.load(std::memory_order_relaxed) && flush_at_end(fibril)) return;   // comes back when the verdict is in
   const bool is_ended = failed && was_ended(fibril);
   const bool is_heard = failed && fibril.sandbox && host_.tell_failure(fibril);

@@ -313,6 +313,7 @@ types::Environment SessionImplementation::environment() {
       for (const store::Attribute& attribute : space.attributes) {
         shape.attributes.push_back(attribute.name);
         shape.attribute_types.push_back(attribute.type);
+        for (const std::string& former : attribute.former_names) shape.aliases.emplace_back(former, attribute.name);
       }
     }
     return shapes;

@@ -39,6 +39,10 @@ SETUP = {
     r"a\.xlsx": 'host.write("a.xlsx", toXlsx({Sales: [{n: 1}]}))',
     r"from 'a\.parquet'": 'host.write("a.parquet", duck.toParquet([{n: 1}]))',
     r"fs\.files": 'fs.import(files("corpus/*.txt"))',
+    r"fs\.(at|branch|history)\(.*task":
+        'fs.setDefaults({versioning: True})\n'
+        'fs.addSpace({key: "task", value: {due: Int, done: Bool}})',
+    r"fs\.labels?\(": 'fs.write("/corpus/a.txt", "", labels: {topic: "a"})',
     r"fs\.(?!addSpace|put).*(task|due|done)":
         'fs.addSpace({key: "task", value: {due: Int, done: Bool}})\n'
         'fs.put({task: "milk", due: 3, done: True})',

@@ -43,7 +43,7 @@ void warn_of_spawn_option(Inference& in, const Arg& option, bool is_placed, bool
 
 void warn_of_space_fields(Inference& in, const syntax::Node& record, syntax::Span at) {
   using syntax::Kind;
-  const std::vector<std::string> known{"key", "value", "name", "opts"};
+  const std::vector<std::string> known{"key", "value", "name", "opts", "defaults"};
   const auto is_spread = [](const syntax::Node* each) { return each->is(Kind::spread); };
   bool has_spread = std::ranges::any_of(record.kids, is_spread);
   for (const syntax::Node* field : record.kids) {
@@ -54,9 +54,9 @@ void warn_of_space_fields(Inference& in, const syntax::Node& record, syntax::Spa
     has_spread |= value.is(Kind::record) && std::ranges::any_of(value.kids, is_spread);
     if (std::ranges::count(known, name) == 0) {
       const std::string near = nearest(name, known);
-      in.reporter.warn(
-          at, message,
-          near.empty() ? "its fields are `key`, `value`, `name` and `opts`" : "did you mean `" + near + "`?");
+      in.reporter.warn(at, message,
+                       near.empty() ? "its fields are `key`, `value`, `name`, `opts` and `defaults`"
+                                    : "did you mean `" + near + "`?");
     } else if (name == "name" && !value.is(Kind::string_lit)) {
       in.reporter.warn(at, message + ", because it is not a literal", "write the name itself, as in `name: \"tasks\"`");
     } else if (name == "opts" && !value.is(Kind::record)) {

@@ -443,7 +443,9 @@ class Inference {
   // ---- spaces.cc
   Expr* call_fs(std::string_view name, std::vector<Arg>& args, const Node& node, Span name_span);   // null: no operation of its own
   Expr* fs_add_space(std::vector<Arg>& args, const Node& node);
-  Expr* fs_record(std::string_view name, std::vector<Arg>& args, const Node& node);
+  // `finish` makes the call instead, of the arguments that name the record or the conditions, and the type of the records (Any: not known).
+  Expr* fs_record(std::string_view name, std::vector<Arg>& args, const Node& node,
+                  const std::function<Expr*(std::vector<Expr*>, const Type*)>& finish = {});
   Expr* fs_space(std::vector<Arg>& args, const Node& node);
   // space_filter.cc
   static bool has_store_ranges(const Type* type);

@@ -62,7 +62,7 @@ std::optional<Granted> Inference::granted_by(const Node& field) {
       granted.value = nullptr;
     } else if (type->kind == TypeKind::sandbox && type->args[0] == capability_of("sys")) {
       granted.type = type->args[0];            // sys.quota(..)
-    } else if (module && module->is_library && type->decl->name == module->name + ".Limited" && is_capability(module->name)) {
+    } else if (module && module->is_library && (type->decl->name == module->name + ".Limited" || type->decl->name == "fs.View") && is_capability(module->name)) {
       granted.type = capability_of(module->name);
     } else {
       return refused(value.span, "a sandbox can only grant capabilities and functions, found " + show(type),

@@ -3,6 +3,8 @@
 
 #include "kernel/checker/infer/ignored_arguments.h"
 #include "kernel/checker/infer/inference.h"
+#include "kernel/checker/infer/space_definitions.h"
+#include "kernel/checker/infer/store_calls.h"
 #include "kernel/checker/store_words.h"
 
 namespace m31::types {
@@ -21,20 +23,12 @@ struct Field {
   Span span;
 };
 
-const Type* record_of_space(const SpaceShape& space) {
-  std::vector<std::string_view> names{space.key};
-  std::vector<const Type*> types{space.key_type};
-  for (std::size_t i = 0; i < space.attributes.size(); ++i) {
-    names.push_back(space.attributes[i]);
-    types.push_back(space.attribute_types[i]);
-  }
-  return record_of(names, types);
-}
-
 const Type* attribute_type(const SpaceShape& space, std::string_view name) {
   if (space.key == name) return space.key_type;
   for (std::size_t i = 0; i < space.attributes.size(); ++i)
     if (space.attributes[i] == name) return space.attribute_types[i];
+  for (const auto& [former, present] : space.aliases)
+    if (former == name && former != present) return attribute_type({space.name, space.key, space.key_type, space.attributes, space.attribute_types}, present);
   return nullptr;
 }
 
@@ -44,12 +38,6 @@ const Type* result_of(std::string_view operation, const Type* record) {
   if (operation == "delete") return basic(TypeKind::boolean);
   if (operation == "count" || operation == "version") return basic(TypeKind::int_);
   return operation == "get" && record->kind != TypeKind::any ? optional_of(record) : record;
-}
-
-const Node* field_of(const Node& record, std::string_view name) {
-  for (const Node* each : record.kids)
-    if (each->is(Kind::record_field) && each->text == name) return each->kids[0];
-  return nullptr;
 }
 
 Expr* refuse_as_record(Inference& in, std::string_view operation, const Type* type, std::span<const Arg> args) {
@@ -188,10 +176,10 @@ Expr* Inference::fs_add_space(std::vector<Arg>& args, const Node& node) {
       else if (each->text == "failures" && given.is(Kind::int_lit)) failures = given.number;
       else if (each->text == "versioning" && given.is(Kind::bool_lit)) versioning = given.number != 0;
       else if (each->text == "strict" && given.is(Kind::bool_lit)) strict = given.number != 0;
-      else {
-        std::string near = nearest(each->text, {"partitions", "failures", "versioning", "strict"});
+      else if (each->text != "keep" && each->text != "merge") {
+        std::string near = nearest(each->text, {"partitions", "failures", "versioning", "strict", "keep", "merge"});
         return error(at, "the space option `" + std::string(each->text) + "` is unknown or has an invalid value",
-                     near.empty() ? "`partitions` and `failures` take an Int literal; `versioning` and `strict` take True or False" : "did you mean `" + near + "`?");
+                     near.empty() ? "`partitions` and `failures` take an Int literal; `versioning` and `strict` take True or False; the others are `keep` and `merge`" : "did you mean `" + near + "`?");
       }
     }
   bool known_space = false;
@@ -203,32 +191,24 @@ Expr* Inference::fs_add_space(std::vector<Arg>& args, const Node& node) {
   if (!known_space) checker.spaces.push_back(shape);
 
   const Type* string = basic(TypeKind::string);
-  const Type* bytes = basic(TypeKind::bytes);
-  const Type* pair[] = {string, bytes};
-  const Type* column = tuple_of(pair);
-  std::vector<Expr*> columns;
-  auto add_column = [&](const std::string& column_name, const Type* type) {
-    Expr* encoded = make(Op::bytes, bytes, node.span);
-    encoded->text = checker.arena.copy(std::string_view(encode_type(type)));
-    columns.push_back(make(Op::make_tuple, column, node.span, {string_const(column_name, node.span), encoded}));
-  };
-  add_column(shape.key, shape.key_type);
-  for (std::size_t i = 0; i < shape.attributes.size(); ++i) add_column(shape.attributes[i], shape.attribute_types[i]);
+  Expr* columns = columns_of(*this, record_of_space(shape), node.span);
   const Type* integer = basic(TypeKind::int_);
   const Type* boolean = basic(TypeKind::boolean);
   static constexpr std::string_view names[] = {"name", "key", "columns", "partitions", "failures", "versioning", "strict"};
-  const Type* types[] = {string, string, list_of(column), integer, integer, boolean, boolean};
+  const Type* types[] = {string, string, columns->type, integer, integer, boolean, boolean};
   Expr* wanted = make(Op::make_record, record_of(names, types), node.span,
                       {string_const(shape.name, node.span), string_const(shape.key, node.span),
-                       make_with(Op::make_list, list_of(column), node.span, columns), int_const(partitions, node.span),
+                       columns, int_const(partitions, node.span),
                        int_const(failures, node.span), bool_const(versioning, node.span), bool_const(strict, node.span)});
-  return host("fs.addSpace", basic(TypeKind::none), node.span, {wanted});
+  if (!options && !field_of(*record, "defaults")) return host("fs.addSpace", basic(TypeKind::none), node.span, {wanted});
+  return call_with_options(*this, "fs.addSpace", {wanted}, *record, value, node.span);
 }
 
-Expr* Inference::fs_record(std::string_view name, std::vector<Arg>& args, const Node& node) {
+Expr* Inference::fs_record(std::string_view name, std::vector<Arg>& args, const Node& node, const std::function<Expr*(std::vector<Expr*>, const Type*)>& finish) {
   const bool writes = name == "invoke" || name == "put" || name == "delete", is_statement = call_statement_ == &node;
   const bool has_version = writes && args.size() == 2 && args[1].name == "version";
   const auto call_with = [&](std::vector<Expr*> kids, const Type* result, std::string_view suffix) {
+    if (finish) return finish(std::move(kids), result);
     if (has_version) kids.push_back(coerce(value_of(args[1]), basic(TypeKind::int_), args[1].span, "a version"));
     return host("fs." + std::string(name) + (has_version ? "If" : "") + std::string(suffix), result, node.span, kids);
   };
@@ -260,7 +240,7 @@ Expr* Inference::fs_record(std::string_view name, std::vector<Arg>& args, const 
       }
     }
   }
-  bool needs_key = name != "search" && name != "explain" && name != "count";
+  bool needs_key = name != "search" && name != "explain" && name != "count" && name != "watch";
   std::vector<const SpaceShape*> fits, keyed;
   const SpaceShape* keyless = nullptr;
   for (const SpaceShape& space : checker.spaces) {
@@ -327,7 +307,7 @@ Expr* Inference::fs_record(std::string_view name, std::vector<Arg>& args, const 
       kids.push_back(by);
       continue;
     }
-    if (!is_key && (name == "delete" || name == "version")) {
+    if (!is_key && (name == "delete" || name == "version" || (finish && needs_key))) {
       if (literal) return error(field.span, "fs." + std::string(name) + " takes only the key", "leave `" + std::string(field.name) + "` out");
       continue;
     }
@@ -374,7 +354,9 @@ Expr* Inference::fs_space(std::vector<Arg>& args, const Node& node) {
 
 Expr* Inference::call_fs(std::string_view name, std::vector<Arg>& args, const Node& node, Span) {
   if (name == "addSpace") return fs_add_space(args, node);
+  if (name == "alterSpace") return call_alter_space(*this, args, node);
   if (name == "space") return fs_space(args, node);
+  if (Expr* call = call_store_word(*this, name, args, node)) return call;
   if (name == "remove" && args.size() == 1 && args[0].node && args[0].node->is(Kind::record))
     return error_rewrite(node.span, "fs.remove deletes stored files, not records", node.span, "fs.delete(" + reporter.source_text(args[0].span) + ")");
   return std::ranges::find(store_words, name, &StoreWord::name) == std::end(store_words) ? nullptr : fs_record(name, args, node);

@@ -14,8 +14,8 @@ constexpr std::size_t buffer_bytes = std::size_t{256} << 10;
 
 }  // namespace
 
-FileImport::FileImport(store::Files& files, std::vector<std::string> from, std::vector<std::string> to, store::Provenance author)
-    : files_(files), from_(std::move(from)), to_(std::move(to)), author_(std::move(author)), writer_(files.environment()), buffer_(buffer_bytes) {}
+FileImport::FileImport(store::Files& files, std::vector<std::string> from, std::vector<std::string> to, store::Provenance author, std::vector<store::Label> labels)
+    : files_(files), from_(std::move(from)), to_(std::move(to)), author_(std::move(author)), writer_(files.environment(), std::move(labels)), buffer_(buffer_bytes) {}
 
 FileImport::~FileImport() {
   if (fd_ >= 0) close(fd_);
@@ -72,6 +72,7 @@ std::expected<void, Failure> FileImport::compare_some() {
     return {};
   }
   if (compared_ == before_->size_bytes && hash_.end() == before_->hash) {
+    writer_.label(to_[next_ - 1]);
     rows_.push_back({to_[next_ - 1], compared_});
     close_file(Change::unchanged);
     return {};

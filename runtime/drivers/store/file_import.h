@@ -17,7 +17,7 @@ namespace m31::runtime {
 class FileImport {
  public:
   // `from` and `to` are of one length: paths here, and of the store.
-  FileImport(store::Files& files, std::vector<std::string> from, std::vector<std::string> to, store::Provenance author);
+  FileImport(store::Files& files, std::vector<std::string> from, std::vector<std::string> to, store::Provenance author, std::vector<store::Label> labels);
   ~FileImport();
   FileImport(const FileImport&) = delete;
 

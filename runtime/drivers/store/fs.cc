@@ -7,6 +7,8 @@
 #include <unistd.h>
 
 #include "runtime/drivers/store/fs_call.h"
+#include "runtime/drivers/store/fs_reply.h"
+#include "runtime/drivers/store/fs_transaction.h"
 #include "runtime/drivers/store/stored_driver.h"
 
 namespace m31::runtime {
@@ -19,7 +21,7 @@ constexpr std::chrono::milliseconds idle_time{200};   // after which indexes are
 }  // namespace
 
 struct FsDriver::Request {
-  enum class Kind { call, flush } kind = Kind::call;
+  enum class Kind { call, flush, commit } kind = Kind::call;
   Call call;                            // of a flush: result_type and fibril only
   store::Token token;
   Flush flush;
@@ -27,7 +29,7 @@ struct FsDriver::Request {
   Answer answer;
   std::function<void(FsDriver&)> task;  // instead of all that
 
-  bool writes() const { return !task && (kind == Kind::flush || is_write(call.operation)); }
+  bool writes() const { return !task && (kind == Kind::flush || (!call.transaction && is_write(call.operation))); }
 };
 
 FsDriver::FsDriver(std::string directory, bool traces)
@@ -72,10 +74,16 @@ void FsDriver::flush(store::Token token, Flush flush, bool wants_last, const typ
   push(std::move(request));
 }
 
+void FsDriver::commit(store::Token token, Call call, Answer answer) {
+  push({.kind = Request::Kind::commit, .call = std::move(call), .token = token, .answer = std::move(answer)});
+}
+
 void FsDriver::cancel(std::uint64_t fibril) {
   std::vector<Request> cancelled;
+  bool may_be_watching = false;
   {
     std::lock_guard lock(mutex_);
+    may_be_watching = has_watchers_;
     for (auto at = queue_.begin(); at != queue_.end();) {
       if (at->task || at->writes() || at->call.fibril != fibril) {
         ++at;
@@ -86,6 +94,7 @@ void FsDriver::cancel(std::uint64_t fibril) {
     }
   }
   for (Request& request : cancelled) request.answer(std::unexpected(Failure{ErrorKind::killed, "the call was cancelled", 0}));
+  if (may_be_watching) push({.task = [fibril](FsDriver& self) { self.watches_.cancel(fibril); }});
 }
 
 void FsDriver::retire(std::uint64_t incarnation_high, std::uint64_t incarnation_low) {
@@ -155,6 +164,27 @@ bool FsDriver::open() {
   return true;
 }
 
+void FsDriver::wait_for_work(std::unique_lock<std::mutex>& lock) {
+  const auto has_work = [&] { return stopping_ || forgets_ || !queue_.empty(); };
+  const auto idle_from = Watches::Clock::now() + idle_time;
+  for (;;) {
+    if (std::exchange(has_commit_, false)) watches_.note_commit();
+    const bool is_behind = store_ && store_->is_behind();
+    const auto now = Watches::Clock::now();
+    const bool looks = !watches_.empty() && now >= watches_.next_look();
+    if (looks || (is_behind && now >= idle_from && !has_work())) {
+      lock.unlock();
+      looks ? watches_.look(*store_) : store_->catch_up();
+      lock.lock();
+    }
+    if (has_work()) return;
+    const auto until = std::min(is_behind ? idle_from : Watches::Clock::time_point::max(), watches_.empty() ? Watches::Clock::time_point::max() : watches_.next_look());
+    if (has_commit_) continue;
+    if (until == Watches::Clock::time_point::max()) wake_.wait(lock);
+    else wake_.wait_until(lock, until);
+  }
+}
+
 void FsDriver::serve() {
   for (;;) {
     std::deque<Request> turn;
@@ -163,13 +193,7 @@ void FsDriver::serve() {
     if (!forgets_) polling_.poll([this] { return has_requests_.load(std::memory_order_relaxed); });
     {
       std::unique_lock lock(mutex_);
-      const auto has_work = [&] { return stopping_ || forgets_ || !queue_.empty(); };
-      for (auto pause = idle_time; store_ && store_->is_behind() && !wake_.wait_for(lock, pause, has_work); pause = {}) {
-        lock.unlock();
-        store_->catch_up();
-        lock.lock();
-      }
-      wake_.wait(lock, has_work);
+      wait_for_work(lock);
       if (queue_.empty() && stopping_) return;
       turn.swap(queue_);
       has_requests_.store(false, std::memory_order_relaxed);
@@ -179,7 +203,8 @@ void FsDriver::serve() {
     std::vector<Request> writes;
     std::size_t commands = 0;
     for (Request& request : turn) {
-      if (!request.writes()) continue;
+      const bool commits = request.kind == Request::Kind::commit && request.call.transaction->is_written_by(request.call);
+      if (!request.writes() && !commits) continue;
       commands += request.flush.commands.size() + 1;
       writes.push_back(std::move(request));
       request.answer = nullptr;
@@ -195,22 +220,38 @@ void FsDriver::serve() {
       else if (request.answer)
         answer_read(request);
     }
-    if (forgets_) forget_killed_sessions();
+    if (forgets_) tidy_up();
   }
 }
 
 // Who writes does it, soon after its first write and then now and then; some of it a turn, so that nobody waits for long.
-void FsDriver::forget_killed_sessions() {
-  auto more = store_->retire_killed();
-  if (!more) trace(more.error().message);
-  forgets_ = more && *more;
+void FsDriver::tidy_up() {
+  forgets_ = false;
+  for (const auto& more : {store_->retire_killed(), store_->sweep()}) {
+    if (!more) trace(more.error().message);
+    forgets_ |= more && *more;
+  }
+}
+
+void FsDriver::watch(Request& request) {
+  if (!commits_) {
+    commits_ = std::make_unique<store::CommitSignal>(directory_, [this] {
+      std::lock_guard lock(mutex_);
+      has_commit_ = true;
+      wake_.notify_one();
+    });
+    std::lock_guard lock(mutex_);
+    has_watchers_ = true;
+  }
+  watches_.call(*store_, std::move(request.call), std::move(request.answer));
 }
 
 void FsDriver::answer_read(Request& request) {
   if (!open()) return request.answer(std::unexpected(open_failure_));
+  if (Watches::serves(request.call.operation)) return watch(request);
   Reply reply = std::unexpected(Failure{ErrorKind::store_error, request.call.operation + " failed: there is not enough memory for its result"});
   try {
-    reply = read_or_declare(*store_, request.call);
+    reply = request.call.transaction ? request.call.transaction->answer(*store_, request.call) : read_or_declare(*store_, request.call);
   } catch (const std::bad_alloc&) {
   }
   request.answer(std::move(reply));
@@ -226,12 +267,14 @@ void FsDriver::write(std::vector<Request>& writes) {
 
   std::vector<store::Batch> batches;
   std::vector<Request*> askers;
-  std::vector<std::uint32_t> last_spaces;
   std::size_t commands = 0;
   for (Request& request : writes) {
     store::Batch batch;
     batch.token = request.token;
-    if (request.kind == Request::Kind::flush) {
+    batch.branch = request.kind == Request::Kind::flush ? request.flush.branch : request.call.view.branch;
+    if (request.kind == Request::Kind::commit) {
+      batch.commands = request.call.transaction->take_commands();
+    } else if (request.kind == Request::Kind::flush) {
       auto translated = commands_of(*spaces, std::move(request.flush));
       if (!translated) {
         request.answer(std::unexpected(translated.error()));
@@ -249,7 +292,6 @@ void FsDriver::write(std::vector<Request>& writes) {
       batch.wants_last = request.call.result_type && request.call.result_type->kind != types::TypeKind::none;
     }
     commands += batch.commands.size();
-    last_spaces.push_back(batch.commands.empty() ? 0 : batch.commands.back().space);
     askers.push_back(&request);
     batches.push_back(std::move(batch));
   }
@@ -261,16 +303,22 @@ void FsDriver::write(std::vector<Request>& writes) {
   trace("wrote " + std::to_string(commands) + " records of " + std::to_string(batches.size()) + " flushes");
   for (std::size_t i = 0; i < results.size(); ++i)
     if (results[i]) trace_flush(*spaces, batches[i]);
-  for (std::size_t i = 0; i < results.size(); ++i) {
-    if (!results[i])
-      askers[i]->answer(std::unexpected(failure_of(results[i].error())));
-    else if (!batches[i].wants_last)
-      askers[i]->answer(data::Datum());
-    else if (batches[i].commands.back().deletes)
-      askers[i]->answer(data::Datum::of_bool(results[i]->last.has_value()));
-    else
-      askers[i]->answer(record_reply((*spaces)[last_spaces[i]], askers[i]->call.result_type, std::move(results[i]->last)));
-  }
+  watches_.note_commit();
+  for (std::size_t i = 0; i < results.size(); ++i) answer_write(*askers[i], batches[i], std::move(results[i]), *spaces);
+}
+
+void FsDriver::answer_write(Request& request, const store::Batch& batch, store::Result<store::BatchResult> result, const std::vector<store::Space>& spaces) {
+  if (request.kind == Request::Kind::commit && (result || result.error().code == store::ErrorCode::outdated))
+    return request.answer(data::Datum::of_bool(result.has_value()));
+  if (!result) return request.answer(std::unexpected(failure_of(result.error())));
+  if (!batch.wants_last) return request.answer(data::Datum());
+  if (batch.commands.back().deletes) return request.answer(data::Datum::of_bool(result->last.has_value()));
+  const std::uint32_t space = batch.commands.back().space;
+  const types::Type* const wanted = request.call.result_type;
+  Reply reply = record_reply(spaces[space], wanted, result->last);
+  // Another process has altered the space since the commands were made.
+  if (!reply) reply = with_spaces(*store_, [&](const std::vector<store::Space>& now) { return written_reply(now[space], wanted, result->last); });
+  request.answer(std::move(reply));
 }
 
 }  // namespace m31::runtime

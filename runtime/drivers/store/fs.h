@@ -18,7 +18,9 @@
 
 #include "runtime/concurrency/polling.h"
 #include "runtime/drivers/driver.h"
+#include "runtime/drivers/store/fs_watches.h"
 #include "runtime/drivers/store/write_buffer.h"
+#include "store/commit_signal.h"
 #include "store/store.h"
 
 namespace m31::runtime {
@@ -36,6 +38,8 @@ class FsDriver final : public Driver {
   // Writes what a fibril buffered, once for each token. The token's hash is set from the flush. With `wants_last` the
   // reply is the last command's record as `result_type` has it, else None.
   void flush(store::Token token, Flush flush, bool wants_last, const types::Type* result_type, Answer answer);
+  // The call that ends a transaction (fs_transaction.h). Its writes are made once for each token.
+  void commit(store::Token token, Call call, Answer answer);
   // Forgets the tokens of a session's fibrils, once all have ended. Opens no store that was not.
   void retire(std::uint64_t incarnation_high, std::uint64_t incarnation_low);
   // The catalogue, for the checker.
@@ -47,7 +51,10 @@ class FsDriver final : public Driver {
   void serve();
   bool open();
   void write(std::vector<Request>& writes);
-  void forget_killed_sessions();
+  void answer_write(Request& request, const store::Batch& batch, store::Result<store::BatchResult> result, const std::vector<store::Space>& spaces);
+  void wait_for_work(std::unique_lock<std::mutex>& lock);
+  void watch(Request& request);
+  void tidy_up();
   void answer_read(Request& request);
   void trace(const std::string& line) const;
   void trace_flush(const std::vector<store::Space>& spaces, const store::Batch& batch) const;
@@ -60,14 +67,18 @@ class FsDriver final : public Driver {
   std::deque<Request> queue_;
   std::thread thread_;
   bool stopping_ = false;
+  bool has_commit_ = false;                     // by any process, while there are watchers
+  bool has_watchers_ = false;                   // has had
   std::atomic<bool> has_requests_ = false;      // polling reads it without the mutex
 
   // The store's thread only.
   std::unique_ptr<store::Store> store_;
   Failure open_failure_;
   Polling polling_{store_polling_ns_max};       // for the next request of a loop
-  bool forgets_ = false;                        // killed sessions have left something, perhaps
+  bool forgets_ = false;                        // killed sessions have left something, or something has expired, perhaps
   std::chrono::steady_clock::time_point forgets_next_{};
+  Watches watches_;
+  std::unique_ptr<store::CommitSignal> commits_;   // It uses the mutex, so it ends first.
 };
 
 }  // namespace m31::runtime

@@ -4,6 +4,10 @@
 
 #include "kernel/data/cell_text.h"
 #include "kernel/data/moment.h"
+#include "runtime/drivers/store/fs_labels.h"
+#include "runtime/drivers/store/fs_marks.h"
+#include "runtime/drivers/store/fs_reply.h"
+#include "runtime/drivers/store/fs_schema.h"
 
 namespace m31::runtime {
 namespace {
@@ -19,42 +23,21 @@ std::unexpected<Failure> fail(ErrorKind kind, std::string message) {
 
 bool is_boxed(const Type* type) { return type->kind == TypeKind::any || type->kind == TypeKind::union_; }
 
-std::unexpected<Failure> wrong_arguments(const Call& call) {
-  return fail(ErrorKind::unknown, call.operation + " is not an operation of fs with these arguments");
-}
-
 bool has_text(const Call& call, std::size_t index) { return index < call.args.size() && call.args[index].kind == DatumKind::text; }
 
-const store::Attribute* find_attribute(const store::Space& space, std::string_view name, std::uint32_t& number) {
-  if (name == space.key.name) {
-    number = UINT32_MAX;
-    return &space.key;
-  }
-  for (std::uint32_t i = 0; i < space.attributes.size(); ++i)
-    if (space.attributes[i].name == name) {
-      number = i;
-      return &space.attributes[i];
-    }
-  return nullptr;
-}
-
-std::string attribute_names(const store::Space& space) {
+Failure no_attribute(const store::Space& space, std::string_view name) {
   std::string names = space.key.name;
   for (const store::Attribute& attribute : space.attributes) names += ", " + attribute.name;
-  return names;
+  const bool was_dropped = std::ranges::count(space.dropped, name) > 0;
+  return {ErrorKind::store_error, "space " + space.name + " has no attribute " + std::string(name) + (was_dropped ? " any more, because it was dropped" : "") + "; it has " + names};
 }
-
-struct Query {
-  const store::Space* space = nullptr;
-  std::vector<store::Condition> conditions;
-};
 
 std::optional<Failure> add_condition(Query& query, std::string_view name, store::Comparison comparison, const Type* type, const Datum& value) {
   using enum store::Comparison;
   std::uint32_t number = 0;
   const store::Attribute* attribute = find_attribute(*query.space, name, number);
   if (!attribute)
-    return Failure{ErrorKind::store_error, "space " + query.space->name + " has no attribute " + std::string(name) + "; it has " + attribute_names(*query.space)};
+    return no_attribute(*query.space, name);
   const Type* const held = types::without_none(attribute->type);
   if (type->kind == TypeKind::range && held->kind == TypeKind::int_) {
     add_condition(query, name, greater_equal, held, value.items[0]);
@@ -69,7 +52,7 @@ std::optional<Failure> add_condition(Query& query, std::string_view name, store:
   if (data::is_time(type)) bound.items[1] = Datum::of_text(comparison == less || comparison == greater_equal ? "" : "~");
   auto converted = convert(attribute->type, type, bound, std::string(name));
   if (!converted) return converted.error();
-  query.conditions.push_back({std::string(name), std::move(*converted), comparison});
+  query.conditions.push_back({attribute->name, std::move(*converted), comparison});
   return std::nullopt;
 }
 
@@ -121,69 +104,13 @@ std::expected<store::Command, Failure> command_of_record(const std::vector<store
   return command;
 }
 
-Reply records_reply(const Type* result_type, const store::Space& space, store::Records records) {
-  const Type* item = result_type && result_type->kind == TypeKind::list ? result_type->args[0] : nullptr;
-  if (item == records.type) {
-    data::Buffer* const bodies = data::Buffer::adopt(std::move(records.bodies));
-    return Datum{.kind = DatumKind::compact_list, .integer = static_cast<std::int64_t>(records.count), .text = {bodies, {bodies->bytes, bodies->size_bytes}}};
-  }
-  if (!item || !is_boxed(item)) return fail(ErrorKind::type_error, "records of space " + space.name + " are " + types::show(records.type));
-  std::vector<Datum> items = records.decoded();
-  for (Datum& record : items) record = Datum::of_box(records.type, std::move(record));
-  return Datum::of_items(std::move(items));
-}
-
 // Of fs.page: the records and where the next page begins.
 Reply page_reply(store::Store& store, const Query& query, const Call& call) {
-  auto page = store.page(query.space->id, query.conditions, std::string(call.args.back().text.view()));
+  auto page = store.page(query.space->id, query.conditions, std::string(call.args.back().text.view()), call.view);
   if (!page) return std::unexpected(failure_of(page.error()));
   auto records = records_reply(call.result_type, *query.space, std::move(page->records));
   if (!records) return records;
   return Datum::of_items({std::move(*records), Datum::of_text(std::string_view(page->next))});
-}
-
-Reply add_space(store::Store& store, const Call& call) {
-  if (call.args.size() != 1 || call.types[0]->kind != TypeKind::record) return wrong_arguments(call);
-  const Type* type = call.types[0];
-  const Datum& record = call.args[0];
-  auto field = [&](std::string_view name, DatumKind kind) -> const Datum* {
-    int index = types::field_index(type, name);
-    if (index < 0) return nullptr;
-    const Datum& value = record.items[static_cast<std::size_t>(index)];
-    return value.kind == kind ? &value : nullptr;
-  };
-  store::Space wanted;
-  const Datum* columns = field("columns", DatumKind::items);
-  const Datum* name = field("name", DatumKind::text);
-  if (!columns || columns->items.empty() || !name) return wrong_arguments(call);
-  wanted.name = name->text.view();
-  for (std::size_t i = 0; i < columns->items.size(); ++i) {
-    const Datum& column = columns->items[i];
-    if (column.items.size() < 2 || column.items[1].kind != DatumKind::text) return wrong_arguments(call);
-    std::string_view structure = column.items[1].text.view();
-    auto decoded = types::decode_type(structure);
-    if (!decoded) return fail(ErrorKind::store_error, decoded.error());
-    store::Attribute attribute{std::string(column.items[0].text.view()), *decoded, true};
-    if (column.items.size() > 2 && column.items[2].kind == DatumKind::boolean) attribute.queryable = column.items[2].integer != 0;
-    if (i == 0)
-      wanted.key = attribute;
-    else
-      wanted.attributes.push_back(attribute);
-  }
-  auto number = [&](std::string_view option, std::uint32_t& to) {
-    const Datum* value = field(option, DatumKind::integer);
-    if (value) to = static_cast<std::uint32_t>(std::clamp<std::int64_t>(value->integer, 0, UINT32_MAX));
-  };
-  number("partitions", wanted.options.partitions);
-  number("failures", wanted.options.failures);
-  if (const Datum* flag = field("versioning", DatumKind::boolean)) wanted.options.versioning = flag->integer != 0;
-  if (const Datum* flag = field("strict", DatumKind::boolean)) wanted.options.strict = flag->integer != 0;
-  if (wanted.options.strict && wanted.options.failures > 0)
-    return fail(ErrorKind::store_error, "space " + wanted.name + ": it is strict, but " + std::to_string(wanted.options.failures) +
-                                  " failures cannot be survived by one node; leave strict out or let more nodes join");
-  auto made = store.add_space(wanted);
-  if (!made) return std::unexpected(failure_of(made.error()));
-  return Datum();
 }
 
 Reply number_reply(const store::Result<std::uint64_t>& number) {
@@ -191,10 +118,25 @@ Reply number_reply(const store::Result<std::uint64_t>& number) {
   return Datum::of_int(static_cast<std::int64_t>(*number));
 }
 
-Reply status_reply(store::Store& store, const std::vector<store::Space>& spaces) {
+Reply history_reply(store::Store& store, const Query& query, const Call& call) {
+  const auto key = key_of(query, "history");
+  if (!key) return key;
+  auto page = store.history(query.space->id, *key, std::string(call.args.back().text.view()), call.view);
+  if (!page) return std::unexpected(failure_of(page.error()));
+  std::vector<Datum> rows;
+  for (store::Version& each : page->versions) {
+    auto record = version_reply(*query.space, call.result_type->args[0]->args[2], page->type, std::move(each.record));
+    if (!record) return record;
+    rows.push_back(Datum::of_items({Datum::of_int(static_cast<std::int64_t>(each.version)), time_of_stamp(each.stamp), std::move(*record)}));
+  }
+  return Datum::of_items({Datum::of_items(std::move(rows)), Datum::of_text(std::string_view(page->next))});
+}
+
+Reply status_reply(store::Store& store, const std::vector<store::Space>& spaces, const store::View& view) {
   std::vector<Datum> rows;
   for (const store::Space& space : spaces) {
-    const Reply records = number_reply(store.count(space.id, {})), unindexed = number_reply(store.count_unindexed(space.id));
+    if (!view.is_present() && !space.options.versioning) continue;
+    const Reply records = number_reply(store.count(space.id, {}, view)), unindexed = number_reply(store.count_unindexed(space.id));
     if (!records || !unindexed) return records ? unindexed : records;
     const std::string state = space.options.failures ? "degraded: tolerates 0 failures of " + std::to_string(space.options.failures) : "ok";
     rows.push_back(Datum::of_items({Datum::of_text(space.name), *records, *unindexed, Datum::of_int(1), Datum::of_text(state)}));
@@ -211,8 +153,69 @@ std::expected<Query, Failure> query_of_record(const std::vector<store::Space>& s
   for (std::size_t i = 0; i < record->type->names.size(); ++i)
     if (auto failure = add_condition(query, record->type->names[i], store::Comparison::equal, record->type->args[i], record->value->items[i]))
       return std::unexpected(*failure);
-  if (call.operation == "fs.versionAny") std::erase_if(query.conditions, [&](const auto& each) { return each.attribute != query.space->key.name; });
+  if (call.operation == "fs.versionAny" || call.operation == "fs.versionsAny" || call.operation.contains("label"))
+    std::erase_if(query.conditions, [&](const auto& each) { return each.attribute != query.space->key.name; });
   return query;
+}
+
+// fs.get and fs.version.
+Reply reply_by_key(store::Store& store, const Query& query, std::string_view operation, const Call& call) {
+  const auto key = key_of(query, operation);
+  if (!key) return key;
+  auto record = store.get(query.space->id, *key, call.view);
+  if (!record) return std::unexpected(failure_of(record.error()));
+  return operation == "get" ? record_reply(*query.space, call.result_type, std::move(*record)) : number_reply(*record ? (*record)->version : 0);
+}
+
+// Of a flow these are lines under that of its source, and none for a space that is one page anyway.
+Reply plan_reply(store::Store& store, const Query& query, store::Reading reading, const store::View& view) {
+  const bool is_flow = reading == store::Reading::in_pages;
+  if (is_flow && store.count(query.space->id, {}).value_or(0) <= store::page_records_max) return Datum::of_text("");
+  auto text = store.explain(query.space->id, query.conditions, reading, view);
+  if (!text) return std::unexpected(failure_of(text.error()));
+  return Datum::of_text(std::string_view(*text).substr(is_flow ? text->find('\n') : 0));
+}
+
+Reply read_with(store::Store& store, const std::vector<store::Space>& spaces, const Call& call) {
+  std::string_view operation = std::string_view(call.operation).substr(3);
+  if (operation == "spaces") {
+    std::vector<Datum> names;
+    for (const store::Space& space : spaces) names.push_back(Datum::of_text(std::string_view(space.name)));
+    return Datum::of_items(std::move(names));
+  }
+  if (operation == "status") return status_reply(store, spaces, call.view);
+  if (operation.contains("label")) return label_operation(store, spaces, call);
+  if (operation.ends_with("Any")) operation.remove_suffix(3);
+  const auto query = query_of(spaces, call);
+  if (!query) return std::unexpected(query.error());
+  if (operation == "get" || operation == "version") return reply_by_key(store, *query, operation, call);
+  if (operation == "versions") return history_reply(store, *query, call);
+  if (operation == "page") return page_reply(store, *query, call);
+  if (operation == "count") return number_reply(store.count(query->space->id, query->conditions, call.view));
+  if (operation.starts_with("explain")) return plan_reply(store, *query, operation == "explain" ? store::Reading::at_once : store::Reading::in_pages, call.view);
+  if (operation != "search") return wrong_arguments(call);
+  auto records = store.search(query->space->id, query->conditions, SIZE_MAX, call.view);
+  if (!records) return std::unexpected(failure_of(records.error()));
+  return records_reply(call.result_type, *query->space, std::move(*records));
+}
+
+}  // namespace
+
+std::unexpected<Failure> wrong_arguments(const Call& call) {
+  return fail(ErrorKind::unknown, call.operation + " is not an operation of fs with these arguments");
+}
+
+const store::Attribute* find_attribute(const store::Space& space, std::string_view name, std::uint32_t& number) {
+  if (name == space.key.name) {
+    number = UINT32_MAX;
+    return &space.key;
+  }
+  for (const store::Attribute& attribute : space.attributes)
+    if (attribute.name == name || std::ranges::count(attribute.former_names, name) > 0) {
+      number = attribute.number;
+      return &attribute;
+    }
+  return nullptr;
 }
 
 std::expected<Query, Failure> query_of(const std::vector<store::Space>& spaces, const Call& call) {
@@ -221,7 +224,7 @@ std::expected<Query, Failure> query_of(const std::vector<store::Space>& spaces, 
   auto space = find_space(spaces, call.args[0].text.view());
   if (!space) return std::unexpected(space.error());
   Query query{*space};
-  if (call.args.size() == 2 && (call.operation == "fs.get" || call.operation == "fs.version")) {
+  if (call.args.size() >= 2 && (call.operation == "fs.get" || call.operation.starts_with("fs.version") || call.operation.contains("label"))) {
     if (auto failure = add_condition(query, query.space->key.name, store::Comparison::equal, call.types[1], call.args[1])) return std::unexpected(*failure);
     return query;
   }
@@ -238,29 +241,17 @@ std::expected<Query, Failure> query_of(const std::vector<store::Space>& spaces, 
   return query;
 }
 
-// fs.get and fs.version.
-Reply reply_by_key(store::Store& store, const Query& query, std::string_view operation, const Type* result_type) {
+std::expected<Datum, Failure> key_of(const Query& query, std::string_view operation) {
   const store::Space& space = *query.space;
-  if (query.conditions.size() != 1 || query.conditions[0].attribute != space.key.name)
-    return fail(ErrorKind::store_error, "space " + space.name + ": fs." + std::string(operation) + " needs the key " + space.key.name + " alone");
-  auto record = store.get(space.id, query.conditions[0].value);
-  if (!record) return std::unexpected(failure_of(record.error()));
-  return operation == "get" ? record_reply(space, result_type, std::move(*record)) : number_reply(*record ? (*record)->version : 0);
+  if (query.conditions.size() == 1 && query.conditions[0].attribute == space.key.name) return query.conditions[0].value;
+  return fail(ErrorKind::store_error, "space " + space.name + ": fs." + std::string(operation) + " needs the key " + space.key.name + " alone");
 }
-
-// Of a flow these are lines under that of its source, and none for a space that is one page anyway.
-Reply plan_reply(store::Store& store, const Query& query, store::Reading reading) {
-  const bool is_flow = reading == store::Reading::in_pages;
-  if (is_flow && store.count(query.space->id, {}).value_or(0) <= store::page_records_max) return Datum::of_text("");
-  auto text = store.explain(query.space->id, query.conditions, reading);
-  if (!text) return std::unexpected(failure_of(text.error()));
-  return Datum::of_text(std::string_view(*text).substr(is_flow ? text->find('\n') : 0));
-}
-
-}  // namespace
 
 Failure failure_of(const store::Error& error) {
   switch (error.code) {
+    case store::ErrorCode::denied: return {ErrorKind::denied, error.message, 0};
+    case store::ErrorCode::not_found: return {ErrorKind::not_found, error.message, 0};
+    case store::ErrorCode::outdated:
     case store::ErrorCode::conflict: return {ErrorKind::conflict, error.message, 0};
     case store::ErrorCode::stale: return {ErrorKind::stale, error.message, 0};
     case store::ErrorCode::bad_record:
@@ -275,9 +266,6 @@ Failure failure_of(const store::Error& error) {
     case store::ErrorCode::damaged:
     case store::ErrorCode::newer_format:
     case store::ErrorCode::older_format:
-    case store::ErrorCode::outdated:
-    case store::ErrorCode::denied:
-    case store::ErrorCode::not_found:
     case store::ErrorCode::network_file_system: return {ErrorKind::store_error, error.message, 0};
   }
   return {ErrorKind::store_error, error.message, 0};
@@ -356,7 +344,7 @@ std::expected<store::Command, Failure> command_of(const std::vector<store::Space
     std::string name(call.args[i].text.view());
     const store::Attribute* attribute = find_attribute(**space, name, number);
     if (!attribute || number == UINT32_MAX)
-      return fail(ErrorKind::store_error, "space " + (*space)->name + " has no attribute " + name + "; it has " + attribute_names(**space));
+      return std::unexpected(no_attribute(**space, name));
     auto operand = convert(attribute->type, call.types[i + 2], call.args[i + 2], name);
     if (!operand) return std::unexpected(operand.error());
     command.changes.push_back({number, call.args[i + 1].integer == 1 ? store::Operation::add : store::Operation::assign, std::move(*operand)});
@@ -379,7 +367,7 @@ std::expected<std::vector<store::Command>, Failure> commands_of(const std::vecto
     for (const std::string& name : names.attributes) {
       const store::Attribute* attribute = find_attribute(**space, name, target.numbers.emplace_back());
       if (!attribute || target.numbers.back() == UINT32_MAX)
-        return fail(ErrorKind::store_error, "space " + (*space)->name + " has no attribute " + name + "; it has " + attribute_names(**space));
+        return std::unexpected(no_attribute(**space, name));
       target.types.push_back(attribute->type);
     }
   }
@@ -406,36 +394,10 @@ std::expected<std::vector<store::Command>, Failure> commands_of(const std::vecto
   return std::move(flush.commands);
 }
 
-Reply record_reply(const store::Space& space, const Type* result_type, std::optional<store::Record> record) {
-  if (!result_type || result_type->kind == TypeKind::none || !record) return Datum();
-  const Type* own = space.record_type();
-  if (result_type == own) return std::move(record->value);
-  if (is_boxed(result_type)) return Datum::of_box(own, std::move(record->value));
-  return fail(ErrorKind::type_error, "records of space " + space.name + " are " + types::show(own) + ", expected " + types::show(result_type));
-}
-
 Reply read_or_declare(store::Store& store, const Call& call) {
-  std::string_view operation = std::string_view(call.operation).substr(3);
-  if (operation == "addSpace") return add_space(store, call);
-  auto spaces = store.spaces();
-  if (!spaces) return std::unexpected(failure_of(spaces.error()));
-  if (operation == "spaces") {
-    std::vector<Datum> names;
-    for (const store::Space& space : *spaces) names.push_back(Datum::of_text(std::string_view(space.name)));
-    return Datum::of_items(std::move(names));
-  }
-  if (operation == "status") return status_reply(store, *spaces);
-  if (operation.ends_with("Any")) operation.remove_suffix(3);
-  const auto query = query_of(*spaces, call);
-  if (!query) return std::unexpected(query.error());
-  if (operation == "get" || operation == "version") return reply_by_key(store, *query, operation, call.result_type);
-  if (operation == "page") return page_reply(store, *query, call);
-  if (operation == "count") return number_reply(store.count(query->space->id, query->conditions));
-  if (operation.starts_with("explain")) return plan_reply(store, *query, operation == "explain" ? store::Reading::at_once : store::Reading::in_pages);
-  if (operation != "search") return wrong_arguments(call);
-  auto records = store.search(query->space->id, query->conditions, SIZE_MAX);
-  if (!records) return std::unexpected(failure_of(records.error()));
-  return records_reply(call.result_type, *query->space, std::move(*records));
+  if (is_schema_operation(call.operation)) return schema_operation(store, call);
+  if (is_mark_operation(call.operation)) return mark_operation(store, call);
+  return with_spaces(store, [&](const std::vector<store::Space>& spaces) { return read_with(store, spaces, call); });
 }
 
 }  // namespace m31::runtime

@@ -2,15 +2,16 @@
 // store's answers to the Datum that the caller's static type asks for.
 // The checker (kernel/checker/infer/spaces.cc) gives them these arguments:
 //
-//   fs.addSpace                      {name, key, columns: List[(String, Bytes)], partitions, failures, versioning, strict}; the first
-//                                    column is the key; Bytes = types::encode_type
 //   fs.invoke, fs.put, fs.delete     space, key, then for each change: attribute, operation (0 assign, 1 add), operand
 //   the same with `If` appended      and the version that the record must have
 //   fs.get, fs.version               space, key
 //   fs.search, fs.count, fs.explain, fs.records, fs.explainPages
 //                                    space, then for each condition: attribute or (attribute, sign), value
 //   fs.page                          the same, and where it begins; gives (records, where the next one begins)
+//   fs.versions                      space, key, and where the page begins; gives the same of its history
 //   with `Any` appended              of a space that the checker does not know: the record as Any, and the version if there is one
+//
+// fs_schema.h, fs_marks.h, fs_labels.h, fs_watches.h and fs_transaction.h have the other operations.
 //
 // A list of records of their own type is given as a compact_list, one of Any as items.
 //
@@ -39,6 +40,19 @@ std::expected<const store::Space*, Failure> find_space(const std::vector<store::
 std::expected<const store::Space*, Failure> space_of_fields(const std::vector<store::Space>& spaces,
                                                             const std::vector<std::string_view>& fields);
 
+// Also finds an attribute by a former name. `number` is set to its number, or to UINT32_MAX for the key.
+const store::Attribute* find_attribute(const store::Space& space, std::string_view name, std::uint32_t& number);
+
+struct Query {
+  const store::Space* space = nullptr;
+  std::vector<store::Condition> conditions;
+};
+// The space and the conditions of a call that reads.
+std::expected<Query, Failure> query_of(const std::vector<store::Space>& spaces, const Call& call);
+// The key, if that is all that the query has.
+std::expected<data::Datum, Failure> key_of(const Query& query, std::string_view operation);
+std::unexpected<Failure> wrong_arguments(const Call& call);
+
 bool is_write(std::string_view operation);
 // The command of such a call. Spaces and attributes are the store's.
 std::expected<store::Command, Failure> command_of(const std::vector<store::Space>& spaces, const Call& call);
@@ -47,8 +61,5 @@ std::expected<std::vector<store::Command>, Failure> commands_of(const std::vecto
 
 // All operations that are no writes.
 Reply read_or_declare(store::Store& store, const Call& call);
-
-// A record for a caller that expects `result_type` (the space's record type, an optional of it, None or Any).
-Reply record_reply(const store::Space& space, const types::Type* result_type, std::optional<store::Record> record);
 
 }  // namespace m31::runtime

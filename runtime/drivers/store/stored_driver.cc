@@ -2,11 +2,13 @@
 
 #include <unistd.h>
 
+#include <algorithm>
 #include <cstdlib>
 #include <map>
 
 #include "runtime/drivers/store/file_import.h"
 #include "runtime/drivers/store/fs_call.h"
+#include "runtime/drivers/store/fs_labels.h"
 
 namespace m31::runtime {
 namespace {
@@ -53,6 +55,17 @@ store::Provenance author_of(const Call& call) {
   author.session_high = call.session_high;
   author.session_low = call.session_low;
   return author;
+}
+
+std::expected<void, Failure> keep_labeled(store::Files& files, const Datum& labels, std::vector<store::FileRecord>& found) {
+  const auto conditions = label_conditions_of(labels);
+  if (!conditions) return std::unexpected(conditions.error());
+  auto paths = files.labeled(*conditions);
+  if (!paths) return std::unexpected(failure_of(paths.error()));
+  std::ranges::sort(*paths);
+  std::erase_if(found, [&](const store::FileRecord& file) { return !std::ranges::binary_search(*paths, file.path()); });
+  if (!found.empty()) return {};
+  return std::unexpected(Failure{ErrorKind::not_found, "none of the stored files that match the pattern has these labels; `fs.labels(path)` shows those of a file"});
 }
 
 Datum number(std::uint64_t value) { return Datum::of_int(static_cast<std::int64_t>(value)); }
@@ -105,8 +118,8 @@ std::vector<std::string> StoredDriver::next_parts(std::string_view start) {
   return paths;
 }
 
-void StoredDriver::open_flow(std::string pattern, FlowAnswer answer) {
-  const bool accepted = io_.pool().submit([this, pattern = std::move(pattern), answer] {
+void StoredDriver::open_flow(std::string pattern, Datum labels, FlowAnswer answer) {
+  const bool accepted = io_.pool().submit([this, pattern = std::move(pattern), labels = std::move(labels), answer] {
     auto read = pattern_of(pattern);
     if (!read) return answer(std::unexpected(read.error()));
     auto here = files(false);
@@ -116,6 +129,8 @@ void StoredDriver::open_flow(std::string pattern, FlowAnswer answer) {
     auto found = matching(*read);
     if (!found) return answer(std::unexpected(found.error()));
     if (found->empty()) return answer(std::unexpected(read->is_plain() ? not_stored(stored_path(pattern)) : none_matches(pattern)));
+    if (labels.kind != DatumKind::none)
+      if (const auto kept = keep_labeled(**here, labels, *found); !kept) return answer(std::unexpected(kept.error()));
     answer(make_stored_flow(io_, std::move(*found), std::move(reader)));
   });
   if (!accepted) answer(std::unexpected(node_is_stopping()));
@@ -148,8 +163,8 @@ Reply StoredDriver::perform(NativeFibril& self, const Call& call) {
 Reply StoredDriver::answer(const Call& call) {
   const std::string_view operation = std::string_view(call.operation).substr(call.operation.find('.') + 1);
   const std::size_t wanted = operation == "write" ? 2 : 1;
-  bool fits = call.args.size() == wanted;
-  for (const Datum& arg : call.args) fits = fits && arg.kind == DatumKind::text;
+  bool fits = call.args.size() == wanted || (operation == "write" && call.args.size() == 3);
+  for (std::size_t i = 0; i < wanted; ++i) fits = fits && call.args[i].kind == DatumKind::text;
   if (!fits) return std::unexpected(Failure{ErrorKind::unknown, call.operation + " is not an operation on stored files with these arguments"});
   const std::string_view written = call.args[0].text.view();
   if (operation == "entries") return entries(written);
@@ -221,10 +236,12 @@ Reply StoredDriver::read(const std::string& path) {
 }
 
 Reply StoredDriver::write(const Call& call, const std::string& path, std::string_view bytes) {
+  auto labels = labels_of(call.args.size() == 3 ? call.args[2] : Datum());
+  if (!labels) return std::unexpected(labels.error());
   auto here = files(true);
   if (!here) return std::unexpected(here.error());
   {
-    store::FileWriter writer((*here)->environment());
+    store::FileWriter writer((*here)->environment(), std::move(*labels));
     writer.begin(path, author_of(call));
     auto done = writer.add(bytes);
     if (done) done = writer.end();
@@ -252,8 +269,10 @@ Reply StoredDriver::remove(std::string_view written) {
 }
 
 Reply StoredDriver::import(NativeFibril& self, const Call& call) {
-  if (call.args.size() != 2 || call.args[0].kind != DatumKind::items || call.args[1].kind != DatumKind::text)
+  if (call.args.size() < 2 || call.args[0].kind != DatumKind::items || call.args[1].kind != DatumKind::text)
     return std::unexpected(Failure{ErrorKind::unknown, "fs.import takes files(..)"});
+  auto labels = labels_of(call.args.size() == 3 ? call.args[2] : Datum());
+  if (!labels) return std::unexpected(labels.error());
   const std::string under(call.args[1].text.view());
   std::vector<std::string> from, to;
   std::map<std::string, std::string> taken;
@@ -280,7 +299,7 @@ Reply StoredDriver::import(NativeFibril& self, const Call& call) {
     if (!opened) return void(done = std::unexpected(opened.error()));
     here = *opened;
     (void)here->sweep();
-    job.emplace(*here, std::move(from), std::move(to), author_of(call));
+    job.emplace(*here, std::move(from), std::move(to), author_of(call), std::move(*labels));
   });
   while (ran && done && !*done) {
     ran = self.run_blocking(io_.pool(), [&] { done = job->step(); });

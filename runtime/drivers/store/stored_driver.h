@@ -6,6 +6,8 @@
 //   stored.read(path) -> String                   stored.readBytes(path) -> Bytes
 //   stored.write(path, String | Bytes) -> None    stored.remove(pattern) -> Int         stored.exists(path) -> Bool
 //
+// stored.import and stored.write may have labels as a third argument (fs_labels.h).
+//
 // Thread: as other drivers (drivers.h). Opens no store to look into one that is not there.
 #pragma once
 
@@ -30,9 +32,9 @@ class StoredDriver final : public Driver {
   void cancel(std::uint64_t fibril) override { queue_.cancel(fibril); }
   bool has_failed() const override { return queue_.has_failed(); }
 
-  // The stored files that match a pattern, as a flow. Called back on the pool.
+  // The stored files that match a pattern, and conditions on labels (None: any), as a flow. Called back on the pool.
   using FlowAnswer = std::function<void(std::expected<OpenedFlow, Failure>)>;
-  void open_flow(std::string pattern, FlowAnswer answer);
+  void open_flow(std::string pattern, data::Datum labels, FlowAnswer answer);
 
   // The text of a stored module, for who checks programs. Blocks.
   std::expected<std::optional<std::string>, Failure> text_of(const std::string& path, std::size_t bytes_max);

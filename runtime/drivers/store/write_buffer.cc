@@ -167,7 +167,8 @@ void WriteBuffer::replace(std::uint32_t space, std::string_view key) {
 
 void WriteBuffer::remove(std::uint32_t space, std::string_view key) {
   replace(space, key);
-  entry_of(space, key).deletes = true;
+  Entry& entry = entry_of(space, key);
+  entry.deletes = entry.was_deleted = true;
 }
 
 Flush WriteBuffer::take() {
@@ -192,6 +193,7 @@ Flush WriteBuffer::take() {
     command.space = entry.space;
     command.replace = entry.replaces;
     command.deletes = entry.deletes;
+    command.forgets_labels = entry.was_deleted;
     if (names.key_type->kind == types::TypeKind::string) {
       data::Buffer* chunk = chunks_[entry.chunk];
       chunk->retain();

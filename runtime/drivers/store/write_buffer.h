@@ -28,6 +28,7 @@ struct Flush {
   std::vector<Names> spaces;
   std::vector<store::Command> commands;                // in the order in which keys were first changed
   std::uint64_t hash = 0;                              // of all the above
+  std::string branch;                                  // The host fills it in.
 };
 
 class WriteBuffer {
@@ -80,6 +81,7 @@ class WriteBuffer {
     std::uint32_t space = 0;
     bool replaces = false;
     bool deletes = false;               // and replaces, if a change follows
+    bool was_deleted = false;           // even if a change follows
     Change first;
     std::string_view key() const { return {key_bytes, key_size}; }
   };

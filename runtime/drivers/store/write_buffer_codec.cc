@@ -2,7 +2,7 @@
 //
 //   buffer = n space* entry*
 //   space  = name type n (name type)*       of its key; of its attributes
-//   entry  = space replaces key change* 0    replaces: 0 no, 1 yes, 2 deletes
+//   entry  = space replaces key change* 0    replaces: 0 no, 1 yes, 2 deletes, 3 deletes and replaces
 //   change = 1 attribute sum | 2 attribute value
 #include "kernel/data/varint.h"
 #include "runtime/drivers/store/write_buffer.h"
@@ -52,6 +52,7 @@ bool merge_entry(std::string_view& bytes, WriteBuffer& into, const Numbered& spa
   if (std::string_view rest = key;
       space.type->kind != types::TypeKind::string && !data::decode(space.type, rest, decoded_bytes_max))
     return false;
+  if (replaces == 3) into.remove(space.number, key);
   replaces ? into.replace(space.number, key) : into.touch(space.number, key);
   if (replaces == 2) into.remove(space.number, key);
   while (data::read_varint(bytes, tag)) {
@@ -83,7 +84,7 @@ std::string WriteBuffer::encode() const {
   }
   for (const Entry& entry : entries_) {
     data::write_varint(entry.space, bytes);
-    data::write_varint(entry.deletes ? 2 : entry.replaces, bytes);
+    data::write_varint(entry.deletes ? 2 : entry.was_deleted ? 3 : entry.replaces, bytes);
     data::write_sized(entry.key(), bytes);
     for (const Change* change = &entry.first; change->attribute != none; change = &changes_[change->next]) {
       data::write_varint(change->value == none ? change_adds : change_assigns, bytes);

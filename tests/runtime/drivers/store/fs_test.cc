@@ -45,7 +45,7 @@ Reply ask_fs(FsDriver& fs, std::string operation, std::vector<Argument> args, co
   return promise.get_future().get();
 }
 
-Argument declaration(std::string_view key, std::int64_t partitions = 8, const types::Type* freq = int_type()) {
+Argument declaration(std::string_view key, const types::Type* freq = int_type()) {
   const types::Type* column_parts[] = {string_type(), types::basic(types::TypeKind::bytes)};
   std::string_view names[] = {"name", "key", "columns", "partitions", "failures", "versioning", "strict"};
   const types::Type* parts[] = {string_type(), string_type(), types::list_of(types::tuple_of(column_parts)), int_type(), int_type(),
@@ -55,7 +55,11 @@ Argument declaration(std::string_view key, std::int64_t partitions = 8, const ty
   };
   return {types::record_of(names, parts),
           Datum::of_items({Datum::of_text(key), Datum::of_text(key), Datum::of_items({column(key, string_type()), column("freq", freq)}),
-                           Datum::of_int(partitions), Datum::of_int(2), Datum::of_bool(false), Datum::of_bool(false)})};
+                           Datum::of_int(8), Datum::of_int(2), Datum::of_bool(false), Datum::of_bool(false)})};
+}
+
+Argument option(std::string_view name, std::int64_t value) {
+  return {any_type(), Datum::of_box(types::record_of({&name, 1}, std::array{int_type()}), Datum::of_items({Datum::of_int(value)}))};
 }
 
 Flush increments(std::vector<std::pair<std::string, std::int64_t>> counts, std::string_view space = "word") {
@@ -98,10 +102,10 @@ TEST_CASE("a store is made at the first call, not before") {
 TEST_CASE("operations on a known space") {
   tests::TemporaryDirectory directory;
   FsDriver fs(directory.path(), false);
+  REQUIRE(ask_fs(fs, "fs.addSpace", {declaration("word"), option("failures", 2), {any_type(), Datum()}}).has_value());
   REQUIRE(ask_fs(fs, "fs.addSpace", {declaration("word")}).has_value());
-  REQUIRE(ask_fs(fs, "fs.addSpace", {declaration("word")}).has_value());
-  CHECK(shown(any_type(), ask_fs(fs, "fs.addSpace", {declaration("word", 4)})) ==
-        "StoreError: space word already exists with a different definition: partitions is 8, not 4");
+  CHECK(shown(any_type(), ask_fs(fs, "fs.addSpace", {declaration("word"), option("partitions", 4), {any_type(), Datum()}})) ==
+        "StoreError: space word already exists with a different definition: partitions is 8, not 4; use fs.alterSpace to change it");
   auto spaces = fs.spaces();
   REQUIRE(spaces.has_value());
   REQUIRE(spaces->size() == 1);
