@@ -12,9 +12,11 @@ set(torment_ci kernel/ store/ runtime/ shell/ lang/ flows/cuts fuzz/ jit/ sim/ d
 # This one takes minutes, and `ci` has the same programs interpreted, and the tests of jit/, in that build.
 set(torment_all lang/programs_test_compiled)
 set(tsan_ci runtime/ store/ "flows/(cuts|objects)" "constellation/(turns|remote_calls|agent_flows)" "constellation/attached/cli/(ask|sh_terminal)_test")
+# These have one thread, so ThreadSanitizer has nothing to find in them.
+set(tsan_never "store/(entries|index_runs|key|model|preallocation|search|sorted_cursor)_test")
 
 # These would only repeat the release build's work, or take hours, under a sanitizer.
-set(release_only "[^ ]*_long$" "architecture/(lint|build|summary|determinism)" packaging/)
+set(release_only "[^ ]*_long$" "architecture/(lint|build|summary|determinism)" packaging/ store/golden)
 
 # These use every core by themselves.
 set(serial architecture/lint architecture/headers)
@@ -38,7 +40,7 @@ if("$ENV{M31_PATIENCE}" MATCHES "^[0-9]+$")
   math(EXPR test_timeout_s "${test_timeout_s} * $ENV{M31_PATIENCE}")
 endif()
 
-foreach(list release_quick release_all release_ci torment_ci torment_all tsan_ci release_only serial slow waiting)
+foreach(list release_quick release_all release_ci torment_ci torment_all tsan_ci tsan_never release_only serial slow waiting)
   list(JOIN ${list} "|" alternatives)
   set(${list} "^(${alternatives})")
 endforeach()
@@ -62,7 +64,7 @@ function(m31_tier var name)
     set(tier "")
   elseif(SANITIZE STREQUAL "thread")
     set(tier "")
-    if(name MATCHES "${tsan_ci}")
+    if(name MATCHES "${tsan_ci}" AND NOT name MATCHES "${tsan_never}")
       set(tier ci)
     endif()
   elseif(name MATCHES "^constellation/attached/" AND NOT name MATCHES "${tsan_ci}")
