@@ -2,7 +2,7 @@
 """The measurements: m31sh beside the peers that are installed, as ratios of medians from interleaved runs.
 
     bench.py --build DIR [--rounds N] [start] [words] [fibrils] [calls] [interpreter] [compile] [oneliners]
-             [sandbox] [notebook] [bombs] [scaling] [constellation] [compiled] [prompt] [tables] [flows] [strings] [store]
+             [sandbox] [notebook] [bombs] [scaling] [constellation] [compiled] [prompt] [tables] [flows] [strings] [store] [versions]
              [interrupts] [instructions] [machines]
 
 Results are compared before times are: a peer that answers differently ends the benchmark with an error. Times alone mean
@@ -37,6 +37,7 @@ import scaling  # noqa: E402
 import store  # noqa: E402
 import tables  # noqa: E402
 import texts_and_maps  # noqa: E402
+import versions  # noqa: E402
 
 WORDS_BYTES_MIN = 100 << 20
 WORDS_CODE = "stdin | words | lower | freq"
@@ -312,6 +313,7 @@ def main():
              "tables": lambda: tables.measure(bench),
              "strings": lambda: texts_and_maps.measure(bench),
              "store": lambda: store.measure(bench),
+             "versions": lambda: versions.measure(bench),
              "interrupts": lambda: interrupts.measure(bench),
              "instructions": lambda: other_build.measure(bench),
              "bombs": lambda: neighbour.measure(bench)}

@@ -76,6 +76,9 @@ def sizes(bench):
         bench.goal(f"puts of {count}, in times of LMDB", ratio(rounds, 0), 2)
         bench.goal(f"look-up in {count}, in times of LMDB",
                    ratio(rounds, 2), 1.5)
+        if count == 10**7:
+            bench.goal(f"indexing {count}, in times of SQLite",
+                       rows[1][1] / rows[2][1], 2)
 
 
 def small_batches(bench):
@@ -102,7 +105,7 @@ def first_search(bench):
         print(f"  m31sh: a million puts {filled.seconds:.1f} s, the first "
               f"search {first:.2f} s, all indexed after {whole:.0f} s")
         bench.goal("the longest put meanwhile, s",
-                   float(writer.stdout.read()), 1)
+                   float(writer.stdout.read()), 0.5)
 
 
 def reads(bench):
