@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "store/formats.h"
+#include "store/key.h"
 #include "store/marks.h"
 #include "store/result.h"
 
@@ -198,6 +199,10 @@ Result<void> alter_space(Tables& tables, const Catalogue& catalogue, const Alter
     return refuse_space(change.name,
                         "versioning cannot be turned off while there are tags or branches; remove them with fs.untag "
                         "and fs.dropBranch");
+  // Versions that the sweep has not removed yet lack what has happened since, such as a delete.
+  if (is_versioned && !was_versioned)
+    for (std::uint32_t i = 0; i < known.space.options.partitions; ++i)
+      tables.remove_all(Database::history, partition_prefix(known.first_partition + i));
   std::vector<Space> definitions = known.definitions;
   // A script that sets an option and later sets it back would otherwise add two definitions at each run.
   const auto is_repeated = [&](const Space& before, const Space& each) {
