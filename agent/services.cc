@@ -57,6 +57,8 @@ Agent::Served Agent::serve(const Identity& peer, Service service, const std::str
     case Service::end_session:
       return log_in(peer, service, argument);
     case Service::map:
+    case Service::store:
+    case Service::replica:
       break;
   }
   log_("auth", "refused a request from the key " + key_text(peer.key));

@@ -49,6 +49,8 @@ struct NodeOptions {
   std::string name;                   // of the agent that has started this process: for `on:` the same as "here"
   // Takes a sentence about the agents for the user, such as why a job is pending. It is called on any thread and must not block.
   std::function<void(const std::string&)> tell;
+  bool uses_shared_store = false;     // in place of store_directory
+  bool reads_stale = false;           // Any replica of the shared store may answer a read.
 };
 
 // For a program that starts a thread before its first session, before that thread: it spares the session a wait of some 15 ms.
@@ -60,6 +62,8 @@ std::shared_ptr<Node> make_node(NodeOptions options);
 // Sets `connect` and `place` from what a person wrote; where that is empty, from $M31_CONSTELLATION and $M31_PLACE. Else says what is wrong.
 std::expected<void, std::string> choose_agents(std::string connect, std::string place, NodeOptions& options,
                                                std::string_view slurm_options = {});
+// Sets the store from what a person wrote, which is local, shared or a path. Where that is empty, $M31_STORE is used.
+void choose_store(std::string store, NodeOptions& options);
 struct Connected {
   std::vector<std::string> problems;  // a sentence for each agent that is not ready; they are dialled on
   bool has_agents = false;

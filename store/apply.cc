@@ -84,6 +84,7 @@ void Applier::store(const Group& group, SortedCursor& records, SortedCursor& beh
     if (changes_index) write_noted(space, before, noted_);
   }
   edit_.encode(record_);
+  tables_.txn().add_to_digest(Database::records, group.key, record_);
   int code = changes_index ? behind.find(group.key) : 0;
   if (code == lmdb::not_found) code = behind.insert(group.key, noted_);
   if (code == 0) code = group.existed ? records.replace(group.key, record_) : records.insert(group.key, record_);
@@ -111,6 +112,7 @@ std::optional<Error> Applier::erase(const Group& group, SortedCursor& records, S
   }
   if (!is_sound) return in_space(space, ErrorCode::damaged, "the pending index update of a record is malformed");
   if (is_noted) tables_.found(behind.remove());
+  tables_.txn().add_to_digest(Database::records, group.key, {});
   if (!tables_.failure()) tables_.found(records.remove());
   --new_records_of(space.space);
   return std::nullopt;

@@ -8,13 +8,15 @@
 #include <string>
 #include <thread>
 
+#include "store/store.h"
+
 namespace m31::store {
 
-class CommitSignal {
+class CommitSignal final : public CommitListener {
  public:
   // `notify` is called on a thread of this object's own.
   CommitSignal(const std::string& directory, std::function<void()> notify);
-  ~CommitSignal();
+  ~CommitSignal() override;
   CommitSignal(const CommitSignal&) = delete;
 
  private:

@@ -1,10 +1,11 @@
 // An entry: the changes of one transaction, with the time at which they were asked for. Everything but the index is
 // written by applying entries (store/state_machine.h), so stores that apply the same entries have the same contents.
 //
-// Changes refer to their larger parts instead of owning them. Those must live until the entry has been applied.
+// The replicas of a shared store keep changes in their logs by their position in `Change`, so a new one goes last.
 #pragma once
 
 #include <cstdint>
+#include <memory>
 #include <span>
 #include <string>
 #include <utility>
@@ -16,13 +17,22 @@
 
 namespace m31::store {
 
+// The larger parts of a change. They are either borrowed, and must live until the entry has been applied, or owned.
+template <class T>
+struct Items : std::span<const T> {
+  using std::span<const T>::span;
+  Items(std::span<const T> borrowed) : std::span<const T>(borrowed) {}
+  explicit Items(std::shared_ptr<const std::vector<T>> owned) : std::span<const T>(*owned), owner(std::move(owned)) {}
+  std::shared_ptr<const std::vector<T>> owner;
+};
+
 struct Incarnation {
   std::uint64_t high = 0, low = 0;
 };
 
 // Each batch has its own stamp, and its own verdict in Outcome::batches.
 struct Writes {
-  std::span<const Batch> batches;
+  Items<Batch> batches;
 };
 // Outcome::number is the number of tokens removed.
 struct RetireSessions {
@@ -59,7 +69,7 @@ struct AddBranch {
 struct DropBranch {
   std::string name;
 };
-enum class Side : std::uint8_t { neither, trunk, branch };
+enum class Side : std::uint8_t { neither, trunk, branch, last = branch };
 // If Outcome::conflicts is not empty, nothing has changed.
 struct MergeBranch {
   std::string name;
@@ -87,7 +97,7 @@ struct Chunk {
   std::string key, bytes;  // The bytes begin with their checksum.
 };
 struct PutChunks {
-  std::span<const Chunk> chunks;
+  Items<Chunk> chunks;
 };
 // Notes an upload that takes several entries, so that its chunks can be removed if it never ends.
 struct BeginUpload {
@@ -96,15 +106,15 @@ struct BeginUpload {
 };
 struct PutFile {
   FileRecord record;
-  std::span<const Label> labels;
+  Items<Label> labels;
 };
 // Outcome::number is the number of files that existed.
 struct RemoveFiles {
-  std::span<const std::string> paths;
+  Items<std::string> paths;
 };
 // Removes a bounded number of chunks. Each note is the key of a row `u` or `g`. Outcome::number is how many are done.
 struct DropUploads {
-  std::span<const std::string> notes;
+  Items<std::string> notes;
 };
 
 // Raises a store of format 1 to format 2. Outcome::number is the format that it had.
@@ -119,6 +129,7 @@ struct Change : std::variant<Writes, RetireSessions, AddSpace, AlterSpace, SetDe
 struct Entry {
   std::uint64_t clock_ns = 0;  // since 1970
   std::vector<Change> changes;
+  std::uint32_t failures_max = 0;  // that the available machines could tolerate. A strict space may not ask for more.
 };
 
 }  // namespace m31::store

@@ -7,7 +7,6 @@
 #include <cstring>
 
 #include "kernel/base/ensure.h"
-#include "store/state_machine.h"
 
 namespace m31::store {
 namespace {
@@ -23,8 +22,8 @@ UploadId random_upload() {
 
 }  // namespace
 
-FileWriter::FileWriter(std::shared_ptr<lmdb::Environment> environment, std::vector<Label> labels)
-    : environment_(std::move(environment)), labels_(std::move(labels)), lock_(LockFile::shared(upload_lock_path(*environment_))) {}
+FileWriter::FileWriter(FileStore& files, std::vector<Label> labels)
+    : files_(files), labels_(std::move(labels)), lock_(files.spare_uploads()) {}
 
 void FileWriter::begin(std::string path, Provenance provenance) {
   ENSURE(path.size() <= path_bytes_max, path.size());
@@ -103,7 +102,7 @@ Result<void> FileWriter::flush() {
   if (notes) changes.emplace_back(BeginUpload{file_.upload, part_});
   for (const FileRecord& record : ended_) changes.emplace_back(PutFile{record, labels_});
   for (const std::string& path : to_label_) changes.emplace_back(SetLabels{{.path = path}, labels_});
-  if (const auto written = commit_changes(*environment_, std::move(changes)); !written) return std::unexpected(written.error());
+  if (const auto written = files_.commit(std::move(changes)); !written) return std::unexpected(written.error());
   if (notes) is_noted_ = true;
   for (Chunk& chunk : chunks_) spare_.push_back(std::move(chunk.bytes));
   spare_.resize(std::min<std::size_t>(spare_.size(), transaction_bytes / chunk_bytes_max));

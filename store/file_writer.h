@@ -19,7 +19,7 @@ namespace m31::store {
 class FileWriter {
  public:
   // Each file is given the labels.
-  explicit FileWriter(std::shared_ptr<lmdb::Environment> environment, std::vector<Label> labels = {});
+  explicit FileWriter(FileStore& files, std::vector<Label> labels = {});
 
   // REQUIRES: no file is open; `path` has path_bytes_max bytes at most and no NUL.
   void begin(std::string path, Provenance provenance);
@@ -35,7 +35,7 @@ class FileWriter {
  private:
   Result<void> close_chunk();
 
-  std::shared_ptr<lmdb::Environment> environment_;
+  FileStore& files_;
   std::vector<Label> labels_;
   LockFile lock_;
   FileHash hash_;

@@ -70,18 +70,18 @@ Result<std::vector<FileRecord>> Files::list(std::string_view path_prefix, const 
   return found;
 }
 
-Result<std::vector<std::string>> Files::labeled(const std::vector<Condition>& conditions) {
-  const auto found = LmdbStore(environment_).labeled(conditions);
-  if (!found) return std::unexpected(found.error());
+std::vector<std::string> paths_of(const std::vector<Subject>& subjects) {
   std::vector<std::string> paths;
-  for (const Subject& each : *found)
+  for (const Subject& each : subjects)
     if (!each.path.empty()) paths.push_back(each.path);
   return paths;
 }
 
-Result<std::size_t> Files::remove(const std::vector<std::string>& paths) {
-  return map_value(commit_changes(*environment_, {RemoveFiles{paths}}), [](const Outcome& outcome) { return outcome.number; });
+Result<std::vector<std::string>> Files::labeled(const std::vector<Condition>& conditions) {
+  return map_value(LmdbStore(environment_).labeled(conditions), paths_of);
 }
+
+Result<Outcome> Files::commit(std::vector<Change> changes) { return commit_changes(*environment_, std::move(changes)); }
 
 Result<void> Files::sweep() {
   if (environment_->is_read_only()) return {};
@@ -105,10 +105,10 @@ Result<void> Files::sweep() {
   return {};
 }
 
-FileReader::FileReader(std::shared_ptr<lmdb::Environment> environment)
-    : environment_(std::move(environment)), lock_(LockFile::shared(reader_lock_path(*environment_))) {}
+LockFile Files::spare_uploads() { return LockFile::shared(upload_lock_path(*environment_)); }
+LockFile Files::spare_replaced_files() { return LockFile::shared(reader_lock_path(*environment_)); }
 
-Result<std::size_t> FileReader::read(const FileRecord& file, std::uint64_t at, std::span<char> to) {
+Result<std::size_t> Files::read(const FileRecord& file, std::uint64_t at, std::span<char> to) {
   auto txn = environment_->read();
   if (!txn) return std::unexpected(txn.error());
   const std::uint32_t part = file_part(file.path());

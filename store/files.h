@@ -19,6 +19,7 @@
 
 #include "store/file_changes.h"
 #include "store/file_record.h"
+#include "store/file_store.h"
 #include "store/lmdb.h"
 #include "store/lock_file.h"
 #include "store/store.h"
@@ -27,23 +28,20 @@ namespace m31::store {
 
 inline constexpr std::uint64_t dead_bytes_kept_s = 600;
 
-class Files {
+class Files final : public FileStore {
  public:
   // Makes the directory when missing.
   static Result<std::unique_ptr<Files>> open(const std::string& directory);
   explicit Files(std::shared_ptr<lmdb::Environment> environment) : environment_(std::move(environment)) {}
 
-  Result<std::optional<FileRecord>> find(std::string_view path);
-  // Those whose path begins so and that `wants` takes, in the order of their paths.
-  Result<std::vector<FileRecord>> list(std::string_view path_prefix, const std::function<bool(std::string_view)>& wants);
-  // Returns the paths of those that have labels for which all conditions hold.
-  Result<std::vector<std::string>> labeled(const std::vector<Condition>& conditions);
-  // Removes those that are there, all in one transaction; gives how many there were.
-  Result<std::size_t> remove(const std::vector<std::string>& paths);
-
-  // Deletes chunks that nobody can want: of uploads whose process was killed, of files that were replaced or removed. REQUIRES: this
-  // thread has no FileWriter or FileReader of this directory.
-  Result<void> sweep();
+  Result<std::optional<FileRecord>> find(std::string_view path) override;
+  Result<std::vector<FileRecord>> list(std::string_view path_prefix, const std::function<bool(std::string_view)>& wants) override;
+  Result<std::vector<std::string>> labeled(const std::vector<Condition>& conditions) override;
+  Result<std::size_t> read(const FileRecord& file, std::uint64_t at, std::span<char> to) override;
+  Result<Outcome> commit(std::vector<Change> changes) override;
+  Result<void> sweep() override;
+  LockFile spare_uploads() override;
+  LockFile spare_replaced_files() override;
 
   const std::shared_ptr<lmdb::Environment>& environment() const { return environment_; }
 
@@ -51,18 +49,8 @@ class Files {
   std::shared_ptr<lmdb::Environment> environment_;
 };
 
-// Reads the bytes of records that Files gave, also after they were replaced, as long as it lives (see above). May go from
-// thread to thread.
-class FileReader {
- public:
-  explicit FileReader(std::shared_ptr<lmdb::Environment> environment);
-  // Copies from byte `at` on: to.size() bytes, or to the end of the file. Checks the sums of chunks that are begun.
-  Result<std::size_t> read(const FileRecord& file, std::uint64_t at, std::span<char> to);
-
- private:
-  std::shared_ptr<lmdb::Environment> environment_;
-  LockFile lock_;
-};
+// Returns the paths of those subjects that are files.
+std::vector<std::string> paths_of(const std::vector<Subject>& subjects);
 
 // Lock files of a store's directory: who writes files holds the first, who reads them the second.
 std::string upload_lock_path(const lmdb::Environment& environment);

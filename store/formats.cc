@@ -38,4 +38,13 @@ void note_catalogue_change(Tables& tables) {
   tables.set_number(key, tables.number(key) + 1);
 }
 
+bool is_replica(const lmdb::Transaction& txn) {
+  std::string_view row;
+  return txn.get(Database::meta, applied_row, row) == 0;
+}
+
+void remove_replica_rows(Tables& tables) {
+  for (const std::string_view rows : {applied_row, client_rows, grant_rows}) tables.remove_all(Database::meta, rows);
+}
+
 }  // namespace m31::store

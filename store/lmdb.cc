@@ -6,6 +6,7 @@
 #include <sys/resource.h>
 #include <sys/stat.h>
 #include <unistd.h>
+#include <xxhash.h>
 
 #include <algorithm>
 #include <cerrno>
@@ -34,7 +35,7 @@ extern "C" int m31_lmdb_fcntl(int fd, int command, void* lock) {
 namespace m31::store::lmdb {
 namespace {
 
-static_assert(not_found == MDB_NOTFOUND && map_full == MDB_MAP_FULL && unreadable == EIO);
+static_assert(not_found == MDB_NOTFOUND && map_full == MDB_MAP_FULL && bad_size == MDB_BAD_VALSIZE && unreadable == EIO);
 
 constexpr unsigned readers_max = 510;
 constexpr std::size_t map_bytes_min = std::size_t{64} << 20;
@@ -157,6 +158,8 @@ Result<std::shared_ptr<Environment>> Environment::open_file(const std::string& p
   if (code) return std::unexpected(error_of(code, "cannot open", path));
   return made;
 }
+
+void Environment::defer_last_sync() { mdb_env_set_flags(env_, MDB_NOMETASYNC, 1); }
 
 int Environment::copy_to(int fd) {
   return mdb_env_copyfd2(env_, fd, MDB_CP_COMPACT);
@@ -472,6 +475,8 @@ std::size_t Cursor::leaf_pages() const { return stat_of(cursor_).ms_leaf_pages; 
 
 Transaction::Transaction(Transaction&& other) noexcept
     : environment_(std::move(other.environment_)), txn_(std::exchange(other.txn_, nullptr)), open_(std::move(other.open_)) {
+  digest_ = other.digest_;
+  outer_ = other.outer_;
   if (other.deferred_) {   // the new one begins before the old one ends
     deferred_.emplace();
     other.deferred_.reset();
@@ -543,6 +548,8 @@ Result<Transaction> Transaction::nested() {
     return std::unexpected(error_of(code, "cannot write to", environment_->directory_));
   }
   inner.environment_ = environment_;
+  inner.digest_ = digest_;
+  inner.outer_ = this;
   return inner;
 }
 
@@ -550,8 +557,14 @@ int Transaction::commit() {
   ENSURE(txn_ != nullptr);
   if (deferred_) environment_->preallocate();   // it writes, and is not nested
   int code = mdb_txn_commit(txn_);
+  if (outer_) outer_->digest_ = digest_;
   end();
   return code;
+}
+
+std::uint64_t Transaction::next_digest(std::uint64_t before, Database database, std::string_view key, std::string_view value) {
+  const std::uint64_t with_key = XXH3_64bits_withSeed(key.data(), key.size(), before + static_cast<unsigned>(database));
+  return XXH3_64bits_withSeed(value.data(), value.size(), with_key);
 }
 
 Result<void> write_whole(Environment& environment, const std::function<int(Transaction&)>& body) {

@@ -34,6 +34,7 @@ namespace m31::store::lmdb {
 
 inline constexpr int not_found = -30798;   // checked against lmdb.h in lmdb.cc
 inline constexpr int map_full = -30792;
+inline constexpr int bad_size = -30781;
 inline constexpr int unreadable = 5;       // EIO: for cursors that cannot be opened
 inline constexpr std::size_t key_bytes_max = 511;
 inline constexpr std::size_t lock_file_bytes = 32'768;   // what LMDB needs for its table of readers
@@ -68,6 +69,8 @@ class Environment : public std::enable_shared_from_this<Environment> {
   Result<void> grow();
   // Writes the store as it is at one moment, without its free pages; writers go on. Gives a code. REQUIRES: a transaction is open.
   int copy_to(int fd);
+  // Saves one of the two syncs of a commit. A power failure may then undo the last commit, but no earlier one.
+  void defer_last_sync();
   const std::string& directory() const { return directory_; }
   std::size_t map_bytes() const;
   std::size_t used_bytes() const;
@@ -156,10 +159,20 @@ class Transaction {
   Result<Transaction> nested();
   int commit();                               // on disk when it returns 0; ended either way
 
+  // Starts a running hash of the rows that add_to_digest is told of. A nested transaction passes its own on when it commits.
+  void begin_digest(std::uint64_t from) { digest_ = from; }
+  std::uint64_t digest() const { return digest_.value_or(0); }
+  void add_to_digest(Database database, std::string_view key, std::string_view value) {
+    if (digest_) digest_ = next_digest(*digest_, database, key, value);
+  }
+
  private:
   friend class Environment;
   Transaction() = default;
   void end();
+  static std::uint64_t next_digest(std::uint64_t before, Database database, std::string_view key, std::string_view value);
+  std::optional<std::uint64_t> digest_;
+  Transaction* outer_ = nullptr;
   std::shared_ptr<Environment> environment_;
   MDB_txn* txn_ = nullptr;
   std::shared_lock<std::shared_mutex> open_;  // before txn_ in every order of ending

@@ -8,6 +8,7 @@
 #include <cstring>
 #include <thread>
 
+#include "store/commit_signal.h"
 #include "store/expiry.h"
 #include "store/feed.h"
 #include "store/formats.h"
@@ -146,7 +147,7 @@ Result<Outcome> LmdbStore::change(Change change) {
   const auto is_made = reading<bool>([&](Tables& tables) {
     if (const auto* const branch = std::get_if<AddBranch>(&change)) return find_branch(tables, branch->name).has_value();
     const auto* const alteration = std::get_if<AlterSpace>(&change);
-    return alteration && map_value(altered_space(catalogue_, *alteration), [](const auto& space) { return !space; }).value_or(false);
+    return alteration && map_value(altered_space(catalogue_, *alteration, 0), [](const auto& space) { return !space; }).value_or(false);
   });
   if (is_made.value_or(false)) return {};
   return commit_changes(*environment_, {std::move(change)});
@@ -298,6 +299,10 @@ Result<Versions> LmdbStore::changes(std::uint32_t space, const std::vector<Condi
   return reading<Versions>(space, {}, [&](Tables& tables, const KnownSpace& known, const ViewReader*) {
     return and_then(predicate_.assign(known, conditions), [&] { return read_feed(tables, known, predicate_, from); });
   });
+}
+
+std::unique_ptr<CommitListener> LmdbStore::listen_for_commits(std::function<void()> notify) {
+  return std::make_unique<CommitSignal>(environment_->directory(), std::move(notify));
 }
 
 Result<std::vector<Label>> LmdbStore::labels(const Subject& subject) {

@@ -52,6 +52,7 @@ class LmdbStore final : public Store {
   Result<std::uint64_t> stamp_at(std::int64_t time_ns) override;
   Result<std::string> watch(std::uint32_t space, std::optional<std::uint64_t> since) override;
   Result<Versions> changes(std::uint32_t space, const std::vector<Condition>& conditions, const std::string& from) override;
+  std::unique_ptr<CommitListener> listen_for_commits(std::function<void()> notify) override;
   Result<std::vector<Label>> labels(const Subject& subject) override;
   Result<std::vector<Subject>> labeled(const std::vector<Condition>& conditions) override;
   Result<std::uint64_t> count_unindexed(std::uint32_t space) override;

@@ -16,11 +16,12 @@ std::unexpected<Error> refuse_space(const std::string& name, const std::string& 
   return std::unexpected(Error{ErrorCode::bad_record, "space " + name + ": " + what});
 }
 
-std::string fault_of_options(const SpaceOptions& options, const GivenOptions& given) {
+std::string fault_of_options(const SpaceOptions& options, const GivenOptions& given, std::uint32_t failures_max) {
   if (given.keep_ns.value_or(0) > 0 && !options.versioning) return "`keep` requires `versioning: True`";
-  if (options.strict && options.failures > 0)
-    return "it is strict, but " + std::to_string(options.failures) +
-           " failures cannot be survived by one node; leave strict out or let more nodes join";
+  if (options.strict && options.failures > failures_max)
+    return "it is strict, but " + std::to_string(options.failures) + " failures cannot be survived by " +
+           (failures_max == 0 ? "one node" : std::to_string(2 * failures_max + 1) + " nodes") +
+           "; leave strict out or let more nodes join";
   return {};
 }
 
@@ -94,12 +95,14 @@ class Alteration {
     }
   }
 
-  void set_options(const GivenOptions& given) {
+  void set_options(const GivenOptions& given, std::uint32_t failures_max) {
     const Space before = space_;
     space_.options = given.over(space_.options);
     if (space_.options.partitions != before.options.partitions)
       return refuse("`partitions` cannot be changed, because records never move");
-    refuse(fault_of_options(space_.options, given));
+    // What was granted once stays granted, so that a space can still be altered after machines have left.
+    refuse(fault_of_options(space_.options, given,
+                            std::max(failures_max, before.options.strict ? before.options.failures : 0)));
     if (fault_.empty()) refuse(fault_of(space_));
     has_changed_ |= fault_.empty() && !difference(before, space_).empty();
   }
@@ -153,13 +156,13 @@ std::optional<Result<Space>> existing_space(const Catalogue& catalogue, const Ad
                                                                "; use fs.alterSpace to change it"});
 }
 
-Result<void> add_space(Tables& tables, const Catalogue& catalogue, const AddSpace& change) {
+Result<void> add_space(Tables& tables, const Catalogue& catalogue, const AddSpace& change, std::uint32_t failures_max) {
   if (const auto existing = existing_space(catalogue, change)) return without_value(*existing);
   Space space = change.space;
   space.options = change.options.over(read_defaults(tables));
   if (!space.options.versioning) space.options.keep_ns = 0;
   for (std::uint32_t number = 0; Attribute & attribute : space.attributes) attribute.number = number++;
-  for (const std::string& fault : {fault_of(space), fault_of_options(space.options, change.options)})
+  for (const std::string& fault : {fault_of(space), fault_of_options(space.options, change.options, failures_max)})
     if (!fault.empty()) return refuse_space(space.name, fault);
   if (!is_plain(space) && catalogue.format() < 2)
     return std::unexpected(needs_upgrade("`keep`, `merge` or `defaults`", tables.txn().directory()));
@@ -167,7 +170,8 @@ Result<void> add_space(Tables& tables, const Catalogue& catalogue, const AddSpac
   return {};
 }
 
-Result<std::optional<Space>> altered_space(const Catalogue& catalogue, const AlterSpace& change) {
+Result<std::optional<Space>> altered_space(const Catalogue& catalogue, const AlterSpace& change,
+                                           std::uint32_t failures_max) {
   const KnownSpace* const known = catalogue.find(change.name);
   if (!known)
     return std::unexpected(
@@ -178,7 +182,7 @@ Result<std::optional<Space>> altered_space(const Catalogue& catalogue, const Alt
   for (const Attribute& attribute : change.add) alteration.add(attribute);
   for (const Label& fallback : change.fallbacks) alteration.set_fallback(fallback.name, fallback.value);
   if (change.adding) alteration.merge_by_adding(*change.adding);
-  alteration.set_options(change.options);
+  alteration.set_options(change.options, failures_max);
   if (!alteration.fault().empty()) return refuse_space(change.name, alteration.fault());
   if (!alteration.has_changed()) return std::nullopt;
   if (known->definitions.size() >= definitions_max)
@@ -187,8 +191,9 @@ Result<std::optional<Space>> altered_space(const Catalogue& catalogue, const Alt
   return std::move(alteration.space());
 }
 
-Result<void> alter_space(Tables& tables, const Catalogue& catalogue, const AlterSpace& change, std::uint64_t stamp) {
-  auto result = altered_space(catalogue, change);
+Result<void> alter_space(Tables& tables, const Catalogue& catalogue, const AlterSpace& change, std::uint64_t stamp,
+                         std::uint32_t failures_max) {
+  auto result = altered_space(catalogue, change, failures_max);
   if (!result) return std::unexpected(result.error());
   const std::optional<Space>& altered = *result;
   if (!altered) return {};
@@ -217,11 +222,11 @@ Result<void> alter_space(Tables& tables, const Catalogue& catalogue, const Alter
   return {};
 }
 
-Result<void> set_defaults(Tables& tables, const SetDefaults& change) {
+Result<void> set_defaults(Tables& tables, const SetDefaults& change, std::uint32_t failures_max) {
   if (format_of(tables) < 2) return std::unexpected(needs_upgrade("defaults", tables.txn().directory()));
   const Space example{.key = {"key", types::basic(types::TypeKind::string)},
                       .options = change.options.over(read_defaults(tables))};
-  for (const std::string& fault : {fault_of(example), fault_of_options(example.options, {})})
+  for (const std::string& fault : {fault_of(example), fault_of_options(example.options, {}, failures_max)})
     if (!fault.empty()) return std::unexpected(Error{ErrorCode::bad_record, "the default for new spaces: " + fault});
   write_defaults(tables, example.options);
   return {};

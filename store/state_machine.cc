@@ -27,6 +27,7 @@ class StateMachine::Application {
 
   Result<std::vector<Outcome>> apply(const Entry& entry) {
     std::vector<Outcome> outcomes;
+    failures_max_ = entry.failures_max;
     for (const Change& change : entry.changes) {
       stamp_ = std::max(last_stamp(tables_) + 1, entry.clock_ns);
       auto outcome =
@@ -62,9 +63,11 @@ class StateMachine::Application {
       if (!tables_.failure()) tables_.found(remove_tokens(tables_.txn(), session, left));
     return Outcome{.number = change.tokens_max - left};
   }
-  Result<Outcome> apply(const AddSpace& change) { return done(add_space(tables_, catalogue(), change)); }
-  Result<Outcome> apply(const AlterSpace& change) { return done(alter_space(tables_, catalogue(), change, stamp_)); }
-  Result<Outcome> apply(const SetDefaults& change) { return done(set_defaults(tables_, change)); }
+  Result<Outcome> apply(const AddSpace& change) { return done(add_space(tables_, catalogue(), change, failures_max_)); }
+  Result<Outcome> apply(const AlterSpace& change) {
+    return done(alter_space(tables_, catalogue(), change, stamp_, failures_max_));
+  }
+  Result<Outcome> apply(const SetDefaults& change) { return done(set_defaults(tables_, change, failures_max_)); }
   Result<Outcome> apply(const AddTag& change) { return done(add_tag(tables_, change.name, stamp_)); }
   Result<Outcome> apply(const RemoveTag& change) { return done(remove_tag(tables_, change.name)); }
   Result<Outcome> apply(const AddBranch& change) { return done(add_branch(tables_, change.name, stamp_)); }
@@ -101,6 +104,7 @@ class StateMachine::Application {
   Tables& tables_;
   const bool is_careful_;
   bool needs_care_ = false;
+  std::uint32_t failures_max_ = 0;
   std::uint64_t stamp_ = 0;  // of the change that is being applied; afterwards the last one that it has used
 };
 
@@ -212,7 +216,9 @@ const std::vector<Verdict>& StateMachine::prepare_writes(std::span<const Batch> 
   return refusals_;
 }
 
-Result<std::vector<Outcome>> StateMachine::commit(lmdb::Environment& environment, const Entry& entry) {
+// `transact` runs its argument in a transaction, which it commits if that returns 0.
+template <class Transact>
+Result<std::vector<Outcome>> StateMachine::run(const Entry& entry, Transact transact) {
   const bool changes_spaces = std::ranges::any_of(entry.changes, [](const Change& change) {
     return std::holds_alternative<AddSpace>(change) || std::holds_alternative<AlterSpace>(change);
   });
@@ -228,15 +234,41 @@ Result<std::vector<Outcome>> StateMachine::commit(lmdb::Environment& environment
     outcomes = {};  // The caller words this failure as one of writing, or tries again with a larger map.
     return tables.code();
   };
-  auto written = lmdb::write_whole(environment, attempt);
+  Result<void> written = transact(attempt);
   if (!outcomes && needs_care) {
     outcomes = {};
-    written = lmdb::write_whole(environment, attempt);
+    written = transact(attempt);
   }
   prepared_batches_ = nullptr;
   prepared_.clear();
   if (outcomes && !written) return std::unexpected(written.error());
   return outcomes;
+}
+
+Result<std::vector<Outcome>> StateMachine::commit(lmdb::Environment& environment, const Entry& entry) {
+  bool is_of_replica = false;
+  auto outcomes = run(entry, [&](const auto& attempt) {
+    return lmdb::write_whole(environment, [&](lmdb::Transaction& txn) {
+      is_of_replica = is_replica(txn);
+      return is_of_replica ? ECANCELED : attempt(txn);
+    });
+  });
+  if (!is_of_replica) return outcomes;
+  return std::unexpected(Error{ErrorCode::not_writable, "the store in " + environment.directory() +
+                                                            " is a replica of a shared store, and can only be read; "
+                                                            "use `--store shared`, or restore a backup of it"});
+}
+
+Result<std::vector<Outcome>> StateMachine::apply(Tables& outer, const Entry& entry) {
+  return run(entry, [&](const auto& attempt) -> Result<void> {
+    auto inner = outer.txn().nested();
+    if (!inner) outer.fail(inner.error());
+    const int code = inner ? attempt(*inner) : ECANCELED;
+    // A key that LMDB cannot take is the entry's fault, and is refused alike on every replica.
+    if (code == lmdb::bad_size) return std::unexpected(Error{ErrorCode::bad_record, "a name or a key is too long"});
+    if (code != ECANCELED) outer.found(code == 0 ? inner->commit() : code);
+    return outer.checked<void>({});
+  });
 }
 
 std::uint64_t wall_clock_ns() {

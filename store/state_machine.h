@@ -23,12 +23,16 @@ class StateMachine {
 
   // Applies an entry in a transaction of its own, and returns an outcome for each change once it is on the disk.
   Result<std::vector<Outcome>> commit(lmdb::Environment& environment, const Entry& entry);
+  // Applies an entry inside a transaction that the caller commits. A failure of LMDB is also noted in `outer`.
+  Result<std::vector<Outcome>> apply(Tables& outer, const Entry& entry);
   // Does beforehand what needs no transaction, so that other writers do not wait for it. The next entry must have these
   // batches. Returns the verdicts of those that cannot be applied to any state.
   const std::vector<Verdict>& prepare_writes(std::span<const Batch> batches);
 
  private:
   class Application;
+  template <class Transact>
+  Result<std::vector<Outcome>> run(const Entry& entry, Transact transact);
 
   Catalogue& catalogue_;
   Prepared prepared_;

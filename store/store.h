@@ -23,7 +23,9 @@
 namespace m31::store {
 
 enum class ErrorCode { cannot_open, not_writable, full, no_memory, io, damaged, newer_format, no_space, different_space, bad_record, conflict, network_file_system, too_large, stale,
-                       outdated /* a record does not have the stamp that was read */, denied, not_found, older_format };
+                       outdated /* a record does not have the stamp that was read */, denied, not_found, older_format,
+                       unavailable /* a shared store cannot be reached */, unknown_outcome /* a write may or may not have been made */,
+                       last = unknown_outcome };
 
 struct Error {
   ErrorCode code;
@@ -77,6 +79,7 @@ struct Space {
 enum class Operation : std::uint8_t {          // built-in, applied to one attribute of one record
   assign,                                      // any type
   add,                                         // Int: merges by addition; Int.incr is add 1
+  last = add,
 };
 
 struct AttributeChange {
@@ -117,6 +120,7 @@ struct Batch {
 struct View {
   std::string branch;
   std::uint64_t at = 0;
+  bool may_be_stale = false;                   // Any replica of a shared store may answer, even without a quorum.
   bool operator==(const View&) const = default;
   bool is_present() const { return at == 0 && branch.empty(); }
 };
@@ -133,7 +137,7 @@ struct BatchResult {
   std::optional<Record> last;                  // the last command's record right after the batch (of a delete: before it); as it is now if applied_before
 };
 
-enum class Comparison : std::uint8_t { equal, less, less_equal, greater, greater_equal };
+enum class Comparison : std::uint8_t { equal, less, less_equal, greater, greater_equal, last = greater_equal };
 inline constexpr std::string_view comparison_signs[] = {"==", "<", "<=", ">", ">="};
 
 struct Condition {                             // attribute (or key), comparison, value. None and NaN are neither less nor greater
@@ -152,7 +156,7 @@ struct Records {
 
 inline constexpr std::size_t page_records_max = 1000;
 inline constexpr std::size_t page_bytes_max = std::size_t{4} << 20;   // the record that passes it is a page's last
-enum class Reading : std::uint8_t { at_once, in_pages };
+enum class Reading : std::uint8_t { at_once, in_pages, last = in_pages };
 
 // Some records in key order, perhaps none, and where those after them begin: empty at the end.
 struct Page {
@@ -212,6 +216,24 @@ struct Outcome {
   std::vector<MergeConflict> conflicts;
 };
 
+// How well a store is protected against the loss of machines.
+struct Redundancy {
+  std::uint32_t copies = 1, failures_tolerated = 0;
+  std::string advice;                          // how to make it tolerate more, if that is not obvious
+};
+
+struct KeyInView {
+  std::uint32_t space = 0;
+  data::Datum key;
+  View view;
+};
+
+// Calls a function, on a thread of its own, after another process may have committed to a store. It can be early, or miss a commit.
+class CommitListener {
+ public:
+  virtual ~CommitListener() = default;
+};
+
 struct Change;                                 // store/entry.h
 
 class Store {
@@ -221,6 +243,8 @@ class Store {
   virtual ~Store() = default;
 
   virtual Result<std::vector<Space>> spaces() = 0;
+  // Returns the spaces without a round trip to another machine, so a recent change may be missing. A caller that fails with these asks again.
+  virtual Result<std::vector<Space>> cached_spaces() { return spaces(); }
   // An equal one is opened, and so is one that was equal before it was altered; a different one is an error that shows the difference.
   virtual Result<Space> add_space(const Space& wanted, const GivenOptions& options) = 0;
   Result<Space> add_space(const Space& wanted) { return add_space(wanted, GivenOptions::all_of(wanted.options)); }
@@ -231,6 +255,9 @@ class Store {
   virtual Result<Outcome> change(Change change) = 0;
 
   virtual Result<std::optional<Record>> get(std::uint32_t space, const data::Datum& key, const View& view = {}) = 0;
+  // Announces the gets that come next, so that they can share one round trip. It discards what an earlier call has fetched.
+  virtual void expect_gets(const std::vector<KeyInView>& /*gets*/) {}
+  virtual bool is_remote() const { return false; }
   // Returns what `commands`, which all have this key, would make of the record.
   virtual Result<Preview> preview(std::uint32_t space, const data::Datum& key, const std::vector<const Command*>& commands, const View& view) = 0;
   // Records for which all conditions hold, in key order; visits only the index ranges that can match.
@@ -253,11 +280,15 @@ class Store {
   // Returns changes after a position in which the record matches before or after. If `next` equals `from`, there are none yet.
   // A watcher has to call it at least once in ten minutes.
   virtual Result<Versions> changes(std::uint32_t space, const std::vector<Condition>& conditions, const std::string& from) = 0;
+  virtual std::unique_ptr<CommitListener> listen_for_commits(std::function<void()> notify) = 0;
 
   virtual Result<std::vector<Label>> labels(const Subject& subject) = 0;
   // Returns what has labels for which all conditions hold, files first, each in the order of their keys. The values are boxed.
   virtual Result<std::vector<Subject>> labeled(const std::vector<Condition>& conditions) = 0;
 
+  virtual Result<Redundancy> redundancy() { return Redundancy{}; }
+  // Any thread: makes a read that waits for another machine give up.
+  virtual void interrupt() {}
   virtual Result<std::uint64_t> count_unindexed(std::uint32_t space) = 0;
   // Whether a search has found an index behind and left it so; catch_up() writes the next slice of it.
   virtual bool is_behind() const = 0;

@@ -27,10 +27,15 @@ std::optional<std::string_view> Tables::get(Database database, std::string_view 
 }
 
 void Tables::put(Database database, std::string_view key, std::string_view value) {
+  txn_.add_to_digest(database, key, value);
   if (!failure_) found(txn_.put(database, key, value));
 }
 
-bool Tables::remove(Database database, std::string_view key) { return !failure_ && found(txn_.remove(database, key)); }
+bool Tables::remove(Database database, std::string_view key) {
+  const bool existed = !failure_ && found(txn_.remove(database, key));
+  if (existed) txn_.add_to_digest(database, key, {});
+  return existed;
+}
 
 std::size_t Tables::remove_all(Database database, std::string_view prefix, std::size_t rows_max) {
   if (failure_) return 0;
@@ -38,6 +43,7 @@ std::size_t Tables::remove_all(Database database, std::string_view prefix, std::
   std::size_t removed = 0;
   int code = cursor ? cursor->seek_at_least(prefix) : lmdb::unreadable;
   for (; found(code) && removed < rows_max && cursor->key().starts_with(prefix); ++removed) {
+    txn_.add_to_digest(database, cursor->key(), {});
     code = cursor->remove();
     if (code == 0) code = cursor->seek_at_least(prefix);
   }

@@ -2,7 +2,8 @@
 //
 // Numbers, flags and enumerations are varints; a text is its size and its bytes; a vector is its count and its items; a
 // variant is the index of its alternative and that; an optional is a flag and its value. An enumeration names its
-// greatest value `last`. A class that needs more than `fields()` has `write_to` and `read_from`.
+// greatest value `last`. A class that needs more than `fields()` has `write_to` and `read_from`. A
+// type that cannot list its own members has a specialisation of Format.
 // What is read may be hostile: no size is believed beyond the bytes that are there.
 #pragma once
 
@@ -22,8 +23,13 @@ namespace m31::codec {
 inline constexpr std::uint64_t items_max = 1 << 20;  // of a vector
 
 template <class T>
+struct Format;  // It has the static functions `write` and `read`, with the parameters of those below.
+
+template <class T>
 void write(const T& value, std::string& to) {
-  if constexpr (std::is_integral_v<T> || std::is_enum_v<T>) {
+  if constexpr (requires { Format<T>::write(value, to); }) {
+    Format<T>::write(value, to);
+  } else if constexpr (std::is_integral_v<T> || std::is_enum_v<T>) {
     data::write_varint(static_cast<std::uint64_t>(value), to);
   } else if constexpr (std::is_convertible_v<T, std::string_view>) {
     data::write_sized(value, to);
@@ -48,7 +54,9 @@ void write(const T& value, std::string& to) {
 template <class T>
 bool read(std::string_view& bytes, T& value) {
   [[maybe_unused]] std::uint64_t number = 0;
-  if constexpr (std::is_enum_v<T>) {
+  if constexpr (requires { Format<T>::read(bytes, value); }) {
+    return Format<T>::read(bytes, value);
+  } else if constexpr (std::is_enum_v<T>) {
     if (!data::read_varint(bytes, number) || number > static_cast<std::uint64_t>(T::last)) return false;
     value = static_cast<T>(number);
   } else if constexpr (std::is_integral_v<T>) {

@@ -28,7 +28,9 @@ enum class Service : std::uint8_t {
   sessions,
   end_session,
   map,
-  last = map
+  store,
+  replica,
+  last = replica
 };
 
 struct TunnelClosing {

@@ -26,7 +26,7 @@ std::unique_ptr<Files> opened_files(const std::string& directory) {
 }
 
 void put(Files& files, const std::string& path, std::string_view bytes) {
-  store::FileWriter writer(files.environment());
+  store::FileWriter writer(files);
   writer.begin(path, {.origin = "/from" + path, .session_high = 1, .session_low = 2, .fibril = 3});
   REQUIRE(writer.add(bytes).has_value());
   REQUIRE(writer.end().has_value());
@@ -51,7 +51,7 @@ std::string read_all(store::FileReader& reader, const FileRecord& file, std::siz
 }
 
 std::string read_path(Files& files, const std::string& path) {
-  store::FileReader reader(files.environment());
+  store::FileReader reader(files);
   return read_all(reader, found(files, path));
 }
 
@@ -82,7 +82,7 @@ TEST_CASE("a file of any length is read as it was written") {
     put(*files, "/f", bytes);
     const FileRecord file = found(*files, "/f");
     CHECK(file.size_bytes == size);
-    store::FileReader reader(files->environment());
+    store::FileReader reader(*files);
     CHECK(read_all(reader, file) == bytes);
     CHECK(read_all(reader, file, 4 * chunk) == bytes);
     if (size > 0) CHECK(read_all(reader, file, 7777) == bytes);
@@ -154,7 +154,7 @@ TEST_CASE("who reads a file that is replaced reads it as it was") {
   const std::string before(store::chunk_bytes_max * 3, 'a'), after(store::chunk_bytes_max * 2, 'b');
   put(*files, "/f", before);
   {
-    store::FileReader reader(files->environment());
+    store::FileReader reader(*files);
     const FileRecord old = found(*files, "/f");
     put(*files, "/f", after);
     REQUIRE(files->remove({"/f"}).has_value());
@@ -168,7 +168,7 @@ TEST_CASE("who reads a file that is replaced reads it as it was") {
   REQUIRE(files->sweep().has_value());
   CHECK(store::verify(directory.path())->waiting == 0);
   CHECK(store::verify(directory.path())->faults.empty());
-  store::FileReader reader(files->environment());
+  store::FileReader reader(*files);
   CHECK(read_all(reader, late) == "/f was replaced or removed while it was read; read it again");
 }
 
@@ -181,7 +181,7 @@ TEST_CASE("writing over and over keeps the store bounded, with a reader that sta
   for (int i = 0; i < 40; ++i) {
     put(*files, "/f", std::string(4 << 20, static_cast<char>('a' + i % 26)));
     {
-      store::FileReader reader(files->environment());   // begins, and ends before the sweep
+      store::FileReader reader(*files);   // begins, and ends before the sweep
       char some[100];
       REQUIRE(reader.read(kept, 0, some).has_value());
     }

@@ -14,8 +14,8 @@ constexpr std::size_t buffer_bytes = std::size_t{256} << 10;
 
 }  // namespace
 
-FileImport::FileImport(store::Files& files, std::vector<std::string> from, std::vector<std::string> to, store::Provenance author, std::vector<store::Label> labels)
-    : files_(files), from_(std::move(from)), to_(std::move(to)), author_(std::move(author)), writer_(files.environment(), std::move(labels)), buffer_(buffer_bytes) {}
+FileImport::FileImport(store::FileStore& files, std::vector<std::string> from, std::vector<std::string> to, store::Provenance author, std::vector<store::Label> labels)
+    : files_(files), from_(std::move(from)), to_(std::move(to)), author_(std::move(author)), writer_(files, std::move(labels)), buffer_(buffer_bytes) {}
 
 FileImport::~FileImport() {
   if (fd_ >= 0) close(fd_);

@@ -17,7 +17,7 @@ namespace m31::runtime {
 class FileImport {
  public:
   // `from` and `to` are of one length: paths here, and of the store.
-  FileImport(store::Files& files, std::vector<std::string> from, std::vector<std::string> to, store::Provenance author, std::vector<store::Label> labels);
+  FileImport(store::FileStore& files, std::vector<std::string> from, std::vector<std::string> to, store::Provenance author, std::vector<store::Label> labels);
   ~FileImport();
   FileImport(const FileImport&) = delete;
 
@@ -40,7 +40,7 @@ class FileImport {
   void close_file(Change change);
   Failure failed(const store::Error& error) const;
 
-  store::Files& files_;
+  store::FileStore& files_;
   std::vector<std::string> from_, to_;
   store::Provenance author_;
   store::FileWriter writer_;

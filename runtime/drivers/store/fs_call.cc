@@ -254,6 +254,8 @@ Failure failure_of(const store::Error& error) {
     case store::ErrorCode::outdated:
     case store::ErrorCode::conflict: return {ErrorKind::conflict, error.message, 0};
     case store::ErrorCode::stale: return {ErrorKind::stale, error.message, 0};
+    case store::ErrorCode::unknown_outcome: return {ErrorKind::unknown, error.message, 0};
+    case store::ErrorCode::unavailable:
     case store::ErrorCode::bad_record:
     case store::ErrorCode::no_space:
     case store::ErrorCode::different_space:

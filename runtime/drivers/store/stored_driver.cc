@@ -57,7 +57,7 @@ store::Provenance author_of(const Call& call) {
   return author;
 }
 
-std::expected<void, Failure> keep_labeled(store::Files& files, const Datum& labels, std::vector<store::FileRecord>& found) {
+std::expected<void, Failure> keep_labeled(store::FileStore& files, const Datum& labels, std::vector<store::FileRecord>& found) {
   const auto conditions = label_conditions_of(labels);
   if (!conditions) return std::unexpected(conditions.error());
   auto paths = files.labeled(*conditions);
@@ -85,7 +85,7 @@ std::string default_store_directory() {
   return {};
 }
 
-std::expected<store::Files*, Failure> StoredDriver::files(bool may_make) {
+std::expected<store::FileStore*, Failure> StoredDriver::files(bool may_make) {
   std::lock_guard lock(mutex_);
   if (files_) return files_.get();
   if (!may_make && ::access(directory_.c_str(), F_OK) != 0) return nullptr;
@@ -109,7 +109,7 @@ std::expected<std::vector<store::FileRecord>, Failure> StoredDriver::matching(co
 
 std::vector<std::string> StoredDriver::next_parts(std::string_view start) {
   std::vector<std::string> paths;
-  if (store::Files* here = files(false).value_or(nullptr))
+  if (store::FileStore* here = files(false).value_or(nullptr))
     (void)here->list(start.empty() ? "/" : start, [&](std::string_view path) {
       path = path.substr(0, std::min(path.find('/', std::max<std::size_t>(start.size(), 1)), path.size()) + 1);
       if (paths.empty() || paths.back() != path) paths.emplace_back(path);
@@ -125,7 +125,7 @@ void StoredDriver::open_flow(std::string pattern, Datum labels, FlowAnswer answe
     auto here = files(false);
     if (!here) return answer(std::unexpected(here.error()));
     if (!*here) return answer(std::unexpected(none_matches(pattern)));
-    store::FileReader reader((*here)->environment());   // before the list: what that names is kept for it
+    store::FileReader reader(**here);   // before the list: what that names is kept for it
     auto found = matching(*read);
     if (!found) return answer(std::unexpected(found.error()));
     if (found->empty()) return answer(std::unexpected(read->is_plain() ? not_stored(stored_path(pattern)) : none_matches(pattern)));
@@ -143,7 +143,7 @@ std::expected<std::optional<std::string>, Failure> StoredDriver::text_of(const s
   auto found = (*here)->find(path);
   if (!found) return std::unexpected(failure_of(found.error()));
   if (!*found) return std::nullopt;               // to look leaves no lock file behind
-  store::FileReader reader((*here)->environment());
+  store::FileReader reader(**here);
   found = (*here)->find(path);                    // what is found now is kept for the reader
   if (!found) return std::unexpected(failure_of(found.error()));
   if (!*found || (*found)->size_bytes > bytes_max) return std::nullopt;
@@ -215,7 +215,7 @@ Reply StoredDriver::read(const std::string& path) {
   auto here = files(false);
   if (!here) return std::unexpected(here.error());
   if (!*here) return std::unexpected(not_stored(path));
-  store::FileReader reader((*here)->environment());
+  store::FileReader reader(**here);
   auto found = (*here)->find(path);
   if (!found) return std::unexpected(failure_of(found.error()));
   if (!*found) return std::unexpected(not_stored(path));
@@ -241,7 +241,7 @@ Reply StoredDriver::write(const Call& call, const std::string& path, std::string
   auto here = files(true);
   if (!here) return std::unexpected(here.error());
   {
-    store::FileWriter writer((*here)->environment(), std::move(*labels));
+    store::FileWriter writer(**here, std::move(*labels));
     writer.begin(path, author_of(call));
     auto done = writer.add(bytes);
     if (done) done = writer.end();
@@ -289,7 +289,7 @@ Reply StoredDriver::import(NativeFibril& self, const Call& call) {
   }
   std::optional<FileImport> job;
   std::expected<bool, Failure> done = false;
-  store::Files* here = nullptr;
+  store::FileStore* here = nullptr;
   bool ran = self.run_blocking(io_.pool(), [&] {
     // In full, so that the origin means something elsewhere.
     if (auto working = working_folder())

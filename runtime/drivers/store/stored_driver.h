@@ -50,14 +50,14 @@ class StoredDriver final : public Driver {
   Reply remove(std::string_view pattern);
   Reply entries(std::string_view start);
   // Null when there is no store and none may be made.
-  std::expected<store::Files*, Failure> files(bool may_make);
+  std::expected<store::FileStore*, Failure> files(bool may_make);
   std::expected<std::vector<store::FileRecord>, Failure> matching(const PathPattern& pattern);
 
   IoThread& io_;
   const std::string directory_;
   CallQueue queue_;
   std::mutex mutex_;                            // guards the making of:
-  std::unique_ptr<store::Files> files_;
+  std::unique_ptr<store::FileStore> files_;
 };
 
 // Where the store is when nobody says: $XDG_DATA_HOME/m31/store.
