@@ -144,10 +144,14 @@ class AgentFlows(flow_agents.FlowAgentTest):
         self.write("data/e.json", ('{"a": 1, "b": "%s"}\n' % ("x" * 900))
                    * 50_000)
         packed = gzip.compress(b'{"a": 1}\n' * 300_000)
-        for number in range(24):
+        # Neither case is near a threshold of FlowPlan. Sending pays from 16 ns
+        # for each byte: a plain byte takes about 1 ns here, and a packed one
+        # over 1,000 ns. An agent is started for 0.2 s of work, and the packed
+        # files are about ten times that.
+        for number in range(240):
             self.write(f"data/{number}.gz", packed)
         for name, expected, sent in [("e.json", 50_000, set()),
-                                     ("*.gz", 7_200_000, {"c"})]:
+                                     ("*.gz", 72_000_000, {"c"})]:
             done = self.run_shell(
                 "--connect", address, "--processors=1", "--trace=nodes", "-c",
                 f'files("data/{name}") | json | sumBy(r => r.a)')

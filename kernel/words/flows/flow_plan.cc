@@ -38,6 +38,12 @@ void FlowPlan::owner_read(std::size_t bytes, std::uint64_t ns) {
   if (commits_ == 0 && own_bytes_ > 0) ns_per_byte_ = static_cast<double>(own_ns_) / static_cast<double>(own_bytes_);
 }
 
+void FlowPlan::owner_unpacked(std::uint64_t packed_bytes, std::uint64_t bytes) {
+  if (packed_bytes == 0) return;  // The size of the file is not known.
+  packed_bytes_ += packed_bytes;
+  unpacked_bytes_ += bytes;
+}
+
 void FlowPlan::committed(const Work& work) {
   const auto read_ns = static_cast<double>(work.read_ns);
   bytes_ += work.bytes;
@@ -169,7 +175,9 @@ std::size_t FlowPlan::window() const {
 
 double FlowPlan::ns_per_byte(bool is_packed) const {
   if (!is_packed) return ns_per_byte_;
-  return ns_per_packed_byte_ > 0 ? ns_per_packed_byte_ : usual_packing_ratio * ns_per_byte_;
+  if (ns_per_packed_byte_ > 0) return ns_per_packed_byte_;
+  if (packed_bytes_ == 0) return usual_packing_ratio * ns_per_byte_;
+  return ns_per_byte_ * static_cast<double>(unpacked_bytes_) / static_cast<double>(packed_bytes_);
 }
 
 std::uint64_t FlowPlan::expected_ns(Input input) const {

@@ -32,6 +32,8 @@ class FlowPlan {
   };
   void owner_read(std::size_t bytes, std::uint64_t ns);
   void owner_waited(std::uint64_t ns) { waited_ns_ += ns; }  // It had no input.
+  // The owner has unpacked a whole file of `packed_bytes` to `bytes` of text.
+  void owner_unpacked(std::uint64_t packed_bytes, std::uint64_t bytes);
   void committed(const Work& work);
   void guess_failed();
   void cut_was_in_vain();             // Nothing could be split off there.
@@ -87,6 +89,8 @@ class FlowPlan {
   std::uint64_t alone_until_bytes_ = 0;
   std::size_t pause_bytes_ = 0;
   double ns_per_byte_ = 0, ns_per_packed_byte_ = 0, split_ns_ = first_split_ns;
+  // These are the totals of owner_unpacked.
+  std::uint64_t packed_bytes_ = 0, unpacked_bytes_ = 0;
   std::size_t mappers_ = 0, on_agents_ = 0;    // The first number includes the second.
   double result_bytes_ = 0, handover_ns_ = 0;  // A result from an agent is so large, and costs the shell so long.
   bool is_merging_too_slow_ = false;

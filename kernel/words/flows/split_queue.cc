@@ -112,7 +112,9 @@ void SplitQueue::prefer_ranges() {
 FlowPlan::Input SplitQueue::input_left() const {
   if (!source_) return {ranges_.bytes_left(), ranges_.is_next_packed()};
   const std::uint64_t size = origin().size_bytes();
-  return {size - std::min(size, plan_.bytes_read()), seems_packed(origin(), text_)};
+  // The plan counts unpacked bytes, which soon exceed the size of all packed files.
+  const std::uint64_t read = begun_texts_ > 0 ? std::min(plan_.bytes_read(), begun_file_bytes_) : plan_.bytes_read();
+  return {size - std::min(size, read), seems_packed(origin(), text_)};
 }
 
 const Split* SplitQueue::split(std::uint64_t number) const {
@@ -127,11 +129,28 @@ auto SplitQueue::fetch(vm::Fibril& fibril, bool may_wait) -> State {
   if (state != State::ready) return state;
   take_pieces(*source_, text_, fetched_);
   for (Piece& piece : fetched_) {
+    measure_packing(piece);
     uncut_bytes_ += piece.size();
     uncut_.push_back(std::move(piece));
   }
   fetched_.clear();
+  count_begun_texts();
   return state;
+}
+
+// A shell with one processor has no mapper whose result could tell the plan what a packed byte costs.
+void SplitQueue::measure_packing(const Piece& piece) {
+  if (piece.is_its_start) {
+    if (packed_text_) plan_.owner_unpacked(origin().text_bytes(*packed_text_), unpacked_bytes_);
+    packed_text_ = seems_packed(origin(), piece.text) ? std::optional(piece.text) : std::nullopt;
+    unpacked_bytes_ = 0;
+  }
+  unpacked_bytes_ += piece.size();
+}
+
+void SplitQueue::count_begun_texts() {
+  for (; begun_texts_ <= text_ && begun_texts_ < origin().text_count(); ++begun_texts_)
+    begun_file_bytes_ += origin().text_bytes(begun_texts_);
 }
 
 // A pipe is only cut while text is piling up in it. Otherwise its reader takes whatever has come.
@@ -255,6 +274,8 @@ void SplitQueue::resume_source() {
   text_ = ranges_.end();
   source_.reset(origin().open_texts({text_, origin().text_count()}, nullptr));
   has_source_ended_ = has_source_failed_ = false;
+  packed_text_.reset();
+  count_begun_texts();
 }
 
 }  // namespace m31::words

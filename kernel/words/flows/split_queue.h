@@ -61,6 +61,8 @@ class SplitQueue final : public PieceSource {
   State next_piece(vm::Fibril& fibril);
   State poll_split(vm::Fibril& fibril);
   State fetch(vm::Fibril& fibril, bool may_wait);
+  void measure_packing(const Piece& piece);
+  void count_begun_texts();
   Piece take_portion(vm::Fibril& fibril);
   bool is_good_place_to_cut(vm::Fibril& fibril);
   std::optional<std::size_t> find_cut() const;
@@ -75,6 +77,12 @@ class SplitQueue final : public PieceSource {
   Counted<vm::ChunkSource> source_;  // It is null while there are ranges to cut off.
   bool has_source_ended_ = false, has_source_failed_ = false;
   std::size_t text_;  // The source is reading this text.
+  // The source has begun so many texts, and their files have so many bytes.
+  std::size_t begun_texts_ = 0;
+  std::uint64_t begun_file_bytes_ = 0;
+  // If the source has been reading a packed text from its start, these are its number and its bytes so far.
+  std::optional<std::size_t> packed_text_;
+  std::uint64_t unpacked_bytes_ = 0;
   FileRanges ranges_;
   bool prefers_ranges_ = false;
   std::uint64_t offset_ = 0;  // The last range that was read has really ended here in its text.

@@ -124,6 +124,22 @@ TEST_CASE("text that is quick to read is only worth sending while it is packed")
   CHECK(slow.is_worth_sending(false));
 }
 
+TEST_CASE("whether packed files are worth sending depends on how well they were packed") {
+  // At 2 ns for each byte of text, the usual ratio of 5 does not reach the 16 ns that make sending pay.
+  FlowPlan plan(1, false, 0);
+  plan.owner_read(10'000'000, 20 * ms);
+  CHECK_FALSE(plan.is_worth_sending(true));
+  plan.owner_unpacked(0, 1'000'000);
+  CHECK_FALSE(plan.is_worth_sending(true));
+  plan.owner_unpacked(10'000, 1'000'000);
+  CHECK(plan.is_worth_sending(true));
+  CHECK_FALSE(plan.is_worth_sending(false));
+  CHECK(plan.expected_ns({.bytes = 1'000'000, .is_packed = true}) == 200 * ms);
+  CHECK(plan.mappers_worth_starting({.bytes = 1'000'000, .is_packed = true}, 0) == 2);
+  plan.owner_unpacked(1'000'000, 1'000'000);
+  CHECK_FALSE(plan.is_worth_sending(true));
+}
+
 TEST_CASE("one result of an agent that takes as long to merge as to compute ends the splitting") {
   FlowPlan plan = plan_after_a_megabyte(2, false);
   plan.committed({.bytes = 25 * megabyte, .result_bytes = megabyte, .read_ns = 250 * ms, .merge_ns = 100 * ms});
