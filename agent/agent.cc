@@ -77,7 +77,9 @@ WorkerOptions Agent::worker_options() {
             return std::make_unique<ProcessExecutor>(loop_, executor, std::move(done));
           },
           [this](std::string_view peer) { return access_.roles_of(Identity(peer, own_key_)); },
-          [this](std::string_view peer, Multiplexer::Send send) { return accept(peer, std::move(send)); },
+          [this](std::string_view peer, const Link& link, Multiplexer::Send send) {
+            return accept(peer, link, std::move(send));
+          },
           options_.forget_after_s};
 }
 

@@ -60,7 +60,8 @@ class Agent {
   void keep_local_socket();
 
   // ---- services.cc
-  std::shared_ptr<runtime::Multiplexer> accept(std::string_view peer, runtime::Multiplexer::Send send);
+  std::shared_ptr<runtime::Multiplexer> accept(std::string_view peer, const runtime::Link& link,
+                                               runtime::Multiplexer::Send send);
   Served serve(const Identity& peer, runtime::Service service, const std::string& argument);
   Served relay(const Identity& peer, const std::string& to);
   Served accept_relayed(const runtime::Key& relay, const std::string& from);  // any thread

@@ -45,7 +45,8 @@ void Agent::follow_members() {
     return service == Service::relayed ? accept_relayed(by, argument)
                                        : std::unexpected("this request needs a direct connection to the agent");
   };
-  peers_ = std::make_unique<Constellation>(DirectoryOptions{.serve = serve, .log = std::ref(log_)});
+  peers_ = std::make_unique<Constellation>(
+      DirectoryOptions{.serve = serve, .log = std::ref(log_), .accepts_other_builds = true});
 }
 
 // Begins a constellation where there is none.

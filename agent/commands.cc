@@ -9,6 +9,7 @@
 #include "kernel/data/codec.h"
 #include "runtime/concurrency/text_columns.h"
 #include "runtime/constellation/key_files.h"
+#include "runtime/launchers/build_id.h"
 
 namespace m31::agent {
 
@@ -19,8 +20,10 @@ namespace {
 constexpr const char* no_agent_here = "no agent is running on this machine: start one with `m31d &`";
 constexpr auto gossip_wait = std::chrono::seconds(2);
 
-DirectoryOptions all_members() { return {.addresses = {{.kind = Address::Kind::member}}}; }
-DirectoryOptions local_agents() { return {.addresses = {Address{}}}; }
+DirectoryOptions all_members() {
+  return {.addresses = {{.kind = Address::Kind::member}}, .accepts_other_builds = true};
+}
+DirectoryOptions local_agents() { return {.addresses = {Address{}}, .accepts_other_builds = true}; }
 bool is_ready(const AgentInfo& agent) { return agent.status.state == WorkerStatus::State::ready; }
 
 std::expected<DirectoryOptions, std::string> parse_invitation(const std::string& text) {
@@ -31,7 +34,7 @@ std::expected<DirectoryOptions, std::string> parse_invitation(const std::string&
     return std::unexpected(
         "the invitation is incomplete or malformed: run `m31d invite` on a member to get one of the form "
         "m31://HOST:PORT/KEY/SECRET");
-  return DirectoryOptions{{*address}, key_pair_of(*secret)};
+  return DirectoryOptions{.addresses = {*address}, .keys = key_pair_of(*secret), .accepts_other_builds = true};
 }
 
 std::expected<Membership, std::string> ask_to_join(const DirectoryOptions& invitation, const Member& self) {
@@ -46,12 +49,17 @@ std::expected<Membership, std::string> ask_to_join(const DirectoryOptions& invit
   return *list;
 }
 
+bool has_other_build(const AgentInfo& agent) { return is_ready(agent) && !agent.status.other_build.empty(); }
+
+std::string state_cell(const AgentInfo& agent) {
+  if (has_other_build(agent)) return agent.is_draining ? "draining, other build" : "other build";
+  return is_ready(agent) ? agent.state_text() : "unreachable";
+}
+
 std::vector<std::string> status_row(const Member& member, const AgentInfo* agent) {
   const bool answers = agent && is_ready(*agent);
   return {member.name,
-          !agent    ? "shell"
-          : answers ? agent->state_text()
-                    : "unreachable",
+          agent ? state_cell(*agent) : "shell",
           answers ? std::to_string(agent->load.cores) : "-",
           roles_text(member.roles),
           member.labels.empty() ? "-" : fmt::format("{}", fmt::join(member.labels, ",")),
@@ -197,6 +205,10 @@ Done print_status() {
     if (!is_member) rows.push_back(status_row({.name = agent.status.name, .labels = agent.labels}, &agent));
   std::ranges::sort(rows);
   fmt::print("{}", text_columns({"name", "state", "cores", "roles", "labels", "address"}, rows));
+  for (const AgentInfo& agent : agents)
+    if (has_other_build(agent))
+      fmt::print("{} has m31 {}, and this program is {}: a shell can only run programs on agents of its own build\n",
+                 agent.status.name, agent.status.other_build, build_id());
   if (!members.self()) std::puts(members.why_no_member().c_str());
   std::fflush(stdout);
   if (problems.empty()) return {};

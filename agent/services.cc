@@ -11,8 +11,11 @@
 //   sessions     logins           -                     SessionInfo of each
 //   end_session  logins           its name              -
 //   map          runs             -                     a process for the splits of a flow; confined without a login
+//
+// The services for logins, and `map`, are refused to a client of another build.
 #include "agent/agent.h"
 #include "kernel/data/codec.h"
+#include "runtime/launchers/build_id.h"
 #include "runtime/remote/session_folder.h"
 #include "runtime/splits/split_server.h"
 
@@ -20,12 +23,39 @@ namespace m31::agent {
 
 using namespace runtime;
 
-std::shared_ptr<Multiplexer> Agent::accept(std::string_view peer, Multiplexer::Send send) {
+namespace {
+
+bool needs_same_build(Service service) {
+  switch (service) {
+    case Service::invite:
+    case Service::join:
+    case Service::log:
+    case Service::relay:
+    case Service::relayed:
+    case Service::store:
+    case Service::replica:
+      return false;
+    case Service::call:
+    case Service::attach:
+    case Service::sessions:
+    case Service::end_session:
+    case Service::map:
+      break;
+  }
+  return true;
+}
+
+}  // namespace
+
+std::shared_ptr<Multiplexer> Agent::accept(std::string_view peer, const Link& link, Multiplexer::Send send) {
   Client& client = clients_.emplace_back(Identity(peer, own_key_));
-  Tunnels::Handlers handlers{[this, &client](Service service, const std::string& argument) {
-                               return service == Service::map ? start_mapper(client)
-                                                              : serve(client.identity, service, argument);
-                             },
+  const auto serve_client = [this, &client, &link](Service service, const std::string& argument) -> Served {
+    if (!link.other_build().empty() && needs_same_build(service))
+      return std::unexpected("logins and flows need the same build, but " +
+                             build_mismatch(options_.name, build_id(), link.peer_name(), link.other_build()));
+    return service == Service::map ? start_mapper(client) : serve(client.identity, service, argument);
+  };
+  Tunnels::Handlers handlers{serve_client,
                              [this, &client](std::string_view notice) { return on_announcement(client, notice); }};
   const auto tunnels = std::make_shared<Tunnels>(loop_, false, std::move(send), std::move(handlers));
   client.tunnels = tunnels;

@@ -35,7 +35,8 @@ class Constellation::Update {
 Constellation::Constellation(const DirectoryOptions& options)
     : log_(options.log),
       network_(loop_, coordinator_),
-      coordinator_(network_, {.name = machine_name(), .now_ns = monotonic_ns, .seed = random_word(), .log = log_}),
+      coordinator_(network_, {.name = machine_name(), .now_ns = monotonic_ns, .seed = random_word(), .log = log_},
+                   options.accepts_other_builds),
       directory_(loop_, network_, coordinator_, options) {
   tick();
   thread_ = start_quiet_thread([this] {

@@ -34,9 +34,10 @@ Timeouts timeouts_of(const Address& address) {
 
 }  // namespace
 
-Coordinator::Coordinator(Transport& transport, EndpointOptions options)
+Coordinator::Coordinator(Transport& transport, EndpointOptions options, bool accepts_other_builds)
     : transport_(transport),
       options_(std::move(options)),
+      accepts_other_builds_(accepts_other_builds),
       random_(options_.seed),
       dispatcher_([this](WorkerId worker, const ToWorker& message) { sender_to(worker)(encode(message)); }) {}
 
@@ -196,16 +197,19 @@ std::expected<void, LinkEnd> Coordinator::receive(Peer& peer, std::string_view f
   if (auto taken = peer.link.came(frame, now_ns); !taken) return taken;
   if (!was_open) {
     if (!peer.status.address.is_launched()) peer.status.name = names_.claim(peer.id, peer.link.peer_name());
+    peer.status.other_build = peer.link.other_build();
     dispatcher_.set_round_trip(peer.id, now_ns - peer.since_ns);
   }
   while (const auto bytes = peer.link.next_message()) {
     if (bytes->starts_with(Multiplexer::tag) && peer.multiplexer && peer.multiplexer->handle(*bytes)) continue;
     auto message = decode_from_worker(*bytes);
     if (!message) return std::unexpected(LinkEnd{LinkEnd::Kind::refused, "a malformed message"});
-    if (auto* result = std::get_if<TurnResult>(&*message))
+    if (auto* result = std::get_if<TurnResult>(&*message)) {
       dispatcher_.came(peer.id, std::move(*result), now_ns);
-    else
+    } else {
       peer.offer = std::get<OfferSlots>(*message);
+      if (!peer.link.other_build().empty()) peer.offer->slots = 0;
+    }
   }
   return {};
 } catch (const std::bad_alloc&) {
@@ -251,6 +255,7 @@ void Coordinator::end_link(Peer& peer) {
   dispatcher_.forget_cells(peer.id);
   peer.link = make_link();
   peer.offer.reset();
+  peer.status.other_build.clear();
 }
 
 void Coordinator::disconnect(Peer& peer, std::string_view why, bool ends_link) {

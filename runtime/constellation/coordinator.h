@@ -25,13 +25,15 @@ struct WorkerStatus {
   std::string name;  // No other worker has it. Unless it is launched, this is its own once it has said that.
   std::string why;   // it was last unreachable, or is still connecting
   bool is_member = false;
+  std::string other_build;  // This is its build id while it is linked with a build that differs from this one.
   std::string title() const { return is_member ? name : address.text(); }
   std::string text() const;
 };
 
 class Coordinator final : public Transport::Events {
  public:
-  Coordinator(Transport& transport, EndpointOptions options);
+  // A worker of another build carries tunnels, if it is accepted at all, but it never gets turns.
+  Coordinator(Transport& transport, EndpointOptions options, bool accepts_other_builds = false);
 
   WorkerId add_worker(const Address& address);                    // a member is dialled once it has routes
   void set_routes(WorkerId worker, std::vector<Address> routes);  // tried in turn; none: it is given up
@@ -82,7 +84,7 @@ class Coordinator final : public Transport::Events {
     RouteProbe probe;
   };
 
-  Link make_link() { return {random_() | 1, options_.name, options_.limits}; }
+  Link make_link() { return {random_() | 1, options_.name, options_.limits, accepts_other_builds_}; }
   Peer& peer_at(ConnectionId id) { return peers_[connections_.at(id)]; }
   static const Address* next_route(const Peer& peer);  // It is null if all were tried.
   void dial(Peer& peer);
@@ -100,6 +102,7 @@ class Coordinator final : public Transport::Events {
 
   Transport& transport_;
   const EndpointOptions options_;
+  const bool accepts_other_builds_;
   std::mt19937_64 random_;
   PauseDetector pauses_;
   Dispatcher dispatcher_;

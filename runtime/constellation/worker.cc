@@ -2,6 +2,8 @@
 
 #include <algorithm>
 
+#include "runtime/launchers/build_id.h"
+
 namespace m31::runtime {
 
 namespace {
@@ -93,15 +95,15 @@ std::expected<Worker::Client*, std::string> Worker::greet(ConnectionId id, std::
     if (!roles) return std::unexpected("it does not admit this key: run `m31d status` on that machine");
     if (std::ranges::count(clients_, connection.key, &Client::key) >= clients_max)
       return std::unexpected("the agent already serves " + std::to_string(clients_max) + " shells with this key");
-    client =
-        clients_.insert(client, {connection.key, *incarnation, Link(random_() | 1, options_.name, options_.limits)});
+    Link link(random_() | 1, options_.name, options_.limits, /*accepts_other_builds=*/true);
+    client = clients_.insert(client, {connection.key, *incarnation, std::move(link)});
     const auto send = [this, client](std::string_view message) {
       client->link.send(message);
       flush(*client);
     };
     client->roles = *roles;
     client->executor = options_.make_executor([send](TurnResult result) { send(encode(std::move(result))); });
-    if (options_.make_multiplexer) client->multiplexer = options_.make_multiplexer(client->key, send);
+    if (options_.make_multiplexer) client->multiplexer = options_.make_multiplexer(client->key, client->link, send);
   }
   close(std::exchange(client->connection, id));
   client->link.opened(options_.now_ns());
@@ -112,6 +114,10 @@ std::expected<void, LinkEnd> Worker::receive(Client& client, std::string_view fr
   if (auto taken = client.link.came(frame, options_.now_ns()); !taken) return taken;
   while (const auto bytes = client.link.next_message()) {
     if (bytes->starts_with(Multiplexer::tag) && client.multiplexer && client.multiplexer->handle(*bytes)) continue;
+    if (const std::string& other = client.link.other_build(); !other.empty() && !bytes->starts_with(Multiplexer::tag)) {
+      const std::string mismatch = build_mismatch(options_.name, build_id(), client.link.peer_name(), other);
+      return std::unexpected(LinkEnd{LinkEnd::Kind::refused, "turns need the same build, but " + mismatch});
+    }
     auto message = decode_to_worker(*bytes);
     if (!message) return std::unexpected(LinkEnd{LinkEnd::Kind::refused, "a malformed message"});
     if (!(client.roles & run_role))
@@ -137,7 +143,7 @@ void Worker::share_slots() {
   const auto is_active = [now_ns = options_.now_ns()](const Client& client) { return now_ns < client.active_until_ns; };
   const auto active = static_cast<unsigned>(std::ranges::count_if(clients_, is_active));
   for (Client& client : clients_) {
-    const unsigned share = is_draining_ || !(client.roles & run_role)
+    const unsigned share = is_draining_ || !(client.roles & run_role) || !client.link.other_build().empty()
                                ? 0
                                : std::max(1U, slots_per_core * options_.cores / (active + !is_active(client)));
     if (std::exchange(client.offered, share) != share)

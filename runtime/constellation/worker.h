@@ -2,6 +2,7 @@
 // shares its slots among those that use them. Pure, but for its Transport and Executors.
 //
 // A coordinator is forgotten, with its turns and code, when it says bye, breaks the protocol or is silent too long.
+// One of another build is accepted if it has the same wire version, but it gets no slots and may only use tunnels.
 #pragma once
 
 #include <list>
@@ -24,7 +25,8 @@ struct WorkerOptions : EndpointOptions {
   std::function<std::unique_ptr<Executor>(Executor::Done)> make_executor;
   // Of a peer, as the transport names it. Nothing: it is refused.
   std::function<std::optional<Roles>(std::string_view peer)> roles_of = [](std::string_view) { return run_role; };
-  std::function<std::shared_ptr<Multiplexer>(std::string_view peer, Multiplexer::Send)> make_multiplexer;
+  // The link gets its hello after this call, and before the first message for the multiplexer. It outlives that.
+  std::function<std::shared_ptr<Multiplexer>(std::string_view peer, const Link&, Multiplexer::Send)> make_multiplexer;
   std::uint32_t forget_after_s = usual_forget_after_s;  // How long a coordinator may be silent.
 };
 

@@ -41,7 +41,20 @@ constexpr std::string_view hello_magic = "m31";
 std::unexpected<LinkEnd> refuse_frame(std::string why) {
   return std::unexpected(LinkEnd{LinkEnd::Kind::refused, std::move(why)});
 }
+
+std::string wire_suffix() { return "+" + std::to_string(wire_version); }
+
+std::string_view build_in_hello() {
+  static const std::string text = std::string(build_id()) + wire_suffix();
+  return text;
+}
 }  // namespace
+
+std::string build_mismatch(std::string_view name, std::string_view build, std::string_view peer_name,
+                           std::string_view peer_build) {
+  return std::string(name) + " has m31 " + std::string(build) + ", " + std::string(peer_name) + " has " +
+         printable(peer_build) + ": install the same build on both, and restart `m31d`";
+}
 
 std::optional<std::uint64_t> Link::incarnation_in(std::string_view hello) {
   const auto frame = codec::decode<Frame>(hello);
@@ -70,13 +83,18 @@ std::expected<void, LinkEnd> Link::came(std::string_view bytes, std::uint64_t no
 std::expected<void, LinkEnd> Link::on(const Hello& hello) {
   if (hello.magic != hello_magic || hello.incarnation == 0 || !is_agent_name(hello.name))
     return refuse_frame("a malformed hello");
-  if (hello.build != build_id())
-    return refuse_frame(name_ + " has m31 " + std::string(build_id()) + ", " + std::string(hello.name) + " has " +
-                        printable(hello.build) + ": install the same build on both, and restart `m31d`");
-  if (peer_incarnation_ != 0 && hello.incarnation != peer_incarnation_)
+  const std::string suffix = wire_suffix();
+  if (hello.build.size() <= suffix.size() || !hello.build.ends_with(suffix))
+    return refuse_frame(build_mismatch(name_, build_in_hello(), hello.name, hello.build));
+  const std::string_view build = hello.build.substr(0, hello.build.size() - suffix.size());
+  if (build != build_id() && !accepts_other_builds_)
+    return refuse_frame(build_mismatch(name_, build_id(), hello.name, build));
+  std::string other_build = build == build_id() ? "" : printable(build);
+  if (peer_incarnation_ != 0 && (hello.incarnation != peer_incarnation_ || other_build != other_build_))
     return std::unexpected(LinkEnd{LinkEnd::Kind::replaced, "it was restarted"});
   peer_incarnation_ = hello.incarnation;
   peer_name_ = hello.name;
+  other_build_ = std::move(other_build);
   is_greeted_ = true;
   return on(Seen{hello.yours == incarnation_ ? hello.seen : 0});
 }
@@ -115,7 +133,7 @@ std::expected<void, LinkEnd> Link::on(const Seen& seen) {
 std::optional<std::string> Link::next_frame(std::uint64_t now_ns) {
   Frame frame;
   if (std::exchange(must_greet_, false)) {
-    frame.body = Hello{hello_magic, build_id(), incarnation_, name_, peer_incarnation_, received_};
+    frame.body = Hello{hello_magic, build_in_hello(), incarnation_, name_, peer_incarnation_, received_};
   } else if (is_greeted_ && in_flight_ < unseen_.size() && in_flight_bytes_ < limits_.window_bytes) {
     if (in_flight_ == 0) progress_ns_ = now_ns;
     const Part& part = unseen_[in_flight_];

@@ -9,6 +9,9 @@
 // Fields are those of codec.h. `seen` counts the parts that were received. A part is kept until the other side has seen
 // it, and sent again on a new connection. Each Link has a random incarnation; `yours` is the one that the sender spoke
 // with before. Every build must be able to read the `hello` and `bye` of every other.
+//
+// `build` is the build id and the wire version, as in "0.1.0-3f9a1c07d2b4+1". A hello with another wire version, or
+// without one, is always refused. A hello of another build is refused unless the Link `accepts_other_builds`.
 #pragma once
 
 #include <cstdint>
@@ -23,6 +26,9 @@
 namespace m31::runtime {
 
 inline constexpr std::uint64_t heartbeat_ns = 500'000'000;
+// Raise this with every incompatible change to what different builds exchange: the frames above, OfferSlots, the
+// messages of Tunnels, announcements, and the services that do not need the same build (agent/services.cc).
+inline constexpr unsigned wire_version = 1;
 
 struct LinkLimits {
   std::size_t part_bytes = part_bytes_max;
@@ -35,10 +41,18 @@ struct LinkEnd {
   std::string why;
 };
 
+// Returns the message for two nodes whose builds do not fit together.
+std::string build_mismatch(std::string_view name, std::string_view build, std::string_view peer_name,
+                           std::string_view peer_build);
+
 class Link {
  public:
-  Link(std::uint64_t incarnation, std::string name, const LinkLimits& limits)  // REQUIRES: incarnation != 0
-      : incarnation_(incarnation), name_(std::move(name)), limits_(limits) {}
+  // REQUIRES: incarnation != 0
+  Link(std::uint64_t incarnation, std::string name, const LinkLimits& limits, bool accepts_other_builds = false)
+      : incarnation_(incarnation),
+        name_(std::move(name)),
+        limits_(limits),
+        accepts_other_builds_(accepts_other_builds) {}
 
   static std::optional<std::uint64_t> incarnation_in(std::string_view hello);  // nothing: it is no hello
   static std::string bye(std::string_view reason);
@@ -53,6 +67,8 @@ class Link {
 
   bool is_open() const { return is_greeted_; }
   const std::string& peer_name() const { return peer_name_; }
+  // Returns the printable build id of the other side if it differs from this one, and otherwise an empty string.
+  const std::string& other_build() const { return other_build_; }
   std::size_t held_bytes() const { return unseen_bytes_ + partial_.size(); }
   // Since the other side said anything, or, if it has parts to see, since anything moved.
   std::uint64_t silence_ns(std::uint64_t now_ns) const;
@@ -76,8 +92,9 @@ class Link {
   std::expected<void, LinkEnd> on(const Seen& seen);
 
   std::uint64_t incarnation_, peer_incarnation_ = 0;
-  std::string name_, peer_name_;
+  std::string name_, peer_name_, other_build_;
   LinkLimits limits_;
+  bool accepts_other_builds_;
   bool must_greet_ = false, is_greeted_ = false;
   std::uint64_t heard_ns_ = 0, progress_ns_ = 0, said_ns_ = 0;
 

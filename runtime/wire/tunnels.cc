@@ -3,6 +3,7 @@
 #include <sys/epoll.h>
 
 #include <array>
+#include <utility>
 
 #include "kernel/data/codec.h"
 #include "runtime/wire/transport.h"
@@ -19,7 +20,7 @@ struct Tunnels::Notice {
 };
 struct Tunnels::Open {
   std::uint64_t id = 0;
-  Service service{};
+  std::uint64_t service = 0;  // This is not a Service, because a newer build may know more of them.
   std::string_view argument;
   auto fields() { return std::tie(id, service, argument); }
 };
@@ -58,7 +59,7 @@ TunnelEnd Tunnels::open(Service service, std::string_view argument) {
   if (!sockets.ours.is_open()) return TunnelEnd::refused(system_message(errno));
   Tunnel& tunnel = tunnels_[last_id_ += 2];
   tunnel.socket = std::move(sockets.ours);
-  say({Open{last_id_, service, argument}});
+  say({Open{last_id_, std::to_underlying(service), argument}});
   update(last_id_, tunnel);
   return {std::move(sockets.theirs), tunnel.closing.get_future()};
 }
@@ -100,8 +101,12 @@ bool Tunnels::on(const Notice& notice) { return handlers_.noticed(notice.bytes);
 
 bool Tunnels::on(const Open& open) {
   if (open.id % 2 == last_id_ % 2 || tunnels_.contains(open.id)) return false;
-  Served served = tunnels_.size() < tunnels_max ? handlers_.serve(open.service, std::string(open.argument))
-                                                : std::unexpected("too many calls are open on this connection");
+  Served served = std::unexpected("too many calls are open on this connection");
+  if (open.service > std::to_underlying(Service::last))
+    served = std::unexpected("the other node does not know service " + std::to_string(open.service) +
+                             ": upgrade m31 there, and restart `m31d`");
+  else if (tunnels_.size() < tunnels_max)
+    served = handlers_.serve(static_cast<Service>(open.service), std::string(open.argument));
   if (!served) {
     say({Close{open.id, {TunnelClosing::Kind::refused, served.error()}}});
   } else if (auto* answer = std::get_if<std::string>(&*served)) {

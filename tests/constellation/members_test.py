@@ -183,9 +183,27 @@ sh("touch began; sleep 600", jail: False, on: "{each.name}")'''))
             self.assertIn(advice, new.complaint(*command))
         self.assertIn("--connect AGENT --attach NAME", self.laptop.complaint(
             *on("big", "1"), "--attach", "big:work"))
-        other = self.other_build("m31d")
+        other = self.other_build("m31sh")
         self.assertIn("install the same build",
-                      self.laptop.complaint(other, "status"))
+                      self.laptop.complaint(other, *on("big", "1")[1:]))
+
+    def test_members_of_two_builds_join_and_relay(self):
+        other = self.other_build("m31d")
+        new = self.machine("new")
+        new.start(other, "--cores", "1", "--join", self.big.invite())
+        self.big.agent.await_log(r"link: new \(key \w+\) is connected")
+        # The agent of `new` has no open port, so `big` relays to it.
+        agents.eventually(
+            lambda: re.search(r"(?s)big +ready .*\nnew +other build +1 .*",
+                              self.laptop.run("m31d", "status")[1]))
+        self.assertRegex(self.laptop.output("m31d", "status"),
+                         r"via big\nnew has m31 \S+-0{12}, and this program")
+        self.assertRegex(self.laptop.output(other, "status"),
+                         r"big +other build .*\nlaptop .*\nnew +ready ")
+        self.assertIn("is ready", self.laptop.output("m31d", "log", "new"))
+        self.laptop.output("m31d", "drain", "new")
+        agents.eventually(lambda: re.search(
+            r"new +draining ", new.output(other, "status")))
 
     def test_a_host_name_that_is_loopback(self):
         new = self.machine("new")

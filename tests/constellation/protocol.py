@@ -9,6 +9,11 @@ HELLO, BYE, DATA, SEEN = range(4)
 ADD_CELL, FORGET, ORDER, RECALL, WITHDRAW = range(5)
 SLOTS, RESULT = range(2)
 TUNNELS = 0x7f
+NOTICE, OPEN, TUNNEL_DATA, CREDIT, CLOSE = range(5)
+SERVICES = ["invite", "join", "log", "relay", "relayed", "call", "attach",
+            "sessions", "end_session", "map", "store", "replica"]
+CLOSINGS = ["done", "refused", "lost"]
+WIRE_VERSION = b"+1"
 ENDS = ["ran", "holds a stream", "too large", "out of time", "unreadable",
         "crashed", "lost"]
 INCARNATIONS = itertools.count(1 << 59)
@@ -43,9 +48,9 @@ def framed(frame):
     return struct.pack("<I", len(frame)) + frame
 
 
-def hello(build):
-    return encode(HELLO, b"m31", build, next(INCARNATIONS), b"test",
-                  0, 0)
+def hello(build, wire_version=WIRE_VERSION):
+    return encode(HELLO, b"m31", build + wire_version, next(INCARNATIONS),
+                  b"test", 0, 0)
 
 
 def connect(path):
@@ -76,7 +81,18 @@ class Link:
         frame, self.buffer = self.buffer[4:end], self.buffer[end:]
         return Reader(frame)
 
-    def receive(self):
+    def ask(self, service):
+        """Opens a tunnel to the service with this number, which must close
+        it at once. Returns one of CLOSINGS and the text."""
+        tunnel = 2 * self.sent + 1
+        self.send(encode(TUNNELS, OPEN, tunnel, service, b""))
+        while True:
+            message = Reader(self.receive(with_tunnels=True))
+            if [message.number() for _ in range(3)] == [
+                    TUNNELS, CLOSE, tunnel]:
+                return CLOSINGS[message.number()], message.text().decode()
+
+    def receive(self, with_tunnels=False):
         while True:
             frame = self.frame()
             kind = frame.number()
@@ -89,6 +105,6 @@ class Link:
             self.partial += frame.text()
             if is_last:
                 message, self.partial = self.partial, b""
-                if message[0] != TUNNELS:
+                if with_tunnels or message[0] != TUNNELS:
                     return message
             self.socket.sendall(framed(encode(SEEN, self.seen)))

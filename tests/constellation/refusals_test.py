@@ -125,7 +125,7 @@ class Refusals(agents.AgentTest):
                 (b"\xff" * 4, "an oversized frame"),
                 (greeting[:-1], "an unfinished frame"),
                 (greeting * 2, "a second hello"),
-                (framed(protocol.hello(b"0.0.9\n")),
+                (framed(protocol.hello(b"0.0.9\n", b"")),
                  r"test has 0.0.9\?: install the same build"),
                 (greeting + framed(encode(2, 5, 1, 0, b"")), "out of order"),
                 (greeting + framed(encode(3, 99)), "that was not sent"),
