@@ -87,13 +87,13 @@ class FibrilHost final : public vm::Host {
   vm::HostStatus begin_recording(vm::HostCall& call, Sandbox& sandbox, std::string_view operation);
   vm::HostStatus replay_from(vm::HostCall& call, Tape& tape, std::string_view operation);
   vm::HostStatus finish_recorded(vm::HostCall& call, vm::HostStatus status);
-  vm::HostStatus do_operation(vm::HostCall& call, std::string_view name);   // that may be done
+  vm::HostStatus do_operation(vm::HostCall& call, std::string_view name, bool may_be_stale);   // that may be done
   vm::HostStatus inspect(vm::HostCall& call, std::string_view name);      // sys.fibrils, sys.kill, ..
   vm::HostStatus trace(vm::HostCall& call, std::string_view name);        // trace.begin, trace.enter, profile.end, ..
   vm::HostStatus remote(vm::HostCall& call, std::string_view name);       // `on:`
   vm::HostStatus own_operation(vm::HostCall& call, std::string_view name);   // host_fibril.cc
   static void limit_call(FibrilRecord& fibril, const std::shared_ptr<PendingCall>& pending);   // likewise
-  vm::HostStatus call_driver(vm::HostCall& call, std::string_view name);
+  vm::HostStatus call_driver(vm::HostCall& call, std::string_view name, bool may_be_stale = false);
   vm::HostStatus after_output(vm::HostCall& call);
   vm::HostStatus sleep(vm::HostCall& call);
   vm::HostStatus show(vm::HostCall& call, std::string_view name);
@@ -103,7 +103,7 @@ class FibrilHost final : public vm::Host {
   FlowOpened await_flow(vm::HostCall& call, std::string_view capability);   // The fibril waits until the result is called.
   vm::HostStatus open_stored(vm::HostCall& call);
   vm::HostStatus open_objects(vm::HostCall& call);
-  vm::HostStatus open_space(vm::HostCall& call, std::string_view name);
+  vm::HostStatus open_space(vm::HostCall& call, std::string_view name, bool may_be_stale);
   vm::HostStatus import_files(vm::HostCall& call);
   // Programs of the machine (host_programs.cc). The first may move what the arguments of the call are.
   std::shared_ptr<Sandbox> sandbox_for_program(vm::HostCall& call);   // to which it is charged; null: none

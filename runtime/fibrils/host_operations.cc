@@ -9,6 +9,7 @@
 #include "kernel/data/codec.h"
 #include "kernel/data/rows.h"
 #include "kernel/jit/jit.h"
+#include "kernel/types/local_read.h"
 #include "kernel/words/streams/text_stream.h"
 #include "runtime/concurrency/random.h"
 #include "runtime/drivers/beside.h"
@@ -118,19 +119,22 @@ HostStatus FibrilHost::operation(HostCall& call, std::string_view name) {
   if (name.starts_with("sandbox.")) return sandbox_operation(call, name);
   if (name.starts_with("remote.")) return remote(call, name);
   if (name.starts_with("fibril.")) return own_operation(call, name);
+  const bool may_be_stale = core::is_local_read(name);
+  name = core::without_consistency(name);
   if (record_of(call.fibril).sandbox) [[unlikely]] {
     bool is_done = false;
     HostStatus status = admit(call, name, is_done);
-    if (!is_done && status == HostStatus::done) status = do_operation(call, name);
+    if (!is_done && status == HostStatus::done) status = do_operation(call, name, may_be_stale);
     return finish_recorded(call, status);
   }
-  return do_operation(call, name);
+  return do_operation(call, name, may_be_stale);
 }
 
-HostStatus FibrilHost::do_operation(HostCall& call, std::string_view name) {
+HostStatus FibrilHost::do_operation(HostCall& call, std::string_view name, bool may_be_stale) {
+  // A transaction ignores `may_be_stale`, since it could not commit after a stale read.
   if (is_transacting(record_of(call.fibril)) && joins_transaction(name)) [[unlikely]] return in_transaction(call, name);
   const auto* known = std::ranges::lower_bound(builtins, name, {}, &BuiltinName::name);
-  if (known == std::end(builtins) || known->name != name) return call_driver(call, name);
+  if (known == std::end(builtins) || known->name != name) return call_driver(call, name, may_be_stale);
   SessionState& session = *record_of(call.fibril).part->session;
   switch (known->builtin) {
     case Builtin::print:
@@ -234,7 +238,7 @@ HostStatus FibrilHost::do_operation(HostCall& call, std::string_view name) {
     }
     case Builtin::files: return open_files(call);
     case Builtin::objects: return open_objects(call);
-    case Builtin::records: return open_space(call, name);
+    case Builtin::records: return open_space(call, name, may_be_stale);
     case Builtin::stored_files: return open_stored(call);
     case Builtin::stored_import: return import_files(call);
     case Builtin::sh_start: return open_program(call);
@@ -326,11 +330,12 @@ void FibrilHost::ask_driver(Driver& driver, FibrilRecord& fibril, Call question)
   });
 }
 
-HostStatus FibrilHost::call_driver(HostCall& call, std::string_view name) {
+HostStatus FibrilHost::call_driver(HostCall& call, std::string_view name, bool may_be_stale) {
   if (flush_first(call)) return HostStatus::blocked;
   Driver* driver = node_of(record_of(call.fibril)).driver(name == "host.sql" ? "jam" : name.substr(0, name.find('.')));
   if (!driver) return call.raise(ErrorKind::unknown, std::string(name) + ": this operation is not available here");
   Call question = question_of(call, name);
+  question.view.may_be_stale = may_be_stale;
   for (std::uint32_t i = 0; i < call.arg_count; ++i) question.args.push_back(vm::read(call.types[i], call.args[i]));
   if (name == "fs.watch") record_of(call.fibril).extra().has_watched = true;
   if (name.starts_with("stdin.")) processor_.say(record_of(call.fibril), {.kind = Event::Kind::pause});
@@ -404,10 +409,11 @@ HostStatus FibrilHost::open_objects(HostCall& call) {
   return HostStatus::blocked;
 }
 
-HostStatus FibrilHost::open_space(HostCall& call, std::string_view name) {
+HostStatus FibrilHost::open_space(HostCall& call, std::string_view name, bool may_be_stale) {
   if (flush_first(call)) return HostStatus::blocked;
   Driver* fs = node_of(record_of(call.fibril)).driver("fs");
   Call pages = question_of(call, name == "fs.records" ? "fs.page" : name == "fs.history" ? "fs.versions" : "fs.versionsAny");
+  pages.view.may_be_stale = may_be_stale;
   pages.args.push_back(vm::read(call.types[0], call.args[0]));
   pages.result_type = types::list_of(call.result_type->args[0]);
   Call count = pages;

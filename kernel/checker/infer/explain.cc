@@ -4,7 +4,9 @@
 #include <algorithm>
 
 #include "kernel/checker/infer/inference.h"
+#include "kernel/checker/infer/read_consistency.h"
 #include "kernel/syntax/printer.h"
+#include "kernel/types/local_read.h"
 
 namespace m31::types {
 
@@ -19,7 +21,7 @@ const Expr& last_of(const Expr& expr) { return expr.op == Op::block && !expr.kid
 // Sources that can be opened for what they are, without an effect that anybody sees.
 bool opens_lazily(const Expr& expr) {
   constexpr std::string_view lazy[] = {"fs.records", "host.files", "http.files", "stdin", "stored.files"};
-  if (expr.op == Op::host) return std::find(std::begin(lazy), std::end(lazy), expr.text) != std::end(lazy);
+  if (expr.op == Op::host) return std::find(std::begin(lazy), std::end(lazy), core::without_consistency(expr.text)) != std::end(lazy);
   return expr.op == Op::local || expr.op == Op::global;
 }
 
@@ -57,13 +59,13 @@ struct Pass {
 Expr* Inference::explained_source(Expr* value, Span span) {
   const Expr& head = last_of(*value);
   const Type* text = basic(TypeKind::string);
-  if (head.op == Op::host && (head.text == "fs.search" || head.text == "fs.count")) {
+  if (head.op == Op::host && (core::without_consistency(head.text) == "fs.search" || core::without_consistency(head.text) == "fs.count")) {
     std::vector<Expr*> kids;
     if (value->op == Op::block)
       for (const Expr* each : value->kids.first(value->kids.size() - 1)) kids.push_back(const_cast<Expr*>(each));
     std::vector<Expr*> asked;
     for (const Expr* each : head.kids) asked.push_back(const_cast<Expr*>(each));
-    kids.push_back(host("fs.explain", text, span, asked));
+    kids.push_back(host(with_consistency_of(head, "fs.explain"), text, span, asked));
     return block_of(kids, span);
   }
   if (vars.resolve(value->type)->kind != TypeKind::stream || !opens_lazily(head)) return nullptr;
@@ -111,7 +113,7 @@ Expr* Inference::explain(std::vector<Arg> args, const Node& node) {
   if (source && space_filters_.size() > filters_before) {
     const SpaceFilter& filter = space_filters_[filters_before];
     if (filter.arguments.size() > 1 && std::ranges::find(steps, filter.call) != steps.end())
-      source = make(Op::concat, source->type, node.span, {source, host("fs.explainPages", source->type, node.span, filter.arguments)});
+      source = make(Op::concat, source->type, node.span, {source, host(with_consistency_of(*filter.records, "fs.explainPages"), source->type, node.span, filter.arguments)});
   }
   const auto line = [&](std::string text) { plan += "\n" + std::move(text); };
   if (!source) plan = "source   " + on_one_line(syntax::print(*steps[0])) + ": " + show(type) + ", computed first, in memory";

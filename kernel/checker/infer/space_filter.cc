@@ -5,6 +5,7 @@
 #include "kernel/checker/infer/inference.h"
 #include "kernel/data/moment.h"
 #include "kernel/data/shape.h"
+#include "kernel/types/local_read.h"
 
 namespace m31::types {
 
@@ -138,7 +139,8 @@ void Inference::add_store_condition(std::vector<Expr*>& kids, std::string_view a
 void Inference::note_space_filter(const std::vector<Arg>& args, const Node& call) {
   if (args.size() != 2 || !args[1].node) return;
   Expr* const source = args[0].value;
-  if (source->op == Op::host && source->text == "fs.records" && source->type->args[0]->kind == TypeKind::record)
+  if (source->op == Op::host && core::without_consistency(source->text) == "fs.records" &&
+      source->type->args[0]->kind == TypeKind::record)
     space_filters_.push_back({&call, source, {string_const(source->kids[0]->text, source->span)}});
   else if (space_filters_.empty() || space_filters_.back().call != args[0].node || !space_filters_.back().is_whole)
     return;

@@ -3,6 +3,7 @@
 
 #include "kernel/checker/infer/ignored_arguments.h"
 #include "kernel/checker/infer/inference.h"
+#include "kernel/checker/infer/read_consistency.h"
 #include "kernel/checker/infer/space_definitions.h"
 #include "kernel/checker/infer/store_calls.h"
 #include "kernel/checker/store_words.h"
@@ -353,6 +354,7 @@ Expr* Inference::fs_space(std::vector<Arg>& args, const Node& node) {
 }
 
 Expr* Inference::call_fs(std::string_view name, std::vector<Arg>& args, const Node& node, Span) {
+  if (Expr* call = call_with_consistency(*this, name, args, node)) return call;
   if (name == "addSpace") return fs_add_space(args, node);
   if (name == "alterSpace") return call_alter_space(*this, args, node);
   if (name == "space") return fs_space(args, node);
