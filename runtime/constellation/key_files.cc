@@ -61,6 +61,12 @@ std::expected<KeyPair, std::string> load_own_keys() {
   return key_pair_of(*secret);
 }
 
+std::optional<Key> admitted_key(std::string_view name) {
+  for (const KeyLine& line : read_key_lines())
+    if (line.key && line.name == name) return line.key;
+  return std::nullopt;
+}
+
 Roles admitted_roles(const Key& key) {
   Roles roles = 0;
   for (const KeyLine& line : read_key_lines())

@@ -15,6 +15,7 @@ Key random_key();
 KeyPair key_pair_of(const Key& secret);
 std::expected<KeyPair, std::string> load_own_keys();
 
+std::optional<Key> admitted_key(std::string_view name);
 Roles admitted_roles(const Key& key);  // reads the file anew
 std::expected<void, std::string> admit_key(const Key& key, std::string_view name, bool may_log_in);
 std::expected<bool, std::string> remove_admitted(std::string_view key_or_name);  // false: there was none

@@ -36,6 +36,7 @@ struct Member {
 
   bool is_gone() const { return state >= State::left; }
   bool works() const { return !is_gone() && has_agent && (roles & work_role); }
+  bool keeps_store() const { return works() && (roles & run_role); }  // It may have a replica of the shared store.
   std::string_view state_text() const;
   std::string line() const;
   static std::optional<Member> parse(std::string_view line);

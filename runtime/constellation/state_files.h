@@ -4,6 +4,8 @@
 //   members       member_file.h
 //   listen        where the agent of a member listens when it is started without --listen
 //   allow-login   while it exists, members with the role `login` may log in here
+//   data          the limit and the directory of the agent's replica of the shared store
+//   constellation a random number that changes when the machine joins another constellation
 //   sessions/     runtime/remote/session_folder.h
 #pragma once
 

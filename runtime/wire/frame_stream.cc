@@ -14,11 +14,6 @@ namespace {
 constexpr std::size_t length_bytes = 4, read_at_once_bytes = std::size_t{128} << 10;
 constexpr std::size_t kept_capacity_bytes = std::size_t{1} << 20;
 
-void append_frame(std::string_view frame, std::string& to) {
-  for (std::size_t i = 0; i < length_bytes; ++i) to += static_cast<char>(frame.size() >> (8 * i));
-  to += frame;
-}
-
 void erase_front(std::string& bytes, std::size_t& count) {
   if (count == 0) return;
   bytes.erase(0, std::exchange(count, 0));
@@ -26,6 +21,11 @@ void erase_front(std::string& bytes, std::size_t& count) {
 }
 
 }  // namespace
+
+void append_frame(std::string_view frame, std::string& to) {
+  for (std::size_t i = 0; i < length_bytes; ++i) to += static_cast<char>(frame.size() >> (8 * i));
+  to += frame;
+}
 
 std::expected<void, std::string> FrameReader::read_some(int fd) {
   drop_used();

@@ -31,6 +31,8 @@ class FrameReader {
   std::string bytes_;
 };
 
+void append_frame(std::string_view frame, std::string& to);
+
 // For descriptors that block. Nothing, or false: the other side is gone.
 std::optional<std::string_view> await_frame(int fd, FrameReader& reader);
 bool write_frame(int fd, std::string_view frame);

@@ -1,0 +1,66 @@
+// Connection: a Client on a real tunnel. Its functions block, and one thread at a time may call them.
+#pragma once
+
+#include <atomic>
+
+#include "runtime/replication/queries.h"
+#include "runtime/replication/routes.h"
+#include "runtime/wire/frame_stream.h"
+
+namespace m31::runtime::replication {
+
+class Connection {
+ public:
+  // With `only`, it talks to the agent of that name and to no other, and a refusal is final, as `not_found`.
+  // `argument` is that of Service::store.
+  explicit Connection(Routes& routes, std::string only = {}, std::string_view argument = {})
+      : routes_(routes), only_(std::move(only)), argument_(argument) {}
+
+  // See Client::begin.
+  store::Result<std::string> ask(Question question, std::uint64_t patience_ns = usual_patience_ns,
+                                 bool is_bound = false);
+  // Returns the encoded result of each query.
+  store::Result<std::vector<std::string>> read(Read queries, bool is_bound = false);
+  template <class Query>
+  ResultOf<Query> read(Query query, Consistency consistency, bool is_bound = false) {
+    auto results = read(Read{consistency, {encode_query(std::move(query))}}, is_bound);
+    return decode_result<ResultOf<Query>>(results ? store::Result<std::string>(std::move(results->front()))
+                                                  : std::unexpected(results.error()));
+  }
+  // `changes` is an encoded vector of store::Change.
+  store::Result<store::Outcome> write(std::string changes, std::uint64_t patience_ns = usual_patience_ns,
+                                      bool is_bound = false);
+
+  // These two may be called on any thread. The first makes the present question give up unless it is a write, and the
+  // second all later ones too.
+  void interrupt();
+  void close();
+
+  const Client& client() const { return client_; }
+
+ private:
+  void send(Client::Sending sending);
+  std::expected<void, Routes::Failure> connect(const std::string& preferred);
+  void exchange();
+  void note_end();
+
+  Routes& routes_;
+  const std::string only_, argument_;
+  Client client_;
+  std::string agent_, refusal_;
+  TunnelEnd tunnel_;
+  FrameReader reader_{response_bytes_max};
+  std::string unsent_;
+  std::size_t sent_ = 0;
+  std::atomic<bool> is_interrupted_ = false, is_closed_ = false;
+  Fd wake_ = make_wake();
+  static Fd make_wake();
+};
+
+// Returns the value that a question was answered with.
+template <class T>
+store::Result<T> decode_answer(const store::Result<std::string>& bytes) {
+  return decode_result<store::Result<T>>(bytes ? store::Result<std::string>(codec::encode(true) + *bytes) : bytes);
+}
+
+}  // namespace m31::runtime::replication
