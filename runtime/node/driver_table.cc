@@ -14,8 +14,8 @@ std::unique_ptr<Driver> make_driver(std::string_view name, Node& node) {
   if (name == "http") return make_http_driver(node.io(), node.options(), node.parsers());
   if (name == "objects") return std::make_unique<ObjectDriver>(node.io(), node.options(), node.parsers());
   if (name == "jam") return make_jam_driver(node.io(), node.parsers());
-  if (name == "fs") return std::make_unique<FsDriver>(node.options().store_directory, node.traces("store"));
-  if (name == "stored") return std::make_unique<StoredDriver>(node.io(), node.options().store_directory);
+  if (name == "fs") return std::make_unique<FsDriver>(node.store_source(), node.traces("store"));
+  if (name == "stored") return std::make_unique<StoredDriver>(node.io(), node.store_source());
   if (name == "host") return make_host_driver(node.io());
   if (name == "copy") return make_copy_driver(node.io());
   if (name == "stdin") return make_ask_driver(node.io());

@@ -12,6 +12,7 @@
 #include "runtime/node/driver_table.h"
 #include "runtime/node/free_memory.h"
 #include "runtime/node/perf_map.h"
+#include "runtime/replication/remote_store.h"
 #include "runtime/scheduler/processor_lock.h"
 #include "runtime/wire/address_list.h"
 #include "runtime/wire/local_sockets.h"
@@ -77,6 +78,12 @@ std::expected<void, std::string> choose_agents(std::string connect, std::string 
   return {};
 }
 
+void choose_store(std::string store, NodeOptions& options) {
+  if (const char* set = std::getenv("M31_STORE"); set && store.empty()) store = set;
+  options.uses_shared_store = store == "shared";
+  if (store != "shared" && store != "local") options.store_directory = std::move(store);
+}
+
 Connected await_agents(Node& node, bool is_needed) {
   Constellation* agents = node.constellation();
   return agents ? Connected{agents->await_agents(std::chrono::seconds(1), is_needed), agents->has_agents()}
@@ -109,9 +116,12 @@ Node::~Node() {
   scheduler_.stop();
   io_.stop();
   if (constellation_) constellation_->log_counts();
-  constellation_.reset();
+  // The last writes to a shared store may go through a launched agent.
+  if (!options_.uses_shared_store) constellation_.reset();
   drivers_.clear();
   failed_drivers_.clear();
+  store_source_.reset();
+  constellation_.reset();
 }
 
 bool Node::traces(std::string_view category) const {
@@ -147,6 +157,16 @@ Driver* Node::driver_if_made(std::string_view name) {
 std::shared_ptr<ParseClient> Node::parsers() {
   if (!parsers_) parsers_ = make_parse_client(io_, options_);
   return parsers_;
+}
+
+std::shared_ptr<StoreSource> Node::store_source() {
+  if (store_source_) return store_source_;
+  if (!options_.uses_shared_store) return store_source_ = local_store_source(options_.store_directory);
+  std::optional<Address> first;
+  if (const auto agents = parse_addresses(options_.connect); !options_.connect.empty() && agents && !agents->empty())
+    first = agents->front();
+  return store_source_ = replication::shared_store_source(
+             std::make_unique<replication::Routes>(std::move(first), constellation_.get()), options_.reads_stale);
 }
 
 void Node::cancel_calls(std::uint64_t fibril) {

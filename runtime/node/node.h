@@ -20,6 +20,7 @@ namespace m31::runtime {
 class Constellation;
 class ParseClient;
 class RemoteCalls;
+class StoreSource;
 
 class Node {
  public:
@@ -35,6 +36,7 @@ class Node {
   MapperThreads& mapper_threads() { return mapper_threads_; }
   Driver* driver(std::string_view name);   // made at first use, and anew once it has failed; null when there is none
   std::shared_ptr<ParseClient> parsers();  // for driver_table.cc, under the driver's lock
+  std::shared_ptr<StoreSource> store_source();  // likewise
   Driver* driver_if_made(std::string_view name);
   void cancel_calls(std::uint64_t fibril);  // of all drivers that were made
 
@@ -52,6 +54,7 @@ class Node {
   std::vector<std::unique_ptr<Driver>> drivers_;
   std::vector<std::unique_ptr<Driver>> failed_drivers_;  // whose calls may still be under way
   std::shared_ptr<ParseClient> parsers_;
+  std::shared_ptr<StoreSource> store_source_;
 };
 
 }  // namespace m31::runtime

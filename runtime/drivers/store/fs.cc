@@ -1,15 +1,14 @@
 #include "runtime/drivers/store/fs.h"
 
+#include <algorithm>
 #include <cstdio>
 #include <future>
 #include <new>
 #include <optional>
-#include <unistd.h>
 
 #include "runtime/drivers/store/fs_call.h"
 #include "runtime/drivers/store/fs_reply.h"
 #include "runtime/drivers/store/fs_transaction.h"
-#include "runtime/drivers/store/stored_driver.h"
 
 namespace m31::runtime {
 namespace {
@@ -32,8 +31,7 @@ struct FsDriver::Request {
   bool writes() const { return !task && (kind == Kind::flush || (!call.transaction && is_write(call.operation))); }
 };
 
-FsDriver::FsDriver(std::string directory, bool traces)
-    : directory_(directory.empty() ? default_store_directory() : std::move(directory)), traces_(traces) {}
+FsDriver::FsDriver(std::shared_ptr<StoreSource> source, bool traces) : source_(std::move(source)), traces_(traces) {}
 
 FsDriver::~FsDriver() {
   {
@@ -84,6 +82,7 @@ void FsDriver::cancel(std::uint64_t fibril) {
   {
     std::lock_guard lock(mutex_);
     may_be_watching = has_watchers_;
+    if (reads_for_ == fibril) store_->interrupt();
     for (auto at = queue_.begin(); at != queue_.end();) {
       if (at->task || at->writes() || at->call.fibril != fibril) {
         ++at;
@@ -109,7 +108,7 @@ void FsDriver::retire(std::uint64_t incarnation_high, std::uint64_t incarnation_
 
 std::expected<std::vector<store::Space>, Failure> FsDriver::spaces() {
   // Asked before a program is known to be right: to look must not make a store where there is none.
-  if (::access(directory_.c_str(), F_OK) != 0) return {};
+  if (!source_->may_exist()) return {};
   std::promise<std::expected<std::vector<store::Space>, Failure>> promise;
   Request request;
   request.task = [&](FsDriver& self) {
@@ -150,17 +149,13 @@ void FsDriver::trace_flush(const std::vector<store::Space>& spaces, const store:
 // Tried again at each request while it fails: the disk may have been made writable meanwhile.
 bool FsDriver::open() {
   if (store_) return true;
-  if (directory_.empty()) {
-    open_failure_ = {ErrorKind::store_error, "there is no directory for the store: neither XDG_DATA_HOME nor HOME is set", 0};
-    return false;
-  }
-  auto opened = store::Store::open(directory_);
+  auto opened = source_->open();
   if (!opened) {
     open_failure_ = failure_of(opened.error());
     return false;
   }
   store_ = std::move(*opened);
-  trace("opened " + directory_);
+  trace("opened " + source_->name());
   return true;
 }
 
@@ -214,14 +209,32 @@ void FsDriver::serve() {
       commands = 0;
     }
     if (!writes.empty()) write(writes);
-    for (Request& request : turn) {
-      if (request.task)
-        request.task(*this);
-      else if (request.answer)
-        answer_read(request);
-    }
+    answer_reads(turn);
     if (forgets_) tidy_up();
   }
+}
+
+void FsDriver::answer_reads(std::deque<Request>& turn) {
+  const bool is_remote = store_ && store_->is_remote();
+  const auto set_reader = [&](std::optional<std::uint64_t> fibril) {
+    if (!is_remote) return;
+    const std::lock_guard lock(mutex_);
+    reads_for_ = fibril;
+  };
+  if (is_remote && turn.size() > 1) {
+    std::vector<const Call*> calls;
+    for (const Request& request : turn)
+      if (request.answer) calls.push_back(&request.call);
+    announce_gets(*store_, calls);
+  }
+  for (Request& request : turn) {
+    if (request.task) request.task(*this);
+    if (!request.answer) continue;
+    set_reader(request.call.fibril);
+    answer_read(request);
+    set_reader(std::nullopt);
+  }
+  if (is_remote) store_->expect_gets({});
 }
 
 // Who writes does it, soon after its first write and then now and then; some of it a turn, so that nobody waits for long.
@@ -235,7 +248,7 @@ void FsDriver::tidy_up() {
 
 void FsDriver::watch(Request& request) {
   if (!commits_) {
-    commits_ = std::make_unique<store::CommitSignal>(directory_, [this] {
+    commits_ = store_->listen_for_commits([this] {
       std::lock_guard lock(mutex_);
       has_commit_ = true;
       wake_.notify_one();
@@ -257,12 +270,22 @@ void FsDriver::answer_read(Request& request) {
   request.answer(std::move(reply));
 }
 
+store::Result<std::vector<store::Space>> FsDriver::spaces_for(const std::vector<Request>& writes) {
+  auto cached = store_->cached_spaces();
+  const auto is_covered = [&](const Request& request) {
+    if (request.kind == Request::Kind::flush) return are_all_named(*cached, request.flush);
+    return request.kind == Request::Kind::commit || command_of(*cached, request.call).has_value();
+  };
+  if (!cached || !store_->is_remote() || std::ranges::all_of(writes, is_covered)) return cached;
+  return store_->spaces();
+}
+
 void FsDriver::write(std::vector<Request>& writes) {
   auto fail_all = [&](const Failure& failure) {
     for (Request& request : writes) request.answer(std::unexpected(failure));
   };
   if (!open()) return fail_all(open_failure_);
-  auto spaces = store_->spaces();
+  auto spaces = spaces_for(writes);
   if (!spaces) return fail_all(failure_of(spaces.error()));
 
   std::vector<store::Batch> batches;

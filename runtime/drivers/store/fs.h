@@ -1,4 +1,4 @@
-// The driver `fs`: the embedded store, behind a thread of its own. Operations, arguments and results stand in fs_call.h.
+// The driver `fs`: the local or the shared store, behind a thread of its own. Operations, arguments and results stand in fs_call.h.
 //
 // Nothing starts before the first call: then the thread, and by it the store. Whatever has come while one transaction was
 // written goes into the next together (group commit): one fsync for many fibrils. A fibril's requests are served in order.
@@ -19,16 +19,15 @@
 #include "runtime/concurrency/polling.h"
 #include "runtime/drivers/driver.h"
 #include "runtime/drivers/store/fs_watches.h"
+#include "runtime/drivers/store/store_source.h"
 #include "runtime/drivers/store/write_buffer.h"
-#include "store/commit_signal.h"
 #include "store/store.h"
 
 namespace m31::runtime {
 
 class FsDriver final : public Driver {
  public:
-  // `directory` "" is $XDG_DATA_HOME/m31/store.
-  FsDriver(std::string directory, bool traces);
+  FsDriver(std::shared_ptr<StoreSource> source, bool traces);
   ~FsDriver() override;                         // what was handed in to be flushed is still written
 
   std::string_view name() const override { return "fs"; }
@@ -55,11 +54,13 @@ class FsDriver final : public Driver {
   void wait_for_work(std::unique_lock<std::mutex>& lock);
   void watch(Request& request);
   void tidy_up();
+  void answer_reads(std::deque<Request>& turn);
   void answer_read(Request& request);
+  store::Result<std::vector<store::Space>> spaces_for(const std::vector<Request>& writes);
   void trace(const std::string& line) const;
   void trace_flush(const std::vector<store::Space>& spaces, const store::Batch& batch) const;
 
-  const std::string directory_;
+  const std::shared_ptr<StoreSource> source_;
   const bool traces_;
 
   std::mutex mutex_;                            // guards what follows
@@ -69,6 +70,7 @@ class FsDriver final : public Driver {
   bool stopping_ = false;
   bool has_commit_ = false;                     // by any process, while there are watchers
   bool has_watchers_ = false;                   // has had
+  std::optional<std::uint64_t> reads_for_;      // the fibril whose read the shared store is being asked for
   std::atomic<bool> has_requests_ = false;      // polling reads it without the mutex
 
   // The store's thread only.
@@ -78,7 +80,7 @@ class FsDriver final : public Driver {
   bool forgets_ = false;                        // killed sessions have left something, or something has expired, perhaps
   std::chrono::steady_clock::time_point forgets_next_{};
   Watches watches_;
-  std::unique_ptr<store::CommitSignal> commits_;   // It uses the mutex, so it ends first.
+  std::unique_ptr<store::CommitListener> commits_;   // It uses the mutex, so it ends first.
 };
 
 }  // namespace m31::runtime

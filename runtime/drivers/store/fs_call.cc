@@ -132,14 +132,22 @@ Reply history_reply(store::Store& store, const Query& query, const Call& call) {
   return Datum::of_items({Datum::of_items(std::move(rows)), Datum::of_text(std::string_view(page->next))});
 }
 
+std::string state_of(const store::Space& space, const store::Redundancy& redundancy) {
+  const std::uint32_t tolerated = redundancy.failures_tolerated;
+  if (tolerated >= space.options.failures) return "ok";
+  return "degraded: tolerates " + std::to_string(tolerated) + (tolerated == 1 ? " failure of " : " failures of ") + std::to_string(space.options.failures) +
+         (redundancy.advice.empty() ? "" : "; " + redundancy.advice);
+}
+
 Reply status_reply(store::Store& store, const std::vector<store::Space>& spaces, const store::View& view) {
+  const auto redundancy = store.redundancy();
+  if (!redundancy) return std::unexpected(failure_of(redundancy.error()));
   std::vector<Datum> rows;
   for (const store::Space& space : spaces) {
     if (!view.is_present() && !space.options.versioning) continue;
     const Reply records = number_reply(store.count(space.id, {}, view)), unindexed = number_reply(store.count_unindexed(space.id));
     if (!records || !unindexed) return records ? unindexed : records;
-    const std::string state = space.options.failures ? "degraded: tolerates 0 failures of " + std::to_string(space.options.failures) : "ok";
-    rows.push_back(Datum::of_items({Datum::of_text(space.name), *records, *unindexed, Datum::of_int(1), Datum::of_text(state)}));
+    rows.push_back(Datum::of_items({Datum::of_text(space.name), *records, *unindexed, Datum::of_int(redundancy->copies), Datum::of_text(state_of(space, *redundancy))}));
   }
   return Datum::of_items(std::move(rows));
 }
@@ -170,7 +178,7 @@ Reply reply_by_key(store::Store& store, const Query& query, std::string_view ope
 // Of a flow these are lines under that of its source, and none for a space that is one page anyway.
 Reply plan_reply(store::Store& store, const Query& query, store::Reading reading, const store::View& view) {
   const bool is_flow = reading == store::Reading::in_pages;
-  if (is_flow && store.count(query.space->id, {}).value_or(0) <= store::page_records_max) return Datum::of_text("");
+  if (is_flow && store.count(query.space->id, {}, {.may_be_stale = view.may_be_stale}).value_or(0) <= store::page_records_max) return Datum::of_text("");
   auto text = store.explain(query.space->id, query.conditions, reading, view);
   if (!text) return std::unexpected(failure_of(text.error()));
   return Datum::of_text(std::string_view(*text).substr(is_flow ? text->find('\n') : 0));
@@ -255,7 +263,7 @@ Failure failure_of(const store::Error& error) {
     case store::ErrorCode::conflict: return {ErrorKind::conflict, error.message, 0};
     case store::ErrorCode::stale: return {ErrorKind::stale, error.message, 0};
     case store::ErrorCode::unknown_outcome: return {ErrorKind::unknown, error.message, 0};
-    case store::ErrorCode::unavailable:
+    case store::ErrorCode::unavailable: return {ErrorKind::store_error, error.message, store_is_unavailable};
     case store::ErrorCode::bad_record:
     case store::ErrorCode::no_space:
     case store::ErrorCode::different_space:
@@ -396,9 +404,32 @@ std::expected<std::vector<store::Command>, Failure> commands_of(const std::vecto
   return std::move(flush.commands);
 }
 
+bool are_all_named(const std::vector<store::Space>& spaces, const Flush& flush) {
+  return std::ranges::all_of(flush.spaces, [&](const Flush::Names& names) {
+    const auto space = find_space(spaces, names.name);
+    std::uint32_t number = 0;
+    return space && std::ranges::all_of(names.attributes, [&](const std::string& name) { return find_attribute(**space, name, number); });
+  });
+}
+
+void announce_gets(store::Store& store, const std::vector<const Call*>& calls) {
+  const auto spaces = store.cached_spaces();
+  std::vector<store::KeyInView> gets;
+  for (const Call* call : calls) {
+    if (!spaces || call->transaction || (!call->operation.starts_with("fs.get") && call->operation != "fs.version")) continue;
+    const auto query = query_of(*spaces, *call);
+    if (auto key = query ? key_of(*query, "get") : std::unexpected(query.error())) gets.push_back({query->space->id, std::move(*key), call->view});
+  }
+  store.expect_gets(gets);
+}
+
 Reply read_or_declare(store::Store& store, const Call& call) {
   if (is_schema_operation(call.operation)) return schema_operation(store, call);
   if (is_mark_operation(call.operation)) return mark_operation(store, call);
+  if (call.operation == "fs.spaces" || call.operation == "fs.status") {   // These list all spaces, so cached ones will not do.
+    const auto spaces = store.spaces();
+    return spaces ? read_with(store, *spaces, call) : std::unexpected(failure_of(spaces.error()));
+  }
   return with_spaces(store, [&](const std::vector<store::Space>& spaces) { return read_with(store, spaces, call); });
 }
 

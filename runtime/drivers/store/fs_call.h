@@ -18,6 +18,7 @@
 // Pure but for the Store that reads are given. Any thread that may use the store.
 #pragma once
 
+#include <cerrno>
 #include <expected>
 #include <string>
 #include <vector>
@@ -28,6 +29,8 @@
 
 namespace m31::runtime {
 
+// The code of a Failure after which it is no use to ask the shared store again at once.
+inline constexpr std::int64_t store_is_unavailable = EHOSTUNREACH;
 Failure failure_of(const store::Error& error);
 
 // A value of static type `from` as one of type `to`: the conversions of the language (into a union or Any, out of Any with a check,
@@ -58,6 +61,10 @@ bool is_write(std::string_view operation);
 std::expected<store::Command, Failure> command_of(const std::vector<store::Space>& spaces, const Call& call);
 // The same of a flush: renumbers its spaces and attributes and converts its values.
 std::expected<std::vector<store::Command>, Failure> commands_of(const std::vector<store::Space>& spaces, Flush flush);
+// Returns whether `spaces` has every space and attribute that the flush names.
+bool are_all_named(const std::vector<store::Space>& spaces, const Flush& flush);
+// Tells the store which records these calls are going to get.
+void announce_gets(store::Store& store, const std::vector<const Call*>& calls);
 
 // All operations that are no writes.
 Reply read_or_declare(store::Store& store, const Call& call);

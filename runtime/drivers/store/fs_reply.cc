@@ -85,11 +85,11 @@ Reply records_reply(const types::Type* result_type, const store::Space& space, s
 }
 
 Reply with_spaces(store::Store& store, const std::function<Reply(const std::vector<store::Space>&)>& read) {
-  auto spaces = store.spaces();
+  auto spaces = store.cached_spaces();
   for (;;) {
     if (!spaces) return std::unexpected(failure_of(spaces.error()));
     Reply reply = read(*spaces);
-    if (reply) return reply;
+    if (reply || reply.error().code == store_is_unavailable) return reply;
     const auto before = std::exchange(spaces, store.spaces());
     if (spaces && std::ranges::equal(*before, *spaces, {}, &store::Space::record_type, &store::Space::record_type))
       return reply;

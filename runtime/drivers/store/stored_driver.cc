@@ -1,9 +1,6 @@
 #include "runtime/drivers/store/stored_driver.h"
 
-#include <unistd.h>
-
 #include <algorithm>
-#include <cstdlib>
 #include <map>
 
 #include "runtime/drivers/store/file_import.h"
@@ -72,24 +69,16 @@ Datum number(std::uint64_t value) { return Datum::of_int(static_cast<std::int64_
 
 }  // namespace
 
-StoredDriver::StoredDriver(IoThread& io, std::string store_directory)
+StoredDriver::StoredDriver(IoThread& io, std::shared_ptr<StoreSource> source)
     : io_(io),
-      directory_(store_directory.empty() ? default_store_directory() : std::move(store_directory)),
+      source_(std::move(source)),
       queue_(io, stored_at_once_max, [this](NativeFibril& self, const Call& call) { return perform(self, call); }) {}
-
-std::string default_store_directory() {
-  const char* data = std::getenv("XDG_DATA_HOME");
-  if (data && *data == '/') return std::string(data) + "/m31/store";
-  const char* home = std::getenv("HOME");
-  if (home && *home == '/') return std::string(home) + "/.local/share/m31/store";
-  return {};
-}
 
 std::expected<store::FileStore*, Failure> StoredDriver::files(bool may_make) {
   std::lock_guard lock(mutex_);
   if (files_) return files_.get();
-  if (!may_make && ::access(directory_.c_str(), F_OK) != 0) return nullptr;
-  auto opened = store::Files::open(directory_);
+  if (!may_make && !source_->may_exist()) return nullptr;
+  auto opened = source_->open_files();
   if (!opened) return std::unexpected(failure_of(opened.error()));
   files_ = std::move(*opened);
   return files_.get();

@@ -18,13 +18,14 @@
 
 #include "runtime/addresses/path_pattern.h"
 #include "runtime/drivers/call_queue.h"
+#include "runtime/drivers/store/store_source.h"
 #include "runtime/drivers/store/stored_source.h"
 
 namespace m31::runtime {
 
 class StoredDriver final : public Driver {
  public:
-  StoredDriver(IoThread& io, std::string store_directory);
+  StoredDriver(IoThread& io, std::shared_ptr<StoreSource> source);
   ~StoredDriver() override { io_.stop(); }
 
   std::string_view name() const override { return "stored"; }
@@ -54,13 +55,10 @@ class StoredDriver final : public Driver {
   std::expected<std::vector<store::FileRecord>, Failure> matching(const PathPattern& pattern);
 
   IoThread& io_;
-  const std::string directory_;
+  const std::shared_ptr<StoreSource> source_;
   CallQueue queue_;
   std::mutex mutex_;                            // guards the making of:
   std::unique_ptr<store::FileStore> files_;
 };
-
-// Where the store is when nobody says: $XDG_DATA_HOME/m31/store.
-std::string default_store_directory();
 
 }  // namespace m31::runtime

@@ -91,17 +91,17 @@ TEST_CASE("a store is made at the first call, not before") {
   tests::TemporaryDirectory directory;
   std::string path = directory.path() + "/deep/store";
   {
-    FsDriver unused(path, false);
+    FsDriver unused(local_store_source(path), false);
   }
   CHECK_FALSE(std::filesystem::exists(path));
-  FsDriver fs(path, false);
+  FsDriver fs(local_store_source(path), false);
   CHECK(shown(types::list_of(string_type()), ask_fs(fs, "fs.spaces", {}, types::list_of(string_type()))) == "[]");
   CHECK(std::filesystem::exists(path + "/data.mdb"));
 }
 
 TEST_CASE("operations on a known space") {
   tests::TemporaryDirectory directory;
-  FsDriver fs(directory.path(), false);
+  FsDriver fs(local_store_source(directory.path()), false);
   REQUIRE(ask_fs(fs, "fs.addSpace", {declaration("word"), option("failures", 2), {any_type(), Datum()}}).has_value());
   REQUIRE(ask_fs(fs, "fs.addSpace", {declaration("word")}).has_value());
   CHECK(shown(any_type(), ask_fs(fs, "fs.addSpace", {declaration("word"), option("partitions", 4), {any_type(), Datum()}})) ==
@@ -133,7 +133,7 @@ TEST_CASE("operations on a known space") {
 
 TEST_CASE("what is wrong comes back as a failure, and the driver goes on") {
   tests::TemporaryDirectory directory;
-  FsDriver fs(directory.path(), false);
+  FsDriver fs(local_store_source(directory.path()), false);
   REQUIRE(ask_fs(fs, "fs.addSpace", {declaration("word")}).has_value());
   const types::Type* list = types::list_of(word_record());
   CHECK(shown(list, ask_fs(fs, "fs.search", {text("wrod")}, list)) == "NotFound: there is no space wrod; there are word");
@@ -150,7 +150,7 @@ TEST_CASE("what is wrong comes back as a failure, and the driver goes on") {
 
 TEST_CASE("records as Any name their space by their fields") {
   tests::TemporaryDirectory directory;
-  FsDriver fs(directory.path(), false);
+  FsDriver fs(local_store_source(directory.path()), false);
   REQUIRE(ask_fs(fs, "fs.addSpace", {declaration("word")}).has_value());
   REQUIRE(ask_fs(fs, "fs.addSpace", {declaration("name")}).has_value());
   auto as_any = [](std::vector<std::string_view> names, std::vector<Argument> fields) {
@@ -175,7 +175,7 @@ TEST_CASE("records as Any name their space by their fields") {
 
 TEST_CASE("flushes are applied once for each token") {
   tests::TemporaryDirectory directory;
-  FsDriver fs(directory.path(), false);
+  FsDriver fs(local_store_source(directory.path()), false);
   REQUIRE(ask_fs(fs, "fs.addSpace", {declaration("word")}).has_value());
   store::Token token{.incarnation_high = 1, .incarnation_low = 2, .fibril = 3, .epoch = 0, .sequence = 4, .hash = 0};
   REQUIRE(flush(fs, token, increments({{"a", 1}, {"b", 2}})).has_value());
@@ -195,7 +195,7 @@ TEST_CASE("many fibrils flush at once, in few transactions, and nothing is lost"
   tests::TemporaryDirectory directory;
   constexpr std::uint32_t fibrils = 200, rounds = 5;
   {
-    FsDriver fs(directory.path(), false);
+    FsDriver fs(local_store_source(directory.path()), false);
     REQUIRE(ask_fs(fs, "fs.addSpace", {declaration("word")}).has_value());
     std::atomic<int> failed = 0;
     for (std::uint32_t round = 0; round < rounds; ++round)
@@ -219,7 +219,7 @@ TEST_CASE("many fibrils flush at once, in few transactions, and nothing is lost"
 }
 
 TEST_CASE("a store that cannot be opened is said at each call") {
-  FsDriver fs("/proc/nowhere/store", false);
+  FsDriver fs(local_store_source("/proc/nowhere/store"), false);
   for (int i = 0; i < 2; ++i) {
     Reply reply = ask_fs(fs, "fs.spaces", {});
     REQUIRE_FALSE(reply.has_value());
