@@ -1,0 +1,74 @@
+// What a Replica is given in place of a machine: clocks, a network and threads. process/ has the real ones, and the
+// simulator has its own. A replica is used by one thread, which is the one that `post` leads to.
+#pragma once
+
+#include <memory>
+
+#include "runtime/io/event_loop.h"
+#include "runtime/replication/protocol.h"
+
+namespace m31::runtime::replication {
+
+using ConnectionNumber = std::uint64_t;
+
+class Host {
+ public:
+  virtual std::uint64_t now_ns() = 0;   // It never goes back.
+  virtual std::uint64_t wall_ns() = 0;  // since 1970
+  virtual std::uint64_t random() = 0;
+  virtual void log(const std::string& line) = 0;
+
+  // Each lane is a tunnel of its own, so that heartbeats do not wait behind data. A frame may be lost. It returns false
+  // if that is certain.
+  enum class Lane : std::uint8_t { control, data, last = data };
+  virtual bool send(const MemberId& to, Lane lane, std::string frame) = 0;
+  virtual void respond(ConnectionNumber to, std::string frame) = 0;
+
+  // The jobs of one of these run in order, except for reads.
+  enum class Thread : std::uint8_t { log, state, copies, reads, last = reads };
+  virtual void run(Thread thread, Task job) = 0;
+  virtual void post(Task task) = 0;  // Only jobs call this.
+  virtual void drain() = 0;          // It waits for the jobs that run, and destroys those that have not begun.
+
+ protected:
+  ~Host() = default;
+};
+
+// Runs blocking work on the host's threads. What is posted back is dropped once this object is gone, but the work
+// itself may go on, so it must own all that it uses.
+class Jobs {
+ public:
+  explicit Jobs(Host& host) : host_(host) {}
+  Jobs(const Jobs&) = delete;
+
+  // Returns a function that a job can call with a task for the replica's thread.
+  auto poster() const {
+    return [&host = host_, alive = std::weak_ptr(alive_)](Task task) {
+      host.post([alive, task = std::move(task)]() mutable {
+        if (!alive.expired()) task();
+      });
+    };
+  }
+
+  template <class Work, class Done>
+  void run(Host::Thread thread, Work work, Done done) const {
+    host_.run(thread, [post = poster(), work = std::move(work), done = std::move(done)]() mutable {
+      post([result = work(), done = std::move(done)]() mutable { done(std::move(result)); });
+    });
+  }
+
+ private:
+  Host& host_;
+  const std::shared_ptr<bool> alive_ = std::make_shared<bool>();
+};
+
+// The simulator shortens these, so that what is rare in life is common there.
+struct Tuning {
+  std::uint32_t level = known_level;
+  std::uint64_t log_bytes_max = std::uint64_t{256} << 20;
+  std::size_t snapshot_piece_bytes = piece_bytes;
+  std::uint64_t replace_after_ns = 60 * second_ns;  // of silence
+  std::uint64_t expire_every_ns = 60 * second_ns;
+};
+
+}  // namespace m31::runtime::replication
