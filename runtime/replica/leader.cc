@@ -1,0 +1,157 @@
+#include "runtime/replica/leader.h"
+
+#include <algorithm>
+
+namespace m31::runtime::replication {
+namespace {
+
+constexpr std::size_t entries_under_way_max = 16;
+constexpr std::uint64_t await_commit_ns = 5 * second_ns, second_copy_patience_ns = second_ns;
+constexpr std::size_t grants_max = 1000, grant_bytes_max = 200;
+
+}  // namespace
+
+Leader::Leader(const Parts& parts)
+    : parts_(parts),
+      term_(parts.consensus.raft().term()),
+      steward_(parts.host, parts.tuning, parts.consensus, parts.peers),
+      snapshots_(parts.host, parts.tuning, parts.folder, parts.consensus),
+      expires_ns_(parts.host.now_ns() + parts.tuning.expire_every_ns) {}
+
+std::optional<store::Error> Leader::lack_of_level(std::uint32_t level) const {
+  const Applied& applied = parts_.consensus.state().applied;
+  if (level <= applied.level) return std::nullopt;
+  std::string names;
+  for (const Seat& seat : applied.seats) {
+    const Peers::Heard* const heard = parts_.peers.last(seat.member);
+    const std::uint32_t known = seat.id == parts_.consensus.head().id ? parts_.tuning.level
+                                : heard                               ? heard->report.level
+                                                                      : 0;
+    if (known < level) names.append(names.empty() ? "" : ", ").append(seat.name);
+  }
+  if (names.empty()) return std::nullopt;
+  return store::Error{store::ErrorCode::older_format,
+                      "this change needs a newer m31 on every replica of the shared store: upgrade " + names};
+}
+
+void Leader::serve(Ticket ticket, Question question) {
+  Tickets& tickets = parts_.tickets;
+  tickets.set_stage(ticket, Tickets::Stage::led);
+  if (auto* const write = std::get_if<Write>(&question)) {
+    if (const auto lack = lack_of_level(write->level)) return tickets.fail(ticket, *lack);
+    waiting_.emplace_back(ticket, std::move(*write));
+  } else if (auto* const grant = std::get_if<Grant>(&question)) {
+    const bool has_room = grant->rights == Rights::none || parts_.consensus.state().grants.size() < grants_max;
+    if (!has_room || grant->key.size() + grant->name.size() > grant_bytes_max)
+      return tickets.fail(ticket, {store::ErrorCode::too_large,
+                                   "the shared store keeps at most " + std::to_string(grants_max) + " short grants"});
+    waiting_.emplace_back(ticket, std::move(*grant));
+  } else if (std::holds_alternative<OpenClient>(question)) {
+    waiting_.emplace_back(ticket, OpenClient{});
+  } else if (const auto* const await = std::get_if<AwaitCommit>(&question)) {
+    awaiting_.push_back({ticket, await->after, parts_.host.now_ns() + await_commit_ns});
+  } else if (const auto* const fetch = std::get_if<FetchCopy>(&question)) {
+    parts_.reads.fetch_copy(ticket, *fetch);
+  } else {
+    unconfirmed_.push_back({ticket, std::move(question)});
+  }
+}
+
+// What has come while the last entry was being synced goes into the next one together.
+void Leader::propose() {
+  if (waiting_.empty() || parts_.consensus.is_writing() || proposed_.size() >= entries_under_way_max) return;
+  Proposals entry{.clock_ns = parts_.peers.median_clock_ns(parts_.consensus.state().applied.seats),
+                  .failures_max = parts_.peers.failures_max()};
+  std::vector<Ticket> tickets;
+  for (std::size_t bytes = 0; !waiting_.empty() && tickets.size() < proposals_max; waiting_.pop_front()) {
+    auto& [ticket, proposal] = waiting_.front();
+    if (const auto* const write = std::get_if<Write>(&proposal)) {
+      bytes += write->changes.size();
+      if (bytes > usual_request_bytes_max && !tickets.empty()) break;
+      entry.level = std::max(entry.level, write->level);
+    }
+    tickets.push_back(ticket);
+    entry.proposals.push_back(std::move(proposal));
+  }
+  if (!parts_.consensus.raft().propose(codec::encode(entry))) {
+    for (const Ticket ticket : tickets)
+      parts_.tickets.answer(ticket, Response::Status::not_taken, "the leader of the shared store is handing over");
+    return;
+  }
+  for (const Ticket ticket : tickets) parts_.tickets.set_stage(ticket, Tickets::Stage::proposed);
+  proposed_[parts_.consensus.last_proposed()] = std::move(tickets);
+}
+
+void Leader::decided(std::vector<EntryResult> results) {
+  for (EntryResult& result : results) {
+    const auto own = proposed_.extract(result.index);
+    if (!own || result.term != term_ || own.mapped().size() != result.verdicts.size()) continue;
+    for (std::size_t i = 0; i < result.verdicts.size(); ++i) {
+      if (own.mapped()[i] != 0)
+        held_.push_back({own.mapped()[i], result.index, parts_.host.now_ns() + second_copy_patience_ns,
+                         result.catalogue_version, std::move(result.verdicts[i])});
+      else if (codec::decode<bool>(result.verdicts[i].body).value_or(false))
+        expires_ns_ = 0;
+    }
+  }
+}
+
+void Leader::release_verdicts() {
+  const std::uint64_t copied = held_.empty() ? 0 : steward_.second_copy().value_or(UINT64_MAX);
+  for (; !held_.empty(); held_.pop_front()) {
+    Held& held = held_.front();
+    if (held.index > copied && parts_.host.now_ns() < held.until_ns) return;
+    parts_.tickets.set_context(parts_.consensus.head().generation, held.catalogue_version);
+    parts_.tickets.answer(held.ticket, held.verdict.status, std::move(held.verdict.body));
+  }
+}
+
+// A context that was used before could be confirmed by an old heartbeat's answer, so each has the term and a count.
+void Leader::confirm_reads() {
+  if (unconfirmed_.empty()) return;
+  std::string context = codec::encode(term_) + codec::encode(++contexts_);
+  parts_.consensus.raft().read_index(context);
+  confirming_.emplace(std::move(context), std::exchange(unconfirmed_, {}));
+}
+
+void Leader::readable(std::string_view context, std::uint64_t index) {
+  const auto found = confirming_.find(context);
+  if (found != confirming_.end()) confirmed_.emplace(index, std::move(confirming_.extract(found).mapped()));
+}
+
+void Leader::run_reads() {
+  const std::uint64_t applied = parts_.consensus.state().applied.index;
+  while (!confirmed_.empty() && confirmed_.begin()->first <= applied && has_applied_own_entry()) {
+    const auto due = confirmed_.extract(confirmed_.begin());
+    for (auto& [ticket, question] : due.mapped()) {
+      if (auto* const read = std::get_if<Read>(&question))
+        parts_.reads.read(ticket, std::move(*read));
+      else if (const auto* const evict = std::get_if<Evict>(&question))
+        parts_.tickets.answer(ticket, Response::Status::done, codec::encode(steward_.evict(evict->member)));
+      else
+        parts_.reads.begin_copy(ticket);
+    }
+  }
+  std::erase_if(awaiting_, [&](const Awaiting& each) {
+    const bool is_due = applied != each.after || parts_.host.now_ns() >= each.until_ns;
+    if (is_due) parts_.tickets.answer(each.ticket, Response::Status::done, codec::encode(applied));
+    return is_due;
+  });
+}
+
+void Leader::settle() {
+  propose();
+  confirm_reads();
+  release_verdicts();
+  run_reads();
+}
+
+void Leader::tick(const Report& own) {
+  steward_.tick(own);
+  snapshots_.tick();
+  if (parts_.host.now_ns() < expires_ns_) return;
+  expires_ns_ = parts_.host.now_ns() + parts_.tuning.expire_every_ns;
+  waiting_.emplace_back(0, Expire{});
+}
+
+}  // namespace m31::runtime::replication

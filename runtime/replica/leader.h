@@ -1,0 +1,74 @@
+// Leader: what a replica does for clients while it leads. It lives for one term, so an entry of that term at an index
+// that it has proposed is its own.
+#pragma once
+
+#include "runtime/replica/read_service.h"
+#include "runtime/replica/snapshots.h"
+#include "runtime/replica/steward.h"
+
+namespace m31::runtime::replication {
+
+class Leader {
+ public:
+  struct Parts {
+    Host& host;
+    const Tuning& tuning;
+    const Folder& folder;
+    Consensus& consensus;
+    const Peers& peers;
+    Tickets& tickets;
+    ReadService& reads;
+  };
+  explicit Leader(const Parts& parts);
+
+  std::uint64_t term() const { return term_; }
+  // Before that, its state may lack what earlier leaders have acknowledged.
+  bool has_applied_own_entry() const { return parts_.consensus.state().applied.term == term_; }
+  void serve(Ticket ticket, Question question);
+  void readable(std::string_view context, std::uint64_t index);
+  void decided(std::vector<EntryResult> results);
+  void tick(const Report& own);
+  void settle();
+
+  Steward& steward() { return steward_; }
+  SnapshotSender& snapshots() { return snapshots_; }
+
+ private:
+  struct Asked {
+    Ticket ticket = 0;
+    Question question;
+  };
+  struct Held {
+    Ticket ticket = 0;
+    std::uint64_t index = 0, until_ns = 0, catalogue_version = 0;
+    Verdict verdict;
+  };
+  struct Awaiting {
+    Ticket ticket = 0;
+    std::uint64_t after = 0, until_ns = 0;
+  };
+
+  std::optional<store::Error> lack_of_level(std::uint32_t level) const;
+  void propose();
+  void release_verdicts();
+  void confirm_reads();
+  void run_reads();
+
+  const Parts parts_;
+  const std::uint64_t term_;
+  Steward steward_;
+  SnapshotSender snapshots_;
+
+  std::deque<std::pair<Ticket, Proposal>> waiting_;        // The ticket of an Expire is 0.
+  std::map<std::uint64_t, std::vector<Ticket>> proposed_;  // by index
+  std::deque<Held> held_;                                  // until a second copy has them
+  std::uint64_t expires_ns_;
+
+  std::vector<Asked> unconfirmed_;
+  std::map<std::string, std::vector<Asked>, std::less<>> confirming_;  // by the context of their ReadIndex
+  std::multimap<std::uint64_t, std::vector<Asked>> confirmed_;         // by the index that has to be applied first
+  std::uint64_t contexts_ = 0;
+  std::vector<Awaiting> awaiting_;
+};
+
+}  // namespace m31::runtime::replication
