@@ -1,0 +1,260 @@
+#include "runtime/replica/replica.h"
+
+#include "runtime/addresses/address.h"
+#include "runtime/replica/self_check.h"
+
+#include <algorithm>
+
+namespace m31::runtime::replication {
+namespace {
+
+constexpr std::uint64_t ticks_between_reports = 5, ticks_between_rare_reports = 20;
+constexpr std::uint64_t retry_after_ns = 5 * second_ns;
+constexpr std::size_t generations_replaced_max = 256;
+
+bool is_plausible(const Report& report) {
+  return is_agent_name(report.name) && report.seats.size() <= seats_max &&
+         report.generation.replaces.size() <= generations_replaced_max &&
+         std::ranges::all_of(report.seats, [](const Seat& seat) { return is_agent_name(seat.name); });
+}
+
+}  // namespace
+
+Replica::Replica(Host& host, ReplicaOptions options)
+    : host_(host),
+      options_(std::move(options)),
+      folder_(options_.directory, options_.tuning.level),
+      peers_(host),
+      tickets_(host),
+      is_suspect_(options_.is_suspect) {
+  folder_.remove_leftovers();
+  open();
+}
+
+void Replica::set_members(std::vector<Peer> members, bool has_port) {
+  peers_.set_members(std::move(members));
+  has_port_ = has_port;
+}
+
+void Replica::open() {
+  auto disk = is_suspect_ ? std::unexpected(store::Error{store::ErrorCode::damaged, "it crashes on its files"})
+                          : folder_.open(host_.random() | 1);
+  free_bytes_ = folder_.free_bytes();
+  if (!disk) return stop(disk.error());
+  consensus_ = std::make_unique<Consensus>(host_, options_.tuning, std::move(*disk), static_cast<Events&>(*this));
+  receiver_ = std::make_unique<SnapshotReceiver>(host_, folder_, *consensus_);
+  if (consensus_->environment()) reads_ = std::make_unique<ReadService>(host_, folder_, *consensus_, tickets_);
+  seated_ns_ = host_.now_ns();
+  const Report own = report();
+  if (reads_) reads_->tick(peers_.redundancy(own));
+  send_reports(own, true);
+}
+
+void Replica::close() {
+  for (const auto stage : {Tickets::Stage::here, Tickets::Stage::led, Tickets::Stage::proposed})
+    tickets_.abandon(stage, "the replica at " + options_.name + " is restarting");
+  leader_.reset();
+  reads_.reset();
+  receiver_.reset();
+  host_.drain();
+  consensus_.reset();
+}
+
+void Replica::stop(store::Error why) {
+  const bool is_in_apply = consensus_ && consensus_->committed() > state().applied.index;
+  close();
+  if (why.message != stopped_.why.message) host_.log("this replica has stopped: " + why.message);
+  stopped_ = {std::move(why), is_suspect_ ? StateSummary{} : folder_.read_state().value_or(StateSummary{}),
+              host_.now_ns() + retry_after_ns, is_in_apply};
+}
+
+// The replica gets a new id, so nobody counts on what the old one has promised.
+void Replica::start_over(const std::string& why, bool keeps_state) {
+  close();
+  const auto aside = keeps_state                     ? folder_.move_aside()
+                     : folder_.discard().has_value() ? std::string()
+                                                     : folder_.move_aside();
+  if (!aside) return stop(aside.error());
+  host_.log(why + (aside->empty() ? "" : "; its former state was moved to " + *aside));
+  is_suspect_ = false;
+  stopped_ = {};
+  open();
+}
+
+Report Replica::report() const {
+  const auto& [applied, catalogue_version, used_bytes, failures_wanted, grants] = state();
+  const LogHead head =
+      consensus_ ? consensus_->head() : LogHead{.last_index = applied.index, .last_term = applied.term};
+  const std::uint64_t room = options_.disk_bytes_max - std::min(options_.disk_bytes_max, used_bytes);
+  return {.member = options_.member,
+          .name = options_.name,
+          .id = head.id,
+          .generation = applied.generation,
+          .level = options_.tuning.level,
+          .leads = leads(),
+          .has_port = has_port_,
+          .keeps_copies = room > 0,
+          .term = consensus_ ? consensus_->raft().term() : 0,
+          .last_term = head.last_term,
+          .last_index = head.last_index,
+          .applied = applied.index,
+          .digest = applied.digest,
+          .applied_clock_ns = applied.clock_ns,
+          .seats = applied.seats,
+          .failures_wanted = failures_wanted,
+          .clock_ns = host_.wall_ns(),
+          .used_bytes = used_bytes,
+          .free_bytes = std::min(free_bytes_, room),
+          .failure = consensus_ ? "" : stopped_.why.message};
+}
+
+// A replica without a state only speaks to those that speak to it. So a constellation without a store is quiet.
+void Replica::send_reports(const Report& own, bool is_urgent) {
+  const std::string frame = codec::encode(PeerMessage{.body = own});
+  for (const Peer& peer : peers_.members()) {
+    const Report* const theirs = peers_.answering(peer.member);
+    const bool cares = own.generation.id != 0 || (theirs && theirs->generation.id != 0);
+    const bool is_due = is_urgent || own.leads || (theirs && theirs->leads) || ticks_ % ticks_between_rare_reports == 0;
+    if (!peer.is_gone && cares && is_due) host_.send(peer.member, Host::Lane::control, frame);
+  }
+}
+
+void Replica::send(Raft::Message message) {
+  const std::vector<Seat>& seats = state().applied.seats;
+  const auto seat = std::ranges::find(seats, message.to, &Seat::id);
+  const auto heard =
+      std::ranges::find(peers_.all(), message.to, [](const auto& each) { return each.second.report.id; });
+  const MemberId* const member = seat != seats.end()           ? &seat->member
+                                 : heard != peers_.all().end() ? &heard->first
+                                                               : nullptr;
+  if (!member || !send_to(host_, *member, message.is_append ? Host::Lane::data : Host::Lane::control,
+                          RaftMessage{{consensus_->head().generation, message.to}, std::move(message.bytes)}))
+    consensus_->raft().report_unreachable(message.to);
+}
+
+void Replica::need_snapshot(ReplicaId follower) {
+  follow_leadership();
+  if (leader_) leader_->snapshots().begin(follower);
+}
+
+void Replica::readable(std::string_view context, std::uint64_t index) {
+  if (leader_) leader_->readable(context, index);
+}
+
+void Replica::decided(std::vector<EntryResult> results) {
+  if (leader_) leader_->decided(std::move(results));
+}
+
+bool Replica::take(const MemberId& from, PeerMessage::Body body) {
+  if (auto* const report = std::get_if<Report>(&body)) {
+    if (report->member != from || from == options_.member || !is_plausible(*report)) return false;
+    report->failure = printable(report->failure);
+    if (peers_.take(std::move(*report))) send_to(host_, from, Host::Lane::control, this->report());
+  } else if (auto* const passed = std::get_if<PassedRequest>(&body)) {
+    const Ticket ticket = tickets_.admit({from, passed->ticket, passed->request.attempt});
+    serve(ticket, passed->caller, std::move(passed->request), true);
+  } else if (auto* const answered = std::get_if<PassedResponse>(&body)) {
+    if (const Peers::Heard* const leader = peers_.last(from)) answered->response.leader = leader->report.name;
+    tickets_.pass_back(answered->ticket, std::move(answered->response));
+  } else if (const auto* const taken = std::get_if<PieceTaken>(&body)) {
+    if (leader_) leader_->snapshots().came(*taken);
+  } else if (auto* const piece = std::get_if<SnapshotPiece>(&body)) {
+    if (consensus_ && consensus_->accepts(piece->to.generation, piece->to.id)) receiver_->came(from, std::move(*piece));
+  } else if (const auto* const message = std::get_if<RaftMessage>(&body)) {
+    if (consensus_ && consensus_->accepts(message->to.generation, message->to.id))
+      return consensus_->raft().step(message->bytes);
+  }
+  return true;
+}
+
+bool Replica::came_from(const MemberId& member, std::string_view frame) {
+  auto message = codec::decode<PeerMessage>(frame);
+  if (message && message->version == protocol_version && take(member, std::move(message->body))) return true;
+  host_.log("refused a malformed message from the replica of " + printable(member));
+  return false;
+}
+
+void Replica::follow_leadership() {
+  const bool should_lead = consensus_ && reads_ && consensus_->leads();
+  if (should_lead == leads() && (!leader_ || leader_->term() == consensus_->raft().term())) return;
+  leader_.reset();
+  for (const auto stage : {Tickets::Stage::led, Tickets::Stage::proposed})
+    tickets_.abandon(stage, peers_.why_no_leader(report()));
+  if (should_lead)
+    leader_ = std::make_unique<Leader>(
+        Leader::Parts{host_, options_.tuning, folder_, *consensus_, peers_, tickets_, *reads_});
+  host_.log(should_lead ? "this replica leads, in term " + std::to_string(leader_->term())
+                        : "this replica no longer leads");
+  send_reports(report(), true);
+}
+
+bool Replica::hand_over() { return leader_ && leader_->steward().hand_over(report()); }
+
+void Replica::settle() {
+  while (consensus_) {
+    follow_leadership();
+    tickets_.set_context(state().applied.generation.id, state().catalogue_version);
+    if (leader_) leader_->settle();
+    receiver_->settle();
+    const bool has_worked = consensus_->settle();
+    if (auto failure = consensus_->failure()) {
+      stop(std::move(*failure));
+    } else if (consensus_->wants_snapshot_installed()) {
+      close();
+      const auto installed = folder_.install_snapshot();
+      installed ? open() : stop(installed.error());
+    } else if (!has_worked) {
+      break;
+    }
+  }
+  const Report* const leader = leads() ? nullptr : known_leader();
+  if (const MemberId now = leader ? leader->member : ""; std::exchange(passes_to_, now) != now)
+    tickets_.abandon(Tickets::Stage::passed_on, "the leader of the shared store has changed");
+}
+
+// Damage is only cured by a rebuild once a leader shows that the store lives on, and has got past the entry at which
+// this replica has stopped. Otherwise one bad entry could make every replica give up its state.
+void Replica::check_stopped() {
+  const Applied& applied = stopped_.state.applied;
+  const Report* const leader = peers_.leader(applied.generation.id, 0);
+  if (stopped_.why.code == store::ErrorCode::damaged && leader &&
+      leader->applied >= applied.index + stopped_.is_in_apply)
+    return start_over("this replica is being rebuilt, because " + stopped_.why.message, true);
+  if (host_.now_ns() >= stopped_.retries_ns) open();
+}
+
+void Replica::check_self() {
+  const GenerationId generation = consensus_ ? consensus_->head().generation : state().applied.generation.id;
+  if (const Report* const successor = find_successor(peers_, generation))
+    return start_over("the store was restored or recovered at " + successor->name, true);
+  if (!consensus_) return check_stopped();
+  const Report* const leader = leads() ? nullptr : peers_.leader(generation, 0);
+  if (!reads_) {
+    if (generation != 0 && !leader && peers_.leader(0, 0)) start_over("this replica turns to another store", false);
+    return;
+  }
+  if (differs_from_majority(peers_, *consensus_)) {
+    if (!leads()) return stop({store::ErrorCode::damaged, "its contents differ from those of the majority"});
+    hand_over();
+  }
+  // The other replicas may still need its vote for a while after it was removed.
+  if (!leader || leader->applied < state().applied.index ||
+      std::ranges::count(leader->seats, consensus_->head().id, &Seat::id) > 0)
+    seated_ns_ = host_.now_ns();
+  if (host_.now_ns() >= seated_ns_ + options_.tuning.replace_after_ns)
+    start_over("the store no longer needs a copy here", false);
+}
+
+void Replica::tick() {
+  if (consensus_) consensus_->tick();
+  tickets_.tick();
+  follow_leadership();
+  if (++ticks_ % ticks_between_rare_reports == 0) free_bytes_ = folder_.free_bytes();
+  if (ticks_ % ticks_between_reports == 0) check_self();
+  const Report own = report();
+  if (ticks_ % ticks_between_reports == 0) send_reports(own, false);
+  if (leader_) leader_->tick(own);
+  if (reads_) reads_->tick(peers_.redundancy(own));
+}
+
+}  // namespace m31::runtime::replication

@@ -1,0 +1,89 @@
+// Replica: one member's part of the shared store. Frames and ticks go in, and everything else goes through its Host. It
+// opens and closes its parts, reports to the other replicas, and sends each request where it belongs. README.md has
+// more.
+#pragma once
+
+#include "runtime/replica/leader.h"
+
+namespace m31::runtime::replication {
+
+struct ReplicaOptions {
+  std::string directory;
+  MemberId member;
+  std::string name;
+  std::uint64_t disk_bytes_max = UINT64_MAX;
+  // Earlier processes have crashed on this state, so it is not opened. It is rebuilt if there is a leader.
+  bool is_suspect = false;
+  // Agents of one machine create the store at its first use. This returns an open lock if it falls to this one.
+  std::function<Fd()> claim_creation;
+  Tuning tuning;
+};
+
+class Replica final : private Consensus::Events {
+ public:
+  Replica(Host& host, ReplicaOptions options);
+  ~Replica() { close(); }
+
+  void set_members(std::vector<Peer> members, bool has_port);
+  // These return false for a frame that breaks the protocol, after which its connection should be closed.
+  bool came(ConnectionNumber connection, const Caller& caller, std::string_view frame);
+  bool came_from(const MemberId& member, std::string_view frame);
+  void closed(ConnectionNumber connection) { tickets_.forget(connection); }
+  void tick();    // every 50 ms
+  void settle();  // after any of the above, and after a task that was posted
+
+  bool hand_over();  // It returns whether another replica is going to lead.
+  bool leads() const { return leader_ != nullptr; }
+  Report report() const;
+
+ private:
+  struct Stopped {
+    store::Error why;
+    StateSummary state;
+    std::uint64_t retries_ns = 0;
+    bool is_in_apply = false;
+  };
+
+  void send(Raft::Message message) override;
+  void need_snapshot(ReplicaId follower) override;
+  void readable(std::string_view context, std::uint64_t index) override;
+  void decided(std::vector<EntryResult> results) override;
+
+  // ---- replica.cc
+  const StateSummary& state() const { return consensus_ ? consensus_->state() : stopped_.state; }
+  void open();
+  void close();
+  void stop(store::Error why);
+  void start_over(const std::string& why, bool keeps_state);
+  void follow_leadership();
+  void check_self();
+  void check_stopped();
+  void send_reports(const Report& own, bool is_urgent);
+  bool take(const MemberId& from, PeerMessage::Body body);
+
+  // ---- replica_requests.cc
+  void serve(Ticket ticket, const Caller& caller, Request request, bool was_passed_on);
+  void administer(Ticket ticket, Question question);
+  void pass_on(Ticket ticket, const Caller& caller, Request request);
+  void refuse_without_leader(Ticket ticket);
+  void begin_generation(const BeginGeneration& order);
+  const Report* known_leader() const;
+
+  Host& host_;
+  const ReplicaOptions options_;
+  const Folder folder_;
+  Peers peers_;
+  Tickets tickets_;
+  bool has_port_ = false, is_suspect_;
+  std::uint64_t free_bytes_ = 0, ticks_ = 0, seated_ns_ = 0;
+  MemberId passes_to_;
+  std::pair<GenerationId, store::Error> failed_generation_;
+
+  Stopped stopped_;  // It applies while the parts below are closed.
+  std::unique_ptr<Consensus> consensus_;
+  std::unique_ptr<SnapshotReceiver> receiver_;
+  std::unique_ptr<ReadService> reads_;  // It needs a state.
+  std::unique_ptr<Leader> leader_;
+};
+
+}  // namespace m31::runtime::replication

@@ -1,0 +1,134 @@
+// Where a replica sends each request: to its own parts, to the leader, or back with the reason why it cannot be served.
+#include "runtime/addresses/address.h"
+#include "runtime/replica/replica.h"
+#include "runtime/replica/rights.h"
+#include "runtime/replication/store_formats.h"
+
+#include <algorithm>
+
+namespace m31::runtime::replication {
+namespace {
+
+using Status = Response::Status;
+
+constexpr std::size_t unanswered_max = 16;  // of one connection, whose client may have cancelled some
+constexpr std::size_t small_request_bytes = 4096, replaced_at_once_max = 128;
+
+bool is_for_this_replica(const Question& question) {
+  return std::holds_alternative<Describe>(question) || std::holds_alternative<UploadBackup>(question) ||
+         std::holds_alternative<BeginGeneration>(question);
+}
+
+}  // namespace
+
+bool Replica::came(ConnectionNumber connection, const Caller& caller, std::string_view frame) {
+  auto request = codec::decode<Request>(frame);
+  if (!request || request->version != protocol_version || tickets_.count_of(connection) >= unanswered_max) {
+    host_.log(request && request->version == protocol_version
+                  ? "refused a client that does not wait for its answers"
+                  : "refused a request that is malformed, or of another version");
+    return false;
+  }
+  const Ticket ticket = tickets_.admit({{}, connection, request->attempt});
+  serve(ticket, caller, std::move(*request), false);
+  return true;
+}
+
+const Report* Replica::known_leader() const {
+  return peers_.leader(state().applied.generation.id, reads_ ? consensus_->raft().term() : 0);
+}
+
+void Replica::serve(Ticket ticket, const Caller& caller, Request request, bool was_passed_on) {
+  follow_leadership();
+  const Generation& generation = state().applied.generation;
+  tickets_.set_context(generation.id, state().catalogue_version);
+  auto* const read = std::get_if<Read>(&request.question);
+  const bool reads_here = read && reads_ &&
+                          (read->consistency == Consistency::local ||
+                           (read->consistency == Consistency::preferred && !leads() && !known_leader()));
+  const bool is_for_leader = !reads_here && !is_for_this_replica(request.question);
+  if (is_for_leader && !leader_)
+    return was_passed_on ? refuse_without_leader(ticket) : pass_on(ticket, caller, std::move(request));
+  if (is_for_leader && !caller.guests.empty() && !leader_->has_applied_own_entry())
+    return tickets_.answer(ticket, Status::not_taken, "the leader of the shared store is catching up");
+  if (const auto denial = denial_of(caller, request.question, state().grants)) {
+    host_.log("refused a request: " + printable(denial->message));
+    return tickets_.fail(ticket, *denial);
+  }
+  if (request.generation != 0 && request.generation != generation.id) {
+    if (std::ranges::count(generation.replaces, request.generation) > 0)
+      return tickets_.answer(ticket, Status::other_generation);
+    return tickets_.fail(ticket, {store::ErrorCode::stale,
+                                  options_.name + " has another shared store than the one that this shell has used so "
+                                                  "far; see `m31d store status`"});
+  }
+  if (reads_here) return reads_->read(ticket, std::move(*read));
+  is_for_leader ? leader_->serve(ticket, std::move(request.question)) : administer(ticket, std::move(request.question));
+}
+
+void Replica::pass_on(Ticket ticket, const Caller& caller, Request request) {
+  const Report* const leader = known_leader();
+  if (!leader) return refuse_without_leader(ticket);
+  std::string frame = codec::encode(PeerMessage{.body = PassedRequest{ticket, caller, std::move(request)}});
+  const Host::Lane lane = frame.size() <= small_request_bytes ? Host::Lane::control : Host::Lane::data;
+  if (!host_.send(leader->member, lane, std::move(frame))) return refuse_without_leader(ticket);
+  tickets_.set_stage(ticket, Tickets::Stage::passed_on);
+}
+
+void Replica::refuse_without_leader(Ticket ticket) {
+  Report own = report();
+  if (const Report* const other = own.seats.empty() ? peers_.most_advanced() : nullptr) own.seats = other->seats;
+  if (!own.seats.empty())
+    return tickets_.answer(ticket, Status::not_taken,
+                           peers_.why_no_leader(own) + (consensus_ ? "" : "; see `m31d store status`"));
+  if (!consensus_)
+    return tickets_.answer(ticket, Status::not_taken, "the replica at " + own.name + " has stopped: " + own.failure);
+  if (!options_.claim_creation) return tickets_.answer(ticket, Status::no_store, std::string(no_store_yet));
+  if (const Fd lock = options_.claim_creation(); lock.is_open()) begin_generation({.generation = {host_.random() | 1}});
+  tickets_.answer(ticket, Status::not_taken,
+                  failed_generation_.first != 0
+                      ? failed_generation_.second.message
+                      : "none of the agents that keep the shared store answers; start as many as before with --local");
+}
+
+void Replica::begin_generation(const BeginGeneration& order) {
+  close();
+  const auto aside = folder_.begin_generation(order, {host_.random() | 1, options_.member, options_.name, true});
+  if (aside) {
+    host_.log("a new generation of the store begins here" +
+              (aside->empty() ? "" : "; the former state was moved to " + *aside));
+    is_suspect_ = false;
+  } else {
+    failed_generation_ = {order.generation.id, aside.error()};
+    folder_.remove_leftovers();
+  }
+  open();
+}
+
+void Replica::administer(Ticket ticket, Question question) {
+  if (const auto* const piece = std::get_if<UploadBackup>(&question)) {
+    const auto written = folder_.write_piece(Folder::Arriving::backup, piece->at, piece->bytes);
+    return written ? tickets_.answer(ticket, Status::done) : tickets_.fail(ticket, written.error());
+  }
+  // It is answered when the client asks again, because the replica is closed in between.
+  if (const auto* const order = std::get_if<BeginGeneration>(&question)) {
+    const auto& [id, replaces] = order->generation;
+    const GenerationId present = state().applied.generation.id;
+    if (id == 0 || replaces.size() > replaced_at_once_max || std::ranges::count(replaces, id) > 0 ||
+        std::ranges::count(replaces, 0) > 0)
+      return tickets_.fail(ticket, {store::ErrorCode::bad_record, "the new generation is malformed"});
+    if (id == present) return tickets_.answer(ticket, Status::done);
+    if (id == failed_generation_.first) return tickets_.fail(ticket, failed_generation_.second);
+    if (present != 0 && std::ranges::count(replaces, present) == 0)
+      return tickets_.fail(ticket, {store::ErrorCode::conflict,
+                                    "the shared store was created or replaced meanwhile; see `m31d store status`"});
+    return begin_generation(*order);
+  }
+  Description description{.own = report(), .grants = state().grants};
+  for (const auto& [member, heard] : peers_.all())
+    if (peers_.answering(member)) description.heard.push_back(heard.report);
+  description.redundancy = peers_.redundancy(description.own);
+  tickets_.answer(ticket, Status::done, codec::encode(description));
+}
+
+}  // namespace m31::runtime::replication
