@@ -201,7 +201,7 @@ m31_sources(store_sources IN store)
 m31_batches(store_sources)
 m31_library(m31_store SOURCES ${store_sources} LINK m31_kernel ${LMDB_WITH_OWN_LOCKS} Threads::Threads)
 
-m31_sources(runtime_sources RECURSE IN runtime EXCLUDE "/runtime/plugins/" "/runtime/parse/" "/runtime/jail/" "_main\\.cc$")
+m31_sources(runtime_sources RECURSE IN runtime EXCLUDE "/runtime/plugins/" "/runtime/parse/" "/runtime/jail/" "/runtime/replica/" "_main\\.cc$")
 m31_batches(runtime_sources)
 file(GLOB_RECURSE build_id_files CONFIGURE_DEPENDS RELATIVE ${CMAKE_SOURCE_DIR}
      kernel/* share/m31/* runtime/wire/* runtime/launchers/* runtime/offload/* runtime/constellation/* runtime/splits/* runtime/remote/* runtime/drivers/store/write_buffer* agent/*)
@@ -228,6 +228,8 @@ m31_executable(m31sh SOURCES ${shell_main} LINK m31_shell)
 m31_sources(agent_sources IN agent)
 m31_batches(agent_sources agent/arguments.cc)
 m31_executable(m31d SOURCES ${agent_sources} LINK m31_runtime)
+
+include(cmake/replica.cmake)
 
 # The Jupyter kernel: the same session behind the protocol's messages.
 m31_sources(jupyter_sources RECURSE IN jupyter EXCLUDE "/main\\.cc$")
@@ -281,7 +283,7 @@ foreach(part m31-parse m31_json)
   target_link_options(${part} PRIVATE LINKER:--disable-new-dtags)
 endforeach()
 
-foreach(part m31d m31-duck m31-parse m31-jail m31_http m31_json)
+foreach(part m31d m31-store m31-duck m31-parse m31-jail m31_http m31_json)
   foreach(face m31sh m31-kernel)
     if(TARGET ${part} AND TARGET ${face})
       add_dependencies(${face} ${part})

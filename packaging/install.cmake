@@ -2,6 +2,9 @@
 install(TARGETS m31sh m31d m31-kernel DESTINATION bin)
 # Below lib/, CPack would add scripts for ldconfig, and those stay after apt remove.
 install(TARGETS m31-duck m31-parse m31-jail m31_http m31_json DESTINATION libexec/m31)
+if(TARGET m31-store)
+  install(TARGETS m31-store DESTINATION libexec/m31)
+endif()
 install(DIRECTORY share/examples DESTINATION share/m31
         REGEX "/scripts/.*m31$" PERMISSIONS OWNER_READ OWNER_WRITE OWNER_EXECUTE GROUP_READ GROUP_EXECUTE WORLD_READ WORLD_EXECUTE)
 install(DIRECTORY docs DESTINATION share/doc/m31)

@@ -27,7 +27,8 @@ ORDER = {
                "words/csv", "words/json", "words/flows", "words",
                "checker", "checker/infer", "assist"],
     "runtime": ["", "concurrency", "addresses", "io", "parse", "jail", "plugins/duck", "plugins/http", "plugins/json", "sandbox", "drivers",
-                "drivers/http", "drivers/objects", "drivers/sh", "drivers/store", "launchers", "wire", "offload", "constellation", "splits", "channels", "fibrils",
+                "drivers/http", "drivers/objects", "drivers/sh", "drivers/store", "launchers", "wire", "offload", "constellation", "replication",
+                "replica/raft", "replica/disk", "replica", "replica/process", "splits", "channels", "fibrils",
                 "fault_injection", "liveness", "scheduler", "node", "inspect", "session", "remote"],
     "shell": ["editor", "", "prompt", "tools", "lsp"],
 }

@@ -1,0 +1,27 @@
+# m31-store, which keeps a replica of the shared store. It links etcd's Raft library, which is written in Go. `./m31` unpacks
+# Debian's sources of that into build/go. Without them or without Go, everything else is still built.
+set(M31_GOPATH ${CMAKE_SOURCE_DIR}/build/go/usr/share/gocode CACHE PATH "Where the Go sources of etcd's Raft library are")
+find_program(GO go)
+if(SANITIZE STREQUAL "thread") # Go's runtime does not work under ThreadSanitizer.
+  return()
+endif()
+if(NOT GO OR NOT EXISTS ${M31_GOPATH}/src/go.etcd.io/etcd/raft)
+  message(STATUS "m31-store is not built, because Go or the sources of etcd are missing")
+  return()
+endif()
+
+set(shim ${CMAKE_SOURCE_DIR}/runtime/replica/raft)
+set(shim_archive ${CMAKE_BINARY_DIR}/generated/raft_shim.a)
+add_custom_command(OUTPUT ${shim_archive} DEPENDS ${shim}/shim.go ${shim}/shim.h WORKING_DIRECTORY ${shim} VERBATIM
+                   COMMAND ${CMAKE_COMMAND} -E env GO111MODULE=off GOFLAGS= CGO_ENABLED=1 GOPATH=${M31_GOPATH}
+                           GOCACHE=${CMAKE_SOURCE_DIR}/build/go/cache
+                           ${GO} build -trimpath -buildmode=c-archive -o ${shim_archive} shim.go)
+add_custom_target(m31_raft_shim DEPENDS ${shim_archive})
+
+m31_sources(replica_sources RECURSE IN runtime/replica EXCLUDE "_main\\.cc$")
+m31_batches(replica_sources)
+m31_library(m31_replica SOURCES ${replica_sources} LINK ${shim_archive} m31_runtime)
+add_dependencies(m31_replica m31_raft_shim)
+target_compile_options(m31_replica PRIVATE -Wno-maybe-uninitialized)
+m31_executable(m31-store SOURCES runtime/replica/process/store_main.cc LINK m31_replica)
+add_dependencies(m31d m31-store)

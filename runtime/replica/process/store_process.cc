@@ -1,0 +1,107 @@
+#include "runtime/replica/process/store_process.h"
+
+#include <fcntl.h>
+#include <sys/epoll.h>
+#include <sys/file.h>
+
+#include <filesystem>
+
+#include "runtime/concurrency/event_count.h"
+#include "runtime/concurrency/random.h"
+
+namespace m31::runtime::replication {
+namespace {
+
+constexpr unsigned reading_threads_max = 4;
+constexpr std::uint64_t handover_patience_ns = second_ns;
+constexpr std::size_t log_line_bytes_max = 1000;
+
+// The agents of one machine keep their replicas side by side. One of them creates the store, if none has it.
+Fd claim_local_creation(const std::filesystem::path& directory) {
+  Fd lock(::open(directory.parent_path().c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC));
+  if (!lock.is_open() || ::flock(lock.get(), LOCK_EX | LOCK_NB) != 0) return {};
+  std::error_code error;
+  for (const auto& sibling : std::filesystem::directory_iterator(directory.parent_path(), error))
+    if (Folder::has_state(sibling.path())) return {};
+  return lock;
+}
+
+ReplicaOptions replica_options(const HelperStart& start) {
+  ReplicaOptions options{start.directory, start.member, start.name, start.disk_bytes_max, start.is_suspect};
+  if (start.is_local)
+    options.claim_creation = [directory = start.directory] { return claim_local_creation(directory); };
+  return options;
+}
+
+}  // namespace
+
+StoreProcess::StoreProcess(const HelperStart& start)
+    : tunnels_(loop_, start), replica_(*this, replica_options(start)) {}
+
+std::uint64_t StoreProcess::now_ns() { return monotonic_ns(); }
+std::uint64_t StoreProcess::wall_ns() { return store::wall_clock_ns(); }
+std::uint64_t StoreProcess::random() { return random_word(); }
+void StoreProcess::log(const std::string& line) { send_packet(helper_control_fd, line.substr(0, log_line_bytes_max)); }
+
+void StoreProcess::run(Thread thread, Task job) {
+  pools_.try_emplace(thread, thread == Thread::reads ? reading_threads_max : 1).first->second.submit(std::move(job));
+}
+
+void StoreProcess::respond(ConnectionNumber to, std::string frame) {
+  const auto found = connections_.find(to);
+  if (found == connections_.end()) return;
+  if (found->second->unsent_bytes() < response_bytes_max) return found->second->send(frame);
+  log("refused a client that does not read its answers");
+  loop_.defer([this, to] { drop(to); });
+}
+
+void StoreProcess::drop(ConnectionNumber connection) {
+  replica_.closed(connection);
+  connections_.erase(connection);
+}
+
+void StoreProcess::admit(const Visitor& visitor, Fd socket) {
+  const ConnectionNumber number = ++last_connection_;
+  const bool is_client = visitor.replica.empty();
+  const auto came = [this, number, visitor, is_client](std::string_view frame) {
+    if (!(is_client ? replica_.came(number, visitor.caller, frame) : replica_.came_from(visitor.replica, frame)))
+      drop(number);
+  };
+  const auto ended = [this, number](const std::string& why) {
+    if (why.contains("oversized")) log("refused an oversized message");
+    drop(number);
+  };
+  connections_[number] = std::make_unique<FrameStream>(loop_, std::move(socket), Fd(),
+                                                       is_client ? request_bytes_max : peer_message_bytes_max,
+                                                       FrameStream::Handlers{came, ended});
+}
+
+void StoreProcess::hear_agent() {
+  while (auto packet = receive_packet(helper_control_fd)) {
+    if (packet->bytes.empty()) {
+      loop_.unwatch(helper_control_fd);
+      ends_ns_ = replica_.hand_over() ? now_ns() + handover_patience_ns : 0;
+      return;
+    }
+    if (const auto visitor = codec::decode<Visitor>(packet->bytes); visitor && packet->passed.is_open())
+      admit(*visitor, std::move(packet->passed));
+  }
+}
+
+void StoreProcess::tick() {
+  tunnels_.refresh();
+  replica_.set_members(tunnels_.members(), tunnels_.has_port());
+  replica_.tick();
+  loop_.add_timer(std::chrono::steady_clock::now() + std::chrono::nanoseconds(tick_ns), [this] { tick(); });
+}
+
+void StoreProcess::run() {
+  loop_.watch(helper_control_fd, EPOLLIN, [this](std::uint32_t) { hear_agent(); });
+  tick();
+  loop_.run_until([this] {
+    replica_.settle();
+    return ends_ns_ != UINT64_MAX && (now_ns() >= ends_ns_ || !replica_.leads());
+  });
+}
+
+}  // namespace m31::runtime::replication
