@@ -75,6 +75,7 @@ std::expected<std::string, std::string> install_kernelspec(const std::string& di
   std::vector<std::string> command = {executable, "-f", "{connection_file}"};
   if (!agents.connect.empty()) command.insert(command.end(), {"--connect", agents.connect});
   if (!agents.slurm_options.empty()) command.insert(command.end(), {"--slurm-args", agents.slurm_options});
+  if (!agents.store.empty()) command.insert(command.end(), {"--store", agents.store});
   if (!agents.attach.empty()) command.insert(command.end(), {"--attach", agents.attach});
   const nlohmann::json spec = {{"argv", command},
                                {"display_name", agents.attach.empty() ? "M31" : "M31 (" + agents.attach + ")"},

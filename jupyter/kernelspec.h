@@ -8,7 +8,7 @@
 namespace m31::jupyter {
 
 struct Agents {                                   // the options of these names; empty: not given
-  std::string connect, attach, slurm_options;
+  std::string connect, attach, slurm_options, store;
 };
 
 // PREFIX/share/jupyter; the user's own without a prefix, which Jupyter looks into.

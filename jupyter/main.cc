@@ -36,6 +36,7 @@ constexpr const char* usage =
     "  -f FILE             run the kernel with the connection file FILE; Jupyter passes this option\n"
     "  --connect AGENTS    also run work on these agents (default: $M31_CONSTELLATION)\n"
     "  --slurm-args TEXT   extra srun options for each agent started by slurm:N\n"
+    "  --store STORE       the store that `fs` uses: local (the default), shared, or a directory\n"
     "  --attach NAME       run cells in the session NAME on the first agent; the kernel is installed as `m31-NAME`\n";
 constexpr std::size_t text_bytes_default = std::size_t{2} << 20;
 
@@ -64,6 +65,7 @@ std::string take_option(std::vector<std::string>& options, std::string_view name
 int install(const std::vector<std::string>& options, jupyter::Agents agents) {
   // The kernel starts in the folder of each notebook, where a relative path would lead nowhere.
   if (agents.connect.starts_with('@') && !agents.connect.starts_with("@~/")) agents.connect = "@" + std::filesystem::absolute(agents.connect.substr(1)).string();
+  if (!agents.store.empty() && agents.store != "local" && agents.store != "shared") agents.store = std::filesystem::absolute(agents.store).string();
   std::string prefix;
   for (std::size_t i = 0; i < options.size(); ++i) {
     if (options[i] == "--user") continue;
@@ -95,6 +97,7 @@ int serve(const std::string& connection_file, const jupyter::Agents& agents) {
 
   runtime::NodeOptions node_options;
   if (const auto chosen = runtime::choose_agents(agents.connect, {}, node_options, agents.slurm_options); !chosen) return wrong(chosen.error());
+  runtime::choose_store(agents.store, node_options);
   node_options.tell = [&](const std::string& line) { kernel.tell(line); };
   node_options.make_driver = [&](std::string_view name, runtime::Node&) -> std::unique_ptr<runtime::Driver> {
     if (name == "stdin") return questions.make_driver();
@@ -121,7 +124,7 @@ int serve(const std::string& connection_file, const jupyter::Agents& agents) {
 
 int main(int argc, char** argv) {
   std::vector<std::string> options(argv + 1, argv + argc);
-  const jupyter::Agents agents{take_option(options, "--connect"), take_option(options, "--attach"), take_option(options, "--slurm-args")};
+  const jupyter::Agents agents{take_option(options, "--connect"), take_option(options, "--attach"), take_option(options, "--slurm-args"), take_option(options, "--store")};
   if (!agents.attach.empty() && !runtime::is_agent_name(agents.attach)) return wrong("--attach takes up to 64 letters, digits, `.`, `-` and `_`");
   if (options.empty()) return wrong("this program is started by Jupyter: run `m31-kernel --install` once to register it");
   if (options[0] == "--help" || options[0] == "-h") return std::fputs(usage, stdout), 0;

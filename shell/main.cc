@@ -141,6 +141,8 @@ int run(Options options) {
     std::fprintf(stderr, "m31sh: %s\n", chosen.error().c_str());
     return 2;
   }
+  m31::runtime::choose_store(options.store, node_options);
+  node_options.reads_stale = options.consistency == "local";
   m31::runtime::SessionOptions session_options;
   session_options.arguments = options.arguments;
   session_options.interactive = !program || options.interactive;

@@ -77,6 +77,10 @@ std::expected<Options, Usage> parse_options(int argc, const char* const* argv) {
   auto* connect = app.add_option("--connect", options.connect, "also run work on agents: a comma-separated list of ssh:HOST, slurm:N, @FILE, MEMBER or exec:NAME=COMMAND (without a list: the agents on this machine)")
       ->type_name("[AGENTS]")->join('\n');
   app.add_option("--slurm-args", options.slurm_options, "extra srun options for each agent started by slurm:N, such as '-p gpu -c 8'")->type_name("OPTIONS")->join(' ');
+  app.add_option("--store", options.store, "the store that `fs` uses: local (this machine's; the default), shared (the constellation's), or a directory")
+      ->type_name("STORE")->check(CLI::Validator([](const std::string& text) { return text.empty() ? "takes local, shared or a directory" : ""; }, ""));
+  app.add_option("--consistency", options.consistency, "how the shared store is read: linearizable (the default), or local (any replica answers, perhaps with old data)")
+      ->type_name("RULE")->check(CLI::IsMember({"linearizable", "local"}).description(""));
   app.add_option("--attach", options.attach, "run in a session on the first agent; a named session keeps running after this shell exits")
       ->type_name("[NAME]");
   app.add_option("--place", options.place, "what to run on agents: auto (work that benefits; the default), agents (all spawned fibrils), away (the main program too)")

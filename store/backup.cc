@@ -12,6 +12,7 @@
 #include "store/files.h"
 #include "store/formats.h"
 #include "store/lmdb_store.h"
+#include "store/result.h"
 #include "store/snapshot.h"
 
 namespace m31::store {
@@ -119,13 +120,37 @@ Result<void> restore_in_use(const std::string& backup, const std::string& direct
   return written;
 }
 
+// A replica's own rows are removed from a copy in a folder that begins with `scratch`, and that is copied again.
+Result<void> write_backup(const Snapshot& source, int fd, std::string scratch, const std::string& target) {
+  const std::string& from = source.environment->directory();
+  const auto copy = [&](lmdb::Environment& environment, int to, const std::string& name) -> Result<void> {
+    const int code = to < 0 ? errno : environment.copy_to(to);
+    return code == 0 ? Result<void>() : copy_error(code, from, name);
+  };
+  if (!is_replica(source.txn)) return copy(*source.environment, fd, target);
+  if (!mkdtemp(scratch.append("-XXXXXX").data())) return copy_error(errno, from, scratch);
+  const int data = open((scratch + "/data.mdb").c_str(), O_WRONLY | O_CREAT | O_CLOEXEC, 0600);
+  const auto copied = and_then(copy(*source.environment, data, scratch), [&] { return open_environment(scratch, {}); });
+  if (data >= 0) close(data);
+  std::error_code ignored;
+  std::filesystem::remove_all(scratch, ignored);
+  return and_then(copied, [&](const std::shared_ptr<lmdb::Environment>& environment) {
+    const auto stripped = lmdb::write_whole(*environment, [](lmdb::Transaction& txn) {
+      Tables tables(txn);
+      remove_replica_rows(tables);
+      return tables.code();
+    });
+    return and_then(stripped, [&] { return copy(*environment, fd, target); });
+  });
+}
+
 }  // namespace
 
 Result<void> back_up(const std::string& directory, int fd) {
   const auto source = Snapshot::open(directory);
   if (!source) return std::unexpected(source.error());
-  if (const int code = source->environment->copy_to(fd)) return copy_error(code, directory, "the backup");
-  return {};
+  const char* const temporary = std::getenv("TMPDIR");
+  return write_backup(*source, fd, std::string(temporary ? temporary : "/var/tmp") + "/m31-backup", "the backup");
 }
 
 Result<void> back_up(const std::string& directory, const std::string& file) {
@@ -134,16 +159,20 @@ Result<void> back_up(const std::string& directory, const std::string& file) {
   std::string partial = file + ".partial-XXXXXX";
   const int fd = mkostemp(partial.data(), O_CLOEXEC);
   if (fd < 0) return copy_error(errno, directory, file);
-  int code = source->environment->copy_to(fd);
+  const auto written = write_backup(*source, fd, file + ".partial", file);
+  int code = written ? 0 : ECANCELED;
   if (code == 0 && (fsync(fd) != 0 || rename(partial.c_str(), file.c_str()) != 0)) code = errno;
   close(fd);
   if (code == 0) code = sync_directory_of(file);
   if (code == 0) return {};
   unlink(partial.c_str());
-  return copy_error(code, directory, file);
+  return written ? copy_error(code, directory, file) : written;
 }
 
 Result<void> restore(const std::string& backup, const std::string& directory) {
+  if (access((directory + "/log/data.mdb").c_str(), F_OK) == 0)
+    return std::unexpected(
+        Error{ErrorCode::not_writable, directory + " is a replica of a shared store; restore with `--store shared`"});
   ProcessLocks locks;
   const std::string lock_file = directory + "/lock.mdb";
   int code = make_directory(directory);

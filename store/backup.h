@@ -1,4 +1,5 @@
-// A backup is one file: data.mdb as it was at one moment, without its free pages. Blocking.
+// A backup is one file: data.mdb as it was at one moment, without its free pages and without the rows of a replica.
+// The functions block.
 #pragma once
 
 #include <string>

@@ -39,8 +39,11 @@ NodeOptions node_options_of(const LoginStart& start) {
   NodeOptions node{.connect = request.connect,
                    .place = request.place,
                    .processors = request.processors,
+                   .store_directory = request.store_directory,
                    .trace = request.trace,
-                   .name = agent_name};
+                   .name = agent_name,
+                   .uses_shared_store = request.uses_shared_store,
+                   .reads_stale = request.reads_stale};
   if (start.is_session && is_member)
     node.connect = "local:" + agent_name + (node.connect.empty() ? "" : "\n") + node.connect;
   if (request.fibrils_max > 0) node.fibrils_max = request.fibrils_max;

@@ -332,7 +332,10 @@ SessionRequest request_for(const std::string& name, const NodeOptions& node, std
           .processors = static_cast<std::uint16_t>(node.processors),
           .fibrils_max = node.fibrils_max,
           .memory_bytes_max = node.memory_bytes_max,
-          .trace = node.trace};
+          .trace = node.trace,
+          .store_directory = node.store_directory,
+          .uses_shared_store = node.uses_shared_store,
+          .reads_stale = node.reads_stale};
 }
 
 }  // namespace

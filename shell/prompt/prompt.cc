@@ -22,10 +22,17 @@ using runtime::Event;
 using runtime::Outcome;
 using std::chrono::steady_clock;
 
-// It says which sandbox the prompt is in, and to a person also which session at an agent.
-std::string prompt_text(const runtime::Session& session, bool has_person) {
+bool names_shared_store(const Options& options) {
+  runtime::NodeOptions chosen;
+  runtime::choose_store(options.store, chosen);
+  return chosen.uses_shared_store;
+}
+
+// It says which sandbox the prompt is in, and to a person also which session at an agent, and which store.
+std::string prompt_text(const runtime::Session& session, bool has_person, bool uses_shared_store) {
+  const std::string store = has_person && uses_shared_store ? "shared" : "";
   std::string text = "m31";
-  for (const std::string& part : {has_person ? session.location() : "", session.place()})
+  for (const std::string& part : {has_person ? session.location() : "", store, session.place()})
     if (!part.empty()) text += " " + part;
   return text + "> ";
 }
@@ -45,7 +52,8 @@ Prompt::Prompt(runtime::Session& session, const Options& options, LateEvents& la
       late_(late),
       face_(options, true),
       history_(runtime::history_path()),
-      has_person_(::isatty(0) == 1) {
+      has_person_(::isatty(0) == 1),
+      uses_shared_store_(names_shared_store(options)) {
   face_.on_write_error([this] { session_.interrupt(); });
 }
 
@@ -208,7 +216,8 @@ int Prompt::run() {
     history_.refresh();
     std::string text = std::exchange(edited_, {});
     late_.set_slowing(true);
-    const auto got = reader->read(prompt_text(session_, has_person_), std::exchange(proposed_, {}), text);
+    const auto got =
+        reader->read(prompt_text(session_, has_person_, uses_shared_store_), std::exchange(proposed_, {}), text);
     late_.set_slowing(false);
     if (got == CellReader::Got::end) break;
     if (got == CellReader::Got::cell)

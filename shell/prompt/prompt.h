@@ -35,7 +35,7 @@ class Prompt {
   runtime::History history_;
   Keymap keymap_;
   Transcript transcript_;
-  const bool has_person_;
+  const bool has_person_, uses_shared_store_;
   std::string proposed_;
   std::string previous_, edited_;  // the cell that `:edit` opens, and what the next prompt begins with
   std::uint64_t cells_ = 0;

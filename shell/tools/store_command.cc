@@ -10,7 +10,9 @@
 #include <filesystem>
 
 #include "kernel/data/rows.h"
-#include "runtime/drivers/store/stored_driver.h"
+#include "runtime/drivers/store/store_source.h"
+#include "runtime/replication/administration.h"
+#include "runtime/session.h"
 #include "shell/tools/tools.h"
 #include "store/backup.h"
 #include "store/export.h"
@@ -31,13 +33,14 @@ constexpr std::string_view store_usage = R"(usage:
   m31sh store export [SPACE]  print the whole store, or the records of one space, as JSON Lines
   m31sh store upgrade         raise the store to the newest format; older versions of m31sh cannot use it afterwards
 
-  --store PATH   use another store, or a backup file (default: $XDG_DATA_HOME/m31/store)
+  --store STORE  local (the default, $XDG_DATA_HOME/m31/store), shared, a directory, or a backup file
   --replace      let backup overwrite a file, and restore overwrite a store)";
 
 struct StoreRequest {
-  std::string store = runtime::default_store_directory();
+  std::string store;
   std::string operand;
-  bool may_replace = false;
+  bool may_replace = false, is_shared = false;
+  std::string title() const { return is_shared ? "the shared store" : store; }
 };
 
 int store_failure(const std::string& message, int status = 1) {
@@ -69,9 +72,9 @@ int check_store(const StoreRequest& request) {
   for (const std::string& fault : found->faults) put_line(data::without_controls(fault));
   if (!found->faults.empty()) {
     std::fflush(stdout);
-    return store_failure(request.store + " is damaged\ntry: m31sh store restore --replace EARLIER_BACKUP");
+    return store_failure(request.title() + " is damaged\ntry: m31sh store restore --replace EARLIER_BACKUP");
   }
-  put_line(fmt::format("{} is sound: {} records, {} index entries, {} files", request.store, found->records,
+  put_line(fmt::format("{} is sound: {} records, {} index entries, {} files", request.title(), found->records,
                        found->index_entries, found->files));
   return 0;
 }
@@ -83,7 +86,7 @@ int show_stats(const StoreRequest& request) {
     put_line(fmt::format("{:<20} {:>12} {:>14}", name, first, second));
   };
   std::uint64_t rest = now->environment->used_bytes();
-  put_line(fmt::format("{}: format {}, {} bytes\n", request.store, now->catalogue.format(), rest));
+  put_line(fmt::format("{}: format {}, {} bytes\n", request.title(), now->catalogue.format(), rest));
   row("space", "records", "unindexed");
   for (const auto& known : now->catalogue.spaces()) {
     const auto records = store::read_number(now->txn, store::count_key(known->space.id), request.store);
@@ -136,6 +139,15 @@ int restore_store(const StoreRequest& request) {
   return 0;
 }
 
+int restore_shared_store(const StoreRequest& request) {
+  if (const int status = check_store({.store = request.operand})) return status;
+  runtime::replication::Routes routes;
+  if (const int status = status_of(restore_shared(routes, request.operand, request.may_replace))) return status;
+  std::ignore = await_copies(routes);
+  put_line("restored to the shared store");
+  return 0;
+}
+
 int export_store(const StoreRequest& request) {
   auto now = store::Snapshot::open(request.store);
   if (!now) return store_failure(now.error().message);
@@ -167,6 +179,17 @@ constexpr StoreVerb store_verbs[] = {{"check", 0, 0, check_store},    {"stats", 
                                      {"backup", 1, 1, back_up_store}, {"restore", 1, 1, restore_store},
                                      {"export", 0, 1, export_store},  {"upgrade", 0, 0, upgrade_store}};
 
+// All verbs that only read work on a copy.
+int run_on_shared_store(const StoreVerb& verb, StoreRequest request) {
+  if (verb.run == restore_store) return restore_shared_store(request);
+  if (verb.run == upgrade_store) return store_failure("the shared store always has the newest format");
+  runtime::replication::Routes routes;
+  const auto copy = fetch_copy(routes);
+  if (!copy) return store_failure(copy.error().message);
+  request.store = "/proc/self/fd/" + std::to_string(copy->get());
+  return verb.run(request);
+}
+
 int wrong_store_usage(const std::string& what) { return store_failure(what + "\n" + std::string(store_usage), 2); }
 
 int run_store_verb(const Arguments& words, StoreRequest request) {
@@ -176,13 +199,17 @@ int run_store_verb(const Arguments& words, StoreRequest request) {
   if (words.size() - 1 < verb->operands_min) return wrong_store_usage("store " + words[0] + " needs a file");
   if (words.size() - 1 > verb->operands_max)
     return wrong_store_usage("store " + words[0] + " does not take " + words.back());
+  runtime::NodeOptions chosen;
+  runtime::choose_store(request.store, chosen);
+  request.is_shared = chosen.uses_shared_store;
+  request.store = chosen.store_directory.empty() ? runtime::default_store_directory() : chosen.store_directory;
   if (request.store.empty())
     return wrong_store_usage("neither XDG_DATA_HOME nor HOME is set: name the store with --store");
   if (words.size() > 1) request.operand = words[1];
   for (const int signal : {SIGSEGV, SIGBUS, SIGABRT, SIGFPE}) std::signal(signal, on_damaged_page);
   std::signal(SIGPIPE, SIG_DFL);
   std::signal(SIGXFSZ, SIG_IGN);
-  const int status = verb->run(request);
+  const int status = request.is_shared ? run_on_shared_store(*verb, request) : verb->run(request);
   if (std::fflush(stdout) != 0) end_for_output();
   return status;
 }
@@ -199,6 +226,8 @@ int run_store(const Arguments& arguments) {
     }
     if (*at == "--replace")
       request.may_replace = true;
+    else if (*at == "--store=" || (*at == "--store" && at + 1 != arguments.end() && at[1].empty()))
+      return wrong_store_usage("--store needs a path");
     else if (at->starts_with("--store="))
       request.store = at->substr(at->find('=') + 1);
     else if (*at == "--store" && at + 1 != arguments.end())
