@@ -59,6 +59,12 @@ std::expected<void, std::string> Agent::run() {
   }
   tick();
   loop_.run_until([this] { return is_stopping_ || (!options_.local && network_.fds().empty()); });
+  // A leader hands over through this agent's tunnels.
+  loop_.unwatch(signals_.get());
+  tend_store();
+  const SteadyTime deadline = deadline_after(std::chrono::seconds(2));
+  if (store_.is_running())
+    loop_.run_until([&] { return !store_.is_running() || std::chrono::steady_clock::now() >= deadline; });
   worker_.say_bye();
   return {};
 }
@@ -146,6 +152,7 @@ void Agent::tick() {
   worker_.tick();
   logins_.reap(std::ref(log_));
   reap_mappers();
+  tend_store();
   // No option of libzmq bounds a message of many parts, and it says nothing of one before its last.
   if (network_.curve() && allocated_bytes() > unaccounted_bytes_max + 4 * worker_.held_bytes()) {
     log_("wire", "rejected an incomplete message that used too much memory: all shells must reconnect");

@@ -1,16 +1,18 @@
-// Agent: a Worker on its transports, the services that tunnels lead to (services.cc), and its part as a member
-// (agent_membership.cc). One thread, and that of `peers_`.
+// Agent: a Worker on its transports, the services that tunnels lead to (services.cc), its part as a member
+// (agent_membership.cc), and its part in the shared store (store_service.cc). One thread, and that of `peers_`.
 #pragma once
 
 #include <list>
 
 #include "agent/access.h"
 #include "agent/log.h"
+#include "agent/store_helper.h"
 #include "runtime/concurrency/random.h"
 #include "runtime/constellation/constellation.h"
 #include "runtime/constellation/worker.h"
 #include "runtime/offload/turn_process.h"
 #include "runtime/remote/login_process.h"
+#include "runtime/replication/routes.h"
 #include "runtime/wire/local_sockets.h"
 
 namespace m31::agent {
@@ -26,7 +28,16 @@ struct AgentOptions {
   bool listens_by_default = false;  // then it takes any port if that one is in use, and an invitation opens it to all
   std::string advertise;            // HOST[:PORT] for other members, where that is not what it listens at
   runtime::Fd member_lock;          // open in the one agent that stands for this machine among members
+  bool is_local = false;            // It was started by --local.
+  std::string data_directory;       // of its replica of the shared store
+  std::uint64_t disk_bytes_max = UINT64_MAX;
 };
+
+// This state file changes whenever the machine becomes a member of another constellation.
+inline constexpr std::string_view constellation_file = "constellation";
+inline std::expected<void, std::string> note_other_constellation() {
+  return runtime::write_state_file(constellation_file, std::to_string(runtime::random_word()));
+}
 
 struct InviteRequest {
   runtime::Roles roles = 0;
@@ -75,9 +86,19 @@ class Agent {
   bool on_announcement(Client& from, std::string_view bytes);
   void follow_members();
   std::expected<void, std::string> describe_self();
+  std::expected<void, std::string> found_constellation();
   void correct_address();
   Served invite(const InviteRequest& request);
   Served join(const Identity& peer, const std::string& line);
+
+  // ---- store_service.cc
+  bool keeps_store() const;
+  void tend_store();
+  runtime::replication::Caller caller_of(const Identity& peer) const;
+  Served serve_store(const Identity& peer, const std::string& argument);
+  Served serve_replica(const Identity& peer, const std::string& argument);
+  Served admit_to_store(const runtime::replication::Visitor& visitor);
+  Served pass_on_store(const std::string& argument);
 
   AgentOptions options_;
   AgentLog log_;
@@ -93,6 +114,11 @@ class Agent {
   runtime::Worker worker_;
   std::unique_ptr<runtime::Constellation> peers_;  // the members that it dials
   runtime::LoginProcesses logins_;
+  StoreHelper store_{loop_, std::ref(log_)};
+  std::unique_ptr<runtime::replication::Routes> store_routes_;
+  std::size_t passed_on_ = 0;
+  std::string constellation_;  // the contents of the state file of that name
+  runtime::FileVersion constellation_version_;
   runtime::Fd signals_;
   bool is_stopping_ = false;
   const std::uint64_t instance_ = runtime::random_word() | 1;

@@ -70,6 +70,17 @@ std::expected<void, std::string> Agent::describe_self() {
   return joined ? written : joined;
 }
 
+// A machine that has left a constellation begins another. A member stays what it is.
+std::expected<void, std::string> Agent::found_constellation() {
+  bool was_member = false;
+  auto done = members_.update([&](Membership& list) {
+    was_member = !list.all().empty() && !list.find(own_key_);
+    if (was_member) list = {};
+  });
+  if (done && was_member) done = note_other_constellation();
+  return done ? describe_self() : done;
+}
+
 // A service may start before the network is up, and a machine may get another address later.
 void Agent::correct_address() {
   const bool listens_everywhere = listens_at_.host == "0.0.0.0" || listens_at_.host == "[::]";
@@ -92,10 +103,7 @@ Agent::Served Agent::invite(const InviteRequest& request) {
   }
   if (!request.advertise.empty()) options_.advertise = request.advertise;
   member_address_.clear();
-  auto done = members_.update([this](Membership& list) {
-    if (!list.find(own_key_)) list = {};
-  });
-  if (done) done = describe_self();
+  auto done = found_constellation();
   if (done && (request.roles & login_role)) done = allow_login();
   if (!done) return std::unexpected(done.error());
   log_("members", "created an invitation for " + roles_text(request.roles));

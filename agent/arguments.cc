@@ -74,10 +74,32 @@ void add_options(CLI::App& app, Arguments& arguments) {
       ->type_name("SIZE")
       ->transform(CLI::AsSizeValue(false).description(""))
       ->check(CLI::PositiveNumber.description(""));
+  app.add_option("--data", arguments.data,
+                 "directory for this agent's copy of the shared store (default: $XDG_DATA_HOME/m31/shared/NAME); the "
+                 "setting is saved")
+      ->type_name("DIR");
+  app.add_option("--disk", arguments.disk_bytes,
+                 "most disk space that the shared store's records may take here, such as 100GB; with 0 this agent "
+                 "keeps no copy; the setting is saved")
+      ->type_name("SIZE")
+      ->transform(CLI::AsSizeValue(false).description(""));
   app.add_option("--forget-after", arguments.forget_after_s,
                  "discard the work of a shell that has not responded for this long (default: 30)")
       ->type_name("SECONDS")
       ->check(CLI::Range(3U, 86'400U).description(""));
+}
+
+void add_store_commands(CLI::App& app, Arguments& arguments) {
+  auto* store = app.add_subcommand("store", "create, inspect and repair the shared store");
+  store->require_subcommand(1);
+  store->add_subcommand("init", "create the shared store of this constellation");
+  store->add_subcommand("status", "list the replicas, and explain what to do about each problem");
+  auto* grant = store->add_subcommand("grant", "let an admitted key, or a member that lacks a role, use the store");
+  grant->add_option("NAME", arguments.subject, "name or public key")->required();
+  auto* read_only = grant->add_flag("--read-only", arguments.read_only, "only let it read");
+  grant->add_flag("--undo", arguments.undo, "take its rights away")->excludes(read_only);
+  store->add_subcommand("recover", "go on with the most advanced replica after the quorum was lost for good")
+      ->add_flag("--force", arguments.force, "do it, instead of only showing what would be kept");
 }
 
 void add_commands(CLI::App& app, Arguments& arguments) {
@@ -106,7 +128,8 @@ void add_commands(CLI::App& app, Arguments& arguments) {
   auto* drain = app.add_subcommand("drain", "stop sending new work to a member");
   drain->add_option("NAME", arguments.subject, member);
   drain->add_flag("--undo", arguments.undo, "resume sending work to the member");
-  app.add_subcommand("leave", "remove this machine from its constellation");
+  app.add_subcommand("leave", "remove this machine from its constellation")
+      ->add_flag("--force", arguments.force, "do not wait until its part of the shared store is elsewhere");
   app.add_subcommand("remove", "remove a member from the constellation, or revoke a key that was admitted here")
       ->add_option("NAME", arguments.subject, "name or public key to remove")
       ->required()
@@ -129,6 +152,7 @@ std::expected<Arguments, int> parse_arguments(int argc, char** argv) {
   app.set_version_flag("-V,--version", "m31d " + std::string(runtime::build_id()));
   add_options(app, arguments);
   add_commands(app, arguments);
+  add_store_commands(app, arguments);
   app.footer(examples);
   try {
     app.parse(argc, argv);
@@ -138,7 +162,10 @@ std::expected<Arguments, int> parse_arguments(int argc, char** argv) {
     std::fprintf(stderr, "m31d: %s\ntry: m31d --help\n", error.what());
     return std::unexpected(2);
   }
-  for (const CLI::App* command : app.get_subcommands()) arguments.command = command->get_name();
+  for (const CLI::App* command : app.get_subcommands()) {
+    arguments.command = command->get_name();
+    for (const CLI::App* inner : command->get_subcommands()) arguments.store_command = inner->get_name();
+  }
   return arguments;
 }
 

@@ -12,13 +12,16 @@ namespace m31::agent {
 struct Arguments {
   std::string command;  // empty: it serves
   std::string subject;  // of the command: a key or a name
+  std::string store_command;
+  std::string data;
+  std::optional<std::uint64_t> disk_bytes;
   std::string name, listen, advertise, invitation, only;
   std::optional<std::vector<std::string>> labels;
   unsigned local = 0, cores = 0;
   std::uint32_t seconds = 600;
   std::optional<std::uint32_t> forget_after_s;
   std::size_t memory_bytes = 0;
-  bool stdio = false, login = false, allow_login = false, undo = false;
+  bool stdio = false, login = false, allow_login = false, undo = false, force = false, read_only = false;
 };
 
 // Else the exit status, after it has printed help or what is wrong.

@@ -6,6 +6,7 @@
 #include <set>
 #include <sstream>
 
+#include "agent/store_commands.h"
 #include "kernel/data/codec.h"
 #include "runtime/concurrency/text_columns.h"
 #include "runtime/constellation/key_files.h"
@@ -125,6 +126,7 @@ Done join(std::string invitation, const std::string& name, bool starts_agent) {
   if (!told) return std::unexpected(told.error());
   if (is_another && (members.self() || members.list().is_removed(keys->public_key)))
     ::unlink(state_path("allow-login").c_str());  // it was given to the former constellation
+  if (auto noted = is_another ? note_other_constellation() : Done(); !noted) return noted;
   if (auto kept = members.update([&](Membership& list) { list = *told; }); !kept || starts_agent) return kept;
   Constellation(all_members()).await_each(is_ready, gossip_wait);
   const Member* known = told->find(inviter);
@@ -132,12 +134,15 @@ Done join(std::string invitation, const std::string& name, bool starts_agent) {
   return {};
 }
 
-Done set_state(const std::string& name, Member::State state) {
+Done set_state(const std::string& name, Member::State state, bool is_forced) {
   MemberFile members;
   if (!members.self()) return std::unexpected(members.why_no_member());
   if (!name.empty() && name != members.self()->name && (~members.self()->roles & (run_role | work_role)))
     return std::unexpected(
         "only a member with the roles run and work can drain or remove another member: see `m31d status`");
+  const Member* const going = name.empty() ? members.self() : members.list().named(name);
+  if (going && state >= Member::State::left && !is_forced)
+    if (auto released = release_from_store(*going, state == Member::State::left); !released) return released;
   Constellation peers(all_members());
   peers.await_agents();
   Member member;

@@ -1,6 +1,6 @@
 // The agent's log, on standard error: `TIME NAME CATEGORY: line`. Its last lines are kept for `m31d log`.
-// Categories: agent, auth, wire, link, turn, login, members, nodes. Each has 20 lines a second, so that nobody can fill
-// a disk. Thread: any.
+// Categories: agent, auth, wire, link, turn, login, members, nodes, store. Each has 20 lines a second, so that nobody
+// can fill a disk. Thread: any.
 #pragma once
 
 #include <ctime>

@@ -4,11 +4,14 @@
 
 #include <csignal>
 #include <cstdio>
+#include <filesystem>
 #include <sstream>
 
 #include "agent/arguments.h"
 #include "agent/commands.h"
 #include "agent/resources.h"
+#include "agent/store_commands.h"
+#include "runtime/drivers/store/store_source.h"
 #include "runtime/launchers/keeper.h"
 #include "runtime/offload/turn_process.h"
 #include "runtime/parse/confine.h"
@@ -70,6 +73,25 @@ void recall_settings(Arguments& arguments) {
   if (arguments.advertise.empty()) arguments.advertise = advertise;
 }
 
+// A member keeps its directory when it is renamed. The state file `data` has the limit, a space, and the path.
+Done choose_data_directory(const Arguments& arguments, AgentOptions& options) {
+  const std::string given = arguments.data.empty() ? "" : std::filesystem::absolute(arguments.data).string();
+  const std::string home = data_directory();
+  options.is_local = arguments.local > 0;
+  options.disk_bytes_max = arguments.disk_bytes.value_or(UINT64_MAX);
+  if (options.is_local && (!given.empty() || !home.empty()))
+    options.data_directory = (given.empty() ? home + "/shared-local" : given) + "/" + options.name;
+  if (!options.member_lock.is_open()) return {};
+  const std::string before = read_state_file("data");
+  std::istringstream saved(before);
+  if (std::uint64_t limit = 0; saved >> limit && saved.get() == ' ' && std::getline(saved, options.data_directory))
+    options.disk_bytes_max = arguments.disk_bytes.value_or(limit);
+  if (!given.empty()) options.data_directory = given;
+  if (options.data_directory.empty() && !home.empty()) options.data_directory = home + "/shared/" + options.name;
+  const std::string now = std::to_string(options.disk_bytes_max) + " " + options.data_directory + "\n";
+  return now == before ? Done() : write_state_file("data", now);
+}
+
 Done join_as_told(const Arguments& arguments, bool starts_agent) {
   return join(arguments.invitation, arguments.name.empty() ? machine_name() : arguments.name, starts_agent);
 }
@@ -96,12 +118,13 @@ int serve(Arguments arguments) {
     if (!local) return fail(local.error());
     options.name = local->name;
     options.local = std::move(*local);
+    options.member_lock = std::move(member_lock);
+    if (const int status = status_of(choose_data_directory(arguments, options))) return status;
   }
   if (all.size() > 1) return serve_several(std::move(all));
   const auto listen = parse_host_and_port(arguments.listen);
   if (!arguments.local) all[0].listen = listen ? listen : parse_host_and_port("127.0.0.1");
   all[0].listens_by_default = !listen;
-  all[0].member_lock = std::move(member_lock);
   return serve_one(std::move(all[0]));
 }
 
@@ -123,8 +146,9 @@ int run(const Arguments& arguments) {
   if (command == "join") return status_of(join_as_told(arguments, false));
   if (command == "drain")
     return status_of(set_state(subject, arguments.undo ? Member::State::active : Member::State::draining));
-  if (command == "leave") return status_of(set_state({}, Member::State::left));
+  if (command == "leave") return status_of(set_state({}, Member::State::left, arguments.force));
   if (command == "remove") return status_of(m31::agent::remove(subject));
+  if (command == "store") return status_of(run_store_command(arguments));
   if (command == "log") return status_of(print_log(subject));
   return status_of(command == "key" ? print_key() : print_status());
 }

@@ -11,6 +11,8 @@
 //   sessions     logins           -                     SessionInfo of each
 //   end_session  logins           its name              -
 //   map          runs             -                     a process for the splits of a flow; confined without a login
+//   store        any role         see protocol.h        a connection to m31-store, which checks the caller's rights
+//   replica      run and work     ReplicaGreeting       a connection to m31-store for another replica
 //
 // The services for logins, and `map`, are refused to a client of another build.
 #include "agent/agent.h"
@@ -86,9 +88,11 @@ Agent::Served Agent::serve(const Identity& peer, Service service, const std::str
     case Service::sessions:
     case Service::end_session:
       return log_in(peer, service, argument);
-    case Service::map:
     case Service::store:
+      return serve_store(peer, argument);
     case Service::replica:
+      return serve_replica(peer, argument);
+    case Service::map:
       break;
   }
   log_("auth", "refused a request from the key " + key_text(peer.key));

@@ -1,0 +1,191 @@
+#include "agent/store_commands.h"
+
+#include <fmt/chrono.h>
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <thread>
+
+#include "agent/store_status.h"
+#include "runtime/concurrency/event_count.h"
+#include "runtime/constellation/key_files.h"
+
+namespace m31::agent {
+
+using namespace runtime;
+using namespace runtime::replication;
+
+namespace {
+
+constexpr std::uint64_t removal_patience_ns = 5 * second_ns, election_patience_ns = 3 * second_ns;
+constexpr std::uint64_t progress_every_ns = 2 * second_ns;
+
+std::unexpected<std::string> message_of(const store::Error& error) { return std::unexpected(error.message); }
+
+bool has_leader(const Survey& seen) { return seen.principal() && seen.principal()->description.own.leads; }
+
+// A store that is only electing a leader should not be reported as one without a quorum.
+store::Result<Survey> settled_survey(Routes& routes) {
+  for (const std::uint64_t deadline_ns = monotonic_ns() + election_patience_ns;;) {
+    auto seen = survey(routes);
+    if (!seen || !seen->principal() || has_leader(*seen) || monotonic_ns() >= deadline_ns) return seen;
+    std::this_thread::sleep_for(std::chrono::nanoseconds(tick_ns));
+  }
+}
+
+std::string why_no_state(const Survey& seen) {
+  for (const Survey::Answer& answer : seen.answers)
+    if (const Report& own = answer.description.own; !own.failure.empty())
+      return fmt::format("the replica at {} has stopped: {}\ntry: m31sh store restore --store shared --replace BACKUP",
+                         printable(own.name), printable(own.failure));
+  return std::string(no_store_yet);
+}
+
+void print_copies(Routes& routes, std::string_view what) {
+  const auto seen = await_copies(routes);
+  const Survey::Answer* const principal = seen ? seen->principal() : nullptr;
+  const std::uint32_t copies = principal ? principal->description.redundancy.copies : 1;
+  fmt::print("{}, with {} {}:  m31sh --store shared\n", what, copies, copies == 1 ? "copy" : "copies");
+}
+
+Done create_store() {
+  if (!MemberFile().self()) {
+    Routes local;
+    local.await_agents();
+    for (const std::string& name : local.names().value_or(std::vector<std::string>())) {
+      const TunnelEnd end = local.open(name, to_become_member);
+      if (const TunnelClosing& closing = end.closing.get(); closing.kind != TunnelClosing::Kind::done)
+        return std::unexpected(printable(closing.text));
+    }
+  }
+  Routes routes;
+  const auto seen = survey(routes);
+  if (!seen) return message_of(seen.error());
+  if (seen->principal()) return std::unexpected("the shared store exists already: see `m31d store status`");
+  const std::vector<std::string> names = routes.names().value_or(std::vector<std::string>(1));
+  // One of those that do not answer may have the store.
+  const MemberFile members;
+  for (const auto& [key, member] : members.list().all())
+    if (members.self() && member.keeps_store() && std::ranges::count(names, member.name) == 0)
+      fmt::print(stderr, "m31d: warning: {} does not answer; if it has a shared store, the two will stay apart\n",
+                 member.name);
+  if (const auto begun = begin_generation(routes, names.front(), {.generation = seen->successor()}); !begun)
+    return message_of(begun.error());
+  print_copies(routes, "the shared store was created");
+  return {};
+}
+
+Done print_store_status() {
+  Routes routes;
+  const auto seen = settled_survey(routes);
+  if (!seen) return message_of(seen.error());
+  if (!seen->principal()) return std::unexpected(why_no_state(*seen));
+  const StoreStatus status = store_status(*seen);
+  fmt::print("{}", status.table);
+  std::fflush(stdout);
+  return status.problems.empty() ? Done() : std::unexpected(fmt::format("{}", fmt::join(status.problems, "\nm31d: ")));
+}
+
+std::optional<Key> key_named(const std::string& name, Routes& routes) {
+  const MemberFile members;
+  if (const Member* const member = members.list().named(name)) return member->key;
+  if (const auto key = admitted_key(name) ? admitted_key(name) : parse_key(name)) return key;
+  const auto seen = survey(routes);
+  if (const Survey::Answer* const principal = seen ? seen->principal() : nullptr)
+    for (const Grant& grant : principal->description.grants)
+      if (grant.name == name) return parse_key(grant.key);
+  return std::nullopt;
+}
+
+Done grant_rights(const std::string& name, Rights rights) {
+  Routes routes;
+  const auto key = key_named(name, routes);
+  if (!key)
+    return std::unexpected(
+        "`" + printable(name) +
+        "` is not a member, a key, or the name of an admitted key: see `m31d status` and `m31d admit`");
+  if (const MemberFile members; members.peer(*key) && !(~members.peer(*key)->roles & (run_role | work_role)))
+    return std::unexpected(printable(name) +
+                           " has the roles run and work, which give it every right to the shared store");
+  const auto done = Connection(routes).ask(Grant{key_text(*key), parse_key(name) ? "" : name.substr(0, 64), rights});
+  if (!done) return message_of(done.error());
+  fmt::print("{} may {} the shared store\n", printable(name),
+             rights == Rights::none   ? "no longer use"
+             : rights == Rights::read ? "only read"
+                                      : "read and write");
+  return {};
+}
+
+Done recover_store(bool is_forced) {
+  Routes routes;
+  const auto seen = settled_survey(routes);
+  if (!seen) return message_of(seen.error());
+  const Survey::Answer* const best = seen->principal();
+  if (!best) return std::unexpected(why_no_state(*seen));
+  if (has_leader(*seen) && seen->live_generations().size() == 1)
+    return std::unexpected("the shared store has a quorum, and needs no recovery: see `m31d store status`");
+  const Report& own = best->description.own;
+  const auto seconds = static_cast<std::time_t>(own.applied_clock_ns / second_ns);
+  fmt::print("the most advanced replica that answers is {}; its last entry is from {:%Y-%m-%d %H:%M:%S} UTC\n",
+             printable(own.name), fmt::gmtime(seconds));
+  std::fflush(stdout);
+  if (!is_forced)
+    return std::unexpected("nothing was changed: with --force, " + printable(own.name) +
+                           " goes on alone, and whatever only other replicas have is lost");
+  if (const auto begun = begin_generation(routes, best->agent, {BeginGeneration::From::own_log, seen->successor()});
+      !begun)
+    return message_of(begun.error());
+  print_copies(routes, "the shared store was recovered");
+  return {};
+}
+
+bool has_other_keeper(const Description& principal, const MemberId& member) {
+  const auto could_keep = [&](const Report& each) { return each.member != member && each.keeps_copies; };
+  return could_keep(principal.own) || std::ranges::any_of(principal.heard, could_keep);
+}
+
+}  // namespace
+
+Done release_from_store(const Member& member, bool is_patient) {
+  Routes routes;
+  const MemberId id = key_text(member.key);
+  const auto seen = member.keeps_store() ? survey(routes) : Survey();
+  const Survey::Answer* const principal = seen ? seen->principal() : nullptr;
+  if (!principal || std::ranges::count(principal->description.own.seats, id, &Seat::member) == 0) return {};
+  std::string why = "no other member that answers can keep the shared store";
+  Connection connection(routes);
+  const std::uint64_t began_ns = monotonic_ns();
+  for (std::uint64_t told_ns = began_ns; has_other_keeper(principal->description, id);) {
+    const auto is_done =
+        decode_answer<bool>(connection.ask(Evict{id}, is_patient ? usual_patience_ns : removal_patience_ns));
+    if (is_done.value_or(false)) return {};
+    why = is_done ? "the other replicas cannot do without its vote yet" : is_done.error().message;
+    if (!is_done || (!is_patient && monotonic_ns() >= began_ns + removal_patience_ns)) break;
+    if (is_patient && monotonic_ns() >= told_ns + progress_every_ns) {
+      told_ns = monotonic_ns();
+      const auto now = survey(routes);
+      fmt::print(stderr, "m31d: waiting until the shared store can do without {}; --force does not wait\n{}",
+                 member.name, now && now->principal() ? store_status(*now).table : "");
+    }
+    std::this_thread::sleep_for(std::chrono::nanoseconds(tick_ns));
+  }
+  if (is_patient)
+    return std::unexpected(member.name + " keeps a part of the shared store, and " + why +
+                           "\ntry: start the other agents, or make a backup and run `m31d leave --force`");
+  fmt::print(stderr,
+             "m31d: warning: {} still counts as a replica of the shared store, because {}; see `m31d store status`\n",
+             member.name, why);
+  return {};
+}
+
+Done run_store_command(const Arguments& arguments) {
+  const std::string& command = arguments.store_command;
+  if (command == "init") return create_store();
+  if (command == "recover") return recover_store(arguments.force);
+  if (command == "status") return print_store_status();
+  return grant_rights(arguments.subject, arguments.undo        ? Rights::none
+                                         : arguments.read_only ? Rights::read
+                                                               : Rights::write);
+}
+
+}  // namespace m31::agent

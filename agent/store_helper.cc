@@ -1,0 +1,103 @@
+#include "agent/store_helper.h"
+
+#include <sys/epoll.h>
+#include <sys/wait.h>
+
+#include <csignal>
+
+#include "kernel/data/codec.h"
+#include "runtime/concurrency/event_count.h"
+#include "runtime/drivers/beside.h"
+#include "runtime/drivers/spawn_process.h"
+
+namespace m31::agent {
+
+using namespace runtime;
+using namespace runtime::replication;
+
+namespace {
+
+constexpr std::uint64_t restart_after_ns = 200 * millisecond_ns, retry_failed_after_ns = 2 * second_ns;
+constexpr std::uint64_t quick_crash_ns = 60 * second_ns;
+constexpr unsigned quick_crashes_max = 3;
+
+}  // namespace
+
+StoreHelper::~StoreHelper() {
+  if (pid_ == 0) return;
+  ::kill(pid_, SIGKILL);
+  ::waitpid(pid_, nullptr, 0);
+}
+
+std::expected<void, std::string> StoreHelper::start() {
+  if (!start_) return std::unexpected("this agent keeps no replica of the shared store");
+  if (monotonic_ns() < starts_again_ns_) return std::unexpected(failure_);
+  started_ns_ = monotonic_ns();
+  starts_again_ns_ = started_ns_ + retry_failed_after_ns;
+  HelperStart start = *start_;
+  start.is_suspect = quick_crashes_ >= quick_crashes_max;
+  int ends[2] = {-1, -1};
+  ::socketpair(AF_UNIX, SOCK_SEQPACKET | SOCK_CLOEXEC, 0, ends);
+  SocketPair control{Fd(ends[0]), Fd(ends[1])};
+  if (!send_packet(control.ours.get(), codec::encode(start))) return std::unexpected(failure_ = system_message(errno));
+  const std::string path = beside_executable(helper_name);
+  posix_spawn_file_actions_t actions;
+  posix_spawn_file_actions_init(&actions);
+  posix_spawn_file_actions_adddup2(&actions, control.theirs.get(), helper_control_fd);
+  const char* arguments[] = {helper_name, nullptr};
+  if (const int error =
+          spawn_process(pid_, path.c_str(), actions, const_cast<char**>(arguments), environ, helper_control_fd + 1)) {
+    pid_ = 0;
+    failure_ = start.name + " cannot start " + path + ": " + system_message(error) +
+               "; the shared store is only built where Go is installed, which `./m31 build` sees to";
+    return std::unexpected(failure_);
+  }
+  control_ = std::move(control.ours);
+  loop_.watch(control_.get(), EPOLLIN, [this](std::uint32_t) { hear(); });
+  return {};
+}
+
+void StoreHelper::hear() {
+  while (const auto packet = receive_packet(control_.get())) {
+    if (packet->bytes.empty()) return reap();
+    last_line_ = printable(packet->bytes);
+    log_("store", last_line_);
+  }
+}
+
+// LMDB trusts its pages, so a damaged one can crash the helper at each start.
+void StoreHelper::reap() {
+  loop_.unwatch(control_.get());
+  control_.reset();
+  int status = 0;
+  ::waitpid(std::exchange(pid_, 0), &status, 0);
+  const bool has_refused = WIFEXITED(status) && WEXITSTATUS(status) == 1;
+  const bool has_crashed = WIFSIGNALED(status) ? WTERMSIG(status) != SIGKILL : WEXITSTATUS(status) > 1;
+  quick_crashes_ = has_crashed && monotonic_ns() < started_ns_ + quick_crash_ns ? quick_crashes_ + 1 : 0;
+  failure_ = has_refused ? last_line_ : "the replica of the shared store is restarting";
+  starts_again_ns_ = monotonic_ns() + (has_refused ? retry_failed_after_ns : restart_after_ns);
+  if (status != 0 && !has_refused)
+    log_("store", WIFSIGNALED(status) ? "m31-store was killed by signal " + std::to_string(WTERMSIG(status))
+                                      : "m31-store ended with status " + std::to_string(WEXITSTATUS(status)));
+}
+
+void StoreHelper::tick(std::optional<HelperStart> start) {
+  const bool has_changed = start_ && (!start || start->constellation != start_->constellation);
+  if (has_changed && is_running()) ::shutdown(control_.get(), SHUT_WR);
+  start_ = std::move(start);
+  if (!start_ || is_running() || monotonic_ns() < starts_again_ns_) return;
+  if (::access((start_->directory + "/replica/data.mdb").c_str(), F_OK) != 0) return;
+  const std::string before = failure_;
+  if (const auto started = this->start(); !started && started.error() != before) log_("store", started.error());
+}
+
+std::expected<Fd, std::string> StoreHelper::admit(const Visitor& visitor) {
+  if (!is_running())
+    if (auto started = start(); !started) return std::unexpected(started.error());
+  SocketPair sockets = make_socket_pair();
+  if (!sockets.ours.is_open() || !send_packet(control_.get(), codec::encode(visitor), sockets.theirs))
+    return std::unexpected("the replica of the shared store takes no connections: " + system_message(errno));
+  return std::move(sockets.ours);
+}
+
+}  // namespace m31::agent

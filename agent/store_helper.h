@@ -1,0 +1,39 @@
+// StoreHelper: the agent's process m31-store (runtime/replication/helper.h). It is started when it is first needed, or
+// at once if there is a replica on the disk, and again whenever it ends.
+#pragma once
+
+#include <expected>
+
+#include "runtime/io/event_loop.h"
+#include "runtime/replication/helper.h"
+#include "runtime/wire/transport.h"
+
+namespace m31::agent {
+
+class StoreHelper {
+ public:
+  StoreHelper(runtime::EventLoop& loop, runtime::Log log) : loop_(loop), log_(std::move(log)) {}
+  ~StoreHelper();
+
+  // Says how it is to run from now on. Without `start`, it is asked to hand over and end.
+  void tick(std::optional<runtime::replication::HelperStart> start);
+  bool is_running() const { return control_.is_open(); }
+  // Returns the socket for the tunnel.
+  std::expected<runtime::Fd, std::string> admit(const runtime::replication::Visitor& visitor);
+
+ private:
+  std::expected<void, std::string> start();
+  void hear();
+  void reap();
+
+  runtime::EventLoop& loop_;
+  const runtime::Log log_;
+  std::optional<runtime::replication::HelperStart> start_;
+  runtime::Fd control_;
+  pid_t pid_ = 0;
+  std::uint64_t started_ns_ = 0, starts_again_ns_ = 0;
+  unsigned quick_crashes_ = 0;
+  std::string last_line_, failure_;
+};
+
+}  // namespace m31::agent

@@ -1,0 +1,118 @@
+#include "agent/store_status.h"
+
+#include <fmt/format.h>
+
+#include "runtime/concurrency/text_columns.h"
+
+#include <algorithm>
+
+namespace m31::agent {
+
+using namespace runtime;
+using namespace runtime::replication;
+
+namespace {
+
+std::string size_text(std::uint64_t bytes) {
+  constexpr std::array units{"kB", "MB", "GB", "TB"};
+  std::size_t unit = 0;
+  for (bytes /= 1000; bytes >= 10'000 && unit + 1 < units.size(); bytes /= 1000) ++unit;
+  return fmt::format("{} {}", bytes, units[unit]);
+}
+
+class StatusWriter {
+ public:
+  StatusWriter(const Survey& survey, const Description& principal) : principal_(principal), main_(principal.own) {
+    for (const Report& heard : principal.heard) reports_[heard.member] = &heard;
+    for (const Survey::Answer& answer : survey.answers)
+      reports_[answer.description.own.member] = &answer.description.own;
+  }
+
+  StoreStatus write() {
+    for (const Seat& seat : main_.seats) add_seat(seat);
+    for (const auto& [member, report] : reports_)
+      if (std::ranges::count(main_.seats, member, &Seat::member) == 0) add_other(*report);
+    add_overall_problem();
+    std::ranges::sort(rows_);
+    status_.table = text_columns({"name", "part", "state", "behind", "records", "free"}, rows_);
+    for (const Grant& grant : principal_.grants)
+      status_.table += fmt::format("{} may {}\n", printable(grant.name.empty() ? grant.key : grant.name),
+                                   grant.rights == Rights::read ? "only read" : "read and write");
+    return std::move(status_);
+  }
+
+ private:
+  void add_row(const std::string& name, const char* part, const char* state, const Report* report) {
+    const bool has_copy = report && report->generation.id == main_.generation.id;
+    rows_.push_back({printable(name), part, state,
+                     has_copy ? std::to_string(main_.applied - std::min(main_.applied, report->applied)) : "-",
+                     has_copy ? size_text(report->used_bytes) : "-", report ? size_text(report->free_bytes) : "-"});
+    if (report && !report->failure.empty())
+      status_.problems.push_back(
+          fmt::format("the replica at {} has stopped: {}", rows_.back()[0], printable(report->failure)));
+  }
+
+  void add_seat(const Seat& seat) {
+    const auto found = reports_.find(seat.member);
+    const Report* const report = found == reports_.end() ? nullptr : found->second;
+    const char* const state = !report                    ? "silent"
+                              : !report->failure.empty() ? "stopped"
+                              : report->id != seat.id    ? "wiped"
+                              : report->applied == 0     ? "joining"
+                                                         : "ready";
+    add_row(seat.name, main_.leads && seat.id == main_.id ? "leader" : seat.votes ? "voter" : "learner", state, report);
+    voters_ += seat.votes;
+    if (seat.votes && std::string_view(state) != "ready") missing_.push_back(printable(seat.name));
+    if (!report && main_.leads)
+      status_.problems.push_back(fmt::format(
+          "{0} is silent: start its agent, or run `m31d remove {0}` if it is gone for good", printable(seat.name)));
+  }
+
+  void add_other(const Report& report) {
+    const GenerationId id = report.generation.id;
+    const bool is_apart =
+        id != 0 && id != main_.generation.id && std::ranges::count(main_.generation.replaces, id) == 0;
+    add_row(report.name, "-",
+            is_apart                  ? "apart"
+            : !report.failure.empty() ? "stopped"
+            : report.keeps_copies     ? "spare"
+                                      : "no disk",
+            &report);
+    if (is_apart)
+      status_.problems.push_back(
+          fmt::format("{} keeps another store than {}: run `m31d store recover --force` on a member of the one to keep",
+                      printable(report.name), printable(main_.name)));
+  }
+
+  void add_overall_problem() {
+    const std::uint32_t tolerated = principal_.redundancy.failures_tolerated;
+    const std::string& advice = principal_.redundancy.advice;
+    if (!main_.leads && 2 * missing_.size() >= voters_)
+      status_.problems.push_back(
+          fmt::format("there is no quorum without {}: start their agents, or see `m31d store recover` if they are gone "
+                      "for good",
+                      fmt::join(missing_, ", ")));
+    else if (!main_.leads)
+      status_.problems.emplace_back("no leader answers: try again in a few seconds, and see `m31d status`");
+    else if (tolerated < main_.failures_wanted && missing_.empty())
+      status_.problems.push_back(fmt::format(
+          "a space has `failures: {}`, but the store tolerates {}: {}", main_.failures_wanted, tolerated,
+          advice.empty()
+              ? fmt::format("that needs {} members, and at most 7 vote", 2 * std::uint64_t{main_.failures_wanted} + 1)
+              : printable(advice)));
+  }
+
+  const Description& principal_;
+  const Report& main_;
+  std::map<MemberId, const Report*> reports_;
+  std::vector<std::vector<std::string>> rows_;
+  std::vector<std::string> missing_;
+  std::size_t voters_ = 0;
+  StoreStatus status_;
+};
+
+}  // namespace
+
+StoreStatus store_status(const Survey& survey) { return StatusWriter(survey, survey.principal()->description).write(); }
+
+}  // namespace m31::agent

@@ -1,0 +1,16 @@
+// The text of `m31d store status`. It is a pure function of what the replicas have said.
+#pragma once
+
+#include "runtime/replication/administration.h"
+
+namespace m31::agent {
+
+struct StoreStatus {
+  std::string table;
+  std::vector<std::string> problems;  // Each says what to do about it.
+};
+
+// REQUIRES: the survey has a principal.
+StoreStatus store_status(const runtime::replication::Survey& survey);
+
+}  // namespace m31::agent
