@@ -1,0 +1,36 @@
+#!/usr/bin/python3
+"""The simulator finds each planted bug, and its seed replays."""
+import os
+import re
+import subprocess
+import unittest
+
+import plant
+
+PROGRAM = os.path.join(os.environ["M31_BUILD_DIR"], "m31_replica_planted")
+
+
+def simulate(bug, seed, rounds):
+    return subprocess.run(
+        [PROGRAM, "Under faults*"], capture_output=True, text=True,
+        check=False, env={**os.environ, "M31_PLANTED": bug,
+                          "M31_SEED": str(seed),
+                          "M31_TEST_ROUNDS": str(rounds)})
+
+
+class Planted(unittest.TestCase):
+    def test_each_bug_is_found_and_replays(self):
+        for bug in plant.BUGS:
+            with self.subTest(bug):
+                found = simulate(bug, 1, 200)
+                self.assertEqual(found.returncode, 1, found.stdout)
+                seed = re.search(r"seed (\d+)", found.stdout)[1]
+                print(bug, "at seed", seed)
+                once, again = (simulate(bug, seed, 1) for _ in range(2))
+                self.assertEqual(once.returncode, 1)
+                self.assertEqual(once.stdout, again.stdout)
+                self.assertEqual(simulate("none", seed, 1).returncode, 0)
+
+
+if __name__ == "__main__":
+    unittest.main()

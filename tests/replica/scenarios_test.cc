@@ -1,0 +1,220 @@
+// What the design promises for particular events, each played in the simulator.
+#include <catch2/catch.hpp>
+#include <filesystem>
+
+#include "store/lmdb_store.h"
+#include "tests/replica/counters.h"
+
+namespace m31::tests {
+namespace {
+
+using store::ErrorCode;
+
+struct Stage {
+  explicit Stage(std::size_t machines, const Tuning& tuning = {}) : world(1, machines, tuning), user(world) {
+    world.create_store();
+    REQUIRE(user.await(write_of({counters_space()})));
+    world.run_for(2 * second_ns);
+    REQUIRE(increment() == 1);
+    calm_down();
+  }
+  std::int64_t increment() { return incremented(user.await(increment_of({1}))); }
+  void calm_down() {
+    const bool is_calm = world.run_until([&] { return world.is_calm(); });
+    INFO(world.trace << world.violation);
+    REQUIRE(is_calm);
+  }
+  Machine& follower() { return world.machines[world.leader() == &world.machines[1] ? 2 : 1]; }
+  store::Error error_of(Question question) {
+    const auto answer = user.await(std::move(question));
+    REQUIRE(!answer);
+    return answer.error();
+  }
+
+  World world;
+  User user;
+};
+
+}  // namespace
+
+TEST_CASE("A write with a version whose answer is lost gets the same answer again, and changes nothing") {
+  Stage stage(1);
+  const store::Batch batch{.commands = {{.key = data::Datum::of_int(1),
+                                         .changes = {{0, store::Operation::add, data::Datum::of_int(1)}},
+                                         .if_version = 1}},
+                           .wants_last = true};
+  std::int64_t value = 0;
+  stage.world.loses_one_in = 1;
+  stage.user.ask(write_of({store::Writes{{&batch, 1}}}), [&](const auto& answer) { value = incremented(answer); });
+  stage.world.run_for(2 * second_ns);
+  stage.world.machines[0].kill();
+  stage.world.machines[0].start();
+  stage.world.loses_one_in = 0;
+  stage.world.run_until([&] { return value != 0; });
+  CHECK(value == 2);
+  CHECK(got(stage.user.await(get_of(1))) == 2);
+}
+
+TEST_CASE("A minority refuses within ten seconds, names the silent voters, and still reads locally") {
+  Stage stage(3);
+  for (const char* name : {"b", "c"}) stage.world.named(name).kill();
+  stage.world.run_for(3 * second_ns);
+  const std::uint64_t began_ns = stage.world.now_ns();
+  const store::Error error = stage.error_of(increment_of({1}));
+  CHECK(error.message == "no quorum: 1 of 3 voters answers (b, c are silent); nothing was written");
+  CHECK(stage.world.now_ns() - began_ns < 10 * second_ns);
+  CHECK(stage.error_of(get_of(1)).code == ErrorCode::unavailable);
+  CHECK(got(stage.user.await(get_of(1, Consistency::local))) == 1);
+  stage.world.named("c").start();
+  CHECK(stage.increment() == 2);
+}
+
+TEST_CASE("A write that a leader took before it lost its quorum has an unknown outcome") {
+  Stage stage(3);
+  stage.user.only = stage.world.leader();
+  CHECK(stage.increment() == 2);
+  for (Machine& machine : stage.world.machines)
+    if (&machine != stage.user.only) machine.kill();
+  CHECK(stage.error_of(increment_of({1})).code == ErrorCode::unknown_outcome);
+}
+
+TEST_CASE("Of two members, the learner has a write before it is acknowledged, unless it is silent") {
+  Stage stage(2);
+  Machine& learner = stage.world.named("b");
+  stage.user.only = &stage.world.named("a");
+  learner.slow_until_ns = UINT64_MAX;
+  for (std::int64_t expected = 2; expected < 10; ++expected) {
+    CHECK(stage.increment() == expected);
+    CHECK(learner.replica->report().last_index == stage.user.only->replica->report().last_index);
+  }
+  learner.kill();
+  CHECK(stage.increment() == 10);
+}
+
+TEST_CASE("An idle client is forgotten after an hour, and opens again") {
+  Stage stage(1, {.expire_every_ns = second_ns});
+  const auto clients = [&] {
+    auto environment = store::open_environment(stage.world.machines[0].directory + "/replica", {});
+    auto txn = environment.value()->read();
+    return store::Tables(txn.value()).has_any(store::Database::meta, "q");
+  };
+  stage.world.machines[0].clock_offset_ns = 3500 * second_ns;
+  stage.world.run_for(2 * second_ns);
+  CHECK(clients());
+  stage.world.machines[0].clock_offset_ns = 3700 * second_ns;
+  stage.world.run_for(2 * second_ns);
+  CHECK(!clients());
+  CHECK(stage.increment() == 2);
+}
+
+TEST_CASE("One wrong clock does not move the stamps") {
+  Stage stage(3);
+  const std::uint64_t before_ns = stage.world.leader()->replica->report().applied_clock_ns;
+  stage.world.leader()->clock_offset_ns = 86'400 * second_ns;
+  CHECK(stage.increment() == 2);
+  stage.calm_down();
+  CHECK(stage.world.leader()->replica->report().applied_clock_ns < before_ns + 10 * second_ns);
+}
+
+TEST_CASE("A change of a higher level waits for all replicas to know it, and an older replica never skips it") {
+  Stage stage(3);
+  stage.world.may_replicas_stop = true;
+  const auto restart = [&](const char* name, std::uint32_t level) {
+    Machine& machine = stage.world.named(name);
+    machine.kill();
+    machine.tuning.level = level;
+    machine.start();
+    stage.world.run_for(3 * second_ns);
+  };
+  Write newer = increment_of({1});
+  newer.level = 2;
+  restart("a", 2);
+  restart("b", 2);
+  CHECK(stage.error_of(newer).message.ends_with("upgrade c"));
+  CHECK(stage.increment() == 2);
+  restart("c", 2);
+  CHECK(incremented(stage.user.await(newer)) == 3);
+  restart("c", 1);
+  CHECK(stage.world.named("c").replica->report().failure.ends_with("upgrade m31 on this machine"));
+  restart("c", 2);
+  stage.calm_down();
+}
+
+TEST_CASE("A replica whose disk is damaged or rolled back is moved aside, and learns again under a new id") {
+  namespace fs = std::filesystem;
+  Stage stage(3);
+  stage.world.may_replicas_stop = true;
+  Machine& victim = stage.follower();
+  const ReplicaId before = victim.replica->report().id;
+  const std::string replica = victim.directory + "/replica", old = stage.world.directory + "/old";
+  fs::copy(replica, old, fs::copy_options::recursive);
+  CHECK(stage.increment() == 2);
+  stage.calm_down();
+  victim.kill();
+  SECTION("it is rolled back") {
+    fs::remove_all(replica);
+    fs::rename(old, replica);
+  }
+  SECTION("its log is lost") { fs::remove_all(replica + "/log"); }
+  SECTION("its state is cut off") { fs::resize_file(replica + "/data.mdb", 100); }
+  SECTION("it has applied something else") {
+    const auto environment = store::open_environment(replica, {});
+    CHECK(store::lmdb::write_whole(*environment.value(), [](store::lmdb::Transaction& txn) {
+      store::Tables(txn).set_number("L", std::uint64_t{1} << 62);
+      return 0;
+    }));
+  }
+  victim.start();
+  stage.world.run_for(second_ns);
+  CHECK(stage.increment() == 3);
+  stage.world.run_for(5 * second_ns);
+  stage.calm_down();
+  CHECK(victim.replica->report().id != before);
+  CHECK(std::ranges::count_if(victim.replica->report().seats, &Seat::votes) == 3);
+  CHECK(fs::exists(victim.directory + "/replaced-1/data.mdb"));
+  stage.user.only = &victim;
+  CHECK(got(stage.user.await(get_of(1, Consistency::local))) == 3);
+}
+
+TEST_CASE("A learner takes the vote of a voter that stays silent") {
+  Stage stage(4, {.replace_after_ns = 5 * second_ns});
+  stage.world.named("a").kill();
+  stage.world.run_for(10 * second_ns);
+  stage.calm_down();
+  stage.follower().kill();
+  CHECK(stage.increment() == 2);
+}
+
+TEST_CASE("A key has exactly the rights that it was granted, and no more than its relay") {
+  Stage stage(3);
+  User guest(stage.world, {{"guest"}}), relayed(stage.world, {{"guest", "relay"}});
+  const auto is_denied = [](User& user, Question question) {
+    const auto answer = user.await(std::move(question));
+    return !answer && answer.error().code == ErrorCode::denied;
+  };
+  const auto grant = [&](const char* key, Rights rights) {
+    CHECK(stage.user.await(Grant{key, "", rights}));
+    stage.calm_down();
+  };
+  const std::vector<Question> of_administrators{
+      Grant{"guest", "", Rights::write}, Evict{"a"}, BeginCopy{}, FetchCopy{}, Describe{}, UploadBackup{},
+      BeginGeneration{.generation = {1}}};
+  for (const Question& question :
+       std::vector<Question>{get_of(1), get_of(1, Consistency::local), increment_of({1}), AwaitCommit{}})
+    CHECK(is_denied(guest, question));
+  grant("guest", Rights::read);
+  CHECK(got(guest.await(get_of(1))) == 1);
+  CHECK(guest.await(write_of({store::Watch{0}})));
+  CHECK(is_denied(guest, increment_of({1})));
+  grant("guest", Rights::administer);
+  CHECK(incremented(guest.await(increment_of({1}))) == 2);
+  for (const Question& question : of_administrators) CHECK(is_denied(guest, question));
+  CHECK(is_denied(relayed, get_of(1)));
+  grant("relay", Rights::read);
+  CHECK(got(relayed.await(get_of(1))) == 2);
+  CHECK(is_denied(relayed, increment_of({1})));
+  grant("guest", Rights::none);
+  CHECK(is_denied(guest, get_of(1)));
+}
+
+}  // namespace m31::tests

@@ -1,0 +1,242 @@
+// Random faults under a load of increments and reads. docs/hacking.md says how to run more seeds, and how to replay
+// one.
+#include <catch2/catch.hpp>
+#include <cstdio>
+
+#include "store/snapshot.h"
+#include "tests/replica/counters.h"
+#include "tests/support/seed.h"
+
+namespace m31::tests {
+namespace {
+
+constexpr std::uint64_t faulty_ns = 8 * second_ns;
+constexpr std::int64_t shared_counter = 0;
+
+// Each user increments its own counter and the shared one together, or reads the shared one. The values of a counter
+// order its writes, so it takes no search to see whether the history is linearizable.
+class Workload {
+ public:
+  explicit Workload(World& world) : world_(world) {
+    for (std::int64_t counter = 1; counter <= 3; ++counter) go_on(users_.emplace_back(User(world), counter));
+  }
+
+  void stop() { is_stopping_ = true; }
+  bool has_stopped() const { return busy_ == 0; }
+
+  void check_totals(User& user) {
+    std::int64_t sum = 0;
+    for (const Counting& each : users_) {
+      const std::int64_t value = got(user.await(get_of(each.counter)));
+      if (value < each.acknowledged || value > each.acknowledged + each.in_doubt)
+        world_.violate("a counter is " + std::to_string(value) + " after " + std::to_string(each.acknowledged) +
+                       " increments, and " + std::to_string(each.in_doubt) + " in doubt");
+      sum += value;
+    }
+    if (got(user.await(get_of(shared_counter))) != sum || sum < highest_) world_.violate("the shared counter is wrong");
+  }
+
+ private:
+  struct Counting {
+    User user;
+    std::int64_t counter, acknowledged = 0, in_doubt = 0;
+  };
+
+  void go_on(Counting& counting) {
+    if (is_stopping_) return;
+    ++busy_;
+    world_.at(world_.now_ns() + world_.below(250 * millisecond_ns), [this, &counting] {
+      const bool reads = world_.one_in(2);
+      counting.user.ask(reads ? Question(get_of(shared_counter)) : increment_of({counting.counter, shared_counter}),
+                        [this, &counting, reads, floor = highest_](const store::Result<std::string>& answer) {
+                          reads ? check_read(answer, floor) : check_write(counting, answer, floor);
+                          --busy_;
+                          go_on(counting);
+                        });
+    });
+  }
+
+  void check_read(const store::Result<std::string>& answer, std::int64_t floor) {
+    if (answer && got(answer) < floor) world_.violate("a read is stale");
+    highest_ = std::max(highest_, got(answer));
+  }
+
+  void check_write(Counting& counting, const store::Result<std::string>& answer, std::int64_t floor) {
+    counting.in_doubt += !answer && answer.error().code == store::ErrorCode::unknown_outcome;
+    if (!answer) return;
+    ++counting.acknowledged;
+    const std::int64_t value = incremented(answer);
+    if (value <= floor || !values_.insert(value).second) world_.violate("an acknowledged write was lost");
+    highest_ = std::max(highest_, value);
+  }
+
+  World& world_;
+  std::deque<Counting> users_;
+  std::set<std::int64_t> values_;
+  std::int64_t highest_ = 0;  // that anybody has seen of the shared counter
+  int busy_ = 0;
+  bool is_stopping_ = false;
+};
+
+// Each seed leaves some kinds of fault out, so that the others get deeper.
+class Faults {
+ public:
+  explicit Faults(World& world) : world_(world), operator_(world) {
+    for (const Fault fault : {&Faults::kill_one, &Faults::kill_all, &Faults::pause, &Faults::cut, &Faults::slow_down,
+                              &Faults::set_clock, &Faults::lose_frames})
+      if (!world.one_in(3)) chosen_.push_back(fault);
+    // Together these could take the quorum for good.
+    chosen_.push_back(world.one_in(2) ? &Faults::wipe : &Faults::change_members);
+  }
+
+  void cause_one() { (this->*chosen_[world_.below(chosen_.size())])(); }
+
+  void end() {
+    world_.cuts.clear();
+    world_.loses_one_in = 0;
+    for (Machine& machine : world_.machines) {
+      machine.slow_until_ns = 0;
+      machine.start();
+    }
+  }
+  bool has_ended() const { return !is_evicting_; }
+
+ private:
+  using Fault = void (Faults::*)();
+
+  Machine& victim(const char* fault) {
+    Machine& chosen =
+        world_.one_in(2) && world_.leader() ? *world_.leader() : world_.machines[world_.below(world_.machines.size())];
+    world_.note(std::string(fault) + " " + chosen.name);
+    return chosen;
+  }
+  std::uint64_t a_while() { return world_.now_ns() + world_.below(world_.one_in(2) ? second_ns / 5 : 4 * second_ns); }
+
+  void restart_later(Machine& machine) {
+    world_.at(a_while(), [&machine] { machine.start(); });
+  }
+  void kill_one() {
+    Machine& machine = victim("kill");
+    machine.kill();
+    restart_later(machine);
+  }
+  void kill_all() {
+    world_.note("kill all");
+    for (Machine& machine : world_.machines) {
+      machine.kill();
+      world_.at(world_.now_ns() + world_.below(second_ns), [&machine] { machine.start(); });
+    }
+  }
+  void pause() { victim("pause").paused_until_ns = a_while(); }
+  void slow_down() { victim("slow disk at").slow_until_ns = a_while(); }
+  void set_clock() {
+    victim("set the clock of").clock_offset_ns =
+        static_cast<std::int64_t>(world_.below(1200 * second_ns) - 600 * second_ns);
+  }
+  void lose_frames() { world_.loses_one_in = world_.one_in(2) ? 0 : 10 + world_.below(40); }
+
+  void cut() {
+    const Machine& machine = victim("cut");
+    const bool is_whole = world_.one_in(2);
+    for (const Machine& other : world_.machines)
+      for (const auto& link : {std::pair(machine.name, other.name), std::pair(other.name, machine.name)}) {
+        if (!is_whole && world_.one_in(2)) continue;
+        world_.cuts.insert(link);
+      }
+    world_.at(a_while() + second_ns, [this] { world_.cuts.clear(); });
+  }
+
+  // Only one disk is lost at a time, and only while three voters have all that was written.
+  void wipe() {
+    if (!world_.is_calm()) return;
+    const auto voters = std::ranges::count_if(world_.leader()->replica->report().seats, &Seat::votes);
+    if (voters < 3 || voters % 2 == 0) return;
+    Machine& machine = victim("wipe");
+    machine.wipe();
+    restart_later(machine);
+  }
+
+  void change_members() {
+    Machine& machine = victim("join or leave:");
+    if (std::exchange(machine.is_gone, false) || std::exchange(is_evicting_, true)) return;
+    evict(machine, 40);
+  }
+  void evict(Machine& machine, int attempts_left) {
+    operator_.ask(Evict{machine.name}, [this, &machine, attempts_left](const store::Result<std::string>& answer) {
+      machine.is_gone = answer == codec::encode(true);
+      is_evicting_ = !machine.is_gone && answer && attempts_left > 0;
+      if (is_evicting_)
+        world_.at(world_.now_ns() + 100 * millisecond_ns,
+                  [this, &machine, attempts_left] { evict(machine, attempts_left - 1); });
+    });
+  }
+
+  World& world_;
+  User operator_;
+  std::vector<Fault> chosen_;
+  bool is_evicting_ = false;
+};
+
+std::string records_in(const Machine& machine) {
+  auto snapshot = store::Snapshot::open(machine.directory + "/replica");
+  if (!snapshot) return snapshot.error().message;
+  std::string rows;
+  for (const auto database : {store::Database::records, store::Database::history})
+    store::lmdb::for_each(snapshot->txn, database, {}, [&](std::string_view key, std::string_view value) {
+      rows.append(key).append(value);
+      return 0;
+    });
+  return rows;
+}
+
+struct Simulated {
+  std::string violation, trace;
+};
+
+Simulated simulate(std::uint64_t seed) {
+  constexpr std::size_t machine_counts[] = {2, 3, 3, 4, 5, 5};
+  const Tuning tuning{.log_bytes_max = seed % 4 == 0 ? UINT64_MAX : 1,
+                      .snapshot_piece_bytes = 32 << 10,
+                      .replace_after_ns = 2 * second_ns,
+                      .expire_every_ns = 2 * second_ns};
+  World world(seed, machine_counts[seed % std::size(machine_counts)], tuning);
+  User user(world);
+  world.create_store();
+  if (!user.await(write_of({counters_space(world.below(3))}))) world.violate("the space was not added");
+  Workload workload(world);
+  Faults faults(world);
+  for (const std::uint64_t end_ns = world.now_ns() + faulty_ns; world.now_ns() < end_ns && world.violation.empty();) {
+    world.run_for(world.below(1500 * millisecond_ns));
+    faults.cause_one();
+  }
+  faults.end();
+  workload.stop();
+  if (!world.run_until([&] { return workload.has_stopped() && faults.has_ended() && world.is_calm(); }))
+    world.violate("the replicas do not recover");
+  workload.check_totals(user);
+  if (incremented(user.await(increment_of({-1}))) != 1) world.violate("the store takes no write after the faults");
+  if (world.run_until([&] { return world.is_calm(); }))
+    for (const Seat& seat : world.leader()->replica->report().seats)
+      if (records_in(world.named(seat.member)) != records_in(*world.leader())) world.violate("the replicas differ");
+  return {world.violation, world.trace};
+}
+
+}  // namespace
+
+TEST_CASE("Under faults, each acknowledged write is applied once, no read is stale, and the replicas agree") {
+  const std::uint64_t first = seed(), count = rounds(200);
+  for (std::uint64_t seed = first; seed < first + count; ++seed) {
+    const auto [violation, trace] = simulate(seed);
+    if (count == 1) std::fputs(trace.c_str(), stdout);
+    INFO("seed " << seed);
+    REQUIRE(violation == "");
+  }
+}
+
+TEST_CASE("A simulation is the same each time") {
+  const std::string trace = simulate(4).trace;
+  CHECK(trace.contains("leads, in term 3"));
+  CHECK(simulate(4).trace == trace);
+}
+
+}  // namespace m31::tests
