@@ -8,7 +8,7 @@ set(release_all "[^ ]*_long$" jupyter/notebook_test jupyter/lab_test tables/duck
 set(release_ci architecture/lint architecture/headers constellation/ demo/kill demo/demo flows/minio jupyter/tools packaging/)
 
 # The other builds run these in `./m31 test ci`, and the rest in `./m31 test all`.
-set(torment_ci kernel/ store/ runtime/ shell/ lang/ flows/cuts fuzz/ jit/ sim/ demo/figure2 cli/parallel "constellation/(turns|remote_calls|many_nodes)")
+set(torment_ci kernel/ store/ runtime/ "replica/(fuzz|scenarios|voters)" shell/ lang/ flows/cuts fuzz/ jit/ sim/ demo/figure2 cli/parallel "constellation/(turns|remote_calls|many_nodes)")
 # This one takes minutes, and `ci` has the same programs interpreted, and the tests of jit/, in that build.
 set(torment_all lang/programs_test_compiled)
 set(tsan_ci runtime/ store/ "flows/(cuts|objects)" "constellation/(turns|remote_calls|agent_flows)" "constellation/attached/cli/(ask|sh_terminal)_test")

@@ -7,6 +7,7 @@ namespace {
 
 constexpr std::size_t entries_under_way_max = 16;
 constexpr std::uint64_t await_commit_ns = 5 * second_ns, second_copy_patience_ns = second_ns;
+constexpr std::uint64_t voters_patience_ns = 3 * second_ns;
 constexpr std::size_t grants_max = 1000, grant_bytes_max = 200;
 
 }  // namespace
@@ -16,7 +17,10 @@ Leader::Leader(const Parts& parts)
       term_(parts.consensus.raft().term()),
       steward_(parts.host, parts.tuning, parts.consensus, parts.peers),
       snapshots_(parts.host, parts.tuning, parts.folder, parts.consensus),
-      expires_ns_(parts.host.now_ns() + parts.tuning.expire_every_ns) {}
+      expires_ns_(parts.host.now_ns() + parts.tuning.expire_every_ns) {
+  const StateSummary& state = parts.consensus.state();
+  if (std::ranges::count_if(state.applied.seats, &Seat::votes) > 1) staffed_version_ = state.catalogue_version;
+}
 
 std::optional<store::Error> Leader::lack_of_level(std::uint32_t level) const {
   const Applied& applied = parts_.consensus.state().applied;
@@ -88,19 +92,23 @@ void Leader::decided(std::vector<EntryResult> results) {
     if (!own || result.term != term_ || own.mapped().size() != result.verdicts.size()) continue;
     for (std::size_t i = 0; i < result.verdicts.size(); ++i) {
       if (own.mapped()[i] != 0)
-        held_.push_back({own.mapped()[i], result.index, parts_.host.now_ns() + second_copy_patience_ns,
-                         result.catalogue_version, std::move(result.verdicts[i])});
+        held_.push_back({own.mapped()[i], result.index, parts_.host.now_ns(), result.catalogue_version,
+                         std::move(result.verdicts[i])});
       else if (codec::decode<bool>(result.verdicts[i].body).value_or(false))
         expires_ns_ = 0;
     }
   }
 }
 
+// A new store, and a space that asks for more voters, are not used before they have them, unless that takes long.
 void Leader::release_verdicts() {
   const std::uint64_t copied = held_.empty() ? 0 : steward_.second_copy().value_or(UINT64_MAX);
   for (; !held_.empty(); held_.pop_front()) {
     Held& held = held_.front();
-    if (held.index > copied && parts_.host.now_ns() < held.until_ns) return;
+    const std::uint64_t waited_ns = parts_.host.now_ns() - held.since_ns;
+    if (held.index > copied && waited_ns < second_copy_patience_ns) return;
+    if (staffed_version_ < held.catalogue_version && waited_ns < voters_patience_ns) return;
+    staffed_version_ = std::max(staffed_version_, std::optional(held.catalogue_version));
     parts_.tickets.set_context(parts_.consensus.head().generation, held.catalogue_version);
     parts_.tickets.answer(held.ticket, held.verdict.status, std::move(held.verdict.body));
   }
@@ -148,6 +156,9 @@ void Leader::settle() {
 
 void Leader::tick(const Report& own) {
   steward_.tick(own);
+  const auto voters = static_cast<std::size_t>(std::ranges::count_if(own.seats, &Seat::votes));
+  if (voters >= std::min<std::size_t>(voters_wanted(own.failures_wanted), 2 * parts_.peers.failures_max() + 1))
+    staffed_version_ = std::max(staffed_version_, std::optional(parts_.consensus.state().catalogue_version));
   snapshots_.tick();
   if (parts_.host.now_ns() < expires_ns_) return;
   expires_ns_ = parts_.host.now_ns() + parts_.tuning.expire_every_ns;

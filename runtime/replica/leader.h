@@ -40,7 +40,7 @@ class Leader {
   };
   struct Held {
     Ticket ticket = 0;
-    std::uint64_t index = 0, until_ns = 0, catalogue_version = 0;
+    std::uint64_t index = 0, since_ns = 0, catalogue_version = 0;
     Verdict verdict;
   };
   struct Awaiting {
@@ -61,7 +61,8 @@ class Leader {
 
   std::deque<std::pair<Ticket, Proposal>> waiting_;        // The ticket of an Expire is 0.
   std::map<std::uint64_t, std::vector<Ticket>> proposed_;  // by index
-  std::deque<Held> held_;                                  // until a second copy has them
+  std::deque<Held> held_;
+  std::optional<std::uint64_t> staffed_version_;  // the last one of the catalogue whose spaces have their voters
   std::uint64_t expires_ns_;
 
   std::vector<Asked> unconfirmed_;

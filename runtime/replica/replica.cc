@@ -237,8 +237,9 @@ void Replica::check_self() {
     if (!leads()) return stop({store::ErrorCode::damaged, "its contents differ from those of the majority"});
     hand_over();
   }
-  // The other replicas may still need its vote for a while after it was removed.
-  if (!leader || leader->applied < state().applied.index ||
+  // The others may still need its vote for a while after it was removed. And its log may have an entry that seats it
+  // again, after which the leader counts on it.
+  if (!leader || leader->applied < consensus_->head().last_index ||
       std::ranges::count(leader->seats, consensus_->head().id, &Seat::id) > 0)
     seated_ns_ = host_.now_ns();
   if (host_.now_ns() >= seated_ns_ + options_.tuning.replace_after_ns)

@@ -21,6 +21,9 @@ bool Steward::must_go(const MemberId& member, const Report* report) const {
 }
 
 bool Steward::is_current(const Raft::Follower& follower) const {
+  // Until a replica has the entry that seats it, it may still give up its copy.
+  const auto seated = seated_at_.find(follower.id);
+  if (follower.match < (seated == seated_at_.end() ? first_index_ : seated->second)) return false;
   return follower.is_streaming && follower.match >= (commits_.empty() ? consensus_.committed() : commits_.front());
 }
 
@@ -87,6 +90,7 @@ void Steward::tick(const Report& own) {
   if (successor != 0) consensus_.raft().transfer_to(successor);
   if (!change || !consensus_.raft().propose(*change)) return;
   pending_index_ = consensus_.last_proposed();
+  if (std::ranges::count(own.seats, change->seat.id, &Seat::id) == 0) seated_at_[change->seat.id] = pending_index_;
   host_.log(change->seat.name + (change->removes      ? " no longer keeps a copy"
                                  : change->seat.votes ? " becomes a voter"
                                                       : " becomes a learner"));

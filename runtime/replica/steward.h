@@ -13,7 +13,12 @@ namespace m31::runtime::replication {
 class Steward {
  public:
   Steward(Host& host, const Tuning& tuning, Consensus& consensus, const Peers& peers)
-      : host_(host), tuning_(tuning), consensus_(consensus), peers_(peers), began_ns_(host.now_ns()) {}
+      : host_(host),
+        tuning_(tuning),
+        consensus_(consensus),
+        peers_(peers),
+        began_ns_(host.now_ns()),
+        first_index_(consensus.last_proposed()) {}
 
   void tick(const Report& own);
   bool evict(const MemberId& member);  // See Evict.
@@ -30,7 +35,8 @@ class Steward {
   const Tuning& tuning_;
   Consensus& consensus_;
   const Peers& peers_;
-  const std::uint64_t began_ns_;
+  const std::uint64_t began_ns_, first_index_;
+  std::map<ReplicaId, std::uint64_t> seated_at_;  // the index of the entry that has added it in this term
   std::map<MemberId, std::uint64_t> evicted_until_ns_;
   std::map<ReplicaId, std::uint64_t> worked_ns_;  // when each was last known to work
   std::deque<std::uint64_t> commits_;             // at each tick of the last second

@@ -10,6 +10,12 @@
 
 namespace m31::runtime::replication {
 
+namespace {
+
+constexpr std::uint64_t queued_within_ns = 100 * millisecond_ns, queued_patience_ns = 300 * millisecond_ns;
+
+}  // namespace
+
 Fd Connection::make_wake() { return Fd(::eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK)); }
 
 void Connection::interrupt() {
@@ -38,7 +44,12 @@ store::Result<std::string> Connection::ask(Question question, std::uint64_t pati
 
 store::Result<std::vector<std::string>> Connection::read(Read queries, bool is_bound) {
   const std::size_t count = queries.queries.size();
-  auto results = decode_answer<std::vector<std::string>>(ask(std::move(queries), usual_patience_ns, is_bound));
+  // Reads that were queued behind one that has failed have waited long enough already.
+  const bool has_just_failed = failed_ns_ != 0 && monotonic_ns() < failed_ns_ + queued_within_ns;
+  auto results = decode_answer<std::vector<std::string>>(
+      ask(std::move(queries), has_just_failed ? queued_patience_ns : usual_patience_ns, is_bound));
+  failed_ns_ =
+      !results && results.error().code == store::ErrorCode::unavailable && !is_interrupted_ ? monotonic_ns() : 0;
   if (results) results->resize(count);  // One that is missing is then reported as malformed.
   return results;
 }

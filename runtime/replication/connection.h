@@ -52,6 +52,7 @@ class Connection {
   FrameReader reader_{response_bytes_max};
   std::string unsent_;
   std::size_t sent_ = 0;
+  std::uint64_t failed_ns_ = 0;  // when a read has last found the store unavailable
   std::atomic<bool> is_interrupted_ = false, is_closed_ = false;
   Fd wake_ = make_wake();
   static Fd make_wake();

@@ -131,6 +131,15 @@ class Lint(unittest.TestCase):
         folder = self.enterContext(tempfile.TemporaryDirectory())
         self.run_all(lambda batch: tidy(batch, folder), batches(sources))
 
+    def test_go(self):
+        sources = [path for path in added() if path.endswith(".go")]
+        self.assertEqual(subprocess.check_output(
+            ["gofmt", "-d", *sources], cwd=tree.ROOT, text=True), "")
+        unpacked = os.path.join(tree.ROOT, "build", "go")
+        self.check(lambda path: path in sources, "env", "GO111MODULE=off",
+                   f"GOPATH={unpacked}/usr/share/gocode",
+                   f"GOCACHE={unpacked}/cache", "go", "vet")
+
     def test_shellcheck(self):
         self.check(is_shell, "shellcheck")
 

@@ -55,6 +55,18 @@ TEST_CASE("A write with a version whose answer is lost gets the same answer agai
   CHECK(got(stage.user.await(get_of(1))) == 2);
 }
 
+TEST_CASE("A space is only added once the store has the voters that it asks for") {
+  World world(1, 5, {});
+  User user(world);
+  world.run_for(second_ns / 10);
+  world.create_store();
+  const auto voters = [&] { return std::ranges::count_if(world.leader()->replica->report().seats, &Seat::votes); };
+  REQUIRE(user.await(write_of({store::AddTag{"first"}})));
+  CHECK(voters() == 3);
+  REQUIRE(user.await(write_of({counters_space(2)})));
+  CHECK(voters() == 5);
+}
+
 TEST_CASE("A minority refuses within ten seconds, names the silent voters, and still reads locally") {
   Stage stage(3);
   for (const char* name : {"b", "c"}) stage.world.named(name).kill();

@@ -10,7 +10,7 @@
 namespace m31::tests {
 namespace {
 
-constexpr std::uint64_t faulty_ns = 8 * second_ns;
+constexpr std::uint64_t faulty_ns = 8 * second_ns, usual_seeds = 200;
 constexpr std::int64_t shared_counter = 0;
 
 // Each user increments its own counter and the shared one together, or reads the shared one. The values of a counter
@@ -224,12 +224,13 @@ Simulated simulate(std::uint64_t seed) {
 }  // namespace
 
 TEST_CASE("Under faults, each acknowledged write is applied once, no read is stale, and the replicas agree") {
-  const std::uint64_t first = seed(), count = rounds(200);
+  const std::uint64_t first = seed(), count = rounds(usual_seeds);
   for (std::uint64_t seed = first; seed < first + count; ++seed) {
     const auto [violation, trace] = simulate(seed);
     if (count == 1) std::fputs(trace.c_str(), stdout);
     INFO("seed " << seed);
-    REQUIRE(violation == "");
+    CHECK(violation == "");
+    if (!violation.empty() && count <= usual_seeds) return;
   }
 }
 

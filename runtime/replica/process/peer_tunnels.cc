@@ -20,7 +20,10 @@ PeerTunnels::PeerTunnels(EventLoop& loop, const HelperStart& start)
       own_(start.member),
       greeting_(codec::encode(ReplicaGreeting{start.is_local, start.name})),
       agents_({.addresses = {is_local_ ? Address{} : Address{.kind = Address::Kind::member}},
-               .accepts_other_builds = true}) {}
+               .accepts_other_builds = true}) {
+  // Only those that answer count as members here, and a store that is created at once should know of them.
+  if (is_local_) agents_.await_agents({}, false);
+}
 
 void PeerTunnels::refresh() {
   ready_.clear();

@@ -4,6 +4,7 @@
 #include <sys/epoll.h>
 #include <sys/file.h>
 
+#include <algorithm>
 #include <filesystem>
 
 #include "runtime/concurrency/event_count.h"
@@ -14,7 +15,7 @@ namespace {
 
 constexpr unsigned reading_threads_max = 4;
 constexpr std::uint64_t handover_patience_ns = second_ns;
-constexpr std::size_t log_line_bytes_max = 1000;
+constexpr std::size_t log_line_bytes_max = 1000, guests_max = 1000, guest_bytes_max = 2 * response_bytes_max;
 
 // The agents of one machine keep their replicas side by side. One of them creates the store, if none has it.
 Fd claim_local_creation(const std::filesystem::path& directory) {
@@ -58,10 +59,24 @@ void StoreProcess::respond(ConnectionNumber to, std::string frame) {
 void StoreProcess::drop(ConnectionNumber connection) {
   replica_.closed(connection);
   connections_.erase(connection);
+  guests_.erase(connection);
+}
+
+// Their rights are only known once a whole request has come, so until then they must not take all memory.
+void StoreProcess::bound_guests() {
+  const auto held_by = [this](ConnectionNumber guest) { return connections_.at(guest)->held_bytes(); };
+  std::size_t bytes = 0;
+  for (const ConnectionNumber guest : guests_) bytes += held_by(guest);
+  if (bytes <= guest_bytes_max) return;
+  log("refused a client whose messages take too much memory");
+  drop(*std::ranges::max_element(guests_, {}, held_by));
 }
 
 void StoreProcess::admit(const Visitor& visitor, Fd socket) {
+  const bool is_guest = !visitor.caller.guests.empty();
+  if (is_guest && guests_.size() >= guests_max) return log("refused a client, because too many are connected");
   const ConnectionNumber number = ++last_connection_;
+  if (is_guest) guests_.insert(number);
   const bool is_client = visitor.replica.empty();
   const auto came = [this, number, visitor, is_client](std::string_view frame) {
     if (!(is_client ? replica_.came(number, visitor.caller, frame) : replica_.came_from(visitor.replica, frame)))
@@ -99,6 +114,7 @@ void StoreProcess::run() {
   loop_.watch(helper_control_fd, EPOLLIN, [this](std::uint32_t) { hear_agent(); });
   tick();
   loop_.run_until([this] {
+    bound_guests();
     replica_.settle();
     return ends_ns_ != UINT64_MAX && (now_ns() >= ends_ns_ || !replica_.leads());
   });

@@ -27,12 +27,14 @@ class StoreProcess final : private Host {
   void hear_agent();
   void admit(const Visitor& visitor, Fd socket);
   void drop(ConnectionNumber connection);
+  void bound_guests();
   void tick();
 
   EventLoop loop_;
   PeerTunnels tunnels_;
   std::map<Thread, BlockingPool> pools_;
   std::map<ConnectionNumber, std::unique_ptr<FrameStream>> connections_;
+  std::set<ConnectionNumber> guests_;
   ConnectionNumber last_connection_ = 0;
   std::uint64_t ends_ns_ = UINT64_MAX;
   Replica replica_;

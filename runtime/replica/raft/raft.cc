@@ -94,10 +94,10 @@ Raft::~Raft() {
 
 bool Raft::input(int kind, std::uint64_t a, std::uint64_t b, std::string_view bytes) {
   if (!failure_.empty()) return false;
-  may_have_ready_ |= kind != RAFT_PROGRESS;
-  const bool is_taken = m31_raft_input(node_, kind, a, b, const_cast<char*>(bytes.data()), bytes.size()) != 0;
+  const int flags = m31_raft_input(node_, kind, a, b, const_cast<char*>(bytes.data()), bytes.size());
+  may_have_ready_ = (flags & RAFT_HAS_READY) != 0;
   lent_.reset();
-  return is_taken;
+  return (flags & RAFT_TAKEN) != 0;
 }
 
 void Raft::tick() { input(RAFT_TICK); }
@@ -118,7 +118,6 @@ void Raft::offer_snapshot(ReplicaId from, std::uint64_t term, const Applied& sna
 
 std::optional<Raft::Ready> Raft::take_ready() {
   if (may_have_ready_) input(RAFT_READY);
-  may_have_ready_ = false;
   if (!std::exchange(has_ready_, false) || !failure_.empty()) return std::nullopt;
   return std::exchange(ready_, {});
 }

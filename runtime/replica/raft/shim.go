@@ -318,7 +318,7 @@ func m31_raft_input(handle C.uintptr_t, input C.int, a, b C.uint64_t, data unsaf
 	if now := n.BasicStatus(); now.Lead != before.Lead || now.Term != before.Term {
 		emit(n.host, C.RAFT_LEADER, now.Lead, now.Term, 0, nil)
 	}
-	return C.int(number(err == nil))
+	return C.int(number(err == nil)*C.RAFT_TAKEN | number(n.HasReady())*C.RAFT_HAS_READY)
 }
 
 //export m31_raft_close

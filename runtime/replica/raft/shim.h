@@ -55,6 +55,7 @@ enum {
   RAFT_PANIC,     // bytes: the text
 };
 
+enum { RAFT_TAKEN = 1, RAFT_HAS_READY = 2 };  // A call into Go takes several system calls, so none is made in vain.
 enum { RAFT_ADD_VOTER = 0, RAFT_REMOVE = 1, RAFT_ADD_LEARNER = 3 };  // These are the library's numbers.
 
 #ifdef __cplusplus
@@ -67,7 +68,8 @@ uint64_t m31_raft_term(uintptr_t host, uint64_t index);
 RaftLogged m31_raft_entry(uintptr_t host, uint64_t index);  // Its bytes are valid until the next call.
 void m31_raft_event(uintptr_t host, int event, uint64_t a, uint64_t b, uint64_t c, void* bytes, size_t size);
 #ifdef __cplusplus
-// The shim provides these. The first returns 0 if it fails, and the second whether the input was taken.
+// The shim provides these. The first returns 0 if it fails, and the second returns RAFT_TAKEN and RAFT_HAS_READY as
+// flags.
 uintptr_t m31_raft_open(uintptr_t host, uint64_t id, uint64_t seed, uint64_t term, uint64_t vote, uint64_t commit);
 int m31_raft_input(uintptr_t node, int input, uint64_t a, uint64_t b, void* bytes, size_t size);
 void m31_raft_close(uintptr_t node);
