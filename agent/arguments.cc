@@ -159,7 +159,7 @@ std::expected<Arguments, int> parse_arguments(int argc, char** argv) {
   } catch (const CLI::Success& asked) {
     return std::unexpected(app.exit(asked));
   } catch (const CLI::ParseError& error) {
-    std::fprintf(stderr, "m31d: %s\ntry: m31d --help\n", error.what());
+    std::fprintf(stderr, "m31d: %s\ntry: m31d %s--help\n", error.what(), app.got_subcommand("store") ? "store " : "");
     return std::unexpected(2);
   }
   for (const CLI::App* command : app.get_subcommands()) {

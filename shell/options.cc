@@ -1,6 +1,7 @@
 #include "shell/options.h"
 
 #include <CLI/CLI.hpp>
+#include <unistd.h>
 
 #include "shell/tools/tools.h"
 
@@ -29,6 +30,12 @@ std::vector<std::string> split_list(const std::string& text) {
     from = comma + 1;
   }
   return items;
+}
+
+// A misspelt `shared` must not create an empty store.
+std::string fault_of_store(const std::string& text) {
+  if (text == "local" || text == "shared" || text.contains('/') || ::access(text.c_str(), F_OK) == 0) return {};
+  return "takes local, shared or a directory" + (text.empty() ? "" : "; to create a store in a new one, write ./" + text);
 }
 
 // Spelt as nobody would, so that it can be told from what a person wrote.
@@ -78,7 +85,7 @@ std::expected<Options, Usage> parse_options(int argc, const char* const* argv) {
       ->type_name("[AGENTS]")->join('\n');
   app.add_option("--slurm-args", options.slurm_options, "extra srun options for each agent started by slurm:N, such as '-p gpu -c 8'")->type_name("OPTIONS")->join(' ');
   app.add_option("--store", options.store, "the store that `fs` uses: local (this machine's; the default), shared (the constellation's), or a directory")
-      ->type_name("STORE")->check(CLI::Validator([](const std::string& text) { return text.empty() ? "takes local, shared or a directory" : ""; }, ""));
+      ->type_name("STORE")->check(CLI::Validator(fault_of_store, ""));
   app.add_option("--consistency", options.consistency, "how the shared store is read: linearizable (the default), or local (any replica answers, perhaps with old data)")
       ->type_name("RULE")->check(CLI::IsMember({"linearizable", "local"}).description(""));
   app.add_option("--attach", options.attach, "run in a session on the first agent; a named session keeps running after this shell exits")

@@ -35,6 +35,7 @@ class Consensus final : private Raft::Storage {
   const StateSummary& state() const { return disk_.summary; }
   const std::shared_ptr<store::lmdb::Environment>& environment() const { return disk_.environment; }
   std::uint64_t committed() const { return committed_; }
+  std::uint64_t decided() const { return digests_.rbegin()->first; }  // Its state may not have been committed yet.
   std::uint64_t last_proposed();  // It returns the last index of a leader, which may not be in the log yet.
   bool is_writing() const { return is_writing_; }
   void keep_log_after(std::uint64_t index) { kept_after_ = index; }

@@ -22,6 +22,11 @@ void ReadService::read(Ticket ticket, Read read) {
       });
 }
 
+void ReadService::settle() {
+  for (; !waiting_.empty() && waiting_.front().index <= consensus_.state().applied.index; waiting_.pop_front())
+    read(waiting_.front().ticket, std::move(waiting_.front().read));
+}
+
 void ReadService::begin_copy(Ticket ticket) {
   tickets_.set_stage(ticket, Tickets::Stage::here);
   jobs_.run(

@@ -5,6 +5,8 @@
 #include "runtime/replica/disk/readers.h"
 #include "runtime/replica/tickets.h"
 
+#include <deque>
+
 namespace m31::runtime::replication {
 
 class ReadService {
@@ -19,11 +21,19 @@ class ReadService {
         jobs_(host) {}
 
   void read(Ticket ticket, Read read);
+  // It waits for the writes that this replica has acknowledged, so a client that stays with it reads its own.
+  void read_locally(Ticket ticket, Read read) { waiting_.push_back({ticket, std::move(read), consensus_.decided()}); }
+  void settle();
   void begin_copy(Ticket ticket);
   void fetch_copy(Ticket ticket, const FetchCopy& fetch);
   void tick(store::Redundancy redundancy);
 
  private:
+  struct Waiting {
+    Ticket ticket = 0;
+    Read read;
+    std::uint64_t index = 0;
+  };
   struct Lent {
     Copy copy;
     std::uint64_t kept_until_ns = 0;
@@ -36,6 +46,7 @@ class ReadService {
   const std::shared_ptr<Readers> readers_;
   Jobs jobs_;
   store::Redundancy redundancy_;
+  std::deque<Waiting> waiting_;
   std::map<std::uint64_t, Lent> copies_;
   bool is_tending_ = false;
   std::optional<std::uint64_t> tended_version_;  // of the catalogue, whose dropped attributes have left the index

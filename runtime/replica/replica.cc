@@ -195,6 +195,7 @@ void Replica::settle() {
     follow_leadership();
     tickets_.set_context(state().applied.generation.id, state().catalogue_version);
     if (leader_) leader_->settle();
+    if (reads_) reads_->settle();
     receiver_->settle();
     const bool has_worked = consensus_->settle();
     if (auto failure = consensus_->failure()) {
@@ -203,6 +204,9 @@ void Replica::settle() {
       close();
       const auto installed = folder_.install_snapshot();
       installed ? open() : stop(installed.error());
+    } else if (consensus_->raft().is_unseated()) {
+      close();
+      open();
     } else if (!has_worked) {
       break;
     }

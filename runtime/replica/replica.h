@@ -34,6 +34,7 @@ class Replica final : private Consensus::Events {
 
   bool hand_over();  // It returns whether another replica is going to lead.
   bool leads() const { return leader_ != nullptr; }
+  const Report* known_leader() const;  // It is another replica, or null.
   Report report() const;
 
  private:
@@ -67,7 +68,6 @@ class Replica final : private Consensus::Events {
   void pass_on(Ticket ticket, const Caller& caller, Request request);
   void refuse_without_leader(Ticket ticket);
   void begin_generation(const BeginGeneration& order);
-  const Report* known_leader() const;
 
   Host& host_;
   const ReplicaOptions options_;

@@ -62,7 +62,7 @@ void Replica::serve(Ticket ticket, const Caller& caller, Request request, bool w
                                   options_.name + " has another shared store than the one that this shell has used so "
                                                   "far; see `m31d store status`"});
   }
-  if (reads_here) return reads_->read(ticket, std::move(*read));
+  if (reads_here) return reads_->read_locally(ticket, std::move(*read));
   is_for_leader ? leader_->serve(ticket, std::move(request.question)) : administer(ticket, std::move(request.question));
 }
 
@@ -126,7 +126,7 @@ void Replica::administer(Ticket ticket, Question question) {
   }
   Description description{.own = report(), .grants = state().grants};
   for (const auto& [member, heard] : peers_.all())
-    if (peers_.answering(member)) description.heard.push_back(heard.report);
+    if (peers_.answering(member) && !peers_.is_gone(member)) description.heard.push_back(heard.report);
   description.redundancy = peers_.redundancy(description.own);
   tickets_.answer(ticket, Status::done, codec::encode(description));
 }

@@ -3,6 +3,8 @@
 #include "runtime/addresses/address.h"
 #include "runtime/replication/store_formats.h"
 
+#include <algorithm>
+
 namespace m31::runtime::replication {
 namespace {
 
@@ -70,6 +72,10 @@ void Client::came(std::string_view frame, std::uint64_t now_ns) {
 void Client::take(Response response, std::uint64_t now_ns) {
   using enum Response::Status;
   has_only_refusals_ &= response.status == no_store;
+  if (response.status != working && std::ranges::count(replaced_, response.generation) > 0) {
+    is_in_doubt_ |= is_write() && !is_opening() && response.status == in_doubt;
+    return retry("the shared store was restored or recovered, but not all replicas know that yet", now_ns);
+  }
   switch (response.status) {
     case working:
       deadline_ns_ = std::max(deadline_ns_, now_ns + extension_ns);
@@ -85,7 +91,7 @@ void Client::take(Response response, std::uint64_t now_ns) {
     case unknown_client:
       return start_over("has forgotten this shell", now_ns);
     case other_generation:
-      generation_ = response.generation;
+      replaced_.push_back(std::exchange(generation_, response.generation));
       start_over("was restored or recovered", now_ns);
       if (!is_bound_ || !std::exchange(is_active_, false)) return;
       answer_ = std::unexpected(store::Error{store::ErrorCode::outdated, "the shared store was restored or recovered"});

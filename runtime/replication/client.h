@@ -43,6 +43,7 @@ class Client {
   void give_up(const std::string& why);
 
   GenerationId generation_ = 0;
+  std::vector<GenerationId> replaced_;
   std::uint64_t catalogue_version_ = 0;
   ClientId client_ = 0;
   std::uint64_t last_number_ = 0;

@@ -34,7 +34,7 @@ std::string run_query(std::string_view bytes, const Sources& from) try {
   if (result.size() <= response_bytes_max / 2) return result;
   return encode_failure({store::ErrorCode::too_large,
                          "the result has more than " + std::to_string(response_bytes_max >> 21) +
-                             " MiB, which is the limit of the shared store; use fs.records to read it page by page"});
+                             " MiB, which is the limit of the shared store; use fs.space to read it page by page"});
 } catch (const std::bad_alloc&) {
   return encode_failure({store::ErrorCode::no_memory, "the shared store does not have enough memory for the result"});
 }

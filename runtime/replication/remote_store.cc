@@ -133,11 +133,15 @@ class RemoteStore final : public store::Store {
   // called again, if that has the same spaces.
   template <class Send>
   auto in_same_catalogue(Send send) -> decltype(send()) {
+    const GenerationId generation = connection_.client().generation();
     auto result = send();
-    if (connection_.client().generation() == cached_from_.first || !has_failed_as(result, store::ErrorCode::outdated))
-      return result;
+    const auto is_replaced = [&] {
+      return has_failed_as(result, store::ErrorCode::outdated) && connection_.client().generation() != generation;
+    };
+    if (!is_replaced()) return result;
     const std::string before = codec::encode(spaces_);
-    if (const auto now = spaces(); now && codec::encode(*now) == before) return send();
+    if (const auto now = spaces(); now && codec::encode(*now) == before) result = send();
+    if (!is_replaced()) return result;
     return std::unexpected(
         store::Error{store::ErrorCode::stale, "the shared store was replaced by one with other spaces; try again"});
   }

@@ -2,15 +2,33 @@
 
 #include <algorithm>
 
+#include "runtime/wire/local_sockets.h"
+
 namespace m31::runtime::replication {
+
+namespace {
+
+// A login by ssh may have another $XDG_RUNTIME_DIR than the agent of its machine, which is then dialled at its port.
+std::vector<Address> addresses_of_members(const Member& self) {
+  std::vector<Address> addresses{{.kind = Address::Kind::member}};
+  if (!self.has_agent || std::ranges::count(local_agent_names(), self.name) > 0) return addresses;
+  if (auto port = parse_host_and_port(self.address.empty() ? "127.0.0.1" : self.address)) {
+    port->key = self.key;
+    addresses.insert(addresses.begin(), *port);
+  }
+  return addresses;
+}
+
+}  // namespace
 
 Constellation& Routes::agents() {
   if (first_ && first_->is_launched() && launched_) return *launched_;
   std::call_once(once_, [this] {
-    is_member_ = MemberFile().self() != nullptr;
+    const MemberFile members;
+    is_member_ = members.self() != nullptr;
     DirectoryOptions options{.accepts_other_builds = true};
     if (first_) options.addresses.push_back(*first_);
-    if (!first_ && is_member_) options.addresses.push_back({.kind = Address::Kind::member});
+    if (!first_ && is_member_) options.addresses = addresses_of_members(*members.self());
     // The name of a member and that of a local agent are written alike.
     if (first_ ? first_->kind == Address::Kind::local || first_->kind == Address::Kind::member : !is_member_)
       options.addresses.emplace_back();

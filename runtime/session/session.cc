@@ -92,6 +92,9 @@ void add_details(ErrorReport& report, const Trouble& trouble) {
   report.text.replace(0, plain_bytes, syntax::render(place, {}));
 }
 
+// It is set when the checker on this thread could not list the spaces, which may be why it then refuses a cell.
+thread_local std::string why_no_spaces;
+
 // Code in the store is for who may use the store; one that cannot be read is none, and the import says so.
 ModuleFiles::ReadStored stored_modules(Node& node, const SessionOptions& options) {
   if (std::ranges::find(options.capabilities, "fs") == options.capabilities.end()) return nullptr;
@@ -304,7 +307,8 @@ types::Environment SessionImplementation::environment() {
     std::vector<types::SpaceShape> shapes;
     auto* fs = static_cast<FsDriver*>(static_cast<Node*>(node)->driver("fs"));
     auto spaces = fs->spaces();
-    if (!spaces) return shapes;                  // the first operation says why
+    why_no_spaces = spaces ? "" : spaces.error().message;
+    if (!spaces) return shapes;                  // the first operation says why, if the cell gets that far
     for (const store::Space& space : *spaces) {
       types::SpaceShape& shape = shapes.emplace_back();
       shape.name = space.name;
@@ -356,6 +360,7 @@ Outcome SessionImplementation::eval(std::string name, std::string source, const 
     return state_.interrupted.load() ? Outcome::interrupted : Outcome::failed;
   }
   types::Checked checked;
+  why_no_spaces.clear();
   try {
     checked = check(text, cell_id);
     if (checked.ok() && options_.interactive) std::ranges::move(data_completion_.misspelt_columns(text), std::back_inserter(checked.diagnostics));
@@ -367,6 +372,7 @@ Outcome SessionImplementation::eval(std::string name, std::string source, const 
   if (!checked.diagnostics.empty())
     sink({.kind = Event::Kind::diagnostics, .diagnostics = std::move(checked.diagnostics), .ok = checked.ok()});
   if (!checked.ok()) {
+    if (!why_no_spaces.empty()) sink({.kind = Event::Kind::note, .text = "the spaces of the store are not known, because " + why_no_spaces + "\n"});
     sink({.kind = Event::Kind::done, .ok = false});
     return Outcome::ill_typed;
   }

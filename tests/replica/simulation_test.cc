@@ -189,6 +189,15 @@ std::string records_in(const Machine& machine) {
   return rows;
 }
 
+std::string state_of(const Machine& machine) {
+  const Report own = machine.is_up() ? machine.replica->report() : Report();
+  std::string text = machine.name + (machine.is_gone ? ", which is gone," : "") + " has applied " +
+                     std::to_string(own.applied) + " of " + std::to_string(own.last_index) + " in term " +
+                     std::to_string(own.term) + ", and knows";
+  for (const Seat& seat : own.seats) text.append(seat.votes ? " voter " : " learner ").append(seat.name);
+  return text;
+}
+
 struct Simulated {
   std::string violation, trace;
 };
@@ -218,6 +227,7 @@ Simulated simulate(std::uint64_t seed) {
   if (world.run_until([&] { return world.is_calm(); }))
     for (const Seat& seat : world.leader()->replica->report().seats)
       if (records_in(world.named(seat.member)) != records_in(*world.leader())) world.violate("the replicas differ");
+  for (const Machine& machine : world.machines) world.note(state_of(machine));
   return {world.violation, world.trace};
 }
 

@@ -116,7 +116,7 @@ void StoreProcess::run() {
   loop_.run_until([this] {
     bound_guests();
     replica_.settle();
-    return ends_ns_ != UINT64_MAX && (now_ns() >= ends_ns_ || !replica_.leads());
+    return ends_ns_ != UINT64_MAX && (now_ns() >= ends_ns_ || (!replica_.leads() && replica_.known_leader()));
   });
 }
 

@@ -76,6 +76,10 @@ struct Raft::Callbacks {
         raft.leader_ = a;
         raft.term_ = b;
         return;
+      case RAFT_UNSEATED:
+        raft.is_unseated_ = true;
+        raft.leader_ = 0;
+        return;
       default:
         raft.failure_ = bytes.empty() ? "it has failed" : bytes;
         raft.leader_ = 0;
@@ -93,7 +97,7 @@ Raft::~Raft() {
 }
 
 bool Raft::input(int kind, std::uint64_t a, std::uint64_t b, std::string_view bytes) {
-  if (!failure_.empty()) return false;
+  if (!failure_.empty() || is_unseated_) return false;
   const int flags = m31_raft_input(node_, kind, a, b, const_cast<char*>(bytes.data()), bytes.size());
   may_have_ready_ = (flags & RAFT_HAS_READY) != 0;
   lent_.reset();
@@ -101,7 +105,9 @@ bool Raft::input(int kind, std::uint64_t a, std::uint64_t b, std::string_view by
 }
 
 void Raft::tick() { input(RAFT_TICK); }
-bool Raft::step(std::string_view message) { return input(RAFT_STEP, 0, 0, message) || !failure_.empty(); }
+bool Raft::step(std::string_view message) {
+  return input(RAFT_STEP, 0, 0, message) || !failure_.empty() || is_unseated_;
+}
 bool Raft::propose(std::string_view data) { return input(RAFT_PROPOSE, 0, 0, data); }
 bool Raft::propose(const SeatChange& change) { return input(RAFT_CHANGE, 0, 0, change.data()); }
 void Raft::read_index(std::string_view context) { input(RAFT_READ, 0, 0, context); }

@@ -101,6 +101,11 @@ class Raft {
   // If the library has panicked, this says why, and all inputs are ignored.
   const std::string& failure() const { return failure_; }
 
+  // A leader hands over before it loses its vote, but one that is elected with that change in its log cannot. The
+  // library would let it lead on without taking proposals, so all inputs are ignored then too, and it has to be opened
+  // again.
+  bool is_unseated() const { return is_unseated_; }
+
   struct Callbacks;
 
  private:
@@ -113,7 +118,7 @@ class Raft {
   std::string failure_;
   std::optional<LogEntry> lent_;
   Ready ready_;
-  bool has_ready_ = false, may_have_ready_ = true;
+  bool has_ready_ = false, may_have_ready_ = true, is_unseated_ = false;
   std::vector<Follower> followers_;
 };
 

@@ -207,22 +207,31 @@ func (n *node) reportReady() {
 	}
 	// The library's own MustSync is also true of a Ready without a hard state.
 	mustSync := len(ready.Entries) > 0 || n.hard.Term != before.Term || n.hard.Vote != before.Vote
-	var committed uint64
+	committed, commitsChange := uint64(0), false
 	for _, entry := range ready.CommittedEntries {
 		committed = entry.Index
-		// A replica that restarts must not go back to a configuration whose members may be gone by then.
-		mustSync = mustSync || entry.Type == pb.EntryConfChange
+		commitsChange = commitsChange || entry.Type == pb.EntryConfChange
 	}
+	// That a change of the configuration is committed must be on the leader's disk before anybody hears of it. Otherwise a
+	// restarted leader may need the vote of a replica that has a longer log, and knows that it may not lead any more.
+	// Not all committed entries may be listed yet, and those that are not may have one.
+	commitsChange = commitsChange || committed > 0 && committed < n.hard.Commit && n.hard.Commit != before.Commit
 	// A sole voter commits an entry before it is on its disk, and must not tell a learner so until it is.
-	sendsEarly := n.BasicStatus().RaftState == raft.StateLeader && n.hard.Term == before.Term &&
+	sendsEarly := n.BasicStatus().RaftState == raft.StateLeader && n.hard.Term == before.Term && !commitsChange &&
 		(len(ready.Entries) == 0 || n.hard.Commit < ready.Entries[0].Index)
+	mustSync = mustSync || commitsChange
 	emit(n.host, C.RAFT_PLAN, number(mustSync), number(sendsEarly), committed, nil)
 }
 
 func (n *node) advance() {
 	for _, entry := range n.ready.CommittedEntries {
 		if entry.Type == pb.EntryConfChange {
-			n.ApplyConfChange(changeIn(entry))
+			change := changeIn(entry)
+			n.ApplyConfChange(change)
+			if status := n.BasicStatus(); status.RaftState == raft.StateLeader && change.NodeID == status.ID &&
+				change.Type != pb.ConfChangeAddNode {
+				emit(n.host, C.RAFT_UNSEATED, 0, 0, 0, nil)
+			}
 		}
 	}
 	n.Advance(n.ready)

@@ -52,6 +52,7 @@ enum {
   RAFT_PLAN,      // a: whether the log must be synced, b: whether messages may go before that, c: what is committed
   RAFT_LEADER,    // a: who, or 0, b: the term. It is reported when either changes.
   RAFT_FOLLOWER,  // a: who, b: the last index that it has, c: whether it is being streamed to
+  RAFT_UNSEATED,  // This node leads, but is no voter any more.
   RAFT_PANIC,     // bytes: the text
 };
 
