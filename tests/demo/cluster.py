@@ -22,7 +22,7 @@ class Cluster:
 
     def start(self, name):
         agent = self.agents[name] = subprocess.Popen(
-            [self.program, "--name", name, "--cores", "1"],
+            [self.program, "--local", "1", "--name", name, "--cores", "1"],
             env=self.environment, stdin=subprocess.DEVNULL,
             stderr=subprocess.PIPE, text=True)
         if "is ready" not in (line := agent.stderr.readline()):

@@ -1,6 +1,7 @@
 #!/usr/bin/python3
-"""The demo. It runs Figure 2 of the Andromeda paper on three local agents and kills one of them on the way. Then it runs the
-word count as a one-liner on them. Every count is checked against the classical Unix pipeline.
+"""The demo. It runs Figure 2 of the Andromeda paper on five local agents, which keep the shared
+store, and kills one of them on the way. Then it runs the word count as a
+one-liner on them. Every count is checked against the classical Unix pipeline.
 
     demo.py --build DIR      DIR holds m31sh and m31d; M31_CORPUS names a folder of texts to use instead of this machine's
 """
@@ -18,8 +19,9 @@ import figure2  # noqa: E402
 import mirror  # noqa: E402
 
 TIME_LIMIT_S = 600
-AGENTS = ["alpha", "beta", "gamma"]
+AGENTS = ["alpha", "beta", "gamma", "delta", "epsilon"]
 ON_AGENTS = ["--connect", "--place", "agents", "--trace=nodes"]
+STATUS_CODE = "fs.status() | map(s => (s.copies, s.state))"
 # The mirror answers as slowly as a server on the web, so that there is time to kill an agent.
 MIRROR_DELAY_MS = 150
 ONE_LINER = 'files("shelf/*.txt") | words | lower | freq'
@@ -91,11 +93,12 @@ def watch_crawl(process, server, agents):
 
 
 def crawl(run, server, agents):
-    print("1. Figure 2 of the Andromeda paper crawls the mirror, unzips each text, and counts its words into the store.")
-    print("$ m31sh --connect --place agents share/examples/figure2.m31")
+    print("1. Figure 2 of the Andromeda paper crawls the mirror, unzips each text, and counts its words into the shared store.")
+    print("$ m31sh --connect --place agents --store shared share/examples/figure2.m31")
     with open(os.path.join(run.folder.name, "stdout"), "w+", errors="replace") as out, \
             open(os.path.join(run.folder.name, "stderr"), "w+", errors="replace") as err:
-        process = run.start(*ON_AGENTS, stdout=out, stderr=err)
+        process = run.start(*ON_AGENTS, "--store", "shared",
+                            stdout=out, stderr=err)
         watch_crawl(process, server, agents)
         out.seek(0)
         err.seek(0)
@@ -114,6 +117,21 @@ def crawl(run, server, agents):
     check(expected, table, "tr -s | sort | uniq -c")
 
 
+def show_copies(run):
+    """Waits until the restarted agent's replica has caught up."""
+    deadline_s = time.monotonic() + TIME_LIMIT_S
+    while True:
+        done = run.ask(STATUS_CODE)
+        if done.stdout.split() == [b"%d" % len(AGENTS), b"ok"]:
+            break
+        if done.returncode != 0 or time.monotonic() > deadline_s:
+            said = (done.stdout + done.stderr).decode("utf-8", "replace")
+            raise SystemExit(f"{said}FAILED: the store lacks a copy.")
+        time.sleep(0.1)
+    print(f"The agent is restarted. The store has {len(AGENTS)} copies, so "
+          "fs.status() reports the figure's `failures: 2` as ok.\n")
+
+
 def count_words(run, books):
     """Many links to one file make an input that is worth distributing, without filling the disk."""
     text = b"".join(data + b"\n" for _, data in books if data.isascii())
@@ -124,7 +142,7 @@ def count_words(run, books):
         file.write(text)
     for number in range(copies):
         os.symlink(file.name, os.path.join(shelf, f"{number:04}.txt"))
-    print(f"2. With the agent restarted, one line counts the words of {copies} copies of the ASCII texts, {megabytes(copies * len(text))} in all.")
+    print(f"2. One line counts the words of {copies} copies of the ASCII texts, {megabytes(copies * len(text))} in all.")
     print(f"$ m31sh --connect --place agents -c '{ONE_LINER}'", flush=True)
     began_s = time.monotonic()
     done = subprocess.run([run.shell, *ON_AGENTS, "--tsv", "-c", ONE_LINER], cwd=run.folder.name, env=run.environment,
@@ -150,14 +168,16 @@ def main():
     print(f"A mirror on this machine serves {len(books)} zipped texts, {megabytes(sum(len(data) for _, data in books))}, in place of gutenberg.org.")
     run = figure2.Run(os.path.join(build, "m31sh"), server.port)
     run.environment["XDG_RUNTIME_DIR"] = run.folder.name
+    run.environment["M31_STORE"] = "shared"
     run.environment.pop("M31_CONSTELLATION", None)
     with run.folder, cluster.Cluster(build, run.environment) as agents:
         for name in AGENTS:
             agents.start(name)
-        print(f"Three agents run on this machine, with one core each: {', '.join(AGENTS)}.\n")
+        print(f"Five agents run on this machine, with one core each: {', '.join(AGENTS)}.\n")
         crawl(run, server, agents)
         for name in set(AGENTS) - set(agents.agents):
             agents.start(name)
+        show_copies(run)
         count_words(run, books)
     print("To try the prompt, run build/release/m31sh. docs/tour.md is an introduction.")
     return 0

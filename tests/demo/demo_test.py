@@ -18,6 +18,7 @@ class Demo(unittest.TestCase):
         self.assertEqual(done.returncode, 0, done.stdout + done.stderr)
         self.assertEqual(done.stdout.count("\nCHECKED: "), 2)
         self.assertRegex(done.stdout, r"killed the agent \w+ with SIGKILL")
+        self.assertRegex(done.stdout, r"has 5 copies, .*`failures: 2` as ok")
         self.assertRegex(done.stdout, r"\w+ read \S+ MB itself")
         self.assertRegex(done.stdout, r"whole store:\n +[\d,]+  the\n")
 
