@@ -3,7 +3,9 @@
 
     bench.py --build DIR [--rounds N] [start] [words] [fibrils] [calls] [interpreter] [compile] [oneliners]
              [sandbox] [notebook] [bombs] [scaling] [constellation] [compiled] [prompt] [tables] [flows] [strings] [store] [versions]
-             [interrupts] [instructions] [machines]
+             [interrupts] [instructions] [machines] [replicas] [join]
+
+Without names, all but `join` run; it writes several gigabytes.
 
 Results are compared before times are: a peer that answers differently ends the benchmark with an error. Times alone mean
 little on a shared machine, so every line says how many times the reference's median it took.
@@ -33,6 +35,7 @@ import notebooks  # noqa: E402
 import oneliners  # noqa: E402
 import other_build  # noqa: E402
 import prompt  # noqa: E402
+import replicas  # noqa: E402
 import scaling  # noqa: E402
 import store  # noqa: E402
 import tables  # noqa: E402
@@ -313,6 +316,8 @@ def main():
              "tables": lambda: tables.measure(bench),
              "strings": lambda: texts_and_maps.measure(bench),
              "store": lambda: store.measure(bench),
+             "replicas": lambda: replicas.measure(bench),
+             "join": lambda: replicas.measure_join(bench),
              "versions": lambda: versions.measure(bench),
              "interrupts": lambda: interrupts.measure(bench),
              "instructions": lambda: other_build.measure(bench),
@@ -322,7 +327,7 @@ def main():
     if unknown:
         parser.error(f"no such measurement: {', '.join(sorted(unknown))} (there are: {', '.join(parts)})")
     try:
-        for name in options.names or parts:
+        for name in options.names or [each for each in parts if each != "join"]:
             parts[name]()
             print()
     finally:
