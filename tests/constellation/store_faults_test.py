@@ -235,6 +235,8 @@ class Faults(store_group.GroupTest):
         now = time.monotonic()
         for client in self.clients.values():
             client.await_write(now)
+        self.slowest = max(self.slowest,
+                           (time.monotonic() - now, self.journal[-1]))
 
     def inject(self, fault, victim, hold_s):
         others = self.rng.sample(self.members, len(self.members))
@@ -242,8 +244,8 @@ class Faults(store_group.GroupTest):
         self.faults[fault.__name__] += 1
         self.leaders_hit += victim is self.leader()
         self.journal.append(
-            f"{time.strftime('%T', time.gmtime())} ({time.monotonic():.3f}): "
-            f"{fault.__name__} of {victim.name} for {hold_s} s")
+            f"{fault.__name__} of {victim.name} for {hold_s} s from "
+            f"{time.strftime('%T', time.gmtime())} ({time.monotonic():.3f})")
         return fault(self, victim, others)
 
     def one_round(self, fault):
@@ -313,7 +315,7 @@ class Faults(store_group.GroupTest):
         self.rng = seeds.generator("faults")
         self.history, self.clients, self.hurry = [], {}, threading.Event()
         self.faults, self.leaders_hit = collections.Counter(), 0
-        self.journal = []
+        self.journal, self.slowest = [], (0, "")
         with self.logs_on_failure():
             try:
                 for member in self.members:
@@ -336,7 +338,8 @@ class Faults(store_group.GroupTest):
         print(f"linearizable: {outcomes.total()} operations "
               f"({listed(outcomes)}) in {SECONDS:.0f} s, under "
               f"{self.faults.total()} faults, {self.leaders_hit} of them at "
-              f"the leader ({listed(self.faults)})")
+              f"the leader ({listed(self.faults)}); the slowest recovery "
+              f"took {self.slowest[0]:.1f} s, after {self.slowest[1]}")
 
 
 def listed(counts):
