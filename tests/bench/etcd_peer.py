@@ -1,6 +1,6 @@
 """Three members of etcd on loopback, and a client of their gRPC API.
 
-The client uses the generated stubs of python3-etcd3 without that package's
+The client uses the gRPC classes of python3-etcd3 without that library's
 wrappers, and talks to the leader. The members have etcd's default settings,
 except that a transaction may have more operations.
 """
