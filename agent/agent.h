@@ -6,7 +6,7 @@
 
 #include "agent/access.h"
 #include "agent/log.h"
-#include "agent/store_helper.h"
+#include "agent/replica_process.h"
 #include "runtime/concurrency/random.h"
 #include "runtime/constellation/constellation.h"
 #include "runtime/constellation/worker.h"
@@ -114,7 +114,7 @@ class Agent {
   runtime::Worker worker_;
   std::unique_ptr<runtime::Constellation> peers_;  // the members that it dials
   runtime::LoginProcesses logins_;
-  StoreHelper store_{loop_, std::ref(log_)};
+  ReplicaProcess store_{loop_, std::ref(log_)};
   std::unique_ptr<runtime::replication::Routes> store_routes_;
   std::size_t passed_on_ = 0;
   std::string constellation_;  // the contents of the state file of that name

@@ -6,7 +6,7 @@
 
 #include "runtime/constellation/constellation.h"
 #include "runtime/replica/peers.h"
-#include "runtime/replication/helper.h"
+#include "runtime/replication/control_socket.h"
 #include "runtime/wire/frame_stream.h"
 
 #include <set>

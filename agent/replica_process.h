@@ -1,19 +1,19 @@
-// StoreHelper: the agent's process m31-store (runtime/replication/helper.h). It is started when it is first needed, or
-// at once if there is a replica on the disk, and again whenever it ends.
+// ReplicaProcess: the agent's process m31-store (runtime/replication/control_socket.h). It is started when it is first
+// needed, or at once if there is a replica on the disk, and again whenever it ends.
 #pragma once
 
 #include <expected>
 
 #include "runtime/io/event_loop.h"
-#include "runtime/replication/helper.h"
+#include "runtime/replication/control_socket.h"
 #include "runtime/wire/transport.h"
 
 namespace m31::agent {
 
-class StoreHelper {
+class ReplicaProcess {
  public:
-  StoreHelper(runtime::EventLoop& loop, runtime::Log log) : loop_(loop), log_(std::move(log)) {}
-  ~StoreHelper();
+  ReplicaProcess(runtime::EventLoop& loop, runtime::Log log) : loop_(loop), log_(std::move(log)) {}
+  ~ReplicaProcess();
 
   // Says how it is to run from now on. Without `start`, it is asked to hand over and end.
   void tick(std::optional<runtime::replication::HelperStart> start);

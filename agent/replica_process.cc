@@ -1,4 +1,4 @@
-#include "agent/store_helper.h"
+#include "agent/replica_process.h"
 
 #include <sys/epoll.h>
 #include <sys/wait.h>
@@ -23,13 +23,13 @@ constexpr unsigned quick_crashes_max = 3;
 
 }  // namespace
 
-StoreHelper::~StoreHelper() {
+ReplicaProcess::~ReplicaProcess() {
   if (pid_ == 0) return;
   ::kill(pid_, SIGKILL);
   ::waitpid(pid_, nullptr, 0);
 }
 
-std::expected<void, std::string> StoreHelper::start() {
+std::expected<void, std::string> ReplicaProcess::start() {
   if (!start_) return std::unexpected("this agent keeps no replica of the shared store");
   if (monotonic_ns() < starts_again_ns_) return std::unexpected(failure_);
   started_ns_ = monotonic_ns();
@@ -57,7 +57,7 @@ std::expected<void, std::string> StoreHelper::start() {
   return {};
 }
 
-void StoreHelper::hear() {
+void ReplicaProcess::hear() {
   while (const auto packet = receive_packet(control_.get())) {
     if (packet->bytes.empty()) return reap();
     last_line_ = printable(packet->bytes);
@@ -66,7 +66,7 @@ void StoreHelper::hear() {
 }
 
 // LMDB trusts its pages, so a damaged one can crash the helper at each start.
-void StoreHelper::reap() {
+void ReplicaProcess::reap() {
   loop_.unwatch(control_.get());
   control_.reset();
   int status = 0;
@@ -81,7 +81,7 @@ void StoreHelper::reap() {
                                       : "m31-store ended with status " + std::to_string(WEXITSTATUS(status)));
 }
 
-void StoreHelper::tick(std::optional<HelperStart> start) {
+void ReplicaProcess::tick(std::optional<HelperStart> start) {
   const bool has_changed = start_ && (!start || start->constellation != start_->constellation);
   if (has_changed && is_running()) ::shutdown(control_.get(), SHUT_WR);
   start_ = std::move(start);
@@ -91,7 +91,7 @@ void StoreHelper::tick(std::optional<HelperStart> start) {
   if (const auto started = this->start(); !started && started.error() != before) log_("store", started.error());
 }
 
-std::expected<Fd, std::string> StoreHelper::admit(const Visitor& visitor) {
+std::expected<Fd, std::string> ReplicaProcess::admit(const Visitor& visitor) {
   if (!is_running())
     if (auto started = start(); !started) return std::unexpected(started.error());
   SocketPair sockets = make_socket_pair();

@@ -1,4 +1,4 @@
-#include "runtime/replication/helper.h"
+#include "runtime/replication/control_socket.h"
 
 #include <cstring>
 
