@@ -11,6 +11,9 @@ namespace m31::runtime::replication {
 
 using ConnectionNumber = std::uint64_t;
 
+// Raft sends a heartbeat every second tick, and begins an election after 10 to 20 ticks without one.
+inline constexpr std::uint64_t replica_tick_ns = 100 * millisecond_ns;
+
 class Host {
  public:
   virtual std::uint64_t now_ns() = 0;   // It never goes back.

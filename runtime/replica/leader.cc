@@ -154,11 +154,15 @@ void Leader::settle() {
   run_reads();
 }
 
-void Leader::tick(const Report& own) {
-  steward_.tick(own);
+void Leader::review(const Report& own) {
+  steward_.plan(own);
   const auto voters = static_cast<std::size_t>(std::ranges::count_if(own.seats, &Seat::votes));
   if (voters >= std::min<std::size_t>(voters_wanted(own.failures_wanted), 2 * parts_.peers.failures_max() + 1))
     staffed_version_ = std::max(staffed_version_, std::optional(parts_.consensus.state().catalogue_version));
+}
+
+void Leader::tick() {
+  steward_.tick();
   snapshots_.tick();
   if (parts_.host.now_ns() < expires_ns_) return;
   expires_ns_ = parts_.host.now_ns() + parts_.tuning.expire_every_ns;

@@ -27,7 +27,10 @@ class Leader {
   void serve(Ticket ticket, Question question);
   void readable(std::string_view context, std::uint64_t index);
   void decided(std::vector<EntryResult> results);
-  void tick(const Report& own);
+  void tick();
+  // It takes the next step towards the wanted voters. While a client waits for them, that is done at every event.
+  void review(const Report& own);
+  bool waits_for_voters() const { return !held_.empty() && staffed_version_ < held_.front().catalogue_version; }
   void settle();
 
   Steward& steward() { return steward_; }

@@ -9,8 +9,8 @@
 namespace m31::runtime::replication {
 namespace {
 
-// Replicas report at least once a second, and leaders four times as often.
-constexpr std::uint64_t answering_for_ns = 1500 * millisecond_ns, leading_for_ns = second_ns;
+// Replicas report every 0.8 s, and leaders twice as often.
+constexpr std::uint64_t answering_for_ns = 2 * second_ns, leading_for_ns = second_ns;
 
 }  // namespace
 

@@ -8,7 +8,7 @@
 namespace m31::runtime::replication {
 namespace {
 
-constexpr std::uint64_t ticks_between_reports = 5, ticks_between_rare_reports = 20;
+constexpr std::uint64_t ticks_between_reports = 4, ticks_between_rare_reports = 8;
 constexpr std::uint64_t retry_after_ns = 5 * second_ns;
 constexpr std::size_t generations_replaced_max = 256;
 
@@ -45,9 +45,8 @@ void Replica::open() {
   receiver_ = std::make_unique<SnapshotReceiver>(host_, folder_, *consensus_);
   if (consensus_->environment()) reads_ = std::make_unique<ReadService>(host_, folder_, *consensus_, tickets_);
   seated_ns_ = host_.now_ns();
-  const Report own = report();
-  if (reads_) reads_->tick(peers_.redundancy(own));
-  send_reports(own, true);
+  review();
+  send_reports(report(), true);
 }
 
 void Replica::close() {
@@ -114,7 +113,7 @@ void Replica::send_reports(const Report& own, bool is_urgent) {
   for (const Peer& peer : peers_.members()) {
     const Report* const theirs = peers_.answering(peer.member);
     const bool cares = own.generation.id != 0 || (theirs && theirs->generation.id != 0);
-    const bool is_due = is_urgent || own.leads || (theirs && theirs->leads) || ticks_ % ticks_between_rare_reports == 0;
+    const bool is_due = is_urgent || own.leads || ticks_ % ticks_between_rare_reports == 0;
     if (!peer.is_gone && cares && is_due) host_.send(peer.member, Host::Lane::control, frame);
   }
 }
@@ -194,6 +193,7 @@ void Replica::settle() {
   while (consensus_) {
     follow_leadership();
     tickets_.set_context(state().applied.generation.id, state().catalogue_version);
+    if (leader_ && leader_->waits_for_voters()) review();
     if (leader_) leader_->settle();
     if (reads_) reads_->settle();
     receiver_->settle();
@@ -250,16 +250,21 @@ void Replica::check_self() {
     start_over("the store no longer needs a copy here", false);
 }
 
+void Replica::review() {
+  const Report own = report();
+  if (leader_) leader_->review(own);
+  if (reads_) reads_->tick(peers_.redundancy(own));
+}
+
 void Replica::tick() {
   if (consensus_) consensus_->tick();
   tickets_.tick();
   follow_leadership();
   if (++ticks_ % ticks_between_rare_reports == 0) free_bytes_ = folder_.free_bytes();
   if (ticks_ % ticks_between_reports == 0) check_self();
-  const Report own = report();
-  if (ticks_ % ticks_between_reports == 0) send_reports(own, false);
-  if (leader_) leader_->tick(own);
-  if (reads_) reads_->tick(peers_.redundancy(own));
+  if (ticks_ % ticks_between_reports == 0) send_reports(report(), false);
+  if (leader_) leader_->tick();
+  review();
 }
 
 }  // namespace m31::runtime::replication

@@ -29,7 +29,7 @@ class Replica final : private Consensus::Events {
   bool came(ConnectionNumber connection, const Caller& caller, std::string_view frame);
   bool came_from(const MemberId& member, std::string_view frame);
   void closed(ConnectionNumber connection) { tickets_.forget(connection); }
-  void tick();    // every 50 ms
+  void tick();    // every replica_tick_ns
   void settle();  // after any of the above, and after a task that was posted
 
   bool hand_over();  // It returns whether another replica is going to lead.
@@ -57,6 +57,7 @@ class Replica final : private Consensus::Events {
   void stop(store::Error why);
   void start_over(const std::string& why, bool keeps_state);
   void follow_leadership();
+  void review();
   void check_self();
   void check_stopped();
   void send_reports(const Report& own, bool is_urgent);

@@ -6,7 +6,7 @@ namespace m31::runtime::replication {
 namespace {
 
 constexpr std::uint64_t eviction_lasts_ns = 10 * second_ns;
-constexpr std::size_t ticks_of_a_second = 20;
+constexpr std::size_t ticks_of_a_second = second_ns / replica_tick_ns;
 
 }  // namespace
 
@@ -79,10 +79,13 @@ std::optional<std::uint64_t> Steward::second_copy() {
   return most;
 }
 
-void Steward::tick(const Report& own) {
+void Steward::tick() {
   commits_.push_back(consensus_.committed());
   if (commits_.size() > ticks_of_a_second) commits_.pop_front();
   std::erase_if(evicted_until_ns_, [&](const auto& each) { return host_.now_ns() >= each.second; });
+}
+
+void Steward::plan(const Report& own) {
   // The plan needs the configuration that Raft has, so every change that may be in the log must have been applied.
   const Applied& applied = consensus_.state().applied;
   if (applied.term != consensus_.raft().term() || applied.index < pending_index_) return;

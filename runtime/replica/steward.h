@@ -20,7 +20,8 @@ class Steward {
         began_ns_(host.now_ns()),
         first_index_(consensus.last_proposed()) {}
 
-  void tick(const Report& own);
+  void tick();
+  void plan(const Report& own);
   bool evict(const MemberId& member);  // See Evict.
   bool hand_over(const Report& own);   // It returns whether there is a successor.
   // Of two members only one votes. This returns up to which index the other has the log, unless it is silent or behind.

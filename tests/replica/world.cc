@@ -8,7 +8,7 @@
 namespace m31::tests {
 namespace {
 
-constexpr std::uint64_t tick_every_ns = 50 * millisecond_ns, microsecond_ns = 1000;
+constexpr std::uint64_t microsecond_ns = 1000;
 constexpr std::uint64_t epoch_ns = 1'800'000'000 * second_ns;
 
 std::string directory_in_memory() {
@@ -39,7 +39,7 @@ void Machine::start() {
   replica =
       std::make_unique<Replica>(static_cast<Host&>(*this),
                                 ReplicaOptions{.directory = directory, .member = name, .name = name, .tuning = tuning});
-  after(world_.below(tick_every_ns), [this] { tick(); });
+  after(world_.below(replica_tick_ns), [this] { tick(); });
 }
 
 void Machine::kill() {
@@ -73,7 +73,7 @@ void Machine::tick() {
   if (world_.digests.try_emplace({own.generation.id, own.applied}, own.digest).first->second != own.digest &&
       !world_.may_replicas_stop)
     world_.violate(name + " has another digest at index " + std::to_string(own.applied));
-  after(tick_every_ns, [this] { tick(); });
+  after(replica_tick_ns, [this] { tick(); });
 }
 
 // Frames of one lane arrive in order, as those of a tunnel do.

@@ -107,7 +107,7 @@ void StoreProcess::tick() {
   tunnels_.refresh();
   replica_.set_members(tunnels_.members(), tunnels_.has_port());
   replica_.tick();
-  loop_.add_timer(std::chrono::steady_clock::now() + std::chrono::nanoseconds(tick_ns), [this] { tick(); });
+  loop_.add_timer(std::chrono::steady_clock::now() + std::chrono::nanoseconds(replica_tick_ns), [this] { tick(); });
 }
 
 void StoreProcess::run() {

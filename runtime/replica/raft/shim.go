@@ -24,7 +24,7 @@ import (
 )
 
 const (
-	electionTicks  = 20
+	electionTicks  = 10
 	heartbeatTicks = 2
 	changeHeadSize = 9
 )
