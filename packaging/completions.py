@@ -13,7 +13,11 @@ def verbs(command: Command) -> list[str]:
     return found[0].split("|") if found else []
 
 
-def bash_arm(command: Command, pattern: str) -> str:
+def deepest_first(program: Command) -> list[tuple[list[str], Command]]:
+    return sorted(program.descendants(), key=lambda each: -len(each[0]))
+
+
+def bash_arm(command: Command, words: list[str]) -> str:
     arms = ""
     for each in command.options:
         action = {"FILE": "_filedir; ", "DIR": "_filedir -d; "}.get(
@@ -25,7 +29,8 @@ def bash_arm(command: Command, pattern: str) -> str:
             arms += f"        {'|'.join(each.names)}) {action}return ;;\n"
     flags = " ".join(name for each in command.options for name in each.names)
     names = " ".join([c.name for c in command.commands] + verbs(command))
-    place = 1 if command.commands else 2
+    place = len(words) + 1
+    pattern = (shlex.quote(" ".join(words) + " ") if words else "") + "*"
     return (f"    {pattern})\n"
             + (f"      case $prev in\n{arms}      esac\n" if arms else "")
             + (f"      ((cword == {place})) && names='{names}'\n"
@@ -34,13 +39,13 @@ def bash_arm(command: Command, pattern: str) -> str:
 
 
 def bash(program: Command) -> str:
-    arms = [bash_arm(each, each.name) for each in program.commands]
+    arms = [bash_arm(each, words) for words, each in deepest_first(program)]
     return f"""{NOTE}
 _{program.name}() {{
   local cur prev words cword split flags files names=
   _init_completion -s || return
-  case ${{words[cword > 1]}} in
-{"".join(arms)}{bash_arm(program, "*")}  esac
+  case "${{words[*]:1:cword-1}} " in
+{"".join(arms)}{bash_arm(program, [])}  esac
   [[ $split == true ]] && return
   [[ $cur == -* ]] && names=$flags files=0
   mapfile -t COMPREPLY < <(compgen -W "$names" -- "$cur")
@@ -74,17 +79,24 @@ def zsh_arguments(command: Command) -> str:
     return " \\\n      ".join(["_arguments", *map(shlex.quote, specs)])
 
 
+def zsh_arm(command: Command, words: list[str]) -> str:
+    names = " ".join(each.name for each in command.commands)
+    return (f"  {shlex.quote(' '.join(words) + ' ')}*)\n"
+            f"    shift {len(words)} words; ((CURRENT -= {len(words)}))\n"
+            + (f"    ((CURRENT == 2)) && compadd {names}\n" if names else "")
+            + f"    {zsh_arguments(command)} ;;\n")
+
+
 def zsh(program: Command) -> str:
     names = "".join(f"  {shlex.quote(each.name + ':' + each.meaning)}\n"
                     for each in program.commands)
-    arms = "".join(f"  {each.name})\n    shift words; ((CURRENT--))\n"
-                   f"    {zsh_arguments(each)} ;;\n"
-                   for each in program.commands)
+    arms = "".join(zsh_arm(each, words)
+                   for words, each in deepest_first(program))
     return f"""#compdef {program.name}
 {NOTE}
 local -a names=(
 {names})
-case ${{words[$((CURRENT > 2 ? 2 : 1))]}} in
+case "${{words[2,CURRENT-1]}} " in
 {arms}  *)
     ((CURRENT == 2)) && _describe command names
     {zsh_arguments(program)} ;;
@@ -113,9 +125,11 @@ def fish(program: Command) -> str:
     names = " ".join(each.name for each in program.commands)
     before = ["-n", "not " + seen + names] if names else []
     lines = [before + words for words in fish_words(program)]
-    for each in program.commands:
-        lines.append(["-n", "__fish_is_first_arg", "-a", each.name,
-                      "-d", each.meaning])
-        lines += [["-n", seen + each.name, *w] for w in fish_words(each)]
+    for words, each in program.descendants():
+        is_next = "__fish_is_first_arg" if len(words) == 1 else (
+            f"{seen}{words[-2]}; and __fish_is_nth_token {len(words)}")
+        is_chosen = "; and ".join(seen + word for word in words)
+        lines.append(["-n", is_next, "-a", each.name, "-d", each.meaning])
+        lines += [["-n", is_chosen, *rest] for rest in fish_words(each)]
     return NOTE + "\n" + "".join(
         f"complete -c {program.name} {shlex.join(line)}\n" for line in lines)

@@ -27,10 +27,10 @@ def option_items(listed: list[options.Option]) -> str:
                         o.meaning) for o in listed)
 
 
-def command_item(command: options.Command) -> str:
+def command_item(words: list[str], command: options.Command) -> str:
     own = [o for o in command.options if "--help" not in o.names]
     usage = [f"[{(o.names[0] + ' ' + o.value).strip()}]" for o in own]
-    text = item(command.name, " ".join([*usage, command.operands]),
+    text = item(" ".join(words), " ".join([*usage, command.operands]),
                 command.meaning)
     described = option_items([o for o in own if o.meaning])
     return text + (f".RS\n{described}.RE\n" if described else "")
@@ -52,7 +52,8 @@ def generated(build: str) -> dict[pathlib.Path, str]:
         page = with_section(path.read_text(), "OPTIONS",
                             option_items(program.options))
         files[path] = with_section(
-            page, "COMMANDS", "".join(map(command_item, program.commands)))
+            page, "COMMANDS",
+            "".join(command_item(*each) for each in program.descendants()))
     return files
 
 

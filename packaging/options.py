@@ -24,6 +24,16 @@ class Command:
     def takes_files(self) -> bool:
         return bool(re.search(r"\b(FILE|DIR)\b", self.operands))
 
+    def descendants(self) -> list[tuple[list[str], "Command"]]:
+        """Returns the commands below this one, each with the words that
+        select it. A command comes before its own subcommands."""
+        found = []
+        for child in self.commands:
+            found.append(([child.name], child))
+            found += [([child.name, *words], each)
+                      for words, each in child.descendants()]
+        return found
+
 
 def rows(text: str, heading: str) -> list[tuple[str, str]]:
     """The two columns below a heading; the second may be on the next line."""

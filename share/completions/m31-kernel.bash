@@ -2,16 +2,17 @@
 _m31-kernel() {
   local cur prev words cword split flags files names=
   _init_completion -s || return
-  case ${words[cword > 1]} in
+  case "${words[*]:1:cword-1} " in
     *)
       case $prev in
         --prefix) _filedir -d; return ;;
         -f) _filedir; return ;;
         --connect) return ;;
         --slurm-args) return ;;
+        --store) return ;;
         --attach) return ;;
       esac
-      flags='-h --help --version --install --user --prefix -f --connect --slurm-args --attach' files=0 ;;
+      flags='-h --help --version --install --user --prefix -f --connect --slurm-args --store --attach' files=0 ;;
   esac
   [[ $split == true ]] && return
   [[ $cur == -* ]] && names=$flags files=0

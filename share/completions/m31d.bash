@@ -2,33 +2,44 @@
 _m31d() {
   local cur prev words cword split flags files names=
   _init_completion -s || return
-  case ${words[cword > 1]} in
-    status)
+  case "${words[*]:1:cword-1} " in
+    'store init '*)
       flags='-h --help' files=0 ;;
-    invite)
+    'store status '*)
+      flags='-h --help' files=0 ;;
+    'store grant '*)
+      flags='-h --help --read-only --undo' files=0 ;;
+    'store recover '*)
+      flags='-h --help --force' files=0 ;;
+    'status '*)
+      flags='-h --help' files=0 ;;
+    'invite '*)
       case $prev in
         --only) mapfile -t COMPREPLY < <(compgen -W 'run work' -- "$cur"); return ;;
         --seconds) return ;;
         --advertise) return ;;
       esac
       flags='-h --help --login --only --seconds --advertise' files=0 ;;
-    join)
+    'join '*)
       case $prev in
         --name) return ;;
       esac
       flags='-h --help --name' files=0 ;;
-    drain)
+    'drain '*)
       flags='-h --help --undo' files=0 ;;
-    leave)
+    'leave '*)
+      flags='-h --help --force' files=0 ;;
+    'remove '*)
       flags='-h --help' files=0 ;;
-    remove)
+    'log '*)
       flags='-h --help' files=0 ;;
-    log)
+    'key '*)
       flags='-h --help' files=0 ;;
-    key)
-      flags='-h --help' files=0 ;;
-    admit)
+    'admit '*)
       flags='-h --help --login' files=0 ;;
+    'store '*)
+      ((cword == 2)) && names='init status grant recover'
+      flags='-h --help' files=0 ;;
     *)
       case $prev in
         --listen) return ;;
@@ -39,10 +50,12 @@ _m31d() {
         --label) return ;;
         --cores) return ;;
         --memory) return ;;
+        --data) _filedir -d; return ;;
+        --disk) return ;;
         --forget-after) return ;;
       esac
-      ((cword == 1)) && names='status invite join drain leave remove log key admit'
-      flags='-h --help -V --version --listen --advertise --join --allow-login --local --stdio --name --label --cores --memory --forget-after' files=0 ;;
+      ((cword == 1)) && names='status invite join drain leave remove log key admit store'
+      flags='-h --help -V --version --listen --advertise --join --allow-login --local --stdio --name --label --cores --memory --data --disk --forget-after' files=0 ;;
   esac
   [[ $split == true ]] && return
   [[ $cur == -* ]] && names=$flags files=0

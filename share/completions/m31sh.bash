@@ -2,28 +2,28 @@
 _m31sh() {
   local cur prev words cword split flags files names=
   _init_completion -s || return
-  case ${words[cword > 1]} in
-    check)
+  case "${words[*]:1:cword-1} " in
+    'check '*)
       flags='--json --help' files=1 ;;
-    doc)
+    'doc '*)
       flags='--help' files=0 ;;
-    fmt)
+    'fmt '*)
       flags='--check --help' files=1 ;;
-    lsp)
+    'lsp '*)
       flags='--help' files=0 ;;
-    sessions)
+    'sessions '*)
       case $prev in
         --connect) return ;;
         --end) return ;;
       esac
       flags='--connect --end --help' files=0 ;;
-    store)
+    'store '*)
       case $prev in
         --store) return ;;
       esac
       ((cword == 2)) && names='check stats backup restore export upgrade'
       flags='--store --replace --help' files=1 ;;
-    test)
+    'test '*)
       flags='--help' files=1 ;;
     *)
       case $prev in
@@ -34,10 +34,12 @@ _m31sh() {
         --fibrils) return ;;
         --memory) return ;;
         --slurm-args) return ;;
+        --store) return ;;
+        --consistency) return ;;
         --place) mapfile -t COMPREPLY < <(compgen -W 'auto agents away' -- "$cur"); return ;;
       esac
       ((cword == 1)) && names='check doc fmt lsp sessions store test'
-      flags='-h --help -V --version -c -e --code -i --interactive --no-config --tsv --csv --json --m31 --dump --trace --processors --fibrils --memory --connect --slurm-args --attach --place' files=1 ;;
+      flags='-h --help -V --version -c -e --code -i --interactive --no-config --tsv --csv --json --m31 --dump --trace --processors --fibrils --memory --connect --slurm-args --store --consistency --attach --place' files=1 ;;
   esac
   [[ $split == true ]] && return
   [[ $cur == -* ]] && names=$flags files=0

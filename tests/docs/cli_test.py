@@ -32,6 +32,11 @@ def flags(command):
     return {name for option in command.options for name in option.names}
 
 
+def all_flags(command):
+    """Returns the options of a command and of the commands below it."""
+    return flags(command).union(*map(all_flags, command.commands))
+
+
 def entries(program):
     """Returns the code in the first column of a program's tables."""
     section = re.search(rf"(?ms)^## {program}\n(.*?)^## ", PAGE)[1]
@@ -81,7 +86,7 @@ class Reference(unittest.TestCase):
         for program in PROGRAMS:
             with self.subTest(program):
                 top = help_of(program)
-                known = flags(top).union(*map(flags, top.commands))
+                known = all_flags(top)
                 self.assertEqual(listed_options(program) - known, set())
 
     def test_the_commands_are_those_of_the_help(self):
@@ -95,11 +100,13 @@ class Reference(unittest.TestCase):
     def test_each_command_is_listed_with_its_options(self):
         for program in PROGRAMS:
             listed = {tuple(each.split()[1:3]) for each in entries(program)}
-            for command in help_of(program).commands:
-                with self.subTest(f"{program} {command.name}"):
-                    self.assertEqual(listed_options(program, command.name),
-                                     flags(command) - {"-h", "--help"})
-                    for verb in completions.verbs(command):
+            for words, command in help_of(program).descendants():
+                name = " ".join(words)
+                with self.subTest(f"{program} {name}"):
+                    self.assertEqual(listed_options(program, name),
+                                     all_flags(command) - {"-h", "--help"})
+                    for verb in completions.verbs(command) + [
+                            each.name for each in command.commands]:
                         self.assertIn((command.name, verb), listed)
 
     def test_every_environment_variable_is_listed(self):

@@ -20,6 +20,8 @@ COMPLETED = [("m31sh --inter", "--interactive"), ("m31sh sess", "sessions"),
              ("m31sh --dump by", "bytecode"), ("m31sh fmt --ch", "--check"),
              ("m31sh check scr", "script.m31"), ("m31d inv", "invite"),
              ("m31d invite --only w", "work"),
+             ("m31d store rec", "recover"), ("m31sh store bac", "backup"),
+             ("m31d store grant --rea", "--read-only"),
              ("m31-kernel --ins", "--install")]
 
 
