@@ -1,12 +1,14 @@
 #!/usr/bin/python3
-"""The transcripts of the manual, typed on three machines. After a command
-with `&`, its first line is awaited."""
+"""The transcripts of the manual, typed on three or more machines. After a
+command with `&`, its first line is awaited. `sudo poweroff` is not run, but
+kills those commands on its machine."""
 import re
 import subprocess
 import unittest
 
 import agents
 import machines
+import shared_store
 import shell
 import transcripts
 
@@ -22,26 +24,35 @@ class Manual(agents.AgentTest):
     def test_machines(self):
         self.type_page("docs/machines.md")
 
+    def test_shared_store(self):
+        self.type_page("docs/shared-store.md", "nas", "new", "guest")
+
     def test_readme(self):
         self.type_page("README.md")
 
     def test_cookbook(self):
         self.type_page("docs/cookbook.md")
 
-    def type_page(self, file):
+    def type_page(self, file, *more_hosts):
         page = transcripts.read_page(file)
         hosts = {name: machines.Machine(self, name)
-                 for name in ("laptop", "big", "old")}
+                 for name in ("laptop", "big", "old", *more_hosts)}
         for name in ("big", "old"):
             hosts[name].serve_ssh(hosts["laptop"])
         transcripts.prepare(page, hosts["laptop"].home)
-        words = {}
+        words, background = {}, {name: [] for name in hosts}
         for host, command, expected in transcripts.commands(page):
+            if command == "sudo poweroff":
+                for process in background[host]:
+                    shared_store.kill_with_descendants(process)
+                continue
             command = re.sub(transcripts.NAME, lambda name: words[name[0]],
                              command)
             stays = command.endswith("&")
             process = hosts[host or "laptop"].start(
                 "bash", "-c", command.rstrip("&"), stderr=subprocess.STDOUT)
+            if stays:
+                background[host or "laptop"].append(process)
             output = process.stdout.readline() if stays else \
                 process.communicate(timeout=120 * shell.PATIENCE)[0]
             found = transcripts.match(expected, output)
