@@ -6,7 +6,6 @@ import re
 import shutil
 import struct
 import sys
-import time
 import unittest
 
 import agents
@@ -25,6 +24,11 @@ STATE = 'fs.status() | filter(s => s.space == "counter")' \
     " | map(s => (s.copies, s.state))"
 STRICT = 'fs.addSpace({key: "safe%d", value: {n: Int},' \
     " opts: {failures: %d, strict: True}})"
+# It leaves out the start of the shell, which a busy machine prolongs.
+TIMED = """began = clock.ticks()
+try: print(%s)
+catch (e: StoreError): print(e.message)
+print((clock.ticks() - began) / 1s)"""
 WRITER = """while not host.exists("stop"):
   print(fs.invoke({counter: "w", n: Int.incr}).n)
   sys.sleep(20ms)"""
@@ -170,15 +174,14 @@ class SharedStore(agents.AgentTest):
         separate([a], [b, c])
         self.await_output(a, ("m31d", "store", "status"),
                           "there is no quorum without (b, c|c, b): ")
-        began = time.monotonic()
-        refused = [a.start(*shared(code)) for code in (ADD, GET)]
+        refused = [a.start(*shared(TIMED % code)) for code in (ADD, GET)]
         self.assertEqual(b.output(*shared(ADD)), "2")
-        write, read = (each.communicate(timeout=60 * shell.PATIENCE)[1]
-                       for each in refused)
-        self.assertLess(time.monotonic() - began, 10 * shell.PATIENCE)
-        why = "StoreError: no quorum: 1 of 3 voters answers (b, c are silent)"
-        self.assertIn(why + "; nothing was written", write)
-        self.assertIn(why, read)
+        why = "no quorum: 1 of 3 voters answers (b, c are silent)"
+        for each, message in zip(refused,
+                                 [why + "; nothing was written", why]):
+            out, err = each.communicate(timeout=60 * shell.PATIENCE)
+            self.assertEqual(out.splitlines()[:-1], [message], err)
+            self.assertLess(float(out.split()[-1]), 10 * shell.PATIENCE)
         stale = [a.start(*shared(GET, "--consistency", "local")), a.start(
             *shared('fs.get({counter: "c"}, consistency: "local")?.n'))]
         for each in stale:
