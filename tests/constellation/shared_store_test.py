@@ -193,7 +193,7 @@ class SharedStore(agents.AgentTest):
         self.assertEqual(a.output(*shared(ADD)), "3")
 
     def test_disks_that_are_wiped_or_withheld(self):
-        a, _, c = self.members("a", "b", "c")
+        a, b, c = self.members("a", "b", "c")
         d = self.machine("d").join(a, "--disk", "0")
         self.create(a)
         self.await_replicas(d, 3)
@@ -208,7 +208,12 @@ class SharedStore(agents.AgentTest):
         crash(c.agent)
         shutil.rmtree(data_of(c))
         writer.await_progress()
+        copy = "sending a snapshot of [0-9]+ bytes to c\n"
+        before = len(re.findall(copy, f"{a.agent}{b.agent}"))
         c.start_agent()
+        agents.eventually(
+            lambda: len(re.findall(copy, f"{a.agent}{b.agent}")) > before,
+            "the leader sends a new copy")
         self.await_replicas(d, 3)
         self.assertEqual(c.output("m31sh", "--store", data_of(c) / "replica",
                                   "-c", GET), "1")
