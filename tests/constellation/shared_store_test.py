@@ -286,12 +286,15 @@ class SharedStore(agents.AgentTest):
         def assert_denied(code, why):
             logged = f"refused a request: the key {key[:12]} {why}"
             before = str(owner.agent).count(logged)
-            status, out, err = machine.run(*shared(code, *options))
-            self.assertEqual((status in (1, 2), out), (True, ""), err)
-            self.assertIn(f"{why} the shared store: on a member, run"
-                          f" `m31d store grant {key}`", err)
-            agents.eventually(lambda: str(owner.agent).count(logged) > before,
-                              owner.agent)
+
+            def is_refused_and_logged():
+                status, out, err = machine.run(*shared(code, *options))
+                self.assertEqual((status in (1, 2), out), (True, ""), err)
+                self.assertIn(f"{why} the shared store: on a member, run"
+                              f" `m31d store grant {key}`", err)
+                return str(owner.agent).count(logged) > before
+            # An agent logs only so many lines a second, and drops the rest.
+            agents.eventually(is_refused_and_logged, owner.agent)
 
         def grant(*flags):
             owner.output("m31d", "store", "grant", machine.name, *flags)
