@@ -170,7 +170,7 @@ Result<void> back_up(const std::string& directory, const std::string& file) {
 }
 
 Result<void> restore(const std::string& backup, const std::string& directory) {
-  if (access((directory + "/log/data.mdb").c_str(), F_OK) == 0)
+  if (access((directory + "/log").c_str(), F_OK) == 0)
     return std::unexpected(
         Error{ErrorCode::not_writable, directory + " is a replica of a shared store; restore with `--store shared`"});
   ProcessLocks locks;

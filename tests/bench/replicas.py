@@ -1,5 +1,6 @@
 """The shared store beside etcd. Both have three members on loopback, and a
 client that reaches the leader over TCP. Only m31 encrypts its connections."""
+import concurrent.futures
 import contextlib
 import glob
 import os
@@ -20,7 +21,7 @@ import mirror
 
 NAMES = ("alpha", "beta", "gamma")
 CALLS = 500
-COUNTERS, PASSES = 10_000, 10
+COUNTERS, PASSES, CLIENTS = 10_000, 10, 4
 # Each way has its counters, concurrent clients, and counters per transaction.
 ETCD_WAYS = {
     "32 clients, one counter each": (2000, 32, 1),
@@ -41,12 +42,9 @@ print((written - began) / 1s, (clock.ticks() - written) / 1s, total)
 # combines two increments of one counter.
 INCREMENTS = f"""
 fs.addSpace({{key: {{counter: Int}}, value: {{n: Int}}}})
-_ = fs.get({{counter: 0}})
-began = clock.ticks()
 for _ in 0..{PASSES}:
   for counter in 0..{COUNTERS}: fs.invoke({{counter, n: Int.incr}})
-  r = fs.get({{counter: 0}})
-print((clock.ticks() - began) / 1s)
+  r = fs.invoke({{counter: -1, n: Int.incr}})
 """
 WRITER = """
 fs.addSpace({key: {paused: Int}, value: {n: Int}})
@@ -202,23 +200,31 @@ def single_calls(bench, group, etcd):
             (row[0] for row in ours), (row[0] for row in theirs)), 1)
 
 
+def increment_all(group):
+    """Returns the seconds that the clients take, with their start."""
+    began = time.perf_counter()
+    with concurrent.futures.ThreadPoolExecutor(CLIENTS) as pool:
+        list(pool.map(group.code, [INCREMENTS] * CLIENTS))
+    return time.perf_counter() - began
+
+
 def increments(bench, group, etcd):
     ours, theirs = [], {way: [] for way in ETCD_WAYS if etcd}
     for _ in range(bench.rounds):
-        ours.append(COUNTERS * PASSES / float(group.code(INCREMENTS)[0]))
+        ours.append(CLIENTS * COUNTERS * PASSES / increment_all(group))
         for number, way in enumerate(theirs):
             seconds, used = etcd.increment_all(b"c%d-" % number,
                                                *ETCD_WAYS[way])
             theirs[way].append((ETCD_WAYS[way][0] / seconds, used / seconds))
     if (group.code('fs.space("counter") | map(.n)')
-            != [str(bench.rounds * PASSES)] * COUNTERS):
+            != [str(bench.rounds * CLIENTS * PASSES)] * (COUNTERS + 1)):
         raise SystemExit("the counters of the shared store are wrong")
     for number, way in enumerate(theirs):
         if (etcd.counters(b"c%d-" % number)
                 != [bench.rounds] * ETCD_WAYS[way][0]):
             raise SystemExit(f"the counters of etcd are wrong with {way}")
-    print(f"  m31   {statistics.median(ours):9,.0f} increments/s: one client, "
-          f"batches of {COUNTERS} different counters")
+    print(f"  m31   {statistics.median(ours):9,.0f} increments/s: {CLIENTS} "
+          f"clients, batches of {COUNTERS} different counters")
     leads = []
     for way, rows in theirs.items():
         rate, share = medians(rows)

@@ -6,6 +6,7 @@
 #include <algorithm>
 #include <filesystem>
 
+#include "runtime/replica/disk/durable_files.h"
 #include "store/lmdb_store.h"
 #include "store/result.h"
 
@@ -14,23 +15,6 @@ namespace {
 
 namespace fs = std::filesystem;
 using store::Result;
-
-std::unexpected<store::Error> file_error(const char* doing, const std::string& path, int code = errno) {
-  const bool is_full = code == ENOSPC || code == EDQUOT;
-  return std::unexpected(store::Error{is_full ? store::ErrorCode::full : store::ErrorCode::io,
-                                      std::string("cannot ") + doing + " " + path + ": " + system_message(code)});
-}
-
-Result<void> sync_path(const std::string& path) {
-  const Fd file(::open(path.c_str(), O_RDONLY | O_CLOEXEC));
-  if (!file.is_open() || ::fsync(file.get()) != 0) return file_error("sync", path);
-  return {};
-}
-
-Result<void> rename_durably(const std::string& from, const std::string& to) {
-  if (::rename(from.c_str(), to.c_str()) != 0) return file_error("rename", from);
-  return sync_path(fs::path(to).parent_path());
-}
 
 // A file that was created is only safe once the folders that lead to it are.
 Result<void> sync_folders(const std::string& replica) {
@@ -85,9 +69,9 @@ Result<StateSummary> Folder::read_state() const {
 Result<Disk> Folder::open(ReplicaId new_id) const {
   const std::string replica = path_ + "/replica";
   auto log = RaftLog::open(replica + "/log");
-  const auto found = store::and_then(log, [](const RaftLog& opened) { return opened.read_head(); });
-  if (!found) return std::unexpected(found.error());
-  Disk disk{*log, *found};
+  if (!log) return std::unexpected(log.error());
+  const LogHead found = log->head();
+  Disk disk{*log, found};
   if (has_state(path_)) {
     const auto environment = store::open_environment(replica, {});
     auto summary = store::and_then(environment, [&](const auto& opened) { return State(opened, level_).summary(); });
@@ -111,8 +95,8 @@ Result<Disk> Folder::open(ReplicaId new_id) const {
   if (head.hard.term < applied.term) head.hard = {.term = applied.term, .commit = head.hard.commit};
   head.hard.commit = std::max(head.hard.commit, applied.index);
   Result<void> written;
-  if (head.id != found->id || head.base_index != found->base_index) written = log->write(head, {});
-  if (written && found->id == 0) written = sync_folders(replica);
+  if (head.id != found.id || head.base_index != found.base_index) written = log->write(head, {});
+  if (written && found.id == 0) written = sync_folders(replica);
   return store::map_value(written, [&] { return std::move(disk); });
 }
 

@@ -1,15 +1,19 @@
-// RaftLog: a replica's entries and hard state, in an LMDB environment of their own.
+// RaftLog: a replica's entries and hard state, in files that are only appended to. So a write takes one sync, where
+// LMDB takes two. The files are numbered segments, each a sequence of records followed by zeros:
 //
-//   records  [index 8]  → checksum 8, term 8, is_change 1, data
-//   meta     head       → a LogHead
+//   record   size of the body 4 | checksum of the body 8 | body
+//   body     a LogHead, and the entries that replace the log from the first one's index on (kernel/data/codec.h)
 //
-// Its functions block. Any thread may read while one writes.
+// One write is one record, so a crash leaves all of it or nothing. The last record's head counts. A segment is deleted
+// when the log begins after its entries.
+//
+// Its functions block. Any thread may read while one writes, and copies of a RaftLog share its files.
 #pragma once
 
 #include <memory>
 
 #include "runtime/replica/raft/raft.h"
-#include "store/lmdb.h"
+#include "store/store.h"
 
 namespace m31::runtime::replication {
 
@@ -24,21 +28,23 @@ struct LogHead {
 
 class RaftLog {
  public:
-  static store::Result<RaftLog> open(const std::string& directory);
+  // It reads all segments. What a crash has left of a write is cut off, but any other damage is an error.
+  static store::Result<RaftLog> open(const std::string& directory, std::uint64_t segment_bytes = 16 << 20);
 
-  store::Result<LogHead> read_head() const;  // Its id is 0 if the log is new.
+  LogHead head() const;  // Its id is 0 if the log is new.
   store::Result<LogEntry> read(std::uint64_t index) const;
   std::uint64_t term_at(std::uint64_t index) const;  // 0: it cannot be read
-  // Returns after which index the log has to begin to have about so many bytes. It looks at a bounded part of it.
+  // Returns after which index the log has to begin to have about so many bytes.
   std::uint64_t base_for(std::uint64_t bytes_max) const;
 
   // Writes the head and the entries, and removes those that the head does not cover. They are on the disk afterwards.
   store::Result<void> write(const LogHead& head, const std::vector<LogEntry>& entries) const;
 
  private:
-  explicit RaftLog(std::shared_ptr<store::lmdb::Environment> environment) : environment_(std::move(environment)) {}
+  class Files;
+  explicit RaftLog(std::shared_ptr<Files> files) : files_(std::move(files)) {}
 
-  std::shared_ptr<store::lmdb::Environment> environment_;
+  std::shared_ptr<Files> files_;
 };
 
 }  // namespace m31::runtime::replication

@@ -1,5 +1,6 @@
 // m31-store: the process that keeps a member's replica of the shared store. Only an agent starts it.
 #include <fcntl.h>
+#include <malloc.h>
 #include <sys/file.h>
 #include <sys/prctl.h>
 
@@ -49,6 +50,9 @@ int main() {
   // A service manager signals all processes of the agent, which then tells this one when to end.
   for (const int signal : {SIGINT, SIGTERM, SIGPIPE, SIGXFSZ}) std::signal(signal, SIG_IGN);
   ::prctl(PR_SET_PDEATHSIG, SIGKILL);
+  // Each large entry would otherwise get its memory from the system again, page by page.
+  ::mallopt(M_MMAP_THRESHOLD, 16 << 20);
+  ::mallopt(M_TRIM_THRESHOLD, 32 << 20);
   runtime::raise_descriptor_limit(4096);
   if (const int code = store::make_directory(start->directory))
     return fail("cannot create " + start->directory + ": " + runtime::system_message(code));
