@@ -22,7 +22,17 @@ constexpr std::uint64_t progress_every_ns = 2 * second_ns;
 
 std::unexpected<std::string> message_of(const store::Error& error) { return std::unexpected(error.message); }
 
-bool has_leader(const Survey& seen) { return seen.principal() && seen.principal()->description.own.leads; }
+// A leader only notices after a second or two that it has lost its quorum, so enough voters must have answered too.
+bool has_leader(const Survey& seen) {
+  const Survey::Answer* const principal = seen.principal();
+  if (!principal || !principal->description.own.leads) return false;
+  const std::vector<Seat>& seats = principal->description.own.seats;
+  const auto has_answered = [&](const Seat& seat) {
+    return seat.votes &&
+           std::ranges::count(seen.answers, seat.id, [](const auto& each) { return each.description.own.id; });
+  };
+  return 2 * std::ranges::count_if(seats, has_answered) > std::ranges::count_if(seats, &Seat::votes);
+}
 
 // A store that is only electing a leader should not be reported as one without a quorum.
 store::Result<Survey> settled_survey(Routes& routes) {

@@ -20,7 +20,7 @@ std::string fault_of_options(const SpaceOptions& options, const GivenOptions& gi
   if (given.keep_ns.value_or(0) > 0 && !options.versioning) return "`keep` requires `versioning: True`";
   if (options.strict && options.failures > failures_max)
     return "it is strict, but " + std::to_string(options.failures) + " failures cannot be survived by " +
-           (failures_max == 0 ? "one node" : std::to_string(2 * failures_max + 1) + " nodes") +
+           (failures_max == 0 ? "one node" : std::to_string(2 * failures_max + 1) + " members") +
            "; leave strict out or let more nodes join";
   return {};
 }

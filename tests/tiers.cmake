@@ -8,7 +8,7 @@ set(release_all "[^ ]*_long$" jupyter/notebook_test jupyter/lab_test tables/duck
 set(release_ci architecture/lint architecture/headers constellation/ demo/kill demo/demo flows/minio jupyter/tools packaging/)
 
 # The other builds run these in `./m31 test ci`, and the rest in `./m31 test all`.
-set(torment_ci kernel/ store/ runtime/ "replica/(fuzz|scenarios|voters)" shell/ lang/ flows/cuts fuzz/ jit/ sim/ demo/figure2 cli/parallel "constellation/(turns|remote_calls|many_nodes)")
+set(torment_ci kernel/ store/ runtime/ "replica/(fuzz|raft_log|scenarios|voters)" shell/ lang/ flows/cuts fuzz/ jit/ sim/ demo/figure2 cli/parallel "constellation/(turns|remote_calls|many_nodes)")
 # This one takes minutes, and `ci` has the same programs interpreted, and the tests of jit/, in that build.
 set(torment_all lang/programs_test_compiled)
 set(tsan_ci runtime/ store/ "flows/(cuts|objects)" "constellation/(turns|remote_calls|agent_flows)" "constellation/attached/cli/(ask|sh_terminal)_test")
@@ -23,7 +23,7 @@ set(serial architecture/lint architecture/headers)
 # These start first, so that no core is idle while the last of them runs.
 set(slow "[^ ]*_long$" lang/programs runtime/drivers/parse "cli/(bombs|streams|world)" demo/kill constellation/same_output tty/editor jupyter/)
 # These mostly wait, so that more of them can run at a time.
-set(waiting "constellation/(network|sessions|routes|slurm|launchers)" flows/objects)
+set(waiting "constellation/(network|sessions|routes|slurm|launchers|store_faults)" flows/objects)
 
 set(test_environment
     M31_BUILD_DIR=${CMAKE_BINARY_DIR} M31_SOURCE_DIR=${CMAKE_SOURCE_DIR}

@@ -7,7 +7,7 @@ namespace {
 
 constexpr std::size_t entries_under_way_max = 16;
 constexpr std::uint64_t await_commit_ns = 5 * second_ns, second_copy_patience_ns = second_ns;
-constexpr std::uint64_t voters_patience_ns = 3 * second_ns;
+constexpr std::uint64_t voters_patience_ns = 3 * second_ns, confirm_again_after_ns = 2 * second_ns;
 constexpr std::size_t grants_max = 1000, grant_bytes_max = 200;
 
 }  // namespace
@@ -119,12 +119,12 @@ void Leader::confirm_reads() {
   if (unconfirmed_.empty()) return;
   std::string context = codec::encode(term_) + codec::encode(++contexts_);
   parts_.consensus.raft().read_index(context);
-  confirming_.emplace(std::move(context), std::exchange(unconfirmed_, {}));
+  confirming_[std::move(context)] = {std::exchange(unconfirmed_, {}), parts_.host.now_ns()};
 }
 
 void Leader::readable(std::string_view context, std::uint64_t index) {
   const auto found = confirming_.find(context);
-  if (found != confirming_.end()) confirmed_.emplace(index, std::move(confirming_.extract(found).mapped()));
+  if (found != confirming_.end()) confirmed_.emplace(index, std::move(confirming_.extract(found).mapped().asked));
 }
 
 void Leader::run_reads() {
@@ -164,6 +164,12 @@ void Leader::review(const Report& own) {
 void Leader::tick() {
   steward_.tick();
   snapshots_.tick();
+  // Raft forgets a ReadIndex that waits for a voter which is then removed.
+  for (auto next = confirming_.begin(); next != confirming_.end();) {
+    const auto each = next++;
+    if (parts_.host.now_ns() >= each->second.since_ns + confirm_again_after_ns)
+      std::ranges::move(confirming_.extract(each).mapped().asked, std::back_inserter(unconfirmed_));
+  }
   if (parts_.host.now_ns() < expires_ns_) return;
   expires_ns_ = parts_.host.now_ns() + parts_.tuning.expire_every_ns;
   waiting_.emplace_back(0, Expire{});

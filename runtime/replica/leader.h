@@ -41,6 +41,10 @@ class Leader {
     Ticket ticket = 0;
     Question question;
   };
+  struct Confirming {
+    std::vector<Asked> asked;
+    std::uint64_t since_ns = 0;
+  };
   struct Held {
     Ticket ticket = 0;
     std::uint64_t index = 0, since_ns = 0, catalogue_version = 0;
@@ -69,8 +73,8 @@ class Leader {
   std::uint64_t expires_ns_;
 
   std::vector<Asked> unconfirmed_;
-  std::map<std::string, std::vector<Asked>, std::less<>> confirming_;  // by the context of their ReadIndex
-  std::multimap<std::uint64_t, std::vector<Asked>> confirmed_;         // by the index that has to be applied first
+  std::map<std::string, Confirming, std::less<>> confirming_;   // by the context of their ReadIndex
+  std::multimap<std::uint64_t, std::vector<Asked>> confirmed_;  // by the index that has to be applied first
   std::uint64_t contexts_ = 0;
   std::vector<Awaiting> awaiting_;
 };
