@@ -221,7 +221,13 @@ auto Constellation::candidates(std::string_view node) -> std::expected<std::vect
 TunnelEnd Constellation::open(std::string_view node, Service service, std::string_view argument) {
   const std::lock_guard lock(mutex_);
   const auto worker = find(node);
-  return worker ? directory_.open(*worker, service, argument) : TunnelEnd::refused(worker.error());
+  if (!worker) return TunnelEnd::refused(worker.error());
+  TunnelEnd end = directory_.open(*worker, service, argument);
+  end.send_now = [this, worker = *worker, id = end.id](std::string_view bytes) {
+    const std::lock_guard sending(mutex_);
+    return directory_.entry(worker).tunnels->send_now(id, bytes);
+  };
+  return end;
 }
 
 std::expected<std::string, std::string> Constellation::ask(std::string_view node, Service service,

@@ -87,7 +87,9 @@ void Connection::send(Client::Sending sending) {
   if (sending.reconnects || !tunnel_.socket.is_open())
     if (auto connected = connect(sending.preferred); !connected)
       return client_.lost(connected.error().loss, std::move(connected.error().why), monotonic_ns());
+  const bool was_idle = unsent_.empty();
   append_frame(sending.frame, unsent_);
+  if (was_idle && tunnel_.send_now(unsent_)) unsent_.clear();
 }
 
 void Connection::note_end() {

@@ -72,6 +72,32 @@ bool Format<data::Datum>::read(std::string_view& bytes, data::Datum& value) {
          (value.type && value.items.size() == 1 && data::fits(value.type, value.items[0]));
 }
 
+void Format<store::Command>::write(const store::Command& command, std::string& to) {
+  const auto& [space, key, changes, replace, deletes, only_checks, forgets_labels, if_version, if_stamp] = command;
+  unsigned flags = 0;
+  for (const bool flag : {if_stamp.has_value(), if_version.has_value(), forgets_labels, only_checks, deletes, replace})
+    flags = flags << 1 | flag;
+  codec::write(flags, to);
+  codec::write(space, to);
+  codec::write(key, to);
+  codec::write(changes, to);
+  if (if_version) codec::write(*if_version, to);
+  if (if_stamp) codec::write(*if_stamp, to);
+}
+
+bool Format<store::Command>::read(std::string_view& bytes, store::Command& command) {
+  auto& [space, key, changes, replace, deletes, only_checks, forgets_labels, if_version, if_stamp] = command;
+  unsigned flags = 0;
+  if (!codec::read(bytes, flags) || !codec::read(bytes, space) || !codec::read(bytes, key) ||
+      !codec::read(bytes, changes))
+    return false;
+  const auto next_flag = [&] { return (std::exchange(flags, flags >> 1) & 1) != 0; };
+  for (bool* const flag : {&replace, &deletes, &only_checks, &forgets_labels}) *flag = next_flag();
+  for (std::optional<std::uint64_t>* const condition : {&if_version, &if_stamp})
+    if (next_flag() && !codec::read(bytes, condition->emplace())) return false;
+  return flags == 0;
+}
+
 void Format<store::Change>::write(const store::Change::variant& change, std::string& to) { codec::write(change, to); }
 
 bool Format<store::Change>::read(std::string_view& bytes, store::Change::variant& change) {

@@ -36,12 +36,6 @@ auto members_of(auto& value) {
   } else if constexpr (count == 7) {
     auto& [a, b, c, d, e, f, g] = value;
     return std::tie(a, b, c, d, e, f, g);
-  } else if constexpr (count == 8) {
-    auto& [a, b, c, d, e, f, g, h] = value;
-    return std::tie(a, b, c, d, e, f, g, h);
-  } else if constexpr (count == 9) {
-    auto& [a, b, c, d, e, f, g, h, i] = value;
-    return std::tie(a, b, c, d, e, f, g, h, i);
   }
 }
 
@@ -59,8 +53,6 @@ template <>
 inline constexpr std::size_t member_count<store::Space> = 6;
 template <>
 inline constexpr std::size_t member_count<store::AttributeChange> = 3;
-template <>
-inline constexpr std::size_t member_count<store::Command> = 9;
 template <>
 inline constexpr std::size_t member_count<store::Token> = 6;
 template <>
@@ -176,6 +168,13 @@ requires std::same_as<T, store::Sweep> || std::same_as<T, store::Upgrade>
 struct Format<T> {
   static void write(const T&, std::string&) {}
   static bool read(std::string_view&, T&) { return true; }
+};
+
+// Batches have many thousand of these, so their flags share a byte.
+template <>
+struct Format<store::Command> {
+  static void write(const store::Command& command, std::string& to);
+  static bool read(std::string_view& bytes, store::Command& command);
 };
 
 template <>

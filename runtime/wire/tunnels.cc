@@ -1,6 +1,7 @@
 #include "runtime/wire/tunnels.h"
 
 #include <sys/epoll.h>
+#include <sys/ioctl.h>
 
 #include <array>
 #include <utility>
@@ -12,7 +13,8 @@ namespace m31::runtime {
 
 namespace {
 constexpr std::size_t tunnels_max = 256, tunnel_message_bytes_max = std::size_t{4} << 20;
-}
+constexpr std::size_t data_bytes_max = part_bytes_max - 32;
+}  // namespace
 
 struct Tunnels::Notice {
   std::string_view bytes;
@@ -61,7 +63,19 @@ TunnelEnd Tunnels::open(Service service, std::string_view argument) {
   tunnel.socket = std::move(sockets.ours);
   say({Open{last_id_, std::to_underlying(service), argument}});
   update(last_id_, tunnel);
-  return {std::move(sockets.theirs), tunnel.closing.get_future()};
+  return {std::move(sockets.theirs), tunnel.closing.get_future(), last_id_};
+}
+
+// The bytes must not overtake those that wait in the socket.
+bool Tunnels::send_now(std::uint64_t id, std::string_view bytes) {
+  Tunnel* const tunnel = find_open(id);
+  int waiting = 0;
+  if (!tunnel || bytes.size() > data_bytes_max || bytes.size() >= tunnel->credit_bytes ||
+      ::ioctl(tunnel->socket.get(), FIONREAD, &waiting) != 0 || waiting > 0)
+    return false;
+  tunnel->credit_bytes -= bytes.size();
+  say({Data{id, bytes}});
+  return true;
 }
 
 void Tunnels::notify(std::string_view notice) { say({Notice{notice}}); }
@@ -148,7 +162,7 @@ bool Tunnels::on(const Close& close) {
 }
 
 void Tunnels::read(std::uint64_t id, Tunnel& tunnel) {
-  std::array<char, part_bytes_max - 32> bytes;
+  std::array<char, data_bytes_max> bytes;
   const ssize_t count =
       ::recv(tunnel.socket.get(), bytes.data(), std::min(bytes.size(), tunnel.credit_bytes), MSG_DONTWAIT);
   if (count > 0) {

@@ -42,6 +42,10 @@ struct TunnelClosing {
 struct TunnelEnd {
   Fd socket;
   std::shared_future<TunnelClosing> closing;  // ready before the socket ends
+  std::uint64_t id = 0;
+  // If this is set, it tries to send a few bytes without waking the thread that reads the socket. It returns false if
+  // they have to be written to the socket instead.
+  std::function<bool(std::string_view)> send_now;
 
   static TunnelEnd refused(std::string why);
 };
@@ -62,6 +66,7 @@ class Tunnels final : public Multiplexer {
   ~Tunnels() override { abort("the connection was closed"); }
 
   TunnelEnd open(Service service, std::string_view argument);
+  bool send_now(std::uint64_t id, std::string_view bytes);
   void notify(std::string_view notice);  // a message that belongs to no tunnel
 
   bool handle(std::string_view message) override;

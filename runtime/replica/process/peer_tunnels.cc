@@ -44,12 +44,11 @@ void PeerTunnels::refresh() {
 }
 
 void PeerTunnels::open(Tunnel& tunnel, const std::string& name) {
-  TunnelEnd end = agents_.open(name, Service::replica, greeting_);
-  tunnel.closing = end.closing;
+  TunnelEnd& end = tunnel.end = agents_.open(name, Service::replica, greeting_);
   tunnel.reopens_ns = monotonic_ns() + reopen_after_ns;
   if (!end.socket.is_open()) return;
   const auto ended = [this, &tunnel, name](const std::string&) {
-    const TunnelClosing closing = closing_or(tunnel.closing, "");
+    const TunnelClosing closing = closing_or(tunnel.end.closing, "");
     if (closing.kind == TunnelClosing::Kind::refused) tunnel.reopens_ns = monotonic_ns() + reopen_after_refusal_ns;
     if (is_local_ && closing.text == of_another_store) strangers_.insert(name);
     tunnel.stream.reset();
@@ -65,7 +64,9 @@ bool PeerTunnels::send(const MemberId& to, Host::Lane lane, std::string_view fra
   if (!tunnel.stream && monotonic_ns() >= tunnel.reopens_ns) open(tunnel, agent->second);
   const std::size_t unsent_max = lane == Host::Lane::control ? unsent_control_bytes_max : unsent_data_bytes_max;
   if (!tunnel.stream || tunnel.stream->unsent_bytes() > unsent_max) return false;
-  tunnel.stream->send(frame);
+  std::string small;
+  if (frame.size() < part_bytes_max && tunnel.stream->unsent_bytes() == 0) append_frame(frame, small);
+  if (small.empty() || !tunnel.end.send_now(small)) tunnel.stream->send(frame);
   return true;
 }
 

@@ -27,7 +27,7 @@ class PeerTunnels {
  private:
   struct Tunnel {
     std::unique_ptr<FrameStream> stream;
-    std::shared_future<TunnelClosing> closing;
+    TunnelEnd end;  // Its socket is the stream's.
     std::uint64_t reopens_ns = 0;
   };
   void open(Tunnel& tunnel, const std::string& name);
