@@ -51,7 +51,9 @@ void Agent::follow_members() {
 
 // Begins a constellation where there is none.
 std::expected<void, std::string> Agent::describe_self() {
-  if (member_address_.empty() && (!options_.listens_by_default || !options_.advertise.empty())) {
+  // `m31d leave` removes the file, but an agent that joins again keeps its port, and must also have it after a restart.
+  const bool is_forgotten = !member_address_.empty() && read_state_file("listen").empty();
+  if (is_forgotten || (member_address_.empty() && (!options_.listens_by_default || !options_.advertise.empty()))) {
     member_address_ = public_address().host_and_port();
     if (auto kept = write_state_file("listen", listens_at_.host_and_port() + " " + options_.advertise + "\n"); !kept)
       return kept;

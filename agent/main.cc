@@ -89,7 +89,8 @@ Done choose_data_directory(const Arguments& arguments, AgentOptions& options) {
   if (!given.empty()) options.data_directory = given;
   if (options.data_directory.empty() && !home.empty()) options.data_directory = home + "/shared/" + options.name;
   const std::string now = std::to_string(options.disk_bytes_max) + " " + options.data_directory + "\n";
-  return now == before ? Done() : write_state_file("data", now);
+  const Done kept = now == before ? Done() : write_state_file("data", now);
+  return given.empty() && !arguments.disk_bytes ? Done() : kept;  // An agent also starts on a full disk.
 }
 
 Done join_as_told(const Arguments& arguments, bool starts_agent) {
@@ -118,7 +119,7 @@ int serve(Arguments arguments) {
     if (!local) return fail(local.error());
     options.name = local->name;
     options.local = std::move(*local);
-    options.member_lock = std::move(member_lock);
+    options.member_lock = std::exchange(member_lock, {});
     if (const int status = status_of(choose_data_directory(arguments, options))) return status;
   }
   if (all.size() > 1) return serve_several(std::move(all));

@@ -23,12 +23,12 @@ class Host {
 
   // Each lane is a tunnel of its own, so that heartbeats do not wait behind data. A frame may be lost. It returns false
   // if that is certain.
-  enum class Lane : std::uint8_t { control, data, last = data };
+  enum class Lane : std::uint8_t { control, data };
   virtual bool send(const MemberId& to, Lane lane, std::string frame) = 0;
   virtual void respond(ConnectionNumber to, std::string frame) = 0;
 
   // The jobs of one of these run in order, except for reads.
-  enum class Thread : std::uint8_t { log, state, copies, reads, last = reads };
+  enum class Thread : std::uint8_t { log, state, copies, reads };
   virtual void run(Thread thread, Task job) = 0;
   virtual void post(Task task) = 0;  // Only jobs call this.
   virtual void drain() = 0;          // It waits for the jobs that run, and destroys those that have not begun.

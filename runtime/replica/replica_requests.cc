@@ -92,8 +92,10 @@ void Replica::refuse_without_leader(Ticket ticket) {
 }
 
 void Replica::begin_generation(const BeginGeneration& order) {
+  const std::uint64_t clock_ns = std::max(host_.wall_ns(), state().applied.clock_ns);
   close();
-  const auto aside = folder_.begin_generation(order, {host_.random() | 1, options_.member, options_.name, true});
+  const auto aside =
+      folder_.begin_generation(order, {host_.random() | 1, options_.member, options_.name, true}, clock_ns);
   if (aside) {
     host_.log("a new generation of the store begins here" +
               (aside->empty() ? "" : "; the former state was moved to " + *aside));

@@ -33,7 +33,7 @@ store::Result<std::string> Connection::ask(Question question, std::uint64_t pati
   is_interrupted_ = false;
   client_.begin(std::move(question), monotonic_ns(), patience_ns, is_bound);
   for (;; exchange()) {
-    if (auto sending = client_.next_sending(monotonic_ns())) send(std::move(*sending));
+    if (auto sending = client_.next_sending(monotonic_ns())) send(*sending);
     if (auto answer = client_.take_answer()) return std::move(*answer);
     if (!only_.empty() && !refusal_.empty())
       return std::unexpected(store::Error{store::ErrorCode::not_found, std::exchange(refusal_, {})});
@@ -70,7 +70,8 @@ std::expected<void, Routes::Failure> Connection::connect(const std::string& pref
   if (chosen == names->end() && !preferred.empty() && tunnel_.socket.is_open()) return {};  // It passes requests on.
   if (chosen == names->end()) {
     chosen = std::ranges::find(*names, agent_);
-    if (chosen == names->end() || ++chosen == names->end()) chosen = names->begin();
+    if (chosen != names->end()) ++chosen;
+    if (chosen == names->end()) chosen = names->begin();
   }
   agent_ = *chosen;
   tunnel_ = routes_.open(agent_, argument_);
@@ -83,7 +84,7 @@ std::expected<void, Routes::Failure> Connection::connect(const std::string& pref
   return {};
 }
 
-void Connection::send(Client::Sending sending) {
+void Connection::send(const Client::Sending& sending) {
   if (sending.reconnects || !tunnel_.socket.is_open())
     if (auto connected = connect(sending.preferred); !connected)
       return client_.lost(connected.error().loss, std::move(connected.error().why), monotonic_ns());

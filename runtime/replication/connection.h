@@ -39,7 +39,7 @@ class Connection {
   const Client& client() const { return client_; }
 
  private:
-  void send(Client::Sending sending);
+  void send(const Client::Sending& sending);
   std::expected<void, Routes::Failure> connect(const std::string& preferred);
   void exchange();
   void note_end();

@@ -142,6 +142,21 @@ for line in stdin:
         self.assertEqual((reader.returncode, out), (130, b""), err)
         self.assertNotIn(b"quorum", err)
 
+    def test_a_watcher_ends_when_the_store_is_restored(self):
+        self.start_three()
+        self.shared(SPACE)
+        self.assert_ok(self.run_shell("store", "backup", "--store", "shared",
+                                      "before.mdb"))
+        watcher = self.start("--store", "shared", "-c", """
+changes = fs.watch("job")
+print("watching")
+changes.recv()""")
+        self.assertEqual(watcher.stdout.readline(), b"watching\n")
+        self.assert_ok(self.run_shell("store", "restore", "--store", "shared",
+                                      "--replace", "before.mdb"))
+        _, err = watcher.communicate(timeout=60 * shell.PATIENCE)
+        self.assertIn(b"Stale", err)
+
 
 if __name__ == "__main__":
     if not sys.argv[1:]:

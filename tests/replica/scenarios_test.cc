@@ -1,5 +1,8 @@
 // What the design promises for particular events, each played in the simulator.
+#include <sys/resource.h>
+
 #include <catch2/catch.hpp>
+#include <csignal>
 #include <filesystem>
 
 #include "store/lmdb_store.h"
@@ -186,6 +189,45 @@ TEST_CASE("A replica whose disk is damaged or rolled back is moved aside, and le
   CHECK(fs::exists(victim.directory + "/replaced-1/data.mdb"));
   stage.user.only = &victim;
   CHECK(got(stage.user.await(get_of(1, Consistency::local))) == 3);
+}
+
+TEST_CASE("A replica that cannot write stops, and goes on by itself when it can") {
+  Stage stage(1);
+  stage.world.may_replicas_stop = true;
+  const auto former_handler = std::signal(SIGXFSZ, SIG_IGN);
+  rlimit usual{};
+  ::getrlimit(RLIMIT_FSIZE, &usual);
+  const rlimit full{1, usual.rlim_max};
+  ::setrlimit(RLIMIT_FSIZE, &full);
+  const auto refused = stage.user.await(increment_of({1}));
+  ::setrlimit(RLIMIT_FSIZE, &usual);
+  std::signal(SIGXFSZ, former_handler);
+  CHECK(!refused);
+  CHECK(stage.world.trace.contains("has stopped: cannot write"));
+  CHECK(stage.increment() == 2);
+}
+
+TEST_CASE("A read that waits for a voter is answered after that voter was removed") {
+  Stage stage(3);
+  for (Machine& machine : stage.world.machines) machine.slow_until_ns = UINT64_MAX;
+  for (const char* name : {"c", "a", "b", "a", "b", "a"}) {
+    User reader(stage.world);
+    std::int64_t reads = 0;
+    bool is_reading = true, has_stopped = false;
+    const std::function<void(const store::Result<std::string>&)> read_again = [&](const auto& answer) {
+      reads += got(answer) == 1;
+      has_stopped = !is_reading;
+      if (is_reading) reader.ask(get_of(1), read_again);
+    };
+    reader.ask(get_of(1), read_again);
+    while (stage.user.await(Evict{name}) == codec::encode(false)) continue;
+    stage.world.named(name).is_gone = true;
+    is_reading = false;
+    REQUIRE(stage.world.run_until([&] { return has_stopped; }));
+    CHECK(reads > 0);
+    stage.world.named(name).is_gone = name[0] == 'c';
+    stage.world.run_for(15 * second_ns);
+  }
 }
 
 TEST_CASE("A learner takes the vote of a voter that stays silent") {

@@ -171,7 +171,8 @@ Result<void> Folder::apply_whole_log(const std::shared_ptr<store::lmdb::Environm
   return {};
 }
 
-Result<std::string> Folder::begin_generation(const BeginGeneration& order, const Seat& founder) const {
+Result<std::string> Folder::begin_generation(const BeginGeneration& order, const Seat& founder,
+                                             std::uint64_t clock_ns) const {
   using enum BeginGeneration::From;
   const std::string next = path_ + "/next", data = next + "/data.mdb";
   remove_tree(next);
@@ -187,11 +188,14 @@ Result<std::string> Folder::begin_generation(const BeginGeneration& order, const
         if (auto applied = order.from == own_log ? apply_whole_log(opened) : Result<void>(); !applied) return applied;
         State state(opened, level_);
         const auto grants = (order.from == own_log ? state.summary() : read_state()).value_or(StateSummary{}).grants;
-        return store::and_then(state.begin_generation(order.generation, founder, grants), [&](const Applied& first) {
-          const LogHead head{founder.id,  first.generation.id, {first.term, 0, first.index}, first.index, first.term,
-                             first.index, first.term};
-          return store::and_then(RaftLog::open(next + "/log"), [&](const RaftLog& log) { return log.write(head, {}); });
-        });
+        return store::and_then(state.begin_generation(order.generation, founder, grants, clock_ns),
+                               [&](const Applied& first) {
+                                 const LogHead head{founder.id,  first.generation.id, {first.term, 0, first.index},
+                                                    first.index, first.term,          first.index,
+                                                    first.term};
+                                 return store::and_then(RaftLog::open(next + "/log"),
+                                                        [&](const RaftLog& log) { return log.write(head, {}); });
+                               });
       });
   auto aside = store::and_then(store::and_then(done, [&] { return sync_folders(next); }), [&] { return move_aside(); });
   return store::and_then(aside, [&](const std::string&) {

@@ -52,7 +52,8 @@ class Folder {
   store::Result<void> install_snapshot() const;
 
   // Replaces the replica by the first one of a new generation, and returns where the old one was moved.
-  store::Result<std::string> begin_generation(const BeginGeneration& order, const Seat& founder) const;
+  store::Result<std::string> begin_generation(const BeginGeneration& order, const Seat& founder,
+                                              std::uint64_t clock_ns) const;
 
  private:
   std::string path_of(Arriving file) const;

@@ -279,8 +279,8 @@ store::Result<StateSummary> State::apply(const RaftLog& log, std::uint64_t last,
 }
 
 store::Result<Applied> State::begin_generation(const Generation& generation, const Seat& founder,
-                                               const std::vector<Grant>& grants) {
-  Applied applied{.generation = generation, .index = 1, .term = 1, .seats = {founder}};
+                                               const std::vector<Grant>& grants, std::uint64_t clock_ns) {
+  Applied applied{.generation = generation, .index = 1, .term = 1, .clock_ns = clock_ns, .seats = {founder}};
   std::optional<store::Error> failure;
   const auto written = store::lmdb::write_whole(*environment_, [&](store::lmdb::Transaction& txn) {
     Tables tables(txn);
@@ -296,6 +296,7 @@ store::Result<Applied> State::begin_generation(const Generation& generation, con
     tables.remove_all(Database::meta, "u");
     for (const auto& [note, value] : begun) tables.put(Database::meta, note, value);
     store::reset_feed(tables);
+    tables.set_number(store::stamp_key(store::store_format), std::max(store::last_stamp(tables), clock_ns) + 1);
     for (const Grant& grant : grants) write_grant(tables, grant);
     tables.put(Database::meta, store::applied_row, codec::encode(applied));
     return code_of(tables, failure);

@@ -64,9 +64,10 @@ class State {
   using Decided = std::function<void(std::vector<EntryResult>)>;
   store::Result<StateSummary> apply(const RaftLog& log, std::uint64_t last, const Decided& decided);
 
-  // Makes it the first state of a generation that has one voter. Any clients are forgotten.
+  // Makes it the first state of a generation that has one voter. Any clients are forgotten, and the stamps go on
+  // after `clock_ns`.
   store::Result<Applied> begin_generation(const Generation& generation, const Seat& founder,
-                                          const std::vector<Grant>& grants);
+                                          const std::vector<Grant>& grants, std::uint64_t clock_ns);
 
  private:
   std::vector<Verdict> apply_entry(store::Tables& tables, const LogEntry& entry, Applied& applied);
