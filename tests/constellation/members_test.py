@@ -168,6 +168,16 @@ sh("touch began; sleep 600", jail: False, on: "{each.name}")'''))
         self.big.complaint("m31d", "invite", "--seconds", "601")
         self.assertNotIn(once[-64:], str(self.big.agent))
 
+    def test_an_agent_that_leaves_and_joins_again_keeps_its_port(self):
+        new = self.machine("new").join(self.big, "--listen", "0.0.0.0")
+        new.output("m31d", "leave")
+        new.output("m31d", "--join", self.big.invite())
+        saved = new.home / ".local/state/m31/constellation/listen"
+        agents.eventually(saved.exists)
+        new.agent.kill()
+        new.start_agent()
+        self.assertIn("new:3131", new.output("m31d", "status"))
+
     def test_mistakes_say_what_to_type(self):
         new, invitation = self.machine("new"), self.big.invite()
         for command, advice in [
