@@ -49,7 +49,7 @@ std::expected<void, std::string> ReplicaProcess::start() {
           spawn_process(pid_, path.c_str(), actions, const_cast<char**>(arguments), environ, helper_control_fd + 1)) {
     pid_ = 0;
     failure_ = start.name + " cannot start " + path + ": " + system_message(error) +
-               "; the shared store is only built where Go is installed, which `./m31 build` sees to";
+               "; the shared store is only built where Go is installed, so run `./m31 build`, which installs it";
     return std::unexpected(failure_);
   }
   control_ = std::move(control.ours);

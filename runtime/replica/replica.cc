@@ -2,6 +2,7 @@
 
 #include "runtime/addresses/address.h"
 #include "runtime/replica/self_check.h"
+#include "store/result.h"
 
 #include <algorithm>
 
@@ -16,6 +17,15 @@ bool is_plausible(const Report& report) {
   return is_agent_name(report.name) && report.seats.size() <= seats_max &&
          report.generation.replaces.size() <= generations_replaced_max &&
          std::ranges::all_of(report.seats, [](const Seat& seat) { return is_agent_name(seat.name); });
+}
+
+// Such a replica stops, as on a full disk. If it gave up its copy instead, a growing store would lose one after the
+// other.
+std::optional<store::Error> excess_of(const StateSummary& state, const ReplicaOptions& options) {
+  if (options.disk_bytes_max == 0 || state.used_bytes <= options.disk_bytes_max) return std::nullopt;
+  return store::Error{store::ErrorCode::full, "the store has outgrown its limit of " +
+                                                  std::to_string(options.disk_bytes_max) +
+                                                  " bytes; start the agent with a larger --disk, or with --disk 0"};
 }
 
 }  // namespace
@@ -41,6 +51,7 @@ void Replica::open() {
                           : folder_.open(host_.random() | 1);
   free_bytes_ = folder_.free_bytes();
   if (!disk) return stop(disk.error());
+  if (auto excess = excess_of(disk->summary, options_)) return stop(std::move(*excess));
   consensus_ = std::make_unique<Consensus>(host_, options_.tuning, std::move(*disk), static_cast<Events&>(*this));
   receiver_ = std::make_unique<SnapshotReceiver>(host_, folder_, *consensus_);
   if (consensus_->environment()) reads_ = std::make_unique<ReadService>(host_, folder_, *consensus_, tickets_);
@@ -70,9 +81,8 @@ void Replica::stop(store::Error why) {
 // The replica gets a new id, so nobody counts on what the old one has promised.
 void Replica::start_over(const std::string& why, bool keeps_state) {
   close();
-  const auto aside = keeps_state                     ? folder_.move_aside()
-                     : folder_.discard().has_value() ? std::string()
-                                                     : folder_.move_aside();
+  const auto aside =
+      keeps_state ? folder_.move_aside() : store::map_value(folder_.discard(), [] { return std::string(); });
   if (!aside) return stop(aside.error());
   host_.log(why + (aside->empty() ? "" : "; its former state was moved to " + *aside));
   is_suspect_ = false;
@@ -92,7 +102,7 @@ Report Replica::report() const {
           .level = options_.tuning.level,
           .leads = leads(),
           .has_port = has_port_,
-          .keeps_copies = room > 0,
+          .keeps_copies = options_.disk_bytes_max > 0,
           .term = consensus_ ? consensus_->raft().term() : 0,
           .last_term = head.last_term,
           .last_index = head.last_index,
@@ -232,6 +242,7 @@ void Replica::check_self() {
   if (const Report* const successor = find_successor(peers_, generation))
     return start_over("the store was restored or recovered at " + successor->name, true);
   if (!consensus_) return check_stopped();
+  if (auto excess = excess_of(state(), options_)) return stop(std::move(*excess));
   const Report* const leader = leads() ? nullptr : peers_.leader(generation, 0);
   if (!reads_) {
     if (generation != 0 && !leader && peers_.leader(0, 0)) start_over("this replica turns to another store", false);

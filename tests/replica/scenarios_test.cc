@@ -4,6 +4,7 @@
 #include <catch2/catch.hpp>
 #include <csignal>
 #include <filesystem>
+#include <numeric>
 
 #include "store/lmdb_store.h"
 #include "tests/replica/counters.h"
@@ -205,6 +206,26 @@ TEST_CASE("A replica that cannot write stops, and goes on by itself when it can"
   CHECK(!refused);
   CHECK(stage.world.trace.contains("has stopped: cannot write"));
   CHECK(stage.increment() == 2);
+}
+
+TEST_CASE("A replica that outgrows its limit stops, and keeps its copy and its vote") {
+  Stage stage(3);
+  stage.world.may_replicas_stop = true;
+  Machine& small = stage.follower();
+  const auto restart = [&](std::uint64_t disk_bytes_max) {
+    small.kill();
+    small.disk_bytes_max = disk_bytes_max;
+    small.start();
+  };
+  restart(small.replica->report().used_bytes + 100'000);
+  std::vector<std::int64_t> many(10'000);
+  std::iota(many.begin(), many.end(), 2);
+  CHECK(incremented(stage.user.await(increment_of(many))) == 1);
+  stage.world.run_for(70 * second_ns);
+  CHECK(small.replica->report().failure.contains("--disk"));
+  CHECK(std::ranges::count_if(stage.world.leader()->replica->report().seats, &Seat::votes) == 3);
+  restart(UINT64_MAX);
+  stage.calm_down();
 }
 
 TEST_CASE("A read that waits for a voter is answered after that voter was removed") {

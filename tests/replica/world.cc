@@ -36,9 +36,10 @@ void Machine::log(const std::string& line) {
 void Machine::start() {
   if (is_up()) return;
   std::filesystem::create_directory(directory);
-  replica =
-      std::make_unique<Replica>(static_cast<Host&>(*this),
-                                ReplicaOptions{.directory = directory, .member = name, .name = name, .tuning = tuning});
+  replica = std::make_unique<Replica>(
+      static_cast<Host&>(*this),
+      ReplicaOptions{
+          .directory = directory, .member = name, .name = name, .disk_bytes_max = disk_bytes_max, .tuning = tuning});
   after(world_.below(replica_tick_ns), [this] { tick(); });
 }
 

@@ -31,6 +31,7 @@ class Machine final : public Host {
   const std::string name, directory;
   std::unique_ptr<Replica> replica;
   Tuning tuning;
+  std::uint64_t disk_bytes_max = UINT64_MAX;
   std::uint64_t paused_until_ns = 0, slow_until_ns = 0;
   std::int64_t clock_offset_ns = 0;
   bool is_gone = false;
