@@ -19,6 +19,7 @@ class Workload {
  public:
   explicit Workload(World& world) : world_(world) {
     for (std::int64_t counter = 1; counter <= 3; ++counter) go_on(users_.emplace_back(User(world), counter));
+    ask_former_leaders();
   }
 
   void stop() { is_stopping_ = true; }
@@ -56,6 +57,18 @@ class Workload {
     });
   }
 
+  // A leader that does not know of its successor is the one that could answer with old data, and users seldom meet it.
+  void ask_former_leaders() {
+    if (is_stopping_) return;
+    for (Machine& machine : world_.machines) {
+      if (!machine.is_up() || !machine.replica->leads() || &machine == world_.leader()) continue;
+      User& reader = readers_.emplace_back(world_);
+      reader.only = &machine;
+      reader.ask(get_of(shared_counter), [this, floor = highest_](const auto& answer) { check_read(answer, floor); });
+    }
+    world_.at(world_.now_ns() + 100 * millisecond_ns, [this] { ask_former_leaders(); });
+  }
+
   void check_read(const store::Result<std::string>& answer, std::int64_t floor) {
     if (answer && got(answer) < floor) world_.violate("a read is stale");
     highest_ = std::max(highest_, got(answer));
@@ -72,6 +85,7 @@ class Workload {
 
   World& world_;
   std::deque<Counting> users_;
+  std::deque<User> readers_;
   std::set<std::int64_t> values_;
   std::int64_t highest_ = 0;  // that anybody has seen of the shared counter
   int busy_ = 0;

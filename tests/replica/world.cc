@@ -58,7 +58,9 @@ void Machine::wipe() {
 void Machine::after(std::uint64_t delay_ns, runtime::Task task) {
   world_.at(now_ns() + delay_ns, [this, life = life_, task = std::move(task)]() mutable {
     if (life != life_ || !is_up()) return;
-    if (now_ns() < paused_until_ns) return after(paused_until_ns - now_ns(), std::move(task));
+    // A process that wakes up finds its sockets ready in any order.
+    if (now_ns() < paused_until_ns)
+      return after(paused_until_ns - now_ns() + world_.below(millisecond_ns), std::move(task));
     task();
     replica->settle();
   });
