@@ -135,7 +135,8 @@ store::Result<void> RaftLog::Files::replay(std::uint64_t segment, bool is_last) 
   if (bytes.find_first_not_of('\0', end_) != bytes.npos) {
     if (!is_last || is_followed_by_record(std::string_view(bytes).substr(end_)))
       return damaged("a record does not match its checksum");
-    if (::ftruncate(file.get(), static_cast<off_t>(size_ = end_)) != 0) return file_error("shorten", path);
+    size_ = end_;
+    if (::ftruncate(file.get(), static_cast<off_t>(size_)) != 0) return file_error("shorten", path);
   }
   // A process that was killed may have written a record without syncing it, and this one is going to rely on it.
   return is_last ? sync_path(path) : store::Result<void>();
