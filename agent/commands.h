@@ -11,8 +11,8 @@ Done print_key();
 Done admit(const runtime::Key& key, const std::string& name, bool may_log_in);
 Done invite(const InviteRequest& request);
 Done join(std::string invitation, const std::string& name, bool starts_agent);  // "-": from standard input
-// Of the member of that name; empty: of this machine. Waits until those that answer have heard of it. Unless
-// it `is_forced`, one that goes hands its part of the shared store over first.
+// Changes the state of the named member, or of this machine if the name is empty, and waits until the members that
+// answer know of it. Unless `is_forced` is set, a member that goes first hands over its part of the shared store.
 Done set_state(const std::string& name, runtime::Member::State state, bool is_forced = false);
 Done remove(const std::string& name);  // a member, or an admitted key
 Done print_log(const std::string& name);

@@ -97,7 +97,8 @@ std::uint64_t Peers::median_clock_ns(const std::vector<Seat>& seats) const {
     if (const Report* const report = seat.votes ? answering(seat.member) : nullptr)
       clocks.push_back(report->clock_ns + (host_.now_ns() - last(seat.member)->at_ns));
   std::ranges::sort(clocks);
-  return clocks[(clocks.size() - 1) / 2];  // Of two, the earlier does less harm, because stamps never go back.
+  // With an even count the earlier clock is taken, because a stamp that is too late can never be corrected.
+  return clocks[(clocks.size() - 1) / 2];
 }
 
 std::uint32_t Peers::failures_max() const {

@@ -24,7 +24,7 @@ class Steward {
   void plan(const Report& own);
   bool evict(const MemberId& member);  // See Evict.
   bool hand_over(const Report& own);   // It returns whether there is a successor.
-  // Of two members only one votes. This returns up to which index the other has the log, unless it is silent or behind.
+  // Returns the last index that the learner of a sole voter has, or nothing if no learner answers and is current.
   std::optional<std::uint64_t> second_copy();
 
  private:

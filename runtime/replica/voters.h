@@ -26,6 +26,7 @@ struct NextStep {
 
 std::size_t voters_wanted(std::uint32_t failures);
 NextStep plan_voters(std::span<const Candidate> candidates, ReplicaId leader, std::uint32_t failures_wanted);
-ReplicaId best_successor(std::span<const Candidate> candidates, ReplicaId leader);  // 0: there is none
+// Returns the voter to which the leader should hand over, or 0 if no other voter answers.
+ReplicaId best_successor(std::span<const Candidate> candidates, ReplicaId leader);
 
 }  // namespace m31::runtime::replication

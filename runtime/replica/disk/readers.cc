@@ -41,7 +41,7 @@ bool Readers::is_index_behind() {
 bool Readers::tend_index(bool removes_dropped) {
   auto reader = take();
   reader->catch_up();
-  // Of a replica, a sweep only removes the entries of dropped attributes. The rest goes through the log.
+  // On a replica, a sweep only removes the index entries of dropped attributes. All other expiry goes through the log.
   const bool has_more = removes_dropped && reader->sweep().value_or(false);
   give_back(std::move(reader));
   return has_more;

@@ -59,8 +59,8 @@ class State {
 
   store::Result<StateSummary> summary();
 
-  // Applies the entries after the last applied one, up to `last` or a bounded amount, in one transaction. The results
-  // are told before it commits. That is safe, because applying the same entries again would give the same ones.
+  // Applies the entries after the last applied one, up to `last` or a bounded amount, in one transaction. `decided`
+  // gets the results before the commit, which is safe because applying the entries again would give the same results.
   using Decided = std::function<void(std::vector<EntryResult>)>;
   store::Result<StateSummary> apply(const RaftLog& log, std::uint64_t last, const Decided& decided);
 
