@@ -120,6 +120,13 @@ Result<void> restore_in_use(const std::string& backup, const std::string& direct
   return written;
 }
 
+// Only a directory that has a log is opened, because the store that a backup is to replace may be too damaged for that.
+bool holds_replica(const std::string& directory) {
+  if (access((directory + "/log/").c_str(), F_OK) != 0) return false;
+  const auto present = Snapshot::open(directory);
+  return present && is_replica(present->txn);
+}
+
 // A replica's own rows are removed from a copy in a folder that begins with `scratch`, and that is copied again.
 Result<void> write_backup(const Snapshot& source, int fd, std::string scratch, const std::string& target) {
   const std::string& from = source.environment->directory();
@@ -170,7 +177,7 @@ Result<void> back_up(const std::string& directory, const std::string& file) {
 }
 
 Result<void> restore(const std::string& backup, const std::string& directory) {
-  if (access((directory + "/log").c_str(), F_OK) == 0)
+  if (holds_replica(directory))
     return std::unexpected(
         Error{ErrorCode::not_writable, directory + " is a replica of a shared store; restore with `--store shared`"});
   ProcessLocks locks;

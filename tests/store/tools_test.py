@@ -69,6 +69,11 @@ class Tools(shell.ShellTest):
         self.assertEqual(process.stdout.readline(), b"1\n")
         return process
 
+    def test_a_folder_with_a_log_of_its_own_takes_a_restore(self):
+        self.backup()
+        pathlib.Path(self.path("other/log")).mkdir(parents=True)
+        self.assert_ok(self.store("restore", "notes", "--store", "other"))
+
     def test_a_store_in_use_is_restored(self):
         self.backup()
         user = self.user(
