@@ -74,7 +74,7 @@ int replace_contents(Snapshot& source, Tables& to, const Catalogue& now) {
   Tables from(source.txn);
   const std::size_t restored = source.catalogue.spaces().size();
   const std::uint64_t branches = std::max(from.number("n/branch"), to.number("n/branch"));
-  replace_meta(from, to, restored > now.spaces().size() ? "bcdghikrusn" : "bcdghikru");
+  replace_meta(from, to, restored > now.spaces().size() ? "BDHPbcdghikrusn" : "BDHPbcdghikru");
   if (branches > 0) to.set_number("n/branch", branches);
   for (std::size_t id = restored; id < now.spaces().size(); ++id)
     if (const KnownSpace& kept = *now.spaces()[id]; kept.definitions.size() > 1 || !is_plain(kept.space))
@@ -128,7 +128,8 @@ bool holds_replica(const std::string& directory) {
 }
 
 // A replica's own rows are removed from a copy in a folder that begins with `scratch`, and that is copied again.
-Result<void> write_backup(const Snapshot& source, int fd, std::string scratch, const std::string& target) {
+Result<void> write_backup(const Snapshot& source, int fd, std::string scratch, const std::string& target,
+                          const CompleteCopy& complete) {
   const std::string& from = source.environment->directory();
   const auto copy = [&](lmdb::Environment& environment, int to, const std::string& name) -> Result<void> {
     const int code = to < 0 ? errno : environment.copy_to(to);
@@ -147,26 +148,28 @@ Result<void> write_backup(const Snapshot& source, int fd, std::string scratch, c
       remove_replica_rows(tables);
       return tables.code();
     });
-    return and_then(stripped, [&] { return copy(*environment, fd, target); });
+    const auto completed = stripped && complete ? complete(*environment) : stripped;
+    return and_then(completed, [&] { return copy(*environment, fd, target); });
   });
 }
 
 }  // namespace
 
-Result<void> back_up(const std::string& directory, int fd) {
+Result<void> back_up(const std::string& directory, int fd, const CompleteCopy& complete) {
   const auto source = Snapshot::open(directory);
   if (!source) return std::unexpected(source.error());
   const char* const temporary = std::getenv("TMPDIR");
-  return write_backup(*source, fd, std::string(temporary ? temporary : "/var/tmp") + "/m31-backup", "the backup");
+  return write_backup(*source, fd, std::string(temporary ? temporary : "/var/tmp") + "/m31-backup", "the backup",
+                      complete);
 }
 
-Result<void> back_up(const std::string& directory, const std::string& file) {
+Result<void> back_up(const std::string& directory, const std::string& file, const CompleteCopy& complete) {
   const auto source = Snapshot::open(directory);
   if (!source) return std::unexpected(source.error());
   std::string partial = file + ".partial-XXXXXX";
   const int fd = mkostemp(partial.data(), O_CLOEXEC);
   if (fd < 0) return copy_error(errno, directory, file);
-  const auto written = write_backup(*source, fd, file + ".partial", file);
+  const auto written = write_backup(*source, fd, file + ".partial", file, complete);
   int code = written ? 0 : ECANCELED;
   if (code == 0 && (fsync(fd) != 0 || rename(partial.c_str(), file.c_str()) != 0)) code = errno;
   close(fd);

@@ -12,6 +12,7 @@
 #include <variant>
 #include <vector>
 
+#include "store/block.h"
 #include "store/file_record.h"
 #include "store/store.h"
 
@@ -120,9 +121,42 @@ struct DropUploads {
 // Raises a store of format 1 to format 2. Outcome::number is the format that it had.
 struct Upgrade {};
 
+// Adds a rule after all others, in place of one for the same files.
+struct Place {
+  Placement rule;
+};
+// Removes the rule for the same files. Outcome::number is 1 if there was one.
+struct Unplace {
+  Placement rule;
+};
+
+// Only a shared store takes the following changes.
+// Records a block that is durable on these disks. Its upload must be open, or have its chunks in the state.
+struct AddBlock {
+  BlockId block;
+  std::uint32_t chunks = 0;
+  std::uint64_t size_bytes = 0;
+  std::vector<DiskId> disks;
+};
+// A copy that is not `arriving` is only dropped while another one is held.
+struct ChangeCopies {
+  std::vector<CopyChange> changes;
+};
+// Removes a bounded number of a file's chunks from the state, if its blocks are held.
+struct DropChunks {
+  std::string path;
+};
+// Those of the uploads that are still open count as dead, and are not kept for any reader.
+struct AbandonUploads {
+  std::vector<UploadId> uploads;
+};
+// A backup repeats this, so that the bytes of the files that are removed meanwhile stay.
+struct KeepDeadUploads {};
+
 struct Change : std::variant<Writes, RetireSessions, AddSpace, AlterSpace, SetDefaults, AddTag, RemoveTag, AddBranch,
                              DropBranch, MergeBranch, Watch, Sweep, SetLabels, RemoveLabel, PutChunks, BeginUpload,
-                             PutFile, RemoveFiles, DropUploads, Upgrade> {
+                             PutFile, RemoveFiles, DropUploads, Upgrade, Place, Unplace, AddBlock, ChangeCopies,
+                             DropChunks, AbandonUploads, KeepDeadUploads> {
   using variant::variant;
 };
 

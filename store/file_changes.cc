@@ -1,5 +1,6 @@
 #include "store/file_changes.h"
 
+#include "store/block_rows.h"
 #include "store/key.h"
 #include "store/labels.h"
 
@@ -30,6 +31,22 @@ std::string dead_key(const UploadId& upload) { return upload_key('g', upload); }
 
 void begin_upload(Tables& tables, const BeginUpload& change, std::uint64_t stamp) {
   note_upload(tables, begun_key(change.upload), stamp, change.part);
+}
+
+bool renew_upload(Tables& tables, const UploadId& upload, std::uint64_t stamp) {
+  const auto note = tables.get(Database::meta, begun_key(upload));
+  if (!note || note->size() != 12) return false;
+  note_upload(tables, begun_key(upload), stamp, read_u32(note->substr(8)));
+  return true;
+}
+
+void abandon_uploads(Tables& tables, const AbandonUploads& change) {
+  for (const UploadId& upload : change.uploads) {
+    const auto note = tables.get(Database::meta, begun_key(upload));
+    if (!note || note->size() != 12) continue;
+    note_upload(tables, dead_key(upload), 0, read_u32(note->substr(8)));
+    tables.remove(Database::meta, begun_key(upload));
+  }
 }
 
 Result<void> put_file(Tables& tables, const PutFile& change, std::uint64_t stamp) {
@@ -64,13 +81,14 @@ std::size_t remove_files(Tables& tables, const RemoveFiles& change, std::uint64_
 }
 
 // A note is removed together with the last chunks, so a kill in between leaves it for the next sweep.
-std::size_t drop_uploads(Tables& tables, const DropUploads& change) {
+std::size_t drop_uploads(Tables& tables, const DropUploads& change, std::uint64_t stamp) {
   std::size_t done = 0, left = chunks_dropped_max;
   for (const std::string& note : change.notes) {
     UploadId upload{};
     if (const auto value = tables.get(Database::meta, note);
         value && value->size() == 12 && note.size() == 1 + upload.size()) {
       note.copy(upload.data(), upload.size(), 1);
+      left -= drop_blocks(tables, upload, left, stamp);
       left -= tables.remove_all(Database::chunks, chunk_range(read_u32(value->substr(8)), upload), left);
       if (left == 0) break;
       tables.remove(Database::meta, note);
@@ -78,6 +96,12 @@ std::size_t drop_uploads(Tables& tables, const DropUploads& change) {
     ++done;
   }
   return done;
+}
+
+void drop_chunks(Tables& tables, const DropChunks& change) {
+  const auto stored = tables.get(Database::objects, file_key(change.path));
+  if (FileRecord file; stored && !read_file_record(*stored, file) && blocks_cover(tables, file, true))
+    tables.remove_all(Database::chunks, chunk_range(file_part(file.path()), file.upload), chunks_dropped_max);
 }
 
 }  // namespace m31::store

@@ -3,6 +3,7 @@
 #include <cstring>
 #include <set>
 
+#include "store/block_rows.h"
 #include "store/file_record.h"
 #include "store/key.h"
 
@@ -48,7 +49,9 @@ Result<FileCheck> check_files(lmdb::Transaction& txn, std::size_t listed_max, co
       }
       ++check.files;
       if (file_key(file.path()) != objects->key()) check.faults.push_back("file " + std::string(file.path()) + " is stored under the wrong path");
-      check.chunks += check_chunks(txn, file, check.faults);
+      Tables tables(txn);
+      const bool is_in_blocks = file.size_bytes > 0 && !part_with_chunks(tables, file.upload) && blocks_cover(tables, file, false);
+      if (!is_in_blocks) check.chunks += check_chunks(txn, file, check.faults);
       named.insert(chunk_range(file_part(file.path()), file.upload));
       if (check.files <= listed_max)
         check.listing += "  " + std::string(file.path()) + "  " + std::to_string(file.size_bytes) + " bytes  version " + std::to_string(file.version) + "\n";

@@ -3,6 +3,7 @@
 #pragma once
 
 #include <functional>
+#include <memory>
 #include <optional>
 #include <span>
 #include <string>
@@ -14,6 +15,30 @@
 #include "store/lock_file.h"
 
 namespace m31::store {
+
+// A run of a file's bytes, and the names of the agents that answer and have a sound copy of it. They also have the
+// chunk that follows it. Any node can read it.
+struct Extent {
+  std::uint64_t begin = 0, end = 0;
+  std::vector<std::string> holders;
+};
+
+// Takes the chunks of the files that a FileWriter does not put into the state. Its functions block. When it is
+// destroyed, it abandons the uploads that were not passed to `keep`.
+class BlockSink {
+ public:
+  virtual ~BlockSink() = default;
+
+  // Returns whether a file that is smaller than a chunk has to become a block all the same.
+  virtual Result<bool> wants(const FileRecord& file) = 0;
+  virtual Result<void> add(const FileRecord& file, std::string_view chunk) = 0;  // The chunk begins with its checksum.
+  virtual Result<void> end_file() = 0;
+  // Returns whether files that have ended have waited long enough to become visible.
+  virtual bool is_due() const = 0;
+  // Waits until the blocks of the files that have ended are durable and recorded.
+  virtual Result<void> await_ended() = 0;
+  virtual void keep(const UploadId& upload) = 0;
+};
 
 class FileStore {
  public:
@@ -27,7 +52,12 @@ class FileStore {
   virtual Result<std::vector<std::string>> labeled(const std::vector<Condition>& conditions) = 0;
   // Copies bytes from `at` on, until `to` is full or the file ends. It checks the sums of the chunks that it begins.
   virtual Result<std::size_t> read(const FileRecord& file, std::uint64_t at, std::span<char> to) = 0;
+  // Returns for each file the extents that cover it, in order. Those of a local store have no holders.
+  virtual Result<std::vector<std::vector<Extent>>> extents(std::span<const FileRecord> files) = 0;
+  virtual Result<std::vector<Placement>> placements() = 0;
 
+  // Returns null if the store keeps all chunks in its state. The files are going to get these labels.
+  virtual std::unique_ptr<BlockSink> make_block_sink(std::span<const Label> /*labels*/) { return nullptr; }
   // Applies the changes in one transaction, and returns the outcome of the last one.
   virtual Result<Outcome> commit(std::vector<Change> changes) = 0;
   // Removes those of the files that exist, all in one transaction, and returns how many there were.

@@ -23,7 +23,7 @@ UploadId random_upload() {
 }  // namespace
 
 FileWriter::FileWriter(FileStore& files, std::vector<Label> labels)
-    : files_(files), labels_(std::move(labels)), lock_(files.spare_uploads()) {}
+    : files_(files), labels_(std::move(labels)), lock_(files.spare_uploads()), sink_(files.make_block_sink(labels_)) {}
 
 void FileWriter::begin(std::string path, Provenance provenance) {
   ENSURE(path.size() <= path_bytes_max, path.size());
@@ -34,7 +34,7 @@ void FileWriter::begin(std::string path, Provenance provenance) {
   file_.labels.emplace_back(path_label, std::move(path));
   file_.provenance = std::move(provenance);
   next_chunk_ = 0;
-  is_noted_ = false;
+  is_noted_ = is_in_blocks_ = false;
   filled_ = 0;
 }
 
@@ -50,11 +50,22 @@ std::span<char> FileWriter::room() {
   return {filling_.data() + chunk_head_bytes + filled_, chunk_bytes_max - filled_};
 }
 
+Result<void> FileWriter::pass_chunk_on() {
+  if (auto added = sink_->add(file_, {filling_.data(), chunk_head_bytes + std::exchange(filled_, 0)}); !added) return added;
+  return sink_->is_due() ? flush() : Result<void>();
+}
+
 Result<void> FileWriter::close_chunk() {
   if (filled_ == 0) return {};
   const std::string_view bytes(filling_.data() + chunk_head_bytes, filled_);
   const std::uint64_t sum = chunk_sum(bytes);
   std::memcpy(filling_.data(), &sum, sizeof sum);
+  if (sink_ && !is_in_blocks_) {
+    const auto wants = filled_ == chunk_bytes_max ? Result<bool>(true) : sink_->wants(file_);
+    if (!wants) return std::unexpected(wants.error());
+    is_in_blocks_ = *wants;
+  }
+  if (is_in_blocks_) return pass_chunk_on();
   filling_.resize(chunk_head_bytes + filled_);
   chunk_bytes_ += filling_.size();
   chunks_.push_back({chunk_key(part_, file_.upload, next_chunk_++), std::move(filling_)});
@@ -84,6 +95,7 @@ Result<void> FileWriter::add(std::string_view bytes) {
 
 Result<void> FileWriter::end() {
   if (auto done = close_chunk(); !done) return done;
+  if (auto done = is_in_blocks_ ? sink_->end_file() : Result<void>(); !done) return done;
   file_.hash = hash_.end();
   ended_.push_back(std::move(file_));
   file_ = FileRecord{};
@@ -96,6 +108,7 @@ void FileWriter::label(const std::string& path) {
 
 Result<void> FileWriter::flush() {
   if (chunks_.empty() && ended_.empty() && to_label_.empty()) return {};
+  if (auto placed = sink_ ? sink_->await_ended() : Result<void>(); !placed) return placed;
   // A file that is not ended yet, with chunks among these, is noted.
   const bool notes = next_chunk_ > 0 && !is_noted_ && !file_.labels.empty();
   std::vector<Change> changes{PutChunks{chunks_}};
@@ -104,6 +117,8 @@ Result<void> FileWriter::flush() {
   for (const std::string& path : to_label_) changes.emplace_back(SetLabels{{.path = path}, labels_});
   if (const auto written = files_.commit(std::move(changes)); !written) return std::unexpected(written.error());
   if (notes) is_noted_ = true;
+  for (const FileRecord& record : ended_)
+    if (sink_) sink_->keep(record.upload);
   for (Chunk& chunk : chunks_) spare_.push_back(std::move(chunk.bytes));
   spare_.resize(std::min<std::size_t>(spare_.size(), transaction_bytes / chunk_bytes_max));
   chunks_.clear();

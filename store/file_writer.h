@@ -3,6 +3,8 @@
 // begun, and a sweep deletes what a killed process left of it; its record stands in the last of them, so whoever reads sees the old
 // file or the new one.
 //
+// A shared store has a BlockSink, which takes the chunks of all files that fill one. Their records are written in the same way.
+//
 // Blocking; one thread at a time. Files are durable when flush() gives success; a writer that ends before leaves nothing of
 // those not flushed.
 #pragma once
@@ -34,14 +36,17 @@ class FileWriter {
 
  private:
   Result<void> close_chunk();
+  Result<void> pass_chunk_on();
 
   FileStore& files_;
   std::vector<Label> labels_;
   LockFile lock_;
+  const std::unique_ptr<BlockSink> sink_;
   FileHash hash_;
   FileRecord file_;                              // the one that is open
   std::uint32_t part_ = 0, next_chunk_ = 0;
   bool is_noted_ = false;                        // in database m as begun
+  bool is_in_blocks_ = false;
   std::string filling_;                          // the chunk's head and room
   std::size_t filled_ = 0;
   std::vector<Chunk> chunks_;                    // to be written

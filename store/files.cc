@@ -4,10 +4,12 @@
 #include <cerrno>
 #include <cstring>
 
+#include "store/block_rows.h"
 #include "store/catalogue.h"
 #include "store/key.h"
 #include "store/labels.h"
 #include "store/lmdb_store.h"
+#include "store/placements.h"
 #include "store/result.h"
 #include "store/state_machine.h"
 
@@ -81,6 +83,20 @@ Result<std::vector<std::string>> Files::labeled(const std::vector<Condition>& co
   return map_value(LmdbStore(environment_).labeled(conditions), paths_of);
 }
 
+Result<std::vector<std::vector<Extent>>> Files::extents(std::span<const FileRecord> files) {
+  std::vector<std::vector<Extent>> all(files.size());
+  for (std::size_t i = 0; i < files.size(); ++i)
+    if (files[i].size_bytes > 0) all[i].push_back({0, files[i].size_bytes, {}});
+  return all;
+}
+
+Result<std::vector<Placement>> Files::placements() {
+  auto txn = environment_->read();
+  if (!txn) return std::unexpected(txn.error());
+  Tables tables(*txn);
+  return tables.checked<std::vector<Placement>>(read_placements(tables));
+}
+
 Result<Outcome> Files::commit(std::vector<Change> changes) { return commit_changes(*environment_, std::move(changes)); }
 
 Result<void> Files::sweep() {
@@ -119,6 +135,9 @@ Result<std::size_t> Files::read(const FileRecord& file, std::uint64_t at, std::s
     const std::size_t expected = std::min<std::uint64_t>(chunk_bytes_max, file.size_bytes - std::uint64_t{number} * chunk_bytes_max);
     std::string_view bytes;
     int code = txn->get(lmdb::Database::chunks, chunk_key(part, file.upload, number), bytes);
+    if (Tables tables(*txn); code == lmdb::not_found && find_block(tables, {file.upload, 0}))
+      return std::unexpected(Error{ErrorCode::stale, "the bytes of " + std::string(file.path()) + " are not in " + environment_->directory() +
+                                                         ", but in blocks on the members of a shared store; read it with `--store shared`"});
     if (code == lmdb::not_found)
       return std::unexpected(Error{ErrorCode::stale, std::string(file.path()) + " was replaced or removed while it was read; read it again"});
     if (code) return std::unexpected(lmdb::error_of(code, "cannot read", environment_->directory()));

@@ -38,6 +38,8 @@ class Files final : public FileStore {
   Result<std::vector<FileRecord>> list(std::string_view path_prefix, const std::function<bool(std::string_view)>& wants) override;
   Result<std::vector<std::string>> labeled(const std::vector<Condition>& conditions) override;
   Result<std::size_t> read(const FileRecord& file, std::uint64_t at, std::span<char> to) override;
+  Result<std::vector<std::vector<Extent>>> extents(std::span<const FileRecord> files) override;
+  Result<std::vector<Placement>> placements() override;
   Result<Outcome> commit(std::vector<Change> changes) override;
   Result<void> sweep() override;
   LockFile spare_uploads() override;

@@ -44,7 +44,8 @@ bool is_replica(const lmdb::Transaction& txn) {
 }
 
 void remove_replica_rows(Tables& tables) {
-  for (const std::string_view rows : {applied_row, client_rows, grant_rows}) tables.remove_all(Database::meta, rows);
+  for (const std::string_view rows : {applied_row, client_rows, grant_rows, keep_dead_row})
+    tables.remove_all(Database::meta, rows);
 }
 
 }  // namespace m31::store

@@ -182,6 +182,14 @@ Result<std::string> key_of_subject(Tables& tables, const Catalogue& catalogue, c
                                       "; only records that exist can have labels"));
 }
 
+bool labels_satisfy(std::span<const Label> labels, std::span<const Condition> conditions) {
+  return std::ranges::all_of(conditions, [&](const Condition& condition) {
+    const auto label = std::ranges::find(labels, condition.attribute, &Label::name);
+    return label != labels.end() && kind_of_label(label->value) != LabelKind::none &&
+           label_satisfies(label->value, condition);
+  });
+}
+
 Result<void> set_labels(Tables& tables, std::string_view key, std::span<const Label> labels) {
   if (labels.empty()) return {};
   if (auto fault = fault_of_labels(labels)) return std::unexpected(std::move(*fault));

@@ -17,6 +17,8 @@ inline constexpr std::size_t label_text_bytes_max = 65'536;
 
 // Returns why these cannot be labels, or nothing.
 std::optional<Error> fault_of_labels(std::span<const Label> labels);
+// Returns whether all conditions hold. Of labels with the same name, the first one counts.
+bool labels_satisfy(std::span<const Label> labels, std::span<const Condition> conditions);
 // Returns the key in `d` or `o` of a record or file that exists.
 Result<std::string> key_of_subject(Tables& tables, const Catalogue& catalogue, const Subject& subject);
 

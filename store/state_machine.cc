@@ -5,6 +5,7 @@
 #include <chrono>
 
 #include "store/apply.h"
+#include "store/block_rows.h"
 #include "store/expiry.h"
 #include "store/feed.h"
 #include "store/file_changes.h"
@@ -12,6 +13,7 @@
 #include "store/labels.h"
 #include "store/marks.h"
 #include "store/merge.h"
+#include "store/placements.h"
 #include "store/result.h"
 #include "store/space_changes.h"
 #include "store/tokens.h"
@@ -92,7 +94,26 @@ class StateMachine::Application {
   }
   Result<Outcome> apply(const PutFile& change) { return done(put_file(tables_, change, stamp_)); }
   Result<Outcome> apply(const RemoveFiles& change) { return Outcome{.number = remove_files(tables_, change, stamp_)}; }
-  Result<Outcome> apply(const DropUploads& change) { return Outcome{.number = drop_uploads(tables_, change)}; }
+  Result<Outcome> apply(const DropUploads& change) { return Outcome{.number = drop_uploads(tables_, change, stamp_)}; }
+  Result<Outcome> apply(const Place& change) { return done(add_placement(tables_, change.rule)); }
+  Result<Outcome> apply(const Unplace& change) { return Outcome{.number = remove_placement(tables_, change.rule)}; }
+  Result<Outcome> apply(const AddBlock& change) { return done(add_block(tables_, change, stamp_)); }
+  Result<Outcome> apply(const ChangeCopies& change) {
+    change_copies(tables_, change, stamp_);
+    return {};
+  }
+  Result<Outcome> apply(const DropChunks& change) {
+    drop_chunks(tables_, change);
+    return {};
+  }
+  Result<Outcome> apply(const AbandonUploads& change) {
+    abandon_uploads(tables_, change);
+    return {};
+  }
+  Result<Outcome> apply(const KeepDeadUploads&) {
+    tables_.set_number(keep_dead_row, stamp_);
+    return {};
+  }
   Result<Outcome> apply(const Upgrade&) {
     const std::uint64_t format = format_of(tables_);
     raise_format(tables_);
