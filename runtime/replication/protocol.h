@@ -9,6 +9,7 @@
 #include <variant>
 #include <vector>
 
+#include "store/block.h"
 #include "store/store.h"
 
 namespace m31::runtime::replication {
@@ -48,6 +49,30 @@ struct Seat {
   auto fields() { return std::tie(id, member, name, votes); }
 };
 
+// A member's folder of blocks. Its capacity is what the blocks take and what they may take in addition.
+struct DiskReport {
+  store::DiskId id = 0;
+  std::vector<std::string> labels;
+  std::uint64_t used_bytes = 0, capacity_bytes = 0;
+  std::uint64_t room_bytes() const { return capacity_bytes - std::min(capacity_bytes, used_bytes); }
+  auto fields() { return std::tie(id, labels, used_bytes, capacity_bytes); }
+};
+
+// What the leader has found when it last went through the blocks of all files.
+struct BlockTally {
+  bool is_known = false;
+  std::uint64_t blocks = 0;
+  std::uint64_t to_copy_bytes = 0, left_ns = 0;  // The time is 0 until it can be estimated.
+  // These count blocks.
+  std::uint64_t unreadable = 0;  // No member that answers has a sound copy.
+  std::uint64_t waiting = 0;     // A copy is on a silent member, which may still come back.
+  std::uint64_t without_room = 0;
+  std::uint64_t without_members = 0;  // Their rule asks for members that do not exist.
+  auto fields() {
+    return std::tie(is_known, blocks, to_copy_bytes, left_ns, unreadable, waiting, without_room, without_members);
+  }
+};
+
 // What a replica says about itself, to the other replicas and to `m31d store status`.
 struct Report {
   MemberId member;
@@ -61,11 +86,14 @@ struct Report {
   std::vector<Seat> seats;
   std::uint32_t failures_wanted = 0;
   std::uint64_t clock_ns = 0, used_bytes = 0, free_bytes = 0;
-  std::string failure;  // why it has stopped working
+  std::string failure;            // why it has stopped working
+  std::uint64_t files_index = 0;  // of the last applied entry that concerns files
+  bool is_nearly_full = false;
+  DiskReport disk;
   auto fields() {
     return std::tie(member, name, id, generation, level, leads, has_port, keeps_copies, term, last_term, last_index,
                     applied, digest, applied_clock_ns, seats, failures_wanted, clock_ns, used_bytes, free_bytes,
-                    failure);
+                    failure, files_index, is_nearly_full, disk);
   }
 };
 
@@ -109,7 +137,12 @@ struct Grant {  // nothing
 // Moves the member's vote and copy elsewhere, for as long as this is repeated every few seconds.
 struct Evict {  // a bool: whether that is done
   MemberId member;
-  auto fields() { return std::tie(member); }
+  bool waits_for_blocks = false;
+  auto fields() { return std::tie(member, waits_for_blocks); }
+};
+// A writer that finds no room asks that the bytes of removed files and idle uploads be freed now.
+struct Reclaim {  // nothing
+  auto fields() { return std::tie(); }
 };
 struct BeginCopy {  // a CopyInfo
   auto fields() { return std::tie(); }
@@ -133,7 +166,9 @@ struct Description {
   std::vector<Report> heard;  // from others, within the last seconds
   std::vector<Grant> grants;
   store::Redundancy redundancy;
-  auto fields() { return std::tie(own, heard, grants, redundancy); }
+  BlockTally blocks;                        // Only a leader knows it.
+  std::vector<std::string> silent_holders;  // their names
+  auto fields() { return std::tie(own, heard, grants, redundancy, blocks, silent_holders); }
 };
 struct UploadBackup {  // nothing
   std::uint64_t at = 0;
@@ -146,8 +181,64 @@ struct BeginGeneration {  // nothing
   auto fields() { return std::tie(from, generation); }
 };
 
+// ---- The holder that one of these names serves it, and other replicas pass it on.
+
+struct Holder {
+  store::DiskId disk = 0;
+  MemberId member;
+  std::string name;
+  auto fields() { return std::tie(disk, member, name); }
+};
+
+inline constexpr std::uint32_t piece_chunks = 4, read_chunks_max = 8;
+
+// The pieces of a block are sent in order, and may be repeated. The last one is answered once the block is durable.
+struct PutBlock {  // nothing
+  Holder holder;
+  GenerationId generation = 0;
+  store::BlockId block;
+  std::uint64_t size_bytes = 0, at = 0;
+  std::string chunks;
+  auto fields() { return std::tie(holder, generation, block, size_bytes, at, chunks); }
+};
+// Has the holder fetch the block from another one, so that a writer sends each block only once.
+struct PullBlock {  // nothing
+  Holder holder;
+  GenerationId generation = 0;
+  store::BlockId block;
+  std::uint64_t size_bytes = 0;
+  Holder from;
+  auto fields() { return std::tie(holder, generation, block, size_bytes, from); }
+};
+struct ReadBlock {  // at least one of the chunks, with their checksums, which were verified
+  Holder holder;
+  store::BlockId block;
+  std::uint32_t chunk = 0, count = 0;  // The first is counted from the start of the file.
+  auto fields() { return std::tie(holder, block, chunk, count); }
+};
+// The first one with this id makes the holder read all its blocks.
+struct CheckBlocks {  // a CheckProgress
+  Holder holder;
+  std::uint64_t id = 0;
+  auto fields() { return std::tie(holder, id); }
+};
+struct CheckProgress {
+  bool is_done = false;  // The rows say which copies are damaged.
+  std::uint64_t checked = 0, damaged = 0;
+  auto fields() { return std::tie(is_done, checked, damaged); }
+};
+
 using Question = std::variant<OpenClient, Write, Read, AwaitCommit, Grant, Evict, BeginCopy, FetchCopy, Describe,
-                              UploadBackup, BeginGeneration>;
+                              UploadBackup, BeginGeneration, Reclaim, PutBlock, PullBlock, ReadBlock, CheckBlocks>;
+
+// Returns null unless the question is for a holder.
+inline const Holder* holder_of(const Question& question) {
+  const auto holder_in = [](const auto& held) -> const Holder* {
+    if constexpr (requires { held.holder; }) return &held.holder;
+    return nullptr;
+  };
+  return std::visit(holder_in, question);
+}
 
 struct Request {
   std::uint32_t version = protocol_version;

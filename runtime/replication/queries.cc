@@ -11,14 +11,6 @@ store::Result<store::Preview> queries::Preview::run(const Sources& from) const {
   return from.store.preview(space, key, each, view);
 }
 
-store::Result<std::string> queries::ReadFile::run(const Sources& from) const {
-  std::string bytes(std::min<std::uint64_t>(size_bytes, bytes_max), '\0');
-  return store::map_value(from.files.read(file, at, bytes), [&](std::size_t count) {
-    bytes.resize(count);
-    return std::move(bytes);
-  });
-}
-
 std::string encode_query(const queries::Query& query) { return codec::encode(query); }
 
 std::string encode_failure(store::Error error) {

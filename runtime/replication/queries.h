@@ -2,6 +2,7 @@
 // written to, so a query that would have to write fails as `not_writable`, and the client sends the change instead.
 #pragma once
 
+#include "runtime/replication/block_queries.h"
 #include "runtime/replication/store_formats.h"
 #include "store/file_store.h"
 
@@ -10,7 +11,9 @@ namespace m31::runtime::replication {
 struct Sources {
   store::Store& store;
   store::FileStore& files;
+  store::lmdb::Environment& environment;
   const store::Redundancy& redundancy;
+  const Disks& disks;
 };
 
 namespace queries {
@@ -145,18 +148,16 @@ struct Preview {
   auto fields() { return std::tie(space, key, commands, view); }
   store::Result<store::Preview> run(const Sources& from) const;
 };
-struct ReadFile {
-  static constexpr std::size_t bytes_max = 8 * store::chunk_bytes_max;
-  store::FileRecord file;
-  std::uint64_t at = 0, size_bytes = 0;
-  auto fields() { return std::tie(file, at, size_bytes); }
-  store::Result<std::string> run(const Sources& from) const;
+struct Placements {
+  auto fields() { return std::tie(); }
+  auto run(const Sources& from) const { return from.files.placements(); }
 };
 
 // A new one goes last.
-using Query = std::variant<Defaults, ExistingSpace, Repeated, Get, Search, Page, Count, Explain, History, Tags,
-                           Branches, StampAt, WatchFrom, Changes, Labels, Labeled, Unindexed, Spaces, Redundancy,
-                           FindFile, ListFiles, Preview, ReadFile>;
+using Query =
+    std::variant<Defaults, ExistingSpace, Repeated, Get, Search, Page, Count, Explain, History, Tags, Branches, StampAt,
+                 WatchFrom, Changes, Labels, Labeled, Unindexed, Spaces, Redundancy, FindFile, ListFiles, Preview,
+                 Placements, ChooseHolders, IsConfined, Locate, ReadChunks, CopiesOn, FactsOf, PlanBlocks>;
 
 }  // namespace queries
 
@@ -173,6 +174,14 @@ T decode_result(const store::Result<std::string>& bytes) {
   if (!bytes) return std::unexpected(bytes.error());
   if (auto result = codec::decode<T>(*bytes)) return std::move(*result);
   return std::unexpected(store::Error{store::ErrorCode::io, "the shared store sent a malformed answer"});
+}
+
+// Returns the result in the answer to a Read of this one query.
+template <class Query>
+ResultOf<Query> result_in(const store::Result<std::string>& answer) {
+  if (!answer) return std::unexpected(answer.error());
+  auto results = codec::decode<std::vector<std::string>>(*answer);
+  return decode_result<ResultOf<Query>>(results && results->size() == 1 ? std::move(results->front()) : "");
 }
 
 }  // namespace m31::runtime::replication

@@ -131,6 +131,20 @@ template <>
 inline constexpr std::size_t member_count<store::RemoveFiles> = 1;
 template <>
 inline constexpr std::size_t member_count<store::DropUploads> = 1;
+template <>
+inline constexpr std::size_t member_count<store::Placement> = 4;
+template <>
+inline constexpr std::size_t member_count<store::Place> = 1;
+template <>
+inline constexpr std::size_t member_count<store::Unplace> = 1;
+template <>
+inline constexpr std::size_t member_count<store::AddBlock> = 4;
+template <>
+inline constexpr std::size_t member_count<store::ChangeCopies> = 1;
+template <>
+inline constexpr std::size_t member_count<store::DropChunks> = 1;
+template <>
+inline constexpr std::size_t member_count<store::AbandonUploads> = 1;
 
 // These return whether what was read can be used without further checks.
 bool is_sound(const store::Record& record);
@@ -164,7 +178,7 @@ requires(runtime::replication::member_count<T> > 0) struct Format<T> {
 };
 
 template <class T>
-requires std::same_as<T, store::Sweep> || std::same_as<T, store::Upgrade>
+requires std::same_as<T, store::Sweep> || std::same_as<T, store::Upgrade> || std::same_as<T, store::KeepDeadUploads>
 struct Format<T> {
   static void write(const T&, std::string&) {}
   static bool read(std::string_view&, T&) { return true; }
