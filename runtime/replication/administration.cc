@@ -3,6 +3,7 @@
 #include <fcntl.h>
 
 #include <algorithm>
+#include <filesystem>
 #include <thread>
 
 #include "runtime/concurrency/event_count.h"
@@ -42,6 +43,17 @@ store::Result<void> refuse_unless_empty(Routes& routes) {
   if (files && files->empty() && spaces->empty()) return {};
   return std::unexpected(store::Error{store::ErrorCode::conflict,
                                       "the shared store is not empty\ntry: add --replace to overwrite its contents"});
+}
+
+// Large files only become blocks once the backup is the state of a replica.
+store::Result<void> refuse_unless_it_fits(const std::string& backup, const Report& founder) {
+  std::error_code error;
+  const std::uint64_t size_bytes = std::filesystem::file_size(backup, error);
+  if (error || !founder.keeps_copies || size_bytes <= founder.free_bytes + founder.used_bytes) return {};
+  return std::unexpected(store::Error{store::ErrorCode::full,
+                                      "the backup has " + std::to_string(size_bytes) + " bytes, which do not fit on " +
+                                          printable(founder.name) +
+                                          "\ntry: make room there for a while, for instance with a larger --disk"});
 }
 
 store::Result<void> upload(Connection& connection, const Fd& file) {
@@ -141,6 +153,8 @@ store::Result<void> restore_shared(Routes& routes, const std::string& backup, bo
   if (auto empty = principal && !may_replace ? refuse_unless_empty(routes) : store::Result<void>(); !empty)
     return empty;
   const std::string agent = principal ? principal->agent : routes.names().value_or(std::vector<std::string>(1)).front();
+  if (auto fits = principal ? refuse_unless_it_fits(backup, principal->description.own) : store::Result<void>(); !fits)
+    return fits;
   Connection connection(routes, agent);
   const auto uploaded = store::and_then(temporary_file(), [&](const Fd& file) {
     return store::and_then(store::back_up(backup, file.get()), [&] { return upload(connection, file); });

@@ -26,6 +26,12 @@ void Client::begin(Question question, std::uint64_t now_ns, std::uint64_t patien
     patience_ns += write->changes.size() * slowest_ns_per_byte;
     silence_ns_max_ += write->changes.size() * slowest_ns_per_byte / 4;
   }
+  // Several pieces of blocks share the link.
+  const auto* const read = std::get_if<ReadBlock>(&request_.question);
+  const auto* const put = std::get_if<PutBlock>(&request_.question);
+  const std::uint64_t piece = put ? put->chunks.size() : read ? read->count * store::stored_chunk_bytes : 0;
+  silence_ns_max_ += 3 * piece * slowest_ns_per_byte;
+  patience_ns += 3 * piece * slowest_ns_per_byte;
   is_active_ = has_only_refusals_ = true;
   is_sent_ = is_in_doubt_ = has_diagnosis_ = false;
   is_bound_ = is_bound;

@@ -30,6 +30,7 @@ void Connection::close() {
 
 store::Result<std::string> Connection::ask(Question question, std::uint64_t patience_ns, bool is_bound) {
   const bool is_write = std::holds_alternative<Write>(question);
+  has_alternatives_ = !only_.empty() && holder_of(question);
   is_interrupted_ = false;
   client_.begin(std::move(question), monotonic_ns(), patience_ns, is_bound);
   for (;; exchange()) {
@@ -37,6 +38,8 @@ store::Result<std::string> Connection::ask(Question question, std::uint64_t pati
     if (auto answer = client_.take_answer()) return std::move(*answer);
     if (!only_.empty() && !refusal_.empty())
       return std::unexpected(store::Error{store::ErrorCode::not_found, std::exchange(refusal_, {})});
+    if (!unreachable_.empty())
+      return std::unexpected(store::Error{store::ErrorCode::unavailable, std::exchange(unreachable_, {})});
     if (!is_write && (is_interrupted_ || is_closed_))
       return std::unexpected(store::Error{store::ErrorCode::unavailable, "the call was cancelled"});
   }
@@ -86,8 +89,10 @@ std::expected<void, Routes::Failure> Connection::connect(const std::string& pref
 
 void Connection::send(const Client::Sending& sending) {
   if (sending.reconnects || !tunnel_.socket.is_open())
-    if (auto connected = connect(sending.preferred); !connected)
+    if (auto connected = connect(sending.preferred); !connected) {
+      if (has_alternatives_) unreachable_ = only_ + " does not answer";
       return client_.lost(connected.error().loss, std::move(connected.error().why), monotonic_ns());
+    }
   const bool was_idle = unsent_.empty();
   append_frame(sending.frame, unsent_);
   if (was_idle && tunnel_.send_now(unsent_)) unsent_.clear();

@@ -47,7 +47,8 @@ class Connection {
   Routes& routes_;
   const std::string only_, argument_;
   Client client_;
-  std::string agent_, refusal_;
+  std::string agent_, refusal_, unreachable_;
+  bool has_alternatives_ = false;  // The asker would rather turn to another holder than wait for this one.
   TunnelEnd tunnel_;
   FrameReader reader_{response_bytes_max};
   std::string unsent_;

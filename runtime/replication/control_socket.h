@@ -19,15 +19,17 @@ struct HelperStart {
   bool is_suspect = false;
   std::uint64_t disk_bytes_max = UINT64_MAX;
   std::string constellation;  // A replica that was kept for another one is moved aside.
+  std::vector<std::string> labels;
   auto fields() {
-    return std::tie(version, directory, name, member, is_local, is_suspect, disk_bytes_max, constellation);
+    return std::tie(version, directory, name, member, is_local, is_suspect, disk_bytes_max, constellation, labels);
   }
 };
 
 struct Visitor {
   MemberId replica;  // It is empty for a client.
   Caller caller;
-  auto fields() { return std::tie(replica, caller); }
+  bool is_mapper = false;  // Its socket carries the packets of held_files.h.
+  auto fields() { return std::tie(replica, caller, is_mapper); }
 };
 
 // The argument of Service::replica.

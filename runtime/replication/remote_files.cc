@@ -1,5 +1,6 @@
-// Stored files on the shared store. Their chunks go through the log like every other change.
-#include "runtime/replication/connection.h"
+// Stored files on the shared store. Their records, and files smaller than a chunk, go through the log.
+#include "runtime/replication/block_reader.h"
+#include "runtime/replication/block_uploader.h"
 #include "runtime/replication/remote_store.h"
 #include "store/files.h"
 #include "store/result.h"
@@ -10,7 +11,9 @@ namespace {
 class RemoteFiles final : public store::FileStore {
  public:
   RemoteFiles(Routes& routes, bool reads_stale)
-      : consistency_(reads_stale ? Consistency::local : Consistency::linearizable), connection_(routes) {}
+      : consistency_(reads_stale ? Consistency::local : Consistency::linearizable),
+        connections_(routes),
+        reader_(connections_, consistency_) {}
 
   store::Result<std::optional<store::FileRecord>> find(std::string_view path) override {
     return ask(queries::FindFile{std::string(path)});
@@ -28,31 +31,32 @@ class RemoteFiles final : public store::FileStore {
   }
 
   store::Result<std::size_t> read(const store::FileRecord& file, std::uint64_t at, std::span<char> to) override {
-    std::size_t done = 0;
-    while (done < to.size() && at + done < file.size_bytes) {
-      const auto bytes = ask(queries::ReadFile{file, at + done, to.size() - done});
-      if (!bytes) return std::unexpected(bytes.error());
-      if (bytes->empty()) return std::unexpected(store::Error{store::ErrorCode::io, "the shared store sent no bytes"});
-      done += bytes->copy(to.data() + done, to.size() - done);
-    }
-    return done;
+    return reader_.read(file, at, to);
   }
 
+  store::Result<std::vector<std::vector<store::Extent>>> extents(std::span<const store::FileRecord> files) override {
+    return reader_.extents(files);
+  }
+
+  std::unique_ptr<store::BlockSink> make_block_sink(std::span<const store::Label> labels) override {
+    return make_block_uploader(connections_, labels);
+  }
+
+  store::Result<std::vector<store::Placement>> placements() override { return ask(queries::Placements{}); }
+
   store::Result<store::Outcome> commit(std::vector<store::Change> changes) override {
-    const std::lock_guard lock(mutex_);
-    return connection_.write(codec::encode(changes));
+    return connections_.to_leader()->write(codec::encode(changes));
   }
 
  private:
   template <class Query>
   ResultOf<Query> ask(Query query) {
-    const std::lock_guard lock(mutex_);
-    return connection_.read(std::move(query), consistency_);
+    return connections_.to_leader()->read(std::move(query), consistency_);
   }
 
   const Consistency consistency_;
-  std::mutex mutex_;  // guards the connection
-  Connection connection_;
+  ConnectionPool connections_;
+  BlockReader reader_;
 };
 
 }  // namespace
