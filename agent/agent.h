@@ -77,7 +77,7 @@ class Agent {
   Served relay(const Identity& peer, const std::string& to);
   Served accept_relayed(const runtime::Key& relay, const std::string& from);  // any thread
   Served log_in(const Identity& peer, runtime::Service service, const std::string& argument);
-  Served start_mapper(Client& client);
+  Served start_mapper(Client& client, bool reads_stored_files);
   void reap_mappers();
 
   // ---- agent_membership.cc
@@ -97,6 +97,7 @@ class Agent {
   runtime::replication::Caller caller_of(const Identity& peer) const;
   Served serve_store(const Identity& peer, const std::string& argument);
   Served serve_replica(const Identity& peer, const std::string& argument);
+  std::expected<runtime::Fd, std::string> lend_blocks(const Identity& peer);
   Served admit_to_store(const runtime::replication::Visitor& visitor);
   Served pass_on_store(const std::string& argument);
 

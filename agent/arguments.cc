@@ -78,9 +78,10 @@ void add_options(CLI::App& app, Arguments& arguments) {
                  "directory for this agent's copy of the shared store (default: $XDG_DATA_HOME/m31/shared/NAME); the "
                  "setting is saved")
       ->type_name("DIR");
-  app.add_option("--disk", arguments.disk_bytes,
-                 "most disk space that the shared store's records may take here, such as 100GB; with 0 this agent "
-                 "keeps no copy; the setting is saved")
+  app.add_option(
+         "--disk", arguments.disk_bytes,
+         "most disk space that the shared store's records and blocks may take here, such as 100GB; with 0 this agent "
+         "keeps no copy; the setting is saved")
       ->type_name("SIZE")
       ->transform(CLI::AsSizeValue(false).description(""));
   app.add_option("--forget-after", arguments.forget_after_s,

@@ -21,6 +21,12 @@ constexpr std::uint64_t restart_after_ns = 200 * millisecond_ns, retry_failed_af
 constexpr std::uint64_t quick_crash_ns = 60 * second_ns;
 constexpr unsigned quick_crashes_max = 3;
 
+SocketPair make_packet_sockets() {
+  int ends[2] = {-1, -1};
+  ::socketpair(AF_UNIX, SOCK_SEQPACKET | SOCK_CLOEXEC, 0, ends);
+  return {Fd(ends[0]), Fd(ends[1])};
+}
+
 }  // namespace
 
 ReplicaProcess::~ReplicaProcess() {
@@ -36,9 +42,7 @@ std::expected<void, std::string> ReplicaProcess::start() {
   starts_again_ns_ = started_ns_ + retry_failed_after_ns;
   HelperStart start = *start_;
   start.is_suspect = quick_crashes_ >= quick_crashes_max;
-  int ends[2] = {-1, -1};
-  ::socketpair(AF_UNIX, SOCK_SEQPACKET | SOCK_CLOEXEC, 0, ends);
-  SocketPair control{Fd(ends[0]), Fd(ends[1])};
+  SocketPair control = make_packet_sockets();
   if (!send_packet(control.ours.get(), codec::encode(start))) return std::unexpected(failure_ = system_message(errno));
   const std::string path = beside_executable(helper_name);
   posix_spawn_file_actions_t actions;
@@ -86,7 +90,8 @@ void ReplicaProcess::tick(std::optional<HelperStart> start) {
   if (has_changed && is_running()) ::shutdown(control_.get(), SHUT_WR);
   start_ = std::move(start);
   if (!start_ || is_running() || monotonic_ns() < starts_again_ns_) return;
-  if (::access((start_->directory + "/replica/data.mdb").c_str(), F_OK) != 0) return;
+  const auto has = [&](const char* name) { return ::access((start_->directory + name).c_str(), F_OK) == 0; };
+  if (!has("/replica/data.mdb") && !has("/blocks/id")) return;
   const std::string before = failure_;
   if (const auto started = this->start(); !started && started.error() != before) log_("store", started.error());
 }
@@ -94,7 +99,7 @@ void ReplicaProcess::tick(std::optional<HelperStart> start) {
 std::expected<Fd, std::string> ReplicaProcess::admit(const Visitor& visitor) {
   if (!is_running())
     if (auto started = start(); !started) return std::unexpected(started.error());
-  SocketPair sockets = make_socket_pair();
+  SocketPair sockets = visitor.is_mapper ? make_packet_sockets() : make_socket_pair();
   if (!sockets.ours.is_open() || !send_packet(control_.get(), codec::encode(visitor), sockets.theirs))
     return std::unexpected("the replica of the shared store takes no connections: " + system_message(errno));
   return std::move(sockets.ours);

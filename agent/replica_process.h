@@ -1,5 +1,5 @@
 // ReplicaProcess: the agent's process m31-store (runtime/replication/control_socket.h). It is started when it is first
-// needed, or at once if there is a replica on the disk, and again whenever it ends.
+// needed, or at once if there is a replica or a folder of blocks on the disk, and again whenever it ends.
 #pragma once
 
 #include <expected>

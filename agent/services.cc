@@ -11,6 +11,7 @@
 //   sessions     logins           -                     SessionInfo of each
 //   end_session  logins           its name              -
 //   map          runs             -                     a process for the splits of a flow; confined without a login
+//                                 for_held_texts        a confined one that reads this member's stored blocks
 //   store        any role         see protocol.h        a connection to m31-store, which checks the caller's rights
 //   replica      run and work     ReplicaGreeting       a connection to m31-store for another replica
 //
@@ -19,6 +20,7 @@
 #include "kernel/data/codec.h"
 #include "runtime/launchers/build_id.h"
 #include "runtime/remote/session_folder.h"
+#include "runtime/splits/split_messages.h"
 #include "runtime/splits/split_server.h"
 
 namespace m31::agent {
@@ -55,7 +57,8 @@ std::shared_ptr<Multiplexer> Agent::accept(std::string_view peer, const Link& li
     if (!link.other_build().empty() && needs_same_build(service))
       return std::unexpected("logins and flows need the same build, but " +
                              build_mismatch(options_.name, build_id(), link.peer_name(), link.other_build()));
-    return service == Service::map ? start_mapper(client) : serve(client.identity, service, argument);
+    return service == Service::map ? start_mapper(client, argument == for_held_texts)
+                                   : serve(client.identity, service, argument);
   };
   Tunnels::Handlers handlers{serve_client,
                              [this, &client](std::string_view notice) { return on_announcement(client, notice); }};
@@ -143,14 +146,19 @@ Agent::Served Agent::log_in(const Identity& peer, Service service, const std::st
   return end_session(argument);
 }
 
-Agent::Served Agent::start_mapper(Client& client) {
+Agent::Served Agent::start_mapper(Client& client, bool reads_stored_files) {
   const Roles roles = access_.roles_of(client.identity).value_or(0);
   if (!(roles & run_role)) return std::unexpected("the key of this machine does not have the run role");
-  if (roles & login_role) return log_in(client.identity, Service::map, {});
+  if ((roles & login_role) && !reads_stored_files) return log_in(client.identity, Service::map, {});
   reap_mappers();
   if (client.confined_mappers.size() >= slot_count())
     return std::unexpected("the agent has no free slot for another mapper");
-  return client.confined_mappers.emplace_back().start("/proc/self/exe", bytes_per_slot(), true, confined_mapper_flag);
+  std::expected<Fd, std::string> lender;
+  if (reads_stored_files) lender = lend_blocks(client.identity);
+  if (!lender) return std::unexpected(lender.error());
+  return client.confined_mappers.emplace_back().start("/proc/self/exe", bytes_per_slot(), true,
+                                                      reads_stored_files ? holding_mapper_flag : confined_mapper_flag,
+                                                      *lender);
 }
 
 void Agent::reap_mappers() {

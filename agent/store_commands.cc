@@ -18,7 +18,7 @@ using namespace runtime::replication;
 namespace {
 
 constexpr std::uint64_t removal_patience_ns = 5 * second_ns, election_patience_ns = 3 * second_ns;
-constexpr std::uint64_t progress_every_ns = 2 * second_ns;
+constexpr std::uint64_t progress_every_ns = 2 * second_ns, newcomer_patience_ns = 5 * second_ns;
 
 std::unexpected<std::string> message_of(const store::Error& error) { return std::unexpected(error.message); }
 
@@ -58,6 +58,22 @@ void print_copies(Routes& routes, std::string_view what) {
   fmt::print("{}, with {} {}:  m31sh --store shared\n", what, copies, copies == 1 ? "copy" : "copies");
 }
 
+// Returns the members that could keep a store but do not answer. One that has just joined is only reached once its
+// address has been passed around, so they all get some time.
+std::vector<std::string> await_keepers(Routes& routes) {
+  routes.await_agents();
+  for (const std::uint64_t deadline_ns = monotonic_ns() + newcomer_patience_ns;;) {
+    const auto names = routes.names();
+    const MemberFile members;
+    std::vector<std::string> silent;
+    for (const auto& [key, member] : members.list().all())
+      if (names && members.self() && member.keeps_store() && std::ranges::count(*names, member.name) == 0)
+        silent.push_back(member.name);
+    if (silent.empty() || monotonic_ns() >= deadline_ns) return silent;
+    std::this_thread::sleep_for(std::chrono::nanoseconds(tick_ns));
+  }
+}
+
 Done create_store() {
   if (!MemberFile().self()) {
     Routes local;
@@ -69,26 +85,35 @@ Done create_store() {
     }
   }
   Routes routes;
+  const std::vector<std::string> silent = await_keepers(routes);
   const auto seen = survey(routes);
   if (!seen) return message_of(seen.error());
   if (seen->principal()) return std::unexpected("the shared store exists already: see `m31d store status`");
   const std::vector<std::string> names = routes.names().value_or(std::vector<std::string>(1));
-  // One of those that do not answer may have the store.
-  const MemberFile members;
-  for (const auto& [key, member] : members.list().all())
-    if (members.self() && member.keeps_store() && std::ranges::count(names, member.name) == 0)
-      fmt::print(stderr, "m31d: warning: {} does not answer; if it has a shared store, the two will stay apart\n",
-                 member.name);
+  for (const std::string& name : silent)
+    fmt::print(stderr, "m31d: warning: {} does not answer; if it has a shared store, the two will stay apart\n", name);
   if (const auto begun = begin_generation(routes, names.front(), {.generation = seen->successor()}); !begun)
     return message_of(begun.error());
   print_copies(routes, "the shared store was created");
   return {};
 }
 
+// Replicas learn a moment later than their agents that a member has left, and still list it meanwhile.
+void drop_former_members(Survey& seen) {
+  const MemberFile members;
+  for (const auto& [key, member] : members.list().all()) {
+    if (!member.is_gone()) continue;
+    const auto is_former = [id = key_text(key)](const Report& report) { return report.member == id; };
+    std::erase_if(seen.answers, [&](const Survey::Answer& answer) { return is_former(answer.description.own); });
+    for (Survey::Answer& answer : seen.answers) std::erase_if(answer.description.heard, is_former);
+  }
+}
+
 Done print_store_status() {
   Routes routes;
-  const auto seen = settled_survey(routes);
+  auto seen = settled_survey(routes);
   if (!seen) return message_of(seen.error());
+  drop_former_members(*seen);
   if (!seen->principal()) return std::unexpected(why_no_state(*seen));
   const StoreStatus status = store_status(*seen);
   fmt::print("{}", status.table);
@@ -149,6 +174,12 @@ Done recover_store(bool is_forced) {
   return {};
 }
 
+bool holds_blocks(const Survey& seen, const MemberId& member) {
+  return std::ranges::any_of(seen.answers, [&](const Survey::Answer& answer) {
+    return answer.description.own.member == member && answer.description.own.disk.used_bytes > 0;
+  });
+}
+
 bool has_other_keeper(const Description& principal, const MemberId& member) {
   const auto could_keep = [&](const Report& each) { return each.member != member && each.keeps_copies; };
   return could_keep(principal.own) || std::ranges::any_of(principal.heard, could_keep);
@@ -161,13 +192,15 @@ Done release_from_store(const Member& member, bool is_patient) {
   const MemberId id = key_text(member.key);
   const auto seen = member.keeps_store() ? survey(routes) : Survey();
   const Survey::Answer* const principal = seen ? seen->principal() : nullptr;
-  if (!principal || std::ranges::count(principal->description.own.seats, id, &Seat::member) == 0) return {};
+  if (!principal) return {};
+  const bool is_seated = std::ranges::count(principal->description.own.seats, id, &Seat::member) > 0;
+  if (!is_seated && !(is_patient && holds_blocks(*seen, id))) return {};
   std::string why = "no other member that answers can keep the shared store";
   Connection connection(routes);
   const std::uint64_t began_ns = monotonic_ns();
   for (std::uint64_t told_ns = began_ns; has_other_keeper(principal->description, id);) {
-    const auto is_done =
-        decode_answer<bool>(connection.ask(Evict{id}, is_patient ? usual_patience_ns : removal_patience_ns));
+    const auto is_done = decode_answer<bool>(
+        connection.ask(Evict{id, is_patient}, is_patient ? usual_patience_ns : removal_patience_ns));
     if (is_done.value_or(false)) return {};
     why = is_done ? "the other replicas cannot do without its vote yet" : is_done.error().message;
     if (!is_done || (!is_patient && monotonic_ns() >= began_ns + removal_patience_ns)) break;

@@ -18,7 +18,8 @@ void Agent::tend_store() {
                           .member = options_.is_local ? options_.name : key_text(own_key_),
                           .is_local = options_.is_local,
                           .disk_bytes_max = options_.disk_bytes_max,
-                          .constellation = constellation_});
+                          .constellation = constellation_,
+                          .labels = options_.labels});
 }
 
 Caller Agent::caller_of(const Identity& peer) const {
@@ -61,6 +62,12 @@ Agent::Served Agent::serve_store(const Identity& peer, const std::string& argume
   if (!keeps_store() || (argument == if_running && !store_.is_running()))
     return std::unexpected(std::string(no_store_yet));
   return admit_to_store({.caller = caller_of(peer)});
+}
+
+// m31-store checks at each block that the peer may read stored files.
+std::expected<Fd, std::string> Agent::lend_blocks(const Identity& peer) {
+  if (!keeps_store() || !store_.is_running()) return std::unexpected(options_.name + " holds no stored files");
+  return store_.admit({.caller = caller_of(peer), .is_mapper = true});
 }
 
 Agent::Served Agent::serve_replica(const Identity& peer, const std::string& argument) {

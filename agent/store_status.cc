@@ -20,6 +20,43 @@ std::string size_text(std::uint64_t bytes) {
   return fmt::format("{} {}", bytes, units[unit]);
 }
 
+std::string time_text(std::uint64_t time_ns) {
+  const std::uint64_t seconds = time_ns / second_ns + 1;
+  return seconds < 120    ? fmt::format("{} s", seconds)
+         : seconds < 7200 ? fmt::format("{} min", seconds / 60)
+                          : fmt::format("{} h", seconds / 3600);
+}
+
+std::string blocks_have(std::uint64_t count) {
+  return count == 1 ? "1 block has" : fmt::format("{} blocks have", count);
+}
+
+std::string progress_of(const BlockTally& tally) {
+  if (tally.to_copy_bytes == 0) return "";
+  return fmt::format("blocks are being copied: {} left{}\n",
+                     size_text(std::max<std::uint64_t>(tally.to_copy_bytes, 1000)),
+                     tally.left_ns == 0 ? "" : ", about " + time_text(tally.left_ns));
+}
+
+void add_problems_of_blocks(const BlockTally& tally, std::vector<std::string>& problems) {
+  if (tally.unreadable > 0)
+    problems.push_back(blocks_have(tally.unreadable) +
+                       " no sound copy on a member that answers: start the other agents; "
+                       "`m31sh store check --store shared` names the files");
+  if (tally.waiting > 0)
+    problems.push_back(blocks_have(tally.waiting) +
+                       " a copy on a silent member: start its agent, or else the copies are "
+                       "replaced after the grace period, and at once after `m31d remove`");
+  if (tally.without_room > 0)
+    problems.push_back(blocks_have(tally.without_room) +
+                       " too few copies, because the disks are full: remove files, add a "
+                       "member, or start agents with a larger --disk");
+  if (tally.without_members > 0)
+    problems.push_back(blocks_have(tally.without_members) +
+                       " a rule that asks for more members than there are: add "
+                       "members with its label, or see `fs.placements()`");
+}
+
 class StatusWriter {
  public:
   StatusWriter(const Survey& survey, const Description& principal) : principal_(principal), main_(principal.own) {
@@ -32,9 +69,15 @@ class StatusWriter {
     for (const Seat& seat : main_.seats) add_seat(seat);
     for (const auto& [member, report] : reports_)
       if (std::ranges::count(main_.seats, member, &Seat::member) == 0) add_other(*report);
+    const BlockTally& blocks = principal_.blocks;
+    for (const std::string& name : principal_.silent_holders)
+      if (blocks.waiting + blocks.unreadable > 0 && std::ranges::count(main_.seats, name, &Seat::name) == 0)
+        add_row(name, "-", "silent", nullptr);
     add_overall_problem();
+    add_problems_of_blocks(blocks, status_.problems);
     std::ranges::sort(rows_);
-    status_.table = text_columns({"name", "part", "state", "behind", "records", "free"}, rows_);
+    status_.table =
+        text_columns({"name", "part", "state", "behind", "records", "blocks", "free"}, rows_) + progress_of(blocks);
     for (const Grant& grant : principal_.grants)
       status_.table += fmt::format("{} may {}\n", printable(grant.name.empty() ? grant.key : grant.name),
                                    grant.rights == Rights::read ? "only read" : "read and write");
@@ -46,7 +89,8 @@ class StatusWriter {
     const bool has_copy = report && report->generation.id == main_.generation.id;
     rows_.push_back({printable(name), part, state,
                      has_copy ? std::to_string(main_.applied - std::min(main_.applied, report->applied)) : "-",
-                     has_copy ? size_text(report->used_bytes) : "-", report ? size_text(report->free_bytes) : "-"});
+                     has_copy ? size_text(report->used_bytes) : "-", report ? size_text(report->disk.used_bytes) : "-",
+                     report ? size_text(report->free_bytes) : "-"});
     if (report && !report->failure.empty())
       status_.problems.push_back(
           fmt::format("the replica at {} has stopped: {}", rows_.back()[0], printable(report->failure)));
@@ -96,7 +140,7 @@ class StatusWriter {
       status_.problems.emplace_back("no leader answers: try again in a few seconds, and see `m31d status`");
     else if (tolerated < main_.failures_wanted && missing_.empty())
       status_.problems.push_back(fmt::format(
-          "a space has `failures: {}`, but the store tolerates {}: {}", main_.failures_wanted, tolerated,
+          "a space or a rule has `failures: {}`, but the store tolerates {}: {}", main_.failures_wanted, tolerated,
           advice.empty()
               ? fmt::format("that needs {} members, and at most 7 vote", 2 * std::uint64_t{main_.failures_wanted} + 1)
               : printable(advice)));

@@ -6,6 +6,7 @@
 
 #include "runtime/io/event_loop.h"
 #include "runtime/replication/protocol.h"
+#include "store/files.h"
 
 namespace m31::runtime::replication {
 
@@ -13,6 +14,7 @@ using ConnectionNumber = std::uint64_t;
 
 // Raft sends a heartbeat every second tick, and begins an election after 10 to 20 ticks without one.
 inline constexpr std::uint64_t replica_tick_ns = 100 * millisecond_ns;
+inline constexpr std::uint64_t day_ns = 86'400 * second_ns;
 
 class Host {
  public:
@@ -21,17 +23,18 @@ class Host {
   virtual std::uint64_t random() = 0;
   virtual void log(const std::string& line) = 0;
 
-  // Each lane is a tunnel of its own, so that heartbeats do not wait behind data. A frame may be lost. It returns false
-  // if that is certain.
-  enum class Lane : std::uint8_t { control, data };
+  // Each lane is a tunnel of its own, so that heartbeats do not wait behind the log, nor the log behind the large
+  // requests and responses of clients. A frame may be lost. It returns false if that is certain.
+  enum class Lane : std::uint8_t { control, data, bulk };
   virtual bool send(const MemberId& to, Lane lane, std::string frame) = 0;
   virtual void respond(ConnectionNumber to, std::string frame) = 0;
 
-  // The jobs of one of these run in order, except for reads.
-  enum class Thread : std::uint8_t { log, state, copies, reads };
+  // The jobs of one of these run in order, except for reads and blocks.
+  enum class Thread : std::uint8_t { log, state, copies, reads, blocks };
   virtual void run(Thread thread, Task job) = 0;
   virtual void post(Task task) = 0;  // Only jobs call this.
-  virtual void drain() = 0;          // It waits for the jobs that run, and destroys those that have not begun.
+  // It waits for the jobs that run, and destroys those that have not begun. It leaves those of blocks alone.
+  virtual void drain() = 0;
 
  protected:
   ~Host() = default;
@@ -72,6 +75,10 @@ struct Tuning {
   std::size_t snapshot_piece_bytes = piece_bytes;
   std::uint64_t replace_after_ns = 60 * second_ns;  // of silence
   std::uint64_t expire_every_ns = 60 * second_ns;
+  // After this time, the blocks of a silent member are copied again, and those of a removed file are deleted.
+  std::uint64_t grace_ns = store::dead_bytes_kept_s * second_ns;
+  std::uint64_t scrub_every_ns = 30 * day_ns;
+  std::uint64_t former_blocks_kept_ns = 7 * day_ns;
 };
 
 }  // namespace m31::runtime::replication

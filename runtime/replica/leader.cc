@@ -1,4 +1,5 @@
 #include "runtime/replica/leader.h"
+#include "runtime/replica/room.h"
 
 #include <algorithm>
 
@@ -9,14 +10,19 @@ constexpr std::size_t entries_under_way_max = 16;
 constexpr std::uint64_t await_commit_ns = 5 * second_ns, second_copy_patience_ns = second_ns;
 constexpr std::uint64_t voters_patience_ns = 3 * second_ns, confirm_again_after_ns = 2 * second_ns;
 constexpr std::size_t grants_max = 1000, grant_bytes_max = 200;
+// An upload may be idle for this many grace periods, but only for a minute when the disks are full.
+constexpr std::uint64_t idle_upload_graces = 6, pressed_idle_upload_ns = 60 * second_ns,
+                        reclaiming_lasts_ns = second_ns;
 
 }  // namespace
 
 Leader::Leader(const Parts& parts)
     : parts_(parts),
       term_(parts.consensus.raft().term()),
+      began_ns_(parts.host.now_ns()),
       steward_(parts.host, parts.tuning, parts.consensus, parts.peers),
       snapshots_(parts.host, parts.tuning, parts.folder, parts.consensus),
+      mover_(parts.host, parts.loopback),
       expires_ns_(parts.host.now_ns() + parts.tuning.expire_every_ns) {
   const StateSummary& state = parts.consensus.state();
   if (std::ranges::count_if(state.applied.seats, &Seat::votes) > 1) staffed_version_ = state.catalogue_version;
@@ -43,6 +49,10 @@ void Leader::serve(Ticket ticket, Question question) {
   tickets.set_stage(ticket, Tickets::Stage::led);
   if (auto* const write = std::get_if<Write>(&question)) {
     if (const auto lack = lack_of_level(write->level)) return tickets.fail(ticket, *lack);
+    if (lack_of_room_ && !only_deletes(*write)) {
+      reclaim();
+      return tickets.fail(ticket, *lack_of_room_);
+    }
     waiting_.emplace_back(ticket, std::move(*write));
   } else if (auto* const grant = std::get_if<Grant>(&question)) {
     const bool has_room = grant->rights == Rights::none || parts_.consensus.state().grants.size() < grants_max;
@@ -52,6 +62,9 @@ void Leader::serve(Ticket ticket, Question question) {
     waiting_.emplace_back(ticket, std::move(*grant));
   } else if (std::holds_alternative<OpenClient>(question)) {
     waiting_.emplace_back(ticket, OpenClient{});
+  } else if (std::holds_alternative<Reclaim>(question)) {
+    reclaim();
+    tickets.answer(ticket, Response::Status::done);
   } else if (const auto* const await = std::get_if<AwaitCommit>(&question)) {
     awaiting_.push_back({ticket, await->after, parts_.host.now_ns() + await_commit_ns});
   } else if (const auto* const fetch = std::get_if<FetchCopy>(&question)) {
@@ -59,6 +72,12 @@ void Leader::serve(Ticket ticket, Question question) {
   } else {
     unconfirmed_.push_back({ticket, std::move(question)});
   }
+}
+
+void Leader::reclaim() {
+  if (parts_.host.now_ns() < reclaims_until_ns_) return;
+  reclaims_until_ns_ = parts_.host.now_ns() + reclaiming_lasts_ns;
+  expires_ns_ = 0;
 }
 
 // What has come while the last entry was being synced goes into the next one together.
@@ -127,6 +146,19 @@ void Leader::readable(std::string_view context, std::uint64_t index) {
   if (found != confirming_.end()) confirmed_.emplace(index, std::move(confirming_.extract(found).mapped().asked));
 }
 
+void Leader::answer_eviction(Ticket ticket, const Evict& evict) {
+  const bool is_unseated = steward_.evict(evict.member);
+  const auto disk =
+      std::ranges::find(disks_->all, evict.member, [](const KnownDisk& each) { return each.holder.member; });
+  store::Result<bool> is_drained = true;
+  // A new leader may not have heard of the member's disk yet, which does not mean that it has no blocks.
+  if (evict.waits_for_blocks && parts_.consensus.state().applied.files_index != 0)
+    is_drained = disk != disks_->all.end() ? mover_.has_drained(*disk, parts_.consensus.state().applied.files_index)
+                                           : disks_->is_complete;
+  if (!is_drained) return parts_.tickets.fail(ticket, is_drained.error());
+  parts_.tickets.answer(ticket, Response::Status::done, codec::encode(is_unseated && *is_drained));
+}
+
 void Leader::run_reads() {
   const std::uint64_t applied = parts_.consensus.state().applied.index;
   while (!confirmed_.empty() && confirmed_.begin()->first <= applied && has_applied_own_entry()) {
@@ -135,7 +167,7 @@ void Leader::run_reads() {
       if (auto* const read = std::get_if<Read>(&question))
         parts_.reads.read(ticket, std::move(*read));
       else if (const auto* const evict = std::get_if<Evict>(&question))
-        parts_.tickets.answer(ticket, Response::Status::done, codec::encode(steward_.evict(evict->member)));
+        answer_eviction(ticket, *evict);
       else
         parts_.reads.begin_copy(ticket);
     }
@@ -154,7 +186,9 @@ void Leader::settle() {
   run_reads();
 }
 
-void Leader::review(const Report& own) {
+void Leader::review(const Report& own, std::shared_ptr<const Disks> disks) {
+  disks_ = std::move(disks);
+  lack_of_room_ = lack_of_room(parts_.peers, own);
   steward_.plan(own);
   const auto voters = static_cast<std::size_t>(std::ranges::count_if(own.seats, &Seat::votes));
   if (voters >= std::min<std::size_t>(voters_wanted(own.failures_wanted), 2 * parts_.peers.failures_max() + 1))
@@ -164,6 +198,7 @@ void Leader::review(const Report& own) {
 void Leader::tick() {
   steward_.tick();
   snapshots_.tick();
+  mover_.tick(parts_.consensus.state().applied.files_index, *disks_);
   // Raft forgets a ReadIndex that waits for a voter which is then removed.
   for (auto next = confirming_.begin(); next != confirming_.end();) {
     const auto each = next++;
@@ -172,7 +207,9 @@ void Leader::tick() {
   }
   if (parts_.host.now_ns() < expires_ns_) return;
   expires_ns_ = parts_.host.now_ns() + parts_.tuning.expire_every_ns;
-  waiting_.emplace_back(0, Expire{});
+  Expire limits{parts_.tuning.grace_ns, idle_upload_graces * parts_.tuning.grace_ns};
+  if (parts_.host.now_ns() < reclaims_until_ns_) limits = {0, std::min(limits.idle_kept_ns, pressed_idle_upload_ns)};
+  waiting_.emplace_back(0, limits);
 }
 
 }  // namespace m31::runtime::replication

@@ -2,6 +2,7 @@
 // that it has proposed is its own.
 #pragma once
 
+#include "runtime/replica/block_mover.h"
 #include "runtime/replica/read_service.h"
 #include "runtime/replica/snapshots.h"
 #include "runtime/replica/steward.h"
@@ -18,6 +19,7 @@ class Leader {
     const Peers& peers;
     Tickets& tickets;
     ReadService& reads;
+    Loopback& loopback;
   };
   explicit Leader(const Parts& parts);
 
@@ -29,10 +31,12 @@ class Leader {
   void decided(std::vector<EntryResult> results);
   void tick();
   // It takes the next step towards the wanted voters. While a client waits for them, that is done at every event.
-  void review(const Report& own);
+  void review(const Report& own, std::shared_ptr<const Disks> disks);
   bool waits_for_voters() const { return !held_.empty() && staffed_version_ < held_.front().catalogue_version; }
   void settle();
 
+  std::uint64_t began_ns() const { return began_ns_; }
+  const BlockTally& block_tally() const { return mover_.tally(); }
   Steward& steward() { return steward_; }
   SnapshotSender& snapshots() { return snapshots_; }
 
@@ -56,21 +60,26 @@ class Leader {
   };
 
   std::optional<store::Error> lack_of_level(std::uint32_t level) const;
+  void reclaim();
   void propose();
   void release_verdicts();
   void confirm_reads();
   void run_reads();
+  void answer_eviction(Ticket ticket, const Evict& evict);
 
   const Parts parts_;
-  const std::uint64_t term_;
+  const std::uint64_t term_, began_ns_;
   Steward steward_;
   SnapshotSender snapshots_;
+  BlockMover mover_;
+  std::shared_ptr<const Disks> disks_ = std::make_shared<Disks>();
+  std::optional<store::Error> lack_of_room_;
 
   std::deque<std::pair<Ticket, Proposal>> waiting_;        // The ticket of an Expire is 0.
   std::map<std::uint64_t, std::vector<Ticket>> proposed_;  // by index
   std::deque<Held> held_;
   std::optional<std::uint64_t> staffed_version_;  // the last one of the catalogue whose spaces have their voters
-  std::uint64_t expires_ns_;
+  std::uint64_t expires_ns_, reclaims_until_ns_ = 0;
 
   std::vector<Asked> unconfirmed_;
   std::map<std::string, Confirming, std::less<>> confirming_;   // by the context of their ReadIndex

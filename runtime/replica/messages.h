@@ -34,7 +34,7 @@ struct PieceTaken {
   auto fields() { return std::tie(transfer, end); }
 };
 
-// A replica passes a request on to the leader, and the leader's responses back to the client.
+// A replica passes a request on to the leader or to a holder, and the responses back to the client.
 struct PassedRequest {
   std::uint64_t ticket = 0;
   Caller caller;
@@ -47,8 +47,15 @@ struct PassedResponse {
   auto fields() { return std::tie(ticket, response); }
 };
 
+// The leader repeats these while there are any, because a holder of blocks may have no state.
+struct CurrentGrants {
+  std::vector<Grant> grants;
+  auto fields() { return std::tie(grants); }
+};
+
 struct PeerMessage {
-  using Body = std::variant<Report, RaftMessage, SnapshotPiece, PieceTaken, PassedRequest, PassedResponse>;
+  using Body =
+      std::variant<Report, RaftMessage, SnapshotPiece, PieceTaken, PassedRequest, PassedResponse, CurrentGrants>;
   std::uint32_t version = protocol_version;
   Body body;
   auto fields() { return std::tie(version, body); }

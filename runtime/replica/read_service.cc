@@ -13,7 +13,9 @@ void ReadService::read(Ticket ticket, Read read) {
   tickets_.set_stage(ticket, Tickets::Stage::here);
   jobs_.run(
       Host::Thread::reads,
-      [readers = readers_, read = std::move(read), redundancy = redundancy_] { return readers->run(read, redundancy); },
+      [readers = readers_, read = std::move(read), redundancy = redundancy_, disks = disks_] {
+        return readers->run(read, redundancy, *disks);
+      },
       [this, ticket, version = consensus_.state().catalogue_version](std::optional<std::string> answer) {
         // A client may take the spaces that it has read for those of this version, so it must not be a later one.
         tickets_.set_context(consensus_.head().generation, version);
@@ -50,7 +52,8 @@ void ReadService::fetch_copy(Ticket ticket, const FetchCopy& fetch) {
   tickets_.answer(ticket, Response::Status::done, std::move(*bytes));
 }
 
-void ReadService::tick(store::Redundancy redundancy) {
+void ReadService::tick(store::Redundancy redundancy, std::shared_ptr<const Disks> disks) {
+  disks_ = std::move(disks);
   redundancy_ = std::move(redundancy);
   std::erase_if(copies_, [&](const auto& each) { return host_.now_ns() >= each.second.kept_until_ns; });
   const std::uint64_t version = consensus_.state().catalogue_version;

@@ -26,7 +26,7 @@ class ReadService {
   void settle();
   void begin_copy(Ticket ticket);
   void fetch_copy(Ticket ticket, const FetchCopy& fetch);
-  void tick(store::Redundancy redundancy);
+  void tick(store::Redundancy redundancy, std::shared_ptr<const Disks> disks);
 
  private:
   struct Waiting {
@@ -46,6 +46,7 @@ class ReadService {
   const std::shared_ptr<Readers> readers_;
   Jobs jobs_;
   store::Redundancy redundancy_;
+  std::shared_ptr<const Disks> disks_ = std::make_shared<Disks>();
   std::deque<Waiting> waiting_;
   std::map<std::uint64_t, Lent> copies_;
   bool is_tending_ = false;

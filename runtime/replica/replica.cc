@@ -1,6 +1,8 @@
 #include "runtime/replica/replica.h"
 
 #include "runtime/addresses/address.h"
+#include "runtime/constellation/membership.h"
+#include "runtime/replica/known_disks.h"
 #include "runtime/replica/self_check.h"
 #include "store/result.h"
 
@@ -14,7 +16,8 @@ constexpr std::uint64_t retry_after_ns = 5 * second_ns;
 constexpr std::size_t generations_replaced_max = 256;
 
 bool is_plausible(const Report& report) {
-  return is_agent_name(report.name) && report.seats.size() <= seats_max &&
+  return is_agent_name(report.name) && report.seats.size() <= seats_max && report.disk.labels.size() <= labels_max &&
+         std::ranges::all_of(report.disk.labels, is_agent_name) &&
          report.generation.replaces.size() <= generations_replaced_max &&
          std::ranges::all_of(report.seats, [](const Seat& seat) { return is_agent_name(seat.name); });
 }
@@ -36,6 +39,9 @@ Replica::Replica(Host& host, ReplicaOptions options)
       folder_(options_.directory, options_.tuning.level),
       peers_(host),
       tickets_(host),
+      loopback_(host, tickets_,
+                [this](Ticket ticket, Request request) { serve(ticket, {}, std::move(request), false); }),
+      holder_(host, options_.tuning, options_.directory, tickets_, loopback_),
       is_suspect_(options_.is_suspect) {
   folder_.remove_leftovers();
   open();
@@ -49,13 +55,13 @@ void Replica::set_members(std::vector<Peer> members, bool has_port) {
 void Replica::open() {
   auto disk = is_suspect_ ? std::unexpected(store::Error{store::ErrorCode::damaged, "it crashes on its files"})
                           : folder_.open(host_.random() | 1);
-  free_bytes_ = folder_.free_bytes();
   if (!disk) return stop(disk.error());
   if (auto excess = excess_of(disk->summary, options_)) return stop(std::move(*excess));
   consensus_ = std::make_unique<Consensus>(host_, options_.tuning, std::move(*disk), static_cast<Events&>(*this));
   receiver_ = std::make_unique<SnapshotReceiver>(host_, folder_, *consensus_);
   if (consensus_->environment()) reads_ = std::make_unique<ReadService>(host_, folder_, *consensus_, tickets_);
   seated_ns_ = host_.now_ns();
+  measure_disk();
   review();
   send_reports(report(), true);
 }
@@ -76,6 +82,7 @@ void Replica::stop(store::Error why) {
   if (why.message != stopped_.why.message) host_.log("this replica has stopped: " + why.message);
   stopped_ = {std::move(why), is_suspect_ ? StateSummary{} : folder_.read_state().value_or(StateSummary{}),
               host_.now_ns() + retry_after_ns, is_in_apply};
+  measure_disk();
 }
 
 // The replica gets a new id, so nobody counts on what the old one has promised.
@@ -91,10 +98,11 @@ void Replica::start_over(const std::string& why, bool keeps_state) {
 }
 
 Report Replica::report() const {
-  const auto& [applied, catalogue_version, used_bytes, failures_wanted, grants] = state();
+  const auto& [applied, catalogue_version, used_bytes, failures_wanted, grants, reusable_bytes] = state();
   const LogHead head =
       consensus_ ? consensus_->head() : LogHead{.last_index = applied.index, .last_term = applied.term};
-  const std::uint64_t room = options_.disk_bytes_max - std::min(options_.disk_bytes_max, used_bytes);
+  const Room left = room();
+  const BlockShelf& shelf = holder_.shelf();
   return {.member = options_.member,
           .name = options_.name,
           .id = head.id,
@@ -113,8 +121,17 @@ Report Replica::report() const {
           .failures_wanted = failures_wanted,
           .clock_ns = host_.wall_ns(),
           .used_bytes = used_bytes,
-          .free_bytes = std::min(free_bytes_, room),
-          .failure = consensus_ ? "" : stopped_.why.message};
+          .free_bytes = left.free_bytes,
+          .failure = consensus_ ? "" : stopped_.why.message,
+          .files_index = applied.files_index,
+          .is_nearly_full = left.is_nearly_full,
+          .disk = {shelf.folder().id(), options_.labels, shelf.used_bytes(), shelf.capacity_bytes()}};
+}
+
+void Replica::measure_disk() {
+  space_ = folder_.space();
+  const Room left = room();
+  holder_.shelf().set_limits(left.free_for_blocks_bytes, left.blocks_bytes_max);
 }
 
 // A replica without a state only speaks to those that speak to it. So a constellation without a store is quiet.
@@ -125,6 +142,8 @@ void Replica::send_reports(const Report& own, bool is_urgent) {
     const bool cares = own.generation.id != 0 || (theirs && theirs->generation.id != 0);
     const bool is_due = is_urgent || own.leads || ticks_ % ticks_between_rare_reports == 0;
     if (!peer.is_gone && cares && is_due) host_.send(peer.member, Host::Lane::control, frame);
+    if (!peer.is_gone && own.leads && !state().grants.empty())
+      send_to(host_, peer.member, Host::Lane::control, CurrentGrants{state().grants});
   }
 }
 
@@ -165,6 +184,9 @@ bool Replica::take(const MemberId& from, PeerMessage::Body body) {
   } else if (auto* const answered = std::get_if<PassedResponse>(&body)) {
     if (const Peers::Heard* const leader = peers_.last(from)) answered->response.leader = leader->report.name;
     tickets_.pass_back(answered->ticket, std::move(answered->response));
+  } else if (auto* const grants = std::get_if<CurrentGrants>(&body)) {
+    heard_grants_ = std::move(*grants);
+    heard_grants_ns_ = host_.now_ns();
   } else if (const auto* const taken = std::get_if<PieceTaken>(&body)) {
     if (leader_) leader_->snapshots().came(*taken);
   } else if (auto* const piece = std::get_if<SnapshotPiece>(&body)) {
@@ -191,7 +213,7 @@ void Replica::follow_leadership() {
     tickets_.abandon(stage, peers_.why_no_leader(report()));
   if (should_lead)
     leader_ = std::make_unique<Leader>(
-        Leader::Parts{host_, options_.tuning, folder_, *consensus_, peers_, tickets_, *reads_});
+        Leader::Parts{host_, options_.tuning, folder_, *consensus_, peers_, tickets_, *reads_, loopback_});
   host_.log(should_lead ? "this replica leads, in term " + std::to_string(leader_->term())
                         : "this replica no longer leads");
   send_reports(report(), true);
@@ -199,7 +221,7 @@ void Replica::follow_leadership() {
 
 bool Replica::hand_over() { return leader_ && leader_->steward().hand_over(report()); }
 
-void Replica::settle() {
+void Replica::settle_consensus() {
   while (consensus_) {
     follow_leadership();
     tickets_.set_context(state().applied.generation.id, state().catalogue_version);
@@ -221,6 +243,11 @@ void Replica::settle() {
       break;
     }
   }
+}
+
+void Replica::settle() {
+  do settle_consensus();
+  while (loopback_.settle());
   const Report* const leader = leads() ? nullptr : known_leader();
   if (const MemberId now = leader ? leader->member : ""; std::exchange(passes_to_, now) != now)
     tickets_.abandon(Tickets::Stage::passed_on, "the leader of the shared store has changed");
@@ -262,20 +289,27 @@ void Replica::check_self() {
 }
 
 void Replica::review() {
+  if (!reads_) return;
   const Report own = report();
-  if (leader_) leader_->review(own);
-  if (reads_) reads_->tick(peers_.redundancy(own));
+  const DiskClocks clocks{host_.now_ns(), options_.tuning.grace_ns, leader_ ? host_.now_ns() - leader_->began_ns() : 0};
+  const auto disks = std::make_shared<const Disks>(known_disks(peers_, own, clocks, [this](const MemberId& member) {
+    return leader_ && leader_->steward().is_evicting(member);
+  }));
+  if (leader_) leader_->review(own, disks);
+  reads_->tick(peers_.redundancy(own), disks);
 }
 
 void Replica::tick() {
   if (consensus_) consensus_->tick();
   tickets_.tick();
   follow_leadership();
-  if (++ticks_ % ticks_between_rare_reports == 0) free_bytes_ = folder_.free_bytes();
+  if (++ticks_ % ticks_between_reports == 0) measure_disk();
   if (ticks_ % ticks_between_reports == 0) check_self();
   if (ticks_ % ticks_between_reports == 0) send_reports(report(), false);
-  if (leader_) leader_->tick();
   review();
+  if (leader_) leader_->tick();
+  const Report own = leads() ? report() : Report();
+  holder_.tick(leads() ? &own : known_leader());
 }
 
 }  // namespace m31::runtime::replication

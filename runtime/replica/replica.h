@@ -3,7 +3,10 @@
 // more.
 #pragma once
 
+#include "runtime/replica/block_holder.h"
 #include "runtime/replica/leader.h"
+#include "runtime/replica/room.h"
+#include "runtime/replication/held_files.h"
 
 namespace m31::runtime::replication {
 
@@ -17,6 +20,7 @@ struct ReplicaOptions {
   // Agents of one machine create the store at its first use. This returns an open lock if it falls to this one.
   std::function<Fd()> claim_creation;
   Tuning tuning;
+  std::vector<std::string> labels;
 };
 
 class Replica final : private Consensus::Events {
@@ -36,6 +40,9 @@ class Replica final : private Consensus::Events {
   bool leads() const { return leader_ != nullptr; }
   const Report* known_leader() const;  // It is another replica, or null.
   Report report() const;
+  // Answers a mapper on this machine. The descriptor is not open if this member lacks the chunk, or the caller the
+  // rights.
+  std::pair<LentChunks, Fd> lend(const Caller& caller, const WantedChunk& wanted);
 
  private:
   struct Stopped {
@@ -57,6 +64,9 @@ class Replica final : private Consensus::Events {
   void stop(store::Error why);
   void start_over(const std::string& why, bool keeps_state);
   void follow_leadership();
+  void settle_consensus();
+  Room room() const { return room_of(space_, options_.disk_bytes_max, state(), holder_.shelf().used_bytes()); }
+  void measure_disk();
   void review();
   void check_self();
   void check_stopped();
@@ -65,8 +75,10 @@ class Replica final : private Consensus::Events {
 
   // ---- replica_requests.cc
   void serve(Ticket ticket, const Caller& caller, Request request, bool was_passed_on);
+  void serve_holder(Ticket ticket, const Caller& caller, Request request, bool was_passed_on);
+  std::span<const Grant> current_grants() const;
   void administer(Ticket ticket, Question question);
-  void pass_on(Ticket ticket, const Caller& caller, Request request);
+  bool pass_on(Ticket ticket, const MemberId& to, const Caller& caller, Request request);
   void refuse_without_leader(Ticket ticket);
   void begin_generation(const BeginGeneration& order);
 
@@ -75,8 +87,13 @@ class Replica final : private Consensus::Events {
   const Folder folder_;
   Peers peers_;
   Tickets tickets_;
+  Loopback loopback_;
+  BlockHolder holder_;
+  Folder::Space space_;
+  CurrentGrants heard_grants_;
+  std::uint64_t heard_grants_ns_ = 0;
   bool has_port_ = false, is_suspect_;
-  std::uint64_t free_bytes_ = 0, ticks_ = 0, seated_ns_ = 0;
+  std::uint64_t ticks_ = 0, seated_ns_ = 0;
   MemberId passes_to_;
   std::pair<GenerationId, store::Error> failed_generation_;
 

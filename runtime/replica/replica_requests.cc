@@ -4,6 +4,7 @@
 #include "runtime/replica/rights.h"
 #include "runtime/replication/store_formats.h"
 
+#include <sys/mman.h>
 #include <algorithm>
 
 namespace m31::runtime::replication {
@@ -13,6 +14,7 @@ using Status = Response::Status;
 
 constexpr std::size_t unanswered_max = 16;  // of one connection, whose client may have cancelled some
 constexpr std::size_t small_request_bytes = 4096, replaced_at_once_max = 128;
+constexpr std::uint64_t heard_grants_last_ns = 2 * second_ns;
 
 bool is_for_this_replica(const Question& question) {
   return std::holds_alternative<Describe>(question) || std::holds_alternative<UploadBackup>(question) ||
@@ -42,13 +44,17 @@ void Replica::serve(Ticket ticket, const Caller& caller, Request request, bool w
   follow_leadership();
   const Generation& generation = state().applied.generation;
   tickets_.set_context(generation.id, state().catalogue_version);
+  if (holder_of(request.question)) return serve_holder(ticket, caller, std::move(request), was_passed_on);
   auto* const read = std::get_if<Read>(&request.question);
   const bool reads_here = read && reads_ &&
                           (read->consistency == Consistency::local ||
                            (read->consistency == Consistency::preferred && !leads() && !known_leader()));
   const bool is_for_leader = !reads_here && !is_for_this_replica(request.question);
-  if (is_for_leader && !leader_)
-    return was_passed_on ? refuse_without_leader(ticket) : pass_on(ticket, caller, std::move(request));
+  if (is_for_leader && !leader_) {
+    const Report* const leader = was_passed_on ? nullptr : known_leader();
+    if (!leader || !pass_on(ticket, leader->member, caller, std::move(request))) refuse_without_leader(ticket);
+    return;
+  }
   if (is_for_leader && !caller.guests.empty() && !leader_->has_applied_own_entry())
     return tickets_.answer(ticket, Status::not_taken, "the leader of the shared store is catching up");
   if (const auto denial = denial_of(caller, request.question, state().grants)) {
@@ -66,13 +72,45 @@ void Replica::serve(Ticket ticket, const Caller& caller, Request request, bool w
   is_for_leader ? leader_->serve(ticket, std::move(request.question)) : administer(ticket, std::move(request.question));
 }
 
-void Replica::pass_on(Ticket ticket, const Caller& caller, Request request) {
-  const Report* const leader = known_leader();
-  if (!leader) return refuse_without_leader(ticket);
+bool Replica::pass_on(Ticket ticket, const MemberId& to, const Caller& caller, Request request) {
   std::string frame = codec::encode(PeerMessage{.body = PassedRequest{ticket, caller, std::move(request)}});
-  const Host::Lane lane = frame.size() <= small_request_bytes ? Host::Lane::control : Host::Lane::data;
-  if (!host_.send(leader->member, lane, std::move(frame))) return refuse_without_leader(ticket);
+  const Host::Lane lane = frame.size() <= small_request_bytes ? Host::Lane::control : Host::Lane::bulk;
+  if (!host_.send(to, lane, std::move(frame))) return false;
   tickets_.set_stage(ticket, Tickets::Stage::passed_on);
+  return true;
+}
+
+// This replica's own state may be far behind, and so only counts while there is no leader to hear from.
+std::span<const Grant> Replica::current_grants() const {
+  if (leads() || !known_leader()) return state().grants;
+  return host_.now_ns() < heard_grants_ns_ + heard_grants_last_ns ? std::span(heard_grants_.grants)
+                                                                  : std::span<const Grant>();
+}
+
+void Replica::serve_holder(Ticket ticket, const Caller& caller, Request request, bool was_passed_on) {
+  // The grant may be on its way, so the client tries again.
+  if (const auto denial = denial_of(caller, request.question, current_grants()))
+    return tickets_.answer(ticket, Status::not_taken, denial->message);
+  const Holder holder = *holder_of(request.question);
+  if (holder.member == options_.member) return holder_.serve(ticket, std::move(request.question));
+  if (was_passed_on || !pass_on(ticket, holder.member, caller, std::move(request)))
+    tickets_.fail(ticket, {store::ErrorCode::unavailable, printable(holder.name) + " does not answer"});
+}
+
+std::pair<LentChunks, Fd> Replica::lend(const Caller& caller, const WantedChunk& wanted) {
+  if (denial_of(caller, ReadBlock{}, current_grants())) return {};
+  BlockShelf& shelf = holder_.shelf();
+  if (const BlockShelf::Shelved* const shelved = shelf.find_with(wanted.upload, wanted.chunk)) {
+    Fd file = wanted.is_damaged ? Fd() : shelf.folder().open(shelved->file);
+    if (!file.is_open()) shelf.verify(shelved->file.id, [](bool) {});
+    return {LentChunks{shelved->file.id.first_chunk, shelved->file.size_bytes}, std::move(file)};
+  }
+  if (!reads_ || wanted.is_damaged) return {};
+  const std::string chunk =
+      queries::ReadChunks{wanted.upload, wanted.chunk, 1}.read(*consensus_->environment()).value_or("");
+  Fd file(chunk.empty() ? -1 : ::memfd_create("chunk", MFD_CLOEXEC));
+  if (!file.is_open() || !write_all(file.get(), chunk)) return {};
+  return {LentChunks{wanted.chunk, chunk.size()}, std::move(file)};
 }
 
 void Replica::refuse_without_leader(Ticket ticket) {
@@ -127,8 +165,14 @@ void Replica::administer(Ticket ticket, Question question) {
     return begin_generation(*order);
   }
   Description description{.own = report(), .grants = state().grants};
-  for (const auto& [member, heard] : peers_.all())
-    if (peers_.answering(member) && !peers_.is_gone(member)) description.heard.push_back(heard.report);
+  for (const auto& [member, heard] : peers_.all()) {
+    if (peers_.is_gone(member)) continue;
+    if (peers_.answering(member))
+      description.heard.push_back(heard.report);
+    else if (heard.report.disk.used_bytes > 0)
+      description.silent_holders.push_back(heard.report.name);
+  }
+  if (leader_) description.blocks = leader_->block_tally();
   description.redundancy = peers_.redundancy(description.own);
   tickets_.answer(ticket, Status::done, codec::encode(description));
 }

@@ -19,8 +19,11 @@ bool only_watches(const Write& write) {
 Rights rights_needed(const Question& question) {
   if (const auto* const write = std::get_if<Write>(&question))
     return only_watches(*write) ? Rights::read : Rights::write;
-  const bool reads = std::holds_alternative<OpenClient>(question) || std::holds_alternative<Read>(question) ||
-                     std::holds_alternative<AwaitCommit>(question);
+  if (std::holds_alternative<PutBlock>(question) || std::holds_alternative<PullBlock>(question) ||
+      std::holds_alternative<Reclaim>(question))
+    return Rights::write;
+  const bool reads = std::holds_alternative<ReadBlock>(question) || std::holds_alternative<OpenClient>(question) ||
+                     std::holds_alternative<Read>(question) || std::holds_alternative<AwaitCommit>(question);
   return reads ? Rights::read : Rights::administer;
 }
 

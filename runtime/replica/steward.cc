@@ -17,7 +17,7 @@ bool Steward::evict(const MemberId& member) {
 }
 
 bool Steward::must_go(const MemberId& member, const Report* report) const {
-  return peers_.is_gone(member) || evicted_until_ns_.contains(member) || (report && !report->keeps_copies);
+  return peers_.is_gone(member) || is_evicting(member) || (report && !report->keeps_copies);
 }
 
 bool Steward::is_current(const Raft::Follower& follower) const {

@@ -23,7 +23,8 @@ class Steward {
   void tick();
   void plan(const Report& own);
   bool evict(const MemberId& member);  // See Evict.
-  bool hand_over(const Report& own);   // It returns whether there is a successor.
+  bool is_evicting(const MemberId& member) const { return evicted_until_ns_.contains(member); }
+  bool hand_over(const Report& own);  // It returns whether there is a successor.
   // Returns the last index that the learner of a sole voter has, or nothing if no learner answers and is current.
   std::optional<std::uint64_t> second_copy();
 

@@ -59,8 +59,10 @@ void Tickets::pass_back(Ticket ticket, Response response) {
   const Asker asker = found->second.asker;
   if (response.status != Response::Status::working) open_.erase(found);
   response.attempt = asker.attempt;
+  if (asker.via.empty() && asker.number >= first_own_connection)
+    return own_responses_.push_back({asker.number, codec::encode(response)});
   if (asker.via.empty()) return host_.respond(asker.number, codec::encode(response));
-  const Host::Lane lane = response.body.size() <= small_response_bytes ? Host::Lane::control : Host::Lane::data;
+  const Host::Lane lane = response.body.size() <= small_response_bytes ? Host::Lane::control : Host::Lane::bulk;
   send_to(host_, asker.via, lane, PassedResponse{asker.number, std::move(response)});
 }
 

@@ -10,6 +10,8 @@
 namespace m31::runtime::replication {
 
 using Ticket = std::uint64_t;
+// The connections from this one on are those of the Loopback.
+inline constexpr ConnectionNumber first_own_connection = ConnectionNumber{1} << 63;
 
 class Tickets {
  public:
@@ -43,6 +45,7 @@ class Tickets {
   void fail(Ticket ticket, const store::Error& error);
   void pass_back(Ticket ticket, Response response);
   void abandon(Stage stage, const std::string& why);
+  auto take_own_responses() { return std::exchange(own_responses_, {}); }
 
  private:
   struct Open {
@@ -55,6 +58,7 @@ class Tickets {
   Ticket last_;
   Response context_;
   std::map<Ticket, Open> open_;
+  std::vector<std::pair<ConnectionNumber, std::string>> own_responses_;
 };
 
 }  // namespace m31::runtime::replication

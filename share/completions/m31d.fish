@@ -13,7 +13,7 @@ complete -c m31d -n 'not __fish_seen_subcommand_from status invite join drain le
 complete -c m31d -n 'not __fish_seen_subcommand_from status invite join drain leave remove log key admit store' -l cores -x -d 'number of cores to offer (default: all)'
 complete -c m31d -n 'not __fish_seen_subcommand_from status invite join drain leave remove log key admit store' -l memory -x -d 'memory limit for each session and for the work of each shell, such as 8GB (default: half of the machine'"'"'s memory)'
 complete -c m31d -n 'not __fish_seen_subcommand_from status invite join drain leave remove log key admit store' -l data -rF -d 'directory for this agent'"'"'s copy of the shared store (default: $XDG_DATA_HOME/m31/shared/NAME); the setting is saved'
-complete -c m31d -n 'not __fish_seen_subcommand_from status invite join drain leave remove log key admit store' -l disk -x -d 'most disk space that the shared store'"'"'s records may take here, such as 100GB; with 0 this agent keeps no copy; the setting is saved'
+complete -c m31d -n 'not __fish_seen_subcommand_from status invite join drain leave remove log key admit store' -l disk -x -d 'most disk space that the shared store'"'"'s records and blocks may take here, such as 100GB; with 0 this agent keeps no copy; the setting is saved'
 complete -c m31d -n 'not __fish_seen_subcommand_from status invite join drain leave remove log key admit store' -l forget-after -x -d 'discard the work of a shell that has not responded for this long (default: 30)'
 complete -c m31d -n __fish_is_first_arg -a status -d 'list the members, and explain why any of them cannot be reached'
 complete -c m31d -n '__fish_seen_subcommand_from status' -f

@@ -22,7 +22,7 @@ _m31sh() {
         --store) return ;;
       esac
       ((cword == 2)) && names='check stats backup restore export upgrade'
-      flags='--store --replace --help' files=1 ;;
+      flags='--store --replace --no-files --help' files=1 ;;
     'test '*)
       flags='--help' files=1 ;;
     *)

@@ -1,4 +1,5 @@
 // `m31sh store check | stats | backup | restore | export | upgrade`.
+#include <fcntl.h>
 #include <fmt/format.h>
 #include <unistd.h>
 
@@ -12,6 +13,7 @@
 #include "kernel/data/rows.h"
 #include "runtime/drivers/store/store_source.h"
 #include "runtime/replication/administration.h"
+#include "runtime/replication/block_administration.h"
 #include "runtime/session.h"
 #include "shell/tools/tools.h"
 #include "store/backup.h"
@@ -34,12 +36,14 @@ constexpr std::string_view store_usage = R"(usage:
   m31sh store upgrade         raise the store to the newest format; older versions of m31sh cannot use it afterwards
 
   --store STORE  local (the default, $XDG_DATA_HOME/m31/store), shared, a directory, or a backup file
-  --replace      let backup overwrite a file, and restore overwrite a store)";
+  --replace      let backup overwrite a file, and restore overwrite a store
+  --no-files     let a backup of the shared store leave out the bytes of the files that lie in blocks)";
 
 struct StoreRequest {
   std::string store;
   std::string operand;
-  bool may_replace = false, is_shared = false;
+  bool may_replace = false, is_shared = false, omits_blocks = false;
+  store::CompleteCopy complete_copy;
   std::string title() const { return is_shared ? "the shared store" : store; }
 };
 
@@ -116,7 +120,7 @@ int back_up_store(const StoreRequest& request) {
   if (request.operand == "-")
     return isatty(STDOUT_FILENO)
                ? store_failure("cannot write a backup to a terminal: name a file, or redirect the output")
-               : status_of(store::back_up(request.store, STDOUT_FILENO));
+               : status_of(store::back_up(request.store, STDOUT_FILENO, request.complete_copy));
   std::error_code ignored;
   if (const auto there = std::filesystem::status(request.operand, ignored); exists(there)) {
     if (!is_regular_file(there) || is_part_of_store(request))
@@ -124,7 +128,7 @@ int back_up_store(const StoreRequest& request) {
     if (!request.may_replace)
       return store_failure(request.operand + " already exists\ntry: choose another name, or add --replace");
   }
-  return status_of(store::back_up(request.store, request.operand));
+  return status_of(store::back_up(request.store, request.operand, request.complete_copy));
 }
 
 int restore_store(const StoreRequest& request) {
@@ -179,6 +183,39 @@ constexpr StoreVerb store_verbs[] = {{"check", 0, 0, check_store},    {"stats", 
                                      {"backup", 1, 1, back_up_store}, {"restore", 1, 1, restore_store},
                                      {"export", 0, 1, export_store},  {"upgrade", 0, 0, upgrade_store}};
 
+int check_shared_blocks(runtime::replication::Routes& routes) {
+  const auto check = check_blocks(routes);
+  if (!check) return store_failure(check.error().message);
+  for (const std::string& name : check->unchecked)
+    put_line(data::without_controls(name) + " does not answer, so its blocks were not read");
+  for (const auto& [name, count] : check->damaged)
+    put_line(fmt::format("{} has {} damaged {}", data::without_controls(name), count, count == 1 ? "block" : "blocks"));
+  for (const std::string& path : check->unreadable_files)
+    put_line(data::without_controls(path) + " has a block without a sound copy");
+  std::fflush(stdout);
+  if (!check->unreadable_files.empty())
+    return store_failure(
+        "the shared store has files that cannot be read whole\ntry: start the agents that do not answer, or "
+        "remove these files and store them again");
+  if (check->copies > 0)
+    put_line(fmt::format("{} {} read{}", check->copies,
+                         check->copies == 1 ? "copy of a block was" : "copies of blocks were",
+                         check->damaged.empty() ? "" : ", and the damaged ones are being replaced"));
+  return 0;
+}
+
+// A replica's state lacks the bytes of the files in blocks, so a whole export is made from a backup that has them.
+int export_with_blocks(const StoreRequest& request) {
+  const char* const given = std::getenv("TMPDIR");
+  const std::string folder = given ? given : "/var/tmp";
+  const runtime::Fd whole(::open(folder.c_str(), O_TMPFILE | O_RDWR | O_CLOEXEC, 0600));
+  if (!whole.is_open())
+    return store_failure(fmt::format("cannot create a temporary file in {}: {}\ntry: set TMPDIR to another directory",
+                                     folder, std::strerror(errno)));
+  if (const int status = status_of(store::back_up(request.store, whole.get(), request.complete_copy))) return status;
+  return export_store({.store = "/proc/self/fd/" + std::to_string(whole.get())});
+}
+
 // All verbs that only read work on a copy.
 int run_on_shared_store(const StoreVerb& verb, StoreRequest request) {
   if (verb.run == restore_store) return restore_shared_store(request);
@@ -187,7 +224,10 @@ int run_on_shared_store(const StoreVerb& verb, StoreRequest request) {
   const auto copy = fetch_copy(routes);
   if (!copy) return store_failure(copy.error().message);
   request.store = "/proc/self/fd/" + std::to_string(copy->get());
-  return verb.run(request);
+  if (const int status = verb.run == check_store ? check_shared_blocks(routes) : 0) return status;
+  if (!request.omits_blocks)
+    request.complete_copy = [&](store::lmdb::Environment& state) { return gather_blocks(routes, state); };
+  return verb.run == export_store && request.operand.empty() ? export_with_blocks(request) : verb.run(request);
 }
 
 int wrong_store_usage(const std::string& what) { return store_failure(what + "\n" + std::string(store_usage), 2); }
@@ -203,6 +243,8 @@ int run_store_verb(const Arguments& words, StoreRequest request) {
   runtime::choose_store(request.store, chosen);
   request.is_shared = chosen.uses_shared_store;
   request.store = chosen.store_directory.empty() ? runtime::default_store_directory() : chosen.store_directory;
+  if (request.omits_blocks && !(request.is_shared && verb->run == back_up_store))
+    return wrong_store_usage("--no-files is only for a backup of the shared store");
   if (request.store.empty())
     return wrong_store_usage("neither XDG_DATA_HOME nor HOME is set: name the store with --store");
   if (words.size() > 1) request.operand = words[1];
@@ -226,6 +268,8 @@ int run_store(const Arguments& arguments) {
     }
     if (*at == "--replace")
       request.may_replace = true;
+    else if (*at == "--no-files")
+      request.omits_blocks = true;
     else if (*at == "--store=" || (*at == "--store" && at + 1 != arguments.end() && at[1].empty()))
       return wrong_store_usage("--store needs a path");
     else if (at->starts_with("--store="))

@@ -14,7 +14,7 @@ constexpr Tool tools[] = {
     {"fmt", "[--check] FILE...|-", "format programs in place; with --check, list unformatted files and exit with status 1", run_fmt},
     {"lsp", "", "run the language server for editors over standard input and output", run_lsp},
     {"sessions", "[--connect AGENTS] [--end NAME]", "list the sessions on agents, or end one", run_sessions},
-    {"store", "check|stats|backup|restore|export|upgrade [FILE] [--store PATH] [--replace]", "check, inspect, back up, restore, export or upgrade the store, even while it is in use", run_store},
+    {"store", "check|stats|backup|restore|export|upgrade [FILE] [--store PATH] [--replace] [--no-files]", "check, inspect, back up, restore, export or upgrade the store, even while it is in use", run_store},
     {"test", "FILE...", "run the `test \"name\": ..` blocks and the examples in doc comments", run_test},
 };
 

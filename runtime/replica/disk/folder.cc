@@ -54,10 +54,10 @@ void Folder::remove_leftovers() const {
   for (const char* name : {"/next", "/incoming.mdb", "/upload.mdb", "/discarded"}) remove_tree(path_ + name);
 }
 
-std::uint64_t Folder::free_bytes() const {
+Folder::Space Folder::space() const {
   std::error_code error;
   const fs::space_info space = fs::space(path_, error);
-  return error ? 0 : space.available;
+  return error ? Space{} : Space{space.capacity, space.available};
 }
 
 Result<StateSummary> Folder::read_state() const {

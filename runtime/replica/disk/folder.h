@@ -1,6 +1,7 @@
 // Folder: the directory in which a member keeps its replica.
 //
 //   replica/         data.mdb is the state, which a replica lacks until its first snapshot; log/ is the RaftLog
+//   blocks/          a BlockFolder
 //   next/            the replica of a generation that is being prepared
 //   incoming.mdb     a snapshot that is arriving
 //   upload.mdb       a backup that is arriving
@@ -39,7 +40,10 @@ class Folder {
   store::Result<StateSummary> read_state() const;
   static bool has_state(const std::string& path);
   void remove_leftovers() const;
-  std::uint64_t free_bytes() const;
+  struct Space {  // of the file system
+    std::uint64_t size_bytes = 0, free_bytes = 0;
+  };
+  Space space() const;
 
   store::Result<std::string> move_aside() const;  // It returns where to, or nothing if there was no state to keep.
   store::Result<void> discard() const;

@@ -3,7 +3,7 @@
 
 #include <mutex>
 
-#include "runtime/replication/protocol.h"
+#include "runtime/replication/placement.h"
 #include "store/lmdb_store.h"
 
 namespace m31::runtime::replication {
@@ -13,7 +13,7 @@ class Readers {
   explicit Readers(std::shared_ptr<store::lmdb::Environment> environment) : environment_(std::move(environment)) {}
 
   // Returns the answer to a Read, or nothing if it would be too large.
-  std::optional<std::string> run(const Read& read, const store::Redundancy& redundancy);
+  std::optional<std::string> run(const Read& read, const store::Redundancy& redundancy, const Disks& disks);
   // Does a bounded amount of work on the index, which is each replica's own. Returns whether there are more
   // entries of dropped attributes to remove.
   bool tend_index(bool removes_dropped);

@@ -3,10 +3,12 @@
 #include <algorithm>
 
 #include "runtime/replication/store_formats.h"
+#include "store/block_rows.h"
 #include "store/feed.h"
 #include "store/files.h"
 #include "store/formats.h"
 #include "store/key.h"
+#include "store/placements.h"
 #include "store/result.h"
 
 namespace m31::runtime::replication {
@@ -18,13 +20,13 @@ using store::Tables;
 
 constexpr std::size_t transaction_bytes = std::size_t{16} << 20, transaction_entries = 1024;
 constexpr std::size_t expired_at_once_max = 1000, tokens_at_once_max = 20'000, sessions_of_client_max = 64;
+constexpr std::uint64_t kept_for_backup_ns = 120 * second_ns;
 
 struct ClientRow {
   std::uint64_t seen_ns = 0, number = 0;
   std::vector<store::Incarnation> sessions;  // whose tokens expire with it
-  std::vector<std::string> uploads;          // the notes of those that it has begun and not ended
   std::string answer;
-  auto fields() { return std::tie(seen_ns, number, sessions, uploads, answer); }
+  auto fields() { return std::tie(seen_ns, number, sessions, answer); }
 };
 
 std::string row_of_client(ClientId client) { return std::string(store::client_rows) + store::number_bytes(client); }
@@ -90,14 +92,16 @@ std::optional<store::Error> refusal_of(Tables& tables, const std::vector<store::
     if (const char* fault = store::read_file_record(bytes, read_back))
       return store::Error{ErrorCode::bad_record, fault};
     // Chunks are dropped from the first one on.
-    if (put->record.size_bytes > 0 && !has_chunk(tables, *put, changes))
+    const bool has_blocks =
+        store::is_upload_open(tables, put->record.upload) && store::blocks_cover(tables, put->record, false);
+    if (put->record.size_bytes > 0 && !has_blocks && !has_chunk(tables, *put, changes))
       return store::Error{ErrorCode::stale, "the upload of " + std::string(put->record.path()) +
                                                 " was interrupted for too long; store the file again"};
   }
   return std::nullopt;
 }
 
-void note_leftovers(const std::vector<store::Change>& changes, ClientRow& row) {
+void note_sessions(const std::vector<store::Change>& changes, ClientRow& row) {
   const auto note_session = [&](const store::Token& token) {
     const bool is_known = std::ranges::any_of(row.sessions, [&](const store::Incarnation& each) {
       return each.high == token.incarnation_high && each.low == token.incarnation_low;
@@ -105,14 +109,31 @@ void note_leftovers(const std::vector<store::Change>& changes, ClientRow& row) {
     if (!is_known && row.sessions.size() < sessions_of_client_max)
       row.sessions.push_back({token.incarnation_high, token.incarnation_low});
   };
-  for (const store::Change& change : changes) {
+  for (const store::Change& change : changes)
     if (const auto* const writes = std::get_if<store::Writes>(&change))
       for (const store::Batch& batch : writes->batches) note_session(batch.token);
-    if (const auto* const begun = std::get_if<store::BeginUpload>(&change))
-      row.uploads.push_back(store::begun_key(begun->upload));
-    if (const auto* const put = std::get_if<store::PutFile>(&change))
-      std::erase(row.uploads, store::begun_key(put->record.upload));
-  }
+}
+
+// Returns whether the change may give the leader or a holder of blocks something to do.
+bool concerns_files(const store::Change& change) {
+  const auto concerns = []<class T>(const T& held) {
+    if constexpr (requires { held.subject; }) return !held.subject.path.empty();
+    return std::is_same_v<T, store::PutFile> || std::is_same_v<T, store::RemoveFiles> ||
+           std::is_same_v<T, store::DropUploads> || std::is_same_v<T, store::Place> ||
+           std::is_same_v<T, store::Unplace> || std::is_same_v<T, store::AddBlock> ||
+           std::is_same_v<T, store::ChangeCopies> || std::is_same_v<T, store::DropChunks> ||
+           std::is_same_v<T, store::AbandonUploads>;
+  };
+  return std::visit(concerns, static_cast<const store::Change::variant&>(change));
+}
+
+// Adds the notes of this kind whose stamps are older than that.
+void collect_notes(Tables& tables, std::string_view kind, std::uint64_t kept_ns, std::uint64_t clock_ns,
+                   std::vector<std::string>& notes) {
+  tables.each(Database::meta, kind, {}, [&](std::string_view note, std::string_view value) {
+    if (value.size() >= 8 && (kept_ns == 0 || store::read_u64(value) + kept_ns < clock_ns)) notes.emplace_back(note);
+    return notes.size() < expired_at_once_max;
+  });
 }
 
 void change_seats(const SeatChange& change, std::vector<Seat>& seats) {
@@ -138,6 +159,11 @@ store::Result<StateSummary> State::summary() {
   check_level(tables, summary.applied, level_);
   for (const auto& known : catalogue_.spaces())
     summary.failures_wanted = std::max(summary.failures_wanted, known->space.options.failures);
+  for (const store::Placement& rule : store::read_placements(tables))
+    summary.failures_wanted = std::max(summary.failures_wanted, rule.failures);
+  summary.reusable_bytes = summary.used_bytes;
+  for (unsigned i = 0; i < store::lmdb::database_count; ++i)
+    summary.reusable_bytes -= std::min(summary.reusable_bytes, txn->used_bytes(static_cast<Database>(i)));
   tables.each(Database::meta, store::grant_rows, {}, [&](std::string_view, std::string_view row) {
     summary.grants.push_back(parse_row<Grant>(tables, row).value_or(Grant{}));
     return true;
@@ -147,6 +173,7 @@ store::Result<StateSummary> State::summary() {
 
 store::Result<store::Outcome> State::apply_changes(Tables& tables, std::vector<store::Change> changes,
                                                    const Proposals& context) {
+  has_touched_files_ |= std::ranges::any_of(changes, concerns_files);
   auto outcomes = machine_.apply(tables, {context.clock_ns, std::move(changes), context.failures_max});
   if (!outcomes && is_local_failure(outcomes.error())) tables.fail(outcomes.error());
   if (!outcomes) return std::unexpected(outcomes.error());
@@ -168,7 +195,7 @@ Verdict State::apply_write(Tables& tables, const Write& write, const Proposals& 
   if (refusal) {
     outcome = std::unexpected(std::move(*refusal));
   } else if (changes) {
-    note_leftovers(*changes, *row);
+    note_sessions(*changes, *row);
     outcome = apply_changes(tables, std::move(*changes), context);
   }
   row->seen_ns = context.clock_ns;
@@ -182,7 +209,7 @@ Verdict State::apply_write(Tables& tables, const Write& write, const Proposals& 
 }
 
 // A client's row goes after all that it has left behind, so that the next Expire goes on where this one stops.
-Verdict State::expire(Tables& tables, const Proposals& context) {
+Verdict State::expire(Tables& tables, const Expire& limits, const Proposals& context) {
   store::RetireSessions sessions{.tokens_max = tokens_at_once_max};
   std::vector<std::string> clients, notes;
   tables.each(Database::meta, store::client_rows, {}, [&](std::string_view key, std::string_view bytes) {
@@ -190,14 +217,11 @@ Verdict State::expire(Tables& tables, const Proposals& context) {
     if (row.seen_ns + client_lifetime_ns >= context.clock_ns) return true;
     clients.emplace_back(key);
     std::ranges::copy(row.sessions, std::back_inserter(sessions.sessions));
-    std::ranges::copy(row.uploads, std::back_inserter(notes));
     return clients.size() < expired_at_once_max;
   });
-  tables.each(Database::meta, "g", {}, [&](std::string_view note, std::string_view value) {
-    if (value.size() >= 8 && store::read_u64(value) + store::dead_bytes_kept_s * second_ns < context.clock_ns)
-      notes.emplace_back(note);
-    return notes.size() < expired_at_once_max;
-  });
+  collect_notes(tables, "u", limits.idle_kept_ns, context.clock_ns, notes);
+  if (tables.number(store::keep_dead_row) + kept_for_backup_ns < context.clock_ns)
+    collect_notes(tables, "g", limits.dead_kept_ns, context.clock_ns, notes);
   const auto count_of = [&](store::Change change) {
     return apply_changes(tables, {std::move(change)}, context).value_or(store::Outcome{}).number;
   };
@@ -225,20 +249,22 @@ std::vector<Verdict> State::apply_entry(Tables& tables, const LogEntry& entry, A
   if (!context || tables.failure()) return {};
   applied.clock_ns = context->clock_ns = std::max(applied.clock_ns, context->clock_ns);
   std::vector<Verdict> verdicts(context->proposals.size());
+  has_touched_files_ = false;
   for (std::size_t i = 0; i < verdicts.size() && !tables.failure(); ++i) {
     const Proposal& proposal = context->proposals[i];
     if (const auto* const write = std::get_if<Write>(&proposal)) {
       verdicts[i] = apply_write(tables, *write, *context);
     } else if (const auto* const grant = std::get_if<Grant>(&proposal)) {
       write_grant(tables, *grant);
-    } else if (std::holds_alternative<Expire>(proposal)) {
-      verdicts[i] = expire(tables, *context);
+    } else if (const auto* const limits = std::get_if<Expire>(&proposal)) {
+      verdicts[i] = expire(tables, *limits, *context);
     } else {
       const ClientId client = entry.index * proposals_max + i;
       write_client(tables, client, {.seen_ns = context->clock_ns});
       verdicts[i].body = codec::encode(client);
     }
   }
+  if (has_touched_files_) applied.files_index = entry.index;
   return verdicts;
 }
 
@@ -297,6 +323,7 @@ store::Result<Applied> State::begin_generation(const Generation& generation, con
     for (const auto& [note, value] : begun) tables.put(Database::meta, note, value);
     store::reset_feed(tables);
     tables.set_number(store::stamp_key(store::store_format), std::max(store::last_stamp(tables), clock_ns) + 1);
+    applied.files_index = tables.has_any(Database::objects, {}) ? applied.index : 0;
     for (const Grant& grant : grants) write_grant(tables, grant);
     tables.put(Database::meta, store::applied_row, codec::encode(applied));
     return code_of(tables, failure);

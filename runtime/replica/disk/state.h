@@ -20,7 +20,8 @@ inline constexpr std::uint64_t client_lifetime_ns = 3600 * second_ns;
 
 // Removes a bounded part of what has expired. Its answer is a bool: whether there is more.
 struct Expire {
-  auto fields() { return std::tie(); }
+  std::uint64_t dead_kept_ns = 0, idle_kept_ns = 0;  // for the uploads of removed files, and for those that are open
+  auto fields() { return std::tie(dead_kept_ns, idle_kept_ns); }
 };
 using Proposal = std::variant<OpenClient, Write, Grant, Expire>;
 inline constexpr std::size_t proposals_max = 1 << 12;  // of one entry
@@ -48,8 +49,9 @@ struct EntryResult {
 struct StateSummary {
   Applied applied;
   std::uint64_t catalogue_version = 0, used_bytes = 0;
-  std::uint32_t failures_wanted = 0;  // by the space that asks for most
+  std::uint32_t failures_wanted = 0;  // by the space or the rule of fs.place that asks for most
   std::vector<Grant> grants;
+  std::uint64_t reusable_bytes = 0;  // of those that are used: the free pages
 };
 
 class State {
@@ -72,7 +74,7 @@ class State {
  private:
   std::vector<Verdict> apply_entry(store::Tables& tables, const LogEntry& entry, Applied& applied);
   Verdict apply_write(store::Tables& tables, const Write& write, const Proposals& context);
-  Verdict expire(store::Tables& tables, const Proposals& context);
+  Verdict expire(store::Tables& tables, const Expire& limits, const Proposals& context);
   store::Result<store::Outcome> apply_changes(store::Tables& tables, std::vector<store::Change> changes,
                                               const Proposals& context);
 
@@ -80,6 +82,7 @@ class State {
   const std::uint32_t level_;
   store::Catalogue catalogue_;
   store::StateMachine machine_{catalogue_};
+  bool has_touched_files_ = false;  // in the entry that is being applied
 };
 
 }  // namespace m31::runtime::replication

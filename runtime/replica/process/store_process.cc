@@ -5,6 +5,7 @@
 #include <sys/file.h>
 
 #include <algorithm>
+#include <charconv>
 #include <filesystem>
 
 #include "runtime/concurrency/event_count.h"
@@ -13,7 +14,8 @@
 namespace m31::runtime::replication {
 namespace {
 
-constexpr unsigned reading_threads_max = 4;
+constexpr unsigned unordered_threads_max = 4;
+constexpr std::uint32_t grace_s_max = 30 * 86'400;
 constexpr std::uint64_t handover_patience_ns = second_ns;
 constexpr std::size_t log_line_bytes_max = 1000, guests_max = 1000, guest_bytes_max = 2 * response_bytes_max;
 
@@ -27,8 +29,27 @@ Fd claim_local_creation(const std::filesystem::path& directory) {
   return lock;
 }
 
+Tuning tuning_from_environment() {
+  Tuning tuning;
+  const char* const given = std::getenv("M31_STORE_GRACE");
+  if (!given) return tuning;
+  const std::string_view text = given;
+  std::uint32_t seconds = 0;
+  if (const auto [end, error] = std::from_chars(text.begin(), text.end(), seconds);
+      end != text.end() || seconds == 0 || seconds > grace_s_max) {
+    send_packet(helper_control_fd, "M31_STORE_GRACE is ignored, because it is not a number of seconds from 1 to " +
+                                       std::to_string(grace_s_max));
+    return tuning;
+  }
+  tuning.grace_ns = seconds * second_ns;
+  tuning.expire_every_ns = std::min(tuning.expire_every_ns, tuning.grace_ns / 2);
+  return tuning;
+}
+
 ReplicaOptions replica_options(const HelperStart& start) {
   ReplicaOptions options{start.directory, start.member, start.name, start.disk_bytes_max, start.is_suspect};
+  options.tuning = tuning_from_environment();
+  options.labels = start.labels;
   if (start.is_local)
     options.claim_creation = [directory = start.directory] { return claim_local_creation(directory); };
   return options;
@@ -45,7 +66,7 @@ std::uint64_t StoreProcess::random() { return random_word(); }
 void StoreProcess::log(const std::string& line) { send_packet(helper_control_fd, line.substr(0, log_line_bytes_max)); }
 
 void StoreProcess::run(Thread thread, Task job) {
-  pools_.try_emplace(thread, thread == Thread::reads ? reading_threads_max : 1).first->second.submit(std::move(job));
+  pools_.try_emplace(thread, thread >= Thread::reads ? unordered_threads_max : 1).first->second.submit(std::move(job));
 }
 
 void StoreProcess::respond(ConnectionNumber to, std::string frame) {
@@ -91,6 +112,22 @@ void StoreProcess::admit(const Visitor& visitor, Fd socket) {
                                                        FrameStream::Handlers{came, ended});
 }
 
+// A mapper that cannot be answered is dropped, so that it does not wait for ever.
+void StoreProcess::admit_mapper(const Caller& caller, Fd socket) {
+  const int fd = socket.get();
+  mappers_[fd] = std::move(socket);
+  loop_.watch(fd, EPOLLIN, [this, fd, caller](std::uint32_t) {
+    const auto packet = receive_packet(fd);
+    if (!packet) return;
+    if (const auto wanted = codec::decode<WantedChunk>(packet->bytes)) {
+      const auto [lent, file] = replica_.lend(caller, *wanted);
+      if (wanted->is_damaged || send_packet(fd, codec::encode(lent), file)) return;
+    }
+    loop_.unwatch(fd);
+    mappers_.erase(fd);
+  });
+}
+
 void StoreProcess::hear_agent() {
   while (auto packet = receive_packet(helper_control_fd)) {
     if (packet->bytes.empty()) {
@@ -98,8 +135,10 @@ void StoreProcess::hear_agent() {
       ends_ns_ = replica_.hand_over() ? now_ns() + handover_patience_ns : 0;
       return;
     }
-    if (const auto visitor = codec::decode<Visitor>(packet->bytes); visitor && packet->passed.is_open())
-      admit(*visitor, std::move(packet->passed));
+    const auto visitor = codec::decode<Visitor>(packet->bytes);
+    if (!visitor || !packet->passed.is_open()) continue;
+    visitor->is_mapper ? admit_mapper(visitor->caller, std::move(packet->passed))
+                       : admit(*visitor, std::move(packet->passed));
   }
 }
 

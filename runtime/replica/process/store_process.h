@@ -1,5 +1,5 @@
 // StoreProcess: the Host of a real replica, in the process m31-store. It has one event loop, a thread for the log, one
-// for the state, one for copies, and a few for reads.
+// for the state, one for copies, and a few for reads and for blocks.
 #pragma once
 
 #include "runtime/io/blocking_pool.h"
@@ -22,10 +22,13 @@ class StoreProcess final : private Host {
   void respond(ConnectionNumber to, std::string frame) override;
   void run(Thread thread, Task job) override;
   void post(Task task) override { loop_.post(std::move(task)); }
-  void drain() override { pools_.clear(); }
+  void drain() override {
+    std::erase_if(pools_, [](const auto& pool) { return pool.first != Thread::blocks; });
+  }
 
   void hear_agent();
   void admit(const Visitor& visitor, Fd socket);
+  void admit_mapper(const Caller& caller, Fd socket);
   void drop(ConnectionNumber connection);
   void bound_guests();
   void tick();
@@ -35,6 +38,7 @@ class StoreProcess final : private Host {
   std::map<Thread, BlockingPool> pools_;
   std::map<ConnectionNumber, std::unique_ptr<FrameStream>> connections_;
   std::set<ConnectionNumber> guests_;
+  std::map<int, Fd> mappers_;
   ConnectionNumber last_connection_ = 0;
   std::uint64_t ends_ns_ = UINT64_MAX;
   Replica replica_;
