@@ -13,6 +13,7 @@
 
 #include "kernel/code/code.h"
 #include "kernel/vm/native.h"
+#include "kernel/vm/text_holders.h"
 
 namespace m31::vm {
 
@@ -24,6 +25,7 @@ class FlowAgents {
   class Events {
    public:
     virtual void joined(MapperId mapper, bool shares_files) = 0;
+    virtual void joined_at(MapperId mapper, HolderId holder) = 0;  // It takes the place of `joined` for held texts.
     // There is no outcome if the mapper could not get the text. Returns whether the flow has a use for the outcome.
     virtual bool answered(MapperId mapper, std::optional<std::string> outcome) = 0;
     virtual void lost(MapperId mapper) = 0;
@@ -44,6 +46,12 @@ class FlowAgents {
   virtual ~FlowAgents() = default;
   virtual bool is_exclusive() const = 0;  // The user wants the work done by agents, whatever that costs.
   virtual const code::FnCode* find_code(std::string_view identity) = 0;
+  // If some of the agents have the flow's texts on their disks, only those get mappers, and each gets at least one.
+  struct Holding {
+    std::shared_ptr<const TextHolders> holders;  // It is null if they do not.
+    std::size_t agents = 0, cores = 0;           // These count the holders that were working when the flow began.
+  };
+  virtual const Holding& holding() const = 0;
 
   virtual void begin(std::string job, std::weak_ptr<Events> events) = 0;
   // Starts mappers until there are so many, or one for each core. The flow repeats this call for as long as it runs.

@@ -46,6 +46,7 @@ struct AgentSurvey final : NativeObject {
 };
 
 std::string where_it_runs(unsigned threads, const vm::FlowAgents* agents) {
+  if (agents && agents->holding().holders) return "on the members that hold the files";
   if (agents && agents->is_exclusive()) return "on agents";
   return fmt::format("on {} {} here", threads, threads == 1 ? "core" : "cores");
 }

@@ -261,9 +261,9 @@ auto Constellation::working() -> std::vector<Working> {
   return found;
 }
 
-TunnelEnd Constellation::open(WorkerId worker, Service service) {
+TunnelEnd Constellation::open(WorkerId worker, Service service, std::string_view argument) {
   const std::lock_guard lock(mutex_);
-  return directory_.open(worker, service, {});
+  return directory_.open(worker, service, argument);
 }
 
 std::vector<std::string> Constellation::cells(SessionId session, std::size_t from) {

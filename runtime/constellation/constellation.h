@@ -68,7 +68,7 @@ class Constellation {
     bool gives_login = false, is_on_this_machine = false;
   };
   std::vector<Working> working();
-  TunnelEnd open(WorkerId worker, Service service);
+  TunnelEnd open(WorkerId worker, Service service, std::string_view argument = {});
   void log(std::string_view category, const std::string& line) const { log_(category, line); }
 
   // As the Dispatcher's.

@@ -15,6 +15,7 @@
 namespace m31::runtime {
 
 inline constexpr const char* turn_process_flag = "--turns";  // PROGRAM --turns PARENT MEMORY
+inline constexpr int lender_fd = 4;
 
 class TurnProcess {
  public:
@@ -23,9 +24,10 @@ class TurnProcess {
   TurnProcess(const TurnProcess&) = delete;
 
   // Gives the socket to it. `dies_with_thread`: with the calling one, even in the middle of a turn.
-  // With another flag, the program confines itself in the same way to do other work.
+  // With another flag, the program confines itself in the same way to do other work. A `lender` becomes its
+  // descriptor `lender_fd`.
   std::expected<Fd, std::string> start(const std::string& program, std::size_t memory_bytes_max, bool dies_with_thread,
-                                       const char* flag = turn_process_flag);
+                                       const char* flag = turn_process_flag, const Fd& lender = {});
   bool has_ended();
   int end();  // kills it if it lives; its wait status
 
@@ -33,8 +35,8 @@ class TurnProcess {
   pid_t pid_ = 0;
 };
 
-// Gives up all rights, or exits if it cannot. Returns the socket to the agent.
-int confine_as_turn_process(int parent_pid, std::size_t memory_bytes_max);
+// Gives up all rights, or exits if it cannot. Returns the socket to the agent. For `lender`, see confine.h.
+int confine_as_turn_process(int parent_pid, std::size_t memory_bytes_max, int lender = -1);
 [[noreturn]] void turn_process_main(int parent_pid, std::size_t memory_bytes_max);
 
 }  // namespace m31::runtime

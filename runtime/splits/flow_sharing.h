@@ -1,4 +1,5 @@
-// FlowSharing: how the text of a flow gets to an agent. The agent is either told where it is, or sent its bytes.
+// FlowSharing: how the text of a flow gets to an agent. The agent is told where it is, is sent its bytes, or holds
+// it as a stored file.
 //
 // It is used on the I/O thread.
 #pragma once
@@ -7,16 +8,21 @@
 #include <memory>
 
 #include "runtime/constellation/constellation.h"
+#include "runtime/splits/flow_holders.h"
 #include "runtime/splits/split_messages.h"
 
 namespace m31::runtime {
 
 class FlowSharing : public std::enable_shared_from_this<FlowSharing> {
  public:
-  FlowSharing(IoThread& io, std::shared_ptr<Flow> flow, std::shared_ptr<ChunkProducer> files)
-      : io_(io), flow_(std::move(flow)), files_(std::move(files)) {}
+  FlowSharing(IoThread& io, std::shared_ptr<Flow> flow, std::shared_ptr<ChunkProducer> files,
+              std::shared_ptr<const FlowHolders> holders)
+      : io_(io), flow_(std::move(flow)), files_(std::move(files)), holders_(std::move(holders)) {}
 
   Flow& flow() const { return *flow_; }
+  const FlowHolders* holders() const {
+    return holders_.get();
+  }  // It is null unless the flow runs at its holders. Any thread.
   // Reads the sample by which agents recognise the files, and then calls `done`. That may be at once.
   void take_sample(std::function<void()> done);
   // Returns a request that asks the agent about the sample, unless it cannot share the files anyway.
@@ -28,6 +34,7 @@ class FlowSharing : public std::enable_shared_from_this<FlowSharing> {
   IoThread& io_;
   const std::shared_ptr<Flow> flow_;
   const std::shared_ptr<ChunkProducer> files_;
+  const std::shared_ptr<const FlowHolders> holders_;
   std::size_t sample_text_ = 0;
   std::string sample_hash_;  // It is empty if there is no sample.
 };

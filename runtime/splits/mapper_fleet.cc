@@ -49,6 +49,10 @@ void MapperFleet::recruit() {
   for (const Constellation::Working& agent : candidates) working.insert(agent.worker);
   for (auto& [id, process] : processes_) process.is_leaving = !working.contains(process.agent.worker);
   std::ranges::stable_partition(candidates, &Constellation::Working::gives_login);
+  // A holder that has joined late gets a process even if there are enough, since nobody else can read its blocks.
+  if (sharing_->holders())
+    for (const Constellation::Working& agent : candidates)
+      if (agents_[agent.worker].processes == 0) start_process(agent);
   // Each agent gets one process before any gets a second, since each has a disk cache and a network link of its own.
   while (!candidates.empty())
     std::erase_if(candidates, [&](const auto& agent) { return processes_.size() >= wanted_ || !start_process(agent); });
@@ -61,9 +65,17 @@ bool MapperFleet::start_process(const Constellation::Working& agent) {
   const SteadyTime now = std::chrono::steady_clock::now();
   if (known.processes >= agent.cores || now < known.retry_at || (agent.is_on_this_machine && !uses_this_machine_))
     return false;
+  if (const FlowHolders* const holders = sharing_->holders()) {
+    const std::optional<vm::HolderId> holder = holders->id_of(agent.name);
+    return holder && launch(agent, {}, holder);
+  }
   StartMapper request = known.shares_files.value_or(true) ? sharing_->request_for(agent) : StartMapper();
   // If only shared files are of use, the first process finds out whether the agent has them.
   if (!sends_blocks_ && (!request.sample || (!known.shares_files && known.processes > 0))) return false;
+  return launch(agent, std::move(request), std::nullopt);
+}
+
+bool MapperFleet::launch(const Constellation::Working& agent, StartMapper request, std::optional<vm::HolderId> holder) {
   const MapperId id = ++last_id_;
   const auto slot =
       constellation_.hold(session_, agent.worker, [&io = io_, fleet = weak_from_this(), id](const TurnResult&) {
@@ -73,10 +85,11 @@ bool MapperFleet::start_process(const Constellation::Working& agent) {
       });
   if (!slot) return false;
   raise_descriptor_limit(descriptors_per_mapper * (processes_.size() + 1));
-  Process& process = processes_[id] = {.agent = agent, .slot = *slot, .since = now};
-  ++known.processes;
+  Process& process =
+      processes_[id] = {.agent = agent, .holder = holder, .slot = *slot, .since = std::chrono::steady_clock::now()};
+  ++agents_[agent.worker].processes;
   ++pending_;
-  TunnelEnd end = constellation_.open(agent.worker, Service::map);
+  TunnelEnd end = constellation_.open(agent.worker, Service::map, holder ? for_held_texts : "");
   if (!end.socket.is_open()) return remove(id), false;
   FrameStream::Handlers handlers{[this, id](std::string_view frame) { on_frame(id, frame); },
                                  [this, id](const std::string&) { remove(id); }};
@@ -95,6 +108,7 @@ void MapperFleet::remove(MapperId id) {
   constellation_.withdraw(process.slot);
   Agent& known = agents_[process.agent.worker];
   --known.processes;
+  if (process.holder) has_lost_holder_ = true;
   if (process.state == Process::State::starting) --pending_;
   // The processes of an agent mostly fail together, which counts once.
   if (process.state != Process::State::idle && known.retry_at <= std::chrono::steady_clock::now())
@@ -120,7 +134,7 @@ void MapperFleet::on_ready(MapperId id, Process& process, const MapperReady& rea
   if (!ready.shares_files && !sends_blocks_)
     remove(id);
   else if (const auto events = events_.lock())
-    events->joined(id, ready.shares_files);
+    process.holder ? events->joined_at(id, *process.holder) : events->joined(id, ready.shares_files);
   if (is_news && !sends_blocks_) recruit();
   --pending_;
   tell_tick();
@@ -149,6 +163,9 @@ void MapperFleet::send(MapperId id, vm::FlowAgents::Order order) {
   process.state = Process::State::busy;
   process.bytes = order.bytes;
   process.is_range = order.texts.first < order.texts.end;
+  if (process.holder)
+    return process.stream->send(codec::encode(
+        ToMapper(ReadSplit{.split = std::move(order.split), .stored = sharing_->holders()->texts(order.texts)})));
   if (!process.is_range || process.shares_files) {
     auto addresses = sharing_->addresses(order.texts, process.agent.is_on_this_machine);
     if (!addresses) return on_answer(id, std::nullopt);

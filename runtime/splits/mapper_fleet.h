@@ -3,7 +3,7 @@
 // A process holds a slot of its agent, so it counts in the agent's load, and is given up when the agent falls silent.
 // It is ended when it has been idle for a while, or its agent is draining. The flow only learns that a mapper is lost.
 //
-// It is used on the I/O thread, apart from the two functions that say otherwise.
+// It is used on the I/O thread, apart from the functions that say otherwise.
 #pragma once
 
 #include <atomic>
@@ -31,6 +31,8 @@ class MapperFleet : public std::enable_shared_from_this<MapperFleet> {
   // These may be called on any thread. Each call of `want` has to be announced first.
   void announce_wish() { ++pending_; }
   bool is_starting() const { return pending_ > 0; }
+  // Returns whether a holder's process has ended since the last call. Until it is replaced, its splits are fetched.
+  bool has_lost_holder() { return has_lost_holder_.exchange(false); }
 
   // These are as for vm::FlowAgents.
   void begin(std::string job, std::weak_ptr<vm::FlowAgents::Events> events);
@@ -49,6 +51,7 @@ class MapperFleet : public std::enable_shared_from_this<MapperFleet> {
   struct Process {
     enum class State : std::uint8_t { starting, idle, busy } state = State::starting;
     Constellation::Working agent;
+    std::optional<vm::HolderId> holder;
     TurnId slot = 0;
     std::unique_ptr<FrameStream> stream;
     SteadyTime since;  // It has been starting or idle since then.
@@ -60,6 +63,7 @@ class MapperFleet : public std::enable_shared_from_this<MapperFleet> {
 
   void recruit();
   bool start_process(const Constellation::Working& agent);
+  bool launch(const Constellation::Working& agent, StartMapper request, std::optional<vm::HolderId> holder);
   void on_ready(MapperId id, Process& process, const MapperReady& ready);
   void on_answer(MapperId id, std::optional<std::string> outcome);
   void on_frame(MapperId id, std::string_view frame);
@@ -72,6 +76,7 @@ class MapperFleet : public std::enable_shared_from_this<MapperFleet> {
   const SessionId session_;
   const bool uses_this_machine_;
   std::atomic<std::size_t> pending_{0};  // This counts the wishes on their way, and the processes that are starting.
+  std::atomic<bool> has_lost_holder_{false};
 
   std::string job_;
   std::vector<std::string> cells_;

@@ -17,16 +17,23 @@ RemoteMappers::RemoteMappers(IoThread& io, Constellation& constellation, const F
     : io_(io),
       constellation_(constellation),
       options_(options),
-      sharing_(std::make_shared<FlowSharing>(io, source.flow(), source.producer())),
+      sharing_(std::make_shared<FlowSharing>(
+          io, source.flow(), source.producer(),
+          source.flow()->layout ? FlowHolders::find(source, constellation.working()) : nullptr)),
       fleet_(std::make_shared<MapperFleet>(io, constellation, sharing_, options.session, uses_this_machine())) {}
 
 RemoteMappers::~RemoteMappers() {
   io_.post([fleet = fleet_] { fleet->close(); });
 }
 
-// If the shell uses all cores anyway, agents on its machine would only compete with it.
+// If the shell uses all cores anyway, agents on its machine would only compete with it, unless they hold the text.
 bool RemoteMappers::uses_this_machine() const {
-  return options_.is_exclusive || options_.cores_here < std::thread::hardware_concurrency();
+  return sharing_->holders() || options_.is_exclusive || options_.cores_here < std::thread::hardware_concurrency();
+}
+
+auto RemoteMappers::holding() const -> const Holding& {
+  static const Holding nothing;
+  return sharing_->holders() ? sharing_->holders()->holding() : nothing;
 }
 
 void RemoteMappers::begin(std::string job, std::weak_ptr<Events> events) {
@@ -36,8 +43,8 @@ void RemoteMappers::begin(std::string job, std::weak_ptr<Events> events) {
 }
 
 void RemoteMappers::want(std::size_t mappers, bool sends_blocks) {
-  if (mappers / 2 < wanted_ && (sends_blocks_ || !sends_blocks) && std::chrono::steady_clock::now() < repeat_at_)
-    return;
+  const bool is_same = mappers / 2 < wanted_ && (sends_blocks_ || !sends_blocks);
+  if (!fleet_->has_lost_holder() && is_same && std::chrono::steady_clock::now() < repeat_at_) return;
   wanted_ = mappers;
   sends_blocks_ = sends_blocks;
   repeat_at_ = deadline_after(repeat_wish_every);
@@ -58,6 +65,7 @@ void RemoteMappers::dismiss(MapperId mapper) {
 }
 
 void RemoteMappers::describe(std::function<void(std::string)> done) {
+  if (const FlowHolders* const holders = sharing_->holders()) return done(holders->describe());
   const SurveyOptions survey{uses_this_machine(), options_.is_exclusive ? 0 : options_.cores_here};
   io_.post([&io = io_, &constellation = constellation_, sharing = sharing_, survey, done = std::move(done)] {
     survey_agents(io, constellation, sharing, survey, done);

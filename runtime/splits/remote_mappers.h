@@ -23,6 +23,7 @@ class RemoteMappers final : public vm::FlowAgents {
 
   bool is_exclusive() const override { return options_.is_exclusive; }
   const code::FnCode* find_code(std::string_view identity) override { return options_.code->find(identity); }
+  const Holding& holding() const override;
   void begin(std::string job, std::weak_ptr<Events> events) override;
   void want(std::size_t mappers, bool sends_blocks) override;
   bool is_starting() const override { return fleet_->is_starting(); }

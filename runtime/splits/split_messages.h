@@ -7,13 +7,17 @@
 #include <variant>
 #include <vector>
 
+#include "runtime/drivers/store/stored_texts.h"
 #include "runtime/drivers/stream_source.h"
+#include "runtime/replication/store_formats.h"
 #include "runtime/splits/block.h"
 
 namespace m31::runtime {
 
 inline constexpr std::size_t split_message_bytes_max = std::size_t{640} << 20;
 inline constexpr std::size_t sample_bytes = std::size_t{64} << 10;
+// With this argument, Service::map starts a process that reads the stored files that its member holds.
+inline constexpr std::string_view for_held_texts = "stored";
 
 struct StartMapper {
   // The agent shares the flow's files if it finds this one, and its first `sample_bytes` have this hash.
@@ -29,12 +33,13 @@ struct MapperReady {
   auto fields() { return std::tie(shares_files); }
 };
 
-// If the split does not hold its text, it comes with either addresses or a block.
+// If the split does not hold its text, it comes with addresses, a block, or the stored files that the agent holds.
 struct ReadSplit {
   std::string split;
   std::vector<TextAddress> addresses;
   std::optional<Block> block;
-  auto fields() { return std::tie(split, addresses, block); }
+  std::vector<StoredText> stored;
+  auto fields() { return std::tie(split, addresses, block, stored); }
 };
 
 struct StopSplit {  // It may cross the answer on its way, and then means nothing.

@@ -42,7 +42,7 @@ std::unique_ptr<AgentMapper> AgentMapper::make(std::string_view job, vm::FindCod
   const code::FnCode* const code = find(context, sent->identity, 0);
   if (!code) return nullptr;
   std::unique_ptr<AgentMapper> made(new AgentMapper);
-  made->job_ = {code, nullptr, std::move(sent->stages), sent->gives_items, true, make_json_parser};
+  made->job_ = {code, nullptr, std::move(sent->stages), sent->gives_items, true, make_json_parser, sent->packs_parts};
   made->mapper_ = Mapper::decode(made->job_, sent->mapper, find, context);
   return made->mapper_ ? std::move(made) : nullptr;
 }

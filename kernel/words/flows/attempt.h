@@ -20,6 +20,7 @@ struct FlowJob {
   bool gives_items = false;   // The results are the items themselves, which the owner may stop taking at any one.
   bool is_on_agent = false;
   data::MakeJsonParser make_json_parser = nullptr;
+  bool packs_parts = false;  // See part_packing.h.
 };
 
 struct DestroyFibril {

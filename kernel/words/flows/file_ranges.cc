@@ -48,17 +48,33 @@ std::uint64_t FileRanges::finish_text() {
   return size - std::min(size, std::exchange(offset_, 0));
 }
 
+std::uint64_t FileRanges::end_of_run() const {
+  if (!holders_ || holders_->runs(next_, offset_).empty()) return origin_.text_bytes(next_);
+  return holders_->runs(next_, offset_).front().end;
+}
+
+// A text only joins a range if that takes no holder away from either of them.
+bool FileRanges::is_next_held_by(const vm::HolderSet& holders) const {
+  return !holders_ || std::ranges::all_of(holders_->runs(next_), [&](const vm::TextHolders::Run& run) {
+    return holders.empty() ? run.holders.empty() : std::ranges::includes(run.holders, holders);
+  });
+}
+
 FileRange FileRanges::take(std::uint64_t bytes) {
   FileRange range{.first = next_, .end = next_ + 1, .from = offset_, .is_packed = is_next_packed()};
   range.is_from_exact = std::exchange(is_offset_exact_, false) || offset_ == 0;
   range.bytes = offset_ == 0 ? std::max(bytes, first_bytes_min_) : bytes;
   const bool is_divisible = offset_ > 0 || (!range.is_packed && origin_.can_seek(next_));
-  if (is_divisible && offset_ + range.bytes + range.bytes / 2 < origin_.text_bytes(next_)) {
+  const std::uint64_t run_end = end_of_run();
+  const bool ends_in_run = offset_ + range.bytes + range.bytes / 2 < run_end;
+  if (is_divisible && (ends_in_run || run_end < origin_.text_bytes(next_))) {
+    if (!ends_in_run) range.bytes = run_end - offset_;
     range.to = offset_ += range.bytes;
     return range;
   }
+  const vm::HolderSet holders = holders_ ? holders_->holders_of(next_, next_ + 1) : vm::HolderSet();
   range.bytes = finish_text();
-  for (; range.from == 0 && !empty() && is_next_packed() == range.is_packed; ++range.end) {
+  for (; range.from == 0 && !empty() && is_next_packed() == range.is_packed && is_next_held_by(holders); ++range.end) {
     const std::size_t count = range.end - range.first;
     if (count == files_per_range_max || range.bytes + origin_.text_bytes(next_) + count * opening_bytes > bytes) break;
     range.bytes += finish_text();

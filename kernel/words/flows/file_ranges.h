@@ -1,12 +1,15 @@
-// FileRanges: divides files that nobody has read yet into ranges, by their sizes alone.
+// FileRanges: divides files that nobody has read yet into ranges, by their sizes. A range of held texts also ends
+// where the holders change, so that one agent can read all of it.
 #pragma once
 
 #include <algorithm>
 #include <cstddef>
 #include <cstdint>
+#include <memory>
 #include <tuple>
 
 #include "kernel/vm/native.h"
+#include "kernel/vm/text_holders.h"
 
 namespace m31::words {
 
@@ -33,6 +36,7 @@ class FileRanges {
   FileRanges(const vm::ChunkSource& origin, std::uint64_t first_bytes_min)
       : origin_(origin), first_bytes_min_(first_bytes_min) {}
 
+  void follow(std::shared_ptr<const vm::TextHolders> holders) { holders_ = std::move(holders); }
   // From now on it has the texts [first, end), of which the first is only wanted from `offset` on.
   void assign(std::size_t first, std::size_t end, std::uint64_t offset);
   void extend_to_all() { extend_to(origin_.text_count()); }
@@ -48,9 +52,12 @@ class FileRanges {
  private:
   void extend_to(std::size_t end);
   std::uint64_t finish_text();
+  std::uint64_t end_of_run() const;
+  bool is_next_held_by(const vm::HolderSet& holders) const;
 
   const vm::ChunkSource& origin_;
   const std::uint64_t first_bytes_min_;
+  std::shared_ptr<const vm::TextHolders> holders_;  // It is null unless the texts are held.
   std::size_t next_ = 0, end_ = 0;
   std::uint64_t offset_ = 0, bytes_of_texts_ = 0;
   bool is_offset_exact_ = false;

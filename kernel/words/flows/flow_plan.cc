@@ -24,6 +24,14 @@ constexpr unsigned commits_before_judging = 6, failures_max = 4;
 // Forced splits double in size after so many, so that tests with large inputs still end.
 constexpr std::uint64_t forced_steps_per_size = 256;
 constexpr double forced_ns_per_byte_max = 2000;
+// The owner reads so much of a held text to learn its form and its cost. That still lies in the first stored chunk.
+constexpr std::uint64_t held_sample_bytes = std::uint64_t{96} << 10;
+// Each range of a held text costs a result on the network, so these are longer than other ranges.
+constexpr double held_range_bytes_min = 2 << 20, first_held_range_bytes = 16 << 20;
+constexpr double held_split_ns_max = 1e9, held_bytes_per_result_byte = 120;
+// A holder's time includes waiting for its disk, which the owner's first measurement does not.
+constexpr double disk_ns_per_byte = 2, slow_disk_ns_per_byte = 10;
+constexpr std::uint64_t negligible_answer_bytes = std::uint64_t{1} << 20;
 
 double moving_mean(double mean, double value) { return mean == 0 ? value : (3 * mean + value) / 4; }
 
@@ -51,6 +59,8 @@ void FlowPlan::committed(const Work& work) {
   ++steps_;
   pause_bytes_ = 0;
   failures_ -= std::min(failures_, 1U);
+  answered_bytes_ += work.packed_bytes > 0 ? work.packed_bytes : work.bytes;
+  answer_bytes_ += work.result_bytes;
   if (work.result_bytes > 0) {
     result_bytes_ = moving_mean(result_bytes_, static_cast<double>(work.result_bytes));
     handover_ns_ = moving_mean(handover_ns_, static_cast<double>(work.merge_ns) + sending_ns_per_byte * result_bytes_);
@@ -62,6 +72,10 @@ void FlowPlan::committed(const Work& work) {
     ns_per_packed_byte_ = moving_mean(ns_per_packed_byte_, read_ns / static_cast<double>(work.packed_bytes));
   else if (work.bytes > 0)
     ns_per_byte_ = moving_mean(ns_per_byte_, read_ns / static_cast<double>(work.bytes));
+  if (saves_traffic()) {
+    ++commits_;
+    return;
+  }
   if (awaits_longer_splits(work)) return;
   // One such result is proof enough, since the splits in the window would cost seconds.
   is_merging_too_slow_ = work.result_bytes > 0 && work.merge_ns > std::max(alone_ns, work.read_ns * 3 / 4);
@@ -82,6 +96,8 @@ void FlowPlan::committed(const Work& work) {
   split_work_ = {};
   commits_ = 0;
 }
+
+bool FlowPlan::saves_traffic() const { return is_held_ && answer_bytes_ < answered_bytes_ + negligible_answer_bytes; }
 
 // A large result of a short split says little, since that of a long split may be no larger. If both sides spend more
 // time on it than on reading, though, its keys are nearly all different.
@@ -111,8 +127,11 @@ bool FlowPlan::is_quicker_with_splits() const {
   return rate(split_work_.elapsed_ns, split_work_.bytes) < (gives_items_ ? 0.9 : 1.1) * rate(own_ns_, own_bytes_);
 }
 
+// An attempt at a holder costs the owner next to nothing, and each one that succeeds keeps a split off the network.
 void FlowPlan::guess_failed() {
-  if (++failures_ >= failures_max) go_alone();
+  if (is_held_) return;
+  ++failures_;
+  if (failures_ >= failures_max) go_alone();
 }
 
 void FlowPlan::cut_was_in_vain() {
@@ -140,11 +159,14 @@ bool FlowPlan::is_bound_by_reading() const {
 }
 
 bool FlowPlan::wants_splits() const {
-  return forced_bytes_ > 0 || (work_ns_ >= alone_ns && bytes_ >= alone_until_bytes_ && !is_bound_by_reading());
+  if (forced_bytes_ > 0) return true;
+  if (bytes_ < alone_until_bytes_) return false;
+  return is_held_ ? work_ns_ >= alone_ns || bytes_ >= held_sample_bytes
+                  : work_ns_ >= alone_ns && !is_bound_by_reading();
 }
 
 bool FlowPlan::is_worth_splitting(std::size_t bytes) const {
-  return forced_bytes_ > 0 || bytes >= plenty_bytes ||
+  return forced_bytes_ > 0 || is_held_ || bytes >= plenty_bytes ||
          static_cast<double>(bytes) * ns_per_byte_ >= static_cast<double>(alone_ns);
 }
 
@@ -155,13 +177,17 @@ std::size_t FlowPlan::forced_size() const {
   return forced_bytes_ << std::min<std::uint64_t>(steps_ / forced_steps_per_size, 20);
 }
 
+// A cut may fall inside of a quoted cell. With held texts the next one has to follow soon, or more chunks are fetched.
 std::size_t FlowPlan::portion_bytes() const {
-  return forced_bytes_ > 0 ? forced_size() : std::max<std::size_t>(first_portion_bytes, (bytes_ - saved_bytes_) / 2);
+  if (forced_bytes_ > 0) return forced_size();
+  if (is_held_ && bytes_ < plenty_bytes) return first_portion_bytes;
+  return std::max<std::size_t>(first_portion_bytes, (bytes_ - saved_bytes_) / 2);
 }
 
 // Forced splits begin after a few bytes, and a rate that was measured on so few is mostly the cost of starting.
 FlowPlan::Patience FlowPlan::patience() const {
-  return {forced_bytes_ > 0 ? std::min(ns_per_byte_, forced_ns_per_byte_max) : ns_per_byte_};
+  const double rate = forced_bytes_ > 0 ? std::min(ns_per_byte_, forced_ns_per_byte_max) : ns_per_byte_;
+  return {rate + (is_held_ ? slow_disk_ns_per_byte : 0)};
 }
 
 std::size_t FlowPlan::window() const {
@@ -169,7 +195,9 @@ std::size_t FlowPlan::window() const {
   if (on_agents_ == 0) return least;
   const auto fitting = static_cast<std::size_t>(waiting_result_bytes_max / (result_bytes_ + 1));
   // The first splits are cut before anything is known about their results.
-  const std::size_t growing = std::min(2 * mappers_ + commits_, splits_per_mapper_with_agents * mappers_);
+  // A holder can only take some of the splits, so it needs more of them to choose from.
+  const std::size_t growing =
+      std::min((is_held_ ? 4 : 2) * mappers_ + commits_, splits_per_mapper_with_agents * mappers_);
   return std::max(least, std::min(fitting, growing));
 }
 
@@ -181,7 +209,8 @@ double FlowPlan::ns_per_byte(bool is_packed) const {
 }
 
 std::uint64_t FlowPlan::expected_ns(Input input) const {
-  return static_cast<std::uint64_t>(static_cast<double>(input.bytes) * ns_per_byte(input.is_packed));
+  const double rate = std::max(ns_per_byte(input.is_packed), is_held_ ? disk_ns_per_byte : 0);
+  return static_cast<std::uint64_t>(static_cast<double>(input.bytes) * rate);
 }
 
 // With agents, splits start short, so that a trial costs little. They get shorter again towards the end, so that even
@@ -206,9 +235,22 @@ std::size_t FlowPlan::split_bytes() const {
   return static_cast<std::size_t>(std::clamp<double>(wanted, split_bytes_min, static_cast<double>(most)));
 }
 
+// Ranges shrink towards the end, so that the holders finish together, but only once their results are known to be
+// small.
+double FlowPlan::held_range_bytes(Input left) const {
+  const double least = answered_bytes_ == 0
+                           ? first_held_range_bytes
+                           : std::max(held_range_bytes_min, held_bytes_per_result_byte * result_bytes_);
+  const double share = static_cast<double>(left.bytes) / static_cast<double>(mappers_);
+  return std::min(std::max(least, share / 2),
+                  held_split_ns_max / std::max(ns_per_byte(left.is_packed), disk_ns_per_byte));
+}
+
 std::uint64_t FlowPlan::range_bytes(Input left) const {
   if (forced_bytes_ > 0) return forced_size() * (1 + steps_ % 2 * (left.is_packed ? first_portion_bytes : 0));
   const double most = gives_items_ ? split_bytes_max : range_bytes_max, rate = ns_per_byte(left.is_packed);
+  if (is_held_ && on_agents_ > 0)
+    return static_cast<std::uint64_t>(std::clamp<double>(held_range_bytes(left), split_bytes_min, most));
   return static_cast<std::uint64_t>(
       std::clamp<double>(rate > 0 ? wanted_split_ns(left) / rate : 0, split_bytes_min, most));
 }

@@ -40,6 +40,9 @@ class FlowPlan {
   void go_alone(unsigned times = 1);  // The owner reads so many times the input so far by itself.
   void mapper_was_made(std::uint64_t ns) { mappers_ns_ += ns; }
 
+  // Agents have the texts on their disks, so whatever the owner reads has to cross the network. The flow is then split
+  // as early as possible, and stays so unless its results are larger than its input.
+  void texts_are_held() { is_held_ = true; }
   void set_mappers(std::size_t here, std::size_t on_agents);
 
   std::uint64_t bytes_read() const { return bytes_; }
@@ -77,6 +80,8 @@ class FlowPlan {
   std::size_t forced_size() const;
   double ns_per_byte(bool is_packed) const;
   double wanted_split_ns(Input left) const;
+  double held_range_bytes(Input left) const;
+  bool saves_traffic() const;
   bool awaits_longer_splits(const Work& work) const;
   bool are_parts_too_large() const;
   bool is_quicker_with_splits() const;
@@ -93,7 +98,8 @@ class FlowPlan {
   std::uint64_t packed_bytes_ = 0, unpacked_bytes_ = 0;
   std::size_t mappers_ = 0, on_agents_ = 0;    // The first number includes the second.
   double result_bytes_ = 0, handover_ns_ = 0;  // A result from an agent is so large, and costs the shell so long.
-  bool is_merging_too_slow_ = false;
+  bool is_merging_too_slow_ = false, is_held_ = false;
+  std::uint64_t answered_bytes_ = 0, answer_bytes_ = 0;  // Agents have read so much, and sent so much for it.
   std::uint64_t saved_bytes_ = 0;  // Reading alone, the owner would be behind by so much. It only counts with agents.
   // These are about the splits since it last went alone.
   unsigned commits_ = 0, failures_ = 0;

@@ -37,7 +37,17 @@ FlowRun* FlowRun::begin(vm::Fibril& fibril, Slot head, bool gives_items) {
   run->job_.origin = retained(run->queue_->origin());
   run->job_.gives_items = gives_items;
   run->job_.make_json_parser = fibril.host->json_parser_maker();
+  run->look_for_holders(fibril);
   return run.release();
+}
+
+// Other flows only ask for agents once they have lasted. By then, much of a held text would have crossed the network.
+void FlowRun::look_for_holders(vm::Fibril& fibril) {
+  if (job_.origin->size_bytes() < vm::held_bytes_min) return;
+  std::shared_ptr<vm::FlowAgents> agents = fibril.host->flow_agents(fibril, *job_.origin);
+  if (!agents || !agents->holding().holders) return;
+  queue_->follow(agents->holding().holders);
+  holders_ = std::move(agents);
 }
 
 vm::HostObject* FlowRun::open_segment() {
@@ -57,6 +67,7 @@ void FlowRun::end() {
   if (queue_) queue_->stop_cutting();
   attempts_.clear();
   recruiter_.reset();
+  holders_.reset();
 }
 
 Slot FlowRun::take_part(vm::Heap& heap) {
@@ -100,8 +111,7 @@ void FlowRun::start_attempts() {
     attempt->entry = split->begins_text() ? state_ : state_in_text_;
     if (rows_ && !attempt->entry) return;
     attempts_.push_back(attempt);
-    recruiter_->mappers().submit(std::move(attempt), recruiter_->farthest_reach(*split),
-                                 queue_->plan().expected_ns({split->bytes(), split->range.is_packed}));
+    recruiter_->submit(std::move(attempt));
   }
 }
 
@@ -182,7 +192,9 @@ NativeStatus FlowRun::next_part(NativeCall& call, const code::FnCode* code, std:
   if (!std::exchange(is_at_cut_, true)) at_cut_since_ = std::chrono::steady_clock::now();
   if (rows_ && !state_) note_state(rows_->state());
   if (!job_.code) job_.code = code;  // Mappers read it from now on.
-  if (!recruiter_) recruiter_ = std::make_unique<Recruiter>(threads_, job_, *queue_, call.fibril, arguments);
+  if (!recruiter_)
+    recruiter_ =
+        std::make_unique<Recruiter>(threads_, job_, *queue_, call.fibril, arguments, std::exchange(holders_, nullptr));
   recruiter_->recruit(call.fibril, arguments);
   const Next next = find_next(call);
   if (next == Next::blocked) return NativeStatus::blocked;

@@ -39,11 +39,22 @@ Mappers::Counts Mappers::counts() {
   return {schedule_.count(Reach::here), schedule_.count(Reach::shared_files), schedule_.count(Reach::blocks)};
 }
 
-void Mappers::submit(std::shared_ptr<Attempt> attempt, Reach farthest, std::uint64_t expected_ns) {
-  Lock lock(mutex_);
+// REQUIRES: the mutex is held.
+SplitSchedule::Ticket Mappers::open(std::shared_ptr<Attempt> attempt) {
   attempt->ticket = ++last_ticket_;
   open_.emplace(last_ticket_, std::move(attempt));
-  schedule_.add(last_ticket_, farthest, expected_ns);
+  return last_ticket_;
+}
+
+void Mappers::submit(std::shared_ptr<Attempt> attempt, Reach farthest, std::uint64_t expected_ns) {
+  Lock lock(mutex_);
+  schedule_.add(open(std::move(attempt)), farthest, expected_ns);
+  settle(lock);
+}
+
+void Mappers::submit_held(std::shared_ptr<Attempt> attempt, vm::HolderSet holders, std::uint64_t expected_ns) {
+  Lock lock(mutex_);
+  schedule_.add_held(open(std::move(attempt)), std::move(holders), expected_ns);
   settle(lock);
 }
 
@@ -86,6 +97,7 @@ void Mappers::close() {
 void Mappers::settle(Lock& lock, bool has_count_changed) {
   if (is_closed_) return;
   const std::uint64_t now_ns = steady_ns();
+  schedule_.expect_holders(agents_ && agents_->is_starting());
   while (const auto order = schedule_.next_order(now_ns)) carry_out(*order);
   const bool is_due =
       has_count_changed || (awaited_ ? !open_.contains(*awaited_) : !agents_ || !agents_->is_starting());
@@ -124,6 +136,12 @@ void Mappers::complete(SplitSchedule::Ticket ticket, Outcome outcome) {
 void Mappers::joined(MapperId mapper, bool shares_files) {
   Lock lock(mutex_);
   schedule_.add_mapper(mapper, shares_files ? Reach::shared_files : Reach::blocks);
+  settle(lock, true);
+}
+
+void Mappers::joined_at(MapperId mapper, vm::HolderId holder) {
+  Lock lock(mutex_);
+  schedule_.add_holder(mapper, holder);
   settle(lock, true);
 }
 

@@ -33,6 +33,7 @@ class Mappers final : public vm::FlowAgents::Events, public std::enable_shared_f
   Counts counts();
 
   void submit(std::shared_ptr<Attempt> attempt, SplitSchedule::Reach farthest, std::uint64_t expected_ns);
+  void submit_held(std::shared_ptr<Attempt> attempt, vm::HolderSet holders, std::uint64_t expected_ns);
   void cancel(Attempt& attempt);
   bool is_done(const Attempt& attempt);
   // Calls `wake` once, on any thread and perhaps at once, when the attempt is done or a mapper has come or gone. With
@@ -54,10 +55,12 @@ class Mappers final : public vm::FlowAgents::Events, public std::enable_shared_f
   };
 
   void joined(MapperId mapper, bool shares_files) override;
+  void joined_at(MapperId mapper, vm::HolderId holder) override;
   bool answered(MapperId mapper, std::optional<std::string> outcome) override;
   void lost(MapperId mapper) override;
   void tick() override;
 
+  SplitSchedule::Ticket open(std::shared_ptr<Attempt> attempt);
   void settle(Lock& lock, bool has_count_changed = false);
   void carry_out(const SplitSchedule::Order& order);
   void complete(SplitSchedule::Ticket ticket, Outcome outcome);

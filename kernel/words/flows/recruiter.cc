@@ -35,12 +35,13 @@ bool reads_large_values(vm::Fibril& owner, const core::FnInstance& function, std
 }  // namespace
 
 Recruiter::Recruiter(vm::FlowThreads& threads, const FlowJob& job, SplitQueue& queue, vm::Fibril& owner,
-                     std::span<const Slot> arguments)
+                     std::span<const Slot> arguments, std::shared_ptr<vm::FlowAgents> agents)
     : threads_(threads),
       job_(job),
       queue_(queue),
       mappers_(std::make_shared<Mappers>(threads, job)),
-      copied_bytes_(reads_large_values(owner, *job.code->instance, arguments) ? vm::used_bytes(owner) : 0) {}
+      copied_bytes_(reads_large_values(owner, *job.code->instance, arguments) ? vm::used_bytes(owner) : 0),
+      agents_(std::move(agents)) {}
 
 void Recruiter::recruit(vm::Fibril& owner, std::span<const Slot> arguments) {
   if (queue_.plan().wants_splits()) recruit_agents(owner, arguments);
@@ -51,8 +52,14 @@ void Recruiter::recruit(vm::Fibril& owner, std::span<const Slot> arguments) {
   // A single mapper only gains if it is not the only one.
   const bool is_wanted_here = is_exclusive() ? !are_agents_at_work && !is_starting_ && threads_.count() > 1
                                              : are_agents_at_work || threads_.count() > 1;
-  if (is_wanted_here && queue_.plan().wants_splits()) recruit_here(owner, arguments, threads_.count());
-  queue_.plan().set_mappers(counts_.here, are_agents_at_work ? counts_.sharing + counts_.others : 0);
+  // With held texts, the mappers here take the splits that no holder can read.
+  if ((is_wanted_here || (is_held() && are_agents_at_work)) && queue_.plan().wants_splits())
+    recruit_here(owner, arguments, threads_.count());
+  // The ranges of held texts are long, so the first ones are already sized for the holders that are still starting.
+  if (is_held() && are_agents_at_work)
+    queue_.plan().set_mappers(0, std::max(counts_.sharing, is_starting_ ? planned_at_holders_ : 0));
+  else
+    queue_.plan().set_mappers(counts_.here, are_agents_at_work ? counts_.sharing + counts_.others : 0);
   if (counts_.sharing > 0) queue_.prefer_ranges();
 }
 
@@ -64,7 +71,20 @@ bool Recruiter::has_mappers() const { return counts_.here > 0 || has_mappers_on_
 
 // Tests want every agent to have its share of a tiny input.
 bool Recruiter::awaits_agents() const {
+  if (is_held()) return is_starting_ && counts_.sharing == 0;
   return is_starting_ && ((is_exclusive() && counts_.all() == 0) || threads_.forced_split_bytes() > 0);
+}
+
+void Recruiter::submit(std::shared_ptr<Attempt> attempt) {
+  const Split& split = attempt->split;
+  const FileRange& range = split.range;
+  const std::uint64_t expected_ns = queue_.plan().expected_ns({split.bytes(), range.is_packed});
+  if (is_held()) {
+    vm::HolderSet holders = agents_->holding().holders->holders_of(range.first, range.end, range.from, range.to);
+    return mappers_->submit_held(std::move(attempt), std::move(holders), expected_ns);
+  }
+  const SplitSchedule::Reach farthest = farthest_reach(split);
+  mappers_->submit(std::move(attempt), farthest, expected_ns);
 }
 
 SplitSchedule::Reach Recruiter::farthest_reach(const Split& split) const {
@@ -76,9 +96,11 @@ SplitSchedule::Reach Recruiter::farthest_reach(const Split& split) const {
 std::unique_ptr<Mapper> Recruiter::make_mapper(vm::Fibril& owner, std::span<const Slot> arguments) {
   FlowPlan& plan = queue_.plan();
   if (!threads_.has_free_memory(spare_bytes_min)) return plan.go_alone(), nullptr;
+  // The first mapper becomes the job of the holders, without which all of the text would cross the network.
+  const bool is_affordable = (is_held() && !has_sent_job_) || plan.affords_mapper(copied_bytes_ * copy_ns_per_byte);
   // The copies may take a quarter of the free memory, and a heap needs twice what lives in it.
-  if (copied_bytes_ > free_copy_bytes && (!plan.affords_mapper(copied_bytes_ * copy_ns_per_byte) ||
-                                          !threads_.has_free_memory(8 * (counts_.here + 1) * copied_bytes_)))
+  if (copied_bytes_ > free_copy_bytes &&
+      (!is_affordable || !threads_.has_free_memory(8 * (counts_.here + 1) * copied_bytes_)))
     return nullptr;
   const auto began = std::chrono::steady_clock::now();
   std::unique_ptr<Mapper> mapper;
@@ -102,20 +124,26 @@ void Recruiter::recruit_here(vm::Fibril& owner, std::span<const Slot> arguments,
   }
 }
 
+std::size_t Recruiter::wanted_on_agents(FlowPlan::Input left) const {
+  const std::size_t worthwhile = queue_.plan().mappers_worth_starting(left, copied_bytes_);
+  if (is_held()) return std::max(worthwhile, agents_->holding().agents);
+  if (is_exclusive()) return std::max<std::size_t>(worthwhile, 1);
+  return worthwhile - std::min<std::size_t>(worthwhile, threads_.count());
+}
+
 void Recruiter::recruit_agents(vm::Fibril& owner, std::span<const Slot> arguments) {
   if (!agents_) agents_ = owner.host->flow_agents(owner, *job_.origin);
   if (!agents_) return;
   const FlowPlan::Input left = queue_.input_left();
-  const std::size_t worthwhile = queue_.plan().mappers_worth_starting(left, copied_bytes_);
-  const std::size_t wanted = is_exclusive() ? std::max<std::size_t>(worthwhile, 1)
-                                            : worthwhile - std::min<std::size_t>(worthwhile, threads_.count());
+  const std::size_t wanted = wanted_on_agents(left);
+  planned_at_holders_ = std::min(wanted, agents_->holding().cores);
   if (wanted == 0 || copied_bytes_ > job_bytes_max) return;
   if (!has_sent_job_) {
     const std::unique_ptr<Mapper> mapper = make_mapper(owner, arguments);
     if (!mapper) return;
     try {
-      mappers_->add_agents(
-          agents_, codec::encode(SentJob{job_.code->identity, mapper->encode(), job_.stages, job_.gives_items}));
+      mappers_->add_agents(agents_, codec::encode(SentJob{job_.code->identity, mapper->encode(), job_.stages,
+                                                          job_.gives_items, is_held()}));
     } catch (const std::bad_alloc&) {
       return queue_.plan().go_alone();
     }

@@ -13,9 +13,10 @@ namespace m31::words {
 
 class Recruiter {
  public:
-  // `arguments` are those of the flow's function, and are roots.
+  // `arguments` are those of the flow's function, and are roots. `agents` is null if the host was not asked for them
+  // yet.
   Recruiter(vm::FlowThreads& threads, const FlowJob& job, SplitQueue& queue, vm::Fibril& owner,
-            std::span<const vm::Slot> arguments);
+            std::span<const vm::Slot> arguments, std::shared_ptr<vm::FlowAgents> agents);
   ~Recruiter() { mappers_->close(); }
   Recruiter(const Recruiter&) = delete;
 
@@ -25,14 +26,19 @@ class Recruiter {
   bool has_mappers() const;                      // It only counts those that can be given splits.
   // Returns whether the owner should wait for mappers that are starting on agents, rather than read on by itself.
   bool awaits_agents() const;
-  SplitSchedule::Reach farthest_reach(const Split& split) const;
+  void submit(std::shared_ptr<Attempt> attempt);  // It goes to the mappers that should read its split.
 
  private:
+  SplitSchedule::Reach farthest_reach(const Split& split) const;
+  std::size_t wanted_on_agents(FlowPlan::Input left) const;
   void recruit_here(vm::Fibril& owner, std::span<const vm::Slot> arguments, std::size_t wanted);
   void recruit_agents(vm::Fibril& owner, std::span<const vm::Slot> arguments);
   std::unique_ptr<Mapper> make_mapper(vm::Fibril& owner, std::span<const vm::Slot> arguments);
   bool is_exclusive() const { return agents_ && agents_->is_exclusive(); }
-  bool sends_blocks(bool is_packed) const { return is_exclusive() || queue_.plan().is_worth_sending(is_packed); }
+  bool is_held() const { return agents_ && agents_->holding().holders; }
+  bool sends_blocks(bool is_packed) const {
+    return !is_held() && (is_exclusive() || queue_.plan().is_worth_sending(is_packed));
+  }
   bool has_mappers_on_agents() const;
 
   vm::FlowThreads& threads_;
@@ -42,6 +48,7 @@ class Recruiter {
   Mappers::Counts counts_;
   std::size_t copied_bytes_;  // A mapper needs about so much for the program's values.
   std::shared_ptr<vm::FlowAgents> agents_;
+  std::size_t planned_at_holders_ = 0;  // So many mappers are expected there.
   bool has_sent_job_ = false, is_starting_ = false, has_packed_files_ = false;
 };
 

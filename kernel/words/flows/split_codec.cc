@@ -6,13 +6,15 @@
 #include "kernel/vm/layout.h"
 #include "kernel/words/csv/table_state.h"
 #include "kernel/words/flows/counted_texts.h"
+#include "kernel/words/flows/part_packing.h"
 #include "kernel/words/json/json_lines.h"
 
 namespace m31::words {
 namespace {
 
 constexpr std::string_view part_symbol = "part of the flow";
-constexpr char table_mark = 't', value_mark = 'v';
+constexpr char table_mark = 't', value_mark = 'v', packed_table_mark = 'T', packed_value_mark = 'V';
+constexpr std::size_t packed_part_bytes_min = 1024;
 
 struct SentPiece {
   std::string_view bytes;
@@ -40,6 +42,27 @@ auto plain_fields(AnyOutcome& outcome) {
 SharedState decode_state(std::string_view bytes) {
   if (bytes.starts_with(TableState::tag)) return TableState::decode(bytes);
   return bytes.starts_with(JsonLines::state_tag) ? JsonLines::decode_state(bytes) : nullptr;
+}
+
+std::string marked_part(const FlowJob& job, char mark, const std::string& bytes) {
+  if (!job.packs_parts || bytes.size() < packed_part_bytes_min) return mark + bytes;
+  return mark == table_mark ? packed_table_mark + compress_part(sort_counts(bytes))
+                            : packed_value_mark + compress_part(bytes);
+}
+
+OwnedFibril decode_table(const FlowJob& job, std::string_view bytes) {
+  OwnedFibril carrier(vm::make_fibril(job.code, {}));
+  const vm::Slot table = decode_counts(carrier->heap, bytes);
+  vm::set_global(*carrier, part_symbol, types::list_of(types::basic(types::TypeKind::any)), table);
+  return table ? std::move(carrier) : nullptr;
+}
+
+OwnedFibril decode_carrier(std::string_view bytes, vm::FlowAgents& agents) {
+  const auto find = [](void* context, std::string_view identity, std::uint64_t) {
+    return static_cast<vm::FlowAgents*>(context)->find_code(identity);
+  };
+  OwnedFibril carrier(vm::restore(bytes, find, &agents, {}, {}).value_or(nullptr));
+  return carrier && vm::get_global(*carrier, part_symbol) ? std::move(carrier) : nullptr;
 }
 
 }  // namespace
@@ -92,27 +115,23 @@ bool decode_outcome(std::string_view bytes, const Attempt& attempt, Outcome& out
 }
 
 std::string encode_part(const FlowJob& job, const types::Type* type, vm::Slot part) {
-  if (is_count_table(type)) return table_mark + encode_counts(part);
+  if (is_count_table(type)) return marked_part(job, table_mark, encode_counts(part));
   const OwnedFibril carrier(vm::make_fibril(job.code, {}));
   vm::set_global(*carrier, part_symbol, type, vm::copy_to(carrier->heap, part, true));
   std::vector<vm::HostObject*> handles;
-  std::string bytes = value_mark + vm::serialise(*carrier, handles);
+  const std::string bytes = vm::serialise(*carrier, handles);
   if (!handles.empty()) throw vm::LimitPassed("a stream cannot be sent to another process");
-  return bytes;
+  return marked_part(job, value_mark, bytes);
 }
 
 OwnedFibril decode_part(const FlowJob& job, std::string_view bytes, vm::FlowAgents& agents) {
-  if (bytes.starts_with(table_mark)) {
-    OwnedFibril carrier(vm::make_fibril(job.code, {}));
-    const vm::Slot table = decode_counts(carrier->heap, bytes.substr(1));
-    vm::set_global(*carrier, part_symbol, types::list_of(types::basic(types::TypeKind::any)), table);
-    return table ? std::move(carrier) : nullptr;
-  }
-  const auto find = [](void* context, std::string_view identity, std::uint64_t) {
-    return static_cast<vm::FlowAgents*>(context)->find_code(identity);
-  };
-  OwnedFibril carrier(vm::restore(bytes.substr(1), find, &agents, {}, {}).value_or(nullptr));
-  return carrier && vm::get_global(*carrier, part_symbol) ? std::move(carrier) : nullptr;
+  if (bytes.starts_with(table_mark)) return decode_table(job, bytes.substr(1));
+  if (bytes.starts_with(value_mark)) return decode_carrier(bytes.substr(1), agents);
+  const std::optional<std::string> plain = decompress_part(bytes.substr(1));
+  if (!plain) return nullptr;
+  if (bytes.starts_with(packed_value_mark)) return decode_carrier(*plain, agents);
+  const std::optional<std::string> counts = restore_counts(*plain);
+  return counts ? decode_table(job, *counts) : nullptr;
 }
 
 vm::Slot copy_part(vm::Fibril& decoded, vm::Heap& to) {

@@ -17,8 +17,8 @@ struct SentJob {
   std::string identity;  // This names the flow's function.
   std::string mapper;    // See Mapper::encode.
   std::vector<Stage> stages;
-  bool gives_items = false;
-  auto fields() { return std::tie(identity, mapper, stages, gives_items); }
+  bool gives_items = false, packs_parts = false;
+  auto fields() { return std::tie(identity, mapper, stages, gives_items, packs_parts); }
 };
 
 // What a reader may ask about the source of a split.

@@ -109,6 +109,12 @@ void SplitQueue::prefer_ranges() {
   if (!std::exchange(prefers_ranges_, true) && !source_) ranges_.extend_to_all();
 }
 
+void SplitQueue::follow(std::shared_ptr<const vm::TextHolders> holders) {
+  ranges_.follow(std::move(holders));
+  plan_.texts_are_held();
+  prefer_ranges();
+}
+
 FlowPlan::Input SplitQueue::input_left() const {
   if (!source_) return {ranges_.bytes_left(), ranges_.is_next_packed()};
   const std::uint64_t size = origin().size_bytes();

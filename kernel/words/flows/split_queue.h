@@ -50,6 +50,7 @@ class SplitQueue final : public PieceSource {
   bool begins_here(RangeEnds ends) const;
   void skip(RangeEnds ends);  // A mapper has read the first split.
   void prefer_ranges();
+  void follow(std::shared_ptr<const vm::TextHolders> holders);  // Agents have the texts on their disks.
   FlowPlan::Input input_left() const;
   void stop_cutting() { is_cutting_ = false; }
 

@@ -19,6 +19,13 @@ void SplitSchedule::add_mapper(MapperId id, Reach reach) {
   make_idle(id, reader);
 }
 
+void SplitSchedule::add_holder(MapperId id, vm::HolderId holder) {
+  Reader& reader = mappers_[id] = {.reach = static_cast<std::size_t>(Reach::shared_files), .holder = holder};
+  ++mapper_counts_[reader.reach];
+  held_.add_mapper(holder);
+  make_idle(id, reader);
+}
+
 void SplitSchedule::remove_mapper(MapperId id) {
   const auto found = mappers_.find(id);
   if (found == mappers_.end()) return;
@@ -28,18 +35,56 @@ void SplitSchedule::remove_mapper(MapperId id) {
   set_alarm(id, reader, 0);
   idle_[reader.reach].erase(id);
   --mapper_counts_[reader.reach];
+  if (const std::optional<vm::HolderId> holder = reader.holder) {
+    held_.remove_mapper(*holder, id);
+    const std::set<Ticket>& waiting = held_.waiting_at(*holder);
+    maybe_stranded_.insert(waiting.begin(), waiting.end());
+  }
   mappers_.erase(found);
 }
 
 void SplitSchedule::add(Ticket ticket, Reach farthest, std::uint64_t expected_ns) {
-  const Entry& split = splits_[ticket] = {static_cast<std::size_t>(farthest), expected_ns};
-  waiting_[split.farthest].insert(ticket);
+  enqueue(ticket, splits_[ticket] = {static_cast<std::size_t>(farthest), expected_ns});
+}
+
+void SplitSchedule::add_held(Ticket ticket, vm::HolderSet holders, std::uint64_t expected_ns) {
+  enqueue(ticket, splits_[ticket] = {.farthest = static_cast<std::size_t>(Reach::here),
+                                     .expected_ns = expected_ns,
+                                     .holders = std::move(holders)});
+}
+
+// A held split that is late does not wait at the agent that is late with it.
+void SplitSchedule::enqueue(Ticket ticket, const Entry& split) {
+  if (split.holders.empty()) {
+    waiting_[split.farthest].insert(ticket);
+    return;
+  }
+  for (const vm::HolderId holder : split.holders)
+    if (std::ranges::none_of(split.readers, [&](MapperId id) { return mappers_.at(id).holder == holder; }))
+      held_.add(ticket, holder);
+  maybe_stranded_.insert(ticket);
+}
+
+void SplitSchedule::dequeue(Ticket ticket, const Entry& split) {
+  waiting_[split.farthest].erase(ticket);
+  held_.remove(ticket, split.holders);
+  maybe_stranded_.erase(ticket);
+}
+
+void SplitSchedule::take_over_stranded() {
+  for (const Ticket ticket : std::exchange(maybe_stranded_, {})) {
+    Entry& split = splits_.at(ticket);
+    if (held_.has_mapper(split.holders)) continue;
+    dequeue(ticket, split);
+    split.holders.clear();
+    enqueue(ticket, split);
+  }
 }
 
 void SplitSchedule::withdraw(Ticket ticket) {
   const auto split = splits_.extract(ticket);
   if (!split) return;
-  waiting_[split.mapped().farthest].erase(ticket);
+  dequeue(ticket, split.mapped());
   for (const MapperId id : split.mapped().readers) orders_.push_back({Order::Kind::stop, id, ticket});
 }
 
@@ -66,7 +111,8 @@ void SplitSchedule::declined(MapperId id, std::uint64_t now_ns) {
   const auto found = mappers_.find(id);
   if (found == mappers_.end()) return;
   leave_split(id, found->second, true);
-  rest(id, found->second, now_ns);
+  // One damaged block says nothing about the other blocks of a holder.
+  found->second.holder ? make_idle(id, found->second) : rest(id, found->second, now_ns);
 }
 
 void SplitSchedule::leave_split(MapperId id, const Reader& reader, bool stays_here) {
@@ -74,15 +120,19 @@ void SplitSchedule::leave_split(MapperId id, const Reader& reader, bool stays_he
   if (found == splits_.end()) return;
   Entry& split = found->second;
   std::erase(split.readers, id);
-  waiting_[split.farthest].erase(reader.ticket);
+  dequeue(reader.ticket, split);
+  std::erase(split.holders, reader.holder);
   if (stays_here || ++split.losses >= losses_max) split.farthest = static_cast<std::size_t>(Reach::here);
-  waiting_[split.farthest].insert(reader.ticket);
+  enqueue(reader.ticket, split);
 }
 
 void SplitSchedule::make_idle(MapperId id, Reader& reader) {
   reader.state = Reader::State::idle;
   set_alarm(id, reader, 0);
-  idle_[reader.reach].insert(id);
+  if (reader.holder)
+    held_.set_idle(*reader.holder, id, true);
+  else
+    idle_[reader.reach].insert(id);
 }
 
 void SplitSchedule::rest(MapperId id, Reader& reader, std::uint64_t now_ns) {
@@ -107,7 +157,7 @@ void SplitSchedule::ring(MapperId id, std::uint64_t now_ns) {
     set_alarm(id, reader, now_ns + std::max(answer_awaited_ns_min, now_ns - reader.began_ns));
     if (const auto split = splits_.find(reader.ticket);
         split != splits_.end() && split->second.readers.size() < readers_max)
-      waiting_[split->second.farthest].insert(reader.ticket);
+      enqueue(reader.ticket, split->second);
   } else {
     remove_mapper(id);
     orders_.push_back({Order::Kind::dismiss, id});
@@ -117,8 +167,9 @@ void SplitSchedule::ring(MapperId id, std::uint64_t now_ns) {
 auto SplitSchedule::start(MapperId id, Ticket ticket, std::uint64_t now_ns) -> Order {
   Entry& split = splits_.at(ticket);
   Reader& reader = mappers_.at(id);
-  waiting_[split.farthest].erase(ticket);
+  dequeue(ticket, split);
   idle_[reader.reach].erase(id);
+  if (reader.holder) held_.set_idle(*reader.holder, id, false);
   split.readers.push_back(id);
   reader.state = Reader::State::busy;
   reader.ticket = ticket;
@@ -136,6 +187,8 @@ auto SplitSchedule::next_order(std::uint64_t now_ns) -> std::optional<Order> {
     orders_.pop_front();
     return order;
   }
+  if (const auto match = held_.first_match()) return start(match->mapper, match->ticket, now_ns);
+  if (!expects_holders_) take_over_stranded();
   std::size_t able = 0;
   for (std::size_t reach = 0; reach < reach_count; ++reach) {
     std::optional<Ticket> first;

@@ -3,6 +3,9 @@
 // Splits are given out in their order. One that takes three times as long as expected on an agent is given to another
 // mapper as well, and the first result counts. A mapper that has lost such a race rests for a while.
 //
+// A held split lies on the disks of some agents, and only goes to their mappers. If one of them fails, another one gets
+// it. It is read here when none is left.
+//
 // It is pure: it receives events and returns orders. The simulator runs it with thousands of mappers.
 #pragma once
 
@@ -14,6 +17,8 @@
 #include <unordered_map>
 #include <vector>
 
+#include "kernel/words/flows/holder_queues.h"
+
 namespace m31::words {
 
 class SplitSchedule {
@@ -24,15 +29,19 @@ class SplitSchedule {
   enum class Reach : std::uint8_t { here, shared_files, blocks };
 
   void add_mapper(MapperId id, Reach reach);
+  void add_holder(MapperId id, vm::HolderId holder);  // This mapper only gets held splits, and counts as shared_files.
+  // While more mappers are expected, a held split waits for them even if none of its holders has one.
+  void expect_holders(bool are_expected) { expects_holders_ = are_expected; }
   void remove_mapper(MapperId id);  // It may have been removed before.
   std::size_t count(Reach reach) const { return mapper_counts_[static_cast<std::size_t>(reach)]; }
 
   // Mappers with a reach beyond `farthest` do not get this split.
   void add(Ticket ticket, Reach farthest, std::uint64_t expected_ns);
+  void add_held(Ticket ticket, vm::HolderSet holders, std::uint64_t expected_ns);
   void withdraw(Ticket ticket);
   // The mapper has a result. Returns its split, unless that was withdrawn or another mapper was quicker.
   std::optional<Ticket> finished(MapperId id, std::uint64_t now_ns);
-  void declined(MapperId id, std::uint64_t now_ns);  // It could not get the text, so the split is read here.
+  void declined(MapperId id, std::uint64_t now_ns);  // It could not get the text, so it is not asked again.
 
   struct Order {
     enum class Kind : std::uint8_t {
@@ -54,16 +63,21 @@ class SplitSchedule {
     std::uint64_t expected_ns = 0;
     std::vector<MapperId> readers;
     unsigned losses = 0;
+    vm::HolderSet holders;  // These have not failed at it yet. It is empty unless the split is held.
   };
   struct Reader {
     enum class State : std::uint8_t { idle, busy, late, resting } state = State::idle;
     std::size_t reach = 0;
+    std::optional<vm::HolderId> holder;
     Ticket ticket = 0;
     std::uint64_t began_ns = 0, alarm_ns = 0;
     unsigned misses = 0;
   };
 
   Order start(MapperId id, Ticket ticket, std::uint64_t now_ns);
+  void enqueue(Ticket ticket, const Entry& split);
+  void dequeue(Ticket ticket, const Entry& split);
+  void take_over_stranded();
   void leave_split(MapperId id, const Reader& reader, bool stays_here);
   void make_idle(MapperId id, Reader& reader);
   void rest(MapperId id, Reader& reader, std::uint64_t now_ns);
@@ -77,6 +91,9 @@ class SplitSchedule {
   std::array<std::size_t, reach_count> mapper_counts_{}, resting_counts_{};
   std::set<std::pair<std::uint64_t, MapperId>> alarms_;
   std::deque<Order> orders_;
+  HolderQueues held_;
+  std::set<Ticket> maybe_stranded_;  // These held splits may have no mapper at any of their holders.
+  bool expects_holders_ = false;
   double slowness_ = 1;  // Splits take so many times as long as expected, for example because storage is slow.
 };
 
