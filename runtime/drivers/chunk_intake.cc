@@ -134,6 +134,12 @@ bool ChunkIntake::go_on() {
   return false;
 }
 
+bool ChunkIntake::go_on_if_awaited() {
+  const std::lock_guard lock(mutex_);
+  reading_ = wake_ != nullptr;
+  return reading_;
+}
+
 void ChunkIntake::give(data::Text& chunk, data::Text given) {
   chunk = std::move(given);
   const std::uint64_t end = given_bytes_ + chunk.view().size();

@@ -48,6 +48,7 @@ class ChunkIntake {
   void end();                                // no more; gives up the claim
   void fail(std::string message);            // likewise
   bool go_on();                              // false: enough for now, or nobody listens; the claim is given up
+  bool go_on_if_awaited();                   // It is like go_on, for a reader that does not read ahead.
 
   // ---- consumer
   // Chunk: to be taken. Wait: `wake` (called for only then) will be called when that changes.

@@ -38,13 +38,16 @@ using MakeWake = std::function<std::function<void()>(vm::Fibril& fibril)>;
 // Asked at each look at a source: empty, or why this fibril may not read it, or not any more.
 using Refusal = std::string (*)(vm::Fibril& fibril, std::string_view capability);
 
-// What a source reads, and how far its consumer has come: for explain, fs.import and the progress bar. The first five are set
+struct StoredLayout;
+
+// What a source reads, and how far its consumer has come: for explain, fs.import and the progress bar. The first six are set
 // before anybody else sees it; any thread may look at the others.
 struct Flow {
   enum class From : std::uint8_t { descriptor, files, stored, objects, space } from = From::descriptor;
   std::vector<std::string> paths;          // of files; of a descriptor and a space its name
   std::vector<std::uint64_t> sizes;        // There is one for each path if they can be read again, and none otherwise.
   vm::About about;
+  std::shared_ptr<const StoredLayout> layout;   // It is null unless members of a shared store hold the files.
   std::uint64_t total = 0;                 // bytes, of a space records, as far as is known before; 0: not known
   std::atomic<std::uint64_t> done{0};
   std::atomic<bool> has_begun{false}, has_ended{false};

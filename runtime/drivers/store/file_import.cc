@@ -3,13 +3,14 @@
 #include <errno.h>
 #include <unistd.h>
 
+#include "runtime/concurrency/event_count.h"
 #include "runtime/drivers/store/fs_call.h"
 
 namespace m31::runtime {
 namespace {
 
-constexpr std::size_t step_bytes = std::size_t{8} << 20;
-constexpr std::size_t step_files = 256;
+// A step is bounded by time, because a shared store may take bytes a thousand times more slowly than a local one.
+constexpr std::uint64_t import_step_ns = 20'000'000;
 constexpr std::size_t buffer_bytes = std::size_t{256} << 10;
 
 }  // namespace
@@ -30,6 +31,7 @@ Failure FileImport::failed(const store::Error& error) const {
 std::expected<std::size_t, Failure> FileImport::read(std::span<char> to) {
   for (;;) {
     const ssize_t got = ::read(fd_, to.data(), to.size());
+    if (got > 0) read_bytes_ += static_cast<std::uint64_t>(got);
     if (got >= 0) return static_cast<std::size_t>(got);
     if (errno != EINTR) return std::unexpected(file_failure("read", from_[next_ - 1], errno));
   }
@@ -49,7 +51,6 @@ std::expected<void, Failure> FileImport::open_next() {
   compares_ = before_ && before_->size_bytes == file->size_bytes;
   if (compares_) {
     hash_.begin();
-    compared_ = 0;
     return {};
   }
   store::Provenance provenance = author_;
@@ -60,6 +61,7 @@ std::expected<void, Failure> FileImport::open_next() {
 
 void FileImport::close_file(Change change) {
   close(std::exchange(fd_, -1));
+  closed_bytes_ += std::exchange(read_bytes_, 0);
   rows_.back().change = change;
 }
 
@@ -68,16 +70,16 @@ std::expected<void, Failure> FileImport::compare_some() {
   if (!got) return std::unexpected(got.error());
   if (*got > 0) {
     hash_.add({buffer_.data(), *got});
-    compared_ += *got;
     return {};
   }
-  if (compared_ == before_->size_bytes && hash_.end() == before_->hash) {
+  if (read_bytes_ == before_->size_bytes && hash_.end() == before_->hash) {
     writer_.label(to_[next_ - 1]);
-    rows_.push_back({to_[next_ - 1], compared_});
+    rows_.push_back({to_[next_ - 1], read_bytes_});
     close_file(Change::unchanged);
     return {};
   }
   compares_ = false;
+  read_bytes_ = 0;
   if (lseek(fd_, 0, SEEK_SET) != 0) return std::unexpected(file_failure("read", from_[next_ - 1], errno));
   store::Provenance provenance = author_;
   provenance.origin = from_[next_ - 1];
@@ -101,14 +103,12 @@ std::expected<void, Failure> FileImport::copy_some() {
 }
 
 std::expected<bool, Failure> FileImport::step() {
-  const std::size_t last_file = next_ + step_files;
-  for (std::size_t bytes = 0; bytes < step_bytes; bytes += buffer_bytes / 8) {
+  for (const std::uint64_t until_ns = monotonic_ns() + import_step_ns; monotonic_ns() < until_ns;) {
     if (fd_ < 0) {
       if (next_ == from_.size()) {
         if (auto done = writer_.flush(); !done) return std::unexpected(failed(done.error()));
         return true;
       }
-      if (next_ == last_file) return false;
       if (auto opened = open_next(); !opened) {
         // What was ended before is kept.
         if (auto done = writer_.flush(); !done) return std::unexpected(failed(done.error()));

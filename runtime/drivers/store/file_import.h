@@ -31,6 +31,8 @@ class FileImport {
     Change change = Change::stored;
   };
   const std::vector<Row>& rows() const { return rows_; }
+  // Returns how far it has come in the local files. It goes back when a file turns out to differ from the stored one.
+  std::uint64_t done_bytes() const { return closed_bytes_ + read_bytes_; }
 
  private:
   std::expected<void, Failure> open_next();
@@ -50,7 +52,7 @@ class FileImport {
   std::optional<store::FileRecord> before_;   // what stands under the open file's path
   bool compares_ = false;                  // the open file may be what is stored: its hash is being made
   store::FileHash hash_;
-  std::uint64_t compared_ = 0;
+  std::uint64_t closed_bytes_ = 0, read_bytes_ = 0;   // of the files that are done, and of the open one
   std::vector<char> buffer_;
 };
 

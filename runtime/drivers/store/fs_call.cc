@@ -6,6 +6,7 @@
 #include "kernel/data/moment.h"
 #include "runtime/drivers/store/fs_labels.h"
 #include "runtime/drivers/store/fs_marks.h"
+#include "runtime/drivers/store/fs_query.h"
 #include "runtime/drivers/store/fs_reply.h"
 #include "runtime/drivers/store/fs_schema.h"
 
@@ -30,30 +31,6 @@ Failure no_attribute(const store::Space& space, std::string_view name) {
   for (const store::Attribute& attribute : space.attributes) names += ", " + attribute.name;
   const bool was_dropped = std::ranges::count(space.dropped, name) > 0;
   return {ErrorKind::store_error, "space " + space.name + " has no attribute " + std::string(name) + (was_dropped ? " any more, because it was dropped" : "") + "; it has " + names};
-}
-
-std::optional<Failure> add_condition(Query& query, std::string_view name, store::Comparison comparison, const Type* type, const Datum& value) {
-  using enum store::Comparison;
-  std::uint32_t number = 0;
-  const store::Attribute* attribute = find_attribute(*query.space, name, number);
-  if (!attribute)
-    return no_attribute(*query.space, name);
-  const Type* const held = types::without_none(attribute->type);
-  if (type->kind == TypeKind::range && held->kind == TypeKind::int_) {
-    add_condition(query, name, greater_equal, held, value.items[0]);
-    return add_condition(query, name, less, held, value.items[1]);
-  }
-  if (comparison == equal && data::is_time(type)) {
-    add_condition(query, name, greater_equal, type, value);
-    return add_condition(query, name, less_equal, type, value);
-  }
-  Datum bound = value;
-  // The store orders times by their zone too: the bound takes in, or leaves out, its moment in every zone.
-  if (data::is_time(type)) bound.items[1] = Datum::of_text(comparison == less || comparison == greater_equal ? "" : "~");
-  auto converted = convert(attribute->type, type, bound, std::string(name));
-  if (!converted) return converted.error();
-  query.conditions.push_back({attribute->name, std::move(*converted), comparison});
-  return std::nullopt;
 }
 
 // The record behind an Any, or the record itself.
@@ -192,6 +169,7 @@ Reply read_with(store::Store& store, const std::vector<store::Space>& spaces, co
     return Datum::of_items(std::move(names));
   }
   if (operation == "status") return status_reply(store, spaces, call.view);
+  if (is_named_read(call.operation)) return named_read(store, spaces, call);
   if (operation.contains("label")) return label_operation(store, spaces, call);
   if (operation.ends_with("Any")) operation.remove_suffix(3);
   const auto query = query_of(spaces, call);
@@ -208,6 +186,30 @@ Reply read_with(store::Store& store, const std::vector<store::Space>& spaces, co
 }
 
 }  // namespace
+
+std::optional<Failure> add_condition(Query& query, std::string_view name, store::Comparison comparison, const Type* type, const Datum& value) {
+  using enum store::Comparison;
+  std::uint32_t number = 0;
+  const store::Attribute* attribute = find_attribute(*query.space, name, number);
+  if (!attribute)
+    return no_attribute(*query.space, name);
+  const Type* const held = types::without_none(attribute->type);
+  if (type->kind == TypeKind::range && held->kind == TypeKind::int_) {
+    add_condition(query, name, greater_equal, held, value.items[0]);
+    return add_condition(query, name, less, held, value.items[1]);
+  }
+  if (comparison == equal && data::is_time(type)) {
+    add_condition(query, name, greater_equal, type, value);
+    return add_condition(query, name, less_equal, type, value);
+  }
+  Datum bound = value;
+  // The store orders times by their zone too: the bound takes in, or leaves out, its moment in every zone.
+  if (data::is_time(type)) bound.items[1] = Datum::of_text(comparison == less || comparison == greater_equal ? "" : "~");
+  auto converted = convert(attribute->type, type, bound, std::string(name));
+  if (!converted) return converted.error();
+  query.conditions.push_back({attribute->name, std::move(*converted), comparison});
+  return std::nullopt;
+}
 
 std::unexpected<Failure> wrong_arguments(const Call& call) {
   return fail(ErrorKind::unknown, call.operation + " is not an operation of fs with these arguments");

@@ -11,7 +11,7 @@
 //   fs.versions                      space, key, and where the page begins; gives the same of its history
 //   with `Any` appended              of a space that the checker does not know: the record as Any, and the version if there is one
 //
-// fs_schema.h, fs_marks.h, fs_labels.h, fs_watches.h and fs_transaction.h have the other operations.
+// fs_schema.h, fs_marks.h, fs_labels.h, fs_query.h, fs_watches.h and fs_transaction.h have the other operations.
 //
 // A list of records of their own type is given as a compact_list, one of Any as items.
 //
@@ -50,6 +50,8 @@ struct Query {
   const store::Space* space = nullptr;
   std::vector<store::Condition> conditions;
 };
+std::optional<Failure> add_condition(Query& query, std::string_view name, store::Comparison comparison, const types::Type* type,
+                                     const data::Datum& value);
 // The space and the conditions of a call that reads.
 std::expected<Query, Failure> query_of(const std::vector<store::Space>& spaces, const Call& call);
 // The key, if that is all that the query has.

@@ -19,10 +19,6 @@ struct WrittenOptions {
   std::optional<std::vector<std::string>> adding;
 };
 
-bool holds_kind(const Datum& value, TypeKind kind) {
-  return value.kind == data::DatumKind::boxed && value.type->kind == kind;
-}
-
 // Returns what the option takes if the value is not that, and otherwise nothing.
 std::string_view read_option(const store::Label& option, WrittenOptions& to) {
   const auto& [name, value] = option;

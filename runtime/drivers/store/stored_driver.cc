@@ -4,6 +4,7 @@
 #include <map>
 
 #include "runtime/drivers/store/file_import.h"
+#include "runtime/drivers/store/file_placement.h"
 #include "runtime/drivers/store/fs_call.h"
 #include "runtime/drivers/store/fs_labels.h"
 
@@ -120,7 +121,7 @@ void StoredDriver::open_flow(std::string pattern, Datum labels, FlowAnswer answe
     if (found->empty()) return answer(std::unexpected(read->is_plain() ? not_stored(stored_path(pattern)) : none_matches(pattern)));
     if (labels.kind != DatumKind::none)
       if (const auto kept = keep_labeled(**here, labels, *found); !kept) return answer(std::unexpected(kept.error()));
-    answer(make_stored_flow(io_, std::move(*found), std::move(reader)));
+    answer(make_stored_flow(io_, **here, std::move(*found), std::move(reader)));
   });
   if (!accepted) answer(std::unexpected(node_is_stopping()));
 }
@@ -151,6 +152,8 @@ Reply StoredDriver::perform(NativeFibril& self, const Call& call) {
 
 Reply StoredDriver::answer(const Call& call) {
   const std::string_view operation = std::string_view(call.operation).substr(call.operation.find('.') + 1);
+  if (operation == "place" || operation == "unplace") return change_rule(call);
+  if (operation == "placements") return placements();
   const std::size_t wanted = operation == "write" ? 2 : 1;
   bool fits = call.args.size() == wanted || (operation == "write" && call.args.size() == 3);
   for (std::size_t i = 0; i < wanted; ++i) fits = fits && call.args[i].kind == DatumKind::text;
@@ -171,6 +174,7 @@ Reply StoredDriver::answer(const Call& call) {
   if (auto right = check_path(path); !right) return std::unexpected(right.error());
   if (operation == "read" || operation == "readBytes") return read(path);
   if (operation == "write") return write(call, path, call.args[1].text.view());
+  if (operation == "where") return where(path);
   if (operation == "exists") {
     auto here = files(false);
     if (!here) return std::unexpected(here.error());
@@ -198,6 +202,39 @@ Reply StoredDriver::entries(std::string_view start) {
     rows.push_back(Datum::of_items({Datum::of_text(file.path()), number(file.size_bytes), number(file.version), number(file.stamp),
                                     Datum::of_text(std::string_view(file.provenance.origin))}));
   return Datum::of_items(std::move(rows));
+}
+
+Reply StoredDriver::where(const std::string& path) {
+  auto here = files(false);
+  if (!here) return std::unexpected(here.error());
+  const auto found = *here ? (*here)->find(path) : std::nullopt;
+  if (!found) return std::unexpected(failure_of(found.error()));
+  const std::optional<store::FileRecord>& file = *found;
+  if (!file) return std::unexpected(not_stored(path));
+  auto extents = (*here)->extents({&*file, 1});
+  if (!extents) return std::unexpected(failure_of(extents.error()));
+  return extent_rows(std::move(extents->front()));
+}
+
+Reply StoredDriver::change_rule(const Call& call) {
+  const bool adds = call.operation == "stored.place";
+  if (call.args.size() != (adds ? 2 : 1)) return wrong_arguments(call);
+  auto rule = placement_of(call.args[0], adds ? call.args[1] : Datum());
+  if (!rule) return std::unexpected(rule.error());
+  auto here = files(adds);
+  if (!here) return std::unexpected(here.error());
+  if (!*here) return Datum::of_bool(false);
+  const auto done = (*here)->commit({adds ? store::Change(store::Place{*rule}) : store::Change(store::Unplace{*rule})});
+  if (!done) return std::unexpected(failure_of(done.error()));
+  return adds ? Datum() : Datum::of_bool(done->number > 0);
+}
+
+Reply StoredDriver::placements() {
+  auto here = files(false);
+  if (!here) return std::unexpected(here.error());
+  const auto rules = *here ? (*here)->placements() : std::vector<store::Placement>();
+  if (!rules) return std::unexpected(failure_of(rules.error()));
+  return placement_rows(*rules);
 }
 
 Reply StoredDriver::read(const std::string& path) {
@@ -257,10 +294,32 @@ Reply StoredDriver::remove(std::string_view written) {
   return number(*removed);
 }
 
+void StoredDriver::start_import(Call call, std::shared_ptr<Flow> progress, Answer answer) {
+  std::unique_lock lock(imports_mutex_);
+  const std::int64_t id = ++last_import_;
+  imports_[id] = std::move(progress);
+  lock.unlock();
+  call.args.push_back(Datum::of_int(id));
+  queue_.call(std::move(call), [this, id, answer = std::move(answer)](Reply reply) {
+    {
+      const std::lock_guard answered(imports_mutex_);
+      imports_.erase(id);
+    }
+    answer(std::move(reply));
+  });
+}
+
+std::shared_ptr<Flow> StoredDriver::progress_of(const Call& call) {
+  const std::lock_guard lock(imports_mutex_);
+  const auto found = imports_.find(call.args.back().integer);
+  return found == imports_.end() ? nullptr : found->second;
+}
+
 Reply StoredDriver::import(NativeFibril& self, const Call& call) {
-  if (call.args.size() < 2 || call.args[0].kind != DatumKind::items || call.args[1].kind != DatumKind::text)
+  const std::shared_ptr<Flow> progress = call.args.size() < 3 ? nullptr : progress_of(call);
+  if (!progress || call.args[0].kind != DatumKind::items || call.args[1].kind != DatumKind::text)
     return std::unexpected(Failure{ErrorKind::unknown, "fs.import takes files(..)"});
-  auto labels = labels_of(call.args.size() == 3 ? call.args[2] : Datum());
+  auto labels = labels_of(call.args.size() == 4 ? call.args[2] : Datum());
   if (!labels) return std::unexpected(labels.error());
   const std::string under(call.args[1].text.view());
   std::vector<std::string> from, to;
@@ -290,16 +349,29 @@ Reply StoredDriver::import(NativeFibril& self, const Call& call) {
     (void)here->sweep();
     job.emplace(*here, std::move(from), std::move(to), author_of(call), std::move(*labels));
   });
-  while (ran && done && !*done) {
-    ran = self.run_blocking(io_.pool(), [&] { done = job->step(); });
-    if (self.cancelled()) done = std::unexpected(call_was_cancelled());
+  progress->has_begun = true;
+  std::exception_ptr thrown;
+  try {
+    while (ran && done && !*done) {
+      ran = self.run_blocking(io_.pool(), [&] { done = job->step(); });
+      progress->done = job->done_bytes();
+      if (self.cancelled()) done = std::unexpected(call_was_cancelled());
+    }
+  } catch (...) {
+    thrown = std::current_exception();   // A native fibril must not wait inside a handler.
   }
+  progress->has_ended = true;
   std::vector<Datum> rows;
   if (job)
     for (const FileImport::Row& row : job->rows())
       rows.push_back(Datum::of_items({Datum::of_text(std::string_view(row.path)), number(row.size_bytes), Datum::of_text(runtime::text_of(row.change))}));
-  job.reset();
-  if (here) self.run_blocking(io_.pool(), [&] { (void)here->sweep(); });
+  // Ending the job blocks too: it waits for the blocks that are under way, and abandons its unfinished uploads.
+  if (here)
+    self.run_blocking(io_.pool(), [&] {
+      job.reset();
+      (void)here->sweep();
+    });
+  if (thrown) std::rethrow_exception(thrown);
   if (!ran) return std::unexpected(node_is_stopping());
   if (!done) return std::unexpected(done.error());
   return Datum::of_items(std::move(rows));

@@ -5,12 +5,15 @@
 //   stored.list(pattern) -> List[String]          stored.entries(start) -> List[(path, size, version, ns since 1970, origin)]
 //   stored.read(path) -> String                   stored.readBytes(path) -> Bytes
 //   stored.write(path, String | Bytes) -> None    stored.remove(pattern) -> Int         stored.exists(path) -> Bool
+//   stored.place(files, options) -> None          stored.unplace(files) -> Bool
+//   stored.placements() -> List[{files, failures, on}]         stored.where(path) -> List[{begin, end, nodes}]
 //
 // stored.import and stored.write may have labels as a third argument (fs_labels.h).
 //
 // Thread: as other drivers (drivers.h). Opens no store to look into one that is not there.
 #pragma once
 
+#include <map>
 #include <memory>
 #include <mutex>
 #include <optional>
@@ -33,6 +36,9 @@ class StoredDriver final : public Driver {
   void cancel(std::uint64_t fibril) override { queue_.cancel(fibril); }
   bool has_failed() const override { return queue_.has_failed(); }
 
+  // Like `call` for stored.import. Until the answer, it counts the bytes that have been read in `progress`.
+  void start_import(Call call, std::shared_ptr<Flow> progress, Answer answer);
+
   // The stored files that match a pattern, and conditions on labels (None: any), as a flow. Called back on the pool.
   using FlowAnswer = std::function<void(std::expected<OpenedFlow, Failure>)>;
   void open_flow(std::string pattern, data::Datum labels, FlowAnswer answer);
@@ -45,11 +51,15 @@ class StoredDriver final : public Driver {
  private:
   Reply perform(NativeFibril& self, const Call& call);
   Reply import(NativeFibril& self, const Call& call);
+  std::shared_ptr<Flow> progress_of(const Call& call);
   Reply answer(const Call& call);               // blocks
   Reply read(const std::string& path);
   Reply write(const Call& call, const std::string& path, std::string_view bytes);
   Reply remove(std::string_view pattern);
   Reply entries(std::string_view start);
+  Reply where(const std::string& path);
+  Reply change_rule(const Call& call);
+  Reply placements();
   // Null when there is no store and none may be made.
   std::expected<store::FileStore*, Failure> files(bool may_make);
   std::expected<std::vector<store::FileRecord>, Failure> matching(const PathPattern& pattern);
@@ -59,6 +69,11 @@ class StoredDriver final : public Driver {
   CallQueue queue_;
   std::mutex mutex_;                            // guards the making of:
   std::unique_ptr<store::FileStore> files_;
+  // These are the imports that have not been answered, by a number that start_import appends to the arguments. They have
+  // a mutex of their own, because opening the store may take long.
+  std::mutex imports_mutex_;
+  std::map<std::int64_t, std::shared_ptr<Flow>> imports_;
+  std::int64_t last_import_ = 0;
 };
 
 }  // namespace m31::runtime

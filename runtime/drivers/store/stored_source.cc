@@ -1,66 +1,28 @@
 #include "runtime/drivers/store/stored_source.h"
 
+#include <algorithm>
 #include <cstdio>
 #include <ctime>
+
+#include "kernel/data/query_text.h"
+#include "kernel/vm/text_holders.h"
+#include "runtime/drivers/store/stored_texts.h"
 
 namespace m31::runtime {
 namespace {
 
-class StoredProducer final : public ChunkProducer, public std::enable_shared_from_this<StoredProducer> {
- public:
-  StoredProducer(IoThread& io, std::vector<store::FileRecord> files, store::FileReader reader)
-      : io_(io), files_(std::move(files)), reader_(std::move(reader)) {}
+// A flow that moves to the holders has read less than this, and nothing beyond it should have crossed the network.
+constexpr std::uint64_t unhurried_held_bytes = std::uint64_t{1} << 20;
 
-  void start() override {
-    if (intake.claim()) submit_job();
-  }
-
- private:
-  void submit_job() {
-    io_.pool().submit([self = shared_from_this()] { self->job(); });
-  }
-
-  // Whoever holds the intake's claim owns the fields.
-  void job() {
-    for (int reads = 0; reads < reads_per_job_max; ++reads) {
-      while (next_ < files_.size() && at_ == files_[next_].size_bytes) {
-        owes_newline_ = owes_newline_ || !ends_in_newline_;
-        at_ = 0;
-        ++next_;
-      }
-      if (next_ == files_.size()) return intake.end();
-      if (!read_some() || !intake.go_on()) return;
-    }
-    submit_job();
-  }
-
-  bool read_some() {
-    const store::FileRecord& file = files_[next_];
-    std::span<char> room = intake.room();
-    // The newline between two files comes with the first bytes of the second.
-    const std::size_t separator = owes_newline_ ? 1 : 0;
-    if (owes_newline_) room[0] = '\n';
-    auto got = reader_.read(file, at_, room.subspan(separator));
-    if (!got) {
-      intake.fail(got.error().message);
-      return false;
-    }
-    if (at_ == 0) intake.begin_text(separator, next_);
-    at_ += *got;
-    ends_in_newline_ = room[separator + *got - 1] == '\n';
-    owes_newline_ = false;
-    intake.commit(separator + *got);
-    return true;
-  }
-
-  IoThread& io_;
-  const std::vector<store::FileRecord> files_;
-  store::FileReader reader_;
-  std::size_t next_ = 0;
-  std::uint64_t at_ = 0;                   // in files_[next_]
-  bool ends_in_newline_ = true;
-  bool owes_newline_ = false;
-};
+// Without a layout the flow is only slower, and if the store is in trouble, reading reports that.
+std::shared_ptr<const StoredLayout> layout_of(store::FileStore& store, const std::vector<store::FileRecord>& files) {
+  auto extents = store.extents(files);
+  const auto is_held = [](const std::vector<store::Extent>& file) { return !file.empty() && !file[0].holders.empty(); };
+  if (!extents || std::ranges::none_of(*extents, is_held)) return nullptr;
+  auto layout = std::make_shared<StoredLayout>(StoredLayout{{}, std::move(*extents)});
+  for (const store::FileRecord& file : files) layout->texts.push_back({file.upload, file.size_bytes});
+  return layout;
+}
 
 // Of one file all that its record says; of several that they are stored.
 vm::About about_files(const std::vector<store::FileRecord>& files) {
@@ -68,7 +30,7 @@ vm::About about_files(const std::vector<store::FileRecord>& files) {
   about.uri = "/fs";
   if (files.size() != 1) return about;
   const store::FileRecord& file = files[0];
-  about.uri += file.path();
+  about.uri += data::as_uri_path(file.path());
   about.labels = file.labels;
   const auto seconds = static_cast<std::time_t>(file.stamp / 1'000'000'000);
   std::tm moment{};
@@ -84,15 +46,21 @@ vm::About about_files(const std::vector<store::FileRecord>& files) {
 
 }  // namespace
 
-OpenedFlow make_stored_flow(IoThread& io, std::vector<store::FileRecord> files, store::FileReader reader) {
+OpenedFlow make_stored_flow(IoThread& io, store::FileStore& store, std::vector<store::FileRecord> files, store::FileReader reader) {
   auto flow = std::make_shared<Flow>();
   flow->from = Flow::From::stored;
   flow->about = about_files(files);
   for (const store::FileRecord& file : files) {
     flow->paths.emplace_back(file.path());
+    flow->sizes.push_back(file.size_bytes);
     flow->total += file.size_bytes;
   }
-  return {std::make_shared<StoredProducer>(io, std::move(files), std::move(reader)), std::move(flow)};
+  if (flow->total >= vm::held_bytes_min) flow->layout = layout_of(store, files);
+  auto read = [files = std::move(files), reader = std::make_shared<store::FileReader>(std::move(reader))](
+                  std::size_t text, std::uint64_t at, std::span<char> to) { return reader->read(files[text], at, to); };
+  auto texts = std::make_shared<const StoredTexts>(StoredTexts{flow->sizes, std::move(read)});
+  auto producer = make_stored_producer(&io, std::move(texts), flow->layout ? unhurried_held_bytes : 0);
+  return {std::move(producer), std::move(flow)};
 }
 
 }  // namespace m31::runtime

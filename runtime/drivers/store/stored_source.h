@@ -11,6 +11,7 @@
 
 namespace m31::runtime {
 
-OpenedFlow make_stored_flow(IoThread& io, std::vector<store::FileRecord> files, store::FileReader reader);
+// It blocks, because it asks a shared store who holds the files.
+OpenedFlow make_stored_flow(IoThread& io, store::FileStore& store, std::vector<store::FileRecord> files, store::FileReader reader);
 
 }  // namespace m31::runtime

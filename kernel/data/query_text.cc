@@ -1,0 +1,68 @@
+#include "kernel/data/query_text.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <charconv>
+
+namespace m31::data {
+
+std::string percent_decoded(std::string_view text) {
+  std::string plain;
+  for (std::size_t at = 0; at < text.size(); ++at) {
+    const char* const digits = text.data() + at + 1;
+    unsigned char byte = 0;
+    const bool is_escape =
+        text[at] == '%' && at + 2 < text.size() && std::from_chars(digits, digits + 2, byte, 16).ptr == digits + 2;
+    plain += is_escape ? static_cast<char>(byte) : text[at];
+    if (is_escape) at += 2;
+  }
+  return plain;
+}
+
+std::string percent_encoded(std::string_view text) {
+  std::string encoded;
+  for (const char c : text) {
+    const auto byte = static_cast<unsigned char>(c);
+    if ((byte < 0x80 && std::isalnum(byte)) || std::string_view("-._~").contains(c))
+      encoded += c;
+    else
+      encoded += fmt::format("%{:02X}", byte);
+  }
+  return encoded;
+}
+
+std::string as_uri_path(std::string_view path) {
+  std::string encoded;
+  for (const char c : path) encoded += c == '%' ? "%25" : c == '?' ? "%3F" : std::string(1, c);
+  return encoded;
+}
+
+bool equal_in_any_case(std::string_view a, std::string_view b) {
+  const auto lower = [](char c) { return c >= 'A' && c <= 'Z' ? c - 'A' + 'a' : c; };
+  return std::ranges::equal(a, b, {}, lower, lower);
+}
+
+QueryPairs read_query_pairs(std::string_view query) {
+  QueryPairs pairs;
+  while (!query.empty()) {
+    std::string pair(query.substr(0, query.find('&')));
+    query.remove_prefix(std::min(query.size(), pair.size() + 1));
+    if (pair.empty()) continue;
+    std::ranges::replace(pair, '+', ' ');
+    const std::size_t sign = std::min(pair.find('='), pair.size());
+    const std::string_view whole = pair;
+    pairs.push_back(
+        {percent_decoded(whole.substr(0, sign)), percent_decoded(whole.substr(std::min(sign + 1, pair.size())))});
+  }
+  return pairs;
+}
+
+std::string query_text(const QueryPairs& pairs) {
+  std::string text;
+  for (const auto& [name, value] : pairs)
+    text += fmt::format("{}{}={}", text.empty() ? "" : "&", percent_encoded(name), percent_encoded(value));
+  return text;
+}
+
+}  // namespace m31::data
