@@ -251,6 +251,10 @@ Description describe_built_in(std::string_view name) {
       {"sys.quota", "sys.quota(fibrils: Int, ...)",
        "Returns the capability `sys` with limits that are shared by all sandboxes that are granted it.\n"
        "as in sandbox({sys: sys.quota(fibrils: 10)})", false},
+      {"net.serve", "net.serve({routes}, port: Int, listen: String, token: String, public: Bool, tls, origins, limits) -> net.Server",
+       "Publishes the fields of a record over HTTP: functions with typed parameters, values, ends of channels, `fs` and `sys`.\n"
+       "It listens on 127.0.0.1 and a free port, and prints its URL with a random token, which every request needs.\n"
+       "as in net.serve({double: (n: Int) => 2 * n, fs: fs.only(\"log\")}, port: 8031).wait()", false},
       {"stdin", "stdin: Stream[String]", "Standard input as a stream of lines, which can be read once, as in `for line in stdin: ..` or `stdin | csv`.", false},
       {"PARENT", "PARENT.send(x)\nPARENT.recv()", "Sends a value to, or receives a value from, the code that started this fibril with `spawn`.", false},
       {"record", "record(box: Sandbox) -> Sandbox", "Returns a sandbox that also records the result of each operation, for `replay`.", false},

@@ -24,7 +24,7 @@ bool mentions(const Node& node, std::string_view name) {
 void Inference::fill_defaults(const std::vector<ParamDef>& params, const Context& where, std::vector<Var*> visible,
                               const std::vector<const Type*>& types, std::vector<Expr*>& values, std::vector<Expr*>& before, const Node& node) {
   const std::size_t count = params.size();
-  const auto given = std::exchange(or_default_, nullptr);       // not of the calls in defaults
+  const auto given = std::exchange(or_default, nullptr);       // not of the calls in defaults
   if (std::find(values.begin(), values.end(), nullptr) == values.end()) return;
   bool reads_params = false;
   for (std::size_t i = 0; i < count; ++i)

@@ -182,7 +182,7 @@ bool Inference::add_way_entry(core::Way& to, Instance& closure, const Template& 
       args.emplace_back().value = given(i, way.types[i]);
       args.back().span = span;
     }
-    in.or_default_ = [&](std::size_t param, Expr* fallback) {
+    in.or_default = [&](std::size_t param, Expr* fallback) {
       const auto flag = static_cast<std::size_t>(std::count(way.optional.begin(), way.optional.begin() + static_cast<std::ptrdiff_t>(param), true));
       Expr* is_given = in.read_local(static_cast<std::uint32_t>(first + count + flag), basic(TypeKind::boolean), span);
       const Type* type = way.types[param];

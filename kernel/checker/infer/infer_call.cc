@@ -4,6 +4,7 @@
 #include "kernel/checker/infer/foreign_calls.h"
 #include "kernel/checker/infer/ignored_arguments.h"
 #include "kernel/checker/infer/inference.h"
+#include "kernel/checker/infer/serve_call.h"
 #include "kernel/checker/infer/moment_methods.h"
 #include "kernel/checker/infer/visible_names.h"
 #include "kernel/checker/store_words.h"
@@ -189,6 +190,8 @@ Expr* Inference::call_qualified(const Qualifier& qualifier, std::string_view nam
     warn_of_repeated_names(*this, args);
     return sandbox_quota(args, node);
   }
+  if (qualifier.capability == "net")
+    if (Expr* done = call_net_word(*this, name, args, node)) return done;
   if (qualifier.capability == "fs")
     if (Expr* done = call_fs(name, args, node, name_span)) return done;
   Module* module = qualifier.module;
@@ -210,6 +213,7 @@ Expr* Inference::call_qualified(const Qualifier& qualifier, std::string_view nam
     for (const auto& [each, def] : module->constructors) names.emplace_back(each);
   }
   if (qualifier.capability == "sys") names.emplace_back("spawn");
+  if (qualifier.capability == "net") names.emplace_back("serve");
   if (qualifier.capability == "fs")
     for (const auto& each : store_words) names.emplace_back(each.name);
   std::string near = nearest(name, names);

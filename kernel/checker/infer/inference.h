@@ -581,6 +581,8 @@ class Inference {
   Context context;                         // of the code being read: changes for defaults and constants of other modules
   core::FnInstance& core_fn;
   Reporter reporter;
+  // Of a call that may or may not give what has a default: the value of that parameter, or the default.
+  std::function<Expr*(std::size_t param, Expr* fallback)> or_default;
 
  private:
   struct Unknown {
@@ -657,8 +659,6 @@ class Inference {
   bool reads_whole_ = false;               // what is compared with None is read as declared
   std::vector<std::string> forgotten_;     // keys of facts, as they were forgotten
   std::vector<Expr*> pattern_binds_;       // of parameters that are patterns
-  // Of a call that may or may not give what has a default: the value of that parameter, or the default.
-  std::function<Expr*(std::size_t param, Expr* fallback)> or_default_;
   friend class Checker;
   friend class Rounds;
 };

@@ -4,6 +4,7 @@
 
 #include "kernel/base/ensure.h"
 #include "kernel/checker/infer/inference.h"
+#include "kernel/checker/infer/serve_call.h"
 #include "kernel/checker/infer/pattern_checker.h"
 #include "kernel/checker/infer/shown_functions.h"
 #include "kernel/checker/infer/widening.h"
@@ -462,6 +463,7 @@ void Inference::run_cell(const Node& root) {
   if (checker.environment.stream_value >= StreamValue::rows && !checker.environment.at_prompt) body = as_flow(*this, body);
   body = as_last_result(body);
   if (!is_template(vars.resolve(body->type))) body = with_shown_functions(*this, body);
+  warn_of_abandoned_server(*this, *body);
   // Faces show these as rows.
   if (const Type* last = vars.zonk(body->type); is_steps(last) || (is_set(last) && !vars.is_open(last)))
     body = call_word("list", {body}, body->span, "collections");

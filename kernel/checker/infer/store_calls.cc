@@ -147,7 +147,8 @@ Expr* call_store_word(Inference& in, std::string_view name, std::vector<Arg>& ar
   if (name == "label" || name == "unlabel" || name == "labels") return call.on_labels(std::string(name));
   if (name == "atomic" && args.size() == 1 && call.always_raises(args[0]))
     return call.call_private("_atomicWithoutResult", args);
-  if (name == "labeled" && args.size() == 1) call.spell_out_ranges(args[0]);
+  if ((name == "labeled" || name == "unplace") && args.size() == 1) call.spell_out_ranges(args[0]);
+  if (name == "place" && args.size() == 2) call.spell_out_ranges(args[args[1].name == "files" ? 1 : 0]);
   // Hooks of sandboxes are written for the parameters that these three were released with, so `labels` selects
   // functions of its own.
   const auto labels = std::ranges::find(args, "labels", &Arg::name);
