@@ -67,6 +67,7 @@ pkg_check_modules(TABLES REQUIRED IMPORTED_TARGET expat sqlite3)
 find_library(XLSXWRITER xlsxwriter REQUIRED)
 pkg_check_modules(CURL REQUIRED IMPORTED_TARGET libcurl)
 pkg_check_modules(CODINGS REQUIRED IMPORTED_TARGET zlib libzstd liblzma libbrotlidec)
+pkg_check_modules(SERVING REQUIRED IMPORTED_TARGET libmicrohttpd gnutls)
 find_package(simdjson REQUIRED)
 find_package(BZip2 REQUIRED)
 find_package(ZLIB REQUIRED)
@@ -201,7 +202,7 @@ m31_sources(store_sources IN store)
 m31_batches(store_sources)
 m31_library(m31_store SOURCES ${store_sources} LINK m31_kernel ${LMDB_WITH_OWN_LOCKS} Threads::Threads)
 
-m31_sources(runtime_sources RECURSE IN runtime EXCLUDE "/runtime/plugins/" "/runtime/parse/" "/runtime/jail/" "/runtime/replica/" "_main\\.cc$")
+m31_sources(runtime_sources RECURSE IN runtime EXCLUDE "/runtime/plugins/" "/runtime/parse/" "/runtime/jail/" "/runtime/replica/" "/runtime/serve/" "_main\\.cc$")
 m31_batches(runtime_sources)
 file(GLOB_RECURSE build_id_files CONFIGURE_DEPENDS RELATIVE ${CMAKE_SOURCE_DIR}
      kernel/* share/m31/* runtime/wire/* runtime/launchers/* runtime/offload/* runtime/constellation/* runtime/splits/* runtime/remote/* runtime/drivers/store/write_buffer* agent/*)
@@ -249,6 +250,11 @@ list(APPEND parse_sources ${CMAKE_SOURCE_DIR}/runtime/addresses/url.cc)
 m31_executable(m31-parse SOURCES ${parse_sources} LINK m31_kernel PkgConfig::ZIP PkgConfig::GUMBO PkgConfig::TABLES ${XLSXWRITER} ZLIB::ZLIB)
 m31_executable(m31-duck SOURCES runtime/plugins/duck/duck_main.cc LINK ${CMAKE_DL_LIBS})
 
+# Speaks HTTP for net.serve, in a confined process.
+m31_sources(serve_sources IN runtime/serve)
+m31_batches(serve_sources)
+m31_executable(m31-serve SOURCES ${serve_sources} LINK m31_runtime PkgConfig::SERVING)
+
 # Runs programs of the machine for `sh`, in a jail; static, for it starts with each of them.
 m31_sources(jail_sources RECURSE IN runtime/jail)
 m31_executable(m31-jail SOURCES ${jail_sources})
@@ -283,7 +289,7 @@ foreach(part m31-parse m31_json)
   target_link_options(${part} PRIVATE LINKER:--disable-new-dtags)
 endforeach()
 
-foreach(part m31d m31-store m31-duck m31-parse m31-jail m31_http m31_json)
+foreach(part m31d m31-store m31-duck m31-parse m31-serve m31-jail m31_http m31_json)
   foreach(face m31sh m31-kernel)
     if(TARGET ${part} AND TARGET ${face})
       add_dependencies(${face} ${part})

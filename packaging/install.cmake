@@ -1,7 +1,7 @@
 # What `cmake --install` puts below a prefix, and the Debian package of it.
 install(TARGETS m31sh m31d m31-kernel DESTINATION bin)
 # Below lib/, CPack would add scripts for ldconfig, and those stay after apt remove.
-install(TARGETS m31-duck m31-parse m31-jail m31_http m31_json DESTINATION libexec/m31)
+install(TARGETS m31-duck m31-parse m31-serve m31-jail m31_http m31_json DESTINATION libexec/m31)
 if(TARGET m31-store)
   install(TARGETS m31-store DESTINATION libexec/m31)
 endif()

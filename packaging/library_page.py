@@ -29,7 +29,8 @@ TOPICS = {
     "Data formats": "interchange format_words duck jam",
     "Dates and times": "time duration clock",
     "Plots and notebooks": "drawing plot_words view shown comm",
-    "Files, programs and the network": "output script_words host sh http fs",
+    "Files, programs and the network":
+        "output script_words host sh http net fs",
     "Concurrency and sandboxes": "parallel_words channels sys sandbox",
     "The language and the prompt": f"{BUILT_IN} errors shell",
 }

@@ -7,6 +7,7 @@
 
 #include "kernel/base/ensure.h"
 #include "kernel/data/codec.h"
+#include "kernel/data/query_text.h"
 #include "kernel/data/rows.h"
 #include "kernel/jit/jit.h"
 #include "kernel/types/local_read.h"
@@ -21,6 +22,7 @@
 #include "runtime/drivers/store/stored_driver.h"
 #include "runtime/drivers/stream_source.h"
 #include "runtime/fibrils/fibril_host.h"
+#include "runtime/fibrils/host_names.h"
 #include "runtime/fibrils/host_streams.h"
 #include "runtime/launchers/build_id.h"
 #include "runtime/node/node.h"
@@ -38,7 +40,7 @@ using vm::HostStatus;
 namespace {
 
 enum class Builtin : std::uint8_t {
-  args, begin, bytecode, cd, clock_now, clock_ticks, duck, exit, files, flush, info, inspect, objects, pause, print, progress, random_float, random_int, records, script, show,
+  args, begin, bytecode, cd, clock_now, clock_ticks, duck, existed, exit, files, flush, info, inspect, objects, pause, print, progress, random_float, random_int, records, script, show,
   sh_close, sh_flow, sh_keep, sh_lines, sh_start, sh_status, sh_stop, sh_write, sleep, stdin_, stop, stored_files, stored_import, trace, write
 };
 
@@ -64,7 +66,7 @@ constexpr BuiltinName builtins[] = {           // sorted by name
     {"stdin", Builtin::stdin_},
     {"stored.files", Builtin::stored_files}, {"stored.import", Builtin::stored_import},
     {"sys.args", Builtin::args},
-    {"sys.channels", Builtin::inspect}, {"sys.fibrils", Builtin::inspect},     {"sys.inspect", Builtin::inspect},
+    {"sys.channels", Builtin::inspect}, {"sys.existed", Builtin::existed}, {"sys.fibrils", Builtin::inspect},     {"sys.inspect", Builtin::inspect},
     {"sys.kill", Builtin::inspect},    {"sys.nodes", Builtin::inspect},        {"sys.pause", Builtin::inspect},
     {"sys.resume", Builtin::inspect},  {"sys.sandboxes", Builtin::inspect}, {"sys.script", Builtin::script}, {"sys.sleep", Builtin::sleep},
     {"trace.begin", Builtin::trace},   {"trace.end", Builtin::trace},          {"trace.enter", Builtin::trace},
@@ -133,6 +135,12 @@ HostStatus FibrilHost::operation(HostCall& call, std::string_view name) {
 HostStatus FibrilHost::do_operation(HostCall& call, std::string_view name, bool may_be_stale) {
   // A transaction ignores `may_be_stale`, since it could not commit after a stale read.
   if (is_transacting(record_of(call.fibril)) && joins_transaction(name)) [[unlikely]] return in_transaction(call, name);
+  if (name.starts_with("net.")) [[unlikely]] {
+    if (flush_first(call)) return HostStatus::blocked;
+    if (const auto status = name_operation(call, name)) return *status;
+    if (record_of(call.fibril).sandbox)
+      return call.raise(ErrorKind::denied, "only the owner of the session can start or control a server, not code in a sandbox");
+  }
   const auto* known = std::ranges::lower_bound(builtins, name, {}, &BuiltinName::name);
   if (known == std::end(builtins) || known->name != name) return call_driver(call, name, may_be_stale);
   SessionState& session = *record_of(call.fibril).part->session;
@@ -202,6 +210,7 @@ HostStatus FibrilHost::do_operation(HostCall& call, std::string_view name, bool 
     case Builtin::info:
       *call.result = vm::make_string(vm::heap_of(call.fibril), fmt::format("m31 {}\n{}", build_id(), jit::status()));
       return HostStatus::done;
+    case Builtin::existed: return ask_whether_existed(processor_, call);
     case Builtin::inspect: return inspect(call, name);
     case Builtin::trace: return trace(call, name);
     case Builtin::sleep:
@@ -341,6 +350,7 @@ HostStatus FibrilHost::call_driver(HostCall& call, std::string_view name, bool m
   if (name.starts_with("stdin.")) processor_.say(record_of(call.fibril), {.kind = Event::Kind::pause});
   if (name.starts_with("sh.")) question.sandbox = sandbox_for_program(call);
   if (Sandbox* around = record_of(call.fibril).sandbox; around && driver->name() == "jam") question.sandbox = hold(*around);
+  if (name == "net.bind") question.sandbox = hold(*static_cast<Sandbox*>(vm::as<vm::Handle>(call.args[2])->object));
   ask_driver(*driver, record_of(call.fibril), std::move(question));
   return HostStatus::blocked;
 }
@@ -432,7 +442,7 @@ HostStatus FibrilHost::open_space(HostCall& call, std::string_view name, bool ma
       flow->from = Flow::From::space;
       flow->paths.emplace_back(pages.args[0].text.view());
       flow->total = static_cast<std::uint64_t>(reply->integer);
-      flow->about.uri = "/fs/" + flow->paths[0];
+      flow->about.uri = "/fs/" + data::as_uri_path(flow->paths[0]);
       pending->processor->on_flow(*pending, new RecordFlow(*fs, pages, flow, make_wake, refusal_to_read), flow);
     });
   });
@@ -451,11 +461,20 @@ HostStatus FibrilHost::import_files(HostCall& call) {
   Call question = question_of(call, "stored.import");
   std::vector<data::Datum> paths;
   for (const std::string& path : source->flow()->paths) paths.push_back(data::Datum::of_text(std::string_view(path)));
+  auto progress = std::make_shared<Flow>();
+  progress->from = Flow::From::files;
+  progress->total = source->flow()->total;
   stream->hand_on();
   question.args.push_back(data::Datum::of_items(std::move(paths)));
   question.args.push_back(data::Datum::of_text(vm::text_of(call.args[1])));
   if (call.arg_count > 2) question.args.push_back(vm::read(call.types[2], call.args[2]));
-  ask_driver(*node_of(record_of(call.fibril)).driver("stored"), record_of(call.fibril), std::move(question));
+  FibrilRecord& fibril = record_of(call.fibril);
+  fibril.part->session->watch(progress);
+  auto pending = processor_.open_call(fibril, FibrilState::calling);
+  limit_call(fibril, pending);
+  static_cast<StoredDriver&>(*node_of(fibril).driver("stored")).start_import(std::move(question), std::move(progress), [pending](Reply reply) {
+    pending->processor->deliver([pending, reply = std::move(reply)] { pending->processor->on_reply(*pending, reply); });
+  });
   return HostStatus::blocked;
 }
 

@@ -68,6 +68,9 @@ constexpr std::pair<std::string_view, std::string_view> bypasses[] = {
     {"sh.runFor", "sh.run"},   {"sh.runFor", "sh.text"}, {"http.files", "http.req"}, {"http.files", "http.send"},
     {"fs.history", "fs.get"},  {"fs.history", "fs.search"}, {"fs.watch", "fs.get"},       {"fs.watch", "fs.search"},    {"fs.labeled", "fs.search"},
     {"fs.merge", "fs.put"},    {"fs.merge", "fs.invoke"}, {"fs.merge", "fs.delete"},      {"fs.alterSpace", "fs.addSpace"}, {"fs.alterSpace", "fs.put"},
+    {"stored.where", "stored.entries"}, {"stored.where", "stored.exists"}, {"stored.where", "stored.list"},
+    {"stored.place", "stored.write"},   {"stored.unplace", "stored.write"}, {"stored.placements", "stored.list"},
+    {"fs.query", "fs.get"},    {"fs.query", "fs.search"}, {"fs.named", "fs.get"},         {"fs.named", "fs.search"},
     // A hook runs in a fibril of its own, which is not in the transaction.
     {"fs.begin", "fs.get"},    {"fs.begin", "fs.version"}, {"fs.begin", "fs.put"},        {"fs.begin", "fs.invoke"},    {"fs.begin", "fs.delete"},
 };
@@ -149,6 +152,12 @@ HostStatus FibrilHost::sandbox_operation(HostCall& call, std::string_view name) 
     ENSURE(call.arg_count == resource_count, call.arg_count);
     std::copy_n(reinterpret_cast<const std::int64_t*>(call.args), resource_count, limits.begin());
     return put_sandbox(call, std::nullopt, limits, fibril.sandbox, nullptr);
+  }
+  if (name == "sandbox.within") {                        // for one call of a published function; the limits are a tuple
+    std::array<std::int64_t, resource_count> limits;
+    for (std::uint32_t i = 0; i < resource_count; ++i) limits[i] = static_cast<std::int64_t>(vm::field_slot(call.args[1], i));
+    if (std::ranges::min(limits) < no_limit) return call.raise(ErrorKind::value_error, "net.serve: a limit cannot be negative");
+    return put_sandbox(call, std::nullopt, limits, &sandbox_of(call), nullptr);
   }
   if (name == "sandbox.revoke") {
     sandbox_of(call).revoke();

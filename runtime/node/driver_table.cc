@@ -6,6 +6,7 @@
 #include "runtime/drivers/store/fs.h"
 #include "runtime/drivers/store/stored_driver.h"
 #include "runtime/node/node.h"
+#include "runtime/publish/net_driver.h"
 #include "runtime/sandbox/sandbox.h"
 
 namespace m31::runtime {
@@ -21,6 +22,9 @@ std::unique_ptr<Driver> make_driver(std::string_view name, Node& node) {
   if (name == "stdin") return make_ask_driver(node.io());
   if (name == "sh") return make_sh_driver(node.io(), beside_executable("m31-jail"), [&node](Sandbox& sandbox) {
     node.scheduler().end_sandbox(sandbox, ErrorKind::limit_exceeded, sandbox.describe(Resource::time));
+  });
+  if (name == "net") return std::make_unique<publish::NetDriver>(node.io(), [&node](Sandbox& sandbox) {
+    node.scheduler().end_sandbox(sandbox, ErrorKind::killed, "the client has left");   // share/m31/net.m31 knows this message
   });
   return nullptr;
 }

@@ -10,25 +10,27 @@ namespace {
 // What changes nothing. All others of `fs`, `stored` and `host` are writes.
 constexpr std::string_view reads[] = {
     "fs.branches", "fs.changes", "fs.count", "fs.countAny", "fs.defaults", "fs.explain", "fs.explainAny", "fs.explainPages", "fs.get",
-    "fs.getAny", "fs.history", "fs.historyAny", "fs.labeled", "fs.labels", "fs.labelsAny", "fs.labelsFile", "fs.page", "fs.records",
-    "fs.schema", "fs.search", "fs.searchAny", "fs.spaces", "fs.status", "fs.tags", "fs.version", "fs.versionAny", "fs.watch", "host.env",
+    "fs.getAny", "fs.history", "fs.historyAny", "fs.labeled", "fs.labels", "fs.labelsAny", "fs.labelsFile", "fs.named", "fs.page",
+    "fs.query", "fs.records", "fs.schema", "fs.search", "fs.searchAny", "fs.spaces", "fs.status", "fs.tags", "fs.version", "fs.versionAny", "fs.watch", "host.env",
     "host.exists", "host.files", "host.folder", "host.list", "host.mtime", "host.read", "host.readBytes", "host.size", "host.sized",
-    "host.sql", "host.zone", "stored.entries", "stored.exists", "stored.files", "stored.list", "stored.read", "stored.readBytes",
+    "host.sql", "host.zone", "stored.entries", "stored.exists", "stored.files", "stored.list", "stored.placements", "stored.read",
+    "stored.readBytes", "stored.where",
 };
 static_assert(std::ranges::is_sorted(reads));
 
 // Whose first argument names a space.
 constexpr std::string_view of_a_space[] = {
     "fs.addSpace", "fs.alterSpace", "fs.changes", "fs.count", "fs.delete", "fs.deleteIf", "fs.explain", "fs.explainPages", "fs.get",
-    "fs.history", "fs.invoke", "fs.invokeIf", "fs.label", "fs.labels", "fs.page", "fs.put", "fs.putIf", "fs.records", "fs.schema",
-    "fs.search", "fs.unlabel", "fs.version", "fs.watch",
+    "fs.history", "fs.invoke", "fs.invokeIf", "fs.label", "fs.labels", "fs.named", "fs.page", "fs.put", "fs.putIf", "fs.query",
+    "fs.records", "fs.schema", "fs.search", "fs.unlabel", "fs.version", "fs.watch",
 };
 static_assert(std::ranges::is_sorted(of_a_space));
-// A file, or a pattern of files, of the store or of this machine.
+// A file, or a pattern of files, of the store or of this machine. The rules of fs.place are not among these: they are one ordered list for
+// the whole store, and a new rule could override one that keeps the files on certain members.
 constexpr std::string_view of_files[] = {
     "fs.labelFile", "fs.labelsFile", "fs.unlabelFile", "host.append", "host.exists", "host.files", "host.list", "host.mkdir", "host.mtime",
     "host.read", "host.readBytes", "host.remove", "host.size", "host.sized", "host.sql", "host.write", "stored.exists", "stored.files",
-    "stored.list", "stored.read", "stored.readBytes", "stored.remove", "stored.write",
+    "stored.list", "stored.read", "stored.readBytes", "stored.remove", "stored.where", "stored.write",
 };
 static_assert(std::ranges::is_sorted(of_files));
 // These reach no record by themselves.
@@ -37,7 +39,8 @@ static_assert(std::ranges::is_sorted(always_allowed));
 // What a view of the store can serve, each also with `Any` appended.
 constexpr std::string_view in_a_view[] = {
     "fs.addSpace", "fs.branches", "fs.count", "fs.defaults", "fs.delete", "fs.deleteIf", "fs.explain", "fs.explainPages", "fs.get", "fs.history", "fs.invoke",
-    "fs.invokeIf", "fs.page", "fs.put", "fs.putIf", "fs.records", "fs.schema", "fs.search", "fs.spaces", "fs.status", "fs.tags", "fs.version",
+    "fs.invokeIf", "fs.named", "fs.page", "fs.put", "fs.putIf", "fs.query", "fs.records", "fs.schema", "fs.search", "fs.spaces",
+    "fs.status", "fs.tags", "fs.version",
 };
 static_assert(std::ranges::is_sorted(in_a_view));
 

@@ -86,7 +86,12 @@ Sandbox::Sandbox(Sandbox* parent, std::optional<std::vector<Grant>> granted,
   keep_bytes(sizeof(Sandbox) + (granted_ ? granted_->size() * sizeof(Grant) : 0));
 }
 
+bool Sandbox::was_made(std::uint64_t identity) {
+  return identity > 0 && identity < next_id.load(std::memory_order_relaxed);
+}
+
 Sandbox::~Sandbox() {
+  aliases_.clear();
   if (parent_) parent_->refund(Resource::memory, kept_bytes_.load(std::memory_order_relaxed));
 }
 
@@ -191,6 +196,7 @@ std::shared_ptr<Callback> Sandbox::callback(std::string_view name) const {
 }
 
 void Sandbox::forget_callbacks() {
+  aliases_.clear();
   std::unique_lock lock(callbacks_mutex_);
   const auto before = std::move(callbacks_);
   callbacks_.clear();

@@ -23,6 +23,7 @@
 
 #include "kernel/base/error_kind.h"
 #include "kernel/vm/value.h"
+#include "runtime/sandbox/aliases.h"
 
 namespace m31::runtime {
 
@@ -61,6 +62,7 @@ class Sandbox final : public vm::HostObject {
   std::uint64_t identity() const override { return id_; }
   std::uint8_t role() const override { return static_cast<std::uint8_t>(vm::HandleRole::sandbox); }
 
+  static bool was_made(std::uint64_t identity);          // in this process
   bool is_held_once() const { return count_.load(std::memory_order_acquire) == 1; }
   bool is_inside(const Sandbox& other) const;            // or the same
   Sandbox* parent() const { return parent_; }
@@ -83,7 +85,8 @@ class Sandbox final : public vm::HostObject {
   // ---- callbacks (callback.h): by the operation, function ("env.log") or event ("onSpawn") that they stand for
   void set_callback(std::string name, std::shared_ptr<Callback> callback);
   std::shared_ptr<Callback> callback(std::string_view name) const;    // of this sandbox alone; null: none
-  void forget_callbacks();                               // when its session ends: they may hold the sandbox itself
+  void forget_callbacks();                               // and aliases, when its session ends: they may hold the sandbox itself
+  Aliases& aliases() { return aliases_; }                // of this sandbox alone
 
   // Records what operations give, or gives what was recorded (tape.h); set before it is known to anybody.
   void set_tape(std::shared_ptr<Tape> tape) { tape_ = std::move(tape); }
@@ -128,6 +131,7 @@ class Sandbox final : public vm::HostObject {
   std::string memory_message_, stack_message_;
   std::atomic<std::int64_t> kept_bytes_{0};
   std::shared_ptr<Tape> tape_;
+  Aliases aliases_{this};
   std::atomic<bool> has_callbacks_{false};
   mutable std::mutex callbacks_mutex_;                   // guards:
   std::map<std::string, std::shared_ptr<Callback>, std::less<>> callbacks_;

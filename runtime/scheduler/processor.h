@@ -150,6 +150,7 @@ class Processor final : public ChannelHome {
 
   // ---- channels (processor_channels.cc)
   Channel* make_channel(std::uint32_t capacity, bool carries_references);
+  bool has_made_channel(std::uint64_t id) const;
   bool is_attached() const override { return !this_driver_thread.is_detached.load(std::memory_order_relaxed); }
   void end_dropped(Channel& channel, bool sender) override;
   void unwatched(Channel& channel) override;

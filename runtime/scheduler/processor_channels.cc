@@ -14,6 +14,11 @@ namespace {
 constexpr unsigned steps_at_once = 200;          // of some µs, if each wakes a fibril
 }
 
+bool Processor::has_made_channel(std::uint64_t id) const {
+  const std::uint64_t first = std::uint64_t{index_} << 40;
+  return id > first && id < first + next_channel_;
+}
+
 Channel* Processor::make_channel(std::uint32_t capacity, bool carries_references) {
   // Shown as /chan/N; the processor's number, high up, keeps those made on others apart.
   const std::uint64_t id = (std::uint64_t{index_} << 40) + next_channel_++;

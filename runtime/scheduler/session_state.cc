@@ -69,6 +69,7 @@ void SessionState::drop_unheld_sandboxes() {
 }
 
 void SessionState::forget_sandboxes() {
+  aliases.clear();
   for (const auto& [at, sandbox] : sandboxes) sandbox->forget_callbacks();
   sandboxes.clear();
 }

@@ -20,6 +20,7 @@
 #include "runtime/liveness/deadlock.h"
 #include "runtime/liveness/quiescence.h"
 #include "runtime/liveness/reclaim.h"
+#include "runtime/sandbox/aliases.h"
 #include "runtime/session.h"
 
 namespace m31::runtime {
@@ -86,6 +87,7 @@ struct SessionState {
   void drop_unheld_sandboxes();                  // any thread
   void forget_sandboxes();
 
+  Aliases aliases{nullptr};                      // any thread
   ToldWarnings warnings;                         // any thread
 
   std::mutex flows_mutex;                        // guards:

@@ -30,6 +30,7 @@
 #include "runtime/liveness/deadlock.h"
 #include "runtime/node/node.h"
 #include "runtime/offload/turn_state.h"
+#include "runtime/publish/net_driver.h"
 #include "runtime/sandbox/sandbox.h"
 #include "runtime/scheduler/session_state.h"
 #include "runtime/session/background_driver.h"
@@ -142,6 +143,7 @@ class SessionImplementation final : public LocalSession, private CodeSource, pri
     state_.forget_sandboxes();
     if (state_.stdin_stream) state_.stdin_stream->drop();
     if (node_->remote_calls()) node_->remote_calls()->forget(state_.id());
+    if (Driver* net = node_->driver_if_made("net")) static_cast<publish::NetDriver*>(net)->retire(state_.id());
     // No fibril of ours will ever flush again.
     if (Driver* fs = node_->driver_if_made("fs")) static_cast<FsDriver*>(fs)->retire(state_.incarnation_high, state_.incarnation_low);
     state_.home->forget_session(state_);

@@ -36,10 +36,12 @@ void Machine::log(const std::string& line) {
 void Machine::start() {
   if (is_up()) return;
   std::filesystem::create_directory(directory);
-  replica = std::make_unique<Replica>(
-      static_cast<Host&>(*this),
-      ReplicaOptions{
-          .directory = directory, .member = name, .name = name, .disk_bytes_max = disk_bytes_max, .tuning = tuning});
+  replica = std::make_unique<Replica>(static_cast<Host&>(*this), ReplicaOptions{.directory = directory,
+                                                                                .member = name,
+                                                                                .name = name,
+                                                                                .disk_bytes_max = disk_bytes_max,
+                                                                                .tuning = tuning,
+                                                                                .labels = labels});
   after(world_.below(replica_tick_ns), [this] { tick(); });
 }
 
@@ -121,8 +123,11 @@ void Machine::run_next(Thread thread) {
 }
 
 void Machine::drain() {
-  for (auto& [thread, waiting] : std::exchange(jobs_, {}))
+  for (auto& [thread, waiting] : jobs_) {
+    if (thread == Thread::blocks) continue;
     if (!waiting.empty() && world_.one_in(2)) waiting.front()();
+    waiting.clear();
+  }
   posted_.clear();
 }
 

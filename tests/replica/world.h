@@ -32,6 +32,7 @@ class Machine final : public Host {
   std::unique_ptr<Replica> replica;
   Tuning tuning;
   std::uint64_t disk_bytes_max = UINT64_MAX;
+  std::vector<std::string> labels;
   std::uint64_t paused_until_ns = 0, slow_until_ns = 0;
   std::int64_t clock_offset_ns = 0;
   bool is_gone = false;
@@ -66,6 +67,7 @@ class User {
   void ask(Question question, Answered answered);
   store::Result<std::string> await(Question question);  // It runs the world until the answer has come.
   void came(std::string_view frame);
+  GenerationId generation() const { return client_.generation(); }
   Machine* only = nullptr;  // If it is set, the user talks to no other machine.
 
  private:
@@ -108,6 +110,7 @@ class World {
   std::deque<Machine> machines;
   std::set<std::pair<std::string, std::string>> cuts;  // from, to
   std::uint64_t loses_one_in = 0;                      // of all frames; 0: none
+  std::uint64_t disks_lost = 0;                        // by a wipe, or because a member has left
   bool may_replicas_stop = false;
   std::function<void(const Machine& from, const Machine& to, std::string_view frame)> overhear;
   std::map<ConnectionNumber, User*> users;
