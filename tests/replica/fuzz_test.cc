@@ -3,6 +3,7 @@
 
 #include "runtime/replica/messages.h"
 #include "tests/replica/counters.h"
+#include "tests/replica/stored_files.h"
 #include "tests/support/seed.h"
 
 namespace m31::tests {
@@ -47,37 +48,61 @@ struct Samples {
     const store::AddSpace other{{.name = "w", .key = {"w", text}, .attributes = {{"v", any, true, boxed}}},
                                 {.versioning = true}};
     const store::AlterSpace alteration{"w", {{"more", text}}, {{"v", "u"}}, {"gone"}, {{"more", boxed}}, {{}}};
-    for (const store::Change& change : std::vector<store::Change>{other,
-                                                                  store::AddBranch{"b"},
-                                                                  store::Writes{batches},
-                                                                  alteration,
-                                                                  store::SetDefaults{{.partitions = 2}},
-                                                                  store::AddTag{"t"},
-                                                                  store::RemoveTag{"t"},
-                                                                  store::MergeBranch{"b"},
-                                                                  store::DropBranch{"b"},
-                                                                  store::Watch{1},
-                                                                  store::Sweep{},
-                                                                  store::SetLabels{{"", 0, key}, labels},
-                                                                  store::RemoveLabel{{"/a"}, "topic"},
-                                                                  store::PutChunks{chunks},
-                                                                  store::BeginUpload{},
-                                                                  store::PutFile{file, labels},
-                                                                  store::RemoveFiles{paths},
-                                                                  store::DropUploads{paths},
-                                                                  store::RetireSessions{{{1, 2}}},
-                                                                  store::Upgrade{}})
+    for (const store::Change& change :
+         std::vector<store::Change>{other,
+                                    store::AddBranch{"b"},
+                                    store::Writes{batches},
+                                    alteration,
+                                    store::SetDefaults{{.partitions = 2}},
+                                    store::AddTag{"t"},
+                                    store::RemoveTag{"t"},
+                                    store::MergeBranch{"b"},
+                                    store::DropBranch{"b"},
+                                    store::Watch{1},
+                                    store::Sweep{},
+                                    store::SetLabels{{"", 0, key}, labels},
+                                    store::RemoveLabel{{"/a"}, "topic"},
+                                    store::PutChunks{chunks},
+                                    store::BeginUpload{},
+                                    store::PutFile{file, labels},
+                                    store::RemoveFiles{paths},
+                                    store::DropUploads{paths},
+                                    store::RetireSessions{{{1, 2}}},
+                                    store::Place{{"/**", {{"topic", boxed}}, 2, "a"}},
+                                    store::Unplace{{"/**"}},
+                                    store::AddBlock{{}, 1, 11, {1, 2}},
+                                    store::ChangeCopies{{{{}, 1, 0, store::CopyState::arriving}}},
+                                    store::DropChunks{"/a"},
+                                    store::AbandonUploads{{{}}},
+                                    store::KeepDeadUploads{},
+                                    store::Upgrade{}})
       changes.push_back(write_of({change}).changes);
     const std::vector<store::Condition> conditions{{"n", key, store::Comparison::greater_equal}};
-    for (const queries::Query& query : std::vector<queries::Query>{
-             queries::Get{1, word, {.branch = "b"}}, queries::Search{0, conditions, 10}, queries::Count{0, conditions},
-             queries::Page{0, conditions, std::string(17, '\1')}, queries::Explain{1, {{"v", boxed}}},
-             queries::History{0, key, std::string(8, '\1')}, queries::ExistingSpace{other.space},
-             queries::Repeated{alteration}, queries::Preview{1, word, {command}}, queries::WatchFrom{1, 5},
-             queries::Changes{1, {}, std::string(8, '\x7f')}, queries::Labels{{"", 0, key}},
-             queries::Labeled{{{"topic", boxed}}}, queries::FindFile{"/a"}, queries::ListFiles{"/"},
-             queries::ReadFile{{.size_bytes = 3, .labels = file.labels}, 1, 2}, queries::StampAt{-1},
-             queries::Spaces{}})
+    for (const queries::Query& query : std::vector<queries::Query>{queries::Get{1, word, {.branch = "b"}},
+                                                                   queries::Search{0, conditions, 10},
+                                                                   queries::Count{0, conditions},
+                                                                   queries::Page{0, conditions, std::string(17, '\1')},
+                                                                   queries::Explain{1, {{"v", boxed}}},
+                                                                   queries::History{0, key, std::string(8, '\1')},
+                                                                   queries::ExistingSpace{other.space},
+                                                                   queries::Repeated{alteration},
+                                                                   queries::Preview{1, word, {command}},
+                                                                   queries::WatchFrom{1, 5},
+                                                                   queries::Changes{1, {}, std::string(8, '\x7f')},
+                                                                   queries::Labels{{"", 0, key}},
+                                                                   queries::Labeled{{{"topic", boxed}}},
+                                                                   queries::FindFile{"/a"},
+                                                                   queries::ListFiles{"/"},
+                                                                   queries::ReadChunks{{}, 0, 2},
+                                                                   queries::ChooseHolders{"/a", labels, 11},
+                                                                   queries::IsConfined{"/a", labels},
+                                                                   queries::Locate{{{}}},
+                                                                   queries::CopiesOn{1},
+                                                                   queries::FactsOf{{{}}},
+                                                                   queries::PlanBlocks{},
+                                                                   queries::Placements{},
+                                                                   queries::StampAt{-1},
+                                                                   queries::Spaces{}})
       this->queries.push_back(encode_query(query));
   }
   std::vector<std::string> changes, queries;
@@ -108,6 +133,29 @@ TEST_CASE("No request stops a replica, or makes the replicas differ") {
   CHECK(world.violation == "");
   CHECK(refused > 0);
   CHECK(world.trace.contains("refused a request that is malformed"));
+}
+
+TEST_CASE("No request to a holder crashes it") {
+  World world(seed(), 2, {});
+  world.create_store();
+  world.run_for(2 * second_ns);
+  const auto holder_at = [&](const char* name) {
+    return Holder{world.named(name).replica->report().disk.id, name, name};
+  };
+  const NewBlock block = SimulatedFile(world, "/a", 5).blocks.front();
+  const std::vector<Question> questions{PutBlock{holder_at("a"), 1, block.id, block.bytes.size(), 0, block.bytes},
+                                        PullBlock{holder_at("b"), 1, block.id, block.bytes.size(), holder_at("a")},
+                                        ReadBlock{holder_at("b"), block.id, 0, 1}, CheckBlocks{holder_at("a"), 1}};
+  for (std::uint64_t round = rounds(usual_fuzz_rounds); round > 0; --round) {
+    const std::string frame = codec::encode(Request{.question = questions[world.below(questions.size())]});
+    world.machines[world.below(2)].replica->came(++world.last_connection, {}, mutated(frame, world));
+    world.run_for(5 * millisecond_ns);
+  }
+  const SimulatedFile file(world, "/b", 5);
+  User user(world);
+  Uploader uploader(world);
+  CHECK(uploader.await(file));
+  CHECK(read_back(user, file.blocks.front()) == file.blocks.front().bytes);
 }
 
 // Replicas trust each other, so such messages may well stop one. They must not crash it.

@@ -10,9 +10,9 @@ import plant
 PROGRAM = os.path.join(os.environ["M31_BUILD_DIR"], "m31_replica_planted")
 
 
-def simulate(bug, seed, rounds):
+def simulate(case, bug, seed, rounds):
     return subprocess.run(
-        [PROGRAM, "Under faults*"], capture_output=True, text=True,
+        [PROGRAM, case], capture_output=True, text=True,
         check=False, env={**os.environ, "M31_PLANTED": bug,
                           "M31_SEED": str(seed),
                           "M31_TEST_ROUNDS": str(rounds)})
@@ -22,14 +22,19 @@ class Planted(unittest.TestCase):
     def test_each_bug_is_found_and_replays(self):
         for bug in plant.BUGS:
             with self.subTest(bug):
-                found = simulate(bug, 1, 200)
+                # With more seeds, a case would go on after a failure.
+                case, seeds = ("*last copy of a block*", 100) \
+                    if "block" in bug else ("*each acknowledged write*", 200)
+                found = simulate(case, bug, 1, seeds)
                 self.assertEqual(found.returncode, 1, found.stdout)
                 seed = re.search(r"seed (\d+)", found.stdout)[1]
                 print(bug, "at seed", seed)
-                once, again = (simulate(bug, seed, 1) for _ in range(2))
+                once, again = (simulate(case, bug, seed, 1)
+                               for _ in range(2))
                 self.assertEqual(once.returncode, 1)
                 self.assertEqual(once.stdout, again.stdout)
-                self.assertEqual(simulate("none", seed, 1).returncode, 0)
+                self.assertEqual(
+                    simulate(case, "none", seed, 1).returncode, 0)
 
 
 if __name__ == "__main__":
