@@ -258,10 +258,15 @@ class AgentFlows(flow_agents.FlowAgentTest):
             rng, kills = seeds.generator(seed), 0
             process = self.start_flow(
                 f"{WORK}{NUMBERS} | sumBy(n => work(n, {steps}))")
-            shell.eventually(lambda: all(map(mappers_of, running.values()))
-                             or process.poll() is not None)
+
+            def working():
+                return [name for name in sorted(running)
+                        if mappers_of(running[name])]
+
+            # On a busy machine, the five may never all work at one moment.
+            shell.eventually(lambda: working() or process.poll() is not None)
             while process.poll() is None:
-                victim = rng.choice(sorted(running))
+                victim = rng.choice(working() or sorted(running))
                 running[victim].kill()
                 running[victim] = self.local(victim)
                 kills += 1

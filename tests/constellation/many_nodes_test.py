@@ -50,15 +50,22 @@ print(sh.each("true", on: "web") | map(.node),
                           "--connect")
 
     def test_each_keeps_the_output_from_before_a_timeout(self):
-        process = self.begin(f"""print("up"); stdin | count
-rows = sh.each("echo so far; {SLEEP}", timeout: 2s, jail: False)
-print(rows | map(r => (r.state, r.output)))""")
+        # The first call starts the process that runs the second, so that a
+        # slow start does not use up the 0.6 s of grace.
+        self.assert_prints(f"""_ = sh.each("true", on: "a")
+sh.each("echo so far; {SLEEP}", on: "a", timeout: 2s, jail: False)
+  | map(r => (r.state, r.output)) | show""", '[("timeout", "so far")]')
+        self.await_end(self.sleeper("a"))
+
+    def test_each_gives_up_on_a_node_that_does_not_answer(self):
+        # The timeout has to be far below the 3 s of silence after which the
+        # link counts as broken and the state is "unknown".
+        process = self.begin("""print("up"); stdin | count
+print(sh.each("true", on: "b", timeout: 50ms) | map(.state))""")
         self.assertEqual(process.stdout.readline(), "up\n")
         os.kill(self.nodes["b"].pid, signal.SIGSTOP)
         process.stdin = process.stdin.close()
-        self.assertEqual(process.stdout.read(),
-                         '[("timeout", "so far"), ("timeout", "")]\n')
-        self.await_end(self.sleeper("a"))
+        self.assertEqual(process.stdout.read(), '["timeout"]\n')
 
     def test_each_does_not_know_what_became_of_a_lost_call(self):
         process = self.begin(

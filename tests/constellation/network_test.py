@@ -37,7 +37,7 @@ class Rounds:
 
     def end(self):
         line = self.process.stdout.readline()
-        assert line, self.process.stderr.read()
+        assert line, (self.process.stderr.read(), self.process.wait())
         return line.strip()
 
     def await_use_of(self, names):
@@ -93,7 +93,8 @@ class Network(agents.AgentTest):
         rounds.process.send_signal(signal.SIGSTOP)
         shell.let_time_pass(seconds)
         agent.await_log("is gone: it was silent")
-        self.assertEqual(agents.children_of(agent.pid), [])
+        agents.eventually(lambda: not agents.children_of(agent.pid),
+                          "the agent ends the processes of that shell")
         rounds.process.send_signal(signal.SIGCONT)
         rounds.end()
         rounds.await_use_of("big old")
