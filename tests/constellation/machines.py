@@ -17,7 +17,7 @@ SERVERS = pathlib.Path(shell.SOURCE_DIR, "build", "servers")
 
 def sshd_command(host_key, *options):
     settings = ("StrictModes no", "PidFile none", "PasswordAuthentication no",
-                *options)
+                "Subsystem sftp internal-sftp", *options)
     return [SERVERS / "usr/sbin/sshd", "-D", "-f", "/dev/null", "-h", host_key,
             *(word for each in settings for word in ("-o", each))]
 

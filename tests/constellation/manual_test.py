@@ -27,13 +27,19 @@ class Manual(agents.AgentTest):
     def test_shared_store(self):
         self.type_page("docs/shared-store.md", "nas", "new", "guest")
 
+    def test_large_files(self):
+        self.type_page("docs/large-files.md", "nas")
+
     def test_readme(self):
         self.type_page("README.md")
 
     def test_cookbook(self):
         self.type_page("docs/cookbook.md")
 
-    def type_page(self, file, *more_hosts):
+    def test_publishing(self):
+        self.type_page("docs/publishing.md", without="THE_TOKEN")
+
+    def type_page(self, file, *more_hosts, without=None):
         page = transcripts.read_page(file)
         hosts = {name: machines.Machine(self, name)
                  for name in ("laptop", "big", "old", *more_hosts)}
@@ -42,6 +48,8 @@ class Manual(agents.AgentTest):
         transcripts.prepare(page, hosts["laptop"].home)
         words, background = {}, {name: [] for name in hosts}
         for host, command, expected in transcripts.commands(page):
+            if without and without in command:
+                continue
             if command == "sudo poweroff":
                 for process in background[host]:
                     shared_store.kill_with_descendants(process)

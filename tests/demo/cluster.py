@@ -6,6 +6,8 @@ import re
 import subprocess
 import threading
 
+DISK_MB = 100
+
 
 class Cluster:
     def __init__(self, build, environment):
@@ -22,7 +24,8 @@ class Cluster:
 
     def start(self, name):
         agent = self.agents[name] = subprocess.Popen(
-            [self.program, "--local", "1", "--name", name, "--cores", "1"],
+            [self.program, "--local", "1", "--name", name, "--cores", "1",
+             "--disk", f"{DISK_MB}MB"],
             env=self.environment, stdin=subprocess.DEVNULL,
             stderr=subprocess.PIPE, text=True)
         if "is ready" not in (line := agent.stderr.readline()):

@@ -1,12 +1,15 @@
 #!/usr/bin/python3
 """The demo. It runs Figure 2 of the Andromeda paper on five local agents, which keep the shared
 store, and kills one of them on the way. Then it runs the word count as a
-one-liner on them. Every count is checked against the classical Unix pipeline.
+one-liner on them, first over local files, and then over stored files that are
+larger than any agent's disk. Every count is checked against the classical Unix pipeline.
 
     demo.py --build DIR      DIR holds m31sh and m31d; M31_CORPUS names a folder of texts to use instead of this machine's
 """
 import argparse
+import collections
 import os
+import re
 import subprocess
 import sys
 import threading
@@ -26,6 +29,12 @@ STATUS_CODE = "fs.status() | map(s => (s.copies, s.state))"
 MIRROR_DELAY_MS = 150
 ONE_LINER = 'files("shelf/*.txt") | words | lower | freq'
 ONE_LINER_BYTES = 600e6
+STORED_LINE = 'fs.files("/corpus/*.txt") | words | lower | freq | top(10)'
+IMPORT_CODE = 'fs.import(files("corpus/*.txt"))'
+WHERE_CODE = ('fs.list("/corpus/*.txt") | flatMap(fs.where)'
+              ' | flatMap(b => [(n, b.end - b.begin) for n in b.nodes])')
+CORPUS_FILES = 12
+CORPUS_BYTES = 1.25 * (cluster.DISK_MB << 20)
 LETTERS_PIPELINE = r"tr -cs A-Za-z '\n' | tr A-Z a-z | grep . | sort | uniq -c"
 
 
@@ -50,9 +59,13 @@ def megabytes(count):
     return f"{count / 1e6:.1f} MB"
 
 
+def most_frequent(table, count):
+    return sorted(table.items(), key=lambda row: (-row[1], row[0]))[:count]
+
+
 def check(expected, table, pipeline):
     """Prints the most frequent words, and ends the demo unless every count is the expected one."""
-    for word, count in sorted(table.items(), key=lambda entry: (-entry[1], entry[0]))[:5]:
+    for word, count in most_frequent(table, 5):
         print(f"  {count:>12,}  {word.decode('utf-8', 'replace')}")
     wrong = figure2.differences(expected, table)
     for word, want, got in wrong[:10]:
@@ -132,30 +145,77 @@ def show_copies(run):
           "fs.status() reports the figure's `failures: 2` as ok.\n")
 
 
-def count_words(run, books):
-    """Many links to one file make an input that is worth distributing, without filling the disk."""
-    text = b"".join(data + b"\n" for _, data in books if data.isascii())
-    copies = min(round(ONE_LINER_BYTES / len(text)), 2000) + 1
-    shelf = os.path.join(run.folder.name, "shelf")
-    os.mkdir(shelf)
-    with open(os.path.join(run.folder.name, "texts.txt"), "wb") as file:
-        file.write(text)
-    for number in range(copies):
-        os.symlink(file.name, os.path.join(shelf, f"{number:04}.txt"))
-    print(f"2. One line counts the words of {copies} copies of the ASCII texts, {megabytes(copies * len(text))} in all.")
-    print(f"$ m31sh --connect --place agents -c '{ONE_LINER}'", flush=True)
-    began_s = time.monotonic()
-    done = subprocess.run([run.shell, *ON_AGENTS, "--tsv", "-c", ONE_LINER], cwd=run.folder.name, env=run.environment,
+def letter_counts(text, copies):
+    """Returns the counts of the classical pipeline for copies of a text."""
+    once = subprocess.run(["sh", "-c", LETTERS_PIPELINE], input=text, stdout=subprocess.PIPE, check=True,
+                          env={**os.environ, "LC_ALL": "C"}).stdout
+    return {word: copies * count for word, count in texts.parse_uniq(once).items()}
+
+
+def run_line(run, code, *options):
+    """Returns the output and the errors of a program that has to succeed."""
+    done = subprocess.run([run.shell, *options, "--tsv", "-c", code], cwd=run.folder.name, env=run.environment,
                           stdin=subprocess.DEVNULL, capture_output=True, timeout=TIME_LIMIT_S, check=False)
     trace = done.stderr.decode("utf-8", "replace")
     if done.returncode != 0:
         raise SystemExit(f"{trace}FAILED: m31sh ended with status {done.returncode}.")
+    return done.stdout, trace
+
+
+def link_copies(run, folder, text, copies):
+    """Many links to one file make an input that is worth distributing, without filling the disk."""
+    shelf = os.path.join(run.folder.name, folder)
+    os.mkdir(shelf)
+    with open(os.path.join(run.folder.name, f"{folder}.txt"), "wb") as file:
+        file.write(text)
+    for number in range(copies):
+        os.symlink(file.name, os.path.join(shelf, f"{number:04}.txt"))
+
+
+def count_words(run, text):
+    copies = min(round(ONE_LINER_BYTES / len(text)), 2000) + 1
+    link_copies(run, "shelf", text, copies)
+    print(f"2. One line counts the words of {copies} copies of the ASCII texts, {megabytes(copies * len(text))} in all.")
+    print(f"$ m31sh --connect --place agents -c '{ONE_LINER}'", flush=True)
+    began_s = time.monotonic()
+    table, trace = run_line(run, ONE_LINER, *ON_AGENTS)
     (traffic,) = cluster.reported(trace, r"in a flow, (.* read .*)")
     print(f"  It took {time.monotonic() - began_s:.1f} s: {traffic}.")
-    once = subprocess.run(["sh", "-c", LETTERS_PIPELINE], input=text, stdout=subprocess.PIPE, check=True,
-                          env={**os.environ, "LC_ALL": "C"}).stdout
-    expected = {word: copies * count for word, count in texts.parse_uniq(once).items()}
-    check(expected, figure2.parse_table(done.stdout), "tr -cs A-Za-z | sort | uniq -c")
+    check(letter_counts(text, copies), figure2.parse_table(table), "tr -cs A-Za-z | sort | uniq -c")
+
+
+def import_corpus(run):
+    print(f"$ m31sh --store shared -c '{IMPORT_CODE}'", flush=True)
+    began_s = time.monotonic()
+    run_line(run, IMPORT_CODE, "--store", "shared")
+    took_s = time.monotonic() - began_s
+    held = collections.Counter()
+    for row in run_line(run, WHERE_CODE)[0].decode().splitlines():
+        name, size = row.split()
+        held[name] += int(size)
+    shares = ", ".join(f"{name} {megabytes(held[name])}" for name in AGENTS)
+    print(f"  It took {took_s:.1f} s. Each block has two copies: {shares}.")
+
+
+def count_stored_words(run, text):
+    size = int(CORPUS_BYTES / CORPUS_FILES)
+    text = (text * (size // len(text) + 1))[:size]
+    link_copies(run, "corpus", text, CORPUS_FILES)
+    print(f"3. The shared store takes {megabytes(CORPUS_FILES * size)} of "
+          f"text, although each agent has --disk {cluster.DISK_MB}MB.")
+    import_corpus(run)
+    options = ("--connect", AGENTS[0], "--store", "shared")
+    print(f"$ m31sh {' '.join(options)} -c '{STORED_LINE}'", flush=True)
+    began_s = time.monotonic()
+    table, trace = run_line(run, STORED_LINE, *options, "--trace=nodes")
+    print(f"  It took {time.monotonic() - began_s:.1f} s.")
+    shares = re.search(r"^nodes: in a flow, (.* read .* itself)", trace, re.M)
+    if not shares:
+        raise SystemExit(f"{trace}FAILED: no agent has read its own blocks.")
+    print(f"  Only tables of counts were sent: {shares[1]}.")
+    expected = most_frequent(letter_counts(text, CORPUS_FILES), 10)
+    check(dict(expected), figure2.parse_table(table),
+          "tr -cs A-Za-z | sort | uniq -c | sort -rn | head")
 
 
 def main():
@@ -178,7 +238,9 @@ def main():
         for name in set(AGENTS) - set(agents.agents):
             agents.start(name)
         show_copies(run)
-        count_words(run, books)
+        text = b"".join(data + b"\n" for _, data in books if data.isascii())
+        count_words(run, text)
+        count_stored_words(run, text)
     print("To try the prompt, run build/release/m31sh. docs/tour.md is an introduction.")
     return 0
 

@@ -1,5 +1,6 @@
 """The demo runs on agents, survives the loss of one, and checks its work."""
 import os
+import re
 import subprocess
 import sys
 import unittest
@@ -16,11 +17,21 @@ class Demo(unittest.TestCase):
              os.path.join(os.path.dirname(__file__), "demo.py"), "--build",
              shell.BUILD_DIR], capture_output=True, text=True, check=False)
         self.assertEqual(done.returncode, 0, done.stdout + done.stderr)
-        self.assertEqual(done.stdout.count("\nCHECKED: "), 2)
+        self.assertEqual(done.stdout.count("\nCHECKED: "), 3)
         self.assertRegex(done.stdout, r"killed the agent \w+ with SIGKILL")
         self.assertRegex(done.stdout, r"has 5 copies, .*`failures: 2` as ok")
         self.assertRegex(done.stdout, r"\w+ read \S+ MB itself")
         self.assertRegex(done.stdout, r"whole store:\n +[\d,]+  the\n")
+        corpus_mb, disk_mib = re.search(
+            r"takes (\S+) MB of text, .* --disk (\d+)MB", done.stdout).groups()
+        self.assertGreater(float(corpus_mb) * 1e6, int(disk_mib) << 20)
+        shares = re.search(r"two copies: (.*)", done.stdout)[1]
+        held_mb = [float(each) for each in re.findall(r"(\S+) MB", shares)]
+        self.assertLess(max(held_mb) * 1e6, int(disk_mib) << 20)
+        self.assertGreater(sum(held_mb), 2 * float(corpus_mb) - 1)
+        self.assertIn(
+            "--store shared -c 'fs.files(\"/corpus/*.txt\") | words | lower"
+            " | freq | top(10)'", done.stdout.split("\nCHECKED: ")[2])
 
 
 if __name__ == "__main__":

@@ -133,6 +133,21 @@ def progress_of_a_long_flow(t):
             raise AssertionError(f'in a pipe: {done}')
 
 
+def progress_of_an_import(t):
+    with tempfile.TemporaryDirectory() as folder:
+        with open(f'{folder}/huge', 'wb') as file:
+            file.truncate(8 * 10 ** 9)                 # It is a hole.
+        t.run(f'path = "{folder}/huge"; fs.write(path, "old")')
+        t.line('fs.import(files(path))')
+        bar = r' \d+ %  \d\.\d of 8\.0 GB, [1-9][\d.]* [kMG]B/s, \d+ s left'
+        shell.eventually(lambda: re.search(bar, t.screen()), t.screen)
+        t.type('C-c')
+        shell.eventually(lambda: t.all_lines()[-1] == 'm31>', t.screen)
+        _, answer = t.run('print(fs.read(path))')
+        if answer != ['old'] or '%' in t.screen():
+            raise AssertionError('after Ctrl-C:\n' + t.screen())
+
+
 def control_d_leaves(t):
     t.type('C-d')
     t.wait('exit=0')
@@ -142,7 +157,8 @@ def main():
     failed = 0
     cases = [values, bindings_and_functions, block_over_lines, mistake_keeps_the_session, control_c_stops_a_loop,
              control_c_clears_the_line, error_of_a_fibril_while_a_line_is_written, editing_and_history, paste_is_one_cell,
-             progress_of_a_long_flow, control_d_leaves]
+             progress_of_a_long_flow, progress_of_an_import,
+             control_d_leaves]
     for case in cases:
         with tempfile.TemporaryDirectory() as home:
             terminal = Terminal(home)

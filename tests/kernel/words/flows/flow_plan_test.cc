@@ -180,3 +180,17 @@ TEST_CASE("a mapper may take longer for a long split than for a short one, also 
     CHECK_FALSE(plan.patience().is_over(megabyte / 8, 500 * ms));
   }
 }
+
+TEST_CASE("a flow over held texts stays at the holders unless its results are larger than its input") {
+  const auto stays_with = [](std::uint64_t result_bytes) {
+    FlowPlan plan(2, true, 0);
+    plan.texts_are_held();
+    plan.owner_read(megabyte / 8, ms / 100);
+    plan.set_mappers(0, 5);
+    for (int i = 0; i < 20 && plan.wants_splits(); ++i)
+      plan.committed({.bytes = megabyte, .result_bytes = result_bytes, .read_ns = ms, .merge_ns = 9 * ms});
+    return plan.wants_splits();
+  };
+  CHECK(stays_with(megabyte / 2));
+  CHECK_FALSE(stays_with(2 * megabyte));
+}

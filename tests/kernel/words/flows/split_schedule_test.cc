@@ -71,3 +71,53 @@ TEST_CASE("the only mapper is dismissed if it never answers, and the owner gets 
   CHECK(orders_of(schedule, 5400) == "dismiss 0 at 1; give up 7 at 0; ");
   CHECK(schedule.finished(1, 5500 * millisecond) == std::nullopt);
 }
+
+TEST_CASE("a held split only goes to its holders, and the one with less other work gets it") {
+  SplitSchedule schedule;
+  for (const unsigned holder : {1U, 2U, 3U}) schedule.add_holder(holder, holder);
+  schedule.add_mapper(9, Reach::here);
+  schedule.add_held(7, {1, 2}, split_ns);
+  schedule.add_held(8, {1}, split_ns);
+  schedule.add_held(10, {1, 2}, split_ns);
+  CHECK(orders_of(schedule, 0) == "start 7 at 2; start 8 at 1; ");
+  CHECK(schedule.finished(1, 50 * millisecond) == 8);
+  CHECK(orders_of(schedule, 50) == "start 10 at 1; ");
+}
+
+TEST_CASE("a held split moves to its next holder, and is read here when none is left") {
+  SplitSchedule schedule;
+  for (const unsigned holder : {1U, 2U}) schedule.add_holder(holder, holder);
+  schedule.add_mapper(9, Reach::here);
+  schedule.add_held(7, {1, 2}, split_ns);
+  CHECK(orders_of(schedule, 0) == "start 7 at 1; ");
+  schedule.declined(1, millisecond);
+  CHECK(orders_of(schedule, 1) == "start 7 at 2; ");
+  schedule.remove_mapper(2);
+  CHECK(orders_of(schedule, 2) == "start 7 at 9; ");
+  schedule.add_held(8, {1}, split_ns);
+  CHECK(orders_of(schedule, 3) == "start 8 at 1; ");
+}
+
+TEST_CASE("a held split that is late is also given to its other holder") {
+  SplitSchedule schedule;
+  for (const unsigned holder : {1U, 2U}) schedule.add_holder(holder, holder);
+  schedule.add_mapper(9, Reach::here);
+  schedule.add_held(7, {1, 2}, split_ns);
+  CHECK(orders_of(schedule, 0) == "start 7 at 1; ");
+  CHECK(orders_of(schedule, 400) == "start 7 at 2; ");
+  CHECK(schedule.finished(2, 450 * millisecond) == 7);
+  CHECK(orders_of(schedule, 450) == "stop 7 at 1; ");
+}
+
+TEST_CASE("a held split waits for holders that are still starting") {
+  SplitSchedule schedule;
+  schedule.add_mapper(9, Reach::here);
+  schedule.expect_holders(true);
+  schedule.add_held(7, {1}, split_ns);
+  schedule.add_held(8, {2}, split_ns);
+  CHECK(orders_of(schedule, 0).empty());
+  schedule.add_holder(1, 1);
+  CHECK(orders_of(schedule, 30) == "start 7 at 1; ");
+  schedule.expect_holders(false);
+  CHECK(orders_of(schedule, 60) == "start 8 at 9; ");
+}
