@@ -21,21 +21,6 @@ std::size_t held_bytes(const data::Datum& value) {
   return bytes;
 }
 
-void mutate(tests::RandomData& random, std::string& bytes) {
-  for (std::uint32_t n = 1 + random.below(8); n; --n) {
-    const auto at = bytes.empty() ? 0 : random.below(static_cast<std::uint32_t>(bytes.size()));
-    switch (random.below(bytes.empty() ? 1 : 7)) {
-      case 0: bytes.insert(at, 1, static_cast<char>(random.random())); break;
-      case 1: bytes[at] = static_cast<char>(random.random()); break;
-      case 2: bytes[at] = static_cast<char>(bytes[at] ^ (1 << random.below(8))); break;
-      case 3: bytes.erase(at, 1 + random.below(4)); break;
-      case 4: bytes += bytes.substr(at, random.below(64)); break;
-      case 5: bytes.insert(at, 1 + random.below(9), '\xff'); break;
-      default: bytes.resize(at); break;
-    }
-  }
-}
-
 #ifdef __SANITIZE_ADDRESS__
 constexpr std::uint64_t usual_rounds = 50'000;
 #else
@@ -60,7 +45,7 @@ TEST_CASE("random and mutated bytes as values and types") {
       for (std::uint32_t n = random.below(200); n; --n) bytes += static_cast<char>(random.random());
     } else {
       data::encode(type, random.value(type), bytes);
-      mutate(random, bytes);
+      random.mutate(bytes);
     }
     std::string_view rest = bytes;
     auto value = data::decode(type, rest, limit_bytes);
@@ -74,7 +59,7 @@ TEST_CASE("random and mutated bytes as values and types") {
       REQUIRE_FALSE(value.error().empty());
     }
     std::string structure = types::encode_type(type);
-    if (random.below(4)) mutate(random, structure);
+    if (random.below(4)) random.mutate(structure);
     std::string_view left = structure;
     if (auto back = types::decode_type(left)) {
       ++types_decoded;

@@ -18,6 +18,21 @@ class RandomData {
 
   std::uint32_t below(std::uint32_t bound) { return static_cast<std::uint32_t>(random() % bound); }
 
+  void mutate(std::string& bytes) {
+    for (std::uint32_t n = 1 + below(8); n; --n) {
+      const auto at = bytes.empty() ? 0 : below(static_cast<std::uint32_t>(bytes.size()));
+      switch (below(bytes.empty() ? 1 : 7)) {
+        case 0: bytes.insert(at, 1, static_cast<char>(random())); break;
+        case 1: bytes[at] = static_cast<char>(random()); break;
+        case 2: bytes[at] = static_cast<char>(bytes[at] ^ (1 << below(8))); break;
+        case 3: bytes.erase(at, 1 + below(4)); break;
+        case 4: bytes += bytes.substr(at, below(64)); break;
+        case 5: bytes.insert(at, 1 + below(9), '\xff'); break;
+        default: bytes.resize(at); break;
+      }
+    }
+  }
+
   const types::Type* type(int levels = 3) {
     using types::TypeKind;
     static constexpr TypeKind simple[] = {TypeKind::none,   TypeKind::boolean, TypeKind::int_,  TypeKind::float_, TypeKind::duration,
