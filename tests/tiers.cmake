@@ -4,7 +4,7 @@
 # In the release build, the first of these lists that matches decides.
 set(release_quick constellation/local)
 set(attached_sample "constellation/attached/cli/(ask|sh_terminal|pipes|scripts|modules|interrupt)_test")
-set(release_all "[^ ]*_long$" jupyter/notebook_test jupyter/lab_test tables/duckdb_test constellation/attached/)
+set(release_all "[^ ]*_long$" jupyter/notebook_test jupyter/lab_test serve/browser_test tables/duckdb_test constellation/attached/)
 set(release_ci architecture/lint architecture/headers constellation/ demo/kill demo/demo flows/minio jupyter/tools packaging/)
 
 # The other builds run these in `./m31 test ci`, and the rest in `./m31 test all`.
@@ -23,7 +23,7 @@ set(serial architecture/lint architecture/headers)
 # These start first, so that no core is idle while the last of them runs.
 set(slow "[^ ]*_long$" lang/programs runtime/drivers/parse "cli/(bombs|streams|world)" demo/kill constellation/same_output tty/editor jupyter/)
 # These mostly wait, so that more of them can run at a time.
-set(waiting "constellation/(network|sessions|routes|slurm|launchers|store_faults)" flows/objects)
+set(waiting "constellation/(network|sessions|routes|slurm|launchers|store_faults|stored_blocks)" flows/objects serve/limits)
 
 set(test_environment
     M31_BUILD_DIR=${CMAKE_BINARY_DIR} M31_SOURCE_DIR=${CMAKE_SOURCE_DIR}
