@@ -3,9 +3,9 @@
 
     bench.py --build DIR [--rounds N] [start] [words] [fibrils] [calls] [interpreter] [compile] [oneliners]
              [sandbox] [notebook] [bombs] [scaling] [constellation] [compiled] [prompt] [tables] [flows] [strings] [store] [versions]
-             [interrupts] [instructions] [machines] [replicas] [join]
+             [interrupts] [instructions] [machines] [replicas] [serve] [join] [blocks]
 
-Without names, all but `join` run; it writes several gigabytes.
+Without names, all but `join` and `blocks` run; those write several gigabytes.
 
 Results are compared before times are: a peer that answers differently ends the benchmark with an error. Times alone mean
 little on a shared machine, so every line says how many times the reference's median it took.
@@ -37,7 +37,9 @@ import other_build  # noqa: E402
 import prompt  # noqa: E402
 import replicas  # noqa: E402
 import scaling  # noqa: E402
+import serve  # noqa: E402
 import store  # noqa: E402
+import stored_flows  # noqa: E402
 import tables  # noqa: E402
 import texts_and_maps  # noqa: E402
 import versions  # noqa: E402
@@ -317,7 +319,9 @@ def main():
              "strings": lambda: texts_and_maps.measure(bench),
              "store": lambda: store.measure(bench),
              "replicas": lambda: replicas.measure(bench),
+             "serve": lambda: serve.measure(bench),
              "join": lambda: replicas.measure_join(bench),
+             "blocks": lambda: stored_flows.measure_scale(bench),
              "versions": lambda: versions.measure(bench),
              "interrupts": lambda: interrupts.measure(bench),
              "instructions": lambda: other_build.measure(bench),
@@ -327,7 +331,7 @@ def main():
     if unknown:
         parser.error(f"no such measurement: {', '.join(sorted(unknown))} (there are: {', '.join(parts)})")
     try:
-        for name in options.names or [each for each in parts if each != "join"]:
+        for name in options.names or [each for each in parts if each not in ("join", "blocks")]:
             parts[name]()
             print()
     finally:

@@ -7,6 +7,7 @@ import time
 
 import agent_flows
 import processes
+import stored_flows
 
 # The flow, the same in SQL, and the goal as a multiple of DuckDB's time.
 FLOWS = [
@@ -127,3 +128,4 @@ def measure(bench):
         if name != NAMES[-1]:
             bench.goal(f"{name}, MB", ours.megabytes, 100)
     agent_flows.measure(bench)
+    stored_flows.measure(bench)

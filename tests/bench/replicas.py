@@ -115,12 +115,12 @@ class Group:
         self.start(name, "--listen", address, "--advertise", address,
                    *(["--join", self.invitation()] if self.agents else []))
 
-    def create(self, names=NAMES):
+    def create(self, names=NAMES, part="voter"):
         for name in names:
             self.add(name)
         self.run("m31d", "join", self.invitation(), "--name", "shell")
         self.run("m31d", "store", "init", on=names[0])
-        self.leader()
+        self.leader(part)
 
     def leader(self, part="voter", seconds=60):
         """Returns the leader's name, once all members are current."""
