@@ -5,7 +5,7 @@
 set(release_quick constellation/local)
 set(attached_sample "constellation/attached/cli/(ask|sh_terminal|pipes|scripts|modules|interrupt)_test")
 set(release_all "[^ ]*_long$" jupyter/notebook_test jupyter/lab_test serve/browser_test tables/duckdb_test constellation/attached/)
-set(release_ci architecture/lint architecture/headers constellation/ demo/kill demo/demo flows/minio jupyter/tools packaging/)
+set(release_ci lint/ architecture/headers constellation/ demo/kill demo/demo flows/minio jupyter/tools packaging/)
 
 # The other builds run these in `./m31 test ci`, and the rest in `./m31 test all`.
 set(torment_ci kernel/ store/ runtime/ "replica/(fuzz|raft_log|scenarios|voters)" shell/ lang/ flows/cuts fuzz/ jit/ sim/ demo/figure2 cli/parallel "constellation/(turns|remote_calls|many_nodes)")
@@ -16,10 +16,10 @@ set(tsan_ci runtime/ store/ "flows/(cuts|objects)" "constellation/(turns|remote_
 set(tsan_never "store/(entries|index_runs|key|model|preallocation|search|sorted_cursor)_test")
 
 # These would only repeat the release build's work, or take hours, under a sanitizer.
-set(release_only "[^ ]*_long$" "architecture/(lint|build|summary|determinism)" packaging/ store/golden)
+set(release_only "[^ ]*_long$" lint/ "architecture/(build|summary|determinism)" packaging/ store/golden)
 
 # These use every core by themselves.
-set(serial architecture/lint architecture/headers)
+set(serial lint/lint architecture/headers)
 # These start first, so that no core is idle while the last of them runs.
 set(slow "[^ ]*_long$" lang/programs runtime/drivers/parse "cli/(bombs|streams|world)" demo/kill constellation/same_output tty/editor jupyter/)
 # These mostly wait, so that more of them can run at a time.

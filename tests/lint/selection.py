@@ -1,0 +1,67 @@
+"""Decides from the history which files the linters read."""
+import functools
+import os
+import subprocess
+import sys
+
+sys.path.append(os.path.join(os.path.dirname(__file__), "..", "architecture"))
+import tree  # noqa: E402
+
+ROOT = tree.ROOT
+FIRST_RELEASE, SECOND_RELEASE = "58469f0", "f24a63a"
+# This file names a commit in which clang-tidy and go vet found nothing.
+RECORD = ".ci/tidy-commit"
+NO_HISTORY = "this copy has no history to show what is new"
+
+
+def git(*arguments):
+    return subprocess.check_output(["git", *arguments], cwd=ROOT,
+                                   text=True).splitlines()
+
+
+def has_commit(name):
+    return subprocess.run(["git", "cat-file", "-e", name + "^{commit}"],
+                          cwd=ROOT, stderr=subprocess.DEVNULL).returncode == 0
+
+
+def has_history():
+    return has_commit(FIRST_RELEASE)
+
+
+@functools.cache
+def added():
+    """Returns the files that the first release lacks. A moved file is not
+    new. Since the second release, moves are followed commit by commit, because
+    a file that was moved and edited may no longer resemble its origin."""
+    old = set(git("diff", "--name-only", "--diff-filter=R", "-M",
+                  FIRST_RELEASE, SECOND_RELEASE))
+    old |= (set(git("ls-tree", "-r", "--name-only", FIRST_RELEASE))
+            & set(git("ls-tree", "-r", "--name-only", SECOND_RELEASE)))
+    changes = ["--name-status", "--diff-filter=RD", "-M"]
+    for line in (*git("log", "--reverse", "--format=", *changes,
+                      f"{SECOND_RELEASE}..HEAD"),
+                 *git("diff", *changes, "HEAD")):
+        _, before, *after = line.split("\t")
+        if before in old:
+            old.remove(before)
+            old.update(after)
+    return [path for path in tree.files() if path not in old]
+
+
+def clean_commit():
+    """Returns the recorded commit. If a rebase has replaced it, an earlier
+    record is used, so that more files are linted and none is missed."""
+    def records():
+        yield from tree.read(RECORD).decode().split()
+        for commit in git("log", "--format=%H", "--diff-filter=AM", "--",
+                          RECORD):
+            yield from git("show", f"{commit}:{RECORD}")
+
+    return next(filter(has_commit, records()), FIRST_RELEASE)
+
+
+def changed_since(commit, paths):
+    """Returns the paths whose contents the commit has under no name."""
+    known = set(git("ls-tree", "-r", "--object-only", commit))
+    hashes = git("hash-object", "--", *paths)
+    return [path for path, each in zip(paths, hashes) if each not in known]
