@@ -202,12 +202,15 @@ class Reader final : public ChunkProducer, public std::enable_shared_from_this<R
       intake.fail("cannot read " + shown_ + ": " + system_message(errno));
       return Step::stopped;
     }
+    // The last file is closed too. A named pipe that stayed open would accept the data of its next writer, which nobody would read.
+    if (files_) {
+      if (io_.is_current()) disarm();
+      close(std::exchange(fd_, -1));
+    }
     if (next_ == range_.end) {
       intake.end();
       return Step::stopped;
     }
-    if (io_.is_current()) disarm();
-    close(std::exchange(fd_, -1));
     waits_for_events_ = false;
     owes_newline_ = owes_newline_ || !ends_in_newline_;
     return Step::next_file;

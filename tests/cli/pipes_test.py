@@ -1,5 +1,6 @@
 #!/usr/bin/python3
 """m31sh as one command of a pipe: what comes out, and every exit status."""
+import errno
 import os
 import subprocess
 import sys
@@ -42,6 +43,24 @@ class Pipes(shell.ShellTest):
                        "Bad file descriptor")
             self.check(f"yes | m31sh -c '{code}' >/dev/full", "", "141 1",
                        "No space left")
+
+    def test_a_named_pipe_is_closed_when_it_has_been_read(self):
+        """Otherwise the next writer would not wait for a reader, and its
+        data would be lost."""
+        for number, read in enumerate(
+                ["s = files(p); print(s | count)", "print(files(p) | count)",
+                 "print(host.read(p) | lines | count)"]):
+            with self.subTest(read):
+                pipe = self.path(f"pipe{number}")
+                os.mkfifo(pipe)
+                process = self.start(
+                    "-c", f'p = "{pipe}"; {read}; stdin | count',
+                    stdin=subprocess.PIPE)
+                self.write(pipe, "a\nb\n")
+                self.assertEqual(process.stdout.readline(), b"2\n")
+                with self.assertRaises(OSError) as refusal:
+                    os.close(os.open(pipe, os.O_WRONLY | os.O_NONBLOCK))
+                self.assertEqual(refusal.exception.errno, errno.ENXIO)
 
     def test_a_folder_as_input(self):
         self.check("m31sh -c 'stdin | stdout' <.", "", "1", "Is a directory")
