@@ -73,11 +73,13 @@ class NodeFlows(agents.AgentTest):
             plan = self.assert_ok(self.code(
                 f'limit = 4; explain(files("*.csv", {ON}) | {flow})')).text
             self.assertNotIn("sent: Stream", plan)
-        os.mkfifo(self.path("a/once"))
-        for flow in REDUCTIONS:
+        # Each flow has its own pipe. A node whose flow stops early may still
+        # have the pipe open when the shell ends, and would take the next text.
+        for number, flow in enumerate(REDUCTIONS):
+            os.mkfifo(self.path(f"a/once{number}"))
             process = self.start(
-                "-c", f'limit = 4; files("once", {ON}) | {flow}')
-            self.write("a/once", "city,n,amount\nOslo,5,1.5\n")
+                "-c", f'limit = 4; files("once{number}", {ON}) | {flow}')
+            self.write(f"a/once{number}", "city,n,amount\nOslo,5,1.5\n")
             self.assertEqual(process.wait(30 * shell.PATIENCE), 0, flow)
 
     def test_a_sum_overflows_only_where_the_sequential_one_does(self):

@@ -134,7 +134,7 @@ print(c[1].recv() == work(), sys.nodes()[1].turns > 0)""")
             self.assertEqual(done.text, "True\n" * fibrils)
             return agents.turn_counts(done.complaint)[0]
         self.assertEqual(ran(1), 0)
-        self.assertGreater(ran(4), 0)
+        eventually(lambda: ran(4) > 0, "a turn leaves before its fibril ends")
 
     def test_more_endless_fibrils_than_slots_starve_nobody(self):
         done = self.on_agents(SPIN + "cs = [spawn spin() for _ in 0..5]\n" +
@@ -193,10 +193,15 @@ class Faults(agents.AgentTest):
 
     def test_without_its_last_agent_a_program_goes_on_here(self):
         agent = self.agent()
-        run = self.start("--connect", "--place=away", "-c", COUNT +
-                         "sys.gather([spawn count(1s) for _ in 0..4])")
+        run = self.start("--connect", "--place=away", "-c", COUNT + """
+fn work() -> Bool:
+  isExact = True
+  while not host.exists("killed"): isExact = count(1s) and isExact
+  isExact
+sys.gather([spawn work() for _ in 0..4])""")
         eventually(lambda: len(agents.children_of(agent.pid)) == 2)
         agent.kill()
+        self.write("killed", "")
         self.assertEqual(run.communicate(), (b"True\n" * 4, b""))
 
     def test_turns_end_with_their_shell(self):
