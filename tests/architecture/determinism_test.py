@@ -4,8 +4,11 @@ import os
 import re
 import sys
 import unittest
+from unittest import mock
 
 sys.path.insert(0, os.path.dirname(os.path.abspath(__file__)))
+sys.path.insert(0, os.path.join(os.path.dirname(__file__), "..", "support"))
+import share  # noqa: E402
 import tree  # noqa: E402
 
 CPP = r"random_device|rngSeed|sleep_for\(|\busleep\("
@@ -32,6 +35,14 @@ class Determinism(unittest.TestCase):
                  for number, line in enumerate(text.splitlines(), 1)
                  if breaks_a_rule(path, line)]
         self.assertFalse(wrong, "docs/testing.md shows what to use instead")
+
+    @mock.patch.dict(os.environ, clear=True)
+    def test_a_new_program_does_not_change_the_rest_of_a_share(self):
+        programs = [(f"program {number}", "") for number in range(2000)]
+        before = share.share_of(programs[1:], 4, "programs")
+        after = share.share_of(programs, 4, "programs")
+        self.assertIn(after, (before, programs[:1] + before))
+        self.assertAlmostEqual(len(before), 500, delta=125)
 
     def test_the_rules_can_fail(self):
         for path, line in [("a.cc", "auto seed = std::random_device{}();"),

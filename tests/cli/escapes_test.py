@@ -200,7 +200,8 @@ def main():
     wanted = [each for each in corpus if not names or any(name in f"{each.theme}: {each.cause}" for name in names)]
     wanted = [each for each in wanted if not (shell.TORMENT and each.said["roomy"])]
     if shell.TORMENT and not names:
-        wanted = share_of(wanted, 4, "programs")
+        wanted = share_of(wanted, 4, "programs",
+                          lambda each: f"{each.theme}: {each.cause}")
     failed = 0
     with tempfile.TemporaryDirectory(prefix="m31-escapes-") as folder, \
             concurrent.futures.ThreadPoolExecutor(os.cpu_count() or 1) as pool:

@@ -1,7 +1,6 @@
 #!/usr/bin/python3
 """m31sh fmt: one layout for every program, which keeps its meaning and its comments."""
 import os
-import random
 import re
 import stat
 import sys
@@ -22,6 +21,16 @@ def programs():
                 path = os.path.join(folder, name)
                 with open(path, encoding="utf-8", newline="") as file:
                     yield path, file.read()
+
+
+def name_of(program):
+    """Returns a name that is the same in every checkout."""
+    return os.path.relpath(program[0], shell.SOURCE_DIR)
+
+
+def shuffled(some):
+    """A new program does not change the order of the others."""
+    return sorted(some, key=lambda p: seeds.generator(name_of(p)).random())
 
 
 # A string (short ones only), a comment, or blanks between two others on a line.
@@ -64,7 +73,7 @@ class Fmt(shell.ShellTest):
     def test_the_programs_of_the_repository_are_formatted(self):
         every = list(programs())
         if shell.TORMENT:
-            every = share_of(every, 4, "programs")
+            every = share_of(every, 4, "programs", name_of)
         right = [path for path, text in every if self.run_shell("--dump=ast", path).status == 0]
         self.assertGreater(len(right), 50 if len(every) > 150 else 20)
         done = self.run_shell("fmt", "--check", *right)
@@ -72,17 +81,15 @@ class Fmt(shell.ShellTest):
 
     def test_layout_is_found_again_after_it_was_disturbed(self):
         seed = seeds.SEED
-        rng = random.Random(seed)
         tried = 0
         all_programs = [(path, text) for path, text in programs()
                         if "# fmt: off" not in text and '"""' not in text and "refused" not in path]
-        rng.shuffle(all_programs)
-        for path, text in all_programs[:60 if shell.SLOW == 1 else 5]:
+        for path, text in shuffled(all_programs)[:60 if shell.SLOW == 1 else 5]:
             if any("#" in line and not line.lstrip().startswith("#") for line in text.split("\n")):
                 continue   # the column of a comment behind code is the author's
             if re.search(r"^ *[|.,)\]}]|[([{,]$", text, re.M):
                 continue   # lines that go on stand where they stood in relation to others
-            other = disturb(text, rng)
+            other = disturb(text, seeds.generator(text))
             if self.tree(other) != self.tree(text) or not self.tree(text):
                 continue   # a blank too many inside a word of another kind
             tried += 1
@@ -92,10 +99,8 @@ class Fmt(shell.ShellTest):
 
     def test_the_meaning_is_kept(self):
         seed = seeds.SEED
-        rng = random.Random(seed)
-        all_programs = list(programs())
-        for _ in range(40 if shell.SLOW == 1 else 4):
-            path, text = rng.choice(all_programs)
+        for path, text in shuffled(programs())[:40 if shell.SLOW == 1 else 4]:
+            rng = seeds.generator(text)
             # A few bytes elsewhere, as a person in the middle of something would leave them.
             for _ in range(rng.randrange(4)):
                 at, to = rng.randrange(len(text)), rng.randrange(len(text))

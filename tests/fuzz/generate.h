@@ -6,8 +6,9 @@
 
 #include <cstdint>
 #include <random>
-#include <span>
 #include <string>
+
+#include "tests/support/corpus.h"
 
 #define FUZZ_WRONG "BROKEN PROMISE:"
 
@@ -16,6 +17,6 @@ namespace m31::fuzz {
 using Random = std::mt19937_64;
 
 std::string generate(Random& random);
-std::string mutate(std::span<const std::string> corpus, Random& random);
+std::string mutate(const tests::Corpus& corpus, Random& random);
 
 }  // namespace m31::fuzz

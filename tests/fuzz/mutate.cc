@@ -28,14 +28,14 @@ std::pair<std::size_t, std::size_t> line_at(const std::string& text, std::size_t
 
 }  // namespace
 
-std::string mutate(std::span<const std::string> corpus, Random& random) {
+std::string mutate(const tests::Corpus& corpus, Random& random) {
   static constexpr std::string_view words[] = {
       "(", ")", "[", "]", "{", "}", ":", "=>", "=", "|", ",", ".", "..", "..=", "?", "??", "?.", "-", "**", "//", "<", "\"", "\\(", "\n", "\n  ",
       "None", "Any", "Int", "String", "match", "if", "else", "for", "while", "try", "catch", "finally", "raise", "select", "after", "fn", "type",
       "return", "break", "continue", "spawn", "move", "PARENT", "var", "in", "not", "and", "0", "-1", "9223372036854775807", "1e308", "5s", "64mb",
       "\"\"", "[:]", "[]", "...", "_", "x", "len", "show", "sys", "print", "#", "##", "\t", "\r", "\xff", "\xc3\xa9", "\xf0\x9f\x98\x80"};
   const auto pick = [&](std::size_t n) { return n ? static_cast<std::size_t>(random() % n) : 0; };
-  std::string text = corpus[pick(corpus.size())];
+  std::string text = corpus.pick(random());
   const std::size_t changes = 1 + pick(6);
   for (std::size_t i = 0; i < changes; ++i) {
     if (text.empty()) text = "x";
@@ -47,14 +47,14 @@ std::string mutate(std::span<const std::string> corpus, Random& random) {
       case 2: text.replace(begin, end - begin, words[pick(std::size(words))]); break;
       case 3: text.insert(begin, words[pick(std::size(words))]); break;
       case 4: {
-        const std::string& other = corpus[pick(corpus.size())];
+        const std::string& other = corpus.pick(random());
         if (other.empty()) break;
         const auto [from, to] = line_at(other, pick(other.size()));
         text.insert(line_at(text, at).first, other.substr(from, to - from));
         break;
       }
       case 5: {
-        const std::string& other = corpus[pick(corpus.size())];
+        const std::string& other = corpus.pick(random());
         if (other.empty()) break;
         const auto [from, to] = lexeme_at(other, pick(other.size()));
         text.replace(begin, end - begin, other.substr(from, to - from));

@@ -19,9 +19,7 @@
 #include <cstring>
 #include <fstream>
 #include <iterator>
-#include <span>
 #include <thread>
-#include <vector>
 
 #include "tests/fuzz/generate.h"
 #include "tests/runtime/conversation.h"
@@ -114,8 +112,8 @@ Answer run(const std::string& program, runtime::Conversation& with, Watchdog& wa
   return {outcome, with.output, with.value, with.error};
 }
 
-void run_batch(std::uint64_t seed, std::uint64_t programs, std::span<const std::string> corpus) {
-  fuzz::Random random(seed);
+void run_batch(std::uint64_t seed, std::uint64_t programs, const tests::Corpus& corpus) {
+  fuzz::Random seeds(seed);
   Watchdog watchdog;
   // Those that are compared have sessions of their own.
   runtime::Conversation one = conversation(1), two = conversation(2), other = conversation(0);
@@ -125,6 +123,8 @@ void run_batch(std::uint64_t seed, std::uint64_t programs, std::span<const std::
       two = conversation(2);
       other = conversation(0);
     }
+    // Each program has its own generator, so that a different mutant does not change the programs after it.
+    fuzz::Random random(seeds());
     const bool is_generated = corpus.empty() || random() % 2;
     const std::string program = is_generated ? fuzz::generate(random) : fuzz::mutate(corpus, random);
     bool interrupted = false;
@@ -158,11 +158,11 @@ void warm_up() {
   for (int i = 0; i < 50; ++i) (void)one.session->dump("types", "warm", fuzz::generate(random));
 }
 
-void add_programs(std::string_view text, std::vector<std::string>& corpus) {
+void add_programs(std::string_view text, tests::Corpus& corpus) {
   constexpr std::string_view mark = "# program:";
   while (!text.empty()) {
     const std::size_t next = text.find(mark, text.starts_with(mark) ? mark.size() : 0);
-    corpus.emplace_back(text.substr(0, next));
+    corpus.add(std::string(text.substr(0, next)));
     text = next == text.npos ? std::string_view() : text.substr(next);
   }
 }
@@ -176,7 +176,7 @@ extern "C" const char* __asan_default_options() { return "malloc_context_size=1:
 int main(int count, char** arguments) {
   double seconds = 1e9;
   std::uint64_t programs = ~0ull, seed = m31::tests::seed();
-  std::vector<std::string> corpus;
+  tests::Corpus corpus;
   for (int i = 1; i < count; ++i) {
     const std::string_view word = arguments[i];
     const char* value = i + 1 < count ? arguments[i + 1] : "";

@@ -6,10 +6,13 @@ import os
 import seeds
 
 
-def share_of(items, one_in, what):
-    """A random share of a list, in its order. Prints the seed."""
+def share_of(items, one_in, what, name_of=lambda item: item[0]):
+    """Returns a random share of a list, in its order, and prints the seed.
+    Only the seed and its name decide whether an item is taken, so that a new
+    program does not bring up the faults of unrelated ones."""
     if "M31_WHOLE" in os.environ:
         return items
-    taken = set(seeds.generator().sample(range(len(items)), -(-len(items) // one_in)))
+    taken = [each for each in items
+             if seeds.generator(name_of(each)).randrange(one_in) == 0]
     print(f"{len(taken)} of {len(items)} {what} (M31_SEED={seeds.SEED}; M31_WHOLE=1: all)", flush=True)
-    return [each for i, each in enumerate(items) if i in taken]
+    return taken

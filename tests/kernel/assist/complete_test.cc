@@ -11,6 +11,7 @@
 
 #include "kernel/assist/assist.h"
 #include "kernel/assist/place.h"
+#include "tests/support/corpus.h"
 #include "tests/support/places.h"
 #include "tests/support/seed.h"
 
@@ -225,15 +226,14 @@ TEST_CASE("any text and any offset", "[assist]") {
   CAPTURE(seed);
   std::mt19937 random(seed);
   const auto below = [&](std::size_t n) { return static_cast<std::size_t>(random() % n); };
-  std::vector<std::string> programs;
+  tests::Corpus programs;
   for (const auto& file : std::filesystem::recursive_directory_iterator(tests::source_path("tests/lang"))) {
     if (file.path().extension() != ".m31") continue;
     std::ifstream in(file.path());
     std::stringstream all;
     all << in.rdbuf();
-    programs.push_back(all.str());
+    programs.add(all.str());
   }
-  std::ranges::sort(programs);   // the order of a directory differs between file systems
   REQUIRE(programs.size() > 10);
   Writing w;
 #ifdef M31_TORMENT
@@ -250,7 +250,7 @@ TEST_CASE("any text and any offset", "[assist]") {
                                                    "for ", " in ", "point", "numbers", "x", "é", "😀", "1", "match ", "try", "catch ", "import ", "type ", "if "};
       for (std::size_t i = 0, n = below(30); i < n; ++i) text += parts[below(std::size(parts))];
     } else {
-      const std::string& program = programs[below(programs.size())];
+      const std::string& program = programs.pick(random());
       const std::size_t begin = round % 4 == 2 ? 0 : below(program.size());
       text = program.substr(begin, std::min<std::size_t>(below(program.size() - begin + 1), 1500));
     }
