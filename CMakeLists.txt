@@ -197,7 +197,8 @@ target_compile_definitions(m31_kernel PUBLIC UTF8PROC_STATIC)
 # loses them when any part of it reads lock.mdb.
 set(LMDB_WITH_OWN_LOCKS ${CMAKE_BINARY_DIR}/generated/liblmdb.a)
 execute_process(COMMAND ${CMAKE_OBJCOPY} --redefine-sym fcntl=m31_lmdb_fcntl
-                        ${LMDB_ARCHIVE} ${LMDB_WITH_OWN_LOCKS} COMMAND_ERROR_IS_FATAL ANY)
+                        ${LMDB_ARCHIVE} ${LMDB_WITH_OWN_LOCKS}.new COMMAND_ERROR_IS_FATAL ANY)
+file(COPY_FILE ${LMDB_WITH_OWN_LOCKS}.new ${LMDB_WITH_OWN_LOCKS} ONLY_IF_DIFFERENT) # A newer file would relink every program.
 m31_sources(store_sources IN store)
 m31_batches(store_sources)
 m31_library(m31_store SOURCES ${store_sources} LINK m31_kernel ${LMDB_WITH_OWN_LOCKS} Threads::Threads)
@@ -289,13 +290,11 @@ foreach(part m31-parse m31_json)
   target_link_options(${part} PRIVATE LINKER:--disable-new-dtags)
 endforeach()
 
-foreach(part m31d m31-store m31-duck m31-parse m31-serve m31-jail m31_http m31_json)
-  foreach(face m31sh m31-kernel)
-    if(TARGET ${part} AND TARGET ${face})
-      add_dependencies(${face} ${part})
-    endif()
-  endforeach()
-endforeach()
+# A session starts or loads these when it needs them. m31d brings m31-store along.
+add_custom_target(m31_session_parts)
+add_dependencies(m31_session_parts m31d m31-duck m31-parse m31-serve m31-jail m31_http m31_json)
+add_dependencies(m31sh m31_session_parts)
+add_dependencies(m31-kernel m31_session_parts)
 
 include(packaging/install.cmake)
 

@@ -3,11 +3,15 @@
 
 # In the release build, the first of these lists that matches decides.
 set(release_quick constellation/local)
+# Every change has to pass these, so they must not need a downloaded server or a fast machine.
+set(release_distributed demo/demo_test
+    "constellation/(turns|remote_calls|agent_cuts|node_flows|store_kills|linearizable)_test$")
 set(attached_sample "constellation/attached/cli/(ask|sh_terminal|pipes|scripts|modules|interrupt)_test")
 set(release_all "[^ ]*_long$" jupyter/notebook_test jupyter/lab_test serve/browser_test tables/duckdb_test constellation/attached/)
-set(release_ci lint/ architecture/headers constellation/ demo/kill demo/demo flows/minio jupyter/tools packaging/)
+set(release_ci lint/ architecture/headers constellation/ demo/kill flows/minio jupyter/tools packaging/)
 
-# The other builds run these in `./m31 test ci`, and the rest in `./m31 test all`.
+# The other builds run these in `./m31 test ci`, and the rest in `./m31 test all`. The rest of `tsan` has the label `named`, and only
+# runs in `./m31 test tsan NAME`.
 set(torment_ci kernel/ store/ runtime/ "replica/(fuzz|raft_log|scenarios|voters)" shell/ lang/ flows/cuts fuzz/ jit/ sim/ demo/figure2 cli/parallel "constellation/(turns|remote_calls|many_nodes)")
 # This one takes minutes, and `ci` has the same programs interpreted, and the tests of jit/, in that build.
 set(torment_all lang/programs_test_compiled)
@@ -16,7 +20,7 @@ set(tsan_ci runtime/ store/ "flows/(cuts|objects)" "constellation/(turns|remote_
 set(tsan_never "store/(entries|index_runs|key|model|preallocation|search|sorted_cursor)_test")
 
 # These would only repeat the release build's work, or take hours, under a sanitizer.
-set(release_only "[^ ]*_long$" lint/ "architecture/(build|summary|determinism)" packaging/ store/golden)
+set(release_only "[^ ]*_long$" lint/ "architecture/(build|gate|summary|determinism)" packaging/ store/golden)
 
 # These use every core by themselves.
 set(serial lint/lint architecture/headers)
@@ -40,7 +44,7 @@ if("$ENV{M31_PATIENCE}" MATCHES "^[0-9]+$")
   math(EXPR test_timeout_s "${test_timeout_s} * $ENV{M31_PATIENCE}")
 endif()
 
-foreach(list release_quick release_all release_ci torment_ci torment_all tsan_ci tsan_never release_only serial slow waiting)
+foreach(list release_quick release_distributed release_all release_ci torment_ci torment_all tsan_ci tsan_never release_only serial slow waiting)
   list(JOIN ${list} "|" alternatives)
   set(${list} "^(${alternatives})")
 endforeach()
@@ -51,6 +55,8 @@ function(m31_tier var name)
   if(M31_STATIC)
     if(name MATCHES "${release_quick}")
       set(tier quick)
+    elseif(name MATCHES "${release_distributed}")
+      set(tier distributed)
     elseif(name MATCHES "${attached_sample}")
       set(tier ci)
     elseif(name MATCHES "${release_all}")
@@ -62,13 +68,13 @@ function(m31_tier var name)
     endif()
   elseif(name MATCHES "${release_only}")
     set(tier "")
-  elseif(SANITIZE STREQUAL "thread")
+  elseif(name MATCHES "^constellation/attached/" AND NOT name MATCHES "${tsan_ci}")
     set(tier "")
+  elseif(SANITIZE STREQUAL "thread")
+    set(tier named)
     if(name MATCHES "${tsan_ci}" AND NOT name MATCHES "${tsan_never}")
       set(tier ci)
     endif()
-  elseif(name MATCHES "^constellation/attached/" AND NOT name MATCHES "${tsan_ci}")
-    set(tier "")
   elseif(TORMENT AND name MATCHES "${torment_ci}" AND NOT name MATCHES "${torment_all}")
     set(tier ci)
   endif()

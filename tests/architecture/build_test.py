@@ -1,5 +1,6 @@
 #!/usr/bin/python3
-"""The build: which files are compiled together, and what its id covers."""
+"""The build: which files are compiled together, what its id covers, and what
+is built for a test."""
 import os
 import pathlib
 import re
@@ -10,6 +11,7 @@ import unittest
 
 sys.path.insert(0, os.path.join(os.path.dirname(__file__), "..", "support"))
 import shell  # noqa: E402
+import targets  # noqa: E402
 
 PROJECT = f"""cmake_minimum_required(VERSION 3.25)
 project(batches LANGUAGES NONE)
@@ -75,6 +77,40 @@ class BuildId(unittest.TestCase):
         self.assertIn(id_with(zones), output_of(shell.SHELL, "-c", ":info"))
         renamed = zones.replace("Europe/Kyiv", "Europe/Kyyv")
         self.assertNotEqual(id_with(renamed), id_with(zones))
+
+
+class Targets(unittest.TestCase):
+    def setUp(self):
+        # ctest would overwrite the log of the run that this test is part of.
+        self.build = self.enterContext(tempfile.TemporaryDirectory())
+        for each in pathlib.Path(shell.BUILD_DIR).iterdir():
+            if each.name != "Testing" and not each.name.startswith("."):
+                pathlib.Path(self.build, each.name).symlink_to(each)
+
+    def test_a_test_builds_only_what_it_runs(self):
+        for name, expected in {
+                "^lint/": set(),
+                "^store/key_test": {"m31_tests_store"},
+                "^cli/pipes_test": {"m31sh"},
+                "^store/together_test": {"m31sh", "m31_tests_store"}}.items():
+            self.assertEqual(targets.needed(self.build, "-R", name), expected)
+
+    def test_the_quick_tier_builds_every_program(self):
+        def links(*names):
+            commands = output_of("ninja", "-t", "commands", *names,
+                                 cwd=self.build)
+            return set(re.findall(r" -o (\S+)", commands))
+
+        self.assertEqual(links(*targets.needed(self.build, "-L", "quick")),
+                         links("all"))
+
+    def test_every_test_file_is_registered(self):
+        names = output_of("ctest", "-N", cwd=self.build).split()
+        files = {str(path.relative_to(targets.TESTS).with_suffix(""))
+                 for ending in ("cc", "py")
+                 for path in targets.TESTS.rglob(f"*_test.{ending}")}
+        # That script runs other tests.
+        self.assertEqual(files - set(names), {"constellation/attached_test"})
 
 
 if __name__ == "__main__":

@@ -56,6 +56,7 @@ class Summary(unittest.TestCase):
         status, lines = self.summarise(CASES.replace(": pass", ": 1 / 0"))
         self.assertEqual(status, 1)
         self.assertEqual(lines[-1], "0 passed, 2 failed, 1 skipped")
+        self.assertIn("  ./m31 test release t0", lines)
 
     def test_a_crash_after_the_counts_is_a_failure(self):
         status, lines = self.summarise(

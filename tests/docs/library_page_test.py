@@ -75,7 +75,7 @@ class LibraryPage(unittest.TestCase):
 
     def test_the_page_is_what_the_generator_writes(self):
         self.assertTrue(self.page == library_page.page(),
-                        "run packaging/library_page.py")
+                        "run ./m31 generate")
 
     def test_every_public_name_has_a_sentence_and_an_example(self):
         names = set(public_names())

@@ -11,8 +11,7 @@ import unittest
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
 BUILD = os.environ.get("M31_BUILD_DIR", str(ROOT / "build/release"))
-sys.path[:0] = [str(ROOT / "packaging"), str(ROOT / "tests/support")]
-import generate  # noqa: E402
+sys.path.insert(0, str(ROOT / "tests/support"))
 from shell import eventually  # noqa: E402
 
 # What is typed before Tab, and the word that it ends in afterwards.
@@ -41,11 +40,6 @@ class Installed(unittest.TestCase):
                  "PATH": f"{cls.prefix}/bin:/usr/bin:/bin"}, **options)
         assert done.returncode == 0, done.stdout + done.stderr
         return done.stdout + done.stderr
-
-    def test_generated_files_are_current(self):
-        for path, text in generate.generated(BUILD).items():
-            self.assertEqual(path.read_text(), text,
-                             "run packaging/generate.py build/release")
 
     def test_programs_find_their_parts(self):
         self.assertEqual(self.output("m31sh", "-c", 'sh("echo a")'), "a\n")

@@ -1,8 +1,9 @@
 #!/usr/bin/python3
 """Sums up runs of `./m31 test`:  summary.py FOLDER..
 
-A folder has ctest's JUnit file PRESET.xml for each build, which is empty if
-the build failed, and a file `provided` that names what the tier has installed.
+A folder has ctest's JUnit file PRESET.xml or PRESET.STAGE.xml for each run,
+which is empty if the build failed, and a file `provided` that names what the
+tier has installed.
 A case that is skipped because it "needs" one of those counts as a failure.
 """
 import collections
@@ -22,6 +23,7 @@ class Result:
     failed: int = 0
     skips: list = dataclasses.field(default_factory=list)
     remark: str = ""
+    command: str = ""
 
 
 def count_cases(output):
@@ -53,20 +55,22 @@ def read_test(test, preset, provided):
         f"{test.get('name')} ({preset})", float(test.get("time", 0)),
         passed=max(count - failed - len(skips), 0), failed=failed + len(wrong),
         skips=[each for each in skips if each not in wrong],
-        remark=f"it {wrong[0]}, which this tier provides" if wrong else "")
+        remark=f"it {wrong[0]}, which this tier provides" if wrong else "",
+        command=f"./m31 test {preset} {test.get('name')}")
 
 
 def read_folder(folder):
     provided = (folder / "provided").read_text().split()
     for path in sorted(folder.glob("*.xml")):
+        preset = path.name.split(".")[0]
         try:
             tests = ElementTree.parse(path).findall("testcase")
         except ElementTree.ParseError:
             tests = []
         if not tests:
-            yield Result(path.stem, failed=1,
+            yield Result(preset, failed=1, command=f"./m31 build {preset}",
                          remark="the build failed, or no test ran")
-        yield from (read_test(each, path.stem, provided) for each in tests)
+        yield from (read_test(each, preset, provided) for each in tests)
 
 
 def print_list(heading, lines):
@@ -84,6 +88,8 @@ def main():
         f"{each.name}: {reason}" for each in results for reason in each.skips)
     print_list("Skipped:",
                [f"{count:3}  {what}" for what, count in skips.items()])
+    print_list("To repeat what failed:",
+               [each.command for each in results if each.failed])
     print_list("Failed:", [each.name + (each.remark and f": {each.remark}")
                            for each in results if each.failed])
     passed = sum(each.passed for each in results)
