@@ -195,12 +195,14 @@ Done release_from_store(const Member& member, bool is_patient) {
   if (!principal) return {};
   const bool is_seated = std::ranges::count(principal->description.own.seats, id, &Seat::member) > 0;
   if (!is_seated && !(is_patient && holds_blocks(*seen, id))) return {};
+  const bool waits_for_blocks = is_patient && principal->description.own.store_level >= blocks_level;
+  const Question eviction = waits_for_blocks ? Question(Drain{id}) : Evict{id};
   std::string why = "no other member that answers can keep the shared store";
   Connection connection(routes);
   const std::uint64_t began_ns = monotonic_ns();
   for (std::uint64_t told_ns = began_ns; has_other_keeper(principal->description, id);) {
-    const auto is_done = decode_answer<bool>(
-        connection.ask(Evict{id, is_patient}, is_patient ? usual_patience_ns : removal_patience_ns));
+    const auto is_done =
+        decode_answer<bool>(connection.ask(eviction, is_patient ? usual_patience_ns : removal_patience_ns));
     if (is_done.value_or(false)) return {};
     why = is_done ? "the other replicas cannot do without its vote yet" : is_done.error().message;
     if (!is_done || (!is_patient && monotonic_ns() >= began_ns + removal_patience_ns)) break;

@@ -76,8 +76,9 @@ class StatusWriter {
     add_overall_problem();
     add_problems_of_blocks(blocks, status_.problems);
     std::ranges::sort(rows_);
-    status_.table =
-        text_columns({"name", "part", "state", "behind", "records", "blocks", "free"}, rows_) + progress_of(blocks);
+    std::vector<std::string> header{"name", "part", "state", "behind", "records", "free"};
+    if (shows_blocks()) header.emplace_back("blocks");
+    status_.table = text_columns(header, rows_) + progress_of(blocks);
     for (const Grant& grant : principal_.grants)
       status_.table += fmt::format("{} may {}\n", printable(grant.name.empty() ? grant.key : grant.name),
                                    grant.rights == Rights::read ? "only read" : "read and write");
@@ -85,12 +86,15 @@ class StatusWriter {
   }
 
  private:
+  // Scripts read the other columns by their positions, so this one comes last, and only in a store that uses blocks.
+  bool shows_blocks() const { return main_.store_level >= blocks_level; }
+
   void add_row(const std::string& name, const char* part, const char* state, const Report* report) {
     const bool has_copy = report && report->generation.id == main_.generation.id;
     rows_.push_back({printable(name), part, state,
                      has_copy ? std::to_string(main_.applied - std::min(main_.applied, report->applied)) : "-",
-                     has_copy ? size_text(report->used_bytes) : "-", report ? size_text(report->disk.used_bytes) : "-",
-                     report ? size_text(report->free_bytes) : "-"});
+                     has_copy ? size_text(report->used_bytes) : "-", report ? size_text(report->free_bytes) : "-"});
+    if (shows_blocks()) rows_.back().push_back(report ? size_text(report->disk.used_bytes) : "-");
     if (report && !report->failure.empty())
       status_.problems.push_back(
           fmt::format("the replica at {} has stopped: {}", rows_.back()[0], printable(report->failure)));

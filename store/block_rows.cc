@@ -76,6 +76,8 @@ void change_copy(Tables& tables, const CopyChange& change, std::uint64_t stamp) 
 
 }  // namespace
 
+bool has_any_block(Tables& tables) { return tables.has_any(Database::meta, "B"); }
+
 std::optional<BlockRow> find_block(Tables& tables, const BlockId& block) {
   const auto bytes = tables.get(Database::meta, with_block("B", block));
   return bytes ? parse_block_row<BlockRow>(tables, *bytes) : std::nullopt;

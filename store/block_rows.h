@@ -8,6 +8,7 @@
 
 namespace m31::store {
 
+bool has_any_block(Tables& tables);
 std::optional<BlockRow> find_block(Tables& tables, const BlockId& block);
 // These visit rows in the order of their ids, until `visit` returns false.
 using VisitBlock = std::function<bool(const BlockId&, const BlockRow&)>;

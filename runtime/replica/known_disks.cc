@@ -27,6 +27,7 @@ Disks known_disks(const Peers& peers, const Report& own, const DiskClocks& clock
   };
   add(own, true, false);
   for (const auto& [member, heard] : peers.all()) {
+    if (heard.report.level < blocks_level) continue;
     const GenerationId generation = heard.report.generation.id;
     const bool is_apart = generation != 0 && generation != own.generation.id &&
                           std::ranges::count(own.generation.replaces, generation) == 0;

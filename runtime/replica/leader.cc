@@ -39,9 +39,14 @@ std::optional<store::Error> Leader::lack_of_level(std::uint32_t level) const {
                                                                       : 0;
     if (known < level) names.append(names.empty() ? "" : ", ").append(seat.name);
   }
+  // A member without a replica counts too, because its shells have to be able to read what is written.
+  for (const auto& [member, heard] : parts_.peers.all())
+    if (heard.report.level < level && parts_.peers.answering(member) && !parts_.peers.is_gone(member) &&
+        std::ranges::count(applied.seats, member, &Seat::member) == 0)
+      names.append(names.empty() ? "" : ", ").append(heard.report.name);
   if (names.empty()) return std::nullopt;
   return store::Error{store::ErrorCode::older_format,
-                      "this change needs a newer m31 on every replica of the shared store: upgrade " + names};
+                      "this change needs a newer m31 on every replica of the shared store: start or upgrade " + names};
 }
 
 void Leader::serve(Ticket ticket, Question question) {
@@ -93,6 +98,7 @@ void Leader::propose() {
       if (bytes > usual_request_bytes_max && !tickets.empty()) break;
       entry.level = std::max(entry.level, write->level);
     }
+    if (std::holds_alternative<ExpireUploads>(proposal)) entry.level = std::max(entry.level, blocks_level);
     tickets.push_back(ticket);
     entry.proposals.push_back(std::move(proposal));
   }
@@ -146,14 +152,13 @@ void Leader::readable(std::string_view context, std::uint64_t index) {
   if (found != confirming_.end()) confirmed_.emplace(index, std::move(confirming_.extract(found).mapped().asked));
 }
 
-void Leader::answer_eviction(Ticket ticket, const Evict& evict) {
-  const bool is_unseated = steward_.evict(evict.member);
-  const auto disk =
-      std::ranges::find(disks_->all, evict.member, [](const KnownDisk& each) { return each.holder.member; });
+void Leader::answer_eviction(Ticket ticket, const MemberId& member, bool waits_for_blocks) {
+  const bool is_unseated = steward_.evict(member);
+  const auto disk = std::ranges::find(disks_->all, member, [](const KnownDisk& each) { return each.holder.member; });
   store::Result<bool> is_drained = true;
   // A new leader may not have heard of the member's disk yet, which does not mean that it has no blocks.
-  if (evict.waits_for_blocks && parts_.consensus.state().applied.files_index != 0)
-    is_drained = disk != disks_->all.end() ? mover_.has_drained(*disk, parts_.consensus.state().applied.files_index)
+  if (waits_for_blocks && has_blocks_level() && parts_.consensus.state().files_index != 0)
+    is_drained = disk != disks_->all.end() ? mover_.has_drained(*disk, parts_.consensus.state().files_index)
                                            : disks_->is_complete;
   if (!is_drained) return parts_.tickets.fail(ticket, is_drained.error());
   parts_.tickets.answer(ticket, Response::Status::done, codec::encode(is_unseated && *is_drained));
@@ -167,7 +172,9 @@ void Leader::run_reads() {
       if (auto* const read = std::get_if<Read>(&question))
         parts_.reads.read(ticket, std::move(*read));
       else if (const auto* const evict = std::get_if<Evict>(&question))
-        answer_eviction(ticket, *evict);
+        answer_eviction(ticket, evict->member, false);
+      else if (const auto* const drain = std::get_if<Drain>(&question))
+        answer_eviction(ticket, drain->member, true);
       else
         parts_.reads.begin_copy(ticket);
     }
@@ -198,7 +205,9 @@ void Leader::review(const Report& own, std::shared_ptr<const Disks> disks) {
 void Leader::tick() {
   steward_.tick();
   snapshots_.tick();
-  mover_.tick(parts_.consensus.state().applied.files_index, *disks_);
+  // The mover raises the level if it finds a large file in the state.
+  if (has_blocks_level() || (disks_->is_complete && !lack_of_level(blocks_level)))
+    mover_.tick(parts_.consensus.state().files_index, *disks_);
   // Raft forgets a ReadIndex that waits for a voter which is then removed.
   for (auto next = confirming_.begin(); next != confirming_.end();) {
     const auto each = next++;
@@ -207,9 +216,15 @@ void Leader::tick() {
   }
   if (parts_.host.now_ns() < expires_ns_) return;
   expires_ns_ = parts_.host.now_ns() + parts_.tuning.expire_every_ns;
-  Expire limits{parts_.tuning.grace_ns, idle_upload_graces * parts_.tuning.grace_ns};
-  if (parts_.host.now_ns() < reclaims_until_ns_) limits = {0, std::min(limits.idle_kept_ns, pressed_idle_upload_ns)};
-  waiting_.emplace_back(0, limits);
+  waiting_.emplace_back(0, next_expiry());
+}
+
+Proposal Leader::next_expiry() const {
+  const std::uint64_t idle_kept_ns = idle_upload_graces * parts_.tuning.grace_ns;
+  if (parts_.host.now_ns() < reclaims_until_ns_ && !lack_of_level(blocks_level))
+    return ExpireUploads{0, std::min(idle_kept_ns, pressed_idle_upload_ns)};
+  if (has_blocks_level()) return ExpireUploads{parts_.tuning.grace_ns, idle_kept_ns};
+  return Expire{};
 }
 
 }  // namespace m31::runtime::replication

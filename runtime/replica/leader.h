@@ -59,13 +59,15 @@ class Leader {
     std::uint64_t after = 0, until_ns = 0;
   };
 
+  bool has_blocks_level() const { return parts_.consensus.state().applied.level >= blocks_level; }
+  Proposal next_expiry() const;
   std::optional<store::Error> lack_of_level(std::uint32_t level) const;
   void reclaim();
   void propose();
   void release_verdicts();
   void confirm_reads();
   void run_reads();
-  void answer_eviction(Ticket ticket, const Evict& evict);
+  void answer_eviction(Ticket ticket, const MemberId& member, bool waits_for_blocks);
 
   const Parts parts_;
   const std::uint64_t term_, began_ns_;

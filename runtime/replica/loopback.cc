@@ -1,5 +1,7 @@
 #include "runtime/replica/loopback.h"
 
+#include "runtime/replication/levels.h"
+
 namespace m31::runtime::replication {
 
 Loopback::Line::Line(Loopback& loopback) : loopback_(loopback), number_(++loopback.last_number_) {
@@ -17,7 +19,7 @@ void Loopback::Line::ask(Question question, Answered answered) {
 }
 
 void Loopback::Line::write(const std::vector<store::Change>& changes, const std::function<void(bool)>& done) {
-  ask(Write{.changes = codec::encode(changes)}, [done](const store::Result<std::string>& answer) {
+  ask(write_of(changes), [done](const store::Result<std::string>& answer) {
     done(decode_result<store::Result<store::Outcome>>(answer).has_value());
   });
 }

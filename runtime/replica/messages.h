@@ -53,9 +53,15 @@ struct CurrentGrants {
   auto fields() { return std::tie(grants); }
 };
 
+// Two replicas that know blocks_level exchange these. Between them, a plain Report only asks for one.
+struct FullReport {
+  Report report;
+  auto fields() { return std::tuple_cat(report.fields(), report.block_fields()); }
+};
+
 struct PeerMessage {
-  using Body =
-      std::variant<Report, RaftMessage, SnapshotPiece, PieceTaken, PassedRequest, PassedResponse, CurrentGrants>;
+  using Body = std::variant<Report, RaftMessage, SnapshotPiece, PieceTaken, PassedRequest, PassedResponse,
+                            CurrentGrants, FullReport>;
   std::uint32_t version = protocol_version;
   Body body;
   auto fields() { return std::tie(version, body); }

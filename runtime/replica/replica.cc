@@ -98,7 +98,7 @@ void Replica::start_over(const std::string& why, bool keeps_state) {
 }
 
 Report Replica::report() const {
-  const auto& [applied, catalogue_version, used_bytes, failures_wanted, grants, reusable_bytes] = state();
+  const auto& [applied, catalogue_version, used_bytes, failures_wanted, grants, reusable_bytes, files_index] = state();
   const LogHead head =
       consensus_ ? consensus_->head() : LogHead{.last_index = applied.index, .last_term = applied.term};
   const Room left = room();
@@ -123,7 +123,8 @@ Report Replica::report() const {
           .used_bytes = used_bytes,
           .free_bytes = left.free_bytes,
           .failure = consensus_ ? "" : stopped_.why.message,
-          .files_index = applied.files_index,
+          .store_level = applied.level,
+          .files_index = files_index,
           .is_nearly_full = left.is_nearly_full,
           .disk = {shelf.folder().id(), options_.labels, shelf.used_bytes(), shelf.capacity_bytes()}};
 }
@@ -136,13 +137,15 @@ void Replica::measure_disk() {
 
 // A replica without a state only speaks to those that speak to it. So a constellation without a store is quiet.
 void Replica::send_reports(const Report& own, bool is_urgent) {
-  const std::string frame = codec::encode(PeerMessage{.body = own});
+  const std::string plain = codec::encode(PeerMessage{.body = own});
+  const std::string full = codec::encode(PeerMessage{.body = FullReport{own}});
   for (const Peer& peer : peers_.members()) {
     const Report* const theirs = peers_.answering(peer.member);
     const bool cares = own.generation.id != 0 || (theirs && theirs->generation.id != 0);
     const bool is_due = is_urgent || own.leads || ticks_ % ticks_between_rare_reports == 0;
-    if (!peer.is_gone && cares && is_due) host_.send(peer.member, Host::Lane::control, frame);
-    if (!peer.is_gone && own.leads && !state().grants.empty())
+    const bool knows_blocks = theirs && both_know_blocks(*theirs);
+    if (!peer.is_gone && cares && is_due) host_.send(peer.member, Host::Lane::control, knows_blocks ? full : plain);
+    if (!peer.is_gone && knows_blocks && own.leads && !state().grants.empty())
       send_to(host_, peer.member, Host::Lane::control, CurrentGrants{state().grants});
   }
 }
@@ -173,12 +176,20 @@ void Replica::decided(std::vector<EntryResult> results) {
   if (leader_) leader_->decided(std::move(results));
 }
 
+bool Replica::take_report(const MemberId& from, Report theirs, bool is_full) {
+  if (theirs.member != from || from == options_.member || !is_plausible(theirs)) return false;
+  theirs.failure = printable(theirs.failure);
+  const bool knows_blocks = both_know_blocks(theirs);
+  // A plain report of a holder is not kept, because its disk would then seem to be lost.
+  if ((knows_blocks && !is_full) || peers_.take(std::move(theirs)))
+    send_to(host_, from, Host::Lane::control, knows_blocks ? PeerMessage::Body(FullReport{report()}) : report());
+  return true;
+}
+
 bool Replica::take(const MemberId& from, PeerMessage::Body body) {
-  if (auto* const report = std::get_if<Report>(&body)) {
-    if (report->member != from || from == options_.member || !is_plausible(*report)) return false;
-    report->failure = printable(report->failure);
-    if (peers_.take(std::move(*report))) send_to(host_, from, Host::Lane::control, this->report());
-  } else if (auto* const passed = std::get_if<PassedRequest>(&body)) {
+  if (auto* const plain = std::get_if<Report>(&body)) return take_report(from, std::move(*plain), false);
+  if (auto* const full = std::get_if<FullReport>(&body)) return take_report(from, std::move(full->report), true);
+  if (auto* const passed = std::get_if<PassedRequest>(&body)) {
     const Ticket ticket = tickets_.admit({from, passed->ticket, passed->request.attempt});
     serve(ticket, passed->caller, std::move(passed->request), true);
   } else if (auto* const answered = std::get_if<PassedResponse>(&body)) {

@@ -17,8 +17,8 @@ constexpr std::size_t small_request_bytes = 4096, replaced_at_once_max = 128;
 constexpr std::uint64_t heard_grants_last_ns = 2 * second_ns;
 
 bool is_for_this_replica(const Question& question) {
-  return std::holds_alternative<Describe>(question) || std::holds_alternative<UploadBackup>(question) ||
-         std::holds_alternative<BeginGeneration>(question);
+  return std::holds_alternative<Describe>(question) || std::holds_alternative<DescribeFully>(question) ||
+         std::holds_alternative<UploadBackup>(question) || std::holds_alternative<BeginGeneration>(question);
 }
 
 }  // namespace
@@ -174,7 +174,9 @@ void Replica::administer(Ticket ticket, Question question) {
   }
   if (leader_) description.blocks = leader_->block_tally();
   description.redundancy = peers_.redundancy(description.own);
-  tickets_.answer(ticket, Status::done, codec::encode(description));
+  const bool is_full = std::holds_alternative<DescribeFully>(question);
+  tickets_.answer(ticket, Status::done,
+                  is_full ? codec::encode(FullDescription{description}) : codec::encode(description));
 }
 
 }  // namespace m31::runtime::replication

@@ -69,6 +69,14 @@ store::Result<void> upload(Connection& connection, const Fd& file) {
   }
 }
 
+store::Result<Description> describe_replica(Routes& routes, const std::string& agent) {
+  Connection connection(routes, agent, if_running);
+  auto brief = decode_answer<Description>(connection.ask(Describe{}, describing_patience_ns));
+  if (!brief || brief->own.level < blocks_level) return brief;
+  return store::map_value(decode_answer<FullDescription>(connection.ask(DescribeFully{}, describing_patience_ns)),
+                          [](FullDescription full) { return std::move(full.description); });
+}
+
 bool has_all_copies(const Survey& seen, std::size_t agents) {
   const Survey::Answer* const principal = seen.principal();
   if (!principal || !principal->description.own.leads) return false;
@@ -119,8 +127,7 @@ store::Result<Survey> survey(Routes& routes) {
   if (!names) return std::unexpected(store::Error{store::ErrorCode::unavailable, names.error().why});
   Survey seen;
   for (const std::string& name : *names) {
-    auto said =
-        decode_answer<Description>(Connection(routes, name, if_running).ask(Describe{}, describing_patience_ns));
+    auto said = describe_replica(routes, name);
     if (!said && said.error().code == store::ErrorCode::denied) return std::unexpected(said.error());
     if (said) seen.answers.push_back({name, std::move(*said)});
   }

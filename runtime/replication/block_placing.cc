@@ -1,5 +1,7 @@
 #include "runtime/replication/block_placing.h"
 
+#include "runtime/replication/levels.h"
+
 #include "store/result.h"
 
 namespace m31::runtime::replication {
@@ -36,7 +38,7 @@ BlockPlacing::Step BlockPlacing::next() {
       break;
   }
   const std::vector<store::Change> changes{store::AddBlock{block_.id, block_.chunks, size_bytes, disks_of(having_)}};
-  return {Write{.changes = codec::encode(changes)}};
+  return {write_of(changes)};
 }
 
 void BlockPlacing::came(const store::Result<std::string>& answer, GenerationId generation, std::uint64_t now_ns) {

@@ -62,6 +62,7 @@ store::Result<std::vector<std::vector<store::Extent>>> BlockReader::extents(std:
       query.uploads.push_back(files[i].upload);
     }
     auto layouts = connections_.to_leader()->read(query, consistency_);
+    if (predates_blocks(layouts)) layouts = Layouts{};
     if (!layouts) return std::unexpected(layouts.error());
     layouts->blocks.resize(query.uploads.size());
     for (const std::vector<LocatedBlock>& blocks : layouts->blocks)

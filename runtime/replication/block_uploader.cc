@@ -18,6 +18,13 @@ constexpr unsigned blocks_under_way_max = 8;
 constexpr std::size_t bytes_under_way_max = 4 * store::block_bytes_max;
 constexpr std::uint64_t visible_within_ns = 2 * second_ns, abandoning_patience_ns = second_ns;
 
+// The file's record has not been written, so whatever has become of a request, the outcome is not in doubt.
+store::Error without_doubt(store::Error error) {
+  if (error.code != store::ErrorCode::unknown_outcome) return error;
+  return {store::ErrorCode::unavailable,
+          error.message.substr(0, error.message.rfind("; ")) + "; the file was not stored"};
+}
+
 class BlockUploader final : public store::BlockSink {
  public:
   BlockUploader(ConnectionPool& connections, std::span<const store::Label> labels)
@@ -29,7 +36,17 @@ class BlockUploader final : public store::BlockSink {
     if (unkept_.empty()) return;
     // If this fails, the store drops them once they have been idle for long enough.
     const std::vector<store::Change> changes{store::AbandonUploads{{unkept_.begin(), unkept_.end()}}};
-    std::ignore = connections_.to_leader()->write(codec::encode(changes), abandoning_patience_ns);
+    std::ignore = connections_.to_leader()->write(write_of(changes), abandoning_patience_ns);
+  }
+
+  Result<bool> takes_large_files() override {
+    if (!has_level_) {
+      const auto raised = connections_.to_leader()->write(raise_to(blocks_level));
+      if (!raised && raised.error().code != store::ErrorCode::older_format)
+        return std::unexpected(without_doubt(raised.error()));
+      has_level_ = raised.has_value();
+    }
+    return has_level_;
   }
 
   Result<bool> wants(const store::FileRecord& file) override {
@@ -39,7 +56,8 @@ class BlockUploader final : public store::BlockSink {
       return true;
     }
     if (!may_be_confined_) {
-      const auto rules = connections_.to_leader()->read(queries::Placements{}, Consistency::linearizable);
+      auto rules = connections_.to_leader()->read(queries::Placements{}, Consistency::linearizable);
+      if (predates_blocks(rules)) rules.emplace();
       if (!rules) return std::unexpected(rules.error());
       may_be_confined_ = std::ranges::any_of(*rules, [](const store::Placement& rule) { return !rule.on.empty(); });
     }
@@ -136,7 +154,7 @@ class BlockUploader final : public store::BlockSink {
   Result<void> place(Upload& upload, NewBlock block, std::uint64_t seed) try {
     std::call_once(upload.once, [&] {
       const std::vector<store::Change> changes{store::BeginUpload{upload.id, store::file_part(block.path)}};
-      upload.opened = store::without_value(connections_.to_leader()->write(codec::encode(changes)));
+      upload.opened = store::without_value(connections_.to_leader()->write(write_of(changes)));
     });
     if (!upload.opened) return upload.opened;
     BlockPlacing placing(std::move(block), seed);
@@ -159,18 +177,15 @@ class BlockUploader final : public store::BlockSink {
     return failure_.has_value();
   }
 
-  // The file's record has not been written, so whatever has become of this request, the outcome is not in doubt.
   void fail(store::Error error) {
-    if (error.code == store::ErrorCode::unknown_outcome)
-      error = {store::ErrorCode::unavailable,
-               error.message.substr(0, error.message.rfind("; ")) + "; the file was not stored"};
     const std::lock_guard lock(mutex_);
-    if (!failure_) failure_ = std::move(error);
+    if (!failure_) failure_ = without_doubt(std::move(error));
     changed_.notify_all();
   }
 
   ConnectionPool& connections_;
   const std::vector<store::Label> labels_;
+  bool has_level_ = false;
   std::optional<bool> may_be_confined_;
   std::shared_ptr<Upload> upload_;  // of the file that is open
   NewBlock filling_;

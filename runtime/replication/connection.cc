@@ -57,13 +57,13 @@ store::Result<std::vector<std::string>> Connection::read(Read queries, bool is_b
   return results;
 }
 
-store::Result<store::Outcome> Connection::write(std::string changes, std::uint64_t patience_ns, bool is_bound) {
-  if (changes.size() > request_bytes_max - piece_bytes)
+store::Result<store::Outcome> Connection::write(Write request, std::uint64_t patience_ns, bool is_bound) {
+  if (request.changes.size() > request_bytes_max - piece_bytes)
     return std::unexpected(store::Error{
         store::ErrorCode::too_large,
         "one flush to the shared store can have at most " + std::to_string((request_bytes_max - piece_bytes) >> 20) +
             " MiB; spread the writes over several flushes, or several calls of fs.atomic"});
-  return decode_result<store::Result<store::Outcome>>(ask(Write{.changes = std::move(changes)}, patience_ns, is_bound));
+  return decode_result<store::Result<store::Outcome>>(ask(std::move(request), patience_ns, is_bound));
 }
 
 std::expected<void, Routes::Failure> Connection::connect(const std::string& preferred) {

@@ -3,6 +3,7 @@
 
 #include <atomic>
 
+#include "runtime/replication/levels.h"
 #include "runtime/replication/queries.h"
 #include "runtime/replication/routes.h"
 #include "runtime/wire/frame_stream.h"
@@ -27,8 +28,7 @@ class Connection {
     return decode_result<ResultOf<Query>>(results ? store::Result<std::string>(std::move(results->front()))
                                                   : std::unexpected(results.error()));
   }
-  // `changes` is an encoded vector of store::Change.
-  store::Result<store::Outcome> write(std::string changes, std::uint64_t patience_ns = usual_patience_ns,
+  store::Result<store::Outcome> write(Write request, std::uint64_t patience_ns = usual_patience_ns,
                                       bool is_bound = false);
 
   // These two may be called on any thread. The first makes the present question give up unless it is a write, and the

@@ -2,6 +2,7 @@
 // the bytes of kernel/data/codec.h. A connection has one request under way, and a newer one replaces it.
 #pragma once
 
+#include <algorithm>
 #include <cstdint>
 #include <optional>
 #include <string>
@@ -18,7 +19,9 @@ namespace m31::runtime::replication {
 inline constexpr std::uint32_t protocol_version = 1;
 // Each new kind of change, and each change in what applying does, raises the level. A replica applies no entry of a
 // level that it does not know, and a leader proposes none until all replicas know it.
-inline constexpr std::uint32_t known_level = 1;
+// The bytes of a released message never change. A new message is appended to its variant, and is only sent to a replica
+// that has reported its level.
+inline constexpr std::uint32_t blocks_level = 2, known_level = blocks_level;
 
 inline constexpr std::size_t request_bytes_max = std::size_t{128} << 20, response_bytes_max = std::size_t{256} << 20;
 inline constexpr std::size_t usual_request_bytes_max = std::size_t{8} << 20;  // Only a single batch may be larger.
@@ -86,15 +89,18 @@ struct Report {
   std::vector<Seat> seats;
   std::uint32_t failures_wanted = 0;
   std::uint64_t clock_ns = 0, used_bytes = 0, free_bytes = 0;
-  std::string failure;            // why it has stopped working
-  std::uint64_t files_index = 0;  // of the last applied entry that concerns files
+  std::string failure;  // why it has stopped working
+  // The remaining members are only sent in a FullReport or a FullDescription.
+  std::uint32_t store_level = 1;  // the highest of the applied entries
+  std::uint64_t files_index = 0;  // See StateSummary.
   bool is_nearly_full = false;
   DiskReport disk;
   auto fields() {
     return std::tie(member, name, id, generation, level, leads, has_port, keeps_copies, term, last_term, last_index,
                     applied, digest, applied_clock_ns, seats, failures_wanted, clock_ns, used_bytes, free_bytes,
-                    failure, files_index, is_nearly_full, disk);
+                    failure);
   }
+  auto block_fields() { return std::tie(store_level, files_index, is_nearly_full, disk); }
 };
 
 enum class Rights : std::uint8_t { none, read, write, administer, last = administer };
@@ -137,8 +143,12 @@ struct Grant {  // nothing
 // Moves the member's vote and copy elsewhere, for as long as this is repeated every few seconds.
 struct Evict {  // a bool: whether that is done
   MemberId member;
-  bool waits_for_blocks = false;
-  auto fields() { return std::tie(member, waits_for_blocks); }
+  auto fields() { return std::tie(member); }
+};
+// Does what Evict does, but is only done once the member's blocks have been moved too.
+struct Drain {  // a bool
+  MemberId member;
+  auto fields() { return std::tie(member); }
 };
 // A writer that finds no room asks that the bytes of removed files and idle uploads be freed now.
 struct Reclaim {  // nothing
@@ -166,9 +176,18 @@ struct Description {
   std::vector<Report> heard;  // from others, within the last seconds
   std::vector<Grant> grants;
   store::Redundancy redundancy;
+  // These two are only sent in a FullDescription.
   BlockTally blocks;                        // Only a leader knows it.
   std::vector<std::string> silent_holders;  // their names
-  auto fields() { return std::tie(own, heard, grants, redundancy, blocks, silent_holders); }
+  auto fields() { return std::tie(own, heard, grants, redundancy); }
+};
+struct DescribeFully {  // a FullDescription
+  auto fields() { return std::tie(); }
+};
+struct FullDescription {
+  Description description;
+  void write_to(std::string& to) const;
+  bool read_from(std::string_view& bytes);
 };
 struct UploadBackup {  // nothing
   std::uint64_t at = 0;
@@ -228,8 +247,9 @@ struct CheckProgress {
   auto fields() { return std::tie(is_done, checked, damaged); }
 };
 
-using Question = std::variant<OpenClient, Write, Read, AwaitCommit, Grant, Evict, BeginCopy, FetchCopy, Describe,
-                              UploadBackup, BeginGeneration, Reclaim, PutBlock, PullBlock, ReadBlock, CheckBlocks>;
+using Question =
+    std::variant<OpenClient, Write, Read, AwaitCommit, Grant, Evict, BeginCopy, FetchCopy, Describe, UploadBackup,
+                 BeginGeneration, Reclaim, PutBlock, PullBlock, ReadBlock, CheckBlocks, Drain, DescribeFully>;
 
 // Returns null unless the question is for a holder.
 inline const Holder* holder_of(const Question& question) {

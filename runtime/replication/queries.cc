@@ -11,6 +11,18 @@ store::Result<store::Preview> queries::Preview::run(const Sources& from) const {
   return from.store.preview(space, key, each, view);
 }
 
+store::Result<std::string> queries::ReadFile::run(const Sources& from) const {
+  if (const auto layouts = Locate{{file.upload}}.run(from); layouts && !layouts->blocks.front().empty())
+    return std::unexpected(store::Error{
+        store::ErrorCode::newer_format,
+        std::string(file.path()) + " is stored in blocks, which this m31sh cannot read: upgrade m31 on this machine"});
+  std::string bytes(std::min<std::uint64_t>(size_bytes, bytes_max), '\0');
+  return store::map_value(from.files.read(file, at, bytes), [&](std::size_t count) {
+    bytes.resize(count);
+    return std::move(bytes);
+  });
+}
+
 std::string encode_query(const queries::Query& query) { return codec::encode(query); }
 
 std::string encode_failure(store::Error error) {

@@ -148,6 +148,14 @@ struct Preview {
   auto fields() { return std::tie(space, key, commands, view); }
   store::Result<store::Preview> run(const Sources& from) const;
 };
+// It cannot read blocks, and is only used if the shell or the replica is older than they are.
+struct ReadFile {
+  static constexpr std::size_t bytes_max = 8 * store::chunk_bytes_max;
+  store::FileRecord file;
+  std::uint64_t at = 0, size_bytes = 0;
+  auto fields() { return std::tie(file, at, size_bytes); }
+  store::Result<std::string> run(const Sources& from) const;
+};
 struct Placements {
   auto fields() { return std::tie(); }
   auto run(const Sources& from) const { return from.files.placements(); }
@@ -157,7 +165,7 @@ struct Placements {
 using Query =
     std::variant<Defaults, ExistingSpace, Repeated, Get, Search, Page, Count, Explain, History, Tags, Branches, StampAt,
                  WatchFrom, Changes, Labels, Labeled, Unindexed, Spaces, Redundancy, FindFile, ListFiles, Preview,
-                 Placements, ChooseHolders, IsConfined, Locate, ReadChunks, CopiesOn, FactsOf, PlanBlocks>;
+                 ReadFile, Placements, ChooseHolders, IsConfined, Locate, ReadChunks, CopiesOn, FactsOf, PlanBlocks>;
 
 }  // namespace queries
 
@@ -174,6 +182,12 @@ T decode_result(const store::Result<std::string>& bytes) {
   if (!bytes) return std::unexpected(bytes.error());
   if (auto result = codec::decode<T>(*bytes)) return std::move(*result);
   return std::unexpected(store::Error{store::ErrorCode::io, "the shared store sent a malformed answer"});
+}
+
+// Returns whether the replica is too old for a query that concerns blocks. None of those fails in this way otherwise.
+template <class T>
+bool predates_blocks(const store::Result<T>& result) {
+  return !result && result.error().code == store::ErrorCode::bad_record;
 }
 
 // Returns the result in the answer to a Read of this one query.

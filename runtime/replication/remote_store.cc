@@ -158,9 +158,9 @@ class RemoteStore final : public store::Store {
     if (!has_failed_as(result, store::ErrorCode::not_writable)) return result;
     return store::and_then(change(store::Watch{query.space}), [&](const store::Outcome&) { return send(); });
   }
-  Result<store::Outcome> write(const std::string& changes) {
+  Result<store::Outcome> write(const Write& request) {
     expected_.clear();
-    return in_same_catalogue([&] { return connection_.write(changes, usual_patience_ns, true); });
+    return in_same_catalogue([&] { return connection_.write(request, usual_patience_ns, true); });
   }
   void apply_some(std::span<const store::Batch> batches, std::string_view encoded,
                   std::vector<Result<store::BatchResult>>& results);
@@ -188,7 +188,7 @@ Result<store::Space> RemoteStore::add_space(const store::Space& wanted, const st
   if (!has_failed_as(found, store::ErrorCode::not_writable)) return found;
   store::AddSpace asked{wanted, options};
   if (wanted.name.empty()) asked.space.name = wanted.key.name;
-  return store::and_then(connection_.write(codec::encode(std::vector<store::Change>{asked})),
+  return store::and_then(connection_.write(write_of({asked})),
                          [&](const store::Outcome&) { return connection_.read(query, Consistency::linearizable); });
 }
 
@@ -198,7 +198,7 @@ Result<store::Outcome> RemoteStore::change(store::Change change) {
     if (auto made = connection_.read(queries::Repeated{change}, Consistency::linearizable);
         !has_failed_as(made, store::ErrorCode::not_writable))
       return made;
-  return write(codec::encode(std::vector{std::move(change)}));
+  return write(write_of(std::vector{std::move(change)}));
 }
 
 // `encoded` has the bytes of the batches, which were needed to know how many fit into a request.
@@ -208,7 +208,7 @@ void RemoteStore::apply_some(std::span<const store::Batch> batches, std::string_
   changes.pop_back();  // It is the number of batches.
   codec::write(batches.size(), changes);
   changes += encoded;
-  auto outcome = write(changes);
+  auto outcome = write({.changes = std::move(changes)});
   if (outcome && outcome->batches.size() != batches.size()) outcome = decode_result<Result<store::Outcome>>("");
   for (std::size_t i = 0; i < batches.size(); ++i) {
     results.push_back(outcome ? std::move(outcome->batches[i]) : std::unexpected(outcome.error()));
@@ -261,7 +261,7 @@ Result<std::optional<store::Record>> RemoteStore::get(std::uint32_t space, const
 Result<void> RemoteStore::retire(std::uint64_t incarnation_high, std::uint64_t incarnation_low) {
   if (!connection_.client().has_written()) return {};
   const std::vector<store::Change> changes{store::RetireSessions{{{incarnation_high, incarnation_low}}}};
-  return store::without_value(connection_.write(codec::encode(changes), retiring_patience_ns));
+  return store::without_value(connection_.write(write_of(changes), retiring_patience_ns));
 }
 
 class SharedStoreSource final : public StoreSource {

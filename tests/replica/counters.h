@@ -1,12 +1,11 @@
 // A space of counters on the simulated store, and the questions that use it.
 #pragma once
 
+#include "runtime/replication/levels.h"
 #include "runtime/replication/queries.h"
 #include "tests/replica/world.h"
 
 namespace m31::tests {
-
-inline Write write_of(const std::vector<store::Change>& changes) { return {.changes = codec::encode(changes)}; }
 
 inline store::AddSpace counters_space(std::uint32_t failures = 0) {
   const types::Type* const number = types::basic(types::TypeKind::int_);

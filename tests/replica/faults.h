@@ -94,7 +94,7 @@ class Faults {
     evict(machine, 40);
   }
   void evict(Machine& machine, int attempts_left) {
-    operator_.ask(Evict{machine.name, true}, [this, &machine, attempts_left](const store::Result<std::string>& answer) {
+    operator_.ask(Drain{machine.name}, [this, &machine, attempts_left](const store::Result<std::string>& answer) {
       machine.is_gone = answer == codec::encode(true);
       world_.disks_lost += machine.is_gone;
       is_evicting_ = !machine.is_gone && answer && attempts_left > 0;

@@ -78,31 +78,33 @@ struct Samples {
                                     store::Upgrade{}})
       changes.push_back(write_of({change}).changes);
     const std::vector<store::Condition> conditions{{"n", key, store::Comparison::greater_equal}};
-    for (const queries::Query& query : std::vector<queries::Query>{queries::Get{1, word, {.branch = "b"}},
-                                                                   queries::Search{0, conditions, 10},
-                                                                   queries::Count{0, conditions},
-                                                                   queries::Page{0, conditions, std::string(17, '\1')},
-                                                                   queries::Explain{1, {{"v", boxed}}},
-                                                                   queries::History{0, key, std::string(8, '\1')},
-                                                                   queries::ExistingSpace{other.space},
-                                                                   queries::Repeated{alteration},
-                                                                   queries::Preview{1, word, {command}},
-                                                                   queries::WatchFrom{1, 5},
-                                                                   queries::Changes{1, {}, std::string(8, '\x7f')},
-                                                                   queries::Labels{{"", 0, key}},
-                                                                   queries::Labeled{{{"topic", boxed}}},
-                                                                   queries::FindFile{"/a"},
-                                                                   queries::ListFiles{"/"},
-                                                                   queries::ReadChunks{{}, 0, 2},
-                                                                   queries::ChooseHolders{"/a", labels, 11},
-                                                                   queries::IsConfined{"/a", labels},
-                                                                   queries::Locate{{{}}},
-                                                                   queries::CopiesOn{1},
-                                                                   queries::FactsOf{{{}}},
-                                                                   queries::PlanBlocks{},
-                                                                   queries::Placements{},
-                                                                   queries::StampAt{-1},
-                                                                   queries::Spaces{}})
+    for (const queries::Query& query :
+         std::vector<queries::Query>{queries::Get{1, word, {.branch = "b"}},
+                                     queries::Search{0, conditions, 10},
+                                     queries::Count{0, conditions},
+                                     queries::Page{0, conditions, std::string(17, '\1')},
+                                     queries::Explain{1, {{"v", boxed}}},
+                                     queries::History{0, key, std::string(8, '\1')},
+                                     queries::ExistingSpace{other.space},
+                                     queries::Repeated{alteration},
+                                     queries::Preview{1, word, {command}},
+                                     queries::WatchFrom{1, 5},
+                                     queries::Changes{1, {}, std::string(8, '\x7f')},
+                                     queries::Labels{{"", 0, key}},
+                                     queries::Labeled{{{"topic", boxed}}},
+                                     queries::FindFile{"/a"},
+                                     queries::ListFiles{"/"},
+                                     queries::ReadFile{{.size_bytes = 3, .labels = file.labels}, 1, 2},
+                                     queries::ReadChunks{{}, 0, 2},
+                                     queries::ChooseHolders{"/a", labels, 11},
+                                     queries::IsConfined{"/a", labels},
+                                     queries::Locate{{{}}},
+                                     queries::CopiesOn{1},
+                                     queries::FactsOf{{{}}},
+                                     queries::PlanBlocks{},
+                                     queries::Placements{},
+                                     queries::StampAt{-1},
+                                     queries::Spaces{}})
       this->queries.push_back(encode_query(query));
   }
   std::vector<std::string> changes, queries;
@@ -121,8 +123,8 @@ TEST_CASE("No request stops a replica, or makes the replicas differ") {
   std::uint64_t refused = 0;
   for (std::uint64_t round = rounds(usual_fuzz_rounds); round > 0 && world.violation.empty(); --round) {
     const auto pick = [&](const std::vector<std::string>& all) { return mutated(all[world.below(all.size())], world); };
-    const Question question =
-        world.one_in(2) ? Question(Write{.changes = pick(samples.changes)}) : Read{.queries = {pick(samples.queries)}};
+    const Question question = world.one_in(2) ? Question(Write{.level = known_level, .changes = pick(samples.changes)})
+                                              : Read{.queries = {pick(samples.queries)}};
     REQUIRE(user.await(question));
     Replica& replica = *world.machines[world.below(3)].replica;
     const ConnectionNumber connection = ++world.last_connection;

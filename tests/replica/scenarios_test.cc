@@ -133,7 +133,7 @@ TEST_CASE("One wrong clock does not move the stamps") {
 }
 
 TEST_CASE("A change of a higher level waits for all replicas to know it, and an older replica never skips it") {
-  Stage stage(3);
+  Stage stage(3, {.level = 1});
   stage.world.may_replicas_stop = true;
   const auto restart = [&](const char* name, std::uint32_t level) {
     Machine& machine = stage.world.named(name);
@@ -271,9 +271,15 @@ TEST_CASE("A key has exactly the rights that it was granted, and no more than it
     CHECK(stage.user.await(Grant{key, "", rights}));
     stage.calm_down();
   };
-  const std::vector<Question> of_administrators{
-      Grant{"guest", "", Rights::write}, Evict{"a"}, BeginCopy{}, FetchCopy{}, Describe{}, UploadBackup{},
-      BeginGeneration{.generation = {1}}};
+  const std::vector<Question> of_administrators{Grant{"guest", "", Rights::write},
+                                                Evict{"a"},
+                                                BeginCopy{},
+                                                FetchCopy{},
+                                                Describe{},
+                                                DescribeFully{},
+                                                Drain{"a"},
+                                                UploadBackup{},
+                                                BeginGeneration{.generation = {1}}};
   for (const Question& question :
        std::vector<Question>{get_of(1), get_of(1, Consistency::local), increment_of({1}), AwaitCommit{}})
     CHECK(is_denied(guest, question));

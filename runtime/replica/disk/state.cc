@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "runtime/replication/levels.h"
 #include "runtime/replication/store_formats.h"
 #include "store/block_rows.h"
 #include "store/feed.h"
@@ -25,8 +26,9 @@ constexpr std::uint64_t kept_for_backup_ns = 120 * second_ns;
 struct ClientRow {
   std::uint64_t seen_ns = 0, number = 0;
   std::vector<store::Incarnation> sessions;  // whose tokens expire with it
+  std::vector<std::string> uploads;          // the notes of those that it has begun and not ended, below blocks_level
   std::string answer;
-  auto fields() { return std::tie(seen_ns, number, sessions, answer); }
+  auto fields() { return std::tie(seen_ns, number, sessions, uploads, answer); }
 };
 
 std::string row_of_client(ClientId client) { return std::string(store::client_rows) + store::number_bytes(client); }
@@ -114,6 +116,17 @@ void note_sessions(const std::vector<store::Change>& changes, ClientRow& row) {
       for (const store::Batch& batch : writes->batches) note_session(batch.token);
 }
 
+void note_uploads(const std::vector<store::Change>& changes, std::uint32_t level, ClientRow& row) {
+  // The blocks of one upload come from several clients, so from that level on an upload expires by its own stamp.
+  if (level >= blocks_level) return row.uploads.clear();
+  for (const store::Change& change : changes) {
+    if (const auto* const begun = std::get_if<store::BeginUpload>(&change))
+      row.uploads.push_back(store::begun_key(begun->upload));
+    if (const auto* const put = std::get_if<store::PutFile>(&change))
+      std::erase(row.uploads, store::begun_key(put->record.upload));
+  }
+}
+
 // Returns whether the change may give the leader or a holder of blocks something to do.
 bool concerns_files(const store::Change& change) {
   const auto concerns = []<class T>(const T& held) {
@@ -157,6 +170,9 @@ store::Result<StateSummary> State::summary() {
   StateSummary summary{read_applied(tables), tables.number(store::version_key(store::store_format)),
                        environment_->used_bytes()};
   check_level(tables, summary.applied, level_);
+  if (files_index_ == 0 && (tables.has_any(Database::objects, {}) || store::has_any_block(tables)))
+    files_index_ = summary.applied.index;
+  summary.files_index = files_index_;
   for (const auto& known : catalogue_.spaces())
     summary.failures_wanted = std::max(summary.failures_wanted, known->space.options.failures);
   for (const store::Placement& rule : store::read_placements(tables))
@@ -189,6 +205,8 @@ Verdict State::apply_write(Tables& tables, const Write& write, const Proposals& 
   if (write.number < row->number) return {Response::Status::not_taken, "a later request has been applied"};
   if (write.number == row->number) return {.body = std::move(row->answer)};
   auto changes = codec::decode<std::vector<store::Change>>(write.changes);
+  // An older replica could not decode such changes, and all replicas have to decide alike.
+  if (changes && level_needed_by(*changes) > context.level) changes.reset();
   auto refusal = changes ? refusal_of(tables, *changes)
                          : store::Error{ErrorCode::bad_record, "the shared store was sent a malformed change"};
   store::Result<store::Outcome> outcome;
@@ -196,6 +214,7 @@ Verdict State::apply_write(Tables& tables, const Write& write, const Proposals& 
     outcome = std::unexpected(std::move(*refusal));
   } else if (changes) {
     note_sessions(*changes, *row);
+    note_uploads(*changes, context.level, *row);
     outcome = apply_changes(tables, std::move(*changes), context);
   }
   row->seen_ns = context.clock_ns;
@@ -209,7 +228,7 @@ Verdict State::apply_write(Tables& tables, const Write& write, const Proposals& 
 }
 
 // A client's row goes after all that it has left behind, so that the next Expire goes on where this one stops.
-Verdict State::expire(Tables& tables, const Expire& limits, const Proposals& context) {
+Verdict State::expire(Tables& tables, const ExpireUploads* limits, const Proposals& context) {
   store::RetireSessions sessions{.tokens_max = tokens_at_once_max};
   std::vector<std::string> clients, notes;
   tables.each(Database::meta, store::client_rows, {}, [&](std::string_view key, std::string_view bytes) {
@@ -217,11 +236,13 @@ Verdict State::expire(Tables& tables, const Expire& limits, const Proposals& con
     if (row.seen_ns + client_lifetime_ns >= context.clock_ns) return true;
     clients.emplace_back(key);
     std::ranges::copy(row.sessions, std::back_inserter(sessions.sessions));
+    std::ranges::copy(row.uploads, std::back_inserter(notes));
     return clients.size() < expired_at_once_max;
   });
-  collect_notes(tables, "u", limits.idle_kept_ns, context.clock_ns, notes);
+  if (limits) collect_notes(tables, "u", limits->idle_kept_ns, context.clock_ns, notes);
   if (tables.number(store::keep_dead_row) + kept_for_backup_ns < context.clock_ns)
-    collect_notes(tables, "g", limits.dead_kept_ns, context.clock_ns, notes);
+    collect_notes(tables, "g", limits ? limits->dead_kept_ns : store::dead_bytes_kept_s * second_ns, context.clock_ns,
+                  notes);
   const auto count_of = [&](store::Change change) {
     return apply_changes(tables, {std::move(change)}, context).value_or(store::Outcome{}).number;
   };
@@ -248,6 +269,7 @@ std::vector<Verdict> State::apply_entry(Tables& tables, const LogEntry& entry, A
   if (!context || context->proposals.size() > proposals_max) tables.damaged("an entry of its log is malformed");
   if (!context || tables.failure()) return {};
   applied.clock_ns = context->clock_ns = std::max(applied.clock_ns, context->clock_ns);
+  context->level = applied.level;
   std::vector<Verdict> verdicts(context->proposals.size());
   has_touched_files_ = false;
   for (std::size_t i = 0; i < verdicts.size() && !tables.failure(); ++i) {
@@ -256,15 +278,16 @@ std::vector<Verdict> State::apply_entry(Tables& tables, const LogEntry& entry, A
       verdicts[i] = apply_write(tables, *write, *context);
     } else if (const auto* const grant = std::get_if<Grant>(&proposal)) {
       write_grant(tables, *grant);
-    } else if (const auto* const limits = std::get_if<Expire>(&proposal)) {
-      verdicts[i] = expire(tables, *limits, *context);
+    } else if (const auto* const limits = std::get_if<ExpireUploads>(&proposal);
+               limits || std::holds_alternative<Expire>(proposal)) {
+      verdicts[i] = expire(tables, limits, *context);
     } else {
       const ClientId client = entry.index * proposals_max + i;
       write_client(tables, client, {.seen_ns = context->clock_ns});
       verdicts[i].body = codec::encode(client);
     }
   }
-  if (has_touched_files_) applied.files_index = entry.index;
+  if (has_touched_files_) files_index_ = entry.index;
   return verdicts;
 }
 
@@ -323,7 +346,7 @@ store::Result<Applied> State::begin_generation(const Generation& generation, con
     for (const auto& [note, value] : begun) tables.put(Database::meta, note, value);
     store::reset_feed(tables);
     tables.set_number(store::stamp_key(store::store_format), std::max(store::last_stamp(tables), clock_ns) + 1);
-    applied.files_index = tables.has_any(Database::objects, {}) ? applied.index : 0;
+    if (store::has_any_block(tables) || !store::read_placements(tables).empty()) applied.level = blocks_level;
     for (const Grant& grant : grants) write_grant(tables, grant);
     tables.put(Database::meta, store::applied_row, codec::encode(applied));
     return code_of(tables, failure);

@@ -20,10 +20,14 @@ inline constexpr std::uint64_t client_lifetime_ns = 3600 * second_ns;
 
 // Removes a bounded part of what has expired. Its answer is a bool: whether there is more.
 struct Expire {
+  auto fields() { return std::tie(); }
+};
+// Does the same, and also drops idle uploads. It needs blocks_level.
+struct ExpireUploads {
   std::uint64_t dead_kept_ns = 0, idle_kept_ns = 0;  // for the uploads of removed files, and for those that are open
   auto fields() { return std::tie(dead_kept_ns, idle_kept_ns); }
 };
-using Proposal = std::variant<OpenClient, Write, Grant, Expire>;
+using Proposal = std::variant<OpenClient, Write, Grant, Expire, ExpireUploads>;
 inline constexpr std::size_t proposals_max = 1 << 12;  // of one entry
 
 // The data of an ordinary entry. The level comes first, so that every build can read it.
@@ -52,6 +56,8 @@ struct StateSummary {
   std::uint32_t failures_wanted = 0;  // by the space or the rule of fs.place that asks for most
   std::vector<Grant> grants;
   std::uint64_t reusable_bytes = 0;  // of those that are used: the free pages
+  // No entry after this index concerns files. It is only 0 if there are no files or blocks.
+  std::uint64_t files_index = 0;
 };
 
 class State {
@@ -74,7 +80,7 @@ class State {
  private:
   std::vector<Verdict> apply_entry(store::Tables& tables, const LogEntry& entry, Applied& applied);
   Verdict apply_write(store::Tables& tables, const Write& write, const Proposals& context);
-  Verdict expire(store::Tables& tables, const Expire& limits, const Proposals& context);
+  Verdict expire(store::Tables& tables, const ExpireUploads* limits, const Proposals& context);
   store::Result<store::Outcome> apply_changes(store::Tables& tables, std::vector<store::Change> changes,
                                               const Proposals& context);
 
@@ -82,6 +88,7 @@ class State {
   const std::uint32_t level_;
   store::Catalogue catalogue_;
   store::StateMachine machine_{catalogue_};
+  std::uint64_t files_index_ = 0;  // It is not stored, because any index up to the applied one will do after a restart.
   bool has_touched_files_ = false;  // in the entry that is being applied
 };
 

@@ -38,9 +38,8 @@ struct Applied {
   Generation generation;
   std::uint64_t index = 0, term = 0, digest = 0, clock_ns = 0;
   std::vector<Seat> seats;
-  std::uint32_t level = 1;        // the highest of all entries
-  std::uint64_t files_index = 0;  // of the last entry that concerns files, or 0 if there have never been any
-  auto fields() { return std::tie(generation, index, term, digest, clock_ns, seats, level, files_index); }
+  std::uint32_t level = 1;  // the highest of all entries
+  auto fields() { return std::tie(generation, index, term, digest, clock_ns, seats, level); }
 };
 
 class Raft {

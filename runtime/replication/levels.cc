@@ -1,0 +1,26 @@
+#include "runtime/replication/levels.h"
+
+#include "runtime/replication/store_formats.h"
+
+namespace m31::runtime::replication {
+namespace {
+
+// New kinds of changes are appended to the variant, so each level knows a prefix of it.
+constexpr std::size_t changes_of_level_1 = 20, changes_of_blocks_level = 27;
+static_assert(std::is_same_v<std::variant_alternative_t<changes_of_level_1, store::Change::variant>, store::Place>);
+static_assert(std::variant_size_v<store::Change::variant> == changes_of_blocks_level, "a new change needs a new level");
+
+}  // namespace
+
+std::uint32_t level_needed_by(std::span<const store::Change> changes) {
+  const auto is_newer = [](const store::Change& change) { return change.index() >= changes_of_level_1; };
+  return std::ranges::any_of(changes, is_newer) ? blocks_level : 1;
+}
+
+Write write_of(const std::vector<store::Change>& changes) {
+  return {.level = level_needed_by(changes), .changes = codec::encode(changes)};
+}
+
+Write raise_to(std::uint32_t level) { return {.level = level, .changes = write_of({}).changes}; }
+
+}  // namespace m31::runtime::replication

@@ -1,0 +1,29 @@
+#include "runtime/replication/protocol.h"
+
+#include "runtime/replication/store_formats.h"
+
+namespace m31::runtime::replication {
+namespace {
+
+// Visits the parts of a FullDescription in the order of their bytes, until `visit` returns false.
+template <class Visit>
+bool each_part_of(Description& description, Visit visit) {
+  const auto visit_rest = [&](Report& report) { return std::apply(visit, report.block_fields()); };
+  return visit(description, description.blocks, description.silent_holders) && visit_rest(description.own) &&
+         std::ranges::all_of(description.heard, visit_rest);
+}
+
+}  // namespace
+
+void FullDescription::write_to(std::string& to) const {
+  each_part_of(const_cast<Description&>(description), [&](const auto&... part) {
+    (codec::write(part, to), ...);
+    return true;
+  });
+}
+
+bool FullDescription::read_from(std::string_view& bytes) {
+  return each_part_of(description, [&](auto&... part) { return (codec::read(bytes, part) && ...); });
+}
+
+}  // namespace m31::runtime::replication
