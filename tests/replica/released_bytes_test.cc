@@ -1,0 +1,78 @@
+// The bytes that release 551ca8e writes for its messages and rows. Its replicas, logs and shells depend on them, so if
+// a case fails, add a new message or row instead of changing the expected bytes.
+#include <catch2/catch.hpp>
+
+#include "runtime/replica/disk/state.h"
+#include "runtime/replica/messages.h"
+#include "runtime/replication/queries.h"
+
+namespace m31::runtime::replication {
+namespace {
+
+template <class T>
+void check_bytes(const T& value, const std::string& expected_hex) {
+  constexpr std::string_view digits = "0123456789abcdef";
+  const std::string bytes = codec::encode(value);
+  std::string hex;
+  for (const unsigned char byte : bytes) hex += {digits[byte / 16], digits[byte % 16]};
+  CHECK(hex == expected_hex);
+  CHECK(codec::decode<T>(bytes).has_value());
+}
+
+Report sample_report() {
+  return {.member = "m",
+          .name = "n",
+          .id = 2,
+          .generation = {3, {4}},
+          .level = 1,
+          .leads = true,
+          .term = 5,
+          .last_term = 6,
+          .last_index = 7,
+          .applied = 8,
+          .digest = 9,
+          .applied_clock_ns = 10,
+          .seats = {{2, "m", "n", true}},
+          .failures_wanted = 11,
+          .clock_ns = 12,
+          .used_bytes = 13,
+          .free_bytes = 14,
+          .failure = "f"};
+}
+
+}  // namespace
+
+TEST_CASE("The applied row and the entries of the log have their released bytes") {
+  check_bytes(
+      Applied{
+          .generation = {2, {3}}, .index = 4, .term = 5, .digest = 6, .clock_ns = 7, .seats = {{8, "m", "n", true}}},
+      "020103040506070108016d016e0101");
+  check_bytes(Proposals{.clock_ns = 2,
+                        .failures_max = 3,
+                        .proposals = {OpenClient{}, Write{.client = 4, .number = 5, .changes = "c"},
+                                      Grant{.key = "k", .name = "n", .rights = Rights::read}, Expire{}}},
+              "010203040001040501016302016b016e0103");
+}
+
+TEST_CASE("Reports and descriptions have their released bytes") {
+  check_bytes(PeerMessage{.body = sample_report()},
+              "0100016d016e020301040101000005060708090a0102016d016e010b0c0d0e0166");
+  check_bytes(Description{.own = sample_report(), .grants = {{"k", "n", Rights::write}}},
+              "016d016e020301040101000005060708090a0102016d016e010b0c0d0e01660001016b016e02010000");
+}
+
+// BeginGeneration, PassedResponse and ReadFile were the last alternatives of their variants.
+TEST_CASE("Requests and responses have their released bytes") {
+  check_bytes(Request{.attempt = 2, .generation = 3, .question = Evict{"m"}}, "01020305016d");
+  check_bytes(Request{.question = BeginGeneration{.generation = {2, {3}}}}, "0100000a00020103");
+  check_bytes(
+      PeerMessage{
+          .body =
+              PassedResponse{2, {.attempt = 3, .generation = 4, .catalogue_version = 5, .leader = "l", .body = "b"}}},
+      "0105020103000405016c0162");
+  check_bytes(queries::Query(
+                  queries::ReadFile{.file = {.size_bytes = 3, .labels = {{"path", "/a"}}}, .at = 1, .size_bytes = 2}),
+              "160000030000000000000000000000000000000000000000000000000000000000000000010470617468022f61000000000102");
+}
+
+}  // namespace m31::runtime::replication
