@@ -44,7 +44,7 @@ class TextHolders {
     return {std::ranges::upper_bound(texts_[text], offset, {}, &Run::end), texts_[text].end()};
   }
 
-  // Returns who holds all of the texts [first, end), or all of a single one between two offsets. A `to` of 0 is its
+  // Returns the holders of all texts in [first, end), or of a single text between two offsets. A `to` of 0 is its
   // end.
   HolderSet holders_of(std::size_t first, std::size_t end, std::uint64_t from = 0, std::uint64_t to = 0) const {
     HolderSet common;

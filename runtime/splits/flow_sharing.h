@@ -1,4 +1,4 @@
-// FlowSharing: how the text of a flow gets to an agent. The agent is told where it is, is sent its bytes, or holds
+// FlowSharing: how the text of a flow gets to an agent. The agent receives its location or its bytes, or holds
 // it as a stored file.
 //
 // It is used on the I/O thread.

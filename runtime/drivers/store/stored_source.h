@@ -11,7 +11,7 @@
 
 namespace m31::runtime {
 
-// It blocks, because it asks a shared store who holds the files.
+// It blocks, because it asks a shared store which members hold the files.
 OpenedFlow make_stored_flow(IoThread& io, store::FileStore& store, std::vector<store::FileRecord> files, store::FileReader reader);
 
 }  // namespace m31::runtime
