@@ -204,7 +204,7 @@ def count_stored_words(run, text):
     print(f"3. The shared store takes {megabytes(CORPUS_FILES * size)} of "
           f"text, although each agent has --disk {cluster.DISK_MB}MB.")
     import_corpus(run)
-    options = ("--connect", AGENTS[0], "--store", "shared")
+    options = ("--connect", "--store", "shared")
     print(f"$ m31sh {' '.join(options)} -c '{STORED_LINE}'", flush=True)
     began_s = time.monotonic()
     table, trace = run_line(run, STORED_LINE, *options, "--trace=nodes")
@@ -212,7 +212,7 @@ def count_stored_words(run, text):
     shares = re.search(r"^nodes: in a flow, (.* read .* itself)", trace, re.M)
     if not shares:
         raise SystemExit(f"{trace}FAILED: no agent has read its own blocks.")
-    print(f"  Only tables of counts were sent: {shares[1]}.")
+    print(f"  The agents counted their own blocks: {shares[1]}.")
     expected = most_frequent(letter_counts(text, CORPUS_FILES), 10)
     check(dict(expected), figure2.parse_table(table),
           "tr -cs A-Za-z | sort | uniq -c | sort -rn | head")

@@ -29,9 +29,11 @@ class Demo(unittest.TestCase):
         held_mb = [float(each) for each in re.findall(r"(\S+) MB", shares)]
         self.assertLess(max(held_mb) * 1e6, int(disk_mib) << 20)
         self.assertGreater(sum(held_mb), 2 * float(corpus_mb) - 1)
+        stored = done.stdout.split("\nCHECKED: ")[2]
         self.assertIn(
             "--store shared -c 'fs.files(\"/corpus/*.txt\") | words | lower"
-            " | freq | top(10)'", done.stdout.split("\nCHECKED: ")[2])
+            " | freq | top(10)'", stored)
+        self.assertGreater(stored.count(" MB itself"), 1, stored)
 
 
 if __name__ == "__main__":
