@@ -129,12 +129,17 @@ meet = "touch $$; until [ $(ls | grep -c '^[0-9]') = 40 ]; do sleep 0.1; done"
 sys.gather([spawn sh(meet, jail: False) for _ in 0..40]) | len''', "40")
 
     def test_a_timeout_ends_the_program_and_holds_for_one_call(self):
+        pid = pathlib.Path(self.write("pid", ""))
+        # On a busy machine, the time can be over before the program starts.
         process = self.begin(r'''
-try: sh.run("echo 0 $$ > begun; exec sleep 600", jail: False, timeout: 1s)
-catch (e: Timeout): print("late")
+fn overrun():
+  try: _ = sh.run("echo $$ >> pid; exec sleep 600", jail: False, timeout: 1s)
+  catch (e: Timeout):
+    if host.size("pid") == 0: overrun() else: print("late")
+overrun()
 print(sh("printf a", timeout: 1h), call(1))''')
         self.assertEqual(process.stdout.readline(), "late\n")
-        shell.eventually(lambda: is_gone(self.begun(1)[0]))
+        shell.eventually(lambda: all(map(is_gone, pid.read_text().split())))
         self.release(1)
         self.assertEqual(process.stdout.read(), "a 1\n")
         self.assert_fails(self.code('sh("true", timeout: 0s)'), "longer than")
