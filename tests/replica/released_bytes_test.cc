@@ -1,21 +1,29 @@
 // The bytes that release 551ca8e writes for its messages and rows. Its replicas, logs and shells depend on them, so if
 // a case fails, add a new message or row instead of changing the expected bytes.
 #include <catch2/catch.hpp>
+#include <fstream>
+#include <map>
 
 #include "runtime/replica/disk/state.h"
 #include "runtime/replica/messages.h"
 #include "runtime/replication/queries.h"
+#include "tests/replica/released_samples.h"
+#include "tests/support/places.h"
 
 namespace m31::runtime::replication {
 namespace {
 
-template <class T>
-void check_bytes(const T& value, const std::string& expected_hex) {
+std::string hex_of(std::string_view bytes) {
   constexpr std::string_view digits = "0123456789abcdef";
-  const std::string bytes = codec::encode(value);
   std::string hex;
   for (const unsigned char byte : bytes) hex += {digits[byte / 16], digits[byte % 16]};
-  CHECK(hex == expected_hex);
+  return hex;
+}
+
+template <class T>
+void check_bytes(const T& value, const std::string& expected_hex) {
+  const std::string bytes = codec::encode(value);
+  CHECK(hex_of(bytes) == expected_hex);
   CHECK(codec::decode<T>(bytes).has_value());
 }
 
@@ -41,6 +49,19 @@ Report sample_report() {
 }
 
 }  // namespace
+
+TEST_CASE("Every released change, query and result has its released bytes, and is read back from them") {
+  std::map<std::string, std::string> released;
+  std::ifstream file(tests::source_path("tests/store/golden/551ca8e/bytes.txt"));
+  for (std::string name, hex; file >> name >> hex;) released[name] = hex;
+  const std::vector<tests::ReleasedSample> samples = tests::released_samples();
+  REQUIRE(samples.size() == released.size());
+  for (const tests::ReleasedSample& sample : samples) {
+    INFO(sample.name);
+    CHECK(hex_of(sample.bytes) == released[sample.name]);
+    CHECK(hex_of(sample.recode(sample.bytes).value_or("")) == released[sample.name]);
+  }
+}
 
 TEST_CASE("The applied row and the entries of the log have their released bytes") {
   check_bytes(

@@ -2,8 +2,8 @@
 """The replicas that release 551ca8e has written open whole.
 
 All stores in the archive were made by make.m31 and make-more.m31. In
-`shared-local`, the second replica has make-more.m31 only in its log, and the
-third has to catch up."""
+`members` and `shared-local`, the second replica has make-more.m31 only in its
+log. In `shared-local`, the third has to catch up."""
 import pathlib
 import sys
 import tarfile
@@ -38,6 +38,39 @@ class GoldenReplicas(agents.AgentTest):
         self.assert_whole(self.data / "local")
         self.output("store", "restore", self.data / "backup.mdb")
         self.assert_whole("local")
+
+    def start_member(self, name):
+        agent = self.agent("--name", name, "--cores", "1",
+                           "--listen", "127.0.0.1:0")
+        self.addCleanup(shared_store.crash, agent)
+        return agent
+
+    def assert_recovers(self, name):
+        """Moves a replica to a machine that has a new key."""
+        folder = self.data / "shared" / name
+        folder.mkdir(parents=True)
+        (self.data / "members" / name / "replica").rename(folder / "replica")
+        self.start_member(name)
+        self.assertEqual(self.m31d("invite").returncode, 0)
+        agents.eventually(
+            lambda: self.m31d("store", "recover", "--force").returncode == 0,
+            "the store is recovered")
+        self.assertIn("guest may only read",
+                      self.m31d("store", "status").stdout)
+        self.assert_whole("shared")
+
+    def test_a_member_is_recovered_from_its_state(self):
+        self.assert_recovers("a")
+
+    def test_a_member_is_recovered_from_its_log(self):
+        self.assert_recovers("b")
+
+    def test_the_backup_is_restored_to_a_shared_store(self):
+        self.start_member("fresh")
+        self.assertEqual(self.m31d("store", "init").returncode, 0)
+        self.output("store", "restore", "--store", "shared",
+                    self.data / "backup.mdb")
+        self.assert_whole("shared")
 
     def test_three_replicas_go_on_as_one_group(self):
         agent = self.agent("--local", "3", "--cores", "1")
