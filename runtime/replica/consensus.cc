@@ -6,6 +6,7 @@ namespace m31::runtime::replication {
 namespace {
 
 constexpr std::size_t digests_kept_max = 8192;
+constexpr std::uint64_t ticks_between_watermark_syncs = second_ns / replica_tick_ns;
 
 }  // namespace
 
@@ -18,8 +19,27 @@ Consensus::Consensus(Host& host, const Tuning& tuning, Disk disk, Events& events
       jobs_(host),
       committed_(applied().index),
       digests_{{applied().index, applied().digest}} {
+  heed_doubt();
   const auto votes_too = [&](const Seat& seat) { return seat.votes != (seat.id == head().id); };
   if (disk_.environment && std::ranges::none_of(applied().seats, votes_too)) raft_.campaign();
+}
+
+void Consensus::heed_doubt() {
+  const Doubt left = doubt();
+  const LogPosition floor = left.is_unbounded ? LogPosition{UINT64_MAX, UINT64_MAX} : left.floor;
+  if (std::exchange(floor_, floor) != floor) raft_.set_floor(floor);
+}
+
+// It runs beside the log's thread, so that no write waits for it.
+void Consensus::sync_watermark() {
+  if (is_syncing_watermark_ || !std::exchange(has_unsynced_watermark_, false)) return;
+  is_syncing_watermark_ = true;
+  jobs_.run(
+      Host::Thread::reads, [log = disk_.log] { return log.sync_watermark(); },
+      [this](const store::Result<void>& synced) {
+        is_syncing_watermark_ = false;
+        if (!synced) failure_ = synced.error();
+      });
 }
 
 bool Consensus::accepts(GenerationId generation, ReplicaId id) {
@@ -57,6 +77,7 @@ std::optional<std::uint64_t> Consensus::digest_at(std::uint64_t index) const {
 // Nobody waits for a follower's state, so it applies the entries of a whole tick with one sync.
 void Consensus::tick() {
   raft_.tick();
+  if (++ticks_ % ticks_between_watermark_syncs == 0) sync_watermark();
   apply();
 }
 
@@ -105,6 +126,8 @@ void Consensus::write(Raft::Ready ready) {
               if (!written) failure_ = written.error();
               if (failure_) return;
               disk_.head = next;
+              has_unsynced_watermark_ = true;
+              heed_doubt();
               finish(ready);
             });
 }

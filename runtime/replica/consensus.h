@@ -32,6 +32,8 @@ class Consensus final : private Raft::Storage {
   bool settle();  // It does what can be done now, and returns whether that was anything.
 
   const LogHead& head() const { return disk_.head; }
+  const RaftLog& log() const { return disk_.log; }
+  Doubt doubt() const { return disk_.log.doubt().left_at(head()); }
   const StateSummary& state() const { return disk_.summary; }
   const std::shared_ptr<store::lmdb::Environment>& environment() const { return disk_.environment; }
   std::uint64_t committed() const { return committed_; }
@@ -51,6 +53,8 @@ class Consensus final : private Raft::Storage {
   std::uint64_t term_at(std::uint64_t index) override;
   std::optional<LogEntry> entry_at(std::uint64_t index) override;
 
+  void heed_doubt();
+  void sync_watermark();
   void write(Raft::Ready ready);
   void send_messages(Raft::Ready& ready);
   void finish(Raft::Ready& ready);
@@ -65,6 +69,9 @@ class Consensus final : private Raft::Storage {
   Raft raft_;
   Jobs jobs_;
   bool is_writing_ = false, is_applying_ = false, installs_ = false;
+  bool has_unsynced_watermark_ = false, is_syncing_watermark_ = false;
+  LogPosition floor_;  // that Raft has been given
+  std::uint64_t ticks_ = 0;
   std::uint64_t committed_ = 0, kept_after_ = UINT64_MAX;
   std::uint64_t durably_applied_ = 0;  // A power failure may undo the state's last commit.
   std::map<std::uint64_t, std::uint64_t> digests_;

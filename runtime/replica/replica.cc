@@ -3,7 +3,6 @@
 #include "runtime/addresses/address.h"
 #include "runtime/constellation/membership.h"
 #include "runtime/replica/known_disks.h"
-#include "runtime/replica/self_check.h"
 #include "store/result.h"
 
 #include <algorithm>
@@ -36,7 +35,7 @@ std::optional<store::Error> excess_of(const StateSummary& state, const ReplicaOp
 Replica::Replica(Host& host, ReplicaOptions options)
     : host_(host),
       options_(std::move(options)),
-      folder_(options_.directory, options_.tuning.level),
+      folder_(options_.directory, options_.tuning.level, options_.boot),
       peers_(host),
       tickets_(host),
       loopback_(host, tickets_,
@@ -56,6 +55,7 @@ void Replica::open() {
   auto disk = is_suspect_ ? std::unexpected(store::Error{store::ErrorCode::damaged, "it crashes on its files"})
                           : folder_.open(host_.random() | 1);
   if (!disk) return stop(disk.error());
+  if (!disk->log.cut().empty()) host_.log(disk->log.cut());
   if (auto excess = excess_of(disk->summary, options_)) return stop(std::move(*excess));
   consensus_ = std::make_unique<Consensus>(host_, options_.tuning, std::move(*disk), static_cast<Events&>(*this));
   receiver_ = std::make_unique<SnapshotReceiver>(host_, folder_, *consensus_);
@@ -275,6 +275,13 @@ void Replica::check_stopped() {
   if (host_.now_ns() >= stopped_.retries_ns) open();
 }
 
+void Replica::bound_doubt(const OtherVoters& others) {
+  const RaftLog log = consensus_->log();
+  close();
+  const auto bounded = log.bound_doubt(others.last, others.term);
+  bounded ? open() : stop(bounded.error());
+}
+
 void Replica::check_self() {
   const GenerationId generation = consensus_ ? consensus_->head().generation : state().applied.generation.id;
   if (const Report* const successor = find_successor(peers_, generation))
@@ -286,6 +293,8 @@ void Replica::check_self() {
     if (generation != 0 && !leader && peers_.leader(0, 0)) start_over("this replica turns to another store", false);
     return;
   }
+  if (const auto others = doubt().is_unbounded ? hear_other_voters(peers_, *consensus_) : std::nullopt)
+    return bound_doubt(*others);
   if (differs_from_majority(peers_, *consensus_)) {
     if (!leads()) return stop({store::ErrorCode::damaged, "its contents differ from those of the majority"});
     hand_over();

@@ -6,6 +6,7 @@
 #include "runtime/replica/block_holder.h"
 #include "runtime/replica/leader.h"
 #include "runtime/replica/room.h"
+#include "runtime/replica/self_check.h"
 #include "runtime/replication/held_files.h"
 
 namespace m31::runtime::replication {
@@ -21,6 +22,7 @@ struct ReplicaOptions {
   std::function<Fd()> claim_creation;
   Tuning tuning;
   std::vector<std::string> labels;
+  std::string boot;  // See watermark.h.
 };
 
 class Replica final : private Consensus::Events {
@@ -40,6 +42,7 @@ class Replica final : private Consensus::Events {
   bool leads() const { return leader_ != nullptr; }
   const Report* known_leader() const;  // It is another replica, or null.
   Report report() const;
+  Doubt doubt() const { return consensus_ ? consensus_->doubt() : Doubt(); }
   // Answers a mapper on this machine. The descriptor is not open if this member lacks the chunk, or the caller the
   // rights.
   std::pair<LentChunks, Fd> lend(const Caller& caller, const WantedChunk& wanted);
@@ -70,6 +73,7 @@ class Replica final : private Consensus::Events {
   void review();
   void check_self();
   void check_stopped();
+  void bound_doubt(const OtherVoters& others);
   void send_reports(const Report& own, bool is_urgent);
   bool both_know_blocks(const Report& theirs) const {
     return std::min(options_.tuning.level, theirs.level) >= blocks_level;

@@ -118,7 +118,7 @@ void Replica::refuse_without_leader(Ticket ticket) {
   if (const Report* const other = own.seats.empty() ? peers_.most_advanced() : nullptr) own.seats = other->seats;
   if (!own.seats.empty())
     return tickets_.answer(ticket, Status::not_taken,
-                           peers_.why_no_leader(own) + (consensus_ ? "" : "; see `m31d store status`"));
+                           peers_.why_no_leader(own) + (consensus_ && !doubt() ? "" : "; see `m31d store status`"));
   if (!consensus_)
     return tickets_.answer(ticket, Status::not_taken, "the replica at " + own.name + " has stopped: " + own.failure);
   if (!options_.claim_creation) return tickets_.answer(ticket, Status::no_store, std::string(no_store_yet));

@@ -11,6 +11,23 @@ const Report* find_successor(const Peers& peers, GenerationId generation) {
   return nullptr;
 }
 
+std::optional<OtherVoters> hear_other_voters(const Peers& peers, const Consensus& consensus) {
+  const Applied& own = consensus.state().applied;
+  OtherVoters heard;
+  std::size_t voters = 0, silent = 0, sound = 0;
+  for (const Seat& seat : own.seats) {
+    voters += seat.votes;
+    if (!seat.votes || seat.id == consensus.head().id) continue;
+    const Report* const report = peers.answering(seat.member);
+    silent += !report;
+    if (!report || report->id != seat.id) continue;
+    ++sound;
+    heard = {std::max(heard.last, {report->last_term, report->last_index}), std::max(heard.term, report->term)};
+  }
+  const std::size_t quorum = voters / 2 + 1;
+  return silent == 0 || sound > voters - quorum ? std::optional(heard) : std::nullopt;
+}
+
 bool differs_from_majority(const Peers& peers, const Consensus& consensus) {
   const Applied& own = consensus.state().applied;
   const auto voters = std::ranges::count_if(own.seats, &Seat::votes);

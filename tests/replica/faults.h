@@ -9,12 +9,12 @@ namespace m31::tests {
 // Each seed leaves some kinds of fault out, so that the others get deeper.
 class Faults {
  public:
-  explicit Faults(World& world) : world_(world), operator_(world) {
+  explicit Faults(World& world, bool loses_disks = true) : world_(world), operator_(world) {
     for (const Fault fault : {&Faults::kill_one, &Faults::kill_all, &Faults::pause, &Faults::cut, &Faults::slow_down,
                               &Faults::set_clock, &Faults::lose_frames})
       if (!world.one_in(3)) chosen_.push_back(fault);
     // Together these could take the quorum for good.
-    chosen_.push_back(world.one_in(2) ? &Faults::wipe : &Faults::change_members);
+    chosen_.push_back(!loses_disks ? &Faults::cut : world.one_in(2) ? &Faults::wipe : &Faults::change_members);
   }
 
   void cause_one() { (this->*chosen_[world_.below(chosen_.size())])(); }

@@ -5,6 +5,7 @@
 #include <fstream>
 #include <random>
 
+#include "tests/replica/file_bytes.h"
 #include "tests/store/temporary_directory.h"
 #include "tests/support/seed.h"
 
@@ -14,11 +15,6 @@ namespace {
 using namespace runtime::replication;
 namespace fs = std::filesystem;
 
-std::string contents_of(const std::string& path) {
-  std::ifstream file(path, std::ios::binary);
-  return {std::istreambuf_iterator<char>(file), {}};
-}
-
 void append_entry(const RaftLog& log, const std::string& data) {
   LogHead head = log.head();
   head.id = head.last_term = 1;
@@ -26,7 +22,123 @@ void append_entry(const RaftLog& log, const std::string& data) {
   REQUIRE(log.write(head, {{head.last_index, 1, false, data}}));
 }
 
+// A log of some entries in a few sectors, all of which were acknowledged.
+struct SmallLog {
+  static constexpr std::uint64_t entries = 12;
+  SmallLog() {
+    const RaftLog log = open("first boot").value();
+    for (std::uint64_t index = 1; index <= entries; ++index) append_entry(log, data_of(index));
+    whole = contents_of(segment);
+    watermark = contents_of(watermark_path);
+  }
+  static std::string data_of(std::uint64_t index) { return std::string(20 * index, static_cast<char>('a' + index)); }
+  store::Result<RaftLog> open(const std::string& boot) const {
+    return RaftLog::open(directory.path() + "/log", usual_segment_bytes, {watermark_path, boot});
+  }
+  store::Result<RaftLog> open_as(const std::string& bytes, const std::string& boot) const {
+    overwrite(segment, bytes);
+    overwrite(watermark_path, watermark);
+    return open(boot);
+  }
+
+  // The log is refused, or is whole, or reports its cut and remembers what it has lost.
+  void check_no_silent_loss(const std::string& bytes, const std::string& boot) const {
+    const auto log = open_as(bytes, boot);
+    if (!log) {
+      REQUIRE(log.error().code == store::ErrorCode::damaged);
+      REQUIRE(contents_of(segment) == bytes);
+      return;
+    }
+    for (std::uint64_t index = 1; index <= log->head().last_index; ++index)
+      REQUIRE(log->read(index).value().data == data_of(index));
+    if (log->head().last_index == entries) return;
+    REQUIRE(log->cut().contains("was cut after entry " + std::to_string(log->head().last_index)));
+    for (const Doubt& doubt : {log->doubt(), open(boot).value().doubt()})
+      REQUIRE((watermark.empty() ? doubt.is_unbounded : doubt.floor == LogPosition{1, entries}));
+  }
+
+  const TemporaryDirectory directory{"/dev/shm"};  // Thousands of syncs would take long on a disk.
+  const std::string segment = directory.path() + "/log/1", watermark_path = directory.path() + "/watermark";
+  std::string whole, watermark;
+};
+
 }  // namespace
+
+TEST_CASE("No flipped byte, zeroed sector or shortened file loses an acknowledged entry silently") {
+  const SmallLog small;
+  const std::size_t end = written_bytes(small.whole);
+  REQUIRE(end > 3 * disk_sector_bytes);
+  for (std::size_t at = 0; at < end + 20; ++at) {
+    INFO("byte " << at);
+    const std::string boot = at % 2 == 0 ? "first boot" : "second boot";
+    for (const int bits : {1, 0x80, 0xff}) {
+      std::string flipped = small.whole;
+      flipped[at] = static_cast<char>(flipped[at] ^ bits);
+      small.check_no_silent_loss(flipped, boot);
+    }
+    small.check_no_silent_loss(small.whole.substr(0, at), boot);
+    if (at % disk_sector_bytes > 1) continue;
+    std::string zeroed = small.whole;
+    zero_sector(zeroed, at);
+    small.check_no_silent_loss(zeroed, boot);
+  }
+}
+
+TEST_CASE("A log of an earlier release, which has no watermark, loses no entry silently to a flipped byte") {
+  SmallLog small;
+  small.watermark.clear();
+  for (std::size_t at = 0; at < written_bytes(small.whole); ++at) {
+    INFO("byte " << at);
+    std::string flipped = small.whole;
+    flipped[at] = static_cast<char>(flipped[at] ^ 1);
+    small.check_no_silent_loss(flipped, "first boot");
+  }
+}
+
+TEST_CASE("A torn write is reported, and only leaves a doubt if the machine has restarted") {
+  const SmallLog small;
+  append_entry(small.open("first boot").value(), std::string(2000, 'z'));
+  std::string torn = contents_of(small.segment);
+  zero_sector(torn, written_bytes(torn) - 1000);
+
+  const RaftLog killed = small.open_as(torn, "first boot").value();
+  CHECK(killed.cut().contains("a torn write, which was never acknowledged"));
+  CHECK(!killed.doubt());
+  CHECK(small.open("first boot").value().cut().empty());
+
+  const RaftLog restarted = small.open_as(torn, "second boot").value();
+  CHECK(restarted.head().last_index == SmallLog::entries);
+  CHECK(restarted.doubt().is_unbounded);
+  REQUIRE(restarted.bound_doubt({1, SmallLog::entries + 1}, 7));
+  const RaftLog bounded = small.open("third boot").value();
+  CHECK(!bounded.doubt().is_unbounded);
+  CHECK(bounded.doubt().floor == LogPosition{1, SmallLog::entries + 1});
+  CHECK((bounded.head().hard.term == 7 && bounded.head().hard.vote != 0));
+  append_entry(bounded, "again");
+  CHECK(!small.open("third boot").value().doubt());
+}
+
+TEST_CASE("A vote in a record that was lost is remembered") {
+  SmallLog small;
+  const RaftLog log = small.open("first boot").value();
+  LogHead voted = log.head();
+  voted.hard = {.term = 5, .vote = 9};
+  REQUIRE(log.write(voted, {}));
+  small.watermark = contents_of(small.watermark_path);
+  REQUIRE(small.open_as(small.whole, "first boot"));
+  const HardState hard = small.open("first boot").value().head().hard;
+  CHECK((hard.term == 5 && hard.vote == 9));
+}
+
+TEST_CASE("A damaged watermark leaves a doubt, and a damaged log can be salvaged up to the damage") {
+  SmallLog small;
+  small.watermark[20] ^= 1;
+  CHECK(small.open_as(small.whole, "first boot").value().doubt().is_unbounded);
+  std::string damaged = small.whole;
+  damaged[damaged.find(SmallLog::data_of(7))] ^= 1;
+  CHECK(!small.open_as(damaged, "first boot"));
+  CHECK(RaftLog::salvage(small.directory.path() + "/log").head().last_index == 6);
+}
 
 TEST_CASE("The log keeps what a model keeps, through replaced tails, shortening, resets and reopening") {
   const TemporaryDirectory directory;
@@ -88,8 +200,13 @@ TEST_CASE("Damage before the end of the log is reported") {
     spoil("entry 7");
     CHECK(!log.read(7));
   }
+  SECTION("the last record of an earlier segment reads as zeros") {
+    std::string bytes = contents_of(directory.path() + "/1");
+    bytes.resize(bytes.find("entry 2") + 7);
+    overwrite(directory.path() + "/1", bytes);
+  }
   SECTION("a segment is missing") { fs::remove(directory.path() + "/2"); }
-  const auto again = RaftLog::open(directory.path());
+  const auto again = RaftLog::open(directory.path(), 100);
   REQUIRE(!again);
   CHECK(again.error().code == store::ErrorCode::damaged);
 }

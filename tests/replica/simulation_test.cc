@@ -5,6 +5,7 @@
 
 #include "store/snapshot.h"
 #include "tests/replica/counters.h"
+#include "tests/replica/disk_faults.h"
 #include "tests/replica/faults.h"
 #include "tests/support/seed.h"
 
@@ -129,10 +130,12 @@ Simulated simulate(std::uint64_t seed) {
   world.create_store();
   if (!user.await(write_of({counters_space(world.below(3))}))) world.violate("the space was not added");
   Workload workload(world);
-  Faults faults(world);
+  const bool damages_logs = world.one_in(3);
+  Faults faults(world, !damages_logs);
+  DiskFaults disk_faults(world, damages_logs);
   for (const std::uint64_t end_ns = world.now_ns() + faulty_ns; world.now_ns() < end_ns && world.violation.empty();) {
     world.run_for(world.below(1500 * millisecond_ns));
-    faults.cause_one();
+    world.one_in(damages_logs ? 2 : 6) ? disk_faults.cause_one() : faults.cause_one();
   }
   faults.end();
   workload.stop();

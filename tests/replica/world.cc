@@ -4,6 +4,7 @@
 #include <filesystem>
 
 #include "kernel/base/ensure.h"
+#include "tests/replica/file_bytes.h"
 
 namespace m31::tests {
 namespace {
@@ -30,7 +31,7 @@ void Machine::log(const std::string& line) {
   std::string shown = line;
   for (std::size_t at = 0; (at = shown.find(world_.directory)) != shown.npos;) shown.erase(at, world_.directory.size());
   world_.note(name + ": " + shown);
-  if (line.contains("has stopped") && !world_.may_replicas_stop) world_.violate(name + ": " + shown);
+  if (line.contains("has stopped") && !world_.may_replicas_stop && !may_stop) world_.violate(name + ": " + shown);
 }
 
 void Machine::start() {
@@ -41,7 +42,8 @@ void Machine::start() {
                                                                                 .name = name,
                                                                                 .disk_bytes_max = disk_bytes_max,
                                                                                 .tuning = tuning,
-                                                                                .labels = labels});
+                                                                                .labels = labels,
+                                                                                .boot = std::to_string(boots)});
   after(world_.below(replica_tick_ns), [this] { tick(); });
 }
 
@@ -50,6 +52,30 @@ void Machine::kill() {
   const std::unique_ptr<Replica> dying = std::move(replica);  // What it still says is dropped.
   jobs_.clear();
   paused_until_ns = 0;
+}
+
+// Each sector that the write changes reaches the disk or does not.
+void Machine::tear_next_write() {
+  const std::string before = contents_of(log_path()), watermark = contents_of(watermark_path());
+  jobs_[Thread::log].front()();
+  std::string after = contents_of(log_path());
+  for (std::size_t at = written_bytes(before), end = written_bytes(after); at < end;) {
+    const std::size_t count = std::min(end - at, disk_sector_bytes - at % disk_sector_bytes);
+    if (world_.one_in(2)) after.replace(at, count, count, '\0');
+    at += count;
+  }
+  if (world_.one_in(4)) after.resize(std::max(written_bytes(before), written_bytes(after) - 1));
+  overwrite(log_path(), after);
+  overwrite(watermark_path(), watermark);
+  posted_.clear();
+}
+
+void Machine::lose_power() {
+  if (is_up() && !jobs_[Thread::log].empty()) tear_next_write();
+  kill();
+  ++boots;
+  if (!watermark_after_.empty() && contents_of(watermark_path()) == watermark_after_ && world_.one_in(2))
+    overwrite(watermark_path(), watermark_before_);
 }
 
 void Machine::wipe() {
@@ -115,7 +141,9 @@ void Machine::run(Thread thread, runtime::Task job) {
 void Machine::run_next(Thread thread) {
   std::deque<runtime::Task>& waiting = jobs_[thread];
   if (waiting.empty()) return;
+  if (thread == Thread::log) watermark_before_ = contents_of(watermark_path());
   waiting.front()();
+  if (thread == Thread::log) watermark_after_ = contents_of(watermark_path());
   waiting.pop_front();
   after(world_.below(100 * microsecond_ns), [posted = std::exchange(posted_, {})]() mutable {
     for (runtime::Task& task : posted) task();
@@ -234,7 +262,7 @@ bool World::is_calm() {
   return head.applied == head.last_index && std::ranges::all_of(head.seats, [&](const Seat& seat) {
            const Machine& machine = named(seat.member);
            const Report own = machine.is_up() ? machine.replica->report() : Report();
-           return own.id == seat.id && own.applied == head.applied;
+           return own.id == seat.id && own.applied == head.applied && !machine.replica->doubt();
          });
 }
 

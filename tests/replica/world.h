@@ -23,7 +23,11 @@ class Machine final : public Host {
 
   void start();
   void kill();  // Jobs that have not run are lost.
+  // It is killed and gets a new boot. A write to the log that was waiting is torn, and the watermark may fall behind.
+  void lose_power();
   void wipe();
+  std::string log_path() const { return directory + "/replica/log/1"; }
+  std::string watermark_path() const { return directory + "/replica/watermark"; }
   bool is_up() const { return replica != nullptr; }
   // The task runs unless the machine is killed before. While it is paused, the task waits.
   void after(std::uint64_t delay_ns, runtime::Task task);
@@ -36,6 +40,8 @@ class Machine final : public Host {
   std::uint64_t paused_until_ns = 0, slow_until_ns = 0;
   std::int64_t clock_offset_ns = 0;
   bool is_gone = false;
+  bool may_stop = false;  // Its disk was damaged on purpose.
+  unsigned boots = 1;
 
  private:
   std::uint64_t now_ns() override;
@@ -49,9 +55,11 @@ class Machine final : public Host {
   void drain() override;
   void run_next(Thread thread);
   void tick();
+  void tear_next_write();
 
   World& world_;
   std::uint64_t life_ = 0;
+  std::string watermark_before_, watermark_after_;  // the last write to the log
   std::map<Thread, std::deque<runtime::Task>> jobs_;
   std::map<Thread, std::uint64_t> busy_until_ns_;
   std::vector<runtime::Task> posted_;
@@ -99,7 +107,8 @@ class World {
   void create_store();
   Machine& named(std::string_view name);
   Machine* leader();  // the one with the highest term, or null
-  // Returns whether every replica in the leader's configuration works, and has applied as much as the leader.
+  // Returns whether every replica in the leader's configuration works, has no doubt about its log, and has applied as
+  // much as the leader.
   bool is_calm();
 
   void note(const std::string& line);

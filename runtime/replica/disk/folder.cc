@@ -68,7 +68,7 @@ Result<StateSummary> Folder::read_state() const {
 
 Result<Disk> Folder::open(ReplicaId new_id) const {
   const std::string replica = path_ + "/replica";
-  auto log = RaftLog::open(replica + "/log");
+  auto log = RaftLog::open(replica + "/log", usual_segment_bytes, {replica + "/watermark", boot_});
   if (!log) return std::unexpected(log.error());
   const LogHead found = log->head();
   Disk disk{*log, found};
@@ -158,17 +158,18 @@ Result<void> Folder::install_snapshot() const {
   return rename_durably(path_of(Arriving::snapshot), path_ + "/replica/data.mdb");
 }
 
-// Entries that were never committed are applied too: another replica, now lost, may have acknowledged them.
+// Entries that were never committed are applied too: another replica, now lost, may have acknowledged them. A damaged
+// log is applied as far as it can be read.
 Result<void> Folder::apply_whole_log(const std::shared_ptr<store::lmdb::Environment>& environment) const {
-  const auto disk = open(1);
-  if (!disk) return {};  // The state is all that is left.
+  const RaftLog log = RaftLog::salvage(path_ + "/replica/log");
+  const LogHead head = log.head();
   State state(environment, level_);
-  for (std::uint64_t applied = disk->summary.applied.index; applied < disk->head.last_index;) {
-    const auto summary = state.apply(disk->log, disk->head.last_index, [](const std::vector<EntryResult>&) {});
-    if (!summary) return std::unexpected(summary.error());
-    applied = summary->applied.index;
-  }
-  return {};
+  auto summary = state.summary();
+  if (!summary || head.generation != summary->applied.generation.id || !continues(log, head, summary->applied))
+    return store::without_value(summary);
+  while (summary && summary->applied.index < head.last_index && log.term_at(summary->applied.index + 1) != 0)
+    summary = state.apply(log, head.last_index, [](const std::vector<EntryResult>&) {});
+  return store::without_value(summary);
 }
 
 Result<std::string> Folder::begin_generation(const BeginGeneration& order, const Seat& founder,

@@ -1,6 +1,7 @@
 // Folder: the directory in which a member keeps its replica.
 //
-//   replica/         data.mdb is the state, which a replica lacks until its first snapshot; log/ is the RaftLog
+//   replica/         data.mdb is the state, which a replica lacks until its first snapshot; log/ is the RaftLog, and
+//                    `watermark` says how far that was synced
 //   blocks/          a BlockFolder
 //   next/            the replica of a generation that is being prepared
 //   incoming.mdb     a snapshot that is arriving
@@ -32,7 +33,9 @@ struct Copy {
 
 class Folder {
  public:
-  Folder(std::string path, std::uint32_t level) : path_(std::move(path)), level_(level) {}
+  // `boot` is that of the machine (watermark.h).
+  Folder(std::string path, std::uint32_t level, std::string boot = {})
+      : path_(std::move(path)), level_(level), boot_(std::move(boot)) {}
 
   // A replica that is new gets `new_id`. The log is made to fit the state, as a crash may have left it behind.
   store::Result<Disk> open(ReplicaId new_id) const;
@@ -65,6 +68,7 @@ class Folder {
 
   const std::string path_;
   const std::uint32_t level_;
+  const std::string boot_;
 };
 
 }  // namespace m31::runtime::replication

@@ -5,31 +5,40 @@
 //   body     a LogHead, and the entries that replace the log from the first one's index on (kernel/data/codec.h)
 //
 // One write is one record, so a crash leaves all of it or nothing. The last record's head counts. A segment is deleted
-// when the log begins after its entries.
+// when the log begins after its entries. A watermark (watermark.h) tells a torn last write from one that was damaged.
 //
 // Its functions block. Any thread may read while one writes, and copies of a RaftLog share its files.
 #pragma once
 
 #include <memory>
 
-#include "runtime/replica/raft/raft.h"
+#include "runtime/replica/disk/log_head.h"
 #include "store/store.h"
 
 namespace m31::runtime::replication {
 
-struct LogHead {
-  ReplicaId id = 0;
-  GenerationId generation = 0;  // It is 0 until a leader has spoken to this replica.
-  HardState hard;
-  std::uint64_t base_index = 0, base_term = 0;  // of the entry before the first one
-  std::uint64_t last_index = 0, last_term = 0;
-  auto fields() { return std::tie(id, generation, hard, base_index, base_term, last_index, last_term); }
+inline constexpr std::uint64_t usual_segment_bytes = 16 << 20;
+
+// Where a log keeps its watermark, and the present boot of the machine.
+struct WatermarkPlace {
+  std::string path, boot;
 };
 
 class RaftLog {
  public:
-  // It reads all segments. What a crash has left of a write is cut off, but any other damage is an error.
-  static store::Result<RaftLog> open(const std::string& directory, std::uint64_t segment_bytes = 16 << 20);
+  // It reads all segments. An end that is torn, damaged or missing is cut off, which leaves a doubt unless it was
+  // certainly never acknowledged. Any other damage is an error. `segment_bytes` must be the same each time.
+  static store::Result<RaftLog> open(const std::string& directory, std::uint64_t segment_bytes = usual_segment_bytes,
+                                     const WatermarkPlace& watermark = {});
+  // Returns the log up to its first damage, and changes no file. It must not be written to.
+  static RaftLog salvage(const std::string& directory);
+
+  const std::string& cut() const;  // It says what `open` has cut off, if anything.
+  Doubt doubt() const;
+  // Replaces an unbounded doubt by what the other voters have. The replica casts no further vote up to that term,
+  // because the lost end may have held one.
+  store::Result<void> bound_doubt(LogPosition floor, std::uint64_t term) const;
+  store::Result<void> sync_watermark() const;  // Any thread may call it.
 
   LogHead head() const;  // Its id is 0 if the log is new.
   store::Result<LogEntry> read(std::uint64_t index) const;

@@ -10,6 +10,7 @@
 
 #include "runtime/concurrency/event_count.h"
 #include "runtime/concurrency/random.h"
+#include "runtime/replica/disk/watermark.h"
 
 namespace m31::runtime::replication {
 namespace {
@@ -50,6 +51,7 @@ ReplicaOptions replica_options(const HelperStart& start) {
   ReplicaOptions options{start.directory, start.member, start.name, start.disk_bytes_max, start.is_suspect};
   options.tuning = tuning_from_environment();
   options.labels = start.labels;
+  options.boot = current_boot();
   if (start.is_local)
     options.claim_creation = [directory = start.directory] { return claim_local_creation(directory); };
   return options;

@@ -113,6 +113,7 @@ bool Raft::propose(const SeatChange& change) { return input(RAFT_CHANGE, 0, 0, c
 void Raft::read_index(std::string_view context) { input(RAFT_READ, 0, 0, context); }
 void Raft::transfer_to(ReplicaId successor) { input(RAFT_TRANSFER, successor); }
 void Raft::campaign() { input(RAFT_CAMPAIGN); }
+void Raft::set_floor(LogPosition floor) { input(RAFT_FLOOR, floor.term, floor.index); }
 void Raft::report_unreachable(ReplicaId follower) { input(RAFT_UNREACHABLE, follower); }
 void Raft::report_snapshot(ReplicaId follower, bool has_arrived) { input(RAFT_SNAPSHOT_SENT, follower, has_arrived); }
 void Raft::advance() { input(RAFT_ADVANCE); }

@@ -18,6 +18,13 @@ struct HardState {
   auto fields() { return std::tie(term, vote, commit); }
 };
 
+// The end of a log. Of two logs, the one with the greater position is more up to date.
+struct LogPosition {
+  std::uint64_t term = 0, index = 0;
+  auto operator<=>(const LogPosition&) const = default;
+  auto fields() { return std::tie(term, index); }
+};
+
 struct LogEntry {
   std::uint64_t index = 0, term = 0;
   bool is_change = false;  // of the configuration
@@ -87,6 +94,8 @@ class Raft {
   void read_index(std::string_view context);
   void transfer_to(ReplicaId successor);
   void campaign();
+  // While the floor is not zero, the node does not campaign, and ignores the candidates whose logs end before it.
+  void set_floor(LogPosition floor);
   void report_unreachable(ReplicaId follower);
   void report_snapshot(ReplicaId follower, bool has_arrived);
   void offer_snapshot(ReplicaId from, std::uint64_t term, const Applied& snapshot);

@@ -136,6 +136,20 @@ type node struct {
 	host  C.uintptr_t
 	hard  pb.HardState
 	ready raft.Ready
+	// The log has lost entries up to this position, or may have. Both are 0 if it is whole.
+	floorTerm, floorIndex uint64
+}
+
+func (n *node) mayCampaign() bool {
+	return n.floorTerm == 0 && n.floorIndex == 0
+}
+
+// A node must not help to elect a leader that lacks what the node has acknowledged and then lost.
+func (n *node) ignores(message pb.Message) bool {
+	if message.Type == pb.MsgVote || message.Type == pb.MsgPreVote {
+		return message.LogTerm < n.floorTerm || message.LogTerm == n.floorTerm && message.Index < n.floorIndex
+	}
+	return message.Type == pb.MsgTimeoutNow && !n.mayCampaign()
 }
 
 func number(flag bool) uint64 {
@@ -251,6 +265,9 @@ func (n *node) step(bytes []byte) error {
 			return errRefused
 		}
 	}
+	if n.ignores(message) {
+		return nil
+	}
 	switch message.Type {
 	case pb.MsgApp, pb.MsgAppResp, pb.MsgHeartbeat, pb.MsgHeartbeatResp, pb.MsgVote, pb.MsgVoteResp, pb.MsgPreVote,
 		pb.MsgPreVoteResp, pb.MsgTimeoutNow:
@@ -265,7 +282,13 @@ func (n *node) step(bytes []byte) error {
 func (n *node) take(input C.int, a, b uint64, data unsafe.Pointer, size C.int) error {
 	switch input {
 	case C.RAFT_TICK:
-		n.Tick()
+		if n.mayCampaign() {
+			n.Tick()
+		} else {
+			n.TickQuiesced() // The lease of a silent leader still has to run out.
+		}
+	case C.RAFT_FLOOR:
+		n.floorTerm, n.floorIndex = a, b
 	case C.RAFT_STEP:
 		return n.step(C.GoBytes(data, size))
 	case C.RAFT_PROPOSE:
@@ -277,7 +300,9 @@ func (n *node) take(input C.int, a, b uint64, data unsafe.Pointer, size C.int) e
 	case C.RAFT_TRANSFER:
 		n.TransferLeader(a)
 	case C.RAFT_CAMPAIGN:
-		return n.Campaign()
+		if n.mayCampaign() {
+			return n.Campaign()
+		}
 	case C.RAFT_UNREACHABLE:
 		n.ReportUnreachable(a)
 	case C.RAFT_SNAPSHOT_CAME:

@@ -33,6 +33,7 @@ enum {
   RAFT_READ,      // bytes: a context that is never used again
   RAFT_TRANSFER,  // a: to whom
   RAFT_CAMPAIGN,
+  RAFT_FLOOR,          // a: term, b: index
   RAFT_UNREACHABLE,    // a: who
   RAFT_SNAPSHOT_CAME,  // a: from whom, b: in which term, bytes: a RaftApplied
   RAFT_SNAPSHOT_SENT,  // a: to whom, b: whether it arrived
