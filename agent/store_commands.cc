@@ -9,6 +9,7 @@
 #include "agent/store_status.h"
 #include "runtime/concurrency/event_count.h"
 #include "runtime/constellation/key_files.h"
+#include "runtime/replication/new_generation.h"
 
 namespace m31::agent {
 
@@ -17,61 +18,36 @@ using namespace runtime::replication;
 
 namespace {
 
-constexpr std::uint64_t removal_patience_ns = 5 * second_ns, election_patience_ns = 3 * second_ns;
-constexpr std::uint64_t progress_every_ns = 2 * second_ns, newcomer_patience_ns = 5 * second_ns;
+constexpr std::uint64_t removal_patience_ns = 5 * second_ns;
+constexpr std::uint64_t progress_every_ns = 2 * second_ns;
 
 std::unexpected<std::string> message_of(const store::Error& error) { return std::unexpected(error.message); }
-
-// A leader only notices after a second or two that it has lost its quorum, so enough voters must have answered too.
-bool has_leader(const Survey& seen) {
-  const Survey::Answer* const principal = seen.principal();
-  if (!principal || !principal->description.own.leads) return false;
-  const std::vector<Seat>& seats = principal->description.own.seats;
-  const auto has_answered = [&](const Seat& seat) {
-    return seat.votes &&
-           std::ranges::count(seen.answers, seat.id, [](const auto& each) { return each.description.own.id; });
-  };
-  return 2 * std::ranges::count_if(seats, has_answered) > std::ranges::count_if(seats, &Seat::votes);
-}
-
-// A store that is only electing a leader should not be reported as one without a quorum.
-store::Result<Survey> settled_survey(Routes& routes) {
-  for (const std::uint64_t deadline_ns = monotonic_ns() + election_patience_ns;;) {
-    auto seen = survey(routes);
-    if (!seen || !seen->principal() || has_leader(*seen) || monotonic_ns() >= deadline_ns) return seen;
-    std::this_thread::sleep_for(std::chrono::nanoseconds(tick_ns));
-  }
-}
 
 std::string why_no_state(const Survey& seen) {
   for (const Survey::Answer& answer : seen.answers)
     if (const Report& own = answer.description.own; !own.failure.empty())
       return fmt::format("the replica at {} has stopped: {}\ntry: m31sh store restore --store shared --replace BACKUP",
                          printable(own.name), printable(own.failure));
-  return std::string(no_store_yet);
+  if (former_state_notes(seen).empty()) return std::string(no_store_yet);
+  return fmt::format(
+      "{}\nm31d: note: {}\ntry: to use such a state, stop its agent, remove the directory `replica` beside it, rename "
+      "the "
+      "state to `replica`, start the agent, and run `m31d store recover --force`",
+      no_store_yet, fmt::join(former_state_notes(seen), "\nm31d: note: "));
 }
 
-void print_copies(Routes& routes, std::string_view what) {
-  const auto seen = await_copies(routes);
-  const Survey::Answer* const principal = seen ? seen->principal() : nullptr;
-  const std::uint32_t copies = principal ? principal->description.redundancy.copies : 1;
-  fmt::print("{}, with {} {}:  m31sh --store shared\n", what, copies, copies == 1 ? "copy" : "copies");
+// Notes go to standard error, because scripts read the table.
+void print_former_states(const Survey& seen) {
+  for (const std::string& note : former_state_notes(seen)) fmt::print(stderr, "m31d: note: {}\n", note);
 }
 
-// Returns the members that could keep a store but do not answer. One that has just joined is only reached once its
-// address has been passed around, so they all get some time.
-std::vector<std::string> await_keepers(Routes& routes) {
-  routes.await_agents();
-  for (const std::uint64_t deadline_ns = monotonic_ns() + newcomer_patience_ns;;) {
-    const auto names = routes.names();
-    const MemberFile members;
-    std::vector<std::string> silent;
-    for (const auto& [key, member] : members.list().all())
-      if (names && members.self() && member.keeps_store() && std::ranges::count(*names, member.name) == 0)
-        silent.push_back(member.name);
-    if (silent.empty() || monotonic_ns() >= deadline_ns) return silent;
-    std::this_thread::sleep_for(std::chrono::nanoseconds(tick_ns));
-  }
+Done begin_store(Routes& routes, const std::string& agent, BeginGeneration::From from, const Survey& before) {
+  const auto copies = found_generation(routes, agent, from, before, "m31d");
+  if (!copies) return message_of(copies.error());
+  fmt::print("the shared store was {}, with {} {}:  m31sh --store shared\n",
+             from == BeginGeneration::From::nothing ? "created" : "recovered", *copies,
+             *copies == 1 ? "copy" : "copies");
+  return {};
 }
 
 Done create_store() {
@@ -92,10 +68,7 @@ Done create_store() {
   const std::vector<std::string> names = routes.names().value_or(std::vector<std::string>(1));
   for (const std::string& name : silent)
     fmt::print(stderr, "m31d: warning: {} does not answer; if it has a shared store, the two will stay apart\n", name);
-  if (const auto begun = begin_generation(routes, names.front(), {.generation = seen->successor()}); !begun)
-    return message_of(begun.error());
-  print_copies(routes, "the shared store was created");
-  return {};
+  return begin_store(routes, names.front(), BeginGeneration::From::nothing, *seen);
 }
 
 // Replicas learn a moment later than their agents that a member has left, and still list it meanwhile.
@@ -118,6 +91,7 @@ Done print_store_status() {
   const StoreStatus status = store_status(*seen);
   fmt::print("{}", status.table);
   std::fflush(stdout);
+  print_former_states(*seen);
   return status.problems.empty() ? Done() : std::unexpected(fmt::format("{}", fmt::join(status.problems, "\nm31d: ")));
 }
 
@@ -157,21 +131,21 @@ Done recover_store(bool is_forced) {
   if (!seen) return message_of(seen.error());
   const Survey::Answer* const best = seen->principal();
   if (!best) return std::unexpected(why_no_state(*seen));
-  if (has_leader(*seen) && seen->live_generations().size() == 1)
+  if (seen->has_leader() && seen->live_generations().size() == 1 && best->folder.fenced_by.empty())
     return std::unexpected("the shared store has a quorum, and needs no recovery: see `m31d store status`");
   const Report& own = best->description.own;
   const auto seconds = static_cast<std::time_t>(own.applied_clock_ns / second_ns);
   fmt::print("the most advanced replica that answers is {}; its last entry is from {:%Y-%m-%d %H:%M:%S} UTC\n",
              printable(own.name), fmt::gmtime(seconds));
   std::fflush(stdout);
+  if (!own.failure.empty() || best->folder.has_doubt)
+    fmt::print(stderr, "m31d: warning: writes that {} has acknowledged may be missing there, because {}\n",
+               printable(own.name),
+               own.failure.empty() ? "the end of its log was torn or damaged" : printable(own.failure));
   if (!is_forced)
     return std::unexpected("nothing was changed: with --force, " + printable(own.name) +
                            " goes on alone, and whatever only other replicas have is lost");
-  if (const auto begun = begin_generation(routes, best->agent, {BeginGeneration::From::own_log, seen->successor()});
-      !begun)
-    return message_of(begun.error());
-  print_copies(routes, "the shared store was recovered");
-  return {};
+  return begin_store(routes, best->agent, BeginGeneration::From::own_log, *seen);
 }
 
 bool holds_blocks(const Survey& seen, const MemberId& member) {

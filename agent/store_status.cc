@@ -59,7 +59,8 @@ void add_problems_of_blocks(const BlockTally& tally, std::vector<std::string>& p
 
 class StatusWriter {
  public:
-  StatusWriter(const Survey& survey, const Description& principal) : principal_(principal), main_(principal.own) {
+  StatusWriter(const Survey& survey, const Description& principal)
+      : survey_(survey), principal_(principal), main_(principal.own) {
     for (const Report& heard : principal.heard) reports_[heard.member] = &heard;
     for (const Survey::Answer& answer : survey.answers)
       reports_[answer.description.own.member] = &answer.description.own;
@@ -74,6 +75,7 @@ class StatusWriter {
       if (blocks.waiting + blocks.unreadable > 0 && std::ranges::count(main_.seats, name, &Seat::name) == 0)
         add_row(name, "-", "silent", nullptr);
     add_overall_problem();
+    add_problems_of_folders();
     add_problems_of_blocks(blocks, status_.problems);
     std::ranges::sort(rows_);
     std::vector<std::string> header{"name", "part", "state", "behind", "records", "free"};
@@ -87,7 +89,12 @@ class StatusWriter {
 
  private:
   // Scripts read the other columns by their positions, so this one comes last, and only in a store that uses blocks.
-  bool shows_blocks() const { return main_.store_level >= blocks_level; }
+  // A higher level does not show that, because other changes raise a store to it.
+  bool shows_blocks() const {
+    const auto has_blocks = [](const auto& each) { return each.second->disk.used_bytes > 0; };
+    return main_.store_level == blocks_level || principal_.blocks.blocks > 0 ||
+           std::ranges::any_of(reports_, has_blocks);
+  }
 
   void add_row(const std::string& name, const char* part, const char* state, const Report* report) {
     const bool has_copy = report && report->generation.id == main_.generation.id;
@@ -150,6 +157,23 @@ class StatusWriter {
               : printable(advice)));
   }
 
+  void add_problems_of_folders() {
+    for (const Survey::Answer& answer : survey_.answers) {
+      const Report& own = answer.description.own;
+      if (answer.folder.has_doubt && !main_.leads)
+        status_.problems.push_back(fmt::format(
+            "the log of {} has lost its end, which may have had acknowledged writes, so it waits for the voters that "
+            "could have them: start their agents, or see `m31d store recover` if there are none",
+            printable(own.name)));
+      if (&own == &main_ && !answer.folder.fenced_by.empty())
+        status_.problems.push_back(
+            fmt::format("the store takes no writes, because a restore has begun at {0}: start the agent of {0}, or run "
+                        "`m31d store recover --force` if it is gone for good",
+                        printable(answer.folder.fenced_by)));
+    }
+  }
+
+  const Survey& survey_;
   const Description& principal_;
   const Report& main_;
   std::map<MemberId, const Report*> reports_;
@@ -160,6 +184,16 @@ class StatusWriter {
 };
 
 }  // namespace
+
+std::vector<std::string> former_state_notes(const Survey& survey) {
+  std::vector<std::string> notes;
+  for (const Survey::Answer& answer : survey.answers)
+    for (const FormerState& state : answer.folder.former_states)
+      notes.push_back(fmt::format("{} keeps a former state in {}{}", printable(answer.description.own.name),
+                                  printable(state.path),
+                                  state.reason.empty() ? "" : " (" + printable(state.reason) + ")"));
+  return notes;
+}
 
 StoreStatus store_status(const Survey& survey) { return StatusWriter(survey, survey.principal()->description).write(); }
 

@@ -13,4 +13,7 @@ struct StoreStatus {
 // REQUIRES: the survey has a principal.
 StoreStatus store_status(const runtime::replication::Survey& survey);
 
+// Returns a line for each state that a member has moved aside.
+std::vector<std::string> former_state_notes(const runtime::replication::Survey& survey);
+
 }  // namespace m31::agent

@@ -10,6 +10,7 @@
 #include "kernel/data/plot_text.h"
 #include "kernel/data/rich.h"
 #include "kernel/data/width.h"
+#include "runtime/concurrency/progress_text.h"
 #include "shell/editor/word_wrap.h"
 #include "shell/render.h"
 
@@ -30,21 +31,6 @@ std::uint64_t now_ms() {
 bool has_terminal() {
   const pid_t group = ::tcgetpgrp(2);
   return group < 0 || group == ::getpgrp();
-}
-
-// "[████▌     ]  45 % ", of twenty columns; nothing when the whole is not known.
-std::string progress_bar(std::uint64_t done, std::uint64_t total) {
-  constexpr std::uint64_t columns = 20;
-  constexpr const char* parts[] = {"", "▏", "▎", "▍", "▌", "▋", "▊", "▉"};
-  if (total == 0) return {};
-  const double share = std::min(static_cast<double>(done) / static_cast<double>(total), 1.0);
-  const auto eighths = static_cast<std::uint64_t>(share * columns * 8);
-  std::string bar = "[";
-  for (std::uint64_t i = 0; i < eighths / 8; ++i) bar += "█";
-  bar += parts[eighths % 8];
-  bar.append(columns - (eighths + 7) / 8, ' ');
-  const std::string percent = std::to_string(static_cast<int>(share * 100));
-  return bar + "] " + std::string(3 - percent.size(), ' ') + percent + " %  ";
 }
 
 }  // namespace
@@ -201,7 +187,7 @@ void Face::on(const runtime::Event& event) {
     case Kind::progress:
       preview(event);
       if (event.type || !err_is_terminal_ || is_dumb() || !has_terminal()) break;
-      err_.write("\r" + data::cut_to_width(progress_bar(event.done, event.total) + data::without_controls(event.text), terminal_columns(2) - 1) + "\x1b[K");
+      err_.write("\r" + data::cut_to_width(runtime::progress_bar(event.done, event.total) + data::without_controls(event.text), terminal_columns(2) - 1) + "\x1b[K");
       err_.flush();
       progress_shown_ = true;
       break;

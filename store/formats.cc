@@ -44,7 +44,7 @@ bool is_replica(const lmdb::Transaction& txn) {
 }
 
 void remove_replica_rows(Tables& tables) {
-  for (const std::string_view rows : {applied_row, client_rows, grant_rows, keep_dead_row})
+  for (const std::string_view rows : {applied_row, client_rows, grant_rows, keep_dead_row, fence_row})
     tables.remove_all(Database::meta, rows);
 }
 

@@ -25,7 +25,8 @@ inline std::uint64_t last_stamp(Tables& tables) { return tables.number(stamp_key
 void note_catalogue_change(Tables& tables);
 
 // The rows of `m` that only a replica of a shared store has begin with these letters. Backups leave them out.
-inline constexpr std::string_view applied_row = "a", client_rows = "q", grant_rows = "p", keep_dead_row = "K";
+inline constexpr std::string_view applied_row = "a", client_rows = "q", grant_rows = "p", keep_dead_row = "K",
+                                  fence_row = "F";
 bool is_replica(const lmdb::Transaction& txn);
 void remove_replica_rows(Tables& tables);
 

@@ -43,4 +43,18 @@ std::string progress_text(std::uint64_t done, std::uint64_t total, bool is_recor
   return text;
 }
 
+std::string progress_bar(std::uint64_t done, std::uint64_t total) {
+  constexpr std::uint64_t columns = 20;
+  constexpr const char* parts[] = {"", "▏", "▎", "▍", "▌", "▋", "▊", "▉"};
+  if (total == 0) return {};
+  const double share = std::min(static_cast<double>(done) / static_cast<double>(total), 1.0);
+  const auto eighths = static_cast<std::uint64_t>(share * columns * 8);
+  std::string bar = "[";
+  for (std::uint64_t i = 0; i < eighths / 8; ++i) bar += "█";
+  bar += parts[eighths % 8];
+  bar.append(columns - (eighths + 7) / 8, ' ');
+  const std::string percent = std::to_string(static_cast<int>(share * 100));
+  return bar + "] " + std::string(3 - percent.size(), ' ') + percent + " %  ";
+}
+
 }  // namespace m31::runtime

@@ -1,4 +1,5 @@
 #include "runtime/replica/leader.h"
+#include "runtime/addresses/address.h"
 #include "runtime/replica/room.h"
 
 #include <algorithm>
@@ -65,6 +66,12 @@ void Leader::serve(Ticket ticket, Question question) {
       return tickets.fail(ticket, {store::ErrorCode::too_large,
                                    "the shared store keeps at most " + std::to_string(grants_max) + " short grants"});
     waiting_.emplace_back(ticket, std::move(*grant));
+  } else if (auto* const fence = std::get_if<Fence>(&question)) {
+    if (!is_agent_name(fence->name))
+      return tickets.fail(ticket, {store::ErrorCode::bad_record, "the fence is malformed"});
+    if (parts_.consensus.state().applied.level < fences_level && !may_raise_to(fences_level))
+      return tickets.fail(ticket, {store::ErrorCode::older_format, "a member is too old for a fence"});
+    waiting_.emplace_back(ticket, std::move(*fence));
   } else if (std::holds_alternative<OpenClient>(question)) {
     waiting_.emplace_back(ticket, OpenClient{});
   } else if (std::holds_alternative<Reclaim>(question)) {
@@ -99,6 +106,7 @@ void Leader::propose() {
       entry.level = std::max(entry.level, write->level);
     }
     if (std::holds_alternative<ExpireUploads>(proposal)) entry.level = std::max(entry.level, blocks_level);
+    if (std::holds_alternative<Fence>(proposal)) entry.level = std::max(entry.level, fences_level);
     tickets.push_back(ticket);
     entry.proposals.push_back(std::move(proposal));
   }
@@ -164,13 +172,21 @@ void Leader::answer_eviction(Ticket ticket, const MemberId& member, bool waits_f
   parts_.tickets.answer(ticket, Response::Status::done, codec::encode(is_unseated && *is_drained));
 }
 
+// Behind a fence, the new generation may have newer data.
+void Leader::answer_read(Ticket ticket, Read read) {
+  const std::optional<Fence>& fence = parts_.consensus.state().fence;
+  if (fence && read.consistency == Consistency::linearizable)
+    return parts_.tickets.answer(ticket, Response::Status::not_taken, refusal_behind(*fence));
+  parts_.reads.read(ticket, std::move(read));
+}
+
 void Leader::run_reads() {
   const std::uint64_t applied = parts_.consensus.state().applied.index;
   while (!confirmed_.empty() && confirmed_.begin()->first <= applied && has_applied_own_entry()) {
     const auto due = confirmed_.extract(confirmed_.begin());
     for (auto& [ticket, question] : due.mapped()) {
       if (auto* const read = std::get_if<Read>(&question))
-        parts_.reads.read(ticket, std::move(*read));
+        answer_read(ticket, std::move(*read));
       else if (const auto* const evict = std::get_if<Evict>(&question))
         answer_eviction(ticket, evict->member, false);
       else if (const auto* const drain = std::get_if<Drain>(&question))

@@ -62,10 +62,15 @@ class Leader {
   bool has_blocks_level() const { return parts_.consensus.state().applied.level >= blocks_level; }
   Proposal next_expiry() const;
   std::optional<store::Error> lack_of_level(std::uint32_t level) const;
+  // Returns whether it can be raised for a change that older builds make less well, and that must not have to wait.
+  bool may_raise_to(std::uint32_t level) const {
+    return parts_.tuning.level >= level && !parts_.peers.has_older_than(level);
+  }
   void reclaim();
   void propose();
   void release_verdicts();
   void confirm_reads();
+  void answer_read(Ticket ticket, Read read);
   void run_reads();
   void answer_eviction(Ticket ticket, const MemberId& member, bool waits_for_blocks);
 

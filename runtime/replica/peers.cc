@@ -52,6 +52,18 @@ const Report* Peers::most_advanced() const {
   return found;
 }
 
+std::vector<Report> Peers::all_answering() const {
+  std::vector<Report> reports;
+  for (const auto& [member, heard] : heard_)
+    if (answering(member) && !is_gone(member)) reports.push_back(heard.report);
+  return reports;
+}
+
+bool Peers::has_older_than(std::uint32_t level) const {
+  return std::ranges::any_of(
+      heard_, [&](const auto& each) { return each.second.report.level < level && !is_gone(each.first); });
+}
+
 bool Peers::works(const Seat& seat, const Report& own) const {
   const Report* const report = seat.member == own.member ? &own : answering(seat.member);
   return report && report->id == seat.id && report->failure.empty() && report->applied > 0;

@@ -33,7 +33,11 @@ class Peers {
   const Report* answering(const MemberId& member) const;
   const Report* leader(GenerationId generation, std::uint64_t term_min) const;  // Generation 0 stands for any.
   const Report* most_advanced() const;                                          // of those that have a state
+  std::vector<Report> all_answering() const;
   bool works(const Seat& seat, const Report& own) const;
+
+  // Returns whether a member has reported a lower level. One that was never heard does not count.
+  bool has_older_than(std::uint32_t level) const;
 
   // These describe the configuration in `own`.
   std::string why_no_leader(const Report& own) const;

@@ -89,7 +89,7 @@ void Replica::stop(store::Error why) {
 void Replica::start_over(const std::string& why, bool keeps_state) {
   close();
   const auto aside =
-      keeps_state ? folder_.move_aside() : store::map_value(folder_.discard(), [] { return std::string(); });
+      keeps_state ? folder_.move_aside(why) : store::map_value(folder_.discard(), [] { return std::string(); });
   if (!aside) return stop(aside.error());
   host_.log(why + (aside->empty() ? "" : "; its former state was moved to " + *aside));
   is_suspect_ = false;
@@ -98,7 +98,7 @@ void Replica::start_over(const std::string& why, bool keeps_state) {
 }
 
 Report Replica::report() const {
-  const auto& [applied, catalogue_version, used_bytes, failures_wanted, grants, reusable_bytes, files_index] = state();
+  const Applied& applied = state().applied;
   const LogHead head =
       consensus_ ? consensus_->head() : LogHead{.last_index = applied.index, .last_term = applied.term};
   const Room left = room();
@@ -118,13 +118,13 @@ Report Replica::report() const {
           .digest = applied.digest,
           .applied_clock_ns = applied.clock_ns,
           .seats = applied.seats,
-          .failures_wanted = failures_wanted,
+          .failures_wanted = state().failures_wanted,
           .clock_ns = host_.wall_ns(),
-          .used_bytes = used_bytes,
+          .used_bytes = state().used_bytes,
           .free_bytes = left.free_bytes,
           .failure = consensus_ ? "" : stopped_.why.message,
           .store_level = applied.level,
-          .files_index = files_index,
+          .files_index = state().files_index,
           .is_nearly_full = left.is_nearly_full,
           .disk = {shelf.folder().id(), options_.labels, shelf.used_bytes(), shelf.capacity_bytes()}};
 }
@@ -295,6 +295,7 @@ void Replica::check_self() {
   }
   if (const auto others = doubt().is_unbounded ? hear_other_voters(peers_, *consensus_) : std::nullopt)
     return bound_doubt(*others);
+  fence_.lift_if_abandoned(state(), consensus_->head().id);
   if (differs_from_majority(peers_, *consensus_)) {
     if (!leads()) return stop({store::ErrorCode::damaged, "its contents differ from those of the majority"});
     hand_over();

@@ -5,6 +5,7 @@
 
 #include "runtime/replica/block_holder.h"
 #include "runtime/replica/leader.h"
+#include "runtime/replica/restore_fence.h"
 #include "runtime/replica/room.h"
 #include "runtime/replica/self_check.h"
 #include "runtime/replication/held_files.h"
@@ -89,6 +90,8 @@ class Replica final : private Consensus::Events {
   bool pass_on(Ticket ticket, const MemberId& to, const Caller& caller, Request request);
   void refuse_without_leader(Ticket ticket);
   void begin_generation(const BeginGeneration& order);
+  void restore_behind_fence(const BeginGeneration& order);
+  FolderReport folder_report() const;
 
   Host& host_;
   const ReplicaOptions options_;
@@ -96,6 +99,7 @@ class Replica final : private Consensus::Events {
   Peers peers_;
   Tickets tickets_;
   Loopback loopback_;
+  RestoreFence fence_{host_, loopback_};
   BlockHolder holder_;
   Folder::Space space_;
   CurrentGrants heard_grants_;

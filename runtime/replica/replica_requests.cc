@@ -18,7 +18,12 @@ constexpr std::uint64_t heard_grants_last_ns = 2 * second_ns;
 
 bool is_for_this_replica(const Question& question) {
   return std::holds_alternative<Describe>(question) || std::holds_alternative<DescribeFully>(question) ||
-         std::holds_alternative<UploadBackup>(question) || std::holds_alternative<BeginGeneration>(question);
+         std::holds_alternative<DescribeFolder>(question) || std::holds_alternative<UploadBackup>(question) ||
+         std::holds_alternative<BeginGeneration>(question);
+}
+
+store::Error replaced_meanwhile() {
+  return {store::ErrorCode::conflict, "the shared store was created or replaced meanwhile; see `m31d store status`"};
 }
 
 }  // namespace
@@ -145,6 +150,24 @@ void Replica::begin_generation(const BeginGeneration& order) {
   open();
 }
 
+// The store may have been replaced while the fence was being set. Requests that wait here are then sent again.
+void Replica::restore_behind_fence(const BeginGeneration& order) {
+  const bool has_older = options_.tuning.level < fences_level || peers_.has_older_than(fences_level);
+  fence_.set(report(), has_older, [this, order, old = state().applied.generation.id](const store::Result<void>& set) {
+    if (set && state().applied.generation.id == old) return begin_generation(order);
+    failed_generation_ = {order.generation.id, set ? replaced_meanwhile() : set.error()};
+    folder_.remove_upload();
+    tickets_.abandon(Tickets::Stage::here, failed_generation_.second.message);
+  });
+}
+
+FolderReport Replica::folder_report() const {
+  return {.former_states = folder_.former_states(),
+          .arriving_bytes = folder_.arrived_bytes(Folder::Arriving::snapshot),
+          .has_doubt = static_cast<bool>(doubt()),
+          .fenced_by = state().fence.value_or(Fence{}).name};
+}
+
 void Replica::administer(Ticket ticket, Question question) {
   if (const auto* const piece = std::get_if<UploadBackup>(&question)) {
     const auto written = folder_.write_piece(Folder::Arriving::backup, piece->at, piece->bytes);
@@ -159,19 +182,18 @@ void Replica::administer(Ticket ticket, Question question) {
       return tickets_.fail(ticket, {store::ErrorCode::bad_record, "the new generation is malformed"});
     if (id == present) return tickets_.answer(ticket, Status::done);
     if (id == failed_generation_.first) return tickets_.fail(ticket, failed_generation_.second);
-    if (present != 0 && std::ranges::count(replaces, present) == 0)
-      return tickets_.fail(ticket, {store::ErrorCode::conflict,
-                                    "the shared store was created or replaced meanwhile; see `m31d store status`"});
-    return begin_generation(*order);
+    if (present != 0 && std::ranges::count(replaces, present) == 0) return tickets_.fail(ticket, replaced_meanwhile());
+    if (fence_.is_being_set()) return;
+    const bool needs_fence = order->from == BeginGeneration::From::upload && present != 0 &&
+                             !is_beyond_quorum(report(), peers_.all_answering());
+    return needs_fence ? restore_behind_fence(*order) : begin_generation(*order);
   }
-  Description description{.own = report(), .grants = state().grants};
-  for (const auto& [member, heard] : peers_.all()) {
-    if (peers_.is_gone(member)) continue;
-    if (peers_.answering(member))
-      description.heard.push_back(heard.report);
-    else if (heard.report.disk.used_bytes > 0)
+  if (std::holds_alternative<DescribeFolder>(question))
+    return tickets_.answer(ticket, Status::done, codec::encode(folder_report()));
+  Description description{.own = report(), .heard = peers_.all_answering(), .grants = state().grants};
+  for (const auto& [member, heard] : peers_.all())
+    if (!peers_.is_gone(member) && !peers_.answering(member) && heard.report.disk.used_bytes > 0)
       description.silent_holders.push_back(heard.report.name);
-  }
   if (leader_) description.blocks = leader_->block_tally();
   description.redundancy = peers_.redundancy(description.own);
   const bool is_full = std::holds_alternative<DescribeFully>(question);

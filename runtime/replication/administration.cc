@@ -1,15 +1,13 @@
 #include "runtime/replication/administration.h"
 
-#include <fcntl.h>
-
 #include <algorithm>
-#include <filesystem>
 #include <thread>
 
 #include "runtime/concurrency/event_count.h"
 #include "runtime/concurrency/random.h"
+#include "runtime/constellation/key_files.h"
 #include "runtime/drivers/store/store_source.h"
-#include "store/backup.h"
+#include "runtime/replication/scratch_file.h"
 #include "store/lmdb_store.h"
 #include "store/result.h"
 
@@ -17,77 +15,34 @@ namespace m31::runtime::replication {
 namespace {
 
 constexpr std::uint64_t describing_patience_ns = 3 * second_ns, founding_patience_ns = 600 * second_ns;
-constexpr std::uint64_t copies_patience_ns = 5 * second_ns;
+constexpr std::uint64_t election_patience_ns = 3 * second_ns;
+constexpr std::uint64_t newcomer_patience_ns = 5 * second_ns;
 constexpr std::size_t replaced_kept_max = 100;
 
-std::unexpected<store::Error> temporary_file_error() {
-  return std::unexpected(store::Error{store::ErrorCode::io, "cannot write a temporary copy of the store in " +
-                                                                data_directory() + ": " + system_message(errno)});
-}
-
-// It is beside the stores, because /tmp may be in memory.
-store::Result<Fd> temporary_file() {
-  std::string path = data_directory() + "/copy-XXXXXX";
-  store::make_directory(data_directory());
-  Fd file(::mkostemp(path.data(), O_CLOEXEC));
-  if (!file.is_open()) return temporary_file_error();
-  ::unlink(path.c_str());
-  return file;
-}
-
-store::Result<void> refuse_unless_empty(Routes& routes) {
-  Connection connection(routes);
-  const auto spaces = connection.read(queries::Spaces{}, Consistency::linearizable);
-  if (!spaces) return std::unexpected(spaces.error());
-  const auto files = connection.read(queries::ListFiles{"/"}, Consistency::linearizable);
-  if (files && files->empty() && spaces->empty()) return {};
-  return std::unexpected(store::Error{store::ErrorCode::conflict,
-                                      "the shared store is not empty\ntry: add --replace to overwrite its contents"});
-}
-
-// Large files only become blocks once the backup is the state of a replica.
-store::Result<void> refuse_unless_it_fits(const std::string& backup, const Report& founder) {
-  std::error_code error;
-  const std::uint64_t size_bytes = std::filesystem::file_size(backup, error);
-  if (error || !founder.keeps_copies || size_bytes <= founder.free_bytes + founder.used_bytes) return {};
-  return std::unexpected(store::Error{store::ErrorCode::full,
-                                      "the backup has " + std::to_string(size_bytes) + " bytes, which do not fit on " +
-                                          printable(founder.name) +
-                                          "\ntry: make room there for a while, for instance with a larger --disk"});
-}
-
-store::Result<void> upload(Connection& connection, const Fd& file) {
-  std::string bytes(piece_bytes, '\0');
-  for (std::uint64_t at = 0;;) {
-    const ssize_t count = ::pread(file.get(), bytes.data(), bytes.size(), static_cast<off_t>(at));
-    if (count < 0) return temporary_file_error();
-    if (count == 0) return {};
-    const auto size = static_cast<std::size_t>(count);
-    if (const auto sent = connection.ask(UploadBackup{at, bytes.substr(0, size)}); !sent)
-      return std::unexpected(sent.error());
-    at += size;
-  }
-}
-
-store::Result<Description> describe_replica(Routes& routes, const std::string& agent) {
+store::Result<Survey::Answer> ask_replica(Routes& routes, const std::string& agent) {
   Connection connection(routes, agent, if_running);
-  auto brief = decode_answer<Description>(connection.ask(Describe{}, describing_patience_ns));
-  if (!brief || brief->own.level < blocks_level) return brief;
-  return store::map_value(decode_answer<FullDescription>(connection.ask(DescribeFully{}, describing_patience_ns)),
-                          [](FullDescription full) { return std::move(full.description); });
-}
-
-bool has_all_copies(const Survey& seen, std::size_t agents) {
-  const Survey::Answer* const principal = seen.principal();
-  if (!principal || !principal->description.own.leads) return false;
-  const Report& own = principal->description.own;
-  const std::size_t wanted = 2 * std::clamp(own.failures_wanted, 1U, 3U) + 1;
-  const std::size_t copies = agents >= wanted ? wanted : agents == 2 ? 2 : agents - (agents % 2 == 0);
-  return principal->description.redundancy.copies >= copies &&
-         (agents == 2 || std::ranges::count_if(own.seats, &Seat::votes) % 2 == 1);
+  const auto ask = [&](const Question& question) { return connection.ask(question, describing_patience_ns); };
+  auto brief = decode_answer<Description>(ask(Describe{}));
+  if (!brief) return std::unexpected(brief.error());
+  if (brief->own.level < blocks_level) return Survey::Answer{agent, std::move(*brief)};
+  auto full = decode_answer<FullDescription>(ask(DescribeFully{}));
+  if (!full) return std::unexpected(full.error());
+  auto folder = brief->own.level < fences_level ? FolderReport{} : decode_answer<FolderReport>(ask(DescribeFolder{}));
+  if (!folder) return std::unexpected(folder.error());
+  return Survey::Answer{agent, std::move(full->description), std::move(*folder)};
 }
 
 }  // namespace
+
+bool Survey::has_leader() const {
+  const Answer* const main = principal();
+  if (!main || !main->description.own.leads) return false;
+  const std::vector<Seat>& seats = main->description.own.seats;
+  const auto has_answered = [&](const Seat& seat) {
+    return seat.votes && std::ranges::count(answers, seat.id, [](const auto& each) { return each.description.own.id; });
+  };
+  return 2 * std::ranges::count_if(seats, has_answered) > std::ranges::count_if(seats, &Seat::votes);
+}
 
 std::vector<GenerationId> Survey::live_generations() const {
   std::vector<GenerationId> live;
@@ -127,11 +82,33 @@ store::Result<Survey> survey(Routes& routes) {
   if (!names) return std::unexpected(store::Error{store::ErrorCode::unavailable, names.error().why});
   Survey seen;
   for (const std::string& name : *names) {
-    auto said = describe_replica(routes, name);
+    auto said = ask_replica(routes, name);
     if (!said && said.error().code == store::ErrorCode::denied) return std::unexpected(said.error());
-    if (said) seen.answers.push_back({name, std::move(*said)});
+    if (said) seen.answers.push_back(std::move(*said));
   }
   return seen;
+}
+
+store::Result<Survey> settled_survey(Routes& routes) {
+  for (const std::uint64_t deadline_ns = monotonic_ns() + election_patience_ns;;) {
+    auto seen = survey(routes);
+    if (!seen || !seen->principal() || seen->has_leader() || monotonic_ns() >= deadline_ns) return seen;
+    std::this_thread::sleep_for(std::chrono::nanoseconds(tick_ns));
+  }
+}
+
+std::vector<std::string> await_keepers(Routes& routes) {
+  routes.await_agents();
+  for (const std::uint64_t deadline_ns = monotonic_ns() + newcomer_patience_ns;;) {
+    const auto names = routes.names();
+    const MemberFile members;
+    std::vector<std::string> silent;
+    for (const auto& [key, member] : members.list().all())
+      if (names && members.self() && member.keeps_store() && std::ranges::count(*names, member.name) == 0)
+        silent.push_back(member.name);
+    if (silent.empty() || monotonic_ns() >= deadline_ns) return silent;
+    std::this_thread::sleep_for(std::chrono::nanoseconds(tick_ns));
+  }
 }
 
 store::Result<void> begin_generation(Routes& routes, const std::string& agent, const BeginGeneration& order) {
@@ -142,43 +119,16 @@ store::Result<Fd> fetch_copy(Routes& routes) {
   Connection connection(routes);
   const auto info = decode_answer<CopyInfo>(connection.ask(BeginCopy{}));
   if (!info) return std::unexpected(info.error());
-  auto file = temporary_file();
+  store::make_directory(data_directory());
+  auto file = open_scratch_file(data_directory(), info->size_bytes);
   for (std::uint64_t at = 0; file && at < info->size_bytes;) {
     const auto bytes = connection.ask(FetchCopy{info->id, at});
     if (!bytes) return std::unexpected(bytes.error());
     if (bytes->empty()) return std::unexpected(store::Error{store::ErrorCode::io, "the copy of the store is cut off"});
-    if (!write_all(file->get(), *bytes)) return temporary_file_error();
+    if (!write_all(file->get(), *bytes)) return scratch_file_error();
     at += bytes->size();
   }
   return file;
-}
-
-store::Result<void> restore_shared(Routes& routes, const std::string& backup, bool may_replace) {
-  const auto seen = survey(routes);
-  if (!seen) return std::unexpected(seen.error());
-  const Survey::Answer* const principal = seen->principal();
-  if (auto empty = principal && !may_replace ? refuse_unless_empty(routes) : store::Result<void>(); !empty)
-    return empty;
-  const std::string agent = principal ? principal->agent : routes.names().value_or(std::vector<std::string>(1)).front();
-  if (auto fits = principal ? refuse_unless_it_fits(backup, principal->description.own) : store::Result<void>(); !fits)
-    return fits;
-  Connection connection(routes, agent);
-  const auto uploaded = store::and_then(temporary_file(), [&](const Fd& file) {
-    return store::and_then(store::back_up(backup, file.get()), [&] { return upload(connection, file); });
-  });
-  return store::and_then(uploaded, [&] {
-    return begin_generation(routes, agent, {BeginGeneration::From::upload, seen->successor()});
-  });
-}
-
-store::Result<Survey> await_copies(Routes& routes) {
-  for (const std::uint64_t deadline_ns = monotonic_ns() + copies_patience_ns;;) {
-    auto seen = survey(routes);
-    if (!seen || monotonic_ns() >= deadline_ns ||
-        has_all_copies(*seen, routes.names().value_or(std::vector<std::string>()).size()))
-      return seen;
-    std::this_thread::sleep_for(std::chrono::nanoseconds(tick_ns));
-  }
 }
 
 }  // namespace m31::runtime::replication

@@ -15,6 +15,16 @@ bool each_part_of(Description& description, Visit visit) {
 
 }  // namespace
 
+bool is_beyond_quorum(const Report& own, const std::vector<Report>& heard) {
+  const auto may_vote = [&](const Seat& seat) {
+    const auto is_broken = [&](const Report& each) {
+      return each.member == seat.member && (!each.failure.empty() || each.generation.id != own.generation.id);
+    };
+    return seat.votes && !is_broken(own) && std::ranges::none_of(heard, is_broken);
+  };
+  return 2 * std::ranges::count_if(own.seats, may_vote) <= std::ranges::count_if(own.seats, &Seat::votes);
+}
+
 void FullDescription::write_to(std::string& to) const {
   each_part_of(const_cast<Description&>(description), [&](const auto&... part) {
     (codec::write(part, to), ...);

@@ -21,7 +21,7 @@ inline constexpr std::uint32_t protocol_version = 1;
 // level that it does not know, and a leader proposes none until all replicas know it.
 // The bytes of a released message never change. A new message is appended to its variant, and is only sent to a replica
 // that has reported its level.
-inline constexpr std::uint32_t blocks_level = 2, known_level = blocks_level;
+inline constexpr std::uint32_t blocks_level = 2, fences_level = 3, known_level = fences_level;
 
 inline constexpr std::size_t request_bytes_max = std::size_t{128} << 20, response_bytes_max = std::size_t{256} << 20;
 inline constexpr std::size_t usual_request_bytes_max = std::size_t{8} << 20;  // Only a single batch may be larger.
@@ -103,6 +103,9 @@ struct Report {
   auto block_fields() { return std::tie(store_level, files_index, is_nearly_full, disk); }
 };
 
+// Returns whether so many voters of `own` are known to be stopped or wiped that the rest is no quorum.
+bool is_beyond_quorum(const Report& own, const std::vector<Report>& heard);
+
 enum class Rights : std::uint8_t { none, read, write, administer, last = administer };
 
 // The agent that has checked a connection's keys says this about it.
@@ -154,6 +157,15 @@ struct Drain {  // a bool
 struct Reclaim {  // nothing
   auto fields() { return std::tie(); }
 };
+// Before a restore, the old generation agrees to take no more writes, because they would be lost. Only the founder of
+// the new generation sets and lifts the fence. It needs fences_level.
+struct Fence {  // nothing
+  ReplicaId founder = 0;
+  std::string name;           // of the founder
+  std::uint64_t attempt = 0;  // It grows, so that a delayed request cannot undo a later one.
+  bool lifts = false;
+  auto fields() { return std::tie(founder, name, attempt, lifts); }
+};
 struct BeginCopy {  // a CopyInfo
   auto fields() { return std::tie(); }
 };
@@ -188,6 +200,21 @@ struct FullDescription {
   Description description;
   void write_to(std::string& to) const;
   bool read_from(std::string_view& bytes);
+};
+struct DescribeFolder {  // a FolderReport. It needs fences_level.
+  auto fields() { return std::tie(); }
+};
+// A state that was moved aside.
+struct FormerState {
+  std::string path, reason;  // The reason is empty if an earlier release has moved it.
+  auto fields() { return std::tie(path, reason); }
+};
+struct FolderReport {
+  std::vector<FormerState> former_states;
+  std::uint64_t arriving_bytes = 0;  // of a snapshot
+  bool has_doubt = false;            // Its log may have lost acknowledged entries.
+  std::string fenced_by;             // the name of the founder, while there is a Fence
+  auto fields() { return std::tie(former_states, arriving_bytes, has_doubt, fenced_by); }
 };
 struct UploadBackup {  // nothing
   std::uint64_t at = 0;
@@ -247,9 +274,9 @@ struct CheckProgress {
   auto fields() { return std::tie(is_done, checked, damaged); }
 };
 
-using Question =
-    std::variant<OpenClient, Write, Read, AwaitCommit, Grant, Evict, BeginCopy, FetchCopy, Describe, UploadBackup,
-                 BeginGeneration, Reclaim, PutBlock, PullBlock, ReadBlock, CheckBlocks, Drain, DescribeFully>;
+using Question = std::variant<OpenClient, Write, Read, AwaitCommit, Grant, Evict, BeginCopy, FetchCopy, Describe,
+                              UploadBackup, BeginGeneration, Reclaim, PutBlock, PullBlock, ReadBlock, CheckBlocks,
+                              Drain, DescribeFully, Fence, DescribeFolder>;
 
 // Returns null unless the question is for a holder.
 inline const Holder* holder_of(const Question& question) {
@@ -293,6 +320,9 @@ struct Response {
 // The arguments of Service::store, which usually has none. With the first, a lone agent becomes the only member of a
 // constellation, and opens no tunnel. With the second, an agent refuses unless its replica is running already.
 inline constexpr std::string_view to_become_member = "found", if_running = "running";
+inline constexpr std::string_view restore_needs_quorum =
+    "nothing was restored, because the voters that do not answer could take writes that the restore would undo\n"
+    "try: start their agents, or run `m31d store recover` first if they are gone for good";
 inline constexpr std::string_view no_store_yet = "there is no shared store yet: create it with `m31d store init`";
 
 }  // namespace m31::runtime::replication

@@ -14,6 +14,7 @@
 #include "runtime/drivers/store/store_source.h"
 #include "runtime/replication/administration.h"
 #include "runtime/replication/block_administration.h"
+#include "runtime/replication/new_generation.h"
 #include "runtime/session.h"
 #include "shell/tools/tools.h"
 #include "store/backup.h"
@@ -147,7 +148,6 @@ int restore_shared_store(const StoreRequest& request) {
   if (const int status = check_store({.store = request.operand})) return status;
   runtime::replication::Routes routes;
   if (const int status = status_of(restore_shared(routes, request.operand, request.may_replace))) return status;
-  std::ignore = await_copies(routes);
   put_line("restored to the shared store");
   return 0;
 }

@@ -16,8 +16,8 @@ class DiskFaults {
       const auto voters = std::ranges::count_if(world_.leader()->replica->report().seats, &Seat::votes);
       is_whole_ = voters >= 3 && voters % 2 == 1;
     }
-    await_write();
     if (damages_ && is_whole_ && !world_.one_in(3)) return damage_log();
+    await_write();
     const bool hits_all = world_.one_in(2);
     world_.note(hits_all ? "power failure on all" : "power failure on some");
     for (Machine& machine : world_.machines) {
@@ -42,9 +42,18 @@ class DiskFaults {
     world_.at(world_.now_ns() + delay_ns, [&machine] { machine.start(); });
   }
 
-  // The leader is away for a while too, so that the damaged replica is needed for an election.
+  // Another follower may miss the last entries, and the leader is away for a while. So the damaged replica can decide
+  // an election.
   void damage_log() {
     Machine& machine = world_.machines[world_.below(world_.machines.size())];
+    for (Machine& other : world_.machines)
+      if (&other != &machine && &other != world_.leader() && !world_.one_in(4)) {
+        other.kill();
+        start_after(other, second_ns);
+        break;
+      }
+    await_write();
+    world_.run_for(world_.below(20 * millisecond_ns));
     std::string log = contents_of(machine.log_path());
     const std::size_t end = written_bytes(log);
     if (end == 0) return;

@@ -1,5 +1,5 @@
 #!/usr/bin/python3
-"""Writes parts of the replica with six bugs in them, for the simulator to
+"""Writes parts of the replica with bugs in them, for the simulator to
 find. $M31_PLANTED names the one that is on.
 
     plant.py OUTPUT SOURCE...
@@ -43,6 +43,9 @@ BUGS = {
         "machine_.apply(tables, {context.clock_ns,",
         "machine_.apply(tables, {context.clock_ns + (PLANTED ? ++clock_read"
         " : 0),")],
+    "a vote on a log that has lost its end": [(
+        "if (std::exchange(floor_, floor) != floor)",
+        "if (std::exchange(floor_, floor) != floor && !PLANTED)")],
     "a block deleted during its upload": [(
         "if (facts.is_open)", "if (facts.is_open && !PLANTED)")],
 }

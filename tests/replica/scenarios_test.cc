@@ -252,6 +252,8 @@ TEST_CASE("A key has exactly the rights that it was granted, and no more than it
                                                 FetchCopy{},
                                                 Describe{},
                                                 DescribeFully{},
+                                                DescribeFolder{},
+                                                Fence{1, "a"},
                                                 Drain{"a"},
                                                 UploadBackup{},
                                                 BeginGeneration{.generation = {1}}};

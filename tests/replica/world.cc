@@ -113,6 +113,7 @@ bool Machine::send(const MemberId& to, Lane lane, std::string frame) {
   if (!is_up() || is_gone || other.is_gone) return false;
   if (!other.is_up()) return world_.one_in(4);
   if (world_.cuts.contains({name, to}) || (world_.loses_one_in > 0 && world_.one_in(world_.loses_one_in))) return true;
+  if (world_.is_cut && world_.is_cut(*this)) return true;
   if (world_.overhear) world_.overhear(*this, other, frame);
   std::uint64_t& arrival_ns = last_arrival_ns_[{to, lane}];
   arrival_ns = std::max(arrival_ns, now_ns() + world_.network_delay_ns());

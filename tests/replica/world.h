@@ -76,6 +76,10 @@ class User {
   store::Result<std::string> await(Question question);  // It runs the world until the answer has come.
   void came(std::string_view frame);
   GenerationId generation() const { return client_.generation(); }
+  void stay_with(Machine& machine) {
+    only = &machine;
+    at_ = nullptr;
+  }
   Machine* only = nullptr;  // If it is set, the user talks to no other machine.
 
  private:
@@ -118,6 +122,7 @@ class World {
   const std::string directory;
   std::deque<Machine> machines;
   std::set<std::pair<std::string, std::string>> cuts;  // from, to
+  std::function<bool(const Machine& from)> is_cut;     // If it is set, it decides in addition.
   std::uint64_t loses_one_in = 0;                      // of all frames; 0: none
   std::uint64_t disks_lost = 0;                        // by a wipe, or because a member has left
   bool may_replicas_stop = false;

@@ -5,8 +5,10 @@
 
 #include <algorithm>
 #include <filesystem>
+#include <fstream>
 
 #include "runtime/replica/disk/durable_files.h"
+#include "runtime/replication/scratch_file.h"
 #include "store/lmdb_store.h"
 #include "store/result.h"
 
@@ -15,6 +17,9 @@ namespace {
 
 namespace fs = std::filesystem;
 using store::Result;
+
+constexpr std::string_view former_state_prefix = "replaced-";
+constexpr std::size_t former_states_listed_max = 100, reason_bytes_max = 1000;
 
 // A file that was created is only safe once the folders that lead to it are.
 Result<void> sync_folders(const std::string& replica) {
@@ -53,6 +58,8 @@ bool Folder::has_state(const std::string& path) { return ::access((path + "/repl
 void Folder::remove_leftovers() const {
   for (const char* name : {"/next", "/incoming.mdb", "/upload.mdb", "/discarded"}) remove_tree(path_ + name);
 }
+
+void Folder::remove_upload() const { remove_tree(path_of(Arriving::backup)); }
 
 Folder::Space Folder::space() const {
   std::error_code error;
@@ -100,12 +107,29 @@ Result<Disk> Folder::open(ReplicaId new_id) const {
   return store::map_value(written, [&] { return std::move(disk); });
 }
 
-Result<std::string> Folder::move_aside() const {
+std::vector<FormerState> Folder::former_states() const {
+  std::vector<FormerState> states;
+  std::error_code error;
+  for (const fs::directory_entry& each : fs::directory_iterator(path_, error)) {
+    if (!each.path().filename().string().starts_with(former_state_prefix) || states.size() == former_states_listed_max)
+      continue;
+    std::string reason(reason_bytes_max, '\0');
+    reason.resize(std::ifstream(each.path() / "reason").read(reason.data(), std::ssize(reason)).gcount());
+    states.push_back({each.path(), reason.substr(0, reason.find('\n'))});
+  }
+  std::ranges::sort(states, {}, [](const FormerState& each) { return std::pair(each.path.size(), each.path); });
+  return states;
+}
+
+Result<std::string> Folder::move_aside(const std::string& reason) const {
   if (!has_state(path_)) return store::map_value(discard(), [] { return std::string(); });
   for (unsigned number = 1;; ++number) {
-    std::string aside = path_ + "/replaced-" + std::to_string(number);
+    std::string aside = path_ + "/" + std::string(former_state_prefix) + std::to_string(number);
     if (::access(aside.c_str(), F_OK) == 0) continue;
-    return store::map_value(rename_durably(path_ + "/replica", aside), [&] { return std::move(aside); });
+    return store::map_value(rename_durably(path_ + "/replica", aside), [&] {
+      std::ofstream(aside + "/reason") << reason << '\n';
+      return std::move(aside);
+    });
   }
 }
 
@@ -117,12 +141,11 @@ Result<void> Folder::discard() const {
 }
 
 Result<Copy> Folder::copy(store::lmdb::Environment& environment) const {
-  std::string path = path_ + "/copy-XXXXXX";
-  Copy made{Fd(::mkostemp(path.data(), O_CLOEXEC))};
-  if (!made.file.is_open()) return file_error("create", path);
-  ::unlink(path.c_str());
   const auto txn = environment.read();
   if (!txn) return std::unexpected(txn.error());
+  auto file = open_scratch_file(path_, environment.used_bytes());
+  if (!file) return std::unexpected(file.error());
+  Copy made{std::move(*file)};
   if (const int code = environment.copy_to(made.file.get()))
     return std::unexpected(store::lmdb::error_of(code, "cannot copy", environment.directory()));
   made.size_bytes = static_cast<std::uint64_t>(::lseek(made.file.get(), 0, SEEK_END));
@@ -143,6 +166,12 @@ Result<void> Folder::write_piece(Arriving file, std::uint64_t at, std::string_vi
   // One sync of a whole large file would stall the log's own for longer than an election takes.
   ::sync_file_range(to.get(), static_cast<off_t>(at), static_cast<off_t>(bytes.size()), SYNC_FILE_RANGE_WRITE);
   return {};
+}
+
+std::uint64_t Folder::arrived_bytes(Arriving file) const {
+  std::error_code error;
+  const std::uint64_t size_bytes = fs::file_size(path_of(file), error);
+  return error ? 0 : size_bytes;
 }
 
 Result<Applied> Folder::finish_snapshot() const {
@@ -198,7 +227,9 @@ Result<std::string> Folder::begin_generation(const BeginGeneration& order, const
                                                         [&](const RaftLog& log) { return log.write(head, {}); });
                                });
       });
-  auto aside = store::and_then(store::and_then(done, [&] { return sync_folders(next); }), [&] { return move_aside(); });
+  auto aside = store::and_then(store::and_then(done, [&] { return sync_folders(next); }), [&] {
+    return move_aside(order.from == own_log ? "the store was recovered here" : "the store was restored here");
+  });
   return store::and_then(aside, [&](const std::string&) {
     return store::and_then(rename_durably(next, path_ + "/replica"), [&] { return aside; });
   });

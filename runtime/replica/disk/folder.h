@@ -6,7 +6,8 @@
 //   next/            the replica of a generation that is being prepared
 //   incoming.mdb     a snapshot that is arriving
 //   upload.mdb       a backup that is arriving
-//   replaced-N/      a replica that was moved aside; `m31sh --store` reads it, and nothing ever deletes it
+//   replaced-N/      a replica that was moved aside; `m31sh --store` reads it, and nothing ever deletes it.
+//                    Its file `reason` says why.
 //
 // Its functions block. Those that change replica/ require that nothing in it is open.
 #pragma once
@@ -43,18 +44,22 @@ class Folder {
   store::Result<StateSummary> read_state() const;
   static bool has_state(const std::string& path);
   void remove_leftovers() const;
+  void remove_upload() const;
   struct Space {  // of the file system
     std::uint64_t size_bytes = 0, free_bytes = 0;
   };
   Space space() const;
 
-  store::Result<std::string> move_aside() const;  // It returns where to, or nothing if there was no state to keep.
+  // Returns where to, or nothing if there was no state to keep.
+  store::Result<std::string> move_aside(const std::string& reason) const;
+  std::vector<FormerState> former_states() const;
   store::Result<void> discard() const;
 
   store::Result<Copy> copy(store::lmdb::Environment& environment) const;
   enum class Arriving : std::uint8_t { snapshot, backup };
   // A piece at 0 begins the file. Each other piece must follow the one before it, or repeat it.
   store::Result<void> write_piece(Arriving file, std::uint64_t at, std::string_view bytes) const;
+  std::uint64_t arrived_bytes(Arriving file) const;
   store::Result<Applied> finish_snapshot() const;
   store::Result<void> install_snapshot() const;
 

@@ -68,6 +68,21 @@ void write_grant(Tables& tables, const Grant& grant) {
     tables.put(Database::meta, row, codec::encode(grant));
 }
 
+std::optional<Fence> read_fence(Tables& tables) {
+  return parse_row<Fence>(tables, tables.get(Database::meta, store::fence_row));
+}
+
+Verdict change_fence(Tables& tables, const Fence& wanted) {
+  const std::optional<Fence> present = read_fence(tables);
+  if (present && (present->founder != wanted.founder || present->attempt > wanted.attempt))
+    return {Response::Status::failed, codec::encode(store::Error{ErrorCode::conflict, refusal_behind(*present)})};
+  if (wanted.lifts)
+    tables.remove(Database::meta, store::fence_row);
+  else
+    tables.put(Database::meta, store::fence_row, codec::encode(wanted));
+  return {};
+}
+
 // These depend on the machine, so another replica might succeed. They must never be the answer to a client.
 bool is_local_failure(const store::Error& error) {
   return error.code == ErrorCode::damaged || error.code == ErrorCode::io || error.code == ErrorCode::full ||
@@ -162,6 +177,10 @@ int code_of(Tables& tables, std::optional<store::Error>& failure) {
 
 }  // namespace
 
+std::string refusal_behind(const Fence& fence) {
+  return "the shared store is being restored at " + fence.name + "; if that does not end, see `m31d store status`";
+}
+
 store::Result<StateSummary> State::summary() {
   auto txn = environment_->read();
   if (!txn) return std::unexpected(txn.error());
@@ -173,6 +192,7 @@ store::Result<StateSummary> State::summary() {
   if (files_index_ == 0 && (tables.has_any(Database::objects, {}) || store::has_any_block(tables)))
     files_index_ = summary.applied.index;
   summary.files_index = files_index_;
+  summary.fence = read_fence(tables);
   for (const auto& known : catalogue_.spaces())
     summary.failures_wanted = std::max(summary.failures_wanted, known->space.options.failures);
   for (const store::Placement& rule : store::read_placements(tables))
@@ -204,6 +224,7 @@ Verdict State::apply_write(Tables& tables, const Write& write, const Proposals& 
   if (!row) return {Response::Status::unknown_client};
   if (write.number < row->number) return {Response::Status::not_taken, "a later request has been applied"};
   if (write.number == row->number) return {.body = std::move(row->answer)};
+  if (const auto fence = read_fence(tables)) return {Response::Status::not_taken, refusal_behind(*fence)};
   auto changes = codec::decode<std::vector<store::Change>>(write.changes);
   // An older replica could not decode such changes, and all replicas have to decide alike.
   if (changes && level_needed_by(*changes) > context.level) changes.reset();
@@ -278,6 +299,8 @@ std::vector<Verdict> State::apply_entry(Tables& tables, const LogEntry& entry, A
       verdicts[i] = apply_write(tables, *write, *context);
     } else if (const auto* const grant = std::get_if<Grant>(&proposal)) {
       write_grant(tables, *grant);
+    } else if (const auto* const fence = std::get_if<Fence>(&proposal)) {
+      verdicts[i] = change_fence(tables, *fence);
     } else if (const auto* const limits = std::get_if<ExpireUploads>(&proposal);
                limits || std::holds_alternative<Expire>(proposal)) {
       verdicts[i] = expire(tables, limits, *context);

@@ -4,6 +4,7 @@
 //   a            → an Applied, which is written in the same transaction as what it counts
 //   q [client 8] → the client's last request and its answer
 //   p [key]      → a Grant
+//   F            → a Fence, while a restore is under way
 //
 // Its functions block, and one thread at a time may call them.
 #pragma once
@@ -27,7 +28,7 @@ struct ExpireUploads {
   std::uint64_t dead_kept_ns = 0, idle_kept_ns = 0;  // for the uploads of removed files, and for those that are open
   auto fields() { return std::tie(dead_kept_ns, idle_kept_ns); }
 };
-using Proposal = std::variant<OpenClient, Write, Grant, Expire, ExpireUploads>;
+using Proposal = std::variant<OpenClient, Write, Grant, Expire, ExpireUploads, Fence>;
 inline constexpr std::size_t proposals_max = 1 << 12;  // of one entry
 
 // The data of an ordinary entry. The level comes first, so that every build can read it.
@@ -58,7 +59,11 @@ struct StateSummary {
   std::uint64_t reusable_bytes = 0;  // of those that are used: the free pages
   // No entry after this index concerns files. It is only 0 if there are no files or blocks.
   std::uint64_t files_index = 0;
+  std::optional<Fence> fence;
 };
+
+// Returns why a store with this fence takes no request.
+std::string refusal_behind(const Fence& fence);
 
 class State {
  public:

@@ -29,7 +29,7 @@ store::Result<void> settle_in(const HelperStart& start) {
   std::string before;
   std::ifstream(path) >> before;
   if (before == start.constellation) return {};
-  const auto aside = Folder(start.directory, known_level).move_aside();
+  const auto aside = Folder(start.directory, known_level).move_aside("it belongs to another constellation");
   if (!aside) return std::unexpected(aside.error());
   if (!aside->empty()) send_packet(helper_control_fd, "the store of the former constellation was moved to " + *aside);
   const runtime::Fd file(::open(path.c_str(), O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0600));
