@@ -103,7 +103,7 @@ void Consensus::send_messages(Raft::Ready& ready) {
 
 // Raft stops reading the entries here, before the next write removes them.
 void Consensus::shorten_log() {
-  const std::uint64_t base = std::min({disk_.log.base_for(tuning_.log_bytes_max), durably_applied_, kept_after_});
+  const std::uint64_t base = std::min({disk_.log.base_for(log_bytes_max_), durably_applied_, kept_after_});
   const std::uint64_t term = base > head().base_index ? term_at(base) : 0;
   if (term == 0) return;
   disk_.head.base_index = base;

@@ -41,6 +41,7 @@ class Consensus final : private Raft::Storage {
   std::uint64_t last_proposed();  // It returns the last index of a leader, which may not be in the log yet.
   bool is_writing() const { return is_writing_; }
   void keep_log_after(std::uint64_t index) { kept_after_ = index; }
+  void limit_log(std::uint64_t bytes_max) { log_bytes_max_ = std::min(tuning_.log_bytes_max, bytes_max); }
   std::optional<std::uint64_t> digest_at(std::uint64_t index) const;  // of recent entries
 
   // After either of these it does nothing any more.
@@ -71,7 +72,7 @@ class Consensus final : private Raft::Storage {
   bool is_writing_ = false, is_applying_ = false, installs_ = false;
   bool has_unsynced_watermark_ = false, is_syncing_watermark_ = false;
   LogPosition floor_;  // that Raft has been given
-  std::uint64_t ticks_ = 0;
+  std::uint64_t ticks_ = 0, log_bytes_max_ = tuning_.log_bytes_max;
   std::uint64_t committed_ = 0, kept_after_ = UINT64_MAX;
   std::uint64_t durably_applied_ = 0;  // A power failure may undo the state's last commit.
   std::map<std::uint64_t, std::uint64_t> digests_;

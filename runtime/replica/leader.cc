@@ -1,6 +1,5 @@
 #include "runtime/replica/leader.h"
 #include "runtime/addresses/address.h"
-#include "runtime/replica/room.h"
 
 #include <algorithm>
 
@@ -55,10 +54,11 @@ void Leader::serve(Ticket ticket, Question question) {
   tickets.set_stage(ticket, Tickets::Stage::led);
   if (auto* const write = std::get_if<Write>(&question)) {
     if (const auto lack = lack_of_level(write->level)) return tickets.fail(ticket, *lack);
-    if (lack_of_room_ && !only_deletes(*write)) {
+    if (const auto lack = headroom_.refusal(write->changes.size(), pending_bytes_); lack && !only_deletes(*write)) {
       reclaim();
-      return tickets.fail(ticket, *lack_of_room_);
+      return tickets.fail(ticket, *lack);
     }
+    pending_bytes_ += write->changes.size();
     waiting_.emplace_back(ticket, std::move(*write));
   } else if (auto* const grant = std::get_if<Grant>(&question)) {
     const bool has_room = grant->rights == Rights::none || parts_.consensus.state().grants.size() < grants_max;
@@ -98,11 +98,12 @@ void Leader::propose() {
   Proposals entry{.clock_ns = parts_.peers.median_clock_ns(parts_.consensus.state().applied.seats),
                   .failures_max = parts_.peers.failures_max()};
   std::vector<Ticket> tickets;
-  for (std::size_t bytes = 0; !waiting_.empty() && tickets.size() < proposals_max; waiting_.pop_front()) {
+  std::size_t bytes = 0;
+  for (; !waiting_.empty() && tickets.size() < proposals_max; waiting_.pop_front()) {
     auto& [ticket, proposal] = waiting_.front();
     if (const auto* const write = std::get_if<Write>(&proposal)) {
+      if (bytes + write->changes.size() > usual_request_bytes_max && !tickets.empty()) break;
       bytes += write->changes.size();
-      if (bytes > usual_request_bytes_max && !tickets.empty()) break;
       entry.level = std::max(entry.level, write->level);
     }
     if (std::holds_alternative<ExpireUploads>(proposal)) entry.level = std::max(entry.level, blocks_level);
@@ -111,22 +112,26 @@ void Leader::propose() {
     entry.proposals.push_back(std::move(proposal));
   }
   if (!parts_.consensus.raft().propose(codec::encode(entry))) {
+    pending_bytes_ -= bytes;
     for (const Ticket ticket : tickets)
       parts_.tickets.answer(ticket, Response::Status::not_taken, "the leader of the shared store is handing over");
     return;
   }
   for (const Ticket ticket : tickets) parts_.tickets.set_stage(ticket, Tickets::Stage::proposed);
-  proposed_[parts_.consensus.last_proposed()] = std::move(tickets);
+  proposed_[parts_.consensus.last_proposed()] = {std::move(tickets), bytes};
 }
 
 void Leader::decided(std::vector<EntryResult> results) {
   for (EntryResult& result : results) {
     const auto own = proposed_.extract(result.index);
-    if (!own || result.term != term_ || own.mapped().size() != result.verdicts.size()) continue;
+    if (!own) continue;
+    const auto& [tickets, bytes] = own.mapped();
+    pending_bytes_ -= bytes;
+    if (result.term != term_ || tickets.size() != result.verdicts.size()) continue;
     for (std::size_t i = 0; i < result.verdicts.size(); ++i) {
-      if (own.mapped()[i] != 0)
-        held_.push_back({own.mapped()[i], result.index, parts_.host.now_ns(), result.catalogue_version,
-                         std::move(result.verdicts[i])});
+      if (tickets[i] != 0)
+        held_.push_back(
+            {tickets[i], result.index, parts_.host.now_ns(), result.catalogue_version, std::move(result.verdicts[i])});
       else if (codec::decode<bool>(result.verdicts[i].body).value_or(false))
         expires_ns_ = 0;
     }
@@ -211,7 +216,7 @@ void Leader::settle() {
 
 void Leader::review(const Report& own, std::shared_ptr<const Disks> disks) {
   disks_ = std::move(disks);
-  lack_of_room_ = lack_of_room(parts_.peers, own);
+  headroom_ = Headroom(parts_.peers, own, parts_.consensus.state().reusable_bytes);
   steward_.plan(own);
   const auto voters = static_cast<std::size_t>(std::ranges::count_if(own.seats, &Seat::votes));
   if (voters >= std::min<std::size_t>(voters_wanted(own.failures_wanted), 2 * parts_.peers.failures_max() + 1))

@@ -4,6 +4,7 @@
 
 #include "runtime/replica/block_mover.h"
 #include "runtime/replica/read_service.h"
+#include "runtime/replica/room.h"
 #include "runtime/replica/snapshots.h"
 #include "runtime/replica/steward.h"
 
@@ -54,6 +55,10 @@ class Leader {
     std::uint64_t index = 0, since_ns = 0, catalogue_version = 0;
     Verdict verdict;
   };
+  struct Proposed {
+    std::vector<Ticket> tickets;
+    std::uint64_t bytes = 0;
+  };
   struct Awaiting {
     Ticket ticket = 0;
     std::uint64_t after = 0, until_ns = 0;
@@ -80,11 +85,12 @@ class Leader {
   SnapshotSender snapshots_;
   BlockMover mover_;
   std::shared_ptr<const Disks> disks_ = std::make_shared<Disks>();
-  std::optional<store::Error> lack_of_room_;
+  Headroom headroom_;
 
-  std::deque<std::pair<Ticket, Proposal>> waiting_;        // The ticket of an Expire is 0.
-  std::map<std::uint64_t, std::vector<Ticket>> proposed_;  // by index
+  std::deque<std::pair<Ticket, Proposal>> waiting_;  // The ticket of an Expire is 0.
+  std::map<std::uint64_t, Proposed> proposed_;       // by index
   std::deque<Held> held_;
+  std::uint64_t pending_bytes_ = 0;               // of the writes that wait or are proposed
   std::optional<std::uint64_t> staffed_version_;  // the last one of the catalogue whose spaces have their voters
   std::uint64_t expires_ns_, reclaims_until_ns_ = 0;
 

@@ -21,15 +21,6 @@ bool is_plausible(const Report& report) {
          std::ranges::all_of(report.seats, [](const Seat& seat) { return is_agent_name(seat.name); });
 }
 
-// Such a replica stops, as on a full disk. If it gave up its copy instead, a growing store would lose one after the
-// other.
-std::optional<store::Error> excess_of(const StateSummary& state, const ReplicaOptions& options) {
-  if (options.disk_bytes_max == 0 || state.used_bytes <= options.disk_bytes_max) return std::nullopt;
-  return store::Error{store::ErrorCode::full, "the store has outgrown its limit of " +
-                                                  std::to_string(options.disk_bytes_max) +
-                                                  " bytes; start the agent with a larger --disk, or with --disk 0"};
-}
-
 }  // namespace
 
 Replica::Replica(Host& host, ReplicaOptions options)
@@ -51,12 +42,21 @@ void Replica::set_members(std::vector<Peer> members, bool has_port) {
   has_port_ = has_port;
 }
 
+// Such a replica stops, as on a full disk. If it gave up its copy instead, a growing store would lose one after the
+// other.
+std::optional<store::Error> Replica::excess_of(const StateSummary& state) const {
+  if (!must_stop_growing(peers_, options_.member, state, options_.disk_bytes_max)) return std::nullopt;
+  return store::Error{store::ErrorCode::full, "the store has outgrown its limit of " +
+                                                  std::to_string(options_.disk_bytes_max) +
+                                                  " bytes; start the agent with a larger --disk, or with --disk 0"};
+}
+
 void Replica::open() {
   auto disk = is_suspect_ ? std::unexpected(store::Error{store::ErrorCode::damaged, "it crashes on its files"})
                           : folder_.open(host_.random() | 1);
   if (!disk) return stop(disk.error());
   if (!disk->log.cut().empty()) host_.log(disk->log.cut());
-  if (auto excess = excess_of(disk->summary, options_)) return stop(std::move(*excess));
+  if (auto excess = excess_of(disk->summary)) return stop(std::move(*excess));
   consensus_ = std::make_unique<Consensus>(host_, options_.tuning, std::move(*disk), static_cast<Events&>(*this));
   receiver_ = std::make_unique<SnapshotReceiver>(host_, folder_, *consensus_);
   if (consensus_->environment()) reads_ = std::make_unique<ReadService>(host_, folder_, *consensus_, tickets_);
@@ -79,9 +79,10 @@ void Replica::close() {
 void Replica::stop(store::Error why) {
   const bool is_in_apply = consensus_ && consensus_->committed() > state().applied.index;
   close();
+  StateSummary left = is_suspect_ ? StateSummary{} : folder_.read_state().value_or(StateSummary{});
+  const bool has_made_room = why.code == store::ErrorCode::full && !excess_of(left) && ballast_.drop();
   if (why.message != stopped_.why.message) host_.log("this replica has stopped: " + why.message);
-  stopped_ = {std::move(why), is_suspect_ ? StateSummary{} : folder_.read_state().value_or(StateSummary{}),
-              host_.now_ns() + retry_after_ns, is_in_apply};
+  stopped_ = {std::move(why), std::move(left), host_.now_ns() + (has_made_room ? 0 : retry_after_ns), is_in_apply};
   measure_disk();
 }
 
@@ -133,6 +134,10 @@ void Replica::measure_disk() {
   space_ = folder_.space();
   const Room left = room();
   holder_.shelf().set_limits(left.free_for_blocks_bytes, left.blocks_bytes_max);
+  // A long log only spares a replica that is behind a snapshot, which is not worth the last room on the disk.
+  if (consensus_) consensus_->limit_log(space_.free_bytes);
+  if (options_.keeps_ballast && reads_ && !left.is_nearly_full)
+    ballast_.keep(ballast_bytes(space_, options_.disk_bytes_max), space_.free_bytes);
 }
 
 // A replica without a state only speaks to those that speak to it. So a constellation without a store is quiet.
@@ -227,6 +232,7 @@ void Replica::follow_leadership() {
         Leader::Parts{host_, options_.tuning, folder_, *consensus_, peers_, tickets_, *reads_, loopback_});
   host_.log(should_lead ? "this replica leads, in term " + std::to_string(leader_->term())
                         : "this replica no longer leads");
+  if (should_lead) review();  // The leader has to know the room that is left before it takes a write.
   send_reports(report(), true);
 }
 
@@ -287,7 +293,7 @@ void Replica::check_self() {
   if (const Report* const successor = find_successor(peers_, generation))
     return start_over("the store was restored or recovered at " + successor->name, true);
   if (!consensus_) return check_stopped();
-  if (auto excess = excess_of(state(), options_)) return stop(std::move(*excess));
+  if (auto excess = excess_of(state())) return stop(std::move(*excess));
   const Report* const leader = leads() ? nullptr : peers_.leader(generation, 0);
   if (!reads_) {
     if (generation != 0 && !leader && peers_.leader(0, 0)) start_over("this replica turns to another store", false);

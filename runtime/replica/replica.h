@@ -4,6 +4,7 @@
 #pragma once
 
 #include "runtime/replica/block_holder.h"
+#include "runtime/replica/disk/ballast.h"
 #include "runtime/replica/leader.h"
 #include "runtime/replica/restore_fence.h"
 #include "runtime/replica/room.h"
@@ -24,6 +25,7 @@ struct ReplicaOptions {
   Tuning tuning;
   std::vector<std::string> labels;
   std::string boot;  // See watermark.h.
+  bool keeps_ballast = false;
 };
 
 class Replica final : private Consensus::Events {
@@ -63,6 +65,7 @@ class Replica final : private Consensus::Events {
 
   // ---- replica.cc
   const StateSummary& state() const { return consensus_ ? consensus_->state() : stopped_.state; }
+  std::optional<store::Error> excess_of(const StateSummary& state) const;
   void open();
   void close();
   void stop(store::Error why);
@@ -96,6 +99,7 @@ class Replica final : private Consensus::Events {
   Host& host_;
   const ReplicaOptions options_;
   const Folder folder_;
+  Ballast ballast_{options_.directory + "/ballast"};
   Peers peers_;
   Tickets tickets_;
   Loopback loopback_;

@@ -3,6 +3,7 @@
 //   replica/         data.mdb is the state, which a replica lacks until its first snapshot; log/ is the RaftLog, and
 //                    `watermark` says how far that was synced
 //   blocks/          a BlockFolder
+//   ballast          a Ballast
 //   next/            the replica of a generation that is being prepared
 //   incoming.mdb     a snapshot that is arriving
 //   upload.mdb       a backup that is arriving

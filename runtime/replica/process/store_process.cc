@@ -52,6 +52,7 @@ ReplicaOptions replica_options(const HelperStart& start) {
   options.tuning = tuning_from_environment();
   options.labels = start.labels;
   options.boot = current_boot();
+  options.keeps_ballast = true;
   if (start.is_local)
     options.claim_creation = [directory = start.directory] { return claim_local_creation(directory); };
   return options;
