@@ -60,6 +60,8 @@ std::optional<Error> Applier::load(Group& group, SortedCursor& records, const da
 // What a batch makes of a record is one version, and one change for watchers, whatever shares its transaction.
 std::optional<Error> Applier::end_batch(const Group& group, std::uint32_t batch) {
   if (edit_.stamp() != first_stamp_ + batch) return std::nullopt;
+  if (floors_) [[unlikely]]
+    if (const auto floor = floors_->find(group.key); floor != floors_->end()) edit_.raise_version_to(floor->second);
   if (edit_.exists())
     if (auto refused = edit_.check_size()) return refused;
   if (!group.is_recorded()) return std::nullopt;

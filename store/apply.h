@@ -22,11 +22,15 @@
 
 namespace m31::store {
 
+// The least versions that some records get when they are written, by their keys.
+using VersionFloors = std::map<std::string, std::uint64_t, std::less<>>;
+
 // Its functions return why a batch cannot be applied to this state. A failure of the store itself is noted in `tables`.
 class Applier {
  public:
   // Batch i gets the stamp `first_stamp` + i.
-  Applier(Tables& tables, std::uint64_t first_stamp) : tables_(tables), first_stamp_(first_stamp), feed_(tables, first_stamp) {}
+  Applier(Tables& tables, std::uint64_t first_stamp, const VersionFloors* floors = nullptr)
+      : tables_(tables), first_stamp_(first_stamp), floors_(floors), feed_(tables, first_stamp) {}
 
   // True when the batch's token is new here, and remembers it; false when it was applied before.
   Result<bool> admit(const Batch& batch);
@@ -49,6 +53,7 @@ class Applier {
 
   Tables& tables_;
   std::uint64_t first_stamp_;
+  const VersionFloors* floors_;
   FeedWriter feed_;
   RecordEdit edit_;
   std::string record_, noted_, old_copy_;

@@ -160,10 +160,15 @@ struct Change : std::variant<Writes, RetireSessions, AddSpace, AlterSpace, SetDe
   using variant::variant;
 };
 
+// A shared store applies merges and alterations as release 551ca8e did until all its replicas know better, because they
+// have to agree.
+enum class Rules : std::uint8_t { released, present };
+
 struct Entry {
   std::uint64_t clock_ns = 0;  // since 1970
   std::vector<Change> changes;
   std::uint32_t failures_max = 0;  // that the available machines could tolerate. A strict space may not ask for more.
+  Rules rules = Rules::present;
 };
 
 }  // namespace m31::store

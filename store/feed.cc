@@ -4,7 +4,6 @@
 
 #include "kernel/data/varint.h"
 #include "store/formats.h"
-#include "store/history.h"
 #include "store/key.h"
 
 namespace m31::store {
@@ -12,8 +11,6 @@ namespace {
 
 constexpr std::string_view feed_bytes_key = "z";
 constexpr std::uint64_t renewal_ns = 60'000'000'000;
-constexpr std::size_t feed_rows_of_a_step_max = 20'000;
-constexpr std::size_t feed_row_head_bytes = 8 + 4;
 
 struct Watched {
   std::uint64_t complete_after = 0, until = 0;
@@ -27,14 +24,6 @@ std::optional<Watched> watched(Tables& tables, std::uint32_t space) {
 
 void write_watched(Tables& tables, std::uint32_t space, const Watched& row) {
   tables.put(Database::meta, row_of_space('w', space), number_bytes(row.complete_after) + number_bytes(row.until));
-}
-
-bool matches(const KnownSpace& space, const Predicate& predicate, std::string_view stored) {
-  RecordView record;
-  std::vector<std::string_view> fields;
-  if (stored.empty()) return false;
-  if (read_record(stored, record)) return true;  // Decoding it reports the damage.
-  return !record.is_tombstone && (space.split(record, fields) || predicate.matches(fields));
 }
 
 }  // namespace
@@ -111,46 +100,9 @@ void reset_feed(Tables& tables) {
   tables.remove(Database::meta, feed_bytes_key);
 }
 
-// A position is the least row that has not been read.
-std::string position_after(std::uint64_t stamp) { return number_bytes(stamp + 1); }
-
-Result<void> check_position(Tables& tables, const KnownSpace& space, const std::string& from) {
-  const auto row = watched(tables, space.space.id);
-  const std::uint64_t stamp = from.size() < 8 || from.size() > lmdb::key_bytes_max ? 0 : read_u64(from);
-  const bool is_ahead = stamp > last_stamp(tables) + 1;
-  if (row && stamp > row->complete_after && !is_ahead) return {};
-  const std::string why = is_ahead ? "that stamp is later than the last change of this store"
-                                   : "its changes since that stamp are not available, because they are kept for at "
-                                     "most ten minutes, only while somebody watches, and not across a restore";
-  return std::unexpected(
-      in_space(space, ErrorCode::stale, why + "; call fs.watch without `since`, and then read the space again"));
-}
-
-Result<Versions> read_feed(Tables& tables, const KnownSpace& space, const Predicate& predicate,
-                           const std::string& from) {
-  if (const auto is_covered = check_position(tables, space, from); !is_covered)
-    return std::unexpected(is_covered.error());
-  Versions page{.type = space.record_type, .next = position_after(last_stamp(tables))};
-  std::size_t seen = 0, bytes = 0;
-  tables.each(Database::changes, {}, from, [&](std::string_view key, std::string_view after) {
-    if (++seen > feed_rows_of_a_step_max || page.versions.size() == page_records_max || bytes >= page_bytes_max) {
-      page.next = key;
-      return false;
-    }
-    std::string_view before;
-    if (key.size() < feed_row_head_bytes || !data::read_sized(after, before)) {
-      tables.damaged("a change in the feed cannot be read");
-      return false;
-    }
-    if (!space.has_partition(read_u32(key.substr(8))) ||
-        !(matches(space, predicate, before) || matches(space, predicate, after)))
-      return true;
-    Version& change = page.versions.emplace_back(version_of(tables, space, after));
-    if (!before.empty()) change.before = version_of(tables, space, before).record;
-    bytes += before.size() + after.size();
-    return true;
-  });
-  return page;
+std::optional<std::uint64_t> feed_complete_after(Tables& tables, std::uint32_t space) {
+  const auto row = watched(tables, space);
+  return row ? std::optional(row->complete_after) : std::nullopt;
 }
 
 }  // namespace m31::store

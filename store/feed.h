@@ -11,10 +11,10 @@
 #include <string_view>
 
 #include "store/catalogue.h"
-#include "store/predicate.h"
 
 namespace m31::store {
 
+inline constexpr std::size_t feed_rows_of_a_step_max = 20'000, feed_row_head_bytes = 8 + 4;
 inline constexpr std::uint64_t feed_kept_ns = 600'000'000'000;
 inline constexpr std::uint64_t feed_bytes_max = std::uint64_t{256} << 20;
 
@@ -45,11 +45,7 @@ bool has_feed_to_trim(Tables& tables, std::uint64_t now);
 void trim_feed(Tables& tables, const Catalogue& catalogue, std::uint64_t now);
 // Empties the feed. Every watcher is stale afterwards.
 void reset_feed(Tables& tables);
-
-std::string position_after(std::uint64_t stamp);
-// Fails unless the feed has every change of the space after this position.
-Result<void> check_position(Tables& tables, const KnownSpace& space, const std::string& from);
-Result<Versions> read_feed(Tables& tables, const KnownSpace& space, const Predicate& predicate,
-                           const std::string& from);
+// Returns the stamp after which the feed has every change of the space, or nothing if nobody watches it.
+std::optional<std::uint64_t> feed_complete_after(Tables& tables, std::uint32_t space);
 
 }  // namespace m31::store

@@ -10,7 +10,7 @@
 
 #include "store/commit_signal.h"
 #include "store/expiry.h"
-#include "store/feed.h"
+#include "store/feed_reader.h"
 #include "store/formats.h"
 #include "store/history.h"
 #include "store/index.h"

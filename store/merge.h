@@ -3,6 +3,7 @@
 
 #include <vector>
 
+#include "store/apply.h"
 #include "store/catalogue.h"
 #include "store/entry.h"
 #include "store/marks.h"
@@ -12,10 +13,15 @@ namespace m31::store {
 struct MergePlan {
   Batch batch;  // It makes the trunk what the merge results in.
   std::vector<MergeConflict> conflicts;
+  // After the merge the branch reads the trunk's records, and must not meet a version number again that it has used.
+  // So a record that the merge writes skips those numbers. One that it does not write stays on the branch, as a copy of
+  // the trunk's record with a number that is high enough.
+  VersionFloors floors;
+  std::vector<std::pair<std::string, std::string>> kept_rows;  // of the database `branches`
 };
 
 // Only reads.
 Result<MergePlan> plan_merge(Tables& tables, const Catalogue& catalogue, const MergeBranch& change,
-                             const Branch& branch);
+                             const Branch& branch, std::uint64_t stamp, Rules rules);
 
 }  // namespace m31::store

@@ -2,6 +2,7 @@
 // and for previews. It is pure, and keeps its memory from one record to the next.
 #pragma once
 
+#include <algorithm>
 #include <cstdint>
 #include <optional>
 #include <string>
@@ -27,6 +28,8 @@ class RecordEdit {
 
   // `body` is the whole record if that was known beforehand (store/prepare.h), and otherwise empty.
   std::optional<Error> apply(const Command& command, std::string_view body, std::uint64_t stamp);
+
+  void raise_version_to(std::uint64_t version) { version_ = std::max(version_, version); }
 
   bool exists() const { return exists_; }
   std::uint64_t version() const { return version_; }

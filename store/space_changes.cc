@@ -29,8 +29,10 @@ std::string fault_of_options(const SpaceOptions& options, const GivenOptions& gi
 // which alters a space can be run again.
 class Alteration {
  public:
-  explicit Alteration(const KnownSpace& known)
-      : space_(known.space),
+  Alteration(const KnownSpace& known, Rules rules)
+      : known_(known),
+        rules_(rules),
+        space_(known.space),
         original_count_(known.definitions[0].attributes.size()),
         next_number_(known.next_number()) {}
   Space& space() { return space_; }
@@ -58,6 +60,7 @@ class Alteration {
   }
 
   void add(const Attribute& wanted) {
+    if (is_long_gone(wanted.name) && was_added_as(wanted)) return;
     if (was_dropped(wanted.name)) return refuse_name(wanted.name, nullptr);
     if (const Attribute* const there = find(wanted.name)) {
       // An old script may add an attribute that has been renamed since. It has then had this name first.
@@ -77,7 +80,7 @@ class Alteration {
   }
 
   void set_fallback(const std::string& name, const data::Datum& boxed) {
-    Attribute* const attribute = require(name);
+    Attribute* const attribute = is_long_gone(name) ? nullptr : require(name);
     if (!attribute) return;
     if (boxed.type != attribute->type)
       return refuse("the default of " + name + " must have type " + types::show(attribute->type));
@@ -88,7 +91,8 @@ class Alteration {
 
   void merge_by_adding(const std::vector<std::string>& names) {
     std::vector<const Attribute*> named(names.size());
-    std::ranges::transform(names, named.begin(), [&](const std::string& name) { return require(name); });
+    std::ranges::transform(names, named.begin(),
+                           [&](const std::string& name) { return is_long_gone(name) ? nullptr : require(name); });
     for (Attribute& each : space_.attributes) {
       const bool adds = std::ranges::count(named, &each) > 0;
       has_changed_ |= std::exchange(each.merges_by_adding, adds) != adds;
@@ -109,6 +113,19 @@ class Alteration {
 
  private:
   bool was_dropped(const std::string& name) const { return std::ranges::count(space_.dropped, name) > 0; }
+  // An earlier alteration has dropped it, so what this one says about it is a repetition of a still earlier one.
+  bool is_long_gone(const std::string& name) const {
+    return rules_ == Rules::present && std::ranges::count(known_.space.dropped, name) > 0;
+  }
+  bool was_added_as(const Attribute& wanted) const {
+    std::uint32_t first_new = static_cast<std::uint32_t>(original_count_);
+    for (const Space& definition : known_.definitions) {
+      const auto found = std::ranges::find(definition.attributes, wanted.name, &Attribute::name);
+      if (found != definition.attributes.end()) return found->number >= first_new && found->type == wanted.type;
+      for (const Attribute& each : definition.attributes) first_new = std::max(first_new, each.number + 1);
+    }
+    return false;
+  }
   // Old scripts still use the name, and one that drops it would destroy the new attribute when it is run again.
   void refuse_name(const std::string& name, const Attribute* owner) {
     const std::string whose = !owner                ? "belonged to a dropped attribute"
@@ -131,6 +148,8 @@ class Alteration {
     if (fault_.empty()) fault_ = std::move(why);
   }
 
+  const KnownSpace& known_;
+  const Rules rules_;
   Space space_;
   std::size_t original_count_;
   std::uint32_t next_number_;
@@ -171,12 +190,12 @@ Result<void> add_space(Tables& tables, const Catalogue& catalogue, const AddSpac
 }
 
 Result<std::optional<Space>> altered_space(const Catalogue& catalogue, const AlterSpace& change,
-                                           std::uint32_t failures_max) {
+                                           std::uint32_t failures_max, Rules rules) {
   const KnownSpace* const known = catalogue.find(change.name);
   if (!known)
     return std::unexpected(
         Error{ErrorCode::not_found, "there is no space " + change.name + "; `fs.spaces()` lists the spaces"});
-  Alteration alteration(*known);
+  Alteration alteration(*known, rules);
   for (const std::string& name : change.drop) alteration.drop(name);
   for (const auto& [from, to] : change.rename) alteration.rename(from, to);
   for (const Attribute& attribute : change.add) alteration.add(attribute);
@@ -192,8 +211,8 @@ Result<std::optional<Space>> altered_space(const Catalogue& catalogue, const Alt
 }
 
 Result<void> alter_space(Tables& tables, const Catalogue& catalogue, const AlterSpace& change, std::uint64_t stamp,
-                         std::uint32_t failures_max) {
-  auto result = altered_space(catalogue, change, failures_max);
+                         std::uint32_t failures_max, Rules rules) {
+  auto result = altered_space(catalogue, change, failures_max, rules);
   if (!result) return std::unexpected(result.error());
   const std::optional<Space>& altered = *result;
   if (!altered) return {};

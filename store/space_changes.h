@@ -16,9 +16,9 @@ Result<void> add_space(Tables& tables, const Catalogue& catalogue, const AddSpac
 
 // Returns the space with the alteration made, or nothing if it has been made already.
 Result<std::optional<Space>> altered_space(const Catalogue& catalogue, const AlterSpace& change,
-                                           std::uint32_t failures_max);
+                                           std::uint32_t failures_max, Rules rules = Rules::present);
 Result<void> alter_space(Tables& tables, const Catalogue& catalogue, const AlterSpace& change, std::uint64_t stamp,
-                         std::uint32_t failures_max);
+                         std::uint32_t failures_max, Rules rules);
 
 Result<void> set_defaults(Tables& tables, const SetDefaults& change, std::uint32_t failures_max);
 

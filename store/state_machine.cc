@@ -30,6 +30,7 @@ class StateMachine::Application {
   Result<std::vector<Outcome>> apply(const Entry& entry) {
     std::vector<Outcome> outcomes;
     failures_max_ = entry.failures_max;
+    rules_ = entry.rules;
     for (const Change& change : entry.changes) {
       stamp_ = std::max(last_stamp(tables_) + 1, entry.clock_ns);
       auto outcome =
@@ -67,7 +68,7 @@ class StateMachine::Application {
   }
   Result<Outcome> apply(const AddSpace& change) { return done(add_space(tables_, catalogue(), change, failures_max_)); }
   Result<Outcome> apply(const AlterSpace& change) {
-    return done(alter_space(tables_, catalogue(), change, stamp_, failures_max_));
+    return done(alter_space(tables_, catalogue(), change, stamp_, failures_max_, rules_));
   }
   Result<Outcome> apply(const SetDefaults& change) { return done(set_defaults(tables_, change, failures_max_)); }
   Result<Outcome> apply(const AddTag& change) { return done(add_tag(tables_, change.name, stamp_)); }
@@ -126,6 +127,8 @@ class StateMachine::Application {
   const bool is_careful_;
   bool needs_care_ = false;
   std::uint32_t failures_max_ = 0;
+  Rules rules_ = Rules::present;
+  const VersionFloors* floors_ = nullptr;  // while the batch of a merge is applied
   std::uint64_t stamp_ = 0;  // of the change that is being applied; afterwards the last one that it has used
 };
 
@@ -138,7 +141,7 @@ std::vector<std::vector<std::uint32_t>> StateMachine::Application::steps_by_batc
 std::optional<Error> StateMachine::Application::apply_together(std::span<const Batch> batches,
                                                                std::vector<Verdict>& verdicts) {
   const Prepared& prepared = machine_.prepared_;
-  Applier applier(tables_, stamp_);
+  Applier applier(tables_, stamp_, floors_);
   std::vector<bool> is_on_trunk(batches.size(), false);
   std::vector<std::vector<std::uint32_t>> steps;
   for (std::uint32_t i = 0; i < batches.size(); ++i) {
@@ -166,7 +169,7 @@ void StateMachine::Application::apply_each(std::span<const Batch> batches, std::
     auto inner = tables_.txn().nested();
     if (!inner) return tables_.fail(inner.error());
     Tables tables(*inner);
-    Applier applier(tables, stamp_);
+    Applier applier(tables, stamp_, floors_);
     const auto is_new = applier.admit(batches[i]);
     std::optional<Error> refused = is_new ? std::nullopt : std::optional(is_new.error());
     if (is_new && *is_new)
@@ -202,15 +205,19 @@ Result<Outcome> StateMachine::Application::apply(const Writes& change) {
 
 Result<Outcome> StateMachine::Application::apply(const MergeBranch& change) {
   const auto branch = find_branch(tables_, change.name);
-  auto plan = and_then(branch, [&](const Branch& found) { return plan_merge(tables_, catalogue(), change, found); });
+  auto plan = and_then(
+      branch, [&](const Branch& found) { return plan_merge(tables_, catalogue(), change, found, stamp_, rules_); });
   if (!plan) return std::unexpected(plan.error());
   if (!plan->conflicts.empty() || tables_.failure()) return Outcome{.conflicts = std::move(plan->conflicts)};
   machine_.prepared_batches_ = nullptr;
+  floors_ = &plan->floors;
   auto written = apply(Writes{{&plan->batch, 1}});
+  floors_ = nullptr;
   machine_.prepared_batches_ = nullptr;
   if (!written || tables_.failure()) return written;
   if (!written->batches[0]) return std::unexpected(written->batches[0].error());
   reset_branch(tables_, change.name, *branch, stamp_);
+  for (const auto& [row, record] : plan->kept_rows) tables_.put(Database::branches, row, record);
   return Outcome{.number = plan->batch.commands.size()};
 }
 

@@ -1,5 +1,6 @@
 #include "runtime/replica/leader.h"
 #include "runtime/addresses/address.h"
+#include "runtime/replication/levels.h"
 
 #include <algorithm>
 
@@ -58,6 +59,8 @@ void Leader::serve(Ticket ticket, Question question) {
       reclaim();
       return tickets.fail(ticket, *lack);
     }
+    if (const std::uint32_t level = level_preferred_by(*write); level > write->level && may_raise_to(level))
+      write->level = level;
     pending_bytes_ += write->changes.size();
     waiting_.emplace_back(ticket, std::move(*write));
   } else if (auto* const grant = std::get_if<Grant>(&question)) {

@@ -106,6 +106,7 @@ TEST_CASE("The old voters take no write and serve no read once a restore has beg
   CHECK(stage.error_of(increment_of({1})).message.contains("is being restored at " + founder.name));
   CHECK(stage.error_of(get_of(1)).message.contains("is being restored at " + founder.name));
   stage.world.is_cut = nullptr;
+  REQUIRE(stage.world.run_until([&] { return has_one_generation(stage.world); }));
   CHECK(stage.increment() == 2);
   stage.calm_down();
   const auto folder = codec::decode<FolderReport>(stage.user.await(DescribeFolder{}).value()).value_or(FolderReport{});

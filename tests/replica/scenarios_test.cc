@@ -131,6 +131,30 @@ TEST_CASE("A change of a higher level waits for all replicas to know it, and an 
   stage.calm_down();
 }
 
+TEST_CASE("A merge has its released effect while a member is older, and its present one afterwards") {
+  Stage stage(3, {.level = blocks_level});
+  const auto change = [&](const store::Change& one) {
+    return decode_result<store::Result<store::Outcome>>(stage.user.await(write_of({one}))).value();
+  };
+  const auto conflicts_of_two_new_records = [&](std::int64_t key) {
+    change(store::AddBranch{"b"});
+    const data::Datum name = data::Datum::of_int(key), value = data::Datum::of_int(5);
+    const std::vector<store::Batch> batches{
+        {.commands = {{.key = name}}}, {.commands = {{.key = name, .changes = {{.operand = value}}}}, .branch = "b"}};
+    change(store::Writes{batches});
+    return change(store::MergeBranch{"b"}).conflicts.size();
+  };
+  for (std::int64_t key = 10; Machine & machine : stage.world.machines) {
+    CHECK(conflicts_of_two_new_records(++key) == 0);
+    machine.kill();
+    machine.tuning.level = known_level;
+    machine.start();
+    stage.world.run_for(3 * second_ns);
+  }
+  CHECK(conflicts_of_two_new_records(20) == 1);
+  stage.calm_down();
+}
+
 TEST_CASE("A replica whose disk is damaged or rolled back is moved aside, and learns again under a new id") {
   namespace fs = std::filesystem;
   Stage stage(3);

@@ -3,8 +3,10 @@
 #include <catch2/catch.hpp>
 #include <map>
 #include <random>
+#include <set>
 
 #include "store/export.h"
+#include "store/key.h"
 #include "store/state_machine.h"
 #include "store/store_dump.h"
 #include "tests/store/temporary_directory.h"
@@ -32,10 +34,11 @@ std::size_t merge_in_model(const Contents& base, const Contents& branch, Content
     if (theirs == was || (!ours && !theirs)) continue;
     if (ours && theirs) {
       const Pair start = was.value_or(Pair{});
-      const bool both_changed = (*theirs)[1] != start[1] && (*ours)[1] != start[1] && (*ours)[1] != (*theirs)[1];
+      const auto has_changed = [&](const Pair& side) { return !was || side[1] != start[1]; };
+      const bool both_changed = has_changed(*theirs) && has_changed(*ours) && (*ours)[1] != (*theirs)[1];
       conflicts += both_changed;
       trunk[key][0] += (*theirs)[0] - start[0];
-      if ((*theirs)[1] != start[1] && (!both_changed || prefers_branch)) trunk[key][1] = (*theirs)[1];
+      if (has_changed(*theirs) && (!both_changed || prefers_branch)) trunk[key][1] = (*theirs)[1];
       continue;
     }
     conflicts += ours != was;
@@ -214,8 +217,9 @@ TEST_CASE_METHOD(Entries, "a table built from the feed equals the store, until t
     write_some();
     const store::Versions page = store->changes(0, {}, position).value();
     position = page.next;
-    for (const store::Version& change : page.versions) {
+    for (std::pair<std::uint64_t, std::int64_t> last; const store::Version& change : page.versions) {
       const std::int64_t key = change.record.value_or(change.before.value_or(data::Datum())).items.at(0).integer;
+      REQUIRE(std::exchange(last, {change.stamp, key}) < std::pair(change.stamp, key));
       REQUIRE((change.before ? std::optional(pair_in(*change.before)) : std::nullopt) == pair_at(table, key));
       table.erase(key);
       if (change.record) table[key] = pair_in(*change.record);
@@ -232,6 +236,30 @@ TEST_CASE_METHOD(Entries, "a table built from the feed equals the store, until t
   const store::Batch unwatched{.commands = {{.key = data::Datum::of_int(1)}}};
   commit(store::Writes{{&unwatched, 1}}).value();
   CHECK(store->changes(0, {}, position).error().code == store::ErrorCode::stale);
+}
+
+TEST_CASE_METHOD(Entries, "a watcher goes on from a position of release 551ca8e in the middle of a flush") {
+  commit(store::Watch{0}).value();
+  store::Batch batch;
+  for (std::int64_t key = 0; key < 4000; ++key) batch.commands.push_back({.key = data::Datum::of_int(key)});
+  commit(store::Writes{{&batch, 1}}).value();
+  std::vector<std::string> rows;
+  auto snapshot = store::Snapshot::open(first.path()).value();
+  store::Tables(snapshot.txn).each(store::Database::changes, {}, {}, [&](std::string_view row, std::string_view) {
+    rows.emplace_back(row);
+    return true;
+  });
+  std::set<std::string> expected(rows.begin() + 1500, rows.end()), found;
+  for (std::string position = rows.at(1500);;) {
+    const store::Versions page = store->changes(0, {}, position).value();
+    if (page.versions.empty()) break;
+    for (const store::Version& change : page.versions) {
+      const std::string key = snapshot.catalogue.find(0U)->key_of(change.record.value_or(data::Datum()).items.at(0));
+      REQUIRE(found.insert(store::number_bytes(change.stamp) + store::short_key(key)).second);
+    }
+    position = page.next;
+  }
+  CHECK(found == expected);
 }
 
 TEST_CASE_METHOD(Entries, "labels agree with the model") {

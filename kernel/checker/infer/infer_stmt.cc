@@ -3,6 +3,7 @@
 
 #include "kernel/checker/habits.h"
 #include "kernel/checker/infer/inference.h"
+#include "kernel/checker/infer/store_calls.h"
 #include "kernel/checker/infer/pattern_checker.h"
 #include "kernel/checker/infer/written_rows.h"
 
@@ -40,6 +41,7 @@ Expr* Inference::infer_block(const Node& node, const Type* expected, bool wanted
     const std::size_t writes = writes_.size();
     Expr* value = infer(statement, last ? expected : nullptr, value_wanted);
     call_statement_ = nullptr;
+    if (!value_wanted) warn_of_ignored_conflicts(*this, *inner, *value);
     if (!value_wanted) note_unused(*inner, value, last, writes != writes_.size());
     parts.push_back(value);
     if (is_jump(statement) && !last) {

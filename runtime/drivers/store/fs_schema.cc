@@ -82,9 +82,12 @@ std::expected<store::Attribute*, Failure> named_attribute(std::vector<store::Att
 
 // Converts each default to the type of its attribute, and sets it there.
 std::expected<std::vector<store::Label>, Failure> set_fallbacks(const Datum& boxed,
-                                                                std::vector<store::Attribute>& attributes) {
+                                                                std::vector<store::Attribute>& attributes,
+                                                                std::span<const std::string> dropped = {}) {
   auto defaults = named_values(boxed, "`defaults`");
   if (!defaults) return defaults;
+  // A script that is run again may give a default to an attribute that it has dropped since.
+  std::erase_if(*defaults, [&](const store::Label& each) { return std::ranges::count(dropped, each.name) > 0; });
   for (store::Label& each : *defaults) {
     const auto attribute = named_attribute(attributes, each.name, "defaults");
     if (!attribute) return std::unexpected(attribute.error());
@@ -141,7 +144,7 @@ Reply alter_space(store::Store& store, const store::Space& space, const Call& ca
     if (const auto renamed = named_attribute(all, from, "rename")) (*renamed)->former_names.push_back(to);
   }
   for (const Datum& name : call.args[3].items) change.drop.emplace_back(name.text.view());
-  auto fallbacks = set_fallbacks(call.args[5], all);
+  auto fallbacks = set_fallbacks(call.args[5], all, space.dropped);
   if (!fallbacks) return std::unexpected(fallbacks.error());
   change.fallbacks = std::move(*fallbacks);
   return nothing_or_failure(store.change(std::move(change)));

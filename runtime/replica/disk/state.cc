@@ -210,7 +210,8 @@ store::Result<StateSummary> State::summary() {
 store::Result<store::Outcome> State::apply_changes(Tables& tables, std::vector<store::Change> changes,
                                                    const Proposals& context) {
   has_touched_files_ |= std::ranges::any_of(changes, concerns_files);
-  auto outcomes = machine_.apply(tables, {context.clock_ns, std::move(changes), context.failures_max});
+  const store::Rules rules = context.level >= fences_level ? store::Rules::present : store::Rules::released;
+  auto outcomes = machine_.apply(tables, {context.clock_ns, std::move(changes), context.failures_max, rules});
   if (!outcomes && is_local_failure(outcomes.error())) tables.fail(outcomes.error());
   if (!outcomes) return std::unexpected(outcomes.error());
   for (const store::Outcome& outcome : *outcomes)
