@@ -97,6 +97,10 @@ const KnownSpace::Layout* KnownSpace::find_layout(std::uint64_t fingerprint) con
   return found == layouts_.end() ? nullptr : &*found;
 }
 
+std::size_t KnownSpace::definition_of(const RecordView& record) const {
+  return std::ranges::find(layouts_, record.type_fingerprint, &Layout::fingerprint) - layouts_.begin();
+}
+
 const char* KnownSpace::convert(const RecordView& record, std::vector<std::string_view>& fields) const {
   const Layout* const layout = find_layout(record.type_fingerprint);
   if (!layout) return "a record has another type";

@@ -9,6 +9,7 @@
 #include <thread>
 
 #include "store/commit_signal.h"
+#include "store/dropped_values.h"
 #include "store/expiry.h"
 #include "store/feed_reader.h"
 #include "store/formats.h"
@@ -269,6 +270,10 @@ Result<Versions> LmdbStore::history(std::uint32_t space, const data::Datum& key,
     if (auto fault = fault_of_key(known, key)) return std::unexpected(std::move(*fault));
     return read_history(tables, known, key, from, view);
   });
+}
+
+Result<std::vector<std::vector<Label>>> LmdbStore::dropped_values(const std::vector<KeyInView>& records) {
+  return reading<std::vector<std::vector<Label>>>([&](Tables& tables) { return read_dropped_values(tables, catalogue_, records); });
 }
 
 Result<std::vector<Mark>> LmdbStore::tags() { return reading<std::vector<Mark>>(all_tags); }

@@ -270,6 +270,8 @@ class Store {
 
   // Returns a page of a record's versions, the newest first. `from` is as for page().
   virtual Result<Versions> history(std::uint32_t space, const data::Datum& key, const std::string& from, const View& view = {}) = 0;
+  // Returns for each record the values that it had at `view.at` of attributes that have been dropped, under each of their names.
+  virtual Result<std::vector<std::vector<Label>>> dropped_values(const std::vector<KeyInView>& records) = 0;
   virtual Result<std::vector<Mark>> tags() = 0;
   virtual Result<std::vector<Mark>> branches() = 0;
   // Returns the stamp that shows the store as it was at this time, or as it is now if the time has not come yet.

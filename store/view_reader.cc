@@ -37,6 +37,19 @@ std::uint64_t version_at_delete(Tables& tables, std::string_view record_key) {
   return latest.version;
 }
 
+std::string_view read_trunk_at(Tables& tables, std::string_view record_key, std::uint64_t stamp) {
+  // A damaged record is returned too, so that the caller reports it.
+  if (const auto present = tables.get(Database::records, record_key))
+    if (RecordView record; read_record(*present, record) || record.stamp <= stamp) return *present;
+  std::string_view found;
+  tables.each(Database::history, record_key, version_row(record_key, stamp),
+              [&](std::string_view, std::string_view stored) {
+                found = stored;
+                return false;
+              });
+  return found;
+}
+
 Error not_versioned(const KnownSpace& space, ErrorCode code) {
   return in_space(space, code,
                   "it keeps no versions, so it has no history and no branches; turn them on with `fs.alterSpace(\"" +
@@ -72,16 +85,7 @@ std::string_view ViewReader::read(std::string_view record_key) const {
 }
 
 std::string_view ViewReader::read_trunk(std::string_view record_key) const {
-  // A damaged record is returned too, so that the caller reports it.
-  if (const auto present = tables_->get(Database::records, record_key))
-    if (RecordView record; read_record(*present, record) || record.stamp <= stamp()) return *present;
-  std::string_view found;
-  tables_->each(Database::history, record_key, version_row(record_key, stamp()),
-                [&](std::string_view, std::string_view stored) {
-                  found = stored;
-                  return false;
-                });
-  return found;
+  return read_trunk_at(*tables_, record_key, stamp());
 }
 
 // Returns the least key of the partition, not less than the given one, that the view may have a record for.

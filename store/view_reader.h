@@ -18,6 +18,8 @@ std::string version_row(std::string_view record_key, std::uint64_t stamp);
 // Returns the last version of a record that does not exist, or 0 if it never did.
 std::uint64_t version_at_delete(Tables& tables, std::string_view record_key);
 // Returns the refusal of an operation that needs the history of a space which keeps none.
+// Returns the record or tombstone that was current at the stamp, or nothing.
+std::string_view read_trunk_at(Tables& tables, std::string_view record_key, std::uint64_t stamp);
 Error not_versioned(const KnownSpace& space, ErrorCode code);
 
 class ViewReader {

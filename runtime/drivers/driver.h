@@ -31,6 +31,7 @@ struct Failure {
 
 using Reply = std::expected<data::Datum, Failure>;
 
+class MadeUpValues;
 class Sandbox;
 class StoreTransaction;
 struct Url;
@@ -46,6 +47,7 @@ struct Call {
   std::uint64_t session_high = 0, session_low = 0;   // and the incarnation of whose it is: provenance
   store::View view;                             // of the store, as the sandbox around the caller grants it
   std::shared_ptr<StoreTransaction> transaction;   // the fs.atomic that the caller is in; null: none
+  std::shared_ptr<MadeUpValues> made_up;        // of the caller's session, for calls of `fs`
 };
 
 // Ends a sandbox, and with it all that runs there, whose processor time is used up. From any thread.

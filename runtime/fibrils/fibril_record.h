@@ -192,6 +192,7 @@ inline FibrilRecord& record_of(const vm::Fibril& fibril) {
 // What an operation gave that is being recorded. REQUIRES: extra().recording. The value is in its heap.
 void note_outcome(FibrilRecord& fibril, const types::Type* type, vm::Slot value, bool failed);
 bool has_writes(const FibrilRecord& fibril);     // buffered and not flushed
+std::string refusal_to_write(const FibrilRecord& fibril);   // See MadeUpValues. Empty: it may write.
 store::Token next_token(FibrilRecord& fibril);   // for its next flush
 inline bool is_transacting(const FibrilRecord& fibril) { return fibril.extra_ && fibril.extra_->transaction; }
 

@@ -23,6 +23,8 @@ FsDriver& fs_driver(const FibrilRecord& fibril) { return static_cast<FsDriver&>(
 Flush take_writes(FibrilRecord& fibril) {
   Flush flush = fibril.extra().writes->take();
   flush.branch = view_in(fibril.sandbox).branch;
+  flush.made_up = fibril.part->session->made_up;
+  flush.refusal = refusal_to_write(fibril);
   return flush;
 }
 
@@ -38,6 +40,8 @@ store::Token next_token(FibrilRecord& fibril) {
   const SessionState& session = *fibril.part->session;
   return {session.incarnation_high, session.incarnation_low, fibril.id, fibril.epoch, fibril.extra().flushes++, 0};
 }
+
+std::string refusal_to_write(const FibrilRecord& fibril) { return fibril.part->session->made_up->refusal(fibril.cell->generation); }
 
 bool has_writes(const FibrilRecord& fibril) {
   return fibril.extra_ && fibril.extra_->writes && !fibril.extra_->writes->empty();

@@ -321,6 +321,7 @@ Call FibrilHost::question_of(HostCall& call, std::string_view name) {
   question.fibril = fibril.id;
   question.session_high = fibril.part->session->incarnation_high;
   question.session_low = fibril.part->session->incarnation_low;
+  if (name.starts_with("fs.")) question.made_up = fibril.part->session->made_up;
   if (fibril.sandbox && name.starts_with("fs.")) question.view = view_in(fibril.sandbox);
   if (fibril.sandbox && name.starts_with("http.") && !fibril.sandbox->attenuations("http").empty())
     question.allows = [sandbox = hold(*fibril.sandbox)](const Url& url) {
@@ -343,6 +344,8 @@ HostStatus FibrilHost::call_driver(HostCall& call, std::string_view name, bool m
   if (flush_first(call)) return HostStatus::blocked;
   Driver* driver = node_of(record_of(call.fibril)).driver(name == "host.sql" ? "jam" : name.substr(0, name.find('.')));
   if (!driver) return call.raise(ErrorKind::unknown, std::string(name) + ": this operation is not available here");
+  if (code::changes_stored_data(name))
+    if (const std::string why = refusal_to_write(record_of(call.fibril)); !why.empty()) return call.raise(ErrorKind::store_error, why);
   Call question = question_of(call, name);
   question.view.may_be_stale = may_be_stale;
   for (std::uint32_t i = 0; i < call.arg_count; ++i) question.args.push_back(vm::read(call.types[i], call.args[i]));

@@ -8,6 +8,7 @@
 #include "runtime/fibrils/fibril_host.h"
 #include "runtime/node/node.h"
 #include "runtime/scheduler/processor.h"
+#include "runtime/scheduler/session_state.h"
 
 namespace m31::runtime {
 
@@ -24,6 +25,8 @@ vm::HostStatus FibrilHost::begin_transaction(vm::HostCall& call) {
 vm::HostStatus FibrilHost::in_transaction(vm::HostCall& call, std::string_view operation) {
   FibrilRecord& fibril = record_of(call.fibril);
   FibrilExtra& extra = fibril.extra();
+  if (code::changes_stored_data(operation))
+    if (const std::string why = refusal_to_write(fibril); !why.empty()) return call.raise(ErrorKind::store_error, why);
   Call question = question_of(call, operation);
   for (std::uint32_t i = 0; i < call.arg_count; ++i) question.args.push_back(vm::read(call.types[i], call.args[i]));
   question.transaction = extra.transaction;

@@ -160,12 +160,17 @@ struct Placements {
   auto fields() { return std::tie(); }
   auto run(const Sources& from) const { return from.files.placements(); }
 };
+struct DroppedValues {
+  std::vector<store::KeyInView> records;
+  auto fields() { return std::tie(records); }
+  auto run(const Sources& from) const { return from.store.dropped_values(records); }
+};
 
 // A new one goes last.
-using Query =
-    std::variant<Defaults, ExistingSpace, Repeated, Get, Search, Page, Count, Explain, History, Tags, Branches, StampAt,
-                 WatchFrom, Changes, Labels, Labeled, Unindexed, Spaces, Redundancy, FindFile, ListFiles, Preview,
-                 ReadFile, Placements, ChooseHolders, IsConfined, Locate, ReadChunks, CopiesOn, FactsOf, PlanBlocks>;
+using Query = std::variant<Defaults, ExistingSpace, Repeated, Get, Search, Page, Count, Explain, History, Tags,
+                           Branches, StampAt, WatchFrom, Changes, Labels, Labeled, Unindexed, Spaces, Redundancy,
+                           FindFile, ListFiles, Preview, ReadFile, Placements, ChooseHolders, IsConfined, Locate,
+                           ReadChunks, CopiesOn, FactsOf, PlanBlocks, DroppedValues>;
 
 }  // namespace queries
 

@@ -89,6 +89,9 @@ class RemoteStore final : public store::Store {
                                   const View& view) override {
     return ask(queries::History{space, key, from, view}, view);
   }
+  Result<std::vector<std::vector<store::Label>>> dropped_values(const std::vector<store::KeyInView>& records) override {
+    return ask(queries::DroppedValues{records}, records.empty() ? View{} : records.front().view);
+  }
   Result<std::vector<store::Mark>> tags() override { return ask(queries::Tags{}); }
   Result<std::vector<store::Mark>> branches() override { return ask(queries::Branches{}); }
   Result<std::uint64_t> stamp_at(std::int64_t time_ns) override { return ask(queries::StampAt{time_ns}); }

@@ -60,6 +60,8 @@ inline constexpr std::size_t member_count<store::Batch> = 4;
 template <>
 inline constexpr std::size_t member_count<store::View> = 3;
 template <>
+inline constexpr std::size_t member_count<store::KeyInView> = 3;
+template <>
 inline constexpr std::size_t member_count<store::Record> = 4;
 template <>
 inline constexpr std::size_t member_count<store::BatchResult> = 2;

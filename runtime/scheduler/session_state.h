@@ -14,6 +14,7 @@
 #include <unordered_map>
 #include <vector>
 
+#include "runtime/drivers/store/made_up_values.h"
 #include "runtime/fibrils/fibril_record.h"
 #include "runtime/fibrils/told_warnings.h"
 #include "runtime/fibrils/unreceived.h"
@@ -89,6 +90,7 @@ struct SessionState {
 
   Aliases aliases{nullptr};                      // any thread
   ToldWarnings warnings;                         // any thread
+  const std::shared_ptr<MadeUpValues> made_up = std::make_shared<MadeUpValues>();   // any thread
 
   std::mutex flows_mutex;                        // guards:
   std::vector<std::weak_ptr<Flow>> flows;        // that its fibrils opened, for the progress of what is read

@@ -481,6 +481,7 @@ vm::Fibril* SessionImplementation::make_root(const types::Checked& checked) {
   cell->generation = state_.generation.fetch_add(1) + 1;
   cell->name = checked.cell->source ? checked.cell->source->name() : std::string();
   globals_.copy_into(*vm, checked, *cell);
+  state_.made_up->add_cell(cell->generation, *checked.cell);
   state_.cells.push_back(std::move(cell));
   return made.release();
 }

@@ -103,6 +103,7 @@ struct Samples {
                                      queries::FactsOf{{{}}},
                                      queries::PlanBlocks{},
                                      queries::Placements{},
+                                     queries::DroppedValues{{{1, word, {.branch = "b", .at = 5}}}},
                                      queries::StampAt{-1},
                                      queries::Spaces{}})
       this->queries.push_back(encode_query(query));

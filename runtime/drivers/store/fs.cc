@@ -60,10 +60,12 @@ void FsDriver::call(Call call, Answer answer) {
 }
 
 void FsDriver::flush(store::Token token, Flush flush, bool wants_last, const types::Type* result_type, Answer answer) {
+  if (!flush.refusal.empty()) return answer(std::unexpected(Failure{ErrorKind::store_error, std::move(flush.refusal)}));
   Request request;
   request.kind = Request::Kind::flush;
   token.hash = flush.hash;
   request.token = token;
+  request.call.made_up = std::move(flush.made_up);
   request.flush = std::move(flush);
   request.wants_last = wants_last;
   request.call.result_type = result_type;
@@ -337,10 +339,9 @@ void FsDriver::answer_write(Request& request, const store::Batch& batch, store::
   if (!batch.wants_last) return request.answer(data::Datum());
   if (batch.commands.back().deletes) return request.answer(data::Datum::of_bool(result->last.has_value()));
   const std::uint32_t space = batch.commands.back().space;
-  const types::Type* const wanted = request.call.result_type;
-  Reply reply = record_reply(spaces[space], wanted, result->last);
+  Reply reply = RecordReplies(*store_, spaces[space], request.call).record(result->last);
   // Another process has altered the space since the commands were made.
-  if (!reply) reply = with_spaces(*store_, [&](const std::vector<store::Space>& now) { return written_reply(now[space], wanted, result->last); });
+  if (!reply) reply = with_spaces(*store_, [&](const std::vector<store::Space>& now) { return RecordReplies(*store_, now[space], request.call).written(result->last); });
   request.answer(std::move(reply));
 }
 

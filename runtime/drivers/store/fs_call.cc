@@ -85,7 +85,7 @@ std::expected<store::Command, Failure> command_of_record(const std::vector<store
 Reply page_reply(store::Store& store, const Query& query, const Call& call) {
   auto page = store.page(query.space->id, query.conditions, std::string(call.args.back().text.view()), call.view);
   if (!page) return std::unexpected(failure_of(page.error()));
-  auto records = records_reply(call.result_type, *query.space, std::move(page->records));
+  auto records = RecordReplies(store, *query.space, call).records(std::move(page->records));
   if (!records) return records;
   return Datum::of_items({std::move(*records), Datum::of_text(std::string_view(page->next))});
 }
@@ -100,12 +100,11 @@ Reply history_reply(store::Store& store, const Query& query, const Call& call) {
   if (!key) return key;
   auto page = store.history(query.space->id, *key, std::string(call.args.back().text.view()), call.view);
   if (!page) return std::unexpected(failure_of(page.error()));
+  auto records = RecordReplies(store, *query.space, call).history(call.result_type->args[0]->args[2], *page);
+  if (!records) return records;
   std::vector<Datum> rows;
-  for (store::Version& each : page->versions) {
-    auto record = version_reply(*query.space, call.result_type->args[0]->args[2], page->type, std::move(each.record));
-    if (!record) return record;
-    rows.push_back(Datum::of_items({Datum::of_int(static_cast<std::int64_t>(each.version)), time_of_stamp(each.stamp), std::move(*record)}));
-  }
+  for (const store::Version& each : page->versions)
+    rows.push_back(Datum::of_items({Datum::of_int(static_cast<std::int64_t>(each.version)), time_of_stamp(each.stamp), std::move(records->items[rows.size()])}));
   return Datum::of_items({Datum::of_items(std::move(rows)), Datum::of_text(std::string_view(page->next))});
 }
 
@@ -149,7 +148,7 @@ Reply reply_by_key(store::Store& store, const Query& query, std::string_view ope
   if (!key) return key;
   auto record = store.get(query.space->id, *key, call.view);
   if (!record) return std::unexpected(failure_of(record.error()));
-  return operation == "get" ? record_reply(*query.space, call.result_type, std::move(*record)) : number_reply(*record ? (*record)->version : 0);
+  return operation == "get" ? RecordReplies(store, *query.space, call).record(std::move(*record)) : number_reply(*record ? (*record)->version : 0);
 }
 
 // Of a flow these are lines under that of its source, and none for a space that is one page anyway.
@@ -182,7 +181,7 @@ Reply read_with(store::Store& store, const std::vector<store::Space>& spaces, co
   if (operation != "search") return wrong_arguments(call);
   auto records = store.search(query->space->id, query->conditions, SIZE_MAX, call.view);
   if (!records) return std::unexpected(failure_of(records.error()));
-  return records_reply(call.result_type, *query->space, std::move(*records));
+  return RecordReplies(store, *query->space, call).records(std::move(*records));
 }
 
 }  // namespace

@@ -106,7 +106,7 @@ Reply named_read(store::Store& store, const std::vector<store::Space>& spaces, c
   if (!key) return bad_query(key.error());
   auto record = store.get((*space)->id, *key, call.view);
   if (!record) return std::unexpected(failure_of(record.error()));
-  return record_reply(**space, call.result_type, std::move(*record));
+  return RecordReplies(store, **space, call).record(std::move(*record));
 }
 
 }  // namespace m31::runtime

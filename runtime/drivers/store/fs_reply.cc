@@ -4,6 +4,7 @@
 
 #include "kernel/data/shape.h"
 #include "runtime/drivers/store/fs_call.h"
+#include "runtime/drivers/store/made_up_values.h"
 
 namespace m31::runtime {
 namespace {
@@ -21,67 +22,124 @@ int place_of_attribute(const store::Attribute& attribute, const types::Type* own
   return place;
 }
 
-Reply projected(const store::Space& space, const types::Type* own, data::Datum record, const types::Type* wanted) {
+}  // namespace
+
+Reply RecordReplies::projected(const types::Type* wanted, const types::Type* own, data::Datum record,
+                               std::span<const store::Label> dropped) const {
   if (wanted == own) return record;
   std::vector<data::Datum> fields(wanted->args.size());
-  for (std::size_t i = 0; i < fields.size(); ++i) {
+  for (std::uint32_t i = 0; i < fields.size(); ++i) {
     std::uint32_t number = 0;
-    const store::Attribute* const attribute = find_attribute(space, wanted->names[i], number);
+    const store::Attribute* const attribute = find_attribute(space_, wanted->names[i], number);
     const int place = attribute ? place_of_attribute(*attribute, own) : -1;
+    const auto old = std::ranges::find(dropped, wanted->names[i], &store::Label::name);
     if (place >= 0 && own->args[place] == wanted->args[i]) {
       fields[i] = record.items[place];
-      continue;
+    } else if (old != dropped.end() && old->value.type == wanted->args[i]) {
+      fields[i] = old->value.items[0];
+    } else {
+      auto zero = data::zero(wanted->args[i]);
+      if (!zero || std::ranges::count(space_.dropped, wanted->names[i]) == 0) return other_record_type(space_, wanted);
+      if (call_.made_up) call_.made_up->note(space_.name, {wanted, i});
+      fields[i] = std::move(*zero);
     }
-    auto zero = data::zero(wanted->args[i]);
-    if (!zero || std::ranges::count(space.dropped, wanted->names[i]) == 0) return other_record_type(space, wanted);
-    fields[i] = std::move(*zero);
   }
   return data::Datum::of_items(std::move(fields));
 }
 
-Reply shaped(const store::Space& space, const types::Type* result_type, const types::Type* own, data::Datum record) {
-  if (!result_type || result_type->kind == types::TypeKind::none) return data::Datum();
-  if (result_type->kind == types::TypeKind::any) return data::Datum::of_box(own, std::move(record));
-  const types::Type* const wanted = types::without_none(result_type);
-  if (wanted->kind != types::TypeKind::record) return other_record_type(space, result_type);
-  auto fitted = projected(space, own, std::move(record), wanted);
-  return !fitted || wanted == result_type ? fitted : data::Datum::of_box(wanted, std::move(*fitted));
+Reply RecordReplies::shaped(const types::Type* wanted, const types::Type* own, data::Datum record,
+                            std::span<const store::Label> dropped) const {
+  if (!wanted || wanted->kind == types::TypeKind::none) return data::Datum();
+  if (wanted->kind == types::TypeKind::any) return data::Datum::of_box(own, std::move(record));
+  const types::Type* const held = types::without_none(wanted);
+  if (held->kind != types::TypeKind::record) return other_record_type(space_, wanted);
+  auto fitted = projected(held, own, std::move(record), dropped);
+  return !fitted || held == wanted ? fitted : data::Datum::of_box(held, std::move(*fitted));
 }
 
-}  // namespace
-
-Reply version_reply(const store::Space& space, const types::Type* result_type, const types::Type* own,
-                    std::optional<data::Datum> record) {
-  if (!record) return data::Datum();
-  if (result_type && own != types::without_none(result_type) && own != space.record_type())
-    return other_record_type(space, own);
-  return shaped(space, result_type, own, std::move(*record));
+bool RecordReplies::has_dropped(const types::Type* wanted) const {
+  return wanted && std::ranges::any_of(types::without_none(wanted)->names, [&](std::string_view name) {
+           return std::ranges::count(space_.dropped, name) > 0;
+         });
 }
 
-Reply record_reply(const store::Space& space, const types::Type* result_type, std::optional<store::Record> record) {
-  return record ? version_reply(space, result_type, record->type, std::move(record->value)) : data::Datum();
+bool RecordReplies::is_outdated(const types::Type* wanted, const types::Type* own) const {
+  return wanted && own != types::without_none(wanted) && own != space_.record_type();
 }
 
-Reply written_reply(const store::Space& space, const types::Type* result_type, std::optional<store::Record> record) {
-  return record ? shaped(space, result_type, record->type, std::move(record->value)) : data::Datum();
-}
-
-Reply records_reply(const types::Type* result_type, const store::Space& space, store::Records records) {
-  if (!result_type || result_type->kind != types::TypeKind::list) return other_record_type(space, records.type);
-  if (result_type->args[0] == records.type) {
-    data::Buffer* const bodies = data::Buffer::adopt(std::move(records.bodies));
-    return data::Datum{.kind = data::DatumKind::compact_list,
-                       .integer = static_cast<std::int64_t>(records.count),
-                       .text = {bodies, {bodies->bytes, bodies->size_bytes}}};
-  }
-  if (records.type != space.record_type()) return other_record_type(space, records.type);
-  std::vector<data::Datum> items = records.decoded();
-  for (data::Datum& record : items) {
-    auto fitted = shaped(space, result_type->args[0], records.type, std::move(record));
-    if (!fitted) return fitted;
-    record = std::move(*fitted);
+Reply RecordReplies::all_shaped(const types::Type* wanted, const types::Type* own, std::vector<Found> all) const {
+  if (!all.empty() && is_outdated(wanted, own)) return other_record_type(space_, own);
+  const bool wants_dropped = has_dropped(wanted);
+  std::vector<data::Datum> items(all.size());
+  for (std::size_t first = 0; first < all.size(); first += store::page_records_max) {
+    const std::span<Found> some = std::span(all).subspan(first, std::min(store::page_records_max, all.size() - first));
+    std::vector<store::KeyInView> past;
+    for (const Found& each : some)
+      if (wants_dropped && each.record && each.at != 0)
+        past.push_back({space_.id, each.record->items[0], {call_.view.branch, each.at, call_.view.may_be_stale}});
+    auto dropped = past.empty() ? std::vector<std::vector<store::Label>>() : store_.dropped_values(past);
+    if (!dropped) {
+      Failure failure = failure_of(dropped.error());
+      failure.message =
+          "space " + space_.name + ": the old values of a dropped attribute cannot be read: " + failure.message;
+      return std::unexpected(std::move(failure));
+    }
+    dropped->resize(past.size());
+    for (std::size_t i = 0, next = 0; i < some.size(); ++i) {
+      std::optional<data::Datum>& record = some[i].record;
+      if (!record) continue;
+      const bool was_asked_for = wants_dropped && some[i].at != 0;
+      auto fitted = shaped(wanted, own, std::move(*record),
+                           was_asked_for ? std::span((*dropped)[next++]) : std::span<store::Label>());
+      if (!fitted) return fitted;
+      items[first + i] = std::move(*fitted);
+    }
   }
   return data::Datum::of_items(std::move(items));
+}
+
+Reply RecordReplies::one_shaped(const types::Type* wanted, const types::Type* own, Found found) const {
+  if (!found.record) return data::Datum();
+  if (found.at == 0 && !is_outdated(wanted, own)) return shaped(wanted, own, std::move(*found.record), {});
+  auto list = all_shaped(wanted, own, {std::move(found)});
+  return list ? std::move(list->items[0]) : list;
+}
+
+Reply RecordReplies::record(std::optional<store::Record> found) const {
+  return found ? one_shaped(call_.result_type, found->type, {std::move(found->value), call_.view.at}) : data::Datum();
+}
+
+Reply RecordReplies::written(std::optional<store::Record> record) const {
+  return record ? shaped(call_.result_type, record->type, std::move(record->value), {}) : data::Datum();
+}
+
+Reply RecordReplies::changed(const types::Type* wanted, const types::Type* own,
+                             std::optional<data::Datum> record) const {
+  return one_shaped(wanted, own, {std::move(record)});
+}
+
+Reply RecordReplies::history(const types::Type* wanted, store::Versions& page) const {
+  std::vector<Found> all(page.versions.size());
+  std::ranges::transform(page.versions, all.begin(), [](store::Version& each) {
+    return Found{std::move(each.record), each.stamp};
+  });
+  return all_shaped(wanted, page.type, std::move(all));
+}
+
+Reply RecordReplies::records(store::Records found) const {
+  const types::Type* const list = call_.result_type;
+  if (!list || list->kind != types::TypeKind::list) return other_record_type(space_, found.type);
+  if (list->args[0] == found.type) {
+    data::Buffer* const bodies = data::Buffer::adopt(std::move(found.bodies));
+    return data::Datum{.kind = data::DatumKind::compact_list,
+                       .integer = static_cast<std::int64_t>(found.count),
+                       .text = {bodies, {bodies->bytes, bodies->size_bytes}}};
+  }
+  if (found.type != space_.record_type()) return other_record_type(space_, found.type);
+  std::vector<Found> all;
+  all.reserve(found.count);
+  for (data::Datum& each : found.decoded()) all.push_back({std::move(each), call_.view.at});
+  return all_shaped(list->args[0], found.type, std::move(all));
 }
 
 Reply with_spaces(store::Store& store, const std::function<Reply(const std::vector<store::Space>&)>& read) {

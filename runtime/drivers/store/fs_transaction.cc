@@ -52,7 +52,7 @@ Reply StoreTransaction::read(store::Store& store, const std::vector<store::Space
   auto found = look(store, touched(*query->space, *key), nullptr, call.view);
   if (!found) return std::unexpected(found.error());
   std::optional<store::Record>& record = *found;
-  if (is_get) return record_reply(*query->space, call.result_type, std::move(record));
+  if (is_get) return RecordReplies(store, *query->space, call).record(std::move(record));
   return data::Datum::of_int(record ? static_cast<std::int64_t>(record->version) : 0);
 }
 
@@ -71,7 +71,7 @@ Reply StoreTransaction::write(store::Store& store, const std::vector<store::Spac
     if (!after) return std::unexpected(after.error());
     if (is_used)
       reply = command->deletes ? data::Datum::of_bool(after->has_value())
-                               : record_reply(space, call.result_type, std::move(*after));
+                               : RecordReplies(store, space, call).record(std::move(*after));
     if (!reply) return reply;
   }
   std::string encoded;

@@ -29,10 +29,11 @@ Reply changes_reply(store::Store& store, const Query& query, const Call& call) {
   auto page = store.changes(query.space->id, query.conditions, std::string(call.args[2].text.view()));
   if (!page) return std::unexpected(failure_of(page.error()));
   const types::Type* const side = call.result_type->args[0]->args[0]->args[0];
+  const RecordReplies replies(store, *query.space, call);
   std::vector<data::Datum> rows;
   for (store::Version& each : page->versions) {
-    auto before = version_reply(*query.space, side, page->type, std::move(each.before));
-    auto after = version_reply(*query.space, side, page->type, std::move(each.record));
+    auto before = replies.changed(side, page->type, std::move(each.before));
+    auto after = replies.changed(side, page->type, std::move(each.record));
     if (!before || !after) return before ? after : before;
     rows.push_back(data::Datum::of_items({std::move(*before), std::move(*after),
                                           data::Datum::of_int(static_cast<std::int64_t>(each.version)),

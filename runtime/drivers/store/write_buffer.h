@@ -7,6 +7,7 @@
 #pragma once
 
 #include <cstdint>
+#include <memory>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -16,6 +17,8 @@
 #include "store/store.h"
 
 namespace m31::runtime {
+
+class MadeUpValues;
 
 // What leaves the buffer. Command::space is an index in `spaces`, AttributeChange::attribute one in its `attributes`.
 struct Flush {
@@ -28,7 +31,9 @@ struct Flush {
   std::vector<Names> spaces;
   std::vector<store::Command> commands;                // in the order in which keys were first changed
   std::uint64_t hash = 0;                              // of all the above
-  std::string branch;                                  // The host fills it in.
+  std::string branch;                                  // The host fills in this and what follows.
+  std::shared_ptr<MadeUpValues> made_up;
+  std::string refusal;                                 // why it must not be written
 };
 
 class WriteBuffer {

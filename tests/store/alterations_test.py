@@ -1,0 +1,138 @@
+#!/usr/bin/python3
+"""Scripts that are run again after their space was altered lose no data."""
+import unittest
+
+from verify import shell, verify
+
+OLD = ('fs.addSpace({key: "item", value: {price: Int, sold: Int},'
+       ' opts: {versioning: True}})\n')
+ADD = 'fs.alterSpace("item", {add: {cost: Float, note: String}})\n'
+DROP = 'fs.alterSpace("item", {drop: ["price"]})\n'
+ROWS = 'rows = fs.space("item") | list\n'
+LOG = 'fs.addSpace({key: "log", value: {n: Int}})\n'
+REFUSAL = "can depend on price, which was dropped and reads as zero"
+
+# In each of these, the dropped attribute decides what is written.
+HARMFUL = [
+    "for r in rows: fs.invoke({item: r.item, cost: r.price * 1.0})",
+    "for r in rows: _ = fs.invoke({item: r.item, cost: r.price * 1.0})",
+    "for r in rows: if r.price == 0: fs.delete(r)",
+    "for r in rows:\n  if r.price > 0: continue\n  fs.delete(r)",
+    "for r in rows | filter(r => r.price == 0): fs.delete(r)",
+    'fn set(item, n):\n  if n > 0: return\n  fs.invoke({item, cost: 0.0})\n'
+    "rows | each(r => set(r.item, r.price))",
+    'fs.put({log: "total", n: rows | sumBy(.price)})',
+    "prices: Map[String, Int] = [:]\nfor r in rows: prices[r.item] = r.price\n"
+    "for item, p in prices: fs.invoke({item, cost: p * 1.0})",
+    "all = []\nfor r in rows: all.append(r.price)\n"
+    'fs.put({log: "first", n: all[0]})',
+    'for n in fs.space("item") | map(.price): fs.put({log: "last", n})',
+    'for r in rows:\n  match r:\n    {price} => fs.put({log: "p", n: price})',
+    "for r in rows: fs.invoke({item: r.item, note: show(r)})",
+    'r = rows[0]\nfs.invoke({item: "tea", cost: r.price * 1.0},'
+    ' version: fs.version({item: "tea"}))',
+    'fs.atomic(() => fs.invoke({item: "tea",'
+    ' cost: (fs.get({item: "tea"})?.price ?? 0) * 1.0}))',
+    'fs.write("/prices", rows | map(r => show(r.price)) | join(" "))',
+    'fs.label({item: "tea"}, {price: rows[0].price})',
+    "fn send(): PARENT.send(rows[0].price)\n"
+    "_, prices = sys.spawn(send, [])\n"
+    'fs.put({log: "sent", n: prices.recv() ?? 0})',
+    'n = sandbox({fs}).run(() => fs.get({item: "tea"})?.price ?? 0)\n'
+    'fs.put({log: "boxed", n})',
+]
+
+
+class Alterations(shell.ShellTest):
+    def setUp(self):
+        super().setUp()
+        self.assert_ok(self.code(
+            OLD + LOG + 'fs.put({item: "tea", price: 5})\nfs.tag("before")'))
+
+    def migrate(self):
+        return self.code(OLD + ADD + ROWS + HARMFUL[0] + "\n" + DROP)
+
+    def export(self):
+        return self.assert_ok(self.run_shell("store", "export")).text
+
+    def test_a_zero_for_a_dropped_attribute_is_never_written(self):
+        self.assert_ok(self.migrate())
+        before = self.export()
+        self.assertIn('"cost":5', before)
+        self.assert_fails(self.migrate(), REFUSAL)
+        for code in HARMFUL:
+            with self.subTest(code):
+                self.assert_fails(self.code(OLD + ADD + ROWS + code), REFUSAL)
+        self.assertEqual(self.export(), before)
+
+    def test_an_old_program_goes_on_if_no_write_depends_on_it(self):
+        self.assert_ok(self.migrate())
+        self.assert_prints(OLD + ROWS + """
+for r in rows:
+  print(r, max(r.price, 0))
+  if r.price == 0: print("free")
+  fs.invoke({item: r.item, sold: max(r.sold, 0) + 1})
+fs.put({log: "runs", n: len(rows)})
+print(fs.get({item: "tea"})?.sold, fs.get({log: "runs"})?.n)""",
+                           '{item: "tea", price: 0, sold: 0} 0\nfree\n1 1')
+
+    def test_a_running_program_stops_writing_after_the_drop(self):
+        running = self.start("-c", OLD + """
+for line in stdin:
+  print(fs.put({log: "copy", n: fs.get({item: "tea"})?.price ?? -1}).n)""",
+                             stdin=shell.subprocess.PIPE)
+        running.stdin.write(b"once\n")
+        running.stdin.flush()
+        self.assertEqual(running.stdout.readline(), b"5\n")
+        self.assert_ok(self.code(DROP))
+        self.assertIn(REFUSAL.encode(), running.communicate(b"again\n")[1])
+        self.assert_prints('fs.get({log: "copy"})?.n', "5")
+
+    def test_tags_and_history_keep_the_values(self):
+        self.assert_ok(self.code(OLD + """
+fs.alterSpace("item", {add: {size: Int?}, defaults: {size: 7}})
+_ = fs.invoke({item: "tea", price: 6, size: 8})
+sandbox({fs: fs.branch("b")}).run(() => fs.invoke({item: "tea", price: 9}))
+fs.alterSpace("item", {rename: {price: "cents"}})
+fs.alterSpace("item", {drop: ["cents", "size"]})
+fs.invoke({item: "tea", sold: 1})"""))
+        self.assert_prints(OLD + """
+fs.alterSpace("item", {add: {size: Int?}, defaults: {size: 7}})
+fn versions():
+  all = fs.history({item: "tea"}) | list
+  all | map(h => (h.record?.price, h.record?.size))
+print(versions(), sandbox({fs: fs.branch("b")}).run(versions))
+print(sandbox({fs: fs.at("before")}).run(() =>
+  (fs.get({item: "tea"})?.price, fs.search({sold: 0}) | map(.price),
+   fs.space("item") | map(.price) | list)))""",
+                           "[(0, None), (6, 8), (5, 7)]"
+                           " [(9, 8), (6, 8), (5, 7)]\n(5, [5], [5])")
+        # The values of a tag are real, so they may be written.
+        self.assert_prints(OLD + ADD + """
+old = sandbox({fs: fs.at("before")}).run(() => fs.space("item") | list)
+for r in old: fs.invoke({item: r.item, cost: r.price * 1.0})
+fs.get({item: "tea"})?.cost""", "5.0")
+        verify(self)
+
+    def test_alterations_can_stay_in_a_script(self):
+        script = OLD + """
+fs.alterSpace("item", {add: {tmp: Int}, defaults: {tmp: 1}})
+fs.alterSpace("item", {defaults: {tmp: 2}, opts: {merge: {tmp: "add"}}})
+fs.alterSpace("item", {rename: {tmp: "later"}})
+fs.alterSpace("item", {drop: ["later"]})
+fs.schema("item").attributes | map(.name) | join(" ")"""
+        for _ in range(3):
+            self.assert_prints(script, "price sold")
+        for change in ("add: {tmp: String}", "add: {later: Int}"):
+            self.assert_fails(
+                self.code('fs.alterSpace("item", {%s})' % change),
+                "belonged to a dropped attribute")
+        self.assert_ok(self.code(ADD))
+        self.assert_fails(
+            self.code('fs.alterSpace("item",'
+                      ' {drop: ["cost"], add: {cost: Float}})'),
+            "belonged to a dropped attribute")
+
+
+if __name__ == "__main__":
+    unittest.main()
