@@ -79,10 +79,12 @@ void Replica::close() {
 void Replica::stop(store::Error why) {
   const bool is_in_apply = consensus_ && consensus_->committed() > state().applied.index;
   close();
-  StateSummary left = is_suspect_ ? StateSummary{} : folder_.read_state().value_or(StateSummary{});
-  const bool has_made_room = why.code == store::ErrorCode::full && !excess_of(left) && ballast_.drop();
+  // LMDB reports a write for which there was only some room as an I/O error, so the disk itself is asked.
+  space_ = folder_.space();
+  const bool has_made_room = space_.free_bytes < ballast_bytes(space_, options_.disk_bytes_max) && ballast_.drop();
   if (why.message != stopped_.why.message) host_.log("this replica has stopped: " + why.message);
-  stopped_ = {std::move(why), std::move(left), host_.now_ns() + (has_made_room ? 0 : retry_after_ns), is_in_apply};
+  stopped_ = {std::move(why), is_suspect_ ? StateSummary{} : folder_.read_state().value_or(StateSummary{}),
+              host_.now_ns() + (has_made_room ? 0 : retry_after_ns), is_in_apply};
   measure_disk();
 }
 
