@@ -20,6 +20,7 @@ class BlockHolder {
 
   void serve(Ticket ticket, Question question);  // REQUIRES: it is for a holder.
   void tick(const Report* leader);
+  GenerationId compared_generation() const { return keeper_.compared_generation(); }
   BlockShelf& shelf() { return shelf_; }
   const BlockShelf& shelf() const { return shelf_; }
 

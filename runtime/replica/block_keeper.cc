@@ -49,6 +49,7 @@ void BlockKeeper::ask_for_page(const BlockId& first) {
              [this, first, is_first](const store::Result<Holdings>& holdings) {
                if (!holdings) return compare_within(compare_after_failure_ns);
                if (std::exchange(generation_, line_.generation()) != line_.generation()) {
+                 has_compared_ = false;
                  wanted_.clear();
                  unreported_.clear();
                  former_since_ns_.clear();
@@ -97,6 +98,7 @@ void BlockKeeper::end_page(const std::optional<BlockId>& next) {
   acquire_some();
   if (next) return ask_for_page(*next);
   ended_comparisons_ = begun_comparisons_;
+  has_compared_ = true;
   rests_until_ns_ = host_.now_ns() + rest_ns + shelf_.all().size() * rest_per_block_ns;
   report();
 }
@@ -177,6 +179,7 @@ void BlockKeeper::report() {
   if (reporting_.is_busy()) return;
   if (unreported_.empty()) {
     reported_comparisons_ = ended_comparisons_;
+    if (has_compared_) compared_generation_ = generation_;
     return;
   }
   store::ChangeCopies reported;
@@ -185,6 +188,7 @@ void BlockKeeper::report() {
   reporting_.write({reported}, [this, reported, generation = generation_](bool was_applied) {
     if (!was_applied || reporting_.generation() != generation) {
       ended_comparisons_ = reported_comparisons_;
+      has_compared_ = false;
       return compare_within(0);
     }
     for (const store::CopyChange& change : reported.changes)

@@ -22,6 +22,8 @@ class BlockKeeper {
   // The rows know of all damage that was found before the call once `comparisons()` has reached the result.
   std::uint64_t compare_now();
   std::uint64_t comparisons() const { return reported_comparisons_; }
+  // Returns the last generation whose rows were compared with the shelf, and corrected.
+  GenerationId compared_generation() const { return compared_generation_; }
 
  private:
   struct Wanted {
@@ -49,7 +51,8 @@ class BlockKeeper {
   BlockPulls& pulls_;
   Loopback::Line line_, reporting_;
 
-  GenerationId generation_ = 0;
+  GenerationId generation_ = 0, compared_generation_ = 0;
+  bool has_compared_ = false;                // in this generation, although the findings may not have been reported yet
   std::uint64_t files_index_ = 0;            // of the leader, when the last comparison began
   std::optional<std::uint64_t> disk_stamp_;  // that the last comparison saw
   std::uint64_t due_ns_ = 0, rests_until_ns_ = 0;

@@ -14,7 +14,8 @@ std::string summary_of(std::uint64_t files_index, const Disks& disks) {
   for (const KnownDisk& disk : disks.all) {
     const auto used_step = disk.report.used_bytes / (disk.report.capacity_bytes / steps_of_room + 1);
     std::apply([&](const auto&... each) { (codec::write(each, summary), ...); },
-               std::tie(disk.holder.disk, disk.report.labels, disk.answers, disk.is_lost, disk.is_leaving, used_step));
+               std::tie(disk.holder.disk, disk.report.labels, disk.answers, disk.is_lost, disk.is_leaving,
+                        disk.is_compared, used_step));
   }
   return summary;
 }

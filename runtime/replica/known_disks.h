@@ -11,7 +11,7 @@ struct DiskClocks {
   std::uint64_t led_ns = 0;  // for how long this replica has been the leader
 };
 
-Disks known_disks(const Peers& peers, const Report& own, const DiskClocks& clocks,
+Disks known_disks(const Peers& peers, const Report& own, GenerationId own_compared, const DiskClocks& clocks,
                   const std::function<bool(const MemberId&)>& is_evicted);
 
 }  // namespace m31::runtime::replication

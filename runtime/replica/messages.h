@@ -59,9 +59,16 @@ struct FullReport {
   auto fields() { return std::tuple_cat(report.fields(), report.block_fields()); }
 };
 
+// A holder repeats this to the leader once the rows of that generation know which of its copies are missing. It needs
+// fences_level.
+struct ShelfCompared {
+  GenerationId generation = 0;
+  auto fields() { return std::tie(generation); }
+};
+
 struct PeerMessage {
   using Body = std::variant<Report, RaftMessage, SnapshotPiece, PieceTaken, PassedRequest, PassedResponse,
-                            CurrentGrants, FullReport>;
+                            CurrentGrants, FullReport, ShelfCompared>;
   std::uint32_t version = protocol_version;
   Body body;
   auto fields() { return std::tie(version, body); }

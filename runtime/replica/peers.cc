@@ -20,8 +20,12 @@ bool Peers::take(Report report) {
   const Report* const before = answering(report.member);
   const bool is_new = !before || before->id != report.id;
   Heard& heard = heard_[report.member];
-  heard = {std::move(report), host_.now_ns()};
+  heard = {std::move(report), host_.now_ns(), is_new ? 0 : heard.compared_generation};
   return is_new;
+}
+
+void Peers::note_compared(const MemberId& member, GenerationId generation) {
+  if (const auto found = heard_.find(member); found != heard_.end()) found->second.compared_generation = generation;
 }
 
 const Peers::Heard* Peers::last(const MemberId& member) const {

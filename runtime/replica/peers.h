@@ -26,7 +26,9 @@ class Peers {
   struct Heard {
     Report report;
     std::uint64_t at_ns = 0;
+    GenerationId compared_generation = 0;  // See ShelfCompared.
   };
+  void note_compared(const MemberId& member, GenerationId generation);
   const std::map<MemberId, Heard>& all() const { return heard_; }
   const Heard* last(const MemberId& member) const;
   // These only return reports that are recent.

@@ -154,6 +154,9 @@ void Replica::send_reports(const Report& own, bool is_urgent) {
     if (!peer.is_gone && cares && is_due) host_.send(peer.member, Host::Lane::control, knows_blocks ? full : plain);
     if (!peer.is_gone && knows_blocks && own.leads && !state().grants.empty())
       send_to(host_, peer.member, Host::Lane::control, CurrentGrants{state().grants});
+    if (!peer.is_gone && theirs && theirs->leads && theirs->files_index != 0 &&
+        std::min(own.level, theirs->level) >= fences_level)
+      send_to(host_, peer.member, Host::Lane::control, ShelfCompared{holder_.compared_generation()});
   }
 }
 
@@ -205,6 +208,8 @@ bool Replica::take(const MemberId& from, PeerMessage::Body body) {
   } else if (auto* const grants = std::get_if<CurrentGrants>(&body)) {
     heard_grants_ = std::move(*grants);
     heard_grants_ns_ = host_.now_ns();
+  } else if (const auto* const compared = std::get_if<ShelfCompared>(&body)) {
+    peers_.note_compared(from, compared->generation);
   } else if (const auto* const taken = std::get_if<PieceTaken>(&body)) {
     if (leader_) leader_->snapshots().came(*taken);
   } else if (auto* const piece = std::get_if<SnapshotPiece>(&body)) {
@@ -321,9 +326,9 @@ void Replica::review() {
   if (!reads_) return;
   const Report own = report();
   const DiskClocks clocks{host_.now_ns(), options_.tuning.grace_ns, leader_ ? host_.now_ns() - leader_->began_ns() : 0};
-  const auto disks = std::make_shared<const Disks>(known_disks(peers_, own, clocks, [this](const MemberId& member) {
-    return leader_ && leader_->steward().is_evicting(member);
-  }));
+  const auto disks = std::make_shared<const Disks>(
+      known_disks(peers_, own, holder_.compared_generation(), clocks,
+                  [this](const MemberId& member) { return leader_ && leader_->steward().is_evicting(member); }));
   if (leader_) leader_->review(own, disks);
   reads_->tick(peers_.redundancy(own), disks);
 }

@@ -155,7 +155,9 @@ class BlockPlanner {
       for (const BlockCopy& copy : std::exchange(copies, {})) drop(block, copy);
     };
     drop_all(census.misordered);
-    const std::size_t good = census.good.size();
+    // The rows of a recovered store can name a copy that was deleted long ago, until its holder has corrected them.
+    const auto is_confirmed = [&](const BlockCopy& copy) { return disks_.find(copy.disk)->is_compared; };
+    const auto good = static_cast<std::size_t>(std::ranges::count_if(census.good, is_confirmed));
     // While some disks are unknown, more copies may be possible than it seems.
     if (good >= (disks_.is_complete ? std::max<std::size_t>(copies_possible(*block.rule), 1) : block.rule->copies))
       for (const BlockCopy& copy : census.misplaced) drop(block, copy);

@@ -226,7 +226,10 @@ TEST_CASE("After a recovery, copies that the rows have forgotten are taken back,
   for (Machine& machine : stage.world.machines) machine.kill();
   behind.start();
   stage.recover(behind);
-  for (Machine& machine : stage.world.machines) machine.start();
+  // The rows say that b holds the block, and c's copy must not be dropped before b has said that it does not.
+  stage.world.named("c").start();
+  stage.world.run_for(GENERATE(0, 300, 5000, 5100, 5200, 5300) * millisecond_ns);
+  stage.world.named("b").start();
   CHECK(stage.comes_to([&] { return stage.holders_of(moved) == "b"; }));
   User reader(stage.world);
   CHECK(read_back(reader, moved) == moved.bytes);
