@@ -8,11 +8,19 @@
 namespace m31::code {
 namespace {
 
-using Symbols = std::set<std::string_view>;
+// What the cells so far leave to later ones.
+struct Inherited {
+  std::set<std::string_view> globals;  // that are influenced
+  std::set<const core::FnInstance*> closures;
+};
 
 bool type_contains(const types::Type* type, const types::Type* part) {
   return type == part ||
          std::ranges::any_of(type->args, [&](const types::Type* arg) { return type_contains(arg, part); });
+}
+
+bool has_function_type(const types::Type* type) {
+  return type->kind == types::TypeKind::fn || std::ranges::any_of(type->args, has_function_type);
 }
 
 bool mentions_global(const core::Expr& expr, std::string_view symbol) {
@@ -37,7 +45,8 @@ bool replaces_global(const core::Expr& body, std::string_view symbol) {
 // for theirs. Facts only ever become true, so the walks are repeated until none does.
 class Influence {
  public:
-  Influence(RecordField field, Symbols& globals) : field_(field), globals_(globals) {}
+  Influence(RecordField field, Inherited& inherited)
+      : field_(field), globals_(inherited.globals), closures_(inherited.closures) {}
 
   bool reaches_write(const core::FnInstance& cell) {
     facts_of(cell);
@@ -94,6 +103,9 @@ class Influence {
       case Op::local:
         return own_->locals.contains(expr.index);
       case Op::global:
+        // It may hold any closure that an earlier cell has made.
+        if (has_function_type(expr.type))
+          for (const core::FnInstance* const closure : closures_) note(closures_write_, facts_of(*closure).writes);
         return globals_.contains(expr.text);
       case Op::set_local:
         note(own_->locals, expr.index, walk_all(expr.kids, is_steered) || is_steered);
@@ -182,7 +194,10 @@ class Influence {
     const Facts* const callee = call.callee ? &facts_of(*call.callee) : nullptr;
     const bool is_write = call.op == Op::host && changes_stored_data(call.text);
     const bool writes = is_write || (callee && callee->writes) || (is_of_value && closures_write_);
-    if (call.op == Op::closure) note(closures_write_, writes);
+    if (call.op == Op::closure) {
+      note(closures_, call.callee, true);
+      note(closures_write_, writes);
+    }
     note(own_->writes, writes);
     note(reaches_write_, (writes && acts_on_field) || (is_write && has_whole_record(call)));
 
@@ -209,7 +224,8 @@ class Influence {
   }
 
   const RecordField field_;
-  Symbols& globals_;
+  std::set<std::string_view>& globals_;
+  std::set<const core::FnInstance*>& closures_;
   std::deque<Facts> functions_;
   std::unordered_map<const core::FnInstance*, Facts*> facts_;
   Facts* own_ = nullptr;  // of the function that is being walked
@@ -229,11 +245,11 @@ bool changes_stored_data(std::string_view operation) {
 }
 
 bool can_influence_write(std::span<const core::FnInstance* const> cells, RecordField field) {
-  Symbols globals;
+  Inherited inherited;
   bool reaches_write = false;
   for (const core::FnInstance* const cell : cells) {
-    std::erase_if(globals, [&](std::string_view symbol) { return replaces_global(*cell->body, symbol); });
-    reaches_write = Influence(field, globals).reaches_write(*cell);
+    std::erase_if(inherited.globals, [&](std::string_view symbol) { return replaces_global(*cell->body, symbol); });
+    reaches_write = Influence(field, inherited).reaches_write(*cell);
   }
   return reaches_write;
 }

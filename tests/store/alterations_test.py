@@ -1,5 +1,6 @@
 #!/usr/bin/python3
 """Scripts that are run again after their space was altered lose no data."""
+import subprocess
 import unittest
 
 from verify import shell, verify
@@ -80,13 +81,26 @@ print(fs.get({item: "tea"})?.sold, fs.get({log: "runs"})?.n)""",
         running = self.start("-c", OLD + """
 for line in stdin:
   print(fs.put({log: "copy", n: fs.get({item: "tea"})?.price ?? -1}).n)""",
-                             stdin=shell.subprocess.PIPE)
+                             stdin=subprocess.PIPE)
         running.stdin.write(b"once\n")
         running.stdin.flush()
         self.assertEqual(running.stdout.readline(), b"5\n")
         self.assert_ok(self.code(DROP))
         self.assertIn(REFUSAL.encode(), running.communicate(b"again\n")[1])
         self.assert_prints('fs.get({log: "copy"})?.n', "5")
+
+    def test_only_the_cells_that_use_the_zero_are_refused(self):
+        self.assert_ok(self.migrate())
+        write = 'print(fs.put({log: "cell", n: %s}).n)'
+        get = 'fs.get({item: "tea"})?.price ?? -1'
+        cells = [OLD, LOG, f"p = {get}", write % 1, write % "p", "p = 2",
+                 write % "p",
+                 "later: List[fn() -> None uses {fs, print}] ="
+                 f" [() => {write % get}]", "later[0]()", write % 3]
+        done = self.run_shell("-i", stdin="\n".join(cells).encode() + b"\n")
+        self.assertEqual(done.text.replace("m31>", "").split(),
+                         ["1", "2", "3"], done.complaint)
+        self.assertEqual(done.complaint.count(REFUSAL), 2)
 
     def test_tags_and_history_keep_the_values(self):
         self.assert_ok(self.code(OLD + """
