@@ -127,6 +127,9 @@ class Repairs(agents.AgentTest):
     def test_a_replica_on_a_reinstalled_machine_can_be_recovered(self):
         first, a, new = self.machines(["first", "a", "new"])
         self.store_of([first, a])
+        agents.eventually(lambda: a.run(
+            "m31sh", "--store", data_of(a) / "replica", "-c", GET)[1] == "1\n",
+            "the learner has caught up")
         crash(first.agent)
         crash(a.agent)
         new.start_agent("--data", data_of(a))

@@ -115,14 +115,21 @@ TEST_CASE("The old voters take no write and serve no read once a restore has beg
   CHECK(folder.former_states[0].reason == "the store was restored or recovered at " + founder.name);
 }
 
-TEST_CASE("A founder that restarts before its restore has begun lifts its fence") {
+TEST_CASE("A fence without a restore ends when its founder returns, or with a recovery") {
   Stage stage(3);
   Machine& founder = stage.follower();
   REQUIRE(stage.user.await(Fence{founder.replica->report().id, founder.name, 1}));
   founder.kill();
   CHECK(stage.error_of(increment_of({1})).message.contains("is being restored at " + founder.name));
   CHECK(stage.error_of(Fence{1, "other", 2}).code == store::ErrorCode::conflict);
-  founder.start();
+  SECTION("the founder returns") { founder.start(); }
+  SECTION("the store is recovered") {
+    User administrator(stage.world);
+    administrator.stay_with(*stage.world.leader());
+    const GenerationId fenced = stage.world.leader()->replica->report().generation.id;
+    REQUIRE(administrator.await(BeginGeneration{BeginGeneration::From::own_log, {fenced + 2, {fenced}}}));
+    stage.world.run_for(3 * second_ns);
+  }
   CHECK(stage.increment() == 2);
 }
 
