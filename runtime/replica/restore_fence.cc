@@ -10,18 +10,18 @@ store::Result<void> verdict_on_restore(const store::Result<std::string>& answer)
   return std::unexpected(std::move(error));
 }
 
-}  // namespace
-
-void RestoreFence::confirm_quorum(Done done) {
-  setting_->ask(Read{}, [done = std::move(done)](const auto& answer) { done(verdict_on_restore(answer)); });
+void confirm_quorum(Loopback::Line& line, RestoreFence::Done done) {
+  line.ask(Read{}, [done = std::move(done)](const auto& answer) { done(verdict_on_restore(answer)); });
 }
 
+}  // namespace
+
 void RestoreFence::set(const Report& own, bool has_older_members, Done done) {
-  setting_.emplace(loopback_);
-  if (has_older_members) return confirm_quorum(std::move(done));
+  Loopback::Line& line = setting_.emplace(loopback_);
+  if (has_older_members) return confirm_quorum(line, std::move(done));
   last_attempt_ = std::max(last_attempt_ + 1, host_.wall_ns());
-  setting_->ask(Fence{own.id, own.name, last_attempt_}, [this, done = std::move(done)](const auto& answer) {
-    if (!answer && answer.error().code == store::ErrorCode::older_format) return confirm_quorum(done);
+  line.ask(Fence{own.id, own.name, last_attempt_}, [&line, done = std::move(done)](const auto& answer) {
+    if (!answer && answer.error().code == store::ErrorCode::older_format) return confirm_quorum(line, done);
     done(verdict_on_restore(answer));
   });
 }

@@ -20,8 +20,6 @@ class RestoreFence {
   void lift_if_abandoned(const StateSummary& state, ReplicaId own);
 
  private:
-  void confirm_quorum(Done done);
-
   Host& host_;
   Loopback& loopback_;
   std::optional<Loopback::Line> setting_, lifting_;

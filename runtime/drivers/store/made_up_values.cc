@@ -1,5 +1,7 @@
 #include "runtime/drivers/store/made_up_values.h"
 
+#include <fmt/format.h>
+
 #include <algorithm>
 
 namespace m31::runtime {
@@ -23,10 +25,10 @@ std::string MadeUpValues::find_refusal(std::uint32_t generation) {
     const auto [verdict, is_new] = each.is_harmful.try_emplace(generation);
     if (is_new) verdict->second = code::can_influence_write(std::span(cells_).first(count), each.field);
     if (!verdict->second) continue;
-    const std::string name(each.field.record->names[each.field.index]);
-    return "space " + each.space + ": nothing was written, because this program's writes can depend on " + name +
-           ", which was dropped and reads as zero; stop using " + name +
-           ", or read its old values from a tag or from fs.history";
+    return fmt::format(
+        "space {0}: nothing was written, because this program's writes can depend on {1}, which was dropped and "
+        "reads as zero; stop using {1}, or read its old values from a tag or from fs.history",
+        each.space, each.field.record->names[each.field.index]);
   }
   return {};
 }
