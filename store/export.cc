@@ -6,6 +6,7 @@
 #include <cstring>
 
 #include "kernel/data/exchange.h"
+#include "store/block_rows.h"
 #include "store/file_record.h"
 #include "store/history.h"
 #include "store/labels.h"
@@ -109,6 +110,12 @@ Result<void> export_file(Snapshot& snapshot, std::string_view stored, const Line
   FileRecord file;
   if (const char* fault = read_file_record(stored, file)) return std::unexpected(Error{ErrorCode::damaged, fault});
   const std::string path = json_text(file.path());
+  if (Tables tables(snapshot.txn);
+      file.size_bytes > 0 && !part_with_chunks(tables, file.upload) && blocks_cover(tables, file, false))
+    return std::unexpected(
+        Error{ErrorCode::not_found, fmt::format("file {} lies in the blocks of a shared store, and not in this copy; "
+                                                "export with `--store shared`, or name one space",
+                                                path)});
   write(
       fmt::format(R"({{"file":{},"size":{}{}}})", path, file.size_bytes, json_labels(snapshot, file_key(file.path()))));
   for (std::uint32_t number = 0; number < file.chunk_count(); ++number) {

@@ -18,6 +18,7 @@
 #include "runtime/session.h"
 #include "shell/tools/tools.h"
 #include "store/backup.h"
+#include "store/block_rows.h"
 #include "store/export.h"
 #include "store/formats.h"
 #include "store/index.h"
@@ -216,6 +217,25 @@ int export_with_blocks(const StoreRequest& request) {
   return export_store({.store = "/proc/self/fd/" + std::to_string(whole.get())});
 }
 
+bool is_replica_with_blocks(const std::string& directory) {
+  auto now = store::Snapshot::open(directory);
+  if (!now) return false;
+  store::Tables tables(now->txn);
+  return store::is_replica(now->txn) && store::has_any_block(tables);
+}
+
+// No member has all blocks, so they come from the running store. Without that, the export ends at the first such file.
+int export_replica(StoreRequest request) {
+  runtime::replication::Routes routes;
+  request.complete_copy = [&](store::lmdb::Environment& state) {
+    if (const auto gathered = gather_blocks(routes, state); !gathered)
+      fmt::print(stderr, "m31sh: warning: the files that lie in blocks cannot be fetched: {}\n",
+                 gathered.error().message);
+    return store::Result<void>();
+  };
+  return export_with_blocks(request);
+}
+
 // All verbs that only read work on a copy.
 int run_on_shared_store(const StoreVerb& verb, StoreRequest request) {
   if (verb.run == restore_store) return restore_shared_store(request);
@@ -251,7 +271,10 @@ int run_store_verb(const Arguments& words, StoreRequest request) {
   for (const int signal : {SIGSEGV, SIGBUS, SIGABRT, SIGFPE}) std::signal(signal, on_damaged_page);
   std::signal(SIGPIPE, SIG_DFL);
   std::signal(SIGXFSZ, SIG_IGN);
-  const int status = request.is_shared ? run_on_shared_store(*verb, request) : verb->run(request);
+  const bool exports_all = verb->run == export_store && request.operand.empty();
+  const int status = request.is_shared                                      ? run_on_shared_store(*verb, request)
+                     : exports_all && is_replica_with_blocks(request.store) ? export_replica(request)
+                                                                            : verb->run(request);
   if (std::fflush(stdout) != 0) end_for_output();
   return status;
 }

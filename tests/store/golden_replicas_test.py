@@ -87,6 +87,14 @@ class GoldenReplicas(agents.AgentTest):
                 'fs.where("/notes/large.txt") | map(b => len(b.nodes))')
             == "2\n", "the large file becomes a block with two copies")
         self.assertEqual(self.output(*read), before)
+        exported = self.output("store", "export", "--store", "shared")
+        for replica in self.data.glob("shared-local/*/replica"):
+            agents.eventually(
+                lambda: self.run_shell("-c", 'fs.read("/notes/large.txt")',
+                                       M31_STORE=str(replica)).status == 1,
+                "the file is no longer in the state")
+            self.assertTrue(
+                self.output("store", "export", "--store", replica) == exported)
         self.assertEqual(list(self.data.glob("*/*/replaced-*")), [])
         self.assertNotIn("has stopped", str(agent))
 
