@@ -220,7 +220,8 @@ void Leader::settle() {
 void Leader::review(const Report& own, std::shared_ptr<const Disks> disks) {
   disks_ = std::move(disks);
   headroom_ = Headroom(parts_.peers, own, parts_.consensus.state().reusable_bytes);
-  steward_.plan(own);
+  // The founder of a restore has to keep its seat, because only its own state tells it to lift an abandoned fence.
+  if (!parts_.consensus.state().fence) steward_.plan(own);
   const auto voters = static_cast<std::size_t>(std::ranges::count_if(own.seats, &Seat::votes));
   if (voters >= std::min<std::size_t>(voters_wanted(own.failures_wanted), 2 * parts_.peers.failures_max() + 1))
     staffed_version_ = std::max(staffed_version_, std::optional(parts_.consensus.state().catalogue_version));

@@ -116,12 +116,13 @@ TEST_CASE("The old voters take no write and serve no read once a restore has beg
 }
 
 TEST_CASE("A fence without a restore ends when its founder returns, or with a recovery") {
-  Stage stage(3);
+  Stage stage(4);
   Machine& founder = stage.follower();
   REQUIRE(stage.user.await(Fence{founder.replica->report().id, founder.name, 1}));
   founder.kill();
   CHECK(stage.error_of(increment_of({1})).message.contains("is being restored at " + founder.name));
   CHECK(stage.error_of(Fence{1, "other", 2}).code == store::ErrorCode::conflict);
+  stage.world.run_for(70 * second_ns);
   SECTION("the founder returns") { founder.start(); }
   SECTION("the store is recovered") {
     User administrator(stage.world);
