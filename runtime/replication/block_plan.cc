@@ -188,6 +188,10 @@ class BlockPlanner {
       load.is_needed |= copy.state == CopyState::held;
       load.is_stuck |= copy.state == CopyState::held && disks_.is_complete && (possible == 0 || lacks_room);
     }
+    // A member that has been silent for long must not be let go with a copy that nothing has replaced.
+    for (const BlockCopy& copy : census.useless)
+      if (const KnownDisk* const disk = disks_.find(copy.disk); disk && !has_source)
+        load_of(*disk).is_needed |= copy.state == CopyState::held;
     drop_surplus(block, census);
     if (has_source && has_target)
       if (auto& shortages = shortages_[census.readable + (is_in_state ? block.rule->copies : 0)];

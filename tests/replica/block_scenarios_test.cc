@@ -71,6 +71,18 @@ TEST_CASE("The blocks of a silent member are copied after the grace period, and 
   CHECK(stage.comes_to([&] { return sound_copies(stage.world, block) == 2; }, 8));
 }
 
+TEST_CASE("A member that has been silent for long cannot leave with the only copy of a block") {
+  BlockStage stage(4, {.grace_ns = 3 * second_ns});
+  stage.change(store::Place{{.pattern = "/*", .failures = 0, .on = "d"}});
+  stage.store("/a");
+  stage.world.named("d").kill();
+  stage.world.run_for(10 * second_ns);
+  for (int attempt = 0; attempt < 10; ++attempt) {
+    CHECK(stage.user.await(Drain{"d"}) != codec::encode(true));
+    stage.world.run_for(second_ns);
+  }
+}
+
 TEST_CASE("A store only uses blocks once every member knows them, and sends nothing new to the others") {
   BlockStage stage(5, {.level = 1, .expire_every_ns = second_ns});
   stage.world.overhear = [&](const Machine&, const Machine& to, std::string_view frame) {
