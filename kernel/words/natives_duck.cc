@@ -9,6 +9,7 @@
 #include "kernel/data/column_names.h"
 #include "kernel/data/exchange.h"
 #include "kernel/data/moment.h"
+#include "kernel/data/rounded_numbers.h"
 #include "kernel/vm/cell_box.h"
 #include "kernel/vm/value_ops.h"
 #include "kernel/vm/work.h"
@@ -256,7 +257,22 @@ NativeStatus duck_moment(NativeCall& call) {
   return done(call, vm::make_cell(call.heap, type, value, data::kept_text, data::iso_of(type, *moment)));
 }
 
-constexpr vm::NativeEntry duck_entries[] = {{"duck.table", duck_table}, {"duck.moment", duck_moment}};
+// args: a row of a result, as JSON. Returns it unchanged. The warning omits the value so that it is shown only once.
+NativeStatus duck_checked(NativeCall& call) {
+  const std::string_view row = vm::text_of(call.args[0]);
+  call.fuel -= static_cast<std::int64_t>(row.size() / 4);
+  for (const std::string_view name : data::fields_with_rounded_numbers(row))
+    vm::warn(call.fibril,
+             fmt::format("duck: the column `{}` has a DECIMAL with more digits than a Float holds, so it is "
+                         "rounded; cast it to VARCHAR in the query to keep all digits, or to DOUBLE to accept "
+                         "the rounding",
+                         name));
+  vm::share(call.args[0]);
+  return done(call, call.args[0]);
+}
+
+constexpr vm::NativeEntry duck_entries[] = {
+    {"duck.checked", duck_checked}, {"duck.table", duck_table}, {"duck.moment", duck_moment}};
 
 }  // namespace
 }  // namespace m31::words

@@ -1,5 +1,6 @@
 #!/usr/bin/python3
 """The module `duck` with the real DuckDB, which `./m31 test all` installs."""
+import re
 import unittest
 
 from formats_test import ROWS, shell
@@ -45,6 +46,25 @@ print(duck.query([{x: Float.nan, d: -90min}], "from rows") | list)""",
         self.assert_prints(
             'duck.query("select 18446744073709551615::ubigint as h") | toJson',
             '[{"h":"18446744073709551615"}]')
+
+    def test_a_decimal_that_is_rounded_warns_once_for_its_column(self):
+        done = self.assert_ok(self.code(
+            'duck.query("select 9007199254740993.5 + i as a, 1.5 as b, '
+            "[{x: 0.1234567890123456789}] as c, "
+            "map {'k': 0.10000000000000001} as d "
+            'from range(3) t(i)") | map(r => r.b * 2) | sum'))
+        self.assertEqual(float(done.text), 9)
+        self.assertEqual(
+            re.findall(r"column `(\w)` has a DECIMAL", done.complaint),
+            ["a", "c", "d"])
+
+    def test_a_number_that_a_float_holds_does_not_warn(self):
+        done = self.assert_ok(self.code(
+            'duck.query("select 0.1::decimal(38, 30), 9007199254740993.00'
+            "::varchar, 1180591620717411303424.00, -123456789012.3456, "
+            "9007199254740993::decimal(18, 0), sqrt(i) * 1.1 ** (i - 999) "
+            'from range(2000) t(i)") | count'))
+        self.assertEqual((done.text, done.complaint), ("2000\n", ""))
 
     def test_the_order_of_a_query_is_kept(self):
         self.assert_prints(
