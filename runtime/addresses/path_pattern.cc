@@ -1,6 +1,7 @@
 #include "runtime/addresses/path_pattern.h"
 
 #include <algorithm>
+#include <cwctype>
 
 namespace m31::runtime {
 namespace {
@@ -72,6 +73,17 @@ bool expand(std::string text, std::vector<std::string>& to) {
   return true;
 }
 
+// Returns the end of a class such as `[:digit:]` that begins at `at`, or npos. As in `files`, a class has only ASCII characters.
+std::size_t class_end(std::string_view pattern, std::size_t at, std::string_view letter, bool& holds) {
+  constexpr std::size_t class_bytes_max = 10;
+  const std::string_view text = pattern.substr(at, class_bytes_max);
+  const std::size_t close = text.starts_with("[:") ? text.find(":]", 2) : std::string_view::npos;
+  const std::wctype_t kind = close == std::string_view::npos ? 0 : std::wctype(std::string(text.substr(2, close - 2)).c_str());
+  if (!kind) return std::string_view::npos;
+  if (const auto byte = static_cast<unsigned char>(letter[0]); byte < 0x80 && std::iswctype(byte, kind)) holds = true;
+  return at + close + 2;
+}
+
 // `[..]` at `at` of the pattern: whether the letter is in it, and where it ends; npos: it is no set.
 std::size_t set_end(std::string_view pattern, std::size_t at, std::string_view letter, bool& holds) {
   std::size_t next = at + 1;
@@ -79,6 +91,10 @@ std::size_t set_end(std::string_view pattern, std::size_t at, std::string_view l
   if (is_other) ++next;
   holds = false;
   for (bool first = true; next < pattern.size() && (pattern[next] != ']' || first); first = false) {
+    if (const std::size_t after_class = class_end(pattern, next, letter, holds); after_class != std::string_view::npos) {
+      next = after_class;
+      continue;
+    }
     std::size_t end = after_letter(pattern, next);
     std::string_view from = pattern.substr(next, end - next);
     if (from.size() > 1 && from[0] == '\\') from.remove_prefix(1);
@@ -86,6 +102,7 @@ std::size_t set_end(std::string_view pattern, std::size_t at, std::string_view l
     if (end + 1 < pattern.size() && pattern[end] == '-' && pattern[end + 1] != ']') {
       const std::size_t last = after_letter(pattern, end + 1);
       to = pattern.substr(end + 1, last - end - 1);
+      if (to.size() > 1 && to[0] == '\\') to.remove_prefix(1);
       end = last;
     }
     // UTF-8 is in the order of its code points.
@@ -138,16 +155,20 @@ bool part_matches(std::string_view pattern, std::string_view part) {
 }
 
 // The same over parts, with `**` as the star.
-bool all_match(const std::vector<std::string>& pattern, const std::vector<std::string>& parts) {
+bool all_match(const std::vector<std::string>& pattern, const std::vector<std::string>& parts, bool hides_dots) {
+  const auto is_hidden = [&](const std::string& part) { return hides_dots && part.starts_with('.'); };
+  const auto fits = [&](const std::string& wanted, const std::string& part) {
+    return (!is_hidden(part) || wanted.starts_with('.') || wanted.starts_with("\\.")) && part_matches(wanted, part);
+  };
   std::size_t p = 0, t = 0, star = SIZE_MAX, star_t = 0;
   while (t < parts.size()) {
     if (p < pattern.size() && pattern[p] == "**") {
       star = ++p;
       star_t = t;
-    } else if (p < pattern.size() && part_matches(pattern[p], parts[t])) {
+    } else if (p < pattern.size() && fits(pattern[p], parts[t])) {
       ++p;
       ++t;
-    } else if (star != SIZE_MAX) {
+    } else if (star != SIZE_MAX && !is_hidden(parts[star_t])) {
       p = star;
       t = ++star_t;
     } else {
@@ -192,7 +213,12 @@ bool PathPattern::may_climb() const {
 
 bool PathPattern::matches(std::string_view path) const {
   const std::vector<std::string> parts = parts_of(path);
-  return std::any_of(alternatives_.begin(), alternatives_.end(), [&](const Alternative& each) { return all_match(each.parts, parts); });
+  return std::any_of(alternatives_.begin(), alternatives_.end(), [&](const Alternative& each) { return all_match(each.parts, parts, false); });
+}
+
+bool PathPattern::matches_visibly(std::string_view path) const {
+  const std::vector<std::string> parts = parts_of(path);
+  return std::ranges::any_of(alternatives_, [&](const Alternative& each) { return all_match(each.parts, parts, true); });
 }
 
 }  // namespace m31::runtime
