@@ -172,8 +172,12 @@ ParseResult gunzip(std::string_view gzip, Payload& to) {
     if (to.overfull()) return std::unexpected(to.too_large());
     if (is_bomb(gzip.size(), bytes.size())) return std::unexpected(bomb(gzip.size(), bytes.size()));
     if (status == Z_STREAM_END) {
-      // Another member may follow; anything else is padding, which gzip ignores too.
-      if (left.size() < 2 || !left.starts_with("\x1f\x8b")) return {};
+      // Another member may follow; padding before it is skipped, as `files` skips it.
+      left.remove_prefix(std::min(left.size(), left.find_first_not_of(std::string_view("\0\n", 2))));
+      if (!left.starts_with("\x1f\x8b")) {
+        bytes += static_cast<char>(left.find_first_not_of(std::string_view("\0\n\r\t ", 5)) != left.npos);
+        return to.overfull() ? std::unexpected(to.too_large()) : ParseResult();
+      }
       if (inflateReset(&stream) != Z_OK) return std::unexpected(bad_data("out of memory"));
       continue;
     }

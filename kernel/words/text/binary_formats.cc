@@ -54,6 +54,13 @@ bool has_binary_bytes(std::string_view sample) {
          ((seen & 1) != 0 || !is_valid(sample.substr(0, sample.size() - incomplete_tail(sample))));
 }
 
+// The header has only two bytes, and some text begins with them too. A short stream has a NUL in its checksum.
+bool is_zlib(std::string_view sample) {
+  const bool has_header = sample.starts_with("x\x01") || sample.starts_with("x^") || sample.starts_with("x\x9c") ||
+                          sample.starts_with("x\xda");
+  return has_header && (has_binary_bytes(sample) || (sample[1] != '^' && sample.contains('\0') && !is_valid(sample)));
+}
+
 }  // namespace
 
 std::string_view binary_format_of(std::string_view start) {
@@ -61,6 +68,8 @@ std::string_view binary_format_of(std::string_view start) {
     if (start.size() > each.offset && start[each.offset] == each.mark[0] &&
         start.substr(each.offset).starts_with(each.mark))
       return each.name;
+  if (is_zlib(start.substr(0, sample_bytes)))
+    return "compressed with zlib, the content encoding `deflate` (`sh(\"pigz -dz\")` unpacks it)";
   const bool is_utf16 = start.starts_with("\xff\xfe") || start.starts_with("\xfe\xff") || unmarked_utf16(start);
   if (is_utf16 || !has_binary_bytes(start.substr(0, sample_bytes))) return {};
   return "binary data (`host.readBytes` returns its bytes)";

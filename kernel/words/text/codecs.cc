@@ -112,7 +112,7 @@ std::unique_ptr<Codec> make_codec() {
 
 }  // namespace
 
-// gzip itself ignores what follows the last member.
+// gzip itself ignores what follows the last member, with a warning.
 constinit const Compression gzip_compression{"gzip", make_codec<ZlibCodec<true>>, "\x1f", true};
 constinit const Compression deflate_compression{"deflate", make_codec<ZlibCodec<false>>, "", true};
 // The first byte of a skippable frame is one of sixteen.

@@ -56,7 +56,7 @@ class TextSource final : public vm::ChunkSource {
   ~TextSource() { source_->drop(); }
   State decode(vm::Fibril& fibril, bool may_wait);
   std::string name() const;
-  data::Text next_piece();
+  data::Text next_piece(vm::Fibril& fibril);
   bool join(data::Text& piece);
 
   vm::ChunkSource* const source_;
@@ -74,6 +74,7 @@ class TextSource final : public vm::ChunkSource {
   data::Text text_given_, piece_;  // to be taken, and what comes after it
   std::vector<TextBegin> new_begins_, given_begins_;
   bool is_ready_ = false;
+  bool has_warned_ = false;  // This refers to the current text.
   std::string fault_;
 };
 

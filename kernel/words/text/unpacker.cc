@@ -57,6 +57,8 @@ bool Unpacker::begin_member(std::string_view& data) {
   }
   if (!format_.ignores_tail) fail("is followed by unexpected bytes");
   is_in_tail_ = true;
+  constexpr std::string_view padding("\0\n\r\t ", 5);
+  if (format_.ignores_tail && data.find_first_not_of(padding) != std::string_view::npos) has_dropped_tail_ = true;
   data = {};
   return false;
 }
