@@ -63,6 +63,22 @@ class Responses(shell.ShellTest):
                 self.assert_fails(self.fetch(coding, body[:-50]),
                                   "HttpError", "data is cut off")
 
+    def test_bytes_after_a_compressed_body_are_reported(self):
+        for coding, body in [("gzip", gzip.compress(TEXT)),
+                             ("deflate", zlib.compress(TEXT))]:
+            for tail, warnings in [(b"more\n", 1), (bytes(9), 0)]:
+                done = self.assert_ok(self.fetch(coding, body + tail))
+                self.assertEqual(done.text.strip(), LAST)
+                self.assertEqual(
+                    done.complaint.count("after the compressed"), warnings)
+
+    def test_an_error_omits_the_password(self):
+        self.server.response = 404, {}, b""
+        self.write("url", self.url[1:-1].replace("//", "//me:hush@") + "?q=1")
+        done = self.code('http.get(host.read("url"))')
+        self.assert_fails(done, "/?q=1 answered 404")
+        self.assertNotIn("hush", done.complaint)
+
     def test_an_unknown_encoding_is_named(self):
         self.assert_fails(self.fetch("lz4", b"abc"), "`lz4`")
 

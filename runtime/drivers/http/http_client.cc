@@ -23,6 +23,12 @@ Failure too_late(const std::string& where, const HttpRequest& request) {
   return {ErrorKind::timeout, where + " was not fetched within the timeout of " + std::to_string(request.timeout_ms) + " ms"};
 }
 
+// Errors end up in logs, so they must not contain what grants access.
+std::string shown(Url url, const HttpRequest& request) {
+  url.user = "";
+  return request.hides_query ? without_secrets(std::move(url)) : url.text();
+}
+
 }  // namespace
 
 std::unique_ptr<HttpClient> make_http_client(IoThread& io, const NodeOptions& options) {
@@ -110,21 +116,21 @@ std::expected<HttpResponse, Failure> HttpClient::fetch(NativeFibril& self, std::
                                                        const std::function<bool(const Url&)>& allows) {
   auto url = parse_request_url(written);
   if (!url)
-    return std::unexpected(Failure{ErrorKind::http_error, "'" + std::string(written.substr(0, 200)) + "' cannot be fetched: " + url.error()});
+    return std::unexpected(Failure{ErrorKind::http_error, "'" + without_secrets(written).substr(0, 200) + "' cannot be fetched: " + why_invalid(written)});
   if (const std::string fault = request.fault(!allows); !fault.empty())
-    return std::unexpected(Failure{ErrorKind::value_error, "the request for " + url->text() + " cannot be sent: " + fault});
+    return std::unexpected(Failure{ErrorKind::value_error, "the request for " + shown(*url, request) + " cannot be sent: " + fault});
   const SteadyTime deadline = request.timeout_ms ? deadline_after(std::chrono::milliseconds(request.timeout_ms)) : SteadyTime::max();
   if (auto loaded = load(self); !loaded) return std::unexpected(loaded.error());
   const Url origin = *url;
-  const std::string first = url->text();
+  const std::string first = shown(*url, request);
   for (std::int32_t hops = 0;; ++hops) {
     std::string redirect;
     auto response = fetch_one(self, first, *url, request, deadline, redirect);
     if (!response && std::chrono::steady_clock::now() >= deadline) return std::unexpected(too_late(first, request));
     if (!response || redirect.empty()) return response;
     auto next = parse_url(redirect, nullptr);
-    if (!next) return std::unexpected(Failure{ErrorKind::http_error, first + " redirects to an address that cannot be fetched, " + redirect.substr(0, 300) + ": " + next.error()});
-    if (allows && !allows(*next)) return std::unexpected(Failure{ErrorKind::denied, first + " leads to " + next->text().substr(0, 300) + ", which the sandbox does not grant"});
+    if (!next) return std::unexpected(Failure{ErrorKind::http_error, first + " redirects to an address that cannot be fetched, " + without_secrets(redirect).substr(0, 300) + ": " + next.error()});
+    if (allows && !allows(*next)) return std::unexpected(Failure{ErrorKind::denied, first + " leads to " + shown(*next, request).substr(0, 300) + ", which the sandbox does not grant"});
     if (hops == limits_.redirects_max)
       return std::unexpected(Failure{ErrorKind::http_error, first + " redirects too often (at most " + std::to_string(limits_.redirects_max) + " times)"});
     // A name and password are for the server that they were written for.
@@ -204,8 +210,8 @@ std::expected<std::string, Failure> HttpClient::find_host(NativeFibril& self, co
 
 std::expected<HttpResponse, Failure> HttpClient::fetch_one(NativeFibril& self, const std::string& first, const Url& url, const HttpRequest& asked,
                                                 SteadyTime deadline, std::string& redirect) {
-  const std::string address = url.text();
-  const std::string where = address == first ? first : first + " (redirected to " + address.substr(0, 300) + ")";
+  const std::string address = url.text(), here = shown(url, asked);
+  const std::string where = here == first ? first : first + " (redirected to " + here.substr(0, 300) + ")";
   auto host = find_host(self, where, url, deadline);
   if (!host) return std::unexpected(std::move(host.error()));
   Turn turn(*this, self, url, deadline);
@@ -217,11 +223,12 @@ std::expected<HttpResponse, Failure> HttpClient::fetch_one(NativeFibril& self, c
   transfers_[request] = &transfer;
   const std::string headers = asked.header_lines();
   const M31HttpRequest what{address.c_str(), asked.method.c_str(), headers.c_str(), asked.body.view().data(), asked.body.view().size(),
-                            is_loopback(url.host), host->empty() ? nullptr : host->c_str(), transfer.sink != nullptr};
+                            is_loopback(url.host), host->empty() ? nullptr : host->c_str(), transfer.sink != nullptr,
+                            asked.ca_bundle.empty() ? nullptr : asked.ca_bundle.c_str()};
   const bool started = plugin_->start(http_, request, &what);
   const Wake wake = started ? wait_for_answer(self, request, transfer, turn, deadline) : Wake::ready;
   transfers_.erase(request);
-  if (!started) return std::unexpected(Failure{ErrorKind::io_error, address + " could not be requested: out of memory"});
+  if (!started) return std::unexpected(Failure{ErrorKind::io_error, where + " could not be requested: out of memory"});
   if (!transfer.is_finished) plugin_->cancel(http_, request);
   if (!transfer.is_finished && transfer.wish != BodyWish::stop) {
     if (wake == Wake::cancelled) return std::unexpected(call_was_cancelled());
@@ -353,6 +360,7 @@ void HttpClient::finished(void* context, std::uint64_t request, const M31HttpRes
   transfer.response.status = result->status;
   transfer.response.content_type = media_type(result->content_type);
   transfer.response.header_lines = result->headers;
+  transfer.response.has_dropped_tail = result->has_dropped_tail != 0;
   transfer.reason = result->reason;
   transfer.redirect = result->redirect;
   if (transfer.outcome != M31_HTTP_OK) transfer.message = result->message;

@@ -4,6 +4,7 @@
 #include "runtime/drivers/http/http_client.h"
 #include "runtime/drivers/parse_client.h"
 #include "runtime/drivers/payload_items.h"
+#include "runtime/drivers/reply_warning.h"
 
 namespace m31::runtime {
 namespace {
@@ -74,7 +75,9 @@ class HttpDriver final : public Driver {
     if (!is_plain) fields.push_back(map_of_headers(response->headers()));
     Datum result = Datum::of_items(std::move(fields));
     if (is_plain) result.text = response->attachment();
-    return result;
+    if (!response->has_dropped_tail) return result;
+    const auto url = parse_url(response->url, nullptr);
+    return with_warning(std::move(result), (url ? without_secrets(*url) : call.operation) + ": the bytes after the compressed body of the response are ignored");
   }
 
   void find_links(Call call, Answer answer) {

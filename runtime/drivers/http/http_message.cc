@@ -20,6 +20,13 @@ bool is_http_token(std::string_view text) {
 
 std::string in_backticks(std::string_view text) { return "`" + data::without_controls(text.substr(0, 60)) + "`"; }
 
+// RFC 9110 requires a recipient to accept three forms.
+std::optional<std::time_t> http_date(const std::string& text) {
+  for (const char* form : {"%a, %d %b %Y %T", "%a, %d-%b-%y %T", "%a %b %d %T %Y"})
+    if (std::tm parts{}; ::strptime(text.c_str(), form, &parts)) return ::timegm(&parts);
+  return std::nullopt;
+}
+
 }  // namespace
 
 std::string HttpRequest::fault(bool may_name_host) const {
@@ -87,6 +94,33 @@ data::Text HttpResponse::attachment(std::string_view content) const {
   std::string all;
   for (const auto& [name, value] : headers()) all.append(name).append(": ").append(value).append("\n");
   return data::Text(std::string_view(all.append("\n").append(content.substr(0, content_bytes_max))));
+}
+
+std::string without_secrets(Url url) {
+  url.user = url.query = "";
+  return url.text();
+}
+
+// An unescaped slash or question mark in a password is a common reason why a URL is invalid.
+std::string without_secrets(std::string_view written) {
+  std::string shown(written);
+  const std::size_t slashes = shown.find("//"), at = shown.rfind('@');
+  const std::size_t user = slashes < at ? slashes + 2 : 0;
+  if (at != std::string::npos) shown.erase(user, at + 1 - user);
+  return shown.substr(0, shown.find('?'));
+}
+
+std::string why_invalid(std::string_view written) {
+  const auto url = parse_request_url(without_secrets(written));
+  return url ? "a special character in its user name or password must be percent-encoded" : url.error();
+}
+
+// A date is compared with the server's own clock if possible, since the two clocks may differ.
+std::uint64_t retry_after_s(const HttpResponse& response, std::time_t now) {
+  const std::string asked = response.header("retry-after");
+  const std::optional<std::time_t> until = http_date(asked);
+  if (!until) return whole_number(asked).value_or(0);
+  return std::max<std::time_t>(*until - http_date(response.header("date")).value_or(now), 0);
 }
 
 std::optional<std::uint64_t> whole_number(std::string_view text) {

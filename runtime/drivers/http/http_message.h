@@ -2,6 +2,7 @@
 #pragma once
 
 #include <cstdint>
+#include <ctime>
 #include <functional>
 #include <optional>
 #include <string>
@@ -10,6 +11,7 @@
 #include <vector>
 
 #include "kernel/data/text.h"
+#include "runtime/addresses/url.h"
 
 namespace m31::runtime {
 
@@ -30,6 +32,8 @@ struct HttpRequest {
   std::int64_t timeout_ms = 0;  // for all of it, in the place of the limit for silence; 0: none
   bool checks_status = true;    // 400 and more is a failure
   BodySink sink;                // If it is null, the body is in the response.
+  bool hides_query = false;     // Errors leave out the query of a URL. They always leave out its password.
+  std::string ca_bundle;        // This is the path of a file of trusted certificates, or empty.
 
   // Why it cannot be sent; empty: it can. A `Host` would lead past a sandbox's list of addresses.
   std::string fault(bool may_name_host) const;
@@ -45,12 +49,22 @@ struct HttpResponse {
   std::string content_type;  // lower case, without parameters: "text/html"; "" when not sent
   std::string header_lines;
   data::Text body;
+  bool has_dropped_tail = false;  // Other bytes followed the compressed body.
 
   HttpHeaders headers() const;                            // names in lower case, each once
   std::string header(std::string_view lower_name) const;  // It is empty if there is none.
   // Returns the headers and the first MiB of `content` in the form of kernel/data/http_reply.h.
   data::Text attachment(std::string_view content = {}) const;
 };
+
+// These return a URL for a message, without its user name, password and query. The second takes an invalid one.
+std::string without_secrets(Url url);
+std::string without_secrets(std::string_view written);
+// Returns why parse_request_url refuses a URL. Its own error may quote a part of the password.
+std::string why_invalid(std::string_view written);
+
+// Returns how many seconds the header Retry-After asks to wait, or 0. It has either a number or a date.
+std::uint64_t retry_after_s(const HttpResponse& response, std::time_t now);
 
 // Returns the number in a header that has only digits.
 std::optional<std::uint64_t> whole_number(std::string_view text);

@@ -16,7 +16,7 @@
 extern "C" {
 #endif
 
-#define M31_HTTP_ABI 5u
+#define M31_HTTP_ABI 6u
 
 enum M31HttpOutcome {
   M31_HTTP_OK = 0,         /* an answer came, whatever its status */
@@ -44,6 +44,7 @@ typedef struct M31HttpRequest {
   int direct;              /* through no proxy */
   const char* addresses;   /* "host:port:address,.." of the host or proxy that is connected to; null: libcurl looks for them, on a thread */
   int is_raw;              /* The body is neither decoded nor limited in size, and the host may pause it. */
+  const char* ca_bundle;   /* The path of a file of trusted certificates, or null. */
 } M31HttpRequest;
 
 typedef struct M31HttpResult {
@@ -55,6 +56,7 @@ typedef struct M31HttpResult {
   const char* headers;     /* of the answer, "name:value\n" each */
   const char* reason;      /* "Not Found"; "" where HTTP has none */
   const char* message;     /* libcurl's words when outcome is not ok */
+  int has_dropped_tail;    /* Other bytes followed the compressed body, and were ignored. */
 } M31HttpResult;
 
 typedef struct M31HttpHost {

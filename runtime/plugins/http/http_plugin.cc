@@ -171,6 +171,7 @@ void report(M31Http* http) {
       result.outcome = M31_HTTP_BAD_ANSWER;
       result.message = request->decoder->fault().c_str();
     }
+    result.has_dropped_tail = request->decoder && request->decoder->has_dropped_tail();
     std::uint64_t id = request->id;
     http->host.finished(http->host.context, id, &result);
     drop(http, id);
@@ -242,6 +243,7 @@ int start(M31Http* http, std::uint64_t id, const M31HttpRequest* what) {
   curl_easy_setopt(easy, CURLOPT_WRITEDATA, request.get());
   curl_easy_setopt(easy, CURLOPT_HEADERFUNCTION, on_header);
   curl_easy_setopt(easy, CURLOPT_HEADERDATA, request.get());
+  if (what->ca_bundle) curl_easy_setopt(easy, CURLOPT_CAINFO, what->ca_bundle);
   if (what->direct) curl_easy_setopt(easy, CURLOPT_NOPROXY, "*");
   // "+": it is forgotten after a while, as what libcurl looks up itself.
   if (what->addresses) request->addresses = curl_slist_append(nullptr, ("+" + std::string(what->addresses)).c_str());
