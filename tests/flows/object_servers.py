@@ -39,11 +39,15 @@ class Handler(http.server.BaseHTTPRequestHandler):
         self.server.requests.append(request)
         answer = self.server.answer(request)
         self.send_response_only(answer.status)
-        for name, value in {**answer.headers,
-                            "content-length": len(answer.body)}.items():
+        body, headers = answer.body, dict(answer.headers)
+        if headers.get("transfer-encoding") == "chunked":
+            body = b"%x\r\n%s\r\n0\r\n\r\n" % (len(body), body)
+        else:
+            headers["content-length"] = len(body)
+        for name, value in headers.items():
             self.send_header(name, str(value))
         self.end_headers()
-        self.wfile.write(answer.body[:answer.sent_bytes])
+        self.wfile.write(body[:answer.sent_bytes])
         self.close_connection = answer.sent_bytes is not None
 
     def handle(self):

@@ -19,6 +19,8 @@ struct AwsSettings {
   std::string origin;
   std::string region;
   std::string endpoint;  // It is empty for Amazon's own servers.
+  // This is the path of a file of trusted certificates. If it cannot be read, it is empty and the fault says why.
+  std::string ca_bundle, ca_bundle_fault;
 };
 
 // It reads files, so it blocks.

@@ -113,7 +113,8 @@ class BucketListing {
   Added add_page(const std::vector<data::Datum>& page) {
     for (std::size_t i = 1; i < page.size(); i += 3) {
       const std::string_view key = page[i].text.view();
-      const bool is_match = pattern_.matches(key);
+      const bool is_match = pattern_.matches_visibly(key);
+      has_hidden_match_ = has_hidden_match_ || (!is_match && pattern_.matches(key));
       // A key that ends in a slash stands for a folder.
       if (key.ends_with('/') || (!is_match && key != written_)) continue;
       auto object = object_in(bucket_, key);
@@ -132,9 +133,9 @@ class BucketListing {
   // As for files, brackets and braces are taken literally if nothing matches.
   Added finish() {
     if (matches_.empty()) matches_ = std::move(literal_);
-    if (matches_.empty())
-      return failure(ErrorKind::not_found,
-                     "no object matches " + name_ + " (`*` does not match a slash, but `**/` does)");
+    const char* const hint = has_hidden_match_ ? "a wildcard does not match the dot that starts a name, but `.*` does"
+                                               : "`*` does not match a slash, but `**/` does";
+    if (matches_.empty()) return failure(ErrorKind::not_found, fmt::format("no object matches {} ({})", name_, hint));
     std::ranges::sort(matches_, {}, &Keyed::first);
     for (auto& [key, object] : matches_) {
       set_.total_bytes += object.version.size_bytes.value_or(0);
@@ -150,6 +151,7 @@ class BucketListing {
   const PathPattern pattern_;
   const std::string name_;
   std::vector<Keyed> matches_, literal_;
+  bool has_hidden_match_ = false;
 };
 
 Added add_from_bucket(NativeFibril& self, ObjectSet& set, ParseClient& parsers, const std::string& bucket,
@@ -170,10 +172,8 @@ Added add_from_web(NativeFibril& self, ObjectSet& set, std::string_view address)
   if (!url)
     return failure(ErrorKind::value_error,
                    fmt::format("http.files takes a URL or s3://BUCKET/KEY, and `{}` is neither: {}",
-                               data::without_controls(address.substr(0, 200)), url.error()));
-  std::string target = url->text();
-  url->user = url->query = "";
-  return add_probed(self, set, {url->text(), std::move(target)});
+                               data::without_controls(without_secrets(address).substr(0, 200)), why_invalid(address)));
+  return add_probed(self, set, {without_secrets(*url), url->text()});
 }
 
 }  // namespace

@@ -22,9 +22,14 @@ constexpr unsigned tries_per_timeout = 3;
 std::chrono::milliseconds pause_after(unsigned failures, const std::expected<HttpResponse, Failure>& outcome) {
   const auto usual = std::chrono::duration_cast<std::chrono::milliseconds>(first_pause * (1U << (failures - 1)) *
                                                                            (1 + random_fraction()) / 2);
-  const std::uint64_t asked_s = outcome ? whole_number(outcome->header("retry-after")).value_or(0) : 0;
+  const std::uint64_t asked_s = outcome ? retry_after_s(*outcome, std::time(nullptr)) : 0;
   return std::max<std::chrono::milliseconds>(usual, std::chrono::seconds(std::min(asked_s, asked_pause_s_max)));
 }
+
+// 202 Accepted means that the file is still being prepared. Its body is only a note about that.
+constexpr int status_accepted = 202;
+
+bool delivers_object(int status) { return status < 300 && status != status_accepted; }
 
 }  // namespace
 
@@ -34,7 +39,8 @@ std::expected<HttpResponse, Failure> ObjectServer::get(NativeFibril& self, const
     auto outcome = try_once(self, what);
     if (self.cancelled()) return std::unexpected(call_was_cancelled());
     has_answered_ |= outcome.has_value();
-    if (outcome && (outcome->status < 300 || outcome->status == 412 || outcome->status == 416)) return outcome;
+    if (outcome && (delivers_object(outcome->status) || outcome->status == 412 || outcome->status == 416))
+      return outcome;
     if (outcome && bucket_ && bucket_->follows_region(*outcome)) continue;
     if (what.progress && *what.progress > progress) failures = 0;
     failures += !outcome && outcome.error().kind == ErrorKind::timeout ? tries_per_timeout : 1;
@@ -58,13 +64,18 @@ std::optional<std::string> ObjectServer::url_for_agent(const std::string& target
 }
 
 std::expected<HttpResponse, Failure> ObjectServer::try_once(NativeFibril& self, const Get& what) {
-  HttpRequest request{.checks_status = false, .sink = what.sink};
+  HttpRequest request{.checks_status = false, .hides_query = true};
+  if (what.sink)
+    request.sink = [&what](const HttpResponse& head, std::string_view bytes) {
+      return delivers_object(head.status) ? what.sink(head, bytes) : BodyWish::stop;
+    };
   if (what.begin) request.headers = what.begin();
   if (!bucket_) return client_.fetch(self, what.target, std::move(request), allows_);
   const Url url = bucket_->url_of(what.target);
   if (allows_ && !allows_(url))
     return std::unexpected(Failure{ErrorKind::denied, "the sandbox does not grant " + url.text()});
   std::ranges::move(bucket_->authorisation(url), std::back_inserter(request.headers));
+  request.ca_bundle = bucket_->ca_bundle();
   return client_.fetch(self, url.text(), std::move(request), allows_);
 }
 
@@ -82,11 +93,16 @@ bool ObjectServer::may_pass(const std::expected<HttpResponse, Failure>& outcome)
 }
 
 Failure ObjectServer::explain(const Get& what, const std::expected<HttpResponse, Failure>& outcome) const {
-  if (outcome && bucket_) return bucket_->explain(what.name, *outcome);
+  if (outcome && outcome->status == status_accepted)
+    return {ErrorKind::http_error, what.name + " answered 202 Accepted: the file is not ready yet; try again later",
+            status_accepted};
+  if (outcome && bucket_) return bucket_->explain(what.name, what.target, *outcome);
   if (outcome)
     return {ErrorKind::http_error, fmt::format("{} answered {}", what.name, outcome->status), outcome->status};
   Failure failure = outcome.error();
   if (bucket_) failure.message = fmt::format("cannot read {}: {}", what.name, failure.message);
+  if (bucket_ && !has_answered_ && !bucket_->ca_bundle_fault().empty())
+    failure.message += "; " + bucket_->ca_bundle_fault();
   return failure;
 }
 

@@ -25,7 +25,7 @@ class ObjectServer {
     BodySink sink;                            // It may be null.
     const std::uint64_t* progress = nullptr;  // A try that has increased this number does not count as failed.
   };
-  // The response has a status below 300, or 412 or 416, which only the caller can explain.
+  // The response has a status below 300 other than 202, or 412 or 416, which only the caller can explain.
   std::expected<HttpResponse, Failure> get(NativeFibril& self, const Get& what);
   // Returns a URL that lets an agent read only this target, or nothing if no such URL may be shared.
   std::optional<std::string> url_for_agent(const std::string& target, bool is_on_this_machine) const;

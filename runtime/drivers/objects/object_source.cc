@@ -1,6 +1,7 @@
 #include "runtime/drivers/objects/object_source.h"
 
 #include <algorithm>
+#include <atomic>
 #include <cstring>
 #include <deque>
 #include <utility>
@@ -36,7 +37,9 @@ class ObjectProducer final : public ChunkProducer, public std::enable_shared_fro
     return std::make_shared<ObjectProducer>(io_, set_, range);
   }
 
-  bool can_seek(std::size_t) const override { return set_->has_ranges; }
+  // A reader that was stopped at the end of its range must be able to read on, even if another reader has found since
+  // then that the server ignores ranges.
+  bool can_seek(std::size_t) const override { return set_->has_ranges || has_stopped_at_range_end_; }
 
   // Without an ETag an agent could not know that it gets the same object.
   std::optional<TextAddress> address_of(std::size_t text, bool is_on_this_machine) const override {
@@ -129,6 +132,8 @@ class ObjectProducer final : public ChunkProducer, public std::enable_shared_fro
       return false;
     }
     Part& part = parts_.front();
+    // No range can begin beyond the listed size, so the rest of such an object must not be split.
+    if (part.download->exceeds_size()) set_->has_ranges = false;
     if (!part.download->held().empty()) {
       copy_bytes(part);
       has_claim_ = intake.go_on();
@@ -138,6 +143,7 @@ class ObjectProducer final : public ChunkProducer, public std::enable_shared_fro
       intake.fail(part.download->fault());
       stop();
     } else {
+      if (part.download->end() == range_.expected_end) has_stopped_at_range_end_ = true;
       planned_bytes_ -= part.size_bytes;
       ++parts_given_;
       parts_.pop_front();
@@ -167,6 +173,7 @@ class ObjectProducer final : public ChunkProducer, public std::enable_shared_fro
   std::shared_ptr<RangeDownload> leader_;
   std::size_t planned_bytes_ = 0, parts_given_ = 0;
   bool has_claim_ = false, has_news_ = false, is_stopped_ = false, ends_line_ = true;
+  std::atomic<bool> has_stopped_at_range_end_{false};
 };
 
 }  // namespace

@@ -27,6 +27,8 @@ void RangeDownload::run(NativeFibril& self, ObjectServer& server) {
       fail(was_replaced);
     else if (!has_head_)
       accepts(*response);
+    // Only the end of such a body shows where the object ends, which may be before this range.
+    if (is_unpacked_ && (unwanted_bytes_ == 0 || position_ == begin_)) break;
     if (end_ == no_end && position_ >= object_.version.size_bytes.value_or(0) && unwanted_bytes_ == 0) break;
     if (position_ == before && position_ < end_) fail("the server sent fewer bytes than the object's size");
   }
@@ -49,10 +51,11 @@ void RangeDownload::take(std::size_t count) {
 }
 
 HttpHeaders RangeDownload::begin_try() {
-  has_head_ = false;
+  has_head_ = is_unpacked_ = false;
   HttpHeaders headers;
   const std::uint64_t size_bytes = object_.version.size_bytes.value_or(0);
-  has_asked_for_range_ = object_.has_ranges && (position_ > 0 || end_ < size_bytes) && position_ < end_;
+  has_asked_for_range_ =
+      object_.has_ranges && (position_ > 0 || end_ < size_bytes) && position_ < std::min(end_, size_bytes);
   if (has_asked_for_range_)
     headers.emplace_back("Range", fmt::format("bytes={}-{}", position_, std::min(end_, size_bytes) - 1));
   if (object_.version.etag.starts_with('"')) headers.emplace_back("If-Match", object_.version.etag);
@@ -62,17 +65,22 @@ HttpHeaders RangeDownload::begin_try() {
 // Not every server honours If-Match, and a redirect to another one drops it, so each response is checked too.
 bool RangeDownload::accepts(const HttpResponse& head) {
   has_head_ = true;
-  const ObjectVersion version = ObjectVersion::of(head);
+  is_unpacked_ = is_unpacked_by_server(head);
+  ObjectVersion version = ObjectVersion::of(head);
+  if (is_unpacked_) version.size_bytes.reset();
   if (version.differs_from(object_.version)) return fail(was_replaced);
   const std::optional<std::uint64_t> offset = offset_of_body(head);
   if (!offset || *offset > position_) return fail("the server sent a different range than was requested");
   unwanted_bytes_ = position_ - *offset;
   if (unwanted_bytes_ > 0 && !object_.version.is_identified())
     return fail("the connection broke, and the server offers neither ranges nor an ETag to resume with");
+  // A listing may lack the ETag. The first response then determines the version that all others must have.
+  object_.version.complete_from(version);
+  // A body of unknown length may be longer than the listed size, so the last range reads all of it.
+  if (head.status != 206 && !version.size_bytes && end_ >= object_.version.size_bytes.value_or(0)) end_ = no_end;
   if (position_ > 0 || head.status == 206) return true;
   if (has_asked_for_range_) object_.has_ranges = false;
   if (!object_.has_ranges) end_ = no_end;
-  if (!object_.version.is_identified()) object_.version = version;
   return true;
 }
 

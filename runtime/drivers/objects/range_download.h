@@ -30,6 +30,8 @@ class RangeDownload {
   // become the whole of it.
   bool has_begun() const { return position_ > begin_; }
   std::uint64_t end() const { return end_; }
+  // A server that decompresses an object sends more than its listing reported.
+  bool exceeds_size() const { return position_ > object_.version.size_bytes.value_or(no_end); }
   std::string_view held() const { return std::string_view(bytes_).substr(taken_); }
   void take(std::size_t count);
   bool is_over() const { return is_over_; }
@@ -49,7 +51,7 @@ class RangeDownload {
   std::string bytes_;
   std::size_t taken_ = 0;
   // These are about the current try.
-  bool has_asked_for_range_ = false, has_head_ = false;
+  bool has_asked_for_range_ = false, has_head_ = false, is_unpacked_ = false;
   std::uint64_t unwanted_bytes_ = 0;
   bool is_cancelled_ = false, is_over_ = false;
   std::string fault_;

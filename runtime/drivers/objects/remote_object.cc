@@ -25,6 +25,19 @@ bool ObjectVersion::differs_from(const ObjectVersion& other) const {
   return !modified.empty() && !other.modified.empty() && modified != other.modified;
 }
 
+void ObjectVersion::complete_from(const ObjectVersion& other) {
+  if (etag.empty()) etag = other.etag;
+  if (modified.empty()) modified = other.modified;
+  if (!size_bytes) size_bytes = other.size_bytes;
+}
+
+// Google Cloud Storage has a header for it. Other servers at least weaken the ETag, and cannot know the length.
+bool is_unpacked_by_server(const HttpResponse& response) {
+  if (response.status != 200 || !response.header("content-encoding").empty()) return false;
+  return response.header("x-goog-stored-content-encoding") == "gzip" ||
+         (response.header("etag").starts_with("W/") && response.header("transfer-encoding").contains("chunked"));
+}
+
 std::optional<std::uint64_t> offset_of_body(const HttpResponse& response) {
   if (response.status != 206) return 0;
   const std::string range = response.header("content-range");

@@ -17,6 +17,7 @@ struct ObjectVersion {
   static ObjectVersion of(const HttpResponse& response);
   bool is_identified() const { return !etag.empty() || !modified.empty(); }
   bool differs_from(const ObjectVersion& other) const;
+  void complete_from(const ObjectVersion& other);  // It copies what this one lacks.
 };
 
 struct RemoteObject {
@@ -25,6 +26,9 @@ struct RemoteObject {
   ObjectVersion version;
   bool has_ranges = false;  // If it has, its size is known.
 };
+
+// Returns whether the server has decompressed the object for this response, so that the listed size does not apply.
+bool is_unpacked_by_server(const HttpResponse& response);
 
 // Returns where the body of a response lies in its object, or nothing if the server does not say so properly.
 std::optional<std::uint64_t> offset_of_body(const HttpResponse& response);

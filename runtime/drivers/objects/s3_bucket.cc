@@ -84,7 +84,7 @@ bool S3Bucket::asks_for_patience(const HttpResponse& response) {
   return code == "RequestTimeout" || code == "SlowDown" || code.starts_with("Throttling");
 }
 
-Failure S3Bucket::explain(const std::string& what, const HttpResponse& response) const {
+Failure S3Bucket::explain(const std::string& what, std::string_view target, const HttpResponse& response) const {
   const std::string code = error_field(response, "Code"), message = error_field(response, "Message");
   const auto failure = [&](ErrorKind kind, const std::string& why) {
     return Failure{kind, fmt::format("cannot read {}: {}", what, why), response.status};
@@ -93,6 +93,14 @@ Failure S3Bucket::explain(const std::string& what, const HttpResponse& response)
   const std::string server = url_of("").host, &origin = settings_.origin;
   if (code == "NoSuchBucket") return failure(ErrorKind::not_found, fmt::format("{} has no bucket `{}`", server, name_));
   if (code == "NoSuchKey") return failure(ErrorKind::not_found, "there is no such object");
+  // A signature is valid for one URL, and the session token must not go to any server that a response names.
+  const auto asked = parse_request_url(url_of(target).text()), reached = parse_request_url(response.url);
+  if (response.status == 403 && !settings_.credentials.key_id.empty() && asked && reached &&
+      without_secrets(*asked) != without_secrets(*reached))
+    return denied(
+        fmt::format("{} redirected the request to {}, which answered 403; a redirected request is not signed "
+                    "again, so set AWS_ENDPOINT_URL or AWS_REGION to reach that server directly",
+                    server, without_secrets(*reached).substr(0, 300)));
   if (code == "InvalidAccessKeyId")
     return denied(fmt::format("{} does not know the access key from {}", server, origin));
   if (code == "SignatureDoesNotMatch") return denied(fmt::format("the secret key from {} is wrong", origin));

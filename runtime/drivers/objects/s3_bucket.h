@@ -16,6 +16,8 @@ class S3Bucket {
   static std::expected<S3Bucket, Failure> open(std::string name, AwsSettings settings);
 
   const std::string& name() const { return name_; }
+  const std::string& ca_bundle() const { return settings_.ca_bundle; }
+  const std::string& ca_bundle_fault() const { return settings_.ca_bundle_fault; }
   // `target` is an encoded key, or a query with its question mark.
   Url url_of(std::string_view target) const;
   HttpHeaders authorisation(const Url& url) const;
@@ -23,7 +25,7 @@ class S3Bucket {
   // Returns true if the response says that the bucket is in another region, to which later requests then go.
   bool follows_region(const HttpResponse& response);
   // `what` is the address of the object, or the pattern that was being listed.
-  Failure explain(const std::string& what, const HttpResponse& response) const;
+  Failure explain(const std::string& what, std::string_view target, const HttpResponse& response) const;
   // S3 reports some passing troubles with the status 400.
   static bool asks_for_patience(const HttpResponse& response);
 
