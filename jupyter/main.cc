@@ -18,6 +18,7 @@
 #include "runtime/addresses/address.h"
 #include "runtime/drivers/driver.h"
 #include "runtime/remote/remote_session.h"
+#include "runtime/wire/address_list.h"
 
 namespace {
 
@@ -124,7 +125,12 @@ int serve(const std::string& connection_file, const jupyter::Agents& agents) {
 
 int main(int argc, char** argv) {
   std::vector<std::string> options(argv + 1, argv + argc);
-  const jupyter::Agents agents{take_option(options, "--connect"), take_option(options, "--attach"), take_option(options, "--slurm-args"), take_option(options, "--store")};
+  const bool has_connect = std::ranges::count(options, "--connect") > 0;
+  jupyter::Agents agents{take_option(options, "--connect"), take_option(options, "--attach"), take_option(options, "--slurm-args"), take_option(options, "--store")};
+  if (has_connect && runtime::is_blank_list(agents.connect)) {
+    std::fprintf(stderr, "m31-kernel: %s\n", runtime::blank_list_warning);
+    agents.connect.clear();
+  }
   if (!agents.attach.empty() && !runtime::is_agent_name(agents.attach)) return wrong("--attach takes up to 64 letters, digits, `.`, `-` and `_`");
   if (options.empty()) return wrong("this program is started by Jupyter: run `m31-kernel --install` once to register it");
   if (options[0] == "--help" || options[0] == "-h") return std::fputs(usage, stdout), 0;

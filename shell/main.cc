@@ -123,6 +123,7 @@ int dump(m31::runtime::LocalSession& session, const Options& options, const Prog
 int run(Options options) {
   occupy_standard_descriptors();
   m31::runtime::prepare_process();
+  for (const std::string& warning : options.warnings) std::fprintf(stderr, "m31sh: %s\n", warning.c_str());
   const bool wants_prompt = options.input == Options::Input::prompt && ::isatty(0) == 1;
   if (options.input == Options::Input::prompt && !wants_prompt && !options.interactive)
     options.input = Options::Input::standard_input;

@@ -3,6 +3,7 @@
 #include <CLI/CLI.hpp>
 #include <unistd.h>
 
+#include "runtime/wire/address_list.h"
 #include "shell/tools/tools.h"
 
 namespace m31::shell {
@@ -40,6 +41,7 @@ std::string fault_of_store(const std::string& text) {
 
 // Spelt as nobody would, so that it can be told from what a person wrote.
 constexpr const char* connect_locally = "--connect=local,local";
+constexpr const char* connect_nowhere = "--connect=, ,";
 constexpr const char* attach_unnamed = "--attach=,";
 
 // `--connect` and `--attach` need no value: the word behind them may be an option or the script.
@@ -47,10 +49,10 @@ std::vector<const char*> with_default_values(int argc, const char* const* argv) 
   std::vector<const char*> words(argv, argv + argc);
   for (int i = 1; i < argc; ++i) {
     const std::string_view word = argv[i];
-    if (word != "--connect" && word != "--attach") continue;
+    if (word != "--connect" && word != "--connect=" && word != "--attach") continue;
     const std::string_view next = i + 1 < argc ? argv[i + 1] : "-";
     if (next.starts_with('-') || (!next.contains(':') && !next.starts_with('@') && !next.contains(",@") && (next.ends_with(".m31") || next.contains('/'))))
-      words[i] = word == "--connect" ? connect_locally : attach_unnamed;
+      words[i] = word == "--connect" ? connect_locally : word == "--connect=" ? connect_nowhere : attach_unnamed;
   }
   return words;
 }
@@ -68,7 +70,7 @@ std::expected<Options, Usage> parse_options(int argc, const char* const* argv) {
   app.add_flag("-i,--interactive", options.interactive, "open the prompt after running CODE or the script");
   app.add_flag("--no-config", options.no_config, "do not run ~/.config/m31/config.m31 before the first prompt");
   app.add_flag("--tsv", tsv, "print the result as tab-separated values (the default in a pipe)");
-  app.add_flag("--csv", csv, "print the result as CSV with a header row");
+  app.add_flag("--csv", csv, "print the result as CSV, with a header row if the rows are records");
   app.add_flag("--json", json, "print the result as JSON");
   app.add_flag("--m31", m31, "print the result as an M31 expression");
   app.add_option("--dump", options.dump, "print the output of a compiler stage instead of running the program")
@@ -106,8 +108,11 @@ std::expected<Options, Usage> parse_options(int argc, const char* const* argv) {
   std::vector<std::string> rest = app.remaining();
   std::ranges::replace(rest, std::string(connect_locally), std::string("--connect"));   // the script's own
   std::ranges::replace(rest, std::string(attach_unnamed), std::string("--attach"));
-  if (connect->count() > 0 && options.connect.empty())
-    return std::unexpected(Usage{"m31sh: --connect was given an empty list: name at least one agent, or omit the option\n", 2});
+  std::ranges::replace(rest, std::string(connect_nowhere), std::string("--connect="));
+  if (connect->count() > 0 && runtime::is_blank_list(options.connect)) {
+    options.connect.clear();
+    options.warnings.emplace_back(runtime::blank_list_warning);
+  }
   if (options.attach == ",") options.attach = "";
   if (options.connect == "local,local") options.connect = "local";
   if (!rest.empty() && rest[0] == "--") {

@@ -26,6 +26,7 @@ struct Options {
   std::string connect, place, slurm_options;    // as they were written
   std::string store, consistency;
   std::optional<std::string> attach;            // the name of a session at an agent; empty: it ends with the shell
+  std::vector<std::string> warnings;            // about the command line, for standard error
 };
 
 struct Usage {

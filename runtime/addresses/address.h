@@ -34,6 +34,7 @@ struct Address {
   Key key{};
   std::size_t via = 0;             // relay: which worker that is
   std::vector<std::string> words;  // These are the command of exec, or the options of srun.
+  std::size_t job_shares = 0;      // slurm: the number of agents that divide all cores of the current job, or 0
 
   std::string host_and_port() const { return host + ":" + std::to_string(port); }
   bool is_launched() const { return kind == Kind::ssh || kind == Kind::exec || kind == Kind::slurm; }

@@ -60,7 +60,8 @@ std::shared_ptr<Node> make_node(NodeOptions options) { return std::make_shared<N
 
 std::expected<void, std::string> choose_agents(std::string connect, std::string place, NodeOptions& options,
                                                std::string_view slurm_options) {
-  if (const char* set = std::getenv("M31_CONSTELLATION"); set && connect.empty()) connect = set;
+  if (const char* set = std::getenv("M31_CONSTELLATION"); set && is_blank_list(connect)) connect = set;
+  if (is_blank_list(connect)) connect.clear();
   if (connect.empty() && !place.empty()) return std::unexpected("--place needs agents: name them with --connect");
   if (connect.empty() && slurm_options.empty()) return {};
   if (const char* set = std::getenv("M31_PLACE"); set && place.empty()) place = set;

@@ -67,6 +67,24 @@ std::expected<std::string, std::string> read_host_file(const std::string& path) 
   return text.starts_with("\xEF\xBB\xBF") ? text.substr(3) : text;
 }
 
+// Returns the number of agents that `slurm:` stands for, or nothing outside an allocation.
+std::string_view tasks_of_job() {
+  for (const char* variable : {"SLURM_NTASKS", "SLURM_JOB_NUM_NODES"})
+    if (const char* tasks = std::getenv(variable); tasks && *tasks) return tasks;
+  return {};
+}
+
+// A job may have more cores than tasks, as with `--exclusive`. If there is an agent for each task, they get all cores.
+void share_job(std::vector<Address>& addresses) {
+  const auto agents = static_cast<std::size_t>(std::ranges::count(addresses, Address::Kind::slurm, &Address::kind));
+  // Such a job has chosen the size of its tasks, or may not use all the hardware threads that it holds.
+  for (const char* variable : {"SLURM_CPUS_PER_TASK", "SLURM_THREADS_PER_CORE", "SLURM_HINT"})
+    if (std::getenv(variable)) return;
+  if (number_in(tasks_of_job()) != agents) return;
+  for (Address& address : addresses)
+    if (address.kind == Address::Kind::slurm) address.job_shares = agents;
+}
+
 class ListParser {
  public:
   explicit ListParser(const IsKnownAgent& is_known) : is_known_(is_known) {}
@@ -82,9 +100,11 @@ class ListParser {
   }
 
   std::vector<Address> addresses;
+  bool has_numbered_agents = false;  // The list comes from list_of, so the job has been shared already.
 
  private:
   Done add_item(std::string_view item) {
+    if (item.empty()) return {};  // "$A,$B" has such an item if one of the variables is empty.
     if (item.starts_with('@') && !is_in_file_) return add_file(std::string(item.substr(1)));
     if (item.starts_with(slurm_prefix)) return add_slurm(item.substr(slurm_prefix.size()));
     return item.starts_with("exec:") ? add_one(std::string(item)) : add_each(std::string(item));
@@ -141,24 +161,28 @@ class ListParser {
     return address ? add(std::move(*address)) : std::unexpected(address.error());
   }
 
-  // list_of writes `[K]` in place of a count, which stands for the agent of that number alone.
+  // list_of writes `[K]` in place of a count, which stands for the agent of that number alone. `[K/N]` adds its
+  // job_shares.
   Done add_slurm(std::string_view rest) {
     std::string_view count = take(rest, rest.find(' '));
     const auto options = split_words(rest);
     if (!options) return std::unexpected(options.error());
-    for (const char* variable : {"SLURM_NTASKS", "SLURM_JOB_NUM_NODES"})
-      if (const char* tasks = std::getenv(variable); tasks && count.empty()) count = tasks;
+    if (count.empty()) count = tasks_of_job();
     if (count.empty())
       return std::unexpected(
           "`slurm:` alone only works inside an allocation: write the number of agents, as in slurm:4");
     const bool is_numbered = count.starts_with('[') && count.ends_with(']');
-    const auto number = number_in(is_numbered ? count.substr(1, count.size() - 2) : count);
+    std::string_view numbers = is_numbered ? count.substr(1, count.size() - 2) : count;
+    const auto number = number_in(is_numbered ? take(numbers, numbers.find('/')) : count);
+    const std::size_t shares = is_numbered ? std::min(number_in(numbers).value_or(0), addresses_max) : 0;
+    has_numbered_agents |= is_numbered;
     if (!number || *number == 0)
       return std::unexpected("`slurm:" + printable(count) + "` has no number of agents: write one, as in slurm:4");
     if (is_numbered) slurm_agents_ = *number - 1;
     for (std::size_t i = 0; i < (is_numbered ? 1 : *number); ++i) {
       const std::string name = fmt::format("{}{}", slurm_name, ++slurm_agents_);
-      if (Done added = add({.kind = Address::Kind::slurm, .host = name, .words = *options}); !added) return added;
+      Done added = add({.kind = Address::Kind::slurm, .host = name, .words = *options, .job_shares = shares});
+      if (!added) return added;
     }
     return {};
   }
@@ -179,7 +203,9 @@ std::string spelling_of(const Address& address) {
   if (address.kind == Address::Kind::curve) return address.text() + "/" + key_text(address.key);
   if (address.kind == Address::Kind::exec) return address.text() + "=" + quoted_words(address.words);
   if (address.kind != Address::Kind::slurm) return address.text();
-  return fmt::format("{}[{}] {}", slurm_prefix, address.host.substr(slurm_name.size()), quoted_words(address.words));
+  const std::string shares = address.job_shares > 0 ? fmt::format("/{}", address.job_shares) : "";
+  return fmt::format("{}[{}{}] {}", slurm_prefix, address.host.substr(slurm_name.size()), shares,
+                     quoted_words(address.words));
 }
 
 }  // namespace
@@ -189,8 +215,11 @@ std::expected<std::vector<Address>, std::string> parse_addresses(std::string_vie
   do {
     if (const Done added = parser.add_line(take(list, list.find('\n'))); !added) return std::unexpected(added.error());
   } while (!list.empty());
+  if (!parser.has_numbered_agents) share_job(parser.addresses);
   return std::move(parser.addresses);
 }
+
+bool is_blank_list(std::string_view list) { return list.find_first_not_of(", \t\r\n") == std::string_view::npos; }
 
 std::string list_of(std::span<const Address> addresses) {
   std::string list;

@@ -1,4 +1,4 @@
-// Lists of addresses, as `--connect` takes them. Commas or line ends separate the addresses.
+// Lists of addresses, as `--connect` takes them. Commas or line ends separate the addresses. Empty items are skipped.
 //
 //   ssh:web[1-20]   a range, or several with commas between them; leading zeros are kept
 //   @FILE           a file with one address on each line, where a plain host name means ssh:HOST
@@ -23,6 +23,11 @@ using IsKnownAgent = std::function<bool(const std::string& name)>;
 
 std::expected<std::vector<Address>, std::string> parse_addresses(std::string_view list,
                                                                  const IsKnownAgent& is_known = nullptr);
+
+// Returns whether the list has only separators and white space. Such a list counts as if it had not been given.
+bool is_blank_list(std::string_view list);
+inline constexpr const char* blank_list_warning =
+    "warning: --connect was given an empty list, so it is ignored: name at least one agent, or omit the option";
 
 // Returns a list that parse_addresses reads as these addresses on any machine.
 std::string list_of(std::span<const Address> addresses);

@@ -4,6 +4,7 @@
 #include "runtime/addresses/address.h"
 #include "runtime/concurrency/text_columns.h"
 #include "runtime/remote/remote_session.h"
+#include "runtime/wire/address_list.h"
 #include "shell/tools/tools.h"
 
 namespace m31::shell {
@@ -45,6 +46,7 @@ int run_sessions(const Arguments& arguments) {
     if ((arguments[i] != "--connect" && arguments[i] != "--end") || i + 1 == arguments.size())
       return complain("sessions takes --connect AGENTS and --end NAME", 2);
     (arguments[i] == "--end" ? to_end : connect) = arguments[i + 1];
+    if (arguments[i] == "--connect" && runtime::is_blank_list(connect)) complain(runtime::blank_list_warning, 0);
   }
   runtime::NodeOptions options;
   if (const auto chosen = runtime::choose_agents(connect, {}, options); !chosen) return complain(chosen.error(), 2);

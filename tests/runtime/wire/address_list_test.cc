@@ -39,9 +39,23 @@ TEST_CASE("a list is read back as the same addresses") {
 }
 
 TEST_CASE("nothing that a shell or ssh would interpret is a host") {
-  for (const char* list : {"ssh:-oProxyCommand=x", "ssh:a@-x", "ssh:a b", "ssh:a;b", "ssh:`a`", "ssh:a[1", "ssh:a[]",
-                           "ssh:", "ssh://", "a,,b", "a,"})
+  for (const char* list :
+       {"ssh:-oProxyCommand=x", "ssh:a@-x", "ssh:a b", "ssh:a;b", "ssh:`a`", "ssh:a[1", "ssh:a[]", "ssh:", "ssh://"})
     CHECK_FALSE(parse_addresses(list));
+}
+
+TEST_CASE("empty items of a list are skipped") {
+  CHECK(texts_in(",a,, b ,\n\nc,") == Texts{"a", "b", "c"});
+  CHECK(texts_in(" , ").empty());
+  CHECK(is_blank_list(" ,\n"));
+  CHECK_FALSE(is_blank_list(",a"));
+}
+
+TEST_CASE("the shares of a Slurm job are kept in a list") {
+  const auto addresses = parse_addresses("slurm:[2/3]");
+  REQUIRE(addresses);
+  CHECK(addresses->front().job_shares == 3);
+  CHECK(parse_addresses(list_of(*addresses)).value() == *addresses);
 }
 
 TEST_CASE("words are split as a shell does, without expansion") {
