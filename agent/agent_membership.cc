@@ -12,9 +12,11 @@ void Agent::announce(Client& to) {
   const bool is_peer = is_member() && members_.peer(to.identity.key);
   const bool is_told = std::exchange(to.is_member, is_peer) || is_peer;
   const bool gives_login = access_.roles_of(to.identity).value_or(0) & login_role;
+  // An agent of `m31d --local` does not represent its machine, so a launched agent there is no duplicate of it.
+  const std::string machine = options_.is_local ? "" : machine_identity();
   if (const auto tunnels = to.tunnels.lock())
     tunnels->notify(codec::encode(Announcement{is_told, options_.labels, is_told ? members_.list().text() : "",
-                                               gives_login, instance_, machine_identity()}));
+                                               gives_login, instance_, machine}));
 }
 
 bool Agent::on_announcement(Client& from, std::string_view bytes) {

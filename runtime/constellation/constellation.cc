@@ -148,6 +148,7 @@ std::vector<std::string> Constellation::await_agents(std::chrono::milliseconds p
   std::vector<std::pair<WorkerStatus, Address>> failed;
   for (WorkerId worker = 0; worker < coordinator_.worker_count(); ++worker) {
     const WorkerStatus& status = coordinator_.status(worker);
+    if (directory_.entry(worker).is_duplicate) continue;
     const bool is_missed = directory_.entry(worker).origin == Origin::discovered
                                ? !status.why.starts_with(no_such_agent)
                                : directory_.is_listed(worker);

@@ -187,7 +187,9 @@ bool Directory::is_draining(WorkerId worker) const {
 
 bool Directory::lacks_local_agent() const {
   for (WorkerId worker = 0; worker < entries_.size(); ++worker)
-    if (entries_[worker].address.kind == Address::Kind::local && answers(coordinator_.status(worker))) return false;
+    if (const Entry& entry = entries_[worker];
+        entry.address.kind == Address::Kind::local && (entry.is_duplicate || answers(coordinator_.status(worker))))
+      return false;
   return discovers_;
 }
 
