@@ -1,9 +1,11 @@
 #include "runtime/launchers/launch_command.h"
 
 #include <algorithm>
+#include <array>
 #include <cstdlib>
 
 #include "runtime/addresses/command_words.h"
+#include "runtime/launchers/slurm_step.h"
 
 namespace m31::runtime {
 namespace {
@@ -37,32 +39,46 @@ KeptCommand ssh_command(const Address& address, const std::string& script) {
   return {words, own_environment(), usual_time_to_end};
 }
 
-KeptCommand srun_command(const Address& address, const std::string& script) {
+// srun reads these variables as options. They describe the enclosing step, or would alter the agent's input and output.
+bool misleads_srun(const std::string& setting) {
+  constexpr std::array prefixes = {"SLURM_CPU_BIND",   "SLURM_MEM_BIND",    "SLURM_NTASKS_PER_NODE=", "SLURM_LABELIO=",
+                                   "SLURM_STDINMODE=", "SLURM_STDOUTMODE=", "SLURM_STDERRMODE="};
+  return std::ranges::any_of(prefixes, [&](const char* prefix) { return setting.starts_with(prefix); });
+}
+
+KeptCommand srun_command(const Address& address, std::string script) {
   // Without -u, output waits for a line end.
   KeptCommand command{{"srun", "-u", "--nodes=1", "--ntasks=1", "--job-name=m31"}, own_environment(), srun_time_to_end};
+  std::erase_if(command.environment, misleads_srun);
   if (std::getenv(own_job_variable)) {
     std::erase_if(command.environment, [](const std::string& setting) {
       return (setting.starts_with("SLURM") && !setting.starts_with("SLURM_CONF")) || setting.starts_with("SRUN_");
     });
   } else if (!std::getenv("SLURM_JOB_ID")) {
-    command.environment.push_back(std::string(own_job_variable) + "=1");
+    // The script sets it, because `--export` may keep the environment of srun from the job.
+    script = "export " + std::string(own_job_variable) + "=1; " + script;
   } else {
-    // By default a step takes all the cores and memory that the job has on its node, and the next one waits.
-    const char* const cores = std::getenv("SLURM_CPUS_PER_TASK");
-    append(command.words, {"--exact", std::string("--cpus-per-task=") + (cores ? cores : "1")});
-    if (std::getenv("SLURM_MEM_PER_NODE")) command.words.emplace_back("--mem=0");
+    append(command.words, step_options(address));
   }
   append(command.words, address.words);
-  append(command.words, {"sh", "-c", script});
+  // With `--export=NONE` there is no PATH in which to find the shell.
+  append(command.words, {"/bin/sh", "-c", script});
   return command;
 }
 
 std::string explain_srun(const Words& said) {
-  const auto cause =
-      std::ranges::find_if(said, [](const std::string& line) { return !line.starts_with("srun: job "); });
+  const auto cause = std::ranges::find_if(said, [](const std::string& line) {
+    return !line.starts_with("srun: job ") && !line.starts_with("srun: warning") && !line.starts_with("srun: Warning");
+  });
   if (cause == said.end()) return "srun ended before the agent started: check the state of its job with `sacct`";
   if (cause->starts_with(cannot_run)) return *cause + ": run m31sh on a login node of the cluster";
   return *cause + ": compare --slurm-args with what `sinfo` lists";
+}
+
+// Commands such as kubectl and srun add a line of their own when the program that they ran has failed.
+bool reports_exit_status(const std::string& line) {
+  constexpr std::array signs = {"exit code", "exit status", "exited with"};
+  return std::ranges::any_of(signs, [&](const char* sign) { return line.contains(sign); });
 }
 
 }  // namespace
@@ -76,10 +92,16 @@ KeptCommand launch_command(const Address& address, const std::vector<AgentFile>&
   return {words, own_environment(), usual_time_to_end};
 }
 
+std::string last_complaint(const Words& said) {
+  if (said.empty()) return {};
+  const auto cause = std::find_if_not(said.rbegin(), said.rend(), reports_exit_status);
+  return cause == said.rbegin() || cause == said.rend() ? said.back() : *cause + "; " + said.back();
+}
+
 std::string explain_failed_launch(const Address& address, const Words& said) {
   if (address.kind == Address::Kind::slurm) return explain_srun(said);
   const bool is_ssh = address.kind == Address::Kind::ssh;
-  const std::string last = !said.empty() ? said.back() : is_ssh ? "ssh ended" : "its command ended";
+  const std::string last = !said.empty() ? last_complaint(said) : is_ssh ? "ssh ended" : "its command ended";
   if (last.starts_with(cannot_run))
     return last + (is_ssh ? ": install openssh-client" : ": install it, or give its full path");
   if (!is_ssh)

@@ -14,6 +14,9 @@ namespace m31::runtime {
 // REQUIRES: address.is_launched().
 KeptCommand launch_command(const Address& address, const std::vector<AgentFile>& files);
 
+// Returns the last of the lines. If that only reports an exit status, the cause from an earlier line comes before it.
+std::string last_complaint(const std::vector<std::string>& said);
+
 // Returns a sentence for a launcher that ended before its agent started. `said` has the lines of its standard error.
 std::string explain_failed_launch(const Address& address, const std::vector<std::string>& said);
 

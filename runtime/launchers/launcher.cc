@@ -118,7 +118,7 @@ void Launcher::on_error_line(const std::string& line) {
 std::string Launcher::last_error_line() {
   read_errors();
   on_error_line(std::exchange(error_line_, {}));
-  return said_.empty() ? "" : said_.back();
+  return last_complaint(said_);
 }
 
 void Launcher::finish() {

@@ -23,6 +23,24 @@ echo $$ > pid
 echo input ended >> told
 while :; do sleep 0.05; done
 """
+# In place of srun, it notes its options and gives the cores that they ask for.
+SRUN = """#!/bin/sh
+export NODE=any
+while case $1 in -*) ;; *) false ;; esac; do
+  case $1 in
+    --cpus-per-task=*) export SLURM_CPUS_ON_NODE=${1#*=} ;;
+    --relative=*) export NODE=${1#*=} ;;
+  esac
+  OPTIONS="$OPTIONS $1"
+  shift
+done
+export OPTIONS="$OPTIONS $1"
+exec "$@"
+"""
+# Like kubectl, it adds a line when its command fails.
+KUBECTL = """PATH=$PWD/pod:$PATH "$@" ||
+  { echo "command terminated with exit code $?" >&2; exit 1; }
+"""
 NAMES = 'sys.agents() | map(.name) | join(" ")'
 
 
@@ -62,7 +80,6 @@ class Launchers(agents.AgentTest):
         self.write("wide", "web\n".encode("utf-16"))
         self.write("empty", "# none\n")
         for connect, status, *said in [
-                ("", 2, "empty list"),
                 ("ssh:$(reboot)", 2, "not an agent address", "ssh:HOST"),
                 ("ssh:web[3-1]", 2, "web[1-20]"),
                 ("ssh:a[1-999]b[1-999]", 2, "at most 4096"),
@@ -89,6 +106,61 @@ class Launchers(agents.AgentTest):
             os.mkdir(self.path("bin"))
             os.symlink("/bin/false", self.path("bin/false"))
         return self.path("bin")
+
+    def test_the_cause_before_a_line_about_the_exit_code_is_shown(self):
+        self.write("kubectl", KUBECTL)
+        os.mkdir(self.path("pod"))
+        os.chmod(self.write("pod/uname", "#!/bin/sh\necho Linux vax"), 0o755)
+        self.assertRegex(self.on("exec:pod=sh kubectl").complaint,
+                         "it is Linux vax.*exit code 1")
+
+    def in_job(self, connect, code, *options, **variables):
+        """Returns what `code` prints for each agent `n` of a Slurm job."""
+        os.chmod(self.write("srun", SRUN), 0o755)
+        variables = {"SLURM_" + name: str(value)
+                     for name, value in variables.items()}
+        return self.assert_ok(self.on(
+            connect, f"for n in sys.agents(): print({code})", *options,
+            PATH=self.folder + ":" + os.environ["PATH"], SLURM_JOB_ID="1",
+            **variables)).text.splitlines()
+
+    def test_agents_divide_the_cores_of_their_job(self):
+        place = 'n.cores, host.env("NODE", on: n.name)'
+        job = {"JOB_NUM_NODES": 3, "JOB_CPUS_PER_NODE": "3(x2),2"}
+        for connect, more, expected in [
+                ("slurm:", {}, ["3 0", "3 1", "2 2"]),
+                ("slurm:3", {}, ["3 0", "3 1", "2 2"]),
+                ("slurm:", {"NTASKS": 4}, ["2 0", "3 1", "2 2", "1 0"]),
+                ("slurm:", {"CPUS_PER_TASK": 2}, ["2 any"] * 3),
+                ("slurm:2", {}, ["1 any"] * 2),
+                ("slurm:3 -wn1", {}, ["1 any"] * 3),
+                ("slurm:2", {"STEP_ID": 0}, ["1 0", "1 1"])]:
+            with self.subTest(connect=connect, **more):
+                self.assertEqual(self.in_job(connect, place, **job, **more),
+                                 expected)
+
+    def test_only_a_shell_inside_a_step_overlaps(self):
+        options = 'host.env("OPTIONS", on: n.name)'
+        self.assertIn("--overlap",
+                      self.in_job("slurm:1", options, STEP_ID=0)[0])
+        self.assertNotIn("--overlap", self.in_job("slurm:1", options)[0])
+
+    def test_a_job_that_exports_nothing_still_starts_agents(self):
+        options, = self.in_job("slurm:1", 'host.env("OPTIONS", on: n.name)',
+                               EXPORT_ENV="NONE")
+        self.assertIn("--export=ALL /bin/sh", options)
+
+    def test_empty_items_of_a_list_are_skipped(self):
+        for done in (self.on(",ssh:a,,ssh:b,"),
+                     self.on("", NAMES, "--connect", "ssh:a,ssh:b"),
+                     self.run_shell("-c", NAMES,
+                                    M31_CONSTELLATION="ssh:a,,ssh:b,")):
+            self.assertEqual((done.text, done.complaint), ("a b\n", ""))
+
+    def test_an_empty_list_leaves_the_choice_to_the_environment(self):
+        done = self.on("", M31_CONSTELLATION="ssh:a")
+        self.assertEqual(done.text, "a\n")
+        self.assertIn("empty list", done.complaint)
 
     def test_a_hanging_login_holds_up_no_other_host(self):
         done = self.assert_ok(self.on("ssh:stuck,ssh:good", """
@@ -162,6 +234,18 @@ print(sh.each("echo hey", timeout: 1s) | map(.state) | first)"""))
             "a a-3 a-2 here-2\n")
         agent = self.agent("--name", "b", "--listen", "127.0.0.1:0")
         self.assertEqual(self.on(agent.address + ",local,ssh:b").text, "b\n")
+
+    def test_a_machine_that_is_reached_twice_causes_no_warning(self):
+        self.agent("--name", "b")
+        done = self.on("local,ssh:b")
+        self.assertEqual((done.text, done.complaint), ("b\n", ""))
+
+    def test_a_local_agent_is_kept_beside_a_host_of_its_name(self):
+        self.agent("--local", "1", "--name", "b")
+        done = self.on("local,exec:b=env WHO=launched", """
+for n in sys.agents(): print(host.env("WHO", on: n.name))""")
+        self.assertEqual((sorted(done.text.splitlines()), done.complaint),
+                         (["", "launched"], ""))
 
     def test_an_attached_session_computes_on_the_other_agents(self):
         self.assertEqual(self.on("ssh:web[1-3]", NAMES, "--attach").text,

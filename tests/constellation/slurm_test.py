@@ -1,5 +1,6 @@
 #!/usr/bin/python3
 """Agents from a real Slurm."""
+import json
 import os
 import shlex
 import signal
@@ -12,6 +13,9 @@ import shell
 import slurm
 
 WAIT = 'print("up"); stdin | count'
+# Prints the node and the cores of each agent.
+PLACES = """print(sys.agents() | map(n =>
+  "\\(host.env("SLURMD_NODENAME", on: n.name)):\\(n.cores)") | sort)"""
 NAMES = 'sys.agents() | filter(n => n.state == "ready") | map(.name)'
 
 
@@ -105,6 +109,40 @@ sh("echo back", on: "slurm-1").trim()""", "--place", "agents")
             "slurm:", "-c", 'print(sys.agents() | map(.cores))\n'
             'sh.each("echo $SLURM_JOB_ID") | map(.output) | distinct | count'),
             "[2, 2, 2, 2]\n1")
+
+    def assert_places(self, job, expected, *options):
+        printed = self.cluster.output(*shlex.split(job), "m31sh", "--connect",
+                                      "slurm:", *options, "-c", PLACES)
+        self.assertEqual(json.loads(printed), expected.split())
+
+    def test_agents_use_all_cores_of_whole_nodes(self):
+        self.assert_places("salloc -N2 --exclusive", "n1:4 n2:4")
+        self.assert_places("salloc -N2 --ntasks-per-node=2 --exclusive",
+                           "n1:2 n1:2 n2:2 n2:2")
+        self.assert_places("salloc -N2 --exclusive", "n1:3 n2:3",
+                           "--slurm-args", "-c 3")
+
+    def test_agents_start_inside_an_interactive_step(self):
+        self.assert_places("srun -w n1 -c4", "n1:4")
+        # As with --pty, only the first task runs the shell.
+        first = """sh -c '[ $SLURM_PROCID != 0 ] || exec "$@"' sh"""
+        self.assert_places(f"srun -w n1,n2 --ntasks-per-node=2 -c2 {first}",
+                           "n1:2 n1:2 n2:2 n2:2")
+
+    def test_a_session_inside_an_allocation_starts_the_other_agents(self):
+        self.assert_places("salloc -N3 --exclusive", "n2:4 n3:4", "--attach")
+
+    def test_agents_start_without_an_exported_environment(self):
+        (self.cluster.home / "job.m31").write_text(
+            'print(host.env("WHO", on: "slurm-1"))')
+        m31sh = os.path.join(shell.BUILD_DIR, "m31sh")
+        exports = " ".join(each for each in self.cluster.prefix
+                           if each.startswith(("PATH=", "LD_LIBRARY_PATH=")))
+        self.cluster.output(
+            "sbatch", "--wait", "--export=NONE", "-o", "printed", "-e", "log",
+            "--wrap",
+            f"WHO=job {exports} {m31sh} --connect slurm: job.m31")
+        self.assertEqual((self.cluster.home / "printed").read_text(), "job\n")
 
     def test_an_attached_session_gets_further_jobs(self):
         self.assertEqual(self.cluster.output(
