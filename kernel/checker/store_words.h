@@ -23,31 +23,36 @@ inline constexpr StoreWord store_words[] = {
     {"invoke", "fs.invoke(record, version: Int) -> record",
      "Atomically updates some attributes of a record.\n"
      "as in fs.invoke({task: \"milk\", due: Int.incr(7)})"},
-    {"get", "fs.get({key}, consistency: String) -> record?",
-     "Returns the record with this key, or None. With `consistency: \"local\"`, a replica of a shared store may answer "
-     "with stale data; the default is \"linearizable\".\n"
+    {"get", "fs.get({key}) -> record?",
+     "Returns the record with this key, or None. With the optional named argument `consistency: \"local\"`, a replica "
+     "of a shared store may answer with stale data; the default is \"linearizable\".\n"
      "as in fs.get({task: \"milk\"})?.due"},
-    {"version", "fs.version({key}, consistency: String) -> Int",
-     "Returns a number that increases whenever the record is written, or 0 if the record does not exist.\n"
+    {"version", "fs.version({key}) -> Int",
+     "Returns a number that increases whenever the record is written, or 0 if the record does not exist. "
+     "It accepts `consistency:`, as `fs.get` does.\n"
      "as in seen = fs.version({task: \"milk\"})"},
     {"delete", "fs.delete({key}, version: Int) -> Bool",
      "Deletes a record, and returns whether it existed.\n"
      "as in for r in fs.search({done: True}): fs.delete(r)"},
-    {"search", "fs.search(conditions, consistency: String) -> List[record]",
-     "Returns the records that match these values or ranges of values, in key order.\n"
+    {"search", "fs.search(conditions) -> List[record]",
+     "Returns the records that match these values or ranges of values, in key order. "
+     "It accepts `consistency:`, as `fs.get` does.\n"
      "as in fs.search({due: 1..=7, done: False})"},
-    {"count", "fs.count(conditions or name of a space, consistency: String) -> Int",
-     "Returns the number of records that match the conditions, or that are in the named space.\n"
+    {"count", "fs.count(conditions or name of a space) -> Int",
+     "Returns the number of records that match the conditions, or that are in the named space. "
+     "It accepts `consistency:`, as `fs.get` does.\n"
      "as in fs.count({done: False})"},
-    {"space", "fs.space(name, consistency: String) -> Stream[record]",
-     "Returns all records of a space as a stream. A `filter` that follows it uses the index.\n"
+    {"space", "fs.space(name) -> Stream[record]",
+     "Returns all records of a space as a stream. A `filter` that follows it uses the index. "
+     "It accepts `consistency:`, as `fs.get` does.\n"
      "as in fs.space(\"task\") | filter(r => r.due > 7) | take(10)"},
-    {"explain", "fs.explain(conditions, consistency: String) -> String",
-     "Returns the plan of a search: which records it reads, and how many of them match.\n"
+    {"explain", "fs.explain(conditions) -> String",
+     "Returns the plan of a search: which records it reads, and how many of them match. "
+     "It accepts `consistency:`, as `fs.get` does.\n"
      "as in fs.explain({due: 1..=7})"},
-    {"history", "fs.history({key}, consistency: String) -> Stream[{version: Int, at: time.Time, record: record?}]",
+    {"history", "fs.history({key}) -> Stream[{version: Int, at: time.Time, record: record?}]",
      "Returns the versions of a record, the newest first. `record` is None where it was deleted. The space must have "
-     "`versioning`.\n"
+     "`versioning`. It accepts `consistency:`, as `fs.get` does.\n"
      "as in fs.history({task: \"milk\"}) | map(h => (h.at, h.record?.due))"},
     {"watch", "fs.watch(conditions or name of a space, since: Int) -> Receiver[{before, after, version, stamp}]",
      "Returns a channel with each later change in which the record matches before or after. With `since`, it begins "
