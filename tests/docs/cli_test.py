@@ -20,6 +20,7 @@ PROGRAMS = ("m31sh", "m31d", "m31-kernel")
 FOLDERS = ("agent", "jupyter", "kernel", "runtime", "shell", "store")
 OPTION = re.compile(r"(?<![\w-])--?[A-Za-z][\w-]*")
 LITERAL_READ = re.compile(r'(?:getenv|host\.env)\("(\w+)"')
+SHELL_READ = re.compile(r"\$\{([A-Z_]+):-")
 NAME = re.compile(r'"([A-Z][A-Z0-9]*(?:_[A-Z0-9]+)+|[a-z]+_proxy)"')
 
 
@@ -67,6 +68,9 @@ def variables():
         found.update(LITERAL_READ.findall(code))
         if "getenv" in code:
             found.update(NAME.findall(code))
+    # The library also reads variables in the commands that it gives to `sh`.
+    for path in (ROOT / "share/m31").glob("*.m31"):
+        found.update(SHELL_READ.findall(path.read_text()))
     return found
 
 
