@@ -12,6 +12,8 @@
 #include <rapidjson/error/en.h>
 #include <rapidjson/reader.h>
 
+#include "kernel/data/json_zeros.h"
+
 namespace m31::data {
 namespace {
 
@@ -110,6 +112,7 @@ void mend_halves(char* p, const char* end) {
 // `size` bytes with a NUL behind them. Errors tell bytes of a text in which `before` stand before this one.
 std::expected<void, JsonError> parse(char* text, std::size_t size, std::size_t before, Handler& handler) {
   mend_halves(text, text + size);
+  mend_exponents_of_zeros({text, size});
   rapidjson::InsituStringStream stream(text);
   thread_local rapidjson::Reader reader;
   const rapidjson::ParseResult result = reader.Parse<flags>(stream, handler);

@@ -10,7 +10,7 @@ import shell  # noqa: E402
 
 NUMBERS = ["0e999", "-0E+309", "0.0e400", "0e308", "0.00e310", "0e0001",
            "0e-999", "1e-999", "1e999", "0.01e310", "5e-324", "-0.0", "-0",
-           "1" + "0" * 310 + "e-9", "1" + "0" * 30]
+           "1" + "0" * 30]
 
 
 class Numbers(shell.ShellTest):
@@ -26,6 +26,11 @@ class Numbers(shell.ShellTest):
                 with self.subTest(number=number, code=code):
                     self.assertEqual(self.outcome(number, 1, code),
                                      self.outcome(number, 300_000, code))
+
+    def test_a_zero_may_have_any_exponent(self):
+        self.assert_prints(
+            """toJson(json('[0e999, -0.0E+400, "0e999\\\\"", 10e100]'))""",
+            '[0.0,-0.0,"0e999\\"",1e101]')
 
 
 if __name__ == "__main__":

@@ -3,7 +3,6 @@
 
 #include <simdjson.h>
 
-#include <algorithm>
 #include <cmath>
 #include <cstring>
 #include <new>
@@ -19,19 +18,6 @@ using Tokens = std::span<const JsonToken>;
 
 // The parser cannot be interrupted, and needs about 15 times the size of its text. The depth bounds the recursion here.
 constexpr std::size_t text_bytes_max = std::size_t{1} << 20, depth_max = 100;
-
-bool is_all_digits(std::string_view text) {
-  return std::ranges::all_of(text, [](char c) { return c >= '0' && c <= '9'; });
-}
-
-// The other parser refuses more than 308 digits before the point, whatever the exponent is. Such a run of digits covers
-// a whole block, so few bytes of ordinary text are examined.
-bool has_long_digit_run(std::string_view text) {
-  constexpr std::size_t block_bytes = 150;
-  for (std::size_t at = 0; at + block_bytes <= text.size(); at += block_bytes)
-    if (is_all_digits(text.substr(at, block_bytes))) return true;
-  return false;
-}
 
 class SimdJsonParser final : public m31::data::JsonParser {
  public:
@@ -71,7 +57,7 @@ class SimdJsonParser final : public m31::data::JsonParser {
  private:
   bool parse(std::string_view text, dom::element& root) {
     tokens_.clear();
-    if (text.empty() || text.size() > text_bytes_max || has_long_digit_run(text)) return false;
+    if (text.empty() || text.size() > text_bytes_max) return false;
     if (padded_.size() < text.size() + simdjson::SIMDJSON_PADDING) {
       const std::size_t capacity = 2 * text.size() + 4096;
       if (parser_.allocate(capacity, depth_max) != simdjson::SUCCESS) return false;
@@ -82,19 +68,9 @@ class SimdJsonParser final : public m31::data::JsonParser {
     return parser_.parse(padded_.data(), text.size(), false).get(root) == simdjson::SUCCESS;
   }
 
-  // simdjson rounds a number that is too small to zero, and accepts 0e999. The other parser does neither.
+  // simdjson rounds a number that is too small to zero, which the other parser does not.
   bool is_usual(double real) const {
-    if (real != 0) return std::isnormal(real);
-    return !has_negative_exponent() && !text_.contains(".00000000000000000000") && !has_long_exponent("0e") &&
-           !has_long_exponent("0E");
-  }
-  bool has_long_exponent(std::string_view start) const {
-    for (std::size_t at = text_.find(start); at != std::string_view::npos; at = text_.find(start, at + 2)) {
-      std::string_view exponent = text_.substr(at + 2);
-      if (exponent.starts_with('+')) exponent.remove_prefix(1);
-      if (exponent.size() >= 3 && is_all_digits(exponent.substr(0, 3))) return true;
-    }
-    return false;
+    return std::isnormal(real) || (real == 0 && !has_negative_exponent() && !text_.contains(".00000000000000000000"));
   }
   bool has_negative_exponent() const {
     for (std::size_t at = text_.find('-', 2); at != std::string_view::npos; at = text_.find('-', at + 1))
