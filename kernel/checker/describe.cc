@@ -238,7 +238,7 @@ Description describe_built_in(std::string_view name) {
   };
   static constexpr BuiltIn all[] = {
       {"print", "print(x, ...)", "Prints its arguments on one line, each formatted by `display`.", true},
-      {"help", "help(x)", "Shows the documentation of a function, type, module or value. At a prompt, `x?` and `:help x` do the same.", true},
+      {"help", "help(x)", "Shows the documentation of a function, type, module or value. `help(\"topic\")` searches the library. At a prompt, `x?` and `:help x` do the same.", true},
       {"reflect", "reflect(x)", "Returns a record that describes a value (type, fields, methods, size) or a function\n"
                                 "(type, parameters, effects, doc, source, fingerprint, overloads).", false},
       {"explain", "explain(flow)", "Returns the plan of a pipeline without running it: its source and the size of the source, which stages share\n"
@@ -300,6 +300,9 @@ Description describe_module(Library& library, std::string_view name) {
   if (!module) return made;
   const std::string_view text = Library::text_of(name);
   made.doc = opening_doc(text);
+  // The checker provides these functions, so the module's source does not have them.
+  if (name == "fs")
+    for (const StoreWord& each : store_words) made.members.push_back({std::string(each.name), first_sentence(each.doc)});
   std::vector<std::string_view> names = library.names_of(*module);
   for (std::string_view each : names) {
     std::string doc;
@@ -334,7 +337,8 @@ std::string overview(Library& library) {
   text +=
       "At a prompt:\n"
       "  :help name  show help for a function, type or module; `name?` does the same\n"
-      "  name??      show the help and the source of a function or type\n"
+      "  :help \"..\"  search the library by topic, as in `:help \"sliding window\"`\n"
+      "  name??      show the help and the source of a function or type; :source name does the same\n"
       "  :names      list your own variables, functions and types\n"
       "  :results    list the earlier results; `_3` is the result of cell 3\n"
       "  :edit       edit the previous cell in $EDITOR; Alt-E edits the current one\n"
@@ -344,11 +348,18 @@ std::string overview(Library& library) {
       "  :forget x   remove a value, a type, or all functions with that name\n"
       "  :undo       undo the last definition\n"
       "  :bench e    measure how long an expression takes\n"
+      "  :trace e    show the calls that an expression makes; :profile e shows where its time goes\n"
+      "  :explain e  show the plan of a pipeline without running it\n"
+      "  :tables     set how tables are shown, as in `:tables rows: 50, digits: 2`\n"
       "  :page       show the whole last result, `_`, in a pager\n"
       "  :save file  save the session as a script or as an .ipynb notebook\n"
       "  :keys       list the key bindings; :history lists earlier input\n"
-      "  !command    run an external program; ls and cd need no `!`\n"
+      "  !command    run an external program; ls, cd, pwd and clear need no `!`\n"
+      "  :fibrils    list the fibrils; :channels and :sandboxes list those\n"
+      "  :inspect f  show the call stack of a fibril; :pause f, :resume f and :kill f control it\n"
       "  :stop       stop all fibrils\n"
+      "  :enter box  run further cells in a sandbox, until :exit\n"
+      "  :info       show the version, and whether functions are compiled to machine code\n"
       "  :exit n     end the session; :quit and Ctrl-D also end it\n";
   return text;
 }

@@ -111,7 +111,7 @@ void Reporter::unknown_name(std::string_view name, Span span, std::string_view w
                  : what == "the type" ? "declare it, as in `type " + std::string(name) + " = {field: Int}`"
                  : what == "the constructor"
                      ? "declare it as a case of a type, as in `type T = " + std::string(name) + "(field: Int) | ..`"
-                     : "assign a value to it first, or use `help` to look for the right name");
+                     : "assign a value to it first, or search for the right name with `help(\"topic\")`");
   error(span, message, "did you mean `" + near + "`?", {{span, near}});
 }
 

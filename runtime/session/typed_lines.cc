@@ -60,6 +60,12 @@ void explain_lost_result(Event& event) {
       syntax::render(place, {}) + event.text.substr(std::min(event.text.find("\n  in "), event.text.size() - 1) + 1);
 }
 
+// Several plain words are no expression, as in `help sliding window`.
+bool is_topic(const std::string& text) {
+  return text.contains(' ') &&
+         std::ranges::all_of(text, [](char c) { return c == ' ' || ((c | 0x20) >= 'a' && (c | 0x20) <= 'z'); });
+}
+
 }  // namespace
 
 std::string unquoted(std::string_view word) {
@@ -92,7 +98,8 @@ std::string expand_line(Session& session, const std::string& text, bool has_term
   if (has_terminal && (line == "clear" || line == "history")) cell = ":" + line;
   if (word == "ls" && has_operands) cell = command(line);
   if (word == "cd" && has_operands) cell = "shell.cd(" + (rest.empty() ? "" : literal(unquoted(rest))) + ")";
-  if ((word == "help" || word == "man") && has_operands && !rest.empty()) cell = ":help " + rest;
+  if ((word == "help" || word == "man") && has_operands && !rest.empty())
+    cell = ":help " + (is_topic(rest) ? literal(rest) : rest);
   return cell.empty() || std::ranges::count(session.names(), word) ? text : cell;
 }
 

@@ -79,6 +79,16 @@ class Help(shell.ShellTest):
         for said in ("trim(s: String) -> String", "x: List[Int]", "parse(text: String) -> Float", ":bytecode f", "sort[T](xs: List[T])"):
             self.assertIn(said, text)
 
+    def test_help_lists_the_commands(self):
+        text = self.assert_ok(self.prompt("help")).text
+        for command in "tables fibrils enter explain trace profile".split():
+            self.assertIn(":" + command, text)
+
+    def test_help_on_fs_lists_the_functions_of_the_checker(self):
+        text = self.assert_ok(self.code("help(fs)")).text
+        for name in ("put", "watch", "history", "label", "alterSpace"):
+            self.assertRegex(text, rf"\n  {name} +[A-Z]")
+
     def test_a_question_mark_is_no_help_in_a_script(self):
         self.assertNotIn("Removes white space", self.code("trim?").text)
 

@@ -2,6 +2,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "kernel/checker/infer/column_advice.h"
 #include "kernel/checker/infer/foreign_calls.h"
 #include "kernel/checker/infer/inference.h"
 #include "kernel/checker/infer/visible_names.h"
@@ -218,14 +219,17 @@ Expr* Inference::member_of(Expr* object, std::string_view name, const Node& node
     args[0].node = &node[0];
     if (Expr* said = rewrite_call(*this, {std::string(name), args, node, name_span, message})) return said;
   }
+  // A column may well have the name of a function, or one like it.
+  const std::string column = advice_for_column(*this, type, name), or_column = column.empty() ? "" : ", or " + column;
+  if (!column.empty() && vars.resolve(type->args[0])->kind != TypeKind::any) return error(name_span, message, column);
   if (!callable.empty()) {
     std::string text(name);
     const auto takes_it_alone = [&](const auto& level) {
       return std::ranges::any_of(level, [](const FnDef* def) { return def->params.size() < 2 || def->params[1].fallback; });
     };
     if (node.is(Kind::member) && std::ranges::none_of(callable.levels, takes_it_alone))
-      return error(name_span, message, "call the function with its other arguments, or pass it on as `x => " + reporter.source_text(node.span) + "(x)`");
-    return error(name_span, message, "to call the function, write `." + text + "()`", {{name_span, text + "()"}});
+      return error(name_span, message, "call the function with its other arguments, or pass it on as `x => " + reporter.source_text(node.span) + "(x)`" + or_column);
+    return error(name_span, message, "to call the function, write `." + text + "()`" + or_column, {{name_span, text + "()"}});
   }
   if (type->kind == TypeKind::record && names.empty())
     return error(name_span, message, "`{}` is a record without fields; to add keys, create a map with `[:]` and read it with `[\"" + std::string(name) + "\"]`");
@@ -236,8 +240,9 @@ Expr* Inference::member_of(Expr* object, std::string_view name, const Node& node
     // The word of another language, written as a field: `xs.length`.
     const std::string word = known_name_like(name, names_in_scope());
     if (!word.empty() && word != name && !functions_named(word, context, nullptr, args).empty())
-      return error(name_span, message, "write `." + word + "()`" + (has_string_keys ? ", or `" + key + "` to look up that key" : ""), {{name_span, word + "()"}});
+      return error(name_span, message, "write `." + word + "()`" + (has_string_keys ? ", or `" + key + "` to look up that key" : or_column), {{name_span, word + "()"}});
   }
+  if (!column.empty()) return error(name_span, message, column);
   if (near.empty() && !names.empty()) {
     std::string all;
     for (const std::string& each : names) all += (all.empty() ? "" : ", ") + each;
@@ -290,6 +295,7 @@ Expr* Inference::infer_index(const Node& node) {
   for (std::size_t i = 1; i < node.size(); ++i) {
     type = known(value->type, value->span);
     Span at = node[i].span;
+    if (Expr* said = refuse_column_index(*this, type, node[i])) return said;
     switch (type->kind) {
       case TypeKind::list:
         value = make(Op::list_get, type->args[0], node.span, {value, infer_as(node[i], basic(TypeKind::int_), "the index")});

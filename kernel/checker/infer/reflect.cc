@@ -4,6 +4,7 @@
 #include <algorithm>
 
 #include "kernel/checker/describe.h"
+#include "kernel/checker/help_search.h"
 #include "kernel/checker/infer/inference.h"
 #include "kernel/checker/infer/own_names.h"
 
@@ -248,6 +249,7 @@ Expr* Inference::help(std::vector<Arg> args, const Node& node) {
   constexpr std::string_view page = "print.page";
   if (args.empty()) return tell(page, string_const(overview(checker.library), node.span), node.span);
   if (args.size() != 1 || !args[0].name.empty()) return error(node.span, "help takes one name or value", "write `help(x)`");
+  if (args[0].node && args[0].node->is(Kind::string_lit)) return tell(page, string_const(search_help(checker.library, args[0].node->text), node.span), node.span);
   Description of;
   if (args[0].node) of = described(*args[0].node, nullptr);
   if (of.kind != Description::Kind::nothing) return tell(page, string_const(help_text(of), node.span), node.span);

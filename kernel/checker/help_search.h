@@ -1,0 +1,15 @@
+// Searches the library by topic, as in `help("sliding window")`, for users who do not know the name of a function.
+#pragma once
+
+#include <string>
+#include <string_view>
+
+namespace m31::types {
+
+class Library;
+
+// Returns a page that lists the functions and types whose names or documentation match the words of `topic`, the best
+// match first. It also knows the names of other languages (habits.def).
+std::string search_help(Library& library, std::string_view topic);
+
+}  // namespace m31::types
