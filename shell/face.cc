@@ -103,6 +103,7 @@ void Face::value(const runtime::Event& event) {
     return out_.write(data::draw_text(*plot, {.columns = out_is_terminal_ ? terminal_columns(1) : 80, .color = color_out_}));
   if (const auto rich = data::rich_of(event.type, event.value))
     return render_tsv(types::basic(types::TypeKind::string), data::Datum::of_text(rich->plain), out_);
+  if (!out_is_terminal_ && render_lines(event.type, event.value, out_)) return;
   if (!out_is_terminal_) return render_tsv(event.type, event.value, head_.columns, out_);
   render_table(event.type, event.value, {terminal_columns(1), terminal_rows(1), event.total, tables_, color_out_, at_prompt_}, out_);
 }

@@ -61,6 +61,16 @@ void render_tsv(const Type* type, const Datum& value, Output& to) {
   render_tsv(type, value, columns, to);
 }
 
+bool render_lines(const Type* type, const Datum& value, Output& to) {
+  const Typed whole = data::unboxed({type, &value});
+  if (whole.type != types::list_of(types::basic(TypeKind::string))) return false;
+  for (const Datum& line : whole.value->items) {
+    to.write(line.text.view());
+    to.put('\n');
+  }
+  return true;
+}
+
 void render_m31(const Type* type, const Datum& value, Output& to) {
   const Typed whole = data::unboxed({type, &value});
   to.write(data::show(whole.type, *whole.value));

@@ -110,9 +110,41 @@ std::string counted_as(std::size_t count, const char* what) {
   return grouped(count) + " " + what + (count == 1 ? "" : "s");
 }
 
+// Returns the type of all values of a map if they are records or tuples, and null otherwise.
+const types::Type* type_of_summaries(Typed map) {
+  if (map.type->kind != TypeKind::map || map.value->items.empty()) return nullptr;
+  const auto type_at = [&](std::size_t i) { return unboxed({map.type->args[1], &map.value->items[i]}).type; };
+  const types::Type* const type = type_at(1);
+  for (std::size_t i = 3; i < map.value->items.size(); i += 2)
+    if (type_at(i) != type) return nullptr;
+  return has_cells(type) && !type->args.empty() && type->kind != TypeKind::named ? type : nullptr;
+}
+
+// A map from keys to summaries, as `groupBy | mapValues` returns, gets a column for each field.
+Grid grid_of_summaries(Typed map, const types::Type* summary, const GridLimits& limits) {
+  std::vector<const types::Type*> fields{map.type->args[0]};
+  fields.insert(fields.end(), summary->args.begin(), summary->args.end());
+  std::string key = "key";
+  while (std::ranges::count(summary->names, key) > 0) key += '_';
+  std::vector<std::string_view> names{key};
+  names.insert(names.end(), summary->names.begin(), summary->names.end());
+  Datum rows = Datum::of_items({});
+  for (std::size_t i = 0; i + 1 < map.value->items.size(); i += 2) {
+    cancellable_work(fields.size() * sizeof(Datum));
+    const std::vector<Datum>& parts = unboxed({map.type->args[1], &map.value->items[i + 1]}).value->items;
+    Datum& row = rows.items.emplace_back(Datum::of_items({map.value->items[i]}));
+    row.items.insert(row.items.end(), parts.begin(), parts.end());
+  }
+  const bool has_names = summary->kind == TypeKind::record;
+  return make_grid({types::list_of(has_names ? types::record_of(names, fields) : types::tuple_of(fields)), &rows},
+                   limits);
+}
+
 }  // namespace
 
 Grid make_grid(Typed value, const GridLimits& limits) {
+  if (const types::Type* const summary = type_of_summaries(unboxed(value)))
+    return grid_of_summaries(unboxed(value), summary, limits);
   const std::size_t here = row_count(value), all = std::max(here, limits.all_rows);
   const std::size_t shown = std::min(here, limits.settings.rows       ? limits.settings.rows
                                            : all <= limits.whole_rows ? all

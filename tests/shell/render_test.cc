@@ -67,6 +67,14 @@ TEST_CASE("a union shows what it holds") {
   REQUIRE(tsv(types::union_of(members), Datum::of_box(string_type(), Datum::of_text("x"))) == "x\n");
 }
 
+TEST_CASE("a map of summaries has a column for each field") {
+  const std::string_view names[] = {"n", "mean"};
+  const Type* fields[] = {int_type(), types::basic(TypeKind::float_)};
+  const Datum summaries = Datum::of_pairs({Datum::of_text("Oslo"), Datum::of_items({Datum::of_int(3), Datum::of_float(1.0 / 3)})});
+  REQUIRE(table(types::map_of(string_type(), types::record_of(names, fields)), summaries) == "key   n         mean\nOslo  3  0.333333333\n");
+  REQUIRE(table(types::map_of(string_type(), types::tuple_of(fields)), summaries) == "Oslo  3  0.333333333\n");
+}
+
 TEST_CASE("a table aligns words left and numbers right") {
   REQUIRE(table(pairs_type(), Datum::of_items({pair("the", 10), pair("ähnlich", 9)})) ==
           "the      10\nähnlich   9\n");
