@@ -100,8 +100,8 @@ bool may_be_source(const Expr& head) {
 bool is_fresh_source(const Expr& head) {
   const Expr& value = value_of(head);
   if (value.op == Op::native) return (is_reader(value) || value.text == "rows.only") && is_fresh_source(*value.kids[0]);
-  return value.op == Op::host && (value.text == "host.files" || value.text == "http.files" ||
-                                  value.text == "stored.files" || value.text == "stdin");
+  return value.op == Op::host && (value.text == "host.files" || value.text == "host.filesOf" ||
+                                  value.text == "http.files" || value.text == "stored.files" || value.text == "stdin");
 }
 
 bool is_parts_loop(const Expr& expr) {

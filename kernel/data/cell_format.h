@@ -14,12 +14,18 @@ namespace m31::data {
 //                8 exponent with a plus | 9-10 digits of the exponent
 //                11 it is a label
 //   of a text    1 it stands for a missing number | 2 it is a code | 12 the code equals its number | 13 it is ambiguous
+//                If it is missing, 12 and 13 say what the rest of its column holds.
 //   of a Bool, date or time: plain_cell, or kept_text if it is printed as it was spelt
 using CellFormat = std::uint16_t;
 
 inline constexpr CellFormat plain_cell = 1;          // an Int or a text that is written as it is
 inline constexpr CellFormat kept_text = 3 << 1 | 1;  // a number whose format says too little: its text stands beside it
+// An empty cell or NA. Nothing else has been seen in its column.
 inline constexpr CellFormat missing_cell = 1 << 1 | 1;
+// The same in a column of numbers, dates or Bools, where `typed` converts it to None.
+inline constexpr CellFormat missing_value_cell = 1 << 12 | missing_cell;
+// The same in a column of strings, where `typed` leaves it unchanged.
+inline constexpr CellFormat missing_string_cell = 1 << 13 | missing_cell;
 inline constexpr CellFormat code_cell = 1 << 2 | 1;
 // A number in a column that also holds other strings, as 3.10 beside 3.9.2. Another cell equals it only by its text.
 inline constexpr CellFormat label_cell = 1 << 11 | kept_text;
@@ -30,6 +36,7 @@ inline constexpr CellFormat typed_code_cell = 1 << 12 | code_cell;
 inline constexpr CellFormat ambiguous_cell = 1 << 13 | plain_cell;
 
 constexpr bool keeps_text(CellFormat format) { return (format & kept_text) == kept_text; }
+constexpr bool is_missing_format(CellFormat format) { return (format & ~(3 << 12)) == missing_cell; }
 constexpr bool is_code_cell(CellFormat format) { return format == code_cell || format == typed_code_cell; }
 
 // Returns the format of a number that has a point and so many digits behind it, and nothing else.

@@ -15,7 +15,7 @@ namespace m31::vm {
 inline data::CellFormat cell_format(Slot boxed) {
   return boxed ? static_cast<data::CellFormat>(object(boxed)->header >> 16) : data::CellFormat{0};
 }
-inline bool is_missing_cell(Slot boxed) { return cell_format(boxed) == data::missing_cell; }
+inline bool is_missing_cell(Slot boxed) { return data::is_missing_format(cell_format(boxed)); }
 
 // `text` is read only if the format keeps it, and must not lie in the heap. May collect.
 Slot make_cell(Heap& heap, const types::Type* type, Slot value, data::CellFormat format, std::string_view text = {});

@@ -125,7 +125,22 @@ MapEntry* find_in_other_form(Slot map, Slot boxed_key) {
   return nullptr;
 }
 
+bool counts_as_none(Fibril& fibril, Slot boxed) {
+  const data::CellFormat format = cell_format(boxed);
+  if (format == data::missing_cell)
+    warn(fibril,
+         "a missing cell is treated as None, but its column has had no values so far and may hold strings, among "
+         "which it is not None; add `| typed`, or specify the type of the column, as in `csv({tip: Float?})`");
+  return !boxed || format == data::missing_cell || format == data::missing_value_cell;
+}
+
 void warn_if_never_equal(Fibril& fibril, Unboxed a, Unboxed b) {
+  if (const Slot cell = a.box ? a.box : b.box;
+      (a.type->kind == TypeKind::none || b.type->kind == TypeKind::none) && is_missing_cell(cell)) {
+    if (cell_format(cell) != data::missing_string_cell)
+      warn(fibril, "a missing cell does not equal a value that is None; write `== None`, or add `| typed`");
+    return;
+  }
   if (a.type == b.type ||
       (!a.type->is_ref && !b.type->is_ref && a.type->kind != TypeKind::boolean && b.type->kind != TypeKind::boolean))
     return;

@@ -19,6 +19,10 @@ bool equals_text(Unboxed other, Unboxed text);
 // for it in its other form.
 MapEntry* find_in_other_form(Slot map, Slot boxed_key);
 
+// Returns whether it is None, or a missing cell that `typed` would convert to None. If nothing else is known about the
+// column of such a cell, it counts as None, with a warning.
+bool counts_as_none(Fibril& fibril, Slot boxed);
+
 // Called after `==` was False. It warns if a cell was compared with a value that no cell of its kind can equal.
 void warn_if_never_equal(Fibril& fibril, Unboxed a, Unboxed b);
 

@@ -148,7 +148,7 @@ class Fitting {
       result = Datum::of_box(from, value);
       return true;
     }
-    if (from->kind == TypeKind::string && value.tag == data::missing_cell && types::is_subset(types::basic(TypeKind::none), to)) {
+    if (from->kind == TypeKind::string && data::is_missing_format(static_cast<data::CellFormat>(value.tag)) && types::is_subset(types::basic(TypeKind::none), to)) {
       result = Datum();
       return true;
     }

@@ -53,7 +53,7 @@ inline bool holds(Slot boxed, const types::Type* type) { return boxed && as<Box>
 // `==` as a program writes it, which also reports a comparison that cannot succeed.
 inline bool operator_equal(Fibril& f, const types::Type* type, Slot a, Slot b) {
   if (equal(type, a, b)) return true;
-  if (type->kind == types::TypeKind::any && a && b && as<Box>(a)->type_id != as<Box>(b)->type_id) [[unlikely]]
+  if (type->kind == types::TypeKind::any && (!a || !b || as<Box>(a)->type_id != as<Box>(b)->type_id)) [[unlikely]]
     note_unequal_cells(f, type, a, b);
   return false;
 }

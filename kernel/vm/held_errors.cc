@@ -26,7 +26,7 @@ namespace {
 
 // Why a text is no number, and how to have it as one. "" where it says none.
 std::string why_no_number(std::string_view text, data::CellFormat format) {
-  if (format == data::missing_cell) return "the cell " + quoted(text) + " marks a missing number: csv({<column name>: Float?}) reads it as None";
+  if (data::is_missing_format(format)) return "the cell " + quoted(text) + " marks a missing number: csv({<column name>: Float?}) reads it as None";
   if (data::is_code_cell(format)) return "the cell " + quoted(text) + " is a code, so its column is read as strings: csv({<column name>: Int}) reads it as numbers";
   data::CellNumber number;
   if (!data::read_number(text, number)) {

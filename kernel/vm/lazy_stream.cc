@@ -129,6 +129,14 @@ StreamStage stage_of(Slot stream) {
   return {function.name, frame.registers()[0]};
 }
 
+bool is_used_up(Slot stream) {
+  if (!(object(stream)->header & flag_ref_items)) return false;
+  const Slot fixed = as<Handle>(stream)->word;
+  const RestingFrame frame(fixed, code_of(fixed)->register_count);
+  const LazyStream& lazy = stream_of(frame);
+  return !lazy.has_ended_ && (lazy.runs_ || frame.rest(turn_rest) != lazy.turn_);
+}
+
 std::vector<const FnCode*> resting_functions(const Heap& heap) {
   std::vector<const FnCode*> functions;
   for (const External* each = heap.externals; each; each = each->next)
@@ -191,6 +199,7 @@ void give_item(Fibril& f, Slot item) {
   LazyStream& stream = stream_of(frame);
   frame.rest(turn_rest) = stream.turn_;
   stream.runs_ = false;
+  stream.use.note(true);
   if (stream.wants_text_) {
     stream.item_ = data::Text(text_of(item));
     stream.has_item_ = true;

@@ -54,6 +54,7 @@ class LazyStream final : public ChunkSource, public ItemSource {
   friend void give_item(Fibril& fibril, Slot item);
   friend void end_stream(Fibril& fibril);
   friend StreamStage stage_of(Slot stream);
+  friend bool is_used_up(Slot stream);
 
   std::atomic<std::uint32_t> count_{1};
   data::Text item_;
@@ -65,6 +66,8 @@ class LazyStream final : public ChunkSource, public ItemSource {
 Slot make_stream_over(Heap& heap, Slot from, HostObject* adopted);
 
 StreamStage stage_of(Slot stream);
+// Returns whether it is a lazy stream that will raise an error if it is read again.
+bool is_used_up(Slot stream);
 
 // Returns the functions behind the lazy streams in a heap.
 std::vector<const code::FnCode*> resting_functions(const Heap& heap);

@@ -11,7 +11,7 @@
 // wants every word in one of its lists.
 //
 // `stream.next` is the word behind `for x in stream`: args[0] the stream, args[1] is set to 1 when *result holds
-// the next item, to 0 at the end.
+// the next item, to 0 at the end. `stream.begin` is called once before the loop.
 #pragma once
 
 #include <cstdint>
@@ -23,6 +23,7 @@
 
 #include "kernel/base/error_kind.h"
 #include "kernel/types/type.h"
+#include "kernel/vm/stream_use.h"
 #include "kernel/vm/value.h"
 
 namespace m31::vm {
@@ -140,6 +141,9 @@ class ChunkSource : public HostObject {
 class ItemSource {
  public:
   virtual NativeStatus next(NativeCall& call) = 0;   // as `stream.next`
+  virtual void begin_reading(Fibril& fibril) { use.begin(fibril, {}, "item"); }
+
+  StreamUse use;
 
  protected:
   ~ItemSource() = default;

@@ -112,7 +112,9 @@ NativeStatus method_field(NativeCall& call) {
 }
 
 // x?.name
-NativeStatus field_unless_none(NativeCall& call) { return call.args[0] ? field(call) : done(call, 0); }
+NativeStatus field_unless_none(NativeCall& call) { return counts_as_none(call.fibril, call.args[0]) ? done(call, 0) : field(call); }
+
+NativeStatus is_none(NativeCall& call) { return done(call, counts_as_none(call.fibril, call.args[0])); }
 
 NativeStatus index(NativeCall& call) {
   Held x = held(call.args[0]), key = held(call.args[1]);
@@ -506,6 +508,7 @@ NativeStatus too_large(NativeCall& call) {
 
 constexpr NativeEntry any_words[] = {
     {"vm.too_large", too_large}, {"any.field", field},   {"any.index", index}, {"any.method", method_field}, {"any.fieldUnlessNone", field_unless_none},
+    {"any.isNone", is_none},
     {"reflect.labels", reflect_pairs<&About::labels>}, {"reflect.provenance", reflect_pairs<&About::provenance>},
     {"reflect.size", reflect_size}, {"reflect.type", reflect_type}, {"reflect.uri", reflect_uri},
     {"any.items", items},   {"any.count", count},   {"any.binary", binary}, {"any.with", with_part}, {"any.isScalar", is_scalar},

@@ -116,7 +116,12 @@ NativeStatus zip_columns(NativeCall& call) {
   return done(call, rows.get());
 }
 
-NativeStatus is_csv(NativeCall& call) { return done(call, native_object<TableStream>(call.args[0]) != nullptr); }
+// If it returns True, the caller goes on to read the rows without a loop.
+NativeStatus is_csv(NativeCall& call) {
+  auto* const table = native_object<TableStream>(call.args[0]);
+  if (table) table->begin_reading(call.fibril);
+  return done(call, table != nullptr);
+}
 
 // Texts and small numbers come again and again.
 Slot cached_cell(vm::Heap& heap, Root& cache, const Cell& cell) {
@@ -135,6 +140,7 @@ Slot cached_cell(vm::Heap& heap, Root& cache, const Cell& cell) {
   return vm::items_of(cache.get())[place] = box;
 }
 
+// args: the rows, whether `typed` gets the columns.
 NativeStatus read_columns(NativeCall& call) {
   enum : std::uint32_t { of_stream, of_table, of_cache, of_count, slots };
   if (!resumed(call)) {
@@ -144,12 +150,14 @@ NativeStatus read_columns(NativeCall& call) {
   }
   auto* const stream = native_object<TableStream>(state_slot(call, of_stream));
   if (!stream) return call.raise(ErrorKind::type_error, "this is not a stream of CSV rows");
+  if (call.args[1]) stream->expect_typed();
   Root table(call.heap, state_slot(call, of_table)), cache(call.heap, state_slot(call, of_cache));
   const Type* last = nullptr;
   std::vector<std::size_t> places;
   do {
     bool found = false;
     if (const NativeStatus status = stream->read_next(call, found); status != NativeStatus::done) return status;
+    stream->use.note(found);
     if (!found) {
       if (state_slot(call, of_count) == 0) add_empty_columns(call.heap, table, stream->row_type());
       return done(call, table.get());

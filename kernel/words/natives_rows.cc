@@ -76,6 +76,13 @@ RowStream* rows_of(NativeCall& call, Slot stream) {
   return rows;
 }
 
+NativeStatus take_row(NativeCall& call, RowStream& rows, std::span<const std::string> wanted, RowStream::Row& row) {
+  rows.use.is_at_item = false;
+  const NativeStatus status = rows.next_row(call, wanted, row);
+  if (status == NativeStatus::done) rows.use.note(row != RowStream::Row::end);
+  return status;
+}
+
 // ----------------------------------------------------------------------------------------------- sums
 enum SumArguments : std::uint8_t { rows_argument, places_argument, sums_argument, key_argument, value_argument };
 
@@ -146,7 +153,7 @@ NativeStatus sums(NativeCall& call) {
   const std::span<const std::string> wanted(both, key == value ? 1 : 2);
   for (;;) {
     RowStream::Row row;
-    NativeStatus status = rows->next_row(call, wanted, row);
+    NativeStatus status = take_row(call, *rows, wanted, row);
     if (status != NativeStatus::done) return status;
     if (row == RowStream::Row::end) return done(call, 0);
     if (row == RowStream::Row::whole) {
@@ -174,6 +181,7 @@ bool is_like(vm::Fibril& fibril, Held row, Held example) {
     const Held field = field_of(row, names[i]);
     if (!field.type) return false;
     const Held wanted = plain({example.type->args[i], vm::field_slot(example.value, i)});
+    if (wanted.type->kind == TypeKind::none && vm::is_boxed(field.type) && vm::counts_as_none(fibril, field.value)) continue;
     const bool like = wanted.type->kind == TypeKind::record ? is_like(fibril, plain(field), wanted)
                                                             : vm::equal(field.type, field.value, wanted.type, wanted.value);
     if (like) continue;
@@ -188,6 +196,7 @@ bool is_equal(vm::Fibril& fibril, const Cell& cell, Held x) {
   const TypeKind kind = kind_of(cell);
   if (kind != plain(x).type->kind) {
     const CellOnStack boxed(cell);
+    if (plain(x).type->kind == TypeKind::none) return vm::counts_as_none(fibril, boxed.slot());
     if (vm::equal(any(), boxed.slot(), x.type, x.value)) return true;
     vm::warn_if_never_equal(fibril, vm::unboxed(any(), boxed.slot()), vm::unboxed(x.type, x.value));
     return false;
@@ -214,7 +223,7 @@ NativeStatus count_like(NativeCall& call) {
   const std::vector<std::string> wanted(names.begin(), names.end());
   for (;;) {
     RowStream::Row row;
-    if (const NativeStatus status = rows->next_row(call, wanted, row); status != NativeStatus::done) return status;
+    if (const NativeStatus status = take_row(call, *rows, wanted, row); status != NativeStatus::done) return status;
     const Held example = held(call.args[1]);
     bool like = true;
     switch (row) {
@@ -231,7 +240,11 @@ NativeStatus count_like(NativeCall& call) {
 }
 
 // Whether a stream is one of rows as this file reads them; others are gone through item by item.
-NativeStatus are_rows(NativeCall& call) { return done(call, native_object<RowStream>(call.args[0]) != nullptr); }
+NativeStatus are_rows(NativeCall& call) {
+  auto* const rows = native_object<RowStream>(call.args[0]);
+  if (rows) rows->begin_reading(call.fibril);
+  return done(call, rows != nullptr);
+}
 
 constexpr vm::NativeEntry row_entries[] = {
     {"rows.areRows", are_rows}, {"rows.sums", sums, 0, 0b110}, {"rows.count", count_like}, {"rows.isLike", row_is_like}};

@@ -63,15 +63,37 @@ NativeStatus of_text(NativeCall& call) {
   return stream_of_text(call, stage);
 }
 
+// args: the stream that a loop is about to read.
+NativeStatus begin_loop(NativeCall& call) {
+  if (vm::is_used_up(call.args[0])) return done(call, 0);
+  if (vm::ItemSource* const items = vm::as<vm::Handle>(call.args[0])->object->items()) items->begin_reading(call.fibril);
+  else if (auto* const text = native_object<TextStream>(call.args[0]); text && text->can_pull()) text->loop_use().begin(call.fibril, {}, "item");
+  return done(call, 0);
+}
+
+NativeStatus read_on(NativeCall& call) {
+  if (vm::ItemSource* const items = vm::as<vm::Handle>(call.args[0])->object->items()) items->use.is_continued = true;
+  else if (auto* const text = native_object<TextStream>(call.args[0])) text->loop_use().is_continued = true;
+  return done(call, 0);
+}
+
+NativeStatus next_item(NativeCall& call, vm::ItemSource& items) {
+  items.use.is_at_item = false;
+  const NativeStatus status = items.next(call);
+  if (status == NativeStatus::done) items.use.note(call.args[1] != 0);
+  return status;
+}
+
 // args[0] the stream; args[1] is set to 1 and the result to the next item, or args[1] to 0 at the end.
 NativeStatus next(NativeCall& call) {
-  if (vm::ItemSource* const items = vm::as<vm::Handle>(call.args[0])->object->items()) return items->next(call);
+  if (vm::ItemSource* const items = vm::as<vm::Handle>(call.args[0])->object->items()) return next_item(call, *items);
   TextStream* const stream = TextStream::behind(call.args[0]);
   if (!stream) return not_text(call);
   if (!stream->can_pull()) return used_twice(call);
   switch (stream->pull(call.fibril, call.fuel)) {
     case TextStream::Pull::item: {
       call.fuel -= 1;
+      stream->loop_use().note(true);
       *call.result = vm::make_string(call.heap, stream->item());
       call.args[1] = 1;
       return NativeStatus::done;
@@ -152,6 +174,7 @@ constexpr vm::NativeEntry stream_entries[] = {
     {"lower.stream", staged<Stage::lower>}, {"upper.stream", staged<Stage::upper>}, {"trim.stream", staged<Stage::trim>},
     {"words.text", of_text<Stage::words>},  {"split.text", of_text<Stage::split>},  {"lines.text", of_text<Stage::lines>},
     {"stream.next", next},                  {"count.stream", count_stream},
+    {"stream.begin", begin_loop},           {"stream.readOn", read_on},
 };
 
 }  // namespace

@@ -310,6 +310,18 @@ bool mark_mixed_cells(TypedColumn& column) {
   return is_mixed;
 }
 
+// The reader may have taken the column for one of numbers, because it had only seen its beginning.
+void mark_missing_strings(TypedColumn& column) {
+  const auto is_mistaken = [](Slot cell) {
+    return vm::is_missing_cell(cell) && vm::cell_format(cell) != data::missing_string_cell;
+  };
+  if (!column.has(is_mistaken)) return;
+  column.convert([&](Slot cell) {
+    if (!is_mistaken(cell)) return std::optional(cell);
+    return std::optional(column.make_cell(vm::held(cell).type, vm::held(cell).value, data::missing_string_cell));
+  });
+}
+
 // The first strings among numbers learn their place, so that the error of a sum can name it.
 void give_origins(TypedColumn& column) {
   constexpr std::size_t origins_max = 16;
@@ -335,8 +347,10 @@ NativeStatus typed_by_cells(NativeCall& call) {
   };
   if (!as_numbers(TypeKind::int_) && !as_numbers(TypeKind::float_) &&
       !as_iso_moments(column, column.moment_type(false)) && !as_iso_moments(column, column.moment_type(true)) &&
-      !as_bools(column) && !as_spelt_moments(column) && mark_mixed_cells(column))
-    give_origins(column);
+      !as_bools(column) && !as_spelt_moments(column)) {
+    mark_missing_strings(column);
+    if (mark_mixed_cells(column)) give_origins(column);
+  }
   vm::share(call.args[TypedColumn::cells]);
   return done(call, call.args[TypedColumn::cells]);
 }

@@ -45,22 +45,39 @@ def difference(number, program=shell.SHELL, scale=1, **environment):
         whole = run(folder, case, 1)
         cut = run(folder, case, r.choice([2, 3]), program,
                   M31_SPLIT_BYTES=size, **environment)
-        if whole[0] not in (0, 1) or cut != whole:
+        if whole[0] not in (0, 1) or cut not in (whole, without_line(whole)):
             return f"case {number}, {size} bytes: {case.code}\n{whole}\n{cut}"
         # A row that passes through a list is made with all of its fields.
         code = re.sub(r"\| (csv|tsv|json) \| (filter|map)",
                       r"| \1 | map(r => [r][0]) | \2", case.code)
-        if code == case.code:
+        # It lacks the columns of later files, so using one is an error.
+        if code == case.code or b"until a later file has it" in whole[2]:
             return None
         rows = run(folder, case._replace(code=code), 1)
-    if messages_of(rows) != messages_of(whole):
+    if b"there are more warnings" in rows[2]:
+        whole, rows = [(status, out, b"") for status, out, _ in (whole, rows)]
+    if messages_of(rows, case.code) != messages_of(whole, case.code):
         return f"case {number}, whole rows: {case.code}\n{whole}\n{rows}"
     return None
 
 
-def messages_of(result):
+def without_line(result):
+    """The line of a row is not known if another core has passed it on."""
     status, out, err = result
-    return status, out, re.findall(rb"(?:error|warning): .*", err)
+    return status, out, re.sub(rb"  while reading .*\n(  if only .*\n)?\Z",
+                               b"", err)
+
+
+def messages_of(result, code):
+    """Late strings are only reported in columns that the program may use."""
+    def is_about_unused(message):
+        late = re.search(rb"(?:is a string: the cells of|there are strings in)"
+                         rb" `(.*?)`", message)
+        return late and b"." + late[1] not in code.encode()
+    status, out, err = result
+    return status, out, [each for each in
+                         re.findall(rb"(?:error|warning): .*", err)
+                         if not is_about_unused(each)]
 
 
 class Cuts(unittest.TestCase):

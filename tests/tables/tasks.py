@@ -61,8 +61,6 @@ def pandas_rows(name, result):
     """As TSV, with the labels that M31 has: a period is its first day."""
     if "month" in name:
         result = result.to_timestamp()
-    if "weekly" in name:
-        result = result.shift(-6, "D")
     if "compare" in name:
         result = result[["self", "other"]]
     has_labels = result.ndim == 1 or any(result.index.names)

@@ -20,7 +20,7 @@ const Expr& last_of(const Expr& expr) { return expr.op == Op::block && !expr.kid
 
 // Sources that can be opened for what they are, without an effect that anybody sees.
 bool opens_lazily(const Expr& expr) {
-  constexpr std::string_view lazy[] = {"fs.records", "host.files", "http.files", "stdin", "stored.files"};
+  constexpr std::string_view lazy[] = {"fs.records", "host.files", "host.filesOf", "http.files", "stdin", "stored.files"};
   if (expr.op == Op::host) return std::find(std::begin(lazy), std::end(lazy), core::without_consistency(expr.text)) != std::end(lazy);
   return expr.op == Op::local || expr.op == Op::global;
 }

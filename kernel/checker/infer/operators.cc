@@ -6,6 +6,7 @@
 #include "kernel/checker/infer/conversion_advice.h"
 #include "kernel/checker/infer/float_results.h"
 #include "kernel/checker/infer/inference.h"
+#include "kernel/checker/infer/none_test.h"
 
 namespace m31::types {
 
@@ -405,6 +406,7 @@ Expr* Inference::equality(bool equal, Expr* left, Expr* right, Span span) {
   if (a->kind == TypeKind::never || b->kind == TypeKind::never) return block_of({left, right, poison(span)}, span);
   if ((a->kind == TypeKind::int_ && b->kind == TypeKind::float_) || (a->kind == TypeKind::float_ && b->kind == TypeKind::int_))
     return compare_numbers(equal ? "==" : "!=", left, right, span);
+  if (Expr* test = compare_any_with_none(*this, equal, left, right, span)) return test;
   if (!vars.unify(a, b)) {
     // An Int that became a Float could equal one that it does not.
     const bool keep_kinds = !is_int_literal(left) && !is_int_literal(right) && !is_subset(a, b) && !is_subset(b, a) && equal_as_numbers(vars.zonk(a), vars.zonk(b));
@@ -500,7 +502,7 @@ Expr* Inference::infer_coalesce(const Node& node) {
   flow_ = join_flow(before, flow_);
   Expr* value = part.make();
   const Type* whole = join_types({some, fallback->type});
-  Expr* test = prim(Prim::is_none, basic(TypeKind::boolean), node.span, {subject.make()});
+  Expr* test = test_for_none(*this, subject.make(), node.span);
   return block_of({keep, if_expr(test, coerce(fallback, whole, node[1].span), coerce(value, whole, node.span), whole, node.span)}, node.span);
 }
 
@@ -508,6 +510,8 @@ Expr* Inference::contains(Expr* item, Expr* container, Span span) {
   const Type* boolean = basic(TypeKind::boolean);
   const Type* type = known(container->type, container->span);
   if (is_set(type)) return contains(item, map_of_set(container), span);
+  if (type->kind == TypeKind::list && vars.resolve(type->args[0])->kind == TypeKind::any && vars.resolve(item->type)->kind == TypeKind::none)
+    return call_word("contains", {container, item}, span, "collections");
   if (is_steps(type)) return call_word("contains", {container, item}, span, "range_words");
   if ((type->kind == TypeKind::list || type->kind == TypeKind::map) && !is_int_literal(item)) {
     // An Int among Floats, a Float among Ints: by the exact values, as an Any is compared.

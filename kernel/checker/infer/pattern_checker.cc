@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "kernel/checker/infer/none_test.h"
 #include "kernel/checker/infer/pattern_advice.h"
 
 namespace m31::types {
@@ -134,7 +135,7 @@ Expr* PatternChecker::literal_test(const Site& site) {
   if (literal.is(Kind::none_lit)) {
     if (type->kind == TypeKind::none) return nullptr;
     if (type->kind == TypeKind::any || (type->kind == TypeKind::union_ && is_subset(basic(TypeKind::none), type)))
-      return in_.prim(Prim::is_none, boolean, span, {subject.make()});
+      return test_for_none(in_, subject.make(), span);
     return mismatch(site, "None");
   }
   Expr* value = in_.infer(literal, site.is_boxed() ? nullptr : type);

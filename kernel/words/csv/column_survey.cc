@@ -30,8 +30,16 @@ bool is_number_in(std::string_view cell, const TableForm& form, const FormSaid& 
          ((form.decimal != '.' || form.has_groups) && with_point(cell, form, digits));
 }
 
+void add_kind(ColumnSurvey& survey, std::string_view cell, const TableForm& form, const FormSaid& said) {
+  using enum Column::Holds;
+  const bool may_be_number = survey.holds == nothing || survey.holds == numbers;
+  const bool is_number = is_simple_number(cell) || (may_be_number && is_number_in(cell, form, said));
+  survey.holds = together(survey.holds, is_number ? numbers : kind_of_string(cell));
+}
+
 void add_to_survey(ColumnSurvey& survey, std::string_view cell, const TableForm& form, const FormSaid& said) {
   if (data::is_missing(cell) || said.is_missing(cell)) return;
+  if (survey.wants_holds && survey.holds != Column::Holds::strings) add_kind(survey, cell, form, said);
   if (survey.column->kind == Column::Kind::moment) {
     const bool is_iso = cell.size() >= 10 && cell[4] == '-' && cell[7] == '-';
     if (const auto spelt = is_iso ? std::nullopt : data::SpeltMoment::of(cell)) survey.days.add(*spelt);
@@ -47,6 +55,14 @@ void add_to_survey(ColumnSurvey& survey, std::string_view cell, const TableForm&
 }
 
 }  // namespace
+
+Column::Holds kind_of_string(std::string_view cell) {
+  if (data::read_bool(cell)) return Column::Holds::booleans;
+  const auto spelt = data::SpeltMoment::of(cell);
+  const bool is_moment = spelt && !spelt->needs_request() &&
+                         (spelt->civil_day(data::DayOrder::day_first) || spelt->civil_day(data::DayOrder::month_first));
+  return is_moment ? Column::Holds::moments : Column::Holds::strings;
+}
 
 void survey_columns(std::string_view text, const TableForm& form, const FormSaid& said, bool has_enclosing_quotes,
                     std::span<ColumnSurvey> surveys) {

@@ -26,7 +26,10 @@ class RowScanner {
   // This has to follow each change of the header.
   void bind_columns();
   // Decides how the cells of each column are read, by the first row and the text `ahead` of it (column_survey.h).
-  void find_kinds(vm::Fibril& fibril, std::string_view first_row, std::string_view ahead);
+  // `is_whole_table` says that nothing else follows.
+  void find_kinds(vm::Fibril& fibril, std::string_view first_row, std::string_view ahead, bool is_whole_table);
+  // `typed` decides by all cells of a column, so it does not matter how the first ones were read.
+  void expect_typed() { is_for_typed_ = true; }
   bool kinds_have_changed() const { return kinds_have_changed_; }
   TableCells& cutter() { return cutter_; }
   const TableForm& form() const { return cutter_.form(); }
@@ -88,6 +91,9 @@ class RowScanner {
   // A code or string that comes later changes how a column is read from its row on. Odd cells among numbers also get
   // their origin.
   void report_odd_cells(vm::Fibril& fibril);
+  void note_kind_of(vm::Fibril& fibril, Column& column, const Cell& cell);
+  // Returns whether values were read before in a way that does not suit the strings that have now appeared.
+  bool add_holds(Column& column, Column::Holds more);
 
   const TableOptions& options_;
   TableHeader& header_;
@@ -96,7 +102,7 @@ class RowScanner {
   Encoding encoding_ = Encoding::utf8;
   bool has_blank_runs_ = false;
   bool has_surveyed_ = false;  // find_kinds has seen a text.
-  bool kinds_have_changed_ = false;
+  bool kinds_have_changed_ = false, is_for_typed_ = false;
 
   std::vector<Target> targets_;  // These are the columns of the text that are columns of the shape.
   // If the program looks at some columns only, a row is a narrow record of them. The others are searched for codes.

@@ -179,7 +179,11 @@ bool TableCells::take_quoted(std::string_view row, std::size_t& at, std::string_
     at = quote + 1;
     if (form_.is_padded) at = std::min(row.find_first_not_of(' ', at), row.size());
     if (at < row.size() && row[at] != form_.separator) {
-      fault_ = "text follows a closing quote";
+      fault_ =
+          row.substr(0, quote + 1).contains("\\\"")
+              ? "text follows a closing quote: a backslash before a quote escapes it only if the first 64 KiB of the "
+                "file are malformed otherwise"
+              : "text follows a closing quote";
       return false;
     }
     ++at;

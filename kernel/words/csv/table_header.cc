@@ -153,8 +153,14 @@ bool TableHeader::has_place(std::size_t column) const {
 bool TableHeader::read_names(vm::Fibril& fibril, TableReport& report, std::vector<std::string> names) {
   const std::vector<std::string> written = names;
   data::make_names_distinct(names);
+  std::vector<std::string> all = names;
+  if (awaited_) {
+    std::erase_if(*awaited_, [&](const std::string& used) { return !is_dynamic() || !can_await(used, names); });
+    all.insert(all.end(), awaited_->begin(), awaited_->end());
+    awaited_->clear();
+  }
   if (is_dynamic()) {
-    make_dynamic_shape(names);
+    make_dynamic_shape(all);
   } else {
     auto shape = RowShape::of(row_);
     if (!shape) return report.fail_anywhere(shape.error());
@@ -171,11 +177,32 @@ bool TableHeader::read_names(vm::Fibril& fibril, TableReport& report, std::vecto
   } else {
     for (const std::string& name : names) places_.push_back(shape_.find(name));
   }
-  for (std::size_t i = 0; i < shape_.columns().size(); ++i)
-    if (!has_place(i)) return report.fail(no_column(shape_.columns()[i].name, names));
-  names_ = std::move(names);
+  names_ = names;
   place_of_name_ = places_;
+  for (std::size_t i = 0; i < shape_.columns().size(); ++i) {
+    if (has_place(i)) continue;
+    const Column& column = shape_.columns()[i];
+    const bool may_be_empty = column.kind == Column::Kind::any || column.optional;
+    if (!awaited_ || !may_be_empty || !can_await(column.name, names)) return report.fail(no_column(column.name, names));
+    report.warn_at_line(fibril, no_column(column.name, names) + "; its cells are empty until a later file has it");
+    awaited_->emplace_back(column.name);
+    names_.emplace_back(column.name);
+    place_of_name_.push_back(static_cast<int>(i));
+  }
   return true;
+}
+
+// A name that only differs from one of the first text in letter case is a mistake of the program.
+bool TableHeader::can_await(std::string_view column, std::span<const std::string> names) const {
+  return first_form_.has_names &&
+         std::ranges::none_of(names, [&](const std::string& name) { return lower(name) == lower(column); });
+}
+
+std::string TableHeader::missing_column() const {
+  if (!is_known() || !awaited_ || awaited_->empty()) return {};
+  std::vector<std::string> names = names_;
+  std::erase_if(names, [&](const std::string& name) { return std::ranges::count(*awaited_, name) > 0; });
+  return "in all files, " + no_column(awaited_->front(), names);
 }
 
 // The columns so far keep what is known about their cells.
@@ -207,7 +234,8 @@ bool TableHeader::read_later_names(vm::Fibril& fibril, TableReport& report, std:
   const auto columns = shape_.columns();
   std::string missing;
   for (std::size_t i = 0; i < columns.size(); ++i) {
-    if (has_place(i)) continue;
+    if (awaited_ && has_place(i)) std::erase(*awaited_, columns[i].name);
+    if (has_place(i) || (awaited_ && std::ranges::count(*awaited_, columns[i].name) > 0)) continue;
     if (columns[i].kind != Column::Kind::any && !columns[i].optional)
       return report.fail(no_column(columns[i].name, names));
     missing += (missing.empty() ? "`" : ", `") + std::string(columns[i].name) + "`";

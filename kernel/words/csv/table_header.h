@@ -23,7 +23,7 @@ class TableHeader {
   bool operator==(const TableHeader&) const = default;
   auto fields() {
     return std::tie(row_, is_declared_, shape_, names_, place_of_name_, places_, first_places_, spare_, first_spare_,
-                    first_form_, line_, first_width_, begins_with_data_);
+                    first_form_, line_, first_width_, begins_with_data_, awaited_);
   }
   TableHeader between_texts() const;  // Returns a copy without what the next text sets anew.
 
@@ -42,6 +42,11 @@ class TableHeader {
   // Returns false if `report` has a fault. Sets `is_data` if the row holds no names.
   bool read_first_row(vm::Fibril& fibril, TableReport& report, TableCells& cells, std::string_view record,
                       bool& is_data);
+  // Later texts follow, which may have columns that the first lacks. The program looks at the columns `used`, in
+  // addition to those of a row type. REQUIRES: not is_known.
+  void expect_later_texts(std::span<const std::string> used) { awaited_.emplace(used.begin(), used.end()); }
+  // Returns the error about a column that the program uses and no text has had, or an empty string.
+  std::string missing_column() const;
   bool is_repeated_by(std::string_view record) const { return record == line_; }
 
   // For each column of the text at hand this has the column of the shape, or -1.
@@ -57,6 +62,7 @@ class TableHeader {
   bool read_nameless(vm::Fibril& fibril, TableReport& report, std::size_t count);
   bool read_names(vm::Fibril& fibril, TableReport& report, std::vector<std::string> names);
   bool read_later_names(vm::Fibril& fibril, TableReport& report, std::vector<std::string> names);
+  bool can_await(std::string_view column, std::span<const std::string> names) const;
   void make_dynamic_shape(const std::vector<std::string>& names);
   bool has_place(std::size_t column) const;
 
@@ -71,6 +77,8 @@ class TableHeader {
   std::string line_;             // The names stood in this line.
   std::size_t first_width_ = 0;  // The first row of a later text has so many cells.
   bool begins_with_data_ = false;
+  // These columns are used, but no text has had them so far. It is not set if there is only one text.
+  std::optional<std::vector<std::string>> awaited_;
 };
 
 }  // namespace m31::words

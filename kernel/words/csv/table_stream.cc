@@ -4,6 +4,7 @@
 #include <optional>
 #include <utility>
 
+#include "kernel/words/csv/escaped_quotes.h"
 #include "kernel/words/csv/table_spacing.h"
 #include "kernel/words/csv/table_state.h"
 
@@ -118,6 +119,28 @@ bool TableStream::holds_nothing_back() const {
   return header_.is_known() && !wants_type_ && empty_rows_ == 0 && !is_total_ && !report_.keeps_place();
 }
 
+// REQUIRES: look_ahead has been called for the first row of a text.
+bool TableStream::has_seen_whole_table() const {
+  return ahead_.size() < form_bytes_max && texts_->is_single() &&
+         (options_.is_of_text || texts_->source().is_all_there());
+}
+
+// Returns `done` unless the input has ended inside a row, or without a column that the program uses.
+NativeStatus TableStream::refuse_end(NativeCall& call) {
+  if (!open_row_.empty()) {
+    const bool has_backslash = std::exchange(open_row_, {}).contains("\\\"");
+    report_.fail(has_backslash
+                     ? "a quote is not closed: a backslash before a quote escapes it only if the first 64 KiB "
+                       "of the file are malformed otherwise"
+                     : "a quote is not closed");
+    return call.raise(ErrorKind::bad_data, report_.fault());
+  }
+  const std::string missing = header_.missing_column();
+  // Whole rows have no declared columns, so for them this is the error about a field that a record lacks.
+  return missing.empty() ? NativeStatus::done
+                         : call.raise(header_.is_dynamic() ? ErrorKind::type_error : ErrorKind::bad_data, missing);
+}
+
 SharedState TableStream::state() const {
   auto state = std::make_shared<TableState>(options_, header_);
   state->scanner = scanner_.memory();
@@ -157,10 +180,12 @@ NativeStatus TableStream::look_ahead(NativeCall& call) {
 NativeStatus TableStream::sort_record(NativeCall& call, std::string_view record, bool& found) {
   if (std::exchange(is_first_row_, false)) {
     bool is_data = false;
+    if (!header_.is_known() && !texts_->is_single())
+      header_.expect_later_texts(options_.only.value_or(std::vector<std::string>()));
     const bool is_read = header_.read_first_row(call.fibril, report_, scanner_.cutter(), record, is_data);
     scanner_.bind_columns();
     if (!is_read) return call.raise(ErrorKind::bad_data, report_.fault());
-    scanner_.find_kinds(call.fibril, is_data ? record : std::string_view(), ahead_);
+    scanner_.find_kinds(call.fibril, is_data ? record : std::string_view(), ahead_, has_seen_whole_table());
     if (!is_data) return NativeStatus::done;
     if (wants_type_) {
       held_record_ = record;
@@ -221,10 +246,7 @@ NativeStatus TableStream::begin_text(NativeCall& call, bool& has_text) {
   using State = vm::ChunkSource::State;
   if (!is_begun_) {
     const State state = texts_->begin(call.fibril);
-    if (state == State::end && !std::exchange(open_row_, {}).empty()) {
-      report_.fail("a quote is not closed");
-      return call.raise(ErrorKind::bad_data, report_.fault());
-    }
+    if (state == State::end) return refuse_end(call);
     if (state != State::ready) return answer_to(call, state, holds_nothing_back());
     if (texts_->head().starts_with(byte_order_mark)) texts_->skip(byte_order_mark.size());
     is_begun_ = true;
@@ -271,11 +293,17 @@ void TableStream::find_spacing() {
   const bool has_blank_runs =
       options_.said.has_blank_runs || (options_.said.separator == ' ' && has_runs_of_blanks(head));
   scanner_.expect_blank_runs(has_blank_runs);
-  is_rewritten_ = has_blank_runs || has_rows_ending_in_cr(head);
-  if (has_blank_runs)
+  const std::string separators = options_.said.separator ? std::string(1, *options_.said.separator) : ",;\t|";
+  is_rewritten_ = true;
+  if (has_blank_runs) {
     texts_->rewrite(BlankSqueezer());
-  else if (is_rewritten_)
+  } else if (options_.usual == ',' && has_escaped_quotes(head, separators)) {
+    texts_->rewrite(QuoteDoubler(separators));
+  } else if (has_rows_ending_in_cr(head)) {
     texts_->rewrite(with_rows_ending_in_lf);
+  } else {
+    is_rewritten_ = false;
+  }
 }
 
 void TableStream::take_form(vm::Fibril& fibril, const TableForm& found) {

@@ -30,6 +30,8 @@ class TableStream final : public RowStream {
   std::span<const Cell> cells() const override { return given_; }
   NativeStatus read_type(NativeCall& call, const types::Type*& row, bool& may_grow) override;
   std::string_view file_name() const override { return texts_->name(); }
+  std::int64_t line() const override { return report_.line(); }
+  void expect_typed() { scanner_.expect_typed(); }
   void read_only(std::vector<std::string> names) override { options_.only = std::move(names); }
   EachText& texts() override { return *texts_; }
   SharedState state() const override;
@@ -55,6 +57,8 @@ class TableStream final : public RowStream {
  private:
   NativeStatus answer_to(NativeCall& call, vm::ChunkSource::State state, bool can_stop = false);
   bool holds_nothing_back() const;
+  bool has_seen_whole_table() const;
+  NativeStatus refuse_end(NativeCall& call);
   bool can_read_usual_rows() const;
   NativeStatus begin_text(NativeCall& call, bool& has_text);
   NativeStatus find_form(NativeCall& call);

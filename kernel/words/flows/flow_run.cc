@@ -27,6 +27,7 @@ FlowRun* FlowRun::begin(vm::Fibril& fibril, Slot head, bool gives_items) {
   Counted<FlowRun> run(new FlowRun(*threads));
   const FlowPlan plan(threads->count(), gives_items, threads->forced_split_bytes());
   if (rows) {
+    rows->begin_reading(fibril);
     run->rows_ = retained(*rows);
     run->queue_.reset(new SplitQueue(retained(rows->texts().source()), rows->texts().last_fetched(), true, plan));
     rows->texts().read_through(*run->queue_);
@@ -51,8 +52,9 @@ void FlowRun::look_for_holders(vm::Fibril& fibril) {
 }
 
 vm::HostObject* FlowRun::open_segment() {
-  if (rows_) return retained(*rows_).release();
-  return lines_up_to_cut(*queue_, job_.stages);
+  if (!rows_) return lines_up_to_cut(*queue_, job_.stages);
+  rows_->use.is_continued = true;
+  return retained(*rows_).release();
 }
 
 bool FlowRun::goes_on() {
@@ -65,6 +67,7 @@ bool FlowRun::goes_on() {
 
 void FlowRun::end() {
   if (queue_) queue_->stop_cutting();
+  if (rows_) rows_->use.is_continued = false;
   attempts_.clear();
   recruiter_.reset();
   holders_.reset();
@@ -89,6 +92,7 @@ void FlowRun::commit(vm::Fibril& fibril) {
   outcome.work.elapsed_ns = elapsed_ns(std::exchange(at_cut_since_, std::chrono::steady_clock::now()));
   queue_->plan().committed(outcome.work);
   if (!rows_) return;
+  rows_->use.taken += outcome.counts.taken;
   rows_->take_over(*outcome.exit, outcome.counts);
   rows_->texts().stand_in(outcome.last_text, queue_->cut() == CutSource::Cut::in_text);
   note_state(outcome.exit);

@@ -138,6 +138,7 @@ NativeStatus Mapper::hand_over(NativeCall& call, const types::Type* type, Slot p
   if (rows_) {
     outcome_.exit = rows_->state();
     outcome_.counts = rows_->counts();
+    outcome_.counts.taken = rows_->use.taken;
     outcome_.last_text = rows_->texts().number();
   }
   if (source_->cut() == CutSource::Cut::none || outcome_.counts.were_reported || outcome_.counts.kinds_have_changed ||

@@ -27,6 +27,7 @@ class JsonLines final : public RowStream {
   NativeStatus next_row(NativeCall& call, std::span<const std::string> wanted, Row& row) override;
   std::span<const Cell> cells() const override { return row_->cells(); }
   std::string_view file_name() const override { return documents_.name(); }
+  std::int64_t line() const override { return static_cast<std::int64_t>(documents_.line()); }
   void read_only(std::vector<std::string> names) override;
   EachText& texts() override { return documents_.texts(); }
   SharedState state() const override;

@@ -25,7 +25,8 @@ struct ReadCounts {
   // A column is read in another way from some row on. Its cells before and after that are equal as keys in a way that
   // is not transitive (7, 7.0 and the label 7), so only the owner can group them as the sequential run does.
   bool kinds_have_changed = false;
-  auto fields() { return std::tie(lines, rows, are_absolute, were_reported, kinds_have_changed); }
+  std::uint64_t taken = 0;  // A mapper has read so many rows in all texts of its split.
+  auto fields() { return std::tie(lines, rows, are_absolute, were_reported, kinds_have_changed, taken); }
 };
 
 class ReaderState {

@@ -49,6 +49,8 @@ class RowStream : public ItemStream {
   // items are Anys, and nothing has been read.
   virtual void read_only(std::vector<std::string> names) = 0;
   virtual std::string_view file_name() const = 0;   // Returns the file of the row that was read last, or an empty string.
+  virtual std::int64_t line() const = 0;            // That row begins in this line.
+  void begin_reading(vm::Fibril& fibril) final { use.begin(fibril, texts().is_single() ? file_name() : std::string_view(), "row"); }
   // In the order of `wanted`; they point into the row's text, until the next call.
   virtual std::span<const Cell> cells() const = 0;
 

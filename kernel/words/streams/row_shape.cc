@@ -289,16 +289,22 @@ void set_number(Cell& cell, const data::CellNumber& number) {
   cell.state = number.is_float ? Cell::State::real : Cell::State::integer;
 }
 
+data::CellFormat format_of_missing(const Column& column) {
+  if (column.holds == Column::Holds::nothing) return data::missing_cell;
+  return column.holds == Column::Holds::strings ? data::missing_string_cell : data::missing_value_cell;
+}
+
 // Always fits.
 bool read_any_cell(const Column& column, std::string_view text, Cell& cell) {
   if (text.empty() || text[0] > '9') {
     const bool is_missing = data::is_missing(text);
-    cell.format = is_missing ? data::missing_cell : data::plain_cell;
+    cell.format = is_missing ? format_of_missing(column) : data::plain_cell;
     if (is_missing ? column.watched_gaps : column.watched_strings) [[unlikely]] *column.met_odd_cell = true;
     return true;
   }
   cell.format = data::plain_cell;
-  if (column.is_code | column.is_mixed) [[unlikely]] {
+  if (column.is_code | column.is_mixed | (column.holds == Column::Holds::nothing)) [[unlikely]] {
+    if (column.holds == Column::Holds::nothing && column.met_odd_cell) *column.met_odd_cell = true;
     if (column.is_code) {
       if (data::is_code(text)) cell.format = data::code_cell;
       return true;

@@ -35,17 +35,19 @@ struct Column {
   bool optional = false;                   // T?
   bool is_code = false;                    // Any: all cells are texts, as there are some that look like numbers and are none (01001)
   bool is_mixed = false;                   // Any: it holds strings, so its numbers are labels (cell_format.h).
+  // Any: this is what its cells hold, apart from missing ones. It decides whether those count as None.
+  enum class Holds : std::uint8_t { nothing, numbers, moments, booleans, strings, last = strings } holds = Holds::nothing;
   // Any: the reader still wants to hear of so many missing cells and strings among its numbers.
   std::uint8_t watched_gaps = 0, watched_strings = 0;
   mutable data::DayOrder order = data::DayOrder::unknown;   // The first date that has only one order settles it.
-  bool* met_odd_cell = nullptr;            // It is set for such a cell, and for a code where is_code is not set.
+  bool* met_odd_cell = nullptr;            // It is set for such a cell, for the first value, and for a code where is_code is not set.
   std::string_view name;
   const types::Type* type = nullptr;       // of the value that is boxed when it is optional
 
-  auto fields() { return std::tie(is_code, is_mixed, watched_gaps, watched_strings, order); }   // The row's type gives the others.
+  auto fields() { return std::tie(is_code, is_mixed, holds, watched_gaps, watched_strings, order); }   // The row's type gives the others.
   // Returns whether they read cells alike.
   bool operator==(const Column& other) const {
-    const auto what_matters = [](const Column& c) { return std::tie(c.name, c.type, c.optional, c.is_code, c.is_mixed, c.watched_gaps, c.watched_strings, c.order); };
+    const auto what_matters = [](const Column& c) { return std::tie(c.name, c.type, c.optional, c.is_code, c.is_mixed, c.holds, c.watched_gaps, c.watched_strings, c.order); };
     return what_matters(*this) == what_matters(other);
   }
 };

@@ -130,6 +130,7 @@ class TextStream final : public NativeObject {
   std::string_view item() const { return item_; }
   bool has_more_at_hand() const { return next_piece_ != sizes_.size(); }   // the next pull gives an item
   vm::SourceFailure failure() const { return reader_.failure(); }
+  vm::StreamUse& loop_use() { return loop_use_; }
 
  private:
   void queue(std::string_view piece);
@@ -140,6 +141,7 @@ class TextStream final : public NativeObject {
   bool is_plain_text_ = false;
 
   std::unique_ptr<Pipeline> each_;  // made by the first pull
+  vm::StreamUse loop_use_;
   bool ended_ = false;
   std::string_view item_;
   GrowingBytes queued_;             // pieces of the last stripe one after the other

@@ -1,0 +1,16 @@
+// Tests for None: `== None`, `!= None`, `??`, `?.` and the pattern `None`. A cell of a table that has not passed
+// through `typed` keeps its text even if it is missing, so for an Any the test also looks at the format of the cell.
+#pragma once
+
+#include "kernel/checker/infer/inference.h"
+
+namespace m31::types {
+
+// Returns a Bool expression that says whether `value`, which is an Any or an optional, counts as None.
+Expr* test_for_none(Inference& in, Expr* value, syntax::Span span);
+
+// Returns `left == right`, or its opposite, if one of them is an Any and the other has the type None. Otherwise it
+// returns null.
+Expr* compare_any_with_none(Inference& in, bool is_equal, Expr* left, Expr* right, syntax::Span span);
+
+}  // namespace m31::types

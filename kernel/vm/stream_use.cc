@@ -1,0 +1,22 @@
+#include "kernel/vm/stream_use.h"
+
+#include <fmt/format.h>
+
+#include <atomic>
+#include <utility>
+
+#include "kernel/vm/fibril.h"
+
+namespace m31::vm {
+
+void StreamUse::begin(Fibril& fibril, std::string_view name, std::string_view noun) {
+  if (std::exchange(is_continued, false)) return;
+  static std::atomic<std::uint64_t> readers{0};
+  begun_at = readers.fetch_add(1, std::memory_order_relaxed) + 1;
+  if (taken == 0 || std::exchange(was_reported, true)) return;
+  warn(fibril, fmt::format("{}{}this stream was read before, so {} {}{} gone; add `| list` where it is created to read "
+                           "it more than once",
+                           name, name.empty() ? "" : ": ", taken, noun, taken == 1 ? " is" : "s are"));
+}
+
+}  // namespace m31::vm

@@ -1,0 +1,46 @@
+#include "kernel/words/last_row.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+
+#include "kernel/code/call_site.h"
+#include "kernel/data/rows.h"
+#include "kernel/words/csv/table_stream.h"
+
+namespace m31::words {
+namespace {
+
+// A reader that was abandoned earlier, as by `take`, is also at a row, but has nothing to do with the error.
+bool reads_stream(const vm::FrameInfo& frame) {
+  return frame.code && std::ranges::any_of(frame.code->call_sites, [](const code::FnCode::CallSite& site) {
+           return site.name == "stream.next" || site.name == "rows.sums";
+         });
+}
+
+RowStream* latest_reader(const vm::Heap& heap) {
+  RowStream* latest = nullptr;
+  for (const vm::External* each = heap.externals; each; each = each->next) {
+    if (each->kind() != vm::ObjectKind::handle) continue;
+    auto* const rows = dynamic_cast<RowStream*>(static_cast<const vm::Handle*>(each)->object);
+    if (rows && (!latest || rows->use.begun_at > latest->use.begun_at) && rows->use.is_at_item) latest = rows;
+  }
+  return latest;
+}
+
+}  // namespace
+
+std::string about_last_row(vm::Fibril& trapped, std::string_view headline) {
+  RowStream* const rows = latest_reader(vm::heap_of(trapped));
+  if (!rows || !std::ranges::any_of(vm::trace(trapped), reads_stream)) return {};
+  const std::string line = fmt::format("line {}", rows->line());
+  if (headline.contains(line)) return {};
+  const std::string_view file = rows->file_name();
+  std::string about =
+      fmt::format("  while reading {}{}\n", data::without_controls(file) + (file.empty() ? "" : ", "), line);
+  if (headline.contains(" has no field ") && dynamic_cast<TableStream*>(rows) && !rows->texts().is_single())
+    about += "  if only later files have this column, add `| typed` after the reader\n";
+  return about;
+}
+
+}  // namespace m31::words
