@@ -47,6 +47,7 @@ struct Call {
   std::uint64_t session_high = 0, session_low = 0;   // and the incarnation of whose it is: provenance
   store::View view;                             // of the store, as the sandbox around the caller grants it
   std::shared_ptr<StoreTransaction> transaction;   // the fs.atomic that the caller is in; null: none
+  std::function<void(std::string)> show_errors;    // for what a program that succeeded wrote to standard error; any thread
   std::shared_ptr<MadeUpValues> made_up;        // of the caller's session, for calls of `fs`
 };
 

@@ -1,5 +1,7 @@
 #include "runtime/drivers/file_list.h"
 
+#include <unistd.h>
+
 namespace m31::runtime {
 
 FileStamp FileStamp::of(const struct stat& status) {
@@ -7,6 +9,15 @@ FileStamp FileStamp::of(const struct stat& status) {
     return static_cast<std::uint64_t>(time.tv_sec) * 1'000'000'000 + static_cast<std::uint64_t>(time.tv_nsec);
   };
   return {static_cast<std::uint64_t>(status.st_size), status.st_ino, ns(status.st_mtim), ns(status.st_ctim)};
+}
+
+bool is_standard_output(const struct stat& status) {
+  static const struct stat output = [] {
+    struct stat found {};
+    fstat(STDOUT_FILENO, &found);
+    return found;
+  }();
+  return S_ISREG(output.st_mode) && status.st_ino == output.st_ino && status.st_dev == output.st_dev;
 }
 
 std::string_view FileList::admit(std::size_t file, const struct stat& status, std::uint64_t offset) {

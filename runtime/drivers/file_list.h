@@ -24,6 +24,9 @@ struct FileStamp {
   auto fields() { return std::tie(size_bytes, inode, modified_ns, changed_ns); }
 };
 
+// Returns whether it is a regular file to which the standard output of this process goes.
+bool is_standard_output(const struct stat& status);
+
 class FileList {
  public:
   // The shell reads what has been appended to a file since. An agent reads a file only if nothing at all has changed.

@@ -11,7 +11,7 @@
 #include "kernel/data/codec.h"
 #include "runtime/drivers/call_queue.h"
 #include "runtime/drivers/drivers.h"
-#include "runtime/drivers/file_list.h"
+#include "runtime/drivers/file_search.h"
 #include "runtime/drivers/host_files.h"
 
 namespace m31::runtime {
@@ -23,15 +23,13 @@ using data::DatumKind;
 // Calls that wait for a pipe must not hold up the others. The pool bounds those that use the disk.
 constexpr unsigned host_at_once_max = 256;
 
-// Returns each path with its encoded FileStamp, or with an empty string if it is not a regular file.
-Datum with_sizes(const std::vector<std::string>& paths) {
-  std::vector<Datum> items;
-  for (const std::string& path : paths) {
-    struct stat status{};
-    const bool is_sized = stat(path.c_str(), &status) == 0 && S_ISREG(status.st_mode);
-    items.push_back(Datum::of_items({Datum::of_text(std::string_view(path)), Datum::of_text(std::string_view(is_sized ? codec::encode(FileStamp::of(status)) : ""))}));
-  }
-  return Datum::of_items(std::move(items));
+// The argument is a pattern or a list of names. The result is an encoded FoundFiles.
+Reply files_of(const Datum& wanted) {
+  std::vector<std::string> names;
+  for (const Datum& name : wanted.items) names.emplace_back(name.text.view());
+  auto found = wanted.kind == DatumKind::text ? find_files(std::string(wanted.text.view())) : find_each_file(names);
+  if (!found) return std::unexpected(found.error());
+  return Datum::of_text(std::string_view(codec::encode(*found)));
 }
 
 // Its size, or when it was written as a time.Time.
@@ -62,7 +60,7 @@ class HostDriver final : public Driver {
     const bool takes_two = operation == "write" || operation == "append" || operation == "env";
     const std::size_t wanted = takes_two ? 2 : operation == "folder" || operation == "zone" ? 0 : 1;
     bool fits = call.args.size() == wanted;
-    for (const Datum& arg : call.args) fits = fits && arg.kind == DatumKind::text;
+    for (const Datum& arg : call.args) fits = fits && (arg.kind == DatumKind::text || operation == "sized");
     if (!fits) return std::unexpected(Failure{ErrorKind::unknown, call.operation + " is not an operation of host with these arguments"});
     if (wanted == 0) return about_here(self, operation == "zone");
     std::string path(call.args[0].text.view());
@@ -96,9 +94,7 @@ class HostDriver final : public Driver {
         for (const std::string& found : *paths) items.push_back(Datum::of_text(std::string_view(found)));
         reply = Datum::of_items(std::move(items));
       } else if (operation == "sized") {
-        auto found = list_files(path);
-        if (!found) return void(reply = std::unexpected(found.error()));
-        reply = with_sizes(*found);
+        reply = files_of(call.args[0]);
       }
     });
     return ran ? reply : std::unexpected(node_is_stopping());

@@ -142,7 +142,7 @@ std::expected<data::Text, Failure> read_whole(const OpenFile& file, const std::s
   return data::Text(buffer, std::string_view(buffer->bytes, size_bytes));
 }
 
-std::expected<std::vector<std::string>, Failure> list_files(const std::string& pattern) {
+std::expected<std::vector<std::string>, Failure> list_files(const std::string& pattern, std::vector<std::string>* left_out) {
   if (!is_pattern(pattern)) {
     if (access(pattern.c_str(), F_OK) != 0) return std::unexpected(file_failure("find", pattern, errno));
     return std::vector<std::string>{pattern};
@@ -150,10 +150,12 @@ std::expected<std::vector<std::string>, Failure> list_files(const std::string& p
   std::vector<std::string> paths;
   std::size_t folders = 0;
   if (auto added = add_matches(pattern, paths, folders); !added) return std::unexpected(added.error());
-  std::erase_if(paths, [](const std::string& path) { return path.ends_with('/'); });
+  const auto is_folder = [](const std::string& path) { return path.ends_with('/'); };
+  if (left_out) std::ranges::copy_if(paths, std::back_inserter(*left_out), is_folder);
+  std::erase_if(paths, is_folder);
   // Brackets and braces are common in names, as in "sales [2024].csv": if they match nothing, they are taken literally.
   if (paths.empty() && pattern.find_first_of("[{") != std::string::npos && !pattern.contains('\\'))
-    return list_files(quoted(pattern, "[]{}"));
+    return list_files(quoted(pattern, "[]{}"), left_out);
   std::sort(paths.begin(), paths.end());
   paths.erase(std::unique(paths.begin(), paths.end()), paths.end());
   return paths;

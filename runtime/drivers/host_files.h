@@ -8,6 +8,7 @@
 
 #include "kernel/data/text.h"
 #include "runtime/drivers/driver.h"
+#include "runtime/io/fd.h"
 
 namespace m31::runtime {
 
@@ -30,13 +31,17 @@ std::expected<data::Text, Failure> read_whole(const OpenFile& file, const std::s
 // Writes the file, a symbolic link's target if it is one: readers see the old bytes (or no file) or the new ones, and so does whoever comes after a
 // full disk or the end of this process. (What is no regular file, or has several names, is written in place.) In write_file.cc.
 std::expected<void, Failure> write_whole(const std::string& path, std::string_view bytes);
+// The same with the contents of the regular file `source`.
+std::expected<void, Failure> write_whole_from(const std::string& path, const Fd& source);
+// Returns a file without a name, in which the contents of `path` can be collected. In write_file.cc.
+std::expected<Fd, Failure> open_draft(const std::string& path);
 
 // In one write where that is possible, so that lines of several writers do not mix. In write_file.cc.
 std::expected<void, Failure> append_to(const std::string& path, std::string_view bytes);
 
 // Paths that match the pattern (* ? [..] {a,b} ~, and ** for any number of folders), but for folders, in the order of their bytes. One without such a
-// character is a path, which must exist.
-std::expected<std::vector<std::string>, Failure> list_files(const std::string& pattern);
+// character is a path, which must exist. The folders that match are added to `left_out`, each with a slash at its end.
+std::expected<std::vector<std::string>, Failure> list_files(const std::string& pattern, std::vector<std::string>* left_out = nullptr);
 
 // Where relative paths begin, and the name of the time zone that the machine says it is in ("UTC" when it does not say).
 std::expected<std::string, Failure> working_folder();

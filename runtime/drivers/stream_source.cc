@@ -11,6 +11,7 @@
 #include <algorithm>
 #include <optional>
 
+#include "kernel/vm/fibril.h"
 #include "runtime/concurrency/progress_text.h"
 #include "runtime/drivers/host_files.h"
 #include "runtime/drivers/terminal_loan.h"
@@ -33,8 +34,8 @@ class Reader final : public ChunkProducer, public std::enable_shared_from_this<R
     fd_ = fcntl(fd, F_DUPFD_CLOEXEC, 3);
     if (fd_ < 0)
       error_ = errno;
-    else
-      look_at_fd();
+    else if (const struct stat status = look_at_fd(); is_standard_output(status))
+      stop_at(static_cast<std::uint64_t>(status.st_size), static_cast<std::uint64_t>(lseek(fd_, 0, SEEK_CUR)));
   }
   ~Reader() override {
     if (fd_ >= 0) close(fd_);
@@ -84,6 +85,11 @@ class Reader final : public ChunkProducer, public std::enable_shared_from_this<R
     if (waits_for_events_ && S_ISFIFO(status.st_mode)) fcntl(fd_, F_SETPIPE_SZ, 1 << 20);
     if (!waits_for_events_) posix_fadvise(fd_, 0, 0, POSIX_FADV_SEQUENTIAL);
     return status;
+  }
+
+  // What the program prints would otherwise come back as input, perhaps without end.
+  void stop_at(std::uint64_t size_bytes, std::uint64_t offset) {
+    last_bytes_ = std::min<std::size_t>(last_bytes_.value_or(SIZE_MAX), size_bytes - std::min(size_bytes, offset));
   }
 
   void arm_on_io_thread() {
@@ -159,12 +165,16 @@ class Reader final : public ChunkProducer, public std::enable_shared_from_this<R
       return false;
     }
     is_new_file_ = true;
-    if (const std::string_view refusal = files_->admit(next_ - 1, look_at_fd(), range_.offset); !refusal.empty()) {
+    const struct stat status = look_at_fd();
+    if (const std::string_view refusal = files_->admit(next_ - 1, status, range_.offset); !refusal.empty()) {
       intake.fail("cannot read " + shown_ + ": " + std::string(refusal));
       return false;
     }
     if (range_.offset > 0) lseek(fd_, static_cast<off_t>(range_.offset), SEEK_SET);
+    last_bytes_.reset();
     if (range_.expected_end > range_.offset && can_seek(range_.first)) last_bytes_ = range_.expected_end - range_.offset;
+    if (is_standard_output(status))
+      stop_at(files_->stamps().empty() ? static_cast<std::uint64_t>(status.st_size) : files_->stamps()[next_ - 1].size_bytes, range_.offset);
     return true;
   }
 
@@ -241,11 +251,13 @@ class StreamSource final : public FlowSource {
   void retain() override { count_.fetch_add(1, std::memory_order_relaxed); }
   void drop() override {
     if (count_.fetch_sub(1, std::memory_order_acq_rel) != 1) return;
-    if (!is_part_) flow_->has_ended.store(true, std::memory_order_relaxed);
-    producer_->abandon();
+    if (!is_part_ && !first_) flow_->has_ended.store(true, std::memory_order_relaxed);
+    if (first_) first_->drop();
+    else producer_->abandon();
     delete this;
   }
-  std::uint64_t identity() const override { return identity_; }
+  std::uint64_t identity() const override { return first_ ? first_->identity() : identity_; }
+  void follow(FlowSource& first) { (first_ = &first)->retain(); }
   std::uint8_t role() const override { return static_cast<std::uint8_t>(vm::HandleRole::stream); }
 
   State poll(vm::Fibril& fibril) override { return next_chunk(fibril, true); }
@@ -265,6 +277,7 @@ class StreamSource final : public FlowSource {
   State next_chunk(vm::Fibril& fibril, bool may_wait) {
     if (refusal_ && !(refused_ = refusal_(fibril, capability_)).empty()) return State::failed;
     if (has_chunk_) return State::ready;
+    if (first_ && !std::exchange(has_asked_, true)) warn_if_read_before(fibril);
     flow_->has_begun.store(true, std::memory_order_relaxed);
     auto next = producer_->intake.next(chunk_, [&] { return may_wait ? make_wake_(fibril) : nullptr; });
     if (next == ChunkIntake::Next::ended && reads_on()) return next_chunk(fibril, may_wait);
@@ -274,6 +287,13 @@ class StreamSource final : public FlowSource {
     has_chunk_ = next == ChunkIntake::Next::chunk;
     producer_->start();                  // reads on while the consumer works
     return has_chunk_ ? State::ready : State::wait;
+  }
+
+  void warn_if_read_before(vm::Fibril& fibril) {
+    const std::uint64_t gone = flow_->done.load(std::memory_order_relaxed);
+    if (gone == 0 || flow_->may_read_again.exchange(true)) return;
+    vm::warn(fibril, flow_->paths[0] + " was read before, so " + std::to_string(gone) + (gone == 1 ? " byte of it is" : " bytes of it are") +
+                         " gone; write `xs = stdin | list` to read it more than once");
   }
 
   // The reader of a range wants more than was expected, because of a long record or a file that is not plain text.
@@ -324,7 +344,8 @@ class StreamSource final : public FlowSource {
   const std::uint64_t identity_;
   std::atomic<std::uint32_t> count_{1};
   data::Text chunk_;
-  bool has_chunk_ = false;
+  bool has_chunk_ = false, has_asked_ = false;
+  FlowSource* first_ = nullptr;          // It owns the input that this source shares with others.
   bool is_part_ = false;                 // It reads some of the files of another source's flow.
   vm::TextRange range_;                  // This is that part. Its offset advances with what is taken.
   std::uint64_t extension_bytes_ = 0;
@@ -357,6 +378,12 @@ FlowSource* source_over(std::shared_ptr<Reader> reader, int fd, std::string show
   return make_source(std::move(reader), std::move(flow), std::move(make_wake));
 }
 }  // namespace
+
+FlowSource* make_next_reader(FlowSource& first, MakeWake make_wake) {
+  auto* const source = new StreamSource(first.producer(), first.flow(), std::move(make_wake));
+  source->follow(first);
+  return source;
+}
 
 FlowSource* make_fd_source(IoThread& io, int fd, std::string shown, MakeWake make_wake) {
   return source_over(std::make_shared<Reader>(io, fd, shown), fd, shown, std::move(make_wake));

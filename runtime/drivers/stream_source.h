@@ -51,6 +51,7 @@ struct Flow {
   std::uint64_t total = 0;                 // bytes, of a space records, as far as is known before; 0: not known
   std::atomic<std::uint64_t> done{0};
   std::atomic<bool> has_begun{false}, has_ended{false};
+  std::atomic<bool> may_read_again{false};   // It is a terminal, where each reader gets what is typed next, or the user has been warned.
   FlowTraffic traffic;
 };
 
@@ -103,6 +104,9 @@ class FlowSource : public vm::ChunkSource {
 
 // The results have one count, the caller's: drop() them.
 FlowSource* make_source(std::shared_ptr<ChunkProducer> producer, std::shared_ptr<Flow> flow, MakeWake make_wake);
+
+// Returns a source for another reader of the same input, which warns if an earlier reader has taken some of it.
+FlowSource* make_next_reader(FlowSource& first, MakeWake make_wake);
 
 // Reads `fd`, which stays the caller's (it is duplicated now; its flags are not changed).
 // `shown` names it in messages: "standard input".

@@ -9,6 +9,7 @@
 
 #include <atomic>
 #include <cstdlib>
+#include <functional>
 #include <memory>
 #include <optional>
 #include <string>
@@ -20,6 +21,8 @@ namespace m31::runtime {
 namespace {
 
 using Status = struct stat;
+// Writes the contents, and may be called again for another descriptor. If it fails, it sets errno.
+using Fill = std::function<bool(int fd)>;
 
 // Some file systems tell of a full disk only when a descriptor is closed; any of the file will do.
 int late_error(int fd) {
@@ -27,11 +30,24 @@ int late_error(int fd) {
   return copy >= 0 && close(copy) != 0 ? errno : 0;
 }
 
-int write_whole_to(int fd, std::string_view bytes) { return write_all(fd, bytes) ? late_error(fd) : errno; }
+int write_whole_to(int fd, const Fill& fill) { return fill(fd) ? late_error(fd) : errno; }
 
-int write_in_place(const std::string& path, std::string_view bytes) {
+Fill with_bytes(std::string_view bytes) {
+  return [bytes](int fd) { return write_all(fd, bytes); };
+}
+
+bool copy_all(int from, int to) {
+  std::string part(std::size_t{256} << 10, '\0');
+  for (off_t offset = 0;;) {
+    const ssize_t got = pread(from, part.data(), part.size(), offset);
+    if (got <= 0 || !write_all(to, {part.data(), static_cast<std::size_t>(got)})) return got == 0;
+    offset += got;
+  }
+}
+
+int write_in_place(const std::string& path, const Fill& fill) {
   const Fd fd(open(path.c_str(), O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC | O_NOCTTY, 0666));
-  return fd.is_open() ? write_whole_to(fd.get(), bytes) : errno;
+  return fd.is_open() ? write_whole_to(fd.get(), fill) : errno;
 }
 
 // As the file that it replaces, as far as we may.
@@ -64,11 +80,11 @@ int move_over(const std::string& aside, const std::string& path) {
 }
 
 // `old`: of the file that is replaced, or null. Nothing: files have names here.
-std::optional<int> write_nameless(const std::string& path, std::string_view bytes, const Status* old) {
+std::optional<int> write_nameless(const std::string& path, const Fill& fill, const Status* old) {
   Fd fd(open(folder_of(path).c_str(), O_TMPFILE | O_WRONLY | O_CLOEXEC, old ? 0600 : 0666));
   if (!fd.is_open()) return std::nullopt;
   if (old) take_after(fd.get(), *old);
-  if (const int error = write_whole_to(fd.get(), bytes)) return error;
+  if (const int error = write_whole_to(fd.get(), fill)) return error;
   int error = old ? EEXIST : name_file(fd.get(), path);
   // No file is replaced by one without a name: it has another for an instant.
   static std::atomic<unsigned> count{0};
@@ -97,13 +113,13 @@ Fd open_aside(const std::string& path, std::string& aside) {
   return Fd();
 }
 
-int write_named(const std::string& path, std::string_view bytes, const Status* old) {
+int write_named(const std::string& path, const Fill& fill, const Status* old) {
   std::string aside;
   Fd fd = open_aside(path, aside);
-  if (!fd.is_open()) return write_in_place(path, bytes);  // a folder that is not ours: the file may be
+  if (!fd.is_open()) return write_in_place(path, fill);  // a folder that is not ours: the file may be
   if (old) take_after(fd.get(), *old);
   // It stays locked meanwhile: another writer would take it for one that was left.
-  if (const int error = write_whole_to(fd.get(), bytes)) {
+  if (const int error = write_whole_to(fd.get(), fill)) {
     unlink(aside.c_str());
     return error;
   }
@@ -121,31 +137,51 @@ std::string followed(const std::string& path) {
   return resolved ? resolved.get() : path;
 }
 
-}  // namespace
-
-std::expected<void, Failure> append_to(const std::string& path, std::string_view bytes) {
-  // O_NONBLOCK: a pipe that nobody reads is an error, not a wait.
-  const Fd fd(open(path.c_str(), O_WRONLY | O_CREAT | O_APPEND | O_CLOEXEC | O_NOCTTY | O_NONBLOCK, 0666));
-  const int error = fd.is_open() && fcntl(fd.get(), F_SETFL, O_APPEND) == 0 ? write_whole_to(fd.get(), bytes) : errno;
-  if (error) return std::unexpected(file_failure("append to", path, error));
-  return {};
-}
-
-std::expected<void, Failure> write_whole(const std::string& given, std::string_view bytes) {
+std::expected<void, Failure> replace_file(const std::string& given, const Fill& fill) {
   const std::string path = followed(given);
   Status old{};
   const bool is_there = lstat(path.c_str(), &old) == 0;
   int error = 0;
   if (is_there && (!S_ISREG(old.st_mode) || old.st_nlink > 1))
-    error = write_in_place(path, bytes);
+    error = write_in_place(path, fill);
   else if (is_there && access(path.c_str(), W_OK) != 0)
     error = errno;
-  else if (const auto done = write_nameless(path, bytes, is_there ? &old : nullptr))
+  else if (const auto done = write_nameless(path, fill, is_there ? &old : nullptr))
     error = *done;
   else
-    error = write_named(path, bytes, is_there ? &old : nullptr);
+    error = write_named(path, fill, is_there ? &old : nullptr);
   if (error) return std::unexpected(file_failure("write", given, error));
   return {};
+}
+
+}  // namespace
+
+std::expected<void, Failure> append_to(const std::string& path, std::string_view bytes) {
+  // O_NONBLOCK: a pipe that nobody reads is an error, not a wait.
+  const Fd fd(open(path.c_str(), O_WRONLY | O_CREAT | O_APPEND | O_CLOEXEC | O_NOCTTY | O_NONBLOCK, 0666));
+  const int error =
+      fd.is_open() && fcntl(fd.get(), F_SETFL, O_APPEND) == 0 ? write_whole_to(fd.get(), with_bytes(bytes)) : errno;
+  if (error) return std::unexpected(file_failure("append to", path, error));
+  return {};
+}
+
+std::expected<void, Failure> write_whole(const std::string& path, std::string_view bytes) {
+  return replace_file(path, with_bytes(bytes));
+}
+
+std::expected<void, Failure> write_whole_from(const std::string& path, const Fd& source) {
+  return replace_file(path, [&](int fd) { return copy_all(source.get(), fd); });
+}
+
+// The folder of the file comes first, because it must have room for the contents anyway.
+std::expected<Fd, Failure> open_draft(const std::string& path) {
+  const char* const temporary = std::getenv("TMPDIR");
+  for (const std::string& folder : {folder_of(followed(path)), std::string(temporary ? temporary : "/tmp")}) {
+    std::string name = folder + "/.m31-draft-XXXXXX";
+    if (Fd draft(mkostemp(name.data(), O_CLOEXEC)); draft.is_open() && unlink(name.c_str()) == 0) return draft;
+    if (errno == ENOENT || errno == ENOTDIR) break;
+  }
+  return std::unexpected(file_failure("write", path, errno));
 }
 
 }  // namespace m31::runtime

@@ -99,6 +99,7 @@ class FibrilHost final : public vm::Host {
   vm::HostStatus show(vm::HostCall& call, std::string_view name);
   Call question_of(vm::HostCall& call, std::string_view name);   // without its arguments
   void ask_driver(Driver& driver, FibrilRecord& fibril, Call question);
+  vm::HostStatus write_part(vm::HostCall& call);
   vm::HostStatus open_files(vm::HostCall& call);
   FlowOpened await_flow(vm::HostCall& call, std::string_view capability);   // The fibril waits until the result is called.
   vm::HostStatus open_stored(vm::HostCall& call);

@@ -1,12 +1,13 @@
 // Operations by name: a few are answered here, at once; all others go to the driver that serves them, and the fibril
 // waits for the reply.
+#include <unistd.h>
+
 #include <algorithm>
 #include <ctime>
 
 #include <fmt/format.h>
 
 #include "kernel/base/ensure.h"
-#include "kernel/data/codec.h"
 #include "kernel/data/query_text.h"
 #include "kernel/data/rows.h"
 #include "kernel/jit/jit.h"
@@ -17,6 +18,7 @@
 #include "runtime/drivers/host_files.h"
 #include "runtime/drivers/json_loader.h"
 #include "runtime/drivers/objects/object_driver.h"
+#include "runtime/drivers/reply_warning.h"
 #include "runtime/drivers/store/fs_transaction.h"
 #include "runtime/drivers/store/record_flow.h"
 #include "runtime/drivers/store/stored_driver.h"
@@ -41,7 +43,7 @@ namespace {
 
 enum class Builtin : std::uint8_t {
   args, begin, bytecode, cd, clock_now, clock_ticks, duck, existed, exit, files, flush, info, inspect, objects, pause, print, progress, random_float, random_int, records, script, show,
-  sh_close, sh_flow, sh_keep, sh_lines, sh_start, sh_status, sh_stop, sh_write, sleep, stdin_, stop, stored_files, stored_import, trace, write
+  sh_close, sh_flow, sh_keep, sh_lines, sh_start, sh_status, sh_stop, sh_write, sleep, stdin_, stop, stored_files, stored_import, trace, write, write_part
 };
 
 struct BuiltinName {
@@ -52,7 +54,8 @@ constexpr BuiltinName builtins[] = {           // sorted by name
     {"clock.now", Builtin::clock_now}, {"clock.ticks", Builtin::clock_ticks},   {"fs.begin", Builtin::begin},
     {"fs.delete", Builtin::write},     {"fs.flush", Builtin::flush},            {"fs.history", Builtin::records}, {"fs.historyAny", Builtin::records},
     {"fs.invoke", Builtin::write},     {"fs.pause", Builtin::pause},            {"fs.put", Builtin::write},              {"fs.records", Builtin::records},
-    {"host.files", Builtin::files},    {"http.files", Builtin::objects},
+    {"host.files", Builtin::files},    {"host.filesOf", Builtin::files},        {"host.writePart", Builtin::write_part},
+    {"http.files", Builtin::objects},
     {"print", Builtin::print},         {"print.clear", Builtin::show},          {"print.error", Builtin::show}, {"print.page", Builtin::show},
     {"print.place", Builtin::show},    {"print.preview", Builtin::show}, {"print.progress", Builtin::progress},
     {"print.row", Builtin::show},          {"print.rows", Builtin::show}, {"print.view", Builtin::show},
@@ -237,15 +240,17 @@ HostStatus FibrilHost::do_operation(HostCall& call, std::string_view name, bool 
       if (!session.stdin_stream) {
         const int fd = session.open_stdin ? session.open_stdin() : session.stdin_fd;
         FlowSource* const source = make_fd_source(node_of(record_of(call.fibril)).io(), fd, "standard input", make_wake);
-        source->ask(refusal_to_read, "stdin");
+        source->flow()->may_read_again = isatty(fd) == 1;
         session.watch(source->flow());
         session.stdin_stream = source;
       }
-      session.stdin_stream->retain();
-      *call.result = vm::make_handle(vm::heap_of(call.fibril), session.stdin_stream);
+      FlowSource* const reader = make_next_reader(static_cast<FlowSource&>(*session.stdin_stream), make_wake);
+      reader->ask(refusal_to_read, "stdin");
+      *call.result = vm::make_handle(vm::heap_of(call.fibril), reader);
       return HostStatus::done;
     }
     case Builtin::files: return open_files(call);
+    case Builtin::write_part: return write_part(call);
     case Builtin::objects: return open_objects(call);
     case Builtin::records: return open_space(call, name, may_be_stale);
     case Builtin::stored_files: return open_stored(call);
@@ -335,8 +340,18 @@ void FibrilHost::ask_driver(Driver& driver, FibrilRecord& fibril, Call question)
   limit_call(fibril, pending);
   if (driver.name() == "fs") processor_.poll_for_reply(*pending);
   const auto asking = driver.name() == "stdin" ? fibril.part->session->question_token : nullptr;
-  driver.call(std::move(question), [pending, asking](Reply reply) {
-    pending->processor->deliver([pending, reply = std::move(reply)] { pending->processor->on_reply(*pending, reply); });
+  if (driver.name() == "sh")
+    question.show_errors = [pending](std::string text) {
+      pending->processor->mailbox().post([pending, text = std::move(text)] {
+        if (pending->fibril) show_errors(*pending->processor, *pending->fibril, text);
+      });
+    };
+  driver.call(std::move(question), [this, pending, asking](Reply reply) {
+    std::string warning = take_warning(reply);
+    pending->processor->deliver([this, pending, reply = std::move(reply), warning = std::move(warning)] {
+      if (!warning.empty() && pending->fibril) warn(*pending->fibril->vm, warning);
+      pending->processor->on_reply(*pending, reply);
+    });
   });
 }
 
@@ -349,47 +364,14 @@ HostStatus FibrilHost::call_driver(HostCall& call, std::string_view name, bool m
   Call question = question_of(call, name);
   question.view.may_be_stale = may_be_stale;
   for (std::uint32_t i = 0; i < call.arg_count; ++i) question.args.push_back(vm::read(call.types[i], call.args[i]));
+  if (name == "host.write" || name == "host.append" || name == "stored.write")
+    warn_if_not_compressed(call.fibril, vm::text_of(call.args[0]), vm::text_of(call.args[1]));
   if (name == "fs.watch") record_of(call.fibril).extra().has_watched = true;
   if (name.starts_with("stdin.")) processor_.say(record_of(call.fibril), {.kind = Event::Kind::pause});
   if (name.starts_with("sh.")) question.sandbox = sandbox_for_program(call);
   if (Sandbox* around = record_of(call.fibril).sandbox; around && driver->name() == "jam") question.sandbox = hold(*around);
   if (name == "net.bind") question.sandbox = hold(*static_cast<Sandbox*>(vm::as<vm::Handle>(call.args[2])->object));
   ask_driver(*driver, record_of(call.fibril), std::move(question));
-  return HostStatus::blocked;
-}
-
-// A flow over the files that match: the host driver finds them, the stream reads them one after the other.
-HostStatus FibrilHost::open_files(HostCall& call) {
-  if (flush_first(call)) return HostStatus::blocked;
-  Node& node = node_of(record_of(call.fibril));
-  Driver* driver = node.driver("host");
-  if (!driver) return call.raise(ErrorKind::unknown, "host.files: this operation is not available here");
-  FibrilRecord& fibril = record_of(call.fibril);
-  Call question = question_of(call, "host.sized");
-  question.args.push_back(vm::read(call.types[0], call.args[0]));
-  const std::string pattern = data::show(call.types[0], question.args[0]);
-  const std::string_view written = question.args[0].text.view();
-  if (written.starts_with("s3://") || written.starts_with("https://") || written.starts_with("http://"))
-    return call.raise(ErrorKind::not_found, "no file matches " + pattern + ": `files` reads this machine's files, and http.files(" + pattern + ") reads from a server");
-  auto pending = processor_.open_call(fibril, FibrilState::calling);
-  driver->call(std::move(question), [&node, pending, pattern](Reply reply) {
-    pending->processor->deliver([&node, pending, pattern, reply = std::move(reply)] {
-      // Nothing to count looks like counting nothing: whoever mistyped a name wants to be told.
-      if (reply && reply->items.empty()) return pending->processor->on_reply(*pending, std::unexpected(Failure{ErrorKind::not_found, "no file matches " + pattern}));
-      if (!reply) return pending->processor->on_reply(*pending, reply);
-      std::vector<std::string> paths;
-      std::vector<FileStamp> stamps;
-      std::uint64_t bytes = 0;
-      for (const data::Datum& each : reply->items) {
-        paths.emplace_back(each.items[0].text.view());
-        if (const auto stamp = codec::decode<FileStamp>(each.items[1].text.view())) bytes += stamps.emplace_back(*stamp).size_bytes;
-      }
-      if (stamps.size() < paths.size()) stamps.clear();
-      FlowSource* source = make_files_source(node.io(), std::make_shared<FileList>(std::move(paths), std::move(stamps)), make_wake, bytes);
-      source->ask(refusal_to_read, "host");
-      pending->processor->on_flow(*pending, source, source->flow());
-    });
-  });
   return HostStatus::blocked;
 }
 

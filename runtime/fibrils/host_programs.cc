@@ -63,6 +63,18 @@ HostStatus FibrilHost::open_program(HostCall& call) {
   return HostStatus::blocked;
 }
 
+void show_errors(Processor& processor, const FibrilRecord& fibril, std::string text) {
+  if (is_muted(fibril)) return;
+  if (fibril.sandbox && fibril.sandbox->try_charge(Resource::output, static_cast<std::int64_t>(text.size()), nullptr)) return;
+  if (!text.ends_with('\n')) text += '\n';
+  processor.say(fibril, {.kind = Event::Kind::note, .text = std::move(text)});
+}
+
+void show_errors(vm::Fibril& vm, std::string_view text) {
+  const AttachedSection attached;
+  show_errors(*this_driver_thread.processor, record_of(vm), std::string(text));
+}
+
 // args: stream of text, command, jail. Result: a stream.
 HostStatus FibrilHost::flow_through_program(HostCall& call) {
   if (flush_first(call)) return HostStatus::blocked;
@@ -81,7 +93,7 @@ HostStatus FibrilHost::flow_through_program(HostCall& call) {
       if (!opened) return pending->processor->on_reply(*pending, std::unexpected(opened.error()));
       FibrilRecord* waiting = pending->processor->close_call(*pending);
       if (!waiting) return (*opened)->end();
-      auto* flow = new ProgramFlow(*opened, std::move(*input), make_wake, refusal_to_read);
+      auto* flow = new ProgramFlow(*opened, std::move(*input), make_wake, refusal_to_read, show_errors);
       vm::Fibril& reader = *waiting->vm;
       pending->processor->resume(*waiting, vm::make_stream_over(vm::heap_of(reader), vm::pending_args(reader)[0], flow));
     });

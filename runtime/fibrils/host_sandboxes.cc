@@ -53,6 +53,14 @@ std::string_view subject_of(const HostCall& call, std::string_view operation) {
   return name < 0 ? std::string_view() : vm::text_of(vm::field_slot(call.args[0], static_cast<std::uint32_t>(name)));
 }
 
+// Returns why the restriction forbids the call, or an empty string.
+std::string refusal_of(const Attenuation& restriction, const HostCall& call, std::string_view operation) {
+  if (operation != "host.filesOf") return restriction.refusal(operation, subject_of(call, operation));
+  for (std::size_t i = 0; i < vm::list_count(call.args[0]); ++i)
+    if (std::string why = restriction.refusal(operation, vm::text_of(vm::list_at(call.args[0], i))); !why.empty()) return why;
+  return {};
+}
+
 // `fs.get` of a space that is not known when the program is checked is another operation of the host, and the same of the program.
 std::string_view as_written(std::string_view operation) {
   if (operation == "print.page") return "print";   // help
@@ -63,6 +71,7 @@ std::string_view as_written(std::string_view operation) {
 // An operation, and one that it would bypass: who has put a function in the place of that counts on seeing all requests, or all changes.
 constexpr std::pair<std::string_view, std::string_view> bypasses[] = {
     {"http.send", "http.req"}, {"host.sql", "host.read"},  {"host.append", "host.write"}, {"host.mkdir", "host.write"}, {"host.remove", "host.write"},
+    {"host.filesOf", "host.files"}, {"host.writePart", "host.write"},
     {"fs.delete", "fs.put"},   {"fs.delete", "fs.invoke"}, {"fs.deleteIf", "fs.put"},     {"fs.deleteIf", "fs.invoke"}, {"fs.deleteIf", "fs.delete"},
     {"fs.putIf", "fs.put"},    {"fs.invokeIf", "fs.invoke"}, {"fs.count", "fs.search"},   {"fs.version", "fs.get"},
     {"sh.runFor", "sh.run"},   {"sh.runFor", "sh.text"}, {"http.files", "http.req"}, {"http.files", "http.send"},
@@ -223,7 +232,6 @@ HostStatus FibrilHost::admit(HostCall& call, std::string_view operation, bool& i
   // What is kept back goes out before anything is charged, for then the call is done again.
   const bool is_kept_back = (call.result_unused && is_bufferable(operation)) || is_transacting(fibril);
   if (!is_kept_back && flush_first(call)) return HostStatus::blocked;
-  const std::string_view subject = subject_of(call, operation);
   const auto charge = [&](Resource resource, std::size_t bytes, const Sandbox* last) {
     const Sandbox* refusing = fibril.sandbox->try_charge(resource, static_cast<std::int64_t>(bytes), last);
     return refusing ? end_offender(call, refusing->describe(resource)) : HostStatus::done;
@@ -259,7 +267,7 @@ HostStatus FibrilHost::admit(HostCall& call, std::string_view operation, bool& i
     const Attenuation* restriction = nullptr;
     if (std::string why = sandbox->own_refusal(capability, &restriction); !why.empty()) return call.raise(ErrorKind::denied, why);
     if (restriction)
-      if (std::string why = restriction->refusal(operation, subject); !why.empty())
+      if (std::string why = refusal_of(*restriction, call, operation); !why.empty())
         return call.raise(ErrorKind::denied, "the sandbox /sandbox/" + std::to_string(sandbox->identity()) + " grants `" + std::string(capability) + "` " + why);
     if (starts_program(operation) && !call.args[call.arg_count - 1])
       return call.raise(ErrorKind::denied, "sh: in a sandbox, programs always run in a jail; `jail: False` is allowed only outside sandboxes");

@@ -9,10 +9,18 @@
 
 namespace m31::runtime {
 
+class Processor;
+struct FibrilRecord;
+
 // How a stream's reader wakes the fibril that waits for a chunk: called on the processor, in poll, when it is about to wait; what it gives
 // may be called once, from any thread. Where a fibril waits for several things, whatever comes first wakes it.
 std::function<void()> make_wake(vm::Fibril& vm);
 // Reading on is a use of what a stream was opened by: empty, or why the sandbox of who reads does not grant that, or not any more.
 std::string refusal_to_read(vm::Fibril& vm, std::string_view capability);
+// Warns if plain text is written to a file whose name, such as a.csv.gz, promises compressed data.
+void warn_if_not_compressed(vm::Fibril& vm, std::string_view path, std::string_view contents);
+// Shows what a program wrote to standard error, unless the fibril's sandbox may not print that much.
+void show_errors(vm::Fibril& vm, std::string_view text);
+void show_errors(Processor& processor, const FibrilRecord& fibril, std::string text);
 
 }  // namespace m31::runtime

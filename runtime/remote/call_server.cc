@@ -2,6 +2,8 @@
 
 #include <poll.h>
 
+#include <ranges>
+
 #include "kernel/data/codec.h"
 #include "runtime/constellation/remote_calls.h"
 #include "runtime/node/node.h"
@@ -102,6 +104,10 @@ class CallServer final : private CodeSource, private KeptRoots {
   void on_event(const Event& event) {
     if (event.kind == Event::Kind::value) items_.write(event.value);
     for (const syntax::Diagnostic& warning : event.diagnostics) batch_.warnings.push_back(warning.message);
+    // This is the standard error of a program.
+    if (event.kind == Event::Kind::note)
+      for (const auto line : std::views::split(event.text, '\n') | std::views::take(ToldWarnings::told_max + 1))
+        if (!line.empty()) batch_.warnings.emplace_back(line.begin(), line.end());
     if (due_ns_ == 0) due_ns_ = monotonic_ns() + call_batch_ns;
     if (items_.size() >= call_batch_bytes) send_batch();
   }

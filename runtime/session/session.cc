@@ -3,6 +3,7 @@
 // prompt) → tell value or error. Globals live on in the root fibril that last touched them.
 #include "kernel/assist/place.h"
 #include "kernel/jit/jit.h"
+#include "kernel/words/last_row.h"
 #include "runtime/scheduler/sandbox_accounting.h"
 #include "runtime/session.h"
 
@@ -36,6 +37,7 @@
 #include "runtime/session/background_driver.h"
 #include "runtime/session/cell_result.h"
 #include "runtime/session/globals.h"
+#include "runtime/session/ignored_files.h"
 #include "runtime/session/module_files.h"
 #include "runtime/session/processor_scope.h"
 
@@ -365,6 +367,7 @@ Outcome SessionImplementation::eval(std::string name, std::string source, const 
   why_no_spaces.clear();
   try {
     checked = check(text, cell_id);
+    if (checked.ok() && !options_.interactive) warn_of_ignored_files(checked, options_.arguments);
     if (checked.ok() && options_.interactive) std::ranges::move(data_completion_.misspelt_columns(text), std::back_inserter(checked.diagnostics));
   } catch (const std::bad_alloc&) {
     sink(lacks_memory("to check this cell"));
@@ -431,7 +434,9 @@ Outcome SessionImplementation::run_cell(const types::Checked& checked, const std
       }
     }
   } else if (ended == SessionState::Root::trapped) {
-    ErrorReport report = report_error(headline(vm::error_datum(*root.vm)), vm::trace(*root.vm));
+    const std::string what = headline(vm::error_datum(*root.vm));
+    ErrorReport report = report_error(what, vm::trace(*root.vm));
+    report.text += words::about_last_row(*root.vm, what);
     if (state_.trouble) add_details(report, *state_.trouble);
     last = {.kind = Event::Kind::error, .text = std::move(report.text), .diagnostics = std::move(report.places), .ok = false};
     has_last = true;

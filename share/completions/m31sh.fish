@@ -5,7 +5,7 @@ complete -c m31sh -n 'not __fish_seen_subcommand_from check doc fmt lsp sessions
 complete -c m31sh -n 'not __fish_seen_subcommand_from check doc fmt lsp sessions store test' -s i -l interactive -d 'open the prompt after running CODE or the script'
 complete -c m31sh -n 'not __fish_seen_subcommand_from check doc fmt lsp sessions store test' -l no-config -d 'do not run ~/.config/m31/config.m31 before the first prompt'
 complete -c m31sh -n 'not __fish_seen_subcommand_from check doc fmt lsp sessions store test' -l tsv -d 'print the result as tab-separated values (the default in a pipe)'
-complete -c m31sh -n 'not __fish_seen_subcommand_from check doc fmt lsp sessions store test' -l csv -d 'print the result as CSV with a header row'
+complete -c m31sh -n 'not __fish_seen_subcommand_from check doc fmt lsp sessions store test' -l csv -d 'print the result as CSV, with a header row if the rows are records'
 complete -c m31sh -n 'not __fish_seen_subcommand_from check doc fmt lsp sessions store test' -l json -d 'print the result as JSON'
 complete -c m31sh -n 'not __fish_seen_subcommand_from check doc fmt lsp sessions store test' -l m31 -d 'print the result as an M31 expression'
 complete -c m31sh -n 'not __fish_seen_subcommand_from check doc fmt lsp sessions store test' -l dump -x -a 'tokens ast types bytecode asm' -d 'print the output of a compiler stage instead of running the program'

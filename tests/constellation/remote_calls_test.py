@@ -38,6 +38,11 @@ print(sh("cat d/f", on: "b"), ["y", "x"] | sh("sort", on: "b") | lines)
 sh.run("touch x", on: "b").status''',
                            '["d/f"] 5 False\nb me\ntext! ["x", "y"]\n1')
 
+    def test_the_standard_error_of_a_program_is_shown(self):
+        done = self.assert_ok(self.code('sh("cat nope | wc -l", on: "b")'))
+        self.assertEqual(done.text, "0\n")
+        self.assertRegex(done.complaint, r"^warning: on b: cat: nope: .*\n$")
+
     def test_errors(self):
         self.assert_fails(self.code('host.read("no", on: "b")'),
                           "NotFound: on b: cannot read no")

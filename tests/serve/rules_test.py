@@ -31,11 +31,11 @@ class Lifetime(serving.ServeTest):
     def test_stop_frees_the_port_and_lets_the_script_end(self):
         served = self.serve("""to, messages = chan(Int)
 s = net.serve({f: (n: Int) => n, to, messages, fs, sys})
-_ = stdin | first
-s.stop()
-s.stop()
-print("stopped")
-stdin | count""")
+for line in stdin:
+  s.stop()
+  s.stop()
+  print("stopped")
+0""")
         events = served.open("/messages")
         self.assertEqual(served.say(""), "stopped")
         self.assertTrue(is_free(served.port))

@@ -89,9 +89,8 @@ void OpenProgram::read_errors(NativeFibril& self) {
   char bytes[4096];
   while (self.await_fd(errors.get(), EPOLLIN) != Wake::cancelled) {
     const ssize_t got = ::read(errors.get(), bytes, sizeof bytes);
-    if (got > 0) said_.append(bytes, static_cast<std::size_t>(got));
+    if (got > 0) said_.append({bytes, static_cast<std::size_t>(got)});
     if (got == 0 || (got < 0 && errno != EAGAIN && errno != EINTR)) return;
-    if (said_.size() > tail_bytes_max) said_.erase(0, said_.size() - tail_bytes_max);
   }
 }
 
@@ -105,9 +104,9 @@ void OpenProgram::await_verdict(Answer then) {
 
 void OpenProgram::tell_verdict() {
   if (!is_ended_ || collects_errors_) return;
-  Reply verdict = data::Datum();
+  Reply verdict = data::Datum::of_text(std::string_view(said_.shown()));
   if (!status_) verdict = status_;
-  else if (status_->integer != 0) verdict = std::unexpected(shell_failure(command_, wait_status_, said_));
+  else if (status_->integer != 0) verdict = std::unexpected(shell_failure(command_, wait_status_, said_.last(tail_bytes_max)));
   for (Answer& then : std::exchange(ask_verdict_, {})) then(verdict);
 }
 

@@ -15,6 +15,7 @@
 
 #include "kernel/vm/value.h"
 #include "runtime/drivers/driver.h"
+#include "runtime/drivers/sh/error_output.h"
 #include "runtime/drivers/sh/program_handle.h"
 #include "runtime/drivers/sh/sh_program.h"
 #include "runtime/drivers/stream_source.h"
@@ -36,7 +37,7 @@ class OpenProgram : public std::enable_shared_from_this<OpenProgram> {
   void write(data::Text text, Answer then);
   void close_input();                                    // behind what was written
   void await_status(Answer then);                        // its exit status; Denied when it got no jail
-  void await_verdict(Answer then);                       // nothing, or ShellError. REQUIRES: collect_errors
+  void await_verdict(Answer then);                       // its standard error, or ShellError. REQUIRES: collect_errors
   // What it writes, as a source with one count; null when that was taken before. It ends with the program, or a moment later.
   FlowSource* read_output(bool errors, MakeWake make_wake, Refusal refusal);
   void end();                                            // kills it, if it still runs
@@ -71,7 +72,7 @@ class OpenProgram : public std::enable_shared_from_this<OpenProgram> {
   bool is_ended_ = false, collects_errors_ = false;
   Reply status_;
   int wait_status_ = 0;
-  std::string said_;                                     // the last of its standard error
+  ErrorOutput said_;
   std::vector<Answer> ask_status_, ask_verdict_;
 };
 

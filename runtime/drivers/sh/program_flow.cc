@@ -30,10 +30,10 @@ struct ProgramFlow::Shared {
   }
 };
 
-ProgramFlow::ProgramFlow(std::shared_ptr<OpenProgram> program, Input input, MakeWake make_wake, Refusal refusal)
+ProgramFlow::ProgramFlow(std::shared_ptr<OpenProgram> program, Input input, MakeWake make_wake, Refusal refusal, ShowErrors show_errors)
     : hold_(new ProgramHold(program)), output_(program->read_output(false, make_wake, refusal)), input_(std::move(input.reader), std::move(input.stages)),
       is_plain_text_(input.is_plain_text),
-      make_wake_(std::move(make_wake)), plan_(plan_through(*program, input_.source())), shared_(std::make_shared<Shared>()) {}
+      make_wake_(std::move(make_wake)), show_errors_(show_errors), plan_(plan_through(*program, input_.source())), shared_(std::make_shared<Shared>()) {}
 
 ProgramFlow::~ProgramFlow() {
   output_->drop();
@@ -116,12 +116,17 @@ vm::ChunkSource::State ProgramFlow::look_at_end(vm::Fibril& fibril) {
       shared->wake_after(lock);
     });
   }
-  std::lock_guard lock(shared_->mutex);
+  std::unique_lock lock(shared_->mutex);
   if (!shared_->verdict) {
     shared_->wake = make_wake_(fibril);
     return State::wait;
   }
-  if (*shared_->verdict) return State::end;
+  if (*shared_->verdict) {
+    const data::Text errors = std::exchange(shared_->verdict->value().text, {});
+    lock.unlock();
+    if (!errors.view().empty()) show_errors_(fibril, errors.view());
+    return State::end;
+  }
   failure_ = shared_->verdict->error();
   return State::failed;
 }

@@ -24,8 +24,9 @@ class ProgramFlow final : public vm::ChunkSource {
     bool is_plain_text;
     words::ChunkReader reader;
   };
+  using ShowErrors = void (*)(vm::Fibril& reader, std::string_view standard_error);
   // `make_wake` gives the same waiting call again, as long as the fibril has not been woken: there is more than one thing to wait for.
-  ProgramFlow(std::shared_ptr<OpenProgram> program, Input input, MakeWake make_wake, Refusal refusal);
+  ProgramFlow(std::shared_ptr<OpenProgram> program, Input input, MakeWake make_wake, Refusal refusal, ShowErrors show_errors);
 
   void retain() override { count_.fetch_add(1, std::memory_order_relaxed); }
   void drop() override {
@@ -52,6 +53,7 @@ class ProgramFlow final : public vm::ChunkSource {
   words::TextStream input_;
   const bool is_plain_text_;
   const MakeWake make_wake_;
+  const ShowErrors show_errors_;
   const std::string plan_;
   const std::shared_ptr<Shared> shared_;
   bool input_has_ended_ = false, input_has_failed_ = false, asked_for_end_ = false;

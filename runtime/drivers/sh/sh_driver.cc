@@ -18,6 +18,7 @@
 #include "kernel/base/growing_bytes.h"
 #include "kernel/words/streams/native_state.h"
 #include "runtime/drivers/drivers.h"
+#include "runtime/drivers/sh/error_output.h"
 #include "runtime/io/descriptor_limit.h"
 
 namespace m31::runtime {
@@ -38,7 +39,8 @@ struct ShDriver::Run {
   data::Text given;
   std::shared_ptr<ProgramCharges> charges;
   words::GrowingBytes taken;
-  std::string said;                // the last of it, or all
+  std::string said;                // all of its standard error, if that is part of the result
+  ErrorOutput errors;              // and otherwise
   std::optional<Failure> too_much;
   std::chrono::nanoseconds limit{0};   // 0: none
   bool is_late = false;
@@ -109,7 +111,8 @@ Reply ShDriver::perform(NativeFibril& self, const Call& call) {
   if (!status) return std::unexpected(status.error());
   if (gives_status)
     return Datum::of_items({Datum::of_int(exit_status_of(*status)), Datum::of_text(text_of(run->taken)), Datum::of_text(data::Text(run->said))});
-  if (exit_status_of(*status) != 0) return std::unexpected(shell_failure(command, *status, std::move(run->said)));
+  if (exit_status_of(*status) != 0) return std::unexpected(shell_failure(command, *status, run->errors.last(tail_bytes_max)));
+  if (std::string errors = run->errors.shown(); !errors.empty() && call.show_errors) call.show_errors(std::move(errors));
   return Datum::of_text(text_of(run->taken));
 }
 
@@ -150,8 +153,8 @@ std::expected<int, Failure> ShDriver::run_to_its_end(NativeFibril& self, const S
       start_pump(run, [has_room, keeps_errors](NativeFibril& pump, Run& it) {
         pump_out(pump, it.program->errors, [&](std::string_view more) {
           if (keeps_errors && !has_room(it, it.said.size(), more.size())) return false;
-          it.said += more;
-          if (!keeps_errors && it.said.size() > tail_bytes_max) it.said.erase(0, it.said.size() - tail_bytes_max);
+          if (keeps_errors) it.said += more;
+          else it.errors.append(more);
           return true;
         });
       })};

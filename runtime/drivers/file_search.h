@@ -1,0 +1,29 @@
+// Finds the files that `files(..)` reads, and notices where the result is probably not what the user meant.
+// These functions block, so they run on the pool.
+#pragma once
+
+#include <expected>
+#include <span>
+#include <string>
+#include <tuple>
+#include <vector>
+
+#include "runtime/drivers/driver.h"
+#include "runtime/drivers/file_list.h"
+
+namespace m31::runtime {
+
+struct FoundFiles {
+  std::vector<std::string> paths;
+  std::vector<FileStamp> stamps;  // There are none unless all are regular files.
+  std::uint64_t bytes = 0;
+  std::vector<std::string> warnings;
+  auto fields() { return std::tie(paths, stamps, bytes, warnings); }
+};
+
+// Nothing to count would look like counting nothing, so it is an error if no file matches.
+std::expected<FoundFiles, Failure> find_files(const std::string& pattern);
+// Each name is the path of a file or, if there is no such file, a pattern. Their order is kept.
+std::expected<FoundFiles, Failure> find_each_file(std::span<const std::string> names);
+
+}  // namespace m31::runtime
