@@ -36,7 +36,8 @@ struct KnownSpace {
   // Returns null, or what is wrong with the record.
   const char* decode(const RecordView& record, data::Datum& value) const;
 
-  // Returns the place in `definitions` of the first one with the record's layout, or their number if there is none.
+  // Returns the place in `definitions` of the first one with the record's layout, or their number if no definition has
+  // it.
   std::size_t definition_of(const RecordView& record) const;
 
   // An attribute that was added later has no index entries for the value that it has in older records.
