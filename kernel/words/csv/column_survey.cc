@@ -23,6 +23,13 @@ bool is_simple_number(std::string_view cell) {
          (cell[0] != '0' || cell.size() == 1 || cell[1] == '.');
 }
 
+// Parsing each date would slow down the reading of many small files. If one is invalid, `typed` warns about it.
+bool has_shape_of_iso_date(std::string_view cell) {
+  const auto is_digit = [&](std::size_t i) { return static_cast<unsigned char>(cell[i] - '0') <= 9; };
+  return cell.size() >= 10 && cell[4] == '-' && cell[7] == '-' && is_digit(0) && is_digit(3) && is_digit(6) &&
+         is_digit(9) && (cell.size() == 10 || (cell.size() >= 16 && cell[13] == ':'));
+}
+
 bool is_number_in(std::string_view cell, const TableForm& form, const FormSaid& said) {
   data::CellNumber number;
   std::string digits;
@@ -57,6 +64,7 @@ void add_to_survey(ColumnSurvey& survey, std::string_view cell, const TableForm&
 }  // namespace
 
 Column::Holds kind_of_string(std::string_view cell) {
+  if (has_shape_of_iso_date(cell)) return Column::Holds::moments;
   if (data::read_bool(cell)) return Column::Holds::booleans;
   const auto spelt = data::SpeltMoment::of(cell);
   const bool is_moment = spelt && !spelt->needs_request() &&
