@@ -14,6 +14,7 @@
 #include "runtime/fibrils/host_streams.h"
 #include "runtime/node/node.h"
 #include "runtime/scheduler/processor.h"
+#include "runtime/scheduler/session_state.h"
 
 namespace m31::runtime {
 namespace {
