@@ -11,6 +11,7 @@ import shell  # noqa: E402
 WARNING = r"\Am31sh: warning: --connect was given an empty list.*\n\Z"
 
 
+@unittest.skipIf(shell.ATTACHED, "an attached shell has a --connect already")
 class EmptyConnect(shell.ShellTest):
     def test_the_program_runs_without_agents(self):
         script = self.write("count.m31", "sys.agents() | count")

@@ -75,6 +75,7 @@ class Input(shell.ShellTest):
         with open(self.path("z.log"), "rb") as output:
             return output.read().count(b"\n"), said.decode()
 
+    @unittest.skipIf(shell.ATTACHED, "another process has the output")
     def test_a_program_does_not_read_what_it_prints(self):
         self.write("a.log", "error\n" * 100000)
         self.environment["M31_SPLIT_BYTES"] = "50000"
