@@ -3,7 +3,7 @@
 
     bench.py --build DIR [--rounds N] [start] [words] [fibrils] [calls] [interpreter] [compile] [oneliners]
              [sandbox] [notebook] [bombs] [scaling] [constellation] [compiled] [prompt] [tables] [flows] [strings] [store] [versions]
-             [interrupts] [instructions] [machines] [replicas] [serve] [join] [blocks]
+             [interrupts] [instructions] [machines] [replicas] [serve] [summaries] [join] [blocks]
 
 Without names, all but `join` and `blocks` run; those write several gigabytes.
 
@@ -40,6 +40,7 @@ import scaling  # noqa: E402
 import serve  # noqa: E402
 import store  # noqa: E402
 import stored_flows  # noqa: E402
+import summaries  # noqa: E402
 import tables  # noqa: E402
 import texts_and_maps  # noqa: E402
 import versions  # noqa: E402
@@ -314,6 +315,7 @@ def main():
              "compiled": lambda: compiled.measure(bench),
              "prompt": lambda: prompt.measure(bench),
              "flows": lambda: flows.measure(bench),
+             "summaries": lambda: summaries.measure(bench),
              "machines": lambda: many_machines.measure(bench),
              "tables": lambda: tables.measure(bench),
              "strings": lambda: texts_and_maps.measure(bench),
