@@ -89,8 +89,16 @@ class Group:
         return {"HOME": str(home), "XDG_RUNTIME_DIR": str(home),
                 "PATH": f"{self.bench.build}:/usr/bin", "LANG": "C.UTF-8"}
 
+    def prefix(self, name):
+        """Returns the words that precede every command of this host."""
+        return []
+
+    def ip_address(self, name):
+        return "127.0.0.1"
+
     def run(self, *command, on="shell", check=True):
-        done = subprocess.run(command, env=self.environment(on), text=True,
+        done = subprocess.run([*self.prefix(on), *command],
+                              env=self.environment(on), text=True,
                               stdin=subprocess.DEVNULL, capture_output=True)
         if check and done.returncode != 0:
             raise SystemExit(f"failed: {command}\n{done.stderr}")
@@ -103,15 +111,16 @@ class Group:
         log = self.folder / f"{name}.log"
         with open(log, "w") as file:
             self.agents[name] = subprocess.Popen(
-                ["m31d", "--name", name, *options], env=self.environment(name),
-                stdin=subprocess.DEVNULL, stdout=file, stderr=file)
+                [*self.prefix(name), "m31d", "--name", name, *options],
+                env=self.environment(name), stdin=subprocess.DEVNULL,
+                stdout=file, stderr=file)
         eventually(lambda: "--connect" in log.read_text(), f"{name} is ready")
 
     def invitation(self):
         return self.run("m31d", "invite", on=NAMES[0])
 
     def add(self, name):
-        address = f"127.0.0.1:{etcd_peer.free_ports(1)[0]}"
+        address = f"{self.ip_address(name)}:{etcd_peer.free_ports(1)[0]}"
         self.start(name, "--listen", address, "--advertise", address,
                    *(["--join", self.invitation()] if self.agents else []))
 

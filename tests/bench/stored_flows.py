@@ -8,6 +8,7 @@ import time
 
 import agent_flows
 import replicas
+import shaped_network
 
 FILES = {"words": "words.txt", "json": "events.jsonl", "csv": "orders.csv"}
 NAMES = replicas.NAMES[:2]
@@ -26,7 +27,8 @@ class PinnedGroup(replicas.Group):
     def timed(self, code, *options):
         """Returns the seconds, the output and the megabytes of a shell."""
         began = time.perf_counter()
-        with subprocess.Popen(["m31sh", *options, "-c", code],
+        command = [*self.prefix("shell"), "m31sh", *options, "-c", code]
+        with subprocess.Popen(command,
                               stdout=subprocess.PIPE, cwd=self.bench.folder,
                               env=self.environment()) as process:
             output = process.stdout.read()
@@ -41,19 +43,81 @@ class PinnedGroup(replicas.Group):
         return self.timed(f'fs.import(files("{name}"))', *SHARED)
 
 
+class ShapedGroup(PinnedGroup):
+    """The shell and each member have a network namespace of their own."""
+
+    def __init__(self, bench, network):
+        super().__init__(bench)
+        self.network = network
+        for name in ("shell", *NAMES):
+            network.add_host(name)
+
+    def prefix(self, name):
+        return self.network.prefix(name)
+
+    def ip_address(self, name):
+        return self.network.addresses[name]
+
+
+def tunnel_rate(command, count=1):
+    """Runs bare tunnels at the same time, and returns their mean MB/s."""
+    tunnels = [subprocess.Popen(command, stdout=subprocess.PIPE)
+               for _ in range(count)]
+    outputs = [each.communicate()[0] for each in tunnels]
+    if any(each.returncode for each in tunnels):
+        sys.exit(f"failed: {command}")
+    return statistics.mean(map(float, outputs))
+
+
+def megabytes_of(bench, name):
+    return os.path.getsize(os.path.join(bench.folder, name)) / 1e6
+
+
+def import_rate(bench, group):
+    """Returns the MB/s of an import, and the shell's peak memory in MB."""
+    seconds, _, memory = group.store(FILES["words"])
+    return megabytes_of(bench, FILES["words"]) / seconds, memory
+
+
 def measure_import(bench, group):
-    path = os.path.join(bench.folder, FILES["words"])
-    megabytes = os.path.getsize(path) / 1e6
-    rounds = [(float(subprocess.check_output([bench.tool("tunnel_rate")])),
-               group.store(FILES["words"])) for _ in range(bench.rounds)]
-    tunnel, stored = (statistics.median_low(each) for each in zip(*rounds))
+    """Two copies cross two tunnels. On shared cores, the rate of two bare
+    tunnels that run at the same time is thus the ceiling for an import."""
+    command = [bench.tool("tunnel_rate")]
+    rounds = [(tunnel_rate(command), tunnel_rate(command, count=2),
+               *import_rate(bench, group)) for _ in range(bench.rounds)]
+    alone, paired, imported, _ = zip(*rounds)
+    tunnel, ceiling, rate, memory = replicas.medians(rounds)
     small = group.store(FILES["csv"])
     print(f"  a bare tunnel: {tunnel:.0f} MB/s; an import with two copies:"
-          f" {megabytes / stored[0]:.0f} MB/s, in {stored[2]:.0f} MB of memory"
+          f" {rate:.0f} MB/s, in {memory:.0f} MB of memory"
           f" ({small[2]:.0f} MB for {FILES['csv']})")
+    print(f"  two bare tunnels at the same time: {ceiling:.0f} MB/s each,"
+          f" which is {replicas.ratio(paired, alone):.2f} of the rate of one;"
+          f" the import reaches {replicas.ratio(imported, paired):.2f} of it")
     bench.goal("import, times a bare tunnel",
-               statistics.median(rate * run[0] / megabytes
-                                 for rate, run in rounds), 2)
+               replicas.ratio(alone, imported), 2)
+
+
+def measure_shaped_import(bench):
+    if obstacle := shaped_network.obstacle():
+        print("  links of 1 Gbit/s are not measured, because they need network"
+              f" namespaces and tc: {obstacle}")
+        return
+    command = shaped_network.on_shaped_loopback(bench.tool("tunnel_rate"))
+    with shaped_network.Network() as network, \
+            ShapedGroup(bench, network) as group:
+        group.create(NAMES, part="learner")
+        rounds = [(tunnel_rate(command), import_rate(bench, group)[0])
+                  for _ in range(bench.rounds)]
+        total = 1e6 * megabytes_of(bench, FILES["words"]) * bench.rounds
+        sent = ", ".join(f"{name} {network.bytes_sent(name) / total:.2f}"
+                         for name in ("shell", *NAMES))
+    tunnel, rate = replicas.medians(rounds)
+    print(f"  over links of 1 Gbit/s, a bare tunnel: {tunnel:.0f} MB/s;"
+          f" an import with two copies: {rate:.0f} MB/s")
+    print(f"  bytes sent for each imported byte: {sent}")
+    bench.goal("import at 1 Gbit/s, times a bare tunnel",
+               replicas.ratio(*zip(*rounds)), 2)
 
 
 def measure_flow(bench, group, name):
@@ -79,6 +143,7 @@ def measure(bench):
         group.store(FILES["json"])
         for name in FILES:
             measure_flow(bench, group, name)
+    measure_shaped_import(bench)
 
 
 def measure_scale(bench):
