@@ -122,14 +122,73 @@ std::int64_t fast_field(Stepper&, Slot& result, Slot row, Slot name, Slot) noexc
   // Names are short and mostly differ in their length, so a loop is quicker than a call of memcmp.
   const auto is_it = [wanted = text_of(name)](std::string_view each) {
     if (each.size() != wanted.size()) return false;
+    if (const std::size_t size = each.size(); size >= 8 && size <= ShortText::bytes_max)
+      return word_at(each.data()) == word_at(wanted.data()) && word_at(&each[size - 8]) == word_at(&wanted[size - 8]);
     std::size_t same = 0;
     while (same < each.size() && each[same] == wanted[same]) ++same;
     return same == each.size();
   };
-  std::uint32_t index = 0;
-  while (index < x.type->names.size() && !is_it(x.type->names[index])) ++index;
+  // Each use of a field has its own constant for the name, so its address finds where the field was the last time.
+  static thread_local constinit std::uint16_t last_places[256] = {};
+  std::uint16_t& last_place = last_places[name * 0x9e3779b97f4a7c15 >> 56];
+  std::uint32_t index = last_place;
+  if (index >= x.type->names.size() || !is_it(x.type->names[index])) {
+    index = 0;
+    while (index < x.type->names.size() && !is_it(x.type->names[index])) ++index;
+    last_place = static_cast<std::uint16_t>(index);
+  }
   if (index >= x.type->args.size() || !is_boxed(x.type->args[index])) return 0;
   result = field_slot(x.value, index);
+  return 1;
+}
+
+// Returns whether it is a Float, or an Int that a Float holds exactly.
+bool read_as_float(Held x, double& number) {
+  constexpr Slot exact_max = Slot{1} << 53;
+  const bool is_float = x.type->kind == types::TypeKind::float_;
+  number = is_float ? float_of(x.value) : static_cast<double>(static_cast<std::int64_t>(x.value));
+  return is_float || (x.type->kind == types::TypeKind::int_ && x.value + exact_max <= 2 * exact_max);
+}
+
+bool compute_ints(char op, Slot a, Slot b, Slot& value) {
+  const auto x = static_cast<std::int64_t>(a), y = static_cast<std::int64_t>(b);
+  auto* const to = reinterpret_cast<std::int64_t*>(&value);
+  return !(op == '+'   ? __builtin_add_overflow(x, y, to)
+           : op == '-' ? __builtin_sub_overflow(x, y, to)
+                       : __builtin_mul_overflow(x, y, to));
+}
+
+// This has the comparisons of numbers and of strings in Anys, and `+`, `-` and `*` of numbers.
+std::int64_t fast_binary(Stepper& stepper, Slot& result, Slot name, Slot left, Slot right) noexcept {
+  using types::TypeKind;
+  const std::string_view op = text_of(name);
+  const Held a = held(left), b = held(right);
+  double x = 0, y = 0;
+  const bool are_numbers = read_as_float(a, x) && read_as_float(b, y);
+  TypeKind kind = TypeKind::boolean;
+  Slot value = 0;
+  if (op[0] == '<' || op[0] == '>') {
+    if (!are_numbers) {
+      if (a.type->kind != TypeKind::string || b.type != a.type || !ShortText::is_one(a.value)) return 0;
+      x = text_of(a.value).compare(text_of(b.value));
+      y = 0;
+    }
+    value = (op[0] == '<' ? x < y : x > y) || (op.size() > 1 && x == y);
+  } else if (!are_numbers || op.size() > 1 || (op[0] != '+' && op[0] != '-' && op[0] != '*')) {
+    return 0;
+  } else if (a.type == b.type && a.type->kind == TypeKind::int_) {
+    if (!compute_ints(op[0], a.value, b.value, value)) return 0;
+    kind = TypeKind::int_;
+  } else {
+    value = slot_of_float(op[0] == '*' ? x * y : op[0] == '+' ? x + y : x - y);
+    kind = TypeKind::float_;
+  }
+  Heap& heap = stepper.fibril->heap;
+  static_assert(sizeof(Box) <= sizeof(Str) + ShortText::bytes_max);
+  if (!has_room_for_short_text(heap)) return 0;
+  auto* const box = static_cast<Box*>(allocate(heap, sizeof(Box)));
+  *box = {{header_of(ObjectKind::box, 0)}, types::basic(kind)->id, value};
+  result = slot_of(box);
   return 1;
 }
 
@@ -137,10 +196,14 @@ std::int64_t fast_field(Stepper&, Slot& result, Slot row, Slot name, Slot) noexc
 
 FastPath fast_path_for(const code::FnCode& code, std::uint32_t pc) {
   using enum code::Op;
-  constexpr std::pair<std::string_view, FastPath> of_natives[] = {
-      {"slice.string", fast_slice},  {"lower.string", fast_change_case<'A'>}, {"upper.string", fast_change_case<'a'>},
-      {"parse.int", fast_parse_int}, {"words.some", fast_no_more_pieces},     {"split.some", fast_no_more_pieces},
-      {"any.field", fast_field}};
+  constexpr std::pair<std::string_view, FastPath> of_natives[] = {{"slice.string", fast_slice},
+                                                                  {"lower.string", fast_change_case<'A'>},
+                                                                  {"upper.string", fast_change_case<'a'>},
+                                                                  {"parse.int", fast_parse_int},
+                                                                  {"words.some", fast_no_more_pieces},
+                                                                  {"split.some", fast_no_more_pieces},
+                                                                  {"any.field", fast_field},
+                                                                  {"any.binary", fast_binary}};
   constexpr std::pair<code::Op, FastPath> of_maps[] = {{map_find, fast_map<map_find>},
                                                        {map_get, fast_map<map_get>},
                                                        {map_has, fast_map<map_has>},
@@ -150,6 +213,8 @@ FastPath fast_path_for(const code::FnCode& code, std::uint32_t pc) {
   const auto op = static_cast<code::Op>(at->op);
   for (const auto& [name, path] : of_natives)
     if (op == native && code.call_sites[at->b].name == name) return path;
+  if (const NativeEntry* const entry = op == native ? find_native_entry(code.call_sites[at->b].name) : nullptr)
+    return entry->fast_path ? entry->fast_path(code.call_sites[at->b].types) : nullptr;
   if ((op == code::Op::make_list || op == make_list_refs) && at->c == 0 && at->b < code.register_count)
     return op == code::Op::make_list ? fast_empty_list<0> : fast_empty_list<flag_ref_items>;
   for (const auto& [known, path] : of_maps)

@@ -2,13 +2,14 @@
 // nor raises nor takes fuel, so it needs none of a step's bookkeeping.
 #pragma once
 
+#include "kernel/vm/native.h"
 #include "kernel/vm/step.h"
 
 namespace m31::vm {
 
-// Gives the distance to the next instruction, or 0, with nothing changed, for a case that it does not know. Of a native
-// word it gets the result's register and the first three arguments; else register a, and the values of b and c.
-using FastPath = std::int64_t (*)(Stepper&, Slot&, Slot, Slot, Slot) noexcept;
+// A FastPath gives the distance to the next instruction, or 0, with nothing changed, for a case that it does not know.
+// Of a native word it gets the result's register and the first three arguments; else register a, and the values of b
+// and c.
 FastPath fast_path_for(const code::FnCode& code, std::uint32_t pc);  // null: there is none
 
 }  // namespace m31::vm

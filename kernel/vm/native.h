@@ -76,6 +76,9 @@ class LimitPassed final : public std::exception {
 
 using NativeFunction = NativeStatus (*)(NativeCall& call);
 
+struct Stepper;
+using FastPath = std::int64_t (*)(Stepper&, Slot&, Slot, Slot, Slot) noexcept;   // See fast_paths.h.
+
 // Registration by static tables: a file defines `extern const NativeTable text_natives;` over a static array of
 // entries, and lists it as NATIVE_TABLE(text_natives) in kernel/vm/native_tables.def.
 struct NativeEntry {
@@ -85,6 +88,7 @@ struct NativeEntry {
   // is either unshared and unnamed or marked shared. What is returned out of another argument: share() it.
   std::uint32_t keeps = 0;
   std::uint32_t changes = 0;                    // bit i: argument i is a var parameter
+  FastPath (*fast_path)(std::span<const types::Type* const> types) = nullptr;   // It may return null.
 };
 using NativeTable = std::span<const NativeEntry>;
 std::span<const NativeTable* const> native_tables();           // all of them

@@ -51,5 +51,14 @@ void put_global(Fibril& f, std::uint32_t symbol, const types::Type* type, Slot v
 
 // A record or the constructor `tag` of a sum type, fields 0.
 Slot make_record(Heap& heap, const types::Type* type, std::uint32_t tag);
+// The same for a record whose fields are all Anys, as a row of a table is.
+inline Slot make_row_record(Heap& heap, const types::Type* type) {
+  const auto count = static_cast<std::uint32_t>(type->args.size());
+  if (count >= 32) return make_record(heap, type, 0);
+  auto* const row = static_cast<Fixed*>(allocate(heap, sizeof(Fixed) + count * sizeof(Slot)));
+  row->header = header_of(ObjectKind::fixed, 0, count, (1U << count) - 1);
+  for (volatile Slot* field = row->slots; field != row->slots + count; ++field) *field = 0;   // A call of memset would take longer.
+  return slot_of(row);
+}
 
 }  // namespace m31::vm

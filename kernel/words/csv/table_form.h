@@ -75,7 +75,9 @@ bool is_remark(std::string_view line, const TableForm& form);
 bool is_total(std::string_view row, const TableForm& form);
 inline bool may_be_total(std::string_view row) {
   const char first = static_cast<char>(row[0] | 0x20);
-  return first == 't' || first == 's' || first == 'g' || first == '"';
+  if (first != 't' && first != 's' && first != 'g') return first == '"';
+  const char second = row.size() > 1 ? static_cast<char>(row[1] | 0x20) : ' ';
+  return second == 'o' || second == 'u' || second == 'r' || second == 'e';
 }
 
 // A number with a decimal comma or marks between thousands as programs write it: 1.234,50 is 1234.50. False: it is

@@ -192,6 +192,11 @@ vm::Slot boxed_cell(vm::Heap& heap, const Cell& cell) {
   const TypeKind kind = kind_of(cell);
   if (kind == TypeKind::none) return 0;
   const vm::Slot value = plain_cell(heap, cell);
+  if (kind != TypeKind::string && cell.format < cell_with_origin && !data::keeps_text(cell.format)) [[likely]] {
+    auto* const box = static_cast<vm::Box*>(vm::allocate(heap, sizeof(vm::Box)));
+    *box = {{vm::header_of(vm::ObjectKind::box, 0, cell.format)}, types::basic(kind)->id, value};
+    return vm::slot_of(box);
+  }
   if (cell.format & cell_with_origin) [[unlikely]]
     return vm::make_cell_with_origin(heap, value, static_cast<data::CellFormat>(cell.format & ~cell_with_origin), *cell.origin);
   return cell.format ? vm::make_cell(heap, types::basic(kind), value, cell.format, cell.text) : boxed(heap, kind, value);
