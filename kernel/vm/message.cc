@@ -89,6 +89,20 @@ bool is_large(Heap& heap, Slot value) {
   return bytes > large_message_bytes || count == few_objects;
 }
 
+bool add_size(Slot value, std::size_t copied_max, ValueSize& size) {
+  for (std::vector<Slot> pending{value}; !pending.empty();) {
+    Object* const o = object(pending.back());
+    pending.pop_back();
+    size.copied_bytes += size_bytes(o);
+    if (size.copied_bytes > copied_max) return false;
+    if (o->kind() == ObjectKind::str_ext) size.shared_bytes += static_cast<StrExt*>(o)->length_bytes;
+    visit_slots(o, [&](Slot& slot) {
+      if (slot) pending.push_back(slot);
+    });
+  }
+  return true;
+}
+
 std::size_t held_bytes(const Message* message) { return sizeof(Message) + message->bytes + message->outside; }
 
 Slot attach(Heap& to, Message* message) {

@@ -10,6 +10,12 @@ namespace m31::vm {
 // Does copying it out of its heap, or the message into one, take long enough for others to notice? The first looks at a few hundred objects at most.
 bool is_large(Heap& heap, Slot value);
 bool is_large(const Message* message);
+struct ValueSize {
+  std::size_t copied_bytes = 0;
+  std::size_t shared_bytes = 0;   // These lie in buffers, which a copy in the same process only refers to.
+};
+// Adds what is reachable from the value, and counts an object again for each reference. Returns false once more than `copied_max` would be copied.
+bool add_size(Slot value, std::size_t copied_max, ValueSize& size);
 std::size_t held_bytes(const Message* message);   // its own, and of the long strings that it holds with others
 
 }  // namespace m31::vm

@@ -20,16 +20,18 @@ constexpr std::size_t spare_bytes_min = std::size_t{256} << 20;
 constexpr std::size_t free_copy_bytes = std::size_t{64} << 10;
 constexpr std::uint64_t block_bytes_max = std::uint64_t{64} << 20, job_bytes_max = std::uint64_t{256} << 20;
 
-// Returns whether a mapper would need a copy of anything large.
-bool reads_large_values(vm::Fibril& owner, const core::FnInstance& function, std::span<const Slot> arguments) {
-  const auto is_large = [&](const types::Type* type, Slot value) {
-    return type && type->is_ref && value && vm::is_large(owner.heap, value);
+// Returns what a mapper needs of the program's values. Measuring a large one would take long, so the whole heap counts.
+vm::ValueSize size_of_values(vm::Fibril& owner, const core::FnInstance& function, std::span<const Slot> arguments) {
+  constexpr std::size_t measured_bytes_max = std::size_t{4} << 20;
+  vm::ValueSize size;
+  bool is_measured = true;
+  const auto add = [&](const types::Type* type, Slot value) {
+    if (is_measured && type && type->is_ref && value) is_measured = vm::add_size(value, measured_bytes_max, size);
   };
-  for (std::size_t i = 0; i < arguments.size(); ++i)
-    if (is_large(function.locals[i].type, arguments[i])) return true;
-  return std::ranges::any_of(function.globals, [&](std::string_view symbol) {
-    return is_large(vm::global_type(owner, symbol), vm::get_global(owner, symbol));
-  });
+  for (std::size_t i = 0; i < arguments.size(); ++i) add(function.locals[i].type, arguments[i]);
+  for (const std::string_view symbol : function.globals)
+    add(vm::global_type(owner, symbol), vm::get_global(owner, symbol));
+  return is_measured ? size : vm::ValueSize{.copied_bytes = vm::used_bytes(owner)};
 }
 
 }  // namespace
@@ -40,7 +42,7 @@ Recruiter::Recruiter(vm::FlowThreads& threads, const FlowJob& job, SplitQueue& q
       job_(job),
       queue_(queue),
       mappers_(std::make_shared<Mappers>(threads, job)),
-      copied_bytes_(reads_large_values(owner, *job.code->instance, arguments) ? vm::used_bytes(owner) : 0),
+      values_(size_of_values(owner, *job.code->instance, arguments)),
       agents_(std::move(agents)) {}
 
 void Recruiter::recruit(vm::Fibril& owner, std::span<const Slot> arguments) {
@@ -97,10 +99,11 @@ std::unique_ptr<Mapper> Recruiter::make_mapper(vm::Fibril& owner, std::span<cons
   FlowPlan& plan = queue_.plan();
   if (!threads_.has_free_memory(spare_bytes_min)) return plan.go_alone(), nullptr;
   // The first mapper becomes the job of the holders, without which all of the text would cross the network.
-  const bool is_affordable = (is_held() && !has_sent_job_) || plan.affords_mapper(copied_bytes_ * copy_ns_per_byte);
+  const bool is_affordable =
+      (is_held() && !has_sent_job_) || plan.affords_mapper(values_.copied_bytes * copy_ns_per_byte);
   // The copies may take a quarter of the free memory, and a heap needs twice what lives in it.
-  if (copied_bytes_ > free_copy_bytes &&
-      (!is_affordable || !threads_.has_free_memory(8 * (counts_.here + 1) * copied_bytes_)))
+  if (values_.copied_bytes > free_copy_bytes &&
+      (!is_affordable || !threads_.has_free_memory(8 * (counts_.here + 1) * values_.copied_bytes)))
     return nullptr;
   const auto began = std::chrono::steady_clock::now();
   std::unique_ptr<Mapper> mapper;
@@ -112,7 +115,7 @@ std::unique_ptr<Mapper> Recruiter::make_mapper(vm::Fibril& owner, std::span<cons
   if (!mapper) return queue_.stop_cutting(), nullptr;
   const std::chrono::nanoseconds took = std::chrono::steady_clock::now() - began;
   plan.mapper_was_made(static_cast<std::uint64_t>(took.count()));
-  copied_bytes_ = mapper->copied_bytes();
+  values_.copied_bytes = mapper->copied_bytes() - std::min(mapper->copied_bytes(), values_.shared_bytes);
   return mapper;
 }
 
@@ -125,7 +128,7 @@ void Recruiter::recruit_here(vm::Fibril& owner, std::span<const Slot> arguments,
 }
 
 std::size_t Recruiter::wanted_on_agents(FlowPlan::Input left) const {
-  const std::size_t worthwhile = queue_.plan().mappers_worth_starting(left, copied_bytes_);
+  const std::size_t worthwhile = queue_.plan().mappers_worth_starting(left, sent_bytes());
   if (is_held()) return std::max(worthwhile, agents_->holding().agents);
   if (is_exclusive()) return std::max<std::size_t>(worthwhile, 1);
   return worthwhile - std::min<std::size_t>(worthwhile, threads_.count());
@@ -137,7 +140,7 @@ void Recruiter::recruit_agents(vm::Fibril& owner, std::span<const Slot> argument
   const FlowPlan::Input left = queue_.input_left();
   const std::size_t wanted = wanted_on_agents(left);
   planned_at_holders_ = std::min(wanted, agents_->holding().cores);
-  if (wanted == 0 || copied_bytes_ > job_bytes_max) return;
+  if (wanted == 0 || sent_bytes() > job_bytes_max) return;
   if (!has_sent_job_) {
     const std::unique_ptr<Mapper> mapper = make_mapper(owner, arguments);
     if (!mapper) return;

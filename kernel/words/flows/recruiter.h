@@ -6,6 +6,7 @@
 #include <memory>
 #include <span>
 
+#include "kernel/vm/message.h"
 #include "kernel/words/flows/mappers.h"
 #include "kernel/words/flows/split_queue.h"
 
@@ -29,6 +30,7 @@ class Recruiter {
   void submit(std::shared_ptr<Attempt> attempt);  // It goes to the mappers that should read its split.
 
  private:
+  std::size_t sent_bytes() const { return values_.copied_bytes + values_.shared_bytes; }
   SplitSchedule::Reach farthest_reach(const Split& split) const;
   std::size_t wanted_on_agents(FlowPlan::Input left) const;
   void recruit_here(vm::Fibril& owner, std::span<const vm::Slot> arguments, std::size_t wanted);
@@ -46,7 +48,7 @@ class Recruiter {
   SplitQueue& queue_;
   const std::shared_ptr<Mappers> mappers_;
   Mappers::Counts counts_;
-  std::size_t copied_bytes_;  // A mapper needs about so much for the program's values.
+  vm::ValueSize values_;  // A mapper needs about so much for the program's values.
   std::shared_ptr<vm::FlowAgents> agents_;
   std::size_t planned_at_holders_ = 0;  // So many mappers are expected there.
   bool has_sent_job_ = false, is_starting_ = false, has_packed_files_ = false;
