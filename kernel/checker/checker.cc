@@ -390,7 +390,7 @@ Instance* Checker::instantiate(const Template& lambda, std::vector<const Type*> 
     instance.params = params;
     instance.forced_out = forced_out;
     std::string where = lambda.context.root && lambda.context.root->is(Kind::fn) ? std::string(lambda.context.root->text) : "<cell>";
-    std::string path = path_in(lambda.context.root, lambda.node);
+    std::string path = path_in(lambda.context.root, lambda.written ? lambda.written : lambda.node);
     instance.shown = "a lambda in " + where;
     core::FnInstance& core = *instance.core;
     core.name = where + ".<lambda " + path + ">";

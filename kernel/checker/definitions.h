@@ -111,6 +111,7 @@ struct Template {
   const Type* type = nullptr;
   std::string identity;
   const syntax::Node* node = nullptr;      // lambda, field_fn
+  const syntax::Node* written = nullptr;   // If the checker has rewritten `node`, this is the original.
   Context context;
   std::string name;                        // operator_, named
   Module* qualifier = nullptr;             // named: only there; constructor: its module

@@ -188,6 +188,14 @@ const std::vector<FnDef*>& Library::fns_of(Module& module, std::string_view name
   return module.fns[trees_.back()->root->kids[0]->text];
 }
 
+void Library::add_function(Module& module, std::string_view name, std::string text) {
+  if (module.fns.contains(name)) return;
+  syntax::Parsed parsed = syntax::parse(std::make_shared<syntax::Source>("m31/" + module.name + ".m31", std::move(text)));
+  ENSURE(parsed.ok());
+  const syntax::Tree& tree = *trees_.emplace_back(std::move(parsed.tree));
+  define(module, (*tree.root)[0], tree.source, {fns_, types_});
+}
+
 Module* Library::find(std::string_view name) {
   if (auto user = user_.find(name); user != user_.end()) return user->second;
   auto known = modules_.find(name);

@@ -19,6 +19,8 @@ class Library {
   ~Library();
   Module* find(std::string_view name);                       // null when there is no such module
   const std::vector<FnDef*>& fns_of(Module& module, std::string_view name);   // parses them when they are first asked for
+  // Adds a function that the checker has written to an open module, unless that has one of this name already.
+  void add_function(Module& module, std::string_view name, std::string text);
   bool has(std::string_view name) const;
   static bool is_standard(std::string_view name);            // a module of share/m31
   static bool is_open(std::string_view name);                // its names are in scope without a qualifier
@@ -45,7 +47,7 @@ class Library {
                                                       "channels", "output",      "drawing", "view",       "interchange", "sums", "flow_ends",
                                                       "remote", "remote_files", "remote_flows", "remote_programs",
                                                       "script_words", "plot_words", "table_words", "format_words", "cell_words", "summary_words",
-                                                      "parallel_words"};
+                                                      "parallel_words", "key_tables", "group_words", "join_words"};
   // The words of the modules from here on came after the first release: whatever else a program means by such a name comes first.
   static constexpr std::size_t first_fallback = 17;
   static bool is_fallback(std::string_view module);

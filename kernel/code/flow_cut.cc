@@ -2,7 +2,9 @@
 
 #include <algorithm>
 
+#include "kernel/code/flow_joins.h"
 #include "kernel/code/flow_report.h"
+#include "kernel/code/flow_roles.h"
 #include "kernel/code/loop_shape.h"
 
 namespace m31::code {
@@ -46,7 +48,7 @@ Reading reading_by(const Expr& expr, const Reading& of_result) {
   if (expr.type->kind == types::TypeKind::stream) reading = {of_result.is_here, of_result.loop_body};
   if (!is_call) return reading;
   reading.is_by_item = uses_of(*expr.callee->body, 0) == 1 && loops_over_first_parameter(*expr.callee->body);
-  if (expr.callee->name == "uniq" || expr.callee->name == "distinct") reading.sieve = expr.callee;
+  if (has_role(expr.callee->name, Role::sieve)) reading.sieve = expr.callee;
   return reading;
 }
 
@@ -54,8 +56,7 @@ bool can_run_ahead(const FlowChain& chain, const Reading& reading) {
   if (chain.middle.empty() || !reading.is_here || !is_fresh_source(*chain.head)) return false;
   // Handing over an item costs more than a native stage does, unless that matches a regular expression.
   const auto is_slow = [](const Expr* stage) {
-    return is_lazy_stage(*stage) || stage_name(*stage) == "matches" || stage_name(*stage) == "findAll" ||
-           stage_name(*stage) == "replace";
+    return is_lazy_stage(*stage) || has_role(stage_name(*stage), Role::matches_regex);
   };
   if (!is_lazy_stage(*chain.middle.back()) && !(reading.is_by_item && std::ranges::any_of(chain.middle, is_slow)))
     return false;
@@ -115,22 +116,24 @@ class Cutter {
     return values;
   }
 
-  const Expr* call_of_end(const Expr& call, const FlowChain& chain) {
+  const Expr* call_of_end(const Expr& call, const FlowChain& written) {
     const ExprBuilder build(arena_, function_, call);
+    const FlowChain chain = with_probes(written, function_, arena_);
     const FnInstance& end = *functions_.with_middle(*call.callee, chain);
     const ExprBuilder::Kids values = head_and_arguments(chain);
     const Expr* const first = values.size() == 1 ? values[0] : build.make(Op::make_tuple, end.locals[0].type, values);
     Expr* const made =
         build.with_kids(call, [&](const Expr& kid) { return &kid == call.kids[0] ? first : visit(kid, {}); });
     made->callee = &end;
-    splits_.push_back({chain, &call});
+    splits_.push_back({written, &call});
     return made;
   }
 
-  const Expr* call_in_order(const Expr& stream, const FlowChain& chain, const Reading& reading) {
+  const Expr* call_in_order(const Expr& stream, const FlowChain& written, const Reading& reading) {
+    const FlowChain chain = with_probes(written, function_, arena_);
     const Expr* const made = ExprBuilder(arena_, function_, stream)
                                  .call(*functions_.in_order(chain, reading.sieve), head_and_arguments(chain));
-    splits_.push_back({chain, nullptr});
+    splits_.push_back({written, nullptr});
     return made;
   }
 

@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <utility>
 
+#include "kernel/code/flow_joins.h"
+
 namespace m31::code {
 namespace {
 
@@ -26,14 +28,19 @@ std::string identity_of(const FlowChain& chain) {
   return syntax::hash_bytes(identity).hex();
 }
 
-// Applies the stages to `input`. argument(i) makes the ith of FlowFunctions::arguments_of.
+// It makes the ith of FlowFunctions::arguments_of.
+using MakeArgument = std::function<const Expr*(std::uint32_t i)>;
+
+// Applies the stages to `input`, which is a segment or the whole head.
 const Expr* through_middle(const ExprBuilder& build, const FlowChain& chain, const Expr* input,
-                           const std::function<const Expr*(std::uint32_t)>& argument) {
+                           const MakeArgument& argument) {
+  const bool is_segment = input->op == Op::native && input->text == "flow.segment";
   std::uint32_t used = 0;
   for (const Expr* stage : chain.middle) {
     Kids kids{input};
     for (const Expr* given : stage->kids.subspan(1))
       kids.push_back(has_no_value(*given) ? build.make(Op::none, given->type) : argument(used++));
+    if (is_probe(*stage)) kids.back() = build.boolean(!is_segment);
     Expr* const call = build.make(stage->op, stage->type, kids);
     call->callee = stage->callee;
     call->text = stage->text;
@@ -41,6 +48,38 @@ const Expr* through_middle(const ExprBuilder& build, const FlowChain& chain, con
   }
   return input;
 }
+
+// The code that the joins among the stages need (flow_joins.h).
+class FlowJoins {
+ public:
+  FlowJoins(const ExprBuilder& build, const FlowChain& chain, MakeArgument argument)
+      : build_(build), argument_(std::move(argument)) {
+    std::uint32_t used = 0;
+    for (const Expr* stage : chain.middle) {
+      if (is_probe(*stage)) probes_.emplace_back(stage, used);
+      for (const Expr* given : stage->kids.subspan(1)) used += has_no_value(*given) ? 0 : 1;
+    }
+  }
+
+  // Returns `all joins are steady and condition`.
+  const Expr* steady_and(const Expr* condition) const {
+    for (const auto& [probe, join] : probes_)
+      condition = build_.if_else(build_.native("join.isSteady", bool_type(), {argument_(join)}), condition,
+                                 build_.boolean(false));
+    return condition;
+  }
+  const Expr* ends() const {
+    Kids calls;
+    for (const auto& [probe, join] : probes_) calls.push_back(build_.call(end_of_probe(*probe), {argument_(join)}));
+    calls.push_back(build_.none());
+    return build_.block(calls);
+  }
+
+ private:
+  const ExprBuilder& build_;
+  MakeArgument argument_;
+  std::vector<std::pair<const Expr*, std::uint32_t>> probes_;  // Each has the number of its first argument.
+};
 
 // Copies `expr`, except where `replace` returns something else for a part of it.
 const Expr* substituted(Arena& arena, FnInstance& function, const Expr& expr,
@@ -65,15 +104,16 @@ class FlowLoop {
   }
   const Expr* segment() const { return call("flow.segment", head_); }
   // Mappers call `mapper` with the parameters of the function that this loop is in.
-  const Expr* loop(const Expr* read_segment, const FnInstance& mapper, const Expr* merge_part) const {
+  const Expr* loop(const Expr* read_segment, const FnInstance& mapper, const Expr* merge_part,
+                   const FlowJoins& joins) const {
     Expr* const closure = build_.make(Op::closure, types::fn_of({}, no_type(), {}));
     closure->callee = &mapper;
     Kids arguments{closure};
     for (std::uint32_t i = 0; i < mapper.parameter_count; ++i) arguments.push_back(build_.read(i));
-    const Expr* const parts =
-        build_.make(Op::while_, no_type(), {call("flow.nextPart", bool_type(), arguments), merge_part});
+    const Expr* const parts = build_.make(
+        Op::while_, no_type(), {joins.steady_and(call("flow.nextPart", bool_type(), arguments)), merge_part});
     const Expr* const turn = build_.block({read_segment, parts, call("flow.goesOn", bool_type())});
-    return build_.make(Op::while_, no_type(), {turn, build_.none()});
+    return build_.block({build_.make(Op::while_, no_type(), {turn, build_.none()}), joins.ends()});
   }
 
  private:
@@ -99,7 +139,8 @@ class EndRewriter {
     const ExprBuilder build(arena_, function_, reading);
     const FlowLoop flow(build, chain_.head->type);
     const Expr* const read = with_stream(reading, [&](const Expr*) { return flow.segment(); });
-    const Expr* const hand_over = build.if_else(flow.call("flow.handsOver", bool_type()),
+    const FlowJoins joins(build, chain_, [&](std::uint32_t i) { return parameter(build, i + 1); });
+    const Expr* const hand_over = build.if_else(joins.steady_and(flow.call("flow.handsOver", bool_type())),
                                                 flow.call("flow.handOver", no_type(), {&part}), build.none());
     const Expr* const merge =
         substituted(arena_, function_, *merging.kids[1], [&](const ExprBuilder&, const Expr& each) {
@@ -107,7 +148,7 @@ class EndRewriter {
         });
     const Expr* const take = build.set(merging.index, flow.call("flow.takePart", part.type));
     at[-1] = flow.begin(parameter(build, 0), false);
-    const Expr* const loop = flow.loop(read, function_, build.block({take, merge, build.none()}));
+    const Expr* const loop = flow.loop(read, function_, build.block({take, merge, build.none()}), joins);
     at[0] = build.make(Op::finally_, no_type(), {build.block({loop, hand_over}), flow.call("flow.end", no_type())});
     return build.make(Op::block, function_.body->type, statements);
   }
@@ -201,13 +242,13 @@ const FnInstance* FlowFunctions::in_order(const FlowChain& chain, const FnInstan
   const ExprBuilder build(arena_, function, Expr());
   const FlowLoop flow(build, chain.head->type);
   const auto give = [&](const Expr* item) { return build.native("stream.give", no_type(), {item}); };
-  const Expr* const own =
-      through_middle(build, chain, flow.segment(), [&](std::uint32_t i) { return build.read(i + 1); });
+  const auto argument = [&](std::uint32_t i) { return build.read(i + 1); };
+  const Expr* const own = through_middle(build, chain, flow.segment(), argument);
   const Expr* const part = flow.call("flow.takePart", types::list_of(last.type->args[0]));
-  function.body = build.block(
-      {flow.begin(build.read(0), true),
-       flow.loop(for_each(build, Op::for_stream, own, give), *collector, for_each(build, Op::for_list, part, give)),
-       flow.call("flow.end", no_type())});
+  function.body = build.block({flow.begin(build.read(0), true),
+                               flow.loop(for_each(build, Op::for_stream, own, give), *collector,
+                                         for_each(build, Op::for_list, part, give), FlowJoins(build, chain, argument)),
+                               flow.call("flow.end", no_type())});
   return &function;
 }
 
@@ -227,9 +268,11 @@ const FnInstance* FlowFunctions::collector_of(const FnInstance& items, const FnI
   const auto append = [&](const Expr* item) {
     return build.native("list.append", no_type(), {build.read(list), item});
   };
+  const FlowJoins joins(build, chain, [&](std::uint32_t i) { return build.read(i + 1); });
+  const Expr* const hand_over = build.native("flow.handOver", no_type(), {build.read(0), build.read(list)});
   function.body = build.block({build.set(list, build.make(Op::make_list, list_type)),
                                for_each(build, Op::for_stream, stream, append),
-                               build.native("flow.handOver", no_type(), {build.read(0), build.read(list)})});
+                               build.if_else(joins.steady_and(build.boolean(true)), hand_over, build.none())});
   return &function;
 }
 

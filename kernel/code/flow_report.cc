@@ -11,8 +11,6 @@ namespace {
 using core::Expr;
 using core::Op;
 
-bool is_narrowing(const Expr& expr) { return expr.op == Op::native && expr.text == "rows.only"; }
-
 // Returns the source of the flow, and then each call that is applied to it.
 std::vector<const Expr*> steps_of(const Expr& flow) {
   const bool is_set = flow.op == Op::make_record && types::is_set(flow.type);
@@ -25,6 +23,8 @@ std::vector<const Expr*> steps_of(const Expr& flow) {
 
 std::string shown(const Expr& call) {
   if (stage_name(call) == "set_words._members") return "Set";
+  if (stage_name(call) == "_countDistinct") return "distinct | count";
+  if (stage_name(call).starts_with("_accumulate")) return "groupBy(..)";
   return std::string(stage_name(call)) + (call.kids.size() > 1 && !is_reader(call) ? "(..)" : "");
 }
 

@@ -2,6 +2,8 @@
 
 #include <algorithm>
 
+#include "kernel/code/flow_joins.h"
+#include "kernel/code/flow_roles.h"
 #include "kernel/code/loop_shape.h"
 #include "kernel/code/used_fields.h"
 
@@ -12,9 +14,6 @@ using core::Expr;
 using core::FnInstance;
 using core::Op;
 
-constexpr std::string_view lazy_stages[] = {"compact", "filter", "flatMap", "flatten", "map", "parse"};
-constexpr std::string_view text_stages[] = {"column",  "findAll", "lines", "lower", "matches",
-                                            "replace", "split",   "trim",  "upper", "words"};
 constexpr unsigned calls_to_end_max = 6;
 
 bool is_stream(const Expr& expr) { return expr.type->kind == types::TypeKind::stream; }
@@ -27,6 +26,15 @@ std::uint32_t reader_requests(const Expr& expr) {
   std::uint32_t count = asks_for_reader(expr) ? 1 : 0;
   for (const Expr* kid : expr.kids) count += reader_requests(*kid);
   return count;
+}
+
+// `withFile` checks the first row that it gets for a clash. That stands for all rows only if they have the same
+// columns.
+bool has_table_rows(const Expr& stream) {
+  const Expr& rows = value_of(stream);
+  if (is_narrowing(rows) || (is_library_call(rows) && rows.callee->name == "filter"))
+    return has_table_rows(*rows.kids[0]);
+  return is_table_reader(rows);
 }
 
 bool leads_to_end(const FnInstance& function, unsigned calls_left);
@@ -61,8 +69,7 @@ FlowChain FlowChain::of(const Expr& stream) {
 }
 
 bool FlowChain::keeps_rows() const {
-  return std::ranges::all_of(
-      middle, [](const Expr* stage) { return stage_name(*stage) == "filter" || stage_name(*stage) == "compact"; });
+  return std::ranges::all_of(middle, [](const Expr* stage) { return has_role(stage_name(*stage), Role::drops_items); });
 }
 
 std::string_view stage_name(const Expr& call) {
@@ -74,7 +81,7 @@ std::string_view stage_name(const Expr& call) {
 }
 
 bool is_stage_name(std::string_view name) {
-  return std::ranges::count(lazy_stages, name) > 0 || std::ranges::count(text_stages, name) > 0;
+  return has_role(name, Role::lazy_stage) || has_role(name, Role::text_stage);
 }
 
 bool is_library_call(const Expr& expr) { return expr.op == Op::call && expr.callee->is_of_library; }
@@ -82,24 +89,26 @@ bool is_library_call(const Expr& expr) { return expr.op == Op::call && expr.call
 bool is_itemwise(const Expr& call) {
   if (!is_stream(call) || call.kids.empty() || !is_stream(*call.kids[0])) return false;
   if (call.op != Op::native && !is_library_call(call)) return false;
-  return is_lazy_stage(call) || std::ranges::count(text_stages, stage_name(call)) > 0;
+  return is_lazy_stage(call) || has_role(stage_name(call), Role::text_stage);
 }
 
 bool is_lazy_stage(const Expr& stage) {
-  return stage.op == Op::call && std::ranges::count(lazy_stages, stage_name(stage)) > 0;
+  if (stage.op != Op::call) return false;
+  if (stage_name(stage) == "withFile") return has_table_rows(*stage.kids[0]);
+  return has_role(stage_name(stage), Role::lazy_stage) || is_join(stage) || is_probe(stage);
 }
 
 bool may_be_source(const Expr& head) {
   const Expr& value = value_of(head);
   if (!is_stream(value)) return false;
   if (value.op == Op::native && value.text == "share.text") return true;
-  if (value.op == Op::native) return (is_reader(value) || value.text == "rows.only") && may_be_source(*value.kids[0]);
+  if (value.op == Op::native) return (is_reader(value) || is_narrowing(value)) && may_be_source(*value.kids[0]);
   return value.op != Op::call || !(value.callee->gives_items || is_library_call(value));
 }
 
 bool is_fresh_source(const Expr& head) {
   const Expr& value = value_of(head);
-  if (value.op == Op::native) return (is_reader(value) || value.text == "rows.only") && is_fresh_source(*value.kids[0]);
+  if (value.op == Op::native) return (is_reader(value) || is_narrowing(value)) && is_fresh_source(*value.kids[0]);
   return value.op == Op::host && (value.text == "host.files" || value.text == "host.filesOf" ||
                                   value.text == "http.files" || value.text == "stored.files" || value.text == "stdin");
 }

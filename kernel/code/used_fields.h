@@ -1,8 +1,5 @@
-// Finds the readers of `csv`, `tsv` and `json` whose rows are only used as `row.name`, and tells them those names.
+// Finds the readers of `csv`, `tsv` and `json` whose rows are only used as `row.name`, and passes them those names.
 // Making values of fields that nobody looks at would take most of a flow's time.
-//
-// It follows a row through variables, calls and streams. Any other use, such as printing it or putting it in a list,
-// needs the whole row.
 #pragma once
 
 #include "kernel/base/arena.h"
@@ -12,8 +9,11 @@ namespace m31::code {
 
 // Returns whether this native word reads the rows of a table or the values of JSON from a stream of text.
 bool is_reader(const core::Expr& expr);
+bool is_table_reader(const core::Expr& expr);
+// Returns whether this is one of the two calls that with_used_fields puts around a reader.
+bool is_narrowing(const core::Expr& expr);
 
-// Returns the body of `function` with the native word `rows.only` around each such reader.
+// Returns the body of `function` with the native word `rows.only` or `rows.sparse` around each such reader.
 const core::Expr* with_used_fields(core::FnInstance& function, Arena& arena);
 
 }  // namespace m31::code

@@ -29,18 +29,16 @@ class MomentOnStack {
 
 bool has_text_form(const Type* type) { return type->kind == TypeKind::boolean || data::is_moment(type); }
 
-MapEntry* find_text_as(Slot map, Slot boxed_text, const Type* type) {
-  const Type* const any = types::basic(TypeKind::any);
-  const std::string_view text = text_of(held(boxed_text).value);
+std::array<std::uint64_t, 2> hashes_of_text_as(std::string_view text, const Type* type) {
   if (type->kind == TypeKind::boolean) {
     const auto truth = data::read_bool(text);
-    return truth ? map_find_hashed(map, any, hash_scalar(*truth), boxed_text) : nullptr;
+    return {truth ? hash_scalar(*truth) : 0};
   }
-  for (const auto order : {data::DayOrder::day_first, data::DayOrder::month_first})
-    if (const auto moment = data::read_moment(type, text, order))
-      if (MapEntry* entry = map_find_hashed(map, any, hash_value(type, MomentOnStack(*moment).slot()), boxed_text))
-        return entry;
-  return nullptr;
+  const auto hash_in = [&](data::DayOrder order) {
+    const auto moment = data::read_moment(type, text, order);
+    return moment ? hash_value(type, MomentOnStack(*moment).slot()) : 0;
+  };
+  return {hash_in(data::DayOrder::day_first), hash_in(data::DayOrder::month_first)};
 }
 
 std::string shown(Held x) {
@@ -114,15 +112,22 @@ MapEntry* find_in_other_form(Slot map, Slot boxed_key) {
   const auto entries = entries_of(map);
   for (const MapEntry& entry : entries.first(std::min(entries.size(), looked_at))) {
     if (!entry.hash || !entry.key || is_missing_cell(entry.key)) continue;
-    if (as<Box>(entry.key)->type_id == as<Box>(boxed_key)->type_id) return nullptr;
-    const Held key = held(boxed_key), sample = held(entry.key);
-    if (key.type->kind == TypeKind::string)
-      return has_text_form(sample.type) ? find_text_as(map, boxed_key, sample.type) : nullptr;
-    if (sample.type->kind != TypeKind::string || !has_text_form(key.type)) return nullptr;
-    CellText room;
-    return map_find_hashed(map, types::basic(TypeKind::any), hash_text(text_of_cell(boxed_key, room)), boxed_key);
+    for (const std::uint64_t hash : hashes_in_other_form(entry.key, boxed_key))
+      if (MapEntry* const found = hash ? map_find_hashed(map, types::basic(TypeKind::any), hash, boxed_key) : nullptr)
+        return found;
+    break;
   }
   return nullptr;
+}
+
+std::array<std::uint64_t, 2> hashes_in_other_form(Slot sample, Slot boxed_key) {
+  if (as<Box>(sample)->type_id == as<Box>(boxed_key)->type_id) return {};
+  const Held key = held(boxed_key);
+  const Type* const other = held(sample).type;
+  if (key.type->kind == TypeKind::string && has_text_form(other)) return hashes_of_text_as(text_of(key.value), other);
+  if (other->kind != TypeKind::string || !has_text_form(key.type)) return {};
+  CellText room;
+  return {hash_text(text_of_cell(boxed_key, room))};
 }
 
 bool counts_as_none(Fibril& fibril, Slot boxed) {

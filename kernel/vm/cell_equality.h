@@ -2,6 +2,8 @@
 // The numbers among them are in value_ops.cc, because they also share their hashes.
 #pragma once
 
+#include <array>
+
 #include "kernel/vm/held.h"
 
 namespace m31::vm {
@@ -18,6 +20,8 @@ bool equals_text(Unboxed other, Unboxed text);
 // A date or Bool does not hash as its text does. After a key was not found in a map with keys of type Any, this looks
 // for it in its other form.
 MapEntry* find_in_other_form(Slot map, Slot boxed_key);
+// Returns the hashes under which to look for it among keys like `sample`, which is not missing. Unused ones are 0.
+std::array<std::uint64_t, 2> hashes_in_other_form(Slot sample, Slot boxed_key);
 
 // Returns whether it is None, or a missing cell that `typed` would convert to None. If nothing else is known about the
 // column of such a cell, it counts as None, with a warning.

@@ -124,20 +124,41 @@ NativeStatus merge_sum(NativeCall& call) {
   return done(call, 1);
 }
 
-// args: the place of each key (var), the sums at these places (var), and the same of a part, which must not be used
-// afterwards. Returns false and changes nothing if they cannot be merged.
-NativeStatus merge_sums(NativeCall& call) {
-  constexpr Slot new_key = ~Slot{0};
-  std::vector<Slot> places(vm::entries_of(call.args[2]).size());
-  for (std::size_t i = 0; i < places.size(); ++i) {
-    const vm::MapEntry* const known = find_key_of(call, call.args[2], i, Lookup::as_reading);
-    places[i] = known ? known->value : new_key;
+// args: the number of each key, and the same of a part. Returns the numbers that the keys of the part have in the first
+// Map, or would get if they were added in order.
+NativeStatus numbers_in_map(NativeCall& call) {
+  const std::size_t count = vm::entries_of(call.args[1]).size();
+  const Slot numbers = vm::make_list(call.heap, false, count);
+  vm::as<vm::List>(numbers)->count = count;
+  for (std::size_t i = 0, next_new = vm::entries_of(call.args[0]).size(); i < count; ++i) {
+    const vm::MapEntry* const known = find_key_of(call, call.args[1], i, Lookup::as_reading);
+    vm::items_of(numbers)[i] = known ? known->value : next_new++;
   }
-  const auto part_sum = [&](std::size_t i) { return vm::list_at(call.args[3], vm::entries_of(call.args[2])[i].value); };
+  return done(call, numbers);
+}
+
+// args: the same Maps, the first as a var, and those numbers.
+NativeStatus adopt_in_map(NativeCall& call) {
+  call.args[0] = vm::own(call.heap, call.args[0]);
+  for (std::size_t i = 0; i < vm::list_count(call.args[2]); ++i) {
+    vm::note_cancellable_work(sizeof(vm::MapEntry));
+    const vm::MapEntry entry = vm::entries_of(call.args[1])[i];
+    if (const Slot number = vm::list_at(call.args[2], i); number == vm::entries_of(call.args[0]).size())
+      append(call, {entry.hash, entry.key, number});
+  }
+  return done(call, 0);
+}
+
+// args: a sum for each key (var), those of a part, which must not be used afterwards, and the numbers of its keys.
+// Returns false and changes nothing if they cannot be merged.
+NativeStatus merge_sums(NativeCall& call) {
+  const std::vector<Slot> places(vm::items_of(call.args[2]), vm::items_of(call.args[2]) + vm::list_count(call.args[2]));
+  const std::size_t known_count = vm::list_count(call.args[0]);
+  const auto part_sum = [&](std::size_t i) { return vm::list_at(call.args[1], i); };
   const auto known_sum = [&](std::size_t i) {
     constexpr std::size_t distance = 8;
-    const Slot* const sums = vm::items_of(call.args[1]);
-    const auto is_known = [&](std::size_t at) { return at < places.size() && places[at] != new_key; };
+    const Slot* const sums = vm::items_of(call.args[0]);
+    const auto is_known = [&](std::size_t at) { return at < places.size() && places[at] < known_count; };
     if (is_known(i + 2 * distance)) __builtin_prefetch(sums + places[i + 2 * distance]);
     if (is_known(i + distance)) {
       __builtin_prefetch(vm::object(sums[places[i + distance]]));
@@ -149,8 +170,7 @@ NativeStatus merge_sums(NativeCall& call) {
     if (const Slot sum = known_sum(i); sum && !vm::as<RunningSum>(sum)->can_merge(*vm::as<RunningSum>(part_sum(i))))
       return done(call, 0);
   call.args[0] = vm::own(call.heap, call.args[0]);
-  call.args[1] = vm::own(call.heap, call.args[1]);
-  vm::Root sums(call.heap, call.args[1]);
+  vm::Root sums(call.heap, call.args[0]);
   for (std::size_t i = 0; i < places.size(); ++i) {
     vm::note_cancellable_work(merged_key_bytes);
     if (const Slot known = known_sum(i)) {
@@ -159,8 +179,6 @@ NativeStatus merge_sums(NativeCall& call) {
       RunningSum::merge(call.heap, sum, part_sum(i));
       continue;
     }
-    const vm::MapEntry entry = vm::entries_of(call.args[2])[i];
-    append(call, {entry.hash, entry.key, vm::list_count(sums.get())});
     vm::list_append(call.heap, sums, part_sum(i));
   }
   return done(call, 1);
@@ -176,8 +194,8 @@ NativeStatus order_kind(NativeCall& call) {
 
 constexpr vm::NativeEntry merge_entries[] = {
     {"counts.add", count_one, 0, 1},    {"map.merge", merge_latest, 0, 1}, {"counts.merge", merge_counts, 0, 1},
-    {"counts.sort", sort_counts, 0, 1}, {"sum.merge", merge_sum, 0, 1},    {"sum.mergeAll", merge_sums, 0, 0b11},
-    {"any.orderKind", order_kind}};
+    {"counts.sort", sort_counts, 0, 1}, {"sum.merge", merge_sum, 0, 1},    {"sum.mergeAll", merge_sums, 0, 1},
+    {"map.numbersOf", numbers_in_map},  {"map.adopt", adopt_in_map, 0, 1}, {"any.orderKind", order_kind}};
 
 }  // namespace
 }  // namespace m31::words

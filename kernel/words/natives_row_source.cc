@@ -1,7 +1,6 @@
 // What the reader behind a stream of rows knows: its columns and its file. It is found through the functions of the
 // library that leave rows out but change none, so that `csv | filter(..)` has columns even if no row passes.
-#include <algorithm>
-
+#include "kernel/code/flow_roles.h"
 #include "kernel/vm/empty_table.h"
 #include "kernel/vm/held.h"
 #include "kernel/words/streams/record_stream.h"
@@ -9,14 +8,12 @@
 namespace m31::words {
 namespace {
 
-constexpr std::string_view row_keepers[] = {"compact", "drop", "dropWhile", "filter", "take", "takeWhile", "uniqBy"};
-
 // args: a Stream[Any] that has not been read. Returns the reader's stream, or another one if there is no reader.
 NativeStatus row_source(NativeCall& call) {
   Slot stream = call.args[0];
   while (!native_object<RowStream>(stream)) {
     const vm::StreamStage stage = vm::stage_of(stream);
-    if (!stage.input || std::ranges::count(row_keepers, stage.library_function) == 0) break;
+    if (!stage.input || !code::has_role(stage.library_function, code::Role::drops_items)) break;
     stream = stage.input;
   }
   vm::share(stream);
@@ -56,10 +53,11 @@ NativeStatus source_file(NativeCall& call) {
 }
 
 // args: a reader's stream, and the names of the fields that the program looks at (kernel/code/used_fields.h).
-NativeStatus read_only(NativeCall& call) {
+template <void (RowStream::*read)(std::vector<std::string>)>
+NativeStatus narrow_rows(NativeCall& call) {
   std::vector<std::string> names;
   for (std::uint32_t i = 1; i < call.arg_count; ++i) names.emplace_back(vm::text_of(call.args[i]));
-  native_object<RowStream>(call.args[0])->read_only(std::move(names));
+  (native_object<RowStream>(call.args[0])->*read)(std::move(names));
   return done(call, call.args[0]);
 }
 
@@ -77,7 +75,8 @@ NativeStatus with_column_type(NativeCall& call) {
 constexpr vm::NativeEntry row_source_entries[] = {{"rows.source", row_source},
                                                   {"rows.columns", source_columns},
                                                   {"rows.orColumns", rows_or_columns},
-                                                  {"rows.only", read_only, 1},
+                                                  {"rows.only", narrow_rows<&RowStream::read_only>, 1},
+                                                  {"rows.sparse", narrow_rows<&RowStream::read_sparse>, 1},
                                                   {"rows.file", source_file},
                                                   {"rows.none", without_rows},
                                                   {"rows.withColumnType", with_column_type}};

@@ -180,7 +180,17 @@ NativeStatus sum_of_cells(NativeCall& call) {
   return done(call, vm::make_box(call.heap, value.type->id, value.value, false));
 }
 
-constexpr vm::NativeEntry sum_entries[] = {{"sum.float", sum_of_floats},
+// args: the totals of the parts of a tuple. Returns a tuple of Anys, as an Any.
+NativeStatus tuple_of_totals(NativeCall& call) {
+  const auto count = static_cast<std::uint32_t>(vm::list_count(call.args[0]));
+  const types::Type* const type = types::tuple_of(std::vector(count, types::basic(TypeKind::any)));
+  const Slot tuple = vm::make_record(call.heap, type, 0);
+  for (std::uint32_t i = 0; i < count; ++i) vm::share(vm::field_slot(tuple, i) = vm::list_at(call.args[0], i));
+  return done(call, vm::make_box(call.heap, type->id, tuple, true));
+}
+
+constexpr vm::NativeEntry sum_entries[] = {{"sum.tuple", tuple_of_totals},
+                                           {"sum.float", sum_of_floats},
                                            {"sum.spill", sum_spill, 1},
                                            {"sum.rounded", sum_rounded},
                                            {"sum.start", sum_start},

@@ -24,7 +24,7 @@ MAY_INCLUDE = {
 # The folders of each part, as its README lists them: a file includes only its own folder and those before it. "" is the part's top.
 ORDER = {
     "kernel": ["base", "syntax", "types", "calendar", "data", "code", "vm", "jit", "words/text", "words/streams", "words/regex",
-               "words/csv", "words/json", "words/flows", "words",
+               "words/csv", "words/json", "words/flows", "words/keyed", "words",
                "checker", "checker/infer", "assist"],
     "runtime": ["", "concurrency", "addresses", "io", "parse", "jail", "plugins/duck", "plugins/http", "plugins/json", "sandbox", "drivers",
                 "drivers/http", "drivers/objects", "drivers/sh", "drivers/store", "launchers", "wire", "offload", "constellation", "replication",

@@ -3,6 +3,7 @@
 // fs.search the store tells its own plan.
 #include <algorithm>
 
+#include "kernel/checker/infer/group_fusion.h"
 #include "kernel/checker/infer/inference.h"
 #include "kernel/checker/infer/read_consistency.h"
 #include "kernel/syntax/printer.h"
@@ -37,6 +38,13 @@ std::string on_one_line(std::string text) {
     if (c != '\n' && c != ' ') line += c;
     else if (!line.ends_with(' ')) line += ' ';
   return line;
+}
+
+// Only flows over files and pipes are split. A list that is written out or looked up in the store is taken to be short.
+bool advises_parallel(const Node& source, const Expr& first_step) {
+  const Expr& call = last_of(first_step);
+  if (call.op != Op::call || !call.callee->is_of_library || call.callee->name != "map") return false;
+  return call.kids[0]->type->kind == TypeKind::range || (call.kids[0]->type->kind == TypeKind::list && source.is(Kind::name));
 }
 
 // The words of one pass, as they are put together.
@@ -129,13 +137,14 @@ Expr* Inference::explain(std::vector<Arg> args, const Node& node) {
     if (was_stream) {
       pass.add(std::move(stage), is_native);
       if (!is_stream) {
-        line("pass     " + pass.text() + "; kept: " + show(result));
+        line("pass     " + pass.text() + "; kept: " + kept_by(*steps[i], *whole, show(result)));
         pass = {};
       }
     } else if (is_stream) {
       line("flow     " + stage + ": its items one by one, in memory");
     } else {
       line("then     " + stage + ": " + (is_native ? "native" : "in the VM") + ", in memory -> " + show(result));
+      if (i == 1 && advises_parallel(*steps[0], *value)) line("cores    `map` uses one core here; for a slow function, `parallel` uses them all");
     }
     type = result;
   }

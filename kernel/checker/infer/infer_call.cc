@@ -2,6 +2,7 @@
 #include <algorithm>
 
 #include "kernel/checker/infer/foreign_calls.h"
+#include "kernel/checker/infer/group_fusion.h"
 #include "kernel/checker/infer/ignored_arguments.h"
 #include "kernel/checker/infer/inference.h"
 #include "kernel/checker/infer/serve_call.h"
@@ -88,6 +89,7 @@ void Inference::warn_of_file_name(std::string_view word, const std::vector<Arg>&
 }
 
 Expr* Inference::call_name(std::string_view name, std::vector<Arg> args, const Node& node, Span name_span) {
+  if (Expr* call = call_group_function(*this, name, args, node)) return call;
   Var* var = lookup(name);
   if (var && is_callable(fact_of(key_of(*var), vars.resolve(var->type)))) return apply(read_known(*var, name_span), std::move(args), node, name_span);
   auto global = checker.globals.find(name);

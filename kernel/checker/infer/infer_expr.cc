@@ -1,6 +1,7 @@
 // Expressions: literals, and which function infers each kind of node.
 #include <algorithm>
 
+#include "kernel/checker/infer/group_fusion.h"
 #include "kernel/checker/infer/inference.h"
 #include "kernel/checker/infer/widening.h"
 
@@ -124,10 +125,13 @@ Expr* Inference::infer_node(const Node& node, const Type* expected, bool wanted)
     }
     case Kind::field_fn:
     case Kind::lambda: return infer_lambda(node);
-    case Kind::call: return infer_call(node);
+    case Kind::call:
+      if (Expr* fused = fuse_groups(*this, node)) return fused;
+      return infer_call(node);
     case Kind::method_call:
     case Kind::pipe:
       if (Expr* pushed = push_down(node)) return pushed;
+      if (Expr* fused = fuse_groups(*this, node)) return fused;
       return node.is(Kind::method_call) ? infer_method_call(node) : infer_pipe(node);
     case Kind::tuple: return infer_tuple(node, expected);
     case Kind::list: return infer_list(node, member_of_kind(expected, TypeKind::list));

@@ -133,7 +133,7 @@ std::vector<Capture> Inference::captures_of(const Node& body, const std::vector<
   return captures;
 }
 
-Expr* Inference::infer_lambda(const Node& node, const Node* made_for) {
+Expr* Inference::infer_lambda(const Node& node, const Node* made_for, std::string_view variant) {
   Template made;
   made.kind = node.is(Kind::lambda) ? Template::Kind::lambda : Template::Kind::field_fn;
   made.node = &node;
@@ -165,7 +165,8 @@ Expr* Inference::infer_lambda(const Node& node, const Node* made_for) {
     return false;
   };
   if (context.root) find(*context.root);
-  made.identity = "lambda " + std::to_string(count) + " of " + context.identity;
+  made.identity = "lambda " + std::to_string(count) + std::string(variant) + " of " + context.identity;
+  if (!variant.empty()) made.written = made_for;
   return template_value(std::move(made), node.span);
 }
 

@@ -225,7 +225,8 @@ std::optional<Match> Inference::match(const FnDef& def, std::vector<Arg>& args, 
     const bool is_other = turn >= def.params.size() && !is_variable(bound) && bound->kind != TypeKind::int_ && !is_subset(basic(TypeKind::float_), bound);
     // Behind a function such as `filter` no reader can be asked for a field, so there `.name` stays a function.
     const bool is_behind_function = i > 0 && is_row_argument(vars.resolve(value->type), bound) && is_template(vars.resolve(value->type)) &&
-                                    args[0].value && args[0].value->op == Op::call && args[0].value->callee->gives_items;
+                                    args[0].value && args[0].value->op == Op::call &&
+                                    (args[0].value->callee->gives_items || args[0].value->callee->name == "joinBy");
     int score = is_other || is_behind_function ? -1 : match_arg(value, types[i], generic, mixes && !def.params[i].is_var);
     if (score < 0) {
       std::string text = "expected " + show(types[i]) + ", found " + show(value->type);
@@ -276,7 +277,10 @@ Expr* Inference::call_overloads(const Callable& callable, std::vector<Arg>& args
     parts.push_back(poison(node.span));
     return block_of(parts, node.span);
   }
-  if (!args.empty() && is_reducer(callable)) args[0].value = as_flow(*this, args[0].value);
+  if (!args.empty() && is_reducer(callable)) {
+    args[0].value = as_flow(*this, args[0].value);
+    if (Expr* count = count_of_distinct(*this, callable, args, node.span)) return count;
+  }
   // Which collection an Any is, and so which `remove` changes it, is seen when it runs.
   if (callable.name == "remove" && args.size() == 2 && vars.resolve(args[0].value->type)->kind == TypeKind::any && total > 0 && callable.levels[0][0]->context.module->is_library &&
       callable.levels[0][0]->params[0].is_var)

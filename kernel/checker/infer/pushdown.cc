@@ -8,6 +8,8 @@
 #include <algorithm>
 
 #include "kernel/checker/infer/inference.h"
+#include "kernel/checker/infer/visible_names.h"
+#include "kernel/code/flow_roles.h"
 #include "kernel/code/flow_shape.h"
 
 namespace m31::types {
@@ -58,16 +60,7 @@ const Node* lambda_of_source(Arena& arena, const Node& chain, const Node& head) 
 std::string_view library_word(Inference& inference, const Node& step) {
   const Node& function = step.is(Kind::method_call) ? step : step[1].is(Kind::call) ? step[1][0] : step[1];
   if (!function.is(Kind::name) && &function != &step) return {};
-  const std::string_view name = function.text;
-  const auto global = inference.checker.globals.find(name);
-  if (const auto* const var = inference.lookup(name);
-      var ? inference.is_callable(var->type)
-          : global != inference.checker.globals.end() && inference.is_callable(global->second.type))
-    return {};
-  for (const auto& level : inference.functions_named(name, inference.context, nullptr, {}).levels)
-    for (const FnDef* each : level)
-      if (!each->context.module || !each->context.module->is_library) return {};
-  return name;
+  return means_library_function(inference, function.text) ? function.text : std::string_view();
 }
 
 // Returns whether each node can apply the chain to its own files. A reduction only finds its source under a reader
@@ -75,20 +68,12 @@ std::string_view library_word(Inference& inference, const Node& step) {
 bool is_itemwise(Inference& inference, const Node& chain, const Node& head, bool is_reduced) {
   for (const Node* step = &chain; step != &head; step = step->kids[0]) {
     const std::string_view name = library_word(inference, *step);
-    const bool is_reader = name == "csv" || name == "tsv" || name == "json";
+    const bool is_reader = code::has_role(name, code::Role::reader);
     const bool fits =
-        is_reduced ? is_reader && step->kids[0] == &head : is_reader || name == "typed" || name == "withFile";
+        is_reduced ? is_reader && step->kids[0] == &head : is_reader || code::has_role(name, code::Role::for_each_node);
     if (!fits && !code::is_stage_name(name)) return false;
   }
   return true;
-}
-
-// These lead to a loop over `_parts` (share/m31/flow_ends.m31).
-bool is_reduction(std::string_view name) {
-  constexpr std::string_view names[] = {"Set",     "all",  "any",   "contains", "count", "countBy", "find",   "freq",
-                                        "isEmpty", "last", "len",   "max",      "maxBy", "mean",    "meanBy", "min",
-                                        "minBy",   "sum",  "sumBy", "toMap",    "toSet", "top",     "topBy"};
-  return std::ranges::count(names, name) > 0;
 }
 
 bool is_on_several_nodes(Inference& inference, const Node& head) {
@@ -149,7 +134,7 @@ Expr* Inference::push_down(const Node& chain) {
   if (head == &chain || jumps_or_assigns(chain) || try_inferring([&] { return infer(*head); }).has_errors)
     return nullptr;
   const bool is_on_several = is_on_several_nodes(*this, *head);
-  const bool is_merged = is_on_several && is_reduction(library_word(*this, chain));
+  const bool is_merged = is_on_several && code::has_role(library_word(*this, chain), code::Role::mergeable);
   if (is_on_several && !is_itemwise(*this, is_merged ? chain[0] : chain, *head, is_merged)) return nullptr;
   // Returns a function that applies the words after `from` up to `to`. Each such function needs its own node as an
   // identity.

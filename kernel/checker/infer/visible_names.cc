@@ -22,6 +22,17 @@ Callable visible_functions(Inference& in, std::string_view name, Module* qualifi
   return callable;
 }
 
+bool means_library_function(Inference& in, std::string_view name) {
+  const auto global = in.checker.globals.find(name);
+  if (const Var* const var = in.lookup(name);
+      var ? in.is_callable(var->type) : global != in.checker.globals.end() && in.is_callable(global->second.type))
+    return false;
+  for (const auto& level : in.functions_named(name, in.context, nullptr, {}).levels)
+    for (const FnDef* each : level)
+      if (!each->context.module || !each->context.module->is_library) return false;
+  return true;
+}
+
 bool has_visible_function(const Inference& in, const Module& module, std::string_view name) {
   return module.fns.contains(name) && (sees_private_functions(in) || !is_private(module, name));
 }

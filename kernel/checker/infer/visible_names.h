@@ -7,6 +7,8 @@ namespace m31::types {
 
 // Like Inference::functions_named, but outside the library it leaves out the private functions of the library.
 Callable visible_functions(Inference& in, std::string_view name, Module* qualifier, const std::vector<Arg>& args);
+// Returns false if a call of this name may reach a function or variable of the program.
+bool means_library_function(Inference& in, std::string_view name);
 bool has_visible_function(const Inference& in, const Module& module, std::string_view name);
 // Returns the functions of the module that advice may suggest, sorted.
 std::vector<std::string> suggested_functions(const Module& module);

@@ -1,14 +1,11 @@
 #include "kernel/checker/infer/written_rows.h"
 
-#include <algorithm>
+#include <utility>
+
+#include "kernel/code/flow_roles.h"
 
 namespace m31::types {
 namespace {
-
-constexpr std::string_view reducers[] = {"all",   "any", "count", "countBy", "each",  "fold",    "freq",
-                                         "last",  "len", "max",   "maxBy",   "mean",  "min",     "minBy",
-                                         "stdev", "sum", "sumBy", "top",     "topBy", "variance"};
-constexpr std::string_view flow_stages[] = {"compact", "drop", "filter", "map", "window"};
 
 // Returns the name of the library's function that this expression calls, or "".
 std::string_view library_callee(const Expr& call) {
@@ -21,7 +18,7 @@ std::string_view library_callee(const Expr& call) {
 
 bool is_reducer(const Callable& callable) {
   return !callable.empty() && callable.levels[0][0]->context.module->is_library &&
-         std::ranges::count(reducers, callable.name) > 0;
+         code::has_role(callable.name, code::Role::reads_once);
 }
 
 Expr* as_flow(Inference& in, Expr* rows) {
@@ -35,9 +32,18 @@ Expr* as_flow(Inference& in, Expr* rows) {
   const std::string_view name = library_callee(*rows);
   if (name == "deltas" && in.vars.resolve(kids[0]->type)->kind == TypeKind::stream)
     return in.call_word("_deltaFlow", kids, rows->span, "table_words");
-  if (std::ranges::count(flow_stages, name) == 0) return rows;
+  if (!code::has_role(name, code::Role::also_for_lists)) return rows;
   Expr* const input = std::exchange(kids[0], as_flow(in, kids[0]));
   return kids[0] == input ? rows : in.call_word(name, kids, rows->span, "streams");
+}
+
+Expr* count_of_distinct(Inference& in, const Callable& callable, const std::vector<Arg>& args, syntax::Span span) {
+  if ((callable.name != "count" && callable.name != "len") || args.size() != 1) return nullptr;
+  const Expr& items = *args[0].value;
+  if (!code::has_role(library_callee(items), code::Role::sieve) ||
+      in.vars.resolve(items.type)->kind != TypeKind::stream)
+    return nullptr;
+  return in.call_word("_countDistinct", {const_cast<Expr*>(items.kids[0])}, span);
 }
 
 Expr* as_written_rows(Inference& in, Expr* value, StreamValue form) {

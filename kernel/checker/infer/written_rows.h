@@ -12,6 +12,9 @@ bool is_reducer(const Callable& callable);
 // `filter`, this returns a stream of the same items. Otherwise it returns `rows`.
 Expr* as_flow(Inference& in, Expr* rows);
 
+// If this call of a reducer is `stream | distinct | count`, returns a call of an end that does both. Otherwise null.
+Expr* count_of_distinct(Inference& in, const Callable& callable, const std::vector<Arg>& args, syntax::Span span);
+
 // Makes the value of a cell write itself as CSV or as a JSON array, without a list of all rows.
 Expr* as_written_rows(Inference& in, Expr* value, StreamValue form);
 

@@ -59,12 +59,19 @@ void RowScanner::bind_used_columns() {
     for (const std::string& name : *options_.only)
       narrow_cells_.push_back(&cells_[static_cast<std::size_t>(shape.find(name))]);
   }
+  filled_.clear();
+  for (std::uint32_t i = 0; options_.filled && i < shape.columns().size(); ++i)
+    if (is_used(shape.columns()[i])) filled_.push_back(i);
   used_.clear();
   unused_.clear();
   for (const Target& target : targets_) (is_used(*target.column) ? used_ : unused_).push_back(target);
 }
 
 bool RowScanner::is_used(const Column& column) const {
+  if (options_.filled)
+    return std::ranges::any_of(*options_.filled, [&](std::string_view name) {
+      return name.starts_with(column.name) && name.find_first_not_of("0123456789", column.name.size()) == name.npos;
+    });
   return !narrow_type_ || types::field_index(narrow_type_, column.name) >= 0;
 }
 
@@ -258,12 +265,20 @@ bool RowScanner::refuse_count(std::string_view record, std::size_t count, bool& 
 
 vm::Slot RowScanner::make_row(vm::Heap& heap) const {
   if (narrow_type_) {
-    const vm::Root narrow(heap, vm::make_record(heap, narrow_type_, 0));
+    const vm::Root narrow(heap, vm::make_row_record(heap, narrow_type_));
     for (std::uint32_t i = 0; i < narrow_cells_.size(); ++i) {
       const vm::Slot cell = boxed_cell(heap, *narrow_cells_[i]);
       vm::field_slot(narrow.get(), i) = cell;
     }
     return vm::make_box(heap, narrow_type_->id, narrow.get(), true);
+  }
+  if (options_.filled) {
+    const vm::Root sparse(heap, vm::make_row_record(heap, header_.shape().type()));
+    for (const std::uint32_t i : filled_) {
+      const vm::Slot cell = boxed_cell(heap, cells_[i]);
+      vm::field_slot(sparse.get(), i) = cell;
+    }
+    return vm::make_box(heap, header_.shape().type()->id, sparse.get(), true);
   }
   const vm::Slot row = header_.shape().make(heap, cells_);
   return header_.is_dynamic() ? vm::make_box(heap, header_.shape().type()->id, row, true) : row;

@@ -109,6 +109,7 @@ class RowScanner {
   std::vector<Target> used_, unused_;
   const types::Type* narrow_type_ = nullptr;
   std::vector<const Cell*> narrow_cells_;
+  std::vector<std::uint32_t> filled_;  // These are the columns of the shape that `options_.filled` refers to.
   std::vector<Cell> cells_;
   bool is_cut_ = false, has_odd_cell_ = false;
   std::vector<std::string> origins_;

@@ -16,8 +16,10 @@ struct TableOptions {
   FormSaid said;
   bool is_of_text = false;  // The table is a String of the program, which has no lines that a person could count.
   std::optional<std::vector<std::string>> only;  // The program looks at no other columns.
+  // The same, but the rows keep all their columns. A name may also be one that `joinBy` makes, such as `id2` from `id`.
+  std::optional<std::vector<std::string>> filled;
 
-  auto fields() { return std::tie(usual, row, said, is_of_text, only); }
+  auto fields() { return std::tie(usual, row, said, is_of_text, only, filled); }
   bool is_tsv(const TableForm& form) const { return usual == '\t' && form.separator == '\t'; }
 };
 

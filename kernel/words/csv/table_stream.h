@@ -33,6 +33,7 @@ class TableStream final : public RowStream {
   std::int64_t line() const override { return report_.line(); }
   void expect_typed() { scanner_.expect_typed(); }
   void read_only(std::vector<std::string> names) override { options_.only = std::move(names); }
+  void read_sparse(std::vector<std::string> names) override { options_.filled = std::move(names); }
   EachText& texts() override { return *texts_; }
   SharedState state() const override;
   ReadCounts counts() const override {

@@ -1,0 +1,24 @@
+// Groups of a stream without their rows. In
+//
+//   rows | groupBy(.city) | map((city, g) => (city, len(g), g.meanBy(.fare)))
+//
+// `groupBy` is replaced by an end that keeps a count and a sum for each key (group_plan.h), and each use of `g` by a
+// call that reads one of them. The program is checked as it was written first, and stays so if anything is in doubt.
+#pragma once
+
+#include "kernel/checker/infer/inference.h"
+
+namespace m31::types {
+
+// Returns the value of this call or pipe if its groups can be fused, and otherwise null.
+Expr* fuse_groups(Inference& in, const syntax::Node& node);
+
+// Returns what `explain` says that the pipeline keeps, whose last call is `groupBy`, `summarizeBy` or something else.
+// `whole` is the value of the pipeline that it is a part of, and `type` is the type of its result.
+std::string kept_by(const syntax::Node& pipeline, const Expr& whole, const std::string& type);
+
+// The rewritten program calls the library's private functions by names that no program can write. Returns null for
+// any other name.
+Expr* call_group_function(Inference& in, std::string_view name, std::vector<Arg>& args, const syntax::Node& node);
+
+}  // namespace m31::types

@@ -1,0 +1,55 @@
+// GroupPlan: what has to be computed for each group while the rows go by. It is a tree. The root is a row, a stage maps
+// or filters the values of its parent, and an accumulator takes them in (share/m31/group_words.m31).
+#pragma once
+
+#include <cstdint>
+#include <string>
+#include <vector>
+
+#include "kernel/syntax/ast.h"
+
+namespace m31::types {
+
+class GroupPlan {
+ public:
+  enum class Kind : std::uint8_t {
+    row,
+    map,
+    map_backwards,  // `topBy` calls its function on the last row first, so the last error counts.
+    filter,
+    count,
+    sum,
+    mean,
+    smallest,
+    largest,
+    top,
+    first,
+    last,
+    distinct,
+    values,
+  };
+  struct Step {
+    Kind kind = Kind::row;
+    std::size_t parent = 0;
+    const syntax::Node* argument = nullptr;  // This is the function of a stage, or the count of `top`.
+    bool keeps_source = false;               // The parent has computed a mark, and its own input is what is kept.
+  };
+
+  // Returns the number of the step. An equal one is used again.
+  std::size_t add(const Step& step);
+  std::vector<const syntax::Node*> arguments() const;
+
+  // Returns the source of an end that takes a stream, a key function, the arguments and a description. Its result maps
+  // each key to a pair: the number of the group, and a record with the field field_of(n) for each step.
+  std::string function_named(std::string_view name) const;
+  static std::string field_of(std::size_t step) { return "s" + std::to_string(step); }
+  std::string description() const;  // This is for `explain`.
+
+ private:
+  std::string expand(std::string_view pattern, std::size_t step) const;
+  std::string statements_below(std::size_t parent, const std::string& indent) const;
+
+  std::vector<Step> steps_{Step()};
+};
+
+}  // namespace m31::types

@@ -1,0 +1,236 @@
+#include "kernel/checker/infer/group_uses.h"
+
+#include <algorithm>
+#include <set>
+
+#include "kernel/checker/infer/visible_names.h"
+
+namespace m31::types {
+
+using syntax::Kind;
+using syntax::Node;
+
+namespace {
+
+using StepKind = GroupPlan::Kind;
+using NameSet = std::multiset<std::string_view>;
+
+struct Reduction {
+  std::string_view name;
+  StepKind kind;
+  std::optional<StepKind> stage;  // Its first argument is a function, and is applied in this way.
+  std::string_view reader;        // This function of the library reads the accumulator.
+  bool is_applied_again =
+      false;  // The reader returns a short list, to which the reduction is applied as it was written.
+};
+constexpr Reduction reductions[] = {
+    {"len", StepKind::count, {}, "_countOf"},
+    {"count", StepKind::count, {}, "_countOf"},
+    {"count", StepKind::count, StepKind::filter, "_countOf"},
+    {"sum", StepKind::sum, {}, "_groupSum"},
+    {"sumBy", StepKind::sum, StepKind::map, "_groupSum"},
+    {"mean", StepKind::mean, {}, "_groupMean"},
+    {"meanBy", StepKind::mean, StepKind::map, "_groupMean"},
+    {"min", StepKind::smallest, {}, "_leadersOf", true},
+    {"minBy", StepKind::smallest, StepKind::map, "_leadersOf", true},
+    {"max", StepKind::largest, {}, "_leadersOf", true},
+    {"maxBy", StepKind::largest, StepKind::map, "_leadersOf", true},
+    {"top", StepKind::top, {}, "_leadersOf", true},
+    {"topBy", StepKind::top, StepKind::map_backwards, "_leadersOf", true},
+    {"first", StepKind::first, {}, "_valuesOf", true},
+    {"last", StepKind::last, {}, "_valuesOf", true},
+    {"toSet", StepKind::distinct, {}, "_distinctOf", true},
+    {"uniq", StepKind::distinct, {}, "_distinctOf", true},
+    {"distinct", StepKind::distinct, {}, "_distinctOf", true},
+};
+constexpr std::int64_t usual_top_count = 10;
+
+const Node* node_with_kids(Arena& arena, const Node& like, const std::vector<const Node*>& kids) {
+  Node* const made = arena.make<Node>(like);
+  made->kids = arena.copy<const Node*>(kids);
+  return made;
+}
+
+bool is_function_literal(const Node& node) { return node.is(Kind::lambda) || node.is(Kind::field_fn); }
+
+// Nested functions are left out, since their names are their own.
+void add_bound_names(const Node& node, NameSet& names) {
+  if (node.is(Kind::param) || node.is(Kind::pat_bind) || node.is(Kind::pat_rest) || node.is(Kind::fn))
+    names.insert(node.text);
+  if (node.is(Kind::assign) || node.is(Kind::typed_assign) || node.is(Kind::multi_assign))
+    for (const Node* target : node.kids.first(node.size() - 1)) {
+      while (!target->is(Kind::name) && target->size() > 0) target = target->kids[0];
+      names.insert(target->text);
+    }
+  for (const Node* kid : node.kids)
+    if (!is_function_literal(*kid)) add_bound_names(*kid, names);
+}
+
+bool uses_name(const Node& node, std::string_view name) {
+  if (node.is(Kind::name)) return node.text == name;
+  if (node.is(Kind::method_call) && node.text == name) return true;
+  if (node.is(Kind::field_fn) && name == "it") return false;
+  if (node.is(Kind::lambda) &&
+      std::ranges::any_of(node.kids, [&](const Node* kid) { return kid->is(Kind::param) && kid->text == name; }) &&
+      std::ranges::none_of(node.kids, [](const Node* kid) { return kid->is(Kind::param) && (*kid)[0]; }))
+    return false;
+  return std::ranges::any_of(node.kids, [&](const Node* kid) { return uses_name(*kid, name); });
+}
+
+class GroupRewriter {
+ public:
+  GroupRewriter(Inference& in, const Node& function, std::string_view group, GroupPlan& plan)
+      : in_(in), arena_(in.checker.arena), function_(function), group_(group), plan_(plan) {
+    add_bound_names(function, bound_);
+    if (function.is(Kind::field_fn)) bound_.insert(group);
+  }
+
+  const Node* run() {
+    if (bound_.count(group_) != 1) return nullptr;
+    std::vector<const Node*> kids(function_.kids.begin(), function_.kids.end());
+    kids.back() = rewritten(*kids.back());
+    return needs_rows_ ? nullptr : node_with_kids(arena_, function_, kids);
+  }
+
+ private:
+  // The values of a chain of stages on the group.
+  struct Chain {
+    std::size_t step = 0;
+    const Node* checked = nullptr;  // This returns the group, or raises the first error of the stages.
+  };
+
+  const Node* rewritten(const Node& node) {
+    if (!uses_name(node, group_)) return &node;
+    if (const std::optional<CallStep> call = library_call(node)) {
+      if (const Reduction* const reduction = reduction_of(*call); reduction && is_chain(*call->input))
+        return reduced(*call, *reduction);
+      if (call->name == "map" && is_chain(node)) return read("_valuesOf", chain_of(node), {StepKind::values}, node);
+    }
+    // A nested function is known by its place in the tree, so it cannot be replaced.
+    needs_rows_ |= node.is(Kind::name) || is_function_literal(node) || node.is(Kind::fn);
+    std::vector<const Node*> kids;
+    for (const Node* kid : node.kids) kids.push_back(rewritten(*kid));
+    return node_with_kids(arena_, node, kids);
+  }
+
+  std::optional<CallStep> library_call(const Node& node) {
+    const std::optional<CallStep> call = CallStep::of(node);
+    return call && !bound_.contains(call->name) && means_library_function(in_, call->name) ? call : std::nullopt;
+  }
+
+  // Returns whether it means the same outside of the function, before any group exists.
+  bool can_lift(const Node& argument) const {
+    return (is_function_literal(argument) || argument.is(Kind::name) || argument.is(Kind::int_lit)) &&
+           std::ranges::none_of(bound_, [&](std::string_view name) { return uses_name(argument, name); });
+  }
+
+  bool is_chain(const Node& node) {
+    if (node.is(Kind::name)) return node.text == group_;
+    const std::optional<CallStep> call = library_call(node);
+    return call && (call->name == "map" || call->name == "filter") && call->arguments.size() == 1 &&
+           can_lift(*call->arguments[0]) && is_chain(*call->input);
+  }
+
+  const Reduction* reduction_of(const CallStep& call) {
+    if (!std::ranges::all_of(call.arguments, [&](const Node* each) { return can_lift(*each); })) return nullptr;
+    const auto* const found = std::ranges::find_if(reductions, [&](const Reduction& each) {
+      const std::size_t count = each.stage ? 1 : 0;
+      return each.name == call.name &&
+             (call.arguments.size() == count || (each.kind == StepKind::top && call.arguments.size() == count + 1));
+    });
+    if (found == std::end(reductions)) return nullptr;
+    // If no row passes a filter, its result still has the columns of the table, and these reductions would keep them.
+    const std::optional<CallStep> before = CallStep::of(*call.input);
+    const bool returns_list = found->kind == StepKind::top || found->kind == StepKind::distinct;
+    return returns_list && before && before->name == "filter" ? nullptr : found;
+  }
+
+  Chain chain_of(const Node& node) {
+    if (node.is(Kind::name)) return {0, group_node_ = &node};
+    const CallStep call = CallStep::of(node).value();
+    return with_stage(chain_of(*call.input), call.name == "map" ? StepKind::map : StepKind::filter, call);
+  }
+
+  Chain with_stage(const Chain& input, StepKind kind, const CallStep& call) {
+    const std::size_t step = plan_.add({kind, input.step, call.arguments[0]});
+    return {step, group_call(arena_, kind == StepKind::filter ? "_afterFilter" : "_afterMap", call.node->span,
+                             {input.checked, state_of(step), call.arguments[0]})};
+  }
+
+  const Node* reduced(const CallStep& call, const Reduction& reduction) {
+    Chain chain = chain_of(*call.input);
+    if (reduction.stage) chain = with_stage(chain, *reduction.stage, call);
+    GroupPlan::Step step{.kind = reduction.kind, .keeps_source = reduction.stage && reduction.is_applied_again};
+    if (reduction.kind == StepKind::top)
+      step.argument = call.arguments.size() > (reduction.stage ? 1 : 0) ? call.arguments.back()
+                                                                        : number(usual_top_count, call.node->span);
+    const Node* const value = read(reduction.reader, chain, step, *call.node);
+    return reduction.is_applied_again ? call.with(arena_, value) : value;
+  }
+
+  const Node* read(std::string_view reader, const Chain& chain, GroupPlan::Step step, const Node& use) {
+    step.parent = chain.step;
+    return group_call(arena_, reader, use.span, {chain.checked, state_of(plan_.add(step))});
+  }
+
+  const Node* state_of(std::size_t step) {
+    const syntax::Span span = group_node_->span;
+    const Node* const states =
+        node_with_kids(arena_, {.kind = Kind::index, .span = span}, {group_node_, number(1, span)});
+    const std::string_view field = arena_.copy(std::string_view(GroupPlan::field_of(step)));
+    return node_with_kids(arena_, {.kind = Kind::member, .span = span, .text = field}, {states});
+  }
+
+  const Node* number(std::int64_t value, syntax::Span span) {
+    Node* const made = arena_.make<Node>(Node{.kind = Kind::int_lit, .span = span});
+    made->number = value;
+    return made;
+  }
+
+  Inference& in_;
+  Arena& arena_;
+  const Node& function_;
+  const std::string_view group_;
+  GroupPlan& plan_;
+  NameSet bound_;
+  const Node* group_node_ = nullptr;  // The chain at hand starts with this use of the group.
+  bool needs_rows_ = false;
+};
+
+}  // namespace
+
+std::optional<CallStep> CallStep::of(const Node& node) {
+  CallStep call{&node};
+  if (node.is(Kind::method_call) && node.number != 1)
+    call = {&node, node.text, node.kids[0], node.kids.subspan(1)};
+  else if (node.is(Kind::call) && node[0].is(Kind::name) && node.size() > 1)
+    call = {&node, node[0].text, node.kids[1], node.kids.subspan(2)};
+  else if (node.is(Kind::pipe) && node[1].is(Kind::name))
+    call = {&node, node[1].text, node.kids[0], {}};
+  else if (node.is(Kind::pipe) && node[1].is(Kind::call) && node[1][0].is(Kind::name))
+    call = {&node, node[1][0].text, node.kids[0], node[1].kids.subspan(1)};
+  return call.input ? std::optional(call) : std::nullopt;
+}
+
+syntax::Span CallStep::name_span() const {
+  const Node& callee = node->is(Kind::pipe) ? (*node)[1] : *node;
+  return callee.is(Kind::call) ? callee[0].span : callee.span;
+}
+
+const Node* CallStep::with(Arena& arena, const Node* other_input) const {
+  std::vector<const Node*> kids(node->kids.begin(), node->kids.end());
+  kids[node->is(Kind::call) ? 1 : 0] = other_input;
+  return node_with_kids(arena, *node, kids);
+}
+
+const Node* group_call(Arena& arena, std::string_view name, syntax::Span span, std::vector<const Node*> arguments) {
+  const std::string_view text = arena.copy(std::string_view(std::string(group_function_prefix).append(name)));
+  arguments.insert(arguments.begin(), arena.make<Node>(Node{.kind = Kind::name, .span = span, .text = text}));
+  return node_with_kids(arena, {.kind = Kind::call, .span = span}, arguments);
+}
+
+const Node* with_accumulators(Inference& in, const Node& function, std::string_view group, GroupPlan& plan) {
+  return GroupRewriter(in, function, group, plan).run();
+}
+
+}  // namespace m31::types

@@ -1,0 +1,51 @@
+#include "kernel/code/flow_joins.h"
+
+#include <algorithm>
+
+#include "kernel/code/purity.h"
+
+namespace m31::code {
+namespace {
+
+using core::Expr;
+using core::FnInstance;
+
+// Returns the function of this name that `expr` calls, itself or through the other form of `joinBy`.
+const FnInstance* called_in(const Expr& expr, std::string_view name) {
+  if (is_library_call(expr) && expr.callee->name == name) return expr.callee;
+  if (is_library_call(expr) && expr.callee->name == "joinBy") return called_in(*expr.callee->body, name);
+  for (const Expr* kid : expr.kids)
+    if (const FnInstance* const found = called_in(*kid, name)) return found;
+  return nullptr;
+}
+
+const Expr* copy_of(const ExprBuilder& build, const Expr& expr) {
+  return build.with_kids(expr, [&](const Expr& kid) { return copy_of(build, kid); });
+}
+
+}  // namespace
+
+// The key functions are passed to both halves, so their expressions are evaluated twice.
+bool is_join(const Expr& call) {
+  return is_library_call(call) && call.callee->name == "joinBy" && called_in(call, "_probed") != nullptr &&
+         std::all_of(call.kids.begin() + 2, call.kids.end() - 1, [](const Expr* key) { return is_pure(*key); });
+}
+
+bool is_probe(const Expr& stage) { return is_library_call(stage) && stage.callee->name == "_probed"; }
+
+FlowChain with_probes(const FlowChain& chain, FnInstance& function, Arena& arena) {
+  FlowChain changed = chain;
+  for (const Expr*& stage : changed.middle) {
+    if (!is_join(*stage)) continue;
+    const ExprBuilder build(arena, function, *stage);
+    const auto kids = stage->kids;  // These are xs, ys, f, perhaps g, and inner.
+    const Expr* const join = build.call(*called_in(*stage, "_startJoin"),
+                                        {kids[1], copy_of(build, *kids[2]), copy_of(build, *kids[kids.size() - 2])});
+    stage = build.call(*called_in(*stage, "_probed"), {kids[0], join, kids[2], kids.back(), build.boolean(true)});
+  }
+  return changed;
+}
+
+const FnInstance& end_of_probe(const Expr& probe) { return *called_in(*probe.callee->body, "_endJoin"); }
+
+}  // namespace m31::code

@@ -1,0 +1,105 @@
+// The roles that the library's functions have in a flow. The checker, the code generator and the native functions all
+// look them up here.
+#pragma once
+
+#include <cstdint>
+#include <string_view>
+
+namespace m31::code {
+
+enum class Role : std::uint16_t {
+  lazy_stage = 1 << 0,  // The VM applies it to each item by itself.
+  text_stage = 1 << 1,  // A native function applies it to each line by itself.
+  matches_regex = 1 << 2,
+  reader = 1 << 3,       // It turns text into rows.
+  drops_items = 1 << 4,  // It leaves items out, but changes none.
+  sieve = 1 << 5,        // Applying it to parts of its input first does not change its result.
+  adds_columns = 1 << 6,
+  for_each_node = 1 << 7,    // It is not a stage, but each node may apply it to its own rows.
+  mergeable = 1 << 8,        // It leads to a loop over `_parts` (share/m31/flow_ends.m31).
+  reads_once = 1 << 9,       // It reads its first argument once, and keeps little of it.
+  also_for_lists = 1 << 10,  // It returns the same items for a stream as for a list.
+};
+
+struct FlowRoles {
+  std::string_view name;
+  std::uint16_t roles;
+};
+
+template <class... Roles>
+constexpr FlowRoles with_roles(std::string_view name, Roles... roles) {
+  return {name, static_cast<std::uint16_t>((static_cast<unsigned>(roles) | ...))};
+}
+
+inline constexpr FlowRoles flow_roles[] = {
+    with_roles("csv", Role::reader),
+    with_roles("json", Role::reader),
+    with_roles("tsv", Role::reader),
+
+    with_roles("column", Role::text_stage),
+    with_roles("findAll", Role::text_stage, Role::matches_regex),
+    with_roles("lines", Role::text_stage),
+    with_roles("lower", Role::text_stage),
+    with_roles("matches", Role::text_stage, Role::matches_regex),
+    with_roles("replace", Role::text_stage, Role::matches_regex),
+    with_roles("split", Role::text_stage),
+    with_roles("trim", Role::text_stage),
+    with_roles("upper", Role::text_stage),
+    with_roles("words", Role::text_stage),
+
+    with_roles("compact", Role::lazy_stage, Role::drops_items, Role::also_for_lists),
+    with_roles("filter", Role::lazy_stage, Role::drops_items, Role::also_for_lists),
+    with_roles("flatMap", Role::lazy_stage),
+    with_roles("flatten", Role::lazy_stage),
+    with_roles("map", Role::lazy_stage, Role::also_for_lists),
+    with_roles("parse", Role::lazy_stage),
+
+    with_roles("joinBy", Role::adds_columns),
+    with_roles("withFile", Role::adds_columns, Role::for_each_node),
+    with_roles("typed", Role::for_each_node),
+
+    with_roles("distinct", Role::sieve),
+    with_roles("drop", Role::drops_items, Role::also_for_lists),
+    with_roles("dropWhile", Role::drops_items),
+    with_roles("take", Role::drops_items),
+    with_roles("takeWhile", Role::drops_items),
+    with_roles("uniq", Role::sieve),
+    with_roles("uniqBy", Role::drops_items),
+    with_roles("window", Role::also_for_lists),
+
+    with_roles("Set", Role::mergeable),
+    with_roles("all", Role::mergeable, Role::reads_once),
+    with_roles("any", Role::mergeable, Role::reads_once),
+    with_roles("contains", Role::mergeable),
+    with_roles("count", Role::mergeable, Role::reads_once),
+    with_roles("countBy", Role::mergeable, Role::reads_once),
+    with_roles("each", Role::reads_once),
+    with_roles("find", Role::mergeable),
+    with_roles("fold", Role::reads_once),
+    with_roles("freq", Role::mergeable, Role::reads_once),
+    with_roles("isEmpty", Role::mergeable),
+    with_roles("last", Role::mergeable, Role::reads_once),
+    with_roles("len", Role::mergeable, Role::reads_once),
+    with_roles("max", Role::mergeable, Role::reads_once),
+    with_roles("maxBy", Role::mergeable, Role::reads_once),
+    with_roles("mean", Role::mergeable, Role::reads_once),
+    with_roles("meanBy", Role::mergeable),
+    with_roles("min", Role::mergeable, Role::reads_once),
+    with_roles("minBy", Role::mergeable, Role::reads_once),
+    with_roles("stdev", Role::reads_once),
+    with_roles("sum", Role::mergeable, Role::reads_once),
+    with_roles("sumBy", Role::mergeable, Role::reads_once),
+    with_roles("toMap", Role::mergeable),
+    with_roles("toSet", Role::mergeable),
+    with_roles("top", Role::mergeable, Role::reads_once),
+    with_roles("topBy", Role::mergeable, Role::reads_once),
+    with_roles("variance", Role::reads_once),
+};
+
+constexpr bool has_role(std::string_view function, Role role) {
+  for (const FlowRoles& each : flow_roles)
+    if (each.name == function) return (each.roles & static_cast<unsigned>(role)) != 0;
+  return false;
+}
+
+}  // namespace m31::code

@@ -1,0 +1,240 @@
+#include "kernel/words/keyed/join_index.h"
+
+#include <algorithm>
+#include <bit>
+#include <vector>
+
+#include "kernel/vm/cell_equality.h"
+#include "kernel/vm/short_text.h"
+#include "kernel/vm/value_ops.h"
+#include "kernel/vm/work.h"
+
+namespace m31::words {
+namespace {
+
+// A row is known by its offset in words. A slot is 0 if it is free, and otherwise has some bits of a hash and a cursor.
+// A cursor is a row, or with `is_link` the offset of a link, if its key has several rows.
+constexpr unsigned cursor_bits = 40;
+constexpr Slot is_link = Slot{1} << (cursor_bits - 1), cursor_mask = 2 * is_link - 1;
+// The key of the last row stands for all, which matters where equal keys are spelt differently.
+enum LinkWord : std::uint8_t { link_row, link_next, link_last_row };
+constexpr std::size_t joined_row_bytes = 256, short_row_words = 8;
+
+std::size_t word_count_of(Slot bytes) { return vm::text_of(bytes).size() / sizeof(Slot); }
+const char* address_in(Slot bytes, std::size_t word) { return vm::text_of(bytes).data() + word * sizeof(Slot); }
+Slot word_in(Slot bytes, std::size_t word) { return vm::word_at(address_in(bytes, word)); }
+RowHead head_at(const char* row) { return std::bit_cast<RowHead>(vm::word_at(row)); }
+
+// These take the bits of a hash that a RowSummary has. The number of slots is a power of two.
+Slot slot_tag_of(std::uint64_t hash) { return (hash | 1) << cursor_bits; }
+std::size_t first_join_slot(std::uint64_t hash, std::size_t count) {
+  return hash >> (RowSummary::hash_bits - std::countr_zero(count));
+}
+
+const JoinBatch& batch_at(Slot batches, std::size_t number) { return *vm::as<JoinBatch>(vm::list_at(batches, number)); }
+std::size_t row_words_of(const JoinBatch& batch) { return word_count_of(batch.bytes) - batch.count; }
+RowSummary summary_of(const JoinBatch& batch, std::size_t row) {
+  return std::bit_cast<RowSummary>(word_in(batch.bytes, row_words_of(batch) + row));
+}
+
+// A large Buffer lies on huge pages, which a lookup finds more quickly.
+data::Text room_for_words(std::size_t count) {
+  data::Buffer* const buffer = data::Buffer::make(count * sizeof(Slot));
+  return {buffer, {buffer->bytes, buffer->size_bytes}};
+}
+
+[[gnu::always_inline]] inline bool has_key_words(const char* row, std::span<const Slot> key) {
+  if (head_at(row).key_size != key.size()) return false;
+  Slot difference = 0;
+  for (std::size_t i = 0; i < key.size(); ++i) difference |= vm::word_at(row + (1 + i) * sizeof(Slot)) ^ key[i];
+  return difference == 0;
+}
+
+}  // namespace
+
+// Small Bytes move when the heap is collected, so a row is copied before it is unpacked.
+class JoinIndex::RowReader {
+ public:
+  [[gnu::always_inline]] RowReader(const JoinIndex& index, Slot row)
+      : head(head_at(address_in(index.fields().rows, row))),
+        cells(index.heap_, copy(index.fields().rows, row), vm::list_at(index.fields().unpacked, head.batch)) {}
+
+ private:
+  [[gnu::always_inline]] const Slot* copy(Slot rows, Slot row) {
+    // A copy of a fixed size is much quicker, and most rows are short.
+    if (head.size <= short_row_words && row + 1 + short_row_words <= word_count_of(rows))
+      return static_cast<Slot*>(std::memcpy(few_.data(), address_in(rows, row + 1), short_row_words * sizeof(Slot)));
+    if (head.size > few_.size()) many_.resize(head.size);
+    Slot* const to = head.size > few_.size() ? many_.data() : few_.data();
+    return static_cast<Slot*>(std::memcpy(to, address_in(rows, row + 1), head.size * sizeof(Slot)));
+  }
+
+  std::array<Slot, packed_words_max> few_;
+  std::vector<Slot> many_;
+
+ public:
+  const RowHead head;
+  Unpacker cells;  // The key comes first.
+};
+
+class JoinIndex::SlotFiller {
+ public:
+  SlotFiller(JoinIndex& index, std::size_t row_count)
+      : index_(index),
+        memory_(room_for_words(std::bit_ceil(row_count + row_count / 2 + 2))),
+        slots_(reinterpret_cast<Slot*>(memory_.buffer()->bytes), memory_.view().size() / sizeof(Slot)) {
+    std::ranges::fill(slots_, 0);
+  }
+
+  [[gnu::always_inline]] void prefetch(std::uint64_t hash) const {
+    __builtin_prefetch(&slots_[first_join_slot(hash, slots_.size())]);
+  }
+
+  // The row comes before those that were added already.
+  void add(std::uint64_t hash, Slot row) {
+    std::size_t at = first_join_slot(hash, slots_.size());
+    while (slots_[at] != 0 && ((slots_[at] ^ slot_tag_of(hash)) > cursor_mask || !is_same_key(last_row_at(at), row)))
+      at = (at + 1) & (slots_.size() - 1);
+    Slot cursor = row;
+    if (slots_[at] != 0) {
+      cursor = is_link | links_.size();
+      links_.insert(links_.end(), {row, slots_[at] & cursor_mask, last_row_at(at)});
+    }
+    slots_[at] = slot_tag_of(hash) | cursor;
+  }
+
+  void finish() {
+    const Slot slots = vm::make_string(index_.heap_, memory_, true);
+    index_.fields().slots = slots;
+    const Slot links = bytes_of_words(index_.heap_, links_);
+    index_.fields().links = links;
+  }
+
+ private:
+  Slot last_row_at(std::size_t at) const {
+    const Slot cursor = slots_[at] & cursor_mask;
+    return cursor >= is_link ? links_[cursor - is_link + link_last_row] : cursor;
+  }
+
+  bool is_same_key(Slot known, Slot row) {
+    const char* const at = address_in(index_.fields().rows, row);
+    std::array<Slot, packed_words_max> words;
+    std::memcpy(words.data(), at + sizeof(Slot), head_at(at).key_size * sizeof(Slot));
+    if (!is_reference(words[0]) &&
+        has_key_words(address_in(index_.fields().rows, known), {words.data(), head_at(at).key_size}))
+      return true;
+    const Slot key = RowReader(index_, row).cells.next_any();
+    vm::Root kept(index_.heap_, key);
+    return index_.has_key(known, vm::Heap::slot(&kept));
+  }
+
+  JoinIndex& index_;
+  const data::Text memory_;
+  const std::span<Slot> slots_;
+  std::vector<Slot> links_;
+};
+
+void JoinIndex::gather_rows(const Slot& batches) {
+  std::size_t word_count = 0;
+  for (std::size_t i = 0; i < vm::list_count(batches); ++i) word_count += row_words_of(batch_at(batches, i));
+  const data::Text memory = room_for_words(word_count);
+  auto* to = reinterpret_cast<Slot*>(memory.buffer()->bytes);
+  for (std::size_t number = 0; number < vm::list_count(batches); ++number) {
+    const JoinBatch& batch = batch_at(batches, number);
+    vm::note_cancellable_work(row_words_of(batch) * sizeof(Slot));
+    std::memcpy(to, address_in(batch.bytes, 0), row_words_of(batch) * sizeof(Slot));
+    for (std::size_t row = 0; row < batch.count; ++row) {
+      Slot& word = to[summary_of(batch, row).offset];
+      auto head = std::bit_cast<RowHead>(word);
+      head.batch = number;
+      word = std::bit_cast<Slot>(head);
+    }
+    to += row_words_of(batch);
+  }
+  const Slot rows = vm::make_string(heap_, memory, true);
+  fields().rows = rows;
+}
+
+void JoinIndex::build(const Slot& batches, bool are_words_missing) {
+  constexpr std::size_t distance = 12;
+  gather_rows(batches);
+  std::size_t row_count = 0, batch_start = word_count_of(fields().rows);
+  for (std::size_t i = 0; i < vm::list_count(batches); ++i) row_count += batch_at(batches, i).count;
+  SlotFiller filler(*this, row_count);
+  for (std::size_t number = vm::list_count(batches); number-- > 0;) {
+    batch_start -= row_words_of(batch_at(batches, number));
+    for (std::size_t row = batch_at(batches, number).count; row-- > 0;) {
+      vm::note_cancellable_work(joined_row_bytes);
+      if (row >= distance) filler.prefetch(summary_of(batch_at(batches, number), row - distance).hash);
+      const RowSummary summary = summary_of(batch_at(batches, number), row);
+      if (!summary.is_gap && !(are_words_missing && summary.is_missing_word))
+        filler.add(summary.hash, batch_start + summary.offset);
+    }
+  }
+  filler.finish();
+}
+
+[[gnu::noinline]] bool JoinIndex::has_key(Slot row, const Slot& boxed_key) {
+  const Slot known = RowReader(*this, row).cells.next_any();
+  return vm::equal(types::basic(types::TypeKind::any), known, boxed_key);
+}
+
+[[gnu::always_inline]] inline JoinIndex::Cursor JoinIndex::find_hashed(std::uint64_t hash, std::span<const Slot> words,
+                                                                       const Slot& boxed_key) {
+  hash >>= 64 - RowSummary::hash_bits;
+  const std::size_t count = word_count_of(fields().slots);
+  for (std::size_t at = first_join_slot(hash, count);; at = (at + 1) & (count - 1)) {
+    const Slot slot = word_in(fields().slots, at), cursor = slot & cursor_mask;
+    if (slot == 0) return no_row;
+    if ((slot ^ slot_tag_of(hash)) > cursor_mask) continue;
+    const Slot row = cursor >= is_link ? word_in(fields().links, cursor - is_link + link_last_row) : cursor;
+    // The cells are needed next, and may lie in the next cache line.
+    __builtin_prefetch(address_in(fields().rows, row) + short_row_words * sizeof(Slot));
+    if (has_key_words(address_in(fields().rows, row), words) || has_key(row, boxed_key))
+      return static_cast<Cursor>(cursor);
+  }
+}
+
+JoinIndex::Cursor JoinIndex::find(const Slot& boxed_key) {
+  PackedKey packed;
+  packed.pack_any(boxed_key);
+  Cursor found = find_hashed(packed.hash(), packed.words(), boxed_key);
+  if (found == no_row && boxed_key && fields().sample)
+    for (const std::uint64_t hash : vm::hashes_in_other_form(fields().sample, boxed_key))
+      if (found == no_row && hash != 0) found = find_hashed(hash, {}, boxed_key);
+  return found;
+}
+
+JoinIndex::Cursor JoinIndex::after(Slot table, Cursor cursor) {
+  if (cursor < static_cast<Cursor>(is_link)) return no_row;
+  return static_cast<Cursor>(word_in(vm::as<Fields>(table)->links, static_cast<Slot>(cursor) - is_link + link_next));
+}
+
+void JoinIndex::fill(Cursor cursor, const vm::Root& record, const vm::Root& places) {
+  if (cursor < 0) return;
+  const auto bits = static_cast<Slot>(cursor);
+  RowReader row(*this, bits >= is_link ? word_in(fields().links, bits - is_link + link_row) : bits);
+  row.cells.skip(row.head.key_size);
+  const vm::Root columns(heap_, vm::list_at(fields().columns, row.head.batch));
+  for (std::size_t i = 0; i < vm::list_count(columns.get()); ++i) {
+    const auto place = static_cast<std::int64_t>(vm::list_at(places.get(), vm::list_at(columns.get(), i)));
+    if (place < 0) {
+      row.cells.skip_cell();
+      continue;
+    }
+    const Slot cell = row.cells.next_any();
+    vm::field_slot(record.get(), static_cast<std::uint32_t>(place)) = cell;
+  }
+}
+
+Slot JoinIndex::all_keys() {
+  vm::Root keys(heap_, vm::make_list(heap_, true, 0));
+  for (Slot row = 0; row < word_count_of(fields().rows); row += 1 + head_at(address_in(fields().rows, row)).size) {
+    vm::note_cancellable_work(joined_row_bytes);
+    const Slot key = RowReader(*this, row).cells.next_any();
+    vm::list_append(heap_, keys, key);
+  }
+  return keys.get();
+}
+
+}  // namespace m31::words

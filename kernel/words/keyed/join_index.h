@@ -1,0 +1,48 @@
+// JoinIndex: the C++ view of a rows._JoinTable, which is the second table of a join, by its keys. Rows and slots are
+// packed into Bytes, so the mappers of one process share them without a copy, and agents receive them as they are.
+#pragma once
+
+#include <cstdint>
+
+#include "kernel/words/keyed/join_batches.h"
+
+namespace m31::words {
+
+class JoinIndex {
+ public:
+  // A cursor stands at one row of a key. It is negative after the last one.
+  using Cursor = std::int64_t;
+  static constexpr Cursor no_row = -1;
+
+  // `table` must be a root.
+  JoinIndex(vm::Heap& heap, const Slot& table) : heap_(heap), table_(table) {}
+
+  // Sets the rows, slots and links of the table. Rows with a missing key get no slot; NA and its like are missing if
+  // `are_words_missing`. `batches` must be a root. May collect.
+  void build(const Slot& batches, bool are_words_missing);
+
+  Cursor find(const Slot& boxed_key);  // The key must be a root. May collect.
+  static Cursor after(Slot table, Cursor cursor);
+  // Puts the cells of the row into a record. `places` has the field for each column, or -1. May collect.
+  void fill(Cursor cursor, const vm::Root& record, const vm::Root& places);
+  Slot all_keys();  // Returns a List[Any].
+
+ private:
+  // These are the fields of the record in share/m31/rows.m31.
+  struct Fields : vm::Object {
+    Slot rows, slots, links;
+    Slot unpacked, columns;  // For each batch, these have what was not packed, and the numbers of its stored columns.
+    Slot sample;
+  };
+  class RowReader;
+  class SlotFiller;
+  Fields& fields() const { return *vm::as<Fields>(table_); }
+  void gather_rows(const Slot& batches);
+  bool has_key(Slot row, const Slot& boxed_key);
+  Cursor find_hashed(std::uint64_t hash, std::span<const Slot> words, const Slot& boxed_key);
+
+  vm::Heap& heap_;
+  const Slot& table_;
+};
+
+}  // namespace m31::words

@@ -1,0 +1,185 @@
+#include "kernel/words/keyed/key_table.h"
+
+#include <algorithm>
+#include <bit>
+
+#include "kernel/vm/cell_box.h"
+#include "kernel/vm/cell_equality.h"
+#include "kernel/vm/value_ops.h"
+#include "kernel/vm/work.h"
+#include "kernel/words/keyed/word_lists.h"
+
+namespace m31::words {
+namespace {
+
+constexpr std::size_t entry_head_words = 2, key_slots_min = 16, sampled_keys = 3;
+constexpr Slot lower_half = 0xffff'ffff;
+// A list has fewer than 2^32 items, and the list of entries doubles when it grows.
+constexpr std::size_t entry_words_max = std::size_t{1} << 30;
+// Finding a key in a large table takes as long as looking at so many bytes.
+constexpr std::size_t found_key_bytes = 256;
+
+std::span<const Slot> key_words_of(const Slot* entry) { return {entry + entry_head_words, entry[1] & lower_half}; }
+std::size_t first_slot_of(std::uint64_t hash, std::size_t slot_count) {
+  return hash >> std::countl_zero(slot_count - 1);
+}
+
+void enter_slot(std::span<Slot> slots, Slot slot) {
+  std::size_t at = first_slot_of(slot, slots.size());
+  while (slots[at] != 0) at = (at + 1) & (slots.size() - 1);
+  slots[at] = slot;
+}
+
+// Keys have a few words, so a loop is quicker than a call of memcmp.
+bool have_same_words(std::span<const Slot> a, std::span<const Slot> b) {
+  if (a.size() != b.size() || a.empty()) return false;
+  Slot difference = 0;
+  for (std::size_t i = 0; i < a.size(); ++i) difference |= a[i] ^ b[i];
+  return difference == 0;
+}
+
+// The entries may move whenever something is allocated, so a key is copied before that.
+class CopiedWords {
+ public:
+  explicit CopiedWords(std::span<const Slot> words) : size_(words.size()) { std::ranges::copy(words, words_.begin()); }
+  std::span<const Slot> words() const { return {words_.data(), size_}; }
+
+ private:
+  std::array<Slot, packed_words_max> words_;
+  std::size_t size_;
+};
+
+}  // namespace
+
+std::size_t KeyTable::entry_after(std::size_t entry) const {
+  return entry + entry_head_words + std::max<std::size_t>(key_words_of(entry_at(entry)).size(), 1);
+}
+
+Slot KeyTable::key_at(std::size_t entry) {
+  const CopiedWords key(key_words_of(entry_at(entry)));
+  if (!key.words().empty()) return Unpacker(heap_, key.words().data()).next(key_type_);
+  const Slot unpacked = vm::list_at(fields().unpacked, entry_at(entry)[entry_head_words]);
+  if (key_type_->is_ref) vm::share(unpacked);
+  return unpacked;
+}
+
+template <class MakeKey>
+[[gnu::always_inline]] inline std::optional<std::size_t> KeyTable::find(std::uint64_t hash, std::span<const Slot> words,
+                                                                        MakeKey make_key) {
+  const std::size_t slot_count = vm::list_count(fields().slots);
+  if (slot_count == 0) return std::nullopt;
+  for (std::size_t at = first_slot_of(hash, slot_count);; at = (at + 1) & (slot_count - 1)) {
+    const Slot slot = vm::list_at(fields().slots, at);
+    if (slot == 0) return std::nullopt;
+    if ((slot ^ hash) > lower_half) continue;
+    const std::size_t offset = (slot & lower_half) - 1;
+    const Slot* const entry = entry_at(offset);
+    if (entry[0] != hash) continue;
+    const std::size_t number = entry[1] >> 32;
+    if (have_same_words(key_words_of(entry), words)) [[likely]]
+      return number;
+    const Slot known = key_at(offset);
+    const vm::Root kept(heap_, key_type_->is_ref ? known : 0);
+    const Slot key = make_key();
+    if (vm::equal(key_type_, key_type_->is_ref ? kept.get() : known, key)) return number;
+  }
+}
+
+template <class MakeKey>
+std::optional<std::size_t> KeyTable::find_in_other_form(MakeKey make_key) {
+  const Slot key = fields().sample ? make_key() : 0;
+  if (!key) return std::nullopt;
+  for (const std::uint64_t hash : vm::hashes_in_other_form(fields().sample, key))
+    if (const auto number = hash ? find(hash, {}, make_key) : std::nullopt) return number;
+  return std::nullopt;
+}
+
+void KeyTable::make_room(std::size_t key_count) {
+  own_with_fields(heap_, table_, 1, 4);
+  const std::size_t before = vm::list_count(fields().slots);
+  if (2 * key_count <= before) return;
+  const std::size_t slot_count = std::bit_ceil(std::max(key_slots_min, 2 * key_count));
+  vm::note_work(slot_count * sizeof(Slot));
+  const Slot grown = vm::make_list(heap_, false, slot_count);
+  vm::as<vm::List>(grown)->count = slot_count;
+  // Starting at a free slot keeps keys with the same hash in their order, which decides which of them is found.
+  const Slot* const old = vm::items_of(fields().slots);
+  const auto start = static_cast<std::size_t>(std::find(old, old + before, 0) - old);
+  for (std::size_t i = 0; i < before; ++i)
+    if (const Slot slot = old[(start + i) & (before - 1)]) enter_slot({vm::items_of(grown), slot_count}, slot);
+  fields().slots = grown;
+}
+
+template <class MakeKey>
+void KeyTable::add(std::uint64_t hash, std::span<const Slot> words, MakeKey make_key) {
+  make_room(count() + 1);
+  const std::size_t offset = vm::list_count(fields().entries), index = vm::list_count(fields().unpacked);
+  if (offset > entry_words_max) throw vm::LimitPassed("the distinct keys take more than 8 GiB");
+  if (words.empty()) {
+    const Slot key = make_key();
+    if (key_type_->is_ref) vm::share(key);
+    vm::Root unpacked(heap_, fields().unpacked);
+    vm::list_append(heap_, unpacked, key);
+  }
+  if (key_type_->kind == types::TypeKind::any && !fields().sample && count() < sampled_keys)
+    if (const Slot key = make_key(); !vm::is_missing_cell(key)) vm::share(fields().sample = key);
+  lengthen(heap_, fields().entries, offset + entry_head_words + std::max<std::size_t>(words.size(), 1));
+  Slot* const entry = vm::items_of(fields().entries) + offset;
+  entry[0] = hash;
+  entry[1] = fields().count++ << 32 | words.size();
+  entry[entry_head_words] = index;
+  std::ranges::copy(words, entry + entry_head_words);
+  enter_slot({vm::items_of(fields().slots), vm::list_count(fields().slots)}, (hash & ~lower_half) | (offset + 1));
+}
+
+std::size_t KeyTable::number_of(const Slot& key) {
+  PackedKey packed;
+  packed.pack(key_type_, key);
+  const auto make_key = [&] { return key; };
+  if (const auto number = find(packed.hash(), packed.words(), make_key)) [[likely]]
+    return *number;
+  if (const auto number = find_in_other_form(make_key)) return *number;
+  add(packed.hash(), packed.words(), make_key);
+  return count() - 1;
+}
+
+// It must be inlined, because GCC removes calls of a function that does nothing but prefetch.
+[[gnu::always_inline]] inline void KeyTable::prefetch(std::uint64_t hash, bool also_entry) const {
+  const std::size_t slot_count = vm::list_count(fields().slots);
+  if (slot_count == 0) return;
+  const Slot* const slot = vm::items_of(fields().slots) + first_slot_of(hash, slot_count);
+  __builtin_prefetch(also_entry && (*slot ^ hash) <= lower_half ? entry_at(*slot & lower_half) : slot);
+}
+
+std::vector<Slot> KeyTable::numbers_of(KeyTable& part) {
+  constexpr std::size_t distance = 8;
+  // Each offset is replaced by the number of its key.
+  std::vector<Slot> numbers(part.count());
+  for (std::size_t i = 1; i < numbers.size(); ++i) numbers[i] = part.entry_after(numbers[i - 1]);
+  std::size_t next_new = count();
+  for (std::size_t i = 0; i < numbers.size(); ++i) {
+    vm::note_cancellable_work(found_key_bytes);
+    if (i + 2 * distance < numbers.size()) {
+      prefetch(part.entry_at(numbers[i + 2 * distance])[0], false);
+      prefetch(part.entry_at(numbers[i + distance])[0], true);
+    }
+    const std::size_t entry = numbers[i];
+    const CopiedWords key(key_words_of(part.entry_at(entry)));
+    const auto make_key = [&] { return part.key_at(entry); };
+    std::optional<std::size_t> number = find(part.entry_at(entry)[0], key.words(), make_key);
+    if (!number) number = find_in_other_form(make_key);
+    numbers[i] = number ? *number : next_new++;
+  }
+  return numbers;
+}
+
+void KeyTable::adopt(KeyTable& part, const Slot& numbers) {
+  for (std::size_t i = 0, entry = 0; i < part.count(); ++i, entry = part.entry_after(entry)) {
+    if (vm::list_at(numbers, i) != count()) continue;
+    vm::note_cancellable_work(found_key_bytes);
+    const CopiedWords key(key_words_of(part.entry_at(entry)));
+    add(part.entry_at(entry)[0], key.words(), [&] { return part.key_at(entry); });
+  }
+}
+
+}  // namespace m31::words

@@ -1,0 +1,57 @@
+// KeyTable: the C++ view of a rows._Keys[K], which numbers distinct keys in the order of their arrival. It finds the
+// same keys equal as a Map does. The keys are packed, so a lookup reads two places in memory and allocates nothing.
+#pragma once
+
+#include <optional>
+#include <vector>
+
+#include "kernel/words/keyed/packed_values.h"
+
+namespace m31::words {
+
+class KeyTable {
+ public:
+  // `table` must be a root, such as an argument of a native function.
+  KeyTable(vm::Heap& heap, Slot& table, const types::Type* table_type)
+      : heap_(heap), table_(table), key_type_(table_type->args[0]) {}
+
+  std::size_t count() const { return fields().count; }
+  // Returns the number of the key, which is added if it is new. `key` must be a root. May collect.
+  std::size_t number_of(const Slot& key);
+  // Returns the numbers that the keys of `part` have here, or would get if they were added in order. May collect.
+  std::vector<Slot> numbers_of(KeyTable& part);
+  // Adds the keys of `part` that are new according to `numbers`, a root that holds the result of numbers_of.
+  void adopt(KeyTable& part, const Slot& numbers);
+
+  // An entry is known by its offset. The first one is at 0.
+  std::size_t entry_after(std::size_t entry) const;
+  Slot key_at(std::size_t entry);  // May collect.
+
+ private:
+  // These are the fields of the record in share/m31/rows.m31.
+  struct Fields : vm::Object {
+    std::uint64_t count;
+    Slot slots;     // Each has the upper half of a hash, and the offset of an entry plus one. It is 0 if it is free.
+    Slot entries;   // Each has a hash, its number and size, and the key.
+    Slot unpacked;  // These are the keys that could not be packed. Their entries have an index into this list.
+    Slot sample;    // If the keys are Anys, this is one of the first that is not missing.
+  };
+  Fields& fields() const { return *vm::as<Fields>(table_); }
+  const Slot* entry_at(std::size_t entry) const { return vm::items_of(fields().entries) + entry; }
+
+  // `words` is empty for a key that is not packed. make_key() is only called if the words do not decide.
+  template <class MakeKey>
+  std::optional<std::size_t> find(std::uint64_t hash, std::span<const Slot> words, MakeKey make_key);
+  template <class MakeKey>
+  std::optional<std::size_t> find_in_other_form(MakeKey make_key);
+  template <class MakeKey>
+  void add(std::uint64_t hash, std::span<const Slot> words, MakeKey make_key);
+  void make_room(std::size_t key_count);
+  void prefetch(std::uint64_t hash, bool also_entry) const;
+
+  vm::Heap& heap_;
+  Slot& table_;
+  const types::Type* key_type_;
+};
+
+}  // namespace m31::words

@@ -1,0 +1,153 @@
+// The native parts of share/m31/join_words.m31.
+#include "kernel/vm/cell_box.h"
+#include "kernel/vm/ops.h"
+#include "kernel/vm/value_ops.h"
+#include "kernel/words/keyed/join_index.h"
+
+namespace m31::words {
+namespace {
+
+// These are the first fields of the records in share/m31/rows.m31. The state is replaced in place, since all segments
+// of a flow continue the same join.
+struct JoinState : vm::Object {
+  Slot row;     // Rows that are records of the same type as this one need no new names. It may be None.
+  Slot joined;  // This is that row with the added columns.
+  Slot added;   // This is a record of the added columns alone.
+  Slot places_in_joined, places_in_added;
+  std::uint64_t is_steady;
+};
+struct Join : vm::Object {
+  Slot table, facts, state;
+};
+
+// The table does not change, but it may move.
+class TableOfJoin {
+ public:
+  explicit TableOfJoin(vm::NativeCall& call)
+      : table_(call.heap, vm::as<Join>(call.args[0])->table), index_(call.heap, vm::Heap::slot(&table_)) {}
+  JoinIndex* operator->() { return &index_; }
+
+ private:
+  vm::Root table_;
+  JoinIndex index_;
+};
+
+const JoinState& state_of_join(const vm::NativeCall& call) {
+  return *vm::as<JoinState>(vm::as<Join>(call.args[0])->state);
+}
+
+// args: a List[rows._JoinBatch] (var), the keys, the columns.
+vm::NativeStatus pack_join_rows(vm::NativeCall& call) {
+  pack_batches(call.fibril, call.types[0]->args[0], call.args[0], call.args[1], call.args[2]);
+  return done(call, 0);
+}
+
+// args: a table without rows and slots, the batches, whether NA and its like are missing. Returns the whole table.
+vm::NativeStatus build_join_table(vm::NativeCall& call) {
+  call.args[0] = vm::own(call.heap, call.args[0]);
+  JoinIndex(call.heap, call.args[0]).build(call.args[1], call.args[2] != 0);
+  return done(call, call.args[0]);
+}
+
+// args: a table, what else is known about it, a state.
+vm::NativeStatus make_join(vm::NativeCall& call) {
+  auto* const join = vm::as<Join>(vm::make_record(call.heap, call.result_type, 0));
+  join->table = call.args[0];
+  join->facts = call.args[1];
+  join->state = call.args[2];
+  return done(call, vm::slot_of(join));
+}
+
+// The first argument of the others is a join.
+vm::NativeStatus get_join_state(vm::NativeCall& call) {
+  vm::share(vm::as<Join>(call.args[0])->state);
+  return done(call, vm::as<Join>(call.args[0])->state);
+}
+vm::NativeStatus set_join_state(vm::NativeCall& call) {
+  vm::as<Join>(call.args[0])->state = call.args[1];
+  return done(call, 0);
+}
+Slot is_join_steady(Slot join, Slot) { return vm::as<JoinState>(vm::as<Join>(join)->state)->is_steady; }
+vm::NativeStatus keys_of_join(vm::NativeCall& call) { return done(call, TableOfJoin(call)->all_keys()); }
+
+vm::NativeStatus first_match(vm::NativeCall& call) {
+  return done(call, static_cast<Slot>(TableOfJoin(call)->find(call.args[1])));
+}
+Slot next_match(Slot join, Slot cursor) {
+  return static_cast<Slot>(JoinIndex::after(vm::as<Join>(join)->table, static_cast<JoinIndex::Cursor>(cursor)));
+}
+
+Slot join_knows_row(Slot join, Slot row) {
+  const Slot known = vm::as<JoinState>(vm::as<Join>(join)->state)->row;
+  return row && known && vm::as<vm::Box>(row)->type_id == vm::as<vm::Box>(known)->type_id;
+}
+
+// args: a join, a row, a cursor. Returns the joined row if the row is known, and otherwise the added columns alone.
+vm::NativeStatus joined_row(vm::NativeCall& call) {
+  const bool is_known = join_knows_row(call.args[0], call.args[1]) != 0;
+  const types::Type* const type = vm::held(is_known ? state_of_join(call).joined : state_of_join(call).added).type;
+  const vm::Root record(call.heap, vm::make_row_record(call.heap, type));
+  if (is_known) {
+    const auto fields = vm::field_types(vm::held(call.args[1]).type, 0);
+    for (std::uint32_t i = 0; i < fields.size(); ++i) {
+      Slot cell = vm::field_slot(vm::as<vm::Box>(call.args[1])->value, i);
+      if (!cell && vm::is_boxed(fields[i])) continue;
+      cell = vm::boxed_part(call.heap, fields[i], cell);
+      vm::share(cell);
+      vm::field_slot(record.get(), i) = cell;
+    }
+  }
+  const vm::Root places(call.heap,
+                        is_known ? state_of_join(call).places_in_joined : state_of_join(call).places_in_added);
+  TableOfJoin(call)->fill(static_cast<JoinIndex::Cursor>(call.args[2]), record, places);
+  call.fuel -= static_cast<std::int64_t>(type->args.size());
+  return done(call, vm::make_box(call.heap, type->id, record.get(), true));
+}
+
+// args: an Any.
+vm::NativeStatus is_record_row(vm::NativeCall& call) {
+  const types::Type* const type = vm::held(call.args[0]).type;
+  return done(call, type->kind == types::TypeKind::record || !types::field_names(type).empty());
+}
+
+// args: a key, whether the other table has Ints as keys, and whether it has codes.
+vm::NativeStatus may_miss_code(vm::NativeCall& call) {
+  return done(call, (call.args[1] && data::is_code_cell(vm::cell_format(call.args[0]))) ||
+                        (call.args[2] && vm::held(call.args[0]).type->kind == types::TypeKind::int_));
+}
+
+// These calls neither allocate nor fail, so they are their own fast paths.
+template <Slot (*compute)(Slot join, Slot argument)>
+constexpr vm::NativeEntry quick_entry(std::string_view name) {
+  constexpr vm::NativeFunction native = [](vm::NativeCall& call) {
+    return done(call, compute(call.args[0], call.arg_count > 1 ? call.args[1] : 0));
+  };
+  return {.name = name, .function = native, .fast_path = [](std::span<const types::Type* const>) -> vm::FastPath {
+            return [](vm::Stepper&, Slot& result, Slot join, Slot argument, Slot) noexcept -> std::int64_t {
+              result = compute(join, argument);
+              return 1;
+            };
+          }};
+}
+
+constexpr vm::NativeEntry join_entries[] = {{"join.pack", pack_join_rows, 0, 1},
+                                            {"join.build", build_join_table, 1},
+                                            {"join.make", make_join, 0b111},
+                                            {"join.state", get_join_state},
+                                            {"join.setState", set_join_state, 0b10},
+                                            quick_entry<is_join_steady>("join.isSteady"),
+                                            {"join.keys", keys_of_join},
+                                            {"join.first", first_match},
+                                            quick_entry<next_match>("join.next"),
+                                            quick_entry<join_knows_row>("join.knows"),
+                                            {"join.row", joined_row},
+                                            {"join.isRecord", is_record_row},
+                                            {"join.mayMissCode", may_miss_code}};
+
+}  // namespace
+}  // namespace m31::words
+
+namespace m31::vm {
+extern const NativeTable join_natives;
+const NativeTable join_natives = words::join_entries;
+}  // namespace m31::vm

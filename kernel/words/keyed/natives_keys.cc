@@ -1,0 +1,60 @@
+// The native parts of share/m31/key_tables.m31.
+#include "kernel/vm/map_ops.h"
+#include "kernel/vm/value_ops.h"
+#include "kernel/vm/work.h"
+#include "kernel/words/keyed/key_table.h"
+
+namespace m31::words {
+namespace {
+
+KeyTable table_in(vm::NativeCall& call, std::size_t argument) {
+  return {call.heap, call.args[argument], call.types[argument]};
+}
+
+// args: a table (var), a key.
+vm::NativeStatus number_of_key(vm::NativeCall& call) { return done(call, table_in(call, 0).number_of(call.args[1])); }
+
+// args: a table, the table of a part.
+vm::NativeStatus numbers_of_keys(vm::NativeCall& call) {
+  KeyTable part = table_in(call, 1);
+  const std::vector<Slot> numbers = table_in(call, 0).numbers_of(part);
+  const Slot list = vm::make_list(call.heap, false, numbers.size());
+  std::ranges::copy(numbers, vm::items_of(list));
+  vm::as<vm::List>(list)->count = numbers.size();
+  return done(call, list);
+}
+
+// args: a table (var), the table of a part, the numbers of its keys.
+vm::NativeStatus adopt_keys(vm::NativeCall& call) {
+  KeyTable part = table_in(call, 1);
+  table_in(call, 0).adopt(part, call.args[2]);
+  return done(call, 0);
+}
+
+// args: a table, a list with a value for each key.
+vm::NativeStatus keys_to_map(vm::NativeCall& call) {
+  constexpr std::size_t entry_work_bytes = 256;
+  KeyTable table = table_in(call, 0);
+  const types::Type *const key_type = call.result_type->args[0], *const value_type = call.result_type->args[1];
+  vm::Root map(call.heap, vm::make_map(call.heap, key_type->is_ref, value_type->is_ref, table.count()));
+  if (value_type->is_ref) vm::share_items(call.args[1]);
+  for (std::size_t i = 0, entry = 0; i < table.count(); ++i, entry = table.entry_after(entry)) {
+    vm::note_cancellable_work(entry_work_bytes);
+    const Slot key = table.key_at(entry);
+    vm::map_append(call.heap, map, {vm::hash_value(key_type, key), key, vm::list_at(call.args[1], i)});
+  }
+  return done(call, map.get());
+}
+
+constexpr vm::NativeEntry keys_entries[] = {{"keys.numberOf", number_of_key, 0b10, 1},
+                                            {"keys.numbersOf", numbers_of_keys},
+                                            {"keys.adopt", adopt_keys, 0, 1},
+                                            {"keys.toMap", keys_to_map}};
+
+}  // namespace
+}  // namespace m31::words
+
+namespace m31::vm {
+extern const NativeTable keys_natives;
+const NativeTable keys_natives = words::keys_entries;
+}  // namespace m31::vm

@@ -1,0 +1,220 @@
+#include "kernel/words/keyed/packed_values.h"
+
+#include <algorithm>
+#include <cmath>
+#include <vector>
+
+#include "kernel/vm/cell_box.h"
+#include "kernel/vm/ops.h"
+#include "kernel/vm/short_text.h"
+#include "kernel/vm/value_ops.h"
+
+namespace m31::words {
+namespace {
+
+using types::Type;
+using types::TypeKind;
+
+// The first word of an Any has its tag in bits 0-3, the cell's format in bits 8-23, and a signed number above them.
+enum class PackedTag : std::uint8_t { none, small_int, integer, real, boolean, string, tuple, reference };
+constexpr Slot has_side_text = 1 << 4;  // The spelling or the origin of the cell follows its value.
+constexpr unsigned number_shift = 24;
+
+Slot first_word(PackedTag tag, Slot number, data::CellFormat format = 0) {
+  return static_cast<Slot>(tag) | Slot{format} << 8 | number << number_shift;
+}
+PackedTag tag_in_first_word(Slot word) { return static_cast<PackedTag>(word & (has_side_text - 1)); }
+Slot number_in_first_word(Slot word) { return static_cast<Slot>(static_cast<std::int64_t>(word) >> number_shift); }
+
+std::size_t words_of_text(std::size_t size) { return (size + sizeof(Slot) - 1) / sizeof(Slot); }
+
+// Writes the bytes, padded with zeros, and returns the end. REQUIRES: there is room for them, and for two words.
+[[gnu::always_inline]] inline Slot* put_string(Slot string, Slot* to) {
+  if (vm::ShortText::is_one(string)) {
+    const vm::ShortText text = vm::ShortText::of(string);
+    to[0] = text.low;
+    to[1] = text.high;
+    return to + (text.size > sizeof(Slot) ? 2 : 1);
+  }
+  const std::string_view text = vm::text_of(string);
+  to[text.size() / sizeof(Slot)] = 0;
+  std::ranges::copy(text, reinterpret_cast<char*>(to));
+  return to + words_of_text(text.size());
+}
+
+bool has_room_for(Slot string, const Slot* to, const Slot* end) {
+  return static_cast<std::ptrdiff_t>(vm::text_of(string).size() / sizeof(Slot) + 3) <= end - to;
+}
+
+// Returns the end, or null. `box` may be null.
+[[gnu::always_inline]] inline Slot* put_cell(vm::Held x, Slot box, Slot* to, const Slot* end) {
+  if (end - to < 2) return nullptr;
+  const data::CellFormat format = vm::cell_format(box);
+  Slot& first = *to++;
+  if (x.type->kind == TypeKind::string) {
+    if (!has_room_for(x.value, to, end)) return nullptr;
+    first = first_word(PackedTag::string, vm::text_of(x.value).size(), format);
+    to = put_string(x.value, to);
+  } else if (x.type->kind == TypeKind::int_ && number_in_first_word(x.value << number_shift) == x.value) {
+    first = first_word(PackedTag::small_int, x.value, format);
+  } else if (x.type->kind == TypeKind::int_ || x.type->kind == TypeKind::float_) {
+    first = first_word(x.type->kind == TypeKind::int_ ? PackedTag::integer : PackedTag::real, 0, format);
+    *to++ = x.value;
+  } else if (x.type->kind == TypeKind::boolean || x.type->kind == TypeKind::none) {
+    first = first_word(x.type->kind == TypeKind::none ? PackedTag::none : PackedTag::boolean, x.value, format);
+  } else {
+    return nullptr;
+  }
+  if (!box || (vm::object(box)->header & vm::flag_wide) == 0) return to;
+  const Slot side_text = vm::kept_text_slot(vm::as<vm::Box>(box));
+  if (!has_room_for(side_text, to, end)) return nullptr;
+  first |= has_side_text;
+  *to++ = vm::text_of(side_text).size();
+  return put_string(side_text, to);
+}
+
+[[gnu::always_inline]] inline std::uint64_t hash_of_string(Slot string) {
+  return vm::ShortText::is_one(string) ? vm::ShortText::of(string).hash() : vm::hash_text(vm::text_of(string));
+}
+
+// Returns the hash that the value has in an Any.
+[[gnu::always_inline]] inline std::uint64_t hash_of_cell(vm::Held x) {
+  if (x.type->kind == TypeKind::int_) return vm::hash_scalar(x.value);
+  if (x.type->kind == TypeKind::string && !data::may_be_number(vm::text_of(x.value))) return hash_of_string(x.value);
+  const vm::Box box{{vm::header_of(vm::ObjectKind::box, 0)}, x.type->id, x.value};
+  return vm::hash_value(types::basic(TypeKind::any), vm::slot_of(&box));
+}
+
+bool is_nan_value(vm::Held x) { return x.type->kind == TypeKind::float_ && std::isnan(vm::float_of(x.value)); }
+
+bool has_fixed_fields(const Type* type) { return type->kind == TypeKind::tuple || type->kind == TypeKind::record; }
+
+}  // namespace
+
+// The hash of a single cell is the one that a Map has for it, which hashes_in_other_form relies on.
+inline void PackedKey::mix(std::uint64_t hash) {
+  hash_ = hash_ == 0 ? hash : ((hash_ ^ hash_ >> 29) * 0x9fb21c651e98df25U + hash) | 1;
+}
+
+[[gnu::always_inline]] inline bool PackedKey::add_cell(vm::Held x, Slot box) {
+  const Slot* const end = is_nan_value(x) ? nullptr : put_cell(x, box, words_.data() + size_, words_.end());
+  if (!end) return false;
+  size_ = static_cast<std::size_t>(end - words_.data());
+  mix(hash_of_cell(x));
+  return true;
+}
+
+bool PackedKey::add(const Type* type, Slot value) {
+  if (vm::is_boxed(type)) return add_cell(vm::held(value), value);
+  if (!has_fixed_fields(type)) return add_cell({type, value}, 0);
+  for (std::uint32_t i = 0; i < type->args.size(); ++i) {
+    const Slot field = vm::field_slot(value, i);
+    if (!(vm::is_boxed(type->args[i]) ? add_cell(vm::held(field), field) : add(type->args[i], field))) return false;
+  }
+  return true;
+}
+
+bool PackedKey::add_any(const Type* type, Slot value) {
+  const vm::Held x = vm::is_boxed(type) ? vm::held(value) : vm::Held{type, value};
+  if (x.type->kind != TypeKind::tuple) return add_cell(x, vm::is_boxed(type) ? value : 0);
+  if (size_ == words_.size()) return false;
+  words_[size_++] = first_word(PackedTag::tuple, x.type->args.size());
+  for (std::uint32_t i = 0; i < x.type->args.size(); ++i)
+    if (!add_any(x.type->args[i], vm::field_slot(x.value, i))) return false;
+  return true;
+}
+
+bool PackedKey::pack(const Type* type, Slot key) {
+  size_ = hash_ = 0;
+  if (vm::is_boxed(type) ? add_cell(vm::held(key), key) : add(type, key) && size_ > 0) return true;
+  size_ = 0;
+  hash_ = vm::hash_value(type, key);
+  return false;
+}
+
+bool PackedKey::pack_any(Slot boxed_key) {
+  const Type* const any = types::basic(TypeKind::any);
+  size_ = hash_ = 0;
+  const vm::Held x = vm::held(boxed_key);
+  if (x.type->kind == TypeKind::tuple ? add_any(any, boxed_key) : add_cell(x, boxed_key)) return true;
+  size_ = 0;
+  hash_ = vm::hash_value(any, boxed_key);
+  return false;
+}
+
+std::size_t pack_cell(Slot boxed, std::span<Slot> to) {
+  const Slot* const end = put_cell(vm::held(boxed), boxed, to.data(), to.data() + to.size());
+  return end ? static_cast<std::size_t>(end - to.data()) : 0;
+}
+
+Slot pack_reference(std::size_t index) { return first_word(PackedTag::reference, index); }
+
+bool is_reference(Slot word) { return tag_in_first_word(word) == PackedTag::reference; }
+
+std::string_view Unpacker::next_text(std::size_t size) {
+  return {reinterpret_cast<const char*>(std::exchange(words_, words_ + words_of_text(size))), size};
+}
+
+Slot Unpacker::next_string(std::size_t size) {
+  const std::string_view text = next_text(size);
+  return vm::ShortText::fits(size) ? vm::ShortText::at(text.data(), size).make(heap_) : vm::make_string(heap_, text);
+}
+
+Slot Unpacker::next_tuple(std::size_t count) {
+  const Type* const type = types::tuple_of(std::vector(count, types::basic(TypeKind::any)));
+  return vm::make_box(heap_, type->id, next(type), true);
+}
+
+Slot Unpacker::next_any() {
+  const Slot first = *words_++, number = number_in_first_word(first);
+  vm::Held x{types::basic(TypeKind::int_), number};
+  switch (tag_in_first_word(first)) {
+    case PackedTag::none:
+      return 0;
+    case PackedTag::tuple:
+      return next_tuple(number);
+    case PackedTag::reference:
+      vm::share(vm::list_at(unpacked_.get(), number));
+      return vm::list_at(unpacked_.get(), number);
+    case PackedTag::small_int:
+      break;
+    case PackedTag::integer:
+      x.value = *words_++;
+      break;
+    case PackedTag::real:
+      x = {types::basic(TypeKind::float_), *words_++};
+      break;
+    case PackedTag::boolean:
+      x.type = types::basic(TypeKind::boolean);
+      break;
+    case PackedTag::string:
+      x = {types::basic(TypeKind::string), next_string(number)};
+      break;
+  }
+  const auto format = static_cast<data::CellFormat>(first >> 8);
+  if ((first & has_side_text) == 0) return vm::make_cell(heap_, x.type, x.value, format);
+  const std::string_view side_text = next_text(*words_++);
+  return data::keeps_text(format) ? vm::make_cell(heap_, x.type, x.value, format, side_text)
+                                  : vm::make_cell_with_origin(heap_, x.value, format, side_text);
+}
+
+void Unpacker::skip_cell() {
+  const Slot first = *words_++;
+  const PackedTag tag = tag_in_first_word(first);
+  if (tag == PackedTag::string) words_ += words_of_text(number_in_first_word(first));
+  if (tag == PackedTag::integer || tag == PackedTag::real) ++words_;
+  if ((first & has_side_text) != 0) words_ += 1 + words_of_text(*words_);
+}
+
+Slot Unpacker::next(const Type* type) {
+  if (vm::is_boxed(type)) return next_any();
+  if (!has_fixed_fields(type)) return vm::held(next_any()).value;
+  const vm::Root record(heap_, vm::make_record(heap_, type, 0));
+  for (std::uint32_t i = 0; i < type->args.size(); ++i) {
+    const Slot field = next(type->args[i]);
+    vm::field_slot(record.get(), i) = field;
+  }
+  return record.get();
+}
+
+}  // namespace m31::words

@@ -1,0 +1,68 @@
+// Values as runs of machine words without pointers. The collector does not look into them, a copy is one memcpy, and
+// they mean the same in every process. Nothing is lost: a cell keeps its spelling and its origin.
+//
+// Keys with the same words are equal. Keys with different words may still be equal, as 1 and 1.0 are, but then they
+// have the same hash.
+#pragma once
+
+#include <array>
+#include <cstdint>
+#include <span>
+
+#include "kernel/vm/held.h"
+
+namespace m31::words {
+
+using vm::Slot;
+
+// A value that needs more words is not packed.
+inline constexpr std::size_t packed_words_max = 128;
+
+class PackedKey {
+ public:
+  // Each returns false if the key has to stay in the heap. The hash is set in either case.
+  bool pack(const types::Type* type, Slot key);
+  // This is for keys whose static types differ. A tuple comes back as a tuple of Anys.
+  bool pack_any(Slot boxed_key);
+
+  std::span<const Slot> words() const { return {words_.data(), size_}; }
+  std::uint64_t hash() const { return hash_; }
+
+ private:
+  bool add(const types::Type* type, Slot value);
+  bool add_any(const types::Type* type, Slot value);
+  bool add_cell(vm::Held x, Slot box);
+  void mix(std::uint64_t hash);
+
+  std::array<Slot, packed_words_max> words_;
+  std::size_t size_ = 0;
+  std::uint64_t hash_ = 0;
+};
+
+// Writes an Any, and returns the number of words, or 0 if it is not a scalar or a string, or is too long.
+std::size_t pack_cell(Slot boxed, std::span<Slot> to);
+// Returns the one word that stands for the Any at this index in a list of those that could not be packed.
+Slot pack_reference(std::size_t index);
+bool is_reference(Slot word);
+
+class Unpacker {
+ public:
+  // `words` must not lie in the heap. `unpacked` is the list that references refer to.
+  Unpacker(vm::Heap& heap, const Slot* words, Slot unpacked = 0)
+      : heap_(heap), words_(words), unpacked_(heap, unpacked) {}
+  Slot next(const types::Type* type);  // May collect.
+  Slot next_any();                     // May collect.
+  void skip_cell();
+  void skip(std::size_t word_count) { words_ += word_count; }
+
+ private:
+  std::string_view next_text(std::size_t size);
+  Slot next_string(std::size_t size);
+  Slot next_tuple(std::size_t count);
+
+  vm::Heap& heap_;
+  const Slot* words_;
+  const vm::Root unpacked_;
+};
+
+}  // namespace m31::words
