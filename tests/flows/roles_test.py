@@ -1,0 +1,106 @@
+#!/usr/bin/python3
+"""The table of roles in kernel/code/flow_roles.h, as `explain` shows it."""
+import os
+import pathlib
+import re
+import sys
+import unittest
+
+sys.path.insert(0, os.path.join(os.path.dirname(__file__), "..", "support"))
+import shell  # noqa: E402
+
+ROLES = pathlib.Path(__file__).parents[2] / "kernel/code/flow_roles.h"
+LINES, ROWS = 'files("t.csv")', 'files("t.csv") | csv'
+NUMBERS = ROWS + " | map(.n)"
+# Each flow is split up to its last function.
+SPLIT = {
+    "csv": ROWS + " | count",
+    "tsv": LINES + " | tsv | count",
+    "json": LINES + " | json | count",
+    "column": LINES + " | column(1) | freq",
+    "findAll": LINES + ' | findAll("a") | freq',
+    "matches": LINES + ' | matches("a") | freq',
+    "replace": LINES + ' | replace(re("a"), "b") | freq',
+    **{name: f"{LINES} | {name} | freq" for name in
+       ("lines", "lower", "split", "trim", "upper", "words")},
+    "compact": NUMBERS + " | compact | sum",
+    "filter": NUMBERS + " | filter(n => n > 0) | sum",
+    "flatMap": NUMBERS + " | flatMap(n => [n]) | sum",
+    "flatten": ROWS + " | map(r => [r.n]) | flatten | sum",
+    "map": NUMBERS + " | sum",
+    "parse": LINES + " | parse(Int) | sum",
+    "joinBy": ROWS + " | joinBy([{k: 1, v: 2}], .k) | sumBy(.k, .v)",
+    "withFile": ROWS + " | withFile | countBy(.file)",
+    "distinct": NUMBERS + " | distinct | count",
+    "contains": NUMBERS + " | contains(1)",
+    "toMap": ROWS + " | map(r => (r.k, r.n)) | toMap",
+    "meanBy": ROWS + " | meanBy(.k, .n)",
+    **{name: f"{NUMBERS} | {name}(n => n > 1)" for name in
+       ("all", "any", "find")},
+    **{name: f"{ROWS} | {name}(.n)" for name in
+       ("countBy", "maxBy", "minBy", "sumBy", "topBy")},
+    **{name: f"{NUMBERS} | {name}" for name in
+       ("Set", "count", "freq", "isEmpty", "last", "len", "max", "mean",
+        "min", "sum", "toSet", "top")},
+}
+SPLIT_ROLES = ("reader", "text_stage", "lazy_stage", "adds_columns",
+               "mergeable")
+
+
+class RolesTest(shell.ShellTest):
+    def setUp(self):
+        super().setUp()
+        self.write("t.csv", "k,n\n" + "abcdef,1234\n" * 400_000)
+
+    def plans(self, flows):
+        code = "\n".join(f'print(explain({flow}) + "\\n--")' for flow in flows)
+        done = self.run_shell("--processors", "2", "-c", code)
+        self.assert_ok(done)
+        return done.out.decode().split("\n--\n")[:-1]
+
+    def test_each_function_is_split_as_its_role_says(self):
+        for name, roles in re.findall(r'with_roles\("(\w+)",(.*)\)',
+                                      ROLES.read_text()):
+            if any(role in roles for role in SPLIT_ROLES):
+                self.assertIn(name, SPLIT)
+        plans = self.plans(SPLIT.values())
+        for (name, flow), plan in zip(SPLIT.items(), plans, strict=True):
+            last = re.match(r"\w+", flow.rsplit("| ", 1)[1])[0]
+            with self.subTest(name):
+                self.assertRegex(plan, rf"splits .*\b{name}\b")
+                self.assertRegex(plan, rf"splits .*{last}(\(..\))?: on 2 co")
+
+    def test_explain_reports_what_a_summary_keeps(self):
+        kept = {
+            "{n: len(g), m: g.meanBy(.n)}": "for each key: count, mean",
+            "{a: g.map(.n).max(), b: g.topBy(.n, 2)}": "each key: max, top",
+            "{n: g.map(.n).uniq().len()}": "for each key: distinct values",
+            "{m: g.map(.n).median()}": "for each key: all values",
+            "{n: g[0].n}": "all rows",
+            "{n: g.sumBy(r => (print(r.n); 1))}": "all rows",
+            "{n: (m = 2; g.sumBy(r => r.n * m))}": "all rows",
+        }
+        plans = self.plans(f"{ROWS} | summarizeBy(.k, g => {record})"
+                           for record in kept)
+        for expected, plan in zip(kept.values(), plans, strict=True):
+            self.assertIn(expected, plan)
+
+    def test_only_used_fields_are_read_through_groups_and_lists(self):
+        for plan in self.plans([
+                ROWS + " | groupBy(.n) | values | flatMap(.topBy(.n, 2))"
+                " | map(.n)",
+                ROWS + " | sortBy(.n) | take(2) | map(.n)",
+                ROWS + " | joinBy([{n: 1}], .n) | count"]):
+            self.assertRegex(plan, r"read: n$")
+        self.assertNotIn("read:", self.plans([ROWS + " | sortBy(.n)"])[0])
+
+    def test_map_over_a_list_is_advised_to_use_parallel(self):
+        over_range, after_flow = self.plans([
+            "0..9 | map(n => n + 1) | map(n => n * 2)",
+            NUMBERS + " | top(3) | map(n => n + 1)"])
+        self.assertEqual(over_range.count("`parallel`"), 1)
+        self.assertNotIn("`parallel`", after_flow)
+
+
+if __name__ == "__main__":
+    unittest.main()
