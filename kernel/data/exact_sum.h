@@ -13,7 +13,7 @@ struct FloatPair {
   double high = 0, low = 0;
 
   // Returns false and changes nothing if the pair cannot hold the result, or if that is not finite.
-  bool try_add(double x) {
+  [[gnu::always_inline]] bool try_add(double x) {
     const double new_high = high + x, error = error_of(high, x, new_high), new_low = low + error;
     if (error_of(low, error, new_low) != 0) return false;
     high = new_high;

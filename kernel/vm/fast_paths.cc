@@ -109,9 +109,24 @@ std::int64_t fast_no_more_pieces(Stepper&, Slot& result, Slot text, Slot at, Slo
   return 1;
 }
 
-// Of a row of a table or an object of JSON, whose parts are boxed already.
-std::int64_t fast_field(Stepper&, Slot& result, Slot row, Slot name, Slot) noexcept {
-  const Held x = held(row);
+// Names are short, so two overlapping loads are quicker than a call of memcmp.
+[[gnu::always_inline]] inline bool is_same_name(std::string_view a, std::string_view b) {
+  const std::size_t size = a.size();
+  const auto ends_agree = [&](std::size_t bytes) __attribute__((always_inline)) {
+    return std::memcmp(a.data(), b.data(), bytes) == 0 && std::memcmp(&a[size - bytes], &b[size - bytes], bytes) == 0;
+  };
+  if (size != b.size()) return false;
+  if (size >= 8) return size <= 16 ? ends_agree(8) : a == b;
+  return size >= 4 ? ends_agree(4) : size >= 2 ? ends_agree(2) : size == 0 || a[0] == b[0];
+}
+
+// Each use of a field has its own constant for the name, so its address finds where the field was the last time.
+std::uint16_t& last_place_of(Slot name) {
+  static thread_local constinit std::uint16_t places[256] = {};
+  return places[name * 0x9e3779b97f4a7c15 >> 56];
+}
+
+[[gnu::noinline]] std::int64_t search_field(Slot& result, Held x, Slot name) {
   if (x.type->kind == types::TypeKind::map && x.type->args[0]->kind == types::TypeKind::string &&
       is_boxed(x.type->args[1])) {
     const MapEntry* const entry = map_find_text(x.value, text_of(name));
@@ -119,25 +134,21 @@ std::int64_t fast_field(Stepper&, Slot& result, Slot row, Slot name, Slot) noexc
     return entry != nullptr;
   }
   if (x.type->kind != types::TypeKind::record) return 0;
-  // Names are short and mostly differ in their length, so a loop is quicker than a call of memcmp.
-  const auto is_it = [wanted = text_of(name)](std::string_view each) {
-    if (each.size() != wanted.size()) return false;
-    if (const std::size_t size = each.size(); size >= 8 && size <= ShortText::bytes_max)
-      return word_at(each.data()) == word_at(wanted.data()) && word_at(&each[size - 8]) == word_at(&wanted[size - 8]);
-    std::size_t same = 0;
-    while (same < each.size() && each[same] == wanted[same]) ++same;
-    return same == each.size();
-  };
-  // Each use of a field has its own constant for the name, so its address finds where the field was the last time.
-  static thread_local constinit std::uint16_t last_places[256] = {};
-  std::uint16_t& last_place = last_places[name * 0x9e3779b97f4a7c15 >> 56];
-  std::uint32_t index = last_place;
-  if (index >= x.type->names.size() || !is_it(x.type->names[index])) {
-    index = 0;
-    while (index < x.type->names.size() && !is_it(x.type->names[index])) ++index;
-    last_place = static_cast<std::uint16_t>(index);
-  }
+  std::uint32_t index = 0;
+  while (index < x.type->names.size() && !is_same_name(x.type->names[index], text_of(name))) ++index;
   if (index >= x.type->args.size() || !is_boxed(x.type->args[index])) return 0;
+  last_place_of(name) = static_cast<std::uint16_t>(index);
+  result = field_slot(x.value, index);
+  return 1;
+}
+
+// Of a row of a table or an object of JSON, whose parts are boxed already.
+std::int64_t fast_field(Stepper&, Slot& result, Slot row, Slot name, Slot) noexcept {
+  const Held x = held(row);
+  const std::uint32_t index = last_place_of(name);
+  if (x.type->kind != types::TypeKind::record || index >= x.type->names.size() ||
+      !is_same_name(x.type->names[index], text_of(name)) || !is_boxed(x.type->args[index]))
+    return search_field(result, x, name);
   result = field_slot(x.value, index);
   return 1;
 }

@@ -12,7 +12,7 @@ struct Held {
   Slot value;
 };
 
-inline Held held(Slot boxed) {
+[[gnu::always_inline]] inline Held held(Slot boxed) {
   if (!boxed) return {types::basic(types::TypeKind::none), 0};
   return {types::by_id(static_cast<std::uint32_t>(as<Box>(boxed)->type_id)), as<Box>(boxed)->value};
 }

@@ -85,6 +85,19 @@ struct ShortText {
   }
 };
 
+// Returns a String in an Any, as the cell of a table with this format. One allocation makes both.
+[[gnu::always_inline]] inline Slot make_short_cell(Heap& heap, ShortText text, std::uint16_t format) {
+  const std::size_t second = text.size > 8 ? 8 : 0;
+  auto* const box = static_cast<Box*>(allocate(heap, sizeof(Box) + sizeof(Str) + 8 + second));
+  auto* const str = reinterpret_cast<Str*>(box + 1);
+  str->header = header_of(ObjectKind::str, text.is_ascii() ? flag_ascii : 0, 0, text.size);
+  std::memcpy(str->bytes + second, &text.high, 8);
+  std::memcpy(str->bytes, &text.low, 8);
+  *box = {
+      {header_of(ObjectKind::box, flag_ref_items, format)}, types::basic(types::TypeKind::string)->id, slot_of(str)};
+  return slot_of(box);
+}
+
 // As slice_string, without a call where the slice is short. REQUIRES: a String.
 [[gnu::always_inline]] inline Slot slice_in_line(Heap& heap, Slot string, std::size_t from, std::size_t size) {
   const std::string_view whole = text_of(string);

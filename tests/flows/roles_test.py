@@ -76,6 +76,7 @@ class RolesTest(shell.ShellTest):
             "{a: g.map(.n).max(), b: g.topBy(.n, 2)}": "each key: max, top",
             "{n: g.map(.n).uniq().len()}": "for each key: distinct values",
             "{m: g.map(.n).median()}": "for each key: all values",
+            "{r: correlation(g, .n, .k)}": "key: all values, all values",
             "{n: g[0].n}": "all rows",
             "{n: g.sumBy(r => (print(r.n); 1))}": "all rows",
             "{n: (m = 2; g.sumBy(r => r.n * m))}": "all rows",

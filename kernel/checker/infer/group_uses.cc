@@ -104,6 +104,9 @@ class GroupRewriter {
     if (const std::optional<CallStep> call = library_call(node)) {
       if (const Reduction* const reduction = reduction_of(*call); reduction && is_chain(*call->input))
         return reduced(*call, *reduction);
+      if (call->name == "correlation" && call->arguments.size() == 2 && can_lift_arguments(*call) &&
+          is_chain(*call->input))
+        return correlated(*call);
       if (call->name == "map" && is_chain(node)) return read("_valuesOf", chain_of(node), {StepKind::values}, node);
     }
     // A nested function is known by its place in the tree, so it cannot be replaced.
@@ -124,6 +127,10 @@ class GroupRewriter {
            std::ranges::none_of(bound_, [&](std::string_view name) { return uses_name(argument, name); });
   }
 
+  bool can_lift_arguments(const CallStep& call) const {
+    return std::ranges::all_of(call.arguments, [&](const Node* each) { return can_lift(*each); });
+  }
+
   bool is_chain(const Node& node) {
     if (node.is(Kind::name)) return node.text == group_;
     const std::optional<CallStep> call = library_call(node);
@@ -132,7 +139,7 @@ class GroupRewriter {
   }
 
   const Reduction* reduction_of(const CallStep& call) {
-    if (!std::ranges::all_of(call.arguments, [&](const Node* each) { return can_lift(*each); })) return nullptr;
+    if (!can_lift_arguments(call)) return nullptr;
     const auto* const found = std::ranges::find_if(reductions, [&](const Reduction& each) {
       const std::size_t count = each.stage ? 1 : 0;
       return each.name == call.name &&
@@ -151,10 +158,10 @@ class GroupRewriter {
     return with_stage(chain_of(*call.input), call.name == "map" ? StepKind::map : StepKind::filter, call);
   }
 
-  Chain with_stage(const Chain& input, StepKind kind, const CallStep& call) {
-    const std::size_t step = plan_.add({kind, input.step, call.arguments[0]});
+  Chain with_stage(const Chain& input, StepKind kind, const CallStep& call, std::size_t argument = 0) {
+    const std::size_t step = plan_.add({kind, input.step, call.arguments[argument]});
     return {step, group_call(arena_, kind == StepKind::filter ? "_afterFilter" : "_afterMap", call.node->span,
-                             {input.checked, state_of(step), call.arguments[0]})};
+                             {input.checked, state_of(step), call.arguments[argument]})};
   }
 
   const Node* reduced(const CallStep& call, const Reduction& reduction) {
@@ -166,6 +173,15 @@ class GroupRewriter {
                                                                         : number(usual_top_count, call.node->span);
     const Node* const value = read(reduction.reader, chain, step, *call.node);
     return reduction.is_applied_again ? call.with(arena_, value) : value;
+  }
+
+  // `correlation(rows, f, g)` only needs the values of its two functions.
+  const Node* correlated(const CallStep& call) {
+    const Chain chain = chain_of(*call.input);
+    const auto values_of = [&](std::size_t argument) {
+      return read("_valuesOf", with_stage(chain, StepKind::map, call, argument), {StepKind::values}, *call.node);
+    };
+    return group_call(arena_, "_groupCorrelation", call.node->span, {values_of(0), values_of(1)});
   }
 
   const Node* read(std::string_view reader, const Chain& chain, GroupPlan::Step step, const Node& use) {

@@ -14,7 +14,7 @@ constexpr std::size_t block_bytes = 32;
 constexpr std::size_t row_bytes_max = std::size_t{1} << 20;
 
 // Bit i: byte i is a separator, a quote or a line end. `high` is not 0 once a byte is no ASCII.
-std::uint32_t marks_of(const char* p, char separator, std::uint32_t& high) {
+[[gnu::always_inline]] inline std::uint32_t marks_of(const char* p, char separator, std::uint32_t& high) {
 #if defined(__SSE2__)
   const __m128i first = _mm_loadu_si128(reinterpret_cast<const __m128i*>(p)), second = _mm_loadu_si128(reinterpret_cast<const __m128i*>(p + 16));
   high |= static_cast<std::uint32_t>(_mm_movemask_epi8(_mm_or_si128(first, second)));

@@ -3,7 +3,6 @@
 #include <algorithm>
 #include <bit>
 
-#include "kernel/vm/cell_box.h"
 #include "kernel/vm/cell_equality.h"
 #include "kernel/vm/value_ops.h"
 #include "kernel/vm/work.h"
@@ -13,6 +12,7 @@ namespace m31::words {
 namespace {
 
 constexpr std::size_t entry_head_words = 2, key_slots_min = 16, sampled_keys = 3;
+constexpr std::size_t recalled_ints_min = 4096, recalled_ints_per_key = 8;
 constexpr Slot lower_half = 0xffff'ffff;
 // A list has fewer than 2^32 items, and the list of entries doubles when it grows.
 constexpr std::size_t entry_words_max = std::size_t{1} << 30;
@@ -97,8 +97,9 @@ std::optional<std::size_t> KeyTable::find_in_other_form(MakeKey make_key) {
 void KeyTable::make_room(std::size_t key_count) {
   own_with_fields(heap_, table_, 1, 4);
   const std::size_t before = vm::list_count(fields().slots);
-  if (2 * key_count <= before) return;
-  const std::size_t slot_count = std::bit_ceil(std::max(key_slots_min, 2 * key_count));
+  const std::size_t wanted = key_count + key_count / 2 + 1;
+  if (wanted <= before) return;
+  const std::size_t slot_count = std::bit_ceil(std::max(key_slots_min, wanted));
   vm::note_work(slot_count * sizeof(Slot));
   const Slot grown = vm::make_list(heap_, false, slot_count);
   vm::as<vm::List>(grown)->count = slot_count;
@@ -132,7 +133,7 @@ void KeyTable::add(std::uint64_t hash, std::span<const Slot> words, MakeKey make
   enter_slot({vm::items_of(fields().slots), vm::list_count(fields().slots)}, (hash & ~lower_half) | (offset + 1));
 }
 
-std::size_t KeyTable::number_of(const Slot& key) {
+inline std::size_t KeyTable::look_up(const Slot& key) {
   PackedKey packed;
   packed.pack(key_type_, key);
   const auto make_key = [&] { return key; };
@@ -141,6 +142,35 @@ std::size_t KeyTable::number_of(const Slot& key) {
   if (const auto number = find_in_other_form(make_key)) return *number;
   add(packed.hash(), packed.words(), make_key);
   return count() - 1;
+}
+
+std::size_t KeyTable::number_of(const Slot& key) {
+  const bool is_boxed = vm::is_boxed(key_type_);
+  const vm::Held x = is_boxed ? vm::held(key) : vm::Held{key_type_, key};
+  if (!is_plain_int(x, is_boxed ? key : 0) || x.value >= recalled_ints_min + recalled_ints_per_key * count())
+    return look_up(key);
+  if (const Slot known = recall(table_, x, 0)) return known - 1;
+  const std::size_t number = look_up(key);
+  own_with_fields(heap_, table_, 4, 5);
+  if (x.value >= vm::list_count(fields().by_int)) lengthen(heap_, fields().by_int, x.value + 1);
+  vm::items_of(fields().by_int)[x.value] = number + 1;
+  return number;
+}
+
+Slot KeyTable::find_string(Slot table, Slot string, Slot box) {
+  const Fields& fields = *vm::as<Fields>(table);
+  const std::size_t slot_count = vm::list_count(fields.slots);
+  if (slot_count == 0 || !vm::ShortText::is_one(string)) return 0;
+  if (box && ((vm::object(box)->header & vm::flag_wide) != 0 || data::may_be_number(vm::text_of(string)))) return 0;
+  const vm::ShortText text = vm::ShortText::of(string);
+  const std::uint64_t hash = text.hash();
+  for (std::size_t at = first_slot_of(hash, slot_count);; at = (at + 1) & (slot_count - 1)) {
+    const Slot slot = vm::list_at(fields.slots, at);
+    if (slot == 0) return 0;
+    if ((slot ^ hash) > lower_half) continue;
+    const Slot* const entry = vm::items_of(fields.entries) + (slot & lower_half) - 1;
+    return is_packed_string(key_words_of(entry), text, vm::cell_format(box)) ? (entry[1] >> 32) + 1 : 0;
+  }
 }
 
 // It must be inlined, because GCC removes calls of a function that does nothing but prefetch.

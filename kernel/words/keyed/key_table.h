@@ -5,6 +5,7 @@
 #include <optional>
 #include <vector>
 
+#include "kernel/vm/cell_box.h"
 #include "kernel/words/keyed/packed_values.h"
 
 namespace m31::words {
@@ -18,6 +19,14 @@ class KeyTable {
   std::size_t count() const { return fields().count; }
   // Returns the number of the key, which is added if it is new. `key` must be a root. May collect.
   std::size_t number_of(const Slot& key);
+  // Returns the number plus one of a small Int that was looked up before, and otherwise 0. Such keys are common, and
+  // this reads much less memory than a lookup by hash.
+  static Slot recall(Slot table, vm::Held key, Slot box) {
+    const Slot by_int = vm::as<Fields>(table)->by_int;
+    return is_plain_int(key, box) && key.value < vm::list_count(by_int) ? vm::list_at(by_int, key.value) : 0;
+  }
+  // Returns the number plus one of a short string if the table has it with the same spelling, and otherwise 0.
+  static Slot find_string(Slot table, Slot string, Slot box);
   // Returns the numbers that the keys of `part` have here, or would get if they were added in order. May collect.
   std::vector<Slot> numbers_of(KeyTable& part);
   // Adds the keys of `part` that are new according to `numbers`, a root that holds the result of numbers_of.
@@ -34,6 +43,7 @@ class KeyTable {
     Slot slots;     // Each has the upper half of a hash, and the offset of an entry plus one. It is 0 if it is free.
     Slot entries;   // Each has a hash, its number and size, and the key.
     Slot unpacked;  // These are the keys that could not be packed. Their entries have an index into this list.
+    Slot by_int;    // This has the number plus one of small Ints that were looked up, or 0.
     Slot sample;    // If the keys are Anys, this is one of the first that is not missing.
   };
   Fields& fields() const { return *vm::as<Fields>(table_); }
@@ -46,6 +56,10 @@ class KeyTable {
   std::optional<std::size_t> find_in_other_form(MakeKey make_key);
   template <class MakeKey>
   void add(std::uint64_t hash, std::span<const Slot> words, MakeKey make_key);
+  static bool is_plain_int(vm::Held key, Slot box) {
+    return key.type->kind == types::TypeKind::int_ && vm::cell_format(box) <= data::plain_cell;
+  }
+  std::size_t look_up(const Slot& key);
   void make_room(std::size_t key_count);
   void prefetch(std::uint64_t hash, bool also_entry) const;
 

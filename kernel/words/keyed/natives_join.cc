@@ -16,6 +16,10 @@ struct JoinState : vm::Object {
   Slot places_in_joined, places_in_added;
   std::uint64_t is_steady;
 };
+struct JoinFacts : vm::Object {
+  Slot names, shared_keys;
+  std::uint64_t has_ints, has_codes;
+};
 struct Join : vm::Object {
   Slot table, facts, state;
 };
@@ -77,9 +81,43 @@ Slot next_match(Slot join, Slot cursor) {
   return static_cast<Slot>(JoinIndex::after(vm::as<Join>(join)->table, static_cast<JoinIndex::Cursor>(cursor)));
 }
 
+// Returns whether the key may lack a match only because one table has codes where the other has Ints.
+Slot may_miss_code(Slot join, Slot key) {
+  const JoinFacts& facts = *vm::as<JoinFacts>(vm::as<Join>(join)->facts);
+  return (facts.has_ints && data::is_code_cell(vm::cell_format(key))) ||
+         (facts.has_codes && vm::held(key).type->kind == types::TypeKind::int_);
+}
+
 Slot join_knows_row(Slot join, Slot row) {
   const Slot known = vm::as<JoinState>(vm::as<Join>(join)->state)->row;
   return row && known && vm::as<vm::Box>(row)->type_id == vm::as<vm::Box>(known)->type_id;
+}
+
+// args: a join, a key, its row. Returns the first cursor, or -2 if the library has to look at the row or at the key.
+vm::NativeStatus probe_join(vm::NativeCall& call) {
+  constexpr JoinIndex::Cursor needs_look = -2;
+  JoinIndex::Cursor cursor = needs_look;
+  if (is_join_steady(call.args[0], 0) && join_knows_row(call.args[0], call.args[2]))
+    cursor = TableOfJoin(call)->find(call.args[1]);
+  if (cursor == JoinIndex::no_row && may_miss_code(call.args[0], call.args[1])) cursor = needs_look;
+  return done(call, static_cast<Slot>(cursor));
+}
+
+// Copies the fields of argument 1 to the start of a record of Anys. May collect.
+void copy_row(vm::NativeCall& call, const vm::Root& record) {
+  const vm::Held row = vm::held(call.args[1]);
+  const auto fields = row.type->kind == types::TypeKind::record ? row.type->args : vm::field_types(row.type, 0);
+  const Slot* from = &vm::field_slot(row.value, 0);
+  Slot* to = &vm::field_slot(record.get(), 0);
+  for (std::size_t i = 0; i < fields.size(); ++i) {
+    Slot cell = from[i];
+    if (!vm::is_boxed(fields[i])) {
+      cell = vm::boxed_part(call.heap, fields[i], cell);
+      from = &vm::field_slot(vm::held(call.args[1]).value, 0);
+      to = &vm::field_slot(record.get(), 0);
+    }
+    vm::share(to[i] = cell);
+  }
 }
 
 // args: a join, a row, a cursor. Returns the joined row if the row is known, and otherwise the added columns alone.
@@ -87,16 +125,7 @@ vm::NativeStatus joined_row(vm::NativeCall& call) {
   const bool is_known = join_knows_row(call.args[0], call.args[1]) != 0;
   const types::Type* const type = vm::held(is_known ? state_of_join(call).joined : state_of_join(call).added).type;
   const vm::Root record(call.heap, vm::make_row_record(call.heap, type));
-  if (is_known) {
-    const auto fields = vm::field_types(vm::held(call.args[1]).type, 0);
-    for (std::uint32_t i = 0; i < fields.size(); ++i) {
-      Slot cell = vm::field_slot(vm::as<vm::Box>(call.args[1])->value, i);
-      if (!cell && vm::is_boxed(fields[i])) continue;
-      cell = vm::boxed_part(call.heap, fields[i], cell);
-      vm::share(cell);
-      vm::field_slot(record.get(), i) = cell;
-    }
-  }
+  if (is_known) copy_row(call, record);
   const vm::Root places(call.heap,
                         is_known ? state_of_join(call).places_in_joined : state_of_join(call).places_in_added);
   TableOfJoin(call)->fill(static_cast<JoinIndex::Cursor>(call.args[2]), record, places);
@@ -108,12 +137,6 @@ vm::NativeStatus joined_row(vm::NativeCall& call) {
 vm::NativeStatus is_record_row(vm::NativeCall& call) {
   const types::Type* const type = vm::held(call.args[0]).type;
   return done(call, type->kind == types::TypeKind::record || !types::field_names(type).empty());
-}
-
-// args: a key, whether the other table has Ints as keys, and whether it has codes.
-vm::NativeStatus may_miss_code(vm::NativeCall& call) {
-  return done(call, (call.args[1] && data::is_code_cell(vm::cell_format(call.args[0]))) ||
-                        (call.args[2] && vm::held(call.args[0]).type->kind == types::TypeKind::int_));
 }
 
 // These calls neither allocate nor fail, so they are their own fast paths.
@@ -142,7 +165,8 @@ constexpr vm::NativeEntry join_entries[] = {{"join.pack", pack_join_rows, 0, 1},
                                             quick_entry<join_knows_row>("join.knows"),
                                             {"join.row", joined_row},
                                             {"join.isRecord", is_record_row},
-                                            {"join.mayMissCode", may_miss_code}};
+                                            {"join.probe", probe_join},
+                                            quick_entry<may_miss_code>("join.mayMissCode")};
 
 }  // namespace
 }  // namespace m31::words

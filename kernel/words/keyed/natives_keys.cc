@@ -14,6 +14,23 @@ KeyTable table_in(vm::NativeCall& call, std::size_t argument) {
 // args: a table (var), a key.
 vm::NativeStatus number_of_key(vm::NativeCall& call) { return done(call, table_in(call, 0).number_of(call.args[1])); }
 
+template <types::TypeKind kind>
+std::int64_t fast_number_of_key(vm::Stepper&, Slot& result, Slot table, Slot key, Slot) noexcept {
+  const Slot box = kind == types::TypeKind::any ? key : 0;
+  const vm::Held x = kind == types::TypeKind::any ? vm::held(key) : vm::Held{types::basic(kind), key};
+  const Slot known = x.type->kind == types::TypeKind::string ? KeyTable::find_string(table, x.value, box)
+                                                             : KeyTable::recall(table, x, box);
+  if (known != 0) result = known - 1;
+  return known != 0;
+}
+
+vm::FastPath fast_path_of_number(std::span<const types::Type* const> types) {
+  using types::TypeKind;
+  if (vm::is_boxed(types[1])) return fast_number_of_key<TypeKind::any>;
+  if (types[1]->kind == TypeKind::string) return fast_number_of_key<TypeKind::string>;
+  return types[1]->kind == TypeKind::int_ ? fast_number_of_key<TypeKind::int_> : nullptr;
+}
+
 // args: a table, the table of a part.
 vm::NativeStatus numbers_of_keys(vm::NativeCall& call) {
   KeyTable part = table_in(call, 1);
@@ -46,7 +63,7 @@ vm::NativeStatus keys_to_map(vm::NativeCall& call) {
   return done(call, map.get());
 }
 
-constexpr vm::NativeEntry keys_entries[] = {{"keys.numberOf", number_of_key, 0b10, 1},
+constexpr vm::NativeEntry keys_entries[] = {{"keys.numberOf", number_of_key, 0b10, 1, fast_path_of_number},
                                             {"keys.numbersOf", numbers_of_keys},
                                             {"keys.adopt", adopt_keys, 0, 1},
                                             {"keys.toMap", keys_to_map}};

@@ -6,7 +6,6 @@
 
 #include "kernel/vm/cell_box.h"
 #include "kernel/vm/ops.h"
-#include "kernel/vm/short_text.h"
 #include "kernel/vm/value_ops.h"
 
 namespace m31::words {
@@ -15,16 +14,12 @@ namespace {
 using types::Type;
 using types::TypeKind;
 
-// The first word of an Any has its tag in bits 0-3, the cell's format in bits 8-23, and a signed number above them.
-enum class PackedTag : std::uint8_t { none, small_int, integer, real, boolean, string, tuple, reference };
 constexpr Slot has_side_text = 1 << 4;  // The spelling or the origin of the cell follows its value.
-constexpr unsigned number_shift = 24;
 
-Slot first_word(PackedTag tag, Slot number, data::CellFormat format = 0) {
-  return static_cast<Slot>(tag) | Slot{format} << 8 | number << number_shift;
-}
 PackedTag tag_in_first_word(Slot word) { return static_cast<PackedTag>(word & (has_side_text - 1)); }
-Slot number_in_first_word(Slot word) { return static_cast<Slot>(static_cast<std::int64_t>(word) >> number_shift); }
+Slot number_in_first_word(Slot word) {
+  return static_cast<Slot>(static_cast<std::int64_t>(word) >> packed_number_shift);
+}
 
 std::size_t words_of_text(std::size_t size) { return (size + sizeof(Slot) - 1) / sizeof(Slot); }
 
@@ -55,7 +50,7 @@ bool has_room_for(Slot string, const Slot* to, const Slot* end) {
     if (!has_room_for(x.value, to, end)) return nullptr;
     first = first_word(PackedTag::string, vm::text_of(x.value).size(), format);
     to = put_string(x.value, to);
-  } else if (x.type->kind == TypeKind::int_ && number_in_first_word(x.value << number_shift) == x.value) {
+  } else if (x.type->kind == TypeKind::int_ && number_in_first_word(x.value << packed_number_shift) == x.value) {
     first = first_word(PackedTag::small_int, x.value, format);
   } else if (x.type->kind == TypeKind::int_ || x.type->kind == TypeKind::float_) {
     first = first_word(x.type->kind == TypeKind::int_ ? PackedTag::integer : PackedTag::real, 0, format);
@@ -96,17 +91,17 @@ inline void PackedKey::mix(std::uint64_t hash) {
   hash_ = hash_ == 0 ? hash : ((hash_ ^ hash_ >> 29) * 0x9fb21c651e98df25U + hash) | 1;
 }
 
-[[gnu::always_inline]] inline bool PackedKey::add_cell(vm::Held x, Slot box) {
+[[gnu::always_inline]] inline bool PackedKey::add_cell(vm::Held x, Slot box, bool is_any) {
   const Slot* const end = is_nan_value(x) ? nullptr : put_cell(x, box, words_.data() + size_, words_.end());
   if (!end) return false;
   size_ = static_cast<std::size_t>(end - words_.data());
-  mix(hash_of_cell(x));
+  mix(is_any || x.type->kind != TypeKind::string ? hash_of_cell(x) : hash_of_string(x.value));
   return true;
 }
 
 bool PackedKey::add(const Type* type, Slot value) {
   if (vm::is_boxed(type)) return add_cell(vm::held(value), value);
-  if (!has_fixed_fields(type)) return add_cell({type, value}, 0);
+  if (!has_fixed_fields(type)) return add_cell({type, value}, 0, false);
   for (std::uint32_t i = 0; i < type->args.size(); ++i) {
     const Slot field = vm::field_slot(value, i);
     if (!(vm::is_boxed(type->args[i]) ? add_cell(vm::held(field), field) : add(type->args[i], field))) return false;
@@ -167,6 +162,7 @@ Slot Unpacker::next_tuple(std::size_t count) {
 
 Slot Unpacker::next_any() {
   const Slot first = *words_++, number = number_in_first_word(first);
+  const auto format = static_cast<data::CellFormat>(first >> 8);
   vm::Held x{types::basic(TypeKind::int_), number};
   switch (tag_in_first_word(first)) {
     case PackedTag::none:
@@ -188,10 +184,11 @@ Slot Unpacker::next_any() {
       x.type = types::basic(TypeKind::boolean);
       break;
     case PackedTag::string:
+      if ((first & has_side_text) == 0 && vm::ShortText::fits(number))
+        return vm::make_short_cell(heap_, vm::ShortText::at(next_text(number).data(), number), format);
       x = {types::basic(TypeKind::string), next_string(number)};
       break;
   }
-  const auto format = static_cast<data::CellFormat>(first >> 8);
   if ((first & has_side_text) == 0) return vm::make_cell(heap_, x.type, x.value, format);
   const std::string_view side_text = next_text(*words_++);
   return data::keeps_text(format) ? vm::make_cell(heap_, x.type, x.value, format, side_text)

@@ -9,7 +9,9 @@
 #include <cstdint>
 #include <span>
 
+#include "kernel/data/cell_format.h"
 #include "kernel/vm/held.h"
+#include "kernel/vm/short_text.h"
 
 namespace m31::words {
 
@@ -31,13 +33,25 @@ class PackedKey {
  private:
   bool add(const types::Type* type, Slot value);
   bool add_any(const types::Type* type, Slot value);
-  bool add_cell(vm::Held x, Slot box);
+  bool add_cell(vm::Held x, Slot box, bool is_any = true);
   void mix(std::uint64_t hash);
 
   std::array<Slot, packed_words_max> words_;
   std::size_t size_ = 0;
   std::uint64_t hash_ = 0;
 };
+
+// The first word of a value has its tag in bits 0-3, the cell's format in bits 8-23, and a signed number above them.
+enum class PackedTag : std::uint8_t { none, small_int, integer, real, boolean, string, tuple, reference };
+inline constexpr unsigned packed_number_shift = 24;
+inline Slot first_word(PackedTag tag, Slot number, data::CellFormat format = 0) {
+  return static_cast<Slot>(tag) | Slot{format} << 8 | number << packed_number_shift;
+}
+
+inline bool is_packed_string(std::span<const Slot> words, vm::ShortText text, data::CellFormat format) {
+  return !words.empty() && words[0] == first_word(PackedTag::string, text.size, format) && words[1] == text.low &&
+         (text.size <= sizeof(Slot) || words[2] == text.high);
+}
 
 // Writes an Any, and returns the number of words, or 0 if it is not a scalar or a string, or is too long.
 std::size_t pack_cell(Slot boxed, std::span<Slot> to);

@@ -9,8 +9,8 @@
 #include "kernel/data/moment.h"
 #include "kernel/vm/cell_box.h"
 #include "kernel/vm/fibril.h"
-#include "kernel/vm/layout.h"
 #include "kernel/vm/ops.h"
+#include "kernel/vm/short_text.h"
 
 namespace m31::words {
 
@@ -191,8 +191,11 @@ TypeKind kind_of(const Cell& cell) {
 vm::Slot boxed_cell(vm::Heap& heap, const Cell& cell) {
   const TypeKind kind = kind_of(cell);
   if (kind == TypeKind::none) return 0;
+  const bool is_usual = cell.format < cell_with_origin && !data::keeps_text(cell.format);
+  if (is_usual && kind == TypeKind::string && vm::ShortText::fits(cell.text.size()))
+    return vm::make_short_cell(heap, vm::ShortText::of(cell.text), cell.format);
   const vm::Slot value = plain_cell(heap, cell);
-  if (kind != TypeKind::string && cell.format < cell_with_origin && !data::keeps_text(cell.format)) [[likely]] {
+  if (is_usual && kind != TypeKind::string) {
     auto* const box = static_cast<vm::Box*>(vm::allocate(heap, sizeof(vm::Box)));
     *box = {{vm::header_of(vm::ObjectKind::box, 0, cell.format)}, types::basic(kind)->id, value};
     return vm::slot_of(box);

@@ -67,6 +67,7 @@ const std::set<std::string_view> short_words = {
     "join.make",
     "join.mayMissCode",
     "join.next",
+    "join.probe",
     "join.row",
     "join.setState",
     "join.state",
