@@ -109,24 +109,20 @@ std::int64_t fast_no_more_pieces(Stepper&, Slot& result, Slot text, Slot at, Slo
   return 1;
 }
 
-// Names are short, so two overlapping loads are quicker than a call of memcmp.
-[[gnu::always_inline]] inline bool is_same_name(std::string_view a, std::string_view b) {
-  const std::size_t size = a.size();
-  const auto ends_agree = [&](std::size_t bytes) __attribute__((always_inline)) {
-    return std::memcmp(a.data(), b.data(), bytes) == 0 && std::memcmp(&a[size - bytes], &b[size - bytes], bytes) == 0;
-  };
-  if (size != b.size()) return false;
-  if (size >= 8) return size <= 16 ? ends_agree(8) : a == b;
-  return size >= 4 ? ends_agree(4) : size >= 2 ? ends_agree(2) : size == 0 || a[0] == b[0];
+// This says where a record type has an Any of this name. The id of a type is never used again.
+struct FieldPlace {
+  ShortText name{};
+  std::uint32_t type_id = 0, index = 0;
+};
+
+// Each use of a field has its own constant for the name, so the address of that finds where the field was last time.
+[[gnu::always_inline]] inline FieldPlace& last_place_of(Slot name) {
+  static thread_local constinit FieldPlace places[128];
+  return places[name * 0x9e3779b97f4a7c15 >> 57];
 }
 
-// Each use of a field has its own constant for the name, so its address finds where the field was the last time.
-std::uint16_t& last_place_of(Slot name) {
-  static thread_local constinit std::uint16_t places[256] = {};
-  return places[name * 0x9e3779b97f4a7c15 >> 56];
-}
-
-[[gnu::noinline]] std::int64_t search_field(Slot& result, Held x, Slot name) {
+[[gnu::noinline]] std::int64_t search_field(Slot& result, Slot row, Slot name) {
+  const Held x = held(row);
   if (x.type->kind == types::TypeKind::map && x.type->args[0]->kind == types::TypeKind::string &&
       is_boxed(x.type->args[1])) {
     const MapEntry* const entry = map_find_text(x.value, text_of(name));
@@ -134,22 +130,23 @@ std::uint16_t& last_place_of(Slot name) {
     return entry != nullptr;
   }
   if (x.type->kind != types::TypeKind::record) return 0;
-  std::uint32_t index = 0;
-  while (index < x.type->names.size() && !is_same_name(x.type->names[index], text_of(name))) ++index;
+  const auto index =
+      static_cast<std::uint32_t>(std::ranges::find(x.type->names, text_of(name)) - x.type->names.begin());
   if (index >= x.type->args.size() || !is_boxed(x.type->args[index])) return 0;
-  last_place_of(name) = static_cast<std::uint16_t>(index);
-  result = field_slot(x.value, index);
+  const Slot& field = field_slot(x.value, index);
+  if (ShortText::is_one(name))
+    last_place_of(name) = {ShortText::of(name), x.type->id,
+                           static_cast<std::uint32_t>(&field - as<Fixed>(x.value)->slots)};
+  result = field;
   return 1;
 }
 
 // Of a row of a table or an object of JSON, whose parts are boxed already.
 std::int64_t fast_field(Stepper&, Slot& result, Slot row, Slot name, Slot) noexcept {
-  const Held x = held(row);
-  const std::uint32_t index = last_place_of(name);
-  if (x.type->kind != types::TypeKind::record || index >= x.type->names.size() ||
-      !is_same_name(x.type->names[index], text_of(name)) || !is_boxed(x.type->args[index]))
-    return search_field(result, x, name);
-  result = field_slot(x.value, index);
+  const FieldPlace& place = last_place_of(name);
+  if (!row || as<Box>(row)->type_id != place.type_id || !ShortText::is_one(name) || ShortText::of(name) != place.name)
+    return search_field(result, row, name);
+  result = as<Fixed>(as<Box>(row)->value)->slots[place.index];
   return 1;
 }
 

@@ -61,6 +61,17 @@ NativeStatus narrow_rows(NativeCall& call) {
   return done(call, call.args[0]);
 }
 
+// args: a reader's stream. Returns the fields that the program looks at if its rows are sparse, and otherwise None.
+NativeStatus used_fields(NativeCall& call) {
+  const auto* const rows = native_object<RowStream>(call.args[0]);
+  const std::vector<std::string>* const fields = rows ? rows->sparse_fields() : nullptr;
+  if (!fields) return done(call, 0);
+  vm::Root names(call.heap, vm::make_list(call.heap, true, fields->size()));
+  for (const std::string& field : *fields) vm::list_append(call.heap, names, vm::make_string(call.heap, field));
+  const types::Type* const type = types::list_of(types::basic(types::TypeKind::string));
+  return done(call, vm::make_box(call.heap, type->id, names.get(), true));
+}
+
 // args: a List[Any]. Returns one without rows that has the same columns.
 NativeStatus without_rows(NativeCall& call) { return done(call, vm::empty_table_like(call.heap, call.args[0])); }
 
@@ -78,6 +89,7 @@ constexpr vm::NativeEntry row_source_entries[] = {{"rows.source", row_source},
                                                   {"rows.only", narrow_rows<&RowStream::read_only>, 1},
                                                   {"rows.sparse", narrow_rows<&RowStream::read_sparse>, 1},
                                                   {"rows.file", source_file},
+                                                  {"rows.used", used_fields},
                                                   {"rows.none", without_rows},
                                                   {"rows.withColumnType", with_column_type}};
 

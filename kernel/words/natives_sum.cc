@@ -84,6 +84,20 @@ NativeStatus sum_add(NativeCall& call) {
   return add_as_plus(call, call.args[0]);
 }
 
+template <TypeKind kind>
+std::int64_t fast_sum_add(vm::Stepper&, Slot& result, Slot sum, Slot value, Slot) noexcept {
+  const vm::Held x = kind == TypeKind::any ? vm::held(value) : vm::Held{types::basic(kind), value};
+  if (vm::object(sum)->shared() || !vm::as<RunningSum>(sum)->add_in_place(x)) return 0;
+  result = 1;
+  return 1;
+}
+
+vm::FastPath fast_path_of_sum_add(std::span<const types::Type* const> types) {
+  if (vm::is_boxed(types[1])) return fast_sum_add<TypeKind::any>;
+  if (types[1]->kind == TypeKind::float_) return fast_sum_add<TypeKind::float_>;
+  return types[1]->kind == TypeKind::int_ ? fast_sum_add<TypeKind::int_> : nullptr;
+}
+
 // args: a value. Returns a sum of it alone, even if it is not a number.
 NativeStatus sum_first(NativeCall& call) {
   vm::Root sum(call.heap, RunningSum::make(call.heap));
@@ -195,7 +209,7 @@ constexpr vm::NativeEntry sum_entries[] = {{"sum.tuple", tuple_of_totals},
                                            {"sum.rounded", sum_rounded},
                                            {"sum.start", sum_start},
                                            {"sum.first", sum_first},
-                                           {"sum.add", sum_add, 0, 1},
+                                           {"sum.add", sum_add, 0, 1, fast_path_of_sum_add},
                                            {"sum.value", sum_value},
                                            {"sum.values", sum_values},
                                            {"sum.addCell", sum_add_cell, 0, 1},

@@ -34,6 +34,21 @@ struct RunningSum : vm::Object {
   enum class Added : std::uint8_t { yes, overflow, misfit };
   // After an overflow `whole` is as it was. REQUIRES: `sum` is not shared. May collect.
   static Added add(vm::Heap& heap, vm::Slot sum, vm::Held x);
+  // Adds a number if that needs no memory and does not change the kind of the sum. Otherwise it changes nothing.
+  [[gnu::always_inline]] bool add_in_place(vm::Held x) {
+    const auto integer = static_cast<std::int64_t>(x.value);
+    std::int64_t total = 0;
+    if (x.type->kind == types::TypeKind::float_ && kind == Kind::floats) {
+      if (!pair.try_add(vm::float_of(x.value))) return false;
+    } else if (x.type->kind == types::TypeKind::int_ && kind == Kind::ints) {
+      if (__builtin_add_overflow(whole, integer, &total) || !pair.try_add(static_cast<double>(integer))) return false;
+      add_whole(integer);
+    } else {
+      return false;
+    }
+    ++count;
+    return true;
+  }
   // Returns whether adding `part` at once has the same effect as adding its items one by one.
   bool can_merge(const RunningSum& part) const;
   // REQUIRES: can_merge, and `sum` is not shared. May collect.

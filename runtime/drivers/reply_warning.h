@@ -18,7 +18,7 @@ inline data::Datum with_warning(data::Datum value, std::string_view warning) {
   return wrapped;
 }
 
-// Removes the warning from a reply and returns it. The result is empty if there is none.
+// Removes the warning from a reply and returns it. The result is empty if the reply has no warning.
 inline std::string take_warning(Reply& reply) {
   if (!reply || reply->kind != data::DatumKind::none || reply->items.empty()) return {};
   data::Datum wrapped = std::move(*reply);

@@ -111,6 +111,7 @@ def check_generated(test, compare_one, rounds):
     if rounds >= 100:
         test.assertGreater(statuses.count(0), rounds / 2)
         test.assertGreater(statuses.count(1), 0)
+        test.assertLess(statuses.count(2), rounds / 10)
 
 
 class Generated(unittest.TestCase):

@@ -34,6 +34,9 @@ class TableStream final : public RowStream {
   void expect_typed() { scanner_.expect_typed(); }
   void read_only(std::vector<std::string> names) override { options_.only = std::move(names); }
   void read_sparse(std::vector<std::string> names) override { options_.filled = std::move(names); }
+  const std::vector<std::string>* sparse_fields() const override {
+    return options_.filled ? &*options_.filled : nullptr;
+  }
   EachText& texts() override { return *texts_; }
   SharedState state() const override;
   ReadCounts counts() const override {

@@ -179,30 +179,43 @@ void JoinIndex::build(const Slot& batches, bool are_words_missing) {
   return vm::equal(types::basic(types::TypeKind::any), known, boxed_key);
 }
 
-[[gnu::always_inline]] inline JoinIndex::Cursor JoinIndex::find_hashed(std::uint64_t hash, std::span<const Slot> words,
-                                                                       const Slot& boxed_key) {
+template <class HasKey>
+[[gnu::always_inline]] inline JoinIndex::Cursor JoinIndex::find_hashed(const Slot& table, std::uint64_t hash,
+                                                                       std::span<const Slot> words, HasKey has_key) {
   hash >>= 64 - RowSummary::hash_bits;
-  const std::size_t count = word_count_of(fields().slots);
+  const std::size_t count = word_count_of(vm::as<Fields>(table)->slots);
   for (std::size_t at = first_join_slot(hash, count);; at = (at + 1) & (count - 1)) {
-    const Slot slot = word_in(fields().slots, at), cursor = slot & cursor_mask;
+    const Fields& fields = *vm::as<Fields>(table);
+    const Slot slot = word_in(fields.slots, at), cursor = slot & cursor_mask;
     if (slot == 0) return no_row;
     if ((slot ^ slot_tag_of(hash)) > cursor_mask) continue;
-    const Slot row = cursor >= is_link ? word_in(fields().links, cursor - is_link + link_last_row) : cursor;
+    const Slot row = cursor >= is_link ? word_in(fields.links, cursor - is_link + link_last_row) : cursor;
     // The cells are needed next, and may lie in the next cache line.
-    __builtin_prefetch(address_in(fields().rows, row) + short_row_words * sizeof(Slot));
-    if (has_key_words(address_in(fields().rows, row), words) || has_key(row, boxed_key))
-      return static_cast<Cursor>(cursor);
+    __builtin_prefetch(address_in(fields.rows, row) + short_row_words * sizeof(Slot));
+    if (has_key_words(address_in(fields.rows, row), words) || has_key(row)) return static_cast<Cursor>(cursor);
   }
 }
 
 JoinIndex::Cursor JoinIndex::find(const Slot& boxed_key) {
   PackedKey packed;
   packed.pack_any(boxed_key);
-  Cursor found = find_hashed(packed.hash(), packed.words(), boxed_key);
+  const auto has_this_key = [&](Slot row) { return has_key(row, boxed_key); };
+  Cursor found = find_hashed(table_, packed.hash(), packed.words(), has_this_key);
   if (found == no_row && boxed_key && fields().sample)
     for (const std::uint64_t hash : vm::hashes_in_other_form(fields().sample, boxed_key))
-      if (found == no_row && hash != 0) found = find_hashed(hash, {}, boxed_key);
+      if (found == no_row && hash != 0) found = find_hashed(table_, hash, {}, has_this_key);
   return found;
+}
+
+std::optional<JoinIndex::Cursor> JoinIndex::find_quickly(Slot table, Slot boxed_key) {
+  const Slot sample = vm::as<Fields>(table)->sample;
+  if (!boxed_key || !sample || vm::as<vm::Box>(boxed_key)->type_id != vm::as<vm::Box>(sample)->type_id)
+    return std::nullopt;
+  PackedKey packed;
+  if (!packed.pack_scalar(boxed_key)) return std::nullopt;
+  bool is_in_doubt = false;
+  const Cursor found = find_hashed(table, packed.hash(), packed.words(), [&](Slot) { return is_in_doubt = true; });
+  return is_in_doubt ? std::nullopt : std::optional(found);
 }
 
 JoinIndex::Cursor JoinIndex::after(Slot table, Cursor cursor) {

@@ -3,6 +3,7 @@
 #pragma once
 
 #include <cstdint>
+#include <optional>
 
 #include "kernel/words/keyed/join_batches.h"
 
@@ -22,6 +23,8 @@ class JoinIndex {
   void build(const Slot& batches, bool are_words_missing);
 
   Cursor find(const Slot& boxed_key);  // The key must be a root. May collect.
+  // This neither allocates nor throws. It returns nothing unless the words of the key decide.
+  static std::optional<Cursor> find_quickly(Slot table, Slot boxed_key);
   static Cursor after(Slot table, Cursor cursor);
   // Puts the cells of the row into a record. `places` has the field for each column, or -1. May collect.
   void fill(Cursor cursor, const vm::Root& record, const vm::Root& places);
@@ -39,7 +42,9 @@ class JoinIndex {
   Fields& fields() const { return *vm::as<Fields>(table_); }
   void gather_rows(const Slot& batches);
   bool has_key(Slot row, const Slot& boxed_key);
-  Cursor find_hashed(std::uint64_t hash, std::span<const Slot> words, const Slot& boxed_key);
+  // has_key(row) is called where the words differ. It may collect.
+  template <class HasKey>
+  static Cursor find_hashed(const Slot& table, std::uint64_t hash, std::span<const Slot> words, HasKey has_key);
 
   vm::Heap& heap_;
   const Slot& table_;

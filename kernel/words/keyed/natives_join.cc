@@ -1,4 +1,6 @@
 // The native parts of share/m31/join_words.m31.
+#include <algorithm>
+
 #include "kernel/vm/cell_box.h"
 #include "kernel/vm/ops.h"
 #include "kernel/vm/value_ops.h"
@@ -14,7 +16,7 @@ struct JoinState : vm::Object {
   Slot joined;  // This is that row with the added columns.
   Slot added;   // This is a record of the added columns alone.
   Slot places_in_joined, places_in_added;
-  std::uint64_t is_steady;
+  std::uint64_t is_steady, has_only_anys;
 };
 struct JoinFacts : vm::Object {
   Slot names, shared_keys;
@@ -68,6 +70,8 @@ vm::NativeStatus get_join_state(vm::NativeCall& call) {
   return done(call, vm::as<Join>(call.args[0])->state);
 }
 vm::NativeStatus set_join_state(vm::NativeCall& call) {
+  JoinState& state = *vm::as<JoinState>(call.args[1]);
+  state.has_only_anys = state.row && std::ranges::all_of(vm::field_types(vm::held(state.row).type, 0), vm::is_boxed);
   vm::as<Join>(call.args[0])->state = call.args[1];
   return done(call, 0);
 }
@@ -103,12 +107,25 @@ vm::NativeStatus probe_join(vm::NativeCall& call) {
   return done(call, static_cast<Slot>(cursor));
 }
 
+std::int64_t fast_probe_join(vm::Stepper&, Slot& result, Slot join, Slot key, Slot row) noexcept {
+  if (!is_join_steady(join, 0) || !join_knows_row(join, row)) return 0;
+  const std::optional<JoinIndex::Cursor> cursor = JoinIndex::find_quickly(vm::as<Join>(join)->table, key);
+  if (!cursor || (cursor == JoinIndex::no_row && may_miss_code(join, key))) return 0;
+  result = static_cast<Slot>(*cursor);
+  return 1;
+}
+vm::FastPath fast_path_of_probe(std::span<const types::Type* const>) { return fast_probe_join; }
+
 // Copies the fields of argument 1 to the start of a record of Anys. May collect.
 void copy_row(vm::NativeCall& call, const vm::Root& record) {
   const vm::Held row = vm::held(call.args[1]);
   const auto fields = row.type->kind == types::TypeKind::record ? row.type->args : vm::field_types(row.type, 0);
   const Slot* from = &vm::field_slot(row.value, 0);
   Slot* to = &vm::field_slot(record.get(), 0);
+  if (state_of_join(call).has_only_anys) {
+    for (std::size_t i = 0; i < fields.size(); ++i) vm::share(to[i] = from[i]);
+    return;
+  }
   for (std::size_t i = 0; i < fields.size(); ++i) {
     Slot cell = from[i];
     if (!vm::is_boxed(fields[i])) {
@@ -165,7 +182,7 @@ constexpr vm::NativeEntry join_entries[] = {{"join.pack", pack_join_rows, 0, 1},
                                             quick_entry<join_knows_row>("join.knows"),
                                             {"join.row", joined_row},
                                             {"join.isRecord", is_record_row},
-                                            {"join.probe", probe_join},
+                                            {"join.probe", probe_join, 0, 0, fast_path_of_probe},
                                             quick_entry<may_miss_code>("join.mayMissCode")};
 
 }  // namespace

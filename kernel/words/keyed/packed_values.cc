@@ -127,11 +127,15 @@ bool PackedKey::pack(const Type* type, Slot key) {
   return false;
 }
 
+bool PackedKey::pack_scalar(Slot boxed_key) {
+  size_ = hash_ = 0;
+  return add_cell(vm::held(boxed_key), boxed_key);
+}
+
 bool PackedKey::pack_any(Slot boxed_key) {
   const Type* const any = types::basic(TypeKind::any);
   size_ = hash_ = 0;
-  const vm::Held x = vm::held(boxed_key);
-  if (x.type->kind == TypeKind::tuple ? add_any(any, boxed_key) : add_cell(x, boxed_key)) return true;
+  if (add_any(any, boxed_key)) return true;
   size_ = 0;
   hash_ = vm::hash_value(any, boxed_key);
   return false;

@@ -26,6 +26,8 @@ class PackedKey {
   bool pack(const types::Type* type, Slot key);
   // This is for keys whose static types differ. A tuple comes back as a tuple of Anys.
   bool pack_any(Slot boxed_key);
+  // This is the same for a number or a string. For other keys it returns false at once, without a hash.
+  bool pack_scalar(Slot boxed_key);
 
   std::span<const Slot> words() const { return {words_.data(), size_}; }
   std::uint64_t hash() const { return hash_; }

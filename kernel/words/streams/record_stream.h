@@ -50,6 +50,7 @@ class RowStream : public ItemStream {
   virtual void read_only(std::vector<std::string> names) = 0;
   // This is like read_only, but the rows keep all their columns, and the unused cells may be None.
   virtual void read_sparse(std::vector<std::string>) {}
+  virtual const std::vector<std::string>* sparse_fields() const { return nullptr; }   // Returns what that was given.
   virtual std::string_view file_name() const = 0;   // Returns the file of the row that was read last, or an empty string.
   virtual std::int64_t line() const = 0;            // That row begins in this line.
   void begin_reading(vm::Fibril& fibril) final { use.begin(fibril, texts().is_single() ? file_name() : std::string_view(), "row"); }

@@ -73,6 +73,7 @@ const std::set<std::string_view> short_words = {
     "join.state",
     "keys.numberOf",
     "rows.sparse",
+    "rows.used",
     "sums.add",
     "sums.at",
     "sums.hasItems",
