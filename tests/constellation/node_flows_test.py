@@ -21,12 +21,15 @@ REDUCTIONS = [
     "csv | filter(r => r.n > limit) | sumBy(.city, .amount)",
     "csv | meanBy(r => r.n % 3, .amount)", "csv | topBy(.amount, 4)",
     "csv | minBy(.amount)", "csv | map(.amount) | sum", "csv | map(.n) | top",
-    "csv | map(.amount) | countBy(x => x)", "csv | map(.city) | Set"]
+    "csv | map(.amount) | countBy(x => x)", "csv | map(.city) | Set",
+    "csv | summarizeBy(.city, g => {n: len(g), most: g.map(.amount).max()})",
+    "csv | sumBy(r => (r.city, r.n % 2), r => (r.amount, 1))"]
 OTHERS = [
     "take(3) | list", "csv | filter(r => r.n == 7) | list", "first",
     "csv | map(.amount) | sort | take(5)", "words | freq | top(3)",
     "csv | groupBy(.city) | len", "words | uniq | count",
     'filter(l => "x" not in l) | words | countBy(len)',
+    "csv | summarizeBy(.city, g => {n: g[len(g) // 2].n})",
     # Lists cannot be merged, so the items are sent after all.
     "csv | sumBy(.city, r => [r.n]) | values | map(len)"]
 

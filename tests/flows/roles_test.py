@@ -34,6 +34,7 @@ SPLIT = {
     "distinct": NUMBERS + " | distinct | count",
     "contains": NUMBERS + " | contains(1)",
     "toMap": ROWS + " | map(r => (r.k, r.n)) | toMap",
+    "summarizeBy": ROWS + " | summarizeBy(.k, g => {n: len(g)})",
     "meanBy": ROWS + " | meanBy(.k, .n)",
     **{name: f"{NUMBERS} | {name}(n => n > 1)" for name in
        ("all", "any", "find")},
@@ -66,6 +67,8 @@ class RolesTest(shell.ShellTest):
         plans = self.plans(SPLIT.values())
         for (name, flow), plan in zip(SPLIT.items(), plans, strict=True):
             last = re.match(r"\w+", flow.rsplit("| ", 1)[1])[0]
+            if name == "summarizeBy":
+                name = last = "groupBy"
             with self.subTest(name):
                 self.assertRegex(plan, rf"splits .*\b{name}\b")
                 self.assertRegex(plan, rf"splits .*{last}(\(..\))?: on 2 co")
@@ -94,6 +97,10 @@ class RolesTest(shell.ShellTest):
                 ROWS + " | joinBy([{n: 1}], .n) | count"]):
             self.assertRegex(plan, r"read: n$")
         self.assertNotIn("read:", self.plans([ROWS + " | sortBy(.n)"])[0])
+
+    def test_a_long_chain_of_groupings_is_checked_quickly(self):
+        step = " | spread | groupBy(n => n % 5) | map((k, g) => k + len(g))"
+        self.assert_prints("[1]" + step * 40, "1")
 
     def test_map_over_a_list_is_advised_to_use_parallel(self):
         over_range, after_flow = self.plans([

@@ -60,6 +60,17 @@ std::optional<Grouping> grouping_in(Inference& in, const Node& node) {
   return std::nullopt;
 }
 
+// Fusing checks the input several times, so without this limit a long pipeline would take exponential time.
+constexpr std::size_t earlier_groupings_max = 3;
+
+std::size_t groupings_in(const Node& node) {
+  if (node.is(Kind::lambda) || node.is(Kind::field_fn)) return 0;
+  const bool is_call = node.is(Kind::name) || node.is(Kind::method_call);
+  std::size_t count = is_call && (node.text == "groupBy" || node.text == "summarizeBy") ? 1 : 0;
+  for (const Node* kid : node.kids) count += groupings_in(*kid);
+  return count;
+}
+
 Expr* infer_as_written(Inference& in, const Node& node) {
   if (node.is(Kind::call)) return in.infer_call(node);
   return node.is(Kind::pipe) ? in.infer_pipe(node) : in.infer_method_call(node);
@@ -93,6 +104,7 @@ bool is_pure_call(Inference& in, const Node& call, const Type* stream) {
 Expr* fuse_groups(Inference& in, const Node& node) {
   const std::optional<Grouping> grouping = grouping_in(in, node);
   if (!grouping || grouping->group.empty() || in.context.module->is_library) return nullptr;
+  if (groupings_in(*grouping->grouper.input) > earlier_groupings_max) return nullptr;
   const Type* const stream = in.try_inferring([&] { return in.infer(*grouping->grouper.input); }).type;
   if (stream->kind != TypeKind::stream) return nullptr;
   const Inference::Trial plain = in.try_inferring([&] { return infer_as_written(in, node); });

@@ -7,6 +7,7 @@
 // On several nodes, only the words that treat each item by itself can run there, and a reduction after them.
 #include <algorithm>
 
+#include "kernel/checker/infer/group_fusion.h"
 #include "kernel/checker/infer/inference.h"
 #include "kernel/checker/infer/visible_names.h"
 #include "kernel/code/flow_roles.h"
@@ -76,6 +77,18 @@ bool is_itemwise(Inference& inference, const Node& chain, const Node& head, bool
   return true;
 }
 
+// A summary that needs the rows of its groups cannot be computed from the files of one node.
+bool is_mergeable(Inference& inference, const Node& chain) {
+  const std::string_view name = library_word(inference, chain);
+  if (name != "summarizeBy") return code::has_role(name, code::Role::mergeable);
+  bool is_fused = false;
+  inference.try_inferring([&] {
+    is_fused = fuse_groups(inference, chain) != nullptr;
+    return inference.none_const(chain.span);
+  });
+  return is_fused;
+}
+
 bool is_on_several_nodes(Inference& inference, const Node& head) {
   const Node& on = **std::ranges::find_if(head.kids, is_on_argument);
   const TypeKind kind = inference.try_inferring([&] { return inference.infer(on[0]); }).type->kind;
@@ -134,7 +147,7 @@ Expr* Inference::push_down(const Node& chain) {
   if (head == &chain || jumps_or_assigns(chain) || try_inferring([&] { return infer(*head); }).has_errors)
     return nullptr;
   const bool is_on_several = is_on_several_nodes(*this, *head);
-  const bool is_merged = is_on_several && code::has_role(library_word(*this, chain), code::Role::mergeable);
+  const bool is_merged = is_on_several && is_mergeable(*this, chain);
   if (is_on_several && !is_itemwise(*this, is_merged ? chain[0] : chain, *head, is_merged)) return nullptr;
   // Returns a function that applies the words after `from` up to `to`. Each such function needs its own node as an
   // identity.
