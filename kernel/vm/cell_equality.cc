@@ -29,7 +29,7 @@ class MomentOnStack {
 
 bool has_text_form(const Type* type) { return type->kind == TypeKind::boolean || data::is_moment(type); }
 
-std::array<std::uint64_t, 2> hashes_of_text_as(std::string_view text, const Type* type) {
+std::array<std::uint64_t, 3> hashes_of_text_as(std::string_view text, const Type* type) {
   if (type->kind == TypeKind::boolean) {
     const auto truth = data::read_bool(text);
     return {truth ? hash_scalar(*truth) : 0};
@@ -120,14 +120,16 @@ MapEntry* find_in_other_form(Slot map, Slot boxed_key) {
   return nullptr;
 }
 
-std::array<std::uint64_t, 2> hashes_in_other_form(Slot sample, Slot boxed_key) {
+std::array<std::uint64_t, 3> hashes_in_other_form(Slot sample, Slot boxed_key) {
   if (as<Box>(sample)->type_id == as<Box>(boxed_key)->type_id) return {};
   const Held key = held(boxed_key);
   const Type* const other = held(sample).type;
   if (key.type->kind == TypeKind::string && has_text_form(other)) return hashes_of_text_as(text_of(key.value), other);
   if (other->kind != TypeKind::string || !has_text_form(key.type)) return {};
   CellText room;
-  return {hash_text(text_of_cell(boxed_key, room))};
+  const std::uint64_t as_spelt = hash_text(text_of_cell(boxed_key, room));
+  if (key.type->kind != TypeKind::boolean) return {as_spelt};
+  return {as_spelt, hash_text(key.value ? "true" : "false"), hash_text(key.value ? "TRUE" : "FALSE")};
 }
 
 bool counts_as_none(Fibril& fibril, Slot boxed) {

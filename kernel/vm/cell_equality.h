@@ -21,7 +21,7 @@ bool equals_text(Unboxed other, Unboxed text);
 // for it in its other form.
 MapEntry* find_in_other_form(Slot map, Slot boxed_key);
 // Returns the hashes under which to look for it among keys like `sample`, which is not missing. Unused ones are 0.
-std::array<std::uint64_t, 2> hashes_in_other_form(Slot sample, Slot boxed_key);
+std::array<std::uint64_t, 3> hashes_in_other_form(Slot sample, Slot boxed_key);
 
 // Returns whether it is None, or a missing cell that `typed` would convert to None. If nothing else is known about the
 // column of such a cell, it counts as None, with a warning.

@@ -52,9 +52,11 @@ def without_unused_columns(err, code):
 
 def comparable(result, code, keeps_position):
     """Removes what may differ between the two forms of a program. They call
-    different functions of the library, so their stack traces differ."""
+    different functions of the library, so their stack traces differ, and so
+    does the note that says where a lambda is used."""
     status, out, err = result
     err = re.sub(rb"(?m)^  in .*\n", b"", without_unused_columns(err, code))
+    err = re.sub(rb"(?m)^.*: note: in a lambda .*\n.*\n.*\n", b"", err)
     if not keeps_position:
         err = re.sub(rb"(?m)^-c:\d+:\d+: |^ +\d* \| .*\n", b"", err)
     return status, out, err
@@ -79,7 +81,9 @@ def compare(folder, case, **environment):
     keeps_position = b"<cell>.<lambda" in plain[2]
     expected, actual = (comparable(each, case.fused, keeps_position)
                         for each in (plain, fused))
-    if plain[0] not in (0, 1, 2) or actual != expected:
+    # A reader that has been collected cannot report its line.
+    is_same = expected in (actual, cuts_test.without_line(actual))
+    if plain[0] not in (0, 1, 2) or not is_same:
         return plain[0], report("the fused form differs", case.fused,
                                 plain=plain, fused=fused)
     split = run(folder, case.fused, 2, **environment)
