@@ -1,5 +1,8 @@
 #include "kernel/checker/infer/group_fusion.h"
 
+#include <algorithm>
+#include <iterator>
+
 #include "kernel/checker/infer/group_uses.h"
 #include "kernel/checker/infer/visible_names.h"
 #include "kernel/syntax/fingerprint.h"
@@ -51,7 +54,7 @@ std::optional<Grouping> grouping_in(Inference& in, const Node& node) {
     const std::optional<CallStep> consumer = library_step(in, node, name, 1);
     if (!consumer) continue;
     const std::optional<CallStep> values = library_step(in, *consumer->input, "values", 0);
-    const std::optional<CallStep> grouper = library_step(in, *(values ? values : consumer)->input, "groupBy", 1);
+    const std::optional<CallStep> grouper = library_step(in, values ? *values->input : *consumer->input, "groupBy", 1);
     if (!grouper) break;
     const Node& function = *consumer->arguments[0];
     const bool has_key = name == "mapValues" ? function.size() == 3 : !values;

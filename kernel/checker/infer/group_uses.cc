@@ -153,9 +153,9 @@ class GroupRewriter {
   }
 
   Chain chain_of(const Node& node) {
-    if (node.is(Kind::name)) return {0, group_node_ = &node};
-    const CallStep call = CallStep::of(node).value();
-    return with_stage(chain_of(*call.input), call.name == "map" ? StepKind::map : StepKind::filter, call);
+    const std::optional<CallStep> call = CallStep::of(node);
+    if (!call) return {0, group_node_ = &node};
+    return with_stage(chain_of(*call->input), call->name == "map" ? StepKind::map : StepKind::filter, *call);
   }
 
   Chain with_stage(const Chain& input, StepKind kind, const CallStep& call, std::size_t argument = 0) {

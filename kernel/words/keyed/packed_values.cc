@@ -156,7 +156,7 @@ std::string_view Unpacker::next_text(std::size_t size) {
 
 Slot Unpacker::next_string(std::size_t size) {
   const std::string_view text = next_text(size);
-  return vm::ShortText::fits(size) ? vm::ShortText::at(text.data(), size).make(heap_) : vm::make_string(heap_, text);
+  return vm::ShortText::fits(size) ? vm::ShortText::of(text).make(heap_) : vm::make_string(heap_, text);
 }
 
 Slot Unpacker::next_tuple(std::size_t count) {
@@ -189,7 +189,7 @@ Slot Unpacker::next_any() {
       break;
     case PackedTag::string:
       if ((first & has_side_text) == 0 && vm::ShortText::fits(number))
-        return vm::make_short_cell(heap_, vm::ShortText::at(next_text(number).data(), number), format);
+        return vm::make_short_cell(heap_, vm::ShortText::of(next_text(number)), format);
       x = {types::basic(TypeKind::string), next_string(number)};
       break;
   }
