@@ -189,12 +189,7 @@ void MapperFleet::keep_ticking() {
   io_.loop().add_timer(deadline_after(fleet_tick), [self = shared_from_this()] {
     const SteadyTime now = std::chrono::steady_clock::now();
     std::vector<MapperId> overdue;
-    // A split that is late at one holder has to find a process at another, or it would cross the network.
-    const bool keeps_idle = self->sharing_->holders() && std::ranges::any_of(self->processes_, [](const auto& each) {
-                              return each.second.state != Process::State::idle;
-                            });
-    for (auto& [id, process] : self->processes_) {
-      if (keeps_idle && process.state == Process::State::idle) process.since = now;
+    for (const auto& [id, process] : self->processes_) {
       const auto allowed = process.state == Process::State::idle ? mapper_idle_time_max : mapper_start_time_max;
       if (process.state != Process::State::busy && (process.is_leaving || now > process.since + allowed))
         overdue.push_back(id);
