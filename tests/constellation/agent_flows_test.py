@@ -68,7 +68,7 @@ class AgentFlows(flow_agents.FlowAgentTest):
                      f"({NUMBERS} | map(n => () => n + 1) | last)()"]:
             with self.subTest(code):
                 read, _ = self.same_as_alone(code)
-                self.assertEqual(read, set() if "withFile" in code else {"a"})
+                self.assertEqual(read, {"a"})
 
     def test_files_that_are_not_plain_text_are_read_whole(self):
         self.local("a")
