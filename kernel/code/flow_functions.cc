@@ -44,6 +44,7 @@ const Expr* through_middle(const ExprBuilder& build, const FlowChain& chain, con
     Expr* const call = build.make(stage->op, stage->type, kids);
     call->callee = stage->callee;
     call->text = stage->text;
+    if (stage->op == Op::call) call->integer = known_stage;
     input = call;
   }
   return input;

@@ -94,7 +94,7 @@ bool is_itemwise(const Expr& call) {
 
 bool is_lazy_stage(const Expr& stage) {
   if (stage.op != Op::call) return false;
-  if (stage_name(stage) == "withFile") return has_table_rows(*stage.kids[0]);
+  if (stage_name(stage) == "withFile") return stage.integer == known_stage || has_table_rows(*stage.kids[0]);
   return has_role(stage_name(stage), Role::lazy_stage) || is_join(stage) || is_probe(stage);
 }
 

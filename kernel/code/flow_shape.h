@@ -6,6 +6,7 @@
 // the library that can merge results: after the statement that reads its stream it has `for part in _parts(result)`.
 #pragma once
 
+#include <cstdint>
 #include <string_view>
 #include <vector>
 
@@ -21,6 +22,9 @@ struct FlowChain {
   static FlowChain of(const core::Expr& stream);
   bool keeps_rows() const;  // Every stage only leaves items out.
 };
+
+// A call has this as its `integer` if it was copied from a chain. Its source may no longer be visible from there.
+inline constexpr std::int64_t known_stage = 1;
 
 // Returns the name by which a program calls this function or native word.
 std::string_view stage_name(const core::Expr& call);

@@ -60,6 +60,9 @@ class AgentFlows(flow_agents.FlowAgentTest):
         for code in ['files("data/t.csv") | words | freq',
                      'files("data/t.csv") | csv | sumBy(.k, .v)',
                      'files("data/t.csv") | csv | withFile | last',
+                     'files("data/t.csv") | csv | withFile | countBy(.file)',
+                     'files("data/t.csv") | csv | joinBy([{k: "key 1", n: 2}],'
+                     ' .k) | countBy(.n)',
                      'files("data/t.csv") | csv | topBy(.v, 3)',
                      "odd = toSet(range(1, 5000, 2))\n"
                      f"{NUMBERS} | filter(n => n in odd) | sort | last",
