@@ -9,6 +9,7 @@
 #include "runtime/concurrency/event_count.h"
 #include "runtime/constellation/key_files.h"
 #include "runtime/launchers/build_id.h"
+#include "runtime/machine/machine_reader.h"
 #include "runtime/offload/process_executor.h"
 #include "runtime/wire/host_names.h"
 
@@ -86,7 +87,8 @@ WorkerOptions Agent::worker_options() {
           [this](std::string_view peer, const Link& link, Multiplexer::Send send) {
             return accept(peer, link, std::move(send));
           },
-          options_.forget_after_s};
+          options_.forget_after_s,
+          [machine = std::make_shared<MachineReader>(options_.data_directory)] { return machine->read(); }};
 }
 
 void Agent::watch_signals() {

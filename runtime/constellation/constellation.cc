@@ -83,6 +83,12 @@ void Constellation::settle() {
     }
   }
   std::erase_if(waiting_, [](const auto& each) { return each.second.empty(); });
+  std::erase_if(probes_, [this](const auto& probe) {
+    const WorkerStatus& status = coordinator_.status(probe.first);
+    if (status.state == WorkerStatus::State::ready && coordinator_.watch(probe.first).is_probing()) return false;
+    probe.second(status.name);
+    return true;
+  });
   slots_.store(dispatcher.slots(), std::memory_order_relaxed);
   has_free_slot_.store(dispatcher.open_turns() < dispatcher.slots(), std::memory_order_relaxed);
 }
@@ -192,7 +198,7 @@ std::vector<AgentInfo> Constellation::agents() {
     const Directory::Entry& entry = directory_.entry(worker);
     all.push_back({coordinator_.status(worker), dispatcher->load(worker), dispatcher->turns_run(worker), entry.labels,
                    entry.member, entry.told, directory_.is_this_machine(worker), directory_.is_draining(worker),
-                   entry.is_requested});
+                   entry.is_requested, coordinator_.watch(worker).figures()});
   }
   return all;
 }
@@ -248,6 +254,15 @@ std::vector<WorkerId> Constellation::with_slots(std::string_view node) {
 bool Constellation::takes_turns(std::string_view node) {
   const std::lock_guard lock(mutex_);
   return !with_slots(node).empty();
+}
+
+std::expected<void, std::string> Constellation::probe(std::string_view node, Probed done) {
+  const Update update(*this);
+  const auto worker = find(node);
+  if (!worker) return std::unexpected(worker.error());
+  coordinator_.probe_bandwidth(*worker);
+  probes_.emplace_back(*worker, std::move(done));
+  return {};
 }
 
 auto Constellation::working() -> std::vector<Working> {

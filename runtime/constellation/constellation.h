@@ -24,6 +24,7 @@ struct AgentInfo {
   std::shared_ptr<const Membership> told;
   bool is_this_machine = false, is_draining = false;  // of a member
   bool is_requested = false;
+  AgentFigures figures;
 
   std::string state_text() const {
     return is_draining && status.state == WorkerStatus::State::ready ? "draining" : status.text();
@@ -60,6 +61,9 @@ class Constellation {
   };
   std::expected<std::vector<Candidate>, std::string> candidates(std::string_view node);
   bool takes_turns(std::string_view node);
+  // Measures the bandwidth to a node. `done` gets its name when the echo has come, or the node is not ready any more.
+  using Probed = std::function<void(const std::string& name)>;
+  std::expected<void, std::string> probe(std::string_view node, Probed done);
   // Returns the agents that take turns now, and could therefore run the mappers of a flow.
   struct Working {
     WorkerId worker = 0;
@@ -117,6 +121,7 @@ class Constellation {
   Directory directory_;
   bool is_stopping_ = false;
   std::map<std::string, std::deque<Waiting>> waiting_;  // by wish
+  std::vector<std::pair<WorkerId, Probed>> probes_;
   std::atomic<std::size_t> slots_{0};
   std::atomic<bool> has_free_slot_{false};
   std::thread thread_;

@@ -111,8 +111,21 @@ void Coordinator::tick() {
     check_timeouts(peer, now_ns);
     if (!peer.connection && now_ns >= peer.dial_at_ns) dial(peer);
     if (peer.offer && peer.status.address.kind == Address::Kind::relay) seek_direct_route(peer, now_ns);
+    ask_for_report(peer, now_ns);
     flush(peer);
   }
+}
+
+// Only a shell asks. It is also the only coordinator that is sure to have the same build as the worker.
+void Coordinator::ask_for_report(Peer& peer, std::uint64_t now_ns) {
+  if (accepts_other_builds_ || !peer.link.is_open()) return;
+  if (auto question = peer.watch.ask_if_due(now_ns)) peer.link.send(encode(std::move(*question)));
+}
+
+void Coordinator::probe_bandwidth(WorkerId worker) {
+  Peer& peer = peers_[worker];
+  if (peer.status.state == WorkerStatus::State::ready && !peer.watch.is_probing())
+    sender_to(worker)(encode(peer.watch.probe(options_.now_ns())));
 }
 
 void Coordinator::check_timeouts(Peer& peer, std::uint64_t now_ns) {
@@ -195,25 +208,35 @@ std::expected<void, LinkEnd> Coordinator::receive(Peer& peer, std::string_view f
   const std::uint64_t now_ns = options_.now_ns();
   const bool was_open = peer.link.is_open();
   if (auto taken = peer.link.came(frame, now_ns); !taken) return taken;
+  peer.watch.received(frame.size(), peer.link.take_receive_rate());
   if (!was_open) {
     if (!peer.status.address.is_launched()) peer.status.name = names_.claim(peer.id, peer.link.peer_name());
     peer.status.other_build = peer.link.other_build();
     dispatcher_.set_round_trip(peer.id, now_ns - peer.since_ns);
+    peer.watch.connected(now_ns - peer.since_ns, now_ns);
+    ask_for_report(peer, now_ns);
   }
   while (const auto bytes = peer.link.next_message()) {
     if (bytes->starts_with(Multiplexer::tag) && peer.multiplexer && peer.multiplexer->handle(*bytes)) continue;
     auto message = decode_from_worker(*bytes);
     if (!message) return std::unexpected(LinkEnd{LinkEnd::Kind::refused, "a malformed message"});
-    if (auto* result = std::get_if<TurnResult>(&*message)) {
-      dispatcher_.came(peer.id, std::move(*result), now_ns);
-    } else {
-      peer.offer = std::get<OfferSlots>(*message);
-      if (!peer.link.other_build().empty()) peer.offer->slots = 0;
-    }
+    take(peer, std::move(*message), now_ns);
   }
   return {};
 } catch (const std::bad_alloc&) {
   return std::unexpected(LinkEnd{LinkEnd::Kind::refused, "there is not enough memory for its result"});
+}
+
+void Coordinator::take(Peer& peer, FromWorker message, std::uint64_t now_ns) {
+  if (auto* result = std::get_if<TurnResult>(&message)) return dispatcher_.came(peer.id, std::move(*result), now_ns);
+  if (const auto* echo = std::get_if<Echo>(&message)) return peer.watch.take(*echo, now_ns);
+  if (const auto* report = std::get_if<MachineReport>(&message)) {
+    if (const auto taken = peer.watch.take(*report, now_ns); !taken)
+      options_.log("nodes", "a report of " + peer.status.title() + " is dropped, because " + taken.error());
+    return;
+  }
+  peer.offer = std::get<OfferSlots>(message);
+  if (!peer.link.other_build().empty()) peer.offer->slots = 0;
 }
 
 void Coordinator::closed(ConnectionId id, std::string_view why) {
@@ -224,6 +247,7 @@ void Coordinator::closed(ConnectionId id, std::string_view why) {
 void Coordinator::flush(Peer& peer) {
   while (const auto frame = peer.link.next_frame(options_.now_ns())) {
     sent_bytes_ += frame->size();
+    peer.watch.sent(frame->size());
     transport_.send(peer.connection, *frame);
   }
 }
@@ -255,6 +279,7 @@ void Coordinator::end_link(Peer& peer) {
   dispatcher_.forget_cells(peer.id);
   peer.link = make_link();
   peer.offer.reset();
+  peer.watch.link_ended();
   peer.status.other_build.clear();
 }
 

@@ -10,6 +10,7 @@
 #include <memory>
 #include <random>
 
+#include "runtime/constellation/agent_watch.h"
 #include "runtime/constellation/endpoint.h"
 #include "runtime/constellation/node_names.h"
 #include "runtime/offload/dispatcher.h"
@@ -54,6 +55,8 @@ class Coordinator final : public Transport::Events {
   Dispatcher& dispatcher() { return dispatcher_; }
   std::size_t worker_count() const { return peers_.size(); }
   const WorkerStatus& status(WorkerId worker) const { return peers_[worker].status; }
+  const AgentWatch& watch(WorkerId worker) const { return peers_[worker].watch; }
+  void probe_bandwidth(WorkerId worker);  // It does nothing unless the worker is ready.
   std::uint64_t sent_bytes() const { return sent_bytes_; }
 
   void opened(ConnectionId id, std::string_view peer) override;
@@ -82,6 +85,7 @@ class Coordinator final : public Transport::Events {
     std::uint64_t dial_at_ns = 0, backoff_ns = 0;
     unsigned resubmissions = 0;
     RouteProbe probe;
+    AgentWatch watch;
   };
 
   Link make_link() { return {random_() | 1, options_.name, options_.limits, accepts_other_builds_}; }
@@ -90,6 +94,8 @@ class Coordinator final : public Transport::Events {
   void dial(Peer& peer);
   void check_timeouts(Peer& peer, std::uint64_t now_ns);
   std::expected<void, LinkEnd> receive(Peer& peer, std::string_view frame);
+  void take(Peer& peer, FromWorker message, std::uint64_t now_ns);
+  void ask_for_report(Peer& peer, std::uint64_t now_ns);
   void flush(Peer& peer);
   void set_state(Peer& peer, WorkerStatus::State state);
   void disconnect(Peer& peer, std::string_view why, bool ends_link);

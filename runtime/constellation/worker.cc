@@ -77,6 +77,7 @@ void Worker::came(ConnectionId id, std::string_view frame) {
     flush(*known);
   } else {
     options_.log("link", (*client)->text() + " is connected");
+    report(**client);
     share_slots();
   }
   while (held_bytes() > options_.held_bytes_max)
@@ -120,6 +121,10 @@ std::expected<void, LinkEnd> Worker::receive(Client& client, std::string_view fr
     }
     auto message = decode_to_worker(*bytes);
     if (!message) return std::unexpected(LinkEnd{LinkEnd::Kind::refused, "a malformed message"});
+    if (const auto* question = std::get_if<AskReport>(&*message)) {
+      answer(client, *question);
+      continue;
+    }
     if (!(client.roles & run_role))
       return std::unexpected(LinkEnd{LinkEnd::Kind::refused, "its key lacks the role `run`"});
     if (std::holds_alternative<TurnOrder>(*message) &&
@@ -128,6 +133,23 @@ std::expected<void, LinkEnd> Worker::receive(Client& client, std::string_view fr
     client.executor->handle(std::move(*message));
   }
   return {};
+}
+
+// The echo leaves first, so that the time to read the facts is not part of the round trip.
+void Worker::answer(Client& client, const AskReport& question) {
+  client.link.send(encode(Echo{question.asked_ns, client.link.take_receive_rate()}));
+  flush(client);
+  report(client);
+}
+
+// The key of an invitation has no role, and learns nothing about the machine.
+void Worker::report(Client& client) {
+  if (!options_.read_facts || client.roles == 0 || !client.link.other_build().empty()) return;
+  MachineFacts facts = options_.read_facts();
+  for (const Client& each : clients_)
+    if (const std::size_t turns = each.executor->turns(); turns > 0)
+      facts.shells.push_back({each.link.peer_name(), static_cast<std::uint32_t>(turns)});
+  client.link.send(encode(MachineReport{encode_facts(std::move(facts))}));
 }
 
 void Worker::closed(ConnectionId id, std::string_view why) {

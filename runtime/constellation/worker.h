@@ -12,6 +12,7 @@
 
 #include "runtime/constellation/endpoint.h"
 #include "runtime/constellation/membership.h"
+#include "runtime/machine/facts.h"
 #include "runtime/offload/executor.h"
 
 namespace m31::runtime {
@@ -28,6 +29,7 @@ struct WorkerOptions : EndpointOptions {
   // The link gets its hello after this call, and before the first message for the multiplexer. It outlives that.
   std::function<std::shared_ptr<Multiplexer>(std::string_view peer, const Link&, Multiplexer::Send)> make_multiplexer;
   std::uint32_t forget_after_s = usual_forget_after_s;  // How long a coordinator may be silent.
+  std::function<MachineFacts()> read_facts;             // Without it, the worker sends no reports.
 };
 
 class Worker final : public Transport::Events {
@@ -70,6 +72,8 @@ class Worker final : public Transport::Events {
 
   std::expected<Client*, std::string> greet(ConnectionId id, std::string_view hello);
   std::expected<void, LinkEnd> receive(Client& client, std::string_view frame);
+  void answer(Client& client, const AskReport& question);
+  void report(Client& client);
   void share_slots();
   void flush(Client& client);
   void refuse(ConnectionId id, const std::string& why);

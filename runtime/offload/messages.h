@@ -71,7 +71,26 @@ struct WithdrawTurn {  // nobody wants its result
   auto fields() { return std::tie(id); }
 };
 
+// The worker answers with an Echo and a MachineReport. A probe of the bandwidth has padding.
+struct AskReport {
+  std::uint64_t asked_ns = 0;
+  std::string padding;
+  auto fields() { return std::tie(asked_ns, padding); }
+};
+
 // ---- from the worker
+
+struct Echo {
+  std::uint64_t asked_ns = 0;
+  std::uint64_t bytes_per_s =
+      0;  // The worker has received a large message at this rate since its last echo, or it is 0.
+  auto fields() { return std::tie(asked_ns, bytes_per_s); }
+};
+
+struct MachineReport {  // It is also the first message on a link.
+  std::string facts;    // See runtime/machine/facts.h.
+  auto fields() { return std::tie(facts); }
+};
 
 struct OfferSlots {
   std::uint16_t cores = 0, slots = 0;  // slots: how many turns it takes from this coordinator at a time
@@ -106,8 +125,8 @@ struct TurnResult {
   }
 };
 
-using ToWorker = std::variant<AddCell, ForgetSession, TurnOrder, RecallTurn, WithdrawTurn>;
-using FromWorker = std::variant<OfferSlots, TurnResult>;
+using ToWorker = std::variant<AddCell, ForgetSession, TurnOrder, RecallTurn, WithdrawTurn, AskReport>;
+using FromWorker = std::variant<OfferSlots, TurnResult, Echo, MachineReport>;
 
 std::string encode(const ToWorker& message);
 std::string encode(const FromWorker& message);

@@ -46,6 +46,7 @@ class ProcessExecutor final : public Executor {
   void on(TurnOrder& order);
   void on(RecallTurn& recall);
   void on(WithdrawTurn& withdrawal);
+  void on(AskReport&) {}  // The Worker answers it.
   Process* running(TurnId turn);
   Process* start_process();
   void send_cells(Process& process);

@@ -37,6 +37,7 @@ struct Link::Frame {
 
 namespace {
 constexpr std::string_view hello_magic = "m31";
+constexpr std::size_t timed_message_bytes_min = std::size_t{1} << 20;
 
 std::unexpected<LinkEnd> refuse_frame(std::string why) {
   return std::unexpected(LinkEnd{LinkEnd::Kind::refused, std::move(why)});
@@ -109,6 +110,10 @@ std::expected<void, LinkEnd> Link::on(const Data& data) {
   progress_ns_ = heard_ns_;  // on a slow line, what it has seen comes behind a window of these
   if (data.number == received_) {
     if (partial_.size() + data.bytes.size() > limits_.message_bytes) return refuse_frame("an oversized message");
+    if (partial_.empty()) partial_began_ns_ = heard_ns_;
+    // The first part had arrived when the time began, so one part does not count.
+    if (data.is_last && partial_.size() >= timed_message_bytes_min && heard_ns_ > partial_began_ns_)
+      receive_rate_ = partial_.size() * 1'000'000'000 / (heard_ns_ - partial_began_ns_);
     partial_ += data.bytes;
     if (data.is_last) messages_.push_back(std::exchange(partial_, {}));
     ++received_;

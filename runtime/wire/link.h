@@ -20,6 +20,7 @@
 #include <optional>
 #include <string>
 #include <string_view>
+#include <utility>
 
 #include "runtime/wire/transport.h"
 
@@ -70,6 +71,8 @@ class Link {
   // Returns the printable build id of the other side if it differs from this one, and otherwise an empty string.
   const std::string& other_build() const { return other_build_; }
   std::size_t held_bytes() const { return unseen_bytes_ + partial_.size(); }
+  // Returns the bytes per second at which the last message of over 1 MiB arrived, or 0 if none has since the last call.
+  std::uint64_t take_receive_rate() { return std::exchange(receive_rate_, 0); }
   // Since the other side said anything, or, if it has parts to see, since anything moved.
   std::uint64_t silence_ns(std::uint64_t now_ns) const;
   void reset_silence(std::uint64_t now_ns) { heard_ns_ = progress_ns_ = now_ns; }  // this process did not listen
@@ -106,6 +109,7 @@ class Link {
   std::uint64_t received_ = 0;  // parts
   std::size_t unacknowledged_bytes_ = 0;
   std::string partial_;
+  std::uint64_t partial_began_ns_ = 0, receive_rate_ = 0;
   std::deque<std::string> messages_;
 };
 
