@@ -17,8 +17,8 @@ from collections.abc import Iterator
 ROOT = pathlib.Path(__file__).resolve().parent.parent
 PAGE = ROOT / "docs/library.md"
 BUILT_IN = "built-in"
-# Only the checker calls the functions of these modules.
-INTERNAL = {"any"}
+# Only the checker and other modules call the functions of these modules.
+INTERNAL = {"any", "sys_exports", "sys_metrics", "sys_rows"}
 TYPE_MODULES = {"duration", "float", "int", "string"}
 TOPICS = {
     "Text": "text string regex coding path",

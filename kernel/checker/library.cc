@@ -23,6 +23,9 @@ const LibrarySource* source_of(std::string_view module) {
   return nullptr;
 }
 
+// These modules only have private functions, which `sys` calls. They are not listed anywhere.
+bool is_part_of_sys(std::string_view module) { return module.starts_with("sys_"); }
+
 const PassageIndex& index() {
   static const auto* the = [] {
     std::array<std::string_view, Library::open_count> texts;
@@ -219,7 +222,8 @@ std::string_view Library::text_of(std::string_view name) {
 
 std::vector<std::string_view> Library::module_names() {
   std::vector<std::string_view> all;
-  for (const LibrarySource& each : library_sources()) all.push_back(each.module);
+  for (const LibrarySource& each : library_sources())
+    if (!is_part_of_sys(each.module)) all.push_back(each.module);
   return all;
 }
 
@@ -252,7 +256,7 @@ std::vector<std::string_view> Library::names() const {
   std::vector<std::string_view> all = index().names();
   std::erase_if(all, [](std::string_view name) { return name.starts_with('_'); });
   for (const LibrarySource& each : library_sources())
-    if (!is_open(each.module)) all.push_back(each.module);
+    if (!is_open(each.module) && !is_part_of_sys(each.module)) all.push_back(each.module);
   for (const auto& [name, module] : user_) all.push_back(name);
   return all;
 }

@@ -25,6 +25,7 @@
 #include "runtime/drivers/stream_source.h"
 #include "runtime/fibrils/fibril_host.h"
 #include "runtime/fibrils/host_names.h"
+#include "runtime/fibrils/host_observe.h"
 #include "runtime/fibrils/host_streams.h"
 #include "runtime/launchers/build_id.h"
 #include "runtime/node/node.h"
@@ -42,7 +43,7 @@ using vm::HostStatus;
 namespace {
 
 enum class Builtin : std::uint8_t {
-  args, begin, bytecode, cd, clock_now, clock_ticks, duck, existed, exit, files, flush, info, inspect, objects, pause, print, progress, random_float, random_int, records, script, show,
+  args, begin, bytecode, cd, clock_now, clock_ticks, duck, existed, exit, files, flush, info, inspect, objects, observe, pause, print, progress, random_float, random_int, records, script, show,
   sh_close, sh_flow, sh_keep, sh_lines, sh_start, sh_status, sh_stop, sh_write, sleep, stdin_, stop, stored_files, stored_import, trace, write, write_part
 };
 
@@ -69,8 +70,10 @@ constexpr BuiltinName builtins[] = {           // sorted by name
     {"stdin", Builtin::stdin_},
     {"stored.files", Builtin::stored_files}, {"stored.import", Builtin::stored_import},
     {"sys.args", Builtin::args},
-    {"sys.channels", Builtin::inspect}, {"sys.existed", Builtin::existed}, {"sys.fibrils", Builtin::inspect},     {"sys.inspect", Builtin::inspect},
-    {"sys.kill", Builtin::inspect},    {"sys.nodes", Builtin::inspect},        {"sys.pause", Builtin::inspect},
+    {"sys.channels", Builtin::inspect}, {"sys.disks", Builtin::observe},
+    {"sys.existed", Builtin::existed}, {"sys.fibrils", Builtin::inspect},     {"sys.inspect", Builtin::inspect},
+    {"sys.kill", Builtin::inspect},    {"sys.links", Builtin::observe},        {"sys.machines", Builtin::observe},
+    {"sys.nodes", Builtin::inspect},   {"sys.pause", Builtin::inspect},        {"sys.probe", Builtin::observe},
     {"sys.resume", Builtin::inspect},  {"sys.sandboxes", Builtin::inspect}, {"sys.script", Builtin::script}, {"sys.sleep", Builtin::sleep},
     {"trace.begin", Builtin::trace},   {"trace.end", Builtin::trace},          {"trace.enter", Builtin::trace},
     {"trace.follow", Builtin::trace},  {"trace.followed", Builtin::trace},
@@ -215,6 +218,7 @@ HostStatus FibrilHost::do_operation(HostCall& call, std::string_view name, bool 
       return HostStatus::done;
     case Builtin::existed: return ask_whether_existed(processor_, call);
     case Builtin::inspect: return inspect(call, name);
+    case Builtin::observe: return flush_first(call) ? HostStatus::blocked : observe(processor_, call, name);
     case Builtin::trace: return trace(call, name);
     case Builtin::sleep:
       if (flush_first(call)) return HostStatus::blocked;

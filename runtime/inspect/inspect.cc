@@ -9,6 +9,7 @@
 #include "runtime/constellation/constellation.h"
 #include "runtime/fibrils/offload_record.h"
 #include "runtime/inspect/error_report.h"
+#include "runtime/inspect/machines.h"
 #include "runtime/node/node.h"
 #include "runtime/scheduler/processor.h"
 #include "runtime/scheduler/session_state.h"
@@ -19,7 +20,6 @@ using data::Datum;
 
 namespace {
 
-constexpr std::string_view own_node_name = "here";
 constexpr std::size_t frames_max = 50, shown_bytes_max = 200;
 
 constexpr std::uint64_t told_ns = 1'000'000;    // times are told in whole milliseconds
@@ -196,16 +196,8 @@ Datum describe_nodes(const types::Type* type, const Scope& scope, std::string_vi
                                  {"running", Datum::of_int(agent.load.turns)},
                                  {"turns", Datum::of_int(static_cast<std::int64_t>(agent.turns_run))}}));
   };
-  Node& node = *scope.session->node;
-  std::vector<AgentInfo> agents = node.constellation() ? node.constellation()->agents() : std::vector<AgentInfo>();
-  std::ranges::stable_sort(agents, {}, [](const AgentInfo& each) { return each.member ? each.status.name : ""; });
-  // A member is listed once, or who reads the files of each node would count its twice.
-  const auto own = std::ranges::find_if(agents, &AgentInfo::is_this_machine);
-  AgentInfo here = own == agents.end() ? AgentInfo() : *own;
-  here.load.cores = node.scheduler().workers_max() + 1;
-  add(own_node_name, "", "ready", here);
-  for (const AgentInfo& agent : agents)
-    if (!agent.is_this_machine) add(agent.status.name, agent.status.address.text(), agent.state_text(), agent);
+  for (const AgentInfo& node : listed_nodes(*scope.session->node))
+    add(node.status.name, node.status.name == own_node_name ? "" : node.status.address.text(), node.state_text(), node);
   return Datum::of_items(std::move(rows));
 }
 

@@ -9,6 +9,7 @@
 #include "runtime/constellation/remote_calls.h"
 #include "runtime/drivers/drivers.h"
 #include "runtime/io/descriptor_limit.h"
+#include "runtime/machine/machine_reader.h"
 #include "runtime/node/driver_table.h"
 #include "runtime/node/free_memory.h"
 #include "runtime/node/perf_map.h"
@@ -146,6 +147,12 @@ Driver* Node::driver(std::string_view name) {
   }
   drivers_.push_back(std::move(made));
   return drivers_.back().get();
+}
+
+MachineReader& Node::machine() {
+  const std::lock_guard lock(mutex_);
+  if (!machine_) machine_ = std::make_unique<MachineReader>(options_.store_directory);
+  return *machine_;
 }
 
 Driver* Node::driver_if_made(std::string_view name) {

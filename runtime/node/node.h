@@ -18,6 +18,7 @@
 namespace m31::runtime {
 
 class Constellation;
+class MachineReader;
 class ParseClient;
 class RemoteCalls;
 class StoreSource;
@@ -33,6 +34,7 @@ class Node {
   Constellation* constellation() { return constellation_.get(); }  // null: it connects to nobody
   RemoteCalls* remote_calls() { return remote_calls_.get(); }      // likewise
   IoThread& io() { return io_; }
+  MachineReader& machine();  // It is made at the first call.
   MapperThreads& mapper_threads() { return mapper_threads_; }
   Driver* driver(std::string_view name);   // made at first use, and anew once it has failed; null when there is none
   std::shared_ptr<ParseClient> parsers();  // for driver_table.cc, under the driver's lock
@@ -53,6 +55,7 @@ class Node {
   std::mutex mutex_;  // guards what follows
   std::vector<std::unique_ptr<Driver>> drivers_;
   std::vector<std::unique_ptr<Driver>> failed_drivers_;  // whose calls may still be under way
+  std::unique_ptr<MachineReader> machine_;
   std::shared_ptr<ParseClient> parsers_;
   std::shared_ptr<StoreSource> store_source_;
 };
