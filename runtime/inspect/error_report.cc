@@ -55,26 +55,6 @@ std::string headline(const data::Datum& error) {
   return "raised " + data::show(type, value);
 }
 
-bool is_users(const core::FnInstance& function) {
-  if (!function.source) return false;
-  std::string_view name = function.source->name();             // "m31/sys.m31" (library.cc)
-  constexpr std::string_view folder = "m31/", ending = ".m31";
-  if (!name.starts_with(folder) || !name.ends_with(ending)) return true;
-  return !types::Library::is_standard(name.substr(folder.size(), name.size() - folder.size() - ending.size()));
-}
-
-bool is_internal(const core::FnInstance& function) {
-  const std::string& name = function.name;
-  if (name.ends_with("<closure>") || name.ends_with("<spawn>") || name.ends_with(" in an Any>")) return true;
-  return !is_users(function) && (name.starts_with('_') || name.contains("._"));
-}
-
-std::string fibril_name_for(const core::FnInstance& function) {
-  if (!is_internal(function)) return function.name;
-  const bool wraps_public_function = function.name.ends_with(".<spawn>") && (is_users(function) || !function.name.starts_with('_'));
-  return wraps_public_function ? function.name.substr(0, function.name.rfind('.')) : "<library>";
-}
-
 ErrorReport report_error(const std::string& headline, const std::vector<vm::FrameInfo>& trace) {
   ErrorReport report;
   for (const vm::FrameInfo& frame : trace) {

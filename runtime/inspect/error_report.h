@@ -7,6 +7,7 @@
 
 #include "kernel/syntax/diagnostic.h"
 #include "kernel/vm/fibril.h"
+#include "runtime/recording/function_names.h"
 
 namespace m31::runtime {
 
@@ -18,12 +19,5 @@ struct ErrorReport {
 // "ValueError: three is not allowed". `error` is the boxed value that was raised.
 std::string headline(const data::Datum& error);
 ErrorReport report_error(const std::string& headline, const std::vector<vm::FrameInfo>& trace);
-
-// Has it a source of the user's own? The library's is not the user's to mend.
-bool is_users(const core::FnInstance& function);
-// Returns whether traces leave the function out, because the checker generated it or it is private to the library.
-bool is_internal(const core::FnInstance& function);
-// Returns the name of a fibril that started in this function.
-std::string fibril_name_for(const core::FnInstance& function);
 
 }  // namespace m31::runtime

@@ -26,7 +26,7 @@ ORDER = {
     "kernel": ["base", "syntax", "types", "calendar", "data", "code", "vm", "jit", "words/text", "words/streams", "words/regex",
                "words/csv", "words/json", "words/flows", "words/keyed", "words",
                "checker", "checker/infer", "assist"],
-    "runtime": ["", "concurrency", "addresses", "io", "machine", "parse", "jail", "plugins/duck", "plugins/http", "plugins/json", "sandbox", "drivers",
+    "runtime": ["", "concurrency", "addresses", "io", "machine", "parse", "jail", "plugins/duck", "plugins/http", "plugins/json", "sandbox", "recording", "drivers",
                 "drivers/http", "drivers/objects", "drivers/sh", "drivers/store", "launchers", "wire", "offload", "constellation", "replication",
                 "replica/raft", "replica/disk", "replica", "replica/process", "publish", "serve", "splits", "channels", "fibrils",
                 "fault_injection", "liveness", "scheduler", "node", "inspect", "session", "remote"],
