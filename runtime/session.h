@@ -123,6 +123,7 @@ struct SessionOptions {
   std::vector<std::string> arguments;   // of the script: sys.args()
   int stdin_fd = 0;
   bool interactive = false;
+  bool records_spans = false;           // All cells are recorded, and `sys.spans()` returns their spans.
   bool abridges = false;                // of a long table only the first and last rows are wanted
   types::StreamValue stream_value = types::StreamValue::texts;
   // Hears what fibrils say that outlive their cells while nothing is in eval, on a thread of the session's; not before a cell has ended and

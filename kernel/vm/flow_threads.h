@@ -2,9 +2,21 @@
 #pragma once
 
 #include <cstddef>
+#include <cstdint>
 #include <functional>
+#include <memory>
 
 namespace m31::vm {
+
+class ChunkSource;
+struct Fibril;
+
+// The host is informed of each split that a mapper in this process has read. Thread: any.
+class SplitLog {
+ public:
+  virtual ~SplitLog() = default;
+  virtual void was_read_here(std::uint64_t began_ns, std::uint64_t bytes) = 0;  // The time is by the steady clock.
+};
 
 // It outlives all fibrils. Thread: any.
 class FlowThreads {
@@ -15,6 +27,8 @@ class FlowThreads {
   virtual bool has_free_memory(std::size_t bytes) const = 0;
   // Tests can have every flow split from its first byte on, into pieces of this size. It is 0 otherwise.
   virtual std::size_t forced_split_bytes() const = 0;
+  // The owner calls this once for each flow that can be split.
+  virtual std::shared_ptr<SplitLog> begin_flow(Fibril& owner, const ChunkSource& source) = 0;
 
  protected:
   ~FlowThreads() = default;

@@ -226,6 +226,11 @@ std::string_view operation_of(const Fibril& fibril) {
   }
 }
 
+void find_frame(const Fibril& fibril, bool (*visit)(void* context, const code::FnCode& code, std::uint32_t pc), void* context) {
+  bool is_found = false;
+  for_each_frame(fibril, [&](Slot*, const code::FnCode* code, std::uint32_t pc, bool) { is_found = is_found || visit(context, *code, pc); });
+}
+
 std::size_t stack_depth(const Fibril& fibril) { return static_cast<std::size_t>(fibril.base - fibril.stack); }
 
 void visit_handles(const Fibril& fibril, void (*visit)(void* context, HostObject* object), void* context) {

@@ -85,6 +85,7 @@ SendStep Channel::begin_send(Waiter*& receiver) {
   if (receivers_ == 0 || was_ended()) return SendStep::closed;
   if (receivers_line_) {
     receiver = pop(receivers_line_);
+    ++taken_;
     return SendStep::hand_over;
   }
   return queue_.size() < capacity_ ? SendStep::store : SendStep::wait;
@@ -109,6 +110,7 @@ ReceiveStep Channel::begin_receive(std::uint64_t& value, Waiter*& sender) {
   sender = nullptr;
   if (!queue_.empty()) {
     value = queue_.pop();
+    ++taken_;
     charge_queued(value, references_ || (failed_ && queue_.empty()), -1);
     if (failed_ && queue_.empty()) {      // the error stands last
       failed_ = false;
@@ -123,6 +125,7 @@ ReceiveStep Channel::begin_receive(std::uint64_t& value, Waiter*& sender) {
   if (senders_line_) {
     sender = pop(senders_line_);
     value = sender->value;
+    ++taken_;
     return ReceiveStep::got;
   }
   return is_closed() ? ReceiveStep::ended : ReceiveStep::wait;

@@ -149,6 +149,9 @@ class Channel {
   Waiter* find_select_arm() const;
   // Takes what is queued, for disposal. `is_reference`: it is a vm::Message.
   bool take_queued(std::uint64_t& value, bool& is_reference);
+  // Counts the messages that have been received, and wraps around. Spans pair a receive with its send by it.
+  std::uint32_t taken() const { return taken_; }
+  void count_taken() { ++taken_; }
   std::uint32_t queued() const { return queue_.size(); }
   // On the home: f(value, is_reference) for each message in the queue, f(waiter) for each that stands in line.
   template <class F>
@@ -191,6 +194,7 @@ class Channel {
   std::uint64_t id_;
   Sandbox* sandbox_ = nullptr;
   bool is_counted_ = false;            // one of the channels of sandbox_
+  std::uint32_t taken_ = 0;
   vm::HostObject* kept_ = nullptr;
   bool kept_for_senders_ = false;
   // The last of those who wait, circular. Both lines at once only for a select that would send and receive here.

@@ -353,6 +353,11 @@ class StreamSource final : public FlowSource {
 
 }  // namespace
 
+std::string_view kind_of(const Flow& flow) {
+  constexpr std::string_view by_origin[] = {"input", "files", "stored files", "remote files", "records"};
+  return by_origin[static_cast<std::size_t>(flow.from)];
+}
+
 std::string plan_of(const Flow& flow) {
   if (flow.from == Flow::From::space)
     return "space " + flow.paths[0] + ": " + std::to_string(flow.total) + (flow.total == 1 ? " record" : " records") + ", read in pages, in key order";

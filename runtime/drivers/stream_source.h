@@ -22,6 +22,7 @@
 #include <vector>
 
 #include "kernel/vm/native.h"
+#include "runtime/concurrency/guarded.h"
 #include "runtime/drivers/chunk_intake.h"
 #include "runtime/drivers/driver.h"
 #include "runtime/drivers/file_list.h"
@@ -29,6 +30,8 @@
 #include "runtime/io/io_thread.h"
 
 namespace m31::runtime {
+
+class FlowLog;
 
 // Called by poll, on the processor, when it is about to say `wait`: gives what wakes this fibril, which is then
 // called once, on the I/O thread or the pool, when a chunk, the end or a failure has come; perhaps before
@@ -53,6 +56,7 @@ struct Flow {
   std::atomic<bool> has_begun{false}, has_ended{false};
   std::atomic<bool> may_read_again{false};   // It is a terminal, where each reader gets what is typed next, or the user has been warned.
   FlowTraffic traffic;
+  Guarded<std::shared_ptr<FlowLog>> splits;   // It is null unless the flow can be split.
 };
 
 // Where an agent finds a file or an object of a flow, and how it knows that it has found the right one.
@@ -66,6 +70,8 @@ struct TextAddress {
 
 // "3 files of this machine, 1.2 MB: a.txt, b.txt, .."
 std::string plan_of(const Flow& flow);
+// Returns a name such as "stored files", which contains no path.
+std::string_view kind_of(const Flow& flow);
 
 // Who fills the intake of a source.
 class ChunkProducer {

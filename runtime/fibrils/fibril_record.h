@@ -22,6 +22,7 @@ struct Token;
 
 namespace m31::runtime {
 
+class FibrilSpans;
 class Sandbox;
 class Processor;
 class ReplayLog;
@@ -35,6 +36,7 @@ struct SessionPart;
 struct Cell;           // what all fibrils share that descend from one eval()
 struct OffloadRecord;
 struct PendingCall;
+struct SpanReading;
 struct Trouble;
 
 enum class FibrilState : std::uint8_t {
@@ -133,6 +135,8 @@ struct FibrilExtra {
   std::shared_ptr<TraceBranch> trace;  // what its traced code tells
   std::shared_ptr<Profile> profile;    // what its slices are told to
   std::vector<Followed> followed;      // the innermost last
+  std::unique_ptr<FibrilSpans> spans;  // It is set while the fibril `is_recorded`.
+  std::unique_ptr<SpanReading> span_reading;
   std::uint32_t flushes = 0;           // sequence number of the next flush
   std::uint32_t collected_at_slice = 0;  // by who looked for unreachable fibrils
   std::uint32_t first_write_line = 0;  // of what is buffered
@@ -172,9 +176,10 @@ struct FibrilRecord {
   bool is_detached = false;            // its slice lasts, and goes on without the processor: nobody else touches its vm
   std::atomic<bool> kill_pending{false};  // was killed meanwhile; its own slice may ask (FibrilHost::is_to_end)
   bool is_long_running = false;        // was detached: it goes where such fibrils are among themselves
-  bool is_unwatched = false;           // nobody was given its channels: no error of it is ever received
+  bool is_recorded = false;            // It only changes while the fibril runs, so the home of a channel may read it.
   bool is_pinned = false;              // came here because of its channels: nobody sends it away again
-  bool is_restarting = false;          // torment: killed to be started again
+  bool is_unwatched : 1 = false;       // nobody was given its channels: no error of it is ever received
+  bool is_restarting : 1 = false;      // torment: killed to be started again
   bool failed = false;                 // how it ended, while its last writes are flushed
   enum class Dying : std::uint8_t { no, waits_for_both, waits_for_one } dying = Dying::no;   // killed while something was lent out
   bool waits_anew = false;             // then it is not dying: its waiter is called back so that it can do its call again

@@ -4,6 +4,7 @@
 #include "runtime/channels/message_copy.h"
 #include "runtime/channels/send_errors.h"
 #include "runtime/fibrils/fibril_host.h"
+#include "runtime/fibrils/fibril_spans.h"
 #include "runtime/sandbox/sandbox.h"
 #include "runtime/scheduler/processor.h"
 #include "runtime/scheduler/scheduler.h"
@@ -136,11 +137,13 @@ HostStatus FibrilHost::send(HostCall& call) {
   if (goes_home(fibril, channel)) return HostStatus::blocked;   // before it is charged, for it will be there
   if (fibril.sandbox) [[unlikely]]
     if (const Sandbox* refusing = fibril.sandbox->try_charge(Resource::messages, 1)) return end_offender(call, refusing->describe(Resource::messages));
+  note_line(fibril);
   Outgoing message(fibril, channel, call.args[1]);
   if (channel.home() == &processor_) {
     Waiter* receiver = nullptr;
     switch (channel.begin_send(receiver)) {
       case SendStep::hand_over:
+        record_hand_over(channel, fibril, *receiver);
         if (receiver->processor == processor_.index() && receiver->fibril->dying == FibrilRecord::Dying::no && !receiver->select && !message.is_packed()) {
           // The short way: straight into the receiver's heap.
           FibrilRecord& other = *receiver->fibril;
@@ -152,6 +155,7 @@ HostStatus FibrilHost::send(HostCall& call) {
         return HostStatus::done;
       case SendStep::store:
         channel.store(message.take());
+        record_send(channel, fibril);
         *call.result = 0;
         return after_queueing(call);
       case SendStep::closed: return call.raise(ErrorKind::closed, channel.why_send_fails());
@@ -179,16 +183,19 @@ HostStatus FibrilHost::receive(HostCall& call) {
   const AttachedSection attached;
   Channel& channel = channel_of_receiver(object_of(call.args[0]));
   FibrilRecord& fibril = record_of(call.fibril);
+  note_line(fibril);
   if (channel.home() == &processor_) {
     std::uint64_t value = 0;
     Waiter* sender = nullptr;
     switch (channel.begin_receive(value, sender)) {
       case ReceiveStep::got:
+        record_take(channel, fibril, sender);
         if (sender) processor_.settle(*sender, WaitOutcome::done);
         *call.result = incoming(fibril, value, channel.carries_references());
         return HostStatus::done;
       case ReceiveStep::ended: return call.raise(ErrorKind::ended, ended_message);
       case ReceiveStep::failed:
+        record_receive(channel, fibril);
         return raise_value(fibril, unpack(vm::heap_of(call.fibril), value, true));
       case ReceiveStep::wait: break;
     }
@@ -247,6 +254,7 @@ HostStatus FibrilHost::select(HostCall& call, std::uint32_t arm_count) {
   for (std::uint32_t i = 0; i < arm_count; ++i)
     if (Channel* channel = channel_at(i); channel && processor_.colocate_channel(fibril, *channel)) return HostStatus::blocked;
 
+  note_line(fibril);
   bool some_ended = false, some_left = false;
   for (std::uint32_t i = 0; i < arm_count; ++i) {
     const vm::Slot kind = call.args[3 * i];
@@ -264,9 +272,13 @@ HostStatus FibrilHost::select(HostCall& call, std::uint32_t arm_count) {
       Waiter* receiver = nullptr;
       switch (channel->begin_send(receiver)) {
         case SendStep::hand_over:
+          record_hand_over(*channel, fibril, *receiver);
           hand_over(call, *receiver, [&] { return pack(vm::heap_of(call.fibril), call.args[3 * i + 2], channel->carries_references()); });
           break;
-        case SendStep::store: channel->store(pack(vm::heap_of(call.fibril), call.args[3 * i + 2], channel->carries_references())); break;
+        case SendStep::store:
+          channel->store(pack(vm::heap_of(call.fibril), call.args[3 * i + 2], channel->carries_references()));
+          record_send(*channel, fibril);
+          break;
         case SendStep::closed: return call.raise(ErrorKind::closed, channel->why_send_fails());
         case SendStep::wait: ENSURE(false, channel->id());
       }
@@ -279,12 +291,14 @@ HostStatus FibrilHost::select(HostCall& call, std::uint32_t arm_count) {
       Waiter* sender = nullptr;
       switch (channel->begin_receive(value, sender)) {
         case ReceiveStep::got:
+          record_take(*channel, fibril, sender);
           if (sender) processor_.settle(*sender, WaitOutcome::done);
           call.args[0] = incoming(fibril, value, channel->carries_references());
           *call.result = i;
           return HostStatus::done;
         case ReceiveStep::ended: return call.raise(ErrorKind::ended, ended_message);
         case ReceiveStep::failed:
+          record_receive(*channel, fibril);
           return raise_value(fibril, unpack(vm::heap_of(call.fibril), value, true));
         case ReceiveStep::wait: ENSURE(false, channel->id());
       }

@@ -1,18 +1,14 @@
 #include "runtime/fibrils/host_observe.h"
 
+#include "runtime/fibrils/host_spans.h"
 #include "runtime/inspect/machines.h"
+#include "runtime/inspect/row_values.h"
 #include "runtime/node/node.h"
 #include "runtime/scheduler/processor.h"
 #include "runtime/scheduler/session_state.h"
 
 namespace m31::runtime {
 namespace {
-
-vm::HostStatus return_now(vm::HostCall& call, const data::Datum& value) {
-  const vm::Slot built = vm::build(vm::heap_of(call.fibril), call.result_type, value);
-  *call.result = built;
-  return vm::HostStatus::done;
-}
 
 // The result is the name of the node, which the caller may have given by a label.
 vm::HostStatus probe_link(Processor& here, vm::HostCall& call) {
@@ -37,9 +33,10 @@ vm::HostStatus observe(Processor& here, vm::HostCall& call, std::string_view nam
   FibrilRecord& asker = record_of(call.fibril);
   Node& node = node_of(asker);
   const bool is_in_sandbox = asker.sandbox != nullptr;
-  if (name == "sys.machines") return return_now(call, machine_rows(node, is_in_sandbox));
-  if (name == "sys.disks") return return_now(call, disk_rows(node, is_in_sandbox));
-  if (name == "sys.links") return return_now(call, link_rows(node, is_in_sandbox));
+  if (name.starts_with("sys.spans")) return span_operation(call, name);
+  if (name == "sys.machines") return return_value(call, machine_rows(node, is_in_sandbox));
+  if (name == "sys.disks") return return_value(call, disk_rows(node, is_in_sandbox));
+  if (name == "sys.links") return return_value(call, link_rows(node, is_in_sandbox));
   return probe_link(here, call);
 }
 

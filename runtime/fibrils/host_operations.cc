@@ -75,6 +75,8 @@ constexpr BuiltinName builtins[] = {           // sorted by name
     {"sys.kill", Builtin::inspect},    {"sys.links", Builtin::observe},        {"sys.machines", Builtin::observe},
     {"sys.nodes", Builtin::inspect},   {"sys.pause", Builtin::inspect},        {"sys.probe", Builtin::observe},
     {"sys.resume", Builtin::inspect},  {"sys.sandboxes", Builtin::inspect}, {"sys.script", Builtin::script}, {"sys.sleep", Builtin::sleep},
+    {"sys.spansBegin", Builtin::observe}, {"sys.spansContinue", Builtin::observe}, {"sys.spansEnd", Builtin::observe},
+    {"sys.spansPage", Builtin::observe}, {"sys.spansSoFar", Builtin::observe},
     {"trace.begin", Builtin::trace},   {"trace.end", Builtin::trace},          {"trace.enter", Builtin::trace},
     {"trace.follow", Builtin::trace},  {"trace.followed", Builtin::trace},
     {"trace.leave", Builtin::trace},   {"trace.received", Builtin::trace},     {"trace.sent", Builtin::trace},

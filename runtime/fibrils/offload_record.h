@@ -17,6 +17,7 @@ struct OffloadRecord {
   std::optional<Reservation> slot;  // until its result is taken
   std::vector<vm::HostObject*> handles;
   std::uint64_t left_ns = 0, away_ns = 0;
+  std::size_t sent_bytes = 0;
   std::optional<TurnResult> result;  // taken when the fibril runs next
   std::vector<std::function<void()>> on_return;
   bool is_killed_on_return = false;

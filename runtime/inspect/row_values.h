@@ -5,6 +5,8 @@
 #include <utility>
 
 #include "kernel/data/datum.h"
+#include "kernel/vm/fibril.h"
+#include "kernel/vm/host.h"
 
 namespace m31::runtime {
 
@@ -21,6 +23,12 @@ inline data::Datum int_unless_zero(std::uint64_t number) {
 
 inline data::Datum text_unless_empty(std::string_view text) {
   return optional_value(types::TypeKind::string, data::Datum::of_text(text), !text.empty());
+}
+
+inline vm::HostStatus return_value(vm::HostCall& call, const data::Datum& value) {
+  const vm::Slot built = vm::build(vm::heap_of(call.fibril), call.result_type, value);
+  *call.result = built;
+  return vm::HostStatus::done;
 }
 
 }  // namespace m31::runtime

@@ -8,8 +8,10 @@
 #include "kernel/vm/look.h"
 #include "runtime/fibrils/fibril_host.h"
 #include "runtime/fibrils/fibril_record.h"
+#include "runtime/fibrils/fibril_spans.h"
 #include "runtime/inspect/error_report.h"
 #include "runtime/inspect/timeline.h"
+#include "runtime/offload/messages.h"
 #include "runtime/scheduler/processor.h"
 
 namespace m31::runtime {
@@ -20,15 +22,12 @@ using vm::HostStatus;
 
 namespace {
 
-constexpr std::size_t value_bytes_max = 60, rows_max = 50;
-constexpr std::int64_t profiled_fuel = 1'000;    // some µs
+constexpr std::size_t rows_max = 50;
 
 std::string shown_time(std::uint64_t ns) {
   if (ns < 10'000'000) return fmt::format("{} µs", ns / 1'000);
   return fmt::format("{} ms", ns / 1'000'000);
 }
-
-std::string glimpse(const HostCall& call, std::uint32_t i) { return vm::glimpse(call.types[i], call.args[i], value_bytes_max); }
 
 }  // namespace
 
@@ -63,7 +62,15 @@ void TraceBranch::leave(std::size_t depth, std::string result, std::uint64_t now
   open_.pop_back();
   entry.kind = Entry::Kind::left;
   entry.result = std::move(result);
-  entry.took_ns = now_ns - entry.began_ns;
+  entry.took_ns = std::max(now_ns, entry.began_ns) - entry.began_ns;
+}
+
+void TraceBranch::add(TraceEvent event) {
+  switch (event.kind) {
+    case TraceEvent::Kind::enter: return enter(event.depth, std::move(event.text), event.at_ns);
+    case TraceEvent::Kind::leave: return leave(event.depth, std::move(event.text), event.at_ns);
+    case TraceEvent::Kind::note: return note(event.depth, std::move(event.text));
+  }
 }
 
 void TraceBranch::end(std::size_t depth) {
@@ -115,33 +122,6 @@ std::string TraceBranch::text(bool with_times) const {
 
 // ------------------------------------------------------------------------------------- profile
 
-void Profile::add(const std::vector<vm::FrameInfo>& frames, std::uint64_t ns) {
-  std::lock_guard lock(mutex_);
-  std::vector<const core::FnInstance*> seen;     // each counts once, however often it called itself
-  for (const vm::FrameInfo& frame : frames) {
-    if (!frame.function || is_internal(*frame.function) || std::find(seen.begin(), seen.end(), frame.function) != seen.end()) continue;
-    Row& row = functions_[frame.function];
-    if (seen.empty()) row.own_ns += ns;
-    row.total_ns += ns;
-    seen.push_back(frame.function);
-  }
-}
-
-std::vector<Profile::Row> Profile::rows() const {
-  std::lock_guard lock(mutex_);
-  std::vector<Row> rows;
-  for (auto [function, row] : functions_) {
-    row.function = function->name;
-    if (function->source) row.line = std::string(function->source->name()) + ":" + std::to_string(function->source->position(function->span.begin).line);
-    rows.push_back(std::move(row));
-  }
-  std::sort(rows.begin(), rows.end(), [](const Row& a, const Row& b) {
-    return std::tie(b.own_ns, b.total_ns, a.function, a.line) < std::tie(a.own_ns, a.total_ns, b.function, b.line);
-  });
-  if (rows.size() > rows_max) rows.resize(rows_max);
-  return rows;
-}
-
 // Where it stands after each short slice is where the slice was spent, near enough.
 vm::RunStatus Processor::run_profiled(FibrilRecord& fibril) {
   const std::shared_ptr<Profile> profile = fibril.extra_->profile;      // the slice may end it
@@ -157,8 +137,35 @@ vm::RunStatus Processor::run_profiled(FibrilRecord& fibril) {
 
 // ------------------------------------------------------------------------------------- the host's side
 
+void observe_slice_begin(FibrilRecord& fibril) {
+  for (const Followed& each : fibril.extra_->followed) each.timeline->runs(each.lane, monotonic_ns());
+  if (!fibril.is_recorded) return;
+  fibril.extra_->spans->runs();
+  FibrilSpans::forget_if_over(fibril);
+}
+
+void observe_slice_end(FibrilRecord& fibril, vm::RunStatus status) {
+  for (const Followed& each : fibril.extra_->followed) each.timeline->stops(each.lane, status, monotonic_ns());
+  if (fibril.is_recorded) fibril.extra_->spans->stops(status);
+}
+
+void observe_away_turn(FibrilRecord& fibril, const AwayTurn& turn, const TurnResult& result) {
+  const FibrilExtra& extra = *fibril.extra_;
+  if (extra.trace)
+    for (const TraceEvent& event : result.trace_events) extra.trace->add(event);
+  if (extra.profile) extra.profile->merge(result.profile);
+  if (extra.spans) extra.spans->ran_away(turn);
+  // The call at which a turn has ended is made here, in a slice of its own, so the fibril does not wait yet.
+  const vm::RunStatus status = vm::status_of(*fibril.vm);
+  for (const Followed& each : extra.followed) {
+    each.timeline->runs(each.lane, turn.began_ns());
+    each.timeline->stops(each.lane, status == vm::RunStatus::blocked ? vm::RunStatus::yielded : status, turn.began_ns() + turn.elapsed_ns);
+  }
+}
+
 void hand_down_tracing(FibrilRecord& parent, FibrilRecord& child) {
   const FibrilExtra& of = *parent.extra_;
+  if (of.spans) FibrilSpans::record_new(child, of.spans->recorder(), of.spans.get());
   if (of.profile) child.extra().profile = of.profile;
   for (const Followed& each : of.followed)
     child.extra().followed.push_back({each.timeline, each.timeline->add_lane(fibril_name_for(*child.instance), false, monotonic_ns())});
@@ -190,12 +197,13 @@ HostStatus FibrilHost::trace(HostCall& call, std::string_view name) {
     if (!fibril.extra().profile) fibril.extra().profile = std::make_shared<Profile>();
   } else if (name == "profile.end") {
     const std::shared_ptr<Profile> profile = std::exchange(fibril.extra().profile, nullptr);
-    std::vector<Profile::Row> rows = profile ? profile->rows() : std::vector<Profile::Row>();
+    std::vector<ProfileRow> rows = profile ? profile->rows() : std::vector<ProfileRow>();
+    if (rows.size() > rows_max) rows.resize(rows_max);
     std::uint64_t all_ns = 0;
-    for (const Profile::Row& row : rows) all_ns += row.own_ns;
+    for (const ProfileRow& row : rows) all_ns += row.own_ns;
     const auto whole_us = [](std::uint64_t ns) { return Datum::of_int(static_cast<std::int64_t>(ns / 1'000 * 1'000)); };
     std::vector<Datum> shown;
-    for (const Profile::Row& row : rows)
+    for (const ProfileRow& row : rows)
       shown.push_back(Datum::of_items({Datum::of_text(row.function), Datum::of_text(row.line), whole_us(row.own_ns), whole_us(row.total_ns),
                                        Datum::of_text(fmt::format("{} %", all_ns ? 100 * row.own_ns / all_ns : 0))}));
     const vm::Slot list = vm::build(vm::heap_of(call.fibril), call.result_type, Datum::of_items(std::move(shown)));
@@ -215,20 +223,8 @@ HostStatus FibrilHost::trace(HostCall& call, std::string_view name) {
     const vm::Slot list = vm::build(vm::heap_of(call.fibril), call.result_type, Datum::of_items(std::move(rows)));
     *call.result = list;
   } else if (!branch) {                          // traced code that outlived its trace: a closure, say
-  } else if (name == "trace.enter") {
-    const core::FnInstance* function = nullptr;
-    for (const vm::Frame& frame : vm::look_at_frames(call.fibril, 1, 0)) function = frame.function;
-    std::string what = std::string(vm::text_of(call.args[0])) + "(";
-    for (std::uint32_t i = 1; i < call.arg_count; ++i) {
-      if (i > 1) what += ", ";
-      if (function && i - 1 < function->locals.size() && !function->locals[i - 1].name.empty()) what += std::string(function->locals[i - 1].name) + ": ";
-      what += glimpse(call, i);
-    }
-    branch->enter(depth, what + ")", monotonic_ns());
-  } else if (name == "trace.leave") {
-    branch->leave(depth, call.arg_count > 0 ? glimpse(call, 0) : std::string(), monotonic_ns());
-  } else {
-    branch->note(depth, (name == "trace.sent" ? "sent " : "received ") + glimpse(call, 0));
+  } else if (auto event = trace_event_of(call, name, monotonic_ns())) {
+    branch->add(std::move(*event));
   }
   return HostStatus::done;
 }

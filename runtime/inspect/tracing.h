@@ -1,24 +1,26 @@
 // What `trace` and `profile` gather while a function runs.
 //
 // A TraceBranch is what one fibril's traced code (kernel/code/traced.h) told, in order; fibrils that it spawns have branches of their
-// own, which hang where they were spawned. A Profile is a table of functions: in place of one slice, a fibril that has one runs many
-// short ones, and the time of each is added to the functions that it ended in.
+// own, which hang where they were spawned.
 //
 // Made by a fibril, handed down to those it spawns, wherever they run: both are locked, which is rare beside all else.
 #pragma once
 
 #include <cstdint>
-#include <map>
 #include <memory>
 #include <mutex>
 #include <string>
 #include <vector>
 
 #include "kernel/vm/fibril.h"
+#include "runtime/recording/profile.h"
+#include "runtime/recording/trace_event.h"
 
 namespace m31::runtime {
 
+struct AwayTurn;
 struct FibrilRecord;
+struct TurnResult;
 
 class TraceBranch {
  public:
@@ -28,6 +30,7 @@ class TraceBranch {
   void enter(std::size_t depth, std::string what, std::uint64_t now_ns);
   void leave(std::size_t depth, std::string result, std::uint64_t now_ns);
   void note(std::size_t depth, std::string what);
+  void add(TraceEvent event);
   void spawned(std::size_t depth, std::string what, std::shared_ptr<TraceBranch> child);
   void end(std::size_t depth);                   // nothing deeper is open any more
   std::string text(bool with_times) const;       // with no line end
@@ -55,20 +58,10 @@ class TraceBranch {
   std::size_t left_out_ = 0;
 };
 
-class Profile {
- public:
-  void add(const std::vector<vm::FrameInfo>& frames, std::uint64_t ns);   // innermost first
-  struct Row {
-    std::string function, line;
-    std::uint64_t own_ns = 0, total_ns = 0;
-  };
-  std::vector<Row> rows() const;                 // the longest own times first
-
- private:
-  mutable std::mutex mutex_;
-  std::map<const core::FnInstance*, Row> functions_;
-};
-
+// These report to whatever observes the fibril. They require that it has an `extra_`.
+void observe_slice_begin(FibrilRecord& fibril);
+void observe_slice_end(FibrilRecord& fibril, vm::RunStatus status);
+void observe_away_turn(FibrilRecord& fibril, const AwayTurn& turn, const TurnResult& result);   // Its result was taken.
 void hand_down_tracing(FibrilRecord& parent, FibrilRecord& child);
 
 }  // namespace m31::runtime

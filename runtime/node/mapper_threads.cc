@@ -5,7 +5,12 @@
 #include <algorithm>
 #include <cstdlib>
 
+#include "runtime/drivers/stream_source.h"
+#include "runtime/fibrils/fibril_spans.h"
 #include "runtime/node/free_memory.h"
+#include "runtime/recording/flow_log.h"
+#include "runtime/scheduler/scheduler.h"
+#include "runtime/scheduler/session_state.h"
 
 namespace m31::runtime {
 namespace {
@@ -32,6 +37,17 @@ void MapperThreads::submit(std::function<void()> job) {
     [[maybe_unused]] static thread_local const int named = pthread_setname_np(pthread_self(), "m31-mapper");
     job();
   });
+}
+
+std::shared_ptr<vm::SplitLog> MapperThreads::begin_flow(vm::Fibril& owner, const vm::ChunkSource& source) {
+  FibrilRecord& fibril = record_of(owner);
+  const auto* const input = dynamic_cast<const FlowSource*>(&source.host_source());
+  const std::shared_ptr<Activity>& activity = fibril.part->session->home->scheduler().activity();
+  FibrilSpans* const spans = spans_of(fibril);
+  auto log = std::make_shared<FlowLog>(activity, spans ? spans->recorder() : nullptr,
+                                       spans ? spans->span_here(input ? kind_of(*input->flow()) : "flow") : Span());
+  if (input) input->flow()->splits.set(log);
+  return log;
 }
 
 bool MapperThreads::has_free_memory(std::size_t bytes) const { return runtime::has_free_memory(bytes); }

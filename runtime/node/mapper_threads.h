@@ -15,6 +15,7 @@ class MapperThreads final : public vm::FlowThreads {
   void submit(std::function<void()> job) override;
   bool has_free_memory(std::size_t bytes) const override;
   std::size_t forced_split_bytes() const override { return forced_split_bytes_; }
+  std::shared_ptr<vm::SplitLog> begin_flow(vm::Fibril& owner, const vm::ChunkSource& source) override;
 
  private:
   const unsigned count_;

@@ -13,6 +13,9 @@
 #include <variant>
 #include <vector>
 
+#include "runtime/recording/profile.h"
+#include "runtime/recording/trace_event.h"
+
 namespace m31::runtime {
 
 using TurnId = std::uint64_t;  // never 0, never used twice by a coordinator
@@ -55,9 +58,10 @@ struct TurnOrder {
   std::uint64_t time_ns_max = 0, memory_bytes_max = 0, stack_bytes_max = 0;  // of its sandbox; 0: none
   bool may_grow = false;                   // beyond what can come back, in the hope that it shrinks again
   std::uint64_t now_ns = 0, ticks_ns = 0;  // the coordinator's clocks
+  bool is_profiled = false;
   auto fields() {
     return std::tie(id, session, state, handles, has_parent, calls, checkpoint_ns, time_ns_max, memory_bytes_max,
-                    stack_bytes_max, may_grow, now_ns, ticks_ns);
+                    stack_bytes_max, may_grow, now_ns, ticks_ns, is_profiled);
   }
 };
 
@@ -120,8 +124,11 @@ struct TurnResult {
   std::vector<std::string> warnings;
   std::uint64_t busy_ns = 0, elapsed_ns = 0;  // while it ran: of a processor, by the clock
   std::uint64_t last_ticks_ns = 0;            // the latest time that it read
+  std::vector<TraceEvent> trace_events;
+  std::vector<ProfileRow> profile;
   auto fields() {
-    return std::tie(id, end, state, handles, writes, first_write_line, warnings, busy_ns, elapsed_ns, last_ticks_ns);
+    return std::tie(id, end, state, handles, writes, first_write_line, warnings, busy_ns, elapsed_ns, last_ticks_ns,
+                    trace_events, profile);
   }
 };
 

@@ -32,8 +32,7 @@ class RunningTurn {
     began_busy_ns_ = time_of(CLOCK_THREAD_CPUTIME_ID);
     began_ns_ = polled_ns_ = monotonic_ns();
     for (checkpoint_ns_ = order_.checkpoint_ns;;) {
-      const bool may_go_on =
-          vm::run(*fibril_, host_, turn_slice_fuel) == vm::RunStatus::yielded && order_.checkpoint_ns > 0;
+      const bool may_go_on = run_slice() == vm::RunStatus::yielded && order_.checkpoint_ns > 0;
       const bool is_over = is_stopped() || lacked_memory() || (may_go_on && has_outgrown());
       result.elapsed_ns = monotonic_ns() - began_ns_;
       if (!is_over && may_go_on && !is_checkpoint(result.elapsed_ns)) continue;
@@ -46,6 +45,16 @@ class RunningTurn {
   }
 
  private:
+  vm::RunStatus run_slice() {
+    if (!order_.is_profiled) return vm::run(*fibril_, host_, turn_slice_fuel);
+    const std::uint64_t began_ns = monotonic_ns();
+    const vm::RunStatus status = vm::run(*fibril_, host_, profiled_fuel);
+    const std::uint64_t took_ns = monotonic_ns() - began_ns;
+    if (status == vm::RunStatus::yielded || status == vm::RunStatus::blocked)
+      profile_.add(vm::trace(*fibril_), took_ns);
+    return status;
+  }
+
   std::uint64_t busy_ns() const { return time_of(CLOCK_THREAD_CPUTIME_ID) - began_busy_ns_; }
 
   // Even if the fibril caught the error: with the coordinator's memory there may be none.
@@ -80,6 +89,7 @@ class RunningTurn {
     if (!state) return end_of(state.error());
     result.state = std::move(*state);
     host_.put_effects(held, result);
+    if (order_.is_profiled) result.profile = profile_.rows();
     return TurnEnd::ran;
   }
 
@@ -87,6 +97,7 @@ class RunningTurn {
   const std::function<TurnRequest()>& poll_;
   const std::size_t failures_before_ = allocation_failures();
   TurnHost host_;
+  Profile profile_;
   vm::Fibril* fibril_ = nullptr;
   std::uint64_t began_ns_ = 0, began_busy_ns_ = 0, polled_ns_ = 0, checkpoint_ns_ = 0;
   bool is_recalled_ = false;

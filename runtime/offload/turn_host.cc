@@ -10,7 +10,8 @@ namespace m31::runtime {
 
 namespace {
 constexpr std::size_t turn_warnings_max = 100;  // more than a cell shows
-}
+constexpr std::size_t traced_bytes_max = std::size_t{1} << 20;
+}  // namespace
 
 TurnHost::TurnHost(const TurnOrder& order, std::function<bool()> is_to_end)
     : order_(order), is_to_end_(std::move(is_to_end)), began_ns_(monotonic_ns()), proxies_(order.handles.size()) {
@@ -26,6 +27,7 @@ void TurnHost::put_effects(const std::vector<vm::HostObject*>& held, TurnResult&
   if (!writes_.empty()) result.writes = writes_.encode();
   result.first_write_line = first_write_line_;
   result.warnings = std::move(warnings_);
+  result.trace_events = std::move(trace_events_);
   result.last_ticks_ns = last_ticks_ns_;
 }
 
@@ -42,7 +44,18 @@ vm::HostStatus TurnHost::operation(vm::HostCall& call, std::string_view name) {
   return vm::HostStatus::done;
 }
 
+// When the buffer is full, the turn ends, and the coordinator takes this report like any other call.
+std::optional<vm::Slot> TurnHost::buffer_trace_event(const vm::HostCall& call, std::string_view name) {
+  if (traced_bytes_ >= traced_bytes_max) return std::nullopt;
+  auto event = trace_event_of(call, name, order_.ticks_ns + (monotonic_ns() - began_ns_));
+  if (!event) return std::nullopt;
+  traced_bytes_ += sizeof(TraceEvent) + event->text.size();
+  trace_events_.push_back(std::move(*event));
+  return 0;
+}
+
 std::optional<vm::Slot> TurnHost::answer(vm::HostCall& call, std::string_view name) {
+  if (name.starts_with("trace.")) return buffer_trace_event(call, name);
   if (order_.calls == WorkerCalls::none) return std::nullopt;
   if (is_bufferable(name)) {
     if (order_.calls < WorkerCalls::writes || !call.result_unused || writes_.is_full()) return std::nullopt;

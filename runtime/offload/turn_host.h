@@ -38,6 +38,7 @@ class TurnHost final : public vm::Host {
     std::uint8_t role() const override { return handle.role; }
   };
   std::optional<vm::Slot> answer(vm::HostCall& call, std::string_view name);
+  std::optional<vm::Slot> buffer_trace_event(const vm::HostCall& call, std::string_view name);
 
   const TurnOrder& order_;
   const std::function<bool()> is_to_end_;
@@ -48,6 +49,8 @@ class TurnHost final : public vm::Host {
   WriteBuffer writes_;
   std::uint32_t first_write_line_ = 0;
   std::vector<std::string> warnings_;
+  std::vector<TraceEvent> trace_events_;
+  std::size_t traced_bytes_ = 0;
 };
 
 }  // namespace m31::runtime

@@ -7,6 +7,8 @@
 #include "kernel/vm/look.h"
 #include "runtime/constellation/constellation.h"
 #include "runtime/drivers/store/write_buffer.h"
+#include "runtime/fibrils/fibril_spans.h"
+#include "runtime/inspect/tracing.h"
 #include "runtime/offload/turn_state.h"
 #include "runtime/sandbox/sandbox.h"
 #include "runtime/scheduler/processor.h"
@@ -32,11 +34,10 @@ OffloadRecord& offload_of(FibrilRecord& fibril) {
   return *fibril.extra_->offload;
 }
 
-// What observes a fibril does so in this process.
-bool is_observed(const FibrilRecord& fibril) {
-  const FibrilExtra* extra = fibril.extra_.get();
-  return extra && (extra->trace || extra->profile || !extra->followed.empty() || extra->log);
-}
+// Torment builds keep a log of the fibril's calls in this process.
+bool is_logged(const FibrilRecord& fibril) { return fibril.extra_ && fibril.extra_->log; }
+
+bool is_loss(TurnEnd end) { return end == TurnEnd::lost || end == TurnEnd::crashed; }
 
 // Writes or reads a state, which may take long: others run meanwhile, and Ctrl-C ends it.
 template <class Step>
@@ -81,7 +82,7 @@ std::int64_t Offloader::before_slice(FibrilRecord& fibril) {
     }
   if ((place_ == Place::away || !fibril.is_root) && !is_to_stop(fibril)) {
     if (vm::calls_host_next(*fibril.vm) || (fibril.extra_ && fibril.extra_->pending_message))
-      return place_ == Place::away && !is_observed(fibril) ? 1 : slice_fuel;
+      return place_ == Place::away && !is_logged(fibril) ? 1 : slice_fuel;
     if ((place_ == Place::away && sleeps_on(fibril)) || try_to_leave(fibril)) return 0;
   }
   give_back_slot(fibril);
@@ -137,7 +138,7 @@ bool Offloader::try_to_leave(FibrilRecord& fibril) {
   if (!cost.is_forced && processor_.worker_kind() != WorkerKind::long_running &&
       processor_.scheduler().has_idle_worker())
     return false;
-  if (is_observed(fibril) || constellation_.slots() == 0 || (record && record->stays_for_good) ||
+  if (is_logged(fibril) || constellation_.slots() == 0 || (record && record->stays_for_good) ||
       vm::used_bytes(*fibril.vm) > movable_heap_bytes_max) {
     ++constellation_.turn_counts.stayed;
     offload_of(fibril).stays_for_ns = cost.computed_ns + std::min(cost.computed_ns + stay_ns_min, heartbeat_ns);
@@ -187,6 +188,7 @@ bool Offloader::leave(FibrilRecord& fibril, const Reservation& slot) {
   if (written != TurnEnd::ran) keep_here(fibril, written, monotonic_ns() - record.left_ns);
   if (written != TurnEnd::ran || is_to_stop(fibril)) return false;
   if (processor_.traces_) processor_.trace(fibril, "runs on " + constellation_.name_of(slot.worker));
+  record.sent_bytes = order.state.size();
   order.now_ns = time_of(CLOCK_REALTIME);
   order.ticks_ns = fibril.since_ns = monotonic_ns();
   const auto call = processor_.open_call(fibril, FibrilState::offloaded);
@@ -201,7 +203,8 @@ TurnOrder Offloader::order_for(const FibrilRecord& fibril, const Reservation& sl
                   .session = session.id(),
                   .has_parent = fibril.in && fibril.out,
                   .checkpoint_ns = slot.checkpoint_ns,
-                  .may_grow = place_ != Place::automatic || !offload_if_any(fibril)->wish.empty()};
+                  .may_grow = place_ != Place::automatic || !offload_if_any(fibril)->wish.empty(),
+                  .is_profiled = fibril.extra_->profile != nullptr};
   const Sandbox* sandbox = fibril.sandbox;
   if (!sandbox) {  // which would have to be asked at each call
     order.calls = is_transacting(fibril)             ? WorkerCalls::clock_and_random
@@ -254,11 +257,14 @@ void Offloader::on_result(const std::shared_ptr<PendingCall>& call, TurnResult r
 void Offloader::take_result(FibrilRecord& fibril, const TurnResult& result, const Reservation& slot) {
   OffloadRecord& record = offload_of(fibril);
   const std::uint64_t began_ns = monotonic_ns();
+  const AwayTurn turn{constellation_.name_of(slot.worker),         record.left_ns,    record.left_ns + record.away_ns,
+                      std::min(result.elapsed_ns, record.away_ns), record.sent_bytes, result.state.size()};
   const TurnEnd end = result.end == TurnEnd::ran ? apply(fibril, result) : result.end;
   record.away_ns += monotonic_ns() - began_ns;
   ++fibril.slices;
   fibril.state = FibrilState::running;
   const vm::RunStatus status = end == TurnEnd::ran ? vm::status_of(*fibril.vm) : vm::RunStatus::yielded;
+  report_turn(fibril, turn, result, end);
   end == TurnEnd::ran ? learn_costs(fibril, result, slot) : keep_here(fibril, end, result.busy_ns);
   if (fibril.sandbox && (end == TurnEnd::ran || end == TurnEnd::out_of_time))
     SandboxAccounting(fibril).charge_turn(result.busy_ns, status, processor_.scheduler());
@@ -274,6 +280,17 @@ void Offloader::take_result(FibrilRecord& fibril, const TurnResult& result, cons
   if (const auto& trouble = fibril.part->session->trouble; std::exchange(record.is_killed_on_return, false) && trouble)
     vm::kill(*fibril.vm, trouble->kind, trouble->message);
   processor_.make_runnable(fibril);
+}
+
+void Offloader::report_turn(FibrilRecord& fibril, const AwayTurn& turn, const TurnResult& result, TurnEnd end) {
+  if (end != TurnEnd::ran) {
+    if (fibril.is_recorded && !is_to_stop(fibril))
+      fibril.extra_->spans->came_back_unchanged(turn, describe(end), is_loss(end));
+    return;
+  }
+  processor_.scheduler().activity()->add_turn(
+      turn.node, {turn.began_ns(), turn.began_ns() + turn.elapsed_ns, 1, turn.elapsed_ns, result.busy_ns});
+  observe_away_turn(fibril, turn, result);
 }
 
 // All of a result, or nothing.
@@ -333,9 +350,7 @@ void Offloader::keep_here(FibrilRecord& fibril, TurnEnd why, std::uint64_t waste
   if (processor_.traces_)
     processor_.trace(fibril, "is restored to its state before the turn: " + std::string(describe(why)));
   auto& counts = constellation_.turn_counts;
-  ++(why == TurnEnd::lost || why == TurnEnd::crashed ? counts.lost
-     : why == TurnEnd::holds_stream                  ? counts.held_stream
-                                                     : counts.stayed);
+  ++(is_loss(why) ? counts.lost : why == TurnEnd::holds_stream ? counts.held_stream : counts.stayed);
   // The loss of an agent says nothing of the fibril.
   if (why == TurnEnd::lost || (why == TurnEnd::crashed && ++record.crashes < crashes_max)) return;
   first_turn_ns_.erase(fibril.instance);

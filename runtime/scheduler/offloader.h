@@ -21,6 +21,7 @@
 namespace m31::runtime {
 
 class Constellation;
+struct AwayTurn;
 
 class Offloader {
  public:
@@ -52,6 +53,7 @@ class Offloader {
   TurnOrder order_for(const FibrilRecord& fibril, const Reservation& slot) const;
   void on_result(const std::shared_ptr<PendingCall>& call, TurnResult result);
   void take_result(FibrilRecord& fibril, const TurnResult& result, const Reservation& slot);
+  void report_turn(FibrilRecord& fibril, const AwayTurn& turn, const TurnResult& result, TurnEnd end);
   TurnEnd apply(FibrilRecord& fibril, const TurnResult& result);
   void learn_costs(FibrilRecord& fibril, const TurnResult& result, const Reservation& slot);
   void keep_here(FibrilRecord& fibril, TurnEnd why, std::uint64_t wasted_ns);

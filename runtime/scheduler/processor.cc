@@ -11,7 +11,8 @@
 #include "runtime/drivers/store/write_buffer.h"
 #include "runtime/fault_injection/replay.h"
 #include "runtime/fault_injection/slice_peer.h"
-#include "runtime/inspect/timeline.h"
+#include "runtime/fibrils/fibril_spans.h"
+#include "runtime/fibrils/host_spans.h"
 #include "runtime/inspect/tracing.h"
 #include "runtime/sandbox/sandbox.h"
 #include "runtime/scheduler/offloader.h"
@@ -108,6 +109,7 @@ void Processor::run_batch() {
   }
   const std::uint64_t before_ns = now_ns_;
   now_ns_ = monotonic_ns();
+  busy_time_.add(before_ns, now_ns_, *scheduler_.activity());
   if (!slice_used_up_) slices_are_long_ = now_ns_ - before_ns > ran * long_run_ns;
   update_surplus();
 }
@@ -264,12 +266,11 @@ void Processor::run_one(FibrilRecord& fibril) {
   fibril.kill_pending.store(false, std::memory_order_relaxed);
   ++fibril.slices;
   if (fibril.extra_) {
+    observe_slice_begin(fibril);
     if (fibril.extra_->pending_message) copy_in_pending_message(fibril);
-    for (const Followed& each : fibril.extra_->followed) each.timeline->runs(each.lane, monotonic_ns());
   }
   const vm::RunStatus status = fibril.sandbox ? run_sandboxed(fibril, fuel) : run_slice(fibril, fuel);
-  if (fibril.extra_)
-    for (const Followed& each : fibril.extra_->followed) each.timeline->stops(each.lane, status, monotonic_ns());
+  if (fibril.extra_) observe_slice_end(fibril, status);
   switch (status) {
     case vm::RunStatus::blocked:
       if (is_tormented && !fibril.kill_pending && injects_kill(fibril)) {
@@ -373,6 +374,7 @@ void Processor::finish(FibrilRecord& fibril, bool failed) {
   SessionState& session = *fibril.part->session;
   if (traces_) trace(fibril, failed ? "failed" : "ended");
   fibril.failed = failed;
+  if (failed && fibril.is_recorded) fibril.extra_->spans->fails(vm::error(*fibril.vm));
   if (is_transacting(fibril)) fibril.extra_->transaction.reset();   // It was killed there, and a root fibril goes on with the next cell.
   if (!session.is_in_trouble.load(std::memory_order_relaxed) && flush_at_end(fibril)) return;   // comes back when the verdict is in
   const bool is_ended = failed && was_ended(fibril);
@@ -407,6 +409,7 @@ void Processor::send_error(FibrilRecord& fibril, vm::Slot error, bool is_heard) 
   if (!fibril.out || fibril.is_unwatched) return discard_packed(packed, true);   // which tells of it
   SessionState& session = *fibril.part->session;
   session.messages_in_flight.fetch_add(1, std::memory_order_relaxed);
+  if (FibrilSpans* spans = spans_of(fibril)) spans->sends_last_message(*fibril.out);
   deliver_exit_message(*fibril.out, packed, true, true, &session);
 }
 
@@ -449,6 +452,7 @@ void Processor::tell_result(FibrilRecord& fibril, Channel& out) {
   } else {
     packed = pack(heap, value, is_reference);
   }
+  if (FibrilSpans* spans = spans_of(fibril)) spans->sends_last_message(out);
   deliver_exit_message(out, packed, false, is_reference);
 }
 

@@ -31,6 +31,7 @@
 #include "runtime/fault_injection/replay_host.h"
 #include "runtime/fibrils/fibril_host.h"
 #include "runtime/fibrils/fibril_record.h"
+#include "runtime/recording/activity.h"
 #include "runtime/scheduler/loop_stats.h"
 #include "runtime/scheduler/processor_lock.h"
 #include "runtime/scheduler/run_queue.h"
@@ -237,6 +238,7 @@ class Processor final : public ChannelHome {
   std::unique_ptr<Offloader> offloader_;
   std::unique_ptr<SlicePeer> peer_;              // torment
   std::unique_ptr<LoopStats> stats_;             // --trace=turns
+  BusyTime busy_time_;
   std::uint64_t suspensions_ = 0;
   std::atomic<std::uint64_t> answers_{0};
   RunQueue queue_;

@@ -4,6 +4,7 @@
 
 #include "kernel/base/ensure.h"
 #include "runtime/channels/message_copy.h"
+#include "runtime/fibrils/fibril_spans.h"
 #include "runtime/scheduler/processor.h"
 #include "runtime/scheduler/scheduler.h"
 #include "runtime/scheduler/session_state.h"
@@ -32,11 +33,13 @@ void Processor::operate(Waiter& waiter) {
   if (waiter.sends) {
     switch (channel.begin_send(other)) {
       case SendStep::hand_over:
+        record_hand_over(channel, *waiter.fibril, *other);
         other->value = waiter.value;
         settle(*other, WaitOutcome::done);
         return settle(waiter, WaitOutcome::done);
       case SendStep::store:
         channel.store(waiter.value);
+        record_send(channel, *waiter.fibril);
         return settle(waiter, WaitOutcome::done);
       case SendStep::wait: return channel.wait(waiter);
       case SendStep::closed: return settle(waiter, WaitOutcome::closed);
@@ -44,10 +47,13 @@ void Processor::operate(Waiter& waiter) {
   }
   switch (channel.begin_receive(waiter.value, other)) {
     case ReceiveStep::got:
+      record_take(channel, *waiter.fibril, other);
       if (other) settle(*other, WaitOutcome::done);
       return settle(waiter, WaitOutcome::done);
     case ReceiveStep::wait: return channel.wait(waiter);
-    case ReceiveStep::failed: return settle(waiter, WaitOutcome::failed);
+    case ReceiveStep::failed:
+      record_receive(channel, *waiter.fibril);
+      return settle(waiter, WaitOutcome::failed);
     case ReceiveStep::ended: return settle(waiter, WaitOutcome::ended);
   }
 }
@@ -222,6 +228,8 @@ void Processor::deliver_exit_message(Channel& channel, std::uint64_t message, bo
   if (!channel.has_receivers() || channel.is_failed()) {
     discard_packed(message, is_reference);
   } else if (Waiter* receiver = channel.next_receiver()) {
+    channel.count_taken();
+    record_receive(channel, *receiver->fibril);
     receiver->value = message;
     settle(*receiver, is_error ? WaitOutcome::failed : WaitOutcome::done);
   } else if (is_error) {

@@ -4,6 +4,7 @@
 #include "kernel/vm/raise.h"
 #include "runtime/channels/message_copy.h"
 #include "runtime/fault_injection/replay.h"
+#include "runtime/fibrils/fibril_spans.h"
 #include "runtime/fibrils/unreceived.h"
 #include "runtime/scheduler/processor.h"
 
@@ -12,9 +13,11 @@ namespace m31::runtime {
 namespace {
 ReplayLog* log_of(FibrilRecord& fibril) { return fibril.extra_ ? fibril.extra_->log.get() : nullptr; }
 
-// For the tape of the sandbox around it.
+// For the tape of the sandbox around it, and for its spans.
 void note(FibrilRecord& fibril, const types::Type* type, vm::Slot value, bool failed) {
-  if (fibril.extra_ && fibril.extra_->recording) note_outcome(fibril, type, value, failed);
+  if (!fibril.extra_) return;
+  if (fibril.extra_->recording) note_outcome(fibril, type, value, failed);
+  if (fibril.is_recorded) fibril.extra_->spans->wakes(failed ? value : 0);
 }
 }  // namespace
 
@@ -91,6 +94,7 @@ void Processor::complete_select(FibrilRecord& fibril, std::uint32_t arm, vm::Slo
     log->record_select(vm::heap_of(*fibril.vm), arm, message, is_ref);
     if (is_ref) message = root.get();
   }
+  if (FibrilSpans* spans = spans_of(fibril)) spans->wakes();
   vm::complete_select(*fibril.vm, arm, message);
 }
 
@@ -140,6 +144,7 @@ void Processor::raise_in(FibrilRecord& fibril, vm::Slot boxed) {
 
 // The host call or native word that waited is done again.
 void Processor::resume_again(FibrilRecord& fibril) {
+  if (FibrilSpans* spans = spans_of(fibril)) spans->wakes();
   vm::retry(*fibril.vm);
   make_runnable(fibril);
 }

@@ -16,6 +16,7 @@
 
 #include "runtime/concurrency/pool.h"
 #include "runtime/fault_injection/torment.h"
+#include "runtime/recording/activity.h"
 #include "runtime/scheduler/long_running_functions.h"
 #include "runtime/scheduler/processor.h"
 #include "runtime/scheduler/stall_monitor.h"
@@ -55,6 +56,7 @@ class Scheduler {
   const Torment& torment() const { return torment_; }
   SchedulerSlabs& slabs() { return slabs_; }
   LongRunningFunctions& long_running_functions() { return long_running_functions_; }
+  const std::shared_ptr<Activity>& activity() const { return activity_; }
   StallMonitor& stall_monitor() { return stall_monitor_; }
 
   // A processor for a session: its own until given back. Null when there are too many sessions.
@@ -83,6 +85,7 @@ class Scheduler {
   const Torment torment_ = Torment::from_environment();
   SchedulerSlabs& slabs_;
   LongRunningFunctions long_running_functions_;
+  const std::shared_ptr<Activity> activity_ = std::make_shared<Activity>();
   std::mutex mutex_;  // guards what follows, but for the atomics
   std::array<std::unique_ptr<Processor>, processors_max> processors_;
   std::atomic<std::uint16_t> count_{0};

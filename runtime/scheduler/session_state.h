@@ -28,6 +28,7 @@ namespace m31::runtime {
 
 class CodeSource;
 class Node;
+class SpanRecorder;
 struct Flow;
 
 struct Cell {
@@ -63,6 +64,7 @@ struct SessionState {
   std::uint64_t id() const { return incarnation_high; }      // to agents
   std::size_t fibrils_max = 0;
   std::vector<std::string> capabilities;         // of the session itself; sorted
+  std::shared_ptr<SpanRecorder> spans;           // It is null unless every cell is recorded.
   int stdin_fd = 0;
   std::function<int()> open_stdin;
   // Each call of `ask` holds a copy while it waits for its answer.

@@ -4,6 +4,7 @@
 #include "kernel/assist/place.h"
 #include "kernel/jit/jit.h"
 #include "kernel/words/last_row.h"
+#include "runtime/fibrils/fibril_spans.h"
 #include "runtime/scheduler/sandbox_accounting.h"
 #include "runtime/session.h"
 
@@ -116,6 +117,7 @@ class SessionImplementation final : public LocalSession, private CodeSource, pri
     state_.kept = this;
     state_.home = node_->scheduler().claim_processor();
     state_.fibrils_max = node_->options().fibrils_max;
+    if (options_.records_spans) state_.spans = std::make_shared<SpanRecorder>(SpanRecorder::usual_limit, nullptr);
     state_.stdin_fd = options_.stdin_fd;
     state_.open_stdin = options_.open_stdin;
     state_.arguments = options_.arguments;
@@ -536,6 +538,7 @@ bool SessionImplementation::ask_to_import(const syntax::SourcePtr& text, const E
 void SessionImplementation::run_root(vm::Fibril* vm, const core::FnInstance* instance, Sandbox* sandbox) {
   FibrilRecord& root = state_.make_root(vm, *state_.cells.back());
   root.instance = instance;
+  if (state_.spans) FibrilSpans::record_new(root, state_.spans, nullptr);
   if (sandbox) SandboxAccounting(root).enter_as_root(*sandbox);
   state_.home->make_runnable(root);
   drive_root();

@@ -4,7 +4,9 @@
 #include <set>
 
 #include "kernel/data/codec.h"
+#include "runtime/concurrency/event_count.h"
 #include "runtime/io/descriptor_limit.h"
+#include "runtime/recording/flow_log.h"
 
 namespace m31::runtime {
 namespace {
@@ -149,6 +151,7 @@ void MapperFleet::on_answer(MapperId id, std::optional<std::string> outcome) {
     agents_[process.agent.worker].failures = 0;
     Flow& flow = sharing_->flow();
     if (process.is_range) flow.done.fetch_add(process.bytes, std::memory_order_relaxed);
+    if (const auto log = flow.splits.get()) log->was_read(process.agent.name, process.sent_ns, process.bytes);
     flow.traffic.add(process.agent.name,
                      process.is_range && process.shares_files ? FlowTraffic::Way::read_there : FlowTraffic::Way::sent,
                      process.bytes);
@@ -162,6 +165,7 @@ void MapperFleet::send(MapperId id, vm::FlowAgents::Order order) {
   Process& process = found->second;
   process.state = Process::State::busy;
   process.bytes = order.bytes;
+  process.sent_ns = monotonic_ns();
   process.is_range = order.texts.first < order.texts.end;
   if (process.holder)
     return process.stream->send(codec::encode(

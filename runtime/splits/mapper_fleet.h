@@ -57,7 +57,7 @@ class MapperFleet : public std::enable_shared_from_this<MapperFleet> {
     SteadyTime since;  // It has been starting or idle since then.
     bool shares_files = false, is_leaving = false;
     // These are about the split that it is reading.
-    std::uint64_t bytes = 0;
+    std::uint64_t bytes = 0, sent_ns = 0;
     bool is_range = false;
   };
 

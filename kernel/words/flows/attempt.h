@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "kernel/vm/fibril.h"
+#include "kernel/vm/flow_threads.h"
 #include "kernel/words/flows/flow_plan.h"
 #include "kernel/words/flows/split.h"
 
@@ -20,7 +21,8 @@ struct FlowJob {
   bool gives_items = false;   // The results are the items themselves, which the owner may stop taking at any one.
   bool is_on_agent = false;
   data::MakeJsonParser make_json_parser = nullptr;
-  bool packs_parts = false;  // See part_packing.h.
+  bool packs_parts = false;           // See part_packing.h.
+  std::shared_ptr<vm::SplitLog> log;  // It is null on an agent.
 };
 
 struct DestroyFibril {

@@ -38,6 +38,7 @@ FlowRun* FlowRun::begin(vm::Fibril& fibril, Slot head, bool gives_items) {
   run->job_.origin = retained(run->queue_->origin());
   run->job_.gives_items = gives_items;
   run->job_.make_json_parser = fibril.host->json_parser_maker();
+  run->job_.log = threads->begin_flow(fibril, *run->job_.origin);
   run->look_for_holders(fibril);
   return run.release();
 }

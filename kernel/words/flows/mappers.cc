@@ -192,6 +192,8 @@ bool Mappers::begin_attempt(Worker& worker) {
   }
   lock.unlock();
   worker.is_reading = true;
+  worker.began_ns = steady_ns();
+  worker.bytes = attempt->split.bytes();
   worker.mapper->begin(std::move(attempt), [all = weak_from_this(), &worker] {
     if (const auto self = all.lock()) self->wake(worker);
   });
@@ -210,6 +212,7 @@ bool Mappers::goes_on_after(Worker& worker, Mapper::Progress progress) {
     return false;
   }
   worker.is_reading = false;
+  if (outcome.has_succeeded) job_.log->was_read_here(worker.began_ns, worker.bytes);
   if (const auto ticket = schedule_.finished(worker.id, steady_ns())) complete(*ticket, std::move(outcome));
   const bool is_lost = !worker.mapper;
   if (is_lost) schedule_.remove_mapper(worker.id);

@@ -49,7 +49,8 @@ class Mappers final : public vm::FlowAgents::Events, public std::enable_shared_f
     enum class State : std::uint8_t { idle, running, waiting };
     MapperId id = 0;
     std::unique_ptr<Mapper> mapper;
-    std::shared_ptr<Attempt> next;  // It has been given this one, and has not begun it.
+    std::shared_ptr<Attempt> next;          // It has been given this one, and has not begun it.
+    std::uint64_t began_ns = 0, bytes = 0;  // These are about the split that it is reading.
     State state = State::idle;
     bool is_reading = false, was_woken = false;
   };
