@@ -15,6 +15,7 @@
 #include "shell/options.h"
 #include "shell/output.h"
 #include "shell/prompt/prompt.h"
+#include "shell/span_file.h"
 #include "shell/text_file.h"
 #include "shell/tools/tools.h"
 
@@ -146,6 +147,14 @@ int run(Options options) {
   node_options.reads_stale = options.consistency == "local";
   m31::runtime::SessionOptions session_options;
   session_options.arguments = options.arguments;
+  std::optional<m31::shell::SpanFile> span_file;
+  if (!options.spans.empty()) {
+    auto file = m31::shell::SpanFile::at(options.spans);
+    if (!file) std::fprintf(stderr, "m31sh: %s\n", file.error().c_str());
+    if (!file) return 2;
+    span_file = std::move(*file);
+  }
+  session_options.records_spans = span_file.has_value();
   session_options.interactive = !program || options.interactive;
   // Who reads rows has each as soon as it is there; other forms are of the whole, and a terminal's columns are as wide as their widest cell.
   using m31::types::StreamValue;
@@ -179,6 +188,11 @@ int run(Options options) {
   }
   const auto prompt = session_options.interactive ? std::make_unique<m31::shell::Prompt>(*session, options, late) : nullptr;
   if (prompt && !options.no_config && ::isatty(0) == 1) m31::shell::run_config(*session, [&](const m31::runtime::Event& event) { prompt->on(event); });
+  const auto end_with = [&](int status) {
+    const bool lacks_spans = span_file && !span_file->write(*session);
+    running.store(nullptr);
+    return status == 0 && lacks_spans ? 1 : status;
+  };
   int code = 0;
   if (program) {
     m31::shell::Face face(options, false);
@@ -187,15 +201,11 @@ int run(Options options) {
                                    [&](const m31::runtime::Event& event) { face.on(event); }));
     const bool is_written = face.finish();
     if (!is_written || (code == 0 && face.has_lost_errors())) code = 1;
-    if (const auto status = session->exit_status()) {
-      running.store(nullptr);
-      return *status == 0 && !is_written ? 1 : *status;
-    }
+    if (const auto status = session->exit_status()) return end_with(*status == 0 && !is_written ? 1 : *status);
   }
   has_prompt = prompt != nullptr;
   if (prompt) code = prompt->run();
-  running.store(nullptr);
-  return code;
+  return end_with(code);
 }
 
 }  // namespace

@@ -90,8 +90,10 @@ std::expected<Options, Usage> parse_options(int argc, const char* const* argv) {
       ->type_name("STORE")->check(CLI::Validator(fault_of_store, ""));
   app.add_option("--consistency", options.consistency, "how the shared store is read: linearizable (the default), or local (any replica answers, perhaps with old data)")
       ->type_name("RULE")->check(CLI::IsMember({"linearizable", "local"}).description(""));
+  auto* spans = app.add_option("--spans", options.spans, "record where the time goes, and write it to a file at the end: FILE.json for Perfetto, or FILE.jsonl as OTLP")
+      ->type_name("FILE");
   app.add_option("--attach", options.attach, "run in a session on the first agent; a named session keeps running after this shell exits")
-      ->type_name("[NAME]");
+      ->type_name("[NAME]")->excludes(spans);
   app.add_option("--place", options.place, "what to run on agents: auto (work that benefits; the default), agents (all spawned fibrils), away (the main program too)")
       ->type_name("RULE:{auto,agents,away}");
   // Everything from the first word that is no option on belongs to the script.

@@ -25,6 +25,7 @@ struct Options {
   std::size_t memory_bytes_max = 0;             // likewise
   std::string connect, place, slurm_options;    // as they were written
   std::string store, consistency;
+  std::string spans;                            // This is the file of --spans, or empty.
   std::optional<std::string> attach;            // the name of a session at an agent; empty: it ends with the shell
   std::vector<std::string> warnings;            // about the command line, for standard error
 };

@@ -17,6 +17,7 @@ complete -c m31sh -n 'not __fish_seen_subcommand_from check doc fmt lsp sessions
 complete -c m31sh -n 'not __fish_seen_subcommand_from check doc fmt lsp sessions store test' -l slurm-args -x -d 'extra srun options for each agent started by slurm:N, such as '"'"'-p gpu -c 8'"'"''
 complete -c m31sh -n 'not __fish_seen_subcommand_from check doc fmt lsp sessions store test' -l store -x -d 'the store that `fs` uses: local (this machine'"'"'s; the default), shared (the constellation'"'"'s), or a directory'
 complete -c m31sh -n 'not __fish_seen_subcommand_from check doc fmt lsp sessions store test' -l consistency -x -d 'how the shared store is read: linearizable (the default), or local (any replica answers, perhaps with old data)'
+complete -c m31sh -n 'not __fish_seen_subcommand_from check doc fmt lsp sessions store test' -l spans -rF -d 'record where the time goes, and write it to a file at the end: FILE.json for Perfetto, or FILE.jsonl as OTLP'
 complete -c m31sh -n 'not __fish_seen_subcommand_from check doc fmt lsp sessions store test' -l attach -d 'run in a session on the first agent; a named session keeps running after this shell exits'
 complete -c m31sh -n 'not __fish_seen_subcommand_from check doc fmt lsp sessions store test' -l place -x -a 'auto agents away' -d 'what to run on agents: auto (work that benefits; the default), agents (all spawned fibrils), away (the main program too)'
 complete -c m31sh -n __fish_is_first_arg -a check -d 'report errors and warnings in programs without running them'
