@@ -165,6 +165,8 @@ struct FibrilRecord {
   std::uint32_t spawned = 0;           // children so far
   std::uint32_t epoch = 0;             // of its latest start
   std::uint32_t slices = 0;            // how often it ran; wraps
+  static constexpr std::uint64_t short_slices_unit_ns = 1 << 16;
+  std::uint32_t short_slices = 0;      // This estimates the time of the slices that busy_ns does not count, in that unit.
   FibrilState state = FibrilState::runnable;
   std::uint8_t group = 0;              // with whom it shares its turns (run_queue.h)
   static constexpr std::uint8_t long_steps_expected = 8;

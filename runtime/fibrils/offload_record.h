@@ -29,6 +29,7 @@ struct OffloadRecord {
   double transfer_factor = 1;         // of its last large state: what the way took, by what was estimated
   std::uint8_t crashes = 0, extra_sleeps = 0;
   bool stays_for_good = false;
+  TurnEnd last_end = TurnEnd::ran;  // It explains why the fibril stays.
 };
 
 }  // namespace m31::runtime

@@ -10,6 +10,7 @@
 #include "runtime/fibrils/offload_record.h"
 #include "runtime/inspect/error_report.h"
 #include "runtime/inspect/machines.h"
+#include "runtime/inspect/work.h"
 #include "runtime/node/node.h"
 #include "runtime/scheduler/processor.h"
 #include "runtime/scheduler/session_state.h"
@@ -113,10 +114,9 @@ std::vector<Field> fields_of(const FibrilRecord& fibril, const Scope& scope, std
   fields.push_back({"line", text(place_of(fibril))});
   fields.push_back({"parent", text(parent)});
   fields.push_back({"sandbox", text(fibril.sandbox ? "/sandbox/" + std::to_string(fibril.sandbox->identity()) : std::string())});
-  fields.push_back({"memory", Datum::of_int(static_cast<std::int64_t>((fibril.is_detached ? 0 : vm::memory_bytes(*fibril.vm)) + sizeof(FibrilRecord)))});
+  fields.push_back({"memory", Datum::of_int(static_cast<std::int64_t>(memory_bytes_of(fibril)))});
   fields.push_back({"time", whole_ms(fibril.busy_ns)});
-  const auto slot = fibril.state == FibrilState::offloaded ? fibril.extra_->offload->slot : std::nullopt;
-  fields.push_back({"node", slot ? text(node_of(fibril).constellation()->name_of(slot->worker)) : text(own_node_name)});
+  fields.push_back({"node", text(node_name_of(fibril))});
   return fields;
 }
 
@@ -136,6 +136,22 @@ std::string state_of(const FibrilRecord& fibril, std::uint64_t now_ns) {
   std::string wait = wait_of(fibril, now_ns);
   if (!fibril.is_paused) return wait;
   return wait == "ready" ? "paused" : "paused, " + wait;
+}
+
+std::string node_name_of(const FibrilRecord& fibril) {
+  const auto slot = fibril.state == FibrilState::offloaded ? fibril.extra_->offload->slot : std::nullopt;
+  return slot ? node_of(fibril).constellation()->name_of(slot->worker) : std::string(own_node_name);
+}
+
+std::vector<std::string> stack_lines_of(const FibrilRecord& fibril) {
+  if (fibril.is_detached) return {"It is in the middle of a long step, so its variables cannot be shown now."};
+  std::vector<std::string> lines;
+  for (const vm::Frame& frame : vm::look_at_frames(*fibril.vm, frames_max, shown_bytes_max)) {
+    if (is_internal(*frame.function)) continue;
+    lines.push_back(fmt::format("in {} ({}): {}", frame.function->name, place_in(*frame.function, frame.line), source_line(*frame.function, frame.line)));
+    for (const vm::Variable& each : frame.variables) lines.push_back(fmt::format("  {}: {} = {}", each.name, types::show(each.type), each.value));
+  }
+  return lines;
 }
 
 std::string place_of(const FibrilRecord& fibril) {

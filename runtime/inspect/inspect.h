@@ -30,6 +30,8 @@ std::string uri_of(const FibrilRecord& fibril);  // "/fibril/1f2e.."
 std::uint64_t fibril_named(std::string_view uri);
 // "waits to receive from /chan/7"
 std::string state_of(const FibrilRecord& fibril, std::uint64_t now_ns);
+std::string node_name_of(const FibrilRecord& fibril);   // "here", or the agent that has its turn
+std::vector<std::string> stack_lines_of(const FibrilRecord& fibril);   // It returns the calls and their variables.
 // Where the user's code stands: "file:12"; empty when it is not known.
 std::string place_of(const FibrilRecord& fibril);
 syntax::Diagnostic diagnostic_at(const FibrilRecord& fibril);   // without a message, at the user's line where it stands

@@ -329,6 +329,7 @@ void Offloader::learn_costs(FibrilRecord& fibril, const TurnResult& result, cons
                       journey_ns = record.away_ns - result.elapsed_ns;
   fibril.busy_ns += result.busy_ns;
   record.crashes = 0;
+  record.last_end = TurnEnd::ran;
   if (first_turn_ns_.size() >= known_functions_max) first_turn_ns_.clear();
   if (record.busy_at_wait_ns == 0) first_turn_ns_[fibril.instance] = fibril.busy_ns;
   const std::size_t bytes = vm::used_bytes(*fibril.vm);
@@ -354,8 +355,32 @@ void Offloader::keep_here(FibrilRecord& fibril, TurnEnd why, std::uint64_t waste
   // The loss of an agent says nothing of the fibril.
   if (why == TurnEnd::lost || (why == TurnEnd::crashed && ++record.crashes < crashes_max)) return;
   first_turn_ns_.erase(fibril.instance);
+  record.last_end = why;
   record.stays_for_good = why != TurnEnd::holds_stream;
   record.stays_for_ns = 2 * (fibril.busy_ns - record.busy_at_wait_ns + wasted_ns) + stay_ns_min;
+}
+
+std::string_view Offloader::why_stays(const FibrilRecord& fibril) {
+  if (is_away(fibril)) return {};
+  const OffloadRecord* const record = offload_if_any(fibril);
+  switch (record ? record->last_end : TurnEnd::ran) {
+    case TurnEnd::holds_stream:
+      return "holds a stream";
+    case TurnEnd::too_large:
+      return "too large";
+    case TurnEnd::unreadable:
+      return "unreadable there";
+    case TurnEnd::crashed:
+      return "crashed there";
+    case TurnEnd::ran:
+    case TurnEnd::out_of_time:
+    case TurnEnd::lost:
+      break;
+  }
+  if (record && record->wish == "here") return "on: \"here\"";
+  // Such a fibril is not even tried until it has computed for as long as its transfer would take.
+  const bool is_large = !fibril.is_root && !fibril.is_detached && vm::used_bytes(*fibril.vm) > state_bytes_max;
+  return is_large ? "too large" : "";
 }
 
 // ------------------------------------------------------------------------------------ taken back early

@@ -35,6 +35,8 @@ class Offloader {
   bool poll_for_result();
 
   static bool is_away(const FibrilRecord& fibril);  // or its result is not taken yet
+  // Returns a few words on why the fibril does not run on agents, or "" if nothing keeps it here.
+  static std::string_view why_stays(const FibrilRecord& fibril);
 
   // The rest REQUIRES: the fibril is offloaded; `recall`: that it is away.
   void withdraw(FibrilRecord& fibril);  // it is as before its turn, and in no queue

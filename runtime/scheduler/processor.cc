@@ -26,6 +26,7 @@ namespace {
 constexpr std::uint64_t slice_ns = 1'000'000;     // and at most so long, if its steps are large ones
 constexpr unsigned batch_fibrils = 64;           // between two looks at queues, tasks and the clock
 constexpr unsigned looks_at_clock_fibrils = 8;   // .. or so many, once they have had the time of a slice
+constexpr unsigned sampled_batches = 61;         // It is prime, so that it does not follow the rhythm of a program.
 constexpr std::uint64_t long_polling_ns = 2'000'000;
 constexpr std::uint64_t long_run_ns = 10'000;    // a fibril that runs this long at a time is worth moving
 constexpr unsigned looks_before_sleep = 400;     // some tens of µs
@@ -93,6 +94,8 @@ void Processor::run_batch() {
   if (!has_runnable()) return;
   unsigned ran = 0;
   slice_used_up_ = false;
+  const bool is_sample = ++batches_since_sample_ == sampled_batches, is_timed = is_sample || stats_;
+  if (is_sample) batches_since_sample_ = 0;
   while (ran < batch_fibrils && !slice_used_up_) {
     if ((slices_are_long_ || ran % looks_at_clock_fibrils == looks_at_clock_fibrils - 1) && monotonic_ns() - now_ns_ > slice_ns) break;
     FibrilRecord* fibril = queue_.pop(now_ns_);
@@ -103,15 +106,27 @@ void Processor::run_batch() {
       fibril->used_full_slice = false;
       --cpu_bound_;
     }
-    if (stats_) [[unlikely]] stats_->begin_slice(fibril->instance);
-    run_one(*fibril);
-    if (stats_) [[unlikely]] stats_->end_slice();
+    if (is_timed) [[unlikely]] run_timed(*fibril, is_sample);
+    else run_one(*fibril);
   }
   const std::uint64_t before_ns = now_ns_;
   now_ns_ = monotonic_ns();
   busy_time_.add(before_ns, now_ns_, *scheduler_.activity());
   if (!slice_used_up_) slices_are_long_ = now_ns_ - before_ns > ran * long_run_ns;
   update_surplus();
+}
+
+// Reading the clock for every slice would slow down fibrils that only pass messages, so their time is estimated from a sample of the batches.
+void Processor::run_timed(FibrilRecord& fibril, bool is_sample) {
+  if (stats_) stats_->begin_slice(fibril.instance);
+  const FibrilCursor cursor(cursors_, &fibril);
+  const std::uint64_t began_ns = monotonic_ns(), busy_before_ns = fibril.busy_ns;
+  run_one(fibril);
+  if (stats_) stats_->end_slice();
+  if (!is_sample || cursor.get() != &fibril || fibril.busy_ns != busy_before_ns) return;
+  const std::uint64_t now_ns = monotonic_ns(), estimate_ns = std::min(now_ns - began_ns, slice_ns) * sampled_batches;
+  // The low bits of the clock round up or down at random, so that short slices add up correctly.
+  fibril.short_slices += static_cast<std::uint32_t>((estimate_ns + now_ns % FibrilRecord::short_slices_unit_ns) / FibrilRecord::short_slices_unit_ns);
 }
 
 bool Processor::is_idle() const {
@@ -222,6 +237,8 @@ void Processor::adopt(FibrilRecord& fibril, SessionState& session) {
 void Processor::release(FibrilRecord& fibril) {
   for (TerminationPass& pass : termination_passes_)
     if (pass.next == &fibril) [[unlikely]] pass.next = fibril.next;
+  for (FibrilCursor* cursor : cursors_)
+    if (cursor->get() == &fibril) cursor->advance();
   if (fibril.next) fibril.next->previous = fibril.previous;
   (fibril.previous ? fibril.previous->next : fibril.part->first) = fibril.next;
   fibril.next = fibril.previous = nullptr;

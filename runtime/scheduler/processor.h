@@ -32,6 +32,7 @@
 #include "runtime/fibrils/fibril_host.h"
 #include "runtime/fibrils/fibril_record.h"
 #include "runtime/recording/activity.h"
+#include "runtime/scheduler/fibril_cursor.h"
 #include "runtime/scheduler/loop_stats.h"
 #include "runtime/scheduler/processor_lock.h"
 #include "runtime/scheduler/run_queue.h"
@@ -134,6 +135,7 @@ class Processor final : public ChannelHome {
   Offloader* offloader() { return offloader_.get(); }   // null without agents
   SessionPart& part_of(SessionState& session);
   FibrilRecord* first_of(SessionState& session) { return part_of(session).first; }   // then through `next`
+  FibrilCursor::All& cursors() { return cursors_; }
   void block_on_external(FibrilRecord& fibril, FibrilState state);   // counts it as waiting for the world
   void external_done(FibrilRecord& fibril);                     // and as back
   std::shared_ptr<PendingCall> open_call(FibrilRecord& fibril, FibrilState state);
@@ -190,6 +192,7 @@ class Processor final : public ChannelHome {
   void release(FibrilRecord& fibril);
   void run_batch();
   void run_one(FibrilRecord& fibril);
+  void run_timed(FibrilRecord& fibril, bool is_sample);
   vm::RunStatus run_sandboxed(FibrilRecord& fibril, std::int64_t fuel);
   vm::RunStatus run_slice(FibrilRecord& fibril, std::int64_t fuel);
   vm::RunStatus run_profiled(FibrilRecord& fibril);
@@ -247,6 +250,8 @@ class Processor final : public ChannelHome {
   Pool<Channel> channels_;
   std::vector<std::unique_ptr<SessionPart>> parts_;
   std::vector<TerminationPass> termination_passes_;   // under way
+  FibrilCursor::All cursors_;
+  std::uint32_t batches_since_sample_ = 0;
   std::uint64_t next_channel_ = 1;
   std::uint64_t now_ns_ = 0;
   Polling reply_polling_{store_polling_ns_max};

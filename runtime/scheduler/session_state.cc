@@ -80,13 +80,19 @@ void SessionState::watch(std::shared_ptr<Flow> flow) {
   flows.push_back(std::move(flow));
 }
 
-SessionState::Progress SessionState::progress() {
+std::vector<std::shared_ptr<Flow>> SessionState::running_flows() {
   std::lock_guard lock(flows_mutex);
+  std::vector<std::shared_ptr<Flow>> running;
+  for (const std::weak_ptr<Flow>& each : flows)
+    if (auto flow = each.lock(); flow && flow->has_begun.load(std::memory_order_relaxed) && !flow->has_ended.load(std::memory_order_relaxed))
+      running.push_back(std::move(flow));
+  return running;
+}
+
+SessionState::Progress SessionState::progress() {
   Progress all;
   bool is_known = true;
-  for (const std::weak_ptr<Flow>& each : flows) {
-    const std::shared_ptr<Flow> flow = each.lock();
-    if (!flow || !flow->has_begun.load(std::memory_order_relaxed) || flow->has_ended.load(std::memory_order_relaxed)) continue;
+  for (const std::shared_ptr<Flow>& flow : running_flows()) {
     all.reads_stdin |= flow->from == Flow::From::descriptor && flow->paths[0] == "standard input";
     const bool is_records = flow->from == Flow::From::space;
     if (all.flows++ == 0) all.is_records = is_records;

@@ -62,6 +62,8 @@ struct SessionState {
   Processor* home = nullptr;
   std::uint64_t incarnation_high = 0, incarnation_low = 0;   // of fibril ids: random, for tokens
   std::uint64_t id() const { return incarnation_high; }      // to agents
+  std::string title;                             // for `top`
+  std::uint64_t began_ns = 0;
   std::size_t fibrils_max = 0;
   std::vector<std::string> capabilities;         // of the session itself; sorted
   std::shared_ptr<SpanRecorder> spans;           // It is null unless every cell is recorded.
@@ -105,6 +107,7 @@ struct SessionState {
     std::string traffic;                         // This says what agents have read of the first flow that has any.
   };
   Progress progress();
+  std::vector<std::shared_ptr<Flow>> running_flows();   // any thread
 
   // ---- home processor only
   struct Entered {                               // a sandbox that the prompt is in
