@@ -29,8 +29,8 @@ ORDER = {
     "runtime": ["", "concurrency", "addresses", "io", "machine", "parse", "jail", "plugins/duck", "plugins/http", "plugins/json", "sandbox", "recording", "drivers",
                 "drivers/http", "drivers/objects", "drivers/sh", "drivers/store", "launchers", "wire", "offload", "constellation", "replication",
                 "replica/raft", "replica/disk", "replica", "replica/process", "publish", "serve", "splits", "channels", "fibrils",
-                "fault_injection", "liveness", "scheduler", "node", "inspect", "session", "remote"],
-    "shell": ["editor", "", "prompt", "tools", "lsp"],
+                "fault_injection", "liveness", "scheduler", "node", "inspect", "top", "session", "remote"],
+    "shell": ["editor", "", "prompt", "top", "tools", "lsp"],
 }
 # But for these sources, never headers, which call into a folder that calls them back. An entry that nothing needs must go.
 SOURCES_MAY_ALSO_INCLUDE = {
@@ -39,7 +39,7 @@ SOURCES_MAY_ALSO_INCLUDE = {
     "kernel/code": {"vm", "checker"},
     "kernel/vm": {"jit"},
     "kernel/checker": {"checker/infer"},
-    "runtime/fibrils": {"scheduler", "node", "inspect"},
+    "runtime/fibrils": {"scheduler", "node", "inspect", "top"},
     "runtime/fault_injection": {"scheduler"},
     "runtime/liveness": {"scheduler", "inspect"},
     "runtime/scheduler": {"inspect"},
