@@ -10,6 +10,7 @@
 //   attach       logins           SessionRequest        the session's socket
 //   sessions     logins           -                     SessionInfo of each
 //   end_session  logins           its name              -
+//   top          logins           its name              the socket on which the session answers `m31sh top`
 //   map          runs             -                     a process for the splits of a flow; confined without a login
 //                                 for_held_texts        a confined one that reads this member's stored blocks
 //   store        any role         see protocol.h        a connection to m31-store, which checks the caller's rights
@@ -22,6 +23,7 @@
 #include "runtime/remote/session_folder.h"
 #include "runtime/splits/split_messages.h"
 #include "runtime/splits/split_server.h"
+#include "runtime/top/sockets.h"
 
 namespace m31::agent {
 
@@ -43,6 +45,7 @@ bool needs_same_build(Service service) {
     case Service::attach:
     case Service::sessions:
     case Service::end_session:
+    case Service::top:
     case Service::map:
       break;
   }
@@ -90,6 +93,7 @@ Agent::Served Agent::serve(const Identity& peer, Service service, const std::str
     case Service::attach:
     case Service::sessions:
     case Service::end_session:
+    case Service::top:
       return log_in(peer, service, argument);
     case Service::store:
       return serve_store(peer, argument);
@@ -139,10 +143,12 @@ Agent::Served Agent::log_in(const Identity& peer, Service service, const std::st
   log_("login", who + (service == Service::call     ? " uses programs and files"
                        : service == Service::map    ? " runs the splits of a flow"
                        : service == Service::attach ? " attaches a session"
+                       : service == Service::top    ? " watches a session"
                                                     : " ends a session"));
   if (service == Service::call) return logins_.start_for_calls(options);
   if (service == Service::map) return logins_.start_for_splits(options);
   if (service == Service::attach) return logins_.open_session(argument, options);
+  if (service == Service::top) return top::connect_to_named_session(argument);
   return end_session(argument);
 }
 

@@ -18,18 +18,6 @@ namespace {
 
 constexpr std::string_view socket_suffix = ".socket";
 
-std::expected<std::string, std::string> sockets_folder() {
-  const char* runtime = std::getenv("XDG_RUNTIME_DIR");
-  std::string folder =
-      runtime && *runtime == '/' ? std::string(runtime) + "/m31" : "/tmp/m31-" + std::to_string(::geteuid());
-  struct stat status {};
-  if ((::mkdir(folder.c_str(), 0700) != 0 && errno != EEXIST) || ::lstat(folder.c_str(), &status) != 0)
-    return std::unexpected(folder + ": " + system_message(errno) + ": set XDG_RUNTIME_DIR to a folder that you own");
-  if (!S_ISDIR(status.st_mode) || status.st_uid != ::geteuid() || (status.st_mode & 077) != 0)
-    return std::unexpected(folder + " is not a private folder that you own: remove it, or set XDG_RUNTIME_DIR");
-  return folder;
-}
-
 std::expected<sockaddr_un, std::string> socket_address(const std::string& name) {
   const auto folder = sockets_folder();
   if (!folder) return std::unexpected(folder.error());
@@ -44,6 +32,18 @@ std::expected<sockaddr_un, std::string> socket_address(const std::string& name) 
 Fd make_local_socket() { return Fd(::socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0)); }
 
 }  // namespace
+
+std::expected<std::string, std::string> sockets_folder() {
+  const char* runtime = std::getenv("XDG_RUNTIME_DIR");
+  std::string folder =
+      runtime && *runtime == '/' ? std::string(runtime) + "/m31" : "/tmp/m31-" + std::to_string(::geteuid());
+  struct stat status {};
+  if ((::mkdir(folder.c_str(), 0700) != 0 && errno != EEXIST) || ::lstat(folder.c_str(), &status) != 0)
+    return std::unexpected(folder + ": " + system_message(errno) + ": set XDG_RUNTIME_DIR to a folder that you own");
+  if (!S_ISDIR(status.st_mode) || status.st_uid != ::geteuid() || (status.st_mode & 077) != 0)
+    return std::unexpected(folder + " is not a private folder that you own: remove it, or set XDG_RUNTIME_DIR");
+  return folder;
+}
 
 std::expected<LocalListener, std::string> listen_locally(const std::string& name) {
   for (unsigned number = 1;; ++number) {

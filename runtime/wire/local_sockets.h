@@ -18,6 +18,7 @@ struct LocalListener {
 
 inline constexpr std::string_view no_such_agent = "no such agent is running";  // how that error begins
 
+std::expected<std::string, std::string> sockets_folder();  // It is made if it does not exist.
 // Under the first name that is free: `name`, `name-2`, ..
 std::expected<LocalListener, std::string> listen_locally(const std::string& name);
 std::expected<Fd, std::string> connect_locally(const std::string& name);

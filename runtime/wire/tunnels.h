@@ -30,7 +30,8 @@ enum class Service : std::uint8_t {
   map,
   store,
   replica,
-  last = replica
+  top,
+  last = top
 };
 
 struct TunnelClosing {

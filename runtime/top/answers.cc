@@ -1,0 +1,146 @@
+#include "runtime/top/answers.h"
+
+#include <algorithm>
+#include <map>
+
+#include "runtime/inspect/fibril_walk.h"
+#include "runtime/scheduler/offloader.h"
+#include "runtime/top/numbers.h"
+#include "runtime/top/overview.h"
+
+namespace m31::runtime::top {
+namespace {
+
+using Kind = Request::Kind;
+using Reply = std::function<void(Page)>;
+
+constexpr unsigned searches_max = 4;  // A fibril that is on its way between two processors is not found.
+
+// Keeps the fibrils with the lowest ids, so that the list does not change from one frame to the next.
+struct FibrilList {
+  std::map<std::uint64_t, std::vector<std::string>> rows;
+  std::uint64_t count = 0;
+  std::map<const core::FnInstance*, bool> is_wanted;
+};
+
+std::vector<std::string> fibril_row(const FibrilRecord& fibril, bool has_agents) {
+  const std::uint64_t now_ns = monotonic_ns();
+  return {uri_of(fibril),
+          state_of(fibril, now_ns),
+          time_text(now_ns - std::min(now_ns, fibril.since_ns)),
+          node_name_of(fibril),
+          place_of(fibril),
+          bytes_text(memory_bytes_of(fibril)),
+          time_text(time_ns_of(fibril)),
+          std::string(has_agents ? Offloader::why_stays(fibril) : "")};
+}
+
+Page fibrils_page(const std::string& function, std::vector<FibrilList> lists) {
+  FibrilList all;
+  for (FibrilList& list : lists) {
+    all.count += list.count;
+    all.rows.merge(list.rows);
+  }
+  Table table{{{"fibril"},
+               {"state"},
+               {"for", true, 3},
+               {"node"},
+               {"line", false, 2},
+               {"memory", true},
+               {"time", true, 1},
+               {"stays because", false, 4}}};
+  for (auto& [id, row] : all.rows) {
+    if (table.rows.size() == table_rows_max) break;
+    table.keys.push_back(row[0]);
+    table.rows.push_back(std::move(row));
+  }
+  const std::string cut = all.count > table_rows_max ? fmt::format(", of which {} are listed", table_rows_max) : "";
+  return {fmt::format("{}: {}{}", function, counted(all.count, "fibril"), cut), {}, {std::move(table)}};
+}
+
+void list_fibrils_of(Processor& home, SessionState& session, const std::string& function, Reply reply) {
+  const auto visit = [function](FibrilList& list, Processor& processor, FibrilRecord& fibril) {
+    const auto [wanted, is_new] = list.is_wanted.try_emplace(fibril.instance);
+    if (is_new) wanted->second = work_name_of(fibril) == function;
+    if (!wanted->second) return;
+    ++list.count;
+    if (list.rows.size() == table_rows_max && fibril.id > list.rows.rbegin()->first) return;
+    list.rows[fibril.id] = fibril_row(fibril, processor.offloader() != nullptr);
+    if (list.rows.size() > table_rows_max) list.rows.erase(std::prev(list.rows.end()));
+  };
+  walk_fibrils<FibrilList>(home, session, visit, [function, reply = std::move(reply)](std::vector<FibrilList> lists) {
+    reply(fibrils_page(function, std::move(lists)));
+  });
+}
+
+Page stack_page(const FibrilRecord& fibril) {
+  Page page{fmt::format("{} {}: {}", work_name_of(fibril), uri_of(fibril), state_of(fibril, monotonic_ns()))};
+  if (Offloader::is_away(fibril))
+    page.notes.push_back(fmt::format("It runs on {}. This is its state before that turn.", node_name_of(fibril)));
+  page.lines = stack_lines_of(fibril);
+  page.lines.resize(std::min(page.lines.size(), table_rows_max));
+  return page;
+}
+
+Page act_on_fibril(Kind kind, Processor& processor, FibrilRecord& fibril) {
+  if (kind == Kind::inspect) return stack_page(fibril);
+  const std::string name = fibril.is_root ? "the program" : name_of(fibril);
+  if (kind == Kind::kill) {
+    processor.end(fibril, ErrorKind::killed, name + " was killed from `m31sh top`");
+    return {name + " was killed"};
+  }
+  const bool pauses = !fibril.is_paused;
+  processor.set_paused(fibril, pauses);
+  return {name + (pauses ? " is paused" : " is resumed")};
+}
+
+Page page_for_ended(const Request& request) { return {request.key + " has ended"}; }
+
+void find_fibril(Processor& home, SessionState& session, const Request& request, const Reply& reply, unsigned tries) {
+  using Found = std::optional<Page>;
+  const auto visit = [kind = request.kind, id = fibril_named(request.key),
+                      is_found = std::make_shared<std::atomic<bool>>()](Found& found, Processor& processor,
+                                                                        FibrilRecord& fibril) {
+    // A fibril that moves may be seen twice, and must not be paused and resumed by one request.
+    if (fibril.id == id && !is_found->exchange(true)) found = act_on_fibril(kind, processor, fibril);
+  };
+  walk_fibrils<Found>(home, session, visit, [&home, &session, request, reply, tries](std::vector<Found> answers) {
+    for (Found& found : answers)
+      if (found) return reply(std::move(*found));
+    tries < searches_max ? find_fibril(home, session, request, reply, tries + 1) : reply(page_for_ended(request));
+  });
+}
+
+Page page_of_idle_session(SessionGate& gate, const Request& request) {
+  if (request.kind == Kind::fibrils) return fibrils_page(request.key, {});
+  if (request.kind != Kind::headline && request.kind != Kind::overview) return page_for_ended(request);
+  Page page{"the session is ending"};
+  gate.if_open([&](SessionState& session) {
+    page = request.kind == Kind::headline ? Page{headline_of(session)} : overview_of(session, {});
+  });
+  return page;
+}
+
+}  // namespace
+
+Page page_without_fibrils(SessionGate& gate, const Request& request) {
+  constexpr std::string_view why = "the session does not answer; it may be blocked while it writes its output";
+  if (request.kind != Kind::overview) return {std::string(why)};
+  Page page = page_of_idle_session(gate, request);
+  page.notes.emplace(page.notes.begin(), why);
+  return page;
+}
+
+void answer(SessionGate& gate, const Request& request, std::function<void(Page)> reply) {
+  if (request.kind == Kind::headline) return reply(page_of_idle_session(gate, request));
+  const SessionGate::Entry entry = gate.post([request, reply](Processor& home, SessionState& session) {
+    if (request.kind == Kind::fibrils) return list_fibrils_of(home, session, request.key, reply);
+    if (request.kind != Kind::overview) return find_fibril(home, session, request, reply, 1);
+    survey_work(home, {&session},
+                [&session, reply](const std::vector<WorkRow>& work) { reply(overview_of(session, work)); });
+  });
+  if (entry == SessionGate::Entry::has_no_fibrils) reply(page_of_idle_session(gate, request));
+  if (entry == SessionGate::Entry::refused) reply(page_without_fibrils(gate, request));
+}
+
+}  // namespace m31::runtime::top
