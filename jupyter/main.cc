@@ -107,6 +107,7 @@ int serve(const std::string& connection_file, const jupyter::Agents& agents) {
   };
   runtime::SessionOptions session_options;
   session_options.interactive = session_options.abridges = true;
+  session_options.title = "notebook";
   session_options.between_cells = [&](const runtime::Event& event) { kernel.on_late_event(event); };
   // The stream `stdin` of a notebook is empty: whoever wants a line asks for it.
   session_options.stdin_fd = ::open("/dev/null", O_RDONLY | O_CLOEXEC);

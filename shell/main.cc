@@ -154,6 +154,7 @@ int run(Options options) {
     if (!file) return 2;
     span_file = std::move(*file);
   }
+  session_options.title = !program ? "prompt" : options.input == Options::Input::code ? "m31sh -c" : program->name;
   session_options.records_spans = span_file.has_value();
   session_options.interactive = !program || options.interactive;
   // Who reads rows has each as soon as it is there; other forms are of the whole, and a terminal's columns are as wide as their widest cell.

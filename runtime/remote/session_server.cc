@@ -82,6 +82,8 @@ void SessionServer::run(NodeOptions options, Fd first_face, Fd listener) {
 
 SessionOptions SessionServer::session_options() {
   SessionOptions options{.interactive = request_.is_interactive, .open_stdin = [this] { return open_input(); }};
+  options.name = request_.name;
+  options.title = request_.name.empty() ? "attached session" : "session " + request_.name;
   if (request_.is_interactive) options.lost_errors = [this](const Event& event) { say(event); };
   if (request_.hears_between_cells) options.between_cells = options.lost_errors;
   return options;

@@ -13,6 +13,7 @@
 #include "runtime/drivers/store/fs.h"
 #include "runtime/drivers/store/stored_driver.h"
 #include "runtime/node/node.h"
+#include "runtime/session/name_completion.h"
 #include "runtime/session/programs.h"
 
 namespace m31::runtime {
@@ -181,6 +182,15 @@ std::vector<std::string> DataCompletion::stored_names(std::string_view word, con
   return names;
 }
 
+std::vector<std::string> DataCompletion::uris(const std::string& typed) {
+  constexpr std::string_view store = "/fs/";
+  if (!typed.starts_with(store)) return may_use("sys") ? session_uris(node_, gate_, typed) : std::vector<std::string>();
+  std::vector<std::string> names = stored_names("spaces", {});
+  for (const std::string& path : stored_names("read", typed.substr(store.size() - 1))) names.push_back(path.substr(1));
+  for (std::string& name : names) name.insert(0, store);
+  return names;
+}
+
 std::optional<assist::Suggestions> DataCompletion::complete(std::string_view before) {
   constexpr std::string_view commands[] = {"!", "cd ", "ls ", ":save "};
   const std::string_view line = before.substr(std::min(before.find_first_not_of(' '), before.size()));
@@ -209,6 +219,9 @@ std::optional<assist::Suggestions> DataCompletion::complete(std::string_view bef
   if (const auto names = assist::columns_at(before.substr(0, open.begin), open.quote, sources()); !names.empty())
     return suggested(names, open, before.size(), "column", "\\");
   const std::string callee = assist::qualified(before, assist::place_at(before, open.begin - 1).callee);
+  if (takes_node_name(before.substr(0, open.begin), callee) && may_use("sys"))
+    return suggested(node_names_and_labels(node_), open, before.size(), "node", "\\");
+  if (takes_uri(callee)) return suggested(uris(open.value), open, before.size(), "path", "\\");
   return suggested(callee.starts_with("fs.") ? stored_names(callee.substr(3), open.value) : paths(), open,
                    before.size(), "path", "\\");
 }

@@ -1,5 +1,5 @@
-// DataCompletion: what only a look at the data can complete: columns, paths, spaces. Any thread; it reads files, and
-// holds no lock meanwhile.
+// DataCompletion: what only a look at the data can complete: columns, paths, spaces, nodes and URIs. Any thread; it
+// reads files, and holds no lock meanwhile.
 #pragma once
 
 #include <mutex>
@@ -10,10 +10,11 @@
 namespace m31::runtime {
 
 class Node;
+class SessionGate;
 
 class DataCompletion {
  public:
-  explicit DataCompletion(Node& node) : node_(node) {}
+  DataCompletion(Node& node, SessionGate& gate) : node_(node), gate_(gate) {}
 
   void set_environment(const types::Environment& environment);  // a sandbox sees neither files nor the store
   void note_value(const std::string& name, const types::Type* type, vm::Slot value);
@@ -26,8 +27,10 @@ class DataCompletion {
   assist::TableSources sources();
   bool may_use(std::string_view capability);
   std::vector<std::string> stored_names(std::string_view word, const std::string& typed);
+  std::vector<std::string> uris(const std::string& typed);
 
   Node& node_;
+  SessionGate& gate_;
   std::mutex mutex_;  // guards:
   std::vector<std::string> capabilities_;
   std::map<std::string, assist::KnownColumns, std::less<>> columns_;

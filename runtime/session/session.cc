@@ -41,6 +41,7 @@
 #include "runtime/session/ignored_files.h"
 #include "runtime/session/module_files.h"
 #include "runtime/session/processor_scope.h"
+#include "runtime/session/watchable.h"
 
 namespace m31::runtime {
 
@@ -130,11 +131,15 @@ class SessionImplementation final : public LocalSession, private CodeSource, pri
     state_.incarnation_low = random[1];
     std::sort(options_.capabilities.begin(), options_.capabilities.end());
     state_.capabilities = options_.capabilities;
+    state_.title = options_.title;
+    state_.began_ns = monotonic_ns();
+    if (state_.home && !options_.name.empty()) watchable_.open(options_.name);
     see_environment();
   }
 
   ~SessionImplementation() override {
     if (!state_.home) return;
+    watchable_.close();
     state_.cancel_all();
     background_driver_.end();
     state_.home->enter();
@@ -217,7 +222,8 @@ class SessionImplementation final : public LocalSession, private CodeSource, pri
   SessionState state_;
   std::optional<int> exit_status_;
   std::vector<SessionState::Entered> entered_;   // the innermost last
-  DataCompletion data_completion_{*node_};
+  Watchable watchable_{state_};
+  DataCompletion data_completion_{*node_, watchable_.gate()};
   Globals globals_{options_.interactive, data_completion_};
   DeadlockWatch deadlock_watch_;
   BackgroundDriver background_driver_{state_};
@@ -456,6 +462,7 @@ Outcome SessionImplementation::run_cell(const types::Checked& checked, const std
   const bool has_run_away = state_.trouble && state_.trouble->kind != ErrorKind::deadlock;
   if (std::exchange(state_.stops_all_after_cell, false) || !options_.interactive || has_run_away) state_.stop_all();
   else if (state_.interrupted.load()) stop_cell(cell);
+  if (state_.fibrils.load() > 0) watchable_.open();
   globals_.keep(checked, std::exchange(holder, nullptr));
   if (options_.interactive) state_.errors->tell(state_, monotonic_ns());
   else state_.errors->tell_all(state_);
@@ -563,6 +570,7 @@ void SessionImplementation::drive_root() {
     processor.run_once();
     state_.errors->tell(state_, processor.now_ns());
     if (processor.now_ns() >= progress_ns) {
+      watchable_.cell_has_run_for(processor.now_ns() - began_ns);
       tell_progress(processor.now_ns() - began_ns);
       progress_ns = processor.now_ns() + progress_every_ns;
     }

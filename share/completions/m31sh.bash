@@ -25,6 +25,12 @@ _m31sh() {
       flags='--store --replace --no-files --help' files=1 ;;
     'test '*)
       flags='--help' files=1 ;;
+    'top '*)
+      case $prev in
+        --connect) return ;;
+        --attach) return ;;
+      esac
+      flags='--connect --attach --once --help' files=0 ;;
     *)
       case $prev in
         -c|-e|--code) return ;;
@@ -39,7 +45,7 @@ _m31sh() {
         --spans) _filedir; return ;;
         --place) mapfile -t COMPREPLY < <(compgen -W 'auto agents away' -- "$cur"); return ;;
       esac
-      ((cword == 1)) && names='check doc fmt lsp sessions store test'
+      ((cword == 1)) && names='check doc fmt lsp sessions store test top'
       flags='-h --help -V --version -c -e --code -i --interactive --no-config --tsv --csv --json --m31 --dump --trace --processors --fibrils --memory --connect --slurm-args --store --consistency --spans --attach --place' files=1 ;;
   esac
   [[ $split == true ]] && return

@@ -1,25 +1,25 @@
 # Generated from the option table by packaging/generate.py.
-complete -c m31sh -n 'not __fish_seen_subcommand_from check doc fmt lsp sessions store test' -s h -l help -d 'print this help message and exit'
-complete -c m31sh -n 'not __fish_seen_subcommand_from check doc fmt lsp sessions store test' -s V -l version -d 'display program version information and exit'
-complete -c m31sh -n 'not __fish_seen_subcommand_from check doc fmt lsp sessions store test' -s c -s e -l code -x -d 'run CODE instead of a script file'
-complete -c m31sh -n 'not __fish_seen_subcommand_from check doc fmt lsp sessions store test' -s i -l interactive -d 'open the prompt after running CODE or the script'
-complete -c m31sh -n 'not __fish_seen_subcommand_from check doc fmt lsp sessions store test' -l no-config -d 'do not run ~/.config/m31/config.m31 before the first prompt'
-complete -c m31sh -n 'not __fish_seen_subcommand_from check doc fmt lsp sessions store test' -l tsv -d 'print the result as tab-separated values (the default in a pipe)'
-complete -c m31sh -n 'not __fish_seen_subcommand_from check doc fmt lsp sessions store test' -l csv -d 'print the result as CSV, with a header row if the rows are records'
-complete -c m31sh -n 'not __fish_seen_subcommand_from check doc fmt lsp sessions store test' -l json -d 'print the result as JSON'
-complete -c m31sh -n 'not __fish_seen_subcommand_from check doc fmt lsp sessions store test' -l m31 -d 'print the result as an M31 expression'
-complete -c m31sh -n 'not __fish_seen_subcommand_from check doc fmt lsp sessions store test' -l dump -x -a 'tokens ast types bytecode asm' -d 'print the output of a compiler stage instead of running the program'
-complete -c m31sh -n 'not __fish_seen_subcommand_from check doc fmt lsp sessions store test' -l trace -x -d 'log events to standard error; LIST is any of store,fibril,turns,nodes'
-complete -c m31sh -n 'not __fish_seen_subcommand_from check doc fmt lsp sessions store test' -l processors -x -d 'number of worker threads (default: one per core)'
-complete -c m31sh -n 'not __fish_seen_subcommand_from check doc fmt lsp sessions store test' -l fibrils -x -d 'maximum number of fibrils that can exist at once (default: 100000)'
-complete -c m31sh -n 'not __fish_seen_subcommand_from check doc fmt lsp sessions store test' -l memory -x -d 'memory limit, such as 4GB (default: the memory available on the machine)'
-complete -c m31sh -n 'not __fish_seen_subcommand_from check doc fmt lsp sessions store test' -l connect -d 'also run work on agents: a comma-separated list of ssh:HOST, slurm:N, @FILE, MEMBER or exec:NAME=COMMAND (without a list: the agents on this machine)'
-complete -c m31sh -n 'not __fish_seen_subcommand_from check doc fmt lsp sessions store test' -l slurm-args -x -d 'extra srun options for each agent started by slurm:N, such as '"'"'-p gpu -c 8'"'"''
-complete -c m31sh -n 'not __fish_seen_subcommand_from check doc fmt lsp sessions store test' -l store -x -d 'the store that `fs` uses: local (this machine'"'"'s; the default), shared (the constellation'"'"'s), or a directory'
-complete -c m31sh -n 'not __fish_seen_subcommand_from check doc fmt lsp sessions store test' -l consistency -x -d 'how the shared store is read: linearizable (the default), or local (any replica answers, perhaps with old data)'
-complete -c m31sh -n 'not __fish_seen_subcommand_from check doc fmt lsp sessions store test' -l spans -rF -d 'record where the time goes, and write it to a file at the end: FILE.json for Perfetto, or FILE.jsonl as OTLP'
-complete -c m31sh -n 'not __fish_seen_subcommand_from check doc fmt lsp sessions store test' -l attach -d 'run in a session on the first agent; a named session keeps running after this shell exits'
-complete -c m31sh -n 'not __fish_seen_subcommand_from check doc fmt lsp sessions store test' -l place -x -a 'auto agents away' -d 'what to run on agents: auto (work that benefits; the default), agents (all spawned fibrils), away (the main program too)'
+complete -c m31sh -n 'not __fish_seen_subcommand_from check doc fmt lsp sessions store test top' -s h -l help -d 'print this help message and exit'
+complete -c m31sh -n 'not __fish_seen_subcommand_from check doc fmt lsp sessions store test top' -s V -l version -d 'display program version information and exit'
+complete -c m31sh -n 'not __fish_seen_subcommand_from check doc fmt lsp sessions store test top' -s c -s e -l code -x -d 'run CODE instead of a script file'
+complete -c m31sh -n 'not __fish_seen_subcommand_from check doc fmt lsp sessions store test top' -s i -l interactive -d 'open the prompt after running CODE or the script'
+complete -c m31sh -n 'not __fish_seen_subcommand_from check doc fmt lsp sessions store test top' -l no-config -d 'do not run ~/.config/m31/config.m31 before the first prompt'
+complete -c m31sh -n 'not __fish_seen_subcommand_from check doc fmt lsp sessions store test top' -l tsv -d 'print the result as tab-separated values (the default in a pipe)'
+complete -c m31sh -n 'not __fish_seen_subcommand_from check doc fmt lsp sessions store test top' -l csv -d 'print the result as CSV, with a header row if the rows are records'
+complete -c m31sh -n 'not __fish_seen_subcommand_from check doc fmt lsp sessions store test top' -l json -d 'print the result as JSON'
+complete -c m31sh -n 'not __fish_seen_subcommand_from check doc fmt lsp sessions store test top' -l m31 -d 'print the result as an M31 expression'
+complete -c m31sh -n 'not __fish_seen_subcommand_from check doc fmt lsp sessions store test top' -l dump -x -a 'tokens ast types bytecode asm' -d 'print the output of a compiler stage instead of running the program'
+complete -c m31sh -n 'not __fish_seen_subcommand_from check doc fmt lsp sessions store test top' -l trace -x -d 'log events to standard error; LIST is any of store,fibril,turns,nodes'
+complete -c m31sh -n 'not __fish_seen_subcommand_from check doc fmt lsp sessions store test top' -l processors -x -d 'number of worker threads (default: one per core)'
+complete -c m31sh -n 'not __fish_seen_subcommand_from check doc fmt lsp sessions store test top' -l fibrils -x -d 'maximum number of fibrils that can exist at once (default: 100000)'
+complete -c m31sh -n 'not __fish_seen_subcommand_from check doc fmt lsp sessions store test top' -l memory -x -d 'memory limit, such as 4GB (default: the memory available on the machine)'
+complete -c m31sh -n 'not __fish_seen_subcommand_from check doc fmt lsp sessions store test top' -l connect -d 'also run work on agents: a comma-separated list of ssh:HOST, slurm:N, @FILE, MEMBER or exec:NAME=COMMAND (without a list: the agents on this machine)'
+complete -c m31sh -n 'not __fish_seen_subcommand_from check doc fmt lsp sessions store test top' -l slurm-args -x -d 'extra srun options for each agent started by slurm:N, such as '"'"'-p gpu -c 8'"'"''
+complete -c m31sh -n 'not __fish_seen_subcommand_from check doc fmt lsp sessions store test top' -l store -x -d 'the store that `fs` uses: local (this machine'"'"'s; the default), shared (the constellation'"'"'s), or a directory'
+complete -c m31sh -n 'not __fish_seen_subcommand_from check doc fmt lsp sessions store test top' -l consistency -x -d 'how the shared store is read: linearizable (the default), or local (any replica answers, perhaps with old data)'
+complete -c m31sh -n 'not __fish_seen_subcommand_from check doc fmt lsp sessions store test top' -l spans -rF -d 'record where the time goes, and write it to a file at the end: FILE.json for Perfetto, or FILE.jsonl as OTLP'
+complete -c m31sh -n 'not __fish_seen_subcommand_from check doc fmt lsp sessions store test top' -l attach -d 'run in a session on the first agent; a named session keeps running after this shell exits'
+complete -c m31sh -n 'not __fish_seen_subcommand_from check doc fmt lsp sessions store test top' -l place -x -a 'auto agents away' -d 'what to run on agents: auto (work that benefits; the default), agents (all spawned fibrils), away (the main program too)'
 complete -c m31sh -n __fish_is_first_arg -a check -d 'report errors and warnings in programs without running them'
 complete -c m31sh -n '__fish_seen_subcommand_from check' -l json
 complete -c m31sh -n '__fish_seen_subcommand_from check' -l help
@@ -45,3 +45,9 @@ complete -c m31sh -n '__fish_seen_subcommand_from store' -l no-files
 complete -c m31sh -n '__fish_seen_subcommand_from store' -l help
 complete -c m31sh -n __fish_is_first_arg -a test -d 'run the `test "name": ..` blocks and the examples in doc comments'
 complete -c m31sh -n '__fish_seen_subcommand_from test' -l help
+complete -c m31sh -n __fish_is_first_arg -a top -d 'watch a running script, notebook or session, or the machines of the agents'
+complete -c m31sh -n '__fish_seen_subcommand_from top' -f
+complete -c m31sh -n '__fish_seen_subcommand_from top' -l connect -x
+complete -c m31sh -n '__fish_seen_subcommand_from top' -l attach -x
+complete -c m31sh -n '__fish_seen_subcommand_from top' -l once
+complete -c m31sh -n '__fish_seen_subcommand_from top' -l help

@@ -15,6 +15,7 @@
 #include "shell/prompt/cell_reader.h"
 #include "shell/prompt/external_editor.h"
 #include "shell/prompt/language.h"
+#include "shell/raw_mode.h"
 
 namespace m31::shell {
 
@@ -28,41 +29,6 @@ constexpr auto output_interval = 16ms;  // between two drawings for what fibrils
 constexpr auto position_wait = 200ms;   // for the terminal to report its cursor after a resize
 constexpr int quick_answer_ms = 40;     // keys behind Tab wait so long for its completion
 constexpr Clock::time_point never = Clock::time_point::max();
-
-// Output is still processed, so that others may write lines. A new size ends a wait with `unblocked`, and nothing else.
-class RawMode {
- public:
-  explicit RawMode(Output& out) : out_(out) {
-    ::tcgetattr(STDIN_FILENO, &cooked_);
-    termios raw = cooked_;
-    raw.c_iflag &= ~(BRKINT | ICRNL | INLCR | ISTRIP | IXON);
-    raw.c_lflag &= ~(ECHO | ICANON | IEXTEN | ISIG);
-    raw.c_cc[VMIN] = 1;
-    raw.c_cc[VTIME] = 0;
-    ::tcsetattr(STDIN_FILENO, TCSADRAIN, &raw);
-    struct sigaction action {};
-    action.sa_handler = [](int) {};
-    sigaddset(&action.sa_mask, SIGWINCH);
-    ::pthread_sigmask(SIG_BLOCK, &action.sa_mask, &unblocked);
-    ::sigaction(SIGWINCH, &action, &on_resize_);
-    out_.write("\x1b[?2004h");
-  }
-  ~RawMode() {
-    out_.write("\x1b[?2004l");
-    ::tcsetattr(STDIN_FILENO, TCSADRAIN, &cooked_);
-    out_.flush();
-    ::sigaction(SIGWINCH, &on_resize_, nullptr);
-    ::pthread_sigmask(SIG_SETMASK, &unblocked, nullptr);
-  }
-  RawMode(const RawMode&) = delete;
-
-  sigset_t unblocked{};
-
- private:
-  Output& out_;
-  termios cooked_{};
-  struct sigaction on_resize_ {};
-};
 
 bool is_readable(int fd, int wait_ms = 0) {
   pollfd one{fd, POLLIN, 0};

@@ -16,6 +16,7 @@ constexpr Tool tools[] = {
     {"sessions", "[--connect AGENTS] [--end NAME]", "list the sessions on agents, or end one", run_sessions},
     {"store", "check|stats|backup|restore|export|upgrade [FILE] [--store PATH] [--replace] [--no-files]", "check, inspect, back up, restore, export or upgrade the store, even while it is in use", run_store},
     {"test", "FILE...", "run the `test \"name\": ..` blocks and the examples in doc comments", run_test},
+    {"top", "[PID|SESSION] [--connect AGENTS] [--attach NAME] [--once]", "watch a running script, notebook or session, or the machines of the agents", run_top},
 };
 
 std::string line_of(const Tool& tool) {
@@ -29,7 +30,7 @@ std::string line_of(const Tool& tool) {
 const Tool* find_tool(std::string_view name) {
   const auto found = std::find_if(std::begin(tools), std::end(tools), [&](const Tool& tool) { return tool.name == name; });
   std::error_code ignored;
-  if ((name == "sessions" || name == "store") && std::filesystem::is_regular_file(name, ignored)) return nullptr;   // such a script runs in every release
+  if ((name == "sessions" || name == "store" || name == "top") && std::filesystem::is_regular_file(name, ignored)) return nullptr;   // such a script runs in every release
   return found == std::end(tools) ? nullptr : found;
 }
 

@@ -31,5 +31,6 @@ int run_lsp(const Arguments& arguments);
 int run_sessions(const Arguments& arguments);
 int run_store(const Arguments& arguments);
 int run_test(const Arguments& arguments);
+int run_top(const Arguments& arguments);
 
 }  // namespace m31::shell

@@ -1,0 +1,79 @@
+// m31sh top: watches a running session, or the machines of a constellation.
+#include <unistd.h>
+
+#include <cstdio>
+#include <cstdlib>
+
+#include "runtime/addresses/address.h"
+#include "shell/tools/tools.h"
+#include "shell/top/full_screen.h"
+
+namespace m31::shell {
+namespace {
+
+struct TopOptions {
+  std::string which, connect;
+  bool is_once = false;
+};
+
+std::expected<TopOptions, std::string> parse_top_options(const Arguments& arguments) {
+  TopOptions options;
+  for (std::size_t i = 0; i < arguments.size(); ++i) {
+    const std::string& word = arguments[i];
+    const bool has_value = i + 1 < arguments.size() && !arguments[i + 1].starts_with('-');
+    if (word == "--once") {
+      options.is_once = true;
+    } else if (word == "--connect") {
+      options.connect = has_value ? arguments[++i] : "local";
+    } else if (!options.which.empty() || (word == "--attach" && !has_value)) {
+      return std::unexpected("top takes one process id or name of a session");
+    } else {
+      options.which = word == "--attach" ? arguments[++i] : word;
+    }
+  }
+  return options;
+}
+
+std::expected<runtime::top::Sources, std::string> open_sources(const TopOptions& options) {
+  if (!options.connect.empty()) {
+    auto source = options.which.empty() ? runtime::top::machines_of(options.connect)
+                                        : runtime::top::session_at(options.connect, options.which);
+    if (!source) return std::unexpected(source.error());
+    runtime::top::Sources one;
+    one.push_back(std::move(*source));
+    return one;
+  }
+  auto sources = runtime::top::local_sessions(options.which);
+  if (!sources || !sources->empty()) return sources;
+  return std::unexpected((options.which.empty() ? "none of your sessions on this machine can be watched"
+                                                : runtime::printable(options.which) + " is not a session of yours") +
+                         std::string(": a program appears after it has run for a second, unless M31_TOP is off"));
+}
+
+int fail_top(const std::string& why, int status) {
+  std::fprintf(stderr, "m31sh: %s\n", why.c_str());
+  return status;
+}
+
+}  // namespace
+
+int run_top(const Arguments& arguments) {
+  if (const int code = answer_options("top", arguments, {"--connect", "--attach", "--once"}); code >= 0) return code;
+  const auto options = parse_top_options(arguments);
+  if (!options) return fail_top(options.error(), 2);
+  auto sources = open_sources(*options);
+  if (!sources) return fail_top(sources.error(), 1);
+  Viewer viewer(std::move(*sources));
+  if (viewer.is_over()) return fail_top(viewer.why_over(), 1);
+  const char* const terminal = std::getenv("TERM");
+  const bool has_screen =
+      ::isatty(STDIN_FILENO) == 1 && ::isatty(STDOUT_FILENO) == 1 && terminal && std::string_view(terminal) != "dumb";
+  if (options->is_once || !has_screen) {
+    std::fputs(plain_text(viewer.page()).c_str(), stdout);
+    return 0;
+  }
+  show_on_full_screen(viewer);
+  return viewer.why_over().empty() ? 0 : fail_top(viewer.why_over(), 0);
+}
+
+}  // namespace m31::shell

@@ -1,0 +1,50 @@
+// Viewer: the screens of `m31sh top` and what each key does there. It touches no terminal.
+//
+//   sessions ── Enter ──► overview ── Enter ──► the fibrils of a function ── i ──► the stack of a fibril
+#pragma once
+
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "runtime/top/layout.h"
+#include "runtime/top/source.h"
+
+namespace m31::shell {
+
+class Viewer {
+ public:
+  explicit Viewer(runtime::top::Sources sources);  // With several, it begins with a list of them.
+
+  void refresh();
+  void press(const std::string& key);
+  std::vector<runtime::top::Line> lines(runtime::top::Area area) const;  // The last one lists the keys.
+  const runtime::top::Page& page() const { return screens_.back().page; }
+  bool is_over() const { return is_over_; }
+  const std::string& why_over() const { return why_over_; }  // It is empty if the user has quit.
+
+ private:
+  using Kind = runtime::top::Request::Kind;
+  struct Screen {
+    runtime::top::Request request;  // For the list of sessions, it asks for a headline.
+    runtime::top::Page page;
+    std::string selected;  // This is the key of a row, so that the selection follows a row that moves.
+  };
+
+  const std::vector<std::string>& keys() const;
+  std::optional<std::size_t> selected_row() const;
+  std::optional<runtime::top::Page> ask(const runtime::top::Request& request);
+  runtime::top::Page list_sessions();
+  void move_by(long rows);
+  void enter();
+  void act(Kind kind);
+  std::string footer() const;
+
+  runtime::top::Sources sources_;
+  std::size_t chosen_ = 0;
+  std::vector<Screen> screens_;
+  std::string message_, to_kill_, why_over_;
+  bool is_over_ = false;
+};
+
+}  // namespace m31::shell
