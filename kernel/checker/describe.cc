@@ -355,6 +355,7 @@ std::string overview(Library& library) {
       "  :save file  save the session as a script or as an .ipynb notebook\n"
       "  :keys       list the key bindings; :history lists earlier input\n"
       "  !command    run an external program; ls, cd, pwd and clear need no `!`\n"
+      "  :top        show what the nodes, fibrils and flows of the session are doing\n"
       "  :fibrils    list the fibrils; :channels and :sandboxes list those\n"
       "  :inspect f  show the call stack of a fibril; :pause f, :resume f and :kill f control it\n"
       "  :stop       stop all fibrils\n"

@@ -3,9 +3,12 @@
 #include "runtime/fibrils/host_spans.h"
 #include "runtime/inspect/machines.h"
 #include "runtime/inspect/row_values.h"
+#include "runtime/inspect/work.h"
 #include "runtime/node/node.h"
 #include "runtime/scheduler/processor.h"
 #include "runtime/scheduler/session_state.h"
+#include "runtime/top/layout.h"
+#include "runtime/top/overview.h"
 
 namespace m31::runtime {
 namespace {
@@ -27,6 +30,27 @@ vm::HostStatus probe_link(Processor& here, vm::HostCall& call) {
   return vm::HostStatus::blocked;
 }
 
+data::Datum work_result(SessionState& session, const std::vector<WorkRow>& work, std::string_view operation) {
+  constexpr std::size_t text_columns = 120;
+  if (operation == "sys.work") return work_rows(work);
+  if (operation == "sys.topPage") return data::Datum::of_text(top::overview_html(session, work));
+  return data::Datum::of_text(top::plain_text(top::overview_of(session, work), {.columns = text_columns}));
+}
+
+vm::HostStatus ask_for_work(Processor& here, vm::HostCall& call, std::string_view name) {
+  FibrilRecord& asker = record_of(call.fibril);
+  if (asker.sandbox && name != "sys.work")
+    return call.raise(ErrorKind::denied,
+                      "sys.top shows the whole session, so a sandbox cannot use it; try `sys.work()`");
+  SessionState& session = *asker.part->session;
+  survey_work(here, {&session, asker.sandbox ? hold(*asker.sandbox) : nullptr, asker.id},
+              [&here, &session, pending = here.open_call(asker, FibrilState::calling),
+               operation = std::string(name)](const std::vector<WorkRow>& work) {
+                if (pending->fibril) here.on_reply(*pending, work_result(session, work, operation));
+              });
+  return vm::HostStatus::blocked;
+}
+
 }  // namespace
 
 vm::HostStatus observe(Processor& here, vm::HostCall& call, std::string_view name) {
@@ -37,7 +61,9 @@ vm::HostStatus observe(Processor& here, vm::HostCall& call, std::string_view nam
   if (name == "sys.machines") return return_value(call, machine_rows(node, is_in_sandbox));
   if (name == "sys.disks") return return_value(call, disk_rows(node, is_in_sandbox));
   if (name == "sys.links") return return_value(call, link_rows(node, is_in_sandbox));
-  return probe_link(here, call);
+  if (name == "sys.lost")
+    return return_value(call, int_value(node.constellation() ? node.constellation()->turn_counts.lost.load() : 0));
+  return name == "sys.probe" ? probe_link(here, call) : ask_for_work(here, call, name);
 }
 
 }  // namespace m31::runtime

@@ -78,8 +78,9 @@ struct Request {
   bool is_post = false;
   std::string path, query;  // as they were sent, but without the token
   std::string accept, body;
-  std::string token;  // if it was in the query, so that the links of a page can repeat it
-  auto fields() { return std::tie(id, is_post, path, query, accept, body, token); }
+  std::string traceparent;  // It is empty unless the request has a valid header of that name.
+  std::string token;        // if it was in the query, so that the links of a page can repeat it
+  auto fields() { return std::tie(id, is_post, path, query, accept, body, traceparent, token); }
 };
 struct Left {
   std::uint64_t id = 0;

@@ -129,6 +129,7 @@ void NetDriver::control(Entry& entry, Call& call, Answer answer) {
   if (operation == "net.next") return server.await_requests(call.args[1].integer, std::move(answer));
   if (operation == "net.drain") return server.await_drained(call.args[1].integer, std::move(answer));
   if (operation == "net.route") return answer(Datum::of_int(static_cast<std::int64_t>(server.add(route_of(call)))));
+  if (operation == "net.requests") return answer(server.response_counts());
   if (operation == "net.start") return server.process().start(std::move(answer));
   if (operation == "net.token" || operation == "net.revoke") {
     if (server.process().is_public())

@@ -65,6 +65,11 @@ class OpenApiWriter {
       }
       case Route::Kind::session:
         for (const std::string& list : route.links) {
+          if (route.has_report_at(list)) {
+            add_get(list, list == "/top" ? "Shows what the session is doing." : "Returns metrics for Prometheus.", {},
+                    content_of(list == "/top" ? "text/html" : "text/plain", R"({"type":"string"})"));
+            continue;
+          }
           add_rows(list, "", "Returns a row for each one that the session has.");
           add_get(list + "/{name}", "Returns one row.", {text_parameter("name", "path", "This is the end of its URI.")},
                   content_of("application/json", any_object));

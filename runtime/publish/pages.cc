@@ -20,6 +20,7 @@ section { border-top: 1px solid #8884; padding: .8em 0 } section p { margin: .3e
 small, .type { color: gray; font-weight: normal } label { margin-right: 1em; white-space: nowrap }
 table { border-collapse: collapse } th, td { border-bottom: 1px solid #8884; padding: .2em .8em; text-align: left }
 th { background: Canvas; position: sticky; top: 0 } .number { font-variant-numeric: tabular-nums; text-align: right }
+.top { margin: 1em 0; white-space: nowrap } .top th, .top td { padding: .2em .6em } .note { color: #c60; margin: 0 }
 pre, ol { font-family: ui-monospace, monospace; overflow-wrap: anywhere; white-space: pre-wrap }
 )";
 
@@ -107,6 +108,14 @@ std::string route_section(const Route& route, const Request& request) {
 Response value_page(const Request& request, std::string_view content, std::string_view next) {
   if (next.empty()) return whole_page(request, content);
   return whole_page(request, fmt::format("{}<p><a href=\"?{}\">Next rows</a></p>\n", content, escaped(next)));
+}
+
+Response report_response(const Request& request, std::string_view text) {
+  if (request.path == "/metrics")
+    return {request.id, 200, {{"Content-Type", "text/plain; version=0.0.4; charset=utf-8"}}, std::string(text)};
+  Response page = whole_page(request, text);
+  page.headers.push_back({"Refresh", "1"});
+  return page;
 }
 
 Response index_page(const Request& request, std::span<const Route> routes) {

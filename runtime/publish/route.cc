@@ -16,6 +16,10 @@ std::optional<data::Datum> Parameter::constant_fallback() const {
   return read ? std::optional(std::move(read->value)) : std::nullopt;
 }
 
+bool Route::has_report_at(std::string_view path) const {
+  return kind == Kind::session && (path == "/top" || path == "/metrics") && std::ranges::count(links, path) > 0;
+}
+
 bool Route::serves(std::string_view first_segment, bool has_more) const {
   constexpr std::array<std::string_view, 5> of_session{"fibril", "chan", "sandbox", "node", "net"};
   if (kind == Kind::session) return std::ranges::count(of_session, first_segment) > 0;

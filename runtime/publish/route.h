@@ -31,6 +31,8 @@ struct Route {
 
   bool takes_get() const { return kind != Kind::messages; }
   bool takes_post() const { return kind == Kind::function || kind == Kind::stream || kind == Kind::messages; }
+  // Returns whether this is the route of `sys`, and the path is its page or its metrics.
+  bool has_report_at(std::string_view path) const;
   bool serves(std::string_view first_segment, bool has_more) const;
 };
 

@@ -49,6 +49,10 @@ void Server::release_waiters() {
 std::size_t Server::add(Route route) {
   routes_.push_back(std::move(route));
   queues_.emplace_back();
+  // A field that is called `top` or `metrics` takes precedence over the report of `sys`.
+  for (Route& session : routes_)
+    for (const Route& other : routes_)
+      if (session.has_report_at("/" + other.name)) std::erase(session.links, "/" + other.name);
   return routes_.size() - 1;
 }
 
@@ -62,20 +66,34 @@ void Server::on_request(Request request) {
   if (request.id < first_request_id || exchanges_.contains(request.id) || !request.path.starts_with('/')) return;
   const std::size_t end = std::min(request.path.find('/', 1), request.path.size());
   const std::string first = data::percent_decoded(std::string_view(request.path).substr(1, end - 1));
-  const auto route =
-      std::ranges::find_if(routes_, [&](const Route& each) { return each.serves(first, end < request.path.size()); });
+  const auto route = std::ranges::find_if(routes_, [&](const Route& each) {
+    return each.serves(first, end < request.path.size()) || each.has_report_at(request.path);
+  });
+  const auto send = [&](Response response) {
+    count_response(static_cast<std::size_t>(route - routes_.begin()), response.status);
+    process_.send(std::move(response));
+  };
   const bool is_index = request.path == "/", is_description = request.path == "/openapi.json";
   if (route == routes_.end() && !is_index && !is_description)
-    return process_.send(
-        problem(request.id, 404, "NotFound", "nothing is published under this path; / lists the routes"));
+    return send(problem(request.id, 404, "NotFound", "nothing is published under this path; / lists the routes"));
   if (route == routes_.end() ? request.is_post : request.is_post ? !route->takes_post() : !route->takes_get())
-    return process_.send(wrong_method(request));
-  if (is_index) return process_.send(index_page(request, routes_));
+    return send(wrong_method(request));
+  if (is_index) return send(index_page(request, routes_));
   if (is_description)
-    return process_.send(Response{
+    return send(Response{
         request.id, 200, {{"Content-Type", "application/json"}}, openapi_document(routes_, process_.is_public())});
   if (auto response = begin(static_cast<std::size_t>(route - routes_.begin()), std::move(request)))
-    process_.send(std::move(*response));
+    send(std::move(*response));
+}
+
+Datum Server::response_counts() const {
+  std::vector<Datum> rows;
+  for (const auto& [key, count] : response_counts_) {
+    const auto [route, status] = key;
+    rows.push_back(Datum::of_items({Datum::of_text(route < routes_.size() ? "/" + routes_[route].name : "/"),
+                                    Datum::of_int(status), Datum::of_int(count)}));
+  }
+  return Datum::of_items(std::move(rows));
 }
 
 // Returns the response if it is known at once.
@@ -118,7 +136,8 @@ std::optional<Response> Server::begin(std::size_t index, Request request) {
     return std::nullopt;
   }
   Datum made = Datum::of_items({Datum::of_int(static_cast<std::int64_t>(id)), Datum::of_bool(kept.request.is_post),
-                                Datum::of_text(kept.request.path), Datum::of_text(kept.request.query)});
+                                Datum::of_text(kept.request.path), Datum::of_text(kept.request.query),
+                                Datum::of_text(kept.request.traceparent)});
   made.items.push_back(std::move(*arguments));
   Queue& queue = queues_[index];
   queue.requests.push_back(std::move(made));
@@ -177,6 +196,8 @@ void Server::reply(std::uint64_t id, Datum value, std::optional<std::string> nex
   const bool has_no_result =
       route.kind == Kind::messages || (route.kind == Kind::function && route.type->kind == types::TypeKind::none);
   if (has_no_result || exchange->has_left) return respond({.id = id, .status = 204});
+  if (route.has_report_at(exchange->asked.request.path))
+    return respond(report_response(exchange->asked.request, data::unboxed(as_any(value)).value->text.view()));
   const bool is_large = estimated_bytes(value, inline_bytes_max) > inline_bytes_max;
   write(id, is_large, [asked = exchange->asked, value = std::move(value), next = std::move(next)] {
     return response_with(asked, as_any(value), next);
@@ -202,6 +223,7 @@ void Server::write(std::uint64_t id, bool is_large, std::function<Response()> ma
 void Server::respond(Response response) {
   const std::uint64_t id = response.id;
   Exchange* const exchange = exchange_of(id);
+  if (exchange) count_response(exchange->route, response.status);
   if (!exchange || exchange->has_left || response.text.size() <= body_piece_bytes) {
     if (exchange && !exchange->has_left) process_.send(std::move(response));
     exchanges_.erase(id);
@@ -251,6 +273,7 @@ void Server::fail(Response problem) {
 
 ItemWriter& Server::begin_items(Exchange& exchange) {
   if (exchange.items) return *exchange.items;
+  count_response(exchange.route, 200);
   const Asked& asked = exchange.asked;
   const bool is_events = asked.request.accept.contains("text/event-stream");
   const data::TextFormat format = asked.wanted_format().value_or(data::TextFormat::ndjson);

@@ -4,6 +4,7 @@
 // Thread: the I/O thread. Large values are written on its pool.
 #pragma once
 
+#include <map>
 #include <unordered_map>
 
 #include "runtime/io/io_thread.h"
@@ -37,6 +38,8 @@ class Server : public std::enable_shared_from_this<Server> {
   void finish(std::uint64_t id);
 
   void take(ToSession message);
+  // Returns rows of a route, a status and a count. What m31-serve refuses by itself is not counted.
+  data::Datum response_counts() const;
 
  private:
   struct Queue {
@@ -47,6 +50,7 @@ class Server : public std::enable_shared_from_this<Server> {
 
   void on_request(Request request);
   std::optional<Response> begin(std::size_t route, Request request);
+  void count_response(std::size_t route, std::uint32_t status) { ++response_counts_[{route, status}]; }
   void on_left(std::uint64_t id);
   void on_drained(std::uint64_t id);
   void on_lost();
@@ -63,6 +67,7 @@ class Server : public std::enable_shared_from_this<Server> {
   std::unordered_map<std::uint64_t, Exchange> exchanges_;
   std::unordered_map<std::uint64_t, Answer> drain_waiters_;
   std::vector<Answer> stop_waiters_;
+  std::map<std::pair<std::size_t, std::uint32_t>, std::int64_t> response_counts_;
   ServerProcess process_;
 };
 

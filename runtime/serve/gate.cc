@@ -16,6 +16,16 @@ using Refusal = std::optional<Response>;
 
 constexpr std::size_t head_bytes_max = std::size_t{16} << 10;
 
+// W3C Trace Context specifies a version, a trace id, a parent id and flags. Neither id may be zero.
+bool is_traceparent(std::string_view text) {
+  constexpr std::string_view form = "00-xxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxx-xxxxxxxxxxxxxxxx-xx";
+  const auto fits = [](char c, char wanted) {
+    return wanted == 'x' ? (c >= '0' && c <= '9') || (c >= 'a' && c <= 'f') : c == wanted;
+  };
+  return std::ranges::equal(text, form, fits) && text.find_first_not_of('0', 3) < 35 &&
+         text.find_first_not_of('0', 36) < 52;
+}
+
 class Gate {
  public:
   Gate(const RequestHead& head, const publish::Setup& setup) : head_(head), setup_(setup) {}
@@ -114,6 +124,7 @@ class Gate {
   Refusal check_method_and_size() {
     admission_.request.is_post = head_.method == "POST";
     admission_.request.accept = header("Accept");
+    if (is_traceparent(header("traceparent"))) admission_.request.traceparent = header("traceparent");
     if (head_.method != "GET" && head_.method != "HEAD" && head_.method != "POST") {
       Response refusal = problem(0, 405, "WrongMethod", "this server only takes GET, HEAD and POST");
       refusal.headers.push_back({"Allow", "GET, HEAD, POST"});

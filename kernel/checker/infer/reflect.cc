@@ -16,11 +16,16 @@ using syntax::Span;
 
 namespace {
 
-constexpr std::string_view commands[] = {"bench", "bytecode", "effects", "enter", "explain", "help", "names", "profile", "results", "source", "trace", "type"};
+constexpr std::string_view commands[] = {"bench", "bytecode", "effects", "enter", "explain", "help", "names", "profile", "results", "source", "top", "trace", "type"};
 
 constexpr std::string_view this_node = "/node/local";
 
 const Type* text_type() { return basic(TypeKind::string); }
+
+bool is_uri(std::string_view text) {
+  constexpr std::string_view starts[] = {"/fibril", "/chan", "/sandbox", "/node", "/fs/", "/name"};
+  return std::ranges::any_of(starts, [&](std::string_view start) { return text.starts_with(start); });
+}
 
 // Things of the mantle, which have names.
 bool is_placed(const Type* type) {
@@ -249,6 +254,8 @@ Expr* Inference::help(std::vector<Arg> args, const Node& node) {
   constexpr std::string_view page = "print.page";
   if (args.empty()) return tell(page, string_const(overview(checker.library), node.span), node.span);
   if (args.size() != 1 || !args[0].name.empty()) return error(node.span, "help takes one name or value", "write `help(x)`");
+  if (args[0].node && args[0].node->is(Kind::string_lit) && is_uri(args[0].node->text))
+    return call_overloads(functions_named("_printNamed", context, checker.library.find("net"), args), args, node, node.span);
   if (args[0].node && args[0].node->is(Kind::string_lit)) return tell(page, string_const(search_help(checker.library, args[0].node->text), node.span), node.span);
   Description of;
   if (args[0].node) of = described(*args[0].node, nullptr);
@@ -279,6 +286,10 @@ Expr* Inference::shell_word(std::string_view name, std::vector<Arg> args, const 
   if (name == "results")                            // The session answers it, because only it knows which values are kept.
     return error(span, "`:results` must be the only statement in its cell", "type it on its own at a prompt");
   if (name == "source") return show_source(*this, std::move(args), node);
+  if (name == "top") {
+    if (!args.empty()) return error(span, "`:top` takes no argument");
+    return call_overloads(functions_named("_printTop", context, checker.library.find("sys_rows"), args), args, node, span);
+  }
   if (name == "enter") return enter_sandbox(args, node);
   const bool takes_expression = name == "type" || name == "trace" || name == "profile" || name == "bench";
   if (args.size() != 1 || !args[0].node)
