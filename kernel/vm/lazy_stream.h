@@ -38,7 +38,6 @@ class LazyStream final : public ChunkSource, public ItemSource {
   void drop() override {
     if (count_.fetch_sub(1, std::memory_order_acq_rel) == 1) delete this;
   }
-  std::uint64_t identity() const override { return reinterpret_cast<std::uint64_t>(this); }
   std::uint8_t role() const override { return static_cast<std::uint8_t>(HandleRole::stream); }
   std::string plan() const override { return "what a function makes, item by item"; }
 

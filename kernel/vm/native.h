@@ -23,6 +23,7 @@
 
 #include "kernel/base/error_kind.h"
 #include "kernel/types/type.h"
+#include "kernel/vm/stream_number.h"
 #include "kernel/vm/stream_use.h"
 #include "kernel/vm/value.h"
 
@@ -111,6 +112,7 @@ class ChunkSource : public HostObject {
   // Ready: `chunk` is set (consumed by take). Wait: the host has been asked, return blocked. Again: it did its share of work,
   // return again.
   virtual State poll(Fibril& fibril) = 0;
+  std::uint64_t identity() const override { return number_.get(); }
   virtual data::Text take() = 0;                 // REQUIRES: poll gave ready
   virtual SourceFailure failure() const = 0;     // of failed; lives as long as the source
   virtual bool is_of_several() const { return false; }   // texts one after the other, as files are
@@ -139,6 +141,9 @@ class ChunkSource : public HostObject {
   // Returns where in its file the text goes on after what was taken. It returns nothing unless reading can be taken up there.
   virtual std::optional<std::uint64_t> next_offset() const { return std::nullopt; }
   virtual const ChunkSource& host_source() const { return *this; }    // Returns the source whose bytes this one passes on.
+
+ private:
+  StreamNumber number_;
 };
 
 // A stream of values that are no text, behind a handle whose object gives it as items().

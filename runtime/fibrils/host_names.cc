@@ -7,6 +7,7 @@
 #include "kernel/data/row_query.h"
 #include "kernel/vm/look.h"
 #include "kernel/vm/ops.h"
+#include "runtime/drivers/sh/program_handle.h"
 #include "runtime/fibrils/new_fibril.h"
 #include "runtime/inspect/inspect.h"
 #include "runtime/inspect/survey.h"
@@ -69,16 +70,19 @@ HostStatus format_value_for(HostCall& call) {
   return give_datum(call, Datum::of_box(types::basic(types::TypeKind::string), Datum::of_text(*text)));
 }
 
-bool is_held_on(Processor& processor, const Scope& scope, vm::HandleRole role, std::uint64_t identity) {
+bool is_held_on(Processor& processor, const Scope& scope, bool is_program, std::uint64_t identity) {
   struct Search {
-    std::uint8_t role;
+    bool is_program;
     std::uint64_t identity;
     bool is_found = false;
-  } search{static_cast<std::uint8_t>(role), identity};
+  } search{is_program, identity};
   const auto look_in = [&](vm::Fibril& fibril) {
     const auto compare = [](void* context, vm::HostObject* object) {
       Search& wanted = *static_cast<Search*>(context);
-      wanted.is_found |= object->role() == wanted.role && object->identity() == wanted.identity;
+      // A program has the role of a stream, because it cannot leave its node either. The two are numbered separately.
+      wanted.is_found |= object->role() == static_cast<std::uint8_t>(vm::HandleRole::stream) &&
+                         object->identity() == wanted.identity &&
+                         (dynamic_cast<ProgramHandle*>(object) != nullptr) == wanted.is_program;
     };
     vm::visit_handles(fibril, compare, &search);
   };
@@ -141,7 +145,7 @@ HostStatus ask_whether_existed(Processor& here, HostCall& call) {
       here, *scope.session,
       [kind, number, scope](Processor& processor) -> int {
         if (kind == "chan") return processor.has_made_channel(number);
-        return is_held_on(processor, scope, kind == "stream" ? vm::HandleRole::stream : vm::HandleRole::fibril, number);
+        return is_held_on(processor, scope, kind != "stream", number);
       },
       [&here, pending](const std::vector<int>& answers) {
         here.on_reply(*pending, Datum::of_bool(std::ranges::count(answers, 1) > 0));

@@ -21,7 +21,6 @@ class CutSource : public vm::ChunkSource {
   void drop() final {
     if (count_.fetch_sub(1, std::memory_order_acq_rel) == 1) delete this;
   }
-  std::uint64_t identity() const final { return reinterpret_cast<std::uint64_t>(this); }
   std::uint8_t role() const final { return static_cast<std::uint8_t>(vm::HandleRole::stream); }
 
  protected:

@@ -79,13 +79,14 @@ class NativeObject : public vm::HostObject {
   void drop() override {
     if (count_.fetch_sub(1, std::memory_order_acq_rel) == 1) delete this;
   }
-  std::uint64_t identity() const override { return reinterpret_cast<std::uint64_t>(this); }
+  std::uint64_t identity() const override { return number_.get(); }
   std::uint8_t role() const override { return static_cast<std::uint8_t>(vm::HandleRole::stream); }
   // A stream of texts in which no line ends, as a stream of lines; it has none itself any more. Nothing: it is something else.
   virtual std::optional<ChunkReader> take_lines() { return std::nullopt; }
 
  private:
   std::atomic<std::uint32_t> count_{1};
+  vm::StreamNumber number_;
 };
 
 // The object of a native word behind a handle; null if it is another kind of object.

@@ -32,7 +32,6 @@ class ProgramFlow final : public vm::ChunkSource {
   void drop() override {
     if (count_.fetch_sub(1, std::memory_order_acq_rel) == 1) delete this;
   }
-  std::uint64_t identity() const override { return reinterpret_cast<std::uint64_t>(this); }
   std::uint8_t role() const override { return static_cast<std::uint8_t>(vm::HandleRole::stream); }
   std::string plan() const override { return plan_; }
 
