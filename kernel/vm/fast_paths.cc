@@ -141,7 +141,7 @@ struct FieldPlace {
   return 1;
 }
 
-// Of a row of a table or an object of JSON, whose parts are boxed already.
+// Reads a field of a table's row or of a JSON object. Their fields are already boxed.
 std::int64_t fast_field(Stepper&, Slot& result, Slot row, Slot name, Slot) noexcept {
   const FieldPlace& place = last_place_of(name);
   if (!row || as<Box>(row)->type_id != place.type_id || !ShortText::is_one(name) || ShortText::of(name) != place.name)

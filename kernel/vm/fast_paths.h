@@ -7,9 +7,9 @@
 
 namespace m31::vm {
 
-// A FastPath gives the distance to the next instruction, or 0, with nothing changed, for a case that it does not know.
-// Of a native word it gets the result's register and the first three arguments; else register a, and the values of b
-// and c.
+// A FastPath returns the distance to the next instruction. For a case that it does not handle, it changes nothing and
+// returns 0. For a native function, it is passed the result's register and the first three arguments. For any other
+// instruction, it is passed register a and the values of b and c.
 FastPath fast_path_for(const code::FnCode& code, std::uint32_t pc);  // null: there is none
 
 }  // namespace m31::vm

@@ -205,7 +205,7 @@ class Inference {
   Expr* infer_record(const Node& node, const Type* expected);
   Expr* infer_comprehension(const Node& node, const Type* expected);
   Expr* infer_range(const Node& node);
-  Expr* infer_lambda(const Node& node, const Node* made_for = nullptr, std::string_view variant = {});   // made_for: what stands in the text in its place
+  Expr* infer_lambda(const Node& node, const Node* made_for = nullptr, std::string_view variant = {});   // If the checker has generated the lambda, `made_for` is the node that the user wrote.
   Expr* infer_move(const Node& node);
   Expr* template_value(Template made, Span span);
   std::vector<Capture> captures_of(const Node& body, const std::vector<std::string_view>& bound);
