@@ -161,6 +161,7 @@ class Session {
   // The sandbox that the next cell runs in, as `:enter` named it, with those around it: "box", "box/inner"; empty: none.
   virtual std::string place() const = 0;
   virtual std::string location() const { return {}; }   // of a session at an agent: "big:work"
+  virtual void stop_recording_spans() {}                // Later cells can still read those of earlier ones.
   // What shell.exit was given, once a cell has called it: the face ends with it.
   virtual std::optional<int> exit_status() const = 0;
 };

@@ -24,6 +24,7 @@ std::expected<SpanFile, std::string> SpanFile::at(const std::string& path) {
 }
 
 bool SpanFile::write(runtime::Session& session) const {
+  session.stop_recording_spans();
   const auto ignore = [](const runtime::Event&) {};
   while (!session.place().empty()) session.eval("--spans", ":exit", ignore);
   // The program may have used these names for its own values.

@@ -137,6 +137,8 @@ struct FibrilExtra {
   std::vector<Followed> followed;      // the innermost last
   std::unique_ptr<FibrilSpans> spans;  // It is set while the fibril `is_recorded`.
   std::unique_ptr<SpanReading> span_reading;
+  std::shared_ptr<const bool> pause_token;   // See SessionState.
+  std::size_t last_memory_bytes = 0, last_used_bytes = 0;   // These are from its last full slice, if it was large then.
   std::uint32_t flushes = 0;           // sequence number of the next flush
   std::uint32_t collected_at_slice = 0;  // by who looked for unreachable fibrils
   std::uint32_t first_write_line = 0;  // of what is buffered

@@ -76,11 +76,11 @@ Datum machine_rows(Node& node, bool is_in_sandbox) {
     for (const std::string_view label : agent.labels) labels.push_back(Datum::of_text(label));
     rows.push_back(Datum::of_items(
         {Datum::of_text(agent.status.name), Datum::of_items(std::move(labels)), state_value(agent, is_in_sandbox),
-         text_unless_empty(facts.cpu), int_value(facts.cores), int_value(facts.threads),
-         int_unless_zero(facts.numa_nodes), int_unless_zero(facts.l1_bytes), int_unless_zero(facts.l2_bytes),
-         int_unless_zero(facts.l3_bytes), int_value(facts.memory_bytes), int_value(facts.free_bytes),
-         Datum::of_float(facts.load_hundredths / 100.0), int_value(agent.load.slots), int_value(agent.load.turns),
-         int_value(agent.turns_run), age_value(agent.figures.reported_ns)}));
+         int_value(facts.cores), Datum::of_float(facts.load_hundredths / 100.0), int_value(facts.free_bytes),
+         int_value(facts.memory_bytes), int_value(agent.load.slots), int_value(agent.load.turns),
+         int_value(agent.turns_run), age_value(agent.figures.reported_ns), text_unless_empty(facts.cpu),
+         int_value(facts.threads), int_unless_zero(facts.numa_nodes), int_unless_zero(facts.l1_bytes),
+         int_unless_zero(facts.l2_bytes), int_unless_zero(facts.l3_bytes)}));
   }
   return Datum::of_items(std::move(rows));
 }

@@ -50,18 +50,18 @@ struct FunctionTally {
 
 class ProcessorTally {
  public:
-  void add(const FibrilRecord& fibril, bool has_agents, bool is_asker) {
+  void add(const FibrilRecord& fibril, const Offloader* offloader, bool is_asker) {
     FunctionTally& tally = tally_of(fibril);
     WorkRow& row = tally.row;
     ++row.fibrils;
     row.memory_bytes += memory_bytes_of(fibril);
     row.time_ns += time_ns_of(fibril);
-    const bool is_away = has_agents && Offloader::is_away(fibril);
+    const bool is_away = offloader && Offloader::is_away(fibril);
     const std::string_view wait = is_asker ? "" : wait_name_of(fibril);
     row.away += is_away;
     ++(!wait.empty() ? row.waiting : is_away || is_asker || is_running_here(fibril) ? row.running : row.ready);
     tally.waits.add(wait);
-    if (has_agents) tally.stays.add(Offloader::why_stays(fibril));
+    if (offloader) tally.stays.add(offloader->why_stays(fibril));
   }
   const auto& functions() const { return functions_; }
 
@@ -97,8 +97,9 @@ std::vector<WorkRow> merged_rows(const std::vector<ProcessorTally>& answers) {
     row.waits_for = tally.waits.most_frequent();
     row.stays = tally.stays.most_frequent();
   }
+  constexpr std::uint64_t noticed_ns = 100'000'000;  // Smaller differences would make the rows jump between frames.
   std::ranges::stable_sort(rows, std::ranges::greater(),
-                           [](const WorkRow& row) { return std::pair(row.running + row.ready, row.fibrils); });
+                           [](const WorkRow& row) { return std::pair(row.time_ns / noticed_ns, row.fibrils); });
   return rows;
 }
 
@@ -113,7 +114,8 @@ std::uint64_t time_ns_of(const FibrilRecord& fibril) {
 }
 
 std::uint64_t memory_bytes_of(const FibrilRecord& fibril) {
-  return (fibril.is_detached ? 0 : vm::memory_bytes(*fibril.vm)) + sizeof(FibrilRecord);
+  if (!fibril.is_detached) return vm::memory_bytes(*fibril.vm) + sizeof(FibrilRecord);
+  return (fibril.extra_ ? fibril.extra_->last_memory_bytes : 0) + sizeof(FibrilRecord);
 }
 
 void survey_work(Processor& asker, Scope scope, std::function<void(std::vector<WorkRow>)> done) {
@@ -121,7 +123,7 @@ void survey_work(Processor& asker, Scope scope, std::function<void(std::vector<W
   walk_fibrils<ProcessorTally>(
       asker, session,
       [scope = std::move(scope)](ProcessorTally& tally, Processor& processor, FibrilRecord& fibril) {
-        if (scope.holds(fibril)) tally.add(fibril, processor.offloader() != nullptr, fibril.id == scope.asker);
+        if (scope.holds(fibril)) tally.add(fibril, processor.offloader(), fibril.id == scope.asker);
       },
       [done = std::move(done)](const std::vector<ProcessorTally>& answers) { done(merged_rows(answers)); });
 }

@@ -16,13 +16,13 @@ struct WorkRow {
   std::string waits_for, stays;  // Each is the most frequent reason, or is empty.
 };
 
-// `done` runs on `asker`. The functions that occupy the most processors come first.
+// `done` runs on `asker`. The functions that have used the most processor time come first.
 void survey_work(Processor& asker, Scope scope, std::function<void(std::vector<WorkRow>)> done);
 data::Datum work_rows(const std::vector<WorkRow>& rows);
 
 std::string work_name_of(const FibrilRecord& fibril);
 std::uint64_t time_ns_of(const FibrilRecord& fibril);
-// The heap of a fibril that is in the middle of a long step cannot be examined, and does not count.
+// For a fibril that is in the middle of a long step, it returns the size after its last full slice.
 std::uint64_t memory_bytes_of(const FibrilRecord& fibril);
 
 }  // namespace m31::runtime

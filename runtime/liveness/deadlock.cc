@@ -133,7 +133,8 @@ void DeadlockResolver::resolve(SessionState& session, std::uint64_t stamp, std::
 }
 
 void DeadlockWatch::look(Processor& home, SessionState& session) {
-  if (home.part_of(session).outside > 0) return forget();
+  const auto waits_for_user = [&] { return session.pause_token.use_count() > 1; };
+  if (home.part_of(session).outside > 0 || waits_for_user()) return forget();
   const std::uint64_t now_ns = monotonic_ns();
   if (next_ns_ == 0) {  // others may yet send something
     pause_ns_ = first_pause_ns;
@@ -144,6 +145,7 @@ void DeadlockWatch::look(Processor& home, SessionState& session) {
   session.quiescence.ask(home, session);
   if (session.quiescence.is_proven()) {
     session.quiescence.forget();
+    if (waits_for_user()) return forget();  // Another processor has paused a fibril since the check above.
     session.deadlocks.resolve(session, session.deadlocks.stamp(), nullptr, [](const DeadlockResolver::Resolution&) {});
     return forget();
   }

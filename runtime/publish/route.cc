@@ -17,7 +17,7 @@ std::optional<data::Datum> Parameter::constant_fallback() const {
 }
 
 bool Route::has_report_at(std::string_view path) const {
-  return kind == Kind::session && (path == "/top" || path == "/metrics") && std::ranges::count(links, path) > 0;
+  return kind == Kind::session && (path == "/top" || path == "/metrics");
 }
 
 bool Route::serves(std::string_view first_segment, bool has_more) const {

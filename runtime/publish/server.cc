@@ -49,10 +49,6 @@ void Server::release_waiters() {
 std::size_t Server::add(Route route) {
   routes_.push_back(std::move(route));
   queues_.emplace_back();
-  // A field that is called `top` or `metrics` takes precedence over the report of `sys`.
-  for (Route& session : routes_)
-    for (const Route& other : routes_)
-      if (session.has_report_at("/" + other.name)) std::erase(session.links, "/" + other.name);
   return routes_.size() - 1;
 }
 

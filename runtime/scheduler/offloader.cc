@@ -360,7 +360,7 @@ void Offloader::keep_here(FibrilRecord& fibril, TurnEnd why, std::uint64_t waste
   record.stays_for_ns = 2 * (fibril.busy_ns - record.busy_at_wait_ns + wasted_ns) + stay_ns_min;
 }
 
-std::string_view Offloader::why_stays(const FibrilRecord& fibril) {
+std::string_view Offloader::why_stays(const FibrilRecord& fibril) const {
   if (is_away(fibril)) return {};
   const OffloadRecord* const record = offload_if_any(fibril);
   switch (record ? record->last_end : TurnEnd::ran) {
@@ -378,9 +378,13 @@ std::string_view Offloader::why_stays(const FibrilRecord& fibril) {
       break;
   }
   if (record && record->wish == "here") return "on: \"here\"";
-  // Such a fibril is not even tried until it has computed for as long as its transfer would take.
-  const bool is_large = !fibril.is_root && !fibril.is_detached && vm::used_bytes(*fibril.vm) > state_bytes_max;
-  return is_large ? "too large" : "";
+  // Unless it is told to leave, a large fibril is not even tried until it has computed for as long as its transfer
+  // would take. If it is tried, its state is often smaller than its heap.
+  const bool is_forced = place_ != Place::automatic || (record && !record->wish.empty());
+  const std::size_t bytes = !fibril.is_detached ? vm::used_bytes(*fibril.vm)
+                            : fibril.extra_     ? fibril.extra_->last_used_bytes
+                                                : 0;
+  return !fibril.is_root && bytes > (is_forced ? movable_heap_bytes_max : state_bytes_max) ? "too large" : "";
 }
 
 // ------------------------------------------------------------------------------------ taken back early

@@ -36,7 +36,7 @@ class Offloader {
 
   static bool is_away(const FibrilRecord& fibril);  // or its result is not taken yet
   // Returns a few words on why the fibril does not run on agents, or "" if nothing keeps it here.
-  static std::string_view why_stays(const FibrilRecord& fibril);
+  std::string_view why_stays(const FibrilRecord& fibril) const;
 
   // The rest REQUIRES: the fibril is offloaded; `recall`: that it is away.
   void withdraw(FibrilRecord& fibril);  // it is as before its turn, and in no queue

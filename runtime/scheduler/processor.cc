@@ -269,6 +269,18 @@ void Processor::requeue(FibrilRecord& fibril) {
   queue_.push_busy(&fibril);
 }
 
+namespace {
+
+// A large fibril is often in the middle of a long step when `top` looks at it, and its heap cannot be examined then.
+void note_size(FibrilRecord& fibril) {
+  const std::size_t used_bytes = vm::used_bytes(*fibril.vm);
+  if (used_bytes <= large_heap_bytes && !fibril.extra_) return;
+  fibril.extra().last_used_bytes = used_bytes;
+  fibril.extra_->last_memory_bytes = vm::memory_bytes(*fibril.vm);
+}
+
+}  // namespace
+
 void Processor::run_one(FibrilRecord& fibril) {
   const std::int64_t fuel = offloader_ ? offloader_->before_slice(fibril) : slice_fuel;
   if (fuel == 0) return;
@@ -309,6 +321,7 @@ void Processor::run_one(FibrilRecord& fibril) {
       slice_used_up_ = true;
       fibril.busy_ns += monotonic_ns() - now_ns_;   // of the few that ran before it in this iteration, too
       fibril.remote_channel_calls = 0;
+      note_size(fibril);
       if (is_tormented && injects_kill(fibril)) {
         restart(fibril);
         break;
@@ -573,6 +586,7 @@ void Processor::end(FibrilRecord& fibril, ErrorKind kind, std::string_view messa
 
 void Processor::set_paused(FibrilRecord& fibril, bool paused) {
   fibril.is_paused = paused;
+  if (!paused && fibril.extra_) fibril.extra_->pause_token.reset();
   if (!paused && fibril.state == FibrilState::held) make_runnable(fibril);
   if (!paused || fibril.state != FibrilState::offloaded) return;
   offloader_->withdraw(fibril);

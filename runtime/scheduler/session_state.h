@@ -71,6 +71,8 @@ struct SessionState {
   std::function<int()> open_stdin;
   // Each call of `ask` holds a copy while it waits for its answer.
   const std::shared_ptr<const bool> question_token = std::make_shared<const bool>();
+  // Each fibril that `m31sh top` has paused holds a copy. The user may resume it, so the session is not in a deadlock.
+  const std::shared_ptr<const bool> pause_token = std::make_shared<const bool>();
 
   std::atomic<std::uint64_t> fibrils{0};
   std::atomic<std::uint32_t> oldest_alive{0};    // fibrils of cells before this generation are to end

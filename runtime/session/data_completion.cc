@@ -204,6 +204,11 @@ std::optional<assist::Suggestions> DataCompletion::complete(std::string_view bef
         return suggested(programs, open, before.size(), "program", special);
     return suggested(paths(), open, before.size(), "path", special);
   }
+  if (!open.quote && takes_node_name(before, "") && may_use("sys")) {
+    std::vector<std::string> names = node_names_and_labels(node_);
+    for (std::string& name : names) name.insert(0, "\"").push_back('"');
+    return suggested(names, {before.size()}, before.size(), "node", "");
+  }
   if (const assist::Place place = assist::place_at(before, before.size());
       place.kind == assist::Place::Kind::field || place.kind == assist::Place::Kind::member) {
     std::vector<std::string> names = assist::columns_at(before.substr(0, place.word.begin), 0, sources());
@@ -219,7 +224,7 @@ std::optional<assist::Suggestions> DataCompletion::complete(std::string_view bef
   if (const auto names = assist::columns_at(before.substr(0, open.begin), open.quote, sources()); !names.empty())
     return suggested(names, open, before.size(), "column", "\\");
   const std::string callee = assist::qualified(before, assist::place_at(before, open.begin - 1).callee);
-  if (takes_node_name(before.substr(0, open.begin), callee) && may_use("sys"))
+  if (takes_node_name(before.substr(0, open.begin - 1), callee) && may_use("sys"))
     return suggested(node_names_and_labels(node_), open, before.size(), "node", "\\");
   if (takes_uri(callee)) return suggested(uris(open.value), open, before.size(), "path", "\\");
   return suggested(callee.starts_with("fs.") ? stored_names(callee.substr(3), open.value) : paths(), open,

@@ -38,7 +38,6 @@ std::vector<std::string> fibril_uris(SessionGate& gate, const std::string& typed
 
 bool takes_node_name(std::string_view before, std::string_view callee) {
   if (callee == "sys.probe" || callee == "sys.nodes" || callee == "sys.agents") return true;
-  before.remove_suffix(1);
   // The string may be a later item of a list, as in `on: ["big", "`.
   const std::size_t bracket = before.find_last_of("[]():");
   if (bracket != std::string_view::npos && before[bracket] == '[') before = before.substr(0, bracket);

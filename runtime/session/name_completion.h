@@ -13,7 +13,7 @@ namespace m31::runtime {
 
 class Node;
 
-// `before` ends with the opening quote of a string, which is an argument of `callee`.
+// `before` is the text up to a string, without its opening quote. The string is an argument of `callee`.
 bool takes_node_name(std::string_view before, std::string_view callee);
 bool takes_uri(std::string_view callee);
 

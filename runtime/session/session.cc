@@ -181,6 +181,7 @@ class SessionImplementation final : public LocalSession, private CodeSource, pri
   assist::Suggestions complete(std::string_view text, std::uint32_t offset) override;
   std::optional<std::string> inspect(std::string_view text, std::uint32_t offset, int detail_level) override;
   std::optional<syntax::Diagnostic> first_problem(std::string_view text) override;
+  void stop_recording_spans() override { options_.records_spans = false; }
   std::optional<int> exit_status() const override { return exit_status_; }
   std::string place() const override {
     std::string names;
@@ -545,7 +546,7 @@ bool SessionImplementation::ask_to_import(const syntax::SourcePtr& text, const E
 void SessionImplementation::run_root(vm::Fibril* vm, const core::FnInstance* instance, Sandbox* sandbox) {
   FibrilRecord& root = state_.make_root(vm, *state_.cells.back());
   root.instance = instance;
-  if (state_.spans) FibrilSpans::record_new(root, state_.spans, nullptr);
+  if (options_.records_spans) FibrilSpans::record_new(root, state_.spans, nullptr);
   if (sandbox) SandboxAccounting(root).enter_as_root(*sandbox);
   state_.home->make_runnable(root);
   drive_root();

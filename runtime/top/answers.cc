@@ -1,8 +1,11 @@
 #include "runtime/top/answers.h"
 
+#include <fmt/format.h>
+
 #include <algorithm>
 #include <map>
 
+#include "runtime/fibrils/wait_name.h"
 #include "runtime/inspect/fibril_walk.h"
 #include "runtime/scheduler/offloader.h"
 #include "runtime/top/numbers.h"
@@ -23,16 +26,27 @@ struct FibrilList {
   std::map<const core::FnInstance*, bool> is_wanted;
 };
 
-std::vector<std::string> fibril_row(const FibrilRecord& fibril, bool has_agents) {
+std::string short_state(const FibrilRecord& fibril, std::uint64_t now_ns) {
+  if (fibril.is_paused) return "paused";
+  // The processor answers between two slices, so the fibril that it runs has only just become ready.
+  constexpr std::uint64_t slice_gap_ns = 5'000'000;
+  if (fibril.state == FibrilState::runnable && now_ns < fibril.since_ns + slice_gap_ns) return "running";
+  const std::string_view wait = wait_name_of(fibril);
+  if (fibril.state == FibrilState::at_channel) return fmt::format("{} /chan/{}", wait, fibril.waiter.channel->id());
+  return wait.empty() ? state_of(fibril, now_ns) : std::string(wait);
+}
+
+std::vector<std::string> fibril_row(const FibrilRecord& fibril, const Offloader* offloader) {
   const std::uint64_t now_ns = monotonic_ns();
+  const std::string line = place_of(fibril);
   return {uri_of(fibril),
-          state_of(fibril, now_ns),
+          short_state(fibril, now_ns),
           time_text(now_ns - std::min(now_ns, fibril.since_ns)),
-          node_name_of(fibril),
-          place_of(fibril),
+          offloader ? node_name_of(fibril) : "",
+          line.substr(line.rfind('/') + 1),
           bytes_text(memory_bytes_of(fibril)),
           time_text(time_ns_of(fibril)),
-          std::string(has_agents ? Offloader::why_stays(fibril) : "")};
+          std::string(offloader ? offloader->why_stays(fibril) : "")};
 }
 
 Page fibrils_page(const std::string& function, std::vector<FibrilList> lists) {
@@ -45,9 +59,9 @@ Page fibrils_page(const std::string& function, std::vector<FibrilList> lists) {
                {"state"},
                {"for", true, 3},
                {"node"},
-               {"line", false, 2},
-               {"memory", true},
-               {"time", true, 1},
+               {"line"},
+               {"memory", true, 1},
+               {"time", true, 2},
                {"stays because", false, 4}}};
   for (auto& [id, row] : all.rows) {
     if (table.rows.size() == table_rows_max) break;
@@ -65,7 +79,7 @@ void list_fibrils_of(Processor& home, SessionState& session, const std::string& 
     if (!wanted->second) return;
     ++list.count;
     if (list.rows.size() == table_rows_max && fibril.id > list.rows.rbegin()->first) return;
-    list.rows[fibril.id] = fibril_row(fibril, processor.offloader() != nullptr);
+    list.rows[fibril.id] = fibril_row(fibril, processor.offloader());
     if (list.rows.size() > table_rows_max) list.rows.erase(std::prev(list.rows.end()));
   };
   walk_fibrils<FibrilList>(home, session, visit, [function, reply = std::move(reply)](std::vector<FibrilList> lists) {
@@ -84,12 +98,14 @@ Page stack_page(const FibrilRecord& fibril) {
 
 Page act_on_fibril(Kind kind, Processor& processor, FibrilRecord& fibril) {
   if (kind == Kind::inspect) return stack_page(fibril);
-  const std::string name = fibril.is_root ? "the program" : name_of(fibril);
+  const std::string name = uri_of(fibril);
   if (kind == Kind::kill) {
-    processor.end(fibril, ErrorKind::killed, name + " was killed from `m31sh top`");
+    processor.end(fibril, ErrorKind::killed,
+                  (fibril.is_root ? "the program" : name_of(fibril)) + " was killed from `m31sh top`");
     return {name + " was killed"};
   }
   const bool pauses = !fibril.is_paused;
+  if (pauses) fibril.extra().pause_token = fibril.part->session->pause_token;
   processor.set_paused(fibril, pauses);
   return {name + (pauses ? " is paused" : " is resumed")};
 }

@@ -16,14 +16,11 @@ constexpr std::size_t column_gap = 2, cell_width_max = 60, cut_width_min = 12;
 
 std::string cell_at(const std::vector<std::string>& row, std::size_t column) {
   if (column >= row.size()) return {};
-  std::string text = data::without_controls(row[column]);
-  std::ranges::replace(text, '\n', ' ');
-  std::ranges::replace(text, '\t', ' ');
-  return text;
+  return data::without_controls(row[column]);
 }
 
 std::string fitted_line(const std::string& text, std::size_t columns) {
-  return data::cut_to_width(cell_at({text}, 0), columns);
+  return data::cut_to_width(data::without_controls(text), columns);
 }
 
 std::vector<std::string> heads_of(const Table& table) {
@@ -110,7 +107,25 @@ void add_table(const Table& table, std::size_t columns, std::size_t share, std::
   const std::size_t first = selected && *selected >= shown && *selected < table.rows.size() ? *selected + 1 - shown : 0;
   for (std::size_t i = first; i < first + shown; ++i)
     lines.push_back({i == selected ? Line::Role::selected : Line::Role::plain, layout.line(table.rows[i])});
-  if (says_more) lines.push_back({Line::Role::plain, fmt::format("({} more)", table.rows.size() - shown)});
+  if (says_more)
+    lines.push_back({Line::Role::plain, fitted_line(fmt::format("({} more)", table.rows.size() - shown), columns)});
+}
+
+std::string html_table(const Table& table) {
+  std::vector<std::size_t> shown;
+  for (std::size_t i = 0; i < table.columns.size(); ++i)
+    if (std::ranges::any_of(table.rows, [i](const auto& row) { return !cell_at(row, i).empty(); })) shown.push_back(i);
+  std::string text = "<table class=\"top\">\n";
+  const auto add_row = [&](const std::vector<std::string>& row, std::string_view tag) {
+    text += "<tr>";
+    for (const std::size_t i : shown)
+      text += fmt::format("<{0}{1}>{2}</{0}>", tag, table.columns[i].is_number ? " class=\"number\"" : "",
+                          data::escaped(cell_at(row, i)));
+    text += "</tr>\n";
+  };
+  add_row(heads_of(table), "th");
+  for (const auto& row : table.rows) add_row(row, "td");
+  return text + "</table>\n";
 }
 
 }  // namespace
@@ -136,22 +151,12 @@ std::string plain_text(const Page& page, Area area) {
   return text;
 }
 
-std::string html_text(const Page& page) {
+std::string html_text(const Page& page, std::string_view picture) {
   std::string text = fmt::format("<pre>{}</pre>\n", data::escaped(page.headline));
   for (const std::string& note : page.notes) text += fmt::format("<p class=\"note\">{}</p>\n", data::escaped(note));
   for (const Table& table : page.tables) {
-    if (table.rows.empty()) continue;
-    const auto add_row = [&](const std::vector<std::string>& row, std::string_view tag) {
-      text += "<tr>";
-      for (std::size_t i = 0; i < table.columns.size(); ++i)
-        text += fmt::format("<{0}{1}>{2}</{0}>", tag, table.columns[i].is_number ? " class=\"number\"" : "",
-                            data::escaped(cell_at(row, i)));
-      text += "</tr>\n";
-    };
-    text += "<table class=\"top\">\n";
-    add_row(heads_of(table), "th");
-    for (const auto& row : table.rows) add_row(row, "td");
-    text += "</table>\n";
+    if (!table.rows.empty()) text += html_table(table);
+    text += std::exchange(picture, {});
   }
   return text;
 }

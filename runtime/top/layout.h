@@ -4,6 +4,7 @@
 #include <cstdint>
 #include <optional>
 #include <string>
+#include <string_view>
 #include <vector>
 
 #include "runtime/top/page.h"
@@ -22,6 +23,7 @@ struct Area {
 // The tables share the rows of the area. `selected` is a row of the table that has keys, and is always visible.
 std::vector<Line> lay_out(const Page& page, Area area, std::optional<std::size_t> selected = {});
 std::string plain_text(const Page& page, Area area = {});
-std::string html_text(const Page& page);
+// `picture` is HTML, which follows the first table.
+std::string html_text(const Page& page, std::string_view picture = {});
 
 }  // namespace m31::runtime::top

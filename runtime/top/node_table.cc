@@ -1,5 +1,7 @@
 #include "runtime/top/node_table.h"
 
+#include <fmt/format.h>
+
 #include <algorithm>
 #include <array>
 #include <span>
@@ -45,10 +47,10 @@ std::optional<double> core_share(const Nodes& nodes, const AgentInfo& node) {
 
 std::string percent_text(double share) { return fmt::format("{:.0f} %", 100 * share); }
 
-// Each character shows for how much of one second the node had any work.
+// Each character shows for how much of one second the node had any work. Full blocks would merge with the next row.
 std::string activity_bars(const Activity::Lanes& lanes, std::uint64_t now_ns) {
   constexpr std::size_t steps = 8, cells = steps * Activity::kept_ns / second_ns;
-  constexpr std::array<std::string_view, steps + 1> bars{"·", "▁", "▂", "▃", "▄", "▅", "▆", "▇", "█"};
+  constexpr std::array<std::string_view, steps + 1> bars{"·", "▁", "▂", "▃", "▄", "▅", "▆", "▇", "▇"};
   const auto cells_ago = [&](std::uint64_t ns) { return (now_ns - std::min(ns, now_ns)) * steps / second_ns; };
   std::array<bool, cells> is_busy{};
   for (const auto* lane : {&lanes.turns, &lanes.splits})
@@ -112,7 +114,7 @@ Table node_table(const Nodes& nodes) {
   Table table{{{"node"},
                {"state"},
                {"cores", true, 1},
-               {"turns", true},
+               {"running", true},
                {"turns/s", true, 4},
                {"splits/s", true, 3},
                {"core share", true},
@@ -126,7 +128,7 @@ Table node_table(const Nodes& nodes) {
 }
 
 Table shell_table(const Nodes& nodes) {
-  Table table{{{"node"}, {"shell on"}, {"turns", true}}};
+  Table table{{{"node"}, {"shell on"}, {"running", true}}};
   for (const AgentInfo& node : nodes.all) {
     if (!node.figures.facts) continue;
     for (const ShellFacts& shell : node.figures.facts->shells)

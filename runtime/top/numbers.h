@@ -1,38 +1,15 @@
 // Numbers as `top` shows them, which is short and rounded.
 #pragma once
 
-#include <fmt/format.h>
-
 #include <cstdint>
 #include <string>
+#include <string_view>
 
 namespace m31::runtime::top {
 
-inline std::string count_text(std::uint64_t count) {
-  std::string digits = std::to_string(count);
-  for (std::size_t at = digits.size(); at > 3; at -= 3) digits.insert(at - 3, ",");
-  return digits;
-}
-
-inline std::string counted(std::uint64_t count, std::string_view noun) {
-  return fmt::format("{} {}{}", count_text(count), noun, count == 1 ? "" : "s");
-}
-
-inline std::string time_text(std::uint64_t ns) {
-  const double seconds = static_cast<double>(ns) / 1e9;
-  if (seconds < 0.01) return fmt::format("{:.1f} ms", seconds * 1e3);
-  if (seconds < 1) return fmt::format("{:.0f} ms", seconds * 1e3);
-  if (seconds < 120) return fmt::format("{:.{}f} s", seconds, seconds < 10 ? 1 : 0);
-  return seconds < 7200 ? fmt::format("{:.0f} min", seconds / 60) : fmt::format("{:.1f} h", seconds / 3600);
-}
-
-inline std::string bytes_text(std::uint64_t bytes) {
-  auto amount = static_cast<double>(bytes);
-  for (const char* unit : {"B", "kB", "MB", "GB"}) {
-    if (amount < 999.5) return fmt::format("{:.{}f} {}", amount, amount < 9.95 && bytes >= 1000 ? 1 : 0, unit);
-    amount /= 1000;
-  }
-  return fmt::format("{:.1f} TB", amount);
-}
+std::string count_text(std::uint64_t count);                      // "1,201"
+std::string counted(std::uint64_t count, std::string_view noun);  // "1 fibril", "2 fibrils"
+std::string time_text(std::uint64_t ns);                          // "0.4 ms", "31 min"
+std::string bytes_text(std::uint64_t bytes);                      // "310 MB"
 
 }  // namespace m31::runtime::top

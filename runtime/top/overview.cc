@@ -1,5 +1,6 @@
 #include "runtime/top/overview.h"
 
+#include <fmt/format.h>
 #include <unistd.h>
 
 #include <algorithm>
@@ -18,7 +19,7 @@ namespace m31::runtime::top {
 namespace {
 
 constexpr std::size_t notes_max = 4;
-constexpr std::uint64_t noted_flow_bytes_min = 10'000'000;
+constexpr std::uint64_t noted_flow_bytes_min = 10'000'000, noted_time_ns_min = 100'000'000;
 
 Nodes nodes_of(Node& node) { return {nodes_with_facts(node), node.scheduler().activity()->recent(), monotonic_ns()}; }
 
@@ -35,11 +36,13 @@ void add_work(const std::vector<WorkRow>& work, Page& page) {
                {"stays because"}}};
   for (const WorkRow& row : work) {
     if (table.rows.size() == table_rows_max) break;
+    // Why a fibril stays only matters if it computes.
+    const std::string stays = row.time_ns >= noted_time_ns_min ? row.stays : "";
     table.keys.push_back(row.function);
     table.rows.push_back({row.function, count_text(row.fibrils), count_text(row.running), count_text(row.ready),
                           count_text(row.waiting), row.waits_for, row.away == 0 ? "" : count_text(row.away),
-                          bytes_text(row.memory_bytes), time_text(row.time_ns), row.stays});
-    if (row.stays == "too large" && row.running + row.ready > row.away)
+                          bytes_text(row.memory_bytes), time_text(row.time_ns), stays});
+    if (stays == "too large")
       page.notes.push_back(fmt::format("a fibril of {} is too large to move to an agent", row.function));
   }
   page.tables.push_back(std::move(table));
@@ -102,8 +105,10 @@ Page overview_of(SessionState& session, const std::vector<WorkRow>& work) {
 std::string overview_html(SessionState& session, const std::vector<WorkRow>& work) {
   const Nodes nodes = nodes_of(*session.node);
   const data::Plot plot = activity_plot(nodes);
-  return html_text(overview_with(session, work, nodes)) +
-         (plot.series.empty() ? "<p>No node has had work in the last 10 seconds.</p>" : data::draw_svg(plot)) + "\n";
+  Page page = overview_with(session, work, nodes);
+  page.tables[0].columns.pop_back();  // The chart takes the place of the bars of recent activity.
+  return html_text(page,
+                   plot.series.empty() ? "<p>No node has had work in the last 10 seconds.</p>" : data::draw_svg(plot));
 }
 
 Page machines_page(Node& node) {
@@ -111,7 +116,7 @@ Page machines_page(Node& node) {
   Page page{counted(nodes.all.size(), "node"), node_notes(nodes), {node_table(nodes), shell_table(nodes)}};
   // The viewer runs no turns itself, so this column shows those of all shells.
   const std::vector<Column>& columns = page.tables[0].columns;
-  const auto turns = static_cast<std::size_t>(std::ranges::find(columns, "turns", &Column::head) - columns.begin());
+  const auto turns = static_cast<std::size_t>(std::ranges::find(columns, "running", &Column::head) - columns.begin());
   for (std::size_t i = 1; i < nodes.all.size(); ++i) {
     std::uint64_t sum = 0;
     const MachineFacts facts = nodes.all[i].figures.facts.value_or(MachineFacts());

@@ -14,7 +14,7 @@
 namespace m31::runtime::top {
 namespace {
 
-constexpr int page_within_ms = 4000;
+constexpr int page_within_ms = 2200, late_page_within_ms = 20;
 
 class SessionSource final : public Source {
  public:
@@ -25,15 +25,16 @@ class SessionSource final : public Source {
   std::expected<Page, std::string> ask(const Request& request) override {
     const auto ended = std::unexpected("the session has ended");
     // A session that was stopped still owes the last answer, and would close the connection at a second question.
-    if (is_answer_due_ && !await_page()) return is_over_ ? Answer(ended) : stopped_page();
+    if (is_answer_due_ && !await_page(late_page_within_ms)) return is_over_ ? Answer(ended) : stopped_page();
     std::string frame;
     append_frame(codec::encode(request), frame);
     if (::send(socket_.get(), frame.data(), frame.size(), MSG_NOSIGNAL) != static_cast<ssize_t>(frame.size()))
       return ended;
     is_answer_due_ = true;
-    if (std::optional<Page> page = await_page()) return std::move(*page);
+    if (std::optional<Page> page = await_page(page_within_ms)) return std::move(*page);
     return is_over_ ? Answer(ended) : stopped_page();
   }
+  bool is_silent() const override { return is_answer_due_; }
 
  private:
   using Answer = std::expected<Page, std::string>;
@@ -45,7 +46,7 @@ class SessionSource final : public Source {
     return Page{(has_pid ? "pid " + std::to_string(peer.pid) : "the session") + " does not answer; it may be stopped"};
   }
 
-  std::optional<Page> await_page() {
+  std::optional<Page> await_page(int within_ms) {
     for (;;) {
       if (const auto frame = reader_.next()) {
         std::optional<Page> page = codec::decode<Page>(*frame);
@@ -54,7 +55,7 @@ class SessionSource final : public Source {
         return page;
       }
       pollfd readable{socket_.get(), POLLIN, 0};
-      const int ready = ::poll(&readable, 1, page_within_ms);
+      const int ready = ::poll(&readable, 1, within_ms);
       if (ready == 0) return std::nullopt;
       is_over_ = reader_.is_oversized() || (ready > 0 && !reader_.read_some(socket_.get()));
       if (is_over_) return std::nullopt;
@@ -92,7 +93,15 @@ std::expected<Sources, std::string> local_sessions(const std::string& which) {
   if (!sockets) return std::unexpected(sockets.error());
   Sources sources;
   for (Fd& socket : *sockets) sources.push_back(std::make_unique<SessionSource>(std::move(socket)));
-  return sources;
+  if (!sources.empty() || which.empty()) return sources;
+  auto all = local_sessions("");
+  if (all)
+    std::erase_if(*all, [&](const std::unique_ptr<Source>& source) {
+      const auto page = source->ask({Request::Kind::headline, {}});
+      const std::string title = page ? "/" + page->headline.substr(0, page->headline.rfind(" (pid ")) : "";
+      return !title.ends_with("/" + which);
+    });
+  return all;
 }
 
 std::expected<std::unique_ptr<Source>, std::string> machines_of(const std::string& connect) {

@@ -11,6 +11,17 @@
 namespace m31::shell {
 namespace {
 
+constexpr const char* top_details = R"(
+  PID, SESSION      a process id, or the name of a script or an attached session
+  --connect AGENTS  show these machines and the shells that use them
+  --attach NAME     watch this session, on the first of those agents if there are any
+  --once            print one frame and exit, which is also what happens in a pipe
+
+Keys: the arrows select a row, Enter opens it and Esc goes back. For a fibril,
+i inspects, p pauses or resumes, and k kills it. q quits.
+A program can be watched after it has run for a second, unless M31_TOP is off.
+)";
+
 struct TopOptions {
   std::string which, connect;
   bool is_once = false;
@@ -58,7 +69,9 @@ int fail_top(const std::string& why, int status) {
 }  // namespace
 
 int run_top(const Arguments& arguments) {
-  if (const int code = answer_options("top", arguments, {"--connect", "--attach", "--once"}); code >= 0) return code;
+  const int code = answer_options("top", arguments, {"--connect", "--attach", "--once"});
+  if (code == 0) std::fputs(top_details, stdout);
+  if (code >= 0) return code;
   const auto options = parse_top_options(arguments);
   if (!options) return fail_top(options.error(), 2);
   auto sources = open_sources(*options);
@@ -69,6 +82,7 @@ int run_top(const Arguments& arguments) {
   const bool has_screen =
       ::isatty(STDIN_FILENO) == 1 && ::isatty(STDOUT_FILENO) == 1 && terminal && std::string_view(terminal) != "dumb";
   if (options->is_once || !has_screen) {
+    if (viewer.is_silent()) return fail_top(viewer.page().headline, 1);
     std::fputs(plain_text(viewer.page()).c_str(), stdout);
     return 0;
   }

@@ -4,6 +4,7 @@
 #include <sys/ioctl.h>
 #include <unistd.h>
 
+#include <algorithm>
 #include <chrono>
 #include <csignal>
 #include <cstdlib>
@@ -53,7 +54,10 @@ void draw(const Viewer& viewer, Output& out) {
     out.write("\x1b[" + std::to_string(++row) + ";1H");
     out.write(style_of(line.role));
     out.write(line.text);
-    out.write(data::display_width(line.text) < area.columns ? "\x1b[m\x1b[K" : "\x1b[m");
+    const std::size_t rest = area.columns - std::min(area.columns, data::display_width(line.text));
+    if (line.role == Line::Role::selected) out.write(std::string(rest, ' '));
+    // In the last column, erasing would remove the last character.
+    out.write(rest > 0 && line.role != Line::Role::selected ? "\x1b[m\x1b[K" : "\x1b[m");
   }
   out.flush();
 }

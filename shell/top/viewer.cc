@@ -37,16 +37,29 @@ Page Viewer::list_sessions() {
 std::optional<Page> Viewer::ask(const runtime::top::Request& request) {
   auto page = sources_[chosen_]->ask(request);
   if (page) return std::move(*page);
-  is_over_ = true;
-  why_over_ = page.error();
+  if (screens_.front().request.kind == Kind::headline) {
+    screens_.resize(1);
+    say(page.error());
+  } else {
+    is_over_ = true;
+    why_over_ = page.error();
+  }
   return std::nullopt;
 }
 
+void Viewer::say(std::string message) {
+  message_ = std::move(message);
+  message_frames_ = 4;
+}
+
 void Viewer::refresh() {
-  Screen& screen = screens_.back();
+  if (message_frames_ > 0 && --message_frames_ == 0) message_.clear();
+  const runtime::top::Request request = screens_.back().request;
   const std::size_t row = selected_row().value_or(0);
-  if (auto page = screen.request.kind == Kind::headline ? list_sessions() : ask(screen.request))
-    screen.page = std::move(*page);
+  std::optional<Page> page = request.kind == Kind::headline ? list_sessions() : ask(request);
+  if (!page) return is_over_ ? void() : refresh();
+  Screen& screen = screens_.back();
+  screen.page = std::move(*page);
   if (!selected_row()) screen.selected = keys().empty() ? "" : keys()[std::min(row, keys().size() - 1)];
 }
 
@@ -86,7 +99,7 @@ void Viewer::act(Kind kind) {
   if (screen.request.kind == Kind::headline || fibril.empty()) return;
   if (kind == Kind::inspect) return enter();
   if (kind == Kind::kill) return void(to_kill_ = fibril);
-  if (const auto page = ask({kind, fibril})) message_ = page->headline;
+  if (const auto page = ask({kind, fibril})) say(page->headline);
   refresh();
 }
 
@@ -95,7 +108,7 @@ void Viewer::press(const std::string& key) {
   message_.clear();
   if (const std::string fibril = std::exchange(to_kill_, {}); !fibril.empty() && key != "ctrl-c") {
     if (const auto page = key == "y" ? ask({Kind::kill, fibril}) : Page{"nothing was killed", {}, {}, {}})
-      message_ = page->headline;
+      say(page->headline);
     return refresh();
   }
   if (key == "q" || key == "ctrl-c" || key == "ctrl-d") is_over_ = true;

@@ -20,6 +20,7 @@ class Viewer {
   void press(const std::string& key);
   std::vector<runtime::top::Line> lines(runtime::top::Area area) const;  // The last one lists the keys.
   const runtime::top::Page& page() const { return screens_.back().page; }
+  bool is_silent() const { return screens_.back().request.kind != Kind::headline && sources_[chosen_]->is_silent(); }
   bool is_over() const { return is_over_; }
   const std::string& why_over() const { return why_over_; }  // It is empty if the user has quit.
 
@@ -35,6 +36,7 @@ class Viewer {
   std::optional<std::size_t> selected_row() const;
   std::optional<runtime::top::Page> ask(const runtime::top::Request& request);
   runtime::top::Page list_sessions();
+  void say(std::string message);
   void move_by(long rows);
   void enter();
   void act(Kind kind);
@@ -44,6 +46,7 @@ class Viewer {
   std::size_t chosen_ = 0;
   std::vector<Screen> screens_;
   std::string message_, to_kill_, why_over_;
+  unsigned message_frames_ = 0;  // The message stays for so many more frames.
   bool is_over_ = false;
 };
 
