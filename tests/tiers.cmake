@@ -7,7 +7,7 @@ set(release_quick constellation/local)
 set(release_distributed demo/demo_test
     "constellation/(turns|remote_calls|agent_cuts|node_flows|store_kills|linearizable)_test$")
 set(attached_sample "constellation/attached/cli/(ask|sh_terminal|pipes|scripts|modules|interrupt)_test")
-set(release_all "[^ ]*_long$" jupyter/notebook_test jupyter/lab_test serve/browser_test tables/duckdb_test constellation/attached/)
+set(release_all "[^ ]*_long$" jupyter/notebook_test jupyter/lab_test serve/browser_test observe/outside_tools_test tables/duckdb_test constellation/attached/)
 set(release_ci lint/ architecture/headers constellation/ demo/kill flows/minio jupyter/tools packaging/)
 
 # The other builds run these in `./m31 test ci`, and the rest in `./m31 test all`. The rest of `tsan` has the label `named`, and only

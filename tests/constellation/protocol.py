@@ -6,12 +6,12 @@ import socket
 import struct
 
 HELLO, BYE, DATA, SEEN = range(4)
-ADD_CELL, FORGET, ORDER, RECALL, WITHDRAW = range(5)
-SLOTS, RESULT = range(2)
+ADD_CELL, FORGET, ORDER, RECALL, WITHDRAW, ASK_REPORT = range(6)
+SLOTS, RESULT, ECHO, REPORT = range(4)
 TUNNELS = 0x7f
 NOTICE, OPEN, TUNNEL_DATA, CREDIT, CLOSE = range(5)
 SERVICES = ["invite", "join", "log", "relay", "relayed", "call", "attach",
-            "sessions", "end_session", "map", "store", "replica"]
+            "sessions", "end_session", "map", "store", "replica", "top"]
 CLOSINGS = ["done", "refused", "lost"]
 WIRE_VERSION = b"+1"
 ENDS = ["ran", "holds a stream", "too large", "out of time", "unreadable",
@@ -60,9 +60,11 @@ def connect(path):
 
 
 class Link:
-    """Over a Unix socket. Raises EOFError when it has ended."""
+    """Over a Unix socket. Raises EOFError when it has ended. It skips the
+    kinds of message in `ignored`, which come at any time."""
 
-    def __init__(self, connection, build):
+    def __init__(self, connection, build, ignored=(ECHO, REPORT)):
+        self.ignored = ignored
         self.socket, self.sent, self.seen = connection, 0, 0
         self.buffer = self.partial = b""
         connection.sendall(framed(hello(build)))
@@ -105,6 +107,7 @@ class Link:
             self.partial += frame.text()
             if is_last:
                 message, self.partial = self.partial, b""
-                if with_tunnels or message[0] != TUNNELS:
+                if message[0] not in self.ignored and (
+                        with_tunnels or message[0] != TUNNELS):
                     return message
             self.socket.sendall(framed(encode(SEEN, self.seen)))

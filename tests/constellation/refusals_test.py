@@ -168,7 +168,7 @@ class Refusals(agents.AgentTest):
             self.path("m31/relay.socket"), family=socket.AF_UNIX))
         run = self.start("--connect=local:relay", "--place=away", "-c", VARIED)
         relay = protocol.Link(self.enterContext(listener.accept()[0]),
-                              self.build)
+                              self.build, ignored=[protocol.ASK_REPORT])
         relay.send(link.receive())
         messages = []
         while (message := relay.receive())[0] != protocol.FORGET:

@@ -33,11 +33,17 @@ class Simulation {
     world_.delay_ns_max = ms;
     run_for(std::max(healed_ns_, world_.now_ns()) - world_.now_ns());
     for (const auto& shell : shells_) shell->let_fibrils_end();
-    for (unsigned waited_s = 0;
-         !std::ranges::all_of(shells_, &Shell::is_done) || !std::ranges::all_of(agents_, &Agent::is_idle); ++waited_s) {
-      require(waited_s < 120, "two minutes after the last fault, it has not come to rest");
-      run_for(second);
-    }
+    // An agent holds each of its regular reports until the next heartbeat, so not all agents are idle at the same time.
+    constexpr std::uint64_t step_ns = 100 * ms;
+    std::uint64_t waited_ns = 0;
+    const auto await = [&](const auto& is_at_rest) {
+      for (; !is_at_rest(); waited_ns += step_ns) {
+        require(waited_ns < 120 * second, "two minutes after the last fault, it has not come to rest");
+        run_for(step_ns);
+      }
+    };
+    await([this] { return std::ranges::all_of(shells_, &Shell::is_done); });
+    for (const auto& agent : agents_) await([&] { return agent->is_idle(); });
   }
 
   void run_at_scale(std::size_t nodes) {
