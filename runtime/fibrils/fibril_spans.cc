@@ -105,11 +105,19 @@ Span FibrilSpans::span_here(std::string_view name) {
   return made;
 }
 
+SpanLabel FibrilSpans::line_at(const code::FnCode& code, std::uint32_t pc) {
+  const void* const instruction = code.instructions.data() + pc;
+  for (const KnownLine& known : known_lines_)
+    if (known.instruction == instruction) return known.line;
+  const SpanLabel line = recorder_->cached_label(own_buffer(), instruction, [&] { return users_line_at(code, pc); });
+  known_lines_[next_known_line_++ % known_lines_.size()] = {instruction, line};
+  return line;
+}
+
 void FibrilSpans::note_line() {
   const auto find_line = [](void* self, const code::FnCode& code, std::uint32_t pc) {
     auto& spans = *static_cast<FibrilSpans*>(self);
-    const SpanLabel line = spans.recorder_->cached_label(own_buffer(), code.instructions.data() + pc,
-                                                         [&] { return users_line_at(code, pc); });
+    const SpanLabel line = spans.line_at(code, pc);
     if (line != 0) spans.line_ = line;
     return line != 0;
   };

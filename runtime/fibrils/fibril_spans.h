@@ -5,6 +5,7 @@
 // call the const functions.
 #pragma once
 
+#include <array>
 #include <memory>
 #include <string>
 #include <vector>
@@ -55,6 +56,7 @@ class FibrilSpans {
   Span span(SpanKind kind, std::uint64_t start_ns, std::uint64_t end_ns) const;
   void end_phase(std::uint64_t now_ns);
   void begin_wait();
+  SpanLabel line_at(const code::FnCode& code, std::uint32_t pc);
   SpanLabel label_of_error(vm::Slot error) const;
 
   FibrilRecord& fibril_;
@@ -64,6 +66,13 @@ class FibrilSpans {
   Span phase_;                    // This is what the fibril has been doing since its start_ns.
   std::uint64_t yielded_ns_ = 0;  // If it is not 0, the present turn may continue the one that ended then.
   std::uint32_t next_traceparent_ = 0;
+  // A loop passes messages at the same few instructions, whose lines are found here without a lock.
+  struct KnownLine {
+    const void* instruction = nullptr;
+    SpanLabel line = 0;
+  };
+  std::array<KnownLine, 4> known_lines_{};
+  std::uint8_t next_known_line_ = 0;
   std::vector<Span> calls_;
   bool has_own_span_ = false, owns_recorder_ = false;
 };
