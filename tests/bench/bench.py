@@ -3,7 +3,7 @@
 
     bench.py --build DIR [--rounds N] [start] [words] [fibrils] [calls] [interpreter] [compile] [oneliners]
              [sandbox] [notebook] [bombs] [scaling] [constellation] [compiled] [prompt] [tables] [flows] [strings] [store] [versions]
-             [interrupts] [instructions] [machines] [replicas] [serve] [summaries] [join] [blocks]
+             [interrupts] [instructions] [machines] [replicas] [serve] [observe] [summaries] [join] [blocks]
 
 Without names, all but `join` and `blocks` run; those write several gigabytes.
 
@@ -32,6 +32,7 @@ import interrupts  # noqa: E402
 import many_machines  # noqa: E402
 import neighbour  # noqa: E402
 import notebooks  # noqa: E402
+import observe  # noqa: E402
 import oneliners  # noqa: E402
 import other_build  # noqa: E402
 import prompt  # noqa: E402
@@ -322,6 +323,7 @@ def main():
              "store": lambda: store.measure(bench),
              "replicas": lambda: replicas.measure(bench),
              "serve": lambda: serve.measure(bench),
+             "observe": lambda: observe.measure(bench),
              "join": lambda: replicas.measure_join(bench),
              "blocks": lambda: stored_flows.measure_scale(bench),
              "versions": lambda: versions.measure(bench),
