@@ -10,6 +10,7 @@
 #include <condition_variable>
 #include <cstdlib>
 #include <set>
+#include <system_error>
 #include <utility>
 
 #include "runtime/io/blocking_pool.h"
@@ -18,7 +19,7 @@
 namespace m31::runtime {
 namespace {
 
-constexpr std::chrono::milliseconds disks_awaited_for{100};
+constexpr std::chrono::milliseconds disks_awaited_for{100}, disks_fresh_for{1000};
 
 std::uint64_t or_zero(std::uint64_t amount) { return amount == unknown_amount ? 0 : amount; }
 
@@ -54,7 +55,8 @@ struct MachineReader::Disks {
   std::mutex mutex;
   std::condition_variable changed;
   std::vector<DiskFacts> last;
-  bool is_reading = false, has_begun = false;
+  std::optional<std::chrono::steady_clock::time_point> read_at;
+  bool is_reading = false;
 };
 
 MachineReader::MachineReader(std::string store_directory, std::string root)
@@ -107,8 +109,16 @@ MachineFacts MachineReader::read(bool waits_for_disks) {
       std::min({1024 * or_zero(memory.number("MemAvailable")), groups_.free_memory_bytes(), facts.memory_bytes});
   facts.load_hundredths = static_cast<std::uint32_t>(100 * or_zero(load.number()) + or_zero(load.number(".")));
 
+  facts.disks = disks(waits_for_disks);
+  return facts;
+}
+
+std::vector<DiskFacts> MachineReader::disks(bool waits) {
   std::unique_lock lock(disks_->mutex);
-  if (!disks_->is_reading) {
+  const auto now = std::chrono::steady_clock::now();
+  if (disks_->is_reading || (!waits && disks_->read_at && now < *disks_->read_at + disks_fresh_for))
+    return disks_->last;
+  try {
     start_quiet_thread([disks = disks_] {
       std::vector<DiskFacts> found = read_disks(disks->directories);
       const std::lock_guard writing(disks->mutex);
@@ -116,14 +126,15 @@ MachineFacts MachineReader::read(bool waits_for_disks) {
       disks->is_reading = false;
       disks->changed.notify_all();
     }).detach();
-    disks_->is_reading = true;
-    // ThreadSanitizer only understands a wait by the system's clock.
-    if (!std::exchange(disks_->has_begun, true) || waits_for_disks)
-      disks_->changed.wait_until(lock, std::chrono::system_clock::now() + disks_awaited_for,
-                                 [this] { return !disks_->is_reading; });
+  } catch (const std::system_error&) {
+    return disks_->last;  // An agent must go on when its user has run out of threads.
   }
-  facts.disks = disks_->last;
-  return facts;
+  disks_->is_reading = true;
+  // ThreadSanitizer only understands a wait by the system's clock.
+  if (!std::exchange(disks_->read_at, now) || waits)
+    disks_->changed.wait_until(lock, std::chrono::system_clock::now() + disks_awaited_for,
+                               [this] { return !disks_->is_reading; });
+  return disks_->last;
 }
 
 }  // namespace m31::runtime

@@ -24,6 +24,7 @@ class MachineReader {
  private:
   struct Disks;
   void read_processors();
+  std::vector<DiskFacts> disks(bool waits);
 
   const std::string root_;
   const ControlGroups groups_;
