@@ -62,7 +62,7 @@ std::vector<const char*> with_default_values(int argc, const char* const* argv) 
 std::expected<Options, Usage> parse_options(int argc, const char* const* argv) {
   Options options;
   CLI::App app{description, "m31sh"};
-  app.footer(std::string(examples) + tool_list());
+  app.footer([] { return std::string(examples) + tool_list(); });   // Only --help needs it, and every start would pay for it.
   app.set_version_flag("-V,--version", "m31sh " M31_VERSION);
   bool tsv = false, csv = false, json = false, m31 = false;
   std::string trace;
@@ -90,10 +90,10 @@ std::expected<Options, Usage> parse_options(int argc, const char* const* argv) {
       ->type_name("STORE")->check(CLI::Validator(fault_of_store, ""));
   app.add_option("--consistency", options.consistency, "how the shared store is read: linearizable (the default), or local (any replica answers, perhaps with old data)")
       ->type_name("RULE")->check(CLI::IsMember({"linearizable", "local"}).description(""));
-  auto* spans = app.add_option("--spans", options.spans, "record where the time goes, and write it to a file at the end: FILE.json for Perfetto, or FILE.jsonl as OTLP")
+  app.add_option("--spans", options.spans, "record where the time goes, and write it to a file at the end: FILE.json for Perfetto, or FILE.jsonl as OTLP")
       ->type_name("FILE");
   app.add_option("--attach", options.attach, "run in a session on the first agent; a named session keeps running after this shell exits")
-      ->type_name("[NAME]")->excludes(spans);
+      ->type_name("[NAME]");
   app.add_option("--place", options.place, "what to run on agents: auto (work that benefits; the default), agents (all spawned fibrils), away (the main program too)")
       ->type_name("RULE:{auto,agents,away}");
   // Everything from the first word that is no option on belongs to the script.
@@ -122,6 +122,8 @@ std::expected<Options, Usage> parse_options(int argc, const char* const* argv) {
   } else if (!rest.empty() && rest[0].size() > 1 && rest[0][0] == '-') {
     return std::unexpected(Usage{"m31sh: unknown option " + rest[0] + "\ntry: m31sh --help\n", 2});
   }
+  if (options.attach && !options.spans.empty())
+    return std::unexpected(Usage{"m31sh: --spans cannot be combined with --attach: call `sys.spans(() => ..)` in the session instead\n", 2});
   if (tsv + csv + json + m31 > 1)
     return std::unexpected(Usage{"m31sh: --tsv, --csv, --json and --m31 cannot be combined: choose one\n", 2});
   if (tsv) options.form = Form::tsv;

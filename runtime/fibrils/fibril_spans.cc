@@ -118,7 +118,8 @@ void FibrilSpans::note_line() {
   const auto find_line = [](void* self, const code::FnCode& code, std::uint32_t pc) {
     auto& spans = *static_cast<FibrilSpans*>(self);
     const SpanLabel line = spans.line_at(code, pc);
-    if (line != 0) spans.line_ = line;
+    // The home of a channel may be reading the line, which the fibril has noted before it began to wait there.
+    if (line != 0 && line != spans.line_) spans.line_ = line;
     return line != 0;
   };
   vm::find_frame(*fibril_.vm, find_line, this);

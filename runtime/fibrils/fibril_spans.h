@@ -81,27 +81,36 @@ inline FibrilSpans* spans_of(const FibrilRecord& fibril) {
   return fibril.is_recorded ? fibril.extra_->spans.get() : nullptr;
 }
 
-// The home of a channel calls these directly after the step that has taken a message in or given one out.
-inline void record_send(const Channel& channel, const FibrilRecord& sender) {
-  if (sender.is_recorded) [[unlikely]]
-    sender.extra_->spans->passed_message(SpanKind::send, channel, channel.taken() + channel.queued() - 1);
+// The home of a channel calls these directly after the step that has taken a message in or given one out. The fibril
+// that acts is either running there, or is parked and has already noted its line.
+enum class Acting : std::uint8_t { running, parked };
+
+template <Acting acting = Acting::parked>
+[[gnu::always_inline]] inline void record_send(const Channel& channel, const FibrilRecord& sender) {
+  if (!sender.is_recorded) [[likely]]
+    return;
+  if constexpr (acting == Acting::running) sender.extra_->spans->note_line();
+  sender.extra_->spans->passed_message(SpanKind::send, channel, channel.taken() + channel.queued() - 1);
 }
-inline void record_receive(const Channel& channel, const FibrilRecord& receiver) {
-  if (receiver.is_recorded) [[unlikely]]
-    receiver.extra_->spans->passed_message(SpanKind::receive, channel, channel.taken() - 1);
+template <Acting acting = Acting::parked>
+[[gnu::always_inline]] inline void record_receive(const Channel& channel, const FibrilRecord& receiver) {
+  if (!receiver.is_recorded) [[likely]]
+    return;
+  if constexpr (acting == Acting::running) receiver.extra_->spans->note_line();
+  receiver.extra_->spans->passed_message(SpanKind::receive, channel, channel.taken() - 1);
 }
-inline void record_hand_over(const Channel& channel, const FibrilRecord& sender, const Waiter& receiver) {
-  record_send(channel, sender);
+template <Acting acting = Acting::parked>
+[[gnu::always_inline]] inline void record_hand_over(const Channel& channel, const FibrilRecord& sender,
+                                                    const Waiter& receiver) {
+  record_send<acting>(channel, sender);
   record_receive(channel, *receiver.fibril);
 }
 // `sender` is the one whose turn has come with this receive, or null.
-inline void record_take(const Channel& channel, const FibrilRecord& receiver, const Waiter* sender) {
+template <Acting acting = Acting::parked>
+[[gnu::always_inline]] inline void record_take(const Channel& channel, const FibrilRecord& receiver,
+                                               const Waiter* sender) {
   if (sender) record_send(channel, *sender->fibril);
-  record_receive(channel, receiver);
-}
-inline void note_line(const FibrilRecord& fibril) {
-  if (fibril.is_recorded) [[unlikely]]
-    fibril.extra_->spans->note_line();
+  record_receive<acting>(channel, receiver);
 }
 
 }  // namespace m31::runtime

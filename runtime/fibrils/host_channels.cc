@@ -63,6 +63,14 @@ vm::Slot incoming(FibrilRecord& fibril, std::uint64_t packed, bool is_ref) {
   return unpack(vm::heap_of(*fibril.vm), packed, true);
 }
 
+// It is not inlined, so that a wait at a channel of the same processor saves no registers.
+[[gnu::noinline]] void lend_to_home(Processor& here, FibrilRecord& fibril, Channel& channel) {
+  if (FibrilSpans* spans = spans_of(fibril)) spans->note_line();   // The home cannot look at this fibril's stack.
+  Processor& home = here.scheduler().home_of(channel);
+  fibril.waiter.lent_to = home.index();
+  here.post(home, {.kind = MessageKind::operate, .subject = &fibril.waiter});
+}
+
 constexpr std::string_view ended_message = "recv: the channel has ended: it has no sender any more";
 
 }  // namespace
@@ -109,9 +117,7 @@ void FibrilHost::park(FibrilRecord& fibril, Channel& channel) {
     channel.wait(waiter);
     return;
   }
-  auto& home = processor_.scheduler().home_of(channel);
-  waiter.lent_to = home.index();
-  processor_.post(home, {.kind = MessageKind::operate, .subject = &waiter});
+  lend_to_home(processor_, fibril, channel);
 }
 
 // To a receiver that has left its line for it: should there be no memory to copy the message, both hear of that.
@@ -137,13 +143,12 @@ HostStatus FibrilHost::send(HostCall& call) {
   if (goes_home(fibril, channel)) return HostStatus::blocked;   // before it is charged, for it will be there
   if (fibril.sandbox) [[unlikely]]
     if (const Sandbox* refusing = fibril.sandbox->try_charge(Resource::messages, 1)) return end_offender(call, refusing->describe(Resource::messages));
-  note_line(fibril);
   Outgoing message(fibril, channel, call.args[1]);
   if (channel.home() == &processor_) {
     Waiter* receiver = nullptr;
     switch (channel.begin_send(receiver)) {
       case SendStep::hand_over:
-        record_hand_over(channel, fibril, *receiver);
+        record_hand_over<Acting::running>(channel, fibril, *receiver);
         if (receiver->processor == processor_.index() && receiver->fibril->dying == FibrilRecord::Dying::no && !receiver->select && !message.is_packed()) {
           // The short way: straight into the receiver's heap.
           FibrilRecord& other = *receiver->fibril;
@@ -155,7 +160,7 @@ HostStatus FibrilHost::send(HostCall& call) {
         return HostStatus::done;
       case SendStep::store:
         channel.store(message.take());
-        record_send(channel, fibril);
+        record_send<Acting::running>(channel, fibril);
         *call.result = 0;
         return after_queueing(call);
       case SendStep::closed: return call.raise(ErrorKind::closed, channel.why_send_fails());
@@ -183,19 +188,18 @@ HostStatus FibrilHost::receive(HostCall& call) {
   const AttachedSection attached;
   Channel& channel = channel_of_receiver(object_of(call.args[0]));
   FibrilRecord& fibril = record_of(call.fibril);
-  note_line(fibril);
   if (channel.home() == &processor_) {
     std::uint64_t value = 0;
     Waiter* sender = nullptr;
     switch (channel.begin_receive(value, sender)) {
       case ReceiveStep::got:
-        record_take(channel, fibril, sender);
+        record_take<Acting::running>(channel, fibril, sender);
         if (sender) processor_.settle(*sender, WaitOutcome::done);
         *call.result = incoming(fibril, value, channel.carries_references());
         return HostStatus::done;
       case ReceiveStep::ended: return call.raise(ErrorKind::ended, ended_message);
       case ReceiveStep::failed:
-        record_receive(channel, fibril);
+        record_receive<Acting::running>(channel, fibril);
         return raise_value(fibril, unpack(vm::heap_of(call.fibril), value, true));
       case ReceiveStep::wait: break;
     }
@@ -254,7 +258,6 @@ HostStatus FibrilHost::select(HostCall& call, std::uint32_t arm_count) {
   for (std::uint32_t i = 0; i < arm_count; ++i)
     if (Channel* channel = channel_at(i); channel && processor_.colocate_channel(fibril, *channel)) return HostStatus::blocked;
 
-  note_line(fibril);
   bool some_ended = false, some_left = false;
   for (std::uint32_t i = 0; i < arm_count; ++i) {
     const vm::Slot kind = call.args[3 * i];
@@ -272,12 +275,12 @@ HostStatus FibrilHost::select(HostCall& call, std::uint32_t arm_count) {
       Waiter* receiver = nullptr;
       switch (channel->begin_send(receiver)) {
         case SendStep::hand_over:
-          record_hand_over(*channel, fibril, *receiver);
+          record_hand_over<Acting::running>(*channel, fibril, *receiver);
           hand_over(call, *receiver, [&] { return pack(vm::heap_of(call.fibril), call.args[3 * i + 2], channel->carries_references()); });
           break;
         case SendStep::store:
           channel->store(pack(vm::heap_of(call.fibril), call.args[3 * i + 2], channel->carries_references()));
-          record_send(*channel, fibril);
+          record_send<Acting::running>(*channel, fibril);
           break;
         case SendStep::closed: return call.raise(ErrorKind::closed, channel->why_send_fails());
         case SendStep::wait: ENSURE(false, channel->id());
@@ -291,14 +294,14 @@ HostStatus FibrilHost::select(HostCall& call, std::uint32_t arm_count) {
       Waiter* sender = nullptr;
       switch (channel->begin_receive(value, sender)) {
         case ReceiveStep::got:
-          record_take(*channel, fibril, sender);
+          record_take<Acting::running>(*channel, fibril, sender);
           if (sender) processor_.settle(*sender, WaitOutcome::done);
           call.args[0] = incoming(fibril, value, channel->carries_references());
           *call.result = i;
           return HostStatus::done;
         case ReceiveStep::ended: return call.raise(ErrorKind::ended, ended_message);
         case ReceiveStep::failed:
-          record_receive(*channel, fibril);
+          record_receive<Acting::running>(*channel, fibril);
           return raise_value(fibril, unpack(vm::heap_of(call.fibril), value, true));
         case ReceiveStep::wait: ENSURE(false, channel->id());
       }

@@ -118,7 +118,7 @@ HostStatus FibrilHost::spawn(HostCall& call, const code::FnCode* code) {
     fibril.extra().offload->wish = wish;
     fibril.extra().offload->stays_for_good = wish == "here";
   }
-  if (parent.extra_) [[unlikely]]
+  if (parent.extra_ && has_observer(parent)) [[unlikely]]
     hand_down_tracing(parent, fibril);
   if (sandbox) {
     SandboxAccounting(fibril).enter(*sandbox);

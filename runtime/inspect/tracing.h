@@ -13,13 +13,13 @@
 #include <vector>
 
 #include "kernel/vm/fibril.h"
+#include "runtime/fibrils/fibril_record.h"
 #include "runtime/recording/profile.h"
 #include "runtime/recording/trace_event.h"
 
 namespace m31::runtime {
 
 struct AwayTurn;
-struct FibrilRecord;
 struct TurnResult;
 
 class TraceBranch {
@@ -59,6 +59,8 @@ class TraceBranch {
 };
 
 // These report to whatever observes the fibril. They require that it has an `extra_`.
+inline bool has_slice_observer(const FibrilRecord& fibril) { return fibril.is_recorded || !fibril.extra_->followed.empty(); }
+inline bool has_observer(const FibrilRecord& fibril) { return has_slice_observer(fibril) || fibril.extra_->trace || fibril.extra_->profile; }
 void observe_slice_begin(FibrilRecord& fibril);
 void observe_slice_end(FibrilRecord& fibril, vm::RunStatus status);
 void observe_away_turn(FibrilRecord& fibril, const AwayTurn& turn, const TurnResult& result);   // Its result was taken.

@@ -295,11 +295,11 @@ void Processor::run_one(FibrilRecord& fibril) {
   fibril.kill_pending.store(false, std::memory_order_relaxed);
   ++fibril.slices;
   if (fibril.extra_) {
-    observe_slice_begin(fibril);
+    if (has_slice_observer(fibril)) [[unlikely]] observe_slice_begin(fibril);
     if (fibril.extra_->pending_message) copy_in_pending_message(fibril);
   }
   const vm::RunStatus status = fibril.sandbox ? run_sandboxed(fibril, fuel) : run_slice(fibril, fuel);
-  if (fibril.extra_) observe_slice_end(fibril, status);
+  if (fibril.extra_ && has_slice_observer(fibril)) [[unlikely]] observe_slice_end(fibril, status);
   switch (status) {
     case vm::RunStatus::blocked:
       if (is_tormented && !fibril.kill_pending && injects_kill(fibril)) {

@@ -14,10 +14,10 @@ namespace {
 ReplayLog* log_of(FibrilRecord& fibril) { return fibril.extra_ ? fibril.extra_->log.get() : nullptr; }
 
 // For the tape of the sandbox around it, and for its spans.
-void note(FibrilRecord& fibril, const types::Type* type, vm::Slot value, bool failed) {
+[[gnu::always_inline]] inline void note(FibrilRecord& fibril, const types::Type* type, vm::Slot value, bool failed) {
   if (!fibril.extra_) return;
-  if (fibril.extra_->recording) note_outcome(fibril, type, value, failed);
-  if (fibril.is_recorded) fibril.extra_->spans->wakes(failed ? value : 0);
+  if (fibril.extra_->recording) [[unlikely]] note_outcome(fibril, type, value, failed);
+  if (fibril.is_recorded) [[unlikely]] fibril.extra_->spans->wakes(failed ? value : 0);
 }
 }  // namespace
 

@@ -48,6 +48,26 @@ _ = box.run(guest, [])""")
         # There are 40,000 spans of 48 bytes.
         self.assertRegex(result.text, r"^19\d{5} bytes of 100 MB")
 
+    def test_messages_between_processors_all_have_their_cause(self):
+        rounds = 3000 // shell.SLOW
+        result = self.run_shell("--processors=4", "-c", WORK + f"""
+fn produce(to: Sender[Int]):
+  for i in 0..{rounds}: to.send(fib(if i % 100 == 0: 22 else: 1))
+fn consume(from: Receiver[Int]) -> Int:
+  len([fib(if i % 100 == 0: 22 else: 1) + from.recv() for i in 0..{rounds}])
+fn run():
+  to, from = chan(Int, 2)
+  _ = [spawn produce(to) for _ in 0..4]
+  sys.gather([spawn consume(from) for _ in 0..4])
+watcher = spawn (() => (while True: (_ = sys.top(); sys.sleep(1ms))))()
+spans = sys.spans(run)
+receives = spans | filter(s => s.kind == "receive")
+print(len(receives), receives | map(.cause) | toSet | len)
+print(all(receives, s => s.cause != None and s.cause < s.id))""")
+        count = 4 * rounds + 4
+        self.assertEqual(result.text, f"{count} {count}\nTrue\n",
+                         result.complaint)
+
     def test_the_file_is_written_after_an_error(self):
         result = self.run_shell(
             "--spans", self.path("run.json"), "-c",

@@ -165,6 +165,8 @@ class Viewer(TopTest):
         self.assert_ok(self.run_shell("sessions", "--end", "work"))
         top.wait("the session has ended\nexit=0")
 
+    @unittest.skipIf(shell.cached("SANITIZE") == "thread",
+                     "ThreadSanitizer cannot see how libzmq synchronises")
     def test_a_notebook(self):
         home = kernel_client.Home()
         self.addCleanup(home.remove)
