@@ -18,8 +18,11 @@ inline std::string_view wait_name_of(const FibrilRecord& fibril) {
       return "select";
     case FibrilState::sleeping:
       return "sys.sleep";
-    case FibrilState::calling:
-      return vm::operation_of(*fibril.vm);
+    case FibrilState::calling: {
+      // The operations behind a call on another node are private to the library.
+      const std::string_view operation = vm::operation_of(*fibril.vm);
+      return operation.starts_with("remote.") ? "on:" : operation;
+    }
     case FibrilState::streaming:
       return "input";
     case FibrilState::flushing:

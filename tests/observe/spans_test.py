@@ -49,12 +49,13 @@ _ = box.run(guest, [])""")
         self.assertRegex(result.text, r"^19\d{5} bytes of 100 MB")
 
     def test_messages_between_processors_all_have_their_cause(self):
-        rounds = 3000 // shell.SLOW
+        # A long computation now and then lets other processors steal.
+        rounds, n = 3000 // shell.SLOW, 5 if shell.TORMENT else 22
         result = self.run_shell("--processors=4", "-c", WORK + f"""
 fn produce(to: Sender[Int]):
-  for i in 0..{rounds}: to.send(fib(if i % 100 == 0: 22 else: 1))
+  for i in 0..{rounds}: to.send(fib(if i % 100 == 0: {n} else: 1))
 fn consume(from: Receiver[Int]) -> Int:
-  len([fib(if i % 100 == 0: 22 else: 1) + from.recv() for i in 0..{rounds}])
+  len([fib(if i % 100 == 0: {n} else: 1) + from.recv() for i in 0..{rounds}])
 fn run():
   to, from = chan(Int, 2)
   _ = [spawn produce(to) for _ in 0..4]
@@ -94,7 +95,6 @@ print(contains(show(spans), "private"))""")
                          result.complaint)
 
 
-@unittest.skipUnless(shell.RELEASE, "torment keeps logged fibrils at home")
 class OnAgents(agents.AgentTest):
     def setUp(self):
         super().setUp()
@@ -103,7 +103,7 @@ class OnAgents(agents.AgentTest):
 
     def test_a_trace_is_the_same_as_without_agents(self):
         # The larger one fills the buffer of a turn several times.
-        for n in (4, 22):
+        for n in (4, 22) if shell.RELEASE else (4,):
             code = WORK + f"_ = trace(() => main({n}), times: False)"
             alone = self.code(code).text
             self.assertIn("fails(n: 2): left by an error", alone)
@@ -114,6 +114,13 @@ class OnAgents(agents.AgentTest):
                 self.assertGreaterEqual(ran, 3)
                 self.assertEqual(stayed, 0)
 
+    def test_a_call_on_another_node_is_a_span(self):
+        result = self.on_agents("""
+spans = sys.spans(() => host.exists("private", on: "local"))
+print(spans | filter(s => s.kind == "call") | map(.name) | uniq)""")
+        self.assertEqual(result.text, '["on:"]\n', result.complaint)
+
+    @unittest.skipIf(shell.TORMENT, "it computes for too long")
     def test_a_profile_and_a_timeline_include_turns_on_agents(self):
         result = self.on_agents(WORK + """
 _ = profile(() => main(30))
