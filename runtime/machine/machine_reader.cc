@@ -55,8 +55,8 @@ struct MachineReader::Disks {
   std::mutex mutex;
   std::condition_variable changed;
   std::vector<DiskFacts> last;
-  std::optional<std::chrono::steady_clock::time_point> read_at;
-  bool is_reading = false;
+  std::chrono::steady_clock::time_point fresh_until;
+  bool is_reading = false, has_begun = false;
 };
 
 MachineReader::MachineReader(std::string store_directory, std::string root)
@@ -116,8 +116,7 @@ MachineFacts MachineReader::read(bool waits_for_disks) {
 std::vector<DiskFacts> MachineReader::disks(bool waits) {
   std::unique_lock lock(disks_->mutex);
   const auto now = std::chrono::steady_clock::now();
-  if (disks_->is_reading || (!waits && disks_->read_at && now < *disks_->read_at + disks_fresh_for))
-    return disks_->last;
+  if (disks_->is_reading || (!waits && now < disks_->fresh_until)) return disks_->last;
   try {
     start_quiet_thread([disks = disks_] {
       std::vector<DiskFacts> found = read_disks(disks->directories);
@@ -130,8 +129,9 @@ std::vector<DiskFacts> MachineReader::disks(bool waits) {
     return disks_->last;  // An agent must go on when its user has run out of threads.
   }
   disks_->is_reading = true;
+  disks_->fresh_until = now + disks_fresh_for;
   // ThreadSanitizer only understands a wait by the system's clock.
-  if (!std::exchange(disks_->read_at, now) || waits)
+  if (!std::exchange(disks_->has_begun, true) || waits)
     disks_->changed.wait_until(lock, std::chrono::system_clock::now() + disks_awaited_for,
                                [this] { return !disks_->is_reading; });
   return disks_->last;

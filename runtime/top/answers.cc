@@ -147,7 +147,7 @@ Page page_without_fibrils(SessionGate& gate, const Request& request) {
   return page;
 }
 
-void answer(SessionGate& gate, const Request& request, std::function<void(Page)> reply) {
+void answer(SessionGate& gate, const Request& request, const std::function<void(Page)>& reply) {
   if (request.kind == Kind::headline) return reply(page_of_idle_session(gate, request));
   const SessionGate::Entry entry = gate.post([request, reply](Processor& home, SessionState& session) {
     if (request.kind == Kind::fibrils) return list_fibrils_of(home, session, request.key, reply);

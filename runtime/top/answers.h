@@ -9,7 +9,7 @@
 namespace m31::runtime::top {
 
 // `reply` is called at most once, on any thread. It may be late or never come, as SessionGate explains.
-void answer(SessionGate& gate, const Request& request, std::function<void(Page)> reply);
+void answer(SessionGate& gate, const Request& request, const std::function<void(Page)>& reply);
 // Returns what is known without the processors, for a session that has not answered in time.
 Page page_without_fibrils(SessionGate& gate, const Request& request);
 

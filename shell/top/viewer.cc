@@ -53,7 +53,8 @@ void Viewer::say(std::string message) {
 }
 
 void Viewer::refresh() {
-  if (message_frames_ > 0 && --message_frames_ == 0) message_.clear();
+  if (message_frames_ > 0) --message_frames_;
+  if (message_frames_ == 0) message_.clear();
   const runtime::top::Request request = screens_.back().request;
   const std::size_t row = selected_row().value_or(0);
   std::optional<Page> page = request.kind == Kind::headline ? list_sessions() : ask(request);
@@ -128,7 +129,7 @@ std::string Viewer::footer() const {
   if (!to_kill_.empty()) return "Kill " + to_kill_ + "? Press y to confirm.";
   if (!message_.empty()) return message_;
   const Kind kind = screens_.back().request.kind;
-  const std::string rest = screens_.size() > 1 ? "Esc back   q quit" : "q quit";
+  std::string rest = screens_.size() > 1 ? "Esc back   q quit" : "q quit";
   if (kind == Kind::inspect) return "p pause or resume   k kill   " + rest;
   if (keys().empty()) return rest;
   if (kind == Kind::fibrils) return "↑↓ select   i inspect   p pause or resume   k kill   " + rest;
