@@ -78,13 +78,13 @@ class FrameFuzzer {
     const types::Type* const any = types::basic(types::TypeKind::any);
     const types::Type* const type = types::map_of(types::basic(types::TypeKind::string), any);
     std::string bytes;
-    data::encode(type, request.items[4], bytes);
+    data::encode(type, request.items.back(), bytes);
     std::string_view rest = bytes;
     const auto back = data::decode(type, rest, std::size_t{1} << 30);
-    ill_typed += !back || !data::equal(*back, request.items[4]);
+    ill_typed += !back || !data::equal(*back, request.items.back());
     if (kind_of(route) != Route::Kind::stream)
-      return server_->reply(id, data::Datum::of_box(type, request.items[4]), {});
-    server_->emit(id, {type, &request.items[4]});
+      return server_->reply(id, data::Datum::of_box(type, request.items.back()), {});
+    server_->emit(id, {type, &request.items.back()});
     server_->finish(id);
   }
 
