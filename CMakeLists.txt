@@ -193,13 +193,13 @@ m31_library(m31_kernel SOURCES ${kernel_sources} ${jit_sources} ${library_cc} ${
                  ${ZLIB_ARCHIVE} ${ZSTD_ARCHIVE} ${LZMA_ARCHIVE} ${BZIP2_ARCHIVE} Threads::Threads)
 target_compile_definitions(m31_kernel PUBLIC UTF8PROC_STATIC)
 
-# LMDB's locks are taken through store/lmdb.cc, which makes them last as long as LMDB keeps the file open. As they come, a process
+# LMDB's locks are taken through store/lmdb/lmdb.cc, which makes them last as long as LMDB keeps the file open. As they come, a process
 # loses them when any part of it reads lock.mdb.
 set(LMDB_WITH_OWN_LOCKS ${CMAKE_BINARY_DIR}/generated/liblmdb.a)
 execute_process(COMMAND ${CMAKE_OBJCOPY} --redefine-sym fcntl=m31_lmdb_fcntl
                         ${LMDB_ARCHIVE} ${LMDB_WITH_OWN_LOCKS}.new COMMAND_ERROR_IS_FATAL ANY)
 file(COPY_FILE ${LMDB_WITH_OWN_LOCKS}.new ${LMDB_WITH_OWN_LOCKS} ONLY_IF_DIFFERENT) # A newer file would relink every program.
-m31_sources(store_sources IN store)
+m31_sources(store_sources RECURSE IN store)
 m31_batches(store_sources)
 m31_library(m31_store SOURCES ${store_sources} LINK m31_kernel ${LMDB_WITH_OWN_LOCKS} Threads::Threads)
 

@@ -12,8 +12,8 @@
 #include <variant>
 #include <vector>
 
-#include "store/block.h"
-#include "store/file_record.h"
+#include "store/files/block.h"
+#include "store/files/file_record.h"
 #include "store/store.h"
 
 namespace m31::store {

@@ -8,19 +8,19 @@
 #include <cstring>
 #include <thread>
 
-#include "store/commit_signal.h"
-#include "store/dropped_values.h"
-#include "store/expiry.h"
-#include "store/feed_reader.h"
-#include "store/formats.h"
-#include "store/history.h"
-#include "store/index.h"
-#include "store/labels.h"
-#include "store/preview.h"
+#include "store/lmdb/commit_signal.h"
+#include "store/history/dropped_values.h"
+#include "store/history/expiry.h"
+#include "store/history/watch_feed_reader.h"
+#include "store/lmdb/formats.h"
+#include "store/history/history.h"
+#include "store/records/index.h"
+#include "store/records/labels.h"
+#include "store/records/preview.h"
 #include "store/result.h"
-#include "store/search.h"
-#include "store/space_changes.h"
-#include "store/tokens.h"
+#include "store/records/search.h"
+#include "store/records/space_changes.h"
+#include "store/records/tokens.h"
 
 namespace m31::store {
 namespace {

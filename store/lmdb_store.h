@@ -7,10 +7,10 @@
 #include <string>
 #include <vector>
 
-#include "store/catalogue.h"
-#include "store/index_runs.h"
-#include "store/lmdb.h"
-#include "store/predicate.h"
+#include "store/records/catalogue.h"
+#include "store/records/index_runs.h"
+#include "store/lmdb/lmdb.h"
+#include "store/records/predicate.h"
 #include "store/state_machine.h"
 #include "store/store.h"
 

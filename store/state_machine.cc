@@ -4,19 +4,19 @@
 #include <cerrno>
 #include <chrono>
 
-#include "store/apply.h"
-#include "store/block_rows.h"
-#include "store/expiry.h"
-#include "store/feed.h"
-#include "store/file_changes.h"
-#include "store/formats.h"
-#include "store/labels.h"
-#include "store/marks.h"
-#include "store/merge.h"
-#include "store/placements.h"
+#include "store/files/block_rows.h"
+#include "store/files/file_changes.h"
+#include "store/files/placements.h"
+#include "store/history/expiry.h"
+#include "store/history/merge.h"
+#include "store/history/tags_and_branches.h"
+#include "store/history/watch_feed.h"
+#include "store/lmdb/formats.h"
+#include "store/records/apply.h"
+#include "store/records/labels.h"
+#include "store/records/space_changes.h"
+#include "store/records/tokens.h"
 #include "store/result.h"
-#include "store/space_changes.h"
-#include "store/tokens.h"
 
 namespace m31::store {
 

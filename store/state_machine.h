@@ -9,9 +9,9 @@
 #include <cstdint>
 #include <vector>
 
-#include "store/catalogue.h"
 #include "store/entry.h"
-#include "store/prepare.h"
+#include "store/records/catalogue.h"
+#include "store/records/prepare.h"
 
 namespace m31::store {
 

@@ -2,7 +2,7 @@
 // ranges item by item (a shorter list first), sum types by constructor, None before all else, boxed values by
 // their type's text first. Maps compare as lists of their entries sorted by key, so that insertion order does not count.
 //
-// NaN equals itself and is the greatest Float; -0.0 equals 0.0. The store's keys sort the same way (store/key.h).
+// NaN equals itself and is the greatest Float; -0.0 equals 0.0. The store's keys sort the same way (store/lmdb/key.h).
 #pragma once
 
 #include "kernel/data/datum.h"

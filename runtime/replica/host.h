@@ -6,7 +6,7 @@
 
 #include "runtime/io/event_loop.h"
 #include "runtime/replication/protocol.h"
-#include "store/files.h"
+#include "store/files/files.h"
 
 namespace m31::runtime::replication {
 

@@ -6,7 +6,7 @@
 #include "runtime/concurrency/random.h"
 #include "runtime/replication/administration.h"
 #include "runtime/replication/block_reader.h"
-#include "store/block_rows.h"
+#include "store/files/block_rows.h"
 #include "store/result.h"
 
 namespace m31::runtime::replication {

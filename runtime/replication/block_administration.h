@@ -2,7 +2,7 @@
 #pragma once
 
 #include "runtime/replication/routes.h"
-#include "store/lmdb.h"
+#include "store/lmdb/lmdb.h"
 
 namespace m31::runtime::replication {
 

@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <map>
 
-#include "store/block_rows.h"
+#include "store/files/block_rows.h"
 
 namespace m31::runtime::replication {
 namespace {

@@ -4,7 +4,7 @@
 
 #include "runtime/replication/block_file.h"
 #include "runtime/replication/queries.h"
-#include "store/block_rows.h"
+#include "store/files/block_rows.h"
 
 namespace m31::runtime::replication {
 namespace {

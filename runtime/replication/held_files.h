@@ -3,7 +3,7 @@
 #pragma once
 
 #include "runtime/io/fd.h"
-#include "store/block.h"
+#include "store/files/block.h"
 
 namespace m31::runtime::replication {
 

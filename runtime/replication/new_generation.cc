@@ -10,7 +10,7 @@
 #include "runtime/io/progress_line.h"
 #include "runtime/replication/copy_tally.h"
 #include "runtime/replication/scratch_file.h"
-#include "store/backup.h"
+#include "store/backup/backup.h"
 #include "store/lmdb_store.h"
 #include "store/result.h"
 

@@ -6,8 +6,8 @@
 #include <array>
 #include <cmath>
 
-#include "store/labels.h"
-#include "store/placements.h"
+#include "store/files/placements.h"
+#include "store/records/labels.h"
 
 namespace m31::runtime::replication {
 namespace {

@@ -3,7 +3,7 @@
 
 #include "runtime/addresses/path_pattern.h"
 #include "runtime/replication/protocol.h"
-#include "store/tables.h"
+#include "store/lmdb/tables.h"
 
 namespace m31::runtime::replication {
 

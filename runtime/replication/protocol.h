@@ -10,7 +10,7 @@
 #include <variant>
 #include <vector>
 
-#include "store/block.h"
+#include "store/files/block.h"
 #include "store/store.h"
 
 namespace m31::runtime::replication {

@@ -4,7 +4,7 @@
 
 #include "runtime/replication/block_queries.h"
 #include "runtime/replication/store_formats.h"
-#include "store/file_store.h"
+#include "store/files/file_store.h"
 
 namespace m31::runtime::replication {
 

@@ -2,7 +2,7 @@
 #include "runtime/replication/block_reader.h"
 #include "runtime/replication/block_uploader.h"
 #include "runtime/replication/remote_store.h"
-#include "store/files.h"
+#include "store/files/files.h"
 #include "store/result.h"
 
 namespace m31::runtime::replication {

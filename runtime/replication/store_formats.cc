@@ -2,7 +2,7 @@
 
 #include "kernel/data/shape.h"
 #include "runtime/wire/value_codec.h"
-#include "store/record.h"
+#include "store/records/record.h"
 
 namespace m31::runtime::replication {
 

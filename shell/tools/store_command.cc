@@ -17,14 +17,14 @@
 #include "runtime/replication/new_generation.h"
 #include "runtime/session.h"
 #include "shell/tools/tools.h"
-#include "store/backup.h"
-#include "store/block_rows.h"
-#include "store/export.h"
-#include "store/formats.h"
-#include "store/index.h"
+#include "store/backup/backup.h"
+#include "store/backup/export.h"
+#include "store/backup/store_dump.h"
+#include "store/files/block_rows.h"
+#include "store/lmdb/formats.h"
 #include "store/lmdb_store.h"
+#include "store/records/index.h"
 #include "store/result.h"
-#include "store/store_dump.h"
 
 namespace m31::shell {
 namespace {

@@ -48,7 +48,7 @@ SOURCES_MAY_ALSO_INCLUDE = {
 
 # Third-party header (regex) -> files that may include it (regex). None of them but json_fwd.hpp is for headers of ours.
 HOMES = [
-    (r"lmdb\.h", r"store/[a-z_]+\.cc"),
+    (r"lmdb\.h", r"store/lmdb/lmdb\.cc"),
     (r"boost/context/.*", r"runtime/io/native_fibril\.(h|cc)"),
     (r"asmjit/.*", r"kernel/jit/emitter\.h"),
     (r"curl/.*", r"runtime/plugins/http/.*\.cc"),

@@ -8,8 +8,8 @@
 #include <random>
 
 #include "runtime/replication/block_queries.h"
-#include "store/block_rows.h"
-#include "store/files.h"
+#include "store/files/block_rows.h"
+#include "store/files/files.h"
 
 namespace {
 

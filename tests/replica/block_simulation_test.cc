@@ -2,8 +2,8 @@
 #include <catch2/catch.hpp>
 #include <cstdio>
 
-#include "store/block_rows.h"
-#include "store/snapshot.h"
+#include "store/backup/snapshot.h"
+#include "store/files/block_rows.h"
 #include "tests/replica/faults.h"
 #include "tests/replica/stored_files.h"
 #include "tests/support/seed.h"

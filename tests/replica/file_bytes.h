@@ -4,7 +4,7 @@
 #include <fstream>
 #include <string>
 
-#include "store/key.h"
+#include "store/lmdb/key.h"
 
 namespace m31::tests {
 

@@ -1,7 +1,7 @@
 // Restores while the network is cut and machines fail, played in the simulator.
 #include <catch2/catch.hpp>
 
-#include "store/backup.h"
+#include "store/backup/backup.h"
 #include "tests/replica/disk_faults.h"
 #include "tests/replica/faults.h"
 #include "tests/replica/stage.h"

@@ -3,7 +3,7 @@
 #include <catch2/catch.hpp>
 #include <cstdio>
 
-#include "store/snapshot.h"
+#include "store/backup/snapshot.h"
 #include "tests/replica/counters.h"
 #include "tests/replica/disk_faults.h"
 #include "tests/replica/faults.h"

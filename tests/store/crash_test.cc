@@ -4,7 +4,7 @@
 #include <random>
 #include <thread>
 
-#include "store/store_dump.h"
+#include "store/backup/store_dump.h"
 #include "tests/store/child_process.h"
 #include "tests/store/temporary_directory.h"
 #include "tests/store/words_space.h"

@@ -5,10 +5,10 @@
 #include <random>
 #include <set>
 
-#include "store/export.h"
-#include "store/key.h"
+#include "store/backup/export.h"
+#include "store/backup/store_dump.h"
+#include "store/lmdb/key.h"
 #include "store/state_machine.h"
-#include "store/store_dump.h"
 #include "tests/store/temporary_directory.h"
 #include "tests/store/words_space.h"
 #include "tests/support/seed.h"

@@ -5,8 +5,8 @@
 #include <random>
 #include <thread>
 
-#include "store/file_writer.h"
-#include "store/store_dump.h"
+#include "store/files/file_writer.h"
+#include "store/backup/store_dump.h"
 #include "tests/store/child_process.h"
 #include "tests/store/temporary_directory.h"
 #include "tests/support/seed.h"

@@ -4,8 +4,8 @@
 #include <map>
 #include <random>
 
-#include "store/snapshot.h"
-#include "store/store_dump.h"
+#include "store/backup/snapshot.h"
+#include "store/backup/store_dump.h"
 #include "tests/store/child_process.h"
 #include "tests/store/temporary_directory.h"
 #include "tests/store/words_space.h"

@@ -1,4 +1,4 @@
-#include "store/key.h"
+#include "store/lmdb/key.h"
 
 #include <catch2/catch.hpp>
 #include <random>

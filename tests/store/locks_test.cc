@@ -12,8 +12,8 @@
 #include <optional>
 #include <thread>
 
-#include "store/store_dump.h"
-#include "store/tokens.h"
+#include "store/backup/store_dump.h"
+#include "store/records/tokens.h"
 #include "tests/store/child_process.h"
 #include "tests/store/temporary_directory.h"
 #include "tests/store/words_space.h"

@@ -5,7 +5,7 @@
 
 #include "kernel/data/order.h"
 #include "kernel/data/shape.h"
-#include "store/store_dump.h"
+#include "store/backup/store_dump.h"
 #include "tests/kernel/data/random_data.h"
 #include "tests/store/temporary_directory.h"
 #include "tests/store/words_space.h"

@@ -1,10 +1,10 @@
-#include "store/preallocation.h"
+#include "store/lmdb/preallocation.h"
 
 #include <catch2/catch.hpp>
 #include <filesystem>
 #include <set>
 
-#include "store/store_dump.h"
+#include "store/backup/store_dump.h"
 #include "tests/store/temporary_directory.h"
 #include "tests/store/words_space.h"
 

@@ -4,8 +4,8 @@
 #include <random>
 
 #include "kernel/data/order.h"
-#include "store/index.h"
-#include "store/store_dump.h"
+#include "store/backup/store_dump.h"
+#include "store/records/index.h"
 #include "tests/store/temporary_directory.h"
 #include "tests/store/words_space.h"
 #include "tests/support/seed.h"

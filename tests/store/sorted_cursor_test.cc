@@ -1,12 +1,12 @@
-#include "store/sorted_cursor.h"
+#include "store/lmdb/sorted_cursor.h"
 
 #include <catch2/catch.hpp>
 #include <map>
 #include <random>
 #include <set>
 
-#include "store/key.h"
-#include "store/snapshot.h"
+#include "store/backup/snapshot.h"
+#include "store/lmdb/key.h"
 #include "tests/store/temporary_directory.h"
 #include "tests/store/words_space.h"
 #include "tests/support/seed.h"

@@ -3,7 +3,7 @@
 #include <catch2/catch.hpp>
 #include <fstream>
 
-#include "store/store_dump.h"
+#include "store/backup/store_dump.h"
 #include "tests/store/temporary_directory.h"
 #include "tests/store/words_space.h"
 

@@ -8,8 +8,8 @@
 #include <sys/resource.h>
 #include <thread>
 
-#include "store/key.h"
-#include "store/store_dump.h"
+#include "store/lmdb/key.h"
+#include "store/backup/store_dump.h"
 #include "tests/store/child_process.h"
 #include "tests/store/temporary_directory.h"
 #include "tests/store/words_space.h"

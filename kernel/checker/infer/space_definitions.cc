@@ -51,7 +51,7 @@ std::string read_alteration(Inference& in, const syntax::Node& field, SpaceAlter
   return field.text == "defaults" ? "" : "its fields are `add`, `rename`, `drop`, `opts` and `defaults`";
 }
 
-// Does what the store will do (store/space_changes.cc), and leaves out what the store will skip or refuse.
+// Does what the store will do (store/records/space_changes.cc), and leaves out what the store will skip or refuse.
 void alter_shape(SpaceShape& space, const SpaceAlteration& alteration) {
   const auto find = [&](std::string_view name) {
     const auto alias =

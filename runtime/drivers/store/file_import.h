@@ -10,7 +10,7 @@
 
 #include "runtime/drivers/driver.h"
 #include "runtime/drivers/host_files.h"
-#include "store/file_writer.h"
+#include "store/files/file_writer.h"
 
 namespace m31::runtime {
 

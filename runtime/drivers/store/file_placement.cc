@@ -9,7 +9,7 @@
 #include "runtime/addresses/path_pattern.h"
 #include "runtime/drivers/store/fs_labels.h"
 #include "runtime/drivers/store/named_values.h"
-#include "store/labels.h"
+#include "store/records/labels.h"
 
 namespace m31::runtime {
 namespace {

@@ -6,7 +6,7 @@
 #include <span>
 
 #include "runtime/drivers/driver.h"
-#include "store/file_store.h"
+#include "store/files/file_store.h"
 
 namespace m31::runtime {
 

@@ -3,7 +3,7 @@
 #include "runtime/addresses/path_pattern.h"
 #include "runtime/drivers/store/fs_call.h"
 #include "runtime/drivers/store/named_values.h"
-#include "store/labels.h"
+#include "store/records/labels.h"
 
 namespace m31::runtime {
 namespace {

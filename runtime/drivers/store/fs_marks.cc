@@ -5,7 +5,7 @@
 #include "runtime/drivers/store/fs_call.h"
 #include "runtime/drivers/store/fs_reply.h"
 #include "store/entry.h"
-#include "store/marks.h"
+#include "store/history/tags_and_branches.h"
 
 namespace m31::runtime {
 namespace {

@@ -5,7 +5,7 @@
 #include "kernel/data/shape.h"
 #include "runtime/drivers/store/fs_call.h"
 #include "runtime/drivers/store/fs_reply.h"
-#include "store/key.h"
+#include "store/lmdb/key.h"
 
 namespace m31::runtime {
 namespace {

@@ -4,7 +4,7 @@
 
 #include <cstdlib>
 
-#include "store/files.h"
+#include "store/files/files.h"
 
 namespace m31::runtime {
 namespace {

@@ -4,7 +4,7 @@
 #include <memory>
 #include <string>
 
-#include "store/file_store.h"
+#include "store/files/file_store.h"
 #include "store/store.h"
 
 namespace m31::runtime {

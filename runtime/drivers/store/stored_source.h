@@ -1,13 +1,13 @@
 // A flow over stored files: their bytes one after the other, copied out of LMDB's pages into the intake's buffers on the pool, ahead
 // of the consumer, as a file's would be (stream_source.h). Each read transaction ends with its buffer, so a flow that nobody
-// takes from holds back no writer and keeps no page; what is replaced meanwhile is read as it was (store/files.h).
+// takes from holds back no writer and keeps no page; what is replaced meanwhile is read as it was (store/files/files.h).
 #pragma once
 
 #include <memory>
 #include <vector>
 
 #include "runtime/drivers/stream_source.h"
-#include "store/files.h"
+#include "store/files/files.h"
 
 namespace m31::runtime {
 

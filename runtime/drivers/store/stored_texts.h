@@ -8,7 +8,7 @@
 #include <vector>
 
 #include "runtime/drivers/stream_source.h"
-#include "store/file_store.h"
+#include "store/files/file_store.h"
 
 namespace m31::runtime {
 

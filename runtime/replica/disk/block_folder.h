@@ -13,7 +13,7 @@
 #include <mutex>
 
 #include "runtime/io/fd.h"
-#include "store/block.h"
+#include "store/files/block.h"
 
 namespace m31::runtime::replication {
 

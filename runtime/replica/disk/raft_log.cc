@@ -9,8 +9,8 @@
 #include "kernel/data/codec.h"
 #include "runtime/replica/disk/durable_files.h"
 #include "runtime/replica/disk/watermark.h"
-#include "store/file_record.h"
-#include "store/key.h"
+#include "store/files/file_record.h"
+#include "store/lmdb/key.h"
 #include "store/lmdb_store.h"
 #include "store/result.h"
 

@@ -1,7 +1,7 @@
 #include "runtime/replica/disk/readers.h"
 
 #include "runtime/replication/queries.h"
-#include "store/files.h"
+#include "store/files/files.h"
 
 #include <algorithm>
 

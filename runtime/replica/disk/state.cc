@@ -4,12 +4,12 @@
 
 #include "runtime/replication/levels.h"
 #include "runtime/replication/store_formats.h"
-#include "store/block_rows.h"
-#include "store/feed.h"
-#include "store/files.h"
-#include "store/formats.h"
-#include "store/key.h"
-#include "store/placements.h"
+#include "store/files/block_rows.h"
+#include "store/files/files.h"
+#include "store/files/placements.h"
+#include "store/history/watch_feed.h"
+#include "store/lmdb/formats.h"
+#include "store/lmdb/key.h"
 #include "store/result.h"
 
 namespace m31::runtime::replication {

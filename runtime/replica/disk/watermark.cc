@@ -4,8 +4,8 @@
 
 #include "kernel/data/codec.h"
 #include "runtime/replica/disk/durable_files.h"
-#include "store/file_record.h"
-#include "store/key.h"
+#include "store/files/file_record.h"
+#include "store/lmdb/key.h"
 #include "store/result.h"
 
 namespace m31::runtime::replication {

@@ -6,7 +6,7 @@
 #include <future>
 #include <thread>
 
-#include "store/store_dump.h"
+#include "store/backup/store_dump.h"
 #include "tests/store/temporary_directory.h"
 
 using namespace m31;

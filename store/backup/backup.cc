@@ -1,0 +1,201 @@
+#include "store/backup/backup.h"
+
+#include <fcntl.h>
+#include <unistd.h>
+
+#include <cerrno>
+#include <cstdlib>
+#include <cstring>
+#include <filesystem>
+
+#include "store/backup/snapshot.h"
+#include "store/files/files.h"
+#include "store/history/watch_feed.h"
+#include "store/lmdb/formats.h"
+#include "store/lmdb_store.h"
+#include "store/result.h"
+
+namespace m31::store {
+namespace {
+
+using lmdb::Database;
+
+std::unexpected<Error> copy_error(int code, const std::string& from, const std::string& to) {
+  if (code < 0) return std::unexpected(lmdb::error_of(code, "cannot copy", from));
+  return std::unexpected(Error{ErrorCode::io, "cannot write " + to + ": " + std::strerror(code)});
+}
+
+int sync_directory_of(const std::filesystem::path& file) {
+  const int fd = open(file.has_parent_path() ? file.parent_path().c_str() : ".", O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+  if (fd < 0) return 0;  // it may be written to, but not read
+  const int code = fsync(fd) == 0 ? 0 : errno;
+  close(fd);
+  return code;
+}
+
+// Running programs know spaces and attributes by their numbers, so those must mean the same in both.
+bool have_same_spaces(const Catalogue& a, const Catalogue& b) {
+  for (std::size_t i = 0; i < std::min(a.spaces().size(), b.spaces().size()); ++i) {
+    const std::vector<Space>&one = a.spaces()[i]->definitions, &other = b.spaces()[i]->definitions;
+    for (std::size_t j = 0; j < std::min(one.size(), other.size()); ++j)
+      if (one[j].name != other[j].name || !difference(one[j], other[j]).empty()) return false;
+  }
+  return true;
+}
+
+// The rows of `m` that begin with one of these letters (store/format.md).
+void replace_meta(Tables& from, Tables& to, std::string_view letters) {
+  for (const char& letter : letters) {
+    to.remove_all(Database::meta, {&letter, 1});
+    from.each(Database::meta, {&letter, 1}, {}, [&](auto key, auto value) {
+      to.put(Database::meta, key, value);
+      return true;
+    });
+  }
+}
+
+// The stamp does not go back, and it moves on, so that nobody takes the restored store for the one that they have read.
+void mark_restored(Tables& tables, std::uint64_t stamp_of_backup) {
+  reset_feed(tables);
+  tables.set_number(stamp_key(format_of(tables)),
+                    std::max({last_stamp(tables) + 1, stamp_of_backup + 1, wall_clock_ns()}));
+}
+
+// Tokens stay, for they are of sessions that go on.
+int replace_contents(Snapshot& source, Tables& to, const Catalogue& now) {
+  for (unsigned i = 0; i < lmdb::database_count; ++i) {
+    const auto database = static_cast<Database>(i);
+    if (database == Database::meta || database == Database::changes) continue;
+    if (const int code = to.txn().clear(database)) return code;
+    if (const int code = lmdb::for_each(source.txn, database, {},
+                                        [&](auto key, auto value) { return to.txn().append(database, key, value); }))
+      return code;
+  }
+  Tables from(source.txn);
+  const std::size_t restored = source.catalogue.spaces().size();
+  const std::uint64_t branches = std::max(from.number("n/branch"), to.number("n/branch"));
+  replace_meta(from, to, restored > now.spaces().size() ? "BDHPbcdghikrusn" : "BDHPbcdghikru");
+  if (branches > 0) to.set_number("n/branch", branches);
+  for (std::size_t id = restored; id < now.spaces().size(); ++id)
+    if (const KnownSpace& kept = *now.spaces()[id]; kept.definitions.size() > 1 || !is_plain(kept.space))
+      write_definitions(to, kept.space.id, kept.definitions, kept.versioned_since);
+  note_catalogue_change(to);
+  mark_restored(to, last_stamp(from));
+  return to.code() ? to.code() : from.failure() || to.failure() ? lmdb::unreadable : 0;
+}
+
+// A watcher that comes back with a stamp of the replaced store must not take the backup's feed for its continuation.
+Result<void> end_restored_watches(const std::string& directory) {
+  const auto environment = open_environment(directory, {});
+  if (!environment) return std::unexpected(environment.error());
+  return lmdb::write_whole(**environment, [](lmdb::Transaction& txn) {
+    Tables tables(txn);
+    mark_restored(tables, 0);
+    return tables.code();
+  });
+}
+
+Result<void> restore_in_use(const std::string& backup, const std::string& directory) {
+  const auto refused = [&](const std::string& why) {
+    return std::unexpected(Error{ErrorCode::conflict, "the store in " + directory + " is in use, and " + why});
+  };
+  auto source = Snapshot::open(backup);
+  if (!source) return std::unexpected(source.error());
+  auto target = open_environment(directory, {});
+  if (!target) return std::unexpected(target.error());
+  const LockFile uploads = LockFile::alone(upload_lock_path(**target));
+  if (!uploads.is_held()) return refused("files are being stored in it; try again when that is done");
+  bool fits = true, is_too_new = false;
+  auto written = lmdb::write_whole(**target, [&](lmdb::Transaction& txn) {
+    Catalogue now;
+    Tables tables(txn);
+    fits = now.refresh(txn) && have_same_spaces(now, source->catalogue);
+    is_too_new = fits && now.format() < source->catalogue.format();
+    return fits && !is_too_new ? replace_contents(*source, tables, now) : ECANCELED;
+  });
+  if (is_too_new) return std::unexpected(needs_upgrade("this backup", directory));
+  if (!fits)
+    return refused(
+        "its spaces differ from those of the backup; close the shells and notebooks that use it, and try again");
+  return written;
+}
+
+// Only a directory that has a log is opened, because the store that a backup is to replace may be too damaged for that.
+bool holds_replica(const std::string& directory) {
+  if (access((directory + "/log/").c_str(), F_OK) != 0) return false;
+  const auto present = Snapshot::open(directory);
+  return present && is_replica(present->txn);
+}
+
+// A replica's own rows are removed from a copy in a folder that begins with `scratch`, and that is copied again.
+Result<void> write_backup(const Snapshot& source, int fd, std::string scratch, const std::string& target,
+                          const CompleteCopy& complete) {
+  const std::string& from = source.environment->directory();
+  const auto copy = [&](lmdb::Environment& environment, int to, const std::string& name) -> Result<void> {
+    const int code = to < 0 ? errno : environment.copy_to(to);
+    return code == 0 ? Result<void>() : copy_error(code, from, name);
+  };
+  if (!is_replica(source.txn)) return copy(*source.environment, fd, target);
+  if (!mkdtemp(scratch.append("-XXXXXX").data())) return copy_error(errno, from, scratch);
+  const int data = open((scratch + "/data.mdb").c_str(), O_WRONLY | O_CREAT | O_CLOEXEC, 0600);
+  const auto copied = and_then(copy(*source.environment, data, scratch), [&] { return open_environment(scratch, {}); });
+  if (data >= 0) close(data);
+  std::error_code ignored;
+  std::filesystem::remove_all(scratch, ignored);
+  return and_then(copied, [&](const std::shared_ptr<lmdb::Environment>& environment) {
+    const auto stripped = lmdb::write_whole(*environment, [](lmdb::Transaction& txn) {
+      Tables tables(txn);
+      remove_replica_rows(tables);
+      return tables.code();
+    });
+    const auto completed = stripped && complete ? complete(*environment) : stripped;
+    return and_then(completed, [&] { return copy(*environment, fd, target); });
+  });
+}
+
+}  // namespace
+
+Result<void> back_up(const std::string& directory, int fd, const CompleteCopy& complete) {
+  const auto source = Snapshot::open(directory);
+  if (!source) return std::unexpected(source.error());
+  const char* const temporary = std::getenv("TMPDIR");
+  return write_backup(*source, fd, std::string(temporary ? temporary : "/var/tmp") + "/m31-backup", "the backup",
+                      complete);
+}
+
+Result<void> back_up(const std::string& directory, const std::string& file, const CompleteCopy& complete) {
+  const auto source = Snapshot::open(directory);
+  if (!source) return std::unexpected(source.error());
+  std::string partial = file + ".partial-XXXXXX";
+  const int fd = mkostemp(partial.data(), O_CLOEXEC);
+  if (fd < 0) return copy_error(errno, directory, file);
+  const auto written = write_backup(*source, fd, file + ".partial", file, complete);
+  int code = written ? 0 : ECANCELED;
+  if (code == 0 && (fsync(fd) != 0 || rename(partial.c_str(), file.c_str()) != 0)) code = errno;
+  close(fd);
+  if (code == 0) code = sync_directory_of(file);
+  if (code == 0) return {};
+  unlink(partial.c_str());
+  return written ? copy_error(code, directory, file) : written;
+}
+
+Result<void> restore(const std::string& backup, const std::string& directory) {
+  if (holds_replica(directory))
+    return std::unexpected(
+        Error{ErrorCode::not_writable, directory + " is a replica of a shared store; restore with `--store shared`"});
+  ProcessLocks locks;
+  const std::string lock_file = directory + "/lock.mdb";
+  int code = make_directory(directory);
+  if (code == 0) code = locks.open(lock_file, lmdb::lock_file_bytes);
+  if (code) return std::unexpected(lmdb::error_of(code, "cannot write to", directory));
+  if (!locks.lock_alone()) return restore_in_use(backup, directory);
+  // Who waits for the lock meanwhile would trust what the lock file says of the old data. Empty, it is made anew.
+  if (truncate(lock_file.c_str(), 0) != 0 || truncate(lock_file.c_str(), lmdb::lock_file_bytes) != 0)
+    return copy_error(errno, backup, lock_file);
+  if (auto copied = back_up(backup, directory + "/data.mdb"); !copied) return copied;
+  locks.unlock_alone();
+  auto source = Snapshot::open(backup);
+  return source && Tables(source->txn).has_any(Database::meta, "w") ? end_restored_watches(directory) : Result<void>();
+}
+
+}  // namespace m31::store

@@ -1,0 +1,33 @@
+// The formats of a store, and the rows whose keys depend on the format (store/format.md).
+#pragma once
+
+#include <cstdint>
+#include <string_view>
+
+#include "store/lmdb/tables.h"
+
+namespace m31::store {
+
+inline constexpr std::uint32_t store_format = 2;
+
+// Returns 0 for a store that has just been created. A format that this program does not know is a failure of `tables`.
+std::uint64_t format_of(Tables& tables);
+// Gives a new store, or one of format 1, the present format. Older programs that have it open fail from then on.
+void raise_format(Tables& tables);
+// Returns the refusal of a change that format 1 cannot hold.
+Error needs_upgrade(std::string_view what, const std::string& directory);
+
+// These return the keys of the last stamp and of the catalogue's version.
+inline std::string_view stamp_key(std::uint64_t format) { return format >= 2 ? "L" : "l"; }
+inline std::string_view version_key(std::uint64_t format) { return format >= 2 ? "V" : "v"; }
+inline std::uint64_t last_stamp(Tables& tables) { return tables.number(stamp_key(format_of(tables))); }
+// Makes every process read the spaces again.
+void note_catalogue_change(Tables& tables);
+
+// The rows of `m` that only a replica of a shared store has begin with these letters. Backups leave them out.
+inline constexpr std::string_view applied_row = "a", client_rows = "q", grant_rows = "p", keep_dead_row = "K",
+                                  fence_row = "F";
+bool is_replica(const lmdb::Transaction& txn);
+void remove_replica_rows(Tables& tables);
+
+}  // namespace m31::store

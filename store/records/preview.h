@@ -1,0 +1,14 @@
+// Shows what commands would make of a record, without writing. A transaction reads its own writes this way.
+#pragma once
+
+#include <vector>
+
+#include "store/history/view_reader.h"
+
+namespace m31::store {
+
+// Without a `view`, it starts from the present trunk.
+Result<Preview> preview_commands(Tables& tables, const KnownSpace& space, const data::Datum& key,
+                                 const std::vector<const Command*>& commands, const ViewReader* view);
+
+}  // namespace m31::store

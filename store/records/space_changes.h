@@ -1,0 +1,25 @@
+// The changes that add and alter spaces, and that set the defaults for new ones. Each is applied by the state machine.
+// `failures_max` is that of the entry.
+#pragma once
+
+#include <optional>
+
+#include "store/entry.h"
+#include "store/records/catalogue.h"
+
+namespace m31::store {
+
+// Returns nothing if there is no space of that name. Otherwise it returns the space, if it has or has had the wanted
+// definition, or an error that shows the difference.
+std::optional<Result<Space>> existing_space(const Catalogue& catalogue, const AddSpace& wanted);
+Result<void> add_space(Tables& tables, const Catalogue& catalogue, const AddSpace& change, std::uint32_t failures_max);
+
+// Returns the space with the alteration made, or nothing if it has been made already.
+Result<std::optional<Space>> altered_space(const Catalogue& catalogue, const AlterSpace& change,
+                                           std::uint32_t failures_max, Rules rules = Rules::present);
+Result<void> alter_space(Tables& tables, const Catalogue& catalogue, const AlterSpace& change, std::uint64_t stamp,
+                         std::uint32_t failures_max, Rules rules);
+
+Result<void> set_defaults(Tables& tables, const SetDefaults& change, std::uint32_t failures_max);
+
+}  // namespace m31::store
