@@ -203,7 +203,7 @@ m31_sources(store_sources RECURSE IN store)
 m31_batches(store_sources)
 m31_library(m31_store SOURCES ${store_sources} LINK m31_kernel ${LMDB_WITH_OWN_LOCKS} Threads::Threads)
 
-m31_sources(runtime_sources RECURSE IN runtime EXCLUDE "/runtime/plugins/" "/runtime/parse/" "/runtime/jail/" "/runtime/replica/" "/runtime/serve/" "_main\\.cc$")
+m31_sources(runtime_sources RECURSE IN runtime EXCLUDE "/runtime/plugins/" "/runtime/parse/" "/runtime/jail/" "/runtime/shared_store/replica/" "/runtime/serve/" "_main\\.cc$")
 m31_batches(runtime_sources)
 file(GLOB_RECURSE build_id_files CONFIGURE_DEPENDS RELATIVE ${CMAKE_SOURCE_DIR}
      kernel/* share/m31/* runtime/wire/* runtime/launchers/* runtime/machine/* runtime/recording/* runtime/offload/* runtime/constellation/* runtime/splits/* runtime/remote/* runtime/drivers/store/write_buffer* agent/*)

@@ -12,7 +12,7 @@
 #include "runtime/constellation/worker.h"
 #include "runtime/offload/turn_process.h"
 #include "runtime/remote/login_process.h"
-#include "runtime/replication/routes.h"
+#include "runtime/shared_store/client/routes.h"
 #include "runtime/wire/local_sockets.h"
 
 namespace m31::agent {

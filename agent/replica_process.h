@@ -1,11 +1,11 @@
-// ReplicaProcess: the agent's process m31-store (runtime/replication/control_socket.h). It is started when it is first
-// needed, or at once if there is a replica or a folder of blocks on the disk, and again whenever it ends.
+// ReplicaProcess: the agent's process m31-store (runtime/shared_store/protocol/control_socket.h). It is started when it
+// is first needed, or at once if there is a replica or a folder of blocks on the disk, and again whenever it ends.
 #pragma once
 
 #include <expected>
 
 #include "runtime/io/event_loop.h"
-#include "runtime/replication/control_socket.h"
+#include "runtime/shared_store/protocol/control_socket.h"
 #include "runtime/wire/transport.h"
 
 namespace m31::agent {

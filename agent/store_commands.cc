@@ -9,7 +9,7 @@
 #include "agent/store_status.h"
 #include "runtime/concurrency/event_count.h"
 #include "runtime/constellation/key_files.h"
-#include "runtime/replication/new_generation.h"
+#include "runtime/shared_store/client/new_generation.h"
 
 namespace m31::agent {
 

@@ -1,7 +1,7 @@
 // The text of `m31d store status`. It is a pure function of what the replicas have said.
 #pragma once
 
-#include "runtime/replication/administration.h"
+#include "runtime/shared_store/client/administration.h"
 
 namespace m31::agent {
 

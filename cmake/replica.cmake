@@ -10,7 +10,7 @@ if(NOT GO OR NOT EXISTS ${M31_GOPATH}/src/go.etcd.io/etcd/raft)
   return()
 endif()
 
-set(shim ${CMAKE_SOURCE_DIR}/runtime/replica/raft)
+set(shim ${CMAKE_SOURCE_DIR}/runtime/shared_store/replica/raft)
 set(shim_archive ${CMAKE_BINARY_DIR}/generated/raft_shim.a)
 add_custom_command(OUTPUT ${shim_archive} DEPENDS ${shim}/shim.go ${shim}/shim.h WORKING_DIRECTORY ${shim} VERBATIM
                    COMMAND ${CMAKE_COMMAND} -E env GO111MODULE=off GOFLAGS= CGO_ENABLED=1 GOPATH=${M31_GOPATH}
@@ -18,10 +18,10 @@ add_custom_command(OUTPUT ${shim_archive} DEPENDS ${shim}/shim.go ${shim}/shim.h
                            ${GO} build -trimpath -buildmode=c-archive -o ${shim_archive} shim.go)
 add_custom_target(m31_raft_shim DEPENDS ${shim_archive})
 
-m31_sources(replica_sources RECURSE IN runtime/replica EXCLUDE "_main\\.cc$")
+m31_sources(replica_sources RECURSE IN runtime/shared_store/replica EXCLUDE "_main\\.cc$")
 m31_batches(replica_sources)
 m31_library(m31_replica SOURCES ${replica_sources} LINK ${shim_archive} m31_runtime)
 add_dependencies(m31_replica m31_raft_shim)
 target_compile_options(m31_replica PRIVATE -Wno-maybe-uninitialized)
-m31_executable(m31-store SOURCES runtime/replica/process/store_main.cc LINK m31_replica)
+m31_executable(m31-store SOURCES runtime/shared_store/replica/process/store_main.cc LINK m31_replica)
 add_dependencies(m31d m31-store)

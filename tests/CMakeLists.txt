@@ -101,7 +101,7 @@ if(TARGET m31_replica)
   if(M31_STATIC)
     set(planted_cc ${CMAKE_BINARY_DIR}/generated/replica_planted.cc)
     set(planted_in block_keeper.cc consensus.cc leader.cc disk/state.cc)
-    list(TRANSFORM planted_in PREPEND ${CMAKE_SOURCE_DIR}/runtime/replica/)
+    list(TRANSFORM planted_in PREPEND ${CMAKE_SOURCE_DIR}/runtime/shared_store/replica/)
     add_custom_command(OUTPUT ${planted_cc} DEPENDS replica/plant.py ${planted_in}
                        COMMAND ${python} -B ${CMAKE_CURRENT_SOURCE_DIR}/replica/plant.py ${planted_cc} ${planted_in})
     set_source_files_properties(${planted_cc} PROPERTIES COMPILE_OPTIONS -w)

@@ -13,8 +13,8 @@
 #include "runtime/node/driver_table.h"
 #include "runtime/node/free_memory.h"
 #include "runtime/node/perf_map.h"
-#include "runtime/replication/remote_store.h"
 #include "runtime/scheduler/processor_lock.h"
+#include "runtime/shared_store/client/remote_store.h"
 #include "runtime/wire/address_list.h"
 #include "runtime/wire/local_sockets.h"
 

@@ -9,7 +9,7 @@
 
 #include "runtime/drivers/store/stored_texts.h"
 #include "runtime/drivers/stream_source.h"
-#include "runtime/replication/store_formats.h"
+#include "runtime/shared_store/protocol/store_formats.h"
 #include "runtime/splits/block.h"
 
 namespace m31::runtime {

@@ -13,7 +13,7 @@
 #include "runtime/drivers/json_loader.h"
 #include "runtime/offload/code_cache.h"
 #include "runtime/offload/turn_process.h"
-#include "runtime/replication/held_files.h"
+#include "runtime/shared_store/client/held_files.h"
 #include "runtime/splits/shared_texts.h"
 #include "runtime/splits/split_messages.h"
 #include "runtime/wire/frame_stream.h"

@@ -11,7 +11,8 @@ inline constexpr const char *confined_mapper_flag = "--splits", *holding_mapper_
 
 // This one is confined like a turn process, so it can only read the text that it is sent.
 [[noreturn]] void confined_mapper_main(int parent_pid, std::size_t memory_bytes_max);
-// This one is confined too, but m31-store lends it the blocks that its member holds (runtime/replication/held_files.h).
+// This one is confined too, but m31-store lends it the blocks that its member holds
+// (runtime/shared_store/client/held_files.h).
 [[noreturn]] void holding_mapper_main(int parent_pid, std::size_t memory_bytes_max);
 // This one also reads files and URLs. It is for a key with the role `login`.
 [[noreturn]] void serve_splits_with_files(int socket);

@@ -12,10 +12,10 @@
 
 #include "kernel/data/rows.h"
 #include "runtime/drivers/store/store_source.h"
-#include "runtime/replication/administration.h"
-#include "runtime/replication/block_administration.h"
-#include "runtime/replication/new_generation.h"
 #include "runtime/session.h"
+#include "runtime/shared_store/client/administration.h"
+#include "runtime/shared_store/client/block_administration.h"
+#include "runtime/shared_store/client/new_generation.h"
 #include "shell/tools/tools.h"
 #include "store/backup/backup.h"
 #include "store/backup/export.h"

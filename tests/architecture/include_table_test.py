@@ -27,8 +27,10 @@ ORDER = {
                "words/csv", "words/json", "words/flows", "words/keyed", "words",
                "checker", "checker/infer", "assist"],
     "runtime": ["", "concurrency", "addresses", "io", "machine", "parse", "jail", "plugins/duck", "plugins/http", "plugins/json", "sandbox", "recording", "drivers",
-                "drivers/http", "drivers/objects", "drivers/sh", "drivers/store", "launchers", "wire", "offload", "constellation", "replication",
-                "replica/raft", "replica/disk", "replica", "replica/process", "publish", "serve", "splits", "channels", "fibrils",
+                "drivers/http", "drivers/objects", "drivers/sh", "drivers/store", "launchers", "wire", "offload", "constellation",
+                "shared_store/protocol", "shared_store/placement", "shared_store/queries", "shared_store/client", "shared_store/replica/raft",
+                "shared_store/replica/disk", "shared_store/replica", "shared_store/replica/process",
+                "publish", "serve", "splits", "channels", "fibrils",
                 "fault_injection", "liveness", "scheduler", "node", "inspect", "top", "session", "remote"],
     "shell": ["editor", "", "prompt", "top", "tools", "lsp"],
 }

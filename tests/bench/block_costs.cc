@@ -7,7 +7,7 @@
 #include <cstdlib>
 #include <random>
 
-#include "runtime/replication/block_queries.h"
+#include "runtime/shared_store/queries/block_queries.h"
 #include "store/files/block_rows.h"
 #include "store/files/files.h"
 

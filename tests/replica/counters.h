@@ -1,8 +1,8 @@
 // A space of counters on the simulated store, and the questions that use it.
 #pragma once
 
-#include "runtime/replication/levels.h"
-#include "runtime/replication/queries.h"
+#include "runtime/shared_store/protocol/levels.h"
+#include "runtime/shared_store/queries/queries.h"
 #include "tests/replica/world.h"
 
 namespace m31::tests {

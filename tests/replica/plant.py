@@ -50,7 +50,7 @@ BUGS = {
         "if (facts.is_open)", "if (facts.is_open && !PLANTED)")],
 }
 HEAD = """#include <map>
-#include "runtime/replica/raft/raft.h"
+#include "runtime/shared_store/replica/raft/raft.h"
 static std::map<void*, m31::runtime::replication::Applied> late;
 static std::uint64_t clock_read = 0;
 """

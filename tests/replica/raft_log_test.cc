@@ -1,4 +1,4 @@
-#include "runtime/replica/disk/raft_log.h"
+#include "runtime/shared_store/replica/disk/raft_log.h"
 
 #include <catch2/catch.hpp>
 #include <filesystem>

@@ -4,9 +4,9 @@
 #include <fstream>
 #include <map>
 
-#include "runtime/replica/disk/state.h"
-#include "runtime/replica/messages.h"
-#include "runtime/replication/queries.h"
+#include "runtime/shared_store/queries/queries.h"
+#include "runtime/shared_store/replica/disk/state.h"
+#include "runtime/shared_store/replica/messages.h"
 #include "tests/replica/released_samples.h"
 #include "tests/support/places.h"
 

@@ -2,9 +2,9 @@
 // their places, the bytes of some sample change.
 #include "tests/replica/released_samples.h"
 
-#include "runtime/replica/disk/state.h"
-#include "runtime/replica/messages.h"
-#include "runtime/replication/queries.h"
+#include "runtime/shared_store/queries/queries.h"
+#include "runtime/shared_store/replica/disk/state.h"
+#include "runtime/shared_store/replica/messages.h"
 
 namespace m31::tests {
 namespace {

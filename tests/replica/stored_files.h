@@ -3,7 +3,7 @@
 
 #include <filesystem>
 
-#include "runtime/replication/block_placing.h"
+#include "runtime/shared_store/client/block_placing.h"
 #include "tests/replica/counters.h"
 
 namespace m31::tests {

@@ -1,4 +1,4 @@
-#include "runtime/replica/voters.h"
+#include "runtime/shared_store/replica/voters.h"
 
 #include <catch2/catch.hpp>
 #include <sstream>

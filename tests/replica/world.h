@@ -8,8 +8,8 @@
 #include <random>
 #include <set>
 
-#include "runtime/replica/replica.h"
-#include "runtime/replication/client.h"
+#include "runtime/shared_store/client/client.h"
+#include "runtime/shared_store/replica/replica.h"
 
 namespace m31::tests {
 

@@ -1,0 +1,126 @@
+#include "runtime/shared_store/client/block_administration.h"
+
+#include <thread>
+
+#include "runtime/concurrency/event_count.h"
+#include "runtime/concurrency/random.h"
+#include "runtime/shared_store/client/administration.h"
+#include "runtime/shared_store/client/block_reader.h"
+#include "store/files/block_rows.h"
+#include "store/result.h"
+
+namespace m31::runtime::replication {
+namespace {
+
+constexpr std::chrono::milliseconds ask_for_progress_every{50};
+constexpr std::size_t gathered_at_once_bytes = std::size_t{32} << 20;
+constexpr std::uint64_t keep_dead_every_ns = 30 * second_ns;
+
+store::Result<std::vector<store::FileRecord>> files_in_blocks(store::lmdb::Environment& environment) {
+  auto txn = environment.read();
+  if (!txn) return std::unexpected(txn.error());
+  store::Tables tables(*txn);
+  std::vector<store::FileRecord> files;
+  tables.each(store::Database::objects, {}, {}, [&](std::string_view, std::string_view bytes) {
+    if (store::FileRecord file;
+        !store::read_file_record(bytes, file) && file.size_bytes > 0 && !store::part_with_chunks(tables, file.upload))
+      files.push_back(std::move(file));
+    return true;
+  });
+  return tables.checked<std::vector<store::FileRecord>>(std::move(files));
+}
+
+class BlockGatherer {
+ public:
+  BlockGatherer(Routes& routes, store::lmdb::Environment& copy) : copy_(copy), connections_(routes) {}
+
+  store::Result<void> add(const store::FileRecord& file) {
+    for (std::uint32_t number = 0; number < file.chunk_count();) {
+      const auto chunks = reader_.fetch(file, number, read_chunks_max);
+      if (!chunks) return std::unexpected(chunks.error());
+      for (std::size_t at = 0; at < chunks->size(); at += store::stored_chunk_bytes)
+        gathered_.push_back({store::chunk_key(store::file_part(file.path()), file.upload, number++),
+                             chunks->substr(at, store::stored_chunk_bytes)});
+      gathered_bytes_ += chunks->size();
+      if (auto written = gathered_bytes_ >= gathered_at_once_bytes ? write(false) : store::Result<void>(); !written)
+        return written;
+    }
+    return {};
+  }
+
+  store::Result<void> write(bool is_last) {
+    // A short backup needs no hold, because the bytes of a removed file stay for a while anyway.
+    if (!is_last && monotonic_ns() >= kept_ns_ + keep_dead_every_ns) {
+      kept_ns_ = monotonic_ns();
+      std::ignore = connections_.to_leader()->write(write_of({store::KeepDeadUploads{}}));
+    }
+    auto written = store::lmdb::write_whole(copy_, [&](store::lmdb::Transaction& txn) {
+      store::Tables tables(txn);
+      for (const store::Chunk& chunk : gathered_) tables.put(store::Database::chunks, chunk.key, chunk.bytes);
+      if (is_last) store::forget_all_blocks(tables);
+      return tables.code();
+    });
+    gathered_.clear();
+    gathered_bytes_ = 0;
+    return written;
+  }
+
+ private:
+  store::lmdb::Environment& copy_;
+  ConnectionPool connections_;
+  BlockReader reader_{connections_, Consistency::linearizable};
+  std::vector<store::Chunk> gathered_;
+  std::size_t gathered_bytes_ = 0;
+  std::uint64_t kept_ns_ = monotonic_ns();
+};
+
+}  // namespace
+
+store::Result<BlockCheck> check_blocks(Routes& routes) {
+  const auto seen = survey(routes);
+  if (!seen) return std::unexpected(seen.error());
+  if (!seen->principal())
+    return std::unexpected(store::Error{store::ErrorCode::unavailable, std::string(no_store_yet)});
+  const Description& principal = seen->principal()->description;
+  if (principal.own.store_level < blocks_level) return BlockCheck{};
+  BlockCheck check{.unchecked = principal.silent_holders};
+  std::vector<Holder> reading{{principal.own.disk.id, principal.own.member, principal.own.name}};
+  // A report may be older than its member's first block.
+  for (const Report& report : principal.heard)
+    if (report.level >= blocks_level && (report.keeps_copies || report.disk.used_bytes > 0))
+      reading.push_back({report.disk.id, report.member, report.name});
+  ConnectionPool connections(routes);
+  const std::uint64_t id = random_word();
+  const auto has_ended = [&](const Holder& holder) {
+    const auto progress = decode_answer<CheckProgress>(connections.ask_holder(CheckBlocks{holder, id}));
+    if (!progress) check.unchecked.push_back(holder.name);
+    if (!progress || !progress->is_done) return !progress;
+    check.copies += progress->checked;
+    if (progress->damaged > 0) check.damaged.emplace_back(holder.name, progress->damaged);
+    return true;
+  };
+  // A holder cannot report damage without a leader, so the check ends if the store loses its quorum.
+  for (;; std::this_thread::sleep_for(ask_for_progress_every)) {
+    std::erase_if(reading, has_ended);
+    if (reading.empty()) break;
+    if (const auto alive = connections.to_leader()->read(queries::Redundancy{}, Consistency::linearizable); !alive)
+      return std::unexpected(alive.error());
+  }
+  return store::map_value(connections.to_leader()->read(queries::PlanBlocks{}, Consistency::linearizable),
+                          [&](BlockPlan plan) {
+                            check.unreadable_files = std::move(plan.unreadable_files);
+                            std::ranges::sort(check.unreadable_files);
+                            return std::move(check);
+                          });
+}
+
+store::Result<void> gather_blocks(Routes& routes, store::lmdb::Environment& copy) {
+  const auto files = files_in_blocks(copy);
+  if (!files) return std::unexpected(files.error());
+  BlockGatherer gatherer(routes, copy);
+  for (const store::FileRecord& file : *files)
+    if (auto added = gatherer.add(file); !added) return added;
+  return gatherer.write(true);
+}
+
+}  // namespace m31::runtime::replication

@@ -1,0 +1,84 @@
+// Stored files on the shared store. Their records, and files smaller than a chunk, go through the log.
+#include "runtime/shared_store/client/block_reader.h"
+#include "runtime/shared_store/client/block_uploader.h"
+#include "runtime/shared_store/client/remote_store.h"
+#include "store/files/files.h"
+#include "store/result.h"
+
+namespace m31::runtime::replication {
+namespace {
+
+class RemoteFiles final : public store::FileStore {
+ public:
+  RemoteFiles(Routes& routes, bool reads_stale)
+      : consistency_(reads_stale ? Consistency::local : Consistency::linearizable),
+        connections_(routes),
+        reader_(connections_, consistency_) {}
+
+  store::Result<std::optional<store::FileRecord>> find(std::string_view path) override {
+    return ask(queries::FindFile{std::string(path)});
+  }
+
+  store::Result<std::vector<store::FileRecord>> list(std::string_view path_prefix,
+                                                     const std::function<bool(std::string_view)>& wants) override {
+    auto found = ask(queries::ListFiles{std::string(path_prefix)});
+    if (found) std::erase_if(*found, [&](const store::FileRecord& file) { return !wants(file.path()); });
+    return found;
+  }
+
+  store::Result<std::vector<std::string>> labeled(const std::vector<store::Condition>& conditions) override {
+    return store::map_value(ask(queries::Labeled{conditions}), store::paths_of);
+  }
+
+  store::Result<std::size_t> read(const store::FileRecord& file, std::uint64_t at, std::span<char> to) override {
+    auto count = reader_.read(file, at, to);
+    return predates_blocks(count) ? read_from_state(file, at, to) : std::move(count);
+  }
+
+  store::Result<std::vector<std::vector<store::Extent>>> extents(std::span<const store::FileRecord> files) override {
+    return reader_.extents(files);
+  }
+
+  std::unique_ptr<store::BlockSink> make_block_sink(std::span<const store::Label> labels) override {
+    return make_block_uploader(connections_, labels);
+  }
+
+  store::Result<std::vector<store::Placement>> placements() override {
+    auto rules = ask(queries::Placements{});
+    if (predates_blocks(rules)) return {};
+    return rules;
+  }
+
+  store::Result<store::Outcome> commit(std::vector<store::Change> changes) override {
+    return connections_.to_leader()->write(write_of(changes));
+  }
+
+ private:
+  template <class Query>
+  ResultOf<Query> ask(Query query) {
+    return connections_.to_leader()->read(std::move(query), consistency_);
+  }
+
+  store::Result<std::size_t> read_from_state(const store::FileRecord& file, std::uint64_t at, std::span<char> to) {
+    std::size_t done = 0;
+    while (done < to.size() && at + done < file.size_bytes) {
+      const auto bytes = ask(queries::ReadFile{file, at + done, to.size() - done});
+      if (!bytes) return std::unexpected(bytes.error());
+      if (bytes->empty()) return std::unexpected(store::Error{store::ErrorCode::io, "the shared store sent no bytes"});
+      done += bytes->copy(to.data() + done, to.size() - done);
+    }
+    return done;
+  }
+
+  const Consistency consistency_;
+  ConnectionPool connections_;
+  BlockReader reader_;
+};
+
+}  // namespace
+
+std::unique_ptr<store::FileStore> open_remote_files(Routes& routes, bool reads_stale) {
+  return std::make_unique<RemoteFiles>(routes, reads_stale);
+}
+
+}  // namespace m31::runtime::replication

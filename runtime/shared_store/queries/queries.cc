@@ -1,0 +1,46 @@
+#include "runtime/shared_store/queries/queries.h"
+
+#include "runtime/shared_store/protocol/protocol.h"
+#include "store/result.h"
+
+namespace m31::runtime::replication {
+
+store::Result<store::Preview> queries::Preview::run(const Sources& from) const {
+  std::vector<const store::Command*> each(commands.size());
+  std::ranges::transform(commands, each.begin(), [](const store::Command& command) { return &command; });
+  return from.store.preview(space, key, each, view);
+}
+
+store::Result<std::string> queries::ReadFile::run(const Sources& from) const {
+  if (const auto layouts = Locate{{file.upload}}.run(from); layouts && !layouts->blocks.front().empty())
+    return std::unexpected(store::Error{
+        store::ErrorCode::newer_format,
+        std::string(file.path()) + " is stored in blocks, which this m31sh cannot read: upgrade m31 on this machine"});
+  std::string bytes(std::min<std::uint64_t>(size_bytes, bytes_max), '\0');
+  return store::map_value(from.files.read(file, at, bytes), [&](std::size_t count) {
+    bytes.resize(count);
+    return std::move(bytes);
+  });
+}
+
+std::string encode_query(const queries::Query& query) { return codec::encode(query); }
+
+std::string encode_failure(store::Error error) {
+  return codec::encode(store::Result<bool>(std::unexpected(std::move(error))));
+}
+
+std::string run_query(std::string_view bytes, const Sources& from) try {
+  const auto query = codec::decode<queries::Query>(bytes);
+  if (!query)
+    return encode_failure({store::ErrorCode::bad_record,
+                           "the shared store does not understand this query; its agents may need an upgrade"});
+  std::string result = std::visit([&](const auto& held) { return codec::encode(held.run(from)); }, *query);
+  if (result.size() <= response_bytes_max / 2) return result;
+  return encode_failure({store::ErrorCode::too_large,
+                         "the result has more than " + std::to_string(response_bytes_max >> 21) +
+                             " MiB, which is the limit of the shared store; use fs.space to read it page by page"});
+} catch (const std::bad_alloc&) {
+  return encode_failure({store::ErrorCode::no_memory, "the shared store does not have enough memory for the result"});
+}
+
+}  // namespace m31::runtime::replication

@@ -1,0 +1,50 @@
+#include "runtime/shared_store/replica/disk/readers.h"
+
+#include "runtime/shared_store/queries/queries.h"
+#include "store/files/files.h"
+
+#include <algorithm>
+
+namespace m31::runtime::replication {
+
+// One that has begun to catch the index up is preferred, so that it goes on.
+std::unique_ptr<store::LmdbStore> Readers::take() {
+  const std::lock_guard lock(mutex_);
+  if (idle_.empty()) return std::make_unique<store::LmdbStore>(environment_);
+  std::ranges::partition(idle_, [](const auto& each) { return !each->is_behind(); });
+  auto reader = std::move(idle_.back());
+  idle_.pop_back();
+  return reader;
+}
+
+void Readers::give_back(std::unique_ptr<store::LmdbStore> reader) {
+  const std::lock_guard lock(mutex_);
+  idle_.push_back(std::move(reader));
+}
+
+std::optional<std::string> Readers::run(const Read& read, const store::Redundancy& redundancy, const Disks& disks) {
+  auto reader = take();
+  store::Files files(environment_);
+  std::string answer = codec::encode(read.queries.size());
+  const auto fits = [&] { return answer.size() < response_bytes_max - piece_bytes; };
+  for (const std::string& query : read.queries)
+    if (fits()) codec::write(run_query(query, {*reader, files, *environment_, redundancy, disks}), answer);
+  give_back(std::move(reader));
+  return fits() ? std::optional(std::move(answer)) : std::nullopt;
+}
+
+bool Readers::is_index_behind() {
+  const std::lock_guard lock(mutex_);
+  return std::ranges::any_of(idle_, [](const auto& each) { return each->is_behind(); });
+}
+
+bool Readers::tend_index(bool removes_dropped) {
+  auto reader = take();
+  reader->catch_up();
+  // On a replica, a sweep only removes the index entries of dropped attributes. All other expiry goes through the log.
+  const bool has_more = removes_dropped && reader->sweep().value_or(false);
+  give_back(std::move(reader));
+  return has_more;
+}
+
+}  // namespace m31::runtime::replication

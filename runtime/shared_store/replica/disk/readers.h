@@ -1,0 +1,31 @@
+// Readers: runs queries on a replica's state, on any number of threads at once. Its functions block.
+#pragma once
+
+#include <mutex>
+
+#include "runtime/shared_store/placement/placement.h"
+#include "store/lmdb_store.h"
+
+namespace m31::runtime::replication {
+
+class Readers {
+ public:
+  explicit Readers(std::shared_ptr<store::lmdb::Environment> environment) : environment_(std::move(environment)) {}
+
+  // Returns the answer to a Read, or nothing if it would be too large.
+  std::optional<std::string> run(const Read& read, const store::Redundancy& redundancy, const Disks& disks);
+  // Does a bounded amount of work on the index, which is each replica's own. Returns whether there are more
+  // entries of dropped attributes to remove.
+  bool tend_index(bool removes_dropped);
+  bool is_index_behind();
+
+ private:
+  std::unique_ptr<store::LmdbStore> take();
+  void give_back(std::unique_ptr<store::LmdbStore> reader);
+
+  const std::shared_ptr<store::lmdb::Environment> environment_;
+  std::mutex mutex_;  // guards:
+  std::vector<std::unique_ptr<store::LmdbStore>> idle_;
+};
+
+}  // namespace m31::runtime::replication

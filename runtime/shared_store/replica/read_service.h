@@ -1,0 +1,56 @@
+// ReadService: answers from a replica's state as it is now. The leader decides when that is linearizable.
+#pragma once
+
+#include "runtime/shared_store/replica/consensus.h"
+#include "runtime/shared_store/replica/disk/readers.h"
+#include "runtime/shared_store/replica/tickets.h"
+
+#include <deque>
+
+namespace m31::runtime::replication {
+
+class ReadService {
+ public:
+  // REQUIRES: the replica has a state.
+  ReadService(Host& host, const Folder& folder, const Consensus& consensus, Tickets& tickets)
+      : host_(host),
+        folder_(folder),
+        consensus_(consensus),
+        tickets_(tickets),
+        readers_(std::make_shared<Readers>(consensus.environment())),
+        jobs_(host) {}
+
+  void read(Ticket ticket, Read read);
+  // It waits for the writes that this replica has acknowledged, so a client that stays with it reads its own.
+  void read_locally(Ticket ticket, Read read) { waiting_.push_back({ticket, std::move(read), consensus_.decided()}); }
+  void settle();
+  void begin_copy(Ticket ticket);
+  void fetch_copy(Ticket ticket, const FetchCopy& fetch);
+  void tick(store::Redundancy redundancy, std::shared_ptr<const Disks> disks);
+
+ private:
+  struct Waiting {
+    Ticket ticket = 0;
+    Read read;
+    std::uint64_t index = 0;
+  };
+  struct Lent {
+    Copy copy;
+    std::uint64_t kept_until_ns = 0;
+  };
+
+  Host& host_;
+  const Folder& folder_;
+  const Consensus& consensus_;
+  Tickets& tickets_;
+  const std::shared_ptr<Readers> readers_;
+  Jobs jobs_;
+  store::Redundancy redundancy_;
+  std::shared_ptr<const Disks> disks_ = std::make_shared<Disks>();
+  std::deque<Waiting> waiting_;
+  std::map<std::uint64_t, Lent> copies_;
+  bool is_tending_ = false;
+  std::optional<std::uint64_t> tended_version_;  // of the catalogue, whose dropped attributes have left the index
+};
+
+}  // namespace m31::runtime::replication

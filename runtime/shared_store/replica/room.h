@@ -1,0 +1,51 @@
+// How a member divides its disk between records and blocks, and what the store does when records have no room. It is
+// pure.
+#pragma once
+
+#include "runtime/shared_store/replica/disk/folder.h"
+#include "runtime/shared_store/replica/peers.h"
+
+namespace m31::runtime::replication {
+
+struct Room {
+  std::uint64_t free_bytes = 0;                                   // for records
+  std::uint64_t free_for_blocks_bytes = 0, blocks_bytes_max = 0;  // See BlockShelf::set_limits.
+  bool is_nearly_full = false;
+};
+
+// Blocks leave a reserve, so that records can still be written when no more files can.
+Room room_of(const Folder::Space& space, std::uint64_t disk_bytes_max, const StateSummary& state,
+             std::uint64_t blocks_bytes);
+
+// How much the voters can still take, as the leader sees it.
+class Headroom {
+ public:
+  Headroom() = default;
+  Headroom(const Peers& peers, const Report& own, std::uint64_t reusable_bytes);
+
+  // Returns the refusal of a write of this size if the voters that have room for it are no quorum. `pending_bytes` are
+  // those of the writes that were admitted and are not applied yet.
+  std::optional<store::Error> refusal(std::uint64_t size_bytes, std::uint64_t pending_bytes) const;
+
+ private:
+  struct Voter {
+    std::string name;
+    bool is_nearly_full = false;
+    std::uint64_t room_bytes = 0;
+  };
+  std::vector<Voter> working_;
+  std::size_t quorum_ = 0;
+};
+
+// Such a write is taken even then.
+bool only_deletes(const Write& write);
+
+// Returns whether a replica has to stop because of its limit. That is only so if the store goes on growing without it.
+// Otherwise the store refuses writes, and the replica is needed for reads and deletes.
+bool must_stop_growing(const Peers& peers, const MemberId& own, const StateSummary& state,
+                       std::uint64_t disk_bytes_max);
+
+// Returns the size of the file that a replica deletes when its disk is full.
+std::uint64_t ballast_bytes(const Folder::Space& space, std::uint64_t disk_bytes_max);
+
+}  // namespace m31::runtime::replication
