@@ -206,7 +206,7 @@ m31_library(m31_store SOURCES ${store_sources} LINK m31_kernel ${LMDB_WITH_OWN_L
 m31_sources(runtime_sources RECURSE IN runtime EXCLUDE "/runtime/plugins/" "/runtime/parse/" "/runtime/jail/" "/runtime/shared_store/replica/" "/runtime/serve/" "_main\\.cc$")
 m31_batches(runtime_sources)
 file(GLOB_RECURSE build_id_files CONFIGURE_DEPENDS RELATIVE ${CMAKE_SOURCE_DIR}
-     kernel/* share/m31/* runtime/wire/* runtime/launchers/* runtime/machine/* runtime/recording/* runtime/offload/* runtime/constellation/* runtime/splits/* runtime/remote/* runtime/drivers/store/write_buffer* agent/*)
+     kernel/* share/m31/* runtime/wire/* runtime/launchers/* runtime/machine/* runtime/recording/* runtime/offload/* runtime/constellation/* runtime/mappers/* runtime/remote/* runtime/drivers/store/write_buffer* agent/*)
 list(FILTER build_id_files INCLUDE REGEX "/[a-z0-9_]+\\.(cc|h|def|inc|m31)$")
 list(APPEND build_id_files ${zones_cc}) # They come from the build machine, and a fibril must get the same answers on every node.
 set(build_id_cc ${CMAKE_BINARY_DIR}/generated/build_id.cc)

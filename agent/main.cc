@@ -13,10 +13,10 @@
 #include "agent/store_commands.h"
 #include "runtime/drivers/store/store_source.h"
 #include "runtime/launchers/keeper.h"
+#include "runtime/mappers/agent/split_server.h"
 #include "runtime/offload/turn_process.h"
 #include "runtime/parse/confine.h"
 #include "runtime/remote/login_process.h"
-#include "runtime/splits/split_server.h"
 
 namespace {
 

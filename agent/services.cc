@@ -20,9 +20,9 @@
 #include "agent/agent.h"
 #include "kernel/data/codec.h"
 #include "runtime/launchers/build_id.h"
+#include "runtime/mappers/agent/split_server.h"
+#include "runtime/mappers/split_messages.h"
 #include "runtime/remote/session_folder.h"
-#include "runtime/splits/split_messages.h"
-#include "runtime/splits/split_server.h"
 #include "runtime/top/sockets.h"
 
 namespace m31::agent {

@@ -20,7 +20,7 @@ struct FnCode;
 
 namespace m31::vm {
 
-class FlowAgents;
+class MapperProxies;
 
 enum class HostStatus : std::uint8_t { done, raised, blocked };
 
@@ -64,7 +64,7 @@ class Host {
   // Returns the threads on which this fibril's flows may be split, or null if they have to run in sequence.
   virtual FlowThreads* flow_threads(const Fibril&) { return nullptr; }
   // Returns the agents that can read splits of this source, or null. REQUIRES: flow_threads is not null.
-  virtual std::shared_ptr<FlowAgents> flow_agents(const Fibril&, const ChunkSource&) { return nullptr; }
+  virtual std::shared_ptr<MapperProxies> mapper_proxies(const Fibril&, const ChunkSource&) { return nullptr; }
   // The names chan.make (args: type, capacity), chan.send, chan.recv, chan.close of the standard library are the
   // functions above.
  protected:

@@ -4,8 +4,8 @@
 #include <mutex>
 
 #include "kernel/vm/fibril.h"
-#include "kernel/vm/flow_agents.h"
 #include "kernel/vm/layout.h"
+#include "kernel/vm/mapper_proxies.h"
 #include "kernel/words/streams/native_state.h"
 
 namespace m31::words {
@@ -22,7 +22,7 @@ struct AgentSurvey final : NativeObject {
     std::function<void()> wake;
   };
 
-  explicit AgentSurvey(std::shared_ptr<vm::FlowAgents> asked) : agents(std::move(asked)) {
+  explicit AgentSurvey(std::shared_ptr<vm::MapperProxies> asked) : agents(std::move(asked)) {
     if (!agents) answer->text.emplace();
     if (!agents) return;
     agents->describe([answer = answer](std::string text) {
@@ -41,11 +41,11 @@ struct AgentSurvey final : NativeObject {
     return answer->text;
   }
 
-  const std::shared_ptr<vm::FlowAgents> agents;
+  const std::shared_ptr<vm::MapperProxies> agents;
   const std::shared_ptr<Answer> answer = std::make_shared<Answer>();
 };
 
-std::string where_it_runs(unsigned threads, const vm::FlowAgents* agents) {
+std::string where_it_runs(unsigned threads, const vm::MapperProxies* agents) {
   if (agents && agents->holding().holders) return "on the members that hold the files";
   if (agents && agents->is_exclusive()) return "on agents";
   return fmt::format("on {} {} here", threads, threads == 1 ? "core" : "cores");
@@ -68,7 +68,7 @@ NativeStatus explain_splits(NativeCall& call) {
   if (!threads)
     return say("none: a flow is not split with one processor, in a sandbox, or while it is observed" + more);
   const auto& survey =
-      job_of<AgentSurvey>(call, [&] { return new AgentSurvey(host.flow_agents(call.fibril, *source)); });
+      job_of<AgentSurvey>(call, [&] { return new AgentSurvey(host.mapper_proxies(call.fibril, *source)); });
   const std::optional<std::string> agents = survey.await(call.fibril, *source);
   if (!agents) return NativeStatus::blocked;
   return say(fmt::format("{}: {}{}{}", stages, where_it_runs(threads->count(), survey.agents.get()), more,

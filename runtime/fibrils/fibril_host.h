@@ -44,7 +44,7 @@ class FibrilHost final : public vm::Host {
   void warn(const vm::Fibril& fibril, std::string_view message) override;
   data::MakeJsonParser json_parser_maker() override;
   vm::FlowThreads* flow_threads(const vm::Fibril& fibril) override;
-  std::shared_ptr<vm::FlowAgents> flow_agents(const vm::Fibril& fibril, const vm::ChunkSource& source) override;
+  std::shared_ptr<vm::MapperProxies> mapper_proxies(const vm::Fibril& fibril, const vm::ChunkSource& source) override;
 
   bool tell_failure(FibrilRecord& fibril);     // whether somebody had asked for it. REQUIRES: in a sandbox
   static std::string track_in(Sandbox* sandbox, FibrilRecord* parent);   // of a fibril that begins there; empty: nobody records or replays

@@ -1,9 +1,9 @@
 // What a flow may use to run its splits (kernel/words/flows): the threads of this node, and its agents.
 #include "runtime/fibrils/fibril_host.h"
+#include "runtime/mappers/coordinator/constellation_proxies.h"
 #include "runtime/node/node.h"
 #include "runtime/scheduler/processor.h"
 #include "runtime/scheduler/session_state.h"
-#include "runtime/splits/remote_mappers.h"
 
 namespace m31::runtime {
 namespace {
@@ -22,15 +22,15 @@ vm::FlowThreads* FibrilHost::flow_threads(const vm::Fibril& vm) {
   return has_help && !fibril.sandbox && !is_observed ? &node.mapper_threads() : nullptr;
 }
 
-std::shared_ptr<vm::FlowAgents> FibrilHost::flow_agents(const vm::Fibril& vm, const vm::ChunkSource& source) {
+std::shared_ptr<vm::MapperProxies> FibrilHost::mapper_proxies(const vm::Fibril& vm, const vm::ChunkSource& source) {
   const FibrilRecord& fibril = record_of(vm);
   Node& node = node_of(fibril);
   const auto* const files = dynamic_cast<const FlowSource*>(&source.host_source());
   if (!files || !has_working_agents(node)) return nullptr;
   const SessionState& session = *fibril.part->session;
-  const RemoteMappers::Options options{session.id(), session.code, node.options().place != Place::automatic,
-                                       node.mapper_threads().count()};
-  return std::make_shared<RemoteMappers>(node.io(), *node.constellation(), *files, options);
+  const ConstellationProxies::Options options{session.id(), session.code, node.options().place != Place::automatic,
+                                              node.mapper_threads().count()};
+  return std::make_shared<ConstellationProxies>(node.io(), *node.constellation(), *files, options);
 }
 
 }  // namespace m31::runtime

@@ -12,11 +12,11 @@
 #include "runtime/addresses/address.h"
 #include "runtime/constellation/state_files.h"
 #include "runtime/drivers/spawn_process.h"
+#include "runtime/mappers/agent/split_server.h"
 #include "runtime/node/free_memory.h"
 #include "runtime/remote/call_server.h"
 #include "runtime/remote/session_folder.h"
 #include "runtime/remote/session_server.h"
-#include "runtime/splits/split_server.h"
 
 namespace m31::runtime {
 

@@ -30,7 +30,7 @@ ORDER = {
                 "drivers/http", "drivers/objects", "drivers/sh", "drivers/store", "launchers", "wire", "offload", "constellation",
                 "shared_store/protocol", "shared_store/placement", "shared_store/queries", "shared_store/client", "shared_store/replica/raft",
                 "shared_store/replica/disk", "shared_store/replica", "shared_store/replica/process",
-                "publish", "serve", "splits", "channels", "fibrils",
+                "publish", "serve", "mappers", "mappers/agent", "mappers/coordinator", "channels", "fibrils",
                 "fault_injection", "liveness", "scheduler", "node", "inspect", "top", "session", "remote"],
     "shell": ["editor", "", "prompt", "top", "tools", "lsp"],
 }

@@ -57,9 +57,9 @@ struct Attempt {
   FlowPlan::Patience patience;
   std::atomic<bool> is_cancelled{false};
 
-  std::uint64_t ticket = 0;  // This one and the next belong to Mappers.
+  std::uint64_t ticket = 0;  // This one and the next belong to the MapperPool.
   bool is_done = false;
-  Outcome outcome;  // The owner may look at it once Mappers says that it is done.
+  Outcome outcome;  // The owner may look at it once the MapperPool reports that it is done.
 };
 
 }  // namespace m31::words

@@ -46,7 +46,7 @@ FlowRun* FlowRun::begin(vm::Fibril& fibril, Slot head, bool gives_items) {
 // Other flows only ask for agents once they have lasted. By then, much of a held text would have crossed the network.
 void FlowRun::look_for_holders(vm::Fibril& fibril) {
   if (job_.origin->size_bytes() < vm::held_bytes_min) return;
-  std::shared_ptr<vm::FlowAgents> agents = fibril.host->flow_agents(fibril, *job_.origin);
+  std::shared_ptr<vm::MapperProxies> agents = fibril.host->mapper_proxies(fibril, *job_.origin);
   if (!agents || !agents->holding().holders) return;
   queue_->follow(agents->holding().holders);
   holders_ = std::move(agents);
@@ -158,7 +158,7 @@ bool FlowRun::take_attempt() {
 
 FlowRun::Next FlowRun::find_next(NativeCall& call) {
   FlowPlan& plan = queue_->plan();
-  Mappers& mappers = recruiter_->mappers();
+  MapperPool& mappers = recruiter_->mappers();
   drop_wrong_attempts();
   if (recruiter_->awaits_agents()) {
     mappers.wake_after(nullptr, queue_->wake_of(call.fibril));

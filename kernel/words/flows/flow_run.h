@@ -54,7 +54,7 @@ class FlowRun final : public NativeObject {
   Counted<RowStream> rows_;  // It is null for lines.
   SharedState state_;        // The owner's reader is in this state. It is null once that has read on.
   SharedState state_in_text_;
-  std::shared_ptr<vm::FlowAgents> holders_;  // These agents have the texts. The recruiter takes them over.
+  std::shared_ptr<vm::MapperProxies> holders_;  // These agents have the texts. The recruiter takes them over.
   std::unique_ptr<Recruiter> recruiter_;
   std::deque<std::shared_ptr<Attempt>> attempts_;
   std::uint64_t next_attempt_ = 0;  // This is the number of the first split that was not considered yet.

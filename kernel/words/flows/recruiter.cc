@@ -37,11 +37,11 @@ vm::ValueSize size_of_values(vm::Fibril& owner, const core::FnInstance& function
 }  // namespace
 
 Recruiter::Recruiter(vm::FlowThreads& threads, const FlowJob& job, SplitQueue& queue, vm::Fibril& owner,
-                     std::span<const Slot> arguments, std::shared_ptr<vm::FlowAgents> agents)
+                     std::span<const Slot> arguments, std::shared_ptr<vm::MapperProxies> agents)
     : threads_(threads),
       job_(job),
       queue_(queue),
-      mappers_(std::make_shared<Mappers>(threads, job)),
+      mappers_(std::make_shared<MapperPool>(threads, job)),
       values_(size_of_values(owner, *job.code->instance, arguments)),
       agents_(std::move(agents)) {}
 
@@ -135,7 +135,7 @@ std::size_t Recruiter::wanted_on_agents(FlowPlan::Input left) const {
 }
 
 void Recruiter::recruit_agents(vm::Fibril& owner, std::span<const Slot> arguments) {
-  if (!agents_) agents_ = owner.host->flow_agents(owner, *job_.origin);
+  if (!agents_) agents_ = owner.host->mapper_proxies(owner, *job_.origin);
   if (!agents_) return;
   const FlowPlan::Input left = queue_.input_left();
   const std::size_t wanted = wanted_on_agents(left);

@@ -7,7 +7,7 @@
 #include <span>
 
 #include "kernel/vm/message.h"
-#include "kernel/words/flows/mappers.h"
+#include "kernel/words/flows/mapper_pool.h"
 #include "kernel/words/flows/split_queue.h"
 
 namespace m31::words {
@@ -17,14 +17,14 @@ class Recruiter {
   // `arguments` are those of the flow's function, and are roots. `agents` is null if the host was not asked for them
   // yet.
   Recruiter(vm::FlowThreads& threads, const FlowJob& job, SplitQueue& queue, vm::Fibril& owner,
-            std::span<const vm::Slot> arguments, std::shared_ptr<vm::FlowAgents> agents);
+            std::span<const vm::Slot> arguments, std::shared_ptr<vm::MapperProxies> agents);
   ~Recruiter() { mappers_->close(); }
   Recruiter(const Recruiter&) = delete;
 
   void recruit(vm::Fibril& owner, std::span<const vm::Slot> arguments);
-  Mappers& mappers() { return *mappers_; }
-  vm::FlowAgents& agents() { return *agents_; }  // REQUIRES: a mapper on an agent has answered.
-  bool has_mappers() const;                      // It only counts those that can be given splits.
+  MapperPool& mappers() { return *mappers_; }
+  vm::MapperProxies& agents() { return *agents_; }  // REQUIRES: a mapper on an agent has answered.
+  bool has_mappers() const;                         // It only counts those that can be given splits.
   // Returns whether the owner should wait for mappers that are starting on agents, rather than read on by itself.
   bool awaits_agents() const;
   void submit(std::shared_ptr<Attempt> attempt);  // It goes to the mappers that should read its split.
@@ -46,10 +46,10 @@ class Recruiter {
   vm::FlowThreads& threads_;
   const FlowJob& job_;
   SplitQueue& queue_;
-  const std::shared_ptr<Mappers> mappers_;
-  Mappers::Counts counts_;
+  const std::shared_ptr<MapperPool> mappers_;
+  MapperPool::Counts counts_;
   vm::ValueSize values_;  // A mapper needs about so much for the program's values.
-  std::shared_ptr<vm::FlowAgents> agents_;
+  std::shared_ptr<vm::MapperProxies> agents_;
   std::size_t planned_at_holders_ = 0;  // So many mappers are expected there.
   bool has_sent_job_ = false, is_starting_ = false, has_packed_files_ = false;
 };

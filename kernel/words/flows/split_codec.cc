@@ -57,9 +57,9 @@ OwnedFibril decode_table(const FlowJob& job, std::string_view bytes) {
   return table ? std::move(carrier) : nullptr;
 }
 
-OwnedFibril decode_carrier(std::string_view bytes, vm::FlowAgents& agents) {
+OwnedFibril decode_carrier(std::string_view bytes, vm::MapperProxies& agents) {
   const auto find = [](void* context, std::string_view identity, std::uint64_t) {
-    return static_cast<vm::FlowAgents*>(context)->find_code(identity);
+    return static_cast<vm::MapperProxies*>(context)->find_code(identity);
   };
   OwnedFibril carrier(vm::restore(bytes, find, &agents, {}, {}).value_or(nullptr));
   return carrier && vm::get_global(*carrier, part_symbol) ? std::move(carrier) : nullptr;
@@ -67,7 +67,7 @@ OwnedFibril decode_carrier(std::string_view bytes, vm::FlowAgents& agents) {
 
 }  // namespace
 
-vm::FlowAgents::Order encode_attempt(const Attempt& attempt, const vm::ChunkSource& origin) {
+vm::MapperProxies::Order encode_attempt(const Attempt& attempt, const vm::ChunkSource& origin) {
   const Split& split = attempt.split;
   const std::size_t first = split.first_text(), end = split.end_text();
   SentAttempt sent{.texts = {{}, origin.is_of_several(), end < origin.text_count()},
@@ -124,7 +124,7 @@ std::string encode_part(const FlowJob& job, const types::Type* type, vm::Slot pa
   return marked_part(job, value_mark, bytes);
 }
 
-OwnedFibril decode_part(const FlowJob& job, std::string_view bytes, vm::FlowAgents& agents) {
+OwnedFibril decode_part(const FlowJob& job, std::string_view bytes, vm::MapperProxies& agents) {
   if (bytes.starts_with(table_mark)) return decode_table(job, bytes.substr(1));
   if (bytes.starts_with(value_mark)) return decode_carrier(bytes.substr(1), agents);
   const std::optional<std::string> plain = decompress_part(bytes.substr(1));

@@ -8,7 +8,7 @@
 #include <tuple>
 #include <vector>
 
-#include "kernel/vm/flow_agents.h"
+#include "kernel/vm/mapper_proxies.h"
 #include "kernel/words/flows/attempt.h"
 
 namespace m31::words {
@@ -29,7 +29,7 @@ struct SentTexts {
 };
 
 // Each function that decodes returns false, or null, if the bytes are malformed.
-vm::FlowAgents::Order encode_attempt(const Attempt& attempt, const vm::ChunkSource& origin);
+vm::MapperProxies::Order encode_attempt(const Attempt& attempt, const vm::ChunkSource& origin);
 bool decode_attempt(std::string_view bytes, Attempt& attempt, SentTexts& texts);
 std::string encode_outcome(const Attempt& attempt, const Outcome& outcome);
 bool decode_outcome(std::string_view bytes, const Attempt& attempt, Outcome& outcome);
@@ -37,7 +37,7 @@ bool decode_outcome(std::string_view bytes, const Attempt& attempt, Outcome& out
 // A part travels as a global of an otherwise empty fibril, which keeps all that a value can hold, even closures.
 // Throws LimitPassed if it holds a handle.
 std::string encode_part(const FlowJob& job, const types::Type* type, vm::Slot part);
-OwnedFibril decode_part(const FlowJob& job, std::string_view bytes, vm::FlowAgents& agents);
+OwnedFibril decode_part(const FlowJob& job, std::string_view bytes, vm::MapperProxies& agents);
 vm::Slot copy_part(vm::Fibril& decoded, vm::Heap& to);
 
 }  // namespace m31::words

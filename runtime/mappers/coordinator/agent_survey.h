@@ -5,7 +5,7 @@
 #include <memory>
 #include <string>
 
-#include "runtime/splits/flow_sharing.h"
+#include "runtime/mappers/coordinator/flow_sharing.h"
 
 namespace m31::runtime {
 

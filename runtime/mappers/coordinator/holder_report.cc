@@ -1,4 +1,4 @@
-#include "runtime/splits/holder_report.h"
+#include "runtime/mappers/coordinator/holder_report.h"
 
 #include <fmt/format.h>
 

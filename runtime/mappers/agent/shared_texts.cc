@@ -1,9 +1,9 @@
-#include "runtime/splits/shared_texts.h"
+#include "runtime/mappers/agent/shared_texts.h"
 
 #include <future>
 
 #include "runtime/drivers/objects/object_source.h"
-#include "runtime/splits/split_messages.h"
+#include "runtime/mappers/split_messages.h"
 
 namespace m31::runtime {
 
@@ -31,9 +31,9 @@ bool SharedTexts::has_sample(const TextAddress& address, std::string_view hash) 
   const words::Counted<FlowSource> source = open({&address, 1});
   const auto is_same = std::make_shared<std::promise<bool>>();
   std::future<bool> answer = is_same->get_future();
-  read_block(
+  read_range(
       io_, *source->producer(), {0, 1, 0, sample_bytes}, sample_bytes,
-      [is_same, hash](const std::optional<Block>& block) { is_same->set_value(block && block->hash() == hash); });
+      [is_same, hash](const std::optional<SentRange>& sent) { is_same->set_value(sent && sent->hash() == hash); });
   return answer.get();
 }
 

@@ -1,5 +1,5 @@
-// Block: the bytes of a range of files, still packed if they are, which the shell sends to an agent that cannot read
-// them by itself.
+// SentRange: the bytes of a range of files, still packed if they are, which the shell sends to an agent that cannot
+// read them by itself.
 #pragma once
 
 #include <functional>
@@ -13,8 +13,8 @@
 
 namespace m31::runtime {
 
-struct Block {
-  struct Begin {  // See vm::ChunkSource::TextBegin. The texts of a block are numbered from 0.
+struct SentRange {
+  struct Begin {  // See vm::ChunkSource::TextBegin. Its texts are numbered from 0.
     std::size_t offset = 0, text = 0;
     bool is_separated = false;
     auto fields() { return std::tie(offset, text, is_separated); }
@@ -31,11 +31,11 @@ struct Block {
 
 // Reads at most `bytes_max` of a range of the texts of `files`. `done` is called on the I/O thread, with nothing if
 // they could not be read.
-void read_block(IoThread& io, const ChunkProducer& files, const vm::TextRange& range, std::size_t bytes_max,
-                std::function<void(std::optional<Block>)> done);
+void read_range(IoThread& io, const ChunkProducer& files, const vm::TextRange& range, std::size_t bytes_max,
+                std::function<void(std::optional<SentRange>)> done);
 
-// Returns a source, with one count, that gives the block for whatever range it is opened. It fails where an incomplete
-// block ends. Returns null if the block is malformed.
-vm::ChunkSource* make_block_source(Block block);
+// Returns a source, with one count, that gives the sent for whatever range it is opened. It fails where an incomplete
+// sent ends. Returns null if the sent is malformed.
+vm::ChunkSource* make_range_source(SentRange sent);
 
 }  // namespace m31::runtime

@@ -1,4 +1,4 @@
-#include "runtime/splits/flow_sharing.h"
+#include "runtime/mappers/coordinator/flow_sharing.h"
 
 #include <algorithm>
 
@@ -6,7 +6,7 @@ namespace m31::runtime {
 namespace {
 
 // A flow sends no range of more than 64 MiB, but its file may have grown.
-constexpr std::size_t sent_block_bytes_max = std::size_t{65} << 20;
+constexpr std::size_t sent_range_bytes_max = std::size_t{65} << 20;
 
 }  // namespace
 
@@ -15,9 +15,9 @@ void FlowSharing::take_sample(std::function<void()> done) {
   if (flow_->sizes.empty()) return done();
   sample_text_ = static_cast<std::size_t>(std::ranges::max_element(flow_->sizes) - flow_->sizes.begin());
   if (!files_->address_of(sample_text_, true)) return done();
-  read_block(io_, *files_, {sample_text_, sample_text_ + 1, 0, sample_bytes}, sample_bytes,
-             [self = shared_from_this(), done = std::move(done)](const std::optional<Block>& block) {
-               if (block) self->sample_hash_ = block->hash();
+  read_range(io_, *files_, {sample_text_, sample_text_ + 1, 0, sample_bytes}, sample_bytes,
+             [self = shared_from_this(), done = std::move(done)](const std::optional<SentRange>& sent) {
+               if (sent) self->sample_hash_ = sent->hash();
                done();
              });
 }
@@ -39,8 +39,8 @@ std::optional<std::vector<TextAddress>> FlowSharing::addresses(const vm::TextRan
   return all;
 }
 
-void FlowSharing::read(const vm::TextRange& texts, std::function<void(std::optional<Block>)> done) const {
-  read_block(io_, *files_, texts, sent_block_bytes_max, std::move(done));
+void FlowSharing::read(const vm::TextRange& texts, std::function<void(std::optional<SentRange>)> done) const {
+  read_range(io_, *files_, texts, sent_range_bytes_max, std::move(done));
 }
 
 }  // namespace m31::runtime

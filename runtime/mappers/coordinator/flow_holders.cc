@@ -1,10 +1,10 @@
-#include "runtime/splits/flow_holders.h"
+#include "runtime/mappers/coordinator/flow_holders.h"
 
 #include <algorithm>
 #include <set>
 
 #include "kernel/words/flows/file_ranges.h"
-#include "runtime/splits/holder_report.h"
+#include "runtime/mappers/coordinator/holder_report.h"
 
 namespace m31::runtime {
 

@@ -9,8 +9,8 @@
 
 #include "runtime/drivers/store/stored_texts.h"
 #include "runtime/drivers/stream_source.h"
+#include "runtime/mappers/sent_range.h"
 #include "runtime/shared_store/protocol/store_formats.h"
-#include "runtime/splits/block.h"
 
 namespace m31::runtime {
 
@@ -33,13 +33,13 @@ struct MapperReady {
   auto fields() { return std::tie(shares_files); }
 };
 
-// If the split does not hold its text, it comes with addresses, a block, or the stored files that the agent holds.
+// If the split does not hold its text, it comes with addresses, a sent, or the stored files that the agent holds.
 struct ReadSplit {
   std::string split;
   std::vector<TextAddress> addresses;
-  std::optional<Block> block;
+  std::optional<SentRange> sent;
   std::vector<StoredText> stored;
-  auto fields() { return std::tie(split, addresses, block, stored); }
+  auto fields() { return std::tie(split, addresses, sent, stored); }
 };
 
 struct StopSplit {  // It may cross the answer on its way, and then means nothing.

@@ -1,5 +1,5 @@
-// AgentMapper: a Mapper in a process on an agent. It takes its job and its splits as bytes (split_codec.h), and answers
-// with bytes. It is used by one thread.
+// AgentSideMapper: a Mapper in a process on an agent. It takes its job and its splits as bytes (split_codec.h), and
+// answers with bytes. It is used by one thread.
 #pragma once
 
 #include <functional>
@@ -12,11 +12,11 @@
 
 namespace m31::words {
 
-class AgentMapper {
+class AgentSideMapper {
  public:
   // Returns null if the job is malformed or its code is not found.
-  static std::unique_ptr<AgentMapper> make(std::string_view job, vm::FindCode find, void* context,
-                                           data::MakeJsonParser make_json_parser);
+  static std::unique_ptr<AgentSideMapper> make(std::string_view job, vm::FindCode find, void* context,
+                                               data::MakeJsonParser make_json_parser);
 
   // `files` can open the bytes of the split's texts, and is null if the split holds its text. Returns false if the
   // split is malformed. The rest is as for a Mapper.
@@ -27,7 +27,7 @@ class AgentMapper {
   bool is_broken() const { return mapper_->is_broken(); }
 
  private:
-  AgentMapper() = default;
+  AgentSideMapper() = default;
 
   FlowJob job_;
   std::unique_ptr<Mapper> mapper_;

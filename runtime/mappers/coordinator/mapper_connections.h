@@ -1,4 +1,5 @@
-// MapperFleet: the processes on agents in which the mappers of one flow run, each behind a tunnel of its own.
+// MapperConnections: the coordinator's connections to the processes in which the mappers of one flow run on agents.
+// Each has a tunnel of its own.
 //
 // A process holds a slot of its agent, so it counts in the agent's load, and is given up when the agent falls silent.
 // It is ended when it has been idle for a while, or its agent is draining. The flow only learns that a mapper is lost.
@@ -10,18 +11,18 @@
 #include <map>
 #include <memory>
 
-#include "kernel/vm/flow_agents.h"
-#include "runtime/splits/flow_sharing.h"
+#include "kernel/vm/mapper_proxies.h"
+#include "runtime/mappers/coordinator/flow_sharing.h"
 #include "runtime/wire/frame_stream.h"
 
 namespace m31::runtime {
 
-class MapperFleet : public std::enable_shared_from_this<MapperFleet> {
+class MapperConnections : public std::enable_shared_from_this<MapperConnections> {
  public:
-  using MapperId = vm::FlowAgents::MapperId;
+  using MapperId = vm::MapperProxies::MapperId;
 
-  MapperFleet(IoThread& io, Constellation& constellation, std::shared_ptr<FlowSharing> sharing, SessionId session,
-              bool uses_this_machine)
+  MapperConnections(IoThread& io, Constellation& constellation, std::shared_ptr<FlowSharing> sharing, SessionId session,
+                    bool uses_this_machine)
       : io_(io),
         constellation_(constellation),
         sharing_(std::move(sharing)),
@@ -34,10 +35,10 @@ class MapperFleet : public std::enable_shared_from_this<MapperFleet> {
   // Returns whether a holder's process has ended since the last call. Until it is replaced, its splits are fetched.
   bool has_lost_holder() { return has_lost_holder_.exchange(false); }
 
-  // These are as for vm::FlowAgents.
-  void begin(std::string job, std::weak_ptr<vm::FlowAgents::Events> events);
+  // These are as for vm::MapperProxies.
+  void begin(std::string job, std::weak_ptr<vm::MapperProxies::Events> events);
   void want(std::size_t mappers, bool sends_blocks);
-  void send(MapperId id, vm::FlowAgents::Order order);
+  void send(MapperId id, vm::MapperProxies::Order order);
   void stop(MapperId id);
   void remove(MapperId id);
   void close();
@@ -80,7 +81,7 @@ class MapperFleet : public std::enable_shared_from_this<MapperFleet> {
 
   std::string job_;
   std::vector<std::string> cells_;
-  std::weak_ptr<vm::FlowAgents::Events> events_;
+  std::weak_ptr<vm::MapperProxies::Events> events_;
   std::size_t wanted_ = 0;
   bool sends_blocks_ = false, has_sample_ = false, is_ticking_ = false;
   std::map<WorkerId, Agent> agents_;

@@ -1,4 +1,4 @@
-#include "kernel/words/flows/mappers.h"
+#include "kernel/words/flows/mapper_pool.h"
 
 #include <chrono>
 #include <new>
@@ -20,7 +20,7 @@ std::uint64_t steady_ns() {
 
 }  // namespace
 
-void Mappers::add(std::unique_ptr<Mapper> mapper) {
+void MapperPool::add(std::unique_ptr<Mapper> mapper) {
   Lock lock(mutex_);
   const auto id = static_cast<MapperId>(first_id_here + workers_.size());
   workers_.push_back({id, std::move(mapper)});
@@ -28,57 +28,57 @@ void Mappers::add(std::unique_ptr<Mapper> mapper) {
   settle(lock);
 }
 
-void Mappers::add_agents(std::shared_ptr<vm::FlowAgents> agents, std::string job) {
+void MapperPool::add_agents(std::shared_ptr<vm::MapperProxies> agents, std::string job) {
   const Lock lock(mutex_);
   agents_ = std::move(agents);
   agents_->begin(std::move(job), weak_from_this());
 }
 
-Mappers::Counts Mappers::counts() {
+MapperPool::Counts MapperPool::counts() {
   const Lock lock(mutex_);
   return {schedule_.count(Reach::here), schedule_.count(Reach::shared_files), schedule_.count(Reach::blocks)};
 }
 
 // REQUIRES: the mutex is held.
-SplitSchedule::Ticket Mappers::open(std::shared_ptr<Attempt> attempt) {
+SplitSchedule::Ticket MapperPool::open(std::shared_ptr<Attempt> attempt) {
   attempt->ticket = ++last_ticket_;
   open_.emplace(last_ticket_, std::move(attempt));
   return last_ticket_;
 }
 
-void Mappers::submit(std::shared_ptr<Attempt> attempt, Reach farthest, std::uint64_t expected_ns) {
+void MapperPool::submit(std::shared_ptr<Attempt> attempt, Reach farthest, std::uint64_t expected_ns) {
   Lock lock(mutex_);
   schedule_.add(open(std::move(attempt)), farthest, expected_ns);
   settle(lock);
 }
 
-void Mappers::submit_held(std::shared_ptr<Attempt> attempt, vm::HolderSet holders, std::uint64_t expected_ns) {
+void MapperPool::submit_held(std::shared_ptr<Attempt> attempt, vm::HolderSet holders, std::uint64_t expected_ns) {
   Lock lock(mutex_);
   schedule_.add_held(open(std::move(attempt)), std::move(holders), expected_ns);
   settle(lock);
 }
 
 // Nothing is started here, because the attempts after this one may be cancelled next.
-void Mappers::cancel(Attempt& attempt) {
+void MapperPool::cancel(Attempt& attempt) {
   const Lock lock(mutex_);
   attempt.is_cancelled = true;
   schedule_.withdraw(attempt.ticket);
   open_.erase(attempt.ticket);
 }
 
-bool Mappers::is_done(const Attempt& attempt) {
+bool MapperPool::is_done(const Attempt& attempt) {
   const Lock lock(mutex_);
   return attempt.is_done;
 }
 
-void Mappers::wake_after(const Attempt* attempt, std::function<void()> wake) {
+void MapperPool::wake_after(const Attempt* attempt, std::function<void()> wake) {
   Lock lock(mutex_);
   awaited_ = attempt ? std::optional(attempt->ticket) : std::nullopt;
   wake_owner_ = std::move(wake);
   settle(lock);
 }
 
-void Mappers::close() {
+void MapperPool::close() {
   {
     const Lock lock(mutex_);
     is_closed_ = true;
@@ -94,7 +94,7 @@ void Mappers::close() {
 }
 
 // Gives out what can be given out, releases the lock, and wakes the owner if what it waits for has happened.
-void Mappers::settle(Lock& lock, bool has_count_changed) {
+void MapperPool::settle(Lock& lock, bool has_count_changed) {
   if (is_closed_) return;
   const std::uint64_t now_ns = steady_ns();
   schedule_.expect_holders(agents_ && agents_->is_starting());
@@ -106,7 +106,7 @@ void Mappers::settle(Lock& lock, bool has_count_changed) {
   if (wake) wake();
 }
 
-void Mappers::carry_out(const SplitSchedule::Order& order) {
+void MapperPool::carry_out(const SplitSchedule::Order& order) {
   using Kind = SplitSchedule::Order::Kind;
   if (order.kind == Kind::give_up) return complete(order.ticket, {});
   if (order.mapper >= first_id_here) {
@@ -125,7 +125,7 @@ void Mappers::carry_out(const SplitSchedule::Order& order) {
   }
 }
 
-void Mappers::complete(SplitSchedule::Ticket ticket, Outcome outcome) {
+void MapperPool::complete(SplitSchedule::Ticket ticket, Outcome outcome) {
   const std::shared_ptr<Attempt> attempt = std::move(open_.extract(ticket).mapped());
   attempt->outcome = std::move(outcome);
   attempt->is_done = attempt->is_cancelled = true;
@@ -133,19 +133,19 @@ void Mappers::complete(SplitSchedule::Ticket ticket, Outcome outcome) {
 
 // ---- mappers on agents
 
-void Mappers::joined(MapperId mapper, bool shares_files) {
+void MapperPool::joined(MapperId mapper, bool shares_files) {
   Lock lock(mutex_);
   schedule_.add_mapper(mapper, shares_files ? Reach::shared_files : Reach::blocks);
   settle(lock, true);
 }
 
-void Mappers::joined_at(MapperId mapper, vm::HolderId holder) {
+void MapperPool::joined_at(MapperId mapper, vm::HolderId holder) {
   Lock lock(mutex_);
   schedule_.add_holder(mapper, holder);
   settle(lock, true);
 }
 
-bool Mappers::answered(MapperId mapper, std::optional<std::string> outcome) {
+bool MapperPool::answered(MapperId mapper, std::optional<std::string> outcome) {
   Lock lock(mutex_);
   if (is_closed_) return false;
   if (!outcome) schedule_.declined(mapper, steady_ns());
@@ -157,13 +157,13 @@ bool Mappers::answered(MapperId mapper, std::optional<std::string> outcome) {
   return is_of_use;
 }
 
-void Mappers::lost(MapperId mapper) {
+void MapperPool::lost(MapperId mapper) {
   Lock lock(mutex_);
   schedule_.remove_mapper(mapper);
   settle(lock, true);
 }
 
-void Mappers::tick() {
+void MapperPool::tick() {
   Lock lock(mutex_);
   settle(lock);
 }
@@ -171,19 +171,19 @@ void Mappers::tick() {
 // ---- mappers here
 
 // REQUIRES: the mutex is held.
-void Mappers::start(Worker& worker) {
+void MapperPool::start(Worker& worker) {
   threads_.submit([self = shared_from_this(), &worker] { self->work(worker); });
   worker.state = Worker::State::running;
 }
 
-void Mappers::wake(Worker& worker) {
+void MapperPool::wake(Worker& worker) {
   const Lock lock(mutex_);
   worker.was_woken = worker.state != Worker::State::waiting;
   if (!worker.was_woken && !is_closed_) start(worker);
 }
 
 // Returns false if there is nothing to do.
-bool Mappers::begin_attempt(Worker& worker) {
+bool MapperPool::begin_attempt(Worker& worker) {
   Lock lock(mutex_);
   std::shared_ptr<Attempt> attempt = std::move(worker.next);
   if (!attempt) {
@@ -201,7 +201,7 @@ bool Mappers::begin_attempt(Worker& worker) {
 }
 
 // Returns false if the job has to end.
-bool Mappers::goes_on_after(Worker& worker, Mapper::Progress progress) {
+bool MapperPool::goes_on_after(Worker& worker, Mapper::Progress progress) {
   if (progress == Mapper::Progress::going) return true;
   Outcome outcome = progress == Mapper::Progress::finished && worker.mapper ? worker.mapper->take_outcome() : Outcome();
   Lock lock(mutex_);
@@ -220,7 +220,7 @@ bool Mappers::goes_on_after(Worker& worker, Mapper::Progress progress) {
   return !is_lost;
 }
 
-void Mappers::work(Worker& worker) {
+void MapperPool::work(Worker& worker) {
   const std::shared_lock running(running_);
   if (const Lock lock(mutex_); is_closed_) return;
   for (const auto end = std::chrono::steady_clock::now() + job_time; std::chrono::steady_clock::now() < end;) {

@@ -1,6 +1,6 @@
-// Mappers: the mappers of one flow, here and on agents, and the attempts that wait for one. It carries out the orders
-// of a SplitSchedule. Mappers here run as jobs on the host's threads, and give their thread up now and then, so that a
-// function that never returns holds up no other flow.
+// MapperPool: the coordinator's list of the mappers of one flow, here and on agents, and the attempts that wait for
+// one. It carries out the orders of a SplitSchedule. Mappers here run as jobs on the host's threads, and give their
+// thread up now and then, so that a function that never returns holds up no other flow.
 //
 // The public functions are for the owner. Jobs that are still queued keep this object alive, but not its mappers.
 #pragma once
@@ -12,19 +12,19 @@
 #include <shared_mutex>
 #include <unordered_map>
 
-#include "kernel/vm/flow_agents.h"
 #include "kernel/vm/flow_threads.h"
+#include "kernel/vm/mapper_proxies.h"
 #include "kernel/words/flows/mapper.h"
 #include "kernel/words/flows/split_schedule.h"
 
 namespace m31::words {
 
-class Mappers final : public vm::FlowAgents::Events, public std::enable_shared_from_this<Mappers> {
+class MapperPool final : public vm::MapperProxies::Events, public std::enable_shared_from_this<MapperPool> {
  public:
-  Mappers(vm::FlowThreads& threads, const FlowJob& job) : threads_(threads), job_(job) {}
+  MapperPool(vm::FlowThreads& threads, const FlowJob& job) : threads_(threads), job_(job) {}
 
   void add(std::unique_ptr<Mapper> mapper);
-  void add_agents(std::shared_ptr<vm::FlowAgents> agents, std::string job);
+  void add_agents(std::shared_ptr<vm::MapperProxies> agents, std::string job);
   // A mapper that has run out of memory does not count.
   struct Counts {
     std::size_t here = 0, sharing = 0, others = 0;
@@ -76,7 +76,7 @@ class Mappers final : public vm::FlowAgents::Events, public std::enable_shared_f
   std::shared_mutex running_;  // Each job shares it while it touches a mapper.
   std::mutex mutex_;           // It guards all below, and is_done of the attempts.
   std::deque<Worker> workers_;
-  std::shared_ptr<vm::FlowAgents> agents_;
+  std::shared_ptr<vm::MapperProxies> agents_;
   SplitSchedule schedule_;
   std::unordered_map<SplitSchedule::Ticket, std::shared_ptr<Attempt>> open_;
   SplitSchedule::Ticket last_ticket_ = 0;

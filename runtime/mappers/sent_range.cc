@@ -1,4 +1,4 @@
-#include "runtime/splits/block.h"
+#include "runtime/mappers/sent_range.h"
 
 #include <new>
 #include <utility>
@@ -9,10 +9,10 @@
 namespace m31::runtime {
 namespace {
 
-class BlockReader : public std::enable_shared_from_this<BlockReader> {
+class RangeReader : public std::enable_shared_from_this<RangeReader> {
  public:
-  BlockReader(IoThread& io, const ChunkProducer& files, const vm::TextRange& range, std::size_t bytes_max,
-              std::function<void(std::optional<Block>)> done)
+  RangeReader(IoThread& io, const ChunkProducer& files, const vm::TextRange& range, std::size_t bytes_max,
+              std::function<void(std::optional<SentRange>)> done)
       : io_(io), producer_(files.reopen(range)), range_(range), bytes_max_(bytes_max), done_(std::move(done)) {}
 
   void resume() {
@@ -30,16 +30,16 @@ class BlockReader : public std::enable_shared_from_this<BlockReader> {
     const auto make_wake = [this]() -> std::function<void()> {
       return [self = shared_from_this()] { self->resume(); };
     };
-    for (data::Text chunk; block_.bytes.size() < bytes_max_;) {
+    for (data::Text chunk; sent_.bytes.size() < bytes_max_;) {
       const ChunkIntake::Next next = producer_->intake.next(chunk, make_wake);
       if (next == ChunkIntake::Next::failed) return finish(false);
       if (next == ChunkIntake::Next::ended) {
-        block_.is_complete = range_.offset + block_.bytes.size() != range_.expected_end || range_.expected_end == 0;
+        sent_.is_complete = range_.offset + sent_.bytes.size() != range_.expected_end || range_.expected_end == 0;
         break;
       }
       producer_->start();
       if (next == ChunkIntake::Next::wait) return;
-      append(chunk.view().substr(0, bytes_max_ - block_.bytes.size()));
+      append(chunk.view().substr(0, bytes_max_ - sent_.bytes.size()));
     }
     finish(true);
   }
@@ -47,32 +47,32 @@ class BlockReader : public std::enable_shared_from_this<BlockReader> {
   void append(std::string_view bytes) {
     for (const vm::ChunkSource::TextBegin& begin : producer_->intake.text_begins())
       if (begin.offset < bytes.size())
-        block_.begins.push_back({block_.bytes.size() + begin.offset, begin.text - range_.first, begin.is_separated});
-    block_.bytes += bytes;
+        sent_.begins.push_back({sent_.bytes.size() + begin.offset, begin.text - range_.first, begin.is_separated});
+    sent_.bytes += bytes;
   }
 
   void finish(bool is_read) {
     if (!done_) return;
-    block_.text_count = range_.end - range_.first;
-    block_.can_seek = producer_->can_seek(range_.first);
+    sent_.text_count = range_.end - range_.first;
+    sent_.can_seek = producer_->can_seek(range_.first);
     producer_->abandon();
-    std::exchange(done_, nullptr)(is_read ? std::optional(std::move(block_)) : std::nullopt);
+    std::exchange(done_, nullptr)(is_read ? std::optional(std::move(sent_)) : std::nullopt);
   }
 
   IoThread& io_;
   const std::shared_ptr<ChunkProducer> producer_;
   const vm::TextRange range_;
   const std::size_t bytes_max_;
-  std::function<void(std::optional<Block>)> done_;
-  Block block_;
+  std::function<void(std::optional<SentRange>)> done_;
+  SentRange sent_;
 };
 
-class BlockSource final : public words::CutSource {
+class SentRangeSource final : public words::CutSource {
  public:
-  explicit BlockSource(Block block)
-      : text_count_(block.text_count), can_seek_(block.can_seek), is_complete_(block.is_complete) {
-    for (const Block::Begin& begin : block.begins) begins_.push_back({begin.offset, begin.text, begin.is_separated});
-    data::Buffer* const buffer = data::Buffer::adopt(std::move(block.bytes));
+  explicit SentRangeSource(SentRange sent)
+      : text_count_(sent.text_count), can_seek_(sent.can_seek), is_complete_(sent.is_complete) {
+    for (const SentRange::Begin& begin : sent.begins) begins_.push_back({begin.offset, begin.text, begin.is_separated});
+    data::Buffer* const buffer = data::Buffer::adopt(std::move(sent.bytes));
     bytes_ = {buffer, {buffer->bytes, buffer->size_bytes}};
   }
 
@@ -87,7 +87,7 @@ class BlockSource final : public words::CutSource {
   std::size_t text_count() const override { return text_count_; }
   bool can_seek(std::size_t) const override { return can_seek_; }
   ChunkSource* open_texts(const vm::TextRange&, const std::function<void()>&) const override {
-    auto* const self = const_cast<BlockSource*>(this);
+    auto* const self = const_cast<SentRangeSource*>(this);
     self->retain();
     return self;
   }
@@ -103,21 +103,21 @@ class BlockSource final : public words::CutSource {
 
 }  // namespace
 
-std::string Block::hash() const { return syntax::hash_bytes(bytes).hex(); }
+std::string SentRange::hash() const { return syntax::hash_bytes(bytes).hex(); }
 
-void read_block(IoThread& io, const ChunkProducer& files, const vm::TextRange& range, std::size_t bytes_max,
-                std::function<void(std::optional<Block>)> done) {
-  std::make_shared<BlockReader>(io, files, range, bytes_max, std::move(done))->resume();
+void read_range(IoThread& io, const ChunkProducer& files, const vm::TextRange& range, std::size_t bytes_max,
+                std::function<void(std::optional<SentRange>)> done) {
+  std::make_shared<RangeReader>(io, files, range, bytes_max, std::move(done))->resume();
 }
 
-vm::ChunkSource* make_block_source(Block block) {
+vm::ChunkSource* make_range_source(SentRange sent) {
   std::size_t least = 0;
-  for (const Block::Begin& begin : block.begins) {
-    if (begin.offset < least || begin.offset >= block.bytes.size() || (begin.is_separated && begin.offset == 0))
+  for (const SentRange::Begin& begin : sent.begins) {
+    if (begin.offset < least || begin.offset >= sent.bytes.size() || (begin.is_separated && begin.offset == 0))
       return nullptr;
     least = begin.offset + 1;
   }
-  return new BlockSource(std::move(block));
+  return new SentRangeSource(std::move(sent));
 }
 
 }  // namespace m31::runtime

@@ -1,5 +1,5 @@
-// FlowAgents: the mappers that a host can start for one flow in processes on its agents (kernel/words/flows). It
-// carries their orders and answers without looking into them. When it is destroyed, the processes end.
+// MapperProxies: the coordinator's handle on the mappers that one flow has in processes on agents (kernel/words/flows).
+// It carries their orders and answers without looking into them. When it is destroyed, the processes end.
 //
 // Thread: any. No function waits, or calls Events before it returns.
 #pragma once
@@ -17,7 +17,7 @@
 
 namespace m31::vm {
 
-class FlowAgents {
+class MapperProxies {
  public:
   using MapperId = std::uint32_t;  // It is below 2^31, and is not used twice.
 
@@ -43,7 +43,7 @@ class FlowAgents {
     std::uint64_t bytes = 0;  // This is the size of the split.
   };
 
-  virtual ~FlowAgents() = default;
+  virtual ~MapperProxies() = default;
   virtual bool is_exclusive() const = 0;  // The user wants the work done by agents, whatever that costs.
   virtual const code::FnCode* find_code(std::string_view identity) = 0;
   // If some of the agents have the flow's texts on their disks, only those get mappers, and each gets at least one.

@@ -8,8 +8,8 @@
 #include <memory>
 
 #include "runtime/constellation/constellation.h"
-#include "runtime/splits/flow_holders.h"
-#include "runtime/splits/split_messages.h"
+#include "runtime/mappers/coordinator/flow_holders.h"
+#include "runtime/mappers/split_messages.h"
 
 namespace m31::runtime {
 
@@ -28,7 +28,7 @@ class FlowSharing : public std::enable_shared_from_this<FlowSharing> {
   // Returns a request that asks the agent about the sample, unless it cannot share the files anyway.
   StartMapper request_for(const Constellation::Working& agent) const;
   std::optional<std::vector<TextAddress>> addresses(const vm::TextRange& texts, bool is_on_this_machine) const;
-  void read(const vm::TextRange& texts, std::function<void(std::optional<Block>)> done) const;
+  void read(const vm::TextRange& texts, std::function<void(std::optional<SentRange>)> done) const;
 
  private:
   IoThread& io_;

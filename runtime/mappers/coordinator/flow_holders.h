@@ -8,7 +8,7 @@
 #include <string>
 #include <vector>
 
-#include "kernel/vm/flow_agents.h"
+#include "kernel/vm/mapper_proxies.h"
 #include "runtime/constellation/constellation.h"
 #include "runtime/drivers/store/stored_texts.h"
 
@@ -20,7 +20,7 @@ class FlowHolders {
   static std::shared_ptr<const FlowHolders> find(const FlowSource& source,
                                                  std::span<const Constellation::Working> working);
 
-  const vm::FlowAgents::Holding& holding() const { return holding_; }
+  const vm::MapperProxies::Holding& holding() const { return holding_; }
   std::optional<vm::HolderId> id_of(std::string_view name) const;
   std::vector<StoredText> texts(const vm::TextRange& range) const;
   std::string describe() const;  // Returns what `explain` says about where each part is read.
@@ -33,7 +33,7 @@ class FlowHolders {
   const std::shared_ptr<const Flow> flow_;
   std::vector<std::string> names_;  // They are sorted, and a holder's id is its index.
   std::vector<bool> is_working_;    // This is about the moment at which the flow began.
-  vm::FlowAgents::Holding holding_;
+  vm::MapperProxies::Holding holding_;
 };
 
 }  // namespace m31::runtime

@@ -1,4 +1,4 @@
-#include "runtime/splits/split_server.h"
+#include "runtime/mappers/agent/split_server.h"
 
 #include <poll.h>
 #include <sys/prctl.h>
@@ -8,14 +8,14 @@
 
 #include "kernel/base/memory.h"
 #include "kernel/data/codec.h"
-#include "kernel/words/flows/agent_mapper.h"
+#include "kernel/words/flows/agent_side_mapper.h"
 #include "runtime/concurrency/event_count.h"
 #include "runtime/drivers/json_loader.h"
+#include "runtime/mappers/agent/shared_texts.h"
+#include "runtime/mappers/split_messages.h"
 #include "runtime/offload/code_cache.h"
 #include "runtime/offload/turn_process.h"
 #include "runtime/shared_store/client/held_files.h"
-#include "runtime/splits/shared_texts.h"
-#include "runtime/splits/split_messages.h"
 #include "runtime/wire/frame_stream.h"
 
 namespace m31::runtime {
@@ -74,7 +74,7 @@ class SplitServer {
 
   void start(const StartMapper& request) {
     for (const std::string& cell : request.cells) code_.add(cell);
-    mapper_ = words::AgentMapper::make(request.job, CodeCache::find_in, &code_, make_json_parser);
+    mapper_ = words::AgentSideMapper::make(request.job, CodeCache::find_in, &code_, make_json_parser);
     if (!mapper_ && !request.job.empty()) ::_exit(1);
     const bool shares_files =
         held_ || (texts_ && request.sample && texts_->has_sample(*request.sample, request.sample_hash));
@@ -84,7 +84,7 @@ class SplitServer {
 
   SplitAnswer read(ReadSplit order) {
     words::Counted<vm::ChunkSource> files;
-    if (order.block) files.reset(make_block_source(std::move(*order.block)));
+    if (order.sent) files.reset(make_range_source(std::move(*order.sent)));
     if (texts_ && !order.addresses.empty()) files = texts_->open(order.addresses);
     if (held_ && !order.stored.empty()) files = open_held_texts(*held_, std::move(order.stored));
     if (!mapper_->begin(order.split, std::move(files), [this] { has_text_.release(); })) return {};
@@ -111,7 +111,7 @@ class SplitServer {
   replication::HeldFiles* const held_;
   FrameReader reader_{split_message_bytes_max};
   CodeCache code_;
-  std::unique_ptr<words::AgentMapper> mapper_;
+  std::unique_ptr<words::AgentSideMapper> mapper_;
   std::counting_semaphore<> has_text_{0};
   std::uint64_t looked_ns_ = 0;
 };

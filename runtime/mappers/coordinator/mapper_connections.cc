@@ -1,4 +1,4 @@
-#include "runtime/splits/mapper_fleet.h"
+#include "runtime/mappers/coordinator/mapper_connections.h"
 
 #include <algorithm>
 #include <set>
@@ -11,13 +11,13 @@
 namespace m31::runtime {
 namespace {
 
-constexpr std::chrono::milliseconds fleet_tick{20}, mapper_idle_time_max{2'000}, mapper_start_time_max{10'000};
+constexpr std::chrono::milliseconds mapper_tick{20}, mapper_idle_time_max{2'000}, mapper_start_time_max{10'000};
 constexpr std::chrono::milliseconds first_retry_after{250};
 constexpr std::size_t descriptors_per_mapper = 8;
 
 }  // namespace
 
-void MapperFleet::begin(std::string job, std::weak_ptr<vm::FlowAgents::Events> events) {
+void MapperConnections::begin(std::string job, std::weak_ptr<vm::MapperProxies::Events> events) {
   job_ = std::move(job);
   events_ = std::move(events);
   cells_ = constellation_.cells(session_, 0);
@@ -28,7 +28,7 @@ void MapperFleet::begin(std::string job, std::weak_ptr<vm::FlowAgents::Events> e
   });
 }
 
-void MapperFleet::want(std::size_t mappers, bool sends_blocks) {
+void MapperConnections::want(std::size_t mappers, bool sends_blocks) {
   wanted_ = mappers;
   sends_blocks_ = sends_blocks;
   if (has_sample_) recruit();
@@ -36,7 +36,7 @@ void MapperFleet::want(std::size_t mappers, bool sends_blocks) {
   tell_tick();
 }
 
-void MapperFleet::close() {
+void MapperConnections::close() {
   wanted_ = 0;
   events_.reset();
   while (!processes_.empty()) remove(processes_.begin()->first);
@@ -44,7 +44,7 @@ void MapperFleet::close() {
     constellation_.log("nodes", "in a flow, " + (traffic.empty() ? "no agent did any work" : traffic));
 }
 
-void MapperFleet::recruit() {
+void MapperConnections::recruit() {
   if (wanted_ == 0) return;
   std::vector<Constellation::Working> candidates = constellation_.working();
   std::set<WorkerId> working;
@@ -62,7 +62,7 @@ void MapperFleet::recruit() {
 }
 
 // Returns false if this agent is not to get another process now.
-bool MapperFleet::start_process(const Constellation::Working& agent) {
+bool MapperConnections::start_process(const Constellation::Working& agent) {
   Agent& known = agents_[agent.worker];
   const SteadyTime now = std::chrono::steady_clock::now();
   if (known.processes >= agent.cores || now < known.retry_at || (agent.is_on_this_machine && !uses_this_machine_))
@@ -77,12 +77,13 @@ bool MapperFleet::start_process(const Constellation::Working& agent) {
   return launch(agent, std::move(request), std::nullopt);
 }
 
-bool MapperFleet::launch(const Constellation::Working& agent, StartMapper request, std::optional<vm::HolderId> holder) {
+bool MapperConnections::launch(const Constellation::Working& agent, StartMapper request,
+                               std::optional<vm::HolderId> holder) {
   const MapperId id = ++last_id_;
   const auto slot =
-      constellation_.hold(session_, agent.worker, [&io = io_, fleet = weak_from_this(), id](const TurnResult&) {
-        io.post([fleet, id] {
-          if (const auto self = fleet.lock()) self->remove(id);
+      constellation_.hold(session_, agent.worker, [&io = io_, connections = weak_from_this(), id](const TurnResult&) {
+        io.post([connections, id] {
+          if (const auto self = connections.lock()) self->remove(id);
         });
       });
   if (!slot) return false;
@@ -103,7 +104,7 @@ bool MapperFleet::launch(const Constellation::Working& agent, StartMapper reques
   return true;
 }
 
-void MapperFleet::remove(MapperId id) {
+void MapperConnections::remove(MapperId id) {
   const auto removed = processes_.extract(id);
   if (!removed) return;
   const Process& process = removed.mapped();
@@ -118,7 +119,7 @@ void MapperFleet::remove(MapperId id) {
   if (const auto events = events_.lock()) events->lost(id);
 }
 
-void MapperFleet::on_frame(MapperId id, std::string_view frame) {
+void MapperConnections::on_frame(MapperId id, std::string_view frame) {
   Process& process = processes_.at(id);
   if (process.state == Process::State::starting) {
     if (const auto ready = codec::decode<MapperReady>(frame)) return on_ready(id, process, *ready);
@@ -128,7 +129,7 @@ void MapperFleet::on_frame(MapperId id, std::string_view frame) {
   remove(id);
 }
 
-void MapperFleet::on_ready(MapperId id, Process& process, const MapperReady& ready) {
+void MapperConnections::on_ready(MapperId id, Process& process, const MapperReady& ready) {
   const bool is_news = !std::exchange(agents_[process.agent.worker].shares_files, ready.shares_files).has_value();
   process.shares_files = ready.shares_files;
   process.state = Process::State::idle;
@@ -142,7 +143,7 @@ void MapperFleet::on_ready(MapperId id, Process& process, const MapperReady& rea
   tell_tick();
 }
 
-void MapperFleet::on_answer(MapperId id, std::optional<std::string> outcome) {
+void MapperConnections::on_answer(MapperId id, std::optional<std::string> outcome) {
   Process& process = processes_.at(id);
   process.state = Process::State::idle;
   process.since = std::chrono::steady_clock::now();
@@ -159,7 +160,7 @@ void MapperFleet::on_answer(MapperId id, std::optional<std::string> outcome) {
   if (process.is_leaving) remove(id);
 }
 
-void MapperFleet::send(MapperId id, vm::FlowAgents::Order order) {
+void MapperConnections::send(MapperId id, vm::MapperProxies::Order order) {
   const auto found = processes_.find(id);
   if (found == processes_.end()) return;
   Process& process = found->second;
@@ -176,21 +177,21 @@ void MapperFleet::send(MapperId id, vm::FlowAgents::Order order) {
     return process.stream->send(codec::encode(ToMapper(ReadSplit{std::move(order.split), std::move(*addresses)})));
   }
   sharing_->read(order.texts,
-                 [self = shared_from_this(), id, split = std::move(order.split)](std::optional<Block> block) {
+                 [self = shared_from_this(), id, split = std::move(order.split)](std::optional<SentRange> sent) {
                    if (!self->processes_.contains(id)) return;
-                   if (!block) return self->on_answer(id, std::nullopt);
-                   self->processes_[id].stream->send(codec::encode(ToMapper(ReadSplit{split, {}, std::move(block)})));
+                   if (!sent) return self->on_answer(id, std::nullopt);
+                   self->processes_[id].stream->send(codec::encode(ToMapper(ReadSplit{split, {}, std::move(sent)})));
                  });
 }
 
-void MapperFleet::stop(MapperId id) {
+void MapperConnections::stop(MapperId id) {
   if (const auto found = processes_.find(id); found != processes_.end())
     found->second.stream->send(codec::encode(ToMapper(StopSplit())));
 }
 
-void MapperFleet::keep_ticking() {
+void MapperConnections::keep_ticking() {
   if (processes_.empty() || std::exchange(is_ticking_, true)) return;
-  io_.loop().add_timer(deadline_after(fleet_tick), [self = shared_from_this()] {
+  io_.loop().add_timer(deadline_after(mapper_tick), [self = shared_from_this()] {
     const SteadyTime now = std::chrono::steady_clock::now();
     std::vector<MapperId> overdue;
     for (const auto& [id, process] : self->processes_) {
@@ -205,7 +206,7 @@ void MapperFleet::keep_ticking() {
   });
 }
 
-void MapperFleet::tell_tick() {
+void MapperConnections::tell_tick() {
   if (const auto events = events_.lock()) events->tick();
 }
 

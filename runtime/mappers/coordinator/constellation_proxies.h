@@ -1,15 +1,16 @@
-// RemoteMappers: the agents as one flow sees them. It passes each call on to a MapperFleet on the I/O thread.
+// ConstellationProxies: the MapperProxies of a flow whose session has agents. It passes each call on to a
+// MapperConnections on the I/O thread.
 #pragma once
 
 #include <memory>
 
-#include "kernel/vm/flow_agents.h"
+#include "kernel/vm/mapper_proxies.h"
+#include "runtime/mappers/coordinator/mapper_connections.h"
 #include "runtime/offload/turn_state.h"
-#include "runtime/splits/mapper_fleet.h"
 
 namespace m31::runtime {
 
-class RemoteMappers final : public vm::FlowAgents {
+class ConstellationProxies final : public vm::MapperProxies {
  public:
   struct Options {
     SessionId session = 0;
@@ -17,16 +18,16 @@ class RemoteMappers final : public vm::FlowAgents {
     bool is_exclusive = false;
     unsigned cores_here = 1;  // The shell runs its own mappers on so many.
   };
-  RemoteMappers(IoThread& io, Constellation& constellation, const FlowSource& source, const Options& options);
-  ~RemoteMappers() override;
-  RemoteMappers(const RemoteMappers&) = delete;
+  ConstellationProxies(IoThread& io, Constellation& constellation, const FlowSource& source, const Options& options);
+  ~ConstellationProxies() override;
+  ConstellationProxies(const ConstellationProxies&) = delete;
 
   bool is_exclusive() const override { return options_.is_exclusive; }
   const code::FnCode* find_code(std::string_view identity) override { return options_.code->find(identity); }
   const Holding& holding() const override;
   void begin(std::string job, std::weak_ptr<Events> events) override;
   void want(std::size_t mappers, bool sends_blocks) override;
-  bool is_starting() const override { return fleet_->is_starting(); }
+  bool is_starting() const override { return connections_->is_starting(); }
   void send(MapperId mapper, Order order) override;
   void stop(MapperId mapper) override;
   void dismiss(MapperId mapper) override;
@@ -39,7 +40,7 @@ class RemoteMappers final : public vm::FlowAgents {
   Constellation& constellation_;
   const Options options_;
   const std::shared_ptr<FlowSharing> sharing_;
-  const std::shared_ptr<MapperFleet> fleet_;
+  const std::shared_ptr<MapperConnections> connections_;
   // These are about the last wish that was passed on. Only the owner of the flow uses them.
   std::size_t wanted_ = 0;
   bool sends_blocks_ = false;

@@ -1,10 +1,10 @@
-#include "runtime/splits/agent_survey.h"
+#include "runtime/mappers/coordinator/agent_survey.h"
 
 #include <map>
 
 #include "kernel/data/codec.h"
 #include "runtime/io/descriptor_limit.h"
-#include "runtime/splits/agent_report.h"
+#include "runtime/mappers/coordinator/agent_report.h"
 #include "runtime/wire/frame_stream.h"
 
 namespace m31::runtime {

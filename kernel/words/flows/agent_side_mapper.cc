@@ -1,4 +1,4 @@
-#include "kernel/words/flows/agent_mapper.h"
+#include "kernel/words/flows/agent_side_mapper.h"
 
 #include <utility>
 
@@ -35,19 +35,19 @@ class SentOrigin final : public CutSource {
 
 }  // namespace
 
-std::unique_ptr<AgentMapper> AgentMapper::make(std::string_view job, vm::FindCode find, void* context,
-                                               data::MakeJsonParser make_json_parser) {
+std::unique_ptr<AgentSideMapper> AgentSideMapper::make(std::string_view job, vm::FindCode find, void* context,
+                                                       data::MakeJsonParser make_json_parser) {
   auto sent = codec::decode<SentJob>(job);
   if (!sent) return nullptr;
   const code::FnCode* const code = find(context, sent->identity, 0);
   if (!code) return nullptr;
-  std::unique_ptr<AgentMapper> made(new AgentMapper);
+  std::unique_ptr<AgentSideMapper> made(new AgentSideMapper);
   made->job_ = {code, nullptr, std::move(sent->stages), sent->gives_items, true, make_json_parser, sent->packs_parts};
   made->mapper_ = Mapper::decode(made->job_, sent->mapper, find, context);
   return made->mapper_ ? std::move(made) : nullptr;
 }
 
-bool AgentMapper::begin(std::string_view split, Counted<vm::ChunkSource> files, const std::function<void()>& wake) {
+bool AgentSideMapper::begin(std::string_view split, Counted<vm::ChunkSource> files, const std::function<void()>& wake) {
   attempt_ = std::make_shared<Attempt>();
   SentTexts texts;
   if (!decode_attempt(split, *attempt_, texts)) return false;
@@ -58,7 +58,7 @@ bool AgentMapper::begin(std::string_view split, Counted<vm::ChunkSource> files, 
   return true;
 }
 
-std::optional<std::string> AgentMapper::take_outcome() {
+std::optional<std::string> AgentSideMapper::take_outcome() {
   const Outcome outcome = mapper_->take_outcome();
   job_.origin.reset();
   const std::shared_ptr<Attempt> attempt = std::move(attempt_);

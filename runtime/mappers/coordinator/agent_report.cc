@@ -1,4 +1,4 @@
-#include "runtime/splits/agent_report.h"
+#include "runtime/mappers/coordinator/agent_report.h"
 
 #include <fmt/format.h>
 
