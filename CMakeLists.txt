@@ -185,7 +185,7 @@ m31_sources(kernel_sources RECURSE IN kernel EXCLUDE "/kernel/jit/")
 m31_sources(jit_sources IN kernel/jit)
 m31_batches(jit_sources)
 # In kernel/code two vocabularies of operations meet; three words name the parts of their states alike.
-file(GLOB apart RELATIVE ${CMAKE_SOURCE_DIR} kernel/code/*.cc)
+file(GLOB apart RELATIVE ${CMAKE_SOURCE_DIR} kernel/code/*.cc kernel/code/flows/*.cc)
 m31_batches(kernel_sources ${apart} kernel/vm/interpreter.cc kernel/vm/step.cc
             kernel/words/natives_columnar.cc kernel/words/natives_freq.cc kernel/words/natives_order.cc kernel/words/natives_tokens.cc)
 m31_library(m31_kernel SOURCES ${kernel_sources} ${jit_sources} ${library_cc} ${zones_cc}

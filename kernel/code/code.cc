@@ -10,7 +10,7 @@
 
 #include "kernel/code/call_site.h"
 #include "kernel/code/codegen.h"
-#include "kernel/code/flow_cut.h"
+#include "kernel/code/flows/flow_cut.h"
 #include "kernel/code/symbols.h"
 #include "kernel/code/traced.h"
 #include "kernel/vm/object_walk.h"

@@ -5,7 +5,7 @@
 // Not where the body leaves its loop, nor where a function gives in several places, ends early or catches errors: those take turns.
 #include <algorithm>
 
-#include "kernel/code/flow_shape.h"
+#include "kernel/code/flows/flow_shape.h"
 #include "kernel/code/inliner.h"
 #include "kernel/code/purity.h"
 

@@ -4,11 +4,11 @@
 #include <algorithm>
 
 #include "kernel/code/copies.h"
-#include "kernel/code/flow_cut.h"
+#include "kernel/code/flows/flow_cut.h"
 #include "kernel/code/fold.h"
 #include "kernel/code/purity.h"
 #include "kernel/code/small_values.h"
-#include "kernel/code/used_fields.h"
+#include "kernel/code/flows/used_fields.h"
 
 namespace m31::code {
 namespace {

@@ -1,4 +1,4 @@
-// The native words that kernel/code/flow_cut.h puts into the function of a flow. Their first argument is what
+// The native words that kernel/code/flows/flow_cut.h puts into the function of a flow. Their first argument is what
 // `flow.begin` returned: a FlowRun in the owner, the Mapper in a mapper, a NodeFlow if its files lie on several nodes,
 // and the source itself if it is not split.
 #include "kernel/vm/layout.h"

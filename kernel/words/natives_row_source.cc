@@ -1,6 +1,6 @@
 // What the reader behind a stream of rows knows: its columns and its file. It is found through the functions of the
 // library that leave rows out but change none, so that `csv | filter(..)` has columns even if no row passes.
-#include "kernel/code/flow_roles.h"
+#include "kernel/code/flows/flow_roles.h"
 #include "kernel/vm/empty_table.h"
 #include "kernel/vm/held.h"
 #include "kernel/words/streams/record_stream.h"
@@ -52,7 +52,7 @@ NativeStatus source_file(NativeCall& call) {
   return done(call, vm::make_string(call.heap, rows ? rows->file_name() : std::string_view()));
 }
 
-// args: a reader's stream, and the names of the fields that the program looks at (kernel/code/used_fields.h).
+// args: a reader's stream, and the names of the fields that the program looks at (kernel/code/flows/used_fields.h).
 template <void (RowStream::*read)(std::vector<std::string>)>
 NativeStatus narrow_rows(NativeCall& call) {
   std::vector<std::string> names;

@@ -11,7 +11,7 @@
 #include "kernel/data/codec.h"
 #include "runtime/drivers/call_queue.h"
 #include "runtime/drivers/drivers.h"
-#include "runtime/drivers/file_search.h"
+#include "runtime/drivers/sources/file_search.h"
 #include "runtime/drivers/host_files.h"
 
 namespace m31::runtime {

@@ -13,7 +13,7 @@
 #include <vector>
 
 #include "kernel/vm/host.h"
-#include "runtime/drivers/stream_source.h"
+#include "runtime/drivers/sources/stream_source.h"
 #include "runtime/sandbox/sandbox.h"
 
 namespace m31::runtime {

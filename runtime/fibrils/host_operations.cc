@@ -22,7 +22,7 @@
 #include "runtime/drivers/store/fs_transaction.h"
 #include "runtime/drivers/store/record_flow.h"
 #include "runtime/drivers/store/stored_driver.h"
-#include "runtime/drivers/stream_source.h"
+#include "runtime/drivers/sources/stream_source.h"
 #include "runtime/fibrils/fibril_host.h"
 #include "runtime/fibrils/host_names.h"
 #include "runtime/fibrils/host_observe.h"

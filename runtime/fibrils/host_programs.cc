@@ -4,7 +4,7 @@
 #include "runtime/drivers/sh/open_program.h"
 #include "runtime/drivers/sh/program_flow.h"
 #include "runtime/drivers/sh/sh_driver.h"
-#include "runtime/drivers/stream_source.h"
+#include "runtime/drivers/sources/stream_source.h"
 #include "runtime/fibrils/fibril_host.h"
 #include "runtime/fibrils/host_streams.h"
 #include "runtime/node/node.h"

@@ -9,7 +9,7 @@
 #include <tuple>
 #include <vector>
 
-#include "runtime/drivers/stream_source.h"
+#include "runtime/drivers/sources/stream_source.h"
 
 namespace m31::runtime {
 

@@ -7,8 +7,8 @@
 #include <variant>
 #include <vector>
 
+#include "runtime/drivers/sources/stream_source.h"
 #include "runtime/drivers/store/stored_texts.h"
-#include "runtime/drivers/stream_source.h"
 #include "runtime/mappers/sent_range.h"
 #include "runtime/shared_store/protocol/store_formats.h"
 

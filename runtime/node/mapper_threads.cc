@@ -5,7 +5,7 @@
 #include <algorithm>
 #include <cstdlib>
 
-#include "runtime/drivers/stream_source.h"
+#include "runtime/drivers/sources/stream_source.h"
 #include "runtime/fibrils/fibril_spans.h"
 #include "runtime/node/free_memory.h"
 #include "runtime/recording/flow_log.h"

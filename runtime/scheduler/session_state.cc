@@ -2,7 +2,7 @@
 
 #include <algorithm>
 
-#include "runtime/drivers/stream_source.h"
+#include "runtime/drivers/sources/stream_source.h"
 #include "runtime/sandbox/sandbox.h"
 #include "runtime/scheduler/processor.h"
 #include "runtime/scheduler/scheduler.h"

@@ -6,7 +6,7 @@
 #include <algorithm>
 
 #include "kernel/data/plot_svg.h"
-#include "runtime/drivers/stream_source.h"
+#include "runtime/drivers/sources/stream_source.h"
 #include "runtime/inspect/machines.h"
 #include "runtime/node/node.h"
 #include "runtime/recording/flow_log.h"

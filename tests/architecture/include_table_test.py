@@ -23,11 +23,11 @@ MAY_INCLUDE = {
 
 # The folders of each part, as its README lists them: a file includes only its own folder and those before it. "" is the part's top.
 ORDER = {
-    "kernel": ["base", "syntax", "types", "calendar", "data", "code", "vm", "jit", "words/text", "words/streams", "words/regex",
+    "kernel": ["base", "syntax", "types", "calendar", "data", "code", "code/flows", "vm", "jit", "words/text", "words/streams", "words/regex",
                "words/csv", "words/json", "words/flows", "words/keyed", "words",
                "checker", "checker/infer", "assist"],
     "runtime": ["", "concurrency", "addresses", "io", "machine", "parse", "jail", "plugins/duck", "plugins/http", "plugins/json", "sandbox", "recording", "drivers",
-                "drivers/http", "drivers/objects", "drivers/sh", "drivers/store", "launchers", "wire", "offload", "constellation",
+                "drivers/sources", "drivers/http", "drivers/objects", "drivers/sh", "drivers/store", "launchers", "wire", "offload", "constellation",
                 "shared_store/protocol", "shared_store/placement", "shared_store/queries", "shared_store/client", "shared_store/replica/raft",
                 "shared_store/replica/disk", "shared_store/replica", "shared_store/replica/process",
                 "publish", "serve", "mappers", "mappers/agent", "mappers/coordinator", "channels", "fibrils",
@@ -38,9 +38,10 @@ ORDER = {
 SOURCES_MAY_ALSO_INCLUDE = {
     "kernel/types": {"data"},
     "kernel/calendar": {"vm"},
-    "kernel/code": {"vm", "checker"},
+    "kernel/code": {"code/flows", "vm", "checker"},
     "kernel/vm": {"jit"},
     "kernel/checker": {"checker/infer"},
+    "runtime/drivers": {"drivers/sources"},
     "runtime/fibrils": {"scheduler", "node", "inspect", "top"},
     "runtime/fault_injection": {"scheduler"},
     "runtime/liveness": {"scheduler", "inspect"},

@@ -1,5 +1,5 @@
 #!/usr/bin/python3
-"""The table of roles in kernel/code/flow_roles.h, as `explain` shows it."""
+"""The table of roles in kernel/code/flows/flow_roles.h, as `explain` shows it."""
 import os
 import pathlib
 import re
@@ -9,7 +9,7 @@ import unittest
 sys.path.insert(0, os.path.join(os.path.dirname(__file__), "..", "support"))
 import shell  # noqa: E402
 
-ROLES = pathlib.Path(__file__).parents[2] / "kernel/code/flow_roles.h"
+ROLES = pathlib.Path(__file__).parents[2] / "kernel/code/flows/flow_roles.h"
 LINES, ROWS = 'files("t.csv")', 'files("t.csv") | csv'
 NUMBERS = ROWS + " | map(.n)"
 # Each flow is split up to its last function.

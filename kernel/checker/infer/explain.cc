@@ -106,7 +106,7 @@ Expr* Inference::explain(std::vector<Arg> args, const Node& node) {
   Expr* head = looked_at(*steps[first_here - 1]);
   const Type* type = known(vars.zonk(head->type), steps[0]->span);
   std::string plan;
-  // How a flow is split is only known when its code is made, so the flow goes along in a branch that is never taken (kernel/code/flow_cut.cc).
+  // How a flow is split is only known when its code is made, so the flow goes along in a branch that is never taken (kernel/code/flows/flow_cut.cc).
   std::vector<Expr*> statements;
   Expr* splits = string_const("", node.span);
   if (type->kind == TypeKind::stream && opens_lazily(last_of(*head))) {

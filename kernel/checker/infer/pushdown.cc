@@ -10,8 +10,8 @@
 #include "kernel/checker/infer/group_fusion.h"
 #include "kernel/checker/infer/inference.h"
 #include "kernel/checker/infer/visible_names.h"
-#include "kernel/code/flow_roles.h"
-#include "kernel/code/flow_shape.h"
+#include "kernel/code/flows/flow_roles.h"
+#include "kernel/code/flows/flow_shape.h"
 
 namespace m31::types {
 

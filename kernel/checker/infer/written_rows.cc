@@ -2,7 +2,7 @@
 
 #include <utility>
 
-#include "kernel/code/flow_roles.h"
+#include "kernel/code/flows/flow_roles.h"
 
 namespace m31::types {
 namespace {

@@ -1,4 +1,5 @@
-// FlowRun: the owner's side of a flow that may be split. The function that kernel/code/flow_cut.h makes runs this loop:
+// FlowRun: the owner's side of a flow that may be split. The function that kernel/code/flows/flow_cut.h makes runs this
+// loop:
 //
 //   do:  read a segment, which is the input up to the next cut, as the program says
 //        while next_part: merge take_part, or refuse it

@@ -64,7 +64,7 @@ void Mapper::limit_memory() {
   vm::set_memory_max(*fibril_, vm::used_bytes(*fibril_) + (job_.gives_items ? items_bytes_max : part_bytes_max), {});
 }
 
-// The first argument is the source, or a tuple that starts with it (kernel/code/flow_cut.h).
+// The first argument is the source, or a tuple that starts with it (kernel/code/flows/flow_cut.h).
 Slot Mapper::copy_with_own_source(const types::Type* type, Slot first) {
   vm::Heap& heap = fibril_->heap;
   const vm::Root source(heap, vm::make_handle(heap, this));

@@ -9,7 +9,7 @@
 #include "runtime/drivers/driver.h"
 #include "runtime/drivers/http/http_client.h"
 #include "runtime/drivers/parse_client.h"
-#include "runtime/drivers/stream_source.h"
+#include "runtime/drivers/sources/stream_source.h"
 #include "runtime/session.h"
 
 namespace m31::runtime {

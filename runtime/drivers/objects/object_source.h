@@ -5,7 +5,7 @@
 #include <memory>
 
 #include "runtime/drivers/objects/object_search.h"
-#include "runtime/drivers/stream_source.h"
+#include "runtime/drivers/sources/stream_source.h"
 
 namespace m31::runtime {
 

@@ -18,7 +18,7 @@
 #include "runtime/drivers/sh/error_output.h"
 #include "runtime/drivers/sh/program_handle.h"
 #include "runtime/drivers/sh/sh_program.h"
-#include "runtime/drivers/stream_source.h"
+#include "runtime/drivers/sources/stream_source.h"
 #include "runtime/io/io_thread.h"
 
 namespace m31::runtime {

@@ -13,7 +13,7 @@
 
 #include "kernel/words/streams/text_stream.h"
 #include "runtime/drivers/sh/open_program.h"
-#include "runtime/drivers/stream_source.h"
+#include "runtime/drivers/sources/stream_source.h"
 
 namespace m31::runtime {
 

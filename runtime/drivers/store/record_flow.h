@@ -9,7 +9,7 @@
 
 #include "kernel/words/streams/record_stream.h"
 #include "runtime/drivers/driver.h"
-#include "runtime/drivers/stream_source.h"
+#include "runtime/drivers/sources/stream_source.h"
 
 namespace m31::runtime {
 

@@ -6,7 +6,7 @@
 #include <memory>
 #include <vector>
 
-#include "runtime/drivers/stream_source.h"
+#include "runtime/drivers/sources/stream_source.h"
 #include "store/files/files.h"
 
 namespace m31::runtime {

@@ -7,7 +7,7 @@
 #include <span>
 #include <vector>
 
-#include "runtime/drivers/stream_source.h"
+#include "runtime/drivers/sources/stream_source.h"
 #include "store/files/file_store.h"
 
 namespace m31::runtime {

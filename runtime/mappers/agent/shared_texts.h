@@ -8,7 +8,7 @@
 
 #include "kernel/words/streams/text_stream.h"
 #include "runtime/drivers/http/http_client.h"
-#include "runtime/drivers/stream_source.h"
+#include "runtime/drivers/sources/stream_source.h"
 #include "runtime/session.h"
 
 namespace m31::runtime {

@@ -1,4 +1,4 @@
-#include "runtime/drivers/stream_source.h"
+#include "runtime/drivers/sources/stream_source.h"
 
 #include <fcntl.h>
 #include <signal.h>
@@ -11,7 +11,7 @@
 #include <random>
 #include <thread>
 
-#include "runtime/drivers/chunk_intake.h"
+#include "runtime/drivers/sources/chunk_intake.h"
 #include "tests/support/seed.h"
 #include "tests/support/waiting.h"
 

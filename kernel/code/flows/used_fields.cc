@@ -1,10 +1,10 @@
-#include "kernel/code/used_fields.h"
+#include "kernel/code/flows/used_fields.h"
 
 #include <algorithm>
 #include <string_view>
 
 #include "kernel/code/expr_builder.h"
-#include "kernel/code/row_uses.h"
+#include "kernel/code/flows/row_uses.h"
 
 namespace m31::code {
 namespace {

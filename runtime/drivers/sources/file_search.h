@@ -9,7 +9,7 @@
 #include <vector>
 
 #include "runtime/drivers/driver.h"
-#include "runtime/drivers/file_list.h"
+#include "runtime/drivers/sources/file_list.h"
 
 namespace m31::runtime {
 

@@ -1,4 +1,4 @@
-#include "runtime/drivers/chunk_intake.h"
+#include "runtime/drivers/sources/chunk_intake.h"
 
 #include <cstdlib>
 #include <utility>

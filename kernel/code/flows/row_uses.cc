@@ -1,4 +1,4 @@
-#include "kernel/code/row_uses.h"
+#include "kernel/code/flows/row_uses.h"
 
 #include <algorithm>
 #include <map>
@@ -7,7 +7,7 @@
 #include <tuple>
 #include <vector>
 
-#include "kernel/code/flow_roles.h"
+#include "kernel/code/flows/flow_roles.h"
 
 namespace m31::code {
 namespace {

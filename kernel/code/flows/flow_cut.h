@@ -5,7 +5,7 @@
 // reader takes their items in order.
 #pragma once
 
-#include "kernel/code/flow_functions.h"
+#include "kernel/code/flows/flow_functions.h"
 
 namespace m31::code {
 

@@ -1,4 +1,4 @@
-#include "runtime/drivers/file_list.h"
+#include "runtime/drivers/sources/file_list.h"
 
 #include <unistd.h>
 

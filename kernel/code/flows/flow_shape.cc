@@ -1,11 +1,11 @@
-#include "kernel/code/flow_shape.h"
+#include "kernel/code/flows/flow_shape.h"
 
 #include <algorithm>
 
-#include "kernel/code/flow_joins.h"
-#include "kernel/code/flow_roles.h"
+#include "kernel/code/flows/flow_joins.h"
+#include "kernel/code/flows/flow_roles.h"
+#include "kernel/code/flows/used_fields.h"
 #include "kernel/code/loop_shape.h"
-#include "kernel/code/used_fields.h"
 
 namespace m31::code {
 namespace {

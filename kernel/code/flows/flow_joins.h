@@ -6,7 +6,7 @@
 #pragma once
 
 #include "kernel/code/expr_builder.h"
-#include "kernel/code/flow_shape.h"
+#include "kernel/code/flows/flow_shape.h"
 
 namespace m31::code {
 

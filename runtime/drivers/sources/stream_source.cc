@@ -1,4 +1,4 @@
-#include "runtime/drivers/stream_source.h"
+#include "runtime/drivers/sources/stream_source.h"
 
 #include <errno.h>
 #include <fcntl.h>

@@ -1,4 +1,4 @@
-#include "runtime/drivers/flow_traffic.h"
+#include "runtime/drivers/sources/flow_traffic.h"
 
 #include <fmt/format.h>
 

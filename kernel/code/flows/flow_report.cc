@@ -1,9 +1,9 @@
-#include "kernel/code/flow_report.h"
+#include "kernel/code/flows/flow_report.h"
 
 #include <algorithm>
 #include <vector>
 
-#include "kernel/code/used_fields.h"
+#include "kernel/code/flows/used_fields.h"
 
 namespace m31::code {
 namespace {

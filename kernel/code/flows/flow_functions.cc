@@ -1,9 +1,9 @@
-#include "kernel/code/flow_functions.h"
+#include "kernel/code/flows/flow_functions.h"
 
 #include <algorithm>
 #include <utility>
 
-#include "kernel/code/flow_joins.h"
+#include "kernel/code/flows/flow_joins.h"
 
 namespace m31::code {
 namespace {

@@ -1,4 +1,4 @@
-#include "runtime/drivers/file_search.h"
+#include "runtime/drivers/sources/file_search.h"
 
 #include <fmt/format.h>
 #include <unistd.h>

@@ -23,10 +23,10 @@
 
 #include "kernel/vm/native.h"
 #include "runtime/concurrency/guarded.h"
-#include "runtime/drivers/chunk_intake.h"
+#include "runtime/drivers/sources/chunk_intake.h"
 #include "runtime/drivers/driver.h"
-#include "runtime/drivers/file_list.h"
-#include "runtime/drivers/flow_traffic.h"
+#include "runtime/drivers/sources/file_list.h"
+#include "runtime/drivers/sources/flow_traffic.h"
 #include "runtime/io/io_thread.h"
 
 namespace m31::runtime {

@@ -1,10 +1,10 @@
-#include "kernel/code/flow_cut.h"
+#include "kernel/code/flows/flow_cut.h"
 
 #include <algorithm>
 
-#include "kernel/code/flow_joins.h"
-#include "kernel/code/flow_report.h"
-#include "kernel/code/flow_roles.h"
+#include "kernel/code/flows/flow_joins.h"
+#include "kernel/code/flows/flow_report.h"
+#include "kernel/code/flows/flow_roles.h"
 #include "kernel/code/loop_shape.h"
 
 namespace m31::code {

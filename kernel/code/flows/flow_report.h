@@ -4,7 +4,7 @@
 #include <span>
 #include <string>
 
-#include "kernel/code/flow_shape.h"
+#include "kernel/code/flows/flow_shape.h"
 
 namespace m31::code {
 

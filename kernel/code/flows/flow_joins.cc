@@ -1,4 +1,4 @@
-#include "kernel/code/flow_joins.h"
+#include "kernel/code/flows/flow_joins.h"
 
 #include <algorithm>
 
