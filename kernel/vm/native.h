@@ -23,6 +23,7 @@
 
 #include "kernel/base/error_kind.h"
 #include "kernel/types/type.h"
+#include "kernel/vm/input_set.h"
 #include "kernel/vm/stream_number.h"
 #include "kernel/vm/stream_use.h"
 #include "kernel/vm/value.h"
@@ -97,13 +98,6 @@ const NativeEntry* find_native_entry(std::string_view name);   // null when ther
 NativeFunction find_native(std::string_view name);   // null when there is none
 
 // ---- Streams, as native words see them ------------------------------------------------------
-// The texts [first, end) of a source. The two offsets are only used if that is a single text.
-struct TextRange {
-  std::size_t first = 0, end = 0;
-  std::uint64_t offset = 0;
-  std::uint64_t expected_end = 0;                // Nothing beyond this offset is read ahead. 0 means the end of the text.
-};
-
 // A Stream value is a Handle whose object is a TextStream or another host stream. Its chunks come
 // from the host as they are read: the first native word that needs one returns `blocked`.
 class ChunkSource : public HostObject {
@@ -133,11 +127,7 @@ class ChunkSource : public HostObject {
   virtual State look(Fibril&) { return State::wait; }    // It is like poll, but nobody is woken after `wait`.
   // What wakes this fibril, once and from any thread, after a word of it returns `blocked`; it may come before that.
   virtual std::function<void()> wake_of(Fibril&) { return nullptr; }
-  virtual std::size_t text_count() const { return 0; }   // So many texts can be opened again.
-  virtual std::uint64_t text_bytes(std::size_t) const { return 0; }   // Returns the size that one of them had when it was listed.
-  virtual bool can_seek(std::size_t) const { return false; }          // Returns whether it can be opened in its middle.
-  // Returns a new source of these texts, with one count. It calls `wake` in place of waking a fibril, unless that is null. Any thread.
-  virtual ChunkSource* open_texts(const TextRange&, const std::function<void()>&) const { return nullptr; }
+  virtual const InputSet& inputs() const { return InputSet::empty(); }
   // Returns where in its file the text goes on after what was taken. It returns nothing unless reading can be taken up there.
   virtual std::optional<std::uint64_t> next_offset() const { return std::nullopt; }
   virtual const ChunkSource& host_source() const { return *this; }    // Returns the source whose bytes this one passes on.

@@ -67,7 +67,7 @@ class RangeReader : public std::enable_shared_from_this<RangeReader> {
   SentRange sent_;
 };
 
-class SentRangeSource final : public words::CutSource {
+class SentRangeSource final : public words::CutSource, private vm::InputSet {
  public:
   explicit SentRangeSource(SentRange sent)
       : text_count_(sent.text_count), can_seek_(sent.can_seek), is_complete_(sent.is_complete) {
@@ -84,17 +84,22 @@ class SentRangeSource final : public words::CutSource {
   vm::SourceFailure failure() const override { return {"a record goes on beyond its block"}; }
   bool gives_bytes() const override { return true; }
   std::span<const TextBegin> text_begins() const override { return begins_; }
-  std::size_t text_count() const override { return text_count_; }
-  bool can_seek(std::size_t) const override { return can_seek_; }
-  ChunkSource* open_texts(const vm::TextRange&, const std::function<void()>&) const override {
-    auto* const self = const_cast<SentRangeSource*>(this);
-    self->retain();
-    return self;
-  }
+  const vm::InputSet& inputs() const override { return *this; }
   Cut cut() const override { return Cut::none; }
   void pass() override {}
 
  private:
+  // The names and the sizes of the files are only known to the shell.
+  std::size_t count() const override { return text_count_; }
+  std::string_view name_of(std::size_t) const override { return {}; }
+  std::uint64_t bytes_of(std::size_t) const override { return 0; }
+  bool can_seek(std::size_t) const override { return can_seek_; }
+  ChunkSource* open(const vm::TextRange&, const std::function<void()>&) const override {
+    auto* const self = const_cast<SentRangeSource*>(this);
+    self->retain();
+    return self;
+  }
+
   data::Text bytes_;
   std::vector<TextBegin> begins_;
   const std::size_t text_count_;

@@ -10,7 +10,7 @@ namespace m31::words {
 namespace {
 
 // Stands in for the source of the flow, as far as one split needs it.
-class SentOrigin final : public CutSource {
+class SentOrigin final : public CutSource, private vm::InputSet {
  public:
   SentOrigin(SentTexts texts, Counted<vm::ChunkSource> files) : texts_(std::move(texts)), files_(std::move(files)) {}
 
@@ -20,15 +20,21 @@ class SentOrigin final : public CutSource {
   Cut cut() const override { return Cut::none; }
   void pass() override {}
   bool is_of_several() const override { return texts_.is_of_several; }
-  std::size_t text_count() const override { return texts_.names.size() + (texts_.has_more ? 1 : 0); }
   std::string_view text_name(std::size_t text) const override {
     return text < texts_.names.size() ? texts_.names[text] : std::string_view();
   }
-  ChunkSource* open_texts(const vm::TextRange& range, const std::function<void()>& wake) const override {
-    return new TextSource(files_->open_texts(range, wake), range.offset);
-  }
+  const vm::InputSet& inputs() const override { return *this; }
 
  private:
+  std::size_t count() const override { return texts_.names.size() + (texts_.has_more ? 1 : 0); }
+  std::string_view name_of(std::size_t text) const override { return text_name(text); }
+  // Only the owner of a flow divides its texts, so their sizes are not sent.
+  std::uint64_t bytes_of(std::size_t) const override { return 0; }
+  bool can_seek(std::size_t) const override { return false; }
+  ChunkSource* open(const vm::TextRange& range, const std::function<void()>& wake) const override {
+    return new TextSource(files_->inputs().open(range, wake), range.offset);
+  }
+
   const SentTexts texts_;
   const Counted<vm::ChunkSource> files_;
 };
@@ -52,7 +58,7 @@ bool AgentSideMapper::begin(std::string_view split, Counted<vm::ChunkSource> fil
   SentTexts texts;
   if (!decode_attempt(split, *attempt_, texts)) return false;
   const FileRange& range = attempt_->split.range;
-  if (!range.empty() && (!files || range.first > range.end || range.end > files->text_count())) return false;
+  if (!range.empty() && (!files || range.first > range.end || range.end > files->inputs().count())) return false;
   job_.origin.reset(new SentOrigin(std::move(texts), std::move(files)));
   mapper_->begin(attempt_, wake);
   return true;

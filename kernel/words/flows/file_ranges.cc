@@ -17,8 +17,8 @@ vm::TextRange FileRange::with_margin() const {
   return {first, end, from, to > 0 ? to + 2 * RangeCutter::guess_bytes : 0};
 }
 
-bool seems_packed(const vm::ChunkSource& source, std::size_t text) {
-  const std::string_view name = text < source.text_count() ? source.text_name(text) : "";
+bool seems_packed(const vm::InputSet& inputs, std::size_t text) {
+  const std::string_view name = text < inputs.count() ? inputs.name_of(text) : "";
   return name.ends_with(".gz") || name.ends_with(".zst") || name.ends_with(".xz") || name.ends_with(".bz2");
 }
 
@@ -31,7 +31,7 @@ void FileRanges::assign(std::size_t first, std::size_t end, std::uint64_t offset
 }
 
 void FileRanges::extend_to(std::size_t end) {
-  for (; end_ < end; ++end_) bytes_of_texts_ += origin_.text_bytes(end_);
+  for (; end_ < end; ++end_) bytes_of_texts_ += inputs_.bytes_of(end_);
 }
 
 void FileRanges::go_on_from(std::size_t text, std::uint64_t offset) {
@@ -43,13 +43,13 @@ void FileRanges::go_on_from(std::size_t text, std::uint64_t offset) {
 
 // Returns how many bytes were left of it.
 std::uint64_t FileRanges::finish_text() {
-  const std::uint64_t size = origin_.text_bytes(next_++);
+  const std::uint64_t size = inputs_.bytes_of(next_++);
   bytes_of_texts_ -= size;
   return size - std::min(size, std::exchange(offset_, 0));
 }
 
 std::uint64_t FileRanges::end_of_run() const {
-  if (!holders_ || holders_->runs(next_, offset_).empty()) return origin_.text_bytes(next_);
+  if (!holders_ || holders_->runs(next_, offset_).empty()) return inputs_.bytes_of(next_);
   return holders_->runs(next_, offset_).front().end;
 }
 
@@ -64,10 +64,10 @@ FileRange FileRanges::take(std::uint64_t bytes) {
   FileRange range{.first = next_, .end = next_ + 1, .from = offset_, .is_packed = is_next_packed()};
   range.is_from_exact = std::exchange(is_offset_exact_, false) || offset_ == 0;
   range.bytes = offset_ == 0 ? std::max(bytes, first_bytes_min_) : bytes;
-  const bool is_divisible = offset_ > 0 || (!range.is_packed && origin_.can_seek(next_));
+  const bool is_divisible = offset_ > 0 || (!range.is_packed && inputs_.can_seek(next_));
   const std::uint64_t run_end = end_of_run();
   const bool ends_in_run = offset_ + range.bytes + range.bytes / 2 < run_end;
-  if (is_divisible && (ends_in_run || run_end < origin_.text_bytes(next_))) {
+  if (is_divisible && (ends_in_run || run_end < inputs_.bytes_of(next_))) {
     if (!ends_in_run) range.bytes = run_end - offset_;
     range.to = offset_ += range.bytes;
     return range;
@@ -76,7 +76,7 @@ FileRange FileRanges::take(std::uint64_t bytes) {
   range.bytes = finish_text();
   for (; range.from == 0 && !empty() && is_next_packed() == range.is_packed && is_next_held_by(holders); ++range.end) {
     const std::size_t count = range.end - range.first;
-    if (count == files_per_range_max || range.bytes + origin_.text_bytes(next_) + count * opening_bytes > bytes) break;
+    if (count == files_per_range_max || range.bytes + inputs_.bytes_of(next_) + count * opening_bytes > bytes) break;
     range.bytes += finish_text();
   }
   return range;

@@ -8,7 +8,7 @@
 #include <memory>
 #include <tuple>
 
-#include "kernel/vm/native.h"
+#include "kernel/vm/input_set.h"
 #include "kernel/vm/text_holders.h"
 
 namespace m31::words {
@@ -28,25 +28,25 @@ struct FileRange {
 };
 
 // This is only a guess by the name, since files are unpacked by their contents.
-bool seems_packed(const vm::ChunkSource& source, std::size_t text);
+bool seems_packed(const vm::InputSet& inputs, std::size_t text);
 
 class FileRanges {
  public:
   // `first_bytes_min` is the least size of a range that begins a text without ending it.
-  FileRanges(const vm::ChunkSource& origin, std::uint64_t first_bytes_min)
-      : origin_(origin), first_bytes_min_(first_bytes_min) {}
+  FileRanges(const vm::InputSet& inputs, std::uint64_t first_bytes_min)
+      : inputs_(inputs), first_bytes_min_(first_bytes_min) {}
 
   void follow(std::shared_ptr<const vm::TextHolders> holders) { holders_ = std::move(holders); }
   // From now on it has the texts [first, end), of which the first is only wanted from `offset` on.
   void assign(std::size_t first, std::size_t end, std::uint64_t offset);
-  void extend_to_all() { extend_to(origin_.text_count()); }
+  void extend_to_all() { extend_to(inputs_.count()); }
   // The reader has come to this offset, and no range is waiting. 0 means that it has finished the text.
   void go_on_from(std::size_t text, std::uint64_t offset);
   FileRange take(std::uint64_t bytes);  // REQUIRES: it is not empty.
 
   bool empty() const { return next_ == end_; }
   std::size_t end() const { return end_; }
-  bool is_next_packed() const { return seems_packed(origin_, next_); }
+  bool is_next_packed() const { return seems_packed(inputs_, next_); }
   std::uint64_t bytes_left() const { return bytes_of_texts_ - std::min(bytes_of_texts_, offset_); }
 
  private:
@@ -55,7 +55,7 @@ class FileRanges {
   std::uint64_t end_of_run() const;
   bool is_next_held_by(const vm::HolderSet& holders) const;
 
-  const vm::ChunkSource& origin_;
+  const vm::InputSet& inputs_;
   const std::uint64_t first_bytes_min_;
   std::shared_ptr<const vm::TextHolders> holders_;  // It is null unless the texts are held.
   std::size_t next_ = 0, end_ = 0;

@@ -103,7 +103,7 @@ void Mapper::begin(std::shared_ptr<Attempt> attempt, const std::function<void()>
     vm::argument_slots(*fibril_)[i] = vm::field_slot(arguments, i);
   const Split& split = attempt_->split;
   Counted<vm::ChunkSource> files(split.range.empty() ? nullptr
-                                                     : job_.origin->open_texts(split.range.with_margin(), wake));
+                                                     : job_.origin->inputs().open(split.range.with_margin(), wake));
   source_.reset(new SplitSource(split, std::move(files), *job_.origin, attempt_->entry));
 }
 

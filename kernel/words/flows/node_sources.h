@@ -46,11 +46,7 @@ class ShareSource final : public NodeSource {
   bool can_look() const override { return text_->can_look(); }
   State look(vm::Fibril& fibril) override { return text_->look(fibril); }
   std::function<void()> wake_of(vm::Fibril& fibril) override { return text_->wake_of(fibril); }
-  std::size_t text_count() const override { return text_->text_count(); }
-  std::uint64_t text_bytes(std::size_t text) const override { return text_->text_bytes(text); }
-  ChunkSource* open_texts(const vm::TextRange& range, const std::function<void()>& wake) const override {
-    return text_->open_texts(range, wake);
-  }
+  const vm::InputSet& inputs() const override { return text_->inputs(); }
 
   // Keeps the partial result, and raises an error to leave the reduction.
   vm::NativeStatus hand_over(vm::NativeCall& call, const types::Type* type, vm::Slot part);

@@ -152,7 +152,7 @@ void Recruiter::recruit_agents(vm::Fibril& owner, std::span<const Slot> argument
     }
     has_sent_job_ = true;
   }
-  has_packed_files_ = has_packed_files_ || (left.is_packed && job_.origin->text_count() > 1);
+  has_packed_files_ = has_packed_files_ || (left.is_packed && job_.origin->inputs().count() > 1);
   agents_->want(wanted, sends_blocks(has_packed_files_));
 }
 

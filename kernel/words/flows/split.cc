@@ -56,7 +56,7 @@ auto SplitSource::poll(vm::Fibril& fibril) -> State {
   }
   const bool has_range = !split_.range.empty();
   // A source of several files puts a line end between two of them.
-  if (has_range && split_.range.end < origin().text_count() && !std::exchange(ends_line_, true))
+  if (has_range && split_.range.end < origin().inputs().count() && !std::exchange(ends_line_, true))
     return offer({data::Text("\n"), text_});
   cut_ = (has_range ? !cutter_.is_done() : split_.ends_text) ? Cut::after_text : Cut::in_text;
   return State::again;

@@ -70,7 +70,7 @@ OwnedFibril decode_carrier(std::string_view bytes, vm::MapperProxies& agents) {
 vm::MapperProxies::Order encode_attempt(const Attempt& attempt, const vm::ChunkSource& origin) {
   const Split& split = attempt.split;
   const std::size_t first = split.first_text(), end = split.end_text();
-  SentAttempt sent{.texts = {{}, origin.is_of_several(), end < origin.text_count()},
+  SentAttempt sent{.texts = {{}, origin.is_of_several(), end < origin.inputs().count()},
                    .range = split.range,
                    .ends_text = split.ends_text,
                    .entry = attempt.entry ? attempt.entry->encode() : "",

@@ -19,7 +19,7 @@ SplitQueue::SplitQueue(Counted<vm::ChunkSource> source, std::size_t text, bool h
       plan_(plan),
       source_(std::move(source)),
       text_(text),
-      ranges_(origin(), has_rows ? start_of_text_bytes : 0) {}
+      ranges_(texts(), has_rows ? start_of_text_bytes : 0) {}
 
 // The time from one piece to the next is the owner's work, unless it has to wait for input in between.
 auto SplitQueue::poll(vm::Fibril& fibril) -> State {
@@ -72,7 +72,7 @@ void SplitQueue::pass() {
   auto [split, files] = std::move(splits_.front());
   if (!split.range.empty() && !files) {
     if (!std::exchange(split.range.is_from_exact, true)) split.range.from = offset_;
-    files.reset(origin().open_texts(split.range.with_margin(), nullptr));
+    files.reset(texts().open(split.range.with_margin(), nullptr));
   }
   reading_.reset(new SplitSource(std::move(split), std::move(files), origin(), guide_));
   splits_.pop_front();
@@ -120,7 +120,7 @@ FlowPlan::Input SplitQueue::input_left() const {
   const std::uint64_t size = origin().size_bytes();
   // The plan counts unpacked bytes, which soon exceed the size of all packed files.
   const std::uint64_t read = begun_texts_ > 0 ? std::min(plan_.bytes_read(), begun_file_bytes_) : plan_.bytes_read();
-  return {size - std::min(size, read), seems_packed(origin(), text_)};
+  return {size - std::min(size, read), seems_packed(texts(), text_)};
 }
 
 const Split* SplitQueue::split(std::uint64_t number) const {
@@ -147,16 +147,16 @@ auto SplitQueue::fetch(vm::Fibril& fibril, bool may_wait) -> State {
 // A shell with one processor has no mapper whose result could tell the plan what a packed byte costs.
 void SplitQueue::measure_packing(const Piece& piece) {
   if (piece.is_its_start) {
-    if (packed_text_) plan_.owner_unpacked(origin().text_bytes(*packed_text_), unpacked_bytes_);
-    packed_text_ = seems_packed(origin(), piece.text) ? std::optional(piece.text) : std::nullopt;
+    if (packed_text_) plan_.owner_unpacked(texts().bytes_of(*packed_text_), unpacked_bytes_);
+    packed_text_ = seems_packed(texts(), piece.text) ? std::optional(piece.text) : std::nullopt;
     unpacked_bytes_ = 0;
   }
   unpacked_bytes_ += piece.size();
 }
 
 void SplitQueue::count_begun_texts() {
-  for (; begun_texts_ <= text_ && begun_texts_ < origin().text_count(); ++begun_texts_)
-    begun_file_bytes_ += origin().text_bytes(begun_texts_);
+  for (; begun_texts_ <= text_ && begun_texts_ < texts().count(); ++begun_texts_)
+    begun_file_bytes_ += texts().bytes_of(begun_texts_);
 }
 
 // A pipe is only cut while text is piling up in it. Otherwise its reader takes whatever has come.
@@ -238,11 +238,11 @@ void SplitQueue::cut_off(std::size_t bytes) {
 
 // If the source stands in a packed file and more follow, the rest of this one becomes a split for the owner.
 bool SplitQueue::begin_packed_files() {
-  if (has_source_ended_ || has_source_failed_ || !seems_packed(origin(), text_) || !seems_packed(origin(), text_ + 1))
+  if (has_source_ended_ || has_source_failed_ || !seems_packed(texts(), text_) || !seems_packed(texts(), text_ + 1))
     return false;
   std::size_t end = text_ + 1;
-  while (seems_packed(origin(), end)) ++end;
-  ranges_.assign(text_ + 1, prefers_ranges_ ? origin().text_count() : end, 0);
+  while (seems_packed(texts(), end)) ++end;
+  ranges_.assign(text_ + 1, prefers_ranges_ ? texts().count() : end, 0);
   Split rest{{uncut_.begin(), uncut_.end()}, {.first = text_, .end = text_ + 1}};
   uncut_.clear();
   uncut_bytes_ = 0;
@@ -252,7 +252,7 @@ bool SplitQueue::begin_packed_files() {
 
 // The ranges begin where the place in a file is known. What was read beyond that is dropped, and will be read again.
 bool SplitQueue::begin_ranges() {
-  if (!prefers_ranges_ || text_ >= origin().text_count()) return false;
+  if (!prefers_ranges_ || text_ >= texts().count()) return false;
   std::size_t text = text_, bytes_before = 0;
   std::uint64_t from = 0;
   if (const auto start = std::ranges::find(uncut_, true, &Piece::is_its_start); start != uncut_.end()) {
@@ -264,7 +264,7 @@ bool SplitQueue::begin_ranges() {
   } else {
     return false;
   }
-  ranges_.assign(text, origin().text_count(), from);
+  ranges_.assign(text, texts().count(), from);
   uncut_.clear();
   uncut_bytes_ = 0;
   source_.reset();
@@ -278,7 +278,7 @@ void SplitQueue::cut_off_range(std::uint64_t bytes) {
 
 void SplitQueue::resume_source() {
   text_ = ranges_.end();
-  source_.reset(origin().open_texts({text_, origin().text_count()}, nullptr));
+  source_.reset(texts().open({text_, texts().count()}, nullptr));
   has_source_ended_ = has_source_failed_ = false;
   packed_text_.reset();
   count_begun_texts();

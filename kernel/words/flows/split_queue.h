@@ -55,6 +55,7 @@ class SplitQueue final : public PieceSource {
   void stop_cutting() { is_cutting_ = false; }
 
  private:
+  const vm::InputSet& texts() const { return origin().inputs(); }
   struct Queued {
     Split split;
     Counted<vm::ChunkSource> files;  // The source was in the middle of the split's file.

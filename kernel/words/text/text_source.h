@@ -14,7 +14,7 @@
 
 namespace m31::words {
 
-class TextSource final : public vm::ChunkSource {
+class TextSource final : public vm::ChunkSource, private vm::InputSet {
  public:
   // REQUIRES: adopted->gives_bytes(), and nothing of it was read.
   // With an offset, it begins there in a file that is known to be plain text.
@@ -42,18 +42,23 @@ class TextSource final : public vm::ChunkSource {
   std::uint64_t size_bytes() const override { return source_->size_bytes(); }
   bool can_look() const override { return source_->can_look(); }
   State look(vm::Fibril& fibril) override { return decode(fibril, false); }
-  std::size_t text_count() const override { return source_->text_count(); }
-  std::uint64_t text_bytes(std::size_t text) const override { return source_->text_bytes(text); }
-  bool can_seek(std::size_t text) const override { return source_->can_seek(text); }
-  ChunkSource* open_texts(const vm::TextRange& range, const std::function<void()>& wake) const override {
-    return new TextSource(source_->open_texts(range, wake), range.offset);
-  }
+  const vm::InputSet& inputs() const override { return *this; }
   std::optional<std::uint64_t> next_offset() const override;
   const ChunkSource& host_source() const override { return source_->host_source(); }
   std::function<void()> wake_of(vm::Fibril& fibril) override { return source_->wake_of(fibril); }
 
  private:
   ~TextSource() { source_->drop(); }
+
+  // The inputs are those of the source, and are decoded when they are opened.
+  std::size_t count() const override { return source_->inputs().count(); }
+  std::string_view name_of(std::size_t text) const override { return source_->inputs().name_of(text); }
+  std::uint64_t bytes_of(std::size_t text) const override { return source_->inputs().bytes_of(text); }
+  bool can_seek(std::size_t text) const override { return source_->inputs().can_seek(text); }
+  ChunkSource* open(const vm::TextRange& range, const std::function<void()>& wake) const override {
+    return new TextSource(source_->inputs().open(range, wake), range.offset);
+  }
+
   State decode(vm::Fibril& fibril, bool may_wait);
   std::string name() const;
   data::Text next_piece(vm::Fibril& fibril);

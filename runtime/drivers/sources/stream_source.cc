@@ -243,7 +243,7 @@ class Reader final : public ChunkProducer, public std::enable_shared_from_this<R
   bool is_new_file_ = false;             // of which nothing was read yet
 };
 
-class StreamSource final : public FlowSource {
+class StreamSource final : public FlowSource, private vm::InputSet {
  public:
   StreamSource(std::shared_ptr<ChunkProducer> producer, std::shared_ptr<Flow> flow, MakeWake make_wake)
       : producer_(std::move(producer)), flow_(std::move(flow)), make_wake_(std::move(make_wake)), identity_(++identities_) {}
@@ -263,10 +263,12 @@ class StreamSource final : public FlowSource {
   State poll(vm::Fibril& fibril) override { return next_chunk(fibril, true); }
   bool can_look() const override { return true; }
   State look(vm::Fibril& fibril) override { return next_chunk(fibril, false); }
-  std::size_t text_count() const override { return flow_->sizes.size(); }
-  std::uint64_t text_bytes(std::size_t text) const override { return flow_->sizes[text]; }
-  bool can_seek(std::size_t text) const override { return text < text_count() && producer_->can_seek(text); }
-  ChunkSource* open_texts(const vm::TextRange& range, const std::function<void()>& wake) const override {
+  const vm::InputSet& inputs() const override { return *this; }
+  std::size_t count() const override { return flow_->sizes.size(); }
+  std::string_view name_of(std::size_t text) const override { return text_name(text); }
+  std::uint64_t bytes_of(std::size_t text) const override { return flow_->sizes[text]; }
+  bool can_seek(std::size_t text) const override { return text < count() && producer_->can_seek(text); }
+  ChunkSource* open(const vm::TextRange& range, const std::function<void()>& wake) const override {
     auto* const part = new StreamSource(producer_->reopen(range), flow_, wake ? [wake](vm::Fibril&) { return wake; } : make_wake_);
     part->range_ = range;
     part->is_part_ = true;
