@@ -135,9 +135,9 @@ std::vector<syntax::Diagnostic> Checker::diagnostics() const {
       add(std::move(diagnostic));
     }
   // A type that is not known is checked as Never, which no value fits.
-  const auto is_unknown_type = [](const syntax::Diagnostic& each) { return each.message.starts_with("the type `") && each.message.ends_with("` is not known"); };
+  const auto is_unknown_type = [](const syntax::Diagnostic& each) { return each.cause == syntax::Cause::unknown_type; };
   if (std::ranges::any_of(all, is_unknown_type))
-    std::erase_if(all, [](const syntax::Diagnostic& each) { return each.message.contains("expected Never,"); });
+    std::erase_if(all, [](const syntax::Diagnostic& each) { return each.cause == syntax::Cause::expected_never; });
   for (const Instance* first : cell_->checked_again) {
     std::vector<const Instance*> below;
     if (seen.insert(const_cast<Instance*>(first)).second) below.push_back(first);
@@ -149,6 +149,7 @@ std::vector<syntax::Diagnostic> Checker::diagnostics() const {
         diagnostic.severity = syntax::Severity::warning;
         const bool named = below[i]->def && !below[i]->def->context.module->is_library;
         diagnostic.message = "`" + (named ? below[i] : first)->shown + "` no longer checks: " + diagnostic.message;
+        diagnostic.cause = syntax::Cause::broken_by_later_cell;
         diagnostic.edits.clear();
         all.push_back(std::move(diagnostic));
       }

@@ -120,6 +120,7 @@ Checked Program::Implementation::check_tree(std::shared_ptr<const syntax::Tree> 
     checker.redefines |= changes.replaces;
     Instance* cell = checker.check_cell(root, source);
     checked.diagnostics = checker.diagnostics();
+    checked.why_no_spaces = checker.why_no_spaces();
     ok = std::none_of(checked.diagnostics.begin(), checked.diagnostics.end(),
                       [](const syntax::Diagnostic& each) { return each.severity == syntax::Severity::error; });
     if (ok) {
@@ -130,7 +131,7 @@ Checked Program::Implementation::check_tree(std::shared_ptr<const syntax::Tree> 
       const auto broken_before = cell->checked_again.empty() ? broken : std::exchange(broken, {});
       std::erase_if(checked.diagnostics, [&](const syntax::Diagnostic& each) {
         if (!each.source) return false;
-        if (!each.message.contains("no longer checks")) return !warned.emplace(each.source, each.span.begin, each.message).second;
+        if (each.cause != syntax::Cause::broken_by_later_cell) return !warned.emplace(each.source, each.span.begin, each.message).second;
         return broken_before.contains(*broken.emplace(each.source, each.span.begin, each.message).first);
       });
       remember(checker.used());

@@ -28,6 +28,8 @@ class Reporter {
   // The result is valid until the next diagnostic is reported.
   syntax::Diagnostic& warn(Span span, std::string message, std::string advice = {},
                            std::vector<syntax::Edit> edits = {});
+  // Sets the cause of the diagnostic that has just been reported.
+  void set_cause(syntax::Cause cause) { instance_.diagnostics.back().cause = cause; }
 
   // Returns the number of errors so far, without warnings.
   std::size_t error_count() const;

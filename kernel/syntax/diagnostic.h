@@ -22,6 +22,9 @@ struct Note {  // a second place: "inside f, used here"
   std::string message;
 };
 
+// The checker treats a few diagnostics specially, and must not depend on their wording for that.
+enum class Cause { other, unknown_type, expected_never, broken_by_later_cell };
+
 struct Diagnostic {
   Severity severity = Severity::error;
   SourcePtr source;
@@ -30,6 +33,7 @@ struct Diagnostic {
   std::string advice;           // one line or empty: "did you mean `freq`?"
   std::vector<Edit> edits;      // mechanical form of the advice, if there is one
   std::vector<Note> notes;
+  Cause cause = Cause::other;
 };
 
 struct RenderOptions {

@@ -98,13 +98,15 @@ void Inference::check_type_decl(const Node& decl) {
     // A case without fields. It may be named as an error of the library is: `Open | Closed | Locked(..)`.
     if (is_sum && each->is(Kind::type_name) && each->kids.empty() && !each->text.contains('.'))
       if (const TypeDef* other = find_type(each->text, context); other ? other->module->is_library : is_unknown(each)) continue;
-    if (!is_meant_as_sum)
+    if (!is_meant_as_sum) {
       resolve_type(*each, context, bound);
-    else if (is_unknown(each))
+    } else if (is_unknown(each)) {
       error(each->span, "the type `" + std::string(each->text) + "` is not known", "a case without fields is written `" + std::string(each->text) + "()`",
             {{{each->span.end, each->span.end}, "()"}});
-    else
+      reporter.set_cause(syntax::Cause::unknown_type);
+    } else {
       error(each->span, "`" + reporter.source_text(each->span) + "` is a type, but the other alternatives are named cases", "give the case a name: `Name(value: " + reporter.source_text(each->span) + ")`");
+    }
   }
 }
 

@@ -175,7 +175,9 @@ Expr* Inference::coerce(Expr* value, const Type* to, Span span, std::string_view
     advice = "write `" + wrapped + "`" + more;
     if (shown) return error(span, message, advice, {{span, wrapped}});
   }
-  return error(span, message, advice);
+  reporter.error(span, message, advice);
+  if (target == TypeKind::never) reporter.set_cause(syntax::Cause::expected_never);
+  return poison(span);
 }
 
 const Type* Inference::join(const Type* a, const Type* b) {

@@ -408,7 +408,9 @@ Expr* Inference::call_overloads(const Callable& callable, std::vector<Arg>& args
         break;
       }
     vars.rollback(mark);
-    return error(span, "`" + std::string(callable.name) + "` cannot be called with these arguments: " + why, "its signature is " + describe(*nearest_def));
+    reporter.error(span, "`" + std::string(callable.name) + "` cannot be called with these arguments: " + why, "its signature is " + describe(*nearest_def));
+    if (std::ranges::count(wanted, basic(TypeKind::never)) > 0) reporter.set_cause(syntax::Cause::expected_never);
+    return poison(span);
   }
   std::string advice;
   std::size_t shown = 0;

@@ -171,6 +171,7 @@ const Type* Inference::named_type(std::string_view name, std::vector<const Type*
       if (theirs == name) {
         error(span, "the type `" + std::string(name) + "` is not known", "write `" + std::string(ours) + "`",
               {{{span.begin, span.begin + static_cast<std::uint32_t>(name.size())}, std::string(ours)}});
+        reporter.set_cause(syntax::Cause::unknown_type);
         return basic(TypeKind::never);
       }
     ConstructorDef constructor;
@@ -181,6 +182,7 @@ const Type* Inference::named_type(std::string_view name, std::vector<const Type*
       return basic(TypeKind::never);
     }
     unknown_name(name, span, "the type", names);
+    reporter.set_cause(syntax::Cause::unknown_type);
   }
   return basic(TypeKind::never);
 }
