@@ -162,8 +162,12 @@ void Checker::know_spaces() {
   std::vector<SpaceShape> added = std::move(spaces);
   spaces = spaces_before_;
   for (const SpaceShape& shape : environment.spaces) add(shape);
-  if (environment.load_spaces && granted("fs"))
-    for (const SpaceShape& shape : environment.load_spaces(environment.context)) add(shape);
+  if (environment.load_spaces && granted("fs")) {
+    if (const auto loaded = environment.load_spaces(environment.context))
+      std::ranges::for_each(*loaded, add);
+    else
+      why_no_spaces_ = loaded.error();
+  }
   spaces_before_ = spaces;
   for (const SpaceShape& shape : added) add(shape);
 }

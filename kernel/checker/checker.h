@@ -147,6 +147,7 @@ class Checker {
   // What its code uses, for parameters of the types that it declares, else Any (describe.cc); sorted.
   std::vector<std::string> effects_of(const FnDef& def);
   void know_spaces();                      // asks the environment once
+  const std::string& why_no_spaces() const { return why_no_spaces_; }
   const std::vector<SpaceShape>& spaces_before_cell() const { return spaces_before_; }
 
   Arena& arena;
@@ -200,6 +201,7 @@ class Checker {
   Instance* cell_ = nullptr;
   std::unordered_set<std::string> defined_names_;
   bool spaces_asked_ = false;
+  std::string why_no_spaces_;
   std::map<std::string, Global, std::less<>> globals_before_;
   std::vector<SpaceShape> spaces_before_;
   CompleteScope complete_scope_;

@@ -42,7 +42,7 @@ struct Environment {
   std::vector<std::string> capabilities;   // granted: "fs", "http", "print", ...; sorted
   std::vector<SpaceShape> spaces;          // the store's catalogue, if it was opened or is needed
   // Asked once, when a cell first names `fs`, so that a program without it opens no store. May be empty.
-  std::vector<SpaceShape> (*load_spaces)(void* context) = nullptr;
+  std::expected<std::vector<SpaceShape>, std::string> (*load_spaces)(void* context) = nullptr;
   void* context = nullptr;
   // The sandbox around it: its name at the prompt (empty: none), and the functions that its maker put in, with their types.
   std::string sandbox;
@@ -69,6 +69,7 @@ struct Checked {
   std::vector<std::string_view> forgotten;          // names that `:forget` took away before that
   std::vector<std::string> changed;                 // at a prompt: all that it defines or forgets, which `:undo` takes back
   bool undoes = false;
+  std::string why_no_spaces;                        // the error of load_spaces, which may be the cause of other errors
   bool ok() const { return cell != nullptr; }
 };
 

@@ -23,10 +23,8 @@
 #include "kernel/code/code.h"
 #include "kernel/syntax/parser.h"
 #include "kernel/vm/look.h"
-#include "runtime/concurrency/progress_text.h"
 #include "runtime/constellation/remote_calls.h"
 #include "runtime/drivers/store/fs.h"
-#include "runtime/drivers/store/stored_driver.h"
 #include "runtime/fibrils/callback.h"
 #include "runtime/inspect/error_report.h"
 #include "runtime/liveness/deadlock.h"
@@ -41,6 +39,8 @@
 #include "runtime/session/ignored_files.h"
 #include "runtime/session/module_files.h"
 #include "runtime/session/processor_scope.h"
+#include "runtime/session/progress_report.h"
+#include "runtime/session/store_definitions.h"
 #include "runtime/session/watchable.h"
 
 namespace m31::runtime {
@@ -95,18 +95,6 @@ void add_details(ErrorReport& report, const Trouble& trouble) {
   place.advice = trouble.advice;
   place.notes = trouble.notes;
   report.text.replace(0, plain_bytes, syntax::render(place, {}));
-}
-
-// It is set when the checker on this thread could not list the spaces, which may be why it then refuses a cell.
-thread_local std::string why_no_spaces;
-
-// Code in the store is for who may use the store; one that cannot be read is none, and the import says so.
-ModuleFiles::ReadStored stored_modules(Node& node, const SessionOptions& options) {
-  if (std::ranges::find(options.capabilities, "fs") == options.capabilities.end()) return nullptr;
-  return [&node](const std::string& path, std::size_t bytes_max) -> std::optional<std::string> {
-    auto text = static_cast<StoredDriver*>(node.driver("stored"))->text_of(path, bytes_max);
-    return text ? std::move(*text) : std::nullopt;
-  };
 }
 
 class SessionImplementation final : public LocalSession, private CodeSource, private KeptRoots {
@@ -206,7 +194,6 @@ class SessionImplementation final : public LocalSession, private CodeSource, pri
   void drive_root();
   void stop_cell(const Cell& cell);
   void hear_the_rest();
-  void tell_progress(std::uint64_t elapsed_ns);
 
   const std::shared_ptr<Node> node_;
   SessionOptions options_;
@@ -316,25 +303,7 @@ types::Environment SessionImplementation::environment() {
   environment.modules = &module_files_;
   // A program that does not name `fs` opens no store.
   environment.context = node_.get();
-  environment.load_spaces = [](void* node) {
-    std::vector<types::SpaceShape> shapes;
-    auto* fs = static_cast<FsDriver*>(static_cast<Node*>(node)->driver("fs"));
-    auto spaces = fs->spaces();
-    why_no_spaces = spaces ? "" : spaces.error().message;
-    if (!spaces) return shapes;                  // the first operation says why, if the cell gets that far
-    for (const store::Space& space : *spaces) {
-      types::SpaceShape& shape = shapes.emplace_back();
-      shape.name = space.name;
-      shape.key = space.key.name;
-      shape.key_type = space.key.type;
-      for (const store::Attribute& attribute : space.attributes) {
-        shape.attributes.push_back(attribute.name);
-        shape.attribute_types.push_back(attribute.type);
-        for (const std::string& former : attribute.former_names) shape.aliases.emplace_back(former, attribute.name);
-      }
-    }
-    return shapes;
-  };
+  environment.load_spaces = [](void* node) { return shapes_of_spaces(*static_cast<Node*>(node)); };
   return environment;
 }
 
@@ -373,7 +342,6 @@ Outcome SessionImplementation::eval(std::string name, std::string source, const 
     return state_.interrupted.load() ? Outcome::interrupted : Outcome::failed;
   }
   types::Checked checked;
-  why_no_spaces.clear();
   try {
     checked = check(text, cell_id);
     if (checked.ok() && !options_.interactive) warn_of_ignored_files(checked, options_.arguments);
@@ -386,7 +354,7 @@ Outcome SessionImplementation::eval(std::string name, std::string source, const 
   if (!checked.diagnostics.empty())
     sink({.kind = Event::Kind::diagnostics, .diagnostics = std::move(checked.diagnostics), .ok = checked.ok()});
   if (!checked.ok()) {
-    if (!why_no_spaces.empty()) sink({.kind = Event::Kind::note, .text = "the spaces of the store are not known, because " + why_no_spaces + "\n"});
+    if (!checked.why_no_spaces.empty()) sink({.kind = Event::Kind::note, .text = "the spaces of the store are not known, because " + checked.why_no_spaces + "\n"});
     sink({.kind = Event::Kind::done, .ok = false});
     return Outcome::ill_typed;
   }
@@ -572,7 +540,7 @@ void SessionImplementation::drive_root() {
     state_.errors->tell(state_, processor.now_ns());
     if (processor.now_ns() >= progress_ns) {
       watchable_.cell_has_run_for(processor.now_ns() - began_ns);
-      tell_progress(processor.now_ns() - began_ns);
+      report_progress(state_, processor.now_ns() - began_ns);
       progress_ns = processor.now_ns() + progress_every_ns;
     }
     if (state_.root_state != SessionState::Root::running) break;
@@ -599,23 +567,6 @@ void SessionImplementation::drive_root() {
     }
     processor.idle(until_ns);
   }
-}
-
-// Of what is read, if anything is; else that something goes on.
-void SessionImplementation::tell_progress(std::uint64_t elapsed_ns) {
-  // It would be drawn over what a person types.
-  SessionState::Progress flows = state_.progress();
-  if (state_.question_token.use_count() > 1 || (flows.reads_stdin && ::isatty(state_.stdin_fd) == 1)) return;
-  const std::size_t agents = node_->constellation() ? node_->constellation()->working_agents() : 0;
-  const std::string nodes = !flows.traffic.empty() ? "; " + flows.traffic : agents > 0 ? ", " + std::to_string(agents + 1) + " nodes" : "";
-  if (state_.counted > 0 || state_.to_count > 0) std::tie(flows.flows, flows.done, flows.total, flows.is_records) = std::tuple(1, state_.counted.load(), state_.to_count.load(), true);
-  if (flows.flows > 0)
-    return state_.emit({.kind = Event::Kind::progress,
-                        .text = progress_text(flows.done, flows.total, flows.is_records, elapsed_ns) + nodes,
-                        .done = flows.done, .total = flows.total});
-  const std::uint64_t fibrils = state_.fibrils.load();
-  state_.emit({.kind = Event::Kind::progress,
-               .text = std::to_string(elapsed_ns / 1'000'000'000) + " s, " + std::to_string(fibrils) + (fibrils == 1 ? " fibril" : " fibrils") + nodes});
 }
 
 LocalSession::Dumped SessionImplementation::dump(std::string_view stage, std::string name, std::string source) {

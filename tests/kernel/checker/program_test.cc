@@ -38,7 +38,7 @@ TEST_CASE("the environment is asked for its spaces once, and only when fs is nam
   int asked = 0;
   types::Environment environment = test::whole_environment();
   environment.context = &asked;
-  environment.load_spaces = [](void* context) {
+  environment.load_spaces = [](void* context) -> std::expected<std::vector<types::SpaceShape>, std::string> {
     ++*static_cast<int*>(context);
     types::SpaceShape shape;
     shape.name = shape.key = "id";
