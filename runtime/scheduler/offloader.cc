@@ -378,8 +378,8 @@ std::string_view Offloader::why_stays(const FibrilRecord& fibril) const {
       break;
   }
   if (record && record->wish == "here") return "on: \"here\"";
-  // Unless it is told to leave, a large fibril is not even tried until it has computed for as long as its transfer
-  // would take. If it is tried, its state is often smaller than its heap.
+  // A large fibril stays here until it has computed for as long as its transfer would take, unless the user has chosen
+  // its place. The size of its heap is only an upper bound, because its serialised state is often smaller.
   const bool is_forced = place_ != Place::automatic || (record && !record->wish.empty());
   const std::size_t bytes = !fibril.is_detached ? vm::used_bytes(*fibril.vm)
                             : fibril.extra_     ? fibril.extra_->last_used_bytes
