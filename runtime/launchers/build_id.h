@@ -1,5 +1,5 @@
-// What two programs must have in common to run each other's fibrils: a hash of the sources of the nucleus, the standard
-// library and the protocol, and of the packed time zones. Written by build_id.cmake.
+// What two programs must have in common to run each other's fibrils: a hash of all sources of the product and of the
+// packed time zones. build_id.cmake writes its definition.
 #pragma once
 
 #include <string_view>
