@@ -6,6 +6,6 @@
 
 namespace m31::runtime {
 
-std::string_view build_id();  // "0.1.0-3f9a1c07d2b4"
+std::string_view build_id();  // "0.4.0-3f9a1c07d2b4"
 
 }  // namespace m31::runtime

@@ -10,7 +10,7 @@
 // it, and sent again on a new connection. Each Link has a random incarnation; `yours` is the one that the sender spoke
 // with before. Every build must be able to read the `hello` and `bye` of every other.
 //
-// `build` is the build id and the wire version, as in "0.1.0-3f9a1c07d2b4+1". A hello with another wire version, or
+// `build` is the build id and the wire version, as in "0.4.0-3f9a1c07d2b4+1". A hello with another wire version, or
 // without one, is always refused. A hello of another build is refused unless the Link `accepts_other_builds`.
 #pragma once
 
