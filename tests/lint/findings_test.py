@@ -69,6 +69,19 @@ class Findings(unittest.TestCase):
         self.write("new.cc", '#include "absent.h"\n')
         self.assert_lint("tidy", 1, "absent.h", "Failed: clang-tidy")
 
+    def test_a_header_is_linted_with_or_without_a_source_file(self):
+        self.write("new.h", "#pragma once\ninline " + UNTIDY)
+        self.assert_lint("tidy", 1, "new.h:2:", "integer-division")
+        self.write("new.cc", '#include "new.h"\n')
+        self.assert_lint("tidy", 1, "new.h:2:", "integer-division")
+
+    def test_a_header_of_the_third_release_is_not_linted(self):
+        old = "store/result.h"
+        self.git("sparse-checkout", "add", "/" + old)
+        self.write(old, "inline " + UNTIDY)
+        self.write("new.cc", f'#include "{old}"\n')
+        self.assert_lint("tidy", 0, ": 1\n")
+
     def test_only_a_clean_commit_is_recorded(self):
         self.write("new.cc", UNTIDY)
         self.commit()
@@ -85,9 +98,10 @@ class Findings(unittest.TestCase):
         self.write("new.cc", '#include "new.h"\n' + CLEAN)
         self.commit()
         self.assert_lint("tidy --record", 0)
-        self.write("new.h", "int other();\n")
         self.git("mv", "new.cc", "new_name.cc")
         self.assert_lint("tidy", 0, ": 0\n")
+        self.write("new.h", "int other();\n")
+        self.assert_lint("tidy", 0, ": 1\n")
         self.write("new_name.cc", UNTIDY)
         self.assert_lint("tidy", 1, "integer-division")
 

@@ -33,8 +33,8 @@ def check():
 
 def tidy():
     commit = selection.clean_commit()
-    paths = selection.changed_since(
-        commit, linters.ending_in(selection.added(), ".cc", ".go"))
+    paths = selection.changed_since(commit, linters.ending_in(
+        selection.for_slow_linters(), ".cc", ".h", ".go"))
     print(f"Source files changed since {commit[:7]}: {len(paths)}", flush=True)
     require_clean(SLOW, paths)
 

@@ -10,15 +10,15 @@ import tidy
 
 @unittest.skipUnless(selection.has_history(), selection.NO_HISTORY)
 class Lint(unittest.TestCase):
-    def check(self, linter):
-        if findings := linter(selection.added()):
+    def check(self, linter, select=selection.added):
+        if findings := linter(select()):
             self.fail(findings)
 
     def test_clang_format(self):
         self.check(linters.clang_format)
 
     def test_clang_tidy(self):
-        self.check(tidy.clang_tidy)
+        self.check(tidy.clang_tidy, selection.for_slow_linters)
 
     def test_go(self):
         self.check(linters.gofmt)

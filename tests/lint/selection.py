@@ -8,7 +8,7 @@ sys.path.append(os.path.join(os.path.dirname(__file__), "..", "architecture"))
 import tree  # noqa: E402
 
 ROOT = tree.ROOT
-FIRST_RELEASE, SECOND_RELEASE = "58469f0", "f24a63a"
+FIRST_RELEASE, SECOND_RELEASE, THIRD_RELEASE = "58469f0", "f24a63a", "551ca8e"
 # This file names a commit in which clang-tidy and go vet found nothing.
 RECORD = ".ci/tidy-commit"
 NO_HISTORY = "this copy has no history to show what is new"
@@ -28,24 +28,42 @@ def has_history():
     return has_commit(FIRST_RELEASE)
 
 
+def files_of(commit):
+    return set(git("ls-tree", "-r", "--name-only", commit))
+
+
+def present_names(paths, commit):
+    """Follows moves commit by commit, because a file that was moved and edited
+    may no longer resemble its origin."""
+    names = set(paths)
+    changes = ["--name-status", "--diff-filter=RD", "-M"]
+    for line in (*git("log", "--reverse", "--format=", *changes,
+                      f"{commit}..HEAD"),
+                 *git("diff", *changes, "HEAD")):
+        _, before, *after = line.split("\t")
+        if before in names:
+            names.remove(before)
+            names.update(after)
+    return names
+
+
 @functools.cache
 def added():
     """Returns the files that the first release lacks. A moved file is not
-    new. Since the second release, moves are followed commit by commit, because
-    a file that was moved and edited may no longer resemble its origin."""
+    new."""
     old = set(git("diff", "--name-only", "--diff-filter=R", "-M",
                   FIRST_RELEASE, SECOND_RELEASE))
-    old |= (set(git("ls-tree", "-r", "--name-only", FIRST_RELEASE))
-            & set(git("ls-tree", "-r", "--name-only", SECOND_RELEASE)))
-    changes = ["--name-status", "--diff-filter=RD", "-M"]
-    for line in (*git("log", "--reverse", "--format=", *changes,
-                      f"{SECOND_RELEASE}..HEAD"),
-                 *git("diff", *changes, "HEAD")):
-        _, before, *after = line.split("\t")
-        if before in old:
-            old.remove(before)
-            old.update(after)
+    old |= files_of(FIRST_RELEASE) & files_of(SECOND_RELEASE)
+    old = present_names(old, SECOND_RELEASE)
     return [path for path in tree.files() if path not in old]
+
+
+def for_slow_linters():
+    """Returns the added files, without the headers that the third release had.
+    Those were written before clang-tidy reported on headers."""
+    old = present_names(files_of(THIRD_RELEASE), THIRD_RELEASE)
+    return [path for path in added()
+            if not (path.endswith(".h") and path in old)]
 
 
 def clean_commit():

@@ -11,36 +11,52 @@ import tempfile
 import linters
 from selection import ROOT
 
-CLANG_TIDY = ["clang-tidy-19", "--quiet", r"--header-filter=\.cc$"]
+CLANG_TIDY = ["clang-tidy-19", "--quiet"]
 FLAGS = ["-std=gnu++23", "-I.", '-DM31_VERSION="0"', "-DUTF8PROC_STATIC", "-w"]
 
 
-def batches(sources):
+def batches(paths):
     """Groups files as the build compiles them, because most of clang-tidy's
-    time goes into the headers that they share."""
+    time goes into the headers that they share. A header joins the batch of its
+    source file, or else the other headers of its folder."""
     build = os.environ.get("M31_BUILD_DIR", ROOT + "/build/release")
-    left = set(sources)
+    left = set(paths)
+
+    def take(sources):
+        taken = left & {*sources, *(each[:-2] + "h" for each in sources)}
+        left.difference_update(taken)
+        return sorted(taken)
+
     for unit in sorted(pathlib.Path(build).glob("generated/batches/*.cc")):
-        if batch := left & set(re.findall('"(.*)"', unit.read_text())):
-            left -= batch
-            yield sorted(batch)
-    yield from ([each] for each in sorted(left))
+        yield take(re.findall('"(.*)"', unit.read_text()))
+    for source in linters.ending_in(sorted(left), ".cc"):
+        yield take([source])
+    for folder in sorted({os.path.dirname(each) for each in left}):
+        yield sorted(each for each in left if os.path.dirname(each) == folder)
 
 
 def findings_in(batch):
-    with tempfile.NamedTemporaryFile("w", suffix=".h") as others:
+    """Reports only on the files of the batch, not on all that they include."""
+    names = "|".join(each.replace(".", r"\.") for each in batch)
+    sources = linters.ending_in(batch, ".cc")
+    with tempfile.NamedTemporaryFile("w", suffix=".h") as others, \
+            tempfile.NamedTemporaryFile(suffix=".cc") as empty:
+        # Some checks only look at the main file.
+        main = sources[-1] if sources else empty.name
         others.writelines(
             f'#include "{each}"  // NOLINT(bugprone-suspicious-include)\n'
-            for each in batch[:-1])
+            for each in batch if each != main)
         others.flush()
-        return linters.run(*CLANG_TIDY, batch[-1], "--", *FLAGS,
-                           "-include", others.name)
+        return linters.run(*CLANG_TIDY, "--config-file=.clang-tidy",
+                           f"--header-filter=(^|/)({names})$", main,
+                           "--", *FLAGS, "-include", others.name)
 
 
 def cache_key(batch):
     """Returns a hash of everything that the findings depend on."""
-    rules = subprocess.check_output(["g++", "-M", *FLAGS, *batch], cwd=ROOT,
-                                    stderr=subprocess.PIPE, text=True).split()
+    rules = subprocess.check_output(["g++", "-M", *FLAGS, "-xc++", *batch],
+                                    cwd=ROOT, stderr=subprocess.PIPE,
+                                    text=True).split()
     read = {word for word in rules if not word.endswith((":", "\\"))}
     key = hashlib.sha256(repr((batch, CLANG_TIDY, FLAGS)).encode())
     for path in (*sorted(read), ".clang-tidy", shutil.which(CLANG_TIDY[0])):
@@ -63,5 +79,5 @@ def cached_findings_in(batch):
 
 
 def clang_tidy(paths):
-    return linters.on_all_cores(cached_findings_in,
-                                batches(linters.ending_in(paths, ".cc")))
+    grouped = batches(linters.ending_in(paths, ".cc", ".h"))
+    return linters.on_all_cores(cached_findings_in, filter(None, grouped))
