@@ -12,6 +12,7 @@ import functools
 import json
 import pathlib
 import re
+import statistics
 from collections.abc import Iterator
 
 ROOT = pathlib.Path(__file__).resolve().parent.parent
@@ -21,7 +22,7 @@ BUILT_IN = "built-in"
 INTERNAL = {"any", "sys_exports", "sys_metrics", "sys_rows"}
 TYPE_MODULES = {"duration", "float", "int", "string"}
 TOPICS = {
-    "Text": "text string regex coding path",
+    "Strings": "text string regex coding path",
     "Collections and streams":
         "collections streams flow_ends set_words heap_words range_words",
     "Numbers": "numbers int float statistics sums random chance",
@@ -43,6 +44,7 @@ This page lists the public functions, types and constants of the standard
 library. No import is needed: write each name as its heading shows it. You can
 also look up a name with `help(name)` at a prompt or with `m31sh doc NAME`.
 
+- A name without a prefix is always in scope.
 - `f(x, y)` can also be written `x.f(y)` or `x | f(y)`.
 - A function with several signatures is overloaded. The types of the arguments
   select the one that is called.
@@ -89,7 +91,12 @@ class Entry:
     name: str  # as a user types it
     kind: str  # "function", "operator", "type" or "constant"
     comments: list[Comment] = dataclasses.field(default_factory=list)
-    heading: str = ""
+
+    @property
+    def heading(self) -> str:
+        if self.kind == "operator":
+            return self.name.capitalize()
+        return ("type " if self.kind == "type" else "") + f"`{self.name}`"
 
 
 @dataclasses.dataclass
@@ -97,6 +104,27 @@ class Module:
     name: str
     summary: Comment
     entries: list[Entry]
+
+    @property
+    def prefix(self) -> str:
+        """Returns the name before the dot that users type, if there is one."""
+        return prefix_of(self.name, "function").rstrip(".")
+
+
+@dataclasses.dataclass
+class Section:
+    """The names of a topic that have no prefix, or those of one module."""
+    heading: str
+    summaries: list[Comment]
+    entries: dict[str, Entry] = dataclasses.field(default_factory=dict)
+
+    def add(self, entry: Entry) -> None:
+        merged = self.entries.setdefault(entry.name,
+                                         Entry(entry.name, entry.kind))
+        merged.comments += entry.comments
+
+    def sorted_entries(self) -> list[Entry]:
+        return sorted(self.entries.values(), key=lambda e: e.name.lower())
 
 
 @functools.cache
@@ -180,7 +208,7 @@ def read_module(name: str, text: str) -> Module:
         if re.match(r"(fn |type )?_", definition):
             continue
         kind, typed, declaration = declaration_of(name, definition)
-        key = "operators" if kind == "operator" else typed
+        key = f"operators of {name}" if kind == "operator" else typed
         entry = entries.setdefault(key, Entry(key, kind))
         if (key, id(comment)) not in parts:
             entry.comments.append(Comment(comment.prose, comment.examples))
@@ -203,17 +231,32 @@ def anchor(heading: str) -> str:
     return re.sub(r"[^\w -]", "", heading).lower().replace(" ", "-")
 
 
-def set_headings(modules: list[Module]) -> None:
-    """Adds the module to each heading whose anchor would not be unique."""
-    entries = [(m.name, entry) for m in modules for entry in m.entries]
-    for _, entry in entries:
-        entry.heading = {"type": f"type `{entry.name}`",
-                         "operator": "Operators"
-                         }.get(entry.kind, f"`{entry.name}`")
-    uses = collections.Counter(anchor(e.heading) for _, e in entries)
-    for module, entry in entries:
-        if uses[anchor(entry.heading)] > 1:
-            entry.heading += f" ({module})"
+def sections_by_topic(modules: list[Module]) -> dict[str, list[Section]]:
+    """A name that several modules define gets one entry, in the topic that has
+    most of those modules."""
+    by_name = {module.name: module for module in modules}
+    if differing := set(" ".join(TOPICS.values()).split()) ^ set(by_name):
+        raise ValueError(f"TOPICS must be updated for {sorted(differing)}")
+    ordered = [(topic, by_name[name])
+               for topic, names in TOPICS.items() for name in names.split()]
+    sections = {topic: [Section(topic, [])] for topic in TOPICS}
+    named: dict[str, Section] = {}
+    topics_of = collections.defaultdict(list)
+    for topic, module in ordered:
+        if module.prefix:
+            named[module.prefix] = Section(f"Module {module.prefix}",
+                                           [module.summary])
+            sections[topic].append(named[module.prefix])
+        else:
+            sections[topic][0].summaries.append(module.summary)
+        for entry in module.entries:
+            topics_of[entry.name].append(topic)
+    for _, module in ordered:
+        for entry in module.entries:
+            prefix = module.prefix or entry.name.rpartition(".")[0]
+            topic = statistics.mode(topics_of[entry.name])
+            named.get(prefix, sections[topic][0]).add(entry)
+    return sections
 
 
 def escaped(prose: str) -> str:
@@ -248,35 +291,39 @@ def links(entries: list[Entry]) -> str:
                      for entry in entries)
 
 
-def module_blocks(module: Module, modules: list[Module]) -> Iterator[str]:
-    yield f"## Module {module.name}"
-    yield from comment_blocks(module.summary)
-    for entry in module.entries:
-        yield f"### {entry.heading}"
-        for comment in entry.comments:
-            yield from comment_blocks(comment)
-        others = [f"[{other.name}](#{anchor(each.heading)})"
-                  for other in modules for each in other.entries
-                  if each.name == entry.name and each is not entry]
-        if others:
-            yield f"Also defined in: {', '.join(others)}"
+def entry_blocks(entry: Entry) -> Iterator[str]:
+    yield f"### {entry.heading}"
+    for comment in entry.comments:
+        yield from comment_blocks(comment)
+
+
+def section_blocks(section: Section) -> Iterator[str]:
+    yield f"## {section.heading}"
+    for summary in section.summaries:
+        for block in comment_blocks(summary):
+            yield re.sub(r" Th\w+ functions? \w+ always in scope\.", "", block)
+    for entry in section.sorted_entries():
+        yield from entry_blocks(entry)
+
+
+def index_blocks(topic: str, sections: list[Section]) -> Iterator[str]:
+    plain, *named = sections
+    yield f"**[{topic}](#{anchor(topic)})**"
+    if plain.entries:
+        yield links(plain.sorted_entries())
+    if named:
+        yield "\n".join(f"- [{each.heading}](#{anchor(each.heading)}): "
+                        + links(each.sorted_entries()) for each in named)
 
 
 def page() -> str:
-    modules = read_library()
-    set_headings(modules)
-    by_name = {module.name: module for module in modules}
-    order = " ".join(TOPICS.values()).split()
-    if differing := set(order) ^ set(by_name):
-        raise ValueError(f"TOPICS must be updated for {sorted(differing)}")
+    by_topic = sections_by_topic(read_library())
     blocks = [INTRODUCTION.rstrip(), "## Index"]
-    for topic, names in TOPICS.items():
-        blocks.append(f"**{topic}**")
-        blocks.append("\n".join(
-            f"- [**{name}**](#module-{name}): {links(by_name[name].entries)}"
-            for name in names.split()))
-    for name in order:
-        blocks += module_blocks(by_name[name], modules)
+    for topic, sections in by_topic.items():
+        blocks += index_blocks(topic, sections)
+    for sections in by_topic.values():
+        for section in sections:
+            blocks += section_blocks(section)
     return "\n\n".join(blocks) + "\n"
 
 

@@ -40,6 +40,15 @@ def public_names():
     yield from zip(modules, in_scope, strict=True)
 
 
+def page_by_module():
+    """Returns the entries before those with the same name are merged."""
+    return "\n\n".join(
+        "\n\n".join([f"## Module {module.name}", *(
+            block for entry in module.entries
+            for block in library_page.entry_blocks(entry))])
+        for module in library_page.read_library()) + "\n"
+
+
 def section_of(page, module, name):
     """Returns the heading and text of a name's section, or None."""
     found = re.search(rf"^## Module {module}\n(.*?)(?=^## |\Z)", page,
@@ -88,10 +97,23 @@ class LibraryPage(unittest.TestCase):
                   for comment in entry.comments
                   for each in comment.declarations}
         self.assertIn(("fs", "put"), names)
+        page = page_by_module()
         problems = [f"{module}: `{name}` {problem}"
                     for module, name in sorted(names)
-                    if (problem := problem_of(self.page, module, name))]
+                    if (problem := problem_of(page, module, name))]
         self.assertFalse(problems, "\n" + "\n".join(problems))
+
+    def test_the_page_has_every_description(self):
+        for module in library_page.read_library():
+            for entry in module.entries:
+                for block in library_page.entry_blocks(entry):
+                    self.assertTrue(block in self.page, block)
+
+    def test_each_heading_has_an_anchor_of_its_own(self):
+        anchors = [library_page.anchor(each) for each in re.findall(
+            r"(?m)^#+ (.*)", FENCED.sub("", self.page))]
+        self.assertIn("count", anchors)
+        self.assertEqual([a for a in set(anchors) if anchors.count(a) > 1], [])
 
     def test_private_functions_are_left_out(self):
         self.assertNotRegex(self.page, r"(?m)^### (type )?`(\w+\.)?_")
