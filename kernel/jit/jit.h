@@ -1,4 +1,4 @@
-// The compiler of hot functions to x86-64 (docs/architecture.md, "Machine code"). Thread: any.
+// The compiler of hot functions to x86-64 (README.md). Thread: any.
 #pragma once
 
 #include <cstddef>
