@@ -98,17 +98,17 @@ class Planner {
   std::size_t steps_ = 0;
 };
 
-fs::path folder_of(const std::string& path) { return path.contains('/') ? fs::path(path).parent_path() : "."; }
+fs::path parent_folder(const std::string& path) { return path.contains('/') ? fs::path(path).parent_path() : "."; }
 
 std::string part_of(const std::string& path, const std::string& token) {
-  return folder_of(path) / (std::string(part_prefix) + token);
+  return parent_folder(path) / (std::string(part_prefix) + token);
 }
 
 // A copy that was killed in the middle of a large file has left its part behind.
 void remove_old_parts(const std::string& path) {
   const auto long_ago = fs::file_time_type::clock::now() - std::chrono::hours(1);
   std::error_code error, ignored;
-  for (fs::directory_iterator entry(folder_of(path), error); !error && entry != fs::directory_iterator();
+  for (fs::directory_iterator entry(parent_folder(path), error); !error && entry != fs::directory_iterator();
        entry.increment(error))
     if (entry->path().filename().native().starts_with(part_prefix) && entry->last_write_time(ignored) < long_ago)
       ::unlink(entry->path().c_str());

@@ -1,5 +1,5 @@
 #!/usr/bin/python3
-"""The table of roles in kernel/code/flows/flow_roles.h, as `explain` shows it."""
+"""The roles in kernel/code/flows/flow_roles.h, as `explain` shows them."""
 import os
 import pathlib
 import re
