@@ -34,7 +34,7 @@ class Determinism(unittest.TestCase):
                  if path.startswith("tests/") and not path.startswith(EXEMPT)
                  for number, line in enumerate(text.splitlines(), 1)
                  if breaks_a_rule(path, line)]
-        self.assertFalse(wrong, "docs/testing.md shows what to use instead")
+        self.assertFalse(wrong, "tests/README.md shows what to use instead")
 
     @mock.patch.dict(os.environ, clear=True)
     def test_a_new_program_does_not_change_the_rest_of_a_share(self):

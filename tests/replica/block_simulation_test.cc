@@ -1,4 +1,4 @@
-// Random faults while files are stored, replaced and removed. docs/hacking.md says how to run more seeds.
+// Random faults while files are stored, replaced and removed. tests/README.md says how to run more seeds.
 #include <catch2/catch.hpp>
 #include <cstdio>
 

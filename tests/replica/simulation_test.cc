@@ -1,4 +1,4 @@
-// Random faults under a load of increments and reads. docs/hacking.md says how to run more seeds, and how to replay
+// Random faults under a load of increments and reads. tests/README.md says how to run more seeds, and how to replay
 // one.
 #include <catch2/catch.hpp>
 #include <cstdio>
