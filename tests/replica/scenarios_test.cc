@@ -299,4 +299,21 @@ TEST_CASE("A key has exactly the rights that it was granted, and no more than it
   CHECK(is_denied(guest, get_of(1)));
 }
 
+TEST_CASE("A grant and its withdrawal take effect before they are acknowledged") {
+  Stage stage(3);
+  for (Machine& machine : stage.world.machines) machine.commit_ns = second_ns / 20;
+  for (Machine& machine : stage.world.machines) {
+    User guest(stage.world, {{"guest"}});
+    guest.stay_with(machine);
+    for (int round = 0; round < 10; ++round) {
+      REQUIRE(stage.user.await(Grant{"guest", "", Rights::read}));
+      CHECK(guest.await(get_of(1, round % 2 ? Consistency::local : Consistency::linearizable)));
+      REQUIRE(stage.user.await(Grant{"guest", "", Rights::none}));
+      const auto answer = guest.await(get_of(1));
+      CHECK((!answer && answer.error().code == ErrorCode::denied));
+      stage.calm_down();
+    }
+  }
+}
+
 }  // namespace m31::tests

@@ -146,6 +146,10 @@ void Machine::run_next(Thread thread) {
   waiting.front()();
   if (thread == Thread::log) watermark_after_ = contents_of(watermark_path());
   waiting.pop_front();
+  if (thread == Thread::state && commit_ns > 0 && !posted_.empty()) {
+    after(commit_ns, std::move(posted_.back()));
+    posted_.pop_back();
+  }
   after(world_.below(100 * microsecond_ns), [posted = std::exchange(posted_, {})]() mutable {
     for (runtime::Task& task : posted) task();
   });

@@ -38,6 +38,7 @@ class Machine final : public Host {
   std::uint64_t disk_bytes_max = UINT64_MAX;
   std::vector<std::string> labels;
   std::uint64_t paused_until_ns = 0, slow_until_ns = 0;
+  std::uint64_t commit_ns = 0;  // The end of a job on the state is reported so much later than its verdicts.
   std::int64_t clock_offset_ns = 0;
   bool is_gone = false;
   bool may_stop = false;  // Its disk was damaged on purpose.

@@ -121,20 +121,22 @@ void Leader::propose() {
     return;
   }
   for (const Ticket ticket : tickets) parts_.tickets.set_stage(ticket, Tickets::Stage::proposed);
-  proposed_[parts_.consensus.last_proposed()] = {std::move(tickets), bytes};
+  const bool changes_grants =
+      std::ranges::any_of(entry.proposals, [](const Proposal& each) { return std::holds_alternative<Grant>(each); });
+  proposed_[parts_.consensus.last_proposed()] = {std::move(tickets), bytes, changes_grants};
 }
 
 void Leader::decided(std::vector<EntryResult> results) {
   for (EntryResult& result : results) {
     const auto own = proposed_.extract(result.index);
     if (!own) continue;
-    const auto& [tickets, bytes] = own.mapped();
+    const auto& [tickets, bytes, changes_grants] = own.mapped();
     pending_bytes_ -= bytes;
     if (result.term != term_ || tickets.size() != result.verdicts.size()) continue;
     for (std::size_t i = 0; i < result.verdicts.size(); ++i) {
       if (tickets[i] != 0)
-        held_.push_back(
-            {tickets[i], result.index, parts_.host.now_ns(), result.catalogue_version, std::move(result.verdicts[i])});
+        held_.push_back({tickets[i], result.index, parts_.host.now_ns(), result.catalogue_version,
+                         std::move(result.verdicts[i]), changes_grants});
       else if (codec::decode<bool>(result.verdicts[i].body).value_or(false))
         expires_ns_ = 0;
     }
@@ -146,6 +148,8 @@ void Leader::release_verdicts() {
   const std::uint64_t copied = held_.empty() ? 0 : steward_.second_copy().value_or(UINT64_MAX);
   for (; !held_.empty(); held_.pop_front()) {
     Held& held = held_.front();
+    // Rights are checked against the committed state, which a verdict usually does not wait for.
+    if (held.changes_grants && parts_.consensus.state().applied.index < held.index) return;
     const std::uint64_t waited_ns = parts_.host.now_ns() - held.since_ns;
     if (held.index > copied && waited_ns < second_copy_patience_ns) return;
     if (staffed_version_ < held.catalogue_version && waited_ns < voters_patience_ns) return;

@@ -54,10 +54,12 @@ class Leader {
     Ticket ticket = 0;
     std::uint64_t index = 0, since_ns = 0, catalogue_version = 0;
     Verdict verdict;
+    bool changes_grants = false;
   };
   struct Proposed {
     std::vector<Ticket> tickets;
     std::uint64_t bytes = 0;
+    bool changes_grants = false;
   };
   struct Awaiting {
     Ticket ticket = 0;

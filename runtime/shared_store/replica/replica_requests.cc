@@ -51,7 +51,9 @@ void Replica::serve(Ticket ticket, const Caller& caller, Request request, bool w
   tickets_.set_context(generation.id, state().catalogue_version);
   if (holder_of(request.question)) return serve_holder(ticket, caller, std::move(request), was_passed_on);
   auto* const read = std::get_if<Read>(&request.question);
-  const bool reads_here = read && reads_ &&
+  // A follower may not have applied a new grant yet, so it leaves a refusal to the leader.
+  const bool needs_leader = !leads() && known_leader() && denial_of(caller, request.question, state().grants);
+  const bool reads_here = read && reads_ && !needs_leader &&
                           (read->consistency == Consistency::local ||
                            (read->consistency == Consistency::preferred && !leads() && !known_leader()));
   const bool is_for_leader = !reads_here && !is_for_this_replica(request.question);
