@@ -205,16 +205,16 @@ m31_library(m31_store SOURCES ${store_sources} LINK m31_kernel ${LMDB_WITH_OWN_L
 
 m31_sources(runtime_sources RECURSE IN runtime EXCLUDE "/runtime/plugins/" "/runtime/parse/" "/runtime/jail/" "/runtime/shared_store/replica/" "/runtime/serve/" "_main\\.cc$")
 m31_batches(runtime_sources)
-# All sources of the product count, because a list of those that define messages would miss some of them.
+# All sources of the product count, because a list of those that define messages would miss some of them. So do the time zones,
+# because they come from the build machine, and a fibril must get the same answers on every node.
 file(GLOB_RECURSE build_id_files CONFIGURE_DEPENDS RELATIVE ${CMAKE_SOURCE_DIR}
      kernel/* store/* runtime/* shell/* agent/* jupyter/* share/m31/*)
 list(FILTER build_id_files INCLUDE REGEX "/[a-z0-9_]+\\.(cc|h|def|inc|go|m31)$")
-list(APPEND build_id_files ${zones_cc}) # They come from the build machine, and a fibril must get the same answers on every node.
 set(build_id_list ${CMAKE_BINARY_DIR}/generated/build_id_files.txt)
 file(CONFIGURE OUTPUT ${build_id_list} CONTENT "@build_id_files@" @ONLY)
 set(build_id_cc ${CMAKE_BINARY_DIR}/generated/build_id.cc)
-add_custom_command(OUTPUT ${build_id_cc} DEPENDS ${build_id_files} ${build_id_list} WORKING_DIRECTORY ${CMAKE_SOURCE_DIR} VERBATIM
-                   COMMAND ${CMAKE_COMMAND} -DVERSION=${PROJECT_VERSION} -DLIST=${build_id_list} -DOUTPUT=${build_id_cc}
+add_custom_command(OUTPUT ${build_id_cc} DEPENDS ${build_id_files} ${build_id_list} ${zones_cc} WORKING_DIRECTORY ${CMAKE_SOURCE_DIR} VERBATIM
+                   COMMAND ${CMAKE_COMMAND} -DVERSION=${PROJECT_VERSION} -DLIST=${build_id_list} -DZONES=${zones_cc} -DOUTPUT=${build_id_cc}
                            -P runtime/launchers/build_id.cmake)
 m31_library(m31_runtime SOURCES ${runtime_sources} ${build_id_cc} runtime/parse/confine.cc
             LINK m31_store m31_kernel ${BOOST_CONTEXT_ARCHIVE} Threads::Threads ${CMAKE_DL_LIBS})

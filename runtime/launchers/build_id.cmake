@@ -1,8 +1,8 @@
-# Writes the definition of build_id() (build_id.h):  cmake -DVERSION=.. -DLIST=.. -DOUTPUT=.. -P build_id.cmake
+# Writes the definition of build_id() (build_id.h):  cmake -DVERSION=.. -DLIST=.. -DZONES=.. -DOUTPUT=.. -P build_id.cmake
 file(READ ${LIST} files)
 string(STRIP "${files}" files)
 set(hashes "")
-foreach(file ${files})
+foreach(file ${files} ${ZONES})
   file(SHA256 ${file} hash)
   string(APPEND hashes ${hash})
 endforeach()
