@@ -5,6 +5,7 @@
 #include <string>
 
 #include "runtime/concurrency/progress_text.h"
+#include "runtime/constellation/constellation.h"
 #include "runtime/node/node.h"
 
 namespace m31::runtime {
