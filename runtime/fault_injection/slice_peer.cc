@@ -31,9 +31,10 @@ bool SlicePeer::run(vm::Fibril*& fibril, SessionId session, CodeSource& code) {
   if (result.end != TurnEnd::ran) abort_for_peer("a slice failed: " + std::string(describe(result.end)));
   vm::Fibril* restored = read_state(result, handles, code);
   if (!restored) abort_for_peer("a fibril came back unreadable");
-  // The limits of a sandbox and the warnings of words are the processor's to tell.
+  // Only the processor can report limits, warnings and traced calls, so such a slice is repeated here.
   const bool runs_here = vm::status_of(*restored) == vm::RunStatus::done ||
-                         vm::status_of(*restored) == vm::RunStatus::trapped || !result.warnings.empty();
+                         vm::status_of(*restored) == vm::RunStatus::trapped || !result.warnings.empty() ||
+                         !result.trace_events.empty();
   runs_here ? vm::destroy(restored) : vm::replace(fibril, restored);
   return !runs_here;
 }
