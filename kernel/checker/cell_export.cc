@@ -1,11 +1,13 @@
 // Code shipping: a cell with all that it was checked against.
 //
+//   sent   = 'p' cell | 'z' zstd(cell)          a short cell is sent plain
 //   cell   = source n capability* n space* n (name source)* n (function type)* stream_value at_prompt sandbox id
 //   source = name text                          of the cell; of its modules, in the order in which they need each other
 //   space  = name key type n (attribute type)*  type: encode_type
 //
 // Texts are sized, numbers are varints. The text travels, not the tree, because code quotes it: `assert` and `help`.
 #include "kernel/checker/program_state.h"
+#include "kernel/data/compression.h"
 #include "kernel/data/varint.h"
 
 namespace m31::types {
@@ -18,6 +20,21 @@ using data::write_varint;
 namespace {
 
 constexpr std::uint64_t items_max = 10'000;
+constexpr char plain_mark = 'p', compressed_mark = 'z';
+// Compressing a shorter cell would save no packet.
+constexpr std::size_t compressed_bytes_min = 1024;
+// No message to an agent is as large as this.
+constexpr std::size_t cell_bytes_max = std::size_t{320} << 20;
+
+std::string pack_cell(const std::string& cell) {
+  return cell.size() < compressed_bytes_min ? plain_mark + cell : compressed_mark + data::compress(cell);
+}
+
+// Returns an empty string, which is not a valid cell, if `sent` is malformed.
+std::string unpack_cell(std::string_view sent) {
+  if (sent.starts_with(compressed_mark)) return data::decompress(sent.substr(1), cell_bytes_max).value_or("");
+  return sent.starts_with(plain_mark) ? std::string(sent.substr(1)) : "";
+}
 
 void write_space(const SpaceShape& space, std::string& to) {
   write_sized(space.name, to);
@@ -114,11 +131,12 @@ std::string Program::export_last_cell() const {
   write_varint(environment.at_prompt, bytes);
   write_sized(environment.sandbox, bytes);
   write_sized(environment.cell_id, bytes);
-  return bytes;
+  return pack_cell(bytes);
 }
 
 std::expected<const core::FnInstance*, std::string> Program::import_cell(std::string_view exported) {
-  Reader reader{exported};
+  const std::string cell = unpack_cell(exported);
+  Reader reader{cell};
   const auto repeat = [&](auto read_one) {
     for (std::uint64_t n = reader.count(items_max); n > 0 && !reader.bad; --n) read_one();
   };

@@ -58,7 +58,7 @@ HOMES = [
     (r"(zip|gumbo|expat|sqlite3|xlsxwriter)\.h", r"runtime/parse/.*\.cc"),
     (r"zlib\.h", r"(runtime/parse/.*|kernel/words/text/codecs)\.cc"),
     (r"(zstd_errors|lzma|bzlib)\.h", r"kernel/words/text/codecs\.cc"),
-    (r"zstd\.h", r"kernel/words/(text/codecs|flows/part_packing)\.cc"),
+    (r"zstd\.h", r"kernel/(words/text/codecs|data/compression)\.cc"),
     (r"microhttpd\.h|gnutls/.*", r"runtime/serve/.*\.cc"),
     (r"brotli/.*", r"runtime/plugins/http/content_decoder\.cc"),
     (r"rapidjson/.*", r"kernel/data/json_events\.cc"),

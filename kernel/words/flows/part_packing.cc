@@ -1,18 +1,15 @@
 #include "kernel/words/flows/part_packing.h"
 
-#include <zstd.h>
-
 #include <algorithm>
 #include <cstdint>
-#include <new>
 #include <vector>
 
+#include "kernel/data/compression.h"
 #include "kernel/data/varint.h"
 
 namespace m31::words {
 namespace {
 
-constexpr int part_compression_level = 1;
 constexpr std::size_t unpacked_part_bytes_max = std::size_t{512} << 20;
 
 struct CountedWord {
@@ -36,22 +33,8 @@ std::vector<CountedWord> counted_words(std::string_view counts) {
 
 }  // namespace
 
-std::string compress_part(std::string_view bytes) {
-  std::string packed(ZSTD_compressBound(bytes.size()), '\0');
-  const std::size_t size =
-      ZSTD_compress(packed.data(), packed.size(), bytes.data(), bytes.size(), part_compression_level);
-  if (ZSTD_isError(size)) throw std::bad_alloc();  // With this much room, nothing else can go wrong.
-  packed.resize(size);
-  return packed;
-}
-
 std::optional<std::string> decompress_part(std::string_view bytes) {
-  // The values for an error and for an unknown size are beyond the limit too.
-  const std::uint64_t size = ZSTD_getFrameContentSize(bytes.data(), bytes.size());
-  if (size > unpacked_part_bytes_max) return std::nullopt;
-  std::string plain(size, '\0');
-  if (ZSTD_decompress(plain.data(), plain.size(), bytes.data(), bytes.size()) != size) return std::nullopt;
-  return plain;
+  return data::decompress(bytes, unpacked_part_bytes_max);
 }
 
 // The columns are: how much of the word before each word keeps, the size of its rest, its count, and the rests.

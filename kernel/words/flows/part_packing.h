@@ -8,7 +8,7 @@
 
 namespace m31::words {
 
-std::string compress_part(std::string_view bytes);
+// It takes a result of data::compress.
 std::optional<std::string> decompress_part(std::string_view bytes);
 
 // These take and return the bytes of counted_texts.h. Sorted words share their beginnings, and words and counts

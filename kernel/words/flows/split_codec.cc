@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "kernel/data/codec.h"
+#include "kernel/data/compression.h"
 #include "kernel/vm/layout.h"
 #include "kernel/words/csv/table_state.h"
 #include "kernel/words/flows/counted_texts.h"
@@ -46,8 +47,8 @@ SharedState decode_state(std::string_view bytes) {
 
 std::string marked_part(const FlowJob& job, char mark, const std::string& bytes) {
   if (!job.packs_parts || bytes.size() < packed_part_bytes_min) return mark + bytes;
-  return mark == table_mark ? packed_table_mark + compress_part(sort_counts(bytes))
-                            : packed_value_mark + compress_part(bytes);
+  return mark == table_mark ? packed_table_mark + data::compress(sort_counts(bytes))
+                            : packed_value_mark + data::compress(bytes);
 }
 
 OwnedFibril decode_table(const FlowJob& job, std::string_view bytes) {

@@ -1,4 +1,5 @@
 #include "kernel/words/flows/part_packing.h"
+#include "kernel/data/compression.h"
 
 #include <catch2/catch.hpp>
 #include <map>
@@ -38,13 +39,13 @@ std::map<std::string, std::uint64_t> awkward_counts() {
 TEST_CASE("a packed table of counts comes back sorted, with every word and count") {
   const auto counts = awkward_counts();
   const std::vector<std::pair<std::string, std::uint64_t>> reversed(counts.rbegin(), counts.rend());
-  const std::string packed = compress_part(sort_counts(table_bytes(reversed)));
+  const std::string packed = m31::data::compress(sort_counts(table_bytes(reversed)));
   CHECK(restore_counts(decompress_part(packed).value_or("")) == table_bytes(counts));
   CHECK(restore_counts(sort_counts("")) == "");
 }
 
 TEST_CASE("a packed part that is cut off or claims a huge size is refused") {
-  const std::string sorted = sort_counts(table_bytes(awkward_counts())), packed = compress_part(sorted);
+  const std::string sorted = sort_counts(table_bytes(awkward_counts())), packed = m31::data::compress(sorted);
   for (std::size_t size = 0; size < packed.size(); size += 97) CHECK_FALSE(decompress_part(packed.substr(0, size)));
   for (std::size_t size = 0; size < sorted.size(); size += 97) CHECK_FALSE(restore_counts(sorted.substr(0, size)));
   CHECK_FALSE(decompress_part(std::string_view("\x28\xb5\x2f\xfd\xe0\0\0\0\0\0\1\0\0\1\0\0", 16)));
