@@ -252,32 +252,43 @@ class AgentFlows(flow_agents.FlowAgentTest):
         out, err = process.communicate(b"\n", timeout=60 * shell.PATIENCE)
         self.assertEqual(out, b"%d\n" % (TOTAL + LINES), err)
 
+    def run_with_kills(self, running, rng, steps):
+        """Returns how many kills hit an agent with a mapper, and the trace."""
+        def working():
+            return [name for name in sorted(running)
+                    if mappers_of(running[name])]
+
+        hits = 0
+        process = self.start_flow(
+            f"{WORK}{NUMBERS} | sumBy(n => work(n, {steps}))")
+        # On a busy machine, the five may never all work at one moment.
+        shell.eventually(lambda: working() or process.poll() is not None)
+        while process.poll() is None:
+            candidates = working()
+            victim = rng.choice(candidates or sorted(running))
+            running[victim].kill()
+            running[victim] = self.local(victim)
+            hits += bool(candidates)
+            shell.let_time_pass(2)
+        out, err = process.communicate()
+        self.assertEqual(out, b"%d\n" % TOTAL, err)
+        return hits, err
+
     @unittest.skipUnless(shell.RELEASE, "other builds are too slow")
     def test_one_of_five_agents_is_killed_every_two_seconds(self):
         running = {name: self.local(name) for name in "abcde"}
         runs = int(os.environ.get("M31_TEST_RUNS", 1))
         steps = 3000 if runs == 1 else 15_000
         for seed in range(runs):
-            rng, kills = seeds.generator(seed), 0
-            process = self.start_flow(
-                f"{WORK}{NUMBERS} | sumBy(n => work(n, {steps}))")
-
-            def working():
-                return [name for name in sorted(running)
-                        if mappers_of(running[name])]
-
-            # On a busy machine, the five may never all work at one moment.
-            shell.eventually(lambda: working() or process.poll() is not None)
-            while process.poll() is None:
-                victim = rng.choice(working() or sorted(running))
-                running[victim].kill()
-                running[victim] = self.local(victim)
-                kills += 1
-                shell.let_time_pass(2)
-            out, err = process.communicate()
-            self.assertEqual(out, b"%d\n" % TOTAL, err)
-            self.assertGreater(kills, 0)
-            print(f"exact after {kills} kills")
+            rng = seeds.generator(seed)
+            # The flow decides by wall time whether to use agents. If it has
+            # finished without them, the run is repeated with more work.
+            for factor in (1, 2, 4, 8):
+                hits, trace = self.run_with_kills(running, rng, factor * steps)
+                if hits > 0:
+                    break
+            self.assertGreater(hits, 0, trace)
+            print(f"exact after {hits} kills of working agents")
 
 
 if __name__ == "__main__":
