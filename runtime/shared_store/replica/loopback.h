@@ -27,7 +27,7 @@ class Loopback {
     template <class Query, class Done>
     void read(Query query, Done done) {
       ask(Read{.queries = {encode_query(std::move(query))}},
-          [done](const store::Result<std::string>& answer) { done(result_in<Query>(answer)); });
+          [done = std::move(done)](const store::Result<std::string>& answer) { done(result_in<Query>(answer)); });
     }
     void write(const std::vector<store::Change>& changes, const std::function<void(bool was_applied)>& done);
     bool is_busy() const { return answered_ != nullptr; }
