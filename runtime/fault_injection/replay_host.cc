@@ -55,11 +55,12 @@ HostStatus ReplayHost::select(HostCall& call, std::uint32_t arm_count) {
   FibrilRecord& fibril = record_of(call.fibril);
   ReplayLog& log = *fibril.extra().log;
   if (log.is_replaying()) return once(call, true, [] { return HostStatus::raised; });
+  const vm::Slot first_kind = call.args[0];      // A received message overwrites it.
   const HostStatus status = real_.select(call, arm_count);
   vm::Heap& heap = vm::heap_of(call.fibril);
   if (status == HostStatus::done) {
     const auto arm = static_cast<std::uint32_t>(*call.result);
-    const bool is_ref = call.types[3 * arm + 2]->is_ref && call.args[3 * arm] == 0;
+    const bool is_ref = call.types[3 * arm + 2]->is_ref && (arm == 0 ? first_kind : call.args[3 * arm]) == 0;
     log.record_select(heap, arm, call.args[0], is_ref);
   }
   if (status == HostStatus::raised) log.record_error(heap, vm::error(call.fibril));
