@@ -3,6 +3,7 @@
 
 #include "kernel/base/ensure.h"
 #include "kernel/code/drafts.h"
+#include "kernel/code/register_types.h"
 #include "kernel/code/text_switch.h"
 
 namespace m31::code {
@@ -135,6 +136,10 @@ struct Layout {
   std::vector<std::uint32_t> at;      // draft -> pc
   std::vector<bool> is_long;
   std::uint32_t prologue = 0;
+  std::vector<std::vector<Reg>> guards{};   // before each draft; empty if the function has none
+
+  std::uint32_t guard_count(std::uint32_t i) const { return guards.empty() ? 0 : static_cast<std::uint32_t>(guards[i].size()); }
+  std::uint32_t pc_of(std::uint32_t i) const { return at[i] + guard_count(i); }   // Jumps go to `at`, before the guards.
 
   static bool is_short_jump(const Draft& i) { return i.label != none_index && info(i.op).operands[2] == 'L'; }
 
@@ -143,7 +148,7 @@ struct Layout {
   }
 
   std::int64_t distance(std::uint32_t i) const {
-    return std::int64_t{at[d.labels[d.list[i].label]]} - std::int64_t{at[i]};
+    return std::int64_t{at[d.labels[d.list[i].label]]} - std::int64_t{pc_of(i)};
   }
 
   void place() {
@@ -155,7 +160,7 @@ struct Layout {
       std::uint32_t pc = prologue;
       for (std::uint32_t i = 0; i < count; ++i) {
         at[i] = pc;
-        pc += size(i);
+        pc += guard_count(i) + size(i);
       }
       at[count] = pc;
       for (std::uint32_t i = 0; i < count; ++i) {
@@ -179,6 +184,7 @@ struct Layout {
   void write(std::uint32_t i) {
     const Draft& draft = d.list[i];
     const char* roles = info(draft.op).operands;
+    for (std::uint32_t k = 0; k < guard_count(i); ++k) put(Op::guard_set, guards[i][k], 0, 0, draft);
     if (roles[1] == 'J') {
       put_wide(draft.op, draft.a, distance(i), draft);
     } else if (roles[1] == 'I') {
@@ -242,6 +248,29 @@ Bits references_at(const Drafts& d, const Draft& i, std::uint32_t words) {
   return refs;
 }
 
+// A variable that is only set on some ways to its use is null on the others, where the program never reads it. A forged state might.
+std::vector<std::vector<Reg>> guard_unset_locals(Drafts& d, const Liveness& liveness) {
+  Bits unset(liveness.words);
+  std::vector<std::vector<Reg>> guards;
+  for (RegisterType& entry : d.register_types) {
+    if (entry.reg < d.parameter_count || entry.reg >= d.temp_base || !get(liveness.blocks[0].in, entry.reg) || !entry.type->is_ref || admits_null(entry.type)) continue;
+    entry.may_be_unset = true;
+    set(unset, entry.reg);
+    guards.resize(d.list.size());
+  }
+  for (std::size_t i = 0; i < guards.size(); ++i)
+    liveness.uses(d.list[i], [&](Reg r) {
+      if (get(unset, r)) guards[i].push_back(r);
+    });
+  return guards;
+}
+
+void place_register_types(Drafts& d, const Layout& layout, FnCode& code) {
+  for (RegisterType& entry : d.register_types) entry.pc = entry.reg < d.temp_base ? 0 : layout.at[entry.pc];
+  std::ranges::stable_sort(d.register_types, {}, &RegisterType::reg);
+  code.register_types = std::move(d.register_types);
+}
+
 }  // namespace
 
 void assemble(Drafts& d, FnCode& code) {
@@ -292,7 +321,9 @@ void assemble(Drafts& d, FnCode& code) {
     if (get(entry, r)) zeroed.push_back(static_cast<Reg>(r));
   layout.prologue = static_cast<std::uint32_t>(zeroed.size());
   for (Reg r : zeroed) layout.put_wide(Op::load_int, r, 0, Draft{});
+  layout.guards = guard_unset_locals(d, liveness);
   layout.place();
+  place_register_types(d, layout, code);
   for (std::uint32_t i = 0; i < d.list.size(); ++i) layout.write(i);
   code.switches.resize(d.switches.size());
 
@@ -302,21 +333,21 @@ void assemble(Drafts& d, FnCode& code) {
     TextSwitch& made = code.switches[d.list[i].b];
     made.texts = choice.texts;
     for (Label label : choice.labels)
-      made.distances.push_back(static_cast<std::int32_t>(layout.at[d.labels[label]]) - static_cast<std::int32_t>(layout.at[i]));
+      made.distances.push_back(static_cast<std::int32_t>(layout.at[d.labels[label]]) - static_cast<std::int32_t>(layout.pc_of(i)));
     index_cases(code, made);
   }
 
   code.register_count = d.register_count;
   code.var_parameters = d.var_parameters;
   Bitmaps bitmaps{code, words, {}};
-  if (points.empty() || layout.at[points[0].draft] != 0) {   // a new fibril stands at 0
+  if (points.empty() || layout.pc_of(points[0].draft) != 0) {   // a new fibril stands at 0
     Bits references(words), scalars(words);
     for (std::uint32_t r = 0; r < d.parameter_count; ++r)
       if (get(entry, r)) set(d.local_is_ref[r] ? references : scalars, r);
     bitmaps.add(0, references, scalars);
   }
   for (const Point& point : points) {
-    std::uint32_t key = 2 * layout.at[point.draft];
+    std::uint32_t key = 2 * layout.pc_of(point.draft);
     bitmaps.add(key, point.before, point.scalars_before);
     if (!point.during.empty()) bitmaps.add(key + 1, point.during, point.scalars_during);
   }

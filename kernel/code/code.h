@@ -29,6 +29,14 @@ struct Safepoint {
   std::uint32_t scalars_offset;  // live registers that hold no reference: what a serialised frame must keep
 };
 
+// From `pc` on, a register that the safepoints list as a reference has this type (kernel/code/register_types.h).
+struct RegisterType {
+  const types::Type* type;
+  std::uint32_t pc;
+  std::uint16_t reg;
+  bool may_be_unset;             // It may be null although its type has no None, and each use of it has a guard.
+};
+
 struct HandlerRange {            // try: [begin, end) -> handler pc; the error goes to `reg`
   std::uint32_t begin, end, handler;
   std::uint16_t reg;
@@ -56,6 +64,7 @@ struct FnCode {
   std::vector<std::uint16_t> var_parameters;
   std::vector<Safepoint> safepoints;            // sorted by pc
   std::vector<std::uint64_t> bitmaps;
+  std::vector<RegisterType> register_types;     // sorted by register, then by pc; not hashed
   std::vector<HandlerRange> handlers;           // innermost first
   std::vector<std::uint64_t> constants;         // scalars
   std::vector<std::string> strings;             // string constants, symbols, operation names

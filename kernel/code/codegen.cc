@@ -11,6 +11,8 @@ namespace m31::code {
 
 constexpr std::uint32_t registers_max = 60'000;
 
+static bool is_never(const types::Type* type) { return type->kind == types::TypeKind::never; }
+
 Codegen::Codegen(const core::FnInstance& function, FnCode& code, CalleeCode callee_code, void* context)
     : function_(function), code_(code), callee_code_(callee_code), context_(context), facts_(function) {}
 
@@ -22,10 +24,10 @@ void Codegen::run() {
     too_large_ = true;
     local_count = function_.parameter_count + function_.capture_count;
   }
-  for (std::uint32_t i = 0; i < local_count; ++i) drafts_.local_is_ref.push_back(function_.locals[i].type->is_ref);
+  for (std::uint32_t i = 0; i < local_count; ++i) add_local(function_.locals[i].type);
   if (facts_.has_finally() && !too_large_) {
     return_reg_ = static_cast<Reg>(local_count++);
-    drafts_.local_is_ref.push_back(function_.result->is_ref);
+    add_local(function_.result);
   }
   keep_constants(local_count);
   drafts_.temp_base = static_cast<Reg>(local_count);
@@ -54,6 +56,7 @@ void Codegen::run() {
     Reg reg = static_cast<Reg>(drafts_.parameter_count);
     drafts_.temp_base = reg;
     drafts_.local_is_ref.resize(reg);
+    std::erase_if(drafts_.register_types, [reg](const RegisterType& entry) { return entry.reg >= reg; });
     drafts_.register_count = reg + 1u;
     FnCode::CallSite site;
     site.name = "vm.too_large";
@@ -95,11 +98,25 @@ Reg Codegen::temps(std::uint32_t count) {
   return static_cast<Reg>(first);
 }
 
-void Codegen::set_reference(Reg r, bool is_ref) {
+void Codegen::add_local(const types::Type* type) {
+  if (type->is_ref || is_never(type)) drafts_.register_types.push_back({type, 0, static_cast<Reg>(drafts_.local_is_ref.size()), false});
+  drafts_.local_is_ref.push_back(type->is_ref);
+}
+
+void Codegen::set_type(Reg r, const types::Type* type, bool may_be_unset) {
   if (!is_temp(r)) return;
   std::size_t i = r - drafts_.temp_base;
-  if (i >= temp_is_ref_.size()) temp_is_ref_.resize(i + 1);
-  temp_is_ref_[i] = is_ref;
+  if (i >= temp_is_ref_.size()) {
+    temp_is_ref_.resize(i + 1);
+    temp_type_entry_.resize(i + 1, none_index);
+  }
+  temp_is_ref_[i] = type->is_ref;
+  std::vector<RegisterType>& entries = drafts_.register_types;
+  const RegisterType* const last = temp_type_entry_[i] == none_index ? nullptr : &entries[temp_type_entry_[i]];
+  if (!type->is_ref && !is_never(type) && !(last && is_never(last->type))) return;
+  if (last && last->type == type && last->may_be_unset == may_be_unset) return;
+  temp_type_entry_[i] = static_cast<std::uint32_t>(entries.size());
+  entries.push_back({type, static_cast<std::uint32_t>(drafts_.list.size()), r, may_be_unset});
 }
 
 Draft& Codegen::emit(Op op, std::uint32_t a, std::uint32_t b, std::uint32_t c) {
@@ -125,7 +142,7 @@ Draft& Codegen::emit(Op op, std::uint32_t a, std::uint32_t b, std::uint32_t c) {
 
 Draft& Codegen::define(Op op, Reg dst, const types::Type* type, std::uint32_t b, std::uint32_t c) {
   Draft& draft = emit(op, dst, b, c);
-  set_reference(dst, type->is_ref);
+  set_type(dst, type);
   return draft;
 }
 
@@ -141,7 +158,7 @@ Label Codegen::new_label() {
 }
 
 void Codegen::bind(Label label) {
-  drafts_.labels[label] = static_cast<std::uint32_t>(drafts_.list.size());
+  drafts_.labels[label] = drafts_.last_label_at = static_cast<std::uint32_t>(drafts_.list.size());
 }
 
 void Codegen::jump(Op op, std::uint32_t a, std::uint32_t b, Label to) {
@@ -210,7 +227,7 @@ void Codegen::load_word(Reg dst, std::uint64_t word, const types::Type* type) {
     if (is_new) code_.constants.push_back(word);
     emit_number(Op::load_const, dst, at->second);
   }
-  set_reference(dst, type->is_ref && word != 0);
+  set_type(dst, type);
 }
 
 }  // namespace m31::code

@@ -54,7 +54,7 @@ class Codegen {
   };
   struct Finally {
     Label label;
-    Reg state;
+    Reg state;                         // The error and the value follow it.
     std::vector<Exit> exits;           // state k + 2 means exits[k]
   };
 
@@ -63,7 +63,9 @@ class Codegen {
   Reg temps(std::uint32_t count);      // contiguous
   Reg local(std::uint32_t index) const { return static_cast<Reg>(index); }
   bool is_temp(Reg r) const { return r >= drafts_.temp_base; }
-  void set_reference(Reg r, bool is_ref);
+  void set_type(Reg r, const types::Type* type, bool may_be_unset = false);   // of a temporary, from the next instruction on
+  void set_scalar(Reg r) { set_type(r, types::basic(types::TypeKind::int_)); }
+  void add_local(const types::Type* type);
   Draft& emit(Op op, std::uint32_t a = 0, std::uint32_t b = 0, std::uint32_t c = 0);
   Draft& define(Op op, Reg dst, const types::Type* type, std::uint32_t b = 0, std::uint32_t c = 0);
   Draft& emit_number(Op op, Reg a, std::int64_t number);
@@ -102,6 +104,7 @@ class Codegen {
   bool gen_immediate(const Expr& expr, Reg dst);
   bool gen_multiply_add(const Expr& expr, Reg dst);
   void gen_list(const Expr& expr, Reg dst);
+  void gen_unbox(const Expr& expr, Reg dst);
 
   // codegen_control.cc
   void branch(const Expr& condition, bool sense, Label to);
@@ -160,6 +163,7 @@ class Codegen {
   LocalFacts facts_;
   Drafts drafts_;
   std::vector<bool> temp_is_ref_;
+  std::vector<std::uint32_t> temp_type_entry_;   // the last of each temporary in Drafts::register_types
   std::uint32_t top_ = 0;
   std::uint32_t offset_ = 0;
   std::uint16_t site_ = 0;

@@ -28,7 +28,7 @@ void Codegen::gen_call(const Expr& expr, Reg dst) {
   for (std::size_t i = 0; i < kids.size(); ++i)
     if (is_var(i)) define(Op::move, static_cast<Reg>(window + i), kids[i]->type, local(kids[i]->index));
   emit(Op::call, window, callee_index(expr.callee), dst).window_count = static_cast<std::uint16_t>(kids.size());
-  set_reference(dst, expr.type->is_ref);
+  set_type(dst, expr.type);
   for (std::size_t i = 0; i < kids.size(); ++i)
     if (is_var(i)) define(Op::move, local(kids[i]->index), kids[i]->type, static_cast<Reg>(window + i));
 }
@@ -77,7 +77,7 @@ void Codegen::gen_call_closure(const Expr& expr, Reg dst) {
     top_ = keep;
   }
   emit(Op::call_closure, window, closure, dst).window_count = static_cast<std::uint16_t>(kids.size() - 1);
-  set_reference(dst, expr.type->is_ref);
+  set_type(dst, expr.type);
 }
 
 void Codegen::gen_native(const Expr& expr, Reg dst) {
@@ -123,7 +123,7 @@ void Codegen::gen_native(const Expr& expr, Reg dst) {
   for (std::size_t i = 0; i < kids.size(); ++i)
     if (is_var(i)) define(Op::move, static_cast<Reg>(window + i), kids[i]->type, local(kids[i]->index));
   emit(Op::native, window, site_index(std::move(site)), dst).window_count = static_cast<std::uint16_t>(kids.size());
-  set_reference(dst, expr.type->is_ref);
+  set_type(dst, expr.type);
   for (std::size_t i = 0; i < kids.size(); ++i)
     if (is_var(i)) define(Op::move, local(kids[i]->index), kids[i]->type, static_cast<Reg>(window + i));
 }
@@ -153,7 +153,7 @@ void Codegen::gen_host(const Expr& expr, Reg dst) {
   Reg window = window_of(expr.kids, Use::borrow);
   if (expr.kids.empty()) temp();
   emit(op, window, site_index(std::move(site)), dst).window_count = static_cast<std::uint16_t>(expr.kids.size());
-  set_reference(dst, expr.type->is_ref);
+  set_type(dst, expr.type);
 }
 
 void Codegen::gen_spawn(const Expr& expr, Reg dst, bool is_dropped) {
@@ -167,7 +167,7 @@ void Codegen::gen_spawn(const Expr& expr, Reg dst, bool is_dropped) {
   Reg window = window_of(expr.kids, Use::borrow);
   if (expr.kids.empty()) temp();
   emit(Op::spawn, window, site_index(std::move(site)), dst).window_count = static_cast<std::uint16_t>(expr.kids.size());
-  set_reference(dst, true);
+  set_type(dst, expr.type);
 }
 
 void Codegen::gen_select(const Expr& expr, Reg dst, Use use) {
@@ -197,7 +197,7 @@ void Codegen::gen_select(const Expr& expr, Reg dst, Use use) {
   Reg chosen = temp();
   emit(Op::select, window, site_index(std::move(site)), chosen).window_count =
       static_cast<std::uint16_t>(3 * arm_count);
-  set_reference(chosen, false);
+  set_scalar(chosen);
   Label end = new_label();
   bool value = expr.type->kind != TypeKind::none && expr.type->kind != TypeKind::never;
   for (std::uint32_t i = 0; i < arm_count; ++i) {

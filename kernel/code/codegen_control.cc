@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "kernel/base/ensure.h"
+#include "kernel/code/register_types.h"
 
 namespace m31::code {
 
@@ -251,7 +252,7 @@ void Codegen::gen_for(const Expr& expr) {
   const Expr& walked = *expr.kids[0];
   Reg state = temps(2);
   const types::Type* int_type = types::basic(TypeKind::int_);
-  set_reference(state + 1u, false);
+  set_scalar(state + 1u);
   Op op = Op::range_next;
   if (expr.op == CoreOp::for_range) {
     if (walked.op == CoreOp::make_range) {
@@ -278,8 +279,8 @@ void Codegen::gen_for(const Expr& expr) {
   if (pair) element_bound(static_cast<std::uint32_t>(expr.integer));
   loop_body(expr, next, end);
   bind(next);
-  set_reference(state, expr.op != CoreOp::for_range);
-  set_reference(state + 1u, false);
+  set_type(state, expr.op == CoreOp::for_range ? int_type : walked.type);
+  set_scalar(state + 1u);
   Draft& draft = emit(op, state, local(expr.index));
   draft.label = body;
   if (pair) draft.extra = static_cast<std::uint32_t>(expr.integer) + 1;
@@ -296,7 +297,7 @@ void Codegen::gen_for_stream(const Expr& expr) {
   begin.result = types::basic(TypeKind::none);
   Reg argument = temps(2);
   define(Op::move, argument, expr.kids[0]->type, stream);
-  set_reference(argument + 1u, false);
+  set_scalar(argument + 1u);
   emit(Op::native, argument, site_index(std::move(begin)), argument + 1u).window_count = 1;
   FnCode::CallSite site;
   site.name = "stream.next";
@@ -308,7 +309,7 @@ void Codegen::gen_for_stream(const Expr& expr) {
   bind(body);
   loop_body(expr, next, end);
   bind(next);
-  set_reference(stream, true);
+  set_type(stream, expr.kids[0]->type);
   Reg window = temps(2);
   define(Op::move, window, expr.kids[0]->type, stream);
   load_int(window + 1u, 0);
@@ -331,7 +332,7 @@ void Codegen::gen_for_receiver(const Expr& expr) {
   bind(body);
   loop_body(expr, next, end);
   bind(next);
-  set_reference(receiver, true);
+  set_type(receiver, expr.kids[0]->type);
   Reg window = temp();
   define(Op::move, window, expr.kids[0]->type, receiver);
   Draft& draft = emit(Op::receive_each, window, number, local(expr.index));
@@ -361,7 +362,7 @@ void Codegen::gen_try(const Expr& expr, Reg dst, Use use) {
   jump(Op::jump, 0, 0, done);
   bind(handler);
   Reg caught = expr.index < function_.locals.size() ? local(expr.index) : temp();
-  set_reference(caught, true);
+  set_type(caught, types::basic(TypeKind::any));
   drafts_.handlers.push_back({begin, end, handler, caught});
   part(*expr.kids[1]);
   bind(done);
@@ -371,26 +372,23 @@ void Codegen::gen_try(const Expr& expr, Reg dst, Use use) {
 void Codegen::gen_finally(const Expr& expr, Reg dst, Use use) {
   Label begin = new_label(), end = new_label(), handler = new_label(), finalizer = new_label(), done = new_label();
   bool value = expr.type->kind != TypeKind::none && expr.type->kind != TypeKind::never;
-  // The value waits in a temporary of its own, initialised, so that it may be live on every way through the finalizer.
+  // Each way into the finalizer sets all three, so that none of them is live in the body, where a forged state could choose it.
   Reg state = temp(), raised = temp(), kept = temp();
-  load_int(state, 0);
-  load_int(raised, 0);
-  load_int(kept, 0);
-  set_reference(raised, true);
-  set_reference(kept, expr.type->is_ref);
   finallys_.push_back({finalizer, state, {}});
   bind(begin);
   if (value) gen_to(*expr.kids[0], kept, use);
   else effect(*expr.kids[0]);
   bind(end);
+  load_int(state, 0);
+  load_int(raised, 0);
   jump(Op::jump, 0, 0, finalizer);
   bind(handler);
   drafts_.handlers.push_back({begin, end, handler, raised});
   load_int(state, 1);
+  load_int(kept, 0);
   bind(finalizer);
-  set_reference(state, false);
-  set_reference(raised, true);
-  set_reference(kept, expr.type->is_ref);
+  set_type(raised, types::basic(TypeKind::any));
+  set_type(kept, expr.type, !admits_null(expr.type));
   Finally mine = std::move(finallys_.back());
   finallys_.pop_back();
   Label outer = std::exchange(loop_label_, none_index);
@@ -405,6 +403,7 @@ void Codegen::gen_finally(const Expr& expr, Reg dst, Use use) {
   emit(Op::raise, raised);
   loop_label_ = outer;
   bind(done);
+  if (value && expr.type->is_ref && !admits_null(expr.type)) emit(Op::guard_set, kept);
   if (value) define(Op::move, dst, expr.type, kept);
 }
 
@@ -416,6 +415,8 @@ void Codegen::leave(Exit exit) {
     auto number = at - inner.exits.begin();
     if (at == inner.exits.end()) inner.exits.push_back(exit);
     load_int(inner.state, number + 2);
+    emit_number(Op::load_int, inner.state + 1u, 0);
+    emit_number(Op::load_int, inner.state + 2u, 0);
     jump(Op::jump, 0, 0, inner.label);
     return;
   }

@@ -5,6 +5,7 @@
 
 #include "kernel/base/ensure.h"
 #include "kernel/code/codegen.h"
+#include "kernel/code/guards.h"
 #include "kernel/code/purity.h"
 #include "kernel/vm/value.h"
 
@@ -189,7 +190,7 @@ void Codegen::gen_to(const Expr& expr, Reg dst, Use use) {
       std::string key(expr.text);
       key += expr.op == CoreOp::bytes ? 'b' : 's';
       emit_number(Op::load_string, dst, string_index(key));
-      set_reference(dst, true);
+      set_type(dst, expr.type);
       break;
     }
     case CoreOp::local: read_local(expr, dst, use); break;
@@ -203,7 +204,7 @@ void Codegen::gen_to(const Expr& expr, Reg dst, Use use) {
     }
     case CoreOp::global:
       emit_number(Op::get_global, dst, symbol_index(expr.text));
-      set_reference(dst, expr.type->is_ref);
+      set_type(dst, expr.type);
       mark_part(expr, dst, use);
       break;
     case CoreOp::is_set: emit_number(Op::has_global, dst, symbol_index(expr.text)); break;
@@ -253,7 +254,7 @@ void Codegen::gen_to(const Expr& expr, Reg dst, Use use) {
       site.parent_receiver = expr.index == 1;
       emit(Op::parent, top_, site_index(std::move(site)), dst);
       temp();
-      set_reference(dst, true);
+      set_type(dst, expr.type);
       break;
     }
     case CoreOp::make_tuple:
@@ -333,6 +334,8 @@ void Codegen::gen_to(const Expr& expr, Reg dst, Use use) {
     }
     case CoreOp::variant_field: {
       Reg from = gen(*kids[0], Use::borrow);
+      const auto tag = static_cast<std::uint32_t>(expr.integer);
+      if (kids[0]->type->constructors.size() > 1 && !is_tag_known(drafts_, from, tag)) emit(Op::guard_tag, from, tag);
       bool wide = has_wide_constructor(kids[0]->type);
       define(wide ? Op::variant_field : Op::field, dst, expr.type, from, expr.index + 1);
       mark_part(expr, dst, use);
@@ -360,11 +363,9 @@ void Codegen::gen_to(const Expr& expr, Reg dst, Use use) {
       if (kids[0]->type->kind == TypeKind::any || kids[0]->type->kind == TypeKind::union_ ||
           kids[0]->type->kind == TypeKind::never) {
         gen_to(*kids[0], dst, use);
-        set_reference(dst, true);
       } else if (kids[0]->type->kind == TypeKind::none) {
         effect(*kids[0]);
         load_word(dst, 0, expr.type);
-        set_reference(dst, true);
       } else {
         Reg value = gen(*kids[0], Use::own);
         define(Op::box, dst, expr.type, value, type_index(kids[0]->type));
@@ -383,7 +384,7 @@ void Codegen::gen_to(const Expr& expr, Reg dst, Use use) {
         effect(*kids[0]);
         load_word(dst, 0, expr.type);
       } else {
-        define(Op::unbox, dst, expr.type, gen(*kids[0], Use::borrow));
+        gen_unbox(expr, dst);
         mark_part(expr, dst, use);
       }
       break;
@@ -396,7 +397,7 @@ void Codegen::gen_to(const Expr& expr, Reg dst, Use use) {
     case CoreOp::place_modify: gen_place_modify(expr, dst, use, dropped); break;
     case CoreOp::select: gen_select(expr, dst, use); break;
   }
-  set_reference(dst, expr.type->is_ref);
+  set_type(dst, expr.type);
   if (!dropped && expr.type->kind == TypeKind::none) {
     switch (expr.op) {                   // statements: their value is None, should someone look
       case CoreOp::set_local:
@@ -419,6 +420,13 @@ void Codegen::gen_to(const Expr& expr, Reg dst, Use use) {
     }
   }
   std::tie(offset_, site_) = before;
+}
+
+void Codegen::gen_unbox(const Expr& expr, Reg dst) {
+  const Reg box = gen(*expr.kids[0], Use::borrow);
+  const std::uint32_t type = type_index(expr.type);
+  if (!is_type_known(drafts_, box, type, types::without_none(expr.kids[0]->type) == expr.type)) emit(Op::guard_type, box, type);
+  define(Op::unbox, dst, expr.type, box);
 }
 
 void Codegen::gen_list(const Expr& expr, Reg dst) {

@@ -42,7 +42,7 @@ void Codegen::reach(const core::Place& place, Path& path, bool own_root) {
   if (place.is_global) {
     path.root = temp();
     emit_number(Op::get_global, path.root, symbol_index(place.symbol));
-    set_reference(path.root, place.type->is_ref);
+    set_type(path.root, place.type);
     if (is_mutable(place.type)) {
       emit(Op::own, path.root);
       emit_number(Op::set_global, path.root, symbol_index(place.symbol)).extra = type_index(place.type);

@@ -47,6 +47,8 @@ struct Drafts {
   std::vector<DraftHandler> handlers;           // innermost first
   std::vector<std::vector<std::uint64_t>> snapshots;   // which temporaries hold references, from temp_base on
   std::vector<bool> local_is_ref;               // registers below temp_base
+  std::vector<RegisterType> register_types;     // with an index in list for each pc
+  std::uint32_t last_label_at = 0;              // the index in list at which a label was bound last
   std::vector<Reg> var_parameters;              // used by every return
   Reg temp_base = 0;
   std::uint32_t register_count = 0;

@@ -167,6 +167,17 @@ bool Emitter::emit_value() {
     case Op::unbox:
       set_result(word_at(general(node.b, rax), offsetof(vm::Box, value)));
       break;
+    case Op::guard_type:
+      a_.j(x86::negateCond(test_type(node.a, code_.types[node.b])), slow());
+      break;
+    case Op::guard_tag:
+      a_.cmp(field_at(without_flag(general(node.a, rax), vm::flag_wide), 0), node.b);
+      a_.jne(slow());
+      break;
+    case Op::guard_set:
+      a_.cmp(general(node.a, rax), 0);
+      a_.je(slow());
+      break;
     case Op::field:
       set_result(field_at(general(node.b, rax), node.c));
       break;

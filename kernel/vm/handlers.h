@@ -82,6 +82,12 @@ inline bool operator_equal(Fibril& f, const types::Type* type, Slot a, Slot b) {
     call;           \
     goto raised;    \
   } while (0)
+#define GUARD(condition)                                                                            \
+  do {                                                                                              \
+    if (!(condition) && f.is_foreign) [[unlikely]]                                                  \
+      RAISE(kill(f, ErrorKind::killed, "an agent returned a state that this fibril cannot reach")); \
+    NEXT();                                                                                         \
+  } while (0)
 // Takes fuel for what an operation on large operands has done.
 #define PAY() fuel -= take_noted_work()
 #define OWN(reg)                                 \

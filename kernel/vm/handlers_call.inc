@@ -54,6 +54,7 @@ do_native: {
         RELOAD();
         DISPATCH();
       }
+      f.has_interrupted_native = true;
       fuel = std::min<std::int64_t>(fuel, -1);
       goto out_of_fuel;
     case NativeStatus::blocked: f.state = State::blocked; return RunStatus::blocked;

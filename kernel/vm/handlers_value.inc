@@ -12,6 +12,7 @@ do_make_list_refs:
   op_make_list(f, true, r + ins.b, ins.c, r + ins.a);
   NEXT();
 do_list_extend:
+  OWN(ins.a);
   f.pc = ip;
   op_list_extend(f, r + ins.a, r + ins.b, ins.c);
   NEXT();
@@ -158,3 +159,10 @@ do_cast:
   if (!op_cast(f, code->types[ins.c], r + ins.b, r + ins.a)) goto raised;
   PAY();
   NEXT();
+
+do_guard_type:
+  GUARD(holds(r[ins.a], code->types[ins.b]));
+do_guard_tag:
+  GUARD(field_slot(r[ins.a], 0) == ins.b);
+do_guard_set:
+  GUARD(r[ins.a] != 0);

@@ -62,6 +62,7 @@ RunStatus interpret(Fibril& f, Host& host, std::int64_t total) {
   ENSURE(f.state == State::runnable || f.state == State::blocked, static_cast<std::uint64_t>(f.state));
   if (f.killed) return end_killed(f, f.rare->kill_kind, f.rare->kill_message);
   f.collected_bytes = 0;
+  f.has_interrupted_native = false;
   const bool has_waited = f.state == State::blocked;   // and may again at once: not worth the way into machine code
   if (f.state == State::blocked) {
     ENSURE(f.completed != Completion::none);

@@ -102,6 +102,8 @@ class Fibril {
   bool over_memory = false;
   bool stack_in_block = true;
   std::uint32_t select_arm = 0;
+  bool is_foreign = false;           // Its state has come from an agent, so guards may fail (verify.h).
+  bool has_interrupted_native = false;   // in its last slice
 
   std::uint32_t pc_index() const { return static_cast<std::uint32_t>(pc - code->instructions.data()); }
   RareParts& rare_parts() {
@@ -179,15 +181,20 @@ void for_each_frame(const Fibril& fibril, F&& f) {
 // Bitmap of the references at a safepoint, or of the other live registers; null when there are none.
 const std::uint64_t* live_bitmap(const code::FnCode& code, std::uint32_t pc, bool under_way, bool scalars = false);
 
+// Calls f(number) for each register that holds a reference at a safepoint.
+template <class F>
+void for_each_live_reference(const code::FnCode& code, std::uint32_t pc, bool under_way, F&& f) {
+  const std::uint64_t* bitmap = live_bitmap(code, pc, under_way);
+  if (!bitmap) return;
+  std::uint32_t words = (code.register_count + 63) / 64;
+  for (std::uint32_t w = 0; w < words; ++w)
+    for (std::uint64_t bits = bitmap[w]; bits; bits &= bits - 1) f(64 * w + static_cast<std::uint32_t>(__builtin_ctzll(bits)));
+}
+
 template <class F>
 void for_each_frame_slot(const Fibril& fibril, F&& f) {
   for_each_frame(fibril, [&](Slot* base, const code::FnCode* code, std::uint32_t pc, bool under_way) {
-    const std::uint64_t* bitmap = live_bitmap(*code, pc, under_way);
-    if (!bitmap) return;
-    std::uint32_t words = (code->register_count + 63) / 64;
-    for (std::uint32_t w = 0; w < words; ++w)
-      for (std::uint64_t bits = bitmap[w]; bits; bits &= bits - 1)
-        f(base[64 * w + static_cast<std::uint32_t>(__builtin_ctzll(bits))]);
+    for_each_live_reference(*code, pc, under_way, [&](std::uint32_t reg) { f(base[reg]); });
   });
 }
 

@@ -121,10 +121,11 @@ PatternChecker::Parts PatternChecker::constructor_parts(const Node& pattern, con
     Access part = poisoned(span);
     if (shape && field < shape->types.size()) {
       const auto type_of_field = [index, field](const Type* type) { return type->constructors[index].types[field]; };
-      const auto read = [&in = in_, op = of->decl->is_sum ? Op::variant_field : Op::field, field, span](
+      const auto read = [&in = in_, op = of->decl->is_sum ? Op::variant_field : Op::field, index, field, span](
                             const Whole& whole, const Type*, const Type* type) {
         Expr* expr = in.make(op, type, span, {whole()});
         expr->index = static_cast<std::uint32_t>(field);
+        if (op == Op::variant_field) expr->integer = index;
         return expr;
       };
       part = in_.part_of(views, type_of_field, read, span);

@@ -106,6 +106,7 @@ class FunctionReplacer {
       for (const Type* type : of.type->constructors[tag].types) {
         Expr* field = in_.make(Op::variant_field, type, span_, {of.make()});
         field->index = static_cast<std::uint32_t>(parts.size());
+        field->integer = tag;
         parts.push_back(copy(field));
       }
       Expr* made = in_.make_with(Op::make_variant, to, span_, parts);
