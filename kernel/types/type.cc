@@ -106,6 +106,15 @@ void add_text(std::string& key, std::string_view text) {
   key += text;
 }
 
+std::string key_of(const TypeDecl& decl) {
+  std::string key;
+  add_number(key, decl.fingerprint.high);
+  add_number(key, decl.fingerprint.low);
+  add_text(key, decl.module);
+  add_text(key, decl.name);
+  return key;
+}
+
 const Type* intern(TypeKind kind, std::string_view name, const TypeDecl* decl, std::span<const Type* const> args,
                    std::span<const std::string_view> names) {
   std::string key(1, static_cast<char>(kind));
@@ -276,15 +285,22 @@ std::uint32_t parts_of(const Type* type) {
   return pool().chunks[type->id / chunk_types].load(std::memory_order_acquire)->parts[type->id % chunk_types];
 }
 
-const TypeDecl* declare(const TypeDecl& decl) {
-  std::string key;
-  add_number(key, decl.fingerprint.high);
-  add_number(key, decl.fingerprint.low);
-  add_text(key, decl.module);
-  add_text(key, decl.name);
+std::uint32_t type_count() {
+  std::lock_guard lock(pool().mutex);
+  return pool().count;
+}
+
+const TypeDecl* find_declaration(const TypeDecl& decl) {
   Pool& p = pool();
   std::lock_guard lock(p.mutex);
-  auto [at, is_new] = p.declarations.try_emplace(std::move(key), nullptr);
+  const auto found = p.declarations.find(key_of(decl));
+  return found == p.declarations.end() ? nullptr : found->second;
+}
+
+const TypeDecl* declare(const TypeDecl& decl) {
+  Pool& p = pool();
+  std::lock_guard lock(p.mutex);
+  auto [at, is_new] = p.declarations.try_emplace(key_of(decl), nullptr);
   if (!is_new) return at->second;
   TypeDecl* kept = p.arena.make<TypeDecl>(decl);
   kept->name = p.word(decl.name);

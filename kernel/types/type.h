@@ -106,6 +106,8 @@ inline const Type* by_id(std::uint32_t id) {                 // REQUIRES: an id 
 // Interns a declaration: an equal fingerprint, module and name gives the same pointer. Its
 // constructors are set on each named Type by the checker (or decode_type) through set_constructors.
 const TypeDecl* declare(const TypeDecl& decl);
+const TypeDecl* find_declaration(const TypeDecl& decl);      // null if it was not declared
+std::uint32_t type_count();                                  // The next type gets this id.
 void set_constructors(const Type* named, std::span<const Constructor> constructors);  // copied; first call wins
 // The declared type of module `errors` of this name ("IndexError"), once its constructors are set; else null.
 // This is how the VM and the drivers, which know a kind by name only, make error values.
@@ -113,7 +115,11 @@ const Type* error_type(std::string_view kind);
 
 std::string show(const Type* type);                          // as a program writes it
 std::string encode_type(const Type* type);                   // structure, with declarations; no process-local ids
-std::expected<const Type*, std::string> decode_type(std::string_view& bytes);  // advances; bounded
+// Types are never freed, and whoever declares one first decides its constructors. So the bytes of a foreign writer may only name
+// declarations that this process has, and all of them together may add a limited number of types.
+enum class Writer : std::uint8_t { trusted, foreign };
+std::expected<const Type*, std::string> decode_type(std::string_view& bytes, Writer writer = Writer::trusted);  // advances; bounded
+bool has_room_for_foreign_types();
 
 // Structural facts
 bool is_subset(const Type* type, const Type* of_union);      // type == of_union, or all its members are among of_union's

@@ -31,6 +31,9 @@ using data::write_varint;
 
 constexpr std::size_t levels_max = 500;
 constexpr std::size_t types_max = 100'000;
+// Foreign writers together may fill so much of the pool. The bytes bound what the names of fields take.
+constexpr std::size_t foreign_type_bytes_max = std::size_t{64} << 20, bytes_per_type = 256;
+constinit std::atomic<std::size_t> foreign_type_bytes{0};
 
 // The letters are part of the disk format: add, never change.
 struct Letter {
@@ -138,9 +141,13 @@ struct Extent {
 };
 
 struct Decoder {
-  explicit Decoder(std::string_view input) : bytes(input) {}
+  Decoder(std::string_view input, Writer writer)
+      : bytes(input), is_foreign(writer == Writer::foreign), first_new_id(is_foreign ? type_count() : UINT32_MAX), charged_up_to(input.data()) {}
 
   std::string_view bytes;
+  const bool is_foreign;
+  const std::uint32_t first_new_id;
+  const char* charged_up_to;
   const char* fault = nullptr;
   std::vector<const Type*> numbered;
   std::unordered_map<const Type*, std::size_t> numbers;
@@ -168,6 +175,10 @@ struct Decoder {
   }
 
   const Type* number(const Type* type) {
+    if (type->id >= first_new_id) {
+      foreign_type_bytes += bytes_per_type + static_cast<std::size_t>(bytes.data() - std::exchange(charged_up_to, bytes.data()));
+      if (!has_room_for_foreign_types()) return fail("agents have sent too many different types");
+    }
     extents.try_emplace(type, std::exchange(pending, Extent()));
     if (numbers.try_emplace(type, numbered.size()).second) numbered.push_back(type);
     return type;
@@ -236,11 +247,13 @@ struct Decoder {
     std::vector<const Type*> args;
     if (!read_all(args, level) || !bounded(args)) return nullptr;
     wanted.parameter_count = static_cast<std::uint32_t>(args.size());
-    const TypeDecl* decl = declare(wanted);
+    const TypeDecl* decl = is_foreign ? find_declaration(wanted) : declare(wanted);
+    if (!decl) return fail("a type is not declared here");
     if (decl->parameter_count != wanted.parameter_count || decl->is_sum != wanted.is_sum ||
         decl->is_error != wanted.is_error)
       return fail("a declaration differs from the one known by its fingerprint");
     const Type* type = number(named_of(decl, args));
+    if (!type || (is_foreign && type->constructors.empty())) return fail("a type is not declared here");
 
     std::size_t count = 0;
     if (!read_count(count)) return nullptr;
@@ -360,8 +373,10 @@ std::string encode_type(const Type* type) {
   return bytes;
 }
 
-std::expected<const Type*, std::string> decode_type(std::string_view& bytes) {
-  Decoder decoder(bytes);
+bool has_room_for_foreign_types() { return foreign_type_bytes.load() < foreign_type_bytes_max; }
+
+std::expected<const Type*, std::string> decode_type(std::string_view& bytes, Writer writer) {
+  Decoder decoder(bytes, writer);
   const Type* type = decoder.read(0);
   if (!type) return std::unexpected(std::string(decoder.fault ? decoder.fault : "a type is malformed"));
   bytes = decoder.bytes;

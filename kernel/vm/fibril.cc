@@ -161,6 +161,10 @@ bool calls_host_next(const Fibril& fibril) {
   return fibril.state == State::runnable && code::info(static_cast<code::Op>(fibril.pc->op)).calls_host;
 }
 
+bool is_inside_native(const Fibril& fibril) {
+  return fibril.has_interrupted_native && fibril.state == State::runnable && static_cast<code::Op>(fibril.pc->op) == code::Op::native;
+}
+
 void replace(Fibril*& fibril, Fibril* restored) {
   restored->host_data = fibril->host_data;
   restored->result_type = fibril->result_type;

@@ -60,6 +60,8 @@ bool is_over_memory(const Fibril& fibril);       // of set_memory_max
 RunStatus status_of(const Fibril& fibril);       // that its last run gave; of a new one: yielded
 bool can_run(const Fibril& fibril);              // it has not ended, and waits for nothing
 bool calls_host_next(const Fibril& fibril);      // its next instruction does
+// Returns whether its last slice may have ended within a native function, whose own state has no type and cannot be verified.
+bool is_inside_native(const Fibril& fibril);
 RunStatus run(Fibril& fibril, Host& host, std::int64_t fuel);
 void interrupt(Fibril& fibril);                  // any thread: makes run yield at the next check (atomic flag)
 void kill(Fibril& fibril, ErrorKind kind, std::string_view message);  // uncatchable: next run gives trapped
@@ -122,7 +124,8 @@ enum class Immobile : std::uint8_t { holds_stream, too_large };
 std::expected<std::string, Immobile> serialise_to_migrate(Fibril& fibril, std::vector<HostObject*>& handles, std::size_t bytes_max);
 using FindCode = const code::FnCode* (*)(void* context, std::string_view identity, std::uint64_t bytecode_hash);
 std::expected<Fibril*, std::string> restore(std::string_view bytes, FindCode find_code, void* context,
-                                            const std::vector<HostObject*>& handles, const Limits& limits);
+                                            const std::vector<HostObject*>& handles, const Limits& limits,
+                                            types::Writer writer = types::Writer::trusted);
 // `restored`, a later state of `fibril`, takes its place; the earlier one is destroyed.
 void replace(Fibril*& fibril, Fibril* restored);
 

@@ -1,6 +1,6 @@
 // Reads what serialise.cc wrote, from bytes that may be hostile: everything is read and checked for counts, indices and
-// kinds before a fibril is made. (That a reference leads to a value of the register's type is what both sides' equal
-// bytecode hashes vouch for; boxes and globals say their types.)
+// kinds before a fibril is made. That fibril can be collected and destroyed. Whether its values have the types that its code
+// expects, so that it can also run, is checked by verify.h.
 #include <algorithm>
 
 #include "kernel/base/cancel.h"
@@ -47,8 +47,8 @@ struct ReadFrame {
 
 class Reader {
  public:
-  Reader(std::string_view bytes, FindCode find_code, void* context, const std::vector<HostObject*>& handles)
-      : bytes_(bytes), find_code_(find_code), context_(context), handles_(handles) {}
+  Reader(std::string_view bytes, FindCode find_code, void* context, const std::vector<HostObject*>& handles, types::Writer writer)
+      : bytes_(bytes), find_code_(find_code), context_(context), handles_(handles), writer_(writer) {}
 
   bool read();
   Fibril* make(const Limits& limits);
@@ -103,6 +103,7 @@ class Reader {
   FindCode find_code_;
   void* context_;
   const std::vector<HostObject*>& handles_;
+  const types::Writer writer_;
   std::string problem_;
   std::uint64_t state_ = 0, completed_ = 0, select_arm_ = 0, error_ = 0, completion_ = 0;
   bool completion_is_ref_ = false;
@@ -122,7 +123,7 @@ bool Reader::read_types() {
   for (std::uint64_t i = 0; i < n; ++i) {
     std::string_view encoded;
     if (!data::read_sized(bytes_, encoded)) return fail("the data is truncated");
-    auto type = types::decode_type(encoded);
+    auto type = types::decode_type(encoded, writer_);
     if (!type) return fail(type.error());
     types_.push_back(*type);
   }
@@ -223,15 +224,6 @@ bool Reader::read_frames() {
       expected = call.a - frame_header_slots;
     }
     if (registers != expected) return fail("a frame of the wrong size");
-    if (!frames_.empty()) {
-      const ReadFrame& caller = frames_.back();
-      const code::Instruction& call = caller.code->instructions[caller.pc];
-      bool direct = static_cast<code::Op>(call.op) == code::Op::call;
-      // A tail call may have put another function there, of the same result.
-      if (direct && caller.code->callees[call.b] != code &&
-          caller.code->callees[call.b]->instance->result != code->instance->result)
-        return fail("a frame that its caller did not call");
-    }
     frames_.push_back({code, static_cast<std::uint32_t>(pc), {}});
     if (!slots(frames_.back().registers, registers)) return false;
     const std::uint64_t* live = live_bitmap(*code, static_cast<std::uint32_t>(pc), under_way);
@@ -496,8 +488,8 @@ Fibril* Reader::make(const Limits& limits) {
 }  // namespace
 
 std::expected<Fibril*, std::string> restore(std::string_view bytes, FindCode find_code, void* context,
-                                            const std::vector<HostObject*>& handles, const Limits& limits) {
-  Reader reader(bytes, find_code, context, handles);
+                                            const std::vector<HostObject*>& handles, const Limits& limits, types::Writer writer) {
+  Reader reader(bytes, find_code, context, handles, writer);
   if (!reader.read()) return std::unexpected("cannot restore the fibril: " + reader.problem());
   Fibril* fibril = reader.make(limits);
   if (!fibril) return std::unexpected("cannot restore the fibril: " + reader.problem());
