@@ -47,7 +47,8 @@ std::string_view misfit_of_record(const Type* type, Slot record) {
                               is_mapped_as_reference(record, slots) && is_string_object(field_slot(record, slots));
   if (count != slots + wide_words(slots) && !has_attachment) return "a record with the wrong number of fields";
   for (std::size_t i = 0; i < fields.size(); ++i)
-    if (fields[i]->is_ref != is_mapped_as_reference(record, first + i)) return "a field of the wrong kind";
+    if (fields[i]->is_ref != is_mapped_as_reference(record, first + i) || fields[i]->kind == TypeKind::never)
+      return "a field of the wrong kind";
   return {};
 }
 
@@ -62,7 +63,8 @@ std::string_view misfit_of_map(const Type* type, Slot map) {
   if (object(map)->kind() != ObjectKind::map) return wrong_kind;
   if (has_flag(map, flag_ref_keys) != type->args[0]->is_ref || has_flag(map, flag_ref_values) != type->args[1]->is_ref)
     return "a map with entries of the wrong kind";
-  return {};
+  const bool has_entries = std::ranges::count(type->args, TypeKind::never, &Type::kind) == 0;
+  return has_entries || entries_of(map).empty() ? "" : "a map with entries of the wrong kind";
 }
 
 std::string_view misfit_of_box(const Type* type, Slot box) {

@@ -46,7 +46,7 @@ std::string_view ValueVerifier::problem_of_object(TypedObject value) {
 }
 
 std::string_view ValueVerifier::enter(TypedObject value) {
-  if (!value.type->is_ref) return {};
+  if (!value.type->is_ref) return value.type->kind == TypeKind::never ? "a value of the type Never" : "";
   if (!value.slot) return code::admits_null(value.type) ? "" : "a missing value";
   const ObjectKind kind = object(value.slot)->kind();
   // The other kinds cannot be changed, and the types of their parts do not depend on `value.type`.

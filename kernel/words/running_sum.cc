@@ -16,12 +16,20 @@ std::uint64_t magnitude_of(std::int64_t x) {
   return x < 0 ? -static_cast<std::uint64_t>(x) : static_cast<std::uint64_t>(x);
 }
 
+// The code keeps it in an Any, where a forged state may have put something else.
+bool is_wide_part(Slot wide) {
+  const vm::Held words = vm::held(wide);
+  return words.type->kind == TypeKind::list && !words.type->args[0]->is_ref &&
+         vm::list_count(words.value) == data::WideSum::word_count;
+}
+
 data::WideSum wide_sum_of(Slot wide) {
   return data::WideSum(data::WideSum::Words(vm::items_of(vm::as<vm::Box>(wide)->value), data::WideSum::word_count));
 }
 
 // Returns a wide part that may be changed.
 Slot owned_wide(vm::Heap& heap, Slot wide) {
+  if (!is_wide_part(wide)) wide = 0;
   if (wide && !vm::object(wide)->shared() && !vm::object(vm::as<vm::Box>(wide)->value)->shared()) return wide;
   const vm::Root before(heap, wide);
   const Slot words = vm::make_list(heap, false, data::WideSum::word_count);
@@ -40,7 +48,7 @@ Slot add_to_wide(vm::Heap& heap, Slot wide, double x) {
 }
 
 double rounded_sum(data::FloatPair pair, Slot wide) {
-  return wide ? wide_sum_of(wide).rounded_with(pair) : pair.high + pair.low;
+  return is_wide_part(wide) ? wide_sum_of(wide).rounded_with(pair) : pair.high + pair.low;
 }
 
 Slot RunningSum::make(vm::Heap& heap) { return vm::make_fixed(heap, sum_field_count, sum_references); }
