@@ -75,7 +75,7 @@ NativeStatus flow_next_part(NativeCall& call) {
 
 NativeStatus flow_take_part(NativeCall& call) {
   FlowRun* const run = run_of(call);
-  return run ? done(call, run->take_part(call.heap)) : node_source_of<PartsSource>(call)->take_part(call);
+  return run ? run->take_part(call) : node_source_of<PartsSource>(call)->take_part(call);
 }
 
 NativeStatus flow_refuse(NativeCall& call) {

@@ -322,6 +322,7 @@ std::optional<TurnId> Constellation::hold(SessionId session, WorkerId worker, Di
   return Update(*this)->hold(session, worker, std::move(lost));
 }
 void Constellation::recall(TurnId id) { Update(*this)->recall(id); }
+void Constellation::refuse(WorkerId worker) { Update(*this)->refuse(worker); }
 void Constellation::withdraw(TurnId id) { Update(*this)->withdraw(id); }
 
 }  // namespace m31::runtime

@@ -84,6 +84,7 @@ class Constellation {
   std::optional<TurnId> hold(SessionId session, WorkerId worker, Dispatcher::Done lost);
   void recall(TurnId id);
   void withdraw(TurnId id);
+  void refuse(WorkerId worker);
 
   // Reserves when a slot is free, first come, first served; with nothing when no agent is left
   // that `wish`, a name or a label, stands for. Empty: any.

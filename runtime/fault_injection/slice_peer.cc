@@ -29,8 +29,10 @@ bool SlicePeer::run(vm::Fibril*& fibril, SessionId session, CodeSource& code) {
       decode_result(await_frame(socket_.get(), reader_).value_or("")).value_or(TurnResult{.end = TurnEnd::crashed});
   if (result.end == TurnEnd::holds_stream || result.end == TurnEnd::too_large) return false;
   if (result.end != TurnEnd::ran) abort_for_peer("a slice failed: " + std::string(describe(result.end)));
-  vm::Fibril* restored = read_state(result, handles, code);
-  if (!restored) abort_for_peer("a fibril came back unreadable");
+  vm::Reach earlier(*fibril);
+  const auto verified = read_state(result, handles, code, earlier);
+  if (!verified) abort_for_peer("a state was refused: " + verified.error());
+  vm::Fibril* const restored = *verified;
   // Only the processor can report limits, warnings and traced calls, so such a slice is repeated here.
   const bool runs_here = vm::status_of(*restored) == vm::RunStatus::done ||
                          vm::status_of(*restored) == vm::RunStatus::trapped || !result.warnings.empty() ||

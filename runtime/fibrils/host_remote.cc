@@ -1,5 +1,6 @@
 // The operations behind `on:` (share/m31/remote.m31): remote.start(node, function, ..) gives a handle, and each
 // remote.next(handle, _) some of the items that the function gives there; none at their end.
+#include "kernel/data/conformance.h"
 #include "runtime/constellation/remote_calls.h"
 #include "runtime/drivers/sh/program_handle.h"
 #include "runtime/fibrils/callback.h"
@@ -56,8 +57,11 @@ class RemoteCallHandle final : public ProgramHandle {
     if (batch->items.empty() && !batch->is_last) return answer(pending, host);
     const bool raises = batch->items.empty() && !batch->raised.empty();
     std::vector<data::Datum> items;
+    const types::Type* const type =
+        raises ? types::basic(types::TypeKind::any) : vm::pending_type(*pending->fibril->vm)->args[0];
     for (ValueReader reader(raises ? batch->raised : batch->items); !reader.empty();)
-      if (!reader.read(items.emplace_back())) return fail(*pending, {ErrorKind::unknown, "its answer is unreadable"});
+      if (!reader.read(items.emplace_back()) || !data::conforms(type, items.back()))
+        return fail(*pending, {ErrorKind::unknown, "its answer is unreadable, or holds a function or a channel"});
     raises ? raise(*pending, items[0])
            : pending->processor->on_reply(*pending, data::Datum::of_items(std::move(items)));
   } catch (const std::bad_alloc&) {

@@ -1,6 +1,7 @@
 #include "runtime/offload/dispatcher.h"
 
 #include <algorithm>
+#include <utility>
 
 namespace m31::runtime {
 
@@ -85,12 +86,19 @@ WorkerId Dispatcher::add_worker() {
 }
 
 void Dispatcher::set_slots(WorkerId worker, const OfferSlots& offer) {
+  if (workers_[worker].is_refused) return;
   WorkerLoad& load = loads_[worker];
   if (load.slots == 0 && offer.slots > 0)
     for (const auto& [session, cells] : cells_) send_cells(worker, session);
   slots_ = slots_ - load.slots + offer.slots;
   load.slots = offer.slots;
   load.cores = offer.cores;
+}
+
+void Dispatcher::refuse(WorkerId worker) {
+  workers_[worker].is_refused = true;
+  slots_ -= std::exchange(loads_[worker].slots, 0);
+  give_up_turns(worker);
 }
 
 void Dispatcher::came(WorkerId worker, TurnResult result, std::uint64_t now_ns) {

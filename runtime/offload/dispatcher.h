@@ -45,6 +45,7 @@ class Dispatcher {
 
   WorkerId add_worker();
   void set_slots(WorkerId worker, const OfferSlots& offer);
+  void refuse(WorkerId worker);  // It has no slots from now on, whatever it offers.
   void set_round_trip(WorkerId worker, std::uint64_t ns) { loads_[worker].round_trip_ns = ns; }
   void came(WorkerId worker, TurnResult result, std::uint64_t now_ns);
   void give_up_turns(WorkerId worker);                                    // it may be alive, and is told to stop them
@@ -67,6 +68,7 @@ class Dispatcher {
   struct WorkerState {
     std::map<SessionId, std::size_t> cells;  // how many it was sent
     std::uint64_t turns_run = 0;
+    bool is_refused = false;
   };
   using Turns = std::map<TurnId, Turn>;
 

@@ -1,5 +1,7 @@
 #include "runtime/offload/run_turn.h"
 
+#include <algorithm>
+
 #include "kernel/base/memory.h"
 #include "runtime/concurrency/event_count.h"
 #include "runtime/offload/placement.h"
@@ -36,6 +38,9 @@ class RunningTurn {
       const bool is_over = is_stopped() || lacked_memory() || (may_go_on && has_outgrown());
       result.elapsed_ns = monotonic_ns() - began_ns_;
       if (!is_over && may_go_on && !is_checkpoint(result.elapsed_ns)) continue;
+      // The shell cannot verify the private state of a native function, so that function runs to its end first.
+      fuel_ = vm::is_inside_native(*fibril_) ? 1 : turn_slice_fuel;
+      if (!is_over && fuel_ == 1) continue;
       result.busy_ns = busy_ns();
       if (is_over) return stop_.value_or(TurnEnd::too_large);
       if (const TurnEnd end = write(result); end == TurnEnd::ran || !may_go_on) return end;
@@ -46,9 +51,9 @@ class RunningTurn {
 
  private:
   vm::RunStatus run_slice() {
-    if (!order_.is_profiled) return vm::run(*fibril_, host_, turn_slice_fuel);
+    if (!order_.is_profiled) return vm::run(*fibril_, host_, fuel_);
     const std::uint64_t began_ns = monotonic_ns();
-    const vm::RunStatus status = vm::run(*fibril_, host_, profiled_fuel);
+    const vm::RunStatus status = vm::run(*fibril_, host_, std::min(fuel_, profiled_fuel));
     const std::uint64_t took_ns = monotonic_ns() - began_ns;
     if (status == vm::RunStatus::yielded || status == vm::RunStatus::blocked)
       profile_.add(vm::trace(*fibril_), took_ns);
@@ -100,6 +105,7 @@ class RunningTurn {
   Profile profile_;
   vm::Fibril* fibril_ = nullptr;
   std::uint64_t began_ns_ = 0, began_busy_ns_ = 0, polled_ns_ = 0, checkpoint_ns_ = 0;
+  std::int64_t fuel_ = turn_slice_fuel;
   bool is_recalled_ = false;
   std::optional<TurnEnd> stop_;
 };

@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "kernel/vm/fibril.h"
+#include "kernel/vm/reach.h"
 #include "runtime/offload/messages.h"
 
 namespace m31::runtime {
@@ -29,8 +30,10 @@ class CodeSource {
 // Sets state and handles. Those of the fibril are appended to `handles`, uncounted: it holds them while it stays as it
 // is.
 std::expected<void, TurnEnd> write_state(vm::Fibril& fibril, std::vector<vm::HostObject*>& handles, TurnOrder& order);
-// Null: it is unreadable.
-vm::Fibril* read_state(const TurnResult& result, const std::vector<vm::HostObject*>& handles, CodeSource& code);
+// Restores and verifies the state of a result, or returns what is wrong with it. `earlier` is the state that left.
+std::expected<vm::Fibril*, std::string> read_state(const TurnResult& result,
+                                                   const std::vector<vm::HostObject*>& handles, CodeSource& code,
+                                                   vm::Reach& earlier);
 
 inline TurnEnd end_of(vm::Immobile why) {
   return why == vm::Immobile::holds_stream ? TurnEnd::holds_stream : TurnEnd::too_large;

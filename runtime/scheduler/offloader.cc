@@ -259,7 +259,7 @@ void Offloader::take_result(FibrilRecord& fibril, const TurnResult& result, cons
   const std::uint64_t began_ns = monotonic_ns();
   const AwayTurn turn{constellation_.name_of(slot.worker),         record.left_ns,    record.left_ns + record.away_ns,
                       std::min(result.elapsed_ns, record.away_ns), record.sent_bytes, result.state.size()};
-  const TurnEnd end = result.end == TurnEnd::ran ? apply(fibril, result) : result.end;
+  const TurnEnd end = result.end == TurnEnd::ran ? apply(fibril, result, slot.worker) : result.end;
   record.away_ns += monotonic_ns() - began_ns;
   ++fibril.slices;
   fibril.state = FibrilState::running;
@@ -293,8 +293,16 @@ void Offloader::report_turn(FibrilRecord& fibril, const AwayTurn& turn, const Tu
   observe_away_turn(fibril, turn, result);
 }
 
+TurnEnd Offloader::refuse(FibrilRecord& fibril, WorkerId worker, const std::string& problem) {
+  if (!types::has_room_for_foreign_types()) return TurnEnd::too_large;  // An honest agent can meet this limit, too.
+  constellation_.refuse(worker);
+  processor_.host_.warn(*fibril.vm, "the agent " + constellation_.name_of(worker) + " returned an invalid state (" +
+                                        problem + "), so this shell sends it no more work: check that machine");
+  return TurnEnd::unreadable;
+}
+
 // All of a result, or nothing.
-TurnEnd Offloader::apply(FibrilRecord& fibril, const TurnResult& result) {
+TurnEnd Offloader::apply(FibrilRecord& fibril, const TurnResult& result, WorkerId worker) {
   const auto is_unwanted = [&] {
     return vm::is_killed(*fibril.vm) || (fibril.sandbox && fibril.sandbox->over()) ||
            (!fibril.is_root && fibril.part->session->is_cancelled(fibril));
@@ -303,12 +311,20 @@ TurnEnd Offloader::apply(FibrilRecord& fibril, const TurnResult& result) {
   FibrilExtra& extra = *fibril.extra_;
   std::unique_ptr<vm::Fibril, void (*)(vm::Fibril*)> restored(nullptr, vm::destroy);
   std::unique_ptr<WriteBuffer> writes;
+  std::string problem;
   const TurnEnd end = convert_state(fibril, [&] {
+    vm::Reach earlier(*fibril.vm, fibril.out ? &fibril.out->sender_end : nullptr,
+                      fibril.in ? &fibril.in->receiver_end : nullptr);
+    const auto state = read_state(result, extra.offload->handles, *fibril.part->session->code, earlier);
+    restored.reset(state.value_or(nullptr));
     if (!result.writes.empty()) writes = std::make_unique<WriteBuffer>();
-    if (writes && (fibril.sandbox || !writes->merge(result.writes))) return TurnEnd::unreadable;
-    restored.reset(read_state(result, extra.offload->handles, *fibril.part->session->code));
-    return restored ? TurnEnd::ran : TurnEnd::unreadable;
+    if (!state)
+      problem = state.error();
+    else if (writes && (fibril.sandbox || !writes->merge(result.writes)))
+      problem = "invalid writes to the store";
+    return TurnEnd::ran;
   });
+  if (!problem.empty()) return refuse(fibril, worker, problem);
   if (end != TurnEnd::ran) return end;
   if (is_unwanted()) return TurnEnd::lost;
   if (writes && has_writes(fibril)) {

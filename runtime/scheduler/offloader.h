@@ -56,7 +56,8 @@ class Offloader {
   void on_result(const std::shared_ptr<PendingCall>& call, TurnResult result);
   void take_result(FibrilRecord& fibril, const TurnResult& result, const Reservation& slot);
   void report_turn(FibrilRecord& fibril, const AwayTurn& turn, const TurnResult& result, TurnEnd end);
-  TurnEnd apply(FibrilRecord& fibril, const TurnResult& result);
+  TurnEnd apply(FibrilRecord& fibril, const TurnResult& result, WorkerId worker);
+  TurnEnd refuse(FibrilRecord& fibril, WorkerId worker, const std::string& problem);
   void learn_costs(FibrilRecord& fibril, const TurnResult& result, const Reservation& slot);
   void keep_here(FibrilRecord& fibril, TurnEnd why, std::uint64_t wasted_ns);
   void give_back_slot(FibrilRecord& fibril);

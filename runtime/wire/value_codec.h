@@ -1,7 +1,7 @@
 // Datums and their types between processes, exactly as they are: the compact form (kernel/data/datum.h) leaves out how
 // a cell of a table was written. A type is spelt out where it first stands, and by its number after that.
 //
-// Reading checks the form, not that a value has a type: the other side is trusted.
+// Reading only checks the form. Whether a value has the expected type is checked by kernel/data/conformance.h.
 #pragma once
 
 #include <string>

@@ -31,7 +31,8 @@ class SameOutput(agents.AgentTest):
                     for each in (done.stdout, done.stderr))
         fails = programs_test.directives(text, "fails")
         if out != lines("expect") or done.returncode != bool(fails) or \
-                not all(each in err for each in fails):
+                not all(each in err for each in fails) or \
+                "returned an invalid state" in err:
             return f"status {done.returncode}\n{out}{err}", None
         return None, agents.turn_counts(err)
 

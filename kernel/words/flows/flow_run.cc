@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "kernel/code/register_types.h"
 #include "kernel/vm/layout.h"
 #include "kernel/words/flows/split_codec.h"
 
@@ -74,13 +75,19 @@ void FlowRun::end() {
   holders_.reset();
 }
 
-Slot FlowRun::take_part(vm::Heap& heap) {
+NativeStatus FlowRun::take_part(NativeCall& call) {
   Outcome& outcome = taken_->outcome;
-  Slot part = outcome.part ? vm::attach(heap, outcome.part.release()) : outcome.scalar_part;
-  if (const OwnedFibril decoded = std::move(decoded_part_)) part = copy_part(*decoded, heap);
+  const types::Type* const type = call.result_type;
+  Slot part = outcome.scalar_part;
+  bool is_valid = !type->is_ref || (part == 0 && code::admits_null(type));
+  if (const OwnedFibril decoded = std::move(decoded_part_); decoded || outcome.part) {
+    part = decoded ? copy_part(*decoded, type, call.heap) : vm::attach(call.heap, outcome.part.release());
+    is_valid = part != 0;
+  }
+  if (!is_valid) return call.raise(ErrorKind::io_error, "an agent returned a partial result of the wrong type");
   // What the program does with items is not the price of splitting.
   if (job_.gives_items) outcome.work.merge_ns = elapsed_ns(taken_at_);
-  return part;
+  return done(call, part);
 }
 
 void FlowRun::commit(vm::Fibril& fibril) {

@@ -30,7 +30,7 @@ class FlowRun final : public NativeObject {
   vm::HostObject* open_segment();  // It has one count.
   // Its result says whether there is a part to take. Mappers call `code` with `arguments`, which are roots.
   NativeStatus next_part(NativeCall& call, const code::FnCode* code, std::span<const vm::Slot> arguments);
-  vm::Slot take_part(vm::Heap& heap);
+  NativeStatus take_part(NativeCall& call);
   void refuse_part() { is_refused_ = true; }
   bool goes_on();  // Returns false at the end of the input.
   // Ends the mappers. Whoever reads the stream afterwards gets the rest of it.

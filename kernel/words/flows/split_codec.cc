@@ -5,6 +5,7 @@
 #include "kernel/data/codec.h"
 #include "kernel/data/compression.h"
 #include "kernel/vm/layout.h"
+#include "kernel/vm/verify.h"
 #include "kernel/words/csv/table_state.h"
 #include "kernel/words/flows/counted_texts.h"
 #include "kernel/words/flows/part_packing.h"
@@ -13,7 +14,7 @@
 namespace m31::words {
 namespace {
 
-constexpr std::string_view part_symbol = "part of the flow";
+constexpr std::string_view part_symbol = "part of the flow", table_symbol = "counts of the flow";
 constexpr char table_mark = 't', value_mark = 'v', packed_table_mark = 'T', packed_value_mark = 'V';
 constexpr std::size_t packed_part_bytes_min = 1024;
 
@@ -54,7 +55,7 @@ std::string marked_part(const FlowJob& job, char mark, const std::string& bytes)
 OwnedFibril decode_table(const FlowJob& job, std::string_view bytes) {
   OwnedFibril carrier(vm::make_fibril(job.code, {}));
   const vm::Slot table = decode_counts(carrier->heap, bytes);
-  vm::set_global(*carrier, part_symbol, types::list_of(types::basic(types::TypeKind::any)), table);
+  vm::set_global(*carrier, table_symbol, types::list_of(types::basic(types::TypeKind::any)), table);
   return table ? std::move(carrier) : nullptr;
 }
 
@@ -62,8 +63,9 @@ OwnedFibril decode_carrier(std::string_view bytes, vm::MapperProxies& agents) {
   const auto find = [](void* context, std::string_view identity, std::uint64_t) {
     return static_cast<vm::MapperProxies*>(context)->find_code(identity);
   };
-  OwnedFibril carrier(vm::restore(bytes, find, &agents, {}, {}).value_or(nullptr));
-  return carrier && vm::get_global(*carrier, part_symbol) ? std::move(carrier) : nullptr;
+  OwnedFibril carrier(vm::restore(bytes, find, &agents, {}, {}, types::Writer::foreign).value_or(nullptr));
+  const bool has_part = carrier && vm::get_global(*carrier, part_symbol) && !vm::global_type(*carrier, table_symbol);
+  return has_part ? std::move(carrier) : nullptr;
 }
 
 }  // namespace
@@ -135,8 +137,11 @@ OwnedFibril decode_part(const FlowJob& job, std::string_view bytes, vm::MapperPr
   return counts ? decode_table(job, *counts) : nullptr;
 }
 
-vm::Slot copy_part(vm::Fibril& decoded, vm::Heap& to) {
-  return vm::copy_to(to, vm::get_global(decoded, part_symbol), true);
+vm::Slot copy_part(vm::Fibril& decoded, const types::Type* type, vm::Heap& to) {
+  if (is_count_table(type)) return vm::copy_to(to, vm::get_global(decoded, table_symbol), true);
+  const vm::Slot part = vm::get_global(decoded, part_symbol);
+  if (!type->is_ref || vm::global_type(decoded, part_symbol) != type) return 0;
+  return vm::verify_value(decoded, type, part).empty() ? vm::copy_to(to, part, true) : 0;
 }
 
 }  // namespace m31::words

@@ -38,6 +38,7 @@ bool decode_outcome(std::string_view bytes, const Attempt& attempt, Outcome& out
 // Throws LimitPassed if it holds a handle.
 std::string encode_part(const FlowJob& job, const types::Type* type, vm::Slot part);
 OwnedFibril decode_part(const FlowJob& job, std::string_view bytes, vm::MapperProxies& agents);
-vm::Slot copy_part(vm::Fibril& decoded, vm::Heap& to);
+// Returns 0 if the part is not a value of this type.
+vm::Slot copy_part(vm::Fibril& decoded, const types::Type* type, vm::Heap& to);
 
 }  // namespace m31::words
