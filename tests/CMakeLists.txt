@@ -55,6 +55,9 @@ if(TORMENT)
   endforeach()
 endif()
 
+m31_sources(fuzz_states_sources IN tests/states)
+m31_executable(m31_fuzz_states SOURCES ${fuzz_states_sources} LINK m31_runtime)
+
 m31_executable(m31_session_face SOURCES ${CMAKE_CURRENT_SOURCE_DIR}/lang/session_face.cc LINK m31_runtime)
 
 # m31_with_planted(NAME FOLDER SCRIPT SOURCE..): the program of a folder, and NAME_planted, with the bugs that SCRIPT puts into the sources.
@@ -111,7 +114,7 @@ if(TARGET m31_replica)
   endif()
 endif()
 
-foreach(area architecture cli constellation demo flows fuzz jit jupyter lang lint docs packaging observe serve sim store tables tty)
+foreach(area architecture cli constellation demo flows fuzz jit jupyter lang lint docs packaging observe serve sim states store tables tty)
   file(GLOB scripts CONFIGURE_DEPENDS RELATIVE ${CMAKE_CURRENT_SOURCE_DIR} ${area}/*_test.py)
   list(TRANSFORM scripts REPLACE "\\.py$" "")
   list(REMOVE_ITEM scripts constellation/attached_test)

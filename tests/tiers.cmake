@@ -12,7 +12,7 @@ set(release_ci lint/ architecture/headers constellation/ demo/kill flows/minio j
 
 # The other builds run these in `./m31 test ci`, and the rest in `./m31 test all`. The rest of `tsan` has the label `named`, and only
 # runs in `./m31 test tsan NAME`.
-set(torment_ci kernel/ store/ runtime/ "replica/(damaged_logs|full_store|fuzz|raft_log|restores|scenarios|voters)" shell/ lang/ "flows/(cuts|summaries)" fuzz/ jit/ sim/ demo/figure2 cli/parallel "constellation/(turns|remote_calls|many_nodes)")
+set(torment_ci kernel/ store/ runtime/ "replica/(damaged_logs|full_store|fuzz|raft_log|restores|scenarios|voters)" shell/ lang/ "flows/(cuts|summaries)" fuzz/ jit/ sim/ states/ demo/figure2 cli/parallel "constellation/(turns|remote_calls|many_nodes)")
 # This one takes minutes, and `ci` has the same programs interpreted, and the tests of jit/, in that build.
 set(torment_all lang/programs_test_compiled)
 set(tsan_ci runtime/ store/ "flows/(cuts|objects|summaries)" "constellation/(turns|remote_calls|agent_flows)" "constellation/attached/cli/(ask|sh_terminal)_test")
