@@ -235,6 +235,10 @@ void Coordinator::take(Peer& peer, FromWorker message, std::uint64_t now_ns) {
       options_.log("nodes", "a report of " + peer.status.title() + " is dropped, because " + taken.error());
     return;
   }
+  if (const auto* terms = std::get_if<TurnTerms>(&message)) {
+    peer.terms = *terms;
+    return;
+  }
   peer.offer = std::get<OfferSlots>(message);
   if (!peer.link.other_build().empty()) peer.offer->slots = 0;
 }

@@ -55,6 +55,7 @@ class Coordinator final : public Transport::Events {
   Dispatcher& dispatcher() { return dispatcher_; }
   std::size_t worker_count() const { return peers_.size(); }
   const WorkerStatus& status(WorkerId worker) const { return peers_[worker].status; }
+  const TurnTerms& terms(WorkerId worker) const { return peers_[worker].terms; }
   const AgentWatch& watch(WorkerId worker) const { return peers_[worker].watch; }
   void probe_bandwidth(WorkerId worker);  // It does nothing unless the worker is ready.
   std::uint64_t sent_bytes() const { return sent_bytes_; }
@@ -77,6 +78,7 @@ class Coordinator final : public Transport::Events {
     Link link;
     WorkerStatus status;
     std::optional<OfferSlots> offer;  // on this link
+    TurnTerms terms;
     std::shared_ptr<Multiplexer> multiplexer;
     std::vector<Address> routes, tried;  // tried: since it was last ready or unreachable
     ConnectionId connection = 0;

@@ -168,6 +168,8 @@ void Worker::share_slots() {
     const unsigned share = is_draining_ || !(client.roles & run_role) || !client.link.other_build().empty()
                                ? 0
                                : std::max(1U, slots_per_core * options_.cores / (active + !is_active(client)));
+    if (!client.offered && options_.terms && client.link.other_build().empty())
+      client.link.send(encode(*options_.terms));
     if (std::exchange(client.offered, share) != share)
       client.link.send(
           encode(OfferSlots{static_cast<std::uint16_t>(options_.cores), static_cast<std::uint16_t>(share)}));

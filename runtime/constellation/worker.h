@@ -30,6 +30,7 @@ struct WorkerOptions : EndpointOptions {
   std::function<std::shared_ptr<Multiplexer>(std::string_view peer, const Link&, Multiplexer::Send)> make_multiplexer;
   std::uint32_t forget_after_s = usual_forget_after_s;  // How long a coordinator may be silent.
   std::function<MachineFacts()> read_facts;             // Without it, the worker sends no reports.
+  std::optional<TurnTerms> terms;
 };
 
 class Worker final : public Transport::Events {

@@ -101,6 +101,12 @@ struct OfferSlots {
   auto fields() { return std::tie(cores, slots); }
 };
 
+struct TurnTerms {                 // It comes before the first OfferSlots, and only from an agent of the same build.
+  bool is_dedicated = false;       // It only takes turns that ask for its name or one of its labels.
+  std::uint64_t memory_bytes = 0;  // One turn may use so much.
+  auto fields() { return std::tie(is_dedicated, memory_bytes); }
+};
+
 // All but the first leave the fibril as it was before the turn.
 enum class TurnEnd : std::uint8_t {
   ran,           // to a host call, its checkpoint or its end
@@ -133,7 +139,7 @@ struct TurnResult {
 };
 
 using ToWorker = std::variant<AddCell, ForgetSession, TurnOrder, RecallTurn, WithdrawTurn, AskReport>;
-using FromWorker = std::variant<OfferSlots, TurnResult, Echo, MachineReport>;
+using FromWorker = std::variant<OfferSlots, TurnResult, Echo, MachineReport, TurnTerms>;
 
 std::string encode(const ToWorker& message);
 std::string encode(const FromWorker& message);

@@ -7,7 +7,7 @@ import struct
 
 HELLO, BYE, DATA, SEEN = range(4)
 ADD_CELL, FORGET, ORDER, RECALL, WITHDRAW, ASK_REPORT = range(6)
-SLOTS, RESULT, ECHO, REPORT = range(4)
+SLOTS, RESULT, ECHO, REPORT, TERMS = range(5)
 TUNNELS = 0x7f
 NOTICE, OPEN, TUNNEL_DATA, CREDIT, CLOSE = range(5)
 SERVICES = ["invite", "join", "log", "relay", "relayed", "call", "attach",
@@ -63,7 +63,7 @@ class Link:
     """Over a Unix socket. Raises EOFError when it has ended. It skips the
     kinds of message in `ignored`, which come at any time."""
 
-    def __init__(self, connection, build, ignored=(ECHO, REPORT)):
+    def __init__(self, connection, build, ignored=(ECHO, REPORT, TERMS)):
         self.ignored = ignored
         self.socket, self.sent, self.seen = connection, 0, 0
         self.buffer = self.partial = b""
