@@ -31,11 +31,11 @@ Roles Access::roles_of(const Key& key) const {
   if (key == own_) return all_roles;
   if (members_.list().is_removed(key)) return 0;
   const Member* member = members_.peer(key);
-  return admitted_roles(key) | (member ? member->roles & (allows_login() ? all_roles : ~login_role) : 0);
+  return admitted_roles(key) | (member ? member->roles & ~(allows_login() ? 0 : login_role) : 0);
 }
 
 std::optional<Roles> Access::roles_of(const Identity& peer) const {
-  const Roles roles = roles_of(peer.key) & (peer.relay ? roles_of(*peer.relay) : all_roles);
+  const Roles roles = peer.relay ? roles_of(peer.key) & roles_of(*peer.relay) : roles_of(peer.key);
   if (roles == 0 && (peer.relay || !invitations_.contains(peer.key))) return std::nullopt;
   return roles;
 }

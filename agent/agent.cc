@@ -88,7 +88,8 @@ WorkerOptions Agent::worker_options() {
             return accept(peer, link, std::move(send));
           },
           options_.forget_after_s,
-          [machine = std::make_shared<MachineReader>(options_.data_directory)] { return machine->read(); }};
+          [machine = std::make_shared<MachineReader>(options_.data_directory)] { return machine->read(); },
+          TurnTerms{options_.is_dedicated, bytes_per_slot()}};
 }
 
 void Agent::watch_signals() {

@@ -31,6 +31,7 @@ struct AgentOptions {
   bool is_local = false;            // It was started by --local.
   std::string data_directory;       // of its replica of the shared store
   std::uint64_t disk_bytes_max = UINT64_MAX;
+  bool is_dedicated = false;
 };
 
 // This state file changes whenever the machine becomes a member of another constellation.

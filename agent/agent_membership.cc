@@ -97,7 +97,7 @@ void Agent::correct_address() {
 
 Agent::Served Agent::invite(const InviteRequest& request) {
   if (!options_.member_lock.is_open()) return std::string();  // another agent of this machine is asked next
-  if (const Member* self = members_.self(); self && ((request.roles | run_role | work_role) & ~self->roles))
+  if (const Member* self = members_.self(); self && ((request.roles | run_role | work_role) & all_roles & ~self->roles))
     return std::unexpected("this machine only has the roles " + roles_text(self->roles) +
                            " and cannot grant others: run `m31d invite` on a member that has them (see `m31d status`)");
   if (std::exchange(options_.listens_by_default, false)) {

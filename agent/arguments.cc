@@ -65,6 +65,9 @@ void add_options(CLI::App& app, Arguments& arguments) {
          "--label", set_labels, "comma-separated labels by which `on:` can select this agent, such as gpu,ssd")
       ->type_name("WORDS")
       ->delimiter(',');
+  app.add_flag_function(
+      "--dedicated,!--no-dedicated", [&](std::int64_t count) { arguments.is_dedicated = count > 0; },
+      "take only the fibrils that ask for this agent's name or one of its labels; the setting is saved");
   app.add_option("--cores", arguments.cores, "number of cores to offer (default: all)")
       ->type_name("N")
       ->check(CLI::Range(1U, 4096U).description(""));
@@ -110,12 +113,16 @@ void add_commands(CLI::App& app, Arguments& arguments) {
   app.add_subcommand("status", "list the members, and explain why any of them cannot be reached");
   auto* invite =
       app.add_subcommand("invite", "print a single-use invitation for another machine, and open the agent's port");
-  invite->add_flag("--login", arguments.login, login);
+  auto* with_login = invite->add_flag("--login", arguments.login, login);
+  auto* only = invite
+                   ->add_option("--only", arguments.only,
+                                "grant only one role: run (submit work to others) or work (accept work from others)")
+                   ->type_name("ROLE")
+                   ->check(CLI::IsMember({"run", "work"}));
   invite
-      ->add_option("--only", arguments.only,
-                   "grant only one role: run (submit work to others) or work (accept work from others)")
-      ->type_name("ROLE")
-      ->check(CLI::IsMember({"run", "work"}));
+      ->add_flag("--untrusted", arguments.untrusted,
+                 "only give the other machine fibrils that do nothing but compute and use channels")
+      ->excludes(with_login, only);
   invite
       ->add_option("--seconds", arguments.seconds,
                    "number of seconds for which the invitation is valid (default and maximum: 600)")

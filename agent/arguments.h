@@ -17,11 +17,13 @@ struct Arguments {
   std::optional<std::uint64_t> disk_bytes;
   std::string name, listen, advertise, invitation, only;
   std::optional<std::vector<std::string>> labels;
+  std::optional<bool> is_dedicated;
   unsigned local = 0, cores = 0;
   std::uint32_t seconds = 600;
   std::optional<std::uint32_t> forget_after_s;
   std::size_t memory_bytes = 0;
-  bool stdio = false, login = false, allow_login = false, undo = false, force = false, read_only = false;
+  bool stdio = false, login = false, allow_login = false, undo = false, force = false, read_only = false,
+       untrusted = false;
 };
 
 // Else the exit status, after it has printed help or what is wrong.

@@ -40,7 +40,8 @@ AgentOptions share_of_machine(const Arguments& arguments, unsigned count) {
           .memory_bytes_max = arguments.memory_bytes ? arguments.memory_bytes : memory_bytes / count,
           .forget_after_s = arguments.forget_after_s.value_or(m31::runtime::usual_forget_after_s),
           .labels = arguments.labels.value_or(std::vector<std::string>()),
-          .advertise = arguments.advertise};
+          .advertise = arguments.advertise,
+          .is_dedicated = arguments.is_dedicated.value_or(false)};
 }
 
 int serve_one(AgentOptions options) { return status_of(Agent(std::move(options)).run()); }
@@ -71,6 +72,12 @@ void recall_settings(Arguments& arguments) {
   std::string advertise;
   std::istringstream(read_state_file("listen")) >> arguments.listen >> advertise;
   if (arguments.advertise.empty()) arguments.advertise = advertise;
+}
+
+Done recall_dedication(Arguments& arguments) {
+  if (arguments.is_dedicated) return write_state_file("dedicated", *arguments.is_dedicated ? "yes\n" : "no\n");
+  arguments.is_dedicated = read_state_file("dedicated") == "yes\n";
+  return {};
 }
 
 // A member keeps its directory when it is renamed. The state file `data` has the limit, a space, and the path.
@@ -112,6 +119,7 @@ int serve(Arguments arguments) {
     return 0;
   }
   if (member_lock.is_open()) recall_settings(arguments);
+  if (member_lock.is_open() && status_of(recall_dedication(arguments)) != 0) return 1;
   std::vector<AgentOptions> all(std::max(1U, arguments.local));
   for (AgentOptions& options : all) {
     options = share_of_machine(arguments, all.size());
@@ -142,7 +150,8 @@ int run(const Arguments& arguments) {
   if (command == "invite") {
     const Roles roles = (arguments.only != "work" ? run_role : 0) | (arguments.only != "run" ? work_role : 0) |
                         (arguments.login ? login_role : 0);
-    return status_of(invite({roles, arguments.seconds, arguments.advertise}));
+    return status_of(
+        invite({arguments.untrusted ? m31::runtime::untrusted_role : roles, arguments.seconds, arguments.advertise}));
   }
   if (command == "join") return status_of(join_as_told(arguments, false));
   if (command == "drain")

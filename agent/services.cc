@@ -72,7 +72,8 @@ std::shared_ptr<Multiplexer> Agent::accept(std::string_view peer, const Link& li
 }
 
 Agent::Served Agent::serve(const Identity& peer, Service service, const std::string& argument) {
-  const bool is_peer = is_member() && members_.peer(peer.key);
+  const Member* const member = is_member() ? members_.peer(peer.key) : nullptr;
+  const bool is_peer = member && !member->is_untrusted();
   switch (service) {
     case Service::invite:
       if (const auto request = codec::decode<InviteRequest>(argument); request && access_.is_owner(peer))

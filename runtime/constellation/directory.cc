@@ -53,6 +53,7 @@ std::optional<WorkerId> Directory::add(const Address& address, Entry::Origin ori
   const WorkerId worker = coordinator_.add_worker(address);
   Entry& entry = entries_.emplace_back(origin, address);
   entry.is_requested = origin != Entry::Origin::member;
+  note_trust(entry);
   Tunnels::Handlers handlers;
   handlers.noticed = [this, worker](std::string_view bytes) { return on_announcement(worker, bytes); };
   handlers.serve = [this, &entry](Service service, const std::string& argument) -> Tunnels::Served {
@@ -83,7 +84,8 @@ bool Directory::on_announcement(WorkerId worker, std::string_view bytes) {
   if (!said || !told || !std::ranges::all_of(said->labels, is_agent_name)) return false;
   Entry& entry = entries_[worker];
   entry.labels = std::move(said->labels);
-  entry.gives_login = said->gives_login;
+  if (entry.is_untrusted) said->instance = 0;  // Otherwise it could displace another agent as a duplicate.
+  entry.gives_login = said->gives_login && !entry.is_untrusted;
   entry.machine = std::move(said->machine);
   if (std::exchange(entry.instance, said->instance) != said->instance)
     loop_.defer([this, worker] { drop_duplicate_of(worker); });
@@ -139,6 +141,13 @@ void Directory::settle() {
     for (WorkerId worker = 0; worker < entries_.size(); ++worker)
       if (entries_[worker].member && coordinator_.has_link(worker)) announce(entries_[worker]);
   if (follows_members_ && enable_curve()) follow_members();
+  for (Entry& entry : entries_) note_trust(entry);
+}
+
+// This goes by the key that was dialled, and not by what the agent says about itself.
+void Directory::note_trust(Entry& entry) const {
+  const auto member = members_.list().all().find(entry.address.key);
+  entry.is_untrusted = member != members_.list().all().end() && member->second.is_untrusted();
 }
 
 void Directory::follow_members() {
@@ -165,9 +174,9 @@ std::vector<Address> Directory::routes_to(const Entry& entry, const Member& memb
     for (WorkerId via = 0; !options_.serve && via < entries_.size() && routes.size() < routes_max; ++via) {
       const Member* relay = members_.peer(entries_[via].member.value_or(Key{}));
       const WorkerStatus& status = coordinator_.status(via);
-      if (relay && relay != &member && !entries_[via].is_duplicate && !relay->address.empty() &&
-          (relay->roles & login_role) == login && status.address.kind != Address::Kind::relay &&
-          status.state != WorkerStatus::State::unreachable)
+      if (relay && relay != &member && !relay->is_untrusted() && !entries_[via].is_duplicate &&
+          !relay->address.empty() && (relay->roles & login_role) == login &&
+          status.address.kind != Address::Kind::relay && status.state != WorkerStatus::State::unreachable)
         routes.push_back({.kind = Address::Kind::relay, .host = relay->name, .key = member.key, .via = via});
     }
   return routes;
@@ -207,6 +216,8 @@ std::vector<WorkerId> Directory::matching(std::string_view wanted) const {
 TunnelEnd Directory::open(WorkerId worker, Service service, std::string_view argument) {
   const WorkerStatus& status = coordinator_.status(worker);
   if (status.state == WorkerStatus::State::unreachable) return TunnelEnd::refused(status.name + " is " + status.text());
+  if (entries_[worker].is_untrusted && service != Service::log && service != Service::relayed)
+    return TunnelEnd::refused(status.name + " was invited with --untrusted, so it only takes turns");
   return entries_[worker].tunnels->open(service, argument);
 }
 

@@ -34,6 +34,7 @@ class Directory {
     std::shared_ptr<Tunnels> tunnels;
     bool is_requested = false;  // by one of the addresses, not only as another member
     bool gives_login = false;
+    bool is_untrusted = false;  // It only gets harmless turns, and no tunnel.
     bool is_duplicate = false;  // Another entry stands for the same agent or machine.
     std::uint64_t instance = 0;
     std::string machine;
@@ -63,6 +64,7 @@ class Directory {
   void drop_duplicate_of(WorkerId worker);
   void announce(Entry& to);
   void follow_members();
+  void note_trust(Entry& entry) const;
   std::vector<Address> routes_to(const Entry& entry, const Member& member) const;
 
   EventLoop& loop_;

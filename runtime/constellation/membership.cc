@@ -9,7 +9,7 @@ namespace m31::runtime {
 
 namespace {
 
-constexpr std::array<std::string_view, 3> role_names = {"run", "work", "login"};
+constexpr std::array<std::string_view, 4> role_names = {"run", "work", "login", "untrusted"};
 constexpr std::array<std::string_view, 4> member_state_names = {"active", "draining", "left", "removed"};
 constexpr std::size_t member_line_bytes_max = 2048;
 
@@ -57,7 +57,7 @@ std::optional<Member> Member::parse(std::string_view line) {
   member.key = *key;
   member.state = static_cast<State>(state_name - member_state_names.begin());
   for (const std::string& role : items_of(roles))
-    member.roles |= (1 << (std::ranges::find(role_names, role) - role_names.begin())) & all_roles;
+    member.roles |= (1 << (std::ranges::find(role_names, role) - role_names.begin())) & (all_roles | untrusted_role);
   if (member.address == "-") member.address.clear();
   member.has_agent = kind == "agent";
   member.labels = items_of(labels);
@@ -126,7 +126,7 @@ void Membership::change(Member member) {
 
 void Membership::merge(const Membership& told, const Key& teller) {
   if (!find(teller)) return;
-  const Roles granted = find(teller)->roles;
+  const Roles granted = find(teller)->roles | (find(teller)->roles & work_role ? untrusted_role : 0);
   const bool speaks_for_all = (granted & run_role) && (granted & work_role);
   for (const auto& [key, member] : told.members_) {
     if (key == teller ? member.generation != members_[key].generation : !speaks_for_all) continue;

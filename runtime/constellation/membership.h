@@ -18,6 +18,8 @@ namespace m31::runtime {
 using Roles = std::uint8_t;
 // To hand in turns; to be given turns; to use programs, files and sessions.
 inline constexpr Roles run_role = 1, work_role = 2, login_role = 4, all_roles = 7;
+// This lesser form of the work role is for harmless turns only. A release that does not know it gives the member none.
+inline constexpr Roles untrusted_role = 8;
 std::string roles_text(Roles roles);
 
 inline constexpr std::size_t members_max = 1000, labels_max = 16;  // those that are gone count
@@ -35,8 +37,11 @@ struct Member {
   std::vector<std::string> labels;
 
   bool is_gone() const { return state >= State::left; }
-  bool works() const { return !is_gone() && has_agent && (roles & work_role); }
-  bool keeps_store() const { return works() && (roles & run_role); }  // It may have a replica of the shared store.
+  bool works() const { return !is_gone() && has_agent && (roles & (work_role | untrusted_role)); }
+  bool is_untrusted() const { return (roles & (work_role | untrusted_role)) == untrusted_role; }
+  bool keeps_store() const {
+    return works() && !is_untrusted() && (roles & run_role);
+  }  // It may have a replica of the shared store.
   std::string_view state_text() const;
   std::string line() const;
   static std::optional<Member> parse(std::string_view line);
