@@ -1,15 +1,15 @@
 // sys.fibrils() and its like, as a running fibril asks for them: every processor that may know is asked, and the fibril waits for what
-// they say. What is done to a fibril is done by the processor that has it.
+// they say.
 #include <algorithm>
 #include <optional>
 #include <unordered_map>
 
 #include "kernel/base/ensure.h"
 #include "runtime/fibrils/fibril_host.h"
+#include "runtime/inspect/fibril_target.h"
 #include "runtime/inspect/holdings.h"
 #include "runtime/inspect/survey.h"
 #include "runtime/sandbox/sandbox.h"
-#include "runtime/scheduler/offloader.h"
 #include "runtime/scheduler/processor.h"
 #include "runtime/scheduler/scheduler.h"
 #include "runtime/scheduler/session_state.h"
@@ -24,10 +24,6 @@ namespace {
 
 constexpr unsigned tries_max = 8;                // somebody may be on the way between two processors
 
-Scope scope_of(FibrilRecord& asker) {
-  return {asker.part->session, asker.sandbox ? hold(*asker.sandbox) : nullptr, asker.id};
-}
-
 using Pending = std::shared_ptr<PendingCall>;
 
 // ------------------------------------------------------------------------------------- lists
@@ -40,7 +36,7 @@ void list_fibrils(Processor& here, Pending pending, Scope scope, const types::Ty
       [scope, row](Processor& processor) {
         Found found;
         for (FibrilRecord* fibril = processor.first_of(*scope.session); fibril; fibril = fibril->next)
-          if (scope.holds(*fibril)) found.emplace_back(fibril->id, describe_fibril(row, *fibril, scope, monotonic_ns()));
+          if (scope.holds(*fibril)) found.emplace_back(fibril->id, fibril->is_hidden ? Datum() : describe_fibril(row, *fibril, scope, monotonic_ns()));
         return found;
       },
       [&here, pending, scope, row, tries](std::vector<Found> answers) {
@@ -54,7 +50,8 @@ void list_fibrils(Processor& here, Pending pending, Scope scope, const types::Ty
         std::vector<std::pair<std::uint64_t, Datum>> sorted(std::make_move_iterator(all.begin()), std::make_move_iterator(all.end()));
         std::sort(sorted.begin(), sorted.end(), [](const auto& a, const auto& b) { return a.first < b.first; });
         std::vector<Datum> rows;
-        for (auto& [id, datum] : sorted) rows.push_back(std::move(datum));
+        for (auto& [id, datum] : sorted)
+          if (datum.kind != data::DatumKind::none) rows.push_back(std::move(datum));   // Hidden fibrils were only counted.
         here.on_reply(*pending, Datum::of_items(std::move(rows)));
       });
 }
@@ -109,65 +106,6 @@ void list_sandboxes(Processor& here, Pending pending, Scope scope, const types::
       });
 }
 
-// ------------------------------------------------------------------------------------- one fibril
-
-// Which one is meant: by its id, or as the one whose messages a receiver gets.
-struct Target {
-  std::uint64_t id = 0;
-  std::shared_ptr<vm::HostObject> receiver;      // kept
-  std::string shown;
-  bool is(const FibrilRecord& fibril) const {
-    return receiver ? fibril.out && static_cast<vm::HostObject*>(&fibril.out->receiver_end) == receiver.get() : fibril.id == id;
-  }
-};
-
-using Act = std::function<Datum(Processor&, FibrilRecord&)>;
-
-void act_on(Processor& here, Pending pending, Scope scope, Target target, Act act, unsigned tries) {
-  using Done = std::optional<Datum>;
-  survey<Done>(
-      here, *scope.session,
-      [scope, target, act](Processor& processor) -> Done {
-        for (FibrilRecord* fibril = processor.first_of(*scope.session); fibril; fibril = fibril->next)
-          if (target.is(*fibril) && scope.holds(*fibril)) return act(processor, *fibril);
-        return std::nullopt;
-      },
-      [&here, pending, scope, target, act, tries](std::vector<Done> answers) {
-        if (!pending->fibril) return;
-        for (Done& done : answers)
-          if (done) return here.on_reply(*pending, std::move(*done));
-        // Its first worker may have come meanwhile, and be where it has gone.
-        if (here.scheduler().has_workers() && tries < tries_max) return act_on(here, pending, scope, target, act, tries + 1);
-        here.on_reply(*pending, std::unexpected(Failure{ErrorKind::stale, target.shown + " is not a live fibril of this session: it has ended; `sys.fibrils()` lists the live fibrils"}));
-      });
-}
-
-// As act_on, but of a fibril that runs on an agent the present state is fetched first.
-void recall_and_act_on(Processor& here, Pending pending, Scope scope, Target target, Act act) {
-  const auto go_on = [&here, pending, scope, target, act] {
-    if (pending->fibril) act_on(here, pending, scope, target, act, 1);
-  };
-  survey<int>(
-      here, *scope.session,
-      [&here, scope, target, go_on](Processor& processor) {
-        for (FibrilRecord* fibril = processor.first_of(*scope.session); fibril; fibril = fibril->next) {
-          if (!target.is(*fibril) || !scope.holds(*fibril) || !Offloader::is_away(*fibril)) continue;
-          scope.session->messages_in_flight.fetch_add(1, std::memory_order_relaxed);   // the session does not end before
-          processor.offloader()->recall(*fibril, [&here, go_on, session = scope.session] {
-            here.mailbox().post([go_on, session] {
-              go_on();
-              session->messages_in_flight.fetch_sub(1, std::memory_order_release);
-            });
-          });
-          return 1;
-        }
-        return 0;
-      },
-      [go_on](const std::vector<int>& recalled) {
-        if (std::ranges::count(recalled, 1) == 0) go_on();
-      });
-}
-
 }  // namespace
 
 HostStatus FibrilHost::inspect(HostCall& call, std::string_view name) {
@@ -187,44 +125,17 @@ HostStatus FibrilHost::inspect(HostCall& call, std::string_view name) {
     else list_sandboxes(processor_, pending, scope, row);
     return HostStatus::blocked;
   }
-  Target target;
-  if (call.types[0]->kind == types::TypeKind::receiver) {
-    vm::HostObject* object = vm::as<vm::Handle>(call.args[0])->object;
-    object->retain();
-    target.receiver = {object, [](vm::HostObject* held) { held->drop(); }};
-    target.shown = "the sender of /chan/" + std::to_string(object->identity());
-  } else {
-    target.shown = vm::text_of(call.args[0]);
-    target.id = fibril_named(target.shown);
-    if (target.id == 0)
-      return call.raise(ErrorKind::not_found, std::string(name) + ": `" + target.shown.substr(0, 100) +
-                                        "` is not the name of a fibril: a name looks like /fibril/0123456789abcdef, and `sys.fibrils()` lists them");
-  }
-  const std::string who = asker.is_root ? "the program" : name_of(asker);
-  Act act;
-  if (name == "sys.pause") {
-    act = [](Processor& processor, FibrilRecord& fibril) {
-      processor.set_paused(fibril, true);
-      return Datum();
-    };
-  } else if (name == "sys.resume") {
-    act = [](Processor& processor, FibrilRecord& fibril) {
-      processor.set_paused(fibril, false);
-      return Datum();
-    };
-  } else if (name == "sys.kill") {
-    act = [who](Processor& processor, FibrilRecord& fibril) {
-      processor.end(fibril, ErrorKind::killed, (fibril.is_root ? "the program" : name_of(fibril)) + " was killed by " + who);
-      return Datum();
-    };
-  } else {
-    act = [result, scope](Processor&, FibrilRecord& fibril) { return describe_in_depth(result, fibril, scope, monotonic_ns()); };
-  }
-  Pending pending = processor_.open_call(asker, FibrilState::calling);
-  if (processor_.offloader() && (name == "sys.pause" || name == "sys.inspect"))
-    recall_and_act_on(processor_, std::move(pending), std::move(scope), std::move(target), std::move(act));
-  else
-    act_on(processor_, std::move(pending), std::move(scope), std::move(target), std::move(act), 1);
+  auto target = FibrilTarget::of(call, name);
+  if (!target) return call.raise(target.error().kind, target.error().message);
+  const auto act = [operation = std::string(name), who = asker.is_root ? "the program" : name_of(asker), result, scope](
+                       Processor& processor, FibrilRecord& fibril, const FibrilAction&) -> std::optional<Reply> {
+    if (operation == "sys.inspect") return describe_in_depth(result, fibril, scope, monotonic_ns());
+    if (operation == "sys.kill") processor.end(fibril, ErrorKind::killed, (fibril.is_root ? "the program" : name_of(fibril)) + " was killed by " + who);
+    else processor.set_paused(fibril, operation == "sys.pause");
+    return Datum();
+  };
+  const FibrilAction action(processor_, asker, std::move(*target), act);
+  name == "sys.pause" || name == "sys.inspect" ? action.start_with_present_state() : action.start();
   return HostStatus::blocked;
 }
 
