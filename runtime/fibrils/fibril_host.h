@@ -16,6 +16,10 @@
 #include "runtime/drivers/sources/stream_source.h"
 #include "runtime/sandbox/sandbox.h"
 
+namespace m31::core {
+struct FnInstance;
+}
+
 namespace m31::runtime {
 
 struct Call;
@@ -24,7 +28,9 @@ class Channel;
 class Driver;
 class Processor;
 struct FibrilRecord;
+struct Cell;
 struct PendingCall;
+struct SpawnOptions;
 struct Waiter;
 
 class FibrilHost final : public vm::Host {
@@ -71,6 +77,20 @@ class FibrilHost final : public vm::Host {
   // Ends the fibril that goes over a limit of its sandbox, and nobody else; it cannot catch that.
   vm::HostStatus end_offender(vm::HostCall& call, std::string message);
   vm::HostStatus after_queueing(vm::HostCall& call);   // a message: one too large for what is left is the sender's end
+  // ---- host_spawn.cc
+  struct Child {
+    const core::FnInstance* function;
+    const Cell* cell;
+    Sandbox* sandbox;
+    Channel *in = nullptr, *out = nullptr;
+  };
+  // Charges the session and the sandbox with one more fibril. If it returns a status instead, the call ends with that.
+  std::optional<vm::HostStatus> admit_child(vm::HostCall& call, Sandbox* sandbox, const core::FnInstance& function);
+  vm::Slot make_parent_channels(vm::Heap& heap, Child& child);   // Returns the parent's pair of ends.
+  void start_child(vm::HostCall& call, vm::Fibril* state, const Child& child, const SpawnOptions& options);
+  // ---- host_clone.cc
+  vm::HostStatus take_snapshot(vm::HostCall& call);
+  vm::HostStatus start_clone(vm::HostCall& call);
   // ---- host_sandboxes.cc
   vm::HostStatus make_sandbox(vm::HostCall& call);
   vm::HostStatus put_sandbox(vm::HostCall& call, std::optional<std::vector<Grant>> granted,

@@ -124,6 +124,8 @@ struct FibrilExtra {
   std::uint32_t transaction_depth = 0;
   bool has_transacted = false;
   bool has_watched = false;            // It has called fs.watch, and may wait for the effect of its own writes.
+  bool awaits_clone = false;           // It flushes its writes before it waits for a message, so that its clone sees them.
+  std::string name;                    // from the option `name` of its spawn
   std::unique_ptr<OffloadRecord> offload;
   std::unique_ptr<Answering> answers;
   std::shared_ptr<Sandbox> caller_sandbox;   // of the call of a callback: charged with one fibril more, up to
@@ -183,6 +185,7 @@ struct FibrilRecord {
   bool is_recorded = false;            // It only changes while the fibril runs, so the home of a channel may read it.
   bool is_pinned = false;              // came here because of its channels: nobody sends it away again
   bool is_unwatched : 1 = false;       // nobody was given its channels: no error of it is ever received
+  bool is_hidden : 1 = false;          // It only serves the library, so no list of fibrils shows it. Its children inherit that.
   bool is_restarting : 1 = false;      // torment: killed to be started again
   bool failed = false;                 // how it ended, while its last writes are flushed
   enum class Dying : std::uint8_t { no, waits_for_both, waits_for_one } dying = Dying::no;   // killed while something was lent out
@@ -208,7 +211,9 @@ inline bool is_transacting(const FibrilRecord& fibril) { return fibril.extra_ &&
 // A fibril's number from its parent's and its place among its siblings; well mixed, never 0.
 std::uint64_t child_id(std::uint64_t parent, std::uint32_t number);
 
-// As messages call it: its function and the beginning of its id.
+inline std::string_view given_name_of(const FibrilRecord& fibril) { return fibril.extra_ ? fibril.extra_->name : std::string_view(); }
+std::string plain_name_of(const FibrilRecord& fibril);   // It is the name that it was given, or else that of its function.
+// As messages call it: that name and the beginning of its id.
 std::string name_of(const FibrilRecord& fibril);
 // Returns whether it runs in a sandbox that may not print. No warning or report may then quote its data or its names.
 bool is_muted(const FibrilRecord& fibril);

@@ -33,8 +33,9 @@ std::string users_line_at(const code::FnCode& code, std::uint32_t pc) {
 
 FibrilSpans::FibrilSpans(FibrilRecord& fibril, std::shared_ptr<SpanRecorder> recorder)
     : fibril_(fibril), recorder_(std::move(recorder)), id_(fibril.id) {
-  name_ = fibril.is_root
-              ? recorder_->label("main")
+  name_ = fibril.is_root ? recorder_->label("main")
+          : !given_name_of(fibril).empty()
+              ? recorder_->label(fibril.extra_->name)
               : recorder_->cached_label(own_buffer(), fibril.instance, [&] { return work_name_for(*fibril.instance); });
   phase_ = span(SpanKind::queued, monotonic_ns(), 0);
 }

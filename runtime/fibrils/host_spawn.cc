@@ -5,7 +5,7 @@
 #include "runtime/channels/message_copy.h"
 #include "runtime/fibrils/fibril_host.h"
 #include "runtime/fibrils/new_fibril.h"
-#include "runtime/fibrils/offload_record.h"
+#include "runtime/fibrils/spawn_options.h"
 #include "runtime/inspect/error_report.h"
 #include "runtime/inspect/tracing.h"
 #include "runtime/node/node.h"
@@ -34,36 +34,24 @@ constexpr std::uint32_t spawn_capacity = 64;  // messages before a sender to its
 
 }  // namespace
 
+std::string plain_name_of(const FibrilRecord& fibril) {
+  if (!given_name_of(fibril).empty()) return fibril.extra_->name;
+  return fibril.instance ? fibril_name_for(*fibril.instance) : "";
+}
+
 std::string name_of(const FibrilRecord& fibril) {
   char id[24];
   std::snprintf(id, sizeof id, "#%llx", static_cast<unsigned long long>(fibril.id >> 32));
-  return (fibril.instance ? fibril_name_for(*fibril.instance) : std::string("fibril")) + id;
+  return (fibril.instance ? plain_name_of(fibril) : std::string("fibril")) + id;
 }
 
 bool is_muted(const FibrilRecord& fibril) { return fibril.sandbox && !fibril.sandbox->may_print(); }
 
-HostStatus FibrilHost::spawn(HostCall& call, const code::FnCode* code) {
-  const AttachedSection attached;
-  processor_.scheduler().stall_monitor().begin();
-  if (flush_first(call)) return HostStatus::blocked;
+std::optional<HostStatus> FibrilHost::admit_child(HostCall& call, Sandbox* sandbox, const core::FnInstance& function) {
   FibrilRecord& parent = record_of(call.fibril);
   SessionState& session = *parent.part->session;
-
-  // Beyond what the function takes: first the sandbox that the child runs in, or the node that it is to run on.
-  const bool has_more = code && call.arg_count == code->instance->parameter_count + 1;
-  const bool has_wish = has_more && call.types[0]->kind == types::TypeKind::string, is_boxed = has_more && !has_wish;
-  const std::string wish(has_wish ? vm::text_of(call.args[0]) : "");
-  Sandbox* sandbox = is_boxed ? static_cast<Sandbox*>(vm::as<vm::Handle>(call.args[0])->object) : parent.sandbox;
-  if (!is_boxed && sandbox)
-    if (std::string why = sandbox->refusal("sys"); !why.empty()) return call.raise(ErrorKind::denied, why);
-  if (is_boxed) {
-    if (sandbox->is_revoked()) return call.raise(ErrorKind::denied, sandbox->refusal("sys"));
-    if (const Sandbox* over = sandbox->over()) return call.raise(over->end_kind(), over->end_message());
-  }
   HostStatus asked = HostStatus::done;
-  if (parent.sandbox &&
-      ask_to_spawn(call, parent.sandbox, fibril_name_for(*(code ? code : code_of(call.args[0]))->instance), asked))
-    return asked;
+  if (parent.sandbox && ask_to_spawn(call, parent.sandbox, fibril_name_for(function), asked)) return asked;
   if (sandbox)
     if (const Sandbox* refusing = sandbox->try_charge(Resource::fibrils, 1)) {
       // Who is outside of the sandbox that is full may catch it; who is inside is the offender.
@@ -83,10 +71,38 @@ HostStatus FibrilHost::spawn(HostCall& call, const code::FnCode* code) {
     processor_.report_trouble(session, {ErrorKind::limit_exceeded, message});
     return call.raise(ErrorKind::limit_exceeded, message);
   }
+  return std::nullopt;
+}
+
+vm::Slot FibrilHost::make_parent_channels(vm::Heap& heap, Child& child) {
+  child.in = processor_.make_channel(spawn_capacity, child.function->in && child.function->in->is_ref);
+  child.out = processor_.make_channel(spawn_capacity, child.function->out && child.function->out->is_ref);
+  return pair_of_handles(heap, *child.in, *child.out);
+}
+
+HostStatus FibrilHost::spawn(HostCall& call, const code::FnCode* code) {
+  const AttachedSection attached;
+  processor_.scheduler().stall_monitor().begin();
+  if (flush_first(call)) return HostStatus::blocked;
+  FibrilRecord& parent = record_of(call.fibril);
+
+  // Beyond what the function takes: first the sandbox that the child runs in, or its options.
+  const bool has_more = code && call.arg_count == code->instance->parameter_count + 1;
+  const bool is_boxed = has_more && call.types[0]->kind == types::TypeKind::sandbox;
+  SpawnOptions options = has_more && !is_boxed ? SpawnOptions::read(call.types[0], call.args[0]) : SpawnOptions();
+  Sandbox* sandbox = is_boxed ? static_cast<Sandbox*>(vm::as<vm::Handle>(call.args[0])->object) : parent.sandbox;
+  if (!is_boxed && sandbox)
+    if (std::string why = sandbox->refusal("sys"); !why.empty()) return call.raise(ErrorKind::denied, why);
+  if (is_boxed) {
+    if (sandbox->is_revoked()) return call.raise(ErrorKind::denied, sandbox->refusal("sys"));
+    if (const Sandbox* over = sandbox->over()) return call.raise(over->end_kind(), over->end_message());
+  }
+  if (const auto refused = admit_child(call, sandbox, *(code ? code : code_of(call.args[0]))->instance))
+    return *refused;
 
   const vm::Slot closure = code ? 0 : call.args[0];
   if (!code) code = code_of(closure);
-  Unborn child(session, sandbox);
+  Unborn child(*parent.part->session, sandbox);
   child.vm = vm::make_fibril(code, {});
   {
     std::optional<DetachedSection> detached;  // while large values are copied
@@ -100,24 +116,27 @@ HostStatus FibrilHost::spawn(HostCall& call, const code::FnCode* code) {
     for (const code::FnCode* resting : vm::resting_functions(vm::heap_of(*child.vm)))
       give_globals(*child.vm, call.fibril, *resting->instance, *parent.cell);
   }
-  Channel* const in = processor_.make_channel(spawn_capacity, code->instance->in && code->instance->in->is_ref);
-  Channel* const out = processor_.make_channel(spawn_capacity, code->instance->out && code->instance->out->is_ref);
-  const vm::Slot ends = pair_of_handles(vm::heap_of(call.fibril), *in, *out);  // the last that may lack memory
+  options.inherit_from(parent);
+  Child made{code->instance, parent.cell, sandbox};
+  *call.result = make_parent_channels(vm::heap_of(call.fibril), made);  // the last that may lack memory
+  start_child(call, child.born(), made, options);
+  return HostStatus::done;
+}
 
+void FibrilHost::start_child(HostCall& call, vm::Fibril* state, const Child& child, const SpawnOptions& options) {
+  FibrilRecord& parent = record_of(call.fibril);
+  Sandbox* const sandbox = child.sandbox;
   FibrilRecord& fibril =
-      *processor_.make_record(child.born(), session, parent.cell, child_id(parent.id, parent.spawned++));
-  fibril.instance = code->instance;
+      *processor_.make_record(state, *parent.part->session, child.cell, child_id(parent.id, parent.spawned++));
+  fibril.instance = child.function;
   fibril.is_unwatched = call.result_unused;
-  if (processor_.scheduler().long_running_functions().contains(code->instance)) {
+  fibril.is_hidden = parent.is_hidden;
+  if (processor_.scheduler().long_running_functions().contains(child.function)) {
     fibril.is_long_running = true;
     fibril.long_steps = FibrilRecord::long_steps_expected;
   }
   fibril.parent = parent.id;
-  if (has_wish && node_of(parent).constellation()) {
-    fibril.extra().offload = std::make_unique<OffloadRecord>();
-    fibril.extra().offload->wish = wish;
-    fibril.extra().offload->stays_for_good = wish == "here";
-  }
+  options.give_to(fibril);
   if (parent.extra_ && has_observer(parent)) [[unlikely]]
     hand_down_tracing(parent, fibril);
   if (sandbox) {
@@ -126,17 +145,15 @@ HostStatus FibrilHost::spawn(HostCall& call, const code::FnCode* code) {
   }
   processor_.begin_log(fibril);
   if (processor_.traces_) processor_.trace(fibril, "spawned by", &parent);
-  fibril.in = in;
-  fibril.out = out;
+  fibril.in = child.in;
+  fibril.out = child.out;
   if (sandbox) {
     fibril.in->charge_to(*sandbox, false);
     fibril.out->charge_to(*sandbox, false);
   }
   fibril.in->receiver_end.retain();
   fibril.out->sender_end.retain();
-  *call.result = ends;
   processor_.requeue(fibril);
-  return HostStatus::done;
 }
 
 }  // namespace m31::runtime

@@ -108,7 +108,7 @@ std::vector<Field> fields_of(const FibrilRecord& fibril, const Scope& scope, std
   if (fibril.parent) std::snprintf(parent, sizeof parent, "/fibril/%016llx", static_cast<unsigned long long>(fibril.parent));
   std::vector<Field> fields;
   fields.push_back({"uri", text(uri_of(fibril))});
-  fields.push_back({"name", text(fibril.instance ? fibril_name_for(*fibril.instance) : std::string())});
+  fields.push_back({"name", text(plain_name_of(fibril))});
   fields.push_back({"state", text(fibril.id == scope.asker ? "running" : state_of(fibril, now_ns))});
   fields.push_back({"since", whole_ms(now_ns > fibril.since_ns ? now_ns - fibril.since_ns : 0)});
   fields.push_back({"line", text(place_of(fibril))});

@@ -168,10 +168,10 @@ void hand_down_tracing(FibrilRecord& parent, FibrilRecord& child) {
   if (of.spans) FibrilSpans::record_new(child, of.spans->recorder(), of.spans.get());
   if (of.profile) child.extra().profile = of.profile;
   for (const Followed& each : of.followed)
-    child.extra().followed.push_back({each.timeline, each.timeline->add_lane(fibril_name_for(*child.instance), false, monotonic_ns())});
+    child.extra().followed.push_back({each.timeline, each.timeline->add_lane(plain_name_of(child), false, monotonic_ns())});
   if (!of.trace) return;
   child.extra().trace = std::make_shared<TraceBranch>(false);
-  of.trace->spawned(vm::stack_depth(*parent.vm), "spawned " + fibril_name_for(*child.instance), child.extra().trace);
+  of.trace->spawned(vm::stack_depth(*parent.vm), "spawned " + plain_name_of(child), child.extra().trace);
 }
 
 HostStatus FibrilHost::trace(HostCall& call, std::string_view name) {
@@ -211,7 +211,7 @@ HostStatus FibrilHost::trace(HostCall& call, std::string_view name) {
   } else if (name == "trace.follow") {
     const std::uint64_t now_ns = monotonic_ns();
     auto timeline = std::make_shared<Timeline>(now_ns);
-    const std::size_t lane = timeline->add_lane(fibril.is_root ? "main" : fibril_name_for(*fibril.instance), true, now_ns);
+    const std::size_t lane = timeline->add_lane(fibril.is_root ? "main" : plain_name_of(fibril), true, now_ns);
     fibril.extra().followed.push_back({std::move(timeline), lane, true});
   } else if (name == "trace.followed") {
     std::vector<Datum> rows;

@@ -2,7 +2,6 @@
 
 #include <algorithm>
 #include <map>
-#include <unordered_map>
 
 #include "runtime/fibrils/wait_name.h"
 #include "runtime/inspect/fibril_walk.h"
@@ -67,11 +66,12 @@ class ProcessorTally {
 
  private:
   FunctionTally& tally_of(const FibrilRecord& fibril) {
-    if (last_ && fibril.instance == last_function_) return *last_;
-    const auto [known, is_new] = functions_.try_emplace(fibril.instance);
+    if (last_ && fibril.instance == last_->first.first && given_name_of(fibril) == last_->first.second)
+      return last_->second;
+    const auto [known, is_new] = functions_.try_emplace({fibril.instance, std::string(given_name_of(fibril))});
     if (is_new) known->second.row.function = work_name_of(fibril);
-    last_function_ = fibril.instance;
-    return *(last_ = &known->second);
+    last_ = &*known;
+    return last_->second;
   }
 
   // A processor answers between two slices, when no fibril runs. One of those that are ready takes that place.
@@ -80,9 +80,9 @@ class ProcessorTally {
     return fibril.state == FibrilState::runnable && !std::exchange(has_running_, true);
   }
 
-  std::unordered_map<const core::FnInstance*, FunctionTally> functions_;
-  const core::FnInstance* last_function_ = nullptr;
-  FunctionTally* last_ = nullptr;
+  using Functions = std::map<std::pair<const core::FnInstance*, std::string>, FunctionTally>;  // with the given name
+  Functions functions_;
+  Functions::value_type* last_ = nullptr;
   bool has_running_ = false;
 };
 
@@ -106,6 +106,7 @@ std::vector<WorkRow> merged_rows(const std::vector<ProcessorTally>& answers) {
 }  // namespace
 
 std::string work_name_of(const FibrilRecord& fibril) {
+  if (!given_name_of(fibril).empty()) return fibril.extra_->name;
   return fibril.is_root || !fibril.instance ? "main" : work_name_for(*fibril.instance);
 }
 
@@ -123,7 +124,8 @@ void survey_work(Processor& asker, Scope scope, std::function<void(std::vector<W
   walk_fibrils<ProcessorTally>(
       asker, session,
       [scope = std::move(scope)](ProcessorTally& tally, Processor& processor, FibrilRecord& fibril) {
-        if (scope.holds(fibril)) tally.add(fibril, processor.offloader(), fibril.id == scope.asker);
+        if (scope.holds(fibril) && !fibril.is_hidden)
+          tally.add(fibril, processor.offloader(), fibril.id == scope.asker);
       },
       [done = std::move(done)](const std::vector<ProcessorTally>& answers) { done(merged_rows(answers)); });
 }

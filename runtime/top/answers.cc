@@ -74,9 +74,13 @@ Page fibrils_page(const std::string& function, std::vector<FibrilList> lists) {
 
 void list_fibrils_of(Processor& home, SessionState& session, const std::string& function, Reply reply) {
   const auto visit = [function](FibrilList& list, Processor& processor, FibrilRecord& fibril) {
-    const auto [wanted, is_new] = list.is_wanted.try_emplace(fibril.instance);
-    if (is_new) wanted->second = work_name_of(fibril) == function;
-    if (!wanted->second) return;
+    const auto is_function_wanted = [&] {
+      const auto [wanted, is_new] = list.is_wanted.try_emplace(fibril.instance);
+      if (is_new) wanted->second = work_name_of(fibril) == function;
+      return wanted->second;
+    };
+    if (fibril.is_hidden || (given_name_of(fibril).empty() ? !is_function_wanted() : given_name_of(fibril) != function))
+      return;
     ++list.count;
     if (list.rows.size() == table_rows_max && fibril.id > list.rows.rbegin()->first) return;
     list.rows[fibril.id] = fibril_row(fibril, processor.offloader());

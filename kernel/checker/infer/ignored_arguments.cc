@@ -23,24 +23,6 @@ void warn_of_repeated_names(Inference& in, const std::vector<Arg>& args) {
                        "pass `" + std::string(arg->name) + "` only once");
 }
 
-void warn_of_spawn_option(Inference& in, const Arg& option, bool is_placed, bool is_in_sandbox) {
-  const Type* type = in.vars.resolve(option.value->type);
-  if (type->kind == TypeKind::never) return;
-  const std::string advice = is_in_sandbox
-                                 ? "delete it; limits belong to the sandbox, as in `sandbox({}, limits: {time: 5s})`"
-                                 : "delete it; the only option is one `on`, as in `on: \"gpu\"`";
-  std::vector<std::string_view> names{option.name};
-  if (type->kind == TypeKind::record && (option.name.empty() || field_index(type, "on") >= 0))
-    names.assign(type->names.begin(), type->names.end());
-  for (const std::string_view name : names) {
-    if (name.empty())
-      in.reporter.warn(option.span, "this argument is ignored",
-                       "put the arguments of the function in the list: `[x, y]`");
-    else if (name != "on" || is_placed)
-      in.reporter.warn(option.span, "the option `" + std::string(name) + "` is ignored", advice);
-  }
-}
-
 void warn_of_space_fields(Inference& in, const syntax::Node& record, syntax::Span at) {
   using syntax::Kind;
   const std::vector<std::string> known{"key", "value", "name", "opts", "defaults"};

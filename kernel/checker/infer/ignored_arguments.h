@@ -9,10 +9,6 @@ namespace m31::types {
 void warn_of_argument_names(Inference& in, std::string_view function, const std::vector<Arg>& args);
 // For a function that uses only the last of the arguments with the same name.
 void warn_of_repeated_names(Inference& in, const std::vector<Arg>& args);
-// For an option of `sys.spawn`, `box.spawn` or `box.run`, which is a named argument or a record. Only `on` has an
-// effect, and only if `is_placed` is false, which means that neither a sandbox nor an earlier `on` decides the place.
-// REQUIRES: the option has been inferred.
-void warn_of_spawn_option(Inference& in, const Arg& option, bool is_placed, bool is_in_sandbox);
 // For the record that describes a space in `fs.addSpace`.
 void warn_of_space_fields(Inference& in, const syntax::Node& record, syntax::Span at);
 // For a call of a library function that has a parameter only for the sake of similar functions.

@@ -405,7 +405,6 @@ class Inference {
   // ---- spawn.cc
   Expr* infer_spawn(const Node& node);
   Expr* spawn_written(const Node& node, std::vector<Arg> args, Expr* wish);
-  Expr* wish_of(Arg& option);
   // `box`: a sandbox to run in, or the name or label of a node to run on.
   // Of all three: in `box`, when it is not null.
   Expr* call_spawn(std::vector<Arg> args, const Node& node, Expr* box = nullptr);

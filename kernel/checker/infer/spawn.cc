@@ -5,6 +5,7 @@
 #include "kernel/checker/infer/ignored_arguments.h"
 #include "kernel/checker/infer/inference.h"
 #include "kernel/checker/infer/local_effects.h"
+#include "kernel/checker/infer/spawn_options.h"
 #include "kernel/checker/infer/visible_names.h"
 
 namespace m31::types {
@@ -68,21 +69,10 @@ void Inference::use_parent_of(Instance* callee, Span span) {
   }
 }
 
-// `on: "gpu"` or `{on: "gpu"}`. Returns null for any other option.
-Expr* Inference::wish_of(Arg& option) {
-  Expr* value = value_of(option);
-  const Type* type = vars.zonk(value->type);
-  if (type->kind == TypeKind::record && field_index(type, "on") >= 0) value = member_of(value, "on", *option.node, option.span);
-  else if (option.name != "on") return nullptr;
-  if (vars.resolve(value->type)->kind == TypeKind::string) return value;
-  if (!is_poison(value)) reporter.warn(option.span, "`on` is ignored because it is not a String", "write the name or a label of a node, as in `on: \"gpu\"`");
-  return nullptr;
-}
-
 Expr* Inference::call_spawn(std::vector<Arg> args, const Node& node, Expr* box) {
   if (args.empty()) return error(node.span, "sys.spawn takes a function and the list of its arguments", "write `sys.spawn(f, [x])`");
   std::vector<Arg> inner;
-  const bool has_list = args.size() > 1 && (args[1].name != "on" || (args[1].node && args[1].node->is(Kind::list)));
+  const bool has_list = args.size() > 1 && (!SpawnOptions::is_known(args[1].name) || (args[1].node && args[1].node->is(Kind::list)));
   if (has_list) {
     const Node* list = args[1].node;
     if (!list || !list->is(Kind::list)) {
@@ -96,12 +86,9 @@ Expr* Inference::call_spawn(std::vector<Arg> args, const Node& node, Expr* box) 
       inner.push_back(arg);
     }
   }
-  const bool is_in_sandbox = box != nullptr;
-  for (std::size_t i = has_list ? 2 : 1; i < args.size(); ++i) {
-    Expr* wish = wish_of(args[i]);
-    warn_of_spawn_option(*this, args[i], box != nullptr, is_in_sandbox);
-    if (!box) box = wish;
-  }
+  SpawnOptions options(*this, box != nullptr);
+  for (std::size_t i = has_list ? 2 : 1; i < args.size(); ++i) options.add(args[i]);
+  if (!box) box = options.value(node.span);
   if (args[0].value) {
     Node* none = checker.arena.make<Node>();
     none->span = args[0].span;
@@ -136,10 +123,10 @@ Expr* Inference::infer_spawn(const Node& node) {
   const std::size_t box_uses = box_uses_.size();
   const bool is_wish = on != args.end() && try_inferring([&] { return spawn_written(node, args, nullptr); }).has_errors;
   box_uses_.resize(box_uses);
-  Expr* wish = is_wish ? wish_of(*on) : nullptr;
-  if (is_wish) warn_of_spawn_option(*this, *on, false, false);
+  SpawnOptions options(*this, false);
+  if (is_wish) options.add(*on);
   if (is_wish) args.erase(on);
-  return spawn_written(node, std::move(args), wish);
+  return spawn_written(node, std::move(args), options.value(node.span));
 }
 
 Expr* Inference::spawn_written(const Node& node, std::vector<Arg> args, Expr* wish) {
@@ -333,8 +320,9 @@ Expr* Inference::spawn_value(Expr* callee, std::vector<Arg> args, const Node& no
   }
   if (!check_sent(*this, result, callee_span, target->shown)) return poison(node.span);
   if (box) kids.insert(kids.begin(), box);
-  if (box && vars.resolve(box->type)->kind == TypeKind::string) {
-    if (const std::string_view effect = local_effect_of(*target); !effect.empty() && box->text != "here")
+  if (box && vars.resolve(box->type)->kind != TypeKind::sandbox) {
+    const Expr* const wished = SpawnOptions::node_in(*box);
+    if (const std::string_view effect = local_effect_of(*target); !effect.empty() && wished && wished->text != "here")
       reporter.warn(callee_span, "`on` moves only the computation, so `" + std::string(effect) + "` in this function still acts on the shell's machine",
                     "pass `on:` to that call, as in `" + std::string(effect == "sh" ? "sh(command" : "host.read(path") + ", on: node)`");
     box = nullptr;
