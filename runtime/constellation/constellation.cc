@@ -7,6 +7,7 @@
 #include "runtime/concurrency/event_count.h"
 #include "runtime/concurrency/random.h"
 #include "runtime/io/blocking_pool.h"
+#include "runtime/offload/slice.h"
 #include "runtime/wire/host_names.h"
 #include "runtime/wire/local_sockets.h"
 
@@ -43,6 +44,7 @@ Constellation::Constellation(const DirectoryOptions& options)
     const std::lock_guard lock(mutex_);
     const auto has_ended = [this] {
       directory_.settle();
+      note_special_agents();
       settle();
       changed_.notify_all();
       return is_stopping_;
@@ -73,23 +75,17 @@ void Constellation::tick() {
 
 void Constellation::settle() {
   Dispatcher& dispatcher = coordinator_.dispatcher();
-  for (auto& [wish, queue] : waiting_) {
-    const std::vector<WorkerId> among = wish.empty() ? std::vector<WorkerId>() : with_slots(wish);
-    const bool has_slots = wish.empty() ? dispatcher.slots() > 0 : !among.empty();
-    for (; !queue.empty(); queue.pop_front()) {
-      const auto slot = has_slots ? dispatcher.reserve(queue.front().session, queue.front().cost, among) : std::nullopt;
-      if (!slot && has_slots) break;
-      queue.front().granted(slot);
-    }
-  }
-  std::erase_if(waiting_, [](const auto& each) { return each.second.empty(); });
+  slots_.store(dispatcher.slots(), std::memory_order_relaxed);
+  waiting_.serve(dispatcher, [this](const Steering& steering) {
+    const std::optional<NodeChoice> choice = choose_quickly(steering);
+    return choice ? *choice : choose_nodes(node_views(), steering);
+  });
   std::erase_if(probes_, [this](const auto& probe) {
     const WorkerStatus& status = coordinator_.status(probe.first);
     if (status.state == WorkerStatus::State::ready && coordinator_.watch(probe.first).is_probing()) return false;
     probe.second(status.name);
     return true;
   });
-  slots_.store(dispatcher.slots(), std::memory_order_relaxed);
   has_free_slot_.store(dispatcher.open_turns() < dispatcher.slots(), std::memory_order_relaxed);
 }
 
@@ -245,15 +241,53 @@ std::expected<std::string, std::string> Constellation::ask(std::string_view node
   return closing.text;
 }
 
-std::vector<WorkerId> Constellation::with_slots(std::string_view node) {
-  std::vector<WorkerId> found = directory_.matching(node);
-  std::erase_if(found, [this](WorkerId worker) { return coordinator_.dispatcher().load(worker).slots == 0; });
-  return found;
+NodeViews Constellation::node_views() {
+  NodeViews nodes;
+  for (const WorkerId worker : directory_.matching({})) {
+    const Directory::Entry& entry = directory_.entry(worker);
+    nodes.push_back({worker, coordinator_.status(worker).name, entry.labels, coordinator_.dispatcher().load(worker),
+                     coordinator_.terms(worker), entry.is_untrusted, directory_.is_this_machine(worker)});
+  }
+  return nodes;
 }
 
-bool Constellation::takes_turns(std::string_view node) {
+void Constellation::note_special_agents() {
+  bool has_untrusted = false, has_dedicated = false;
+  for (WorkerId worker = 0; worker < coordinator_.worker_count(); ++worker) {
+    has_untrusted |= directory_.entry(worker).is_untrusted;
+    has_dedicated |= coordinator_.terms(worker).is_dedicated;
+  }
+  has_untrusted_agents_.store(has_untrusted);
+  has_dedicated_agents_.store(has_dedicated);
+}
+
+// Most turns may go to any agent, which takes no look at each of them.
+std::optional<NodeChoice> Constellation::choose_quickly(const Steering& steering) const {
+  const bool has_slots = slots_.load() > 0;
+  if (steering.has_wishes() || steering.slice || !steering.plan.empty()) return std::nullopt;
+  if (has_untrusted_agents_.load() || has_dedicated_agents_.load()) return std::nullopt;
+  return NodeChoice{has_slots ? NodeChoice::Rule::if_it_pays : NodeChoice::Rule::stays, {}, {}};
+}
+
+NodeChoice Constellation::choose(const Steering& steering) {
+  if (std::optional<NodeChoice> choice = choose_quickly(steering)) return std::move(*choice);
   const std::lock_guard lock(mutex_);
-  return !with_slots(node).empty();
+  return choose_nodes(node_views(), steering);
+}
+
+bool Constellation::is_untrusted(WorkerId worker) {
+  const std::lock_guard lock(mutex_);
+  return directory_.entry(worker).is_untrusted;
+}
+
+std::vector<std::string> Constellation::names_in(Slice& slice) {
+  const std::lock_guard lock(mutex_);
+  NodeViews nodes = node_views();
+  slice.keep_members(nodes);
+  std::vector<std::string> names;
+  names.reserve(nodes.size());
+  for (const NodeView& node : nodes) names.emplace_back(node.name);
+  return names;
 }
 
 std::expected<void, std::string> Constellation::probe(std::string_view node, Probed done) {
@@ -268,7 +302,7 @@ std::expected<void, std::string> Constellation::probe(std::string_view node, Pro
 auto Constellation::working() -> std::vector<Working> {
   const std::lock_guard lock(mutex_);
   std::vector<Working> found;
-  for (const WorkerId worker : with_slots({})) {
+  for (const WorkerId worker : choose_nodes(node_views(), {}).among) {
     const WorkerStatus& status = coordinator_.status(worker);
     found.push_back({worker, status.name, coordinator_.dispatcher().load(worker).cores,
                      directory_.entry(worker).gives_login,
@@ -301,18 +335,26 @@ void Constellation::add_cell(SessionId session, std::string cell) { Update(*this
 
 void Constellation::forget(SessionId session) {
   Update dispatcher(*this);
-  for (auto& [wish, queue] : waiting_)
-    std::erase_if(queue, [&](const Waiting& each) { return each.session == session; });
+  waiting_.forget(session);
   dispatcher->forget(session);
 }
 
-std::optional<Reservation> Constellation::reserve(SessionId session, const TurnCost& cost) {
-  return Update(*this)->reserve(session, cost);
+std::optional<Reservation> Constellation::reserve(SessionId session, const TurnCost& cost,
+                                                  std::span<const WorkerId> among) {
+  Update dispatcher(*this);
+  // A special agent may have come since the choice was made.
+  if (among.empty() && !choose_quickly({})) return std::nullopt;
+  return dispatcher->reserve(session, cost, among);
 }
 
-void Constellation::reserve_later(SessionId session, const TurnCost& cost, const std::string& wish, Granted granted) {
+void Constellation::reserve_later(const Steering& steering, SlotRequest request) {
   const Update update(*this);
-  waiting_[wish].push_back({session, cost, std::move(granted)});
+  waiting_.add(steering, std::move(request));
+}
+
+void Constellation::release_requests(SessionId session) {
+  const std::lock_guard lock(mutex_);
+  waiting_.release(session);
 }
 
 void Constellation::start(TurnOrder order, Dispatcher::Done done) {

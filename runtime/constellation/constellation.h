@@ -7,11 +7,11 @@
 
 #include <atomic>
 #include <condition_variable>
-#include <deque>
 #include <mutex>
 #include <thread>
 
 #include "runtime/constellation/directory.h"
+#include "runtime/offload/slot_queue.h"
 
 namespace m31::runtime {
 
@@ -49,6 +49,7 @@ class Constellation {
   // As they were a moment ago; without the mutex.
   std::size_t slots() const { return slots_.load(std::memory_order_relaxed); }
   bool has_free_slot() const { return has_free_slot_.load(std::memory_order_relaxed); }
+  bool has_untrusted_agents() const { return has_untrusted_agents_.load(std::memory_order_relaxed); }
 
   // `node` is a name or a label; empty: the first that was named.
   TunnelEnd open(std::string_view node, Service service, std::string_view argument);
@@ -60,11 +61,10 @@ class Constellation {
     unsigned cores = 1;
   };
   std::expected<std::vector<Candidate>, std::string> candidates(std::string_view node);
-  bool takes_turns(std::string_view node);
   // Measures the bandwidth to a node. `done` gets its name when the echo has come, or the node is not ready any more.
   using Probed = std::function<void(const std::string& name)>;
   std::expected<void, std::string> probe(std::string_view node, Probed done);
-  // Returns the agents that take turns now, and could therefore run the mappers of a flow.
+  // Returns the agents that take any turn now, and could therefore run the mappers of a flow.
   struct Working {
     WorkerId worker = 0;
     std::string name;
@@ -79,17 +79,19 @@ class Constellation {
   std::vector<std::string> cells(SessionId session, std::size_t from);
   void add_cell(SessionId session, std::string cell);
   void forget(SessionId session);
-  std::optional<Reservation> reserve(SessionId session, const TurnCost& cost);
+  std::optional<Reservation> reserve(SessionId session, const TurnCost& cost, std::span<const WorkerId> among);
   void start(TurnOrder order, Dispatcher::Done done);
   std::optional<TurnId> hold(SessionId session, WorkerId worker, Dispatcher::Done lost);
   void recall(TurnId id);
   void withdraw(TurnId id);
   void refuse(WorkerId worker);
 
-  // Reserves when a slot is free, first come, first served; with nothing when no agent is left
-  // that `wish`, a name or a label, stands for. Empty: any.
-  using Granted = std::function<void(std::optional<Reservation>)>;
-  void reserve_later(SessionId session, const TurnCost& cost, const std::string& wish, Granted granted);
+  NodeChoice choose(const Steering& steering);
+  bool is_untrusted(WorkerId worker);
+  std::vector<std::string> names_in(Slice& slice);
+  // These two are as the SlotQueue's.
+  void reserve_later(const Steering& steering, SlotRequest request);
+  void release_requests(SessionId session);
 
   // For --trace=nodes: turns that were to go to an agent.
   struct {
@@ -98,15 +100,12 @@ class Constellation {
   void log_counts();
 
  private:
-  struct Waiting {
-    SessionId session;
-    TurnCost cost;
-    Granted granted;
-  };
   class Update;  // holds the mutex, and ends with `settle`
 
   std::expected<WorkerId, std::string> find(std::string_view node);
-  std::vector<WorkerId> with_slots(std::string_view node);
+  NodeViews node_views();
+  std::optional<NodeChoice> choose_quickly(const Steering& steering) const;
+  void note_special_agents();
   bool is_any(WorkerStatus::State state, bool counts_members) const;
   std::vector<std::string> awaited(bool only_jobs) const;
   bool await_named(std::unique_lock<std::mutex>& lock, bool is_needed);
@@ -121,10 +120,10 @@ class Constellation {
   Coordinator coordinator_;
   Directory directory_;
   bool is_stopping_ = false;
-  std::map<std::string, std::deque<Waiting>> waiting_;  // by wish
+  SlotQueue waiting_;
   std::vector<std::pair<WorkerId, Probed>> probes_;
   std::atomic<std::size_t> slots_{0};
-  std::atomic<bool> has_free_slot_{false};
+  std::atomic<bool> has_free_slot_{false}, has_untrusted_agents_{false}, has_dedicated_agents_{false};
   std::thread thread_;
 };
 

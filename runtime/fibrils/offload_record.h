@@ -8,7 +8,9 @@
 #include <vector>
 
 #include "kernel/vm/value.h"
-#include "runtime/offload/dispatcher.h"
+#include "runtime/fibrils/fibril_record.h"
+#include "runtime/fibrils/migration.h"
+#include "runtime/offload/node_choice.h"
 
 namespace m31::runtime {
 
@@ -23,7 +25,10 @@ struct OffloadRecord {
   bool is_killed_on_return = false;
 
   // ---- for placement
-  std::string wish;                   // the `on:` of its spawn
+  Steering wishes;                         // It has the anchor and the wishes, and no slice or plan.
+  std::uint64_t deadline_ns = UINT64_MAX;  // The earliest gets a slot first.
+  std::unique_ptr<Migration> migration;
+  std::optional<bool> is_harmless;    // This is as it was last seen. It is checked again for each untrusted turn.
   std::uint64_t busy_at_wait_ns = 0;  // FibrilRecord::busy_ns when it last waited
   std::uint64_t stays_for_ns = 0;     // it has to compute for so long since then before it leaves again
   double transfer_factor = 1;         // of its last large state: what the way took, by what was estimated
@@ -31,5 +36,14 @@ struct OffloadRecord {
   bool stays_for_good = false;
   TurnEnd last_end = TurnEnd::ran;  // It explains why the fibril stays.
 };
+
+inline OffloadRecord* offload_if_any(const FibrilRecord& fibril) {
+  return fibril.extra_ ? fibril.extra_->offload.get() : nullptr;
+}
+
+inline OffloadRecord& offload_of(FibrilRecord& fibril) {
+  if (!fibril.extra().offload) fibril.extra_->offload = std::make_unique<OffloadRecord>();
+  return *fibril.extra_->offload;
+}
 
 }  // namespace m31::runtime

@@ -12,8 +12,6 @@ namespace m31::runtime {
 
 class Node;
 
-inline constexpr std::string_view own_node_name = "here";
-
 // Returns this machine and then the other nodes, as sys.nodes() lists them. The first has no figures unless its agent
 // is a member.
 std::vector<AgentInfo> listed_nodes(Node& node);

@@ -5,6 +5,7 @@
 
 #include "kernel/base/cancel.h"
 #include "kernel/vm/look.h"
+#include "kernel/vm/verify.h"
 #include "runtime/constellation/constellation.h"
 #include "runtime/drivers/store/write_buffer.h"
 #include "runtime/fibrils/fibril_spans.h"
@@ -20,18 +21,22 @@ namespace m31::runtime {
 
 namespace {
 
-constexpr auto recall_wait = std::chrono::milliseconds(50);
+constexpr std::chrono::milliseconds recall_wait{50}, migration_wait{2000};
 constexpr std::uint64_t stay_ns_min = 1'000'000, sandbox_turn_ns_min = 1'000'000, clock_lead_ns_max = 1'000'000'000;
 constexpr std::size_t measured_state_bytes_min = std::size_t{64} << 10, known_functions_max = 1000;
 constexpr std::uint8_t crashes_max = 2, extra_sleeps_max = 100, newest_fibrils = 64;
 
-OffloadRecord* offload_if_any(const FibrilRecord& fibril) {
-  return fibril.extra_ ? fibril.extra_->offload.get() : nullptr;
+bool is_anchored_away(const FibrilRecord& fibril) {
+  const OffloadRecord* const record = offload_if_any(fibril);
+  return record && !record->wishes.anchor.empty() && !record->wishes.stays_here() && !record->stays_for_good &&
+         record->last_end == TurnEnd::ran;
 }
 
-OffloadRecord& offload_of(FibrilRecord& fibril) {
-  if (!fibril.extra().offload) fibril.extra_->offload = std::make_unique<OffloadRecord>();
-  return *fibril.extra_->offload;
+bool is_harmless(FibrilRecord& fibril) {
+  vm::Reach reach(*fibril.vm);
+  const bool result = !fibril.is_root && vm::is_harmless(reach);
+  offload_of(fibril).is_harmless = result;
+  return result;
 }
 
 // Torment builds keep a log of the fibril's calls in this process.
@@ -81,10 +86,13 @@ std::int64_t Offloader::before_slice(FibrilRecord& fibril) {
       offload_of(fibril).stays_for_ns = 0;
     }
   if ((place_ == Place::away || !fibril.is_root) && !is_to_stop(fibril)) {
-    if (vm::calls_host_next(*fibril.vm) || (fibril.extra_ && fibril.extra_->pending_message))
-      return place_ == Place::away && !is_logged(fibril) ? 1 : slice_fuel;
+    if (vm::calls_host_next(*fibril.vm) || (fibril.extra_ && fibril.extra_->pending_message)) {
+      if (fibril.extra_) Migration::finish(fibril);  // The call may wait for a long time.
+      return (place_ == Place::away || is_anchored_away(fibril)) && !is_logged(fibril) ? 1 : slice_fuel;
+    }
     if ((place_ == Place::away && sleeps_on(fibril)) || try_to_leave(fibril)) return 0;
   }
+  if (fibril.extra_) Migration::finish(fibril);
   give_back_slot(fibril);
   return slice_fuel;
 }
@@ -127,41 +135,64 @@ TurnCost Offloader::cost_of(FibrilRecord& fibril) {
   return cost;
 }
 
+Steering Offloader::steering_of(FibrilRecord& fibril) {
+  const OffloadRecord* const record = offload_if_any(fibril);
+  Steering steering = record ? record->wishes : Steering();
+  if (constellation_.has_untrusted_agents())
+    steering.is_harmless = record && record->is_harmless ? *record->is_harmless : is_harmless(fibril);
+  return steering;
+}
+
 bool Offloader::try_to_leave(FibrilRecord& fibril) {
-  const OffloadRecord* record = offload_if_any(fibril);
+  const OffloadRecord* const record = offload_if_any(fibril);
   if (record && record->slot) return leave(fibril, Reservation(*record->slot));
-  const bool has_wish = record && !record->wish.empty() && !record->stays_for_good && can_grant_wish(fibril);
-  if (place_ == Place::automatic && !has_wish && !constellation_.has_free_slot()) return false;
+  if (record && record->wishes.stays_here()) return false;
+  const bool is_steered = record && record->wishes.has_wishes();
+  if (place_ == Place::automatic && !is_steered && !constellation_.has_free_slot()) return false;
   TurnCost cost = cost_of(fibril);
-  cost.is_forced |= has_wish;
-  if (!is_worth_moving(cost) || (record && cost.computed_ns < record->stays_for_ns)) return false;
-  if (!cost.is_forced && processor_.worker_kind() != WorkerKind::long_running &&
-      processor_.scheduler().has_idle_worker())
-    return false;
-  if (is_logged(fibril) || constellation_.slots() == 0 || (record && record->stays_for_good) ||
-      vm::used_bytes(*fibril.vm) > movable_heap_bytes_max) {
-    ++constellation_.turn_counts.stayed;
-    offload_of(fibril).stays_for_ns = cost.computed_ns + std::min(cost.computed_ns + stay_ns_min, heartbeat_ns);
-    return false;
-  }
-  if (!has_wish)
-    if (const auto slot = constellation_.reserve(fibril.part->session->id(), cost)) return leave(fibril, *slot);
-  if (cost.is_forced) wait_for_slot(fibril, cost, has_wish ? record->wish : "");
+  if (record && cost.computed_ns < record->stays_for_ns) return false;
+  const auto pays = [&] {
+    return cost.is_forced || (is_worth_moving(cost) && (processor_.worker_kind() == WorkerKind::long_running ||
+                                                        !processor_.scheduler().has_idle_worker()));
+  };
+  if (!is_steered && !pays()) return false;
+  const Steering steering = steering_of(fibril);
+  const NodeChoice choice = constellation_.choose(steering);
+  if (!choice.warning.empty() && !(record && record->migration)) processor_.host_.warn(*fibril.vm, choice.warning);
+  if (!choice.warning.empty() && !choice.must_leave()) Migration::refuse(fibril, choice.warning);
+  cost.is_forced |= choice.must_leave();
+  if (!pays()) return false;
+  const bool is_too_large = vm::used_bytes(*fibril.vm) > movable_heap_bytes_max;
+  if (is_too_large) report_immobile(fibril, describe(TurnEnd::too_large));
+  if (is_too_large || is_logged(fibril) || choice.rule == NodeChoice::Rule::stays || (record && record->stays_for_good))
+    return stay_for_now(fibril, cost), false;
+  if (!choice.must_leave())
+    if (const auto slot = constellation_.reserve(fibril.part->session->id(), cost, choice.among))
+      return leave(fibril, *slot);
+  if (cost.is_forced) wait_for_slot(fibril, cost, steering, choice.rule);
   return cost.is_forced;
 }
 
-bool Offloader::can_grant_wish(FibrilRecord& fibril) {
-  const std::string& wish = offload_of(fibril).wish;
-  if (constellation_.takes_turns(wish)) return true;
-  processor_.host_.warn(*fibril.vm, "no node with the name or label `" + wish +
-                                        "` is accepting work, so its fibrils run elsewhere: see `sys.nodes()`");
-  return false;
+void Offloader::stay_for_now(FibrilRecord& fibril, const TurnCost& cost) {
+  ++constellation_.turn_counts.stayed;
+  offload_of(fibril).stays_for_ns = cost.computed_ns + std::min(cost.computed_ns + stay_ns_min, heartbeat_ns);
 }
 
-void Offloader::wait_for_slot(FibrilRecord& fibril, const TurnCost& cost, const std::string& wish) {
-  offload_of(fibril);
+void Offloader::report_immobile(FibrilRecord& fibril, std::string_view reason) {
+  const OffloadRecord& record = offload_of(fibril);
+  if (!record.migration && !record.wishes.anchor.empty())
+    processor_.host_.warn(*fibril.vm, "a fibril that is anchored to `" + record.wishes.anchor +
+                                          "` runs here instead: " + std::string(reason));
+  Migration::refuse(fibril, reason);
+}
+
+void Offloader::wait_for_slot(FibrilRecord& fibril, const TurnCost& cost, const Steering& steering,
+                              NodeChoice::Rule rule) {
+  const std::uint64_t deadline_ns = offload_of(fibril).deadline_ns;
+  if (processor_.traces_ && rule == NodeChoice::Rule::anchored)
+    processor_.trace(fibril, "waits for " + steering.anchor);
   const auto call = processor_.open_call(fibril, FibrilState::offloaded);
-  constellation_.reserve_later(fibril.part->session->id(), cost, wish, [this, call](std::optional<Reservation> slot) {
+  const auto granted = [this, call](std::optional<Reservation> slot) {
     processor_.mailbox().post([this, call, slot] {
       if (FibrilRecord* waiting = processor_.close_call(*call)) {
         offload_of(*waiting).slot = slot;
@@ -170,12 +201,19 @@ void Offloader::wait_for_slot(FibrilRecord& fibril, const TurnCost& cost, const 
         constellation_.withdraw(slot->turn);
       }
     });
-  });
+  };
+  constellation_.reserve_later(steering, {fibril.part->session->id(), cost, deadline_ns, rule, granted});
+}
+
+// The fibril may have received a function since it was last found harmless.
+bool Offloader::may_use(FibrilRecord& fibril, WorkerId worker) {
+  return !constellation_.has_untrusted_agents() || !constellation_.is_untrusted(worker) || is_harmless(fibril);
 }
 
 bool Offloader::leave(FibrilRecord& fibril, const Reservation& slot) {
   OffloadRecord& record = offload_of(fibril);
   record.slot = slot;
+  if (!may_use(fibril, slot.worker)) return false;
   record.left_ns = monotonic_ns();
   TurnOrder order = order_for(fibril, slot);
   record.handles.clear();
@@ -194,6 +232,7 @@ bool Offloader::leave(FibrilRecord& fibril, const Reservation& slot) {
   const auto call = processor_.open_call(fibril, FibrilState::offloaded);
   constellation_.start(std::move(order), [this, call](TurnResult result) { on_result(call, std::move(result)); });
   polling_.wait_began(fibril.since_ns);
+  if (record.migration) place_anew(fibril);
   return true;
 }
 
@@ -203,7 +242,7 @@ TurnOrder Offloader::order_for(const FibrilRecord& fibril, const Reservation& sl
                   .session = session.id(),
                   .has_parent = fibril.in && fibril.out,
                   .checkpoint_ns = slot.checkpoint_ns,
-                  .may_grow = place_ != Place::automatic || !offload_if_any(fibril)->wish.empty(),
+                  .may_grow = place_ != Place::automatic || offload_if_any(fibril)->wishes.has_wishes(),
                   .is_profiled = fibril.extra_->profile != nullptr};
   const Sandbox* sandbox = fibril.sandbox;
   if (!sandbox) {  // which would have to be asked at each call
@@ -355,7 +394,7 @@ void Offloader::learn_costs(FibrilRecord& fibril, const TurnResult& result, cons
   if (vm::status_of(*fibril.vm) != vm::RunStatus::blocked) return;
   // One that often calls the host without waiting there, to print, say, comes back too soon each time.
   record.busy_at_wait_ns = fibril.busy_ns;
-  record.stays_for_ns = place_ == Place::automatic && record.wish.empty() &&
+  record.stays_for_ns = place_ == Place::automatic && !record.wishes.has_wishes() &&
                                 !is_worth_moving({result.busy_ns, estimate_transfer_ns(bytes), 1})
                             ? 2 * computed_here_ns
                             : 0;
@@ -370,6 +409,7 @@ void Offloader::keep_here(FibrilRecord& fibril, TurnEnd why, std::uint64_t waste
   ++(is_loss(why) ? counts.lost : why == TurnEnd::holds_stream ? counts.held_stream : counts.stayed);
   // The loss of an agent says nothing of the fibril.
   if (why == TurnEnd::lost || (why == TurnEnd::crashed && ++record.crashes < crashes_max)) return;
+  report_immobile(fibril, describe(why));
   first_turn_ns_.erase(fibril.instance);
   record.last_end = why;
   record.stays_for_good = why != TurnEnd::holds_stream;
@@ -393,10 +433,10 @@ std::string_view Offloader::why_stays(const FibrilRecord& fibril) const {
     case TurnEnd::lost:
       break;
   }
-  if (record && record->wish == "here") return "on: \"here\"";
+  if (record && record->wishes.stays_here()) return record->wishes.anchor.empty() ? "on: \"here\"" : "anchored here";
   // A large fibril stays here until it has computed for as long as its transfer would take, unless the user has chosen
   // its place. The size of its heap is only an upper bound, because its serialised state is often smaller.
-  const bool is_forced = place_ != Place::automatic || (record && !record->wish.empty());
+  const bool is_forced = place_ != Place::automatic || (record && record->wishes.has_wishes());
   const std::size_t bytes = !fibril.is_detached ? vm::used_bytes(*fibril.vm)
                             : fibril.extra_     ? fibril.extra_->last_used_bytes
                                                 : 0;
@@ -413,6 +453,26 @@ bool Offloader::is_away(const FibrilRecord& fibril) {
 void Offloader::give_back_slot(FibrilRecord& fibril) {
   if (OffloadRecord* record = offload_if_any(fibril))
     if (const auto slot = std::exchange(record->slot, std::nullopt)) constellation_.withdraw(slot->turn);
+}
+
+void Offloader::place_anew(FibrilRecord& fibril) {
+  OffloadRecord& record = offload_of(fibril);
+  if (fibril.state != FibrilState::offloaded) return;
+  if (record.slot && record.migration->is_destination(record.slot->worker))
+    return Migration::finish(fibril, constellation_.name_of(record.slot->worker));
+  const auto take_back = [this, call = fibril.extra_->call] {
+    if (FibrilRecord* const waiting = call->fibril) {
+      withdraw(*waiting);
+      processor_.make_runnable(*waiting);
+    }
+  };
+  if (!record.slot) return take_back();
+  constellation_.recall(record.slot->turn);
+  // A turn that reads a stream of its own cannot return its state. It then starts again from its last checkpoint.
+  const std::chrono::nanoseconds way(record.slot->round_trip_ns +
+                                     time_worth_checkpoint_ns(estimate_transfer_ns(record.sent_bytes)));
+  processor_.scheduler().options().run_after(migration_wait + std::chrono::ceil<std::chrono::milliseconds>(way),
+                                             [&mailbox = processor_.mailbox(), take_back] { mailbox.post(take_back); });
 }
 
 void Offloader::withdraw(FibrilRecord& fibril) {

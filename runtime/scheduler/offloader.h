@@ -38,6 +38,9 @@ class Offloader {
   // Returns a few words on why the fibril does not run on agents, or "" if nothing keeps it here.
   std::string_view why_stays(const FibrilRecord& fibril) const;
 
+  // Makes a change of its anchor or wishes take effect now, in whatever state it is. REQUIRES: it has a migration.
+  void place_anew(FibrilRecord& fibril);
+
   // The rest REQUIRES: the fibril is offloaded; `recall`: that it is away.
   void withdraw(FibrilRecord& fibril);  // it is as before its turn, and in no queue
   // `then` is called once: when its present state is here, or has not come soon enough.
@@ -49,8 +52,11 @@ class Offloader {
   bool is_to_stop(const FibrilRecord& fibril) const;
   TurnCost cost_of(FibrilRecord& fibril);
   bool try_to_leave(FibrilRecord& fibril);
-  void wait_for_slot(FibrilRecord& fibril, const TurnCost& cost, const std::string& wish);
-  bool can_grant_wish(FibrilRecord& fibril);
+  Steering steering_of(FibrilRecord& fibril);
+  void stay_for_now(FibrilRecord& fibril, const TurnCost& cost);
+  void report_immobile(FibrilRecord& fibril, std::string_view reason);
+  void wait_for_slot(FibrilRecord& fibril, const TurnCost& cost, const Steering& steering, NodeChoice::Rule rule);
+  bool may_use(FibrilRecord& fibril, WorkerId worker);
   bool leave(FibrilRecord& fibril, const Reservation& slot);
   TurnOrder order_for(const FibrilRecord& fibril, const Reservation& slot) const;
   void on_result(const std::shared_ptr<PendingCall>& call, TurnResult result);

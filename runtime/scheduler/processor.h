@@ -148,6 +148,8 @@ class Processor final : public ChannelHome {
   void forget_root(FibrilRecord& fibril);        // frees the record of a root that has ended; its VM state stays
   void forget_session(SessionState& session);    // REQUIRES: no fibrils of it here
 
+  bool traces() const { return traces_; }
+  void trace(const FibrilRecord& fibril, std::string_view what, const FibrilRecord* other = nullptr) const;   // REQUIRES: traces()
   void report_trouble(SessionState& session, Trouble trouble);   // to the session's home; ends its cell
   void say(const FibrilRecord& fibril, Event event);   // to the session's face
 
@@ -198,7 +200,6 @@ class Processor final : public ChannelHome {
   vm::RunStatus run_profiled(FibrilRecord& fibril);
   vm::RunStatus run_elsewhere(FibrilRecord& fibril, vm::Host& host, std::int64_t fuel);
   void begin_log(FibrilRecord& fibril);
-  void trace(const FibrilRecord& fibril, std::string_view what, const FibrilRecord* other = nullptr) const;
   bool injects_kill(FibrilRecord& fibril);
   void restart(FibrilRecord& fibril);
   void finish(FibrilRecord& fibril, bool failed);
