@@ -126,8 +126,10 @@ class StateVerifier {
 
 }  // namespace
 
+void keep_guards(Fibril& copy) { copy.is_foreign = true; }
+
 std::string_view verify(Fibril& restored, Reach& earlier) {
-  restored.is_foreign = true;
+  keep_guards(restored);
   return StateVerifier(restored, earlier).run();
 }
 

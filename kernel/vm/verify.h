@@ -20,6 +20,9 @@ namespace m31::vm {
 std::string_view verify(Fibril& restored, Reach& earlier);
 std::string_view verify_value(Fibril& restored, const types::Type* type, Slot value);
 
+// Makes the guards of a fibril end it when they fail, as `verify` does. This is for a copy of a verified state.
+void keep_guards(Fibril& copy);
+
 // Returns whether any verified state of this fibril is safe to run. That does not hold if it can reach a native
 // function that relies on more than the types of its arguments, or an operation other than those on channels, the clock
 // and random numbers.

@@ -205,7 +205,7 @@ HostStatus FibrilHost::receive(HostCall& call) {
     }
   }
   // Others keep their writes while they wait, for a flush at each message would cost an fsync.
-  if (has_writes(fibril) && fibril.extra_->has_watched && flush_first(call)) return HostStatus::blocked;
+  if (has_writes(fibril) && (fibril.extra_->has_watched || fibril.extra_->awaits_clone) && flush_first(call)) return HostStatus::blocked;
   if (goes_home(fibril, channel)) return HostStatus::blocked;
   Waiter& waiter = fibril.waiter;
   waiter.channel = &channel;

@@ -26,6 +26,7 @@
 #include "runtime/fibrils/fibril_host.h"
 #include "runtime/fibrils/host_names.h"
 #include "runtime/fibrils/host_observe.h"
+#include "runtime/fibrils/host_steering.h"
 #include "runtime/fibrils/host_streams.h"
 #include "runtime/launchers/build_id.h"
 #include "runtime/node/node.h"
@@ -43,8 +44,8 @@ using vm::HostStatus;
 namespace {
 
 enum class Builtin : std::uint8_t {
-  args, begin, bytecode, cd, clock_now, clock_ticks, duck, existed, exit, files, flush, info, inspect, objects, observe, pause, print, progress, random_float, random_int, records, script, show,
-  sh_close, sh_flow, sh_keep, sh_lines, sh_start, sh_status, sh_stop, sh_write, sleep, stdin_, stop, stored_files, stored_import, trace, write, write_part
+  args, begin, bytecode, cd, clock_now, clock_ticks, clone, duck, existed, exit, files, flush, info, inspect, move, objects, observe, pause, print, progress, random_float, random_int, records, script, show,
+  sh_close, sh_flow, sh_keep, sh_lines, sh_start, sh_status, sh_stop, sh_write, sleep, snapshot, stdin_, stop, stored_files, stored_import, trace, write, write_part
 };
 
 struct BuiltinName {
@@ -69,12 +70,14 @@ constexpr BuiltinName builtins[] = {           // sorted by name
     {"shell.setBinding", Builtin::show}, {"shell.setKeymap", Builtin::show}, {"shell.setTables", Builtin::show}, {"shell.stop", Builtin::stop},
     {"stdin", Builtin::stdin_},
     {"stored.files", Builtin::stored_files}, {"stored.import", Builtin::stored_import},
-    {"sys.args", Builtin::args},
-    {"sys.channels", Builtin::inspect}, {"sys.disks", Builtin::observe},
+    {"sys.anchor", Builtin::move},     {"sys.args", Builtin::args},
+    {"sys.channels", Builtin::inspect}, {"sys.clone", Builtin::clone}, {"sys.disks", Builtin::observe},
     {"sys.existed", Builtin::existed}, {"sys.fibrils", Builtin::inspect},     {"sys.inspect", Builtin::inspect},
     {"sys.kill", Builtin::inspect},    {"sys.links", Builtin::observe},        {"sys.lost", Builtin::observe}, {"sys.machines", Builtin::observe},
+    {"sys.migrate", Builtin::move},
     {"sys.nodes", Builtin::inspect},   {"sys.pause", Builtin::inspect},        {"sys.probe", Builtin::observe},
     {"sys.resume", Builtin::inspect},  {"sys.sandboxes", Builtin::inspect}, {"sys.script", Builtin::script}, {"sys.sleep", Builtin::sleep},
+    {"sys.snapshot", Builtin::snapshot},
     {"sys.spansBegin", Builtin::observe}, {"sys.spansContinue", Builtin::observe}, {"sys.spansEnd", Builtin::observe},
     {"sys.spansPage", Builtin::observe}, {"sys.spansSoFar", Builtin::observe},
     {"sys.top", Builtin::observe},     {"sys.topPage", Builtin::observe},      {"sys.work", Builtin::observe},
@@ -221,6 +224,9 @@ HostStatus FibrilHost::do_operation(HostCall& call, std::string_view name, bool 
       return HostStatus::done;
     case Builtin::existed: return ask_whether_existed(processor_, call);
     case Builtin::inspect: return inspect(call, name);
+    case Builtin::move: return flush_first(call) ? HostStatus::blocked : move_fibril(processor_, call, name);
+    case Builtin::snapshot: return take_snapshot(call);
+    case Builtin::clone: return start_clone(call);
     case Builtin::observe: return flush_first(call) ? HostStatus::blocked : observe(processor_, call, name);
     case Builtin::trace: return trace(call, name);
     case Builtin::sleep:
