@@ -56,7 +56,7 @@ std::span<const std::string_view> commands() {
 std::vector<std::string> members_of(types::Program& program, std::string name) {
   if (name == "Int" || name == "Float" || name == "String") name[0] = static_cast<char>(name[0] + 32);
   std::vector<std::string> all = program.members(name);
-  if (name == "sys") all.push_back("spawn");
+  if (name == "sys") all.insert(all.end(), {"slice", "spawn"});
   if (name == "net") all.push_back("serve");
   if (name == "fs")
     for (const auto& each : types::store_words) all.emplace_back(each.name);

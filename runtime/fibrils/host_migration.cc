@@ -34,11 +34,13 @@ struct Move {
   std::expected<std::vector<WorkerId>, Failure> destinations(const FibrilRecord& fibril) const {
     if (node.empty() || node == own_node_name) return {};
     Constellation* const agents = node_of(fibril).constellation();
-    const Steering there{.anchor = node, .is_harmless = true};
+    const Steering there{
+        .anchor = node, .slice = fibril.sandbox ? fibril.sandbox->slice() : nullptr, .is_harmless = true};
     std::vector<WorkerId> workers = agents ? agents->choose(there).among : std::vector<WorkerId>();
     if (!workers.empty()) return workers;
-    return std::unexpected(Failure{ErrorKind::not_found, "no node with the name or label `" + printable(node) +
-                                                             "` is accepting work: see `sys.nodes()`"});
+    return std::unexpected(
+        Failure{ErrorKind::not_found, "no node with the name or label `" + printable(node) + "` is accepting work" +
+                                          (there.slice ? " in its slice" : "") + ": see `sys.nodes()`"});
   }
 
   std::optional<Reply> operator()(Processor& processor, FibrilRecord& fibril, const FibrilAction& action) const {

@@ -56,11 +56,10 @@ vm::HostStatus ask_for_work(Processor& here, vm::HostCall& call, std::string_vie
 vm::HostStatus observe(Processor& here, vm::HostCall& call, std::string_view name) {
   FibrilRecord& asker = record_of(call.fibril);
   Node& node = node_of(asker);
-  const bool is_in_sandbox = asker.sandbox != nullptr;
   if (name.starts_with("sys.spans")) return span_operation(call, name);
-  if (name == "sys.machines") return return_value(call, machine_rows(node, is_in_sandbox));
-  if (name == "sys.disks") return return_value(call, disk_rows(node, is_in_sandbox));
-  if (name == "sys.links") return return_value(call, link_rows(node, is_in_sandbox));
+  if (name == "sys.machines") return return_value(call, machine_rows(node, asker.sandbox));
+  if (name == "sys.disks") return return_value(call, disk_rows(node, asker.sandbox));
+  if (name == "sys.links") return return_value(call, link_rows(node, asker.sandbox));
   if (name == "sys.lost")
     return return_value(call, int_value(node.constellation() ? node.constellation()->turn_counts.lost.load() : 0));
   return name == "sys.probe" ? probe_link(here, call) : ask_for_work(here, call, name);

@@ -4,6 +4,7 @@
 #include "kernel/base/ensure.h"
 #include "runtime/fibrils/callback.h"
 #include "runtime/fibrils/fibril_host.h"
+#include "runtime/fibrils/host_steering.h"
 #include "runtime/sandbox/attenuation.h"
 #include "runtime/sandbox/policy.h"
 #include "runtime/sandbox/sandbox.h"
@@ -162,6 +163,16 @@ HostStatus FibrilHost::sandbox_operation(HostCall& call, std::string_view name) 
     std::copy_n(reinterpret_cast<const std::int64_t*>(call.args), resource_count, limits.begin());
     return put_sandbox(call, std::nullopt, limits, fibril.sandbox, nullptr);
   }
+  if (name == "sandbox.slice") {                         // It has the arguments of a quota, and then the nodes.
+    std::array<std::int64_t, resource_count> limits;
+    std::copy_n(reinterpret_cast<const std::int64_t*>(call.args), resource_count, limits.begin());
+    if (std::ranges::min(limits) < no_limit) return call.raise(ErrorKind::value_error, "sys.slice: a limit cannot be negative");
+    auto slice = make_slice(call);
+    if (!slice) return call.raise(slice.error().kind, slice.error().message);
+    const HostStatus status = put_sandbox(call, std::nullopt, limits, fibril.sandbox, nullptr);
+    if (status == HostStatus::done) static_cast<Sandbox*>(vm::as<vm::Handle>(*call.result)->object)->set_slice(std::move(*slice));
+    return status;
+  }
   if (name == "sandbox.within") {                        // for one call of a published function; the limits are a tuple
     std::array<std::int64_t, resource_count> limits;
     for (std::uint32_t i = 0; i < resource_count; ++i) limits[i] = static_cast<std::int64_t>(vm::field_slot(call.args[1], i));
@@ -201,6 +212,8 @@ HostStatus FibrilHost::sandbox_operation(HostCall& call, std::string_view name) 
     const Sandbox& sandbox = sandbox_of(call);
     if (sandbox.has_functions())
       return call.raise(ErrorKind::value_error, "policy: this sandbox contains functions supplied by its creator, which cannot be represented as data");
+    if (sandbox.slice() != (fibril.sandbox ? fibril.sandbox->slice() : nullptr))
+      return call.raise(ErrorKind::value_error, "policy: this sandbox is limited to a slice of the nodes, which a policy cannot describe");
     if (!view_in(&sandbox).is_present())
       return call.raise(ErrorKind::value_error, "policy: this sandbox has a view of the store, which a policy cannot describe");
     *call.result = vm::build(vm::heap_of(call.fibril), call.result_type, policy_of(sandbox));

@@ -116,7 +116,7 @@ HostStatus FibrilHost::spawn(HostCall& call, const code::FnCode* code) {
     for (const code::FnCode* resting : vm::resting_functions(vm::heap_of(*child.vm)))
       give_globals(*child.vm, call.fibril, *resting->instance, *parent.cell);
   }
-  options.inherit_from(parent);
+  options.inherit_from(parent, sandbox);
   Child made{code->instance, parent.cell, sandbox};
   *call.result = make_parent_channels(vm::heap_of(call.fibril), made);  // the last that may lack memory
   start_child(call, child.born(), made, options);

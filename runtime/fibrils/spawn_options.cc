@@ -3,8 +3,10 @@
 #include <algorithm>
 
 #include "kernel/data/rows.h"
+#include "runtime/constellation/constellation.h"
 #include "runtime/fibrils/offload_record.h"
 #include "runtime/node/node.h"
+#include "runtime/sandbox/sandbox.h"
 #include "runtime/scheduler/session_state.h"
 
 namespace m31::runtime {
@@ -47,9 +49,14 @@ SpawnOptions SpawnOptions::of(const FibrilRecord& original) {
           record ? record->deadline_ns : UINT64_MAX};
 }
 
-void SpawnOptions::inherit_from(const FibrilRecord& parent) {
-  if (const OffloadRecord* const record = offload_if_any(parent); record && wishes.on != own_node_name)
-    wishes.anchor = record->wishes.anchor;
+void SpawnOptions::inherit_from(const FibrilRecord& parent, const Sandbox* sandbox) {
+  const OffloadRecord* const record = offload_if_any(parent);
+  if (!record || record->wishes.anchor.empty() || wishes.on == own_node_name) return;
+  if (sandbox && sandbox->slice() && (!parent.sandbox || parent.sandbox->slice() != sandbox->slice())) {
+    const Steering there{.anchor = record->wishes.anchor, .slice = sandbox->slice(), .is_harmless = true};
+    if (!there.stays_here() && node_of(parent).constellation()->choose(there).among.empty()) return;
+  }
+  wishes.anchor = record->wishes.anchor;
 }
 
 void SpawnOptions::give_to(FibrilRecord& fibril) const {

@@ -212,7 +212,7 @@ Datum describe_nodes(const types::Type* type, const Scope& scope, std::string_vi
                                  {"running", Datum::of_int(agent.load.turns)},
                                  {"turns", Datum::of_int(static_cast<std::int64_t>(agent.turns_run))}}));
   };
-  for (const AgentInfo& node : listed_nodes(*scope.session->node))
+  for (const AgentInfo& node : visible_in(*scope.session->node, scope.sandbox.get(), listed_nodes(*scope.session->node)))
     add(node.status.name, node.status.name == own_node_name ? "" : node.status.address.text(), node.state_text(), node);
   return Datum::of_items(std::move(rows));
 }

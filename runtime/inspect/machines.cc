@@ -5,6 +5,7 @@
 #include "runtime/inspect/row_values.h"
 #include "runtime/machine/machine_reader.h"
 #include "runtime/node/node.h"
+#include "runtime/sandbox/sandbox.h"
 
 namespace m31::runtime {
 namespace {
@@ -67,9 +68,19 @@ std::vector<AgentInfo> nodes_with_facts(Node& node, bool waits_for_disks) {
   return nodes;
 }
 
-Datum machine_rows(Node& node, bool is_in_sandbox) {
+std::vector<AgentInfo> visible_in(Node& node, const Sandbox* sandbox, std::vector<AgentInfo> nodes) {
+  if (!sandbox || !sandbox->slice() || !node.constellation()) return nodes;
+  const std::vector<std::string> names = node.constellation()->names_in(*sandbox->slice());
+  std::erase_if(nodes, [&](const AgentInfo& each) {
+    return each.status.name != own_node_name && std::ranges::count(names, each.status.name) == 0;
+  });
+  return nodes;
+}
+
+Datum machine_rows(Node& node, const Sandbox* sandbox) {
+  const bool is_in_sandbox = sandbox != nullptr;
   std::vector<Datum> rows;
-  for (const AgentInfo& agent : nodes_with_facts(node)) {
+  for (const AgentInfo& agent : visible_in(node, sandbox, nodes_with_facts(node))) {
     const MachineFacts facts = agent.figures.facts.value_or(MachineFacts());
     std::vector<Datum> labels;
     labels.reserve(agent.labels.size());
@@ -85,9 +96,10 @@ Datum machine_rows(Node& node, bool is_in_sandbox) {
   return Datum::of_items(std::move(rows));
 }
 
-Datum disk_rows(Node& node, bool is_in_sandbox) {
+Datum disk_rows(Node& node, const Sandbox* sandbox) {
+  const bool is_in_sandbox = sandbox != nullptr;
   std::vector<Datum> rows;
-  for (const AgentInfo& agent : nodes_with_facts(node, true)) {
+  for (const AgentInfo& agent : visible_in(node, sandbox, nodes_with_facts(node, true))) {
     if (!agent.figures.facts) continue;
     for (const DiskFacts& disk : agent.figures.facts->disks)
       rows.push_back(Datum::of_items(
@@ -98,9 +110,11 @@ Datum disk_rows(Node& node, bool is_in_sandbox) {
   return Datum::of_items(std::move(rows));
 }
 
-Datum link_rows(Node& node, bool is_in_sandbox) {
+Datum link_rows(Node& node, const Sandbox* sandbox) {
+  const bool is_in_sandbox = sandbox != nullptr;
+  std::vector<AgentInfo> agents = node.constellation() ? node.constellation()->agents() : std::vector<AgentInfo>();
   std::vector<Datum> rows;
-  for (const AgentInfo& agent : node.constellation() ? node.constellation()->agents() : std::vector<AgentInfo>()) {
+  for (const AgentInfo& agent : visible_in(node, sandbox, std::move(agents))) {
     const AgentFigures& link = agent.figures;
     rows.push_back(Datum::of_items(
         {Datum::of_text(own_node_name), Datum::of_text(agent.status.name),

@@ -81,6 +81,7 @@ Sandbox::Sandbox(Sandbox* parent, std::optional<std::vector<Grant>> granted,
       made_ns_(now_ns) {
   std::ranges::copy(limits, limits_.begin());
   if (parent_) parent_->retain();
+  if (parent_) slice_ = parent_->slice_;
   memory_message_ = message_of(Resource::memory, &Sandbox::memory_message_);
   stack_message_ = message_of(Resource::stack, &Sandbox::stack_message_);
   keep_bytes(sizeof(Sandbox) + (granted_ ? granted_->size() * sizeof(Grant) : 0));
@@ -141,6 +142,12 @@ std::string Sandbox::refusal(std::string_view capability) const {
   for (const Sandbox* sandbox = this; sandbox; sandbox = sandbox->parent_)
     if (std::string why = sandbox->own_refusal(capability); !why.empty()) return why;
   return {};
+}
+
+bool Sandbox::only_limits() const {
+  for (const Sandbox* sandbox = this; sandbox; sandbox = sandbox->parent_)
+    if (sandbox->granted_ || sandbox->tape_ || sandbox->has_callbacks_.load() || sandbox->revoked_.load()) return false;
+  return true;
 }
 
 bool Sandbox::may_print() const {

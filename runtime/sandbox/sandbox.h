@@ -42,6 +42,7 @@ std::string_view name_of(Resource resource);             // "memory"
 
 class Attenuation;
 class Callback;
+class Slice;
 class Tape;
 
 struct Grant {
@@ -92,6 +93,12 @@ class Sandbox final : public vm::HostObject {
   void set_tape(std::shared_ptr<Tape> tape) { tape_ = std::move(tape); }
   Tape* tape() const { return tape_.get(); }
 
+  // The agents that its fibrils may use, or null for all. It is inherited, or set before the sandbox is known to anybody.
+  void set_slice(std::shared_ptr<Slice> slice) { slice_ = std::move(slice); }
+  const std::shared_ptr<Slice>& slice() const { return slice_; }
+  // Returns whether it and those around it only set limits, so that no operation is refused, replaced or recorded.
+  bool only_limits() const;
+
   // Charges this sandbox and those around it, up to and with `last` when that is not null. Gives the innermost that would be over its limit,
   // and charges nothing then.
   const Sandbox* try_charge(Resource resource, std::int64_t amount, const Sandbox* last = nullptr);
@@ -131,6 +138,7 @@ class Sandbox final : public vm::HostObject {
   std::string memory_message_, stack_message_;
   std::atomic<std::int64_t> kept_bytes_{0};
   std::shared_ptr<Tape> tape_;
+  std::shared_ptr<Slice> slice_;
   Aliases aliases_{this};
   std::atomic<bool> has_callbacks_{false};
   mutable std::mutex callbacks_mutex_;                   // guards:

@@ -7,6 +7,7 @@
 #include "kernel/checker/infer/inference.h"
 #include "kernel/checker/infer/serve_call.h"
 #include "kernel/checker/infer/moment_methods.h"
+#include "kernel/checker/infer/steering_calls.h"
 #include "kernel/checker/infer/visible_names.h"
 #include "kernel/checker/store_words.h"
 
@@ -188,9 +189,9 @@ Expr* Inference::call_qualified(const Qualifier& qualifier, std::string_view nam
     return poison(node.span);
   }
   if (qualifier.capability == "sys" && name == "spawn") return call_spawn(std::move(args), node);
-  if (qualifier.capability == "sys" && name == "quota") {
+  if (qualifier.capability == "sys" && (name == "quota" || name == "slice")) {
     warn_of_repeated_names(*this, args);
-    return sandbox_quota(args, node);
+    return name == "slice" ? call_slice(*this, args, node) : sandbox_quota(args, node);
   }
   if (qualifier.capability == "net")
     if (Expr* done = call_net_word(*this, name, args, node)) return done;
@@ -214,7 +215,7 @@ Expr* Inference::call_qualified(const Qualifier& qualifier, std::string_view nam
     names = suggested_functions(*module);
     for (const auto& [each, def] : module->constructors) names.emplace_back(each);
   }
-  if (qualifier.capability == "sys") names.emplace_back("spawn");
+  if (qualifier.capability == "sys") names.insert(names.end(), {"spawn", "slice"});
   if (qualifier.capability == "net") names.emplace_back("serve");
   if (qualifier.capability == "fs")
     for (const auto& each : store_words) names.emplace_back(each.name);

@@ -89,7 +89,7 @@ Expr* Inference::qualified(const Qualifier& qualifier, std::string_view name, co
     if (const Type* found = type_of_expr(node)) return make(Op::type_const, unary_of(TypeKind::type_value, found), node.span);
   }
   if (Expr* said = rewrite_constant(*this, node)) return said;
-  if ((qualifier.capability == "sys" && (name == "spawn" || name == "quota")) || (qualifier.capability == "net" && name == "serve") ||
+  if ((qualifier.capability == "sys" && (name == "spawn" || name == "quota" || name == "slice")) || (qualifier.capability == "net" && name == "serve") ||
       (qualifier.capability == "fs" && std::ranges::count(store_words, name, &StoreWord::name)))
     return error(name_span, "`" + qualifier.capability + "." + std::string(name) + "` can only be called, not used as a value",
                  "write `" + qualifier.capability + "." + std::string(name) + "(..)`");
