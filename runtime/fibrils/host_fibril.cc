@@ -2,6 +2,7 @@
 #include "kernel/vm/ops.h"
 #include "runtime/channels/channel.h"
 #include "runtime/fibrils/fibril_host.h"
+#include "runtime/fibrils/offload_record.h"
 #include "runtime/fibrils/unreceived.h"
 #include "runtime/node/node.h"
 #include "runtime/scheduler/processor.h"
@@ -15,6 +16,9 @@ vm::HostStatus FibrilHost::own_operation(vm::HostCall& call, std::string_view na
     const auto limit_ns = static_cast<std::uint64_t>(call.args[0]);
     fibril.extra().call_limit.reset(
         limit_ns ? new CallLimit{monotonic_ns() + limit_ns, std::string(vm::text_of(call.args[1]))} : nullptr);
+  } else if (name == "fibril.hide") {
+    fibril.is_hidden = true;
+    if (processor_.offloader()) offload_of(fibril).wishes.anchor = own_node_name;
   } else if (name == "fibril.excuse") {
     std::vector<Channel*> channels(vm::list_count(call.args[0]));
     for (std::size_t i = 0; i < channels.size(); ++i)

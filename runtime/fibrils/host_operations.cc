@@ -44,7 +44,7 @@ using vm::HostStatus;
 namespace {
 
 enum class Builtin : std::uint8_t {
-  args, begin, bytecode, cd, clock_now, clock_ticks, clone, duck, existed, exit, files, flush, info, inspect, move, objects, observe, pause, print, progress, random_float, random_int, records, script, show,
+  args, begin, bytecode, cd, clock_now, clock_ticks, clone, duck, existed, exit, files, flush, info, inspect, move, objects, observe, pause, policy, print, progress, random_float, random_int, records, script, show,
   sh_close, sh_flow, sh_keep, sh_lines, sh_start, sh_status, sh_stop, sh_write, sleep, snapshot, stdin_, stop, stored_files, stored_import, trace, write, write_part
 };
 
@@ -70,13 +70,14 @@ constexpr BuiltinName builtins[] = {           // sorted by name
     {"shell.setBinding", Builtin::show}, {"shell.setKeymap", Builtin::show}, {"shell.setTables", Builtin::show}, {"shell.stop", Builtin::stop},
     {"stdin", Builtin::stdin_},
     {"stored.files", Builtin::stored_files}, {"stored.import", Builtin::stored_import},
-    {"sys.anchor", Builtin::move},     {"sys.args", Builtin::args},
+    {"sys.adoptPlan", Builtin::policy}, {"sys.anchor", Builtin::move},     {"sys.args", Builtin::args},
     {"sys.channels", Builtin::inspect}, {"sys.clone", Builtin::clone}, {"sys.disks", Builtin::observe},
     {"sys.existed", Builtin::existed}, {"sys.fibrils", Builtin::inspect},     {"sys.inspect", Builtin::inspect},
     {"sys.kill", Builtin::inspect},    {"sys.links", Builtin::observe},        {"sys.lost", Builtin::observe}, {"sys.machines", Builtin::observe},
-    {"sys.migrate", Builtin::move},
+    {"sys.migrate", Builtin::move},    {"sys.newPolicy", Builtin::policy},     {"sys.noPolicy", Builtin::policy},
     {"sys.nodes", Builtin::inspect},   {"sys.pause", Builtin::inspect},        {"sys.probe", Builtin::observe},
-    {"sys.resume", Builtin::inspect},  {"sys.sandboxes", Builtin::inspect}, {"sys.script", Builtin::script}, {"sys.sleep", Builtin::sleep},
+    {"sys.resume", Builtin::inspect},  {"sys.sandboxes", Builtin::inspect}, {"sys.script", Builtin::script},
+    {"sys.setPlanner", Builtin::policy}, {"sys.sleep", Builtin::sleep},
     {"sys.snapshot", Builtin::snapshot},
     {"sys.spansBegin", Builtin::observe}, {"sys.spansContinue", Builtin::observe}, {"sys.spansEnd", Builtin::observe},
     {"sys.spansPage", Builtin::observe}, {"sys.spansSoFar", Builtin::observe},
@@ -225,6 +226,7 @@ HostStatus FibrilHost::do_operation(HostCall& call, std::string_view name, bool 
     case Builtin::existed: return ask_whether_existed(processor_, call);
     case Builtin::inspect: return inspect(call, name);
     case Builtin::move: return flush_first(call) ? HostStatus::blocked : move_fibril(processor_, call, name);
+    case Builtin::policy: return policy_operation(processor_, call, name);
     case Builtin::snapshot: return take_snapshot(call);
     case Builtin::clone: return start_clone(call);
     case Builtin::observe: return flush_first(call) ? HostStatus::blocked : observe(processor_, call, name);

@@ -138,6 +138,9 @@ TurnCost Offloader::cost_of(FibrilRecord& fibril) {
 Steering Offloader::steering_of(FibrilRecord& fibril) {
   const OffloadRecord* const record = offload_if_any(fibril);
   Steering steering = record ? record->wishes : Steering();
+  if (fibril.sandbox) steering.slice = fibril.sandbox->slice();
+  if (PlacementPolicy& policy = fibril.part->session->policy; policy.is_set() && !fibril.is_root)
+    steering.plan = policy.nodes_for(processor_, fibril);
   if (constellation_.has_untrusted_agents())
     steering.is_harmless = record && record->is_harmless ? *record->is_harmless : is_harmless(fibril);
   return steering;
@@ -147,7 +150,7 @@ bool Offloader::try_to_leave(FibrilRecord& fibril) {
   const OffloadRecord* const record = offload_if_any(fibril);
   if (record && record->slot) return leave(fibril, Reservation(*record->slot));
   if (record && record->wishes.stays_here()) return false;
-  const bool is_steered = record && record->wishes.has_wishes();
+  const bool is_steered = (record && record->wishes.has_wishes()) || fibril.part->session->policy.is_set();
   if (place_ == Place::automatic && !is_steered && !constellation_.has_free_slot()) return false;
   TurnCost cost = cost_of(fibril);
   if (record && cost.computed_ns < record->stays_for_ns) return false;
@@ -252,6 +255,7 @@ TurnOrder Offloader::order_for(const FibrilRecord& fibril, const Reservation& sl
                                                      : WorkerCalls::writes;
     return order;
   }
+  if (sandbox->only_limits()) order.calls = WorkerCalls::clock_and_random;
   const auto limit = [](std::int64_t amount, std::size_t more = 0) -> std::uint64_t {
     return amount == INT64_MAX ? 0 : std::max<std::int64_t>(amount, 1) + more;
   };
@@ -494,6 +498,14 @@ void Offloader::recall(FibrilRecord& fibril, std::function<void()> then) {
   // A root is recalled by Ctrl-C, which cannot wait for a far agent.
   const auto way = std::chrono::milliseconds(fibril.is_root ? 0 : record.slot->round_trip_ns / 1'000'000);
   processor_.scheduler().options().run_after(fibril.is_root ? recall_wait : 10 * recall_wait + way, once);
+}
+
+void Offloader::recall_if_misplaced(FibrilRecord& fibril) {
+  const Reservation slot = offload_of(fibril).slot.value_or(Reservation());
+  const NodeChoice choice = constellation_.choose(steering_of(fibril));
+  const bool may_stay = choice.among.empty() ? choice.rule == NodeChoice::Rule::if_it_pays
+                                             : std::ranges::count(choice.among, slot.worker) > 0;
+  if (!may_stay) constellation_.recall(slot.turn);
 }
 
 // A root comes back first, for the names that it has bound outlive it.

@@ -45,7 +45,8 @@ class Offloader {
   void withdraw(FibrilRecord& fibril);  // it is as before its turn, and in no queue
   // `then` is called once: when its present state is here, or has not come soon enough.
   void recall(FibrilRecord& fibril, std::function<void()> then);
-  bool withdraw_to_kill(FibrilRecord& fibril);  // false: not yet; Processor::kill will be called again
+  void recall_if_misplaced(FibrilRecord& fibril);  // after a change of the plan; REQUIRES: it is away
+  bool withdraw_to_kill(FibrilRecord& fibril);     // false: not yet; Processor::kill will be called again
 
  private:
   bool sleeps_on(FibrilRecord& fibril);

@@ -22,6 +22,7 @@
 #include "runtime/liveness/quiescence.h"
 #include "runtime/liveness/reclaim.h"
 #include "runtime/sandbox/aliases.h"
+#include "runtime/scheduler/placement_policy.h"
 #include "runtime/session.h"
 
 namespace m31::runtime {
@@ -95,6 +96,7 @@ struct SessionState {
   void forget_sandboxes();
 
   Aliases aliases{nullptr};                      // any thread
+  PlacementPolicy policy;                        // any thread
   ToldWarnings warnings;                         // any thread
   const std::shared_ptr<MadeUpValues> made_up = std::make_shared<MadeUpValues>();   // any thread
 

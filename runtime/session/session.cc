@@ -138,6 +138,7 @@ class SessionImplementation final : public LocalSession, private CodeSource, pri
     entered_.clear();
     state_.entering = {};
     state_.forget_sandboxes();
+    state_.policy.clear();
     if (state_.stdin_stream) state_.stdin_stream->drop();
     if (node_->remote_calls()) node_->remote_calls()->forget(state_.id());
     if (Driver* net = node_->driver_if_made("net")) static_cast<publish::NetDriver*>(net)->retire(state_.id());
@@ -297,7 +298,7 @@ types::Environment SessionImplementation::environment() {
   if (!entered_.empty()) {
     const Sandbox& sandbox = *entered_.back().sandbox;
     environment.sandbox = entered_.back().name;
-    environment.capabilities = sandbox.names_granted();
+    if (!sandbox.only_limits()) environment.capabilities = sandbox.names_granted();   // A slice keeps those of the session.
     environment.functions = environment_functions(sandbox);
   }
   environment.modules = &module_files_;

@@ -1,0 +1,48 @@
+// PlacementPolicy: the policy of a session (sys.policy), and its latest plan, which lists nodes for each function.
+//
+// No turn waits for the policy. When a turn finds the plan old, it starts a planner fibril and goes by the old plan. So
+// a session without work has no planner, which would hide a deadlock.
+//
+// Thread: any.
+#pragma once
+
+#include <atomic>
+#include <cstdint>
+#include <map>
+#include <memory>
+#include <mutex>
+#include <string>
+#include <vector>
+
+namespace m31::runtime {
+
+class Callback;
+class Processor;
+struct FibrilRecord;
+
+class PlacementPolicy {
+ public:
+  using Plan = std::map<std::string, std::vector<std::string>, std::less<>>;
+
+  bool is_set() const { return is_set_.load(std::memory_order_relaxed); }
+  // Each policy has a number, so that a late plan of an earlier one is ignored. The old plan holds until a new one
+  // comes.
+  std::uint64_t begin_next();
+  void set_planner(std::uint64_t number, std::shared_ptr<Callback> planner);
+  void clear();                                 // Placement is automatic again. Only a processor may call it.
+  bool adopt(std::uint64_t number, Plan plan);  // Returns whether the nodes of a function have changed.
+
+  // Returns the nodes for a fibril, or none if there is no plan for it. It starts a planner if one is due.
+  std::vector<std::string> nodes_for(Processor& processor, const FibrilRecord& fibril);
+
+ private:
+  std::atomic<bool> is_set_{false};
+  std::mutex mutex_;  // It guards the rest.
+  std::shared_ptr<Callback> planner_;
+  Plan plan_;
+  std::uint64_t number_ = 0, number_of_plan_ = 0;
+  std::uint32_t planners_ = 0;
+  std::uint64_t asked_ns_ = 0, unanswered_since_ns_ = 0;
+};
+
+}  // namespace m31::runtime
