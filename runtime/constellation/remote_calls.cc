@@ -44,9 +44,24 @@ RemoteCalls::CallId RemoteCalls::start(std::string node, Order order) {
 
 void RemoteCalls::send(CallId id, std::string text, std::function<void(bool)> done) {
   io_.post([this, id, text = std::move(text), done = std::move(done)]() mutable {
-    if (const Process* process = calls_.at(id).process) process->stream->send(text);
+    const auto call = calls_.find(id);
+    if (call == calls_.end() || !call->second.process) return done(false);
+    if (call->second.order.kind == CallKind::resident) return send_to_resident(call->second, text, std::move(done));
+    call->second.process->stream->send(text);
     await_room(id, std::move(done));
   });
+}
+
+void RemoteCalls::send_to_resident(OpenCall& call, const std::string& frame, std::function<void(bool)> done) {
+  constexpr std::size_t small_frame_bytes = 4096;
+  const Process& process = *call.process;
+  // A small frame goes straight to the link, which saves waking the thread that reads the tunnel.
+  std::string small;
+  if (frame.size() < small_frame_bytes && process.stream->unsent_bytes() == 0) append_frame(frame, small);
+  if (small.empty() || !process.send_now(small)) process.stream->send(frame);
+  if (frame.starts_with(static_cast<char>(ResidentFrame::message))) ++call.untaken;
+  if (call.untaken < resident_messages_max) return done(true);
+  call.senders.push_back(std::move(done));
 }
 
 void RemoteCalls::await_room(CallId id, std::function<void(bool)> done) {
@@ -58,11 +73,15 @@ void RemoteCalls::await_room(CallId id, std::function<void(bool)> done) {
 }
 
 void RemoteCalls::stop(CallId id) {
-  io_.post([this, id] { fail(calls_.at(id), {ErrorKind::killed, "the call was stopped"}); });
+  io_.post([this, id] {
+    if (const auto call = calls_.find(id); call != calls_.end())
+      fail(call->second, {ErrorKind::killed, "the call was stopped"});
+  });
 }
 
 void RemoteCalls::note_end(OpenCall& call) {
   io_.loop().cancel_timer(call.timer);
+  for (const auto& sender : std::exchange(call.senders, {})) sender(false);
   if (std::exchange(call.is_over, true)) return;
   const std::lock_guard lock(busy_mutex_);
   --busy_[call.node];
@@ -108,7 +127,7 @@ void RemoteCalls::start_waiting(const std::string& node) {
     if (const auto found = process_for(call)) {
       Process& process = *(call.process = *found);
       const CallRequest request{constellation_.cells(call.order.session, process.cells), std::move(call.order.state),
-                                call.order.has_input};
+                                call.order.has_input, call.order.kind};
       io_.loop().cancel_timer(process.idle_timer);
       process.call = queue.front();
       process.has_answered = false;
@@ -127,7 +146,7 @@ std::expected<RemoteCalls::Process*, Failure> RemoteCalls::process_for(const Ope
   if (!end.socket.is_open())
     return std::unexpected(
         Failure{ErrorKind::io_error, "the call was not started: " + end.closing.get().text, EHOSTUNREACH});
-  Process& process = processes_.emplace_back(call.order.session, call.node, end.closing);
+  Process& process = processes_.emplace_back(call.order.session, call.node, end.closing, end.send_now);
   FrameStream::Handlers handlers{[this, &process](std::string_view frame) { on_frame(process, frame); },
                                  [this, &process](const std::string& why) { on_end(process, why); }};
   process.stream = std::make_unique<FrameStream>(io_.loop(), std::move(end.socket), Fd(), call_message_bytes_max,
@@ -146,9 +165,12 @@ void RemoteCalls::on_frame(Process& process, std::string_view frame) {
     call.process = nullptr;
     note_end(call);
   }
-  call.batches.emplace_back(std::move(*batch));
+  call.untaken -= std::min(call.untaken, batch->taken);
+  if (call.untaken < resident_messages_max)
+    for (const auto& sender : std::exchange(call.senders, {})) sender(true);
+  if (!batch->is_empty()) call.batches.emplace_back(std::move(*batch));
   deliver(call);
-  if (!process.call && call.order.has_input) return remove(process);
+  if (!process.call && (call.order.has_input || call.order.kind == CallKind::resident)) return remove(process);
   start_waiting(call.node);
   if (process.call) return;
   const auto is_idle = [&](const Process& each) { return each.node == call.node && !each.call; };

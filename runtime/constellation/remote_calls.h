@@ -18,20 +18,39 @@ namespace m31::runtime {
 
 inline constexpr std::size_t call_message_bytes_max = std::size_t{1} << 30;
 
+enum class CallKind : std::uint8_t {
+  library,   // It is a part of the library, as for `sh(command, on: node)`.
+  program,   // It is a function of the program, which may print and spawn, and has no store.
+  resident,  // It is such a function, and the frames that follow are its messages.
+  last = resident
+};
+
+// A frame to a resident begins with one of these. A message is followed by its encode_value.
+enum class ResidentFrame : char { message = 'm', end = 'e', pause = 'p', resume = 'r' };
+// The resident's process reads its frames at once, so the shell bounds how many messages it has to hold.
+inline constexpr std::size_t resident_messages_max = 64;
+
 struct CallRequest {
   std::vector<std::string> cells;  // that this process has not had
   std::string state;               // of a fibril that has not begun
   // The frames that follow are its standard input, up to an empty one. The process then serves no other call.
   bool has_input = false;
-  auto fields() { return std::tie(cells, state, has_input); }
+  CallKind kind = CallKind::library;
+  auto fields() { return std::tie(cells, state, has_input, kind); }
 };
 
 struct CallBatch {
   std::string items;  // ValueWriter's
   std::vector<std::string> warnings;
   bool is_last = false;
-  std::string raised;  // after the items: encode_value of an Any; empty: nothing
-  auto fields() { return std::tie(items, warnings, is_last, raised); }
+  std::string raised;          // after the items: encode_value of an Any; empty: nothing
+  std::string output, errors;  // The function of a program has printed these.
+  bool is_first = false;       // A resident has started. Such a batch has nothing else.
+  std::size_t taken = 0;       // A resident has taken so many more of its messages.
+  auto fields() { return std::tie(items, warnings, is_last, raised, output, errors, is_first, taken); }
+  bool is_empty() const {
+    return items.empty() && warnings.empty() && output.empty() && errors.empty() && !is_first && !is_last;
+  }
 };
 
 class RemoteCalls {
@@ -46,11 +65,12 @@ class RemoteCalls {
     std::string state;
     std::chrono::nanoseconds limit{0};  // After so long it is ended, and fails with Timeout. 0 means never.
     bool has_input = false;
+    CallKind kind = CallKind::library;
   };
   // Returns the name of the node with the fewest calls for its cores, and counts one more call there for `start`.
   std::string choose_node(std::span<const Constellation::Candidate> candidates);
   CallId start(std::string node, Order order);
-  // Calls `done` when the text is under way, or with false if the call is over.
+  // Calls `done` when the text is under way, or with false if the call is over. For a resident, the text is a frame.
   void send(CallId id, std::string text, std::function<void(bool)> done);
   void stop(CallId id);                                   // It fails with Killed, unless it is over.
   void next(CallId id, std::function<void(Batch)> take);  // one at a time, and none after the last or a failure
@@ -62,6 +82,7 @@ class RemoteCalls {
     SessionId session = 0;
     std::string node;
     std::shared_future<TunnelClosing> closing;
+    std::function<bool(std::string_view)> send_now;
     std::unique_ptr<FrameStream> stream;
     std::size_t cells = 0;
     CallId call = 0;  // 0: it is idle
@@ -76,6 +97,8 @@ class RemoteCalls {
     std::deque<Batch> batches;
     std::function<void(Batch)> take;
     Process* process = nullptr;
+    std::size_t untaken = 0;                         // messages to a resident
+    std::vector<std::function<void(bool)>> senders;  // They wait until it has taken some.
   };
 
   void start_waiting(const std::string& node);
@@ -83,6 +106,7 @@ class RemoteCalls {
   void on_frame(Process& process, std::string_view frame);
   void on_end(Process& process, const std::string& why);
   void remove(Process& process);
+  void send_to_resident(OpenCall& call, const std::string& frame, std::function<void(bool)> done);
   void await_room(CallId id, std::function<void(bool)> done);
   void note_end(OpenCall& call);
   void fail(OpenCall& call, Failure failure);

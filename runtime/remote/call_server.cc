@@ -2,13 +2,14 @@
 
 #include <poll.h>
 
-#include <ranges>
+#include <initializer_list>
 
 #include "kernel/data/codec.h"
 #include "runtime/constellation/remote_calls.h"
 #include "runtime/node/node.h"
 #include "runtime/offload/code_cache.h"
 #include "runtime/offload/turn_state.h"
+#include "runtime/remote/call_answers.h"
 #include "runtime/scheduler/session_state.h"
 #include "runtime/wire/value_codec.h"
 
@@ -16,8 +17,13 @@ namespace m31::runtime {
 
 namespace {
 
-constexpr std::size_t call_batch_bytes = std::size_t{64} << 10;
-constexpr std::uint64_t call_batch_ns = 10'000'000;
+// A time of 0 stands for never.
+std::uint64_t earliest(std::initializer_list<std::uint64_t> times_ns) {
+  std::uint64_t first_ns = 0;
+  for (const std::uint64_t time_ns : times_ns)
+    if (time_ns != 0 && (first_ns == 0 || time_ns < first_ns)) first_ns = time_ns;
+  return first_ns;
+}
 
 class CallServer final : private CodeSource, private KeptRoots {
  public:
@@ -26,7 +32,6 @@ class CallServer final : private CodeSource, private KeptRoots {
     state_.fibrils_max = node_.options().fibrils_max;
     state_.code = this;
     state_.kept = this;
-    state_.sink = &sink_;
     state_.home = node_.scheduler().claim_processor();
     state_.errors = std::make_shared<UnreceivedErrors>(*state_.home);
     state_.home->enter();
@@ -53,7 +58,8 @@ class CallServer final : private CodeSource, private KeptRoots {
       // A call may have waited for a slow login until the shell gave it up.
       if (pollfd hangup{.fd = socket_, .events = POLLRDHUP}; ::poll(&hangup, 1, 0) > 0) return vm::destroy(*restored);
       if (request->has_input) return run_with_input(*restored, reader);
-      run(*restored);
+      if (request->kind == CallKind::resident) return run_resident(*restored, reader);
+      run(*restored, request->kind);
     }
   }
 
@@ -69,21 +75,76 @@ class CallServer final : private CodeSource, private KeptRoots {
     state_.home->interrupt();
   }
 
-  void run(vm::Fibril* vm) {
+  // The children of the call get the values of the program's variables from it.
+  void note_globals(vm::Fibril& vm) {
+    cell_.global_types.clear();
+    for (const std::string_view symbol : vm::trace(vm).back().code->instance->globals)
+      if (const types::Type* const type = vm::global_type(vm, symbol)) cell_.global_types.emplace(symbol, type);
+  }
+
+  // A function of the program may spawn fibrils that fail, or that wait for ever. Returns when to look again, or 0.
+  std::uint64_t watch_fibrils(Processor& processor) {
+    state_.errors->tell(state_, processor.now_ns());
+    if (state_.next_trouble) state_.fail_all(std::move(*std::exchange(state_.next_trouble, nullptr)));
+    state_.reclaim.look_if_due(processor, state_);
+    processor.is_idle() ? deadlocks_.look(processor, state_) : deadlocks_.forget();
+    return earliest({deadlocks_.next_look_ns(), state_.reclaim.next_look_ns(), state_.errors->next_ns()});
+  }
+
+  void run(vm::Fibril* vm, CallKind kind) {
     Processor& processor = *state_.home;
+    const bool is_of_program = kind != CallKind::library;
+    CallAnswers answers(socket_, kind, state_.inbox);
+    const EventSink sink = [&](const Event& event) { answers.add(event); };
+    state_.sink = &sink;
+    state_.lacks_store = is_of_program;
     cell_.generation = ++state_.generation;
+    if (is_of_program) note_globals(*vm);
     processor.make_runnable(state_.make_root(vm, cell_));
-    for (processor.run_once(); state_.root_state == SessionState::Root::running; processor.run_once()) {
+    const auto is_running = [this] { return state_.root_state == SessionState::Root::running; };
+    for (processor.run_once(); is_running(); processor.run_once()) {
       if (state_.interrupted) state_.kill_running_cell();
-      if (due_ns_ && processor.now_ns() >= due_ns_) send_batch();
-      if (state_.root_state == SessionState::Root::running) processor.idle(due_ns_);
+      answers.send_if_due(processor.now_ns(), processor.is_idle());
+      const std::uint64_t look_ns = is_of_program && is_running() ? watch_fibrils(processor) : 0;
+      if (is_running()) processor.idle(earliest({answers.due_ns(), look_ns}));
     }
     vm = state_.root->vm;
-    if (state_.root_state == SessionState::Root::trapped) batch_.raised = encode_value(vm::error_datum(*vm));
+    std::string raised = state_.root_state == SessionState::Root::trapped ? encode_value(vm::error_datum(*vm)) : "";
     state_.forget_root();
+    if (is_of_program) end_other_fibrils();
     vm::destroy(vm);
-    batch_.is_last = true;
-    if (!state_.interrupted) send_batch();
+    if (!state_.interrupted) answers.send_last(std::move(raised));
+    state_.sink = nullptr;
+  }
+
+  void end_other_fibrils() {
+    state_.errors->tell_all(state_);
+    state_.forget_trouble();
+    state_.stop_all();
+    state_.policy.clear();
+    state_.forget_sandboxes();
+  }
+
+  void run_resident(vm::Fibril* vm, FrameReader& reader) {
+    ResidentInbox inbox([this] { state_.home->interrupt(); });
+    state_.inbox = &inbox;
+    std::thread pump = start_quiet_thread([&] {
+      while (const auto frame = await_frame(socket_, reader)) on_resident_frame(*frame, inbox);
+    });
+    run(vm, CallKind::resident);
+    // Closing a socket with unread input would lose the last answer, so the shell closes first.
+    pump.join();
+    state_.inbox = nullptr;
+  }
+
+  // It runs on the thread that reads the socket.
+  void on_resident_frame(std::string_view frame, ResidentInbox& inbox) {
+    const auto kind = frame.empty() ? ResidentFrame::end : static_cast<ResidentFrame>(frame[0]);
+    if (kind == ResidentFrame::message) return inbox.put(std::string(frame.substr(1)));
+    if (kind == ResidentFrame::end) return inbox.end();
+    state_.home->mailbox().post([this, kind] {
+      if (state_.root) state_.home->set_paused(*state_.root, kind == ResidentFrame::pause);
+    });
   }
 
   void run_with_input(vm::Fibril* vm, FrameReader& reader) {
@@ -94,28 +155,11 @@ class CallServer final : private CodeSource, private KeptRoots {
         if (frame->empty() || !write_all(input_.ours.get(), *frame)) break;
       ::shutdown(input_.ours.get(), SHUT_WR);
     });
-    run(vm);
+    run(vm, CallKind::library);
     // Closing a socket with unread input would lose the last answer, so the shell closes first.
     ::shutdown(input_.ours.get(), SHUT_RDWR);
     pump.join();
     while (await_frame(socket_, reader)) continue;
-  }
-
-  void on_event(const Event& event) {
-    if (event.kind == Event::Kind::value) items_.write(event.value);
-    for (const syntax::Diagnostic& warning : event.diagnostics) batch_.warnings.push_back(warning.message);
-    // This is the standard error of a program.
-    if (event.kind == Event::Kind::note)
-      for (const auto line : std::views::split(event.text, '\n') | std::views::take(ToldWarnings::told_max + 1))
-        if (!line.empty()) batch_.warnings.emplace_back(line.begin(), line.end());
-    if (due_ns_ == 0) due_ns_ = monotonic_ns() + call_batch_ns;
-    if (items_.size() >= call_batch_bytes) send_batch();
-  }
-
-  void send_batch() {
-    batch_.items = items_.take();
-    write_frame(socket_, codec::encode(std::exchange(batch_, {})));
-    due_ns_ = 0;
   }
 
   const int socket_;
@@ -124,10 +168,7 @@ class CallServer final : private CodeSource, private KeptRoots {
   CodeCache code_;
   Cell cell_;
   SessionState state_;
-  const EventSink sink_ = [this](const Event& event) { on_event(event); };
-  CallBatch batch_;
-  ValueWriter items_;
-  std::uint64_t due_ns_ = 0;  // of the batch; 0: it is empty
+  DeadlockWatch deadlocks_;
   std::thread watcher_;
 };
 

@@ -29,6 +29,7 @@ namespace m31::runtime {
 
 class CodeSource;
 class Node;
+class ResidentInbox;
 class SpanRecorder;
 struct Flow;
 
@@ -68,6 +69,9 @@ struct SessionState {
   std::size_t fibrils_max = 0;
   std::vector<std::string> capabilities;         // of the session itself; sorted
   std::shared_ptr<SpanRecorder> spans;           // It is null unless every cell is recorded.
+  // These two are for a process that runs a function of another session (runtime/remote/call_server.h).
+  bool lacks_store = false;
+  ResidentInbox* inbox = nullptr;
   int stdin_fd = 0;
   std::function<int()> open_stdin;
   // Each call of `ask` holds a copy while it waits for its answer.
