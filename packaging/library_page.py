@@ -19,8 +19,8 @@ ROOT = pathlib.Path(__file__).resolve().parent.parent
 PAGE = ROOT / "docs/library.md"
 BUILT_IN = "built-in"
 # Only the checker and other modules call the functions of these modules.
-INTERNAL = {"any", "sys_exports", "sys_metrics", "sys_rows", "sys_steering",
-            "sys_topics"}
+INTERNAL = {"any", "sys_exports", "sys_metrics", "sys_residents", "sys_rows",
+            "sys_steering", "sys_topics"}
 TYPE_MODULES = {"duration", "float", "int", "string"}
 TOPICS = {
     "Strings": "text string regex coding path",

@@ -26,6 +26,7 @@ class FibrilSpans;
 class Sandbox;
 class Processor;
 class ReplayLog;
+class Resident;
 class StoreTransaction;
 class WriteBuffer;
 class Profile;
@@ -127,6 +128,7 @@ struct FibrilExtra {
   bool awaits_clone = false;           // It flushes its writes before it waits for a message, so that its clone sees them.
   std::string name;                    // from the option `name` of its spawn
   std::unique_ptr<OffloadRecord> offload;
+  std::shared_ptr<Resident> resident;  // This fibril stands for it in the shell, and stops it when it ends.
   std::unique_ptr<Answering> answers;
   std::shared_ptr<Sandbox> caller_sandbox;   // of the call of a callback: charged with one fibril more, up to
   const Sandbox* caller_last = nullptr;

@@ -134,6 +134,9 @@ HostStatus FibrilHost::operation(HostCall& call, std::string_view name) {
   if (name.starts_with("sandbox.")) return sandbox_operation(call, name);
   if (name.starts_with("remote.")) return remote(call, name);
   if (name.starts_with("fibril.")) return own_operation(call, name);
+  if (name.starts_with("resident.")) return resident_operation(processor_, call, name);
+  if (record_of(call.fibril).part->session->lacks_store && (name.starts_with("fs.") || name.starts_with("stored.")) && name != "fs.flush") [[unlikely]]
+    return call.raise(ErrorKind::denied, "`fs` cannot be used on another node, where it would be another store: send the results to the shell, and store them there");
   const bool may_be_stale = core::is_local_read(name);
   name = core::without_consistency(name);
   if (record_of(call.fibril).sandbox) [[unlikely]] {

@@ -5,6 +5,7 @@
 #include "runtime/drivers/sh/program_handle.h"
 #include "runtime/fibrils/callback.h"
 #include "runtime/fibrils/fibril_host.h"
+#include "runtime/fibrils/resident.h"
 #include "runtime/node/node.h"
 #include "runtime/offload/turn_state.h"
 #include "runtime/scheduler/processor.h"
@@ -18,7 +19,7 @@ namespace {
 class RemoteCallHandle final : public ProgramHandle {
  public:
   RemoteCallHandle(RemoteCalls& calls, RemoteCalls::CallId id, const std::string& node)
-      : calls_(calls), id_(id), prefix_("on " + node + ": ") {}
+      : calls_(calls), id_(id), node_(node), prefix_("on " + node + ": ") {}
   void retain() override { count_.fetch_add(1, std::memory_order_relaxed); }
   void drop() override {
     if (count_.fetch_sub(1, std::memory_order_acq_rel) != 1) return;
@@ -46,6 +47,7 @@ class RemoteCallHandle final : public ProgramHandle {
   }
 
   void stop() override { calls_.stop(id_); }
+  void run_as(Resident& resident) const { resident.follow(id_, node_); }
 
  private:
   ~RemoteCallHandle() = default;
@@ -54,7 +56,11 @@ class RemoteCallHandle final : public ProgramHandle {
     if (!batch) return fail(*pending, batch.error());
     if (batch->is_last) end_ = CallBatch{.is_last = true, .raised = batch->raised};
     for (const std::string& warning : batch->warnings) host.warn(*pending->fibril->vm, prefix_ + warning);
-    if (batch->items.empty() && !batch->is_last) return answer(pending, host);
+    if (!batch->output.empty())
+      pending->processor->say(*pending->fibril, {.kind = Event::Kind::output, .text = batch->output});
+    if (!batch->errors.empty())
+      pending->processor->say(*pending->fibril, {.kind = Event::Kind::note, .text = batch->errors});
+    if (batch->items.empty() && !batch->is_last && !batch->is_first) return answer(pending, host);
     const bool raises = batch->items.empty() && !batch->raised.empty();
     std::vector<data::Datum> items;
     const types::Type* const type =
@@ -86,11 +92,11 @@ class RemoteCallHandle final : public ProgramHandle {
   std::atomic<std::size_t> count_{1};
   RemoteCalls& calls_;
   const RemoteCalls::CallId id_;
-  const std::string prefix_;
+  const std::string node_, prefix_;
   std::optional<RemoteCalls::Batch> end_;  // the answer from now on
 };
 
-vm::HostStatus start_remote_call(vm::HostCall& call) {
+vm::HostStatus start_remote_call(vm::HostCall& call, CallKind kind) {
   FibrilRecord& fibril = record_of(call.fibril);
   Node& node = node_of(fibril);
   const std::string wanted(vm::text_of(call.args[0]));
@@ -106,6 +112,11 @@ vm::HostStatus start_remote_call(vm::HostCall& call) {
   auto state = vm::serialise_to_migrate(*child, handles, state_bytes_max);
   if (!state && state.error() == vm::Immobile::too_large)
     return call.raise(ErrorKind::limit_exceeded, "on " + wanted + ": a call can send at most 256 MiB");
+  if ((!state || !handles.empty()) && kind != CallKind::library)
+    return call.raise(
+        ErrorKind::value_error,
+        "on " + wanted +
+            ": the function uses a channel, a stream or a sandbox of the shell, which cannot leave this node");
   if (!state || !handles.empty())
     return call.raise(ErrorKind::value_error,
                       "on " + wanted +
@@ -113,10 +124,25 @@ vm::HostStatus start_remote_call(vm::HostCall& call) {
                           "assign the flow to a name before that stage");
   RemoteCalls& calls = *node.remote_calls();
   const std::string name = calls.choose_node(*candidates);
+  const bool has_input = kind == CallKind::library && call.args[3] != 0;
   const auto id = calls.start(
-      name, {fibril.part->session->id(), std::move(*state), std::chrono::nanoseconds(call.args[2]), call.args[3] != 0});
+      name, {fibril.part->session->id(), std::move(*state), std::chrono::nanoseconds(call.args[2]), has_input, kind});
   *call.result = vm::make_handle(vm::heap_of(call.fibril), new RemoteCallHandle(calls, id, name));
   return vm::HostStatus::done;
+}
+
+// The second argument is a list of one message, or an empty one after the last.
+std::expected<std::string, Failure> frame_to_resident(const vm::HostCall& call) {
+  if (vm::list_count(call.args[1]) == 0) return std::string(1, static_cast<char>(ResidentFrame::end));
+  const types::Type* const type = call.types[1]->args[0];
+  const data::Datum message = vm::read(type, vm::list_at(call.args[1], 0));
+  if (!data::conforms(type, message))
+    return std::unexpected(
+        Failure{ErrorKind::value_error, "it holds a function or a channel, or is nested too deeply"});
+  std::string frame = static_cast<char>(ResidentFrame::message) + encode_value(message);
+  if (frame.size() > call_message_bytes_max)
+    return std::unexpected(Failure{ErrorKind::value_error, "it is larger than 1 GiB"});
+  return frame;
 }
 
 }  // namespace
@@ -132,12 +158,23 @@ vm::HostStatus FibrilHost::remote(vm::HostCall& call, std::string_view name) {
     return vm::HostStatus::done;
   }
   if (flush_first(call)) return vm::HostStatus::blocked;
-  if (name == "remote.start") return start_remote_call(call);
+  if (name == "remote.start") return start_remote_call(call, CallKind::library);
+  if (name == "remote.startFunction") return start_remote_call(call, CallKind::program);
+  if (name == "remote.startResident") return start_remote_call(call, CallKind::resident);
   auto* handle = dynamic_cast<RemoteCallHandle*>(vm::as<vm::Handle>(call.args[0])->object);
   if (!handle) return call.raise(ErrorKind::type_error, "this is not a call on another node");
-  const auto pending = processor_.open_call(fibril, FibrilState::calling);
-  name == "remote.send" ? handle->send(pending, std::string(vm::text_of(call.args[1])))
-                        : handle->answer(pending, *this);
+  if (name == "remote.runAs") {
+    handle->run_as(*static_cast<Resident*>(vm::as<vm::Handle>(call.args[1])->object));
+    *call.result = 0;
+    return vm::HostStatus::done;
+  }
+  if (name == "remote.next") {
+    handle->answer(processor_.open_call(fibril, FibrilState::calling), *this);
+    return vm::HostStatus::blocked;
+  }
+  auto frame = name == "remote.post" ? frame_to_resident(call) : std::string(vm::text_of(call.args[1]));
+  if (!frame) return call.raise(frame.error().kind, frame.error().message);
+  handle->send(processor_.open_call(fibril, FibrilState::calling), std::move(*frame));
   return vm::HostStatus::blocked;
 }
 

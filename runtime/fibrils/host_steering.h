@@ -22,4 +22,7 @@ std::expected<std::shared_ptr<Slice>, Failure> make_slice(const vm::HostCall& ca
 // These are sys.newPolicy, sys.noPolicy, sys.setPlanner and sys.adoptPlan (share/m31/sys_steering.m31).
 vm::HostStatus policy_operation(Processor& here, vm::HostCall& call, std::string_view operation);
 
+// These are the operations of share/m31/sys_residents.m31 whose names begin with `resident.`.
+vm::HostStatus resident_operation(Processor& here, vm::HostCall& call, std::string_view operation);
+
 }  // namespace m31::runtime

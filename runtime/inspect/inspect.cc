@@ -8,6 +8,7 @@
 #include "kernel/vm/look.h"
 #include "runtime/constellation/constellation.h"
 #include "runtime/fibrils/offload_record.h"
+#include "runtime/fibrils/resident.h"
 #include "runtime/inspect/error_report.h"
 #include "runtime/inspect/machines.h"
 #include "runtime/inspect/work.h"
@@ -74,6 +75,7 @@ std::string source_line(const core::FnInstance& function, std::uint32_t line) {
 }
 
 std::string wait_of(const FibrilRecord& fibril, std::uint64_t now_ns) {
+  if (fibril.state == FibrilState::calling && fibril.extra_->resident) return "resident";
   switch (fibril.state) {
     case FibrilState::runnable: return "ready";
     case FibrilState::running: return "running";
@@ -139,6 +141,7 @@ std::string state_of(const FibrilRecord& fibril, std::uint64_t now_ns) {
 }
 
 std::string node_name_of(const FibrilRecord& fibril) {
+  if (fibril.extra_ && fibril.extra_->resident) return fibril.extra_->resident->node();
   const auto slot = fibril.state == FibrilState::offloaded ? fibril.extra_->offload->slot : std::nullopt;
   return slot ? node_of(fibril).constellation()->name_of(slot->worker) : std::string(own_node_name);
 }

@@ -8,6 +8,7 @@
 #include "runtime/fault_injection/replay.h"
 #include "runtime/fibrils/fibril_spans.h"
 #include "runtime/fibrils/host_spans.h"
+#include "runtime/fibrils/resident.h"
 #include "runtime/sandbox/sandbox.h"
 #include "runtime/scheduler/offloader.h"
 #include "runtime/scheduler/processor.h"
@@ -239,6 +240,7 @@ void Processor::end(FibrilRecord& fibril, ErrorKind kind, std::string_view messa
 
 void Processor::set_paused(FibrilRecord& fibril, bool paused) {
   fibril.is_paused = paused;
+  if (fibril.extra_ && fibril.extra_->resident) fibril.extra_->resident->set_paused(paused);
   if (!paused && fibril.extra_) fibril.extra_->pause_token.reset();
   if (!paused && fibril.state == FibrilState::held) make_runnable(fibril);
   if (!paused || fibril.state != FibrilState::offloaded) return;

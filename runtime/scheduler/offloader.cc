@@ -422,6 +422,7 @@ void Offloader::keep_here(FibrilRecord& fibril, TurnEnd why, std::uint64_t waste
 
 std::string_view Offloader::why_stays(const FibrilRecord& fibril) const {
   if (is_away(fibril)) return {};
+  if (fibril.extra_ && fibril.extra_->resident) return "resident";
   const OffloadRecord* const record = offload_if_any(fibril);
   switch (record ? record->last_end : TurnEnd::ran) {
     case TurnEnd::holds_stream:

@@ -199,9 +199,11 @@ Expr* Inference::call_qualified(const Qualifier& qualifier, std::string_view nam
     if (Expr* done = call_fs(name, args, node, name_span)) return done;
   Module* module = qualifier.module;
   if (module && module->name == "shell" && is_shell_word(name)) return shell_word(name, std::move(args), node);
+  if (qualifier.capability == "sys" && name == "resident" && !type_resident_function(*this, args)) return poison(node.span);
   if (module && has_visible_function(*this, *module, name)) {
     Callable callable = functions_named(name, context, module, args);
-    return call_overloads(callable, args, node, name_span);
+    Expr* const call = call_overloads(callable, args, node, name_span);
+    return qualifier.capability == "sys" && (name == "resident" || name == "on") ? check_remote_values(*this, name, call) : call;
   }
   if (module && module->constructors.count(name)) {
     ConstructorDef found = module->constructors[name];
