@@ -3,6 +3,7 @@
 #include <cstdlib>
 
 #include "kernel/base/memory.h"
+#include "kernel/vm/hand_over.h"
 #include "kernel/vm/layout.h"
 #include "kernel/vm/look.h"
 #include "kernel/vm/message.h"
@@ -18,6 +19,7 @@ constexpr std::size_t few_objects = 256;
 
 struct Message {
   std::size_t bytes, outside;
+  std::size_t handed_over = 0;         // bytes of arrays (hand_over.h)
   char* objects() { return reinterpret_cast<char*>(this + 1); }
 };
 
@@ -60,6 +62,7 @@ Message* detach(Heap&, Slot value, bool is_ref) {
     std::size_t bytes = size_bytes(root);
     auto* message = static_cast<Message*>(take_memory(sizeof(Message) + bytes));
     message->bytes = bytes;
+    message->handed_over = 0;
     message->outside = root->kind() == ObjectKind::str ? 0 : outside_of(static_cast<const External*>(root));
     copy_leaf(root, reinterpret_cast<Object*>(message->objects()));
     return message;
@@ -67,9 +70,14 @@ Message* detach(Heap&, Slot value, bool is_ref) {
   ObjectCopy copy(root);
   auto* message = static_cast<Message*>(take_memory(sizeof(Message) + copy.bytes()));
   message->bytes = copy.bytes();
-  message->outside = 0;
+  message->outside = message->handed_over = 0;
   copy.write_to(message->objects(), [message](External* external) { message->outside += outside_of(external); });
   return message;
+}
+
+void note_arrays(Message& message) {
+  for (char* at = message.objects(); at < message.objects() + message.bytes; at += size_bytes(reinterpret_cast<Object*>(at)))
+    if (stands_for_array(reinterpret_cast<Object*>(at))) message.handed_over += bytes_of_array(reinterpret_cast<Object*>(at));
 }
 
 bool is_large(const Message* message) { return message->bytes > large_message_bytes; }
@@ -103,7 +111,7 @@ bool add_size(Slot value, std::size_t copied_max, ValueSize& size) {
   return true;
 }
 
-std::size_t held_bytes(const Message* message) { return sizeof(Message) + message->bytes + message->outside; }
+std::size_t held_bytes(const Message* message) { return sizeof(Message) + message->bytes + message->outside + message->handed_over; }
 
 Slot attach(Heap& to, Message* message) {
   char* memory = nullptr;
@@ -123,6 +131,8 @@ Slot attach(Heap& to, Message* message) {
       if (slot) slot += shift;
     });
     if (is_external(o)) note_outside(to, static_cast<External*>(o), outside_of(static_cast<External*>(o)));
+    if (message->handed_over > 0 && o->kind() == ObjectKind::list) [[unlikely]]
+      if (Slot& items = static_cast<List*>(o)->items; items && stands_for_array(object(items))) items = adopt_array(to, object(items));
     at += size_bytes(o);
   }
   std::free(message);
@@ -136,6 +146,7 @@ void discard(Message* message) {
     std::size_t bytes = size_bytes(o);
     if (o->kind() == ObjectKind::str_ext) static_cast<StrExt*>(o)->buffer->drop();
     if (o->kind() == ObjectKind::handle) static_cast<Handle*>(o)->object->drop();
+    if (stands_for_array(o)) free_array(o);
     at += bytes;
   }
   std::free(message);

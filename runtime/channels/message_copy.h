@@ -5,6 +5,7 @@
 #include <cstdint>
 
 #include "kernel/vm/fibril.h"
+#include "kernel/vm/hand_over.h"
 #include "kernel/vm/message.h"
 
 namespace m31::runtime {
@@ -14,6 +15,9 @@ inline constexpr std::size_t large_heap_bytes = std::size_t{1} << 20;   // what 
 inline std::uint64_t pack(vm::Heap& from, vm::Slot value, bool is_ref) {
   return is_ref && value ? reinterpret_cast<std::uint64_t>(vm::detach(from, value, true)) : value;
 }
+
+// Returns 0 if the value has nothing to hand over (kernel/vm/hand_over.h). Its fibril must not read that register again.
+inline std::uint64_t pack_by_hand_over(vm::Heap& from, const vm::Slot& value) { return reinterpret_cast<std::uint64_t>(vm::hand_over(from, value)); }
 
 // May collect in `to`.
 inline vm::Slot unpack(vm::Heap& to, std::uint64_t packed, bool is_ref) {

@@ -188,6 +188,7 @@ struct FibrilRecord {
   bool is_pinned = false;              // came here because of its channels: nobody sends it away again
   bool is_unwatched : 1 = false;       // nobody was given its channels: no error of it is ever received
   bool is_hidden : 1 = false;          // It only serves the library, so no list of fibrils shows it. Its children inherit that.
+  bool has_handed_over : 1 = false;    // Its last send has emptied a list in its argument, so that send cannot be repeated.
   bool is_restarting : 1 = false;      // torment: killed to be started again
   bool failed = false;                 // how it ended, while its last writes are flushed
   enum class Dying : std::uint8_t { no, waits_for_both, waits_for_one } dying = Dying::no;   // killed while something was lent out

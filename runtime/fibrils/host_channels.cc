@@ -37,9 +37,15 @@ class Outgoing {
  public:
   Outgoing(FibrilRecord& fibril, const Channel& channel, const vm::Slot& value)
       : heap_(vm::heap_of(*fibril.vm)), value_(value), is_ref_(channel.carries_references()), is_packed_(is_large(heap_, value, is_ref_)) {
+    fibril.has_handed_over = false;
     if (!is_packed_) [[likely]] return;
-    const DetachedSection detached(fibril);
-    packed_ = pack(heap_, value, true);
+    std::uint64_t handed = 0;
+    {
+      const DetachedSection detached(fibril);
+      handed = pack_by_hand_over(heap_, value);
+      packed_ = handed ? handed : pack(heap_, value, true);
+    }
+    fibril.has_handed_over = handed != 0;
   }
   ~Outgoing() {
     if (is_packed_) discard_packed(packed_, true);

@@ -69,6 +69,7 @@ bool is_between_calls(const FibrilRecord& fibril) {
   if (fibril.extra_ && fibril.extra_->pending_message) return false;
   switch (fibril.state) {
     case FibrilState::at_channel:
+      return !(fibril.waiter.sends && fibril.has_handed_over);
     case FibrilState::runnable:
     case FibrilState::held:
     case FibrilState::selecting:

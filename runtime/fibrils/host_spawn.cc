@@ -108,8 +108,13 @@ HostStatus FibrilHost::spawn(HostCall& call, const code::FnCode* code) {
     std::optional<DetachedSection> detached;  // while large values are copied
     if (vm::used_bytes(call.fibril) > large_heap_bytes) detached.emplace(parent, false);  // perhaps there are none
     std::uint32_t at = 0;
-    for (std::uint32_t i = closure || has_more ? 1 : 0; i < call.arg_count; ++i, ++at)
-      give_argument(*child.vm, at, call.args[i], call.types[i]->is_ref);
+    for (std::uint32_t i = closure || has_more ? 1 : 0; i < call.arg_count; ++i, ++at) {
+      const bool is_ref = call.types[i]->is_ref;
+      vm::Message* const handed = detached && is_ref ? vm::hand_over(vm::heap_of(call.fibril), call.args[i]) : nullptr;
+      const vm::Slot value = handed ? vm::attach(vm::heap_of(*child.vm), handed)
+                                    : copy_across(vm::heap_of(*child.vm), call.args[i], is_ref);
+      vm::argument_slots(*child.vm)[at] = value;
+    }
     if (closure) give_captures(*child.vm, closure);
     give_globals(*child.vm, call.fibril, *code->instance, *parent.cell);
     // `parallel` hands its stream to a fibril.

@@ -123,7 +123,8 @@ void Processor::tell_result(FibrilRecord& fibril, Channel& out) {
   std::uint64_t packed = 0;
   if (is_large(heap, value, is_reference)) {
     const DetachedSection detached(fibril);
-    packed = pack(heap, value, true);
+    packed = pack_by_hand_over(heap, value);
+    if (!packed) packed = pack(heap, value, true);
   } else {
     packed = pack(heap, value, is_reference);
   }
