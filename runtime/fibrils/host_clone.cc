@@ -17,7 +17,7 @@ namespace m31::runtime {
 namespace {
 
 constexpr std::chrono::milliseconds snapshot_retry{1};
-constexpr std::uint64_t flush_patience_ns = 2'000'000'000;
+constexpr std::uint64_t flush_patience_ns = 2'000'000'000, send_patience_ns = 100'000'000;
 
 class Snapshot final : public vm::HostObject {
  public:
@@ -64,12 +64,15 @@ class Snapshot final : public vm::HostObject {
 };
 
 // A clone repeats the call at which its original waits, which must not be one that a driver is already making.
-bool is_between_calls(const FibrilRecord& fibril) {
+bool is_between_calls(const Processor& processor, const FibrilRecord& fibril, std::uint64_t waited_ns) {
   if (fibril.is_detached || is_transacting(fibril) || vm::is_killed(*fibril.vm)) return false;
   if (fibril.extra_ && fibril.extra_->pending_message) return false;
   switch (fibril.state) {
     case FibrilState::at_channel:
-      return !(fibril.waiter.sends && fibril.has_handed_over);
+      // A send at another processor may be done although its outcome has not come back yet.
+      if (!fibril.waiter.sends) return true;
+      return !fibril.has_handed_over &&
+             (fibril.waiter.channel->home() == &processor ? fibril.waiter.is_linked() : waited_ns > send_patience_ns);
     case FibrilState::runnable:
     case FibrilState::held:
     case FibrilState::selecting:
@@ -88,7 +91,7 @@ Reply clone_refusal(const FibrilRecord& fibril, std::string_view why) {
 
 struct SnapshotRequest {
   const types::Type* sent_type;  // The caller will send values of this type to the clone.
-  const vm::HostObject* sender;  // It is only compared.
+  const vm::HostObject* sender;  // It is only compared, and is null if the caller has closed it.
   std::uint64_t began_ns;
 
   static void try_again(Processor& processor, const FibrilAction& action) {
@@ -108,9 +111,10 @@ struct SnapshotRequest {
   }
 
   std::optional<Reply> operator()(Processor& processor, FibrilRecord& fibril, const FibrilAction& action) const try {
-    if (sender != &fibril.in->sender_end && sent_type != fibril.instance->in)
+    if (sender ? sender != &fibril.in->sender_end : sent_type != fibril.instance->in)
       return clone_refusal(fibril, "the sender and the receiver belong to different fibrils");
-    const bool is_ready = is_between_calls(fibril);
+    const bool is_ready =
+        is_between_calls(processor, fibril, std::min(monotonic_ns() - began_ns, monotonic_ns() - fibril.since_ns));
     if (fibril.extra_) fibril.extra_->awaits_clone = has_writes(fibril);
     if (is_ready && has_writes(fibril)) {
       if (monotonic_ns() - began_ns > flush_patience_ns)
@@ -136,7 +140,8 @@ struct SnapshotRequest {
 // args: the receiver and the sender of the original.
 vm::HostStatus FibrilHost::take_snapshot(vm::HostCall& call) {
   if (flush_first(call)) return vm::HostStatus::blocked;
-  const SnapshotRequest request{call.types[1]->args[0], vm::as<vm::Handle>(call.args[1])->object, monotonic_ns()};
+  const vm::HostObject* const sender = vm::as<vm::Handle>(call.args[1])->object;
+  const SnapshotRequest request{call.types[1]->args[0], sender->identity() != 0 ? sender : nullptr, monotonic_ns()};
   FibrilAction(processor_, record_of(call.fibril), FibrilTarget::of(call, "sys.clone").value(), request)
       .start_with_present_state();
   return vm::HostStatus::blocked;
