@@ -5,6 +5,7 @@
 #include <initializer_list>
 
 #include "kernel/data/codec.h"
+#include "kernel/vm/environment.h"
 #include "runtime/constellation/remote_calls.h"
 #include "runtime/node/node.h"
 #include "runtime/offload/code_cache.h"
@@ -78,8 +79,7 @@ class CallServer final : private CodeSource, private KeptRoots {
   // The children of the call get the values of the program's variables from it.
   void note_globals(vm::Fibril& vm) {
     cell_.global_types.clear();
-    for (const std::string_view symbol : vm::trace(vm).back().code->instance->globals)
-      if (const types::Type* const type = vm::global_type(vm, symbol)) cell_.global_types.emplace(symbol, type);
+    for (const auto& [symbol, type] : vm::global_types(vm)) cell_.global_types.emplace(symbol, type);
   }
 
   // A function of the program may spawn fibrils that fail, or that wait for ever. Returns when to look again, or 0.
