@@ -1,0 +1,157 @@
+#!/usr/bin/python3
+"""Residents keep their state in a process at an agent.
+
+M31_TEST_MB sets how much each of the three large residents holds.
+"""
+import os
+import unittest
+
+import steered  # It finds the other modules, so it comes first.
+import shell
+from agents import children_named, eventually, status_of
+
+MEGABYTES = int(os.environ.get("M31_TEST_MB", 120 // shell.SLOW))
+ADDER = """
+fn adder(inbox: Receiver[Int], outbox: Sender[Int]):
+  total = 0
+  for n in inbox:
+    total += n
+    outbox.send(total)
+"""
+
+
+class Residents(steered.SteeredTest):
+    def processes(self, name):
+        return [pid for pid in children_named(self.agents[name].pid,
+                                              "m31d-call")
+                if status_of(pid, "State") != "Z"]
+
+    def test_large_states_stay_at_the_agents(self):
+        for name in "cde":
+            self.start_agent(name, "--memory", "4GB", "--label", "shard")
+        process, go_on = self.converse(f"""
+fn shard(inbox: Receiver[Int], outbox: Sender[Int]):
+  xs = list(0..{MEGABYTES} * 125_000)
+  for i in inbox: outbox.send(xs[i])
+shards = [sys.resident(shard, on: n.name) for n in sys.agents("shard")]
+print([ask(s, -1) + 1 == {MEGABYTES} * 125_000 for s in shards])
+print([f.node for f in sys.fibrils() if f.name == "shard"] | sort)
+print(len(sys.fibrils()))
+for _ in stdin: break""")
+        self.assert_next(process, "[True, True, True]", '["c", "d", "e"]', "4")
+        held = [pid for name in "cde" for pid in self.processes(name)]
+        sizes = [int(status_of(pid, "VmRSS")) * 1024 // 10**6 for pid in held]
+        own = int(status_of(process.pid, "VmHWM")) * 1024 // 10**6
+        print(f"the residents have {sizes} MB, and the shell had {own} MB")
+        self.assertGreaterEqual(min(sizes), MEGABYTES)
+        if not shell.SANITIZED:
+            self.assertLess(own, 100)
+        process.kill()
+        eventually(lambda: not any(map(self.processes, "cde")),
+                   "no process is left after the shell")
+
+    def test_a_killed_agent_gives_one_unknown_and_a_restart(self):
+        process, go_on = self.converse(ADDER + """
+c = sys.resident(adder, on: "big", restarts: 1)
+print(ask(c, 5), ask(c, 5))
+for step, _ in enumerate(stdin):
+  if step == 1: break
+  print(kind(() => ask(c, 100)))
+  print(ask(c, 1), ask(c, 1))
+for _ in 0..2: print(kind(() => c[1].recv()))""")
+        self.assert_next(process, "5 10")
+        self.agents["b"].kill()
+        go_on()
+        self.assert_next(process, "Unknown")
+        self.start_agent("spare", "--label", "big")
+        self.assert_next(process, "1 2")
+        self.agents["spare"].kill()
+        go_on()
+        self.assert_next(process, "Unknown", "Ended")
+
+    def test_messages_keep_their_order_and_the_end_arrives(self):
+        self.assert_steered(ADDER + """
+fn feed(s: Sender[Int]):
+  for n in 0..5000: s.send(n)
+for node in ["a", "here"]:
+  s, r = sys.resident(adder, on: node)
+  spawn feed(s)
+  s.close()
+  print([n for n in r] == [n * (n + 1) // 2 for n in 0..5000])""",
+                            "True", "True")
+
+    def test_it_prints_spawns_and_fails_like_a_fibril(self):
+        done = self.steer("""
+factor = 3
+fn scale(n: Int) -> Int: factor * n
+fn f(inbox: Receiver[Int], outbox: Sender[List[Int]]):
+  print("started")
+  outbox.send(sys.gather([spawn scale(n) for n in 0..inbox.recv()]))
+  print(kind(() => fs.list("/")))
+  outbox.send([])
+  raise errors.ValueError("enough")
+s, r = sys.resident(f, on: "a")
+s.send(3)
+first, second = r.recv(), r.recv()
+error = refusal(() => r.recv())
+print(first, second, error)""")
+        self.assertEqual(done.text.splitlines(), [
+            "started", "Denied", "[0, 3, 6] [] ValueError: on a: enough"
+        ])
+
+    def test_it_is_paused_and_killed_as_one_fibril(self):
+        process, go_on = self.converse("""
+fn busy(inbox: Receiver[Int], outbox: Sender[Int]):
+  outbox.send(inbox.recv())
+  _ = spin()
+c = sys.resident(busy, on: "a", name: "engine")
+print(ask(c, 1))
+for step, _ in enumerate(stdin):
+  if step == 0: sys.pause(c) elif step == 1: sys.resume(c) else: sys.kill(c)
+  print([f.state.startsWith("paused") for f in sys.fibrils()
+         if f.name == "engine" and step < 2])""")
+        self.assert_next(process, "1")
+        (pid,) = self.processes("a")
+        for line, state in [("[True]", "S"), ("[False]", "R")]:
+            go_on()
+            self.assert_next(process, line)
+            eventually(lambda: status_of(pid, "State") == state, state)
+        go_on()
+        eventually(lambda: not self.processes("a"), "it ends when killed")
+
+    def test_it_ends_with_its_last_end(self):
+        process, go_on = self.converse("""
+fn busy(inbox: Receiver[Int], outbox: Sender[Int]):
+  outbox.send(inbox.recv())
+  _ = spin()
+fn use() -> Int: ask(sys.resident(busy, on: "a"), 1)
+print(sys.gather([spawn use()]))
+for _ in stdin: break""")
+        self.assert_next(process, "[1]")
+        eventually(lambda: not self.processes("a"), "it ends with its ends")
+
+    def test_sys_on_calls_a_function_once(self):
+        self.assert_steered("""
+fn stuck() -> Int:
+  s, r = chan(Int)
+  n = r.recv()
+  s.send(n)
+  n
+print(sys.on("big", () => (print("there"); sys.gather([spawn Int.incr(1)]))))
+print(kind(() => sys.on("a", spin, timeout: 50ms)))
+print(kind(() => sys.on("a", stuck)))
+print(kind(() => sys.on("nowhere", () => 1)))
+print(kind(() => sys.slice(nodes: 1).run(() => sys.on("a", () => 1))))
+s, r = chan(Int, 1)
+print(kind(() => sys.on("a", () => s.send(1))))
+print(sys.on("a", () => 6 * 7))""", "there", "[2]", "Timeout", "Deadlock",
+                            "NotFound", "Denied", "ValueError", "42")
+
+    def test_messages_hold_no_ends_or_functions(self):
+        self.assert_refused(self.code("""
+fn f(inbox: Receiver[Sender[Int]], outbox: Sender[Int]): None
+sys.resident(f, on: "a")"""), "Sender[Int] cannot pass between the shell")
+
+
+if __name__ == "__main__":
+    unittest.main()
