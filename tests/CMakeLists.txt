@@ -139,6 +139,8 @@ endif()
 
 m31_test(constellation/network_test_long SCRIPT constellation/network_test ARGUMENTS Network.stopped_for_a_minute)
 m31_test(constellation/agent_cuts_test_long SCRIPT constellation/agent_cuts_test ENVIRONMENT M31_TEST_ROUNDS=10000)
+m31_test(constellation/residents_test_long SCRIPT constellation/residents_test ENVIRONMENT M31_TEST_MB=1000)
+m31_test(states/forged_test_long SCRIPT states/forged_test ENVIRONMENT M31_TEST_ROUNDS=20000)
 m31_test(constellation/kills_test_long SCRIPT constellation/kills_test ENVIRONMENT M31_TEST_RUNS=3)
 m31_test(constellation/store_faults_test_long SCRIPT constellation/store_faults_test ENVIRONMENT M31_TEST_SECONDS=300)
 m31_test(constellation/store_kills_test_long SCRIPT constellation/store_kills_test ENVIRONMENT M31_TEST_RUNS=20)
