@@ -19,7 +19,7 @@ _m31d() {
         --seconds) return ;;
         --advertise) return ;;
       esac
-      flags='-h --help --login --only --seconds --advertise' files=0 ;;
+      flags='-h --help --login --only --untrusted --seconds --advertise' files=0 ;;
     'join '*)
       case $prev in
         --name) return ;;
@@ -55,7 +55,7 @@ _m31d() {
         --forget-after) return ;;
       esac
       ((cword == 1)) && names='status invite join drain leave remove log key admit store'
-      flags='-h --help -V --version --listen --advertise --join --allow-login --local --stdio --name --label --cores --memory --data --disk --forget-after' files=0 ;;
+      flags='-h --help -V --version --listen --advertise --join --allow-login --local --stdio --name --label --dedicated --no-dedicated --cores --memory --data --disk --forget-after' files=0 ;;
   esac
   [[ $split == true ]] && return
   [[ $cur == -* ]] && names=$flags files=0
