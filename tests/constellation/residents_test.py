@@ -4,6 +4,7 @@
 M31_TEST_MB sets how much each of the three large residents holds.
 """
 import os
+import subprocess
 import unittest
 
 import steered  # It finds the other modules, so it comes first.
@@ -11,6 +12,8 @@ import shell
 from agents import children_named, eventually, status_of
 
 MEGABYTES = int(os.environ.get("M31_TEST_MB", 120 // shell.SLOW))
+SEARCH_INDEX = os.path.join(shell.SOURCE_DIR, "share", "examples",
+                            "search_index.m31")
 ADDER = """
 fn adder(inbox: Receiver[Int], outbox: Sender[Int]):
   total = 0
@@ -151,6 +154,30 @@ print(sys.on("a", () => 6 * 7))""", "there", "[2]", "Timeout", "Deadlock",
         self.assert_refused(self.code("""
 fn f(inbox: Receiver[Sender[Int]], outbox: Sender[Int]): None
 sys.resident(f, on: "a")"""), "Sender[Int] cannot pass between the shell")
+
+    def test_the_search_index_answers_alike_with_a_shard_on_each_agent(self):
+        names = [f"{n}.txt" for n in range(5)]
+        for n, name in enumerate(names):
+            self.write(name, f"Word{n} and a rose\na rose is a rose\n")
+        queries = "word1\nlily\n\nIS rose\nrose word3\n"
+        hits = ["1.txt:1: Word1 and a rose",
+                *(f"{name}:2: a rose is a rose" for name in names),
+                "3.txt:1: Word3 and a rose"]
+        alone = self.assert_ok(self.run_shell(SEARCH_INDEX, *names,
+                                              stdin=queries.encode()))
+        self.assertEqual(alone.text.splitlines(), hits)
+
+        process = self.start("--connect", "local", SEARCH_INDEX, *names,
+                             stdin=subprocess.PIPE, text=True)
+        process.stdin.write(queries)
+        process.stdin.flush()
+        self.assert_next(process, *hits)
+        self.assertEqual([len(self.processes(name)) for name in "ab"], [1, 1])
+        self.assertEqual(process.communicate(timeout=60 * shell.PATIENCE),
+                         ("", ""))
+        self.assertEqual(process.returncode, 0)
+        eventually(lambda: not any(map(self.processes, "ab")),
+                   "the shards end with the program")
 
 
 if __name__ == "__main__":
