@@ -3,7 +3,7 @@
 
     bench.py --build DIR [--rounds N] [start] [words] [fibrils] [calls] [interpreter] [compile] [oneliners]
              [sandbox] [notebook] [bombs] [scaling] [constellation] [compiled] [prompt] [tables] [flows] [strings] [store] [versions]
-             [interrupts] [instructions] [machines] [replicas] [serve] [observe] [summaries] [join] [blocks]
+             [interrupts] [instructions] [machines] [replicas] [serve] [observe] [summaries] [steering] [join] [blocks]
 
 Without names, all but `join` and `blocks` run; those write several gigabytes.
 
@@ -39,6 +39,7 @@ import prompt  # noqa: E402
 import replicas  # noqa: E402
 import scaling  # noqa: E402
 import serve  # noqa: E402
+import steering  # noqa: E402
 import store  # noqa: E402
 import stored_flows  # noqa: E402
 import summaries  # noqa: E402
@@ -313,6 +314,7 @@ def main():
              "notebook": lambda: notebooks.compare(bench),
              "scaling": lambda: scaling.measure(bench),
              "constellation": lambda: constellation.measure(bench),
+             "steering": lambda: steering.measure(bench),
              "compiled": lambda: compiled.measure(bench),
              "prompt": lambda: prompt.measure(bench),
              "flows": lambda: flows.measure(bench),
