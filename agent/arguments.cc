@@ -65,9 +65,12 @@ void add_options(CLI::App& app, Arguments& arguments) {
          "--label", set_labels, "comma-separated labels by which `on:` can select this agent, such as gpu,ssd")
       ->type_name("WORDS")
       ->delimiter(',');
-  app.add_flag_function(
-      "--dedicated,!--no-dedicated", [&](std::int64_t count) { arguments.is_dedicated = count > 0; },
+  CLI::Option* const dedicated = app.add_flag_callback(
+      "--dedicated", [&] { arguments.is_dedicated = true; },
       "take only the fibrils that ask for this agent's name or one of its labels; the setting is saved");
+  app.add_flag_callback(
+         "--no-dedicated", [&] { arguments.is_dedicated = false; }, "take any fibril again")
+      ->excludes(dedicated);
   app.add_option("--cores", arguments.cores, "number of cores to offer (default: all)")
       ->type_name("N")
       ->check(CLI::Range(1U, 4096U).description(""));
