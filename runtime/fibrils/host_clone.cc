@@ -111,6 +111,7 @@ struct SnapshotRequest {
   }
 
   std::optional<Reply> operator()(Processor& processor, FibrilRecord& fibril, const FibrilAction& action) const try {
+    if (fibril.extra_ && fibril.extra_->resident) return clone_refusal(fibril, "it is a resident");
     if (sender ? sender != &fibril.in->sender_end : sent_type != fibril.instance->in)
       return clone_refusal(fibril, "the sender and the receiver belong to different fibrils");
     const bool is_ready =

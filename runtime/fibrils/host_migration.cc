@@ -46,6 +46,7 @@ struct Move {
   std::optional<Reply> operator()(Processor& processor, FibrilRecord& fibril, const FibrilAction& action) const {
     const auto refusal = [](const std::string& why) { return std::unexpected(Failure{ErrorKind::value_error, why}); };
     if (fibril.is_root) return refusal("the main program cannot be moved: spawn a fibril for the work");
+    if (fibril.extra_ && fibril.extra_->resident) return refusal("a resident cannot be moved: start another one there");
     auto workers = destinations(fibril);
     if (!workers) return std::unexpected(workers.error());
     OffloadRecord& record = offload_of(fibril);

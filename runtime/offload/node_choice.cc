@@ -77,7 +77,8 @@ class Narrowing {
   bool follow_wishes() {
     const auto has_memory = [this](const NodeView& node) { return node.terms.memory_bytes >= steering_.memory_bytes; };
     if (steering_.memory_bytes > 0 && !narrow_to(nodes_where(nodes_, has_memory)) && warning_.empty())
-      warning_ = "no agent has " + std::to_string(steering_.memory_bytes / 1'000'000) +
+      warning_ = "none of the agents that may run the fibril has " +
+                 std::to_string(steering_.memory_bytes / 1'000'000) +
                  " MB for a turn, so the wish `memory` is ignored: raise `m31d --memory`, or lower its `--cores`";
     if (steering_.near.empty()) return true;
     if (std::ranges::count(steering_.near, own_node_name) > 0) return rule_ == Rule::leaves;

@@ -34,7 +34,8 @@ bool is_anchored_away(const FibrilRecord& fibril) {
 
 bool is_harmless(FibrilRecord& fibril) {
   vm::Reach reach(*fibril.vm);
-  const bool result = !fibril.is_root && vm::is_harmless(reach);
+  const bool is_traced = fibril.extra_ && fibril.extra_->trace;  // The events of a trace are not verified.
+  const bool result = !fibril.is_root && !is_traced && vm::is_harmless(reach);
   offload_of(fibril).is_harmless = result;
   return result;
 }
@@ -312,7 +313,7 @@ void Offloader::take_result(FibrilRecord& fibril, const TurnResult& result, cons
   if (fibril.sandbox && (end == TurnEnd::ran || end == TurnEnd::out_of_time))
     SandboxAccounting(fibril).charge_turn(result.busy_ns, status, processor_.scheduler());
   // Whoever recalled it wants a look, and perhaps many: it must not spend all its time on the way.
-  if (!record.on_return.empty()) {
+  if (!record.on_return.empty() && record.wishes.anchor.empty()) {
     const TurnCost cost = cost_of(fibril);
     record.stays_for_ns = cost.computed_ns + cost.transfer_ns + stay_ns_min;
   }

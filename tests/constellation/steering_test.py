@@ -63,7 +63,8 @@ fn child(n: Int) -> Int: 0..n | map(i => i % 7) | sum
 fn parent():
   while True:
     n: Int = PARENT.recv()
-    PARENT.send(sys.spawn(child, [1000], name: "child\\(n)", on: "a")[1].recv())
+    _, r = sys.spawn(child, [1000], name: "child\\(n)", on: "a")
+    PARENT.send(r.recv())
 c = spawn parent()
 sys.anchor(c, "big")
 print(ask(c, 1))
@@ -131,7 +132,7 @@ print(sys.gather([sys.spawn(f, [], {memory: 1gb, name: "large"}),
         self.assertEqual([set(nodes_of(done.complaint, name))
                           for name in ("large", "close", "local")],
                          [{"b"}, {"a"}, set()])
-        self.assertIn("no agent has 900000 MB for a turn", done.complaint)
+        self.assertIn("may run the fibril has 900000 MB", done.complaint)
         self.assertIn("the wish `near` is ignored", done.complaint)
 
     def test_the_earliest_deadline_gets_a_slot_first(self):
