@@ -247,7 +247,12 @@ Description describe_built_in(std::string_view name) {
       {"sys.spawn", "sys.spawn(f, [arguments], on: String) -> (Sender[In], Receiver[Out])",
        "Starts a fibril that calls `f` with the arguments in the list, and returns the ends of its two channels.\n"
        "The optional `on` is the name or a label of the node to run it on. `spawn f(x)` does the same.\n"
+       "The other options are `name`, and the wishes `memory`, `deadline` and `near`.\n"
        "as in s, r = sys.spawn(Int.incr, [1]); r.recv()", false},
+      {"sys.slice", "sys.slice(nodes, ...) -> Sandbox",
+       "Creates a sandbox whose fibrils only use some of the agents. `nodes` is a number, a name, a label, or a list of\n"
+       "names and labels. The other arguments are the limits of the sandbox.\n"
+       "as in sys.slice(nodes: 0, time: 5s).run(Int.incr, [1])", false},
       {"sys.quota", "sys.quota(fibrils: Int, ...)",
        "Returns the capability `sys` with limits that are shared by all sandboxes that are granted it.\n"
        "as in sandbox({sys: sys.quota(fibrils: 10)})", false},

@@ -150,6 +150,23 @@ print(kind(() => sys.on("a", () => s.send(1))))
 print(sys.on("a", () => 6 * 7))""", "there", "[2]", "Timeout", "Deadlock",
                             "NotFound", "Denied", "ValueError", "42")
 
+    def test_sys_on_here_stops_a_computation(self):
+        self.assert_steered("""
+print(kind(() => sys.on("here", spin, timeout: 20ms)))
+print(kind(() => sys.on("here", () => [1][2], timeout: 1min)))
+print(sys.on("here", () => 6 * 7, timeout: 1min))""",
+                            "Timeout", "IndexError", "42")
+
+    def test_a_resident_cannot_be_moved_or_cloned(self):
+        self.assert_steered("""
+fn echo(inbox: Receiver[Int], outbox: Sender[Int]):
+  for n in inbox: outbox.send(n)
+c = sys.resident(echo, on: "a")
+print(ask(c, 1))
+print(kind(() => sys.migrate(c, "b")), kind(() => sys.anchor(c, "here")))
+print(kind(() => sys.clone(c)), ask(c, 2))""",
+                            "1", "ValueError ValueError", "ValueError 2")
+
     def test_messages_hold_no_ends_or_functions(self):
         self.assert_refused(self.code("""
 fn f(inbox: Receiver[Sender[Int]], outbox: Sender[Int]): None

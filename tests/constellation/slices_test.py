@@ -100,6 +100,16 @@ print(kind(() => sys.slice(nodes: 1).run(() => sys.policy("auto"))))
         self.assertRegex(done.complaint, "(?s)the last plan stays: .*50 ms"
                          ".*the last plan stays: .*99")
 
+    def test_a_policy_that_prints_or_names_no_node_gets_a_warning(self):
+        done = self.assert_steered("""
+c = spawn counter()
+sys.policy((work, machines) => (print(work); ["a"]))
+sys.policy((work, machines) => ["nowhere", "big", "here"])
+print(ask(c, 1))""", "1")
+        self.assertRegex(done.complaint, "the last plan stays: .*print")
+        self.assertEqual(done.complaint.count("no node has that name"), 1)
+        self.assertIn('chose "nowhere"', done.complaint)
+
     def test_a_policy_does_not_hide_a_deadlock(self):
         done = self.run_shell("--connect", "-c", steered.PRELUDE + """
 sys.policy("load")
