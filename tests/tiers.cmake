@@ -25,7 +25,7 @@ set(release_only "[^ ]*_long$" lint/ "architecture/(build|gate|summary|determini
 # These use every core by themselves.
 set(serial lint/lint architecture/headers)
 # These start first, so that no core is idle while the last of them runs.
-set(slow "[^ ]*_long$" lang/programs runtime/drivers/parse "cli/(bombs|streams|world)" demo/kill constellation/(same|sliced)_output tty/editor jupyter/)
+set(slow "[^ ]*_long$" lang/programs runtime/drivers/parse "cli/(bombs|streams|world)" demo/kill "constellation/(same|sliced)_output" tty/editor jupyter/)
 # These mostly wait, so that more of them can run at a time.
 set(waiting "constellation/(network|sessions|routes|slurm|launchers|store_faults|store_repairs|stored_blocks)" flows/objects serve/limits)
 

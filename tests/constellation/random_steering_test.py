@@ -12,7 +12,7 @@ import steered  # It finds the other modules, so it comes first.
 import seeds
 import shell
 
-ROUNDS = int(os.environ.get("M31_TEST_ROUNDS", 150 // shell.SLOW))
+ROUNDS = int(os.environ.get("M31_TEST_ROUNDS", 150 if shell.RELEASE else 48))
 PROGRAM = """
 type Shape = Dot() | Line(length: Int, label: String)
 fn worker(seed: Int):
