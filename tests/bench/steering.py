@@ -301,6 +301,17 @@ def measure_large_messages(bench):
     print(f"  the copy takes {slowdown:.0f} times as long")
 
 
+def measure_verifier(bench):
+    printed = subprocess.check_output([bench.tool("verify_costs")], text=True)
+    for name, *numbers in map(str.split, printed.splitlines()):
+        size, restoring, verifying = map(int, numbers)
+        state = f"verifying a state of {size} bytes ({name})"
+        if name == "small":
+            bench.goal(f"{state}, us", verifying / 1000, 1)
+        else:
+            bench.goal(f"{state} / restoring it", verifying / restoring, 0.25)
+
+
 def measure(bench):
     print("steering: the median time of one call, with all processes on"
           f" {len(os.sched_getaffinity(0))} cores"
@@ -316,3 +327,4 @@ def measure(bench):
     measure_memory(bench)
     measure_policies(bench)
     measure_large_messages(bench)
+    measure_verifier(bench)
