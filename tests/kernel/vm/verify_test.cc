@@ -147,7 +147,7 @@ TEST_CASE("only code that the fibril could reach comes back") {
 TEST_CASE("a frame has to fit its caller") {
   const std::string other = "fn text(n: Int) -> String: if n > 0: text(n - 1) + \"x\" else: \"\"\n";
   const std::string wait = "fn wait(r: Receiver[Int], n: Int) -> Int: if n > 0: wait(r, n - 1) + 1 else: r.recv()\n";
-  for (const char* call : {"wait(r, 0)", "fs: List[fn() -> Int] = [() => r.recv()]; fs[0]()"}) {
+  for (const char* call : {"wait(r, 0)", "gs: List[fn() -> Int] = [() => r.recv()]; gs[0]()"}) {
     Forger forger(other + wait + "a: List[fn() -> String] = [() => text(1)]\n" + call + " + 1");
     const Slot closure = vm::list_at(forger.value("List[fn() -> String]"), 0);
     vm::Fibril& state = forger.state();
@@ -211,7 +211,7 @@ TEST_CASE("an answer has to conform to its type") {
   CHECK(data::conforms(pair, Datum::of_items({Datum::of_int(1), word})));
   CHECK_FALSE(data::conforms(pair, Datum::of_items({Datum::of_int(1)})));
   CHECK_FALSE(data::conforms(types::list_of(text), Datum::of_items({Datum::of_int(1)})));
-  CHECK_FALSE(data::conforms(types::map_of(text, text), Datum::of_pairs({word})));
+  CHECK_FALSE(data::conforms(types::map_of(text, text), Datum::of_pairs({word, Datum::of_int(1)})));
   CHECK(data::conforms(types::optional_of(text), Datum()));
   CHECK_FALSE(data::conforms(types::optional_of(text), Datum::of_box(number, Datum::of_int(1))));
   CHECK_FALSE(data::conforms(types::unary_of(types::TypeKind::sender, text), word));
