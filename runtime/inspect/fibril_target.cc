@@ -9,8 +9,6 @@
 namespace m31::runtime {
 namespace {
 
-constexpr unsigned action_tries_max = 8;  // A fibril may be on its way between two processors.
-
 FibrilRecord* find_target(Processor& processor, const Scope& scope, const FibrilTarget& target) {
   for (FibrilRecord* fibril = processor.first_of(*scope.session); fibril; fibril = fibril->next)
     if (target.is(*fibril) && scope.holds(*fibril)) return fibril;
@@ -52,25 +50,26 @@ FibrilAction::FibrilAction(Processor& here, FibrilRecord& caller, FibrilTarget t
       target_(std::move(target)),
       act_(std::move(act)) {}
 
-void FibrilAction::start(unsigned tries) const {
+void FibrilAction::start() const {
   struct Outcome {
     bool is_found = false;
     std::optional<Reply> reply;
   };
   if (!caller_->fibril) return;
   Processor& here = *caller_->processor;
+  const std::uint32_t mark = scope_.session->moves.mark(target_.number());
   survey<Outcome>(
       here, *scope_.session,
       [action = *this](Processor& processor) {
         FibrilRecord* const fibril = find_target(processor, action.scope_, action.target_);
         return fibril ? Outcome{true, action.act_(processor, *fibril, action)} : Outcome{};
       },
-      [&here, action = *this, tries](std::vector<Outcome> outcomes) {
+      [&here, action = *this, mark](std::vector<Outcome> outcomes) {
         const auto found = std::ranges::find(outcomes, true, &Outcome::is_found);
         if (found != outcomes.end()) {
           if (found->reply) here.on_reply(*action.caller_, *found->reply);
-        } else if (here.scheduler().has_workers() && tries < action_tries_max) {
-          action.start(tries + 1);
+        } else if (action.scope_.session->moves.has_moved(action.target_.number(), mark)) {
+          action.start();
         } else {
           here.on_reply(
               *action.caller_,

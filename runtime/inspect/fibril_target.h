@@ -22,6 +22,7 @@ struct FibrilTarget {
   // Reads the first argument of the call, which is a URI or a receiver.
   static std::expected<FibrilTarget, Failure> of(const vm::HostCall& call, std::string_view operation);
   bool is(const FibrilRecord& fibril) const;
+  std::uint64_t number() const { return receiver ? receiver->identity() : id; }
 };
 
 class FibrilAction {
@@ -34,7 +35,7 @@ class FibrilAction {
 
   const std::shared_ptr<PendingCall>& caller() const { return caller_; }
   // Both are for the caller's processor. The second one first fetches the state of a fibril that runs on an agent.
-  void start(unsigned tries = 1) const;
+  void start() const;
   void start_with_present_state() const;
 
  private:

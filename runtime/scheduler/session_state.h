@@ -22,6 +22,7 @@
 #include "runtime/liveness/quiescence.h"
 #include "runtime/liveness/reclaim.h"
 #include "runtime/sandbox/aliases.h"
+#include "runtime/scheduler/fibril_moves.h"
 #include "runtime/scheduler/placement_policy.h"
 #include "runtime/session.h"
 
@@ -79,6 +80,7 @@ struct SessionState {
   // Each fibril that `m31sh top` has paused holds a copy. The user may resume it, so the session is not in a deadlock.
   const std::shared_ptr<const bool> pause_token = std::make_shared<const bool>();
 
+  FibrilMoves moves;
   std::atomic<std::uint64_t> fibrils{0};
   std::atomic<std::uint32_t> oldest_alive{0};    // fibrils of cells before this generation are to end
   std::atomic<std::uint32_t> generation{0};      // of the cell that runs or ran last

@@ -68,6 +68,7 @@ void Processor::send_away(FibrilRecord& fibril, Processor& to, bool calls_again)
   if (fibril.used_full_slice) --cpu_bound_;
   SessionState* session = fibril.part->session;
   if (traces_) trace(fibril, "moves to processor " + std::to_string(to.index_));
+  session->moves.note_departure(fibril);
   release(fibril);
   fibril.part = nullptr;
   fibril.state = FibrilState::runnable;
@@ -77,6 +78,7 @@ void Processor::send_away(FibrilRecord& fibril, Processor& to, bool calls_again)
 void Processor::take_in(FibrilRecord& fibril, SessionState& session, bool calls_again) {
   steal_pending_ = false;
   adopt(fibril, session);
+  session.moves.note_arrival(fibril);
   if (calls_again) {
     vm::retry(*fibril.vm);
     fibril.is_pinned = true;
