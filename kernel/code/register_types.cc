@@ -19,8 +19,8 @@ const RegisterType* register_type_at(const FnCode& code, std::uint32_t pc, std::
 }
 
 bool has_passed_guard(const FnCode& code, std::uint32_t pc, std::uint32_t reg) {
-  while (pc > 0 && static_cast<Op>(code.instructions[--pc].op) == Op::guard_set)
-    if (code.instructions[pc].a == reg) return true;
+  for (; pc > 0 && static_cast<Op>(code.instructions[pc - 1].op) == Op::guard_set; --pc)
+    if (code.instructions[pc - 1].a == reg) return true;
   return false;
 }
 

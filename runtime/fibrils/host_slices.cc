@@ -14,6 +14,7 @@ namespace {
 std::vector<std::string> node_names_in(const types::Type* type, vm::Slot value) {
   if (type->kind == types::TypeKind::string) return {std::string(vm::text_of(value))};
   std::vector<std::string> names;
+  names.reserve(vm::list_count(value));
   for (std::size_t i = 0; i < vm::list_count(value); ++i) names.emplace_back(vm::text_of(vm::list_at(value, i)));
   return names;
 }
