@@ -153,10 +153,26 @@ struct AbandonUploads {
 // A backup repeats this, so that the bytes of the files that are removed meanwhile stay.
 struct KeepDeadUploads {};
 
-struct Change : std::variant<Writes, RetireSessions, AddSpace, AlterSpace, SetDefaults, AddTag, RemoveTag, AddBranch,
-                             DropBranch, MergeBranch, Watch, Sweep, SetLabels, RemoveLabel, PutChunks, BeginUpload,
-                             PutFile, RemoveFiles, DropUploads, Upgrade, Place, Unplace, AddBlock, ChangeCopies,
-                             DropChunks, AbandonUploads, KeepDeadUploads> {
+// Durable sessions have these changes, and the two in store/sessions/session.h.
+// Sends pieces ahead of a checkpoint that is too large for one entry. They only count once it is committed.
+struct StagePieces {
+  CheckpointId checkpoint;
+  Items<SessionPiece> pieces;
+};
+// Applies the staged pieces, these pieces and the batches together. Repeating it returns the same verdicts and changes
+// nothing. The number 0 only shows that the owner lives.
+struct CommitCheckpoint {
+  CheckpointId checkpoint;
+  std::string build;
+  Items<SessionPiece> pieces;
+  Writes writes;
+};
+
+struct Change
+    : std::variant<Writes, RetireSessions, AddSpace, AlterSpace, SetDefaults, AddTag, RemoveTag, AddBranch, DropBranch,
+                   MergeBranch, Watch, Sweep, SetLabels, RemoveLabel, PutChunks, BeginUpload, PutFile, RemoveFiles,
+                   DropUploads, Upgrade, Place, Unplace, AddBlock, ChangeCopies, DropChunks, AbandonUploads,
+                   KeepDeadUploads, AdoptSession, StagePieces, CommitCheckpoint, EndSession> {
   using variant::variant;
 };
 

@@ -21,6 +21,7 @@
 #include "store/records/search.h"
 #include "store/records/space_changes.h"
 #include "store/records/tokens.h"
+#include "store/sessions/session_rows.h"
 
 namespace m31::store {
 namespace {
@@ -144,6 +145,11 @@ Result<Space> LmdbStore::add_space(const Space& wanted, const GivenOptions& opti
 Result<SpaceOptions> LmdbStore::defaults() { return reading<SpaceOptions>(read_defaults); }
 
 Result<Outcome> LmdbStore::change(Change change) {
+  // Checkpoints are as frequent as other writes, so they use the catalogue that has been read.
+  if (std::holds_alternative<CommitCheckpoint>(change)) {
+    state_read_ = 0;
+    return map_value(machine_.commit(*environment_, {wall_clock_ns(), {std::move(change)}}), [](std::vector<Outcome> all) { return std::move(all[0]); });
+  }
   // Scripts repeat these at each run, also where they may only read.
   const auto is_made = reading<bool>([&](Tables& tables) {
     if (const auto* const branch = std::get_if<AddBranch>(&change)) return find_branch(tables, branch->name).has_value();
@@ -318,6 +324,10 @@ Result<std::vector<Label>> LmdbStore::labels(const Subject& subject) {
 
 Result<std::vector<Subject>> LmdbStore::labeled(const std::vector<Condition>& conditions) {
   return reading<std::vector<Subject>>([&](Tables& tables) { return find_labeled(tables, catalogue_, conditions); });
+}
+
+Result<SessionPage> LmdbStore::session(const std::string& name, const std::optional<std::string>& from) {
+  return reading<SessionPage>([&](Tables& tables) { return read_session(tables, name, from); });
 }
 
 Result<std::uint64_t> LmdbStore::count_unindexed(std::uint32_t space) {

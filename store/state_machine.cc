@@ -17,6 +17,7 @@
 #include "store/records/space_changes.h"
 #include "store/records/tokens.h"
 #include "store/result.h"
+#include "store/sessions/session_rows.h"
 
 namespace m31::store {
 
@@ -113,6 +114,15 @@ class StateMachine::Application {
   }
   Result<Outcome> apply(const KeepDeadUploads&) {
     tables_.set_number(keep_dead_row, stamp_);
+    return {};
+  }
+  Result<Outcome> apply(const AdoptSession& change) { return done(adopt_session(tables_, change)); }
+  Result<Outcome> apply(const StagePieces& change) { return done(stage_pieces(tables_, change)); }
+  Result<Outcome> apply(const CommitCheckpoint& change) {
+    return commit_checkpoint(tables_, change, [&] { return apply(change.writes); });
+  }
+  Result<Outcome> apply(const EndSession& change) {
+    end_session(tables_, change);
     return {};
   }
   Result<Outcome> apply(const Upgrade&) {

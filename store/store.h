@@ -19,6 +19,7 @@
 #include <vector>
 
 #include "kernel/data/datum.h"
+#include "store/sessions/session.h"
 
 namespace m31::store {
 
@@ -228,6 +229,14 @@ struct KeyInView {
   View view;
 };
 
+// Some of what the last checkpoint of a durable session has.
+struct SessionPage {
+  std::optional<SessionHead> head;             // none: there is no such session
+  std::vector<Result<BatchResult>> verdicts;   // on the checkpoint's batches; only in the first page
+  std::vector<SessionPiece> pieces;
+  std::string next;                            // where the following page begins; empty at the end
+};
+
 // Calls a function, on a thread of its own, after another process may have committed to a store. It can be early, or miss a commit.
 class CommitListener {
  public:
@@ -287,6 +296,9 @@ class Store {
   virtual Result<std::vector<Label>> labels(const Subject& subject) = 0;
   // Returns what has labels for which all conditions hold, files first, each in the order of their keys. The values are boxed.
   virtual Result<std::vector<Subject>> labeled(const std::vector<Condition>& conditions) = 0;
+
+  // Returns only the head, unless there is a `from`, which is as for page().
+  virtual Result<SessionPage> session(const std::string& name, const std::optional<std::string>& from) = 0;
 
   virtual Result<Redundancy> redundancy() { return Redundancy{}; }
   // Any thread: makes a read that waits for another machine give up.

@@ -14,6 +14,7 @@
 #include "store/lmdb/formats.h"
 #include "store/lmdb_store.h"
 #include "store/result.h"
+#include "store/sessions/session_rows.h"
 
 namespace m31::store {
 namespace {
@@ -57,6 +58,7 @@ void replace_meta(Tables& from, Tables& to, std::string_view letters) {
 // The stamp does not go back, and it moves on, so that nobody takes the restored store for the one that they have read.
 void mark_restored(Tables& tables, std::uint64_t stamp_of_backup) {
   reset_feed(tables);
+  end_all_sessions(tables);
   tables.set_number(stamp_key(format_of(tables)),
                     std::max({last_stamp(tables) + 1, stamp_of_backup + 1, wall_clock_ns()}));
 }
@@ -65,7 +67,7 @@ void mark_restored(Tables& tables, std::uint64_t stamp_of_backup) {
 int replace_contents(Snapshot& source, Tables& to, const Catalogue& now) {
   for (unsigned i = 0; i < lmdb::database_count; ++i) {
     const auto database = static_cast<Database>(i);
-    if (database == Database::meta || database == Database::changes) continue;
+    if (database == Database::meta || database == Database::changes || database == Database::sessions) continue;
     if (const int code = to.txn().clear(database)) return code;
     if (const int code = lmdb::for_each(source.txn, database, {},
                                         [&](auto key, auto value) { return to.txn().append(database, key, value); }))
@@ -146,6 +148,7 @@ Result<void> write_backup(const Snapshot& source, int fd, std::string scratch, c
     const auto stripped = lmdb::write_whole(*environment, [](lmdb::Transaction& txn) {
       Tables tables(txn);
       remove_replica_rows(tables);
+      end_all_sessions(tables);
       return tables.code();
     });
     const auto completed = stripped && complete ? complete(*environment) : stripped;

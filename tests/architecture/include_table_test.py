@@ -31,7 +31,7 @@ ORDER = {
                 "shared_store/protocol", "shared_store/placement", "shared_store/queries", "shared_store/client", "shared_store/replica/raft",
                 "shared_store/replica/disk", "shared_store/replica", "shared_store/replica/process",
                 "publish", "serve", "mappers", "mappers/agent", "mappers/coordinator", "channels", "fibrils",
-                "fault_injection", "liveness", "scheduler", "node", "inspect", "top", "session", "remote"],
+                "fault_injection", "liveness", "scheduler", "node", "inspect", "top", "durable", "session", "remote"],
     "shell": ["editor", "", "prompt", "top", "tools", "lsp"],
 }
 # But for these sources, never headers, which call into a folder that calls them back. An entry that nothing needs must go.
@@ -65,7 +65,7 @@ HOMES = [
     (r"simdjson\.h", r"runtime/plugins/json/.*\.cc"),
     (r"utf8proc\.h", r"(kernel|shell|runtime/parse)/.*\.cc"),
     (r"xxhash\.h", r"(kernel|store|runtime)/.*\.cc"),
-    (r"sodium/.*", r"(kernel/(data|words)|runtime/(wire|constellation|drivers/objects|publish))/.*\.cc"),
+    (r"sodium/.*", r"(kernel/(data|words)|store/sessions|runtime/(wire|constellation|drivers/objects|publish|durable))/.*\.cc"),
     (r"re2/.*", r"(kernel/words/.*|runtime/session/typed_lines)\.cc"),
     (r"CLI/.*", r"(shell|agent)/.*\.cc"),
     (r"nlohmann/.*", r"(shell/.*\.cc|jupyter/.*)"),

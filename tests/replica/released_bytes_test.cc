@@ -96,4 +96,19 @@ TEST_CASE("Requests and responses have their released bytes") {
               "160000030000000000000000000000000000000000000000000000000000000000000000010470617468022f61000000000102");
 }
 
+TEST_CASE("The changes and the query of durable sessions have their first bytes") {
+  const store::CheckpointId checkpoint{"s", 2, 3};
+  const std::vector<store::SessionPiece> pieces{{"k", 4, "b"}};
+  const store::AdoptSession adoption{"s", "p", 2, 3, {4, 5, "a"}, "x"};
+  check_bytes(store::Change(adoption), "1b017301700203040501610178");
+  CHECK(store::signed_bytes(adoption) == "m31 adoption\1s\2\3\4\5\1a");
+  check_bytes(store::Change(store::StagePieces{checkpoint, std::span(pieces)}), "1c0173020301016b040162");
+  check_bytes(store::Change(store::CommitCheckpoint{checkpoint, "v", std::span(pieces)}),
+              "1d01730203017601016b04016200");
+  check_bytes(store::Change(store::EndSession{"s", "p"}), "1e01730170");
+  check_bytes(queries::Query(queries::Session{"s", "f"}), "200173010166");
+  check_bytes(store::SessionPage{store::SessionHead{"p", {2, 3, "a"}, "v", 4, 5, 6}, {}, pieces, "n"},
+              "0101700203016101760405060001016b040162016e");
+}
+
 }  // namespace m31::runtime::replication

@@ -113,6 +113,9 @@ class RemoteStore final : public store::Store {
   Result<std::vector<store::Subject>> labeled(const std::vector<Condition>& conditions) override {
     return ask(queries::Labeled{conditions});
   }
+  Result<store::SessionPage> session(const std::string& name, const std::optional<std::string>& from) override {
+    return connection_.read(queries::Session{name, from}, Consistency::linearizable);
+  }
   Result<store::Redundancy> redundancy() override { return ask(queries::Redundancy{}); }
   Result<std::uint64_t> count_unindexed(std::uint32_t space) override { return ask(queries::Unindexed{space}); }
   void interrupt() override { connection_.interrupt(); }

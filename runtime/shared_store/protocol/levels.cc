@@ -6,9 +6,12 @@ namespace m31::runtime::replication {
 namespace {
 
 // New kinds of changes are appended to the variant, so each level knows a prefix of it.
-constexpr std::size_t changes_of_level_1 = 20, changes_of_blocks_level = 27;
+constexpr std::size_t changes_of_level_1 = 20, changes_of_blocks_level = 27, changes_of_sessions_level = 31;
 static_assert(std::is_same_v<std::variant_alternative_t<changes_of_level_1, store::Change::variant>, store::Place>);
-static_assert(std::variant_size_v<store::Change::variant> == changes_of_blocks_level, "a new change needs a new level");
+static_assert(
+    std::is_same_v<std::variant_alternative_t<changes_of_blocks_level, store::Change::variant>, store::AdoptSession>);
+static_assert(std::variant_size_v<store::Change::variant> == changes_of_sessions_level,
+              "a new change needs a new level");
 constexpr std::size_t alteration_kind = 3, merge_kind = 9;
 static_assert(std::is_same_v<std::variant_alternative_t<alteration_kind, store::Change::variant>, store::AlterSpace>);
 static_assert(std::is_same_v<std::variant_alternative_t<merge_kind, store::Change::variant>, store::MergeBranch>);
@@ -16,8 +19,9 @@ static_assert(std::is_same_v<std::variant_alternative_t<merge_kind, store::Chang
 }  // namespace
 
 std::uint32_t level_needed_by(std::span<const store::Change> changes) {
-  const auto is_newer = [](const store::Change& change) { return change.index() >= changes_of_level_1; };
-  return std::ranges::any_of(changes, is_newer) ? blocks_level : 1;
+  std::size_t newest = 0;
+  for (const store::Change& change : changes) newest = std::max(newest, change.index());
+  return newest >= changes_of_blocks_level ? sessions_level : newest >= changes_of_level_1 ? blocks_level : 1;
 }
 
 // Shells send a merge or an alteration by itself, so only the kind of the first change is read.

@@ -147,6 +147,24 @@ template <>
 inline constexpr std::size_t member_count<store::DropChunks> = 1;
 template <>
 inline constexpr std::size_t member_count<store::AbandonUploads> = 1;
+template <>
+inline constexpr std::size_t member_count<store::SessionOwner> = 3;
+template <>
+inline constexpr std::size_t member_count<store::SessionHead> = 6;
+template <>
+inline constexpr std::size_t member_count<store::SessionPiece> = 3;
+template <>
+inline constexpr std::size_t member_count<store::SessionPage> = 4;
+template <>
+inline constexpr std::size_t member_count<store::AdoptSession> = 6;
+template <>
+inline constexpr std::size_t member_count<store::CheckpointId> = 3;
+template <>
+inline constexpr std::size_t member_count<store::StagePieces> = 2;
+template <>
+inline constexpr std::size_t member_count<store::CommitCheckpoint> = 4;
+template <>
+inline constexpr std::size_t member_count<store::EndSession> = 2;
 
 // These return whether what was read can be used without further checks.
 bool is_sound(const store::Record& record);

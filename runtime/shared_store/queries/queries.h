@@ -165,12 +165,18 @@ struct DroppedValues {
   auto fields() { return std::tie(records); }
   auto run(const Sources& from) const { return from.store.dropped_values(records); }
 };
+struct Session {
+  std::string name;
+  std::optional<std::string> position;
+  auto fields() { return std::tie(name, position); }
+  auto run(const Sources& from) const { return from.store.session(name, position); }
+};
 
 // A new one goes last.
 using Query = std::variant<Defaults, ExistingSpace, Repeated, Get, Search, Page, Count, Explain, History, Tags,
                            Branches, StampAt, WatchFrom, Changes, Labels, Labeled, Unindexed, Spaces, Redundancy,
                            FindFile, ListFiles, Preview, ReadFile, Placements, ChooseHolders, IsConfined, Locate,
-                           ReadChunks, CopiesOn, FactsOf, PlanBlocks, DroppedValues>;
+                           ReadChunks, CopiesOn, FactsOf, PlanBlocks, DroppedValues, Session>;
 
 }  // namespace queries
 

@@ -11,6 +11,7 @@
 #include "store/lmdb/formats.h"
 #include "store/lmdb/key.h"
 #include "store/result.h"
+#include "store/sessions/session_rows.h"
 
 namespace m31::runtime::replication {
 namespace {
@@ -359,6 +360,7 @@ store::Result<Applied> State::begin_generation(const Generation& generation, con
     Tables tables(txn);
     store::raise_format(tables);
     store::remove_replica_rows(tables);
+    store::end_all_sessions(tables);
     for (const std::string_view tokens : {"t", "e"}) tables.remove_all(Database::meta, tokens);
     // No client is left to end an upload, and no watcher may take this feed for the continuation of another.
     std::vector<std::pair<std::string, std::string>> begun;
