@@ -134,7 +134,7 @@ std::string Program::export_last_cell() const {
   return pack_cell(bytes);
 }
 
-std::expected<const core::FnInstance*, std::string> Program::import_cell(std::string_view exported) {
+std::expected<Checked, std::string> Program::import_cell(std::string_view exported) {
   const std::string cell = unpack_cell(exported);
   Reader reader{cell};
   const auto repeat = [&](auto read_one) {
@@ -155,9 +155,9 @@ std::expected<const core::FnInstance*, std::string> Program::import_cell(std::st
   environment.sandbox = reader.text();
   environment.cell_id = reader.text();
   if (reader.bad || !reader.rest.empty()) return std::unexpected("the cell is malformed");
-  const Checked checked = implementation_->check(source, environment, std::move(modules));
+  Checked checked = implementation_->check(source, environment, std::move(modules));
   if (!checked.ok()) return std::unexpected("the cell does not type-check");
-  return checked.cell;
+  return checked;
 }
 
 }  // namespace m31::types

@@ -96,8 +96,8 @@ class Program {
 
   // Code shipping. Another Program that imports every cell that was right, in order, has the same instances.
   std::string export_last_cell() const;             // REQUIRES: there was one
-  // Checks it as the next cell, and gives its instance; a message when it is malformed or ill-typed.
-  std::expected<const core::FnInstance*, std::string> import_cell(std::string_view exported);
+  // Checks it as the next cell, and gives the result; a message when it is malformed or ill-typed.
+  std::expected<Checked, std::string> import_cell(std::string_view exported);
 
   // Names for completion and nearest-name advice; types for :type.
   std::vector<std::string> names() const;

@@ -145,6 +145,18 @@ std::vector<const FnCode*> resting_functions(const Heap& heap) {
   return functions;
 }
 
+FrameInfo resting_place(Slot fixed) {
+  const FnCode* const code = code_of(fixed);
+  const auto* const pc = reinterpret_cast<const Instruction*>(RestingFrame(fixed, code->register_count).rest(pc_rest));
+  return {code, static_cast<std::uint32_t>(pc - code->instructions.data())};
+}
+
+void set_resting_place(Slot fixed, const FrameInfo& place) {
+  const RestingFrame frame(fixed, place.code->register_count);
+  frame.rest(code_rest) = reinterpret_cast<Slot>(place.code);
+  frame.rest(pc_rest) = reinterpret_cast<Slot>(place.code->instructions.data() + place.pc);
+}
+
 Slot make_lazy_stream(Fibril& f, const Instruction* begin) {
   const std::uint32_t registers = f.code->register_count, slots = registers + rest_count;
   Root stream(f.heap, make_handle(f.heap, new LazyStream));

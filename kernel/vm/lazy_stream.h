@@ -13,6 +13,7 @@
 #pragma once
 
 #include <atomic>
+#include <tuple>
 #include <vector>
 
 #include "kernel/vm/heap.h"
@@ -24,6 +25,8 @@ struct Instruction;
 }  // namespace m31::code
 
 namespace m31::vm {
+
+struct FrameInfo;
 
 // The function behind a lazy stream that has not begun, if it is one of the library whose first argument is a stream.
 struct StreamStage {
@@ -48,6 +51,9 @@ class LazyStream final : public ChunkSource, public ItemSource {
   data::Text take() override;
   SourceFailure failure() const override { return {}; }
 
+  // A checkpoint keeps these. An item that a word on text has asked for is lost, as is that word's stream.
+  auto fields() { return std::tie(wants_text_, runs_, has_ended_, turn_); }
+
  private:
   friend bool resume_stream(Fibril& fibril);
   friend void give_item(Fibril& fibril, Slot item);
@@ -70,6 +76,9 @@ bool is_used_up(Slot stream);
 
 // Returns the functions behind the lazy streams in a heap.
 std::vector<const code::FnCode*> resting_functions(const Heap& heap);
+// A resting frame holds the addresses of its code and of the instruction at which it goes on, which differ in another process.
+FrameInfo resting_place(Slot frame);
+void set_resting_place(Slot frame, const FrameInfo& place);
 
 // ---- for the interpreter
 // At make_stream: its frame as a stream that begins at `begin`.

@@ -8,6 +8,7 @@
 #include "kernel/vm/look.h"
 #include "kernel/vm/message.h"
 #include "kernel/vm/object_copy.h"
+#include "kernel/vm/saved_state.h"
 #include "kernel/vm/work.h"
 
 namespace m31::vm {
@@ -78,6 +79,11 @@ Message* detach(Heap&, Slot value, bool is_ref) {
 void note_arrays(Message& message) {
   for (char* at = message.objects(); at < message.objects() + message.bytes; at += size_bytes(reinterpret_cast<Object*>(at)))
     if (stands_for_array(reinterpret_cast<Object*>(at))) message.handed_over += bytes_of_array(reinterpret_cast<Object*>(at));
+}
+
+Slot value_in(Message& message) {
+  ENSURE(message.handed_over == 0, message.handed_over);
+  return reinterpret_cast<Slot>(message.objects());
 }
 
 bool is_large(const Message* message) { return message->bytes > large_message_bytes; }

@@ -11,9 +11,11 @@
 #include "kernel/data/varint.h"
 #include "kernel/vm/cell_box.h"
 #include "kernel/vm/layout.h"
+#include "kernel/vm/lazy_stream.h"
 #include "kernel/vm/map_ops.h"
 #include "kernel/vm/object_walk.h"
 #include "kernel/vm/ops.h"
+#include "kernel/vm/saved_state.h"
 #include "kernel/vm/serial_form.h"
 
 namespace m31::vm {
@@ -50,11 +52,12 @@ class Reader {
   Reader(std::string_view bytes, FindCode find_code, void* context, const std::vector<HostObject*>& handles, types::Writer writer)
       : bytes_(bytes), find_code_(find_code), context_(context), handles_(handles), writer_(writer) {}
 
-  bool read();
-  Fibril* make(const Limits& limits);
-  const std::string& problem() const { return problem_; }
+  void accept_streams() { accepts_streams_ = true; }
+  std::expected<Fibril*, std::string> restore(const Limits& limits);
 
  private:
+  bool read();
+  Fibril* make(const Limits& limits);
   bool fail(std::string_view what) {
     if (problem_.empty()) problem_ = what;
     return false;
@@ -92,6 +95,11 @@ class Reader {
            fail("a code position that is not a suspension point");
   }
 
+  // The function of a lazy stream runs above the native function that reads it, whose call has not begun then.
+  bool is_call_under_way(const code::FnCode& code, std::uint64_t pc, bool has_callee) const {
+    return has_callee && !(accepts_streams_ && static_cast<code::Op>(code.instructions[pc].op) == code::Op::native);
+  }
+
   void lay_out();
   void write_frames(char* memory, Fibril& fibril);
   void write_object(char* memory, const ReadObject& o, Heap& heap);
@@ -104,6 +112,7 @@ class Reader {
   void* context_;
   const std::vector<HostObject*>& handles_;
   const types::Writer writer_;
+  bool accepts_streams_ = false;
   std::string problem_;
   std::uint64_t state_ = 0, completed_ = 0, select_arm_ = 0, error_ = 0, completion_ = 0;
   bool completion_is_ref_ = false;
@@ -146,7 +155,7 @@ bool Reader::read_codes() {
 
 bool Reader::read_object(ReadObject& o) {
   std::uint64_t kind, n;
-  if (!number_below(kind, static_cast<std::uint64_t>(SerialKind::handle) + 1) || !flag(o.shared)) return false;
+  if (!number_below(kind, static_cast<std::uint64_t>(accepts_streams_ ? SerialKind::lazy_handle : SerialKind::handle) + 1) || !flag(o.shared)) return false;
   o.kind = static_cast<SerialKind>(kind);
   switch (o.kind) {
     case SerialKind::fixed: {
@@ -178,6 +187,9 @@ bool Reader::read_object(ReadObject& o) {
     case SerialKind::map: return flag(o.refs) && flag(o.ref_values) && count(n) && slots(o.slots, 3 * n);
     case SerialKind::str: return number_below(o.number, 2) && (data::read_sized(bytes_, o.text) || fail("the data is truncated"));
     case SerialKind::handle: return number_below(o.number, handles_.size()) && number(o.word);
+    case SerialKind::lazy_handle:   // The slots are the frame, its code and its pc.
+      return number_below(o.number, handles_.size()) && slots(o.slots, 3) &&
+             ((o.slots[0] > 0 && o.slots[1] < codes_.size() && o.slots[2] < codes_[o.slots[1]]->instructions.size()) || fail("a malformed stream"));
   }
   return false;
 }
@@ -198,6 +210,7 @@ bool Reader::check_references(const ReadObject& o) {
         if (i % 3 == 0 && o.slots[i] == 0) return fail("a removed entry");
         is_ref = (i % 3 == 1 && o.refs) || (i % 3 == 2 && o.ref_values);
         break;
+      case SerialKind::lazy_handle: is_ref = i == 0; break;
       case SerialKind::str:
       case SerialKind::handle: break;
     }
@@ -215,8 +228,9 @@ bool Reader::read_frames() {
     std::uint64_t code_number, pc, registers;
     if (!number_below(code_number, codes_.size())) return false;
     const code::FnCode* code = codes_[code_number];
-    bool under_way = i + 1 < n;
-    if (!number_below(pc, code->instructions.size()) || !has_safepoint(*code, static_cast<std::uint32_t>(pc), under_way)) return false;
+    if (!number_below(pc, code->instructions.size())) return false;
+    const bool under_way = is_call_under_way(*code, pc, i + 1 < n);
+    if (!has_safepoint(*code, static_cast<std::uint32_t>(pc), under_way)) return false;
     if (!count(registers)) return false;
     std::uint64_t expected = code->register_count;
     if (under_way) {
@@ -310,6 +324,7 @@ void Reader::lay_out() {
         if (std::size_t words = map_index_words(o.slots.size() / 3)) o.index = sizeof(Raw) + 8 * words;
         break;
       case SerialKind::str: own = o.text.size() > outside_min_bytes ? sizeof(StrExt) : sizeof(Str) + round8(o.text.size()); break;
+      case SerialKind::lazy_handle:
       case SerialKind::handle: own = sizeof(Handle); break;
     }
     std::size_t more = o.more, index = o.index;
@@ -403,12 +418,13 @@ void Reader::write_object(char* memory, const ReadObject& o, Heap& heap) {
       }
       break;
     }
+    case SerialKind::lazy_handle:
     case SerialKind::handle: {
-      header(ObjectKind::handle, 0);
+      header(ObjectKind::handle, o.slots.empty() ? 0 : flag_ref_items);
       auto* handle = static_cast<Handle*>(at);
       handle->object = handles_[o.number];
       handle->object->retain();
-      handle->word = o.word;
+      handle->word = o.slots.empty() ? o.word : slot(0, true);
       note_outside(heap, handle, 64);
       break;
     }
@@ -419,11 +435,11 @@ void Reader::write_frames(char* memory, Fibril& fibril) {
   Slot* base = fibril.base;
   for (std::size_t i = 0; i < frames_.size(); ++i) {
     const ReadFrame& frame = frames_[i];
-    bool under_way = i + 1 < frames_.size();
+    bool under_way = is_call_under_way(*frame.code, frame.pc, i + 1 < frames_.size());
     if (i > 0) {
       const ReadFrame& caller = frames_[i - 1];
       const code::Instruction* call = caller.code->instructions.data() + caller.pc;
-      base += call->a;
+      base += accepts_streams_ ? distance_to_callee(*caller.code, *call) : call->a;
       base[-2] = reinterpret_cast<Slot>(caller.code);
       base[-1] = reinterpret_cast<Slot>(call + 1);
     }
@@ -457,6 +473,10 @@ Fibril* Reader::make(const Limits& limits) {
   char* limit = heap.limit;
   for (const ReadObject& o : objects_) write_object(memory, o, heap);
   heap.limit = std::max(limit, heap.bump);
+  if (accepts_streams_)
+    for (const ReadObject& o : objects_)
+      if (o.kind == SerialKind::lazy_handle)
+        set_resting_place(reference(memory, o.slots[0]), {codes_[o.slots[1]], static_cast<std::uint32_t>(o.slots[2])});
 
   if (!has_ended()) {
     // A frame below the innermost may need more registers than it has now.
@@ -485,15 +505,23 @@ Fibril* Reader::make(const Limits& limits) {
   return fibril.release();
 }
 
+std::expected<Fibril*, std::string> Reader::restore(const Limits& limits) {
+  Fibril* const fibril = read() ? make(limits) : nullptr;
+  if (!fibril) return std::unexpected("cannot restore the fibril: " + problem_);
+  return fibril;
+}
+
 }  // namespace
 
 std::expected<Fibril*, std::string> restore(std::string_view bytes, FindCode find_code, void* context,
                                             const std::vector<HostObject*>& handles, const Limits& limits, types::Writer writer) {
-  Reader reader(bytes, find_code, context, handles, writer);
-  if (!reader.read()) return std::unexpected("cannot restore the fibril: " + reader.problem());
-  Fibril* fibril = reader.make(limits);
-  if (!fibril) return std::unexpected("cannot restore the fibril: " + reader.problem());
-  return fibril;
+  return Reader(bytes, find_code, context, handles, writer).restore(limits);
+}
+
+std::expected<Fibril*, std::string> restore_saved(std::string_view bytes, FindCode find_code, void* context, const std::vector<HostObject*>& handles) {
+  Reader reader(bytes, find_code, context, handles, types::Writer::trusted);
+  reader.accept_streams();
+  return reader.restore({});
 }
 
 }  // namespace m31::vm

@@ -13,6 +13,7 @@
 //             closure: code number, slot*                 list: refs n slot*, or 2 and the mark of an empty table (empty_table.h)
 //             map:     ref keys, ref values, n (hash key value)*
 //             str:     is bytes, text                     handle: number in `handles`, word
+//             lazy handle (only in saved_state.h): number in `handles`, its resting frame, code number, pc
 //   slot    = a number: an object's, where the pointer map, type or flag says reference, else the bits
 //
 // A register that is not live is written as 0.
@@ -24,6 +25,6 @@ namespace m31::vm {
 
 inline constexpr std::uint64_t serial_version = 3;
 inline constexpr std::uint64_t serial_empty_table = 2;
-enum class SerialKind : std::uint8_t { fixed, box, closure, list, map, str, handle };
+enum class SerialKind : std::uint8_t { fixed, box, closure, list, map, str, handle, lazy_handle };
 
 }  // namespace m31::vm

@@ -7,8 +7,10 @@
 #include "kernel/vm/cell_box.h"
 #include "kernel/vm/empty_table.h"
 #include "kernel/vm/layout.h"
+#include "kernel/vm/lazy_stream.h"
 #include "kernel/vm/map_ops.h"
 #include "kernel/vm/object_walk.h"
+#include "kernel/vm/saved_state.h"
 #include "kernel/vm/serial_form.h"
 
 namespace m31::vm {
@@ -19,8 +21,11 @@ using data::write_varint;
 
 constexpr std::size_t numbering_work = 64;   // as much as for so many bytes
 
+enum class Purpose : std::uint8_t { this_process, migration, checkpoint };
+
 struct Writer {
   std::vector<HostObject*>& handles;
+  Purpose purpose;
   std::unordered_map<const Object*, std::uint64_t> numbers;
   std::vector<Object*> objects;
   std::unordered_map<const types::Type*, std::uint64_t> type_numbers;
@@ -131,11 +136,18 @@ struct Writer {
         write_varint((o->header & flag_is_bytes) != 0, to);
         write_sized(text_of(slot_of(o)), to);
         break;
-      case ObjectKind::handle:
-        begin(SerialKind::handle);
+      case ObjectKind::handle: {
+        const Slot word = static_cast<Handle*>(o)->word;
+        const bool is_lazy = purpose == Purpose::checkpoint && (o->header & flag_ref_items);
+        begin(is_lazy ? SerialKind::lazy_handle : SerialKind::handle);
         write_varint(handle_number(static_cast<Handle*>(o)->object), to);
-        write_varint(static_cast<Handle*>(o)->word, to);
+        write_varint(slot(word, is_lazy), to);
+        if (!is_lazy) break;
+        const FrameInfo place = resting_place(word);
+        write_varint(code_number(place.code), to);
+        write_varint(place.pc, to);
         break;
+      }
       case ObjectKind::array:
       case ObjectKind::raw: ENSURE(false, static_cast<std::uint64_t>(o->kind()));
     }
@@ -167,8 +179,11 @@ void write_trace(const Fibril& fibril, Writer& writer, std::string& to) {
   }
 }
 
-std::expected<std::string, Immobile> write_fibril(Fibril& fibril, std::vector<HostObject*>& handles, bool migrates, std::size_t bytes_max) {
-  Writer writer{handles, {}, {}, {}, {}, {}, {}, {}};
+std::expected<std::string, Immobile> write_fibril(Fibril& fibril, std::vector<HostObject*>& handles, Purpose purpose, std::size_t bytes_max) {
+  const auto is_refused = [purpose](Object* o) {
+    return purpose != Purpose::this_process && is_of_stream(o) && (purpose == Purpose::migration || o->kind() != ObjectKind::handle);
+  };
+  Writer writer{handles, purpose, {}, {}, {}, {}, {}, {}, {}};
 
   // Roots first: they number the objects in an order that depends on the fibril alone.
   std::string roots;
@@ -208,10 +223,10 @@ std::expected<std::string, Immobile> write_fibril(Fibril& fibril, std::vector<Ho
   write_trace(fibril, writer, roots);
 
   // Streams mostly stand in registers: those are found before anything large is written.
-  if (migrates && std::ranges::any_of(writer.objects, is_of_stream)) return std::unexpected(Immobile::holds_stream);
+  if (std::ranges::any_of(writer.objects, is_refused)) return std::unexpected(Immobile::holds_stream);
   std::string objects;
   for (std::size_t i = 0; i < writer.objects.size(); ++i) {
-    if (migrates && is_of_stream(writer.objects[i])) return std::unexpected(Immobile::holds_stream);
+    if (is_refused(writer.objects[i])) return std::unexpected(Immobile::holds_stream);
     const std::size_t before = objects.size();
     writer.write_object(writer.objects[i], objects);
     if (objects.size() + roots.size() > bytes_max) return std::unexpected(Immobile::too_large);
@@ -238,10 +253,14 @@ std::expected<std::string, Immobile> write_fibril(Fibril& fibril, std::vector<Ho
 
 }  // namespace
 
-std::string serialise(Fibril& fibril, std::vector<HostObject*>& handles) { return *write_fibril(fibril, handles, false, SIZE_MAX); }
+std::string serialise(Fibril& fibril, std::vector<HostObject*>& handles) { return *write_fibril(fibril, handles, Purpose::this_process, SIZE_MAX); }
 
 std::expected<std::string, Immobile> serialise_to_migrate(Fibril& fibril, std::vector<HostObject*>& handles, std::size_t bytes_max) {
-  return write_fibril(fibril, handles, true, bytes_max);
+  return write_fibril(fibril, handles, Purpose::migration, bytes_max);
+}
+
+std::expected<std::string, Immobile> save_state(Fibril& fibril, std::vector<HostObject*>& handles, std::size_t bytes_max) {
+  return write_fibril(fibril, handles, Purpose::checkpoint, bytes_max);
 }
 
 }  // namespace m31::vm

@@ -78,6 +78,7 @@ RowStream* rows_of(NativeCall& call, Slot stream) {
 
 NativeStatus take_row(NativeCall& call, RowStream& rows, std::span<const std::string> wanted, RowStream::Row& row) {
   rows.use.is_at_item = false;
+  rows.was_read_by_cells = true;
   const NativeStatus status = rows.next_row(call, wanted, row);
   if (status == NativeStatus::done) rows.use.note(row != RowStream::Row::end);
   return status;

@@ -1,35 +1,13 @@
 // Words on streams of text: those that add a stage, those that make a stream of one text, and the loop's own (stream.next).
 #include "kernel/vm/fibril.h"
 #include "kernel/words/streams/native_state.h"
+#include "kernel/words/streams/one_text.h"
 #include "kernel/words/streams/record_stream.h"
 #include "kernel/words/streams/stream_pass.h"
 #include "kernel/words/text/text_source.h"
 
 namespace m31::words {
 namespace {
-
-// One text as a source: a single chunk.
-class OneText final : public vm::ChunkSource {
- public:
-  explicit OneText(data::Text text) : text_(std::move(text)) {}
-  void retain() override { count_.fetch_add(1, std::memory_order_relaxed); }
-  void drop() override {
-    if (count_.fetch_sub(1, std::memory_order_acq_rel) == 1) delete this;
-  }
-  std::uint8_t role() const override { return static_cast<std::uint8_t>(vm::HandleRole::stream); }
-  State poll(vm::Fibril&) override { return given_ ? State::end : State::ready; }
-  data::Text take() override {
-    given_ = true;
-    return std::move(text_);
-  }
-  vm::SourceFailure failure() const override { return {}; }
-  std::string plan() const override { return "a text of " + std::to_string(text_.view().size()) + " bytes"; }
-
- private:
-  std::atomic<std::uint32_t> count_{1};
-  data::Text text_;
-  bool given_ = false;
-};
 
 ChunkReader reader_of_lines(data::Text text) { return ChunkReader(new OneText(with_line_ends(std::move(text)))); }
 

@@ -11,7 +11,7 @@ class CodeCache {
  public:
   // The code of a cell that is refused is never found, so its fibrils run at the coordinator.
   void add(std::string_view cell) {
-    if (const auto instance = program_.import_cell(cell)) code_.generate(*instance);
+    if (const auto checked = program_.import_cell(cell)) code_.generate(checked->cell);
   }
   static const code::FnCode* find_in(void* cache, std::string_view identity, std::uint64_t) {  // a vm::FindCode
     return static_cast<CodeCache*>(cache)->code_.find(identity);

@@ -16,7 +16,7 @@ struct SlotRequest {
   TurnCost cost;
   std::uint64_t deadline_ns = UINT64_MAX;
   NodeChoice::Rule rule = NodeChoice::Rule::if_it_pays;  // This is what the choice was when the request was made.
-  // It gets no slot if the choice has another rule by now, so that the fibril decides anew.
+  // It gets no slot if the choice has another rule by now, so that the fibril decides again.
   std::function<void(std::optional<Reservation>)> granted;
 };
 

@@ -44,6 +44,8 @@ RowStream* TableState::open(ChunkReader input) const {
   return reader;
 }
 
+RowStream* TableState::open_at_start(ChunkReader input) const { return new TableStream(std::move(input), options); }
+
 std::size_t TableState::guess_begin(std::string_view text) const {
   CsvMarks marks(scanner.form.separator);
   std::size_t at = 0;

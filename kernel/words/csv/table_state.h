@@ -12,6 +12,7 @@ struct TableState final : ReaderState {
 
   bool equals(const ReaderState& other, bool before_text) const override;
   RowStream* open(ChunkReader input) const override;
+  RowStream* open_at_start(ChunkReader input) const override;
   std::size_t guess_begin(std::string_view text) const override;
   static constexpr char tag = 't';
   std::string encode() const override;

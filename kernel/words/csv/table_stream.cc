@@ -47,6 +47,8 @@ NativeStatus TableStream::read_type(NativeCall& call, const types::Type*& row, b
 }
 
 NativeStatus TableStream::read_next(NativeCall& call, bool& found) {
+  if (has_rows_to_skip() && !wants_type_) [[unlikely]]
+    if (const NativeStatus status = skip_rows(call); status != NativeStatus::done) return status;
   for (;;) {
     if (!unusual_.empty()) [[unlikely]] {
       const NativeStatus status = read_unusual(call, found);

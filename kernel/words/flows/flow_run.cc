@@ -6,6 +6,7 @@
 #include "kernel/code/register_types.h"
 #include "kernel/vm/layout.h"
 #include "kernel/words/flows/split_codec.h"
+#include "kernel/words/streams/marked_source.h"
 
 namespace m31::words {
 namespace {
@@ -24,14 +25,16 @@ FlowRun* FlowRun::begin(vm::Fibril& fibril, Slot head, bool gives_items) {
   const bool has_whole_lines =
       lines && lines->can_use() && !lines->stages().empty() && lines->stages()[0] == Stage::lines;
   if (rows ? !rows->texts().source().can_look() : !has_whole_lines || !lines->source()->can_look()) return nullptr;
+  // Whoever takes the items may write them. A checkpoint then has to save its position, which the mappers would hold.
+  if (gives_items && is_saved(rows ? rows->texts().source() : *lines->source())) return nullptr;
 
   Counted<FlowRun> run(new FlowRun(*threads));
   const FlowPlan plan(threads->count(), gives_items, threads->forced_split_bytes());
   if (rows) {
-    rows->begin_reading(fibril);
     run->rows_ = retained(*rows);
     run->queue_.reset(new SplitQueue(retained(rows->texts().source()), rows->texts().last_fetched(), true, plan));
     rows->texts().read_through(*run->queue_);
+    rows->begin_reading(fibril);
   } else {
     run->job_.stages = lines->stages();
     run->queue_.reset(new SplitQueue(retained(*lines->use().source()), 0, false, plan));

@@ -41,11 +41,6 @@ auto plain_fields(AnyOutcome& outcome) {
                   outcome.ends, outcome.warnings, outcome.work);
 }
 
-SharedState decode_state(std::string_view bytes) {
-  if (bytes.starts_with(TableState::tag)) return TableState::decode(bytes);
-  return bytes.starts_with(JsonLines::state_tag) ? JsonLines::decode_state(bytes) : nullptr;
-}
-
 std::string marked_part(const FlowJob& job, char mark, const std::string& bytes) {
   if (!job.packs_parts || bytes.size() < packed_part_bytes_min) return mark + bytes;
   return mark == table_mark ? packed_table_mark + data::compress(sort_counts(bytes))
@@ -69,6 +64,11 @@ OwnedFibril decode_carrier(std::string_view bytes, vm::MapperProxies& agents) {
 }
 
 }  // namespace
+
+SharedState decode_state(std::string_view bytes) {
+  if (bytes.starts_with(TableState::tag)) return TableState::decode(bytes);
+  return bytes.starts_with(JsonLines::state_tag) ? JsonLines::decode_state(bytes) : nullptr;
+}
 
 vm::MapperProxies::Order encode_attempt(const Attempt& attempt, const vm::ChunkSource& origin) {
   const Split& split = attempt.split;

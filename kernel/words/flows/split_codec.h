@@ -41,4 +41,7 @@ OwnedFibril decode_part(const FlowJob& job, std::string_view bytes, vm::MapperPr
 // Returns 0 if the part is not a value of this type.
 vm::Slot copy_part(vm::Fibril& decoded, const types::Type* type, vm::Heap& to);
 
+// Reads what ReaderState::encode has written. Returns null if that is malformed.
+SharedState decode_state(std::string_view bytes);
+
 }  // namespace m31::words

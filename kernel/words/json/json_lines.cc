@@ -65,9 +65,13 @@ struct JsonLines::State final : ReaderState {
     const JsonDocuments::Memory& theirs = static_cast<const State&>(other).documents;
     return documents.is_in_list == theirs.is_in_list && (before_text || documents.is_in_text == theirs.is_in_text);
   }
-  RowStream* open(ChunkReader input) const override {
+  JsonLines* open_at_start(ChunkReader input) const override {
     auto* const reader = new JsonLines(std::move(input), item);
     if (only) reader->read_only(*only);
+    return reader;
+  }
+  RowStream* open(ChunkReader input) const override {
+    JsonLines* const reader = open_at_start(std::move(input));
     reader->take_over(*this, {});
     reader->texts().stand_in(0, documents.is_in_text);
     reader->bytes_before_quick_ = 0;
@@ -112,6 +116,8 @@ void JsonLines::read_only(std::vector<std::string> names) {
 }
 
 NativeStatus JsonLines::next(NativeCall& call) {
+  if (has_rows_to_skip()) [[unlikely]]
+    if (const NativeStatus status = skip_rows(call); status != NativeStatus::done) return status;
   for (;;) {
     bool found = false;
     if (const NativeStatus status = read_next(call, found); status != NativeStatus::done) return status;
@@ -125,6 +131,8 @@ NativeStatus JsonLines::next(NativeCall& call) {
 }
 
 NativeStatus JsonLines::next_row(NativeCall& call, std::span<const std::string> wanted, Row& row) {
+  if (has_rows_to_skip()) [[unlikely]]
+    if (const NativeStatus status = skip_rows(call); status != NativeStatus::done) return status;
   if (!row_) want(RowShape::of_cells(wanted));
   for (;;) {
     bool found = false;

@@ -8,7 +8,9 @@ auto EachText::begin(vm::Fibril& fibril) -> State {
   if (has_piece_) return State::ready;
   has_begun_ = false;
   rewriter_ = nullptr;
-  return fetch(fibril);
+  const State state = fetch(fibril);
+  has_ended_ = state == State::end;
+  return state;
 }
 
 auto EachText::fetch(vm::Fibril& fibril) -> State {
@@ -79,10 +81,17 @@ void EachText::read_through(CutSource& source) {
   cuts_ = &source;
 }
 
+void EachText::mark_cuts_of(CutSource& source, std::function<void()> at_cut) {
+  read_through(source);
+  at_cut_ = std::move(at_cut);
+}
+
 bool EachText::stops_at_cut(bool can_stop) {
   if (!std::exchange(is_at_cut_, false)) return false;
-  if (!can_stop) cuts_->pass();
-  return can_stop;
+  if (can_stop && !at_cut_) return true;
+  if (can_stop) at_cut_();
+  cuts_->pass();
+  return false;
 }
 
 void EachText::join(std::string_view before) {

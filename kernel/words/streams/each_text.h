@@ -39,6 +39,10 @@ class EachText final : public vm::ChunkSource {
   std::size_t last_fetched() const { return begins_.empty() ? text_ : begins_.back().text; }  // The source is in it.
   void read_through(CutSource& source);                         // It takes the place of source().
   void stop_at_cuts_of(CutSource& source) { cuts_ = &source; }  // REQUIRES: it is source().
+  // The reader does not stop at the cuts of this source, but calls `at_cut` where it could.
+  void mark_cuts_of(CutSource& source, std::function<void()> at_cut);  // It takes the place of source().
+  bool has_cuts() const { return cuts_ != nullptr; }
+  bool has_ended() const { return has_ended_; }  // `begin` has found no further text.
   // After `again`. Returns whether that was a cut and the reader ends its stream there. If it cannot, the cut is
   // passed.
   bool stops_at_cut(bool can_stop);
@@ -67,6 +71,7 @@ class EachText final : public vm::ChunkSource {
 
   ChunkReader reader_;
   CutSource* cuts_ = nullptr;
+  std::function<void()> at_cut_;
   std::function<std::string(std::string_view)> rewriter_;
   std::atomic<std::uint32_t> count_{1};
   data::Text chunk_;
@@ -76,6 +81,7 @@ class EachText final : public vm::ChunkSource {
   std::string joined_;                   // in its stead, when several were looked at
   std::size_t text_ = 0;                 // its number
   bool has_piece_ = false, is_joined_ = false, has_begun_ = false, is_item_ = false, is_at_cut_ = false;
+  bool has_ended_ = false;
 };
 
 }  // namespace m31::words

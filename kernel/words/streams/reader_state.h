@@ -37,6 +37,8 @@ class ReaderState {
   virtual bool equals(const ReaderState& other, bool before_text) const = 0;
   // Returns a new reader in this state, with one count.
   virtual RowStream* open(ChunkReader input) const = 0;
+  // Returns a reader that has the same options, and is at the start of its input.
+  virtual RowStream* open_at_start(ChunkReader input) const = 0;
   // Returns where a record probably begins in `text`, which starts with a line, or npos.
   virtual std::size_t guess_begin(std::string_view text) const = 0;
   // Returns it as bytes for another process. The first byte is the `tag` of its class, which can decode them.

@@ -1,8 +1,34 @@
+#include "kernel/words/streams/marked_source.h"
 #include "kernel/words/streams/record_stream.h"
 
 #include <cstring>
 
 namespace m31::words {
+
+void RowStream::begin_reading(vm::Fibril& fibril) {
+  use.begin(fibril, texts().is_single() ? file_name() : std::string_view(), "row");
+  if (texts().has_cuts() || !is_saved(texts().source())) return;
+  const Counted<MarkedSource> marked(new MarkedSource(retained(texts().source()), texts().last_fetched()));
+  mark_positions_in(*marked);
+}
+
+void RowStream::mark_positions_in(MarkedSource& source) {
+  texts().mark_cuts_of(source, [this, &source] { source.mark(use.taken - to_skip_, state()->encode(), counts()); });
+}
+
+NativeStatus RowStream::skip_rows(NativeCall& call) {
+  Slot args[2] = {}, row = 0;
+  NativeCall own{call.fibril, call.heap, args, 2, call.types, call.result_type, &row, call.fuel};
+  NativeStatus status = NativeStatus::done;
+  is_skipping_ = true;
+  while (to_skip_ > 0 && status == NativeStatus::done) {
+    status = next(own);
+    if (status == NativeStatus::done) to_skip_ = args[1] ? to_skip_ - 1 : 0;
+    if (status == NativeStatus::done && to_skip_ > 0 && call.fuel < 0) status = NativeStatus::again;
+  }
+  is_skipping_ = false;
+  return status;
+}
 
 std::size_t LineEnds::find(std::string_view text, std::size_t from) {
   const void* end = std::memchr(text.data() + from, '\n', text.size() - from);

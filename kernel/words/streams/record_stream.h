@@ -53,7 +53,7 @@ class RowStream : public ItemStream {
   virtual const std::vector<std::string>* sparse_fields() const { return nullptr; }   // Returns what that was given.
   virtual std::string_view file_name() const = 0;   // Returns the file of the row that was read last, or an empty string.
   virtual std::int64_t line() const = 0;            // That row begins in this line.
-  void begin_reading(vm::Fibril& fibril) final { use.begin(fibril, texts().is_single() ? file_name() : std::string_view(), "row"); }
+  void begin_reading(vm::Fibril& fibril) final;
   // In the order of `wanted`; they point into the row's text, until the next call.
   virtual std::span<const Cell> cells() const = 0;
 
@@ -63,6 +63,19 @@ class RowStream : public ItemStream {
   virtual ReadCounts counts() const = 0;
   // Goes on where another reader of the same stream has stopped.
   virtual void take_over(const ReaderState& state, const ReadCounts& counts) = 0;
+
+  // ---- for checkpoints (kernel/words/saved_streams.h)
+  void mark_positions_in(MarkedSource& source);   // It takes the place of the source of texts().
+  void skip(std::uint64_t rows) { to_skip_ = rows; }   // `use` has counted them already.
+  bool was_read_by_cells = false;   // A native function has read it in a way of its own, which skipping would not repeat.
+
+ protected:
+  bool has_rows_to_skip() const { return to_skip_ > 0 && !is_skipping_; }
+  NativeStatus skip_rows(NativeCall& call);
+
+ private:
+  std::uint64_t to_skip_ = 0;
+  bool is_skipping_ = false;
 };
 
 // Finds the end of a record: how many bytes of `text` it takes with its line end, or npos when more is needed. Begins where the last call

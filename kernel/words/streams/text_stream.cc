@@ -1,7 +1,9 @@
 #include "kernel/words/streams/text_stream.h"
 
+#include <algorithm>
 #include <limits>
 
+#include "kernel/words/streams/marked_source.h"
 #include "kernel/words/text/text_source.h"
 
 namespace m31::words {
@@ -53,20 +55,49 @@ TextStream* TextStream::behind(vm::Slot handle) {
   return stream;
 }
 
+void TextStream::begin_pulling() {
+  reader_.read_text();
+  if (!marked_ && is_saved(*reader_.source())) {
+    marked_ = new MarkedSource(retained(*reader_.source()), 0);
+    reader_.replace_source(marked_);
+  }
+  each_ = make_each(
+      stages_, [](void* self, std::string_view piece) { static_cast<TextStream*>(self)->queue(piece); }, this);
+}
+
+void TextStream::resume(std::uint64_t before, std::uint64_t pulled) {
+  marked_ = dynamic_cast<MarkedSource*>(reader_.source());
+  earlier_pieces_ = before;
+  to_skip_ = pulled - before;
+  begin_pulling();
+}
+
+// Returns whether the source is at a cut. That is only marked once the stages have given all that they held back.
+bool TextStream::marks_cut() {
+  if (!marked_ || marked_->cut() == CutSource::Cut::none) return false;
+  while (!each_->end_text(std::numeric_limits<std::size_t>::max())) continue;
+  if (!sizes_.empty()) return true;
+  marked_->mark(earlier_pieces_);
+  marked_->pass();
+  return true;
+}
+
+inline void TextStream::skip_pieces() {
+  for (; to_skip_ > 0 && next_piece_ < sizes_.size(); --to_skip_) next_byte_ += sizes_[next_piece_++];
+}
+
 TextStream::Pull TextStream::pull(vm::Fibril& fibril, std::int64_t& fuel) {
-  while (next_piece_ == sizes_.size()) {
+  for (; next_piece_ == sizes_.size(); skip_pieces()) {
+    earlier_pieces_ += sizes_.size();
     queued_.clear();
     sizes_.clear();
     next_piece_ = next_byte_ = 0;
     if (ended_) return Pull::end;
     if (fuel < 0) return Pull::again;
-    if (!each_) {
-      reader_.read_text();
-      each_ = make_each(
-          stages_, [](void* self, std::string_view piece) { static_cast<TextStream*>(self)->queue(piece); }, this);
-    }
+    if (!each_) begin_pulling();
     const ChunkReader::Step step = reader_.next(fibril);
     if (step == ChunkReader::Step::wait) return Pull::wait;
+    if (step == ChunkReader::Step::again && marks_cut()) continue;
     if (step == ChunkReader::Step::again) return Pull::again;
     if (step == ChunkReader::Step::failed) return Pull::failed;
     if (step == ChunkReader::Step::text_end || step == ChunkReader::Step::end) {
@@ -96,6 +127,7 @@ TextStream::Pull TextStream::pull_text(vm::Fibril& fibril, data::Text& part) {
     case ChunkReader::Step::failed: return Pull::failed;
   }
   part = reader_.take_left();
+  was_pulled_as_text_ = true;
   return Pull::item;
 }
 

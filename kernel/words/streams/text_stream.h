@@ -26,6 +26,8 @@
 
 namespace m31::words {
 
+class MarkedSource;
+
 // Owns one count of a HostObject.
 struct DropCount {
   void operator()(vm::HostObject* object) const { object->drop(); }
@@ -133,7 +135,18 @@ class TextStream final : public NativeObject {
   vm::SourceFailure failure() const { return reader_.failure(); }
   vm::StreamUse& loop_use() { return loop_use_; }
 
+  // ---- for checkpoints (kernel/words/saved_streams.h)
+  bool has_ended() const { return ended_ && !has_more_at_hand(); }
+  std::uint64_t pulled() const { return earlier_pieces_ + next_piece_ + to_skip_; }
+  // It is new, and its source begins after `before` items. It goes on after `pulled` items.
+  void resume(std::uint64_t before, std::uint64_t pulled);
+  void set_plain_text(bool is_plain_text) { is_plain_text_ = is_plain_text; }
+  bool was_pulled_as_text() const { return was_pulled_as_text_; }
+
  private:
+  void begin_pulling();
+  bool marks_cut();
+  void skip_pieces();
   void queue(std::string_view piece);
 
   ChunkReader reader_;
@@ -148,6 +161,10 @@ class TextStream final : public NativeObject {
   GrowingBytes queued_;             // pieces of the last stripe one after the other
   std::vector<std::size_t> sizes_;
   std::size_t next_piece_ = 0, next_byte_ = 0;
+
+  MarkedSource* marked_ = nullptr;  // This is the source, if checkpoints save the stream.
+  std::uint64_t earlier_pieces_ = 0, to_skip_ = 0;
+  bool was_pulled_as_text_ = false;
 };
 
 // The stages of a stream `before` on which `stage` is put. A stream of lines stays one under `lines`.

@@ -26,7 +26,7 @@ TEST_CASE("A long cell travels compressed, and is checked to the same code") {
   CHECK(sent.size() < source.size() / 4);
   const auto imported = agent.import_cell(sent);
   REQUIRE(imported);
-  CHECK(core::dump(**imported) == core::dump(*checked.cell));
+  CHECK(core::dump(*imported->cell) == core::dump(*checked.cell));
 }
 
 TEST_CASE("A compressed cell is refused if it is cut short, or claims a huge size") {

@@ -122,5 +122,5 @@ TEST_CASE("modules travel with the code that needs them") {
   types::Program other;
   auto imported = other.import_cell(prompt.program.export_last_cell());
   if (!imported) FAIL(imported.error());
-  CHECK(reached(*imported, "m.f")->identity == reached(checked.cell, "m.f")->identity);
+  CHECK(reached(imported->cell, "m.f")->identity == reached(checked.cell, "m.f")->identity);
 }

@@ -74,7 +74,7 @@ void import_all(std::string_view text) {
     }
     return dumps;
   };
-  CHECK(reached(*imported) == reached(checked.cell));
+  CHECK(reached(imported->cell) == reached(checked.cell));
 }
 
 }  // namespace
