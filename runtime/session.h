@@ -27,6 +27,8 @@
 namespace m31::runtime {
 
 class Driver;
+class DurableSession;
+struct DurableStart;
 class Node;
 
 // Which turns run on agents: those that gain from it; all of spawned fibrils; those of the cell itself, too.
@@ -51,6 +53,7 @@ struct NodeOptions {
   std::function<void(const std::string&)> tell;
   bool uses_shared_store = false;     // in place of store_directory
   bool reads_stale = false;           // Any replica of the shared store may answer a read.
+  bool is_durable = false;            // Its session takes checkpoints (docs/durable.md), and therefore has one processor.
 };
 
 // For a program that starts a thread before its first session, before that thread: it spares the session a wait of some 15 ms.
@@ -176,6 +179,8 @@ class LocalSession : public Session {
   virtual Dumped dump(std::string_view stage, std::string name, std::string source) = 0;
   // What a cell is checked against: for tools that check and do not run. Names the store's spaces when it is asked for them.
   virtual types::Environment environment() = 0;
+  // Before the first cell: restores the checkpoint, if there is one, and takes checkpoints from then on. `catch_up` finishes a cell that was running.
+  virtual std::expected<DurableSession*, std::string> make_durable(DurableStart start) = 0;
 };
 
 }  // namespace m31::runtime

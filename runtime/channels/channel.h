@@ -114,6 +114,8 @@ class Channel {
 
   // The sandbox that its messages are memory of until they are received, and perhaps that it is one of the channels of, until its end.
   void charge_to(Sandbox& sandbox, bool is_counted);
+  Sandbox* sandbox() const { return sandbox_; }
+  bool is_counted() const { return is_counted_; }
   // Holds `adopted` until nobody holds an end of this kind any more. At most one for each channel.
   void keep_while_held(bool sender, vm::HostObject* adopted);
   void let_go(bool sender);            // on the home: nobody does
@@ -145,6 +147,11 @@ class Channel {
   // Takes waiting fibrils from the line, first come first: null when there is none of the kind.
   Waiter* next_sender() { return pop(senders_line_); }
   Waiter* next_receiver() { return pop(receivers_line_); }
+  // Returns the fibril that a receive would take a message from, or a send would give it to, or null.
+  FibrilRecord* first_in_line(bool sender) const {
+    const Waiter* const line = sender ? senders_line_ : receivers_line_;
+    return line ? line->next->fibril : nullptr;
+  }
   // Any arm of a select that waits here; null when there is none.
   Waiter* find_select_arm() const;
   // Takes what is queued, for disposal. `is_reference`: it is a vm::Message.

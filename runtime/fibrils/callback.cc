@@ -10,10 +10,19 @@ namespace m31::runtime {
 
 Callback::Callback(FibrilRecord& owner, vm::Slot closure, const types::Type* type)
     : type_(type), code_(code_of(closure)), sandbox_(owner.sandbox), cell_(owner.cell), kept_(vm::make_fibril(code_, {})) {
-  if (sandbox_) sandbox_->retain();
   give_captures(*kept_, closure);
   give_globals(*kept_, *owner.vm, *instance(), *cell_);
+  charge();
+}
+
+Callback::Callback(vm::Fibril* kept, const code::FnCode* code, const types::Type* type, Sandbox* sandbox, const Cell* cell)
+    : type_(type), code_(code), sandbox_(sandbox), cell_(cell), kept_(kept) {
+  charge();
+}
+
+void Callback::charge() {
   if (!sandbox_) return;
+  sandbox_->retain();
   kept_bytes_ = static_cast<std::int64_t>(sizeof(Callback) + vm::used_bytes(*kept_));
   sandbox_->charge(Resource::memory, kept_bytes_);
 }

@@ -23,6 +23,8 @@ class Callback {
  public:
   // `closure`: a function value in the heap of `owner`, of the type `type`.
   Callback(FibrilRecord& owner, vm::Slot closure, const types::Type* type);
+  // From a checkpoint. It adopts `kept`, and `code` is that of its function.
+  Callback(vm::Fibril* kept, const code::FnCode* code, const types::Type* type, Sandbox* sandbox, const Cell* cell);
   ~Callback();
   Callback(const Callback&) = delete;
 
@@ -34,8 +36,11 @@ class Callback {
   bool takes(std::span<const types::Type* const> arguments) const;
   // A fibril that has not begun; its first arguments, one for each parameter, are the caller's to set.
   vm::Fibril* make_call();
+  vm::Fibril& kept() { return *kept_; }                  // Only a session with one processor may look at it.
 
  private:
+  void charge();
+
   const types::Type* const type_;
   const code::FnCode* const code_;
   Sandbox* const sandbox_;

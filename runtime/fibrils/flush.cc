@@ -5,6 +5,7 @@
 #include "kernel/vm/raise.h"
 #include "runtime/channels/message_copy.h"
 #include "runtime/drivers/store/fs.h"
+#include "runtime/drivers/store/store_write.h"
 #include "runtime/fibrils/fibril_host.h"
 #include "runtime/node/node.h"
 #include "runtime/sandbox/attenuation.h"
@@ -34,6 +35,19 @@ std::string with_line(const FibrilRecord& fibril, const std::string& message) {
   return line ? message + " (in the writes made from line " + std::to_string(line) + " on)" : message;
 }
 
+// With a `result_type`, the reply is the record that the last write has left.
+void send_writes(const std::shared_ptr<PendingCall>& pending, const types::Type* result_type = nullptr) {
+  FibrilRecord& fibril = *pending->fibril;
+  if (Journal* const journal = pending->processor->journal()) {
+    if (!result_type && journal->postpones_flush(pending)) return;
+    const Call call{.result_type = result_type, .fibril = fibril.id, .made_up = fibril.part->session->made_up};
+    return journal->hold(pending, {StoreWrite::Kind::flush, call, {}, take_writes(fibril), result_type != nullptr});
+  }
+  fs_driver(fibril).flush(next_token(fibril), take_writes(fibril), result_type != nullptr, result_type, [pending](Reply reply) {
+    pending->processor->deliver([pending, reply = std::move(reply)] { pending->processor->on_verdict(*pending, reply); });
+  });
+}
+
 }  // namespace
 
 store::Token next_token(FibrilRecord& fibril) {
@@ -47,19 +61,15 @@ bool has_writes(const FibrilRecord& fibril) {
   return fibril.extra_ && fibril.extra_->writes && !fibril.extra_->writes->empty();
 }
 
-void FibrilHost::start_flush(FibrilRecord& fibril) {
-  auto pending = processor_.open_call(fibril, FibrilState::flushing);
-  fs_driver(fibril)
-      .flush(next_token(fibril), take_writes(fibril), false, nullptr, [pending](Reply reply) {
-        pending->processor->deliver([pending, reply = std::move(reply)] {
-          FibrilRecord* waiting = pending->processor->close_call(*pending);
-          if (!waiting) return;
-          if (reply)
-            pending->processor->resume_again(*waiting);
-          else
-            pending->processor->resume_error(*waiting, reply.error().kind, with_line(*waiting, reply.error().message), reply.error().code);
-        });
-      });
+void FibrilHost::start_flush(FibrilRecord& fibril) { send_writes(processor_.open_call(fibril, FibrilState::flushing)); }
+
+void Processor::on_verdict(PendingCall& call, const Reply& reply) {
+  if (!call.fibril || call.fibril->state == FibrilState::calling) return on_reply(call, reply);
+  FibrilRecord& fibril = *close_call(call);
+  if (reply) return fibril.state == FibrilState::ending ? finish(fibril, fibril.failed) : resume_again(fibril);
+  const Failure& failure = reply.error();
+  if (fibril.state == FibrilState::ending) return finish_unflushed(fibril, {failure.kind, with_line(fibril, failure.message)});
+  resume_error(fibril, failure.kind, with_line(fibril, failure.message), failure.code);
 }
 
 bool FibrilHost::flush_first(HostCall& call) {
@@ -81,11 +91,7 @@ HostStatus FibrilHost::write(HostCall& call, std::string_view operation) {
   if (!call.result_unused) {
     if (flush_first(call)) return HostStatus::blocked;
     buffer_write(*extra.writes, call, operation);
-    auto pending = processor_.open_call(fibril, FibrilState::calling);
-    fs_driver(fibril)
-        .flush(next_token(fibril), take_writes(fibril), true, call.result_type, [pending](Reply reply) {
-          pending->processor->deliver([pending, reply = std::move(reply)] { pending->processor->on_reply(*pending, reply); });
-        });
+    send_writes(processor_.open_call(fibril, FibrilState::calling), call.result_type);
     return HostStatus::blocked;
   }
   if (extra.writes->is_full() && flush_first(call)) return HostStatus::blocked;
@@ -101,15 +107,7 @@ HostStatus FibrilHost::write(HostCall& call, std::string_view operation) {
 // True: its end waits for the verdict, and finish() is called again.
 bool Processor::flush_at_end(FibrilRecord& fibril) {
   if (!has_writes(fibril)) return false;
-  auto pending = open_call(fibril, FibrilState::ending);
-  fs_driver(fibril).flush(next_token(fibril), take_writes(fibril), false, nullptr, [pending](Reply reply) {
-    pending->processor->deliver([pending, reply = std::move(reply)] {
-      FibrilRecord* waiting = pending->processor->close_call(*pending);
-      if (!waiting) return;
-      if (reply) return pending->processor->finish(*waiting, waiting->failed);
-      pending->processor->finish_unflushed(*waiting, {reply.error().kind, with_line(*waiting, reply.error().message)});
-    });
-  });
+  send_writes(open_call(fibril, FibrilState::ending));
   return true;
 }
 

@@ -211,7 +211,7 @@ void Processor::answer(FibrilRecord& fibril, std::uint64_t packed, bool is_ref, 
   auto parting = std::make_shared<Parting>(packed, is_ref, is_error);
   const std::shared_ptr<PendingCall> call = answering->call;
   const bool is_leave = answering->is_leave;
-  call->processor->deliver([call, parting, is_leave, converts = answering->converts] {
+  const auto task = [call, parting, is_leave, converts = answering->converts] {
     Processor& here = *call->processor;
     FibrilRecord* caller = here.close_call(*call);
     if (!caller) return;
@@ -231,7 +231,9 @@ void Processor::answer(FibrilRecord& fibril, std::uint64_t packed, bool is_ref, 
     } else {
       here.resume_with(*caller, [&] { return parting->take(vm::heap_of(*caller->vm)); });
     }
-  });
+  };
+  // A checkpoint must not find the answer under way.
+  journal_ ? task() : call->processor->deliver(task);
 }
 
 }  // namespace m31::runtime

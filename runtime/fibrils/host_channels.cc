@@ -1,6 +1,7 @@
 // Channels as a running fibril sees them. Both ends on one processor: a copy from heap to heap, no atomic and
 // no system call. Otherwise the fibril's waiter goes to the channel's home and comes back with the outcome.
 #include "kernel/base/ensure.h"
+#include "runtime/channels/closed_end.h"
 #include "runtime/channels/message_copy.h"
 #include "runtime/channels/send_errors.h"
 #include "runtime/fibrils/fibril_host.h"
@@ -17,16 +18,6 @@ using vm::HostStatus;
 
 namespace {
 
-// What a sender becomes when its holder closes it: the handle stays, what it names is this.
-class ClosedEnd final : public vm::HostObject {
- public:
-  void retain() override {}
-  void drop() override {}
-  std::uint64_t identity() const override { return 0; }
-  std::uint8_t role() const override { return static_cast<std::uint8_t>(vm::HandleRole::sender); }
-};
-ClosedEnd closed_end;
-
 vm::HostObject* object_of(vm::Slot handle) { return vm::as<vm::Handle>(handle)->object; }
 bool is_closed(vm::HostObject* object) { return object == &closed_end; }
 Channel& channel_of_sender(vm::HostObject* object) { return static_cast<SenderEnd*>(object)->channel(); }
@@ -42,7 +33,8 @@ class Outgoing {
     std::uint64_t handed = 0;
     {
       const DetachedSection detached(fibril);
-      handed = pack_by_hand_over(heap_, value);
+      // After a restart, a durable session would have to send the list again.
+      handed = fibril.part->session->is_durable ? 0 : pack_by_hand_over(heap_, value);
       packed_ = handed ? handed : pack(heap_, value, true);
     }
     fibril.has_handed_over = handed != 0;

@@ -19,8 +19,10 @@
 #include "runtime/drivers/json_loader.h"
 #include "runtime/drivers/objects/object_driver.h"
 #include "runtime/drivers/reply_warning.h"
+#include "runtime/drivers/store/fs_call.h"
 #include "runtime/drivers/store/fs_transaction.h"
 #include "runtime/drivers/store/record_flow.h"
+#include "runtime/drivers/store/store_write.h"
 #include "runtime/drivers/store/stored_driver.h"
 #include "runtime/drivers/sources/stream_source.h"
 #include "runtime/fibrils/fibril_host.h"
@@ -245,7 +247,7 @@ HostStatus FibrilHost::do_operation(HostCall& call, std::string_view name, bool 
       return HostStatus::done;
     case Builtin::write: return write(call, name);
     case Builtin::clock_now: *call.result = static_cast<vm::Slot>(clock_ns(CLOCK_REALTIME)); return HostStatus::done;
-    case Builtin::clock_ticks: *call.result = static_cast<vm::Slot>(clock_ns(CLOCK_MONOTONIC)); return HostStatus::done;
+    case Builtin::clock_ticks: *call.result = static_cast<vm::Slot>(clock_ns(CLOCK_MONOTONIC)) + session.ticks_offset_ns; return HostStatus::done;
     case Builtin::random_float: *call.result = vm::slot_of_float(random_fraction()); return HostStatus::done;
     case Builtin::random_int: {
       const auto from = static_cast<std::int64_t>(call.args[0]), to = static_cast<std::int64_t>(call.args[1]);
@@ -389,7 +391,10 @@ HostStatus FibrilHost::call_driver(HostCall& call, std::string_view name, bool m
   if (name.starts_with("sh.")) question.sandbox = sandbox_for_program(call);
   if (Sandbox* around = record_of(call.fibril).sandbox; around && driver->name() == "jam") question.sandbox = hold(*around);
   if (name == "net.bind") question.sandbox = hold(*static_cast<Sandbox*>(vm::as<vm::Handle>(call.args[2])->object));
-  ask_driver(*driver, record_of(call.fibril), std::move(question));
+  if (Journal* const journal = processor_.journal(); journal && is_write(name))
+    journal->hold(processor_.open_call(record_of(call.fibril), FibrilState::calling), {StoreWrite::Kind::call, std::move(question)});
+  else
+    ask_driver(*driver, record_of(call.fibril), std::move(question));
   return HostStatus::blocked;
 }
 

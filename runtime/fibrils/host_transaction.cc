@@ -5,6 +5,7 @@
 #include "runtime/concurrency/random.h"
 #include "runtime/drivers/store/fs.h"
 #include "runtime/drivers/store/fs_transaction.h"
+#include "runtime/drivers/store/store_write.h"
 #include "runtime/fibrils/fibril_host.h"
 #include "runtime/node/node.h"
 #include "runtime/scheduler/processor.h"
@@ -36,6 +37,10 @@ vm::HostStatus FibrilHost::in_transaction(vm::HostCall& call, std::string_view o
   auto& driver = static_cast<FsDriver&>(*node_of(fibril).driver("fs"));
   if (operation != "fs.commit") {
     ask_driver(driver, fibril, std::move(question));
+    return vm::HostStatus::blocked;
+  }
+  if (Journal* const journal = processor_.journal(); journal && question.transaction->is_written_by(question)) {
+    journal->hold(processor_.open_call(fibril, FibrilState::calling), {StoreWrite::Kind::commit, std::move(question)});
     return vm::HostStatus::blocked;
   }
   driver.commit(next_token(fibril), std::move(question),

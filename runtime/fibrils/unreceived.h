@@ -82,6 +82,7 @@ class ErrorOrigin final : public vm::HostObject {
   std::uint64_t identity() const override { return 0; }
   std::uint8_t role() const override { return static_cast<std::uint8_t>(vm::HandleRole::fibril); }
 
+  const LostError& error() const { return told_; }
   std::vector<vm::FrameInfo> receive();  // once: gives where it was raised
 
  private:

@@ -52,7 +52,7 @@ std::vector<AgentInfo> listed_nodes(Node& node) {
   AgentInfo here = own == agents.end() ? AgentInfo() : *own;
   here.status = {.state = WorkerStatus::State::ready, .name = std::string(own_node_name)};
   here.is_draining = false;
-  here.load.cores = node.scheduler().workers_max() + 1;
+  here.load.cores = node.scheduler().cores();
   std::erase_if(agents, [](const AgentInfo& each) { return each.is_this_machine; });
   agents.insert(agents.begin(), std::move(here));
   return agents;

@@ -94,6 +94,7 @@ Connected await_agents(Node& node, bool is_needed) {
 
 SchedulerOptions Node::scheduler_options() {
   return {.processors = options_.processors,
+          .has_no_workers = options_.is_durable,
           .traces_fibrils = traces("fibril"),
           .keeps_loop_stats = traces("turns"),
           .constellation = constellation_.get(),

@@ -38,7 +38,7 @@ class Node {
   MapperThreads& mapper_threads() { return mapper_threads_; }
   Driver* driver(std::string_view name);   // made at first use, and anew once it has failed; null when there is none
   std::shared_ptr<ParseClient> parsers();  // for driver_table.cc, under the driver's lock
-  std::shared_ptr<StoreSource> store_source();  // likewise
+  std::shared_ptr<StoreSource> store_source();  // likewise, or before the node has a session
   Driver* driver_if_made(std::string_view name);
   void cancel_calls(std::uint64_t fibril);  // of all drivers that were made
 
@@ -51,7 +51,7 @@ class Node {
   std::unique_ptr<Constellation> constellation_;
   std::unique_ptr<RemoteCalls> remote_calls_;
   Scheduler scheduler_;
-  MapperThreads mapper_threads_{scheduler_.workers_max() + 1};
+  MapperThreads mapper_threads_{scheduler_.cores()};
   std::mutex mutex_;  // guards what follows
   std::vector<std::unique_ptr<Driver>> drivers_;
   std::vector<std::unique_ptr<Driver>> failed_drivers_;  // whose calls may still be under way

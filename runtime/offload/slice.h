@@ -23,6 +23,7 @@ class Slice {
   void keep_members(NodeViews& nodes);
   // Returns whether it, or a slice around it, has the node by a name or a label.
   bool asks_for(const NodeView& node) const;
+  const Nodes& nodes() const { return nodes_; }
 
  private:
   void fill(const NodeViews& nodes, std::size_t count);

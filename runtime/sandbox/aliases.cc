@@ -4,6 +4,7 @@
 #include "kernel/vm/held.h"
 #include "kernel/vm/look.h"
 #include "kernel/vm/ops.h"
+#include "kernel/vm/saved_state.h"
 #include "runtime/sandbox/sandbox.h"
 
 namespace m31::runtime {
@@ -11,7 +12,7 @@ namespace m31::runtime {
 class Aliases::Kept {
  public:
   Kept(const std::string& name, vm::Slot value, const code::FnCode* code, Sandbox* owner)
-      : holder_(vm::make_fibril(code, {}), vm::destroy), owner_(owner) {
+      : holder_(code ? vm::make_fibril(code, {}) : vm::make_holder(), vm::destroy), owner_(owner) {
     const types::Type* const any = types::basic(types::TypeKind::any);
     vm::set_global(*holder_, symbol, any, value ? vm::copy_to(vm::heap_of(*holder_), value, true) : 0);
     describe(name, vm::held(value));

@@ -76,6 +76,8 @@ std::expected<std::shared_ptr<const Attenuation>, std::string> Attenuation::read
     const auto inner = read(capability, type->constructors[0].types[0], *less);
     if (!inner) return inner;
     auto made = std::make_shared<Attenuation>(**inner);
+    made->type_ = type;
+    made->value_ = limited;
     const std::int64_t at = field_of(type, limited, "at")->integer;
     made->view_ = {std::string(field_of(type, limited, "branch")->text.view()), static_cast<std::uint64_t>(at)};
     if (at < 0 || (at > 0 && !made->view_.branch.empty())) return std::unexpected("this is not a view of the store: make one with fs.at or fs.branch");
@@ -83,6 +85,8 @@ std::expected<std::shared_ptr<const Attenuation>, std::string> Attenuation::read
     return made;
   }
   auto made = std::make_shared<Attenuation>();
+  made->type_ = type;
+  made->value_ = limited;
   made->is_http_ = capability == "http";
   if (const data::Datum* writes = field_of(type, limited, "writes")) made->writes_ = writes->integer != 0;
   const data::Datum* only = field_of(type, limited, "only");

@@ -27,6 +27,9 @@ class Attenuation {
                                                                               const data::Datum& limited);
 
   const store::View& view() const { return view_; }  // of the store, from an fs.View
+  // These return what it was read from.
+  const types::Type* type() const { return type_; }
+  const data::Datum& value() const { return value_; }
   bool writes() const { return writes_; }
   std::vector<std::vector<std::string>> only() const;
 
@@ -44,6 +47,8 @@ class Attenuation {
   };
   bool names_file(std::string_view pattern, bool is_prefix) const;
 
+  const types::Type* type_ = nullptr;
+  data::Datum value_;
   bool is_http_ = false;
   bool writes_ = true;
   store::View view_;

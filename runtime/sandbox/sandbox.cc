@@ -11,7 +11,7 @@ namespace m31::runtime {
 
 namespace {
 
-std::atomic<std::uint64_t> next_id{1};
+std::atomic<std::uint64_t> next_sandbox_id{1};
 
 enum class Unit : std::uint8_t { bytes, ns, number };
 
@@ -73,8 +73,8 @@ std::string_view name_of(Resource resource) {
 }
 
 Sandbox::Sandbox(Sandbox* parent, std::optional<std::vector<Grant>> granted,
-                 std::span<const std::int64_t, resource_count> limits, std::uint64_t now_ns)
-    : id_(next_id.fetch_add(1, std::memory_order_relaxed)),
+                 std::span<const std::int64_t, resource_count> limits, std::uint64_t now_ns, std::uint64_t id)
+    : id_(id ? id : next_sandbox_id.fetch_add(1, std::memory_order_relaxed)),
       parent_(parent),
       depth_(parent ? parent->depth_ + 1 : 1),
       granted_(std::move(granted)),
@@ -88,7 +88,15 @@ Sandbox::Sandbox(Sandbox* parent, std::optional<std::vector<Grant>> granted,
 }
 
 bool Sandbox::was_made(std::uint64_t identity) {
-  return identity > 0 && identity < next_id.load(std::memory_order_relaxed);
+  return identity > 0 && identity < next_sandbox_id.load(std::memory_order_relaxed);
+}
+
+void Sandbox::skip_ids_below(std::uint64_t id) { next_sandbox_id = std::max(id, next_id()); }
+std::uint64_t Sandbox::next_id() { return next_sandbox_id.load(std::memory_order_relaxed); }
+
+std::map<std::string, std::shared_ptr<Callback>, std::less<>> Sandbox::callbacks() const {
+  const std::lock_guard lock(callbacks_mutex_);
+  return callbacks_;
 }
 
 Sandbox::~Sandbox() {

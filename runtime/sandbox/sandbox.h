@@ -56,7 +56,8 @@ class Sandbox final : public vm::HostObject {
 
   // With one count. `parent` may be null. limits[i]: of Resource i, or no_limit. `granted`: sorted by name; none: what the sandbox around
   // grants, all of it.
-  Sandbox(Sandbox* parent, std::optional<std::vector<Grant>> granted, std::span<const std::int64_t, resource_count> limits, std::uint64_t now_ns);
+  Sandbox(Sandbox* parent, std::optional<std::vector<Grant>> granted, std::span<const std::int64_t, resource_count> limits, std::uint64_t now_ns,
+          std::uint64_t id = 0);                         // Only a restored one is given its id.
 
   void retain() override { count_.fetch_add(1, std::memory_order_relaxed); }
   void drop() override;
@@ -64,6 +65,9 @@ class Sandbox final : public vm::HostObject {
   std::uint8_t role() const override { return static_cast<std::uint8_t>(vm::HandleRole::sandbox); }
 
   static bool was_made(std::uint64_t identity);          // in this process
+  static void skip_ids_below(std::uint64_t id);
+  static std::uint64_t next_id();
+  std::uint64_t holders() const { return count_.load(std::memory_order_acquire); }
   bool is_held_once() const { return count_.load(std::memory_order_acquire) == 1; }
   bool is_inside(const Sandbox& other) const;            // or the same
   Sandbox* parent() const { return parent_; }
@@ -122,6 +126,14 @@ class Sandbox final : public vm::HostObject {
   ErrorKind end_kind() const { return end_kind_; }       // REQUIRES: it was ended
   std::string end_message() const { return end_message_; }
   std::uint64_t own_wall_end_ns() const { return made_ns_ + static_cast<std::uint64_t>(limits_[static_cast<std::size_t>(Resource::wall)]); }
+
+  // ---- These return what this sandbox has itself, for checkpoints.
+  const std::optional<std::vector<Grant>>& own_grants() const { return granted_; }
+  std::span<const std::int64_t, resource_count> own_limits() const { return limits_; }
+  std::int64_t used(Resource resource) const { return used_[static_cast<std::size_t>(resource)].load(std::memory_order_relaxed); }
+  std::uint64_t made_ns() const { return made_ns_; }
+  bool was_revoked() const { return revoked_.load(std::memory_order_relaxed); }
+  std::map<std::string, std::shared_ptr<Callback>, std::less<>> callbacks() const;
 
  private:
   ~Sandbox();

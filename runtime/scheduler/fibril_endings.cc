@@ -42,6 +42,7 @@ bool was_ended(const FibrilRecord& fibril) {
 // After the last instruction: what is buffered goes out, the result or the error is sent, the ends are dropped.
 void Processor::finish(FibrilRecord& fibril, bool failed) {
   SessionState& session = *fibril.part->session;
+  if (journal_) journal_->changed(fibril);
   if (traces_) trace(fibril, failed ? "failed" : "ended");
   fibril.failed = failed;
   if (failed && fibril.is_recorded) fibril.extra_->spans->fails(vm::error(*fibril.vm));
@@ -123,7 +124,7 @@ void Processor::tell_result(FibrilRecord& fibril, Channel& out) {
   std::uint64_t packed = 0;
   if (is_large(heap, value, is_reference)) {
     const DetachedSection detached(fibril);
-    packed = pack_by_hand_over(heap, value);
+    packed = journal_ ? 0 : pack_by_hand_over(heap, value);  // A checkpoint could not read that message.
     if (!packed) packed = pack(heap, value, true);
   } else {
     packed = pack(heap, value, is_reference);
@@ -140,6 +141,7 @@ void Processor::destroy(FibrilRecord& fibril) {
     answer(fibril, pack(heap, vm::make_error(heap, ErrorKind::killed, "the sandbox's hook was terminated"), true), true,
            true);
   }
+  if (journal_) journal_->ended(fibril);
   vm::destroy(fibril.vm);  // drops every end it held
   SandboxAccounting(fibril).leave();
   if (fibril.out) fibril.out->sender_end.drop();
@@ -180,6 +182,7 @@ void Processor::terminate(FibrilRecord& fibril) {
 
 void Processor::forget_root(FibrilRecord& fibril) {
   ENSURE(fibril.is_root && fibril.state == FibrilState::ending, fibril.id);
+  if (journal_) journal_->ended(fibril);
   fibril.cell->fibrils.fetch_sub(1, std::memory_order_acq_rel);
   fibril.part->session->fibrils.fetch_sub(1, std::memory_order_acq_rel);
   SandboxAccounting(fibril).leave();
@@ -188,6 +191,7 @@ void Processor::forget_root(FibrilRecord& fibril) {
 }
 
 void Processor::kill(FibrilRecord& fibril) {
+  if (journal_) journal_->changed(fibril);
   switch (fibril.state) {
     case FibrilState::running:
       fibril.kill_pending = true;
@@ -229,6 +233,7 @@ void Processor::kill(FibrilRecord& fibril) {
 
 void Processor::end(FibrilRecord& fibril, ErrorKind kind, std::string_view message) {
   if (fibril.state == FibrilState::ending) return;  // it has ended, but for its last writes
+  if (journal_) journal_->changed(fibril);
   if (fibril.extra_) fibril.extra_->writes.reset();
   if (fibril.is_detached) {
     fibril.extra().ended = std::make_unique<Trouble>(kind, std::string(message));
@@ -240,6 +245,7 @@ void Processor::end(FibrilRecord& fibril, ErrorKind kind, std::string_view messa
 }
 
 void Processor::set_paused(FibrilRecord& fibril, bool paused) {
+  if (journal_) journal_->changed(fibril);
   fibril.is_paused = paused;
   if (fibril.extra_ && fibril.extra_->resident) fibril.extra_->resident->set_paused(paused);
   if (!paused && fibril.extra_) fibril.extra_->pause_token.reset();

@@ -232,9 +232,14 @@ bool Offloader::leave(FibrilRecord& fibril, const Reservation& slot) {
   if (processor_.traces_) processor_.trace(fibril, "runs on " + constellation_.name_of(slot.worker));
   record.sent_bytes = order.state.size();
   order.now_ns = time_of(CLOCK_REALTIME);
-  order.ticks_ns = fibril.since_ns = monotonic_ns();
+  const std::uint64_t offset_ns = fibril.part->session->ticks_offset_ns;
+  fibril.since_ns = monotonic_ns();
+  order.ticks_ns = fibril.since_ns + offset_ns;
   const auto call = processor_.open_call(fibril, FibrilState::offloaded);
-  constellation_.start(std::move(order), [this, call](TurnResult result) { on_result(call, std::move(result)); });
+  constellation_.start(std::move(order), [this, call, offset_ns](TurnResult result) {
+    if (result.last_ticks_ns) result.last_ticks_ns -= offset_ns;
+    on_result(call, std::move(result));
+  });
   polling_.wait_began(fibril.since_ns);
   if (record.migration) place_anew(fibril);
   return true;

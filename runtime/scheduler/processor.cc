@@ -250,6 +250,7 @@ FibrilRecord* Processor::make_record(vm::Fibril* vm, SessionState& session, cons
   fibril->waiter.fibril = fibril;
   vm::set_host_data(*vm, fibril);
   adopt(*fibril, session);
+  if (journal_) [[unlikely]] journal_->born(*fibril);
   return fibril;
 }
 
@@ -347,10 +348,10 @@ vm::RunStatus Processor::run_slice(FibrilRecord& fibril, std::int64_t fuel) {
   this_driver_thread.slice_end_ns = 0;
   if constexpr (!is_tormented) {
     const DetachedSection detached(fibril, false);
-    return vm::run(*fibril.vm, host_, fuel);
+    return vm::run(*fibril.vm, *slice_host_, fuel);
   }
   if (vm::is_killed(*fibril.vm)) return vm::run(*fibril.vm, host_, 1);   // that it was is no part of what travels
-  vm::Host* host = &host_;
+  vm::Host* host = slice_host_;
   if (fibril.extra_ && fibril.extra_->log) host = &replay_host_;
   return run_elsewhere(fibril, *host, fuel);
 }

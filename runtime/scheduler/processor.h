@@ -31,6 +31,7 @@
 #include "runtime/fault_injection/replay_host.h"
 #include "runtime/fibrils/fibril_host.h"
 #include "runtime/fibrils/fibril_record.h"
+#include "runtime/fibrils/journal.h"
 #include "runtime/recording/activity.h"
 #include "runtime/scheduler/fibril_cursor.h"
 #include "runtime/scheduler/loop_stats.h"
@@ -142,6 +143,7 @@ class Processor final : public ChannelHome {
   FibrilRecord* close_call(PendingCall& call);   // null when nobody waits for it any more
   void poll_for_reply(PendingCall& call);        // when idle, if the last such one came soon
   void on_reply(PendingCall& call, const Reply& reply);   // of a driver, to the fibril that still waits for it
+  void on_verdict(PendingCall& call, const Reply& reply);   // likewise, on its writes (flush.cc)
   void on_flow(PendingCall& call, vm::HostObject* adopted, std::shared_ptr<Flow> flow);   // likewise: the stream that it opened
   void answer(FibrilRecord& fibril, std::uint64_t packed, bool is_ref, bool is_error);   // host_callbacks.cc; REQUIRES: it answers
   void set_timer(FibrilRecord& fibril, std::uint64_t deadline_ns);
@@ -152,6 +154,18 @@ class Processor final : public ChannelHome {
   void trace(const FibrilRecord& fibril, std::string_view what, const FibrilRecord* other = nullptr) const;   // REQUIRES: traces()
   void report_trouble(SessionState& session, Trouble trouble);   // to the session's home; ends its cell
   void say(const FibrilRecord& fibril, Event event);   // to the session's face
+
+  // ---- durable sessions
+  Journal* journal() { return journal_; }
+  FibrilHost& host() { return host_; }
+  // Slices call `host` from now on. Without a journal they call the processor's own.
+  void set_journal(Journal* journal, vm::Host* host) {
+    journal_ = journal;
+    slice_host_ = journal ? host : &host_;
+  }
+  Channel* restore_channel(std::uint64_t id, std::uint32_t capacity, bool carries_references);
+  std::uint64_t next_channel() const { return next_channel_; }
+  void set_next_channel(std::uint64_t number) { next_channel_ = number; }
 
   // ---- channels (processor_channels.cc)
   Channel* make_channel(std::uint32_t capacity, bool carries_references);
@@ -238,6 +252,8 @@ class Processor final : public ChannelHome {
   EventCount wakeup_;
   Mailbox mailbox_;
   FibrilHost host_;
+  vm::Host* slice_host_ = &host_;
+  Journal* journal_ = nullptr;
   ReplayHost replay_host_;
   std::unique_ptr<Offloader> offloader_;
   std::unique_ptr<SlicePeer> peer_;              // torment

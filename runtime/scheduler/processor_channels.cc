@@ -26,6 +26,10 @@ Channel* Processor::make_channel(std::uint32_t capacity, bool carries_references
   return channels_.make(this, id, capacity, carries_references);
 }
 
+Channel* Processor::restore_channel(std::uint64_t id, std::uint32_t capacity, bool carries_references) {
+  return channels_.make(this, id, capacity, carries_references);
+}
+
 // Does a lent waiter's operation, or lets it wait in the line.
 void Processor::operate(Waiter& waiter) {
   Channel& channel = *waiter.channel;
@@ -61,6 +65,7 @@ void Processor::operate(Waiter& waiter) {
 // The channel has done with `waiter`: on to its fibril, wherever that is.
 void Processor::settle(Waiter& waiter, WaitOutcome outcome) {
   waiter.outcome = outcome;
+  if (journal_) [[unlikely]] journal_->changed(*waiter.fibril);
   if (waiter.processor == index_)
     finish_wait(waiter);
   else
@@ -154,6 +159,7 @@ void Processor::leave_select(FibrilRecord& fibril, const Waiter* chosen) {
 
 void Processor::dropped_here(Channel& channel, bool sender) {
   if (!channel.drop_here(sender)) return;
+  if (journal_) [[unlikely]] journal_->changed(channel);
   // Waking those who wait may collect in their heaps and drop the other end: the outer call goes on with that, and frees the channel.
   const bool is_outer = !std::exchange(channel.is_closing, true);
   channel.let_go(sender);
@@ -164,6 +170,7 @@ void Processor::dropped_here(Channel& channel, bool sender) {
 }
 
 void Processor::end_channel(Channel& channel) {
+  if (journal_) journal_->changed(channel);
   channel.end();
   channel.is_closing = true;
   wind_up(channel);
@@ -216,6 +223,7 @@ void Processor::unwatched(Channel& channel) {
 
 void Processor::dispose(Channel& channel) {
   ENSURE(channel.queued() == 0, channel.id());
+  if (journal_) [[unlikely]] journal_->ended(channel);
   channels_.destroy(&channel);
 }
 

@@ -36,6 +36,8 @@ FibrilRecord* Processor::close_call(PendingCall& call) {
   call.fibril = nullptr;
   fibril->extra().call.reset();
   external_done(*fibril);
+  if (journal_) [[unlikely]]
+    journal_->answered(*fibril);
   return fibril;
 }
 

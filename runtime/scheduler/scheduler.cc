@@ -36,15 +36,14 @@ void Scheduler::stop() {
   }
 }
 
-unsigned Scheduler::workers_max() const {
+unsigned Scheduler::cores() const {
   unsigned cores = options_.processors;
   if (cores == 0) {
     cpu_set_t set;
     CPU_ZERO(&set);
     cores = sched_getaffinity(0, sizeof set, &set) == 0 ? static_cast<unsigned>(CPU_COUNT(&set)) : 1;
   }
-  // The thread in eval is one of them.
-  return cores > processors_max / 2 ? processors_max / 2 : cores - 1;
+  return std::min<unsigned>(cores, processors_max / 2 + 1);
 }
 
 Processor* Scheduler::add_processor(WorkerKind worker_kind) {
@@ -76,9 +75,10 @@ void Scheduler::end_sandbox(Sandbox& sandbox, ErrorKind kind, std::string messag
 }
 
 void Scheduler::end_in_time(Sandbox& sandbox) {
-  const std::uint64_t now_ns = monotonic_ns(), end_ns = sandbox.own_wall_end_ns();
+  // A restored sandbox may be older than this machine's clock.
+  const auto left_ns = static_cast<std::int64_t>(sandbox.own_wall_end_ns() - monotonic_ns());
   const auto wait =
-      std::chrono::ceil<std::chrono::milliseconds>(std::chrono::nanoseconds(end_ns > now_ns ? end_ns - now_ns : 0));
+      std::chrono::ceil<std::chrono::milliseconds>(std::chrono::nanoseconds(std::max<std::int64_t>(left_ns, 0)));
   options_.run_after(wait, [this, held = hold(sandbox)] {
     end_sandbox(*held, ErrorKind::limit_exceeded, held->describe(Resource::wall));
   });

@@ -27,7 +27,8 @@ namespace m31::runtime {
 class Constellation;
 
 struct SchedulerOptions {
-  unsigned processors = 0;  // 0: one for each core that the process may use
+  unsigned processors = 0;      // 0: one for each core that the process may use
+  bool has_no_workers = false;  // Fibrils stay on their session's processor. Flows still use all cores.
   bool traces_fibrils = false;
   bool keeps_loop_stats = false;
   Constellation* constellation = nullptr;  // null: there are no agents
@@ -66,7 +67,8 @@ class Scheduler {
   std::uint16_t processor_count() const { return count_.load(std::memory_order_acquire); }
   Processor& home_of(const Channel& channel) { return processor(channel.home()->index()); }
 
-  unsigned workers_max() const;
+  unsigned cores() const;
+  unsigned workers_max() const { return options_.has_no_workers ? 0 : cores() - 1; }  // The thread in eval is one.
   bool has_workers() const { return workers_.load(std::memory_order_relaxed) > 0; }
   void offer_work(Processor& from);           // starts or wakes a worker that may steal from it
   Processor* worker(WorkerKind worker_kind);  // round robin, each made at first use; null: there can be none

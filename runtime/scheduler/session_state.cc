@@ -75,6 +75,7 @@ void SessionState::forget_sandboxes() {
 }
 
 void SessionState::watch(std::shared_ptr<Flow> flow) {
+  flow->is_saved.store(is_durable, std::memory_order_relaxed);
   std::lock_guard lock(flows_mutex);
   std::erase_if(flows, [](const std::weak_ptr<Flow>& each) { return each.expired(); });
   flows.push_back(std::move(flow));

@@ -67,6 +67,8 @@ struct SessionState {
   std::uint64_t id() const { return incarnation_high; }      // to agents
   std::string title;                             // for `top`
   std::uint64_t began_ns = 0;
+  std::uint64_t ticks_offset_ns = 0;             // clock.ticks adds it to the machine's clock, modulo 2^64, to go on after a restart.
+  bool is_durable = false;
   std::size_t fibrils_max = 0;
   std::vector<std::string> capabilities;         // of the session itself; sorted
   std::shared_ptr<SpanRecorder> spans;           // It is null unless every cell is recorded.

@@ -408,6 +408,7 @@ FlowSource* make_files_source(IoThread& io, std::shared_ptr<FileList> files, Mak
   flow->from = Flow::From::files;
   flow->paths = files->paths();
   for (const FileStamp& stamp : files->stamps()) flow->sizes.push_back(stamp.size_bytes);
+  flow->stamps = files->stamps();
   const vm::TextRange all{0, flow->paths.size()};
   flow->total = bytes_total;
   return make_source(std::make_shared<Reader>(io, std::move(files), all), std::move(flow), std::move(make_wake));

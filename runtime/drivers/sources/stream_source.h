@@ -22,6 +22,7 @@
 #include <vector>
 
 #include "kernel/vm/native.h"
+#include "kernel/words/streams/marked_source.h"
 #include "runtime/concurrency/guarded.h"
 #include "runtime/drivers/sources/chunk_intake.h"
 #include "runtime/drivers/driver.h"
@@ -43,18 +44,20 @@ using Refusal = std::string (*)(vm::Fibril& fibril, std::string_view capability)
 
 struct StoredLayout;
 
-// What a source reads, and how far its consumer has come: for explain, fs.import and the progress bar. The first six are set
+// What a source reads, and how far its consumer has come: for explain, fs.import and the progress bar. The first seven are set
 // before anybody else sees it; any thread may look at the others.
 struct Flow {
   enum class From : std::uint8_t { descriptor, files, stored, objects, space } from = From::descriptor;
   std::vector<std::string> paths;          // of files; of a descriptor and a space its name
   std::vector<std::uint64_t> sizes;        // There is one for each path if they can be read again, and none otherwise.
+  std::vector<FileStamp> stamps;           // Local and stored files have one for each size.
   vm::About about;
   std::shared_ptr<const StoredLayout> layout;   // It is null unless members of a shared store hold the files.
   std::uint64_t total = 0;                 // bytes, of a space records, as far as is known before; 0: not known
   std::atomic<std::uint64_t> done{0};
   std::atomic<bool> has_begun{false}, has_ended{false};
   std::atomic<bool> may_read_again{false};   // It is a terminal, where each reader gets what is typed next, or the user has been warned.
+  std::atomic<bool> is_saved{false};         // Its session is durable.
   FlowTraffic traffic;
   Guarded<std::shared_ptr<FlowLog>> splits;   // It is null unless the flow can be split.
 };
@@ -96,8 +99,9 @@ struct OpenedFlow {
 };
 using FlowOpened = std::function<void(std::expected<OpenedFlow, Failure>)>;
 
-class FlowSource : public vm::ChunkSource {
+class FlowSource : public vm::ChunkSource, public words::SavedSource {
  public:
+  bool is_saved() const final { return flow()->is_saved.load(std::memory_order_relaxed) && !flow()->stamps.empty(); }
   std::string plan() const final { return plan_of(*flow()); }
   vm::About about() const final { return flow()->about; }
   std::uint64_t size_bytes() const final { return flow()->total; }

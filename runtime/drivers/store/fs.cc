@@ -9,6 +9,7 @@
 #include "runtime/drivers/store/fs_call.h"
 #include "runtime/drivers/store/fs_reply.h"
 #include "runtime/drivers/store/fs_transaction.h"
+#include "runtime/drivers/store/store_write.h"
 
 namespace m31::runtime {
 namespace {
@@ -19,12 +20,7 @@ constexpr std::chrono::milliseconds idle_time{200};   // after which indexes are
 
 }  // namespace
 
-struct FsDriver::Request {
-  enum class Kind { call, flush, commit } kind = Kind::call;
-  Call call;                            // of a flush: result_type and fibril only
-  store::Token token;
-  Flush flush;
-  bool wants_last = false;
+struct FsDriver::Request : StoreWrite {
   Answer answer;
   std::function<void(FsDriver&)> task;  // instead of all that
 
@@ -75,7 +71,7 @@ void FsDriver::flush(store::Token token, Flush flush, bool wants_last, const typ
 }
 
 void FsDriver::commit(store::Token token, Call call, Answer answer) {
-  push({.kind = Request::Kind::commit, .call = std::move(call), .token = token, .answer = std::move(answer)});
+  push({{Request::Kind::commit, std::move(call), token}, std::move(answer)});
 }
 
 void FsDriver::cancel(std::uint64_t fibril) {
@@ -95,7 +91,7 @@ void FsDriver::cancel(std::uint64_t fibril) {
     }
   }
   for (Request& request : cancelled) request.answer(std::unexpected(Failure{ErrorKind::killed, "the call was cancelled", 0}));
-  if (may_be_watching) push({.task = [fibril](FsDriver& self) { self.watches_.cancel(fibril); }});
+  if (may_be_watching) push_task([fibril](FsDriver& self) { self.watches_.cancel(fibril); });
 }
 
 void FsDriver::retire(std::uint64_t incarnation_high, std::uint64_t incarnation_low) {
@@ -272,77 +268,56 @@ void FsDriver::answer_read(Request& request) {
   request.answer(std::move(reply));
 }
 
-store::Result<std::vector<store::Space>> FsDriver::spaces_for(const std::vector<Request>& writes) {
-  auto cached = store_->cached_spaces();
-  const auto is_covered = [&](const Request& request) {
-    if (request.kind == Request::Kind::flush) return are_all_named(*cached, request.flush);
-    return request.kind == Request::Kind::commit || command_of(*cached, request.call).has_value();
-  };
-  if (!cached || !store_->is_remote() || std::ranges::all_of(writes, is_covered)) return cached;
-  return store_->spaces();
-}
-
 void FsDriver::write(std::vector<Request>& writes) {
   auto fail_all = [&](const Failure& failure) {
     for (Request& request : writes) request.answer(std::unexpected(failure));
   };
   if (!open()) return fail_all(open_failure_);
-  auto spaces = spaces_for(writes);
+  std::vector<const StoreWrite*> all;
+  for (const Request& request : writes) all.push_back(&request);
+  auto spaces = spaces_for(*store_, all);
   if (!spaces) return fail_all(failure_of(spaces.error()));
 
   std::vector<store::Batch> batches;
   std::vector<Request*> askers;
   std::size_t commands = 0;
   for (Request& request : writes) {
-    store::Batch batch;
-    batch.token = request.token;
-    batch.branch = request.kind == Request::Kind::flush ? request.flush.branch : request.call.view.branch;
-    if (request.kind == Request::Kind::commit) {
-      batch.commands = request.call.transaction->take_commands();
-    } else if (request.kind == Request::Kind::flush) {
-      auto translated = commands_of(*spaces, std::move(request.flush));
-      if (!translated) {
-        request.answer(std::unexpected(translated.error()));
-        continue;
-      }
-      batch.commands = std::move(*translated);
-      batch.wants_last = request.wants_last && !batch.commands.empty();
-    } else {
-      auto command = command_of(*spaces, request.call);
-      if (!command) {
-        request.answer(std::unexpected(command.error()));
-        continue;
-      }
-      batch.commands.push_back(std::move(*command));
-      batch.wants_last = request.call.result_type && request.call.result_type->kind != types::TypeKind::none;
+    auto batch = take_batch(*spaces, request);
+    if (!batch) {
+      request.answer(std::unexpected(batch.error()));
+      continue;
     }
-    commands += batch.commands.size();
+    commands += batch->commands.size();
     askers.push_back(&request);
-    batches.push_back(std::move(batch));
+    batches.push_back(std::move(*batch));
   }
   auto results = store_->apply(batches);
+  trace("wrote " + std::to_string(commands) + " records of " + std::to_string(batches.size()) + " flushes");
+  for (std::size_t i = 0; i < results.size(); ++i)
+    if (results[i]) trace_flush(*spaces, batches[i]);
+  after_write();
+  for (std::size_t i = 0; i < results.size(); ++i)
+    askers[i]->answer(reply_to_write(*store_, *spaces, receipt_of(*askers[i], batches[i]), askers[i]->call, std::move(results[i])));
+}
+
+void FsDriver::after_write() {
+  watches_.note_commit();
   if (const auto now = std::chrono::steady_clock::now(); now >= forgets_next_) {
     forgets_ = true;
     forgets_next_ = now + forgetting_interval;
   }
-  trace("wrote " + std::to_string(commands) + " records of " + std::to_string(batches.size()) + " flushes");
-  for (std::size_t i = 0; i < results.size(); ++i)
-    if (results[i]) trace_flush(*spaces, batches[i]);
-  watches_.note_commit();
-  for (std::size_t i = 0; i < results.size(); ++i) answer_write(*askers[i], batches[i], std::move(results[i]), *spaces);
 }
 
-void FsDriver::answer_write(Request& request, const store::Batch& batch, store::Result<store::BatchResult> result, const std::vector<store::Space>& spaces) {
-  if (request.kind == Request::Kind::commit && (result || result.error().code == store::ErrorCode::outdated))
-    return request.answer(data::Datum::of_bool(result.has_value()));
-  if (!result) return request.answer(std::unexpected(failure_of(result.error())));
-  if (!batch.wants_last) return request.answer(data::Datum());
-  if (batch.commands.back().deletes) return request.answer(data::Datum::of_bool(result->last.has_value()));
-  const std::uint32_t space = batch.commands.back().space;
-  Reply reply = RecordReplies(*store_, spaces[space], request.call).record(result->last);
-  // Another process has altered the space since the commands were made.
-  if (!reply) reply = with_spaces(*store_, [&](const std::vector<store::Space>& now) { return RecordReplies(*store_, now[space], request.call).written(result->last); });
-  request.answer(std::move(reply));
+void FsDriver::push_task(std::function<void(FsDriver&)> task) {
+  Request request;
+  request.task = std::move(task);
+  push(std::move(request));
+}
+
+void FsDriver::note_other_write() {
+  push_task([](FsDriver& self) {
+    if (self.open()) self.after_write();
+  });
 }
 
 }  // namespace m31::runtime

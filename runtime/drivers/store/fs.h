@@ -41,22 +41,24 @@ class FsDriver final : public Driver {
   void commit(store::Token token, Call call, Answer answer);
   // Forgets the tokens of a session's fibrils, once all have ended. Opens no store that was not.
   void retire(std::uint64_t incarnation_high, std::uint64_t incarnation_low);
+  // A checkpoint of this process has written records, so watchers have to look, and old versions may expire.
+  void note_other_write();
   // The catalogue, for the checker.
   std::expected<std::vector<store::Space>, Failure> spaces();
 
  private:
   struct Request;
   void push(Request request);
+  void push_task(std::function<void(FsDriver&)> task);
   void serve();
   bool open();
   void write(std::vector<Request>& writes);
-  void answer_write(Request& request, const store::Batch& batch, store::Result<store::BatchResult> result, const std::vector<store::Space>& spaces);
+  void after_write();
   void wait_for_work(std::unique_lock<std::mutex>& lock);
   void watch(Request& request);
   void tidy_up();
   void answer_reads(std::deque<Request>& turn);
   void answer_read(Request& request);
-  store::Result<std::vector<store::Space>> spaces_for(const std::vector<Request>& writes);
   void trace(const std::string& line) const;
   void trace_flush(const std::vector<store::Space>& spaces, const store::Batch& batch) const;
 

@@ -20,6 +20,11 @@ class MadeUpValues {
   std::string refusal(std::uint32_t generation) {
     return has_any_.load(std::memory_order_acquire) ? find_refusal(generation) : std::string();
   }
+  // Calls `visit(space, field)` for all that has been noted.
+  void each(const auto& visit) {
+    const std::lock_guard lock(mutex_);
+    for (const MadeUp& each : made_up_) visit(each.space, each.field);
+  }
 
  private:
   struct MadeUp {

@@ -34,6 +34,25 @@ void RecordFlow::ask() {
   });
 }
 
+void RecordFlow::take_page(data::Datum page) {
+  page_ = std::move(page);
+  rest_ = page_.text.view();
+  count_ = page_.kind == data::DatumKind::compact_list ? static_cast<std::size_t>(page_.integer) : page_.items.size();
+  given_ = 0;
+}
+
+RecordFlow::Position RecordFlow::position() const {
+  if (page_.kind == data::DatumKind::compact_list)
+    return {{.kind = page_.kind, .integer = static_cast<std::int64_t>(count_ - given_), .text = data::Text(rest_)}, from_, is_last_};
+  return {data::Datum::of_items({page_.items.begin() + static_cast<std::ptrdiff_t>(given_), page_.items.end()}), from_, is_last_};
+}
+
+void RecordFlow::resume(Position position) {
+  take_page(std::move(position.rest));
+  from_ = std::move(position.from);
+  is_last_ = position.is_last;
+}
+
 vm::NativeStatus RecordFlow::next(vm::NativeCall& call) {
   if (refusal_)
     if (const std::string why = refusal_(call.fibril, "fs"); !why.empty()) return call.raise(ErrorKind::denied, why);
@@ -57,10 +76,7 @@ vm::NativeStatus RecordFlow::next(vm::NativeCall& call) {
     is_asked_ = false;
     is_last_ = true;
     if (!*reply) return call.raise(reply->error().kind, reply->error().message);
-    page_ = std::move((*reply)->items[0]);
-    rest_ = page_.text.view();
-    count_ = page_.kind == data::DatumKind::compact_list ? static_cast<std::size_t>(page_.integer) : page_.items.size();
-    given_ = 0;
+    take_page(std::move((*reply)->items[0]));
     from_ = (*reply)->items[1].text.view();
     is_last_ = from_.empty();
     if (!is_last_) ask();

@@ -23,8 +23,19 @@ class RecordFlow final : public words::ItemStream {
   std::string plan() const override { return plan_of(*flow_); }
   vm::About about() const override { return flow_->about; }
 
+  // A checkpoint keeps the rest of the present page, because the loop may have changed the records before it.
+  struct Position {
+    data::Datum rest;
+    std::string from;
+    bool is_last = false;
+  };
+  Position position() const;
+  void resume(Position position);                // REQUIRES: nothing has been read
+  const Call& question() const { return question_; }
+
  private:
   struct Answered;
+  void take_page(data::Datum page);
   void ask();
 
   Driver& fs_;

@@ -126,6 +126,19 @@ void StoredDriver::open_flow(std::string pattern, Datum labels, FlowAnswer answe
   if (!accepted) answer(std::unexpected(node_is_stopping()));
 }
 
+std::expected<OpenedFlow, Failure> StoredDriver::reopen_flow(std::span<const std::string> paths) {
+  auto here = files(true);
+  if (!here) return std::unexpected(here.error());
+  store::FileReader reader(**here);
+  std::vector<store::FileRecord> records;
+  for (const std::string& path : paths) {
+    auto found = (*here)->find(path);
+    if (!found) return std::unexpected(failure_of(found.error()));
+    records.push_back(found->value_or(store::FileRecord{.labels = {{std::string(store::path_label), path}}}));
+  }
+  return make_stored_flow(io_, **here, std::move(records), std::move(reader));
+}
+
 std::expected<std::optional<std::string>, Failure> StoredDriver::text_of(const std::string& path, std::size_t bytes_max) {
   auto here = files(false);
   if (!here) return std::unexpected(here.error());

@@ -46,6 +46,8 @@ vm::About about_files(const std::vector<store::FileRecord>& files) {
 
 }  // namespace
 
+FileStamp stamp_of(const store::FileRecord& file) { return {file.size_bytes, file.version, file.stamp}; }
+
 OpenedFlow make_stored_flow(IoThread& io, store::FileStore& store, std::vector<store::FileRecord> files, store::FileReader reader) {
   auto flow = std::make_shared<Flow>();
   flow->from = Flow::From::stored;
@@ -53,6 +55,7 @@ OpenedFlow make_stored_flow(IoThread& io, store::FileStore& store, std::vector<s
   for (const store::FileRecord& file : files) {
     flow->paths.emplace_back(file.path());
     flow->sizes.push_back(file.size_bytes);
+    flow->stamps.push_back(stamp_of(file));
     flow->total += file.size_bytes;
   }
   if (flow->total >= vm::held_bytes_min) flow->layout = layout_of(store, files);

@@ -11,6 +11,9 @@
 
 namespace m31::runtime {
 
+// The version of a stored file takes the place of an inode.
+FileStamp stamp_of(const store::FileRecord& file);
+
 // It blocks, because it asks a shared store which members hold the files.
 OpenedFlow make_stored_flow(IoThread& io, store::FileStore& store, std::vector<store::FileRecord> files, store::FileReader reader);
 

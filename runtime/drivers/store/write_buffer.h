@@ -62,6 +62,7 @@ class WriteBuffer {
   bool empty() const { return entries_.empty(); }
   bool is_full() const { return entries_.size() >= limits_.entries_max || bytes_ >= limits_.bytes_max; }
   std::size_t entry_count() const { return entries_.size(); }
+  std::size_t bytes() const { return bytes_; }
   // Everything, leaving the buffer empty.
   Flush take();
 
