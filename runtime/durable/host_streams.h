@@ -1,0 +1,28 @@
+// HostStreams: saves and reopens the streams whose input is the runtime's: local files, stored files and records.
+#pragma once
+
+#include "kernel/words/saved_streams.h"
+
+namespace m31::runtime {
+
+class RecordFlow;
+struct SessionState;
+
+class HostStreams final : public words::StreamOrigins {
+ public:
+  // Local files are only reopened on the same machine.
+  HostStreams(SessionState& session, std::uint64_t machine) : session_(session), machine_(machine) {}
+
+  std::optional<std::string> describe(const vm::ChunkSource& source, bool is_unread) override;
+  std::expected<words::Counted<vm::ChunkSource>, std::string> reopen(std::string_view description,
+                                                                     const words::StreamMark& from) override;
+
+  static std::string save_records(const RecordFlow& flow);
+  words::Counted<vm::HostObject> restore_records(std::string_view bytes);  // Returns null if they are malformed.
+
+ private:
+  SessionState& session_;
+  const std::uint64_t machine_;
+};
+
+}  // namespace m31::runtime

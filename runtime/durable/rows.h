@@ -1,0 +1,46 @@
+// The rows of a checkpoint, as the session sees them. README.md lists what each kind holds.
+#pragma once
+
+#include <cstdint>
+#include <map>
+#include <ranges>
+#include <string>
+
+namespace m31::runtime {
+
+// The kinds with capital letters have a stored format, which later builds read. The others are only read by the build
+// that wrote them.
+enum class RowKind : char {
+  manifest = 'M',
+  state = 'S',
+  source = 'C',
+  name = 'N',
+  index = 'I',
+  output = 'O',
+  surroundings = 'e',
+  cell = 'c',
+  fibril = 'f',
+  channel = 'h',
+  sandbox = 's',
+  usage = 'u',
+  aliases = 'a',
+  writes = 'w',
+};
+inline bool is_portable(RowKind kind) { return static_cast<char>(kind) < 'a'; }
+
+struct RowKey {
+  RowKind kind{};
+  std::uint64_t id = 0;
+  auto operator<=>(const RowKey&) const = default;
+};
+
+// Among the changes of a checkpoint, an empty row is one that is to be removed.
+using Rows = std::map<RowKey, std::string>;
+
+inline auto rows_of_kind(const Rows& rows, RowKind kind) {
+  return std::ranges::subrange(rows.lower_bound({kind, 0}), rows.upper_bound({kind, UINT64_MAX}));
+}
+
+inline constexpr std::size_t saved_bytes_max = std::size_t{256} << 20;  // of one fibril, name or channel
+
+}  // namespace m31::runtime
