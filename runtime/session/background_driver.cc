@@ -8,7 +8,9 @@
 
 namespace m31::runtime {
 
-bool BackgroundDriver::has_work() const { return session_.has_something_out() || session_.errors->has_some(); }
+bool BackgroundDriver::has_work() const {
+  return session_.has_something_out() || session_.errors->has_some() || session_.is_durable;
+}
 
 void BackgroundDriver::acquire() {
   is_wanted_.store(true);

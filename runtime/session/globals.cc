@@ -13,7 +13,7 @@ namespace m31::runtime {
 void Globals::set(const std::string& name, const Value& value) {
   results_.forget(name);
   if (value.holder)
-    values_[name] = value;
+    values_[name] = {value.type, value.holder, ++last_version_};
   else
     values_.erase(name);
   if (is_interactive_) completion_.note_value(name, value.type, value.holder ? vm::get_global(*value.holder, name) : 0);
@@ -56,7 +56,8 @@ void Globals::copy_into(vm::Fibril& root, const types::Checked& checked, Cell& c
       if (const types::Type* type = results_.copy_into(root, symbol)) cell.global_types[std::string(symbol)] = type;
       continue;
     }
-    const auto& [type, holder] = known->second;
+    const types::Type* const type = known->second.type;
+    const Holder& holder = known->second.holder;
     if (symbol == "_") cell.global_types["_"] = type;          // which is set only when all else has run
     cell.global_types.try_emplace(std::string(symbol), type);  // not before those that it defines
     vm::set_global(root, symbol, type, copy_across(vm::heap_of(root), vm::get_global(*holder, symbol), type->is_ref));
@@ -77,11 +78,29 @@ void Globals::keep(const types::Checked& checked, const Holder& root) {
     else if (known != values_.end() && known->second.type != type)
       set(std::string(symbol), {});
   }
-  for (const std::string_view symbol : checked.cell->globals)
-    if (const auto known = values_.find(symbol); known != values_.end()) known->second.holder = root;
+  for (const std::string_view symbol : checked.cell->globals) {
+    const auto known = values_.find(symbol);
+    if (known == values_.end()) continue;
+    known->second.holder = root;
+    ++known->second.read_version;
+  }
   if (!is_interactive_) return;
   if (vm::holds_handles(*root)) vm::collect(vm::heap_of(*root));  // ends that the cell does not hold any more
   forget_old_values();
+}
+
+void Globals::each_value(const std::function<void(const NamedValue&)>& visit) const {
+  for (const auto& [name, value] : values_)
+    visit({name, value.type, vm::get_global(*value.holder, name), value.version, value.read_version});
+  results_.each(visit);
+}
+
+void Globals::restore(const NamedValue& value, const Holder& holder) {
+  vm::set_global(*holder, value.code.empty() ? value.name : "_", value.type, value.value);
+  if (value.code.empty())
+    set(std::string(value.name), {value.type, holder});
+  else
+    results_.add(value.name, *holder, value.code);
 }
 
 void Globals::each_holder(const std::function<void(vm::Fibril&)>& visit) const {

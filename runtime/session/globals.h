@@ -24,6 +24,11 @@ class Globals {
   void clear();
   const KeptResults& results() const { return results_; }
 
+  // ---- for checkpoints
+  void each_value(const std::function<void(const NamedValue&)>& visit) const;  // It includes the numbered results.
+  // Takes the value out of the heap of `holder`. Only a numbered result has `code`.
+  void restore(const NamedValue& value, const Holder& holder);
+
   struct Undone {
     std::string cell, names;
   };
@@ -34,6 +39,7 @@ class Globals {
   struct Value {
     const types::Type* type = nullptr;
     Holder holder;  // null: there was none
+    std::uint64_t version = 0, read_version = 0;
   };
   using Values = std::map<std::string, Value, std::less<>>;
   struct Step {
@@ -47,6 +53,7 @@ class Globals {
   const bool is_interactive_;
   DataCompletion& completion_;
   Values values_;
+  std::uint64_t last_version_ = 0;
   KeptResults results_;
   std::deque<Step> steps_;  // the latest last; the Program has the same, and perhaps older ones
 };

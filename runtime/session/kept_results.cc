@@ -8,6 +8,7 @@
 #include "kernel/vm/look.h"
 #include "kernel/vm/message.h"
 #include "kernel/vm/object_walk.h"
+#include "kernel/vm/saved_state.h"
 
 namespace m31::runtime {
 
@@ -68,6 +69,7 @@ void KeptResults::add(std::string_view name, vm::Fibril& root, std::string_view 
     bytes -= largest->bytes;
     results_.erase(largest);
   }
+  result.version = ++added_;
   results_.push_back(std::move(result));
   if (results_.size() > types::result_cells_max) results_.pop_front();
 }
@@ -92,6 +94,12 @@ const types::Type* KeptResults::copy_into(vm::Fibril& root, std::string_view nam
     throw;
   }
   return found->type;
+}
+
+void KeptResults::each(const std::function<void(const NamedValue&)>& visit) const {
+  for (const Result& result : results_)
+    visit({result.name, result.type, result.message ? vm::value_in(*result.message) : result.scalar, result.version,
+           result.version, result.code});
 }
 
 Event KeptResults::listing() const {

@@ -10,6 +10,16 @@
 
 namespace m31::runtime {
 
+// A name or a numbered result, for checkpoints.
+struct NamedValue {
+  std::string_view name;
+  const types::Type* type = nullptr;
+  vm::Slot value = 0;
+  std::uint64_t version = 0;       // It differs whenever the name is assigned.
+  std::uint64_t read_version = 0;  // It also differs when a cell has read the name, and may have closed an end in it.
+  std::string_view code;           // of a result
+};
+
 class KeptResults {
  public:
   // Keeps the `_` of an ended cell under `name`, if it fits, and drops other results to make room.
@@ -17,6 +27,8 @@ class KeptResults {
   void forget(std::string_view name);
   // Sets the global `name` of a new fibril and returns its type. Returns null if there is no such result.
   const types::Type* copy_into(vm::Fibril& root, std::string_view name);
+  // Calls `visit` for each, the oldest first. The value may only be read.
+  void each(const std::function<void(const NamedValue&)>& visit) const;
   Event listing() const;  // what `:results` shows
 
  private:
@@ -29,9 +41,11 @@ class KeptResults {
     std::unique_ptr<vm::Message, Discard> message;  // null for a scalar and for None
     vm::Slot scalar = 0;
     std::size_t bytes = 0;
+    std::uint64_t version = 0;
   };
 
   std::deque<Result> results_;  // the latest last
+  std::uint64_t added_ = 0;
 };
 
 }  // namespace m31::runtime

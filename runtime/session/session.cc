@@ -35,6 +35,7 @@
 #include "runtime/scheduler/session_state.h"
 #include "runtime/session/background_driver.h"
 #include "runtime/session/cell_result.h"
+#include "runtime/session/durable_session.h"
 #include "runtime/session/globals.h"
 #include "runtime/session/ignored_files.h"
 #include "runtime/session/module_files.h"
@@ -128,9 +129,11 @@ class SessionImplementation final : public LocalSession, private CodeSource, pri
   ~SessionImplementation() override {
     if (!state_.home) return;
     watchable_.close();
-    state_.cancel_all();
+    // A checkpoint must not record that the fibrils were stopped.
+    if (!durable_) state_.cancel_all();
     background_driver_.end();
     state_.home->enter();
+    durable_.reset();
     state_.stop_all();
     if (node_->constellation()) node_->constellation()->forget(state_.id());
     state_.errors->close();
@@ -150,6 +153,8 @@ class SessionImplementation final : public LocalSession, private CodeSource, pri
   }
 
   Outcome eval(std::string name, std::string source, const EventSink& sink, std::string_view cell_id) override;
+  std::expected<DurableSession*, std::string> make_durable(DurableStart start) override;
+  Outcome catch_up(const EventSink& sink) override;
 
   void change_face(const SessionOptions& options) override {
     options_.stream_value = options.stream_value;
@@ -189,6 +194,7 @@ class SessionImplementation final : public LocalSession, private CodeSource, pri
   types::Checked check(const syntax::SourcePtr& text, std::string_view cell_id = {});
   void see_environment();                        // what is completed is seen from the place that the next cell runs in
   Outcome run_cell(const types::Checked& checked, const std::string& name, const EventSink& sink);
+  Outcome finish_cell(const types::Checked& checked, const EventSink& sink);
   vm::Fibril* make_root(const types::Checked& checked);
   void run_root(vm::Fibril* vm, const core::FnInstance* instance, Sandbox* sandbox);
   bool ask_to_import(const syntax::SourcePtr& text, const EventSink& sink);
@@ -216,6 +222,8 @@ class SessionImplementation final : public LocalSession, private CodeSource, pri
   Globals globals_{options_.interactive, data_completion_};
   DeadlockWatch deadlock_watch_;
   BackgroundDriver background_driver_{state_};
+  std::unique_ptr<DurableSession> durable_;
+  std::optional<types::Checked> restored_cell_;  // It was running, and catch_up goes on with it.
 };
 
 const code::FnCode* SessionImplementation::generate(const core::FnInstance* instance) {
@@ -256,7 +264,38 @@ types::Checked SessionImplementation::check(const syntax::SourcePtr& text, std::
   assistant_.forget();
   if (checked.ok() && node_->constellation()) node_->constellation()->add_cell(state_.id(), program_.export_last_cell());
   if (checked.ok() && !node_->scheduler().torment().peer.empty()) exported_cells_.push_back(program_.export_last_cell());
+  if (checked.ok() && durable_) durable_->note_checked(program_.export_last_cell(), checked);
   return checked;
+}
+
+std::expected<DurableSession*, std::string> SessionImplementation::make_durable(DurableStart start) {
+  const auto import = [this](const std::string& exported) {
+    std::unique_lock lock(program_mutex_);
+    auto checked = program_.import_cell(exported);
+    if (!node_->scheduler().torment().peer.empty()) exported_cells_.push_back(exported);
+    lock.unlock();
+    if (checked) generate(checked->cell);
+    if (checked && node_->constellation()) node_->constellation()->add_cell(state_.id(), exported);
+    return checked;
+  };
+  {
+    const ProcessorScope scope(state_, background_driver_, state_.between_cells, false);
+    durable_ = std::make_unique<DurableSession>(DurableSession::Parts{state_, background_driver_, globals_, entered_}, start);
+    auto restored = durable_->restore(std::move(start.checkpoint), import);
+    if (!restored) return std::unexpected(restored.error());
+    restored_cell_ = std::move(*restored);
+  }
+  see_environment();
+  return durable_.get();
+}
+
+Outcome SessionImplementation::catch_up(const EventSink& sink) {
+  if (!durable_) return Outcome::ok;
+  const ProcessorScope scope(state_, background_driver_, sink, options_.interactive);
+  const std::optional<types::Checked> cell = std::exchange(restored_cell_, std::nullopt);
+  if (!cell) return Outcome::ok;
+  drive_root();
+  return finish_cell(*cell, sink);
 }
 
 void SessionImplementation::see_environment() {
@@ -384,9 +423,14 @@ Outcome SessionImplementation::run_cell(const types::Checked& checked, const std
     sink(lacks_memory("to copy the names that this cell reads"));
     return Outcome::failed;
   }
+  if (durable_) durable_->begin_root();
   run_root(made, checked.cell, entered_.empty() ? nullptr : entered_.back().sandbox.get());
-  hear_the_rest();
+  return finish_cell(checked, sink);
+}
 
+// Its root has ended.
+Outcome SessionImplementation::finish_cell(const types::Checked& checked, const EventSink& sink) {
+  hear_the_rest();
   FibrilRecord& root = *state_.root;
   const auto ended = state_.root_state;
   Globals::Holder holder(root.vm, &vm::destroy);
