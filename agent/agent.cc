@@ -21,7 +21,7 @@ namespace {
 
 constexpr std::size_t process_bytes_min = std::size_t{128} << 20, unaccounted_bytes_max = std::size_t{128} << 20;
 
-constexpr std::uint64_t address_check_ticks = 20;
+constexpr std::uint64_t address_check_ticks = 20, session_check_ticks = 10;
 
 std::size_t allocated_bytes() {
   const struct mallinfo2 heap = ::mallinfo2();
@@ -154,6 +154,7 @@ void Agent::tick() {
   }
   worker_.tick();
   logins_.reap(std::ref(log_));
+  if (ticks_ % session_check_ticks == 1 && options_.local) logins_.restart_sessions(login_options(), std::ref(log_));
   reap_mappers();
   tend_store();
   // No option of libzmq bounds a message of many parts, and it says nothing of one before its last.

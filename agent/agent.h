@@ -78,6 +78,7 @@ class Agent {
   Served relay(const Identity& peer, const std::string& to);
   Served accept_relayed(const runtime::Key& relay, const std::string& from);  // any thread
   Served log_in(const Identity& peer, runtime::Service service, const std::string& argument);
+  runtime::LoginOptions login_options() const { return {options_.name, options_.memory_bytes_max, is_member()}; }
   Served start_mapper(Client& client, bool reads_stored_files);
   void reap_mappers();
 

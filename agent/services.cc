@@ -10,6 +10,7 @@
 //   attach       logins           SessionRequest        the session's socket
 //   sessions     logins           -                     SessionInfo of each
 //   end_session  logins           its name              -
+//   keep_session logins           SessionTicket         the number of this machine, which may now adopt the session
 //   top          logins           its name              the socket on which the session answers `m31sh top`
 //   map          runs             -                     a process for the splits of a flow; confined without a login
 //                                 for_held_texts        a confined one that reads this member's stored blocks
@@ -45,6 +46,7 @@ bool needs_same_build(Service service) {
     case Service::attach:
     case Service::sessions:
     case Service::end_session:
+    case Service::keep_session:
     case Service::top:
     case Service::map:
       break;
@@ -94,6 +96,7 @@ Agent::Served Agent::serve(const Identity& peer, Service service, const std::str
     case Service::attach:
     case Service::sessions:
     case Service::end_session:
+    case Service::keep_session:
     case Service::top:
       return log_in(peer, service, argument);
     case Service::store:
@@ -140,7 +143,8 @@ Agent::Served Agent::log_in(const Identity& peer, Service service, const std::st
     return std::unexpected(access_.why_no_login(peer));
   }
   if (service == Service::sessions) return codec::encode(list_sessions());
-  const LoginOptions options{options_.name, options_.memory_bytes_max, is_member()};
+  if (service == Service::keep_session) return keep_session_ticket(argument);
+  const LoginOptions options = login_options();
   log_("login", who + (service == Service::call     ? " uses programs and files"
                        : service == Service::map    ? " runs the splits of a flow"
                        : service == Service::attach ? " attaches a session"

@@ -77,6 +77,7 @@ std::expected<std::string, std::string> install_kernelspec(const std::string& di
   if (!agents.slurm_options.empty()) command.insert(command.end(), {"--slurm-args", agents.slurm_options});
   if (!agents.store.empty()) command.insert(command.end(), {"--store", agents.store});
   if (!agents.attach.empty()) command.insert(command.end(), {"--attach", agents.attach});
+  if (agents.is_durable) command.emplace_back("--durable");
   const nlohmann::json spec = {{"argv", command},
                                {"display_name", agents.attach.empty() ? "M31" : "M31 (" + agents.attach + ")"},
                                {"language", "m31"},

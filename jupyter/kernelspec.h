@@ -9,6 +9,7 @@ namespace m31::jupyter {
 
 struct Agents {                                   // the options of these names; empty: not given
   std::string connect, attach, slurm_options, store;
+  bool is_durable = false;
 };
 
 // PREFIX/share/jupyter; the user's own without a prefix, which Jupyter looks into.

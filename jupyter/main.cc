@@ -38,7 +38,8 @@ constexpr const char* usage =
     "  --connect AGENTS    also run work on these agents (default: $M31_CONSTELLATION)\n"
     "  --slurm-args TEXT   extra srun options for each agent started by slurm:N\n"
     "  --store STORE       the store that `fs` uses: local (the default), shared, or a directory\n"
-    "  --attach NAME       run cells in the session NAME on the first agent; the kernel is installed as `m31-NAME`\n";
+    "  --attach NAME       run cells in the session NAME on the first agent; the kernel is installed as `m31-NAME`\n"
+    "  --durable           save that session in its store if it is new, so that it survives a crash or a reboot\n";
 constexpr std::size_t text_bytes_default = std::size_t{2} << 20;
 
 std::string this_executable() {
@@ -99,6 +100,7 @@ int serve(const std::string& connection_file, const jupyter::Agents& agents) {
   runtime::NodeOptions node_options;
   if (const auto chosen = runtime::choose_agents(agents.connect, {}, node_options, agents.slurm_options); !chosen) return wrong(chosen.error());
   runtime::choose_store(agents.store, node_options);
+  node_options.is_durable = agents.is_durable;
   node_options.tell = [&](const std::string& line) { kernel.tell(line); };
   node_options.make_driver = [&](std::string_view name, runtime::Node&) -> std::unique_ptr<runtime::Driver> {
     if (name == "stdin") return questions.make_driver();
@@ -128,6 +130,8 @@ int main(int argc, char** argv) {
   std::vector<std::string> options(argv + 1, argv + argc);
   const bool has_connect = std::ranges::count(options, "--connect") > 0;
   jupyter::Agents agents{take_option(options, "--connect"), take_option(options, "--attach"), take_option(options, "--slurm-args"), take_option(options, "--store")};
+  agents.is_durable = std::erase(options, "--durable") > 0;
+  if (agents.is_durable && agents.attach.empty()) return wrong("--durable needs a session with a name: add `--attach NAME`");
   if (has_connect && runtime::is_blank_list(agents.connect)) {
     std::fprintf(stderr, "m31-kernel: %s\n", runtime::blank_list_warning);
     agents.connect.clear();

@@ -144,6 +144,7 @@ int run(Options options) {
     return 2;
   }
   m31::runtime::choose_store(options.store, node_options);
+  node_options.is_durable = options.is_durable;
   node_options.reads_stale = options.consistency == "local";
   m31::runtime::SessionOptions session_options;
   session_options.arguments = options.arguments;

@@ -94,6 +94,7 @@ std::expected<Options, Usage> parse_options(int argc, const char* const* argv) {
       ->type_name("FILE");
   app.add_option("--attach", options.attach, "run in a session on the first agent; a named session keeps running after this shell exits")
       ->type_name("[NAME]");
+  app.add_flag("--durable", options.is_durable, "save a new named session in its store, so that it survives a crash, a reboot, or with --store shared the loss of its machine");
   app.add_option("--place", options.place, "what to run on agents: auto (work that benefits; the default), agents (all spawned fibrils), away (the main program too)")
       ->type_name("RULE:{auto,agents,away}");
   // Everything from the first word that is no option on belongs to the script.
@@ -122,6 +123,8 @@ std::expected<Options, Usage> parse_options(int argc, const char* const* argv) {
   } else if (!rest.empty() && rest[0].size() > 1 && rest[0][0] == '-') {
     return std::unexpected(Usage{"m31sh: unknown option " + rest[0] + "\ntry: m31sh --help\n", 2});
   }
+  if (options.is_durable && options.attach.value_or("").empty())
+    return std::unexpected(Usage{"m31sh: --durable needs a session with a name: add `--attach NAME`\n", 2});
   if (options.attach && !options.spans.empty())
     return std::unexpected(Usage{"m31sh: --spans cannot be combined with --attach: call `sys.spans(() => ..)` in the session instead\n", 2});
   if (tsv + csv + json + m31 > 1)

@@ -27,6 +27,7 @@ struct Options {
   std::string store, consistency;
   std::string spans;                            // This is the file of --spans, or empty.
   std::optional<std::string> attach;            // the name of a session at an agent; empty: it ends with the shell
+  bool is_durable = false;
   std::vector<std::string> warnings;            // about the command line, for standard error
 };
 

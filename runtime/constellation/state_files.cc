@@ -43,7 +43,7 @@ std::expected<void, std::string> write_state_file(std::string_view name, std::st
   const int error = errno;
   ::unlink(temporary.c_str());
   if (!is_written) return std::unexpected(path + ": " + system_message(error));
-  ::fsync(Fd(::open(state_path("").c_str(), O_RDONLY | O_CLOEXEC)).get());
+  ::fsync(Fd(::open(path.substr(0, path.rfind('/')).c_str(), O_RDONLY | O_CLOEXEC)).get());
   return {};
 }
 

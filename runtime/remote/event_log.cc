@@ -13,8 +13,15 @@ constexpr std::size_t log_window_bytes = std::size_t{512} << 10;
 constexpr off_t spool_bytes_max = off_t{1} << 30;
 }  // namespace
 
+void EventLog::begin_durably(std::uint64_t first, SavedOutput& saved) {
+  const std::lock_guard lock(mutex_);
+  at_ = {first, first, first, first};
+  saved_ = &saved;
+}
+
 void EventLog::append(std::string entry, bool may_wait) {
   std::unique_lock lock(mutex_);
+  if (saved_) saved_->add(at_.end, entry);
   overflow_.push_back(std::move(entry));
   ++at_.end;
   while (!place_overflow() && may_wait && !is_closed_)
@@ -99,6 +106,7 @@ void EventLog::heard(std::uint64_t next) {
     bytes_ -= entries_.front().size();
     entries_.pop_front();
   }
+  if (saved_) saved_->heard(at_.first);
   read_spool();
   place_overflow();
   has_room_.notify_all();

@@ -12,6 +12,7 @@
 #include <mutex>
 
 #include "runtime/io/fd.h"
+#include "runtime/remote/saved_output.h"
 #include "runtime/remote/session_protocol.h"
 
 namespace m31::runtime {
@@ -24,6 +25,8 @@ class EventLog {
 
   explicit EventLog(Fd spool) : spool_(std::move(spool)) {}
 
+  // Before the first entry: numbers them from `first` on, and gives a copy of each to `saved`.
+  void begin_durably(std::uint64_t first, SavedOutput& saved);
   void append(std::string entry, bool may_wait);
   void close();  // nobody waits from now on
 
@@ -45,6 +48,7 @@ class EventLog {
   std::deque<std::string> entries_;   // from `first` on
   std::size_t bytes_ = 0;             // of them
   std::deque<std::string> overflow_;  // behind the spool: those that have no room yet
+  SavedOutput* saved_ = nullptr;
   const Fd spool_;
   off_t spool_read_ = 0, spool_end_ = 0;
   bool is_attached_ = false, is_closed_ = false;

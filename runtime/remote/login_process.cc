@@ -12,8 +12,10 @@
 #include "runtime/addresses/address.h"
 #include "runtime/constellation/state_files.h"
 #include "runtime/drivers/spawn_process.h"
+#include "runtime/launchers/build_id.h"
 #include "runtime/mappers/agent/split_server.h"
 #include "runtime/node/free_memory.h"
+#include "runtime/node/node.h"
 #include "runtime/remote/call_server.h"
 #include "runtime/remote/session_folder.h"
 #include "runtime/remote/session_server.h"
@@ -33,9 +35,8 @@ namespace {
 constexpr int login_client_fd = 3, login_listener_fd = 4;
 constexpr std::size_t login_start_bytes_max = std::size_t{64} << 10;  // a socket takes it without a reader
 
-NodeOptions node_options_of(const LoginStart& start) {
+NodeOptions node_options_of(const LoginStart& start, const SessionRequest& request) {
   const auto& [agent_name, memory_bytes_max, is_member] = start.options;
-  const SessionRequest& request = start.request;
   NodeOptions node{.connect = request.connect,
                    .place = request.place,
                    .processors = request.processors,
@@ -43,13 +44,39 @@ NodeOptions node_options_of(const LoginStart& start) {
                    .trace = request.trace,
                    .name = agent_name,
                    .uses_shared_store = request.uses_shared_store,
-                   .reads_stale = request.reads_stale};
+                   .reads_stale = request.reads_stale,
+                   .is_durable = request.is_durable};
   if (start.is_session && is_member)
     node.connect = "local:" + agent_name + (node.connect.empty() ? "" : "\n") + node.connect;
   if (request.fibrils_max > 0) node.fibrils_max = request.fibrils_max;
   node.memory_bytes_max =
       request.memory_bytes_max ? std::min(request.memory_bytes_max, memory_bytes_max) : memory_bytes_max;
   return node;
+}
+
+void serve_session(const LoginStart& start) {
+  const SessionRequest& asked = start.request;
+  Fd face(login_client_fd);
+  const auto files = SessionFiles::of(asked.name);
+  auto ticket = files ? files->read_ticket() : std::nullopt;
+  if (ticket && files->is_ending()) {
+    const auto removed = remove_durable_session(*make_node(node_options_of(start, ticket->request())), *files, *ticket);
+    if (!removed)
+      return turn_face_away(
+          std::move(face),
+          attach::Goodbye{"the earlier session of this name cannot be removed yet: " + removed.error()});
+    ticket.reset();
+  }
+  if (!ticket && asked.must_exist)
+    return turn_face_away(std::move(face), attach::Goodbye{std::string(session_was_ended)});
+  const SessionRequest request = ticket ? ticket->request() : asked;
+  SessionServer server(request, start.has_died_before && !request.is_durable);
+  using Cause = SessionClaim::Cause;
+  if (ticket)
+    server.make_durable(*ticket, asked.must_exist ? Cause::restart : Cause::attaching);
+  else if (files && asked.is_durable)
+    server.make_durable(SessionTicket::for_new(asked), Cause::creation);
+  server.run(node_options_of(start, request), std::move(face), Fd(asked.name.empty() ? -1 : login_listener_fd));
 }
 
 }  // namespace
@@ -101,10 +128,34 @@ std::expected<Fd, std::string> LoginProcesses::open_session(std::string_view byt
   if (Fd socket = files->connect(); socket.is_open()) return socket;
   if (errno != ENOENT && errno != ECONNREFUSED) return std::unexpected(system_message(errno));
   const bool has_died_before = files->read_info().has_value();
-  if (request->must_exist) return std::unexpected(std::string(has_died_before ? session_has_died : "it was ended"));
+  if (request->must_exist && (!files->read_ticket() || files->is_ending()))
+    return std::unexpected(std::string(has_died_before ? session_has_died : session_was_ended));
+  if (request->must_exist && !files->failure().empty())
+    return std::unexpected(restore_failure(request->name, files->failure()));
   const auto listener = files->listen();
   if (!listener) return std::unexpected(listener.error());
   return spawn({options, true, has_died_before, *request}, *listener);
+}
+
+void LoginProcesses::restart_sessions(const LoginOptions& options, const Log& log) {
+  for (const std::string& name : sessions_with_tickets()) {
+    const auto files = SessionFiles::of(name);
+    const auto has_process = [&] { return files->connect().is_open() || (errno != ENOENT && errno != ECONNREFUSED); };
+    if (!files || has_process()) continue;
+    const Fd lock = lock_state_file("sessions", false);
+    const auto ticket = files->read_ticket();
+    if (!lock.is_open() || !ticket || has_process()) continue;
+    if (!files->is_ending() && !files->failure().empty()) continue;
+    if (!files->is_ending() && ticket->build != build_id()) {
+      files->set_failure("it was saved by m31 " + ticket->build + ": attach to it to restore its names");
+      continue;
+    }
+    const auto listener = files->listen();
+    const auto started =
+        listener ? spawn({options, true, false, {name, true}}, *listener) : std::unexpected(listener.error());
+    log("login", started ? "started a process for the durable session " + name
+                         : "cannot restart the session " + name + ": " + started.error());
+  }
 }
 
 void login_process_main() {
@@ -121,10 +172,9 @@ void login_process_main() {
     serve_splits_with_files(login_client_fd);
   }
   if (start->is_session)
-    SessionServer(start->request, start->has_died_before)
-        .run(node_options_of(*start), Fd(login_client_fd), Fd(start->request.name.empty() ? -1 : login_listener_fd));
+    serve_session(*start);
   else
-    serve_calls(login_client_fd, node_options_of(*start));
+    serve_calls(login_client_fd, node_options_of(*start, start->request));
   ::_exit(0);
 }
 

@@ -29,6 +29,8 @@ class LoginProcesses {
   // `request`: a SessionRequest. The session is started unless it runs.
   std::expected<Fd, std::string> open_session(std::string_view request, const LoginOptions& options);
   void reap(const Log& log);
+  // Starts a process for each ticket of a durable session that has none.
+  void restart_sessions(const LoginOptions& options, const Log& log);
 
  private:
   std::expected<Fd, std::string> spawn(const LoginStart& start, const Fd& listener);

@@ -9,11 +9,13 @@
 
 #include "kernel/base/cancel.h"
 #include "kernel/data/codec.h"
+#include "runtime/concurrency/guarded.h"
 #include "runtime/constellation/constellation.h"
 #include "runtime/drivers/terminal_loan.h"
 #include "runtime/node/node.h"
 #include "runtime/remote/face_terminal.h"
 #include "runtime/remote/session_client.h"
+#include "runtime/remote/ticket_sharing.h"
 #include "runtime/wire/address_list.h"
 
 namespace m31::runtime {
@@ -27,7 +29,7 @@ class RemoteSession final : public Session, private Canceller {
  public:
   RemoteSession(std::shared_ptr<Node> node, const std::string& agent, const SessionRequest& request,
                 SessionOptions options)
-      : title_(request.name.empty() ? agent : agent + ":" + request.name),
+      : name_(request.name),
         options_(std::move(options)),
         node_(std::move(node)),
         client_(io_, *node_, agent, request, options_,
@@ -35,7 +37,14 @@ class RemoteSession final : public Session, private Canceller {
                  [this](const std::string& text) {
                    terminal_->lend(false);
                    push(note(text));
-                 }}) {}
+                 },
+                 [this](const std::string& now) { agent_.set(now); },
+                 [this](std::uint64_t last) {
+                   push(note("the last cells had not been saved, and are lost: run them again"));
+                   push(attach::CellEnded{last, static_cast<std::uint8_t>(Outcome::failed)});
+                 }}) {
+    agent_.set(agent);
+  }
 
   ~RemoteSession() override {
     std::unique_lock lock(mutex_);
@@ -58,11 +67,26 @@ class RemoteSession final : public Session, private Canceller {
     });
     std::unique_lock lock(mutex_);
     changed_.wait(lock, [this] { return welcome_.first > 0 || goodbye_; });
-    if (welcome_.first == 0) return std::unexpected(title_ + ": " + goodbye_.value_or(""));
+    if (welcome_.first == 0) return std::unexpected(location() + ": " + goodbye_.value_or(""));
     shown_ = acknowledged_ = welcome_.first;
     cells_ = welcome_.cells;
     ended_ = {.number = cells_ - welcome_.is_running, .place = welcome_.place};
     return {};
+  }
+
+  // Gives the key of a durable session to the members that may adopt it, and says which those are.
+  void announce_durability(bool was_asked_for, bool uses_prompt) {
+    std::unique_lock lock(mutex_);
+    const std::optional<attach::Durable> durable = durable_;
+    lock.unlock();
+    if (!durable && was_asked_for)
+      push(note_event(name_ + " is not durable, because it was created without --durable"));
+    if (!durable) return;
+    const SharedTicket shared = share_ticket(*node_->constellation(), *durable);
+    io_.post([this, keepers = shared.keepers] {
+      for (const std::string& agent : keepers) client_.add_keeper(agent);
+    });
+    if (welcome_.cells == 0 || uses_prompt) push(note_event(describe_durability(name_, *durable, shared)));
   }
 
   Outcome catch_up(const EventSink& sink) override {
@@ -139,16 +163,20 @@ class RemoteSession final : public Session, private Canceller {
   }
 
   std::string place() const override { return ended_.place; }
-  std::string location() const override { return title_; }
+  std::string location() const override { return name_.empty() ? agent_.get() : agent_.get() + ":" + name_; }
   std::optional<int> exit_status() const override {
     return ended_.exits ? std::optional<int>(ended_.exit_status) : std::nullopt;
   }
 
  private:
-  using Item = std::variant<std::string, attach::DriverCall, Event>;  // an entry, a call, or a note of this side
+  struct Jump {  // The next entry has this number, because the session was restarted.
+    std::uint64_t number = 0;
+  };
+  // This is an entry, a call, or something that this side has to say.
+  using Item = std::variant<std::string, attach::DriverCall, Event, attach::CellEnded, Jump>;
 
   bool is_cancelled(std::size_t) override { return is_interrupted_; }
-  Event note(const std::string& text) const { return note_event(title_ + ": " + text); }
+  Event note(const std::string& text) const { return note_event(location() + ": " + text); }
 
   void on_loop(const std::function<void()>& task) {
     if (io_.is_current()) return task();
@@ -170,11 +198,18 @@ class RemoteSession final : public Session, private Canceller {
   // ---- on the loop
   void came(attach::FromSession message) {
     std::unique_lock lock(mutex_);
-    if (auto* welcome = std::get_if<attach::Welcome>(&message)) welcome_ = *welcome;
+    if (auto* welcome = std::get_if<attach::Welcome>(&message)) {
+      welcome_ = *welcome;
+      received_ = welcome->first;
+    }
+    if (auto* durable = std::get_if<attach::Durable>(&message)) durable_ = std::move(*durable);
     if (auto* answer = std::get_if<attach::QueryAnswer>(&message)) answer_ = std::move(*answer);
     if (auto* call = std::get_if<attach::DriverCall>(&message)) items_.emplace_back(std::move(*call));
-    if (auto* some = std::get_if<attach::Entries>(&message))
+    if (auto* some = std::get_if<attach::Entries>(&message)) {
+      if (some->first != received_) items_.emplace_back(Jump{some->first});
+      received_ = some->first + some->entries.size();
       std::ranges::move(some->entries, std::back_inserter(items_));
+    }
     if (auto* goodbye = std::get_if<attach::Goodbye>(&message)) {
       goodbye_ = goodbye->why;
       if (!is_face_reading_) items_.emplace_back(note(goodbye->why));
@@ -224,7 +259,7 @@ class RemoteSession final : public Session, private Canceller {
       changed_.wait(lock, [this] { return !items_.empty() || goodbye_; });
       if (items_.empty()) {
         ended_ = {cells_, static_cast<std::uint8_t>(Outcome::failed), {}, true, 1};
-        const std::string text = "error: " + title_ + ": " + goodbye_.value_or("") + "\n";
+        const std::string text = "error: " + location() + ": " + goodbye_.value_or("") + "\n";
         lock.unlock();
         sink({.kind = Event::Kind::error, .text = text, .ok = false});
         return sink({.kind = Event::Kind::done, .ok = false});
@@ -254,10 +289,15 @@ class RemoteSession final : public Session, private Canceller {
   void show(Item& item, const EventSink& sink) {
     if (auto* own = std::get_if<Event>(&item)) return show_event(std::move(*own), sink);
     if (const auto* call = std::get_if<attach::DriverCall>(&item)) return on_loop([&] { client_.serve(*call); });
+    if (const auto* ended = std::get_if<attach::CellEnded>(&item)) return end_cell(*ended, sink);
+    if (const auto* jump = std::get_if<Jump>(&item)) {
+      shown_ = jump->number;
+      return;
+    }
     const auto entry = codec::decode<attach::Entry>(std::get<std::string>(item)).value_or(attach::Said{});
     ++shown_;
     if (const auto* said = std::get_if<attach::Said>(&entry)) return show_said(*said, sink);
-    if (const auto* ended = std::get_if<attach::CellEnded>(&entry); ended && !io_.is_current()) ended_ = *ended;
+    if (const auto* ended = std::get_if<attach::CellEnded>(&entry)) return end_cell(*ended, sink);
     if (const auto* output = std::get_if<attach::TerminalOutput>(&entry); output && !io_.is_current()) {
       sink({.kind = Event::Kind::pause});
       is_terminal_lent_ = output->is_lent;
@@ -266,6 +306,14 @@ class RemoteSession final : public Session, private Canceller {
         terminal_->show(*output);
       });
     }
+  }
+
+  void end_cell(const attach::CellEnded& ended, const EventSink& sink) {
+    if (io_.is_current() || ended.number <= last_done_) return;
+    ended_ = ended;
+    if (!durable_) return;
+    last_done_ = ended.number;
+    show_event({.kind = Event::Kind::done, .ok = static_cast<Outcome>(ended.outcome) == Outcome::ok}, sink);
   }
 
   void show_said(const attach::Said& said, const EventSink& sink) try {
@@ -293,7 +341,8 @@ class RemoteSession final : public Session, private Canceller {
     if (std::exchange(acknowledged_, shown_) != shown_) io_.post([this, next = shown_] { client_.heard(next); });
   }
 
-  const std::string title_;
+  const std::string name_;
+  Guarded<std::string> agent_;
   const SessionOptions options_;
   IoThread io_;  // outlives the node, whose drivers post their last answers to it
   const std::shared_ptr<Node> node_;
@@ -308,11 +357,13 @@ class RemoteSession final : public Session, private Canceller {
   std::deque<Item> items_;
   bool is_face_reading_ = true;  // else the loop does
   attach::Welcome welcome_;
+  std::optional<attach::Durable> durable_;  // It does not change after the Welcome.
+  std::uint64_t received_ = 0;
   std::optional<std::string> goodbye_;
   attach::QueryAnswer answer_;
   std::uint64_t last_query_ = 0;
 
-  std::uint64_t shown_ = 0, acknowledged_ = 0, acknowledged_ns_ = 0, cells_ = 0;
+  std::uint64_t shown_ = 0, acknowledged_ = 0, acknowledged_ns_ = 0, cells_ = 0, last_done_ = 0;
   attach::CellEnded ended_;
   std::set<std::string> own_cells_;
   std::string last_cell_;
@@ -335,7 +386,8 @@ SessionRequest request_for(const std::string& name, const NodeOptions& node, std
           .trace = node.trace,
           .store_directory = node.store_directory,
           .uses_shared_store = node.uses_shared_store,
-          .reads_stale = node.reads_stale};
+          .reads_stale = node.reads_stale,
+          .is_durable = node.is_durable};
 }
 
 }  // namespace
@@ -354,8 +406,10 @@ std::expected<std::unique_ptr<Session>, std::string> attach_session(NodeOptions 
   const std::vector<AgentInfo> agents = node->constellation()->agents();
   if (agents.empty() || !agents[0].is_requested || agents[0].status.state == WorkerStatus::State::unreachable)
     return std::unexpected(problems.empty() ? "that agent is not a member any more: see `m31d status`" : problems[0]);
+  const bool uses_prompt = options.interactive;
   auto session = std::make_unique<RemoteSession>(std::move(node), agents[0].status.name, request, std::move(options));
   if (const auto connected = session->connect(); !connected) return std::unexpected(connected.error());
+  session->announce_durability(request.is_durable, uses_prompt);
   return session;
 }
 

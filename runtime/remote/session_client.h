@@ -1,5 +1,6 @@
 // SessionClient: a face's connection to a session at an agent. When the link to one with a name breaks, it attaches
-// again and goes on at the entry where it was. It serves the session's calls for the face's input and drivers.
+// again and goes on at the entry where it was, also if the session has been restarted or has moved.
+// It serves the session's calls for the face's input and drivers.
 //
 // Thread: that of the loop.
 #pragma once
@@ -8,6 +9,7 @@
 
 #include "runtime/io/io_thread.h"
 #include "runtime/remote/session_protocol.h"
+#include "runtime/remote/session_search.h"
 #include "runtime/wire/frame_stream.h"
 #include "runtime/wire/tunnels.h"
 
@@ -16,8 +18,10 @@ namespace m31::runtime {
 class SessionClient {
  public:
   struct Handlers {
-    std::function<void(attach::FromSession)> came;  // one Welcome first and one Goodbye last; Entries without a gap
+    std::function<void(attach::FromSession)> came;  // one Welcome first and one Goodbye last; Entries in order
     std::function<void(const std::string&)> note;
+    std::function<void(const std::string& agent)> attached;
+    std::function<void(std::uint64_t last)> lost_cells;  // A restart has lost the cells up to this one.
   };
 
   SessionClient(IoThread& io, Node& node, std::string agent, SessionRequest request, const SessionOptions& options,
@@ -32,12 +36,19 @@ class SessionClient {
   void heard(std::uint64_t next);
   void serve(const attach::DriverCall& call);
   void detach();
-  bool reads_terminal() const { return reads_terminal_; }  // any thread
+  void add_keeper(const std::string& agent) { search_.add(agent); }  // It may adopt the session.
+  bool reads_terminal() const { return reads_terminal_; }            // any thread
 
  private:
   void end(const std::string& why);
   void on_frame(std::string_view frame);
   void on_welcome(const attach::Welcome& welcome);
+  void on_durable(attach::Durable durable);
+  void on_elsewhere(const attach::Elsewhere& elsewhere);
+  void on_entries(attach::Entries entries);
+  void connect_again(const std::string& owner, std::chrono::milliseconds delay);
+  bool is_ready(const std::string& agent);
+  void watch_silence();
   void on_closed(const TunnelClosing& closing);
   void disconnect();
   void cancel_calls(std::optional<std::uint64_t> fibril);  // nothing: of all
@@ -46,7 +57,7 @@ class SessionClient {
 
   IoThread& io_;
   Node& node_;
-  const std::string agent_;
+  SessionSearch search_;
   std::atomic<bool> reads_terminal_{false};
   SessionRequest request_;
   attach::Attach attach_;
@@ -55,7 +66,15 @@ class SessionClient {
   std::unique_ptr<FrameStream> stream_;
   bool is_attached_ = false, is_leaving_ = false, has_ended_ = false, is_in_cell_ = false, wants_input_ = false;
   bool is_terminal_lent_ = false;
-  std::uint64_t heard_ = 0;
+  bool is_durable_ = false, watches_silence_ = false, is_new_epoch_ = false;
+  unsigned silent_seconds_ = 0;
+  std::size_t held_bytes_ = 0;
+  EntryOrigins origins_;
+  std::uint64_t next_origin_ = 0;  // All entries with lower origins have been received.
+  std::uint64_t new_from_ = 0;     // The entries before this one were received in an earlier epoch.
+  std::uint64_t gives_up_ns_ = 0;
+  std::string last_reason_;
+  std::uint64_t heard_ = 0, last_cell_ = 0;
   attach::Eval cell_;
   struct ServedCall {
     Driver* driver;

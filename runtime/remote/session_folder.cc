@@ -10,6 +10,7 @@
 
 #include "kernel/data/codec.h"
 #include "runtime/addresses/address.h"
+#include "runtime/concurrency/random.h"
 #include "runtime/constellation/state_files.h"
 #include "runtime/wire/local_sockets.h"
 
@@ -53,7 +54,8 @@ std::string SessionFiles::path(std::string_view ending) const {
 Fd SessionFiles::connect() const { return session_socket(path(".socket"), ::connect); }
 
 std::expected<Fd, std::string> SessionFiles::listen() const {
-  remove();
+  if (!read_ticket()) remove_info();  // A durable session stays in the list while it is being restored.
+  ::unlink(path(".socket").c_str());
   Fd socket = session_socket(path(".socket"), ::bind);
   if (socket.is_open() && ::listen(socket.get(), SOMAXCONN) == 0) return socket;
   return std::unexpected(sessions_folder() + ": " + system_message(errno));
@@ -80,6 +82,67 @@ void SessionFiles::remove() const {
   for (const char* ending : {".info", ".socket"}) ::unlink(path(ending).c_str());
 }
 
+void SessionFiles::remove_info() const { ::unlink(path(".info").c_str()); }
+
+std::string SessionFiles::state_file(std::string_view ending) const {
+  return "sessions/" + machine_name() + "/" + name_ + std::string(ending);
+}
+
+std::optional<SessionTicket> SessionFiles::read_ticket() const {
+  std::ifstream file(path(".ticket"));
+  return SessionTicket::decode(std::string(std::istreambuf_iterator<char>(file), {}));
+}
+
+std::expected<void, std::string> SessionFiles::write_ticket(const SessionTicket& ticket) const {
+  return write_state_file(state_file(".ticket"), codec::encode(ticket));
+}
+
+void SessionFiles::remove_ticket() const {
+  for (const char* ending : {".ticket", ".failure", ".ending"}) ::unlink(path(ending).c_str());
+}
+
+std::string SessionFiles::failure() const { return read_state_file(state_file(".failure")); }
+
+void SessionFiles::set_failure(std::string_view why) const {
+  if (why.empty() || !write_state_file(state_file(".failure"), why)) ::unlink(path(".failure").c_str());
+}
+
+bool SessionFiles::is_ending() const { return ::access(path(".ending").c_str(), F_OK) == 0; }
+
+// The file is empty, so that a session can be ended on a full disk.
+void SessionFiles::mark_ending() const { std::ofstream(path(".ending")).flush(); }
+
+std::uint64_t session_machine() {
+  const std::string file = "sessions/" + machine_name() + "/machine";
+  if (read_state_file(file).empty() && !write_state_file(file, std::to_string(random_word() | 1), false)) return 0;
+  return std::strtoull(read_state_file(file).c_str(), nullptr, 10);
+}
+
+std::vector<std::string> sessions_with_tickets() {
+  std::vector<std::string> names;
+  std::error_code ignored;
+  for (const auto& entry : std::filesystem::directory_iterator(sessions_folder(), ignored))
+    if (entry.path().extension() == ".ticket") names.push_back(entry.path().stem());
+  return names;
+}
+
+std::expected<std::string, std::string> keep_session_ticket(std::string_view bytes) {
+  const auto ticket = SessionTicket::decode(bytes);
+  if (!ticket || !ticket->uses_shared_store) return std::unexpected("the request is malformed");
+  const auto files = SessionFiles::of(ticket->name);
+  if (!files) return std::unexpected(files.error());
+  const Fd lock = lock_state_file("sessions");
+  const auto present = files->read_ticket();
+  const bool is_same = present && present->secret == ticket->secret;
+  if (!is_same && (files->read_info() || (present && !present->uses_shared_store) || files->is_ending()))
+    return std::unexpected("it has another session of this name");
+  if (!is_same || present->build != ticket->build) {
+    if (const auto written = files->write_ticket(*ticket); !written) return std::unexpected(written.error());
+    files->set_failure({});
+  }
+  return std::to_string(session_machine());
+}
+
 std::vector<SessionInfo> list_sessions() {
   std::vector<SessionInfo> all;
   std::error_code ignored;
@@ -94,6 +157,8 @@ std::vector<SessionInfo> list_sessions() {
       info->state = "died";
       info->client.clear();
     }
+    if (files->read_ticket()) info->state += ", durable";
+    if (const std::string failure = files->failure(); !failure.empty()) info->cell = failure;
     info->memory_bytes = pages * ::sysconf(_SC_PAGESIZE);
     info->since_s = std::max<std::uint64_t>(std::time(nullptr), info->since_s) - info->since_s;
     all.push_back(std::move(*info));
@@ -106,6 +171,7 @@ std::expected<std::string, std::string> end_session(const std::string& name) {
   const auto files = SessionFiles::of(name);
   const auto info = files ? files->read_info() : std::nullopt;
   if (!info) return std::unexpected("no session is called " + printable(name));
+  if (files->read_ticket()) files->mark_ending();
   if (files->connect().is_open() && info->pid > 1)
     ::kill(static_cast<pid_t>(info->pid), SIGTERM);
   else

@@ -1,11 +1,16 @@
 // Where the named sessions of a user are found, whichever agent has started them: NAME.socket and NAME.info in
 // sessions/HOST of the state files. Not in $XDG_RUNTIME_DIR, which is emptied at the last logout.
+//
+// A durable session also has these files:
+//   NAME.ticket   on its own machine, and on each that may adopt it
+//   NAME.failure  why it cannot be restored; only an attaching face tries again
+//   NAME.ending   It has been ended, and its checkpoint has yet to be removed from the store.
 #pragma once
 
 #include <expected>
 
 #include "runtime/io/fd.h"
-#include "runtime/remote/session_protocol.h"
+#include "runtime/remote/session_ticket.h"
 
 namespace m31::runtime {
 
@@ -19,13 +24,29 @@ class SessionFiles {
   void write_info(const SessionInfo& info) const;
   Fd make_spool() const;  // a file without a name
   void remove() const;
+  void remove_info() const;
+
+  std::optional<SessionTicket> read_ticket() const;
+  std::expected<void, std::string> write_ticket(const SessionTicket& ticket) const;
+  void remove_ticket() const;  // It also removes the failure and the mark of an ending.
+  std::string failure() const;
+  void set_failure(std::string_view why) const;  // An empty string removes it.
+  bool is_ending() const;
+  void mark_ending() const;
 
  private:
+  std::string state_file(std::string_view ending) const;
   std::string path(std::string_view ending) const;
 
   Fd folder_;
   std::string name_;
 };
+
+// Returns a random number that stays the same for this folder.
+std::uint64_t session_machine();
+std::vector<std::string> sessions_with_tickets();
+// Keeps the ticket of a session that runs elsewhere, and returns session_machine().
+std::expected<std::string, std::string> keep_session_ticket(std::string_view bytes);
 
 std::vector<SessionInfo> list_sessions();
 std::expected<std::string, std::string> end_session(const std::string& name);

@@ -9,6 +9,7 @@
 
 #include "kernel/base/error_kind.h"
 #include "runtime/drivers/driver.h"
+#include "runtime/remote/entry_origins.h"
 #include "runtime/session.h"
 
 namespace m31::runtime {
@@ -18,6 +19,12 @@ inline constexpr std::size_t session_message_bytes_max = std::size_t{1} << 30;
 
 inline constexpr std::string_view session_has_died =
     "the session has died: it was killed, perhaps because it used too much memory";
+
+inline constexpr std::string_view session_was_ended = "it was ended";
+
+inline std::string restore_failure(const std::string& name, const std::string& why) {
+  return "it cannot be restored: " + why + "; `m31sh sessions --end " + name + "` removes it";
+}
 
 inline Event note_event(const std::string& text) { return {.kind = Event::Kind::note, .text = "[" + text + "]\n"}; }
 
@@ -32,10 +39,11 @@ struct SessionRequest {
   std::size_t fibrils_max = 0, memory_bytes_max = 0;
   std::vector<std::string> trace;
   std::string store_directory;
-  bool uses_shared_store = false, reads_stale = false;
+  bool uses_shared_store = false, reads_stale = false, is_durable = false;
   auto fields() {
     return std::tie(name, must_exist, is_interactive, hears_between_cells, has_terminal, terminal_type, connect, place,
-                    processors, fibrils_max, memory_bytes_max, trace, store_directory, uses_shared_store, reads_stale);
+                    processors, fibrils_max, memory_bytes_max, trace, store_directory, uses_shared_store, reads_stale,
+                    is_durable);
   }
 };
 
@@ -159,7 +167,24 @@ struct DriverCall {  // of `ask` or `comm`, which the face serves; asked of each
   std::string values;     // ValueWriter's: the type of the result, then type and value of each argument
   auto fields() { return std::tie(id, fibril, session, operation, values); }
 };
-using FromSession = std::variant<Goodbye, Welcome, Entries, QueryAnswer, WantInput, DriverCall>;
+// Only a durable session sends the next three. It also leaves out the events `done`, and sends a CellEnded again after
+// a restart, so the face makes one `done` for each cell itself. This comes before each Welcome.
+struct Durable {
+  std::string ticket;  // for other members (session_ticket.h); empty unless the session can move
+  std::uint64_t machine = 0;
+  EntryOrigins origins;
+  auto fields() { return std::tie(ticket, machine, origins); }
+};
+struct Elsewhere {  // This is the only answer of a process that does not own the session.
+  std::string agent, why;
+  bool may_adopt = false;
+  auto fields() { return std::tie(agent, why, may_adopt); }
+};
+struct Alive {  // A session that can move sends this each second.
+  auto fields() { return std::tie(); }
+};
+using FromSession =
+    std::variant<Goodbye, Welcome, Entries, QueryAnswer, WantInput, DriverCall, Durable, Elsewhere, Alive>;
 
 inline bool is_face_driver(std::string_view name) { return name == "stdin" || name == "comm"; }
 

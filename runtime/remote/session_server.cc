@@ -8,6 +8,7 @@
 #include "kernel/data/codec.h"
 #include "runtime/addresses/address.h"
 #include "runtime/launchers/build_id.h"
+#include "runtime/node/node.h"
 #include "runtime/wire/value_codec.h"
 
 namespace m31::runtime {
@@ -64,20 +65,30 @@ void SessionServer::run(NodeOptions options, Fd first_face, Fd listener) {
   options.make_driver = [this](std::string_view name, Node&) -> std::unique_ptr<Driver> {
     return attach::is_face_driver(name) ? std::make_unique<FaceDriver>(*this, name) : nullptr;
   };
-  options.tell = [this](const std::string& line) { io_.post([this, line] { say(note_event(line)); }); };
+  options.tell = [this](const std::string& line) {
+    if (!is_standing_by_) io_.post([this, line] { say(note_event(line)); });
+  };
   auto node = make_node(std::move(options));
-  for (const std::string& problem : await_agents(*node).problems) say(note_event("warning: " + problem));
-  auto session = Session::make(node, session_options());
+  auto session = durable_ ? claim(node, first_face) : nullptr;
+  if (durable_ && !session) ::_exit(0);
+  if (!durable_ || durable_->cause == SessionClaim::Cause::creation)
+    for (const std::string& problem : await_agents(*node).problems) say(note_event("warning: " + problem));
+  if (!durable_) session = Session::make(node, session_options());
   io_.post([&] {
     begin(*session);
-    add_connection(std::move(first_face));
+    if (first_face.is_open()) add_connection(std::move(first_face));
   });
   run_cells(*session);
   io_.stop();
+  if (durable_) {
+    session.reset();
+    // If this fails, the agent has it tried again.
+    [[maybe_unused]] const auto removed = remove_durable_session(*node, *files_, durable_->ticket);
+  }
   if (files_) files_->remove();
   session.reset();
   node.reset();
-  send(attach::Goodbye{"it was ended"});
+  send(attach::Goodbye{std::string(session_was_ended)});
 }
 
 SessionOptions SessionServer::session_options() {
@@ -90,6 +101,10 @@ SessionOptions SessionServer::session_options() {
 }
 
 void SessionServer::run_cells(LocalSession& session) {
+  const EventSink sink = [this](const Event& event) { say(event); };
+  const Outcome resumed = session.catch_up(sink);
+  if (durable_ && durable_->session->restored_progress().is_running)
+    end_cell(session, durable_->session->restored_progress().number, resumed);
   for (;;) {
     std::unique_lock lock(mutex_);
     changed_.wait(lock, [this] { return is_ending_ || next_cell_; });
@@ -98,31 +113,40 @@ void SessionServer::run_cells(LocalSession& session) {
     next_cell_.reset();
     lock.unlock();
     if (cell.options) session.change_face(*cell.options);
-    const Outcome outcome = session.eval(
-        cell.eval.name, std::move(cell.eval.source), [this](const Event& event) { say(event); }, cell.eval.cell_id);
-    console_.drain();
-    const auto status = session.exit_status();
-    const attach::CellEnded ended{cell.eval.number, static_cast<std::uint8_t>(outcome), session.place(),
-                                  status.has_value(), static_cast<std::uint8_t>(status.value_or(0))};
-    io_.post([this, ended] { on_cell_ended(ended); });
+    if (durable_) durable_->session->expect_cell(cell.eval.number, std::move(cell.label));
+    end_cell(session, cell.eval.number,
+             session.eval(cell.eval.name, std::move(cell.eval.source), sink, cell.eval.cell_id));
   }
+}
+
+void SessionServer::end_cell(LocalSession& session, std::uint64_t number, Outcome outcome) {
+  console_.drain();
+  const auto status = session.exit_status();
+  if (durable_ && !files_->is_ending())
+    if (const auto saved = durable_->session->finish_cell(outcome, status); !saved)
+      say(note_event("this cell has not been saved yet: " + saved.error()));
+  const attach::CellEnded ended{number, static_cast<std::uint8_t>(outcome), session.place(), status.has_value(),
+                                static_cast<std::uint8_t>(status.value_or(0))};
+  io_.post([this, ended] { on_cell_ended(ended); });
 }
 
 void SessionServer::say(const Event& event) {
   if ((event.kind == Event::Kind::progress || event.kind == Event::Kind::pause) && !log_.is_attached()) return;
+  if (event.kind == Event::Kind::done && durable_) return;
   console_.drain_if_lent();
   std::string bytes = attach::encode_event(event);
   if (bytes.size() > session_message_bytes_max / 2) throw std::bad_alloc();
   append(attach::Said{std::move(bytes)});
 }
 
-void SessionServer::append(const attach::Entry& entry) {
-  log_.append(codec::encode(entry), !io_.is_current());
+void SessionServer::append(const attach::Entry& entry, bool may_wait) {
+  log_.append(codec::encode(entry), may_wait && !io_.is_current());
   if (!is_flush_due_.exchange(true)) io_.post([this] { flush(); });
 }
 
 void SessionServer::on(attach::Eval& eval) {
-  if (is_running_ || eval.number != cells_ + 1) return;
+  // A restart may have lost cells that the face has counted.
+  if (is_running_ || (durable_ ? eval.number <= cells_ : eval.number != cells_ + 1)) return;
   cells_ = eval.number;
   is_running_ = true;
   const std::string_view source =
@@ -130,7 +154,7 @@ void SessionServer::on(attach::Eval& eval) {
   info_.cell = printable(source.substr(0, std::min(source.find('\n'), shown_cell_bytes)));
   set_state("running");
   const std::lock_guard lock(mutex_);
-  next_cell_ = {std::move(eval), std::exchange(face_options_, std::nullopt)};
+  next_cell_ = {std::move(eval), std::exchange(face_options_, std::nullopt), info_.cell};
   changed_.notify_all();
 }
 
@@ -152,6 +176,7 @@ void SessionServer::interrupt(std::uint64_t cell) {
 }
 
 void SessionServer::end() {
+  if (durable_) files_->mark_ending();
   ::alarm(session_ends_within_s);
   log_.close();
   interrupt(cells_);
@@ -170,15 +195,21 @@ void SessionServer::set_state(std::string state) {
 
 void SessionServer::begin(Session& session) {
   session_ = &session;
-  set_state("idle");
+  if (info_.state.empty()) set_state(is_running_ ? "running" : "idle");
   io_.loop().watch(signals_.get(), EPOLLIN, [this](std::uint32_t) {
     signalfd_siginfo signal{};
-    if (::read(signals_.get(), &signal, sizeof signal) > 0) signal.ssi_signo == SIGINT ? interrupt(cells_) : end();
+    if (::read(signals_.get(), &signal, sizeof signal) > 0) on_signal(static_cast<int>(signal.ssi_signo));
   });
   io_.loop().watch(listener_.get(), EPOLLIN, [this](std::uint32_t) {
     if (Fd socket(::accept4(listener_.get(), nullptr, nullptr, SOCK_CLOEXEC)); socket.is_open())
       add_connection(std::move(socket));
   });
+}
+
+// A machine that shuts down sends SIGTERM, too.
+void SessionServer::on_signal(int signal) {
+  if (signal == SIGINT) return interrupt(cells_);
+  durable_ && !files_->is_ending() ? save_and_stop() : end();
 }
 
 void SessionServer::add_connection(Fd socket) {
@@ -196,13 +227,16 @@ void SessionServer::on_frame(Connection& from, std::string_view frame) {
   if (!attach || attach->version != session_protocol_version)
     return close(from, "it was started by m31 " + std::string(build_id()) +
                            ": attach with that build, or run `m31sh sessions --end " + request_.name + "`");
-  if (attach->resumes && attach->face != face_id_)
+  // The face has seen a later owner, of which this process has not heard yet. It will try the other members.
+  if (durable_ && durable_->ticket.uses_shared_store && attach->resumes && attach->next > log_.position().end)
+    return close(from);
+  if (attach->resumes && attach->face != face_id_ && !(durable_ && face_id_ == 0))
     return close(from, "another client has attached to it in the meantime");
   welcome(from, *attach);
 }
 
 void SessionServer::welcome(Connection& connection, const attach::Attach& attach) {
-  if (face_) close(*face_, "it was taken over by " + printable(attach.client));
+  if (face_) close(*face_, attach.face == face_id_ ? "" : "it was taken over by " + printable(attach.client));
   face_ = &connection;
   face_id_ = attach.face;
   face_options_ = {.arguments = attach.arguments,
@@ -211,6 +245,7 @@ void SessionServer::welcome(Connection& connection, const attach::Attach& attach
   set_state(info_.state);
   log_.attach(attach.next);
   const EventLog::Position at = log_.position();
+  if (durable_) send(durable_->greeting);
   send(attach::Welcome{at.next, at.unsent, at.end, cells_, is_running_, info_.cell, place_});
   console_.tell_loan_again();
   flush();
@@ -224,6 +259,7 @@ void SessionServer::close(Connection& connection, const std::string& why) {
   if (!was_face) return;
   face_ = nullptr;
   log_.detach();
+  if (durable_) durable_->session->save_soon();  // Nobody could send the running cell again.
   for (auto& [id, call] : calls_) call.is_sent = false;
   info_.client.clear();
   set_state(info_.state);
@@ -231,7 +267,10 @@ void SessionServer::close(Connection& connection, const std::string& why) {
 }
 
 // The face of a session that ends waits for that, as for a program of its own.
-void SessionServer::on(attach::Detach&) { !files_ || is_ending_ ? end() : close(*face_); }
+void SessionServer::on(attach::Detach&) {
+  if (!files_ || is_ending_) return end();
+  durable_ && durable_->output.has_changes() ? close_face_when_saved() : close(*face_);
+}
 
 void SessionServer::send(const attach::FromSession& message) {
   if (face_) (*face_)->send(codec::encode(message));

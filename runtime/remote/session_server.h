@@ -8,8 +8,8 @@
 
 #include "runtime/io/io_thread.h"
 #include "runtime/remote/event_log.h"
+#include "runtime/remote/session_claim.h"
 #include "runtime/remote/session_console.h"
-#include "runtime/remote/session_folder.h"
 #include "runtime/wire/frame_stream.h"
 
 namespace m31::runtime {
@@ -17,6 +17,8 @@ namespace m31::runtime {
 class SessionServer {
  public:
   SessionServer(SessionRequest request, bool has_died_before);
+  // Before `run`, for a durable session.
+  void make_durable(SessionTicket ticket, SessionClaim::Cause cause);
   // Until shell.exit was heard of, SIGTERM, or, without a name, the end of its face.
   void run(NodeOptions options, Fd first_face, Fd listener);
 
@@ -25,6 +27,7 @@ class SessionServer {
   struct NextCell {
     attach::Eval eval;
     std::optional<SessionOptions> options;  // of a new face
+    std::string label;
   };
   struct OpenDriverCall {
     attach::DriverCall call;
@@ -36,11 +39,23 @@ class SessionServer {
 
   SessionOptions session_options();
   void run_cells(LocalSession& session);
+  void end_cell(LocalSession& session, std::uint64_t number, Outcome outcome);
   void say(const Event& event);
-  void append(const attach::Entry& entry);
+  void append(const attach::Entry& entry, bool may_wait = true);
   int open_input();
 
+  // ---- session_server_durable.cc
+  // Returns null if the process has to exit.
+  std::unique_ptr<LocalSession> claim(const std::shared_ptr<Node>& node, Fd& first_face);
+  void restore_output(const Checkpoint& checkpoint);
+  void restore_progress(const Session& session);
+  void show_life();
+  void on_session_lost(bool has_ended, const std::string& why);
+  void close_face_when_saved();
+  void save_and_stop();
+
   void begin(Session& session);
+  void on_signal(int signal);
   void add_connection(Fd socket);
   void on_frame(Connection& from, std::string_view frame);
   void close(Connection& connection, const std::string& why = {});
@@ -69,6 +84,16 @@ class SessionServer {
   EventLog log_;
   std::atomic<bool> is_flush_due_{false};
   SessionConsole console_;
+
+  struct DurablePart {
+    SessionTicket ticket;
+    SessionClaim::Cause cause;
+    SavedOutput output;
+    attach::Durable greeting;
+    DurableSession* session = nullptr;
+  };
+  std::unique_ptr<DurablePart> durable_;
+  std::atomic<bool> is_standing_by_{false};
 
   std::mutex mutex_;  // guards:
   std::condition_variable changed_;

@@ -31,7 +31,8 @@ enum class Service : std::uint8_t {
   store,
   replica,
   top,
-  last = top
+  keep_session,
+  last = keep_session
 };
 
 struct TunnelClosing {

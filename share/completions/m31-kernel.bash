@@ -12,7 +12,7 @@ _m31-kernel() {
         --store) return ;;
         --attach) return ;;
       esac
-      flags='-h --help --version --install --user --prefix -f --connect --slurm-args --store --attach' files=0 ;;
+      flags='-h --help --version --install --user --prefix -f --connect --slurm-args --store --attach --durable' files=0 ;;
   esac
   [[ $split == true ]] && return
   [[ $cur == -* ]] && names=$flags files=0

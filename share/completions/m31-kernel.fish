@@ -10,3 +10,4 @@ complete -c m31-kernel -l connect -x -d 'also run work on these agents (default:
 complete -c m31-kernel -l slurm-args -x -d 'extra srun options for each agent started by slurm:N'
 complete -c m31-kernel -l store -x -d 'the store that `fs` uses: local (the default), shared, or a directory'
 complete -c m31-kernel -l attach -x -d 'run cells in the session NAME on the first agent; the kernel is installed as `m31-NAME`'
+complete -c m31-kernel -l durable -d 'save that session in its store if it is new, so that it survives a crash or a reboot'

@@ -1,0 +1,19 @@
+// Each face that attaches to a durable session gives its ticket to the members where the face may log in. Only those
+// can adopt the session, so it never gets rights that its user does not have.
+#pragma once
+
+#include "runtime/remote/session_protocol.h"
+
+namespace m31::runtime {
+
+class Constellation;
+
+struct SharedTicket {
+  std::vector<std::string> keepers;
+  std::vector<std::string> problems;  // These say why other members do not have it.
+};
+
+SharedTicket share_ticket(Constellation& agents, const attach::Durable& session);  // It blocks.
+std::string describe_durability(const std::string& name, const attach::Durable& session, const SharedTicket& shared);
+
+}  // namespace m31::runtime
