@@ -85,6 +85,14 @@ if(M31_STATIC)
                      COMMAND ${python} -B ${CMAKE_CURRENT_SOURCE_DIR}/flows/bugs.py ${planted_cc} ${planted_in})
   m31_executable(m31sh_planted SOURCES ${shell_main} ${planted_cc} LINK m31_shell)
   target_link_options(m31sh_planted PRIVATE LINKER:--allow-multiple-definition)
+
+  set(planted_cc ${CMAKE_BINARY_DIR}/generated/m31d_planted.cc)
+  set(planted_in runtime/fibrils/flush.cc runtime/durable/durable_host.cc)
+  list(TRANSFORM planted_in PREPEND ${CMAKE_SOURCE_DIR}/)
+  add_custom_command(OUTPUT ${planted_cc} DEPENDS constellation/durable_bugs.py ${planted_in}
+                     COMMAND ${python} -B ${CMAKE_CURRENT_SOURCE_DIR}/constellation/durable_bugs.py ${planted_cc} ${planted_in})
+  m31_executable(m31d_planted SOURCES ${agent_sources} ${planted_cc} LINK m31_runtime)
+  target_link_options(m31d_planted PRIVATE LINKER:--allow-multiple-definition)
 endif()
 
 # The replica's tests share their simulator with a copy that has planted bugs.
@@ -144,6 +152,9 @@ m31_test(states/forged_test_long SCRIPT states/forged_test ENVIRONMENT M31_TEST_
 m31_test(constellation/kills_test_long SCRIPT constellation/kills_test ENVIRONMENT M31_TEST_RUNS=3)
 m31_test(constellation/store_faults_test_long SCRIPT constellation/store_faults_test ENVIRONMENT M31_TEST_SECONDS=300)
 m31_test(constellation/store_kills_test_long SCRIPT constellation/store_kills_test ENVIRONMENT M31_TEST_RUNS=20)
+m31_test(constellation/durable_programs_test_long SCRIPT constellation/durable_programs_test ENVIRONMENT M31_WHOLE=1)
+m31_test(constellation/durable_kills_test_long SCRIPT constellation/durable_kills_test ENVIRONMENT M31_TEST_RUNS=100)
+m31_test(constellation/durable_moves_test_long SCRIPT constellation/durable_moves_test ENVIRONMENT M31_TEST_SECONDS=600)
 foreach(script fuzz/programs_test jit/compiled_test sim/simulator_test)
   m31_test(${script}_long SCRIPT ${script} ENVIRONMENT M31_TEST_ROUNDS=50000)
 endforeach()

@@ -5,14 +5,15 @@
 set(release_quick constellation/local)
 # Every change has to pass these, so they must not need a downloaded server or a fast machine.
 set(release_distributed demo/demo_test
-    "constellation/(turns|remote_calls|steering|slices|residents|agent_cuts|node_flows|store_kills|linearizable)_test$")
+    "constellation/(turns|remote_calls|steering|slices|residents|agent_cuts|node_flows|store_kills|linearizable)_test$"
+    "constellation/durable_(names|kills|programs|streams|golden)_test$")
 set(attached_sample "constellation/attached/cli/(ask|sh_terminal|pipes|scripts|modules|interrupt)_test")
 set(release_all "[^ ]*_long$" jupyter/notebook_test jupyter/lab_test serve/browser_test observe/outside_tools_test tables/duckdb_test constellation/attached/)
 set(release_ci lint/ architecture/headers constellation/ demo/kill flows/minio jupyter/tools packaging/)
 
 # The other builds run these in `./m31 test ci`, and the rest in `./m31 test all`. The rest of `tsan` has the label `named`, and only
 # runs in `./m31 test tsan NAME`.
-set(torment_ci kernel/ store/ runtime/ "replica/(damaged_logs|full_store|fuzz|raft_log|restores|scenarios|voters)" shell/ lang/ "flows/(cuts|summaries)" fuzz/ jit/ sim/ states/ demo/figure2 cli/parallel "constellation/(turns|remote_calls|many_nodes|steering|random_steering|residents)")
+set(torment_ci kernel/ store/ runtime/ "replica/(damaged_logs|full_store|fuzz|raft_log|restores|scenarios|voters)" shell/ lang/ "flows/(cuts|summaries)" fuzz/ jit/ sim/ states/ demo/figure2 cli/parallel "constellation/(turns|remote_calls|many_nodes|steering|random_steering|residents|durable_(names|kills|streams))")
 # This one takes minutes, and `ci` has the same programs interpreted, and the tests of jit/, in that build.
 set(torment_all lang/programs_test_compiled)
 set(tsan_ci runtime/ store/ "flows/(cuts|objects|summaries)" "constellation/(turns|remote_calls|agent_flows|random_steering|residents)" "constellation/attached/cli/(ask|sh_terminal)_test")
@@ -27,7 +28,7 @@ set(serial lint/lint architecture/headers)
 # These start first, so that no core is idle while the last of them runs.
 set(slow "[^ ]*_long$" lang/programs runtime/drivers/parse "cli/(bombs|streams|world)" demo/kill "constellation/(same|sliced)_output" tty/editor jupyter/)
 # These mostly wait, so that more of them can run at a time.
-set(waiting "constellation/(network|sessions|routes|slurm|launchers|store_faults|store_repairs|stored_blocks)" flows/objects serve/limits)
+set(waiting "constellation/(network|sessions|routes|slurm|launchers|store_faults|store_repairs|stored_blocks|durable_moves)" flows/objects serve/limits)
 
 set(test_environment
     M31_BUILD_DIR=${CMAKE_BINARY_DIR} M31_SOURCE_DIR=${CMAKE_SOURCE_DIR}

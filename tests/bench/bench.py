@@ -3,7 +3,7 @@
 
     bench.py --build DIR [--rounds N] [start] [words] [fibrils] [calls] [interpreter] [compile] [oneliners]
              [sandbox] [notebook] [bombs] [scaling] [constellation] [compiled] [prompt] [tables] [flows] [strings] [store] [versions]
-             [interrupts] [instructions] [machines] [replicas] [serve] [observe] [summaries] [steering] [join] [blocks]
+             [interrupts] [instructions] [machines] [replicas] [serve] [observe] [summaries] [steering] [durable] [join] [blocks]
 
 Without names, all but `join` and `blocks` run; those write several gigabytes.
 
@@ -25,6 +25,7 @@ sys.path[:0] = [HERE, os.path.join(os.path.dirname(HERE), "demo")]
 import books as texts  # noqa: E402
 import compiled  # noqa: E402
 import constellation  # noqa: E402
+import durable_sessions  # noqa: E402
 import generate  # noqa: E402
 import flows  # noqa: E402
 import instructions  # noqa: E402
@@ -315,6 +316,7 @@ def main():
              "scaling": lambda: scaling.measure(bench),
              "constellation": lambda: constellation.measure(bench),
              "steering": lambda: steering.measure(bench),
+             "durable": lambda: durable_sessions.measure(bench),
              "compiled": lambda: compiled.measure(bench),
              "prompt": lambda: prompt.measure(bench),
              "flows": lambda: flows.measure(bench),

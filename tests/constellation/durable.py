@@ -1,0 +1,99 @@
+"""What the tests of durable sessions share: their programs, and a test case
+with one agent."""
+import contextlib
+import os
+import signal
+
+import agents
+import shell
+
+# Six fibrils send random numbers through a channel to two that store them.
+# Only a consistent checkpoint keeps all three tallies equal.
+PIPELINE = """
+fs.addSpace({key: "tally", value: {count: Int, sum: Int}})
+fn note(tally: String, n: Int):
+  fs.invoke({tally, count: Int.incr, sum: Int.incr(n)})
+fn produce(out: Sender[Int], count: Int) -> Int:
+  total = 0
+  for _ in 0..count:
+    n = random.int(0, 1000000)
+    note("sent", n)
+    out.send(n)
+    total += n
+  total
+fn consume(numbers: Receiver[Int]):
+  for n in numbers: note("received", n)
+fn run(count: Int):
+  out, numbers = chan(Int)
+  consumers = [spawn consume(numbers) for _ in 0..2]
+  total = sys.gather([spawn produce(out, count) for _ in 0..6]) | sum
+  out.close()
+  sys.gather(consumers)
+  tallies = fs.space("tally") | map(r => (r.count, r.sum)) | list
+  print(tallies == [(6 * count, total), (6 * count, total)])
+"""
+
+
+def session_processes(folder):
+    """Returns the processes of the sessions whose home is below a folder."""
+    found = []
+    for pid in filter(str.isdigit, os.listdir("/proc")):
+        if agents.status_of(pid, "Name") != "m31d-session":
+            continue
+        with contextlib.suppress(OSError), \
+                open(f"/proc/{pid}/environ", "rb") as file:
+            if b"=" + folder.encode() in file.read():
+                found.append(int(pid))
+    return found
+
+
+def signal_sessions(folder, number=signal.SIGKILL):
+    """Returns the processes that got the signal."""
+    pids = session_processes(folder)
+    for pid in pids:
+        with contextlib.suppress(ProcessLookupError):
+            os.kill(pid, number)
+    return pids
+
+
+def await_end(pids):
+    agents.eventually(lambda: all(agents.status_of(pid, "State") in ("", "Z")
+                                  for pid in pids), "a session's process ends")
+
+
+class DurableTest(agents.AgentTest):
+    def setUp(self):
+        super().setUp()
+        self.addCleanup(signal_sessions, self.folder)
+
+    def start_agent(self, prefix=(), **environment):
+        self.own_agent = self.agent(
+            "--local", "1", "--cores", "1",
+            prefix=("env", "-C", self.folder, *prefix), **environment)
+
+    def arguments(self, code, name="work"):
+        return "--attach", name, "--durable", "-c", code
+
+    def cell(self, code, name="work"):
+        return self.run_shell(*self.arguments(code, name))
+
+    def output(self, code, name="work"):
+        return self.assert_ok(self.cell(code, name)).text.strip()
+
+    def stored(self, code):
+        """Asks another shell, which sees only what has been committed."""
+        return self.code(code).text.strip()
+
+    def kill_session(self):
+        await_end(agents.eventually(lambda: signal_sessions(self.folder),
+                                    "the session has a process"))
+
+    def reboot(self, number=signal.SIGKILL):
+        self.own_agent.kill()
+        await_end(signal_sessions(self.folder, number))
+        self.start_agent()
+
+    def finish(self, process):
+        out, err = process.communicate(timeout=120 * shell.PATIENCE)
+        self.assertEqual(process.returncode, 0, err)
+        return out.decode(), err.decode()

@@ -1,0 +1,75 @@
+#!/usr/bin/python3
+"""A loop over a stream goes on at its item after a restart."""
+import gzip
+import json
+import unittest
+
+import durable
+import shell
+
+COUNT = 30_000 // shell.SLOW
+# The program kills its own session, so the call always ends with Unknown.
+LOOP = """digest = ""
+n = 0
+for item in SOURCE:
+  n += 1
+  digest = sha256(digest + show(item))
+  if n in [1, %d]:
+    try: sh("COMMAND", jail: False)
+    catch (e: errors.Unknown): print("restarted")
+print(n, digest)""" % (COUNT // 2)
+
+
+class Streams(durable.DurableTest):
+    def setUp(self):
+        super().setUp()
+        self.start_agent()
+        lines = "".join(f"{n} é\r\n" for n in range(COUNT))
+        self.write("plain.txt", lines)
+        self.write("utf16.txt", lines.encode("utf-16"))
+        self.write("packed.gz", gzip.compress(lines.encode()))
+        self.write("rows.json", "".join(json.dumps({"id": n}) + "\n"
+                                        for n in range(COUNT)))
+        for part in range(3):
+            self.write(f"{part}.csv", "id,name\n" + "".join(
+                f'{n},"two\nlines {part}"\n' for n in range(COUNT // 3)))
+
+    def run_with_kills(self, source):
+        return self.cell(LOOP.replace("SOURCE", source)
+                         .replace("COMMAND", "kill -9 $PPID"))
+
+    def check(self, *sources):
+        for source in sources:
+            with self.subTest(source):
+                expected = self.assert_ok(self.code(LOOP.replace(
+                    "SOURCE", source).replace("COMMAND", "true"))).text
+                done = self.assert_ok(self.run_with_kills(source))
+                self.assertIn("restarted\n", done.text)
+                self.assertEqual(done.text.replace("restarted\n", ""),
+                                 expected)
+
+    def test_files(self):
+        self.check('files("plain.txt") | words', 'files("utf16.txt") | upper',
+                   'files("packed.gz") | lines', 'files("rows.json") | json',
+                   'files("*.csv") | csv')
+
+    def test_functions_of_streams(self):
+        self.check(
+            'files("*.csv") | csv | map(r => r.id) | filter(n => n % 3 > 0)',
+            'files("plain.txt") | drop(7) | flatMap(l => [l, l]) | take(999)')
+
+    def test_the_store(self):
+        self.assert_ok(self.code(f"""fs.write("/a.txt", host.read("plain.txt"))
+fs.addSpace({{key: {{id: Int}}, value: {{n: Int}}}})
+for id in 0..{COUNT}: fs.put({{id, n: 2 * id}})"""))
+        self.check('fs.files("/a.txt")', 'fs.space("id")')
+
+    def test_the_output_of_a_program_cannot_be_read_again(self):
+        self.assert_fails(
+            self.run_with_kills('files("plain.txt") | sh("cat") | lines'),
+            "warning: a fibril holds a stream that cannot be read again",
+            "Unknown: ")
+
+
+if __name__ == "__main__":
+    unittest.main()
