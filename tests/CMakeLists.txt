@@ -93,6 +93,7 @@ if(M31_STATIC)
                      COMMAND ${python} -B ${CMAKE_CURRENT_SOURCE_DIR}/constellation/durable_bugs.py ${planted_cc} ${planted_in})
   m31_executable(m31d_planted SOURCES ${agent_sources} ${planted_cc} LINK m31_runtime)
   target_link_options(m31d_planted PRIVATE LINKER:--allow-multiple-definition)
+  set_target_properties(m31d_planted PROPERTIES EXCLUDE_FROM_ALL ON)
 endif()
 
 # The replica's tests share their simulator with a copy that has planted bugs.

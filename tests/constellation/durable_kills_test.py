@@ -20,13 +20,14 @@ import seeds
 import shell
 
 RUNS = int(os.environ.get("M31_TEST_RUNS", 1))
-ROWS = int(os.environ.get("M31_TEST_ROWS", 10**6 if shell.RELEASE else 10**5))
-# A second put would leave no trace, so the import counts.
+ROWS = 10**6 // shell.SLOW
+# A second put would leave no trace, so the import counts. Each print waits
+# for the writes before it.
 IMPORT = """fs.addSpace({key: {id: Int}, value: {times: Int, name: String}})
-for row in SOURCE:
-  if row.id % 10000 == 0: print(row.id)
+for row in files("rows.csv") | csv:
+  if row.id % (ROWS // 100) == 0: print(row.id)
   fs.invoke({id: row.id, times: Int.incr, name: row.name})
-"""
+""".replace("ROWS", str(ROWS))
 
 
 class Kills(durable.DurableTest):
@@ -91,7 +92,7 @@ class Kills(durable.DurableTest):
         self.assertGreater(kills, 0)
         print(f"{RUNS} runs of the pipeline were exact, with {kills} kills")
 
-    def test_a_message_is_saved_with_its_receiver(self):
+    def test_a_receiver_keeps_its_message(self):
         process = self.start(*self.arguments("""fn add(numbers: Receiver[Int]):
   total = 0
   for n in numbers:
@@ -165,44 +166,24 @@ None"""))
         self.assertEqual(len(ran), len(set(ran)))
         self.assertGreaterEqual(len(ran), 100 - 4 * kills)
 
-    def check_import(self, source, rows, kills):
-        process = self.start(*self.arguments(IMPORT.replace("SOURCE", source)))
-        printed = []
+    def test_an_import_stores_each_row_once_and_does_not_start_over(self):
+        self.write("rows.csv", "id,name\n" + "".join(f'{n},"n, {n}"\n'
+                                                     for n in range(ROWS)))
+        process = self.start(*self.arguments(IMPORT))
+        printed, kills = [], 0
         for line in process.stdout:
             printed.append(int(line))
-            if kills and printed[-1] >= rows - kills * rows // (kills + 1) \
-                    and printed[-1] == max(printed):
+            if kills < 10 and printed[-1] >= (kills + 1) * ROWS // 12:
                 self.kill_session()
-                kills -= 1
+                kills += 1
         self.finish(process)
         self.assertEqual(
             self.stored('fs.space("id") | filter(r => r.times == 1 and'
-                        ' r.name == "n, " + show(r.id)) | count'), str(rows))
-        steps_back = [a - b for a, b in zip(printed, printed[1:])]
-        self.assertLessEqual(max(steps_back), 10000)
+                        ' r.name == "n, " + show(r.id)) | count'), str(ROWS))
+        self.assertEqual(kills, 10)
+        self.assertEqual(printed, sorted(printed))
 
-    def write_rows(self, name, count):
-        self.write(name, "id,name\n" + "".join(f'{n},"n, {n}"\n'
-                                               for n in range(count)))
-
-    def test_an_import_stores_each_row_once_and_does_not_start_over(self):
-        self.write_rows("rows.csv", ROWS)
-        self.check_import('files("rows.csv") | csv', ROWS, 10)
-
-    def test_a_file_that_has_changed_is_not_read_on(self):
-        self.write_rows("rows.csv", 100_000)
-        process = self.start(*self.arguments("""
-for row in files("rows.csv") | csv:
-  if row.id == 50000:
-    host.write("half", "")
-    while not host.exists("go"): sys.sleep(5ms)"""))
-        agents.eventually(lambda: os.path.exists(self.path("half")))
-        self.write_rows("rows.csv", 99_999)
-        self.kill_session()
-        self.write("go", "")
-        self.assertRegex(process.communicate()[1].decode(), "Unknown")
-
-    def test_a_sleep_is_not_begun_again(self):
+    def test_a_sleeping_fibril_and_the_clock_go_on(self):
         process = self.start(*self.arguments("""began = clock.ticks()
 c = spawn sys.sleep(1h)
 fs.write("/asleep", "")

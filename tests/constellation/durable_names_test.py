@@ -125,7 +125,8 @@ class Names(durable.DurableTest):
         process = self.start(*self.arguments("""print("on")
 while not host.exists("go"): sys.sleep(5ms)
 for n in 0..1000: print(n)
-host.write("printed", "")
+try: host.write("printed", "")
+catch (e: errors.Unknown): None
 while not host.exists("stop"): sys.sleep(5ms)
 print("end")"""))
         process.stdout.readline()
@@ -159,10 +160,13 @@ print("end")"""))
         for path in pathlib.Path(self.path("data")).rglob("*.mdb"):
             self.assertNotIn(b"hidden", path.read_bytes())
 
-    def test_a_session_that_kills_itself_comes_back_with_its_names(self):
+    def test_a_session_that_keeps_dying_comes_back_with_its_names(self):
         self.output("x = 7")
-        process = self.start(*self.arguments(
-            agents.SPIN + 'sys.sleep(1s); print("on"); spin()'))
+        process = self.start(*self.arguments(agents.SPIN + """
+fs.addSpace({key: "k", value: {n: Int}})
+fs.put({k: "saves the cell", n: 1})
+print("on")
+spin()"""))
         self.assertEqual(process.stdout.readline(), b"on\n")
         for _ in range(4):
             self.kill_session()

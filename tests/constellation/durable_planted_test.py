@@ -12,7 +12,7 @@ import shell
 
 CASES = {
     "a write that is not held": "test_a_pipeline_of_random_numbers",
-    "a receiver that is not marked": "test_a_message_is_saved_with_its_receiver",
+    "a receiver that is not marked": "test_a_receiver_keeps_its_message",
 }
 ATTEMPTS = 5
 

@@ -34,9 +34,9 @@ class Streams(durable.DurableTest):
             self.write(f"{part}.csv", "id,name\n" + "".join(
                 f'{n},"two\nlines {part}"\n' for n in range(COUNT // 3)))
 
-    def run_with_kills(self, source):
+    def run_with_kills(self, source, before="true"):
         return self.cell(LOOP.replace("SOURCE", source)
-                         .replace("COMMAND", "kill -9 $PPID"))
+                         .replace("COMMAND", f"{before}; kill -9 $PPID"))
 
     def check(self, *sources):
         for source in sources:
@@ -63,6 +63,11 @@ class Streams(durable.DurableTest):
 fs.addSpace({{key: {{id: Int}}, value: {{n: Int}}}})
 for id in 0..{COUNT}: fs.put({{id, n: 2 * id}})"""))
         self.check('fs.files("/a.txt")', 'fs.space("id")')
+
+    def test_a_file_that_has_changed_is_not_read_on(self):
+        self.assert_fails(
+            self.run_with_kills('files("*.csv") | csv', "echo >> 2.csv"),
+            "Unknown: ", "2.csv has changed since it was opened")
 
     def test_the_output_of_a_program_cannot_be_read_again(self):
         self.assert_fails(
