@@ -1,5 +1,7 @@
 #include "runtime/durable/channel_rows.h"
 
+#include <bit>
+
 #include "kernel/data/codec.h"
 #include "kernel/vm/raise.h"
 #include "kernel/vm/saved_state.h"
@@ -42,7 +44,7 @@ std::string row_of_channel(Channel& channel, StateWriter& writer) {
   std::vector<vm::Slot> references;
   channel.each_queued([&](std::uint64_t value, bool is_reference) {
     if (!is_reference) return codec::write(value, row.scalars);
-    references.push_back(value ? vm::value_in(*reinterpret_cast<vm::Message*>(value)) : 0);
+    references.push_back(value ? vm::value_in(*std::bit_cast<vm::Message*>(value)) : 0);
   });
   if (references.empty()) return codec::encode(row);
   if (auto saved = writer.write(references))

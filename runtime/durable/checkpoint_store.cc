@@ -35,7 +35,8 @@ std::string bytes_of_key(const RowKey& key) {
 }  // namespace
 
 store::Result<std::optional<store::SessionHead>> CheckpointStore::head() {
-  return store::map_value(store_->session(name_, std::nullopt), [](store::SessionPage page) { return page.head; });
+  return store::map_value(store_->session(name_, std::nullopt),
+                          [](const store::SessionPage& page) { return page.head; });
 }
 
 store::Result<void> CheckpointStore::adopt(const store::SessionHead& seen, std::uint64_t machine,
@@ -66,10 +67,11 @@ store::Result<Checkpoint> CheckpointStore::read() {
   do {
     auto page = store_->session(name_, from);
     if (!page) return std::unexpected(page.error());
-    if (!page->head || page->head->owner.lease != lease_)
+    const store::SessionHead head = page->head.value_or(store::SessionHead());
+    if (head.owner.lease != lease_)
       return std::unexpected(store::Error{store::ErrorCode::conflict, "another process has adopted the session"});
-    if (from.empty()) checkpoint = {{}, {}, std::move(page->verdicts), page->head->build, page->head->epoch};
-    number_ = page->head->number;
+    if (from.empty()) checkpoint = {{}, {}, std::move(page->verdicts), head.build, head.epoch};
+    number_ = head.number;
     for (store::SessionPiece& piece : page->pieces) {
       if (piece.key != key && !key.empty()) take_row(key, std::exchange(sealed, {}), checkpoint);
       key = std::move(piece.key);
@@ -77,7 +79,7 @@ store::Result<Checkpoint> CheckpointStore::read() {
     }
     from = std::move(page->next);
     if (monotonic_ns() - shown_life_ns < life_while_reading_ns) continue;
-    show_life();  // The next page finds out if that has failed.
+    [[maybe_unused]] const auto shown = show_life();  // The next page finds out if that has failed.
     shown_life_ns = monotonic_ns();
   } while (!from.empty());
   if (!key.empty()) take_row(key, sealed, checkpoint);

@@ -103,7 +103,8 @@ bool CheckpointWriter::persist(const std::function<store::Result<void>()>& attem
         done.error().code == store::ErrorCode::full || monotonic_ns() - began_ns >= report_trouble_after_ns;
     if (is_lasting && trouble().empty())
       handlers_.tell("the session cannot be saved, so its writes and calls are waiting: " + done.error().message);
-    if (done.error().code == store::ErrorCode::full && store_->store().is_remote()) store_->show_life();
+    if (done.error().code == store::ErrorCode::full && store_->store().is_remote())
+      if (const auto shown = store_->show_life(); !shown && has_lost_session(shown.error())) return false;
     std::unique_lock lock(mutex_);
     if (is_lasting) trouble_ = done.error().message;
     const auto until = std::chrono::system_clock::now() + commit_again_after;
@@ -117,6 +118,7 @@ void CheckpointWriter::write(Commit& commit) {
   std::vector<store::Space> spaces;
   const auto read_spaces = [&] {
     std::vector<const StoreWrite*> all;
+    all.reserve(commit.writes.size());
     for (const StoreWrite& each : commit.writes) all.push_back(&each);
     return store::map_value(spaces_for(store, all),
                             [&](std::vector<store::Space> found) { spaces = std::move(found); });

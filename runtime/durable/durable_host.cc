@@ -35,7 +35,8 @@ void DurableHost::stop_after(std::uint64_t calls, std::function<void()> then) {
 }
 
 bool DurableHost::is_stopped_for_test(FibrilRecord& fibril) {
-  if (calls_before_stop_ == 0 || --calls_before_stop_ > 0) return false;
+  if (calls_before_stop_ == 0) return false;
+  if (--calls_before_stop_ > 0) return false;
   checkpoints_.stop_after_next(stop_);
   checkpoints_.pause(fibril);
   return true;

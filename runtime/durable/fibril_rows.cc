@@ -168,7 +168,8 @@ std::vector<RestoredFibril> restore_fibrils(const Rows& rows, StateReader& reade
   std::vector<std::pair<FibrilRecord*, SavedAnswering>> hooks;
   for (const auto& [key, bytes] : rows_of_kind(rows, RowKind::fibril)) {
     auto row = codec::decode<FibrilRow>(bytes);
-    FibrilRecord* const record = row ? make_saved_record(key.id, *row, reader, make_root) : nullptr;
+    if (!row) continue;
+    FibrilRecord* const record = make_saved_record(key.id, *row, reader, make_root);
     if (!record) continue;
     RestoredFibril& fibril = all.emplace_back(record, row->standing, row->lost);
     fibril.since_ticks = row->since_ticks;

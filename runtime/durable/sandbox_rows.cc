@@ -110,10 +110,9 @@ void end_as_lost(Sandbox& sandbox, const std::string& held) {
 // Returns null if the row is malformed.
 Sandbox* make_saved_sandbox(std::uint64_t id, const SandboxRow& row, StateReader& reader) {
   if (row.limits.size() != resource_count || row.parent >= id) return nullptr;
-  std::optional<std::vector<Grant>> grants;
-  if (row.grants) grants.emplace();
+  std::vector<Grant> grants;
   for (const auto& [name, type, bytes] : row.grants.value_or(std::vector<SandboxRow::SavedGrant>())) {
-    Grant& grant = grants->emplace_back(name);
+    Grant& grant = grants.emplace_back(name);
     data::Datum value;
     if (type && ValueReader(bytes).read(value))
       grant.restriction = Attenuation::read(name, type, value).value_or(nullptr);
@@ -122,8 +121,8 @@ Sandbox* make_saved_sandbox(std::uint64_t id, const SandboxRow& row, StateReader
   Sandbox* const parent = reader.sandbox(row.parent);
   const std::span<const std::int64_t, resource_count> limits(row.limits);
   // It may have been made before this machine was started, so its time is only meant modulo 2^64.
-  auto* const sandbox =
-      new Sandbox(parent, std::move(grants), limits, row.made_ticks - reader.session().ticks_offset_ns, id);
+  auto* const sandbox = new Sandbox(parent, row.grants ? std::optional(std::move(grants)) : std::nullopt, limits,
+                                    row.made_ticks - reader.session().ticks_offset_ns, id);
   if (row.slice) sandbox->set_slice(std::make_shared<Slice>(parent ? parent->slice() : nullptr, *row.slice));
   if (!row.lost.empty()) end_as_lost(*sandbox, row.lost);
   return sandbox;

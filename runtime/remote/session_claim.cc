@@ -84,10 +84,11 @@ std::optional<DurableStart> SessionClaim::run() {
 SessionClaim::Step SessionClaim::consider(CheckpointStore& store) {
   const auto found = store.head();
   if (!found) return on_store_error(found.error());
-  if (*found && !store.has_key_of(**found) && cause_ == Cause::creation) return consider_foreign(store, **found);
-  if (*found ? !store.has_key_of(**found) : cause_ != Cause::creation)
-    return give_up(attach::Goodbye{"it was ended, or its store was restored"});
   const store::SessionHead head = found->value_or(store::SessionHead{.owner = {.machine = machine_}});
+  if (!store.has_key_of(head)) {
+    if (cause_ != Cause::creation) return give_up(attach::Goodbye{"it was ended, or its store was restored"});
+    if (found->has_value()) return consider_foreign(store, head);
+  }
   const bool is_own = head.owner.machine == machine_;
   const bool is_of_this_build = head.build.empty() || head.build == build_id() || cause_ == Cause::attaching;
   if (is_own && !is_of_this_build) {

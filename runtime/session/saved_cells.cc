@@ -45,7 +45,8 @@ std::vector<SourceRow::Defined> defined_by(const types::Checked& checked) {
 
 // `add` appends the last field.
 std::string SavedCells::row_of(std::string exported, const types::Checked& checked) {
-  return codec::encode(exported) + codec::encode(defined_by(checked));
+  exported = codec::encode(exported);
+  return exported += codec::encode(defined_by(checked));
 }
 
 void SavedCells::add(std::string row, std::uint32_t generation) {
@@ -68,7 +69,8 @@ std::expected<SavedCells::Restored, std::string> SavedCells::restore(const Rows&
   std::uint32_t generation = 0;
   for (const auto& [key, bytes] : rows_of_kind(rows, RowKind::source)) {
     const auto row = codec::decode<SourceRow>(bytes);
-    auto checked = row ? import(row->exported) : std::unexpected("the cell is malformed");
+    if (!row) return std::unexpected("cell " + std::to_string(key.id + 1) + " is malformed");
+    auto checked = import(row->exported);
     if (!checked) return std::unexpected("cell " + std::to_string(key.id + 1) + " is refused: " + checked.error());
     const std::vector<SourceRow::Defined> now = defined_by(*checked);
     for (const SourceRow::Defined& before : row->defined)

@@ -1,5 +1,6 @@
 #include "runtime/session/saved_names.h"
 
+#include <fmt/format.h>
 #include <xxhash.h>
 
 #include "kernel/checker/numbered_results.h"
@@ -142,7 +143,7 @@ std::vector<std::string> SavedNames::restore(const Rows& rows, StateReader* read
   std::vector<std::string> listed;
   listed.reserve(lost.size());
   for (const auto& [name, why] : lost) {
-    listed.push_back(name + " (" + why + ")");
+    listed.push_back(fmt::format("{} ({})", name, why));
     unrestored_.push_back(key_of_name(name));  // Even if its row is gone, the index has to forget it.
   }
   return listed;
