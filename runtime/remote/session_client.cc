@@ -15,7 +15,7 @@ namespace m31::runtime {
 namespace {
 constexpr int input_chunk_bytes = 1 << 20;
 constexpr std::chrono::milliseconds reconnect_after{100}, restart_after{10}, ask_again_after{250};
-constexpr unsigned silent_seconds_max = 4, unanswered_seconds_max = 2;
+constexpr unsigned silent_seconds_max = 4, unanswered_seconds_max = 2, first_attempts_max = 3;
 // This is enough for a member that has just started to adopt a session.
 constexpr std::uint64_t first_attach_patience_ns = 30'000'000'000;
 }  // namespace
@@ -151,6 +151,12 @@ void SessionClient::on_welcome(const attach::Welcome& welcome) {
 void SessionClient::on_closed(const TunnelClosing& closing) {
   const bool has_closed = closing.kind == TunnelClosing::Kind::done, was_attached = is_attached_;
   const bool is_refused = closing.kind == TunnelClosing::Kind::refused && search_.was_refused();
+  // The process may have died just now, and only its successor can say whether the session is durable.
+  if (has_closed && !attach_.resumes && !is_durable_ && !is_leaving_ && !request_.name.empty() &&
+      ++first_attempts_ < first_attempts_max) {
+    disconnect();
+    return connect_again("", reconnect_after);
+  }
   // One that closes may have had no room for its Goodbye: it is asked once more.
   const bool is_over = is_durable_ ? !attach_.resumes && monotonic_ns() > gives_up_ns_
                                    : !attach_.resumes || (has_closed && !was_attached);

@@ -67,7 +67,7 @@ class SessionClient {
   bool is_attached_ = false, is_leaving_ = false, has_ended_ = false, is_in_cell_ = false, wants_input_ = false;
   bool is_terminal_lent_ = false;
   bool is_durable_ = false, watches_silence_ = false, is_new_epoch_ = false;
-  unsigned silent_seconds_ = 0;
+  unsigned silent_seconds_ = 0, first_attempts_ = 0;
   std::size_t held_bytes_ = 0;
   EntryOrigins origins_;
   std::uint64_t next_origin_ = 0;  // All entries with lower origins have been received.

@@ -139,6 +139,16 @@ print("end")"""))
         self.assertEqual(self.output("").removeprefix("on").split(),
                          [*map(str, range(1000)), "end"])
 
+    def test_a_shell_attaches_while_the_process_dies(self):
+        self.output("x = 7")
+        durable.signal_sessions(self.folder, signal.SIGSTOP)
+        attached = str(self.own_agent).count("attaches a session")
+        process = self.start("--attach", "work", "-c", "x")
+        agents.eventually(
+            lambda: str(self.own_agent).count("attaches a session") > attached)
+        self.kill_session()
+        self.assertEqual(self.finish(process)[0], "7\n")
+
     def test_an_ended_session_stays_ended(self):
         self.output("x = 1")
         self.assertRegex(self.run_shell("sessions").text,
@@ -172,7 +182,7 @@ spin()"""))
             self.kill_session()
             while b"was restarted" not in process.stderr.readline():
                 self.assertIsNone(process.poll())
-        self.assertIn(b"died three times", process.communicate()[1])
+        self.assertIn(b"died three times", process.stderr.read())
         self.assertEqual(self.output("x"), "7")
 
 
