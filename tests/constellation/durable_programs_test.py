@@ -16,8 +16,9 @@ import shell
 from share import share_of
 
 RESTARTS = os.environ.get("M31_TEST_RESTARTS", "6")
-# A session says so when it has something that a restart would lose.
-CANNOT_BE_SAVED = re.compile(r"warning: a \w+ cannot be saved while it holds")
+# A session says so if it has something that a restart loses.
+CANNOT_BE_SAVED = re.compile(
+    "cannot be saved while it holds|was not saved, because it held")
 
 
 class Programs(durable.DurableTest):
@@ -63,7 +64,7 @@ class Programs(durable.DurableTest):
             self.fail("\n".join(unwarned))
         restarts = sum(notes.count("was restarted from") for _, notes in runs)
         print(f"{len(programs)} programs were restored {restarts} times;"
-              f" {len(wrong)} printed something else, after a warning")
+              f" {len(wrong)} held something that cannot be saved")
         self.assertGreater(restarts, len(programs))
 
 
