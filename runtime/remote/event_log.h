@@ -1,10 +1,9 @@
-// EventLog: what a session has said and no face has shown yet, numbered.
+// EventLog: what a session has said and no front end has shown yet, numbered.
 //
 //   first ... sent, not heard ... next to send ... in memory ... in the spool file ... end
 //
-// Nothing is ever dropped. While a face is attached, the session waits for it, as for a pipe. Without one, entries go
-// to a file, and the session waits only when that has 1 GiB or the disk is full.
-// Thread: any.
+// Nothing is ever dropped. While a front end is attached, the session waits for it, as for a pipe. Without one, entries
+// go to a file, and the session waits only when that has 1 GiB or the disk is full. Thread: any.
 #pragma once
 
 #include <condition_variable>
@@ -20,7 +19,7 @@ namespace m31::runtime {
 class EventLog {
  public:
   struct Position {
-    std::uint64_t first = 1, next = 1, unsent = 1, end = 1;  // unsent: the first that no face was ever sent
+    std::uint64_t first = 1, next = 1, unsent = 1, end = 1;  // unsent: the first that no front end was ever sent
   };
 
   explicit EventLog(Fd spool) : spool_(std::move(spool)) {}

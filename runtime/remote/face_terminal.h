@@ -1,5 +1,5 @@
-// FaceTerminal: the terminal of an attached face, for the programs that its session runs. While one of them has the
-// session's terminal, this one is raw and every key goes there.
+// FaceTerminal: the terminal of an attached front end, for the programs that its session runs. While one of them has
+// the session's terminal, this one is raw and every key goes there.
 //
 // Thread: that of the loop.
 #pragma once

@@ -1,4 +1,5 @@
-// RemoteSession: hands what a SessionClient receives to the face, in order, and acknowledges what the face has shown.
+// RemoteSession: hands what a SessionClient receives to the front end, in order, and acknowledges what the front end
+// has shown.
 #include "runtime/remote/remote_session.h"
 
 #include <fmt/format.h>
@@ -241,7 +242,7 @@ class RemoteSession final : public Session, private Canceller {
     backlog_timer_ = io_.loop().add_timer(deadline_after(std::chrono::milliseconds(10)), [this] { hand_over(); });
   }
 
-  // ---- on the face's thread
+  // ---- on the front end's thread
   template <class Done>
   void read_until(const EventSink& sink, Done is_done, attach::Eval cell = {}) {
     on_loop([&] {

@@ -9,7 +9,7 @@ constexpr std::size_t saved_output_bytes_max = std::size_t{16} << 20;
 // Each other row is a run of sized entries, and its id is the origin of the first. Both are stored formats.
 constexpr RowKey heard_row{RowKind::output, 0};
 struct HeardRow {
-  std::uint64_t heard = 0;        // No face has shown the entries from this origin on.
+  std::uint64_t heard = 0;        // No front end has shown the entries from this origin on.
   std::uint64_t dropped_end = 0;  // The entries before this origin were dropped for lack of room.
   auto fields() { return std::tie(heard, dropped_end); }
 };

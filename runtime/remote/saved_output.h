@@ -1,5 +1,5 @@
-// SavedOutput: the rows of the last 16 MiB of a durable session's log that no face has shown. Each checkpoint adds one
-// row with the entries since the one before. Thread: any.
+// SavedOutput: the rows of the last 16 MiB of a durable session's log that no front end has shown. Each checkpoint adds
+// one row with the entries since the one before. Thread: any.
 #pragma once
 
 #include <deque>

@@ -23,7 +23,7 @@ store::Result<std::unique_ptr<CheckpointStore>> open_checkpoints(Node& node, con
   });
 }
 
-// Faces may have connected while the session was being restored.
+// Front ends may have connected while the session was being restored.
 void turn_all_away(const SessionClaim::Sockets& sockets, const attach::FromSession& answer) {
   turn_face_away(std::move(sockets.first_face), answer);
   pollfd waiting{sockets.listener.get(), POLLIN};
@@ -149,7 +149,7 @@ bool SessionClaim::stand_by() {
   turn_face_away(std::move(sockets_.first_face), answer_);
   pollfd waited[] = {{sockets_.listener.get(), POLLIN}, {sockets_.signals.get(), POLLIN}};
   ::poll(waited, std::size(waited), watch_every_ms);
-  // The face is answered after the next look, by which this process may have become the owner.
+  // The front end is answered after the next look, by which this process may have become the owner.
   if (waited[0].revents) sockets_.first_face.reset(::accept4(sockets_.listener.get(), nullptr, nullptr, SOCK_CLOEXEC));
   const auto present = files_.read_ticket();
   return !waited[1].revents && !files_.is_ending() && present && present->secret == ticket_.secret &&

@@ -1,6 +1,6 @@
 // SessionClaim: how a process becomes the owner of a durable session. On the owner's machine it adopts the session at
 // once, because it has the session's socket, so the earlier process is gone. On another machine it stands by until the
-// owner has been silent for ten seconds, and meanwhile tells the faces that come where the session is.
+// owner has been silent for ten seconds, and meanwhile tells the front ends that come where the session is.
 #pragma once
 
 #include "runtime/remote/session_folder.h"
@@ -33,7 +33,7 @@ class SessionClaim {
   SessionClaim(Node& node, const SessionFiles& files, SessionTicket ticket, Cause cause, const Sockets& sockets)
       : node_(node), files_(files), ticket_(std::move(ticket)), cause_(cause), sockets_(sockets) {}
 
-  // Blocks. Returns nothing if the process has to exit, in which case the faces have been told why.
+  // Blocks. Returns nothing if the process has to exit, in which case the front ends have been told why.
   std::optional<DurableStart> run();
   void fail(const std::string& why);  // The session stays in the list as `died`.
 
@@ -55,7 +55,7 @@ class SessionClaim {
   attach::Elsewhere answer_;
 };
 
-// Gives a face that has connected one answer, and hangs up.
+// Gives a front end that has connected one answer, and hangs up.
 void turn_face_away(Fd face, const attach::FromSession& answer);
 // Removes the session from its store, and then its ticket. Blocks.
 std::expected<void, std::string> remove_durable_session(Node& node, const SessionFiles& files,

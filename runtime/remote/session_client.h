@@ -1,6 +1,6 @@
-// SessionClient: a face's connection to a session at an agent. When the link to one with a name breaks, it attaches
-// again and goes on at the entry where it was, also if the session has been restarted or has moved.
-// It serves the session's calls for the face's input and drivers.
+// SessionClient: a front end's connection to a session at an agent. When the link to one with a name breaks, it
+// attaches again and goes on at the entry where it was, also if the session has been restarted or has moved. It serves
+// the session's calls for the front end's input and drivers.
 //
 // Thread: that of the loop.
 #pragma once

@@ -22,7 +22,7 @@ class SessionConsole {
     if (is_lent_) drain();
   }
   void type(const attach::Keys& keys) const;
-  void tell_loan_again() { is_lent_ = false; }  // to a new face
+  void tell_loan_again() { is_lent_ = false; }  // to a new front end
 
  private:
   const std::function<void(const attach::Entry&)> say_;

@@ -3,7 +3,7 @@
 //
 // A durable session also has these files:
 //   NAME.ticket   on its own machine, and on each that may adopt it
-//   NAME.failure  why it cannot be restored; only an attaching face tries again
+//   NAME.failure  why it cannot be restored; only an attaching front end tries again
 //   NAME.ending   It has been ended, and its checkpoint has yet to be removed from the store.
 #pragma once
 

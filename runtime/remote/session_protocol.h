@@ -1,4 +1,4 @@
-// What a face and a session at an agent say to each other, in frames (runtime/wire/frame_stream.h) of codec.h.
+// What a front end and a session at an agent say to each other, in frames (runtime/wire/frame_stream.h) of codec.h.
 //
 // A session outlives upgrades, so this has a version of its own, and not the build's. Whoever changes a message, Event,
 // Diagnostic or Datum raises it. The beginning of Attach, Goodbye and SessionInfo never change.
@@ -30,7 +30,7 @@ inline Event note_event(const std::string& text) { return {.kind = Event::Kind::
 
 // To the agent. All but the first two fields count only for a session that is new.
 struct SessionRequest {
-  std::string name;  // empty: one that ends with its face
+  std::string name;  // empty: one that ends with its front end
   bool must_exist = false;
   bool is_interactive = false, hears_between_cells = false, has_terminal = false;  // all true of one with a name
   std::string terminal_type, connect;
@@ -57,12 +57,12 @@ struct SessionInfo {
 
 namespace attach {
 
-// ---- from the face
+// ---- from the front end
 
 struct Attach {
   std::uint32_t version = session_protocol_version;
   std::uint64_t face = 0;  // random
-  bool resumes = false;    // after a broken link: refused if another face has attached since
+  bool resumes = false;    // after a broken link: refused if another front end has attached since
   std::uint64_t next = 0;  // then: the first entry that it has not received
   std::string client;
   std::uint8_t stream_value = 0;
@@ -141,7 +141,7 @@ struct Goodbye {
   auto fields() { return std::tie(why); }
 };
 struct Welcome {
-  std::uint64_t first = 0, unsent = 0, end = 0;  // entries: those before `unsent` went to an earlier face
+  std::uint64_t first = 0, unsent = 0, end = 0;  // entries: those before `unsent` went to an earlier front end
   std::uint64_t cells = 0;
   bool is_running = false;
   std::string cell, place;
@@ -161,14 +161,14 @@ struct QueryAnswer {
 struct WantInput {
   auto fields() { return std::tie(); }
 };
-struct DriverCall {  // of `ask` or `comm`, which the face serves; asked of each face until one replies
+struct DriverCall {  // of `ask` or `comm`, which the front end serves; asked of each front end until one replies
   std::uint64_t id = 0, fibril = 0, session = 0;
   std::string operation;  // empty: the calls of this fibril are cancelled
   std::string values;     // ValueWriter's: the type of the result, then type and value of each argument
   auto fields() { return std::tie(id, fibril, session, operation, values); }
 };
 // Only a durable session sends the next three. It also leaves out the events `done`, and sends a CellEnded again after
-// a restart, so the face makes one `done` for each cell itself. This comes before each Welcome.
+// a restart, so the front end makes one `done` for each cell itself. This comes before each Welcome.
 struct Durable {
   std::string ticket;  // for other members (session_ticket.h); empty unless the session can move
   std::uint64_t machine = 0;

@@ -1,4 +1,4 @@
-// SessionSearch: which agent a face asks next for a session that may have moved. It goes round those that have the
+// SessionSearch: which agent a front end asks next for a session that may have moved. It goes round those that have the
 // session's key, and follows what they say about its owner.
 #pragma once
 

@@ -145,7 +145,7 @@ void SessionServer::append(const attach::Entry& entry, bool may_wait) {
 }
 
 void SessionServer::on(attach::Eval& eval) {
-  // A restart may have lost cells that the face has counted.
+  // A restart may have lost cells that the front end has counted.
   if (is_running_ || (durable_ ? eval.number <= cells_ : eval.number != cells_ + 1)) return;
   cells_ = eval.number;
   is_running_ = true;
@@ -191,7 +191,7 @@ void SessionServer::set_state(std::string state) {
   if (files_) files_->write_info(info_);
 }
 
-// ------------------------------------------------------------------------------------------------ faces
+// ------------------------------------------------------------------------------------------------ front ends
 
 void SessionServer::begin(Session& session) {
   session_ = &session;
@@ -227,7 +227,7 @@ void SessionServer::on_frame(Connection& from, std::string_view frame) {
   if (!attach || attach->version != session_protocol_version)
     return close(from, "it was started by m31 " + std::string(build_id()) +
                            ": attach with that build, or run `m31sh sessions --end " + request_.name + "`");
-  // The face has seen a later owner, of which this process has not heard yet. It will try the other members.
+  // The front end has seen a later owner, of which this process has not heard yet. It will try the other members.
   if (durable_ && durable_->ticket.uses_shared_store && attach->resumes && attach->next > log_.position().end)
     return close(from);
   if (attach->resumes && attach->face != face_id_ && !(durable_ && face_id_ == 0))
@@ -266,7 +266,7 @@ void SessionServer::close(Connection& connection, const std::string& why) {
   lose_input();
 }
 
-// The face of a session that ends waits for that, as for a program of its own.
+// The front end of a session that ends waits for that, as for a program of its own.
 void SessionServer::on(attach::Detach&) {
   if (!files_ || is_ending_) return end();
   durable_ && durable_->output.has_changes() ? close_face_when_saved() : close(*face_);
@@ -316,7 +316,7 @@ void SessionServer::on(attach::DriverReply& reply) {
                                           : Reply(std::move(value)));
 }
 
-// --------------------------------------------------------------------------------- the face's standard input
+// --------------------------------------------------------------------------------- the front end's standard input
 
 // Any thread, one at a time.
 int SessionServer::open_input() {

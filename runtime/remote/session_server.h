@@ -1,4 +1,5 @@
-// SessionServer: a session in a process of its own, for one face at a time. A face that attaches takes it over.
+// SessionServer: a session in a process of its own, for one front end at a time. A front end that attaches takes it
+// over.
 //
 // Thread: cells run on the one that calls `run`; all else is done on `io_`.
 #pragma once
@@ -19,14 +20,14 @@ class SessionServer {
   SessionServer(SessionRequest request, bool has_died_before);
   // Before `run`, for a durable session.
   void make_durable(SessionTicket ticket, SessionClaim::Cause cause);
-  // Until shell.exit was heard of, SIGTERM, or, without a name, the end of its face.
+  // Until shell.exit was heard of, SIGTERM, or, without a name, the end of its front end.
   void run(NodeOptions options, Fd first_face, Fd listener);
 
  private:
   class FaceDriver;
   struct NextCell {
     attach::Eval eval;
-    std::optional<SessionOptions> options;  // of a new face
+    std::optional<SessionOptions> options;  // of a new front end
     std::string label;
   };
   struct OpenDriverCall {

@@ -53,7 +53,7 @@ void SessionServer::restore_output(const Checkpoint& checkpoint) {
     append(attach::Said{attach::encode_event(note_event("some earlier output was not saved"))}, false);
 }
 
-// The face may not have heard that the last cell has ended.
+// The front end may not have heard that the last cell has ended.
 void SessionServer::restore_progress(const Session& session) {
   const CellProgress& progress = durable_->session->restored_progress();
   io_.post([this, progress, place = session.place()] {
@@ -73,7 +73,7 @@ void SessionServer::show_life() {
   io_.after(std::chrono::seconds(1), [this] { show_life(); });
 }
 
-// The process exits at once, which also ends its programs. If the session has moved, the face finds it by itself.
+// The process exits at once, which also ends its programs. If the session has moved, the front end finds it by itself.
 void SessionServer::on_session_lost(bool has_ended, const std::string& why) {
   files_->remove_info();
   if (!has_ended) ::_exit(0);
@@ -93,7 +93,7 @@ void SessionServer::close_face_when_saved() {
   });
 }
 
-// The I/O thread has to go on meanwhile, because the session may be waiting for its face.
+// The I/O thread has to go on meanwhile, because the session may be waiting for its front end.
 void SessionServer::save_and_stop() {
   start_quiet_thread([session = durable_->session] {
     session->save_before_stop();

@@ -1,5 +1,5 @@
-// Each face that attaches to a durable session gives its ticket to the members where the face may log in. Only those
-// can adopt the session, so it never gets rights that its user does not have.
+// Each front end that attaches to a durable session gives its ticket to the members where the front end may log in.
+// Only those can adopt the session, so it never gets rights that its user does not have.
 #pragma once
 
 #include "runtime/remote/session_protocol.h"

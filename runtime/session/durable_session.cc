@@ -227,7 +227,7 @@ void DurableSession::note_checked(std::string exported, const types::Checked& ch
   next_source_ = SavedCells::row_of(std::move(exported), checked);
 }
 
-// Until now, a restart would have made the face send the cell again.
+// Until now, a restart would have made the front end send the cell again.
 void DurableSession::take_next_cell(std::uint32_t generation) {
   if (!next_source_.empty()) cells_.add(std::exchange(next_source_, {}), generation);
   progress_ = next_cell_;

@@ -19,7 +19,7 @@ struct DurableStart {
   std::function<void(Rows&)> write_output;  // It is called on the session's processor.
 };
 
-// How far the cells of the faces have come. This is part of a stored format.
+// How far the cells of the front ends have come. This is part of a stored format.
 struct CellProgress {
   std::uint64_t number = 0;
   std::string label;

@@ -87,7 +87,7 @@ struct Path {  // a place that facts may be known of
   const Type* type = nullptr;  // as declared
 };
 
-struct Access {  // a part of a matched value, made anew wherever it is read
+struct Access {  // a part of a matched value, built again wherever it is read
   const Type* type = nullptr;
   std::function<Expr*()> make;
 };

@@ -36,7 +36,7 @@ TEST_CASE("After the store was unreadable, the owner gets some seconds to be hea
   CHECK(watch_during(watch, 204, 204, 1));
 }
 
-TEST_CASE("Only output that no face has shown is restored") {
+TEST_CASE("Only output that no front end has shown is restored") {
   SavedOutput output;
   Rows stored;
   for (std::uint64_t number = 10; number < 16; ++number) {
@@ -51,7 +51,7 @@ TEST_CASE("Only output that no face has shown is restored") {
   CHECK_FALSE(restored.has_gap);
 }
 
-TEST_CASE("An entry keeps its origin through epochs that no face has seen") {
+TEST_CASE("An entry keeps its origin through epochs that no front end has seen") {
   Rows stored;
   for (const std::uint64_t first : {100, 200}) {
     SavedOutput output;
