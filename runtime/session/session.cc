@@ -27,7 +27,6 @@
 #include "runtime/drivers/store/fs.h"
 #include "runtime/fibrils/callback.h"
 #include "runtime/inspect/error_report.h"
-#include "runtime/liveness/deadlock.h"
 #include "runtime/node/node.h"
 #include "runtime/offload/turn_state.h"
 #include "runtime/publish/net_driver.h"
@@ -40,7 +39,7 @@
 #include "runtime/session/ignored_files.h"
 #include "runtime/session/module_files.h"
 #include "runtime/session/processor_scope.h"
-#include "runtime/session/progress_report.h"
+#include "runtime/session/root_driver.h"
 #include "runtime/session/store_definitions.h"
 #include "runtime/session/watchable.h"
 
@@ -49,10 +48,7 @@ namespace m31::runtime {
 namespace {
 
 constexpr auto assist_wait_max = std::chrono::seconds(1);
-constexpr std::uint64_t first_progress_ns = 500'000'000, progress_every_ns = 200'000'000;
 constexpr std::size_t kept_machine_code_bytes = std::size_t{1} << 20;
-constexpr std::uint64_t pause_after_ns = 2'000'000;
-constexpr std::uint64_t rest_heard_for_ns = 50'000'000;
 
 // Of what a cell gave, which may take long to read and to show. False: somebody interrupted it.
 template <class Step>
@@ -198,9 +194,6 @@ class SessionImplementation final : public LocalSession, private CodeSource, pri
   vm::Fibril* make_root(const types::Checked& checked);
   void run_root(vm::Fibril* vm, const core::FnInstance* instance, Sandbox* sandbox);
   bool ask_to_import(const syntax::SourcePtr& text, const EventSink& sink);
-  void drive_root();
-  void stop_cell(const Cell& cell);
-  void hear_the_rest();
 
   const std::shared_ptr<Node> node_;
   SessionOptions options_;
@@ -220,7 +213,7 @@ class SessionImplementation final : public LocalSession, private CodeSource, pri
   Watchable watchable_{state_};
   DataCompletion data_completion_{*node_, watchable_.gate()};
   Globals globals_{options_.interactive, data_completion_};
-  DeadlockWatch deadlock_watch_;
+  RootDriver root_driver_{state_, watchable_};
   BackgroundDriver background_driver_{state_};
   std::unique_ptr<DurableSession> durable_;
   std::optional<types::Checked> restored_cell_;  // It was running, and catch_up goes on with it.
@@ -294,7 +287,7 @@ Outcome SessionImplementation::catch_up(const EventSink& sink) {
   const ProcessorScope scope(state_, background_driver_, sink, options_.interactive);
   const std::optional<types::Checked> cell = std::exchange(restored_cell_, std::nullopt);
   if (!cell) return Outcome::ok;
-  drive_root();
+  root_driver_.drive();
   return finish_cell(*cell, sink);
 }
 
@@ -430,7 +423,7 @@ Outcome SessionImplementation::run_cell(const types::Checked& checked, const std
 
 // Its root has ended.
 Outcome SessionImplementation::finish_cell(const types::Checked& checked, const EventSink& sink) {
-  hear_the_rest();
+  root_driver_.hear_the_rest();
   FibrilRecord& root = *state_.root;
   const auto ended = state_.root_state;
   Globals::Holder holder(root.vm, &vm::destroy);
@@ -475,7 +468,7 @@ Outcome SessionImplementation::finish_cell(const types::Checked& checked, const 
   // What a program leaves running ends with it; at a prompt it goes on.
   const bool has_run_away = state_.trouble && state_.trouble->kind != ErrorKind::deadlock;
   if (std::exchange(state_.stops_all_after_cell, false) || !options_.interactive || has_run_away) state_.stop_all();
-  else if (state_.interrupted.load()) stop_cell(cell);
+  else if (state_.interrupted.load()) root_driver_.stop_cell(cell);
   if (state_.fibrils.load() > 0) watchable_.open();
   globals_.keep(checked, std::exchange(holder, nullptr));
   if (options_.interactive) state_.errors->tell(state_, monotonic_ns());
@@ -492,14 +485,8 @@ Outcome SessionImplementation::finish_cell(const types::Checked& checked, const 
     sink(lacks_memory("to show the value"));
     outcome = Outcome::failed;
   }
-  if (outcome == Outcome::interrupted && !cell.is_stopped.load()) stop_cell(cell);   // while its value was shown
+  if (outcome == Outcome::interrupted && !cell.is_stopped.load()) root_driver_.stop_cell(cell);   // while its value was shown
   return outcome;
-}
-
-void SessionImplementation::stop_cell(const Cell& cell) {
-  state_.stop_cell(cell);
-  hear_the_rest();
-  state_.next_trouble.reset();                   // One of its fibrils may have reported it from another processor.
 }
 
 vm::Fibril* SessionImplementation::make_root(const types::Checked& checked) {
@@ -549,7 +536,7 @@ bool SessionImplementation::ask_to_import(const syntax::SourcePtr& text, const E
       sink({.kind = Event::Kind::error, .text = std::move(report.text), .diagnostics = std::move(report.places), .ok = false});
     }
     state_.forget_root();
-    if (state_.interrupted.load()) stop_cell(cell);
+    if (state_.interrupted.load()) root_driver_.stop_cell(cell);
     state_.forget_trouble();
     vm::destroy(vm);
   }
@@ -562,56 +549,7 @@ void SessionImplementation::run_root(vm::Fibril* vm, const core::FnInstance* ins
   if (options_.records_spans) FibrilSpans::record_new(root, state_.spans, nullptr);
   if (sandbox) SandboxAccounting(root).enter_as_root(*sandbox);
   state_.home->make_runnable(root);
-  drive_root();
-}
-
-// What fibrils said before they told the root their results may have taken a longer way than those. One that goes on talking is not waited for.
-void SessionImplementation::hear_the_rest() {
-  const std::uint64_t until_ns = monotonic_ns() + rest_heard_for_ns;
-  while (state_.messages_in_flight.load(std::memory_order_acquire) > 0 && monotonic_ns() < until_ns) {
-    state_.home->run_once();
-    if (state_.messages_in_flight.load(std::memory_order_acquire) > 0) state_.home->idle(until_ns);
-  }
-}
-
-void SessionImplementation::drive_root() {
-  Processor& processor = *state_.home;
-  deadlock_watch_.forget();
-  state_.counted = state_.to_count = 0;
-  const std::uint64_t began_ns = monotonic_ns();
-  std::uint64_t progress_ns = began_ns + first_progress_ns, pause_ns = 0;
-  while (state_.root_state == SessionState::Root::running) {
-    processor.run_once();
-    state_.errors->tell(state_, processor.now_ns());
-    if (processor.now_ns() >= progress_ns) {
-      watchable_.cell_has_run_for(processor.now_ns() - began_ns);
-      report_progress(state_, processor.now_ns() - began_ns);
-      progress_ns = processor.now_ns() + progress_every_ns;
-    }
-    if (state_.root_state != SessionState::Root::running) break;
-    if (state_.next_trouble) state_.fail_all(std::move(*std::exchange(state_.next_trouble, nullptr)));
-    state_.reclaim.look_if_due(processor, state_);
-    if (state_.interrupted.load(std::memory_order_relaxed)) state_.kill_running_cell();
-    if (!processor.is_idle()) {
-      deadlock_watch_.forget();
-      continue;
-    }
-    deadlock_watch_.look(processor, state_);
-    if (state_.root_state != SessionState::Root::running) break;
-    std::uint64_t until_ns = progress_ns;
-    for (std::uint64_t look_ns : {deadlock_watch_.next_look_ns(), state_.reclaim.next_look_ns(), state_.errors->next_ns()})
-      if (look_ns && look_ns < until_ns) until_ns = look_ns;
-    if (state_.has_spoken) {                     // soon, but not for each line of those that come one by one from elsewhere
-      if (pause_ns == 0) pause_ns = processor.now_ns() + pause_after_ns;
-      if (processor.now_ns() >= pause_ns) {
-        pause_ns = 0;
-        state_.emit({.kind = Event::Kind::pause});
-      } else {
-        until_ns = std::min(until_ns, pause_ns);
-      }
-    }
-    processor.idle(until_ns);
-  }
+  root_driver_.drive();
 }
 
 LocalSession::Dumped SessionImplementation::dump(std::string_view stage, std::string name, std::string source) {
