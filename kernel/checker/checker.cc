@@ -367,6 +367,7 @@ Instance* Checker::instantiate(const FnDef& def, std::vector<const Type*> params
       core.name = def.context.module->name + "." + core.name;
     core.source = def.context.source;
     core.span = def.node->span;
+    core.node = def.node;
     std::string local = def.context.module->name + "." + def.context.fingerprint.hex() + "." + std::string(def.name);
     if (def.context.module->is_library) {
       const auto& overloads = def.context.module->fns[def.name];
@@ -400,6 +401,7 @@ Instance* Checker::instantiate(const Template& lambda, std::vector<const Type*> 
     core.name = where + ".<lambda " + path + ">";
     core.source = lambda.context.source;
     core.span = lambda.node->span;
+    core.node = lambda.written ? lambda.written : lambda.node;
     std::string local = lambda.identity;
     for (const Type* type : params) local += "," + (is_template(type) ? template_of(type)->identity : encode_type(vars.runtime(type)));
     if (forced_out) local += ">" + encode_type(forced_out);

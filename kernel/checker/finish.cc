@@ -27,6 +27,10 @@ void Checker::finish(Instance& cell) {
   std::unordered_map<Instance*, std::vector<Instance*>> below;
   for (Instance* instance : reached) {
     core::FnInstance& core = *instance->core;
+    // The fingerprint in the context of a module's function also covers the rest of that module.
+    const Context& context = instance->context;
+    const bool is_imported = context.module && !context.module->is_library && !context.module->name.empty() && context.root;
+    core.fingerprint = is_imported ? syntax::fingerprint(*context.root) : context.fingerprint;
     core.effects.clear();
     core.globals.clear();
     core.callees.clear();
@@ -98,6 +102,7 @@ const Type* Checker::as_now(const Type* type) {
     case TypeKind::sender:
     case TypeKind::receiver:
     case TypeKind::stream:
+    case TypeKind::secret:
     case TypeKind::space: return unary_of(type->kind, args[0]);
     default: return type;
   }

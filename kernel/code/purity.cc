@@ -17,7 +17,7 @@ constexpr std::size_t functions_max = 200;
 
 // Values of such a type are read up as they are used, or stand for something outside.
 constexpr TypeKind handles[] = {TypeKind::stream, TypeKind::receiver, TypeKind::sender, TypeKind::fibril,
-                                TypeKind::space,  TypeKind::module,   TypeKind::capability};
+                                TypeKind::space,  TypeKind::module,   TypeKind::capability, TypeKind::secret};
 
 bool is_handle(const types::Type* type) {
   if (type->kind == TypeKind::type_value) return false;

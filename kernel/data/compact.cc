@@ -196,6 +196,7 @@ struct Decoder {
       case TypeKind::fibril:
       case TypeKind::stream:
       case TypeKind::sandbox:
+      case TypeKind::secret:
       case TypeKind::space:
       case TypeKind::capability:
       case TypeKind::module:
@@ -247,6 +248,7 @@ void encode(const types::Type* type, const Datum& value, std::string& to) {
     case TypeKind::fibril:
     case TypeKind::stream:
     case TypeKind::sandbox:
+    case TypeKind::secret:
     case TypeKind::space:
     case TypeKind::capability:
     case TypeKind::module:

@@ -10,6 +10,7 @@
 #include "kernel/data/cell_text.h"
 #include "kernel/data/markup.h"
 #include "kernel/data/moment.h"
+#include "kernel/data/secret_text.h"
 #include "kernel/data/set.h"
 
 namespace m31::data {
@@ -117,7 +118,8 @@ struct JsonWriter {
     ++level;
     const auto [type, held] = part_of(declared, whole);
     const Datum& value = *held;
-    if (value.kind == DatumKind::handle) return fail("`" + show(type, value) + "` cannot be represented in JSON");
+    if (value.kind == DatumKind::handle)
+      return fail(secret_in(value) ? refusal_of_secret(value, "written out") : "`" + show(type, value) + "` cannot be represented in JSON");
     switch (type->kind) {
       case TypeKind::none: text += "null"; return true;
       case TypeKind::boolean: text += value.integer ? "true" : "false"; return true;
@@ -282,7 +284,7 @@ struct TableWriter {
 
   bool write(Part whole) {
     if (whole.value->kind == DatumKind::handle) {
-      fault = "`" + show(whole.type, *whole.value) + "` is not a table";
+      fault = secret_in(*whole.value) ? refusal_of_secret(*whole.value, "written out") : "`" + show(whole.type, *whole.value) + "` is not a table";
       return false;
     }
     if (whole.type->kind == TypeKind::none) return true;

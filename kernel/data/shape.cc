@@ -22,6 +22,7 @@ bool is_mantle(TypeKind kind) {
     case TypeKind::fibril:
     case TypeKind::stream:
     case TypeKind::sandbox:
+    case TypeKind::secret:
     case TypeKind::space:
     case TypeKind::capability:
     case TypeKind::module:
@@ -175,6 +176,13 @@ std::string misfit(const types::Type* type, const Datum& value, std::size_t leve
   Fitting fitting;
   fitting.fits(type, value, levels_max);
   return std::move(fitting.what);
+}
+
+const Datum* handle_in(const Datum& value) {
+  if (value.kind == DatumKind::handle) return &value;
+  for (const Datum& item : value.items)
+    if (const Datum* const found = handle_in(item)) return found;
+  return nullptr;
 }
 
 bool is_storable(const types::Type* type) {

@@ -23,6 +23,9 @@ inline bool fits(const types::Type* type, const Datum& value) {
 // refuses that value).
 bool is_storable(const types::Type* type);
 
+// Returns the first function or handle in the value, or null. A value that has one cannot be built from its Datum.
+const Datum* handle_in(const Datum& value);
+
 // 0, 0.0, "", [], [:], False, None where it is allowed, else the first member; records and tuples of zeros; a sum type's first
 // constructor without fields, else its first. A message when there is no end to it.
 std::expected<Datum, std::string> zero(const types::Type* type);

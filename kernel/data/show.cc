@@ -286,6 +286,7 @@ void write(const Type* type, const Datum& value, Shown& to) {
     case TypeKind::fibril:
     case TypeKind::stream:
     case TypeKind::sandbox:
+    case TypeKind::secret:
     case TypeKind::space:
     case TypeKind::capability:
     case TypeKind::module:

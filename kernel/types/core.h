@@ -101,6 +101,8 @@ struct FnInstance {
   std::string identity;               // deterministic: definition fingerprint, argument types, environment types, path
   syntax::SourcePtr source;
   syntax::Span span;
+  const syntax::Node* node = nullptr;   // its definition or lambda; null if the checker made it
+  syntax::Fingerprint fingerprint;    // of the cell or the top-level function that holds it; zero in the library
   std::uint32_t parameter_count = 0;
   std::uint32_t capture_count = 0;
   std::vector<Local> locals;          // parameters, then captures, then the rest

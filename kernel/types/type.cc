@@ -59,6 +59,7 @@ bool slot_is_ref(TypeKind kind) {
     case TypeKind::fibril:
     case TypeKind::stream:
     case TypeKind::sandbox:
+    case TypeKind::secret:
       return true;
   }
   return false;
@@ -176,7 +177,7 @@ bool holds_throughout(const Type* type, Test test, std::unordered_set<const Type
   if (!test(type)) return false;
   if (type->kind == TypeKind::fn) return true;   // what a function takes and gives is no part of its value
   if (type->kind == TypeKind::type_value || type->kind == TypeKind::space || type->kind == TypeKind::sandbox) return true;
-  if (type->kind == TypeKind::sender || type->kind == TypeKind::receiver) return true;
+  if (type->kind == TypeKind::sender || type->kind == TypeKind::receiver || type->kind == TypeKind::secret) return true;
   if (type->kind == TypeKind::named) {
     if (!entered.insert(type).second) return true;
     for (const Constructor& constructor : type->constructors)
@@ -259,7 +260,8 @@ const Type* optional_of(const Type* type) {
 
 const Type* unary_of(TypeKind kind, const Type* item) {
   ENSURE(kind == TypeKind::type_value || kind == TypeKind::stream || kind == TypeKind::sender ||
-             kind == TypeKind::receiver || kind == TypeKind::space || kind == TypeKind::sandbox,
+             kind == TypeKind::receiver || kind == TypeKind::space || kind == TypeKind::sandbox ||
+             kind == TypeKind::secret,
          static_cast<std::uint64_t>(kind));
   return intern(kind, std::span(&item, 1));
 }
@@ -385,6 +387,11 @@ bool may_hold_handles(const Type* type) {
                part->kind != TypeKind::stream && part->kind != TypeKind::sandbox && part->kind != TypeKind::fn;
       },
       entered);
+}
+
+bool holds_secret(const Type* type) {
+  std::unordered_set<const Type*> entered;
+  return !holds_throughout(type, [](const Type* part) { return part->kind != TypeKind::secret; }, entered);
 }
 
 bool is_hashable(const Type* type) {

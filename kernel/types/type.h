@@ -45,6 +45,7 @@ enum class TypeKind : std::uint8_t {
   space,       // args[0] = record type of its records: a space known when checked
   capability,  // name: fs, http, ... as a value
   module,      // name
+  secret,      // args[0]: the type of the value, which is not in the heap
   variable,    // inference only; never in a finished FnInstance
 };
 
@@ -94,7 +95,7 @@ const Type* fn_of(std::span<const Type* const> parameters, const Type* result,
 const Type* union_of(std::span<const Type* const> members);  // flattens, sorts, one member -> itself, never drops out, any absorbs
 const Type* optional_of(const Type* type);                   // T | None
 const Type* without_none(const Type* type);                  // the other members of a union; what is no union, or null, as it is
-const Type* unary_of(TypeKind kind, const Type* item);       // type_value stream sender receiver space sandbox
+const Type* unary_of(TypeKind kind, const Type* item);       // type_value stream sender receiver space sandbox secret
 const Type* capability_of(std::string_view name);
 const Type* module_of(std::string_view name);
 const Type* named_of(const TypeDecl* decl, std::span<const Type* const> args);
@@ -128,6 +129,7 @@ int field_index(const Type* record_or_tuple, std::string_view name);  // -1 when
 bool is_set(const Type* type);                               // Set[T] of the library: a record of one Map[T, Bool]
 bool is_sendable(const Type* type);                          // may stand in a message
 bool may_hold_handles(const Type* type);                     // ends of channels and their like, as far as the type says
+bool holds_secret(const Type* type);                         // as far as the type says
 bool is_hashable(const Type* type);                          // may be a map key
 
 }  // namespace m31::types

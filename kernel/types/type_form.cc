@@ -47,7 +47,7 @@ constexpr Letter letters[] = {
     {TypeKind::tuple, 'T'},    {TypeKind::list, 'L'},     {TypeKind::map, 'M'},      {TypeKind::fn, 'N'},
     {TypeKind::union_, 'U'},   {TypeKind::record, 'R'},   {TypeKind::named, 'D'},    {TypeKind::type_value, 'V'},
     {TypeKind::stream, 'Z'},   {TypeKind::sender, 'S'},   {TypeKind::receiver, 'r'}, {TypeKind::space, 'P'}, {TypeKind::sandbox, 'X'},
-    {TypeKind::capability, 'C'}, {TypeKind::module, 'm'},
+    {TypeKind::capability, 'C'}, {TypeKind::module, 'm'}, {TypeKind::secret, 'K'},
 };
 
 char letter_of(TypeKind kind) {
@@ -125,6 +125,7 @@ struct Encoder {
       case TypeKind::type_value:
       case TypeKind::stream:
       case TypeKind::sandbox:
+      case TypeKind::secret:
       case TypeKind::sender:
       case TypeKind::receiver:
       case TypeKind::space: write_all(type->args); break;
@@ -356,6 +357,7 @@ struct Decoder {
       case TypeKind::type_value:
       case TypeKind::stream:
       case TypeKind::sandbox:
+      case TypeKind::secret:
       case TypeKind::sender:
       case TypeKind::receiver:
       case TypeKind::space: type = read_applied(kind, level); break;

@@ -118,6 +118,7 @@ void write(const Type* type, std::string& to) {
     case TypeKind::sender: write_applied("Sender", type->args, to); return;
     case TypeKind::receiver: write_applied("Receiver", type->args, to); return;
     case TypeKind::stream: write_applied("Stream", type->args, to); return;
+    case TypeKind::secret: write_applied("sys.Secret", type->args, to); return;
     case TypeKind::sandbox:
       to += "Sandbox";
       if (type->args[0]->kind != TypeKind::record) return;       // what it grants is known when it runs

@@ -3,6 +3,7 @@
 #include "kernel/data/attachment.h"
 #include "kernel/data/cell_text.h"
 #include "kernel/data/datum.h"
+#include "kernel/data/secret_text.h"
 #include "kernel/data/varint.h"
 #include "kernel/vm/attachment.h"
 #include "kernel/vm/cell_box.h"
@@ -73,6 +74,12 @@ std::string_view handle_prefix(TypeKind kind) {
     case TypeKind::sandbox: return "<sandbox /sandbox/";
     default: return "<stream /stream/";
   }
+}
+
+std::string shown_secret(const HostObject& secret) {
+  std::string labels;
+  for (const auto& [label, origin] : secret.about().labels) labels += (labels.empty() ? "" : ", ") + label;
+  return std::string(data::secret_prefix) + labels + ">";
 }
 
 Datum read_value(const Type* type, Slot value, unsigned level, Reading& reading);
@@ -151,6 +158,7 @@ Datum read_value(const Type* type, Slot value, unsigned level, Reading& reading)
       name = name.substr(0, name.rfind(".<closure>"));
       return reading.noted(handle_datum(name.empty() ? "<fn>" : "<fn " + std::string(name) + ">"), value);
     }
+    case TypeKind::secret: return reading.noted(handle_datum(shown_secret(*as<Handle>(value)->object)), value);
     case TypeKind::sender:
     case TypeKind::receiver:
     case TypeKind::fibril:
@@ -231,6 +239,7 @@ Slot build_value(Heap& heap, const Type* type, const Datum& value, unsigned leve
     case TypeKind::receiver:
     case TypeKind::fibril:
     case TypeKind::stream:
+    case TypeKind::secret:
     case TypeKind::sandbox: {
       ENSURE(handles && handles->get(), static_cast<std::uint64_t>(type->kind));
       const Slot handle = list_at(handles->get(), static_cast<std::size_t>(value.integer));

@@ -9,6 +9,7 @@
 #include "kernel/data/moment.h"
 #include "kernel/data/moment_spelling.h"
 #include "kernel/data/order.h"
+#include "kernel/data/secret_text.h"
 #include "kernel/vm/cell_box.h"
 #include "kernel/vm/cell_equality.h"
 #include "kernel/vm/empty_table.h"
@@ -357,6 +358,9 @@ bool has_replaced_operands(NativeCall& call) {
 
 NativeStatus no_such(NativeCall& call, std::string_view op, Held a, Held b) {
   if (has_replaced_operands(call)) return any_binary(call);
+  for (const Held operand : {a, b})
+    if (operand.type->kind == TypeKind::secret)
+      return call.raise(ErrorKind::denied, data::refusal_of_secret(read(operand.type, operand.value), fmt::format("an operand of `{}`", op)));
   return call.raise(ErrorKind::type_error, fmt::format("{} {} {}: there is no such operation{}", types::show(a.type), op, types::show(b.type), about_one(call)));
 }
 

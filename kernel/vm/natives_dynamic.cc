@@ -5,6 +5,7 @@
 
 #include "kernel/data/moment.h"
 #include "kernel/data/moment_spelling.h"
+#include "kernel/data/secret_text.h"
 #include "kernel/vm/cell_box.h"
 #include "kernel/vm/fits.h"
 #include "kernel/vm/held_errors.h"
@@ -56,6 +57,8 @@ NativeStatus any_refuse(NativeCall& call) {
     if (fits(call, call.args[1], to, &mine)) return done(call, 0);
     if (misfit.empty() && !mine.starts_with("expected")) misfit = mine;
   }
+  if (x.type->kind == TypeKind::secret)
+    return call.raise(ErrorKind::denied, data::refusal_of_secret(read(x.type, x.value), "passed to `" + name + "`"));
   const std::string what = fmt::format("`{}` does not take a value of type {}{}", name, types::show(x.type),
                                        cell_format(call.args[1]) ? about_text(call.args[1]) : "");
   return call.raise(ErrorKind::type_error, misfit.empty() ? what : fmt::format("`{}` does not take this {}: {}{}", name, types::show(x.type), misfit,

@@ -4,6 +4,7 @@
 #include <algorithm>
 
 #include "kernel/base/utf8.h"
+#include "kernel/data/secret_text.h"
 #include "kernel/vm/cell_box.h"
 #include "kernel/vm/cell_equality.h"
 #include "kernel/vm/convert.h"
@@ -221,6 +222,9 @@ bool op_cast(Fibril& f, const Type* type, const Slot* boxed, Slot* result) {
     *result = made;
     return true;
   }
+  if (types::holds_secret(held) && !types::holds_secret(type))
+    if (const data::Datum whole = read(held, as<Box>(*boxed)->value); const data::Datum* const secret = data::secret_in(whole))
+      return raise_error(f, ErrorKind::denied, data::refusal_of_secret(*secret, "used as a value of type " + types::show(type)));
   // Inside a collection the place matters, and of a table what stood there; otherwise the two types.
   if (cell_format(*boxed)) misfit += about_number_text(*boxed);
   else if (misfit.starts_with("expected")) misfit.clear();

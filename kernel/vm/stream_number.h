@@ -8,6 +8,10 @@
 
 namespace m31::vm {
 
+// If it is set, this thread takes its numbers from it. Code that works on secrets has a counter of its own, because
+// other code could otherwise learn how many streams it has named.
+inline thread_local constinit std::uint64_t* private_stream_counter = nullptr;
+
 class StreamNumber {
  public:
   StreamNumber() = default;
@@ -25,6 +29,7 @@ class StreamNumber {
  private:
   // Agents make streams too, so each process starts at a number of its own, far above those of files and programs.
   static std::uint64_t next() {
+    if (private_stream_counter) return ++*private_stream_counter;
     static std::atomic<std::uint64_t> counter{[] {
       const auto ticks = static_cast<std::uint64_t>(std::chrono::steady_clock::now().time_since_epoch().count());
       return (std::uint64_t{1} << 47) + (ticks * 0x9e3779b97f4a7c15U >> 17);

@@ -101,7 +101,7 @@ class HostObject {
  protected:
   ~HostObject() = default;
 };
-enum class HandleRole : std::uint8_t { sender, receiver, fibril, stream, sandbox };
+enum class HandleRole : std::uint8_t { sender, receiver, fibril, stream, sandbox, secret };
 struct Handle : External { HostObject* object; std::uint64_t word; };  // word: free for the owner of the role; a reference with flag_ref_items
 
 inline std::uint32_t wide_words(std::uint32_t slot_count) { return slot_count > 32 ? (slot_count + 63) / 64 : 0; }

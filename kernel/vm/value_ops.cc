@@ -334,6 +334,7 @@ int step(Pair pair, bool ordering, std::vector<Pair>& pending) {
     case TypeKind::receiver:
     case TypeKind::fibril:
     case TypeKind::stream:
+    case TypeKind::secret:
     case TypeKind::sandbox: {
       const Handle* x = as<Handle>(a);
       const Handle* y = as<Handle>(b);
@@ -530,6 +531,7 @@ std::uint64_t hash_value(const Type* boxed_type, Slot boxed) {
       case TypeKind::receiver:
       case TypeKind::fibril:
       case TypeKind::stream:
+      case TypeKind::secret:
       case TypeKind::sandbox: mix(as<Handle>(part.value)->object->identity()); break;
       case TypeKind::map: mix(as<Map>(part.value)->live); break;
       case TypeKind::fn: mix(2); break;

@@ -8,6 +8,7 @@
 #include "kernel/data/moment.h"
 #include "kernel/data/moment_spelling.h"
 #include "kernel/data/read_text.h"
+#include "kernel/data/secret_text.h"
 #include "kernel/vm/cell_box.h"
 #include "kernel/vm/empty_table.h"
 #include "kernel/vm/fibril.h"
@@ -39,8 +40,12 @@ NativeStatus read_data(NativeCall& call) {
 
 using Written = std::expected<std::string, std::string>;
 
+NativeStatus raise_unwritable(NativeCall& call, const std::string& fault) {
+  return call.raise(fault.starts_with(data::secret_prefix) ? ErrorKind::denied : ErrorKind::value_error, fault);
+}
+
 NativeStatus wrote(NativeCall& call, const Written& text) {
-  if (!text) return call.raise(ErrorKind::value_error, text.error());
+  if (!text) return raise_unwritable(call, text.error());
   call.fuel -= static_cast<std::int64_t>(text->size() / 16);
   return done(call, vm::make_string(call.heap, *text));
 }
@@ -133,7 +138,7 @@ NativeStatus write_value(NativeCall& call, std::string_view between, Write write
     else job.out.append(static_cast<char>(job.part));
     return false;
   });
-  return fault.empty() ? status : call.raise(ErrorKind::value_error, fault);
+  return fault.empty() ? status : raise_unwritable(call, fault);
 }
 
 // Eight digits at once: two halves of four, then of each two of two, then single ones, side by side in one word. REQUIRES: below 10^8.
@@ -250,7 +255,7 @@ NativeStatus write_table(NativeCall& call) {
     }
     return job.at < parts_of(value);
   });
-  return fault.empty() ? status : call.raise(ErrorKind::value_error, fault);
+  return fault.empty() ? status : raise_unwritable(call, fault);
 }
 
 constexpr vm::NativeEntry data_entries[] = {
