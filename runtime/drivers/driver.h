@@ -16,6 +16,7 @@
 
 #include "kernel/base/error_kind.h"
 #include "kernel/data/datum.h"
+#include "runtime/secrets/secret_header.h"
 #include "store/store.h"
 
 namespace m31::runtime {
@@ -49,6 +50,7 @@ struct Call {
   std::shared_ptr<StoreTransaction> transaction;   // the fs.atomic that the caller is in; null: none
   std::function<void(std::string)> show_errors;    // for what a program that succeeded wrote to standard error; any thread
   std::shared_ptr<MadeUpValues> made_up;        // of the caller's session, for calls of `fs`
+  std::vector<SecretHeader> secret_headers;     // of http.sendSecret
 };
 
 // Ends a sandbox, and with it all that runs there, whose processor time is used up. From any thread.

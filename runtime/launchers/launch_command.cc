@@ -5,6 +5,7 @@
 #include <cstdlib>
 
 #include "runtime/addresses/command_words.h"
+#include "runtime/drivers/hidden_variables.h"
 #include "runtime/launchers/slurm_step.h"
 
 namespace m31::runtime {
@@ -21,7 +22,8 @@ void append(Words& words, const Words& more) { words.insert(words.end(), more.be
 
 Words own_environment() {
   Words settings;
-  for (char** each = environ; *each; ++each) settings.emplace_back(*each);
+  for (const char* const each : visible_environment())
+    if (each) settings.emplace_back(each);
   return settings;
 }
 

@@ -12,8 +12,8 @@ constexpr std::string_view reads[] = {
     "fs.branches", "fs.changes", "fs.count", "fs.countAny", "fs.defaults", "fs.explain", "fs.explainAny", "fs.explainPages", "fs.get",
     "fs.getAny", "fs.history", "fs.historyAny", "fs.labeled", "fs.labels", "fs.labelsAny", "fs.labelsFile", "fs.named", "fs.page",
     "fs.query", "fs.records", "fs.schema", "fs.search", "fs.searchAny", "fs.spaces", "fs.status", "fs.tags", "fs.version", "fs.versionAny", "fs.watch", "host.env",
-    "host.exists", "host.files", "host.filesOf", "host.folder", "host.list", "host.mtime", "host.read", "host.readBytes", "host.size", "host.sized",
-    "host.sql", "host.zone", "stored.entries", "stored.exists", "stored.files", "stored.list", "stored.placements", "stored.read",
+    "host.exists", "host.files", "host.filesOf", "host.folder", "host.list", "host.mtime", "host.read", "host.readBytes", "host.secretFile", "host.size",
+    "host.sized", "host.sql", "host.zone", "stored.entries", "stored.exists", "stored.files", "stored.list", "stored.placements", "stored.read",
     "stored.readBytes", "stored.where",
 };
 static_assert(std::ranges::is_sorted(reads));
@@ -29,8 +29,8 @@ static_assert(std::ranges::is_sorted(of_a_space));
 // the whole store, and a new rule could override one that keeps the files on certain members.
 constexpr std::string_view of_files[] = {
     "fs.labelFile", "fs.labelsFile", "fs.unlabelFile", "host.append", "host.exists", "host.files", "host.filesOf", "host.list", "host.mkdir", "host.mtime",
-    "host.read", "host.readBytes", "host.remove", "host.size", "host.sized", "host.sql", "host.write", "host.writePart", "stored.exists", "stored.files",
-    "stored.list", "stored.read", "stored.readBytes", "stored.remove", "stored.where", "stored.write",
+    "host.read", "host.readBytes", "host.remove", "host.secretFile", "host.size", "host.sized", "host.sql", "host.write", "host.writePart", "stored.exists",
+    "stored.files", "stored.list", "stored.read", "stored.readBytes", "stored.remove", "stored.where", "stored.write",
 };
 static_assert(std::ranges::is_sorted(of_files));
 // These reach no record by themselves.
@@ -141,16 +141,16 @@ bool Attenuation::names_file(std::string_view pattern, bool is_prefix) const {
   return std::ranges::all_of(only_, [&](const std::vector<Name>& names) { return std::ranges::any_of(names, covers); });
 }
 
+bool is_at_or_below(const Url& url, const Url& whole, std::string_view written) {
+  if (whole.host != url.host || whole.port != url.port) return false;
+  if (written.contains("://") && whole.scheme != url.scheme) return false;
+  if (whole.path == "/" || whole.path == url.path) return true;
+  const std::string folder = whole.path.ends_with('/') ? whole.path : whole.path + "/";
+  return url.path.starts_with(folder);
+}
+
 bool Attenuation::allows(const Url& url) const {
-  const auto covers = [&](const Name& name) {
-    if (name.url.empty()) return false;
-    const Url& whole = name.url[0];
-    if (whole.host != url.host || whole.port != url.port) return false;
-    if (name.written.find("://") != std::string::npos && whole.scheme != url.scheme) return false;
-    if (whole.path == "/" || whole.path == url.path) return true;
-    const std::string folder = whole.path.ends_with('/') ? whole.path : whole.path + "/";
-    return url.path.starts_with(folder);
-  };
+  const auto covers = [&](const Name& name) { return !name.url.empty() && is_at_or_below(url, name.url[0], name.written); };
   return std::ranges::all_of(only_, [&](const std::vector<Name>& names) { return std::ranges::any_of(names, covers); });
 }
 

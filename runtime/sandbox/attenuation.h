@@ -55,6 +55,9 @@ class Attenuation {
   std::vector<std::vector<Name>> only_;              // of each list one must fit
 };
 
+// Returns whether `http.only(written)` allows the URL. `whole` is the parsed form of `written`.
+bool is_at_or_below(const Url& url, const Url& whole, std::string_view written);
+
 class Sandbox;
 // Returns the view of the store that code in a sandbox has, which may be null.
 store::View view_in(const Sandbox* sandbox);

@@ -137,6 +137,7 @@ std::expected<HttpResponse, Failure> HttpClient::fetch(NativeFibril& self, std::
     const bool is_same_origin = next->scheme == origin.scheme && next->host == origin.host && next->port == origin.port;
     if (is_same_origin) next->user = origin.user;
     request.redirect(response->status, is_same_origin);
+    request.keep_secrets_for(*next);
     url = std::move(*next);
   }
 }

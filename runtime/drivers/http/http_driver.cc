@@ -46,7 +46,7 @@ class HttpDriver final : public Driver {
   std::string_view name() const override { return "http"; }
 
   void call(Call call, Answer answer) override {
-    if (call.operation == "http.req" || call.operation == "http.send") return requests_.call(std::move(call), std::move(answer));
+    if (call.operation == "http.req" || call.operation.starts_with("http.send")) return requests_.call(std::move(call), std::move(answer));
     if (!io_.post([this, call = std::move(call), answer]() mutable { find_links(std::move(call), std::move(answer)); }))
       answer(std::unexpected(node_is_stopping()));
   }
@@ -65,7 +65,9 @@ class HttpDriver final : public Driver {
   Reply request(NativeFibril& self, const Call& call) {
     const bool is_plain = call.operation == "http.req";
     if (call.args.size() != (is_plain ? 1 : 2) || call.args[0].kind != DatumKind::text) return std::unexpected(misused(call));
-    auto response = client_->fetch(self, call.args[0].text.view(), is_plain ? HttpRequest() : request_of(call.args[1]), call.allows);
+    HttpRequest asked = is_plain ? HttpRequest() : request_of(call.args[1]);
+    asked.secret_headers = call.secret_headers;
+    auto response = client_->fetch(self, call.args[0].text.view(), std::move(asked), call.allows);
     if (!response) return std::unexpected(std::move(response.error()));
     std::vector<Datum> fields(response_fields);
     fields[field_url] = Datum::of_text(std::string_view(response->url));

@@ -33,6 +33,9 @@ std::string HttpRequest::fault(bool may_name_host) const {
   if (!is_http_token(method) || method == "CONNECT")
     return in_backticks(method) + " is not a supported HTTP method: write GET, POST, PUT, PATCH, DELETE or HEAD";
   if (method == "HEAD" && !body.view().empty()) return "a HEAD request cannot have a body";
+  const bool has_secret = !secret_headers.empty();
+  if (has_secret && (method == "TRACE" || method == "TRACK"))
+    return "a server answers " + method + " with the headers of the request, so it cannot carry a secret";
   std::size_t bytes = 0;
   for (const auto& [name, value] : headers) {
     bytes += name.size() + value.size();
@@ -45,6 +48,7 @@ std::string HttpRequest::fault(bool may_name_host) const {
     if (lower == "content-length" || lower == "transfer-encoding")
       return in_backticks(name) + " is set automatically from the body: leave it out";
     if (lower == "host" && !may_name_host) return "`Host` cannot be set where a sandbox grants some addresses only";
+    if (lower == "host" && has_secret) return "`Host` cannot be set in a request that carries a secret";
   }
   return {};
 }
@@ -52,7 +56,13 @@ std::string HttpRequest::fault(bool may_name_host) const {
 std::string HttpRequest::header_lines() const {
   std::string lines;
   for (const auto& [name, value] : headers) lines.append(name).append(": ").append(words::trim(value)).append("\n");
+  for (const SecretHeader& each : secret_headers)
+    lines.append(each.name).append(": ").append(words::trim(each.value)).append("\n");
   return lines;
+}
+
+void HttpRequest::keep_secrets_for(const Url& url) {
+  std::erase_if(secret_headers, [&](const SecretHeader& header) { return !header.allows(url); });
 }
 
 void HttpRequest::redirect(int status, bool is_same_origin) {

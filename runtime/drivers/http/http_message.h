@@ -12,6 +12,7 @@
 
 #include "kernel/data/text.h"
 #include "runtime/addresses/url.h"
+#include "runtime/secrets/secret_header.h"
 
 namespace m31::runtime {
 
@@ -28,6 +29,7 @@ using BodySink = std::function<BodyWish(const HttpResponse& head, std::string_vi
 struct HttpRequest {
   std::string method = "GET";
   HttpHeaders headers;
+  std::vector<SecretHeader> secret_headers;  // Their values have been checked, and must not affect any error.
   data::Text body;
   std::int64_t timeout_ms = 0;  // for all of it, in the place of the limit for silence; 0: none
   bool checks_status = true;    // 400 and more is a failure
@@ -41,6 +43,8 @@ struct HttpRequest {
   // As browsers go on: 303, and 301 and 302 of a POST, with a GET. Another origin is told no header that may be a
   // secret.
   void redirect(int status, bool is_same_origin);
+  // Drops the secret headers that may not go to this address.
+  void keep_secrets_for(const Url& url);
 };
 
 struct HttpResponse {

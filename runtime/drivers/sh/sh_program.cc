@@ -14,10 +14,9 @@
 #include <system_error>
 #include <utility>
 
+#include "runtime/drivers/hidden_variables.h"
 #include "runtime/drivers/spawn_process.h"
 #include "runtime/jail/jail_report.h"
-
-extern char** environ;
 
 namespace m31::runtime {
 namespace {
@@ -71,7 +70,7 @@ std::expected<std::unique_ptr<ShProgram>, Failure> ShProgram::start(const ShComm
   std::string text = command.text, shell = "sh", option = "-c", jail = jail_path;
   std::array<char*, 5> in_jail = {jail.data(), parent.data(), memory.data(), text.data(), nullptr}, free = {shell.data(), option.data(), text.data(), nullptr};
   const char* path = command.in_jail ? jail_path.c_str() : "/bin/sh";
-  error = spawn_process(program->pid_, path, actions, (command.in_jail ? in_jail : free).data(), environ, command.in_jail ? 4 : 3);
+  error = spawn_process(program->pid_, path, actions, (command.in_jail ? in_jail : free).data(), visible_environment().data(), command.in_jail ? 4 : 3);
   if (error) program->pid_ = -1;
   if (error && command.in_jail) return std::unexpected(no_jail("cannot start " + jail_path + ": " + system_message(error)));
   if (error) return std::unexpected(Failure{ErrorKind::io_error, "cannot run /bin/sh: " + system_message(error), error});

@@ -4,6 +4,7 @@
 
 #include "kernel/data/cell_text.h"
 #include "kernel/data/moment.h"
+#include "kernel/data/secret_text.h"
 #include "runtime/drivers/store/fs_labels.h"
 #include "runtime/drivers/store/fs_marks.h"
 #include "runtime/drivers/store/fs_query.h"
@@ -140,6 +141,14 @@ std::expected<Query, Failure> query_of_record(const std::vector<store::Space>& s
   if (call.operation == "fs.versionAny" || call.operation == "fs.versionsAny" || call.operation.contains("label"))
     std::erase_if(query.conditions, [&](const auto& each) { return each.attribute != query.space->key.name; });
   return query;
+}
+
+// Buffered writes do not pass the check that the arguments of other calls get.
+const Datum* secret_among(const store::Command& command) {
+  const auto secret_in = [](const Datum& value) { return value.kind < DatumKind::items ? nullptr : data::secret_in(value); };
+  for (const store::AttributeChange& change : command.changes)
+    if (const Datum* const secret = secret_in(change.operand)) return secret;
+  return secret_in(command.key);
 }
 
 // fs.get and fs.version.
@@ -386,6 +395,7 @@ std::expected<std::vector<store::Command>, Failure> commands_of(const std::vecto
     const Flush::Names& names = flush.spaces[command.space];
     const Target& target = targets[command.space];
     command.space = target.space->id;
+    if (const Datum* const secret = secret_among(command)) return fail(ErrorKind::denied, data::refusal_of_secret(*secret, "stored"));
     if (names.key_type != target.space->key.type) {
       auto key = convert(target.space->key.type, names.key_type, command.key, target.space->key.name);
       if (!key) return std::unexpected(key.error());
