@@ -18,6 +18,7 @@ std::string_view public_name(std::string_view operation) {
   if (operation.starts_with("sh.")) return "sh";
   if (operation.starts_with("remote.") || operation.starts_with("copy.")) return "a call on another node";
   if (operation.starts_with("stored.")) return "a change of stored files";
+  if (operation == "http.sendSecret") return "http.send";
   return operation == "host.writePart" ? "host.write" : operation;
 }
 

@@ -3,12 +3,14 @@
 #include "kernel/data/codec.h"
 #include "kernel/vm/saved_state.h"
 #include "runtime/channels/closed_end.h"
+#include "runtime/drivers/hidden_variables.h"
 #include "runtime/drivers/sh/program_handle.h"
 #include "runtime/drivers/store/record_flow.h"
 #include "runtime/durable/rows.h"
 #include "runtime/offload/turn_state.h"
 #include "runtime/scheduler/processor.h"
 #include "runtime/scheduler/session_state.h"
+#include "runtime/secrets/secret.h"
 
 namespace m31::runtime {
 namespace {
@@ -32,6 +34,19 @@ struct SavedError {
   std::vector<Place> raised_at;
   auto fields() { return std::tie(generation, headline, is_muted, raised_at); }
 };
+
+// This is all that is saved of a secret.
+struct SavedLabel {
+  std::string label, origin;
+  auto fields() { return std::tie(label, origin); }
+};
+
+std::string encode_labels(const Secret& secret) {
+  std::vector<SavedLabel> saved;
+  saved.reserve(secret.labels()->size());
+  for (const auto& [label, origin] : *secret.labels()) saved.push_back({label, origin});
+  return codec::encode(saved);
+}
 
 std::string encode_lost_error(const LostError& error) {
   SavedError saved{error.cell->generation, error.headline, error.is_muted};
@@ -67,6 +82,8 @@ std::optional<SavedHandle> StateWriter::write_handle(vm::HostObject& object, boo
   if (auto* const end = dynamic_cast<ReceiverEnd*>(&object))
     return SavedHandle{HandleKind::receiver, refer_to(&end->channel())};
   if (auto* const box = dynamic_cast<Sandbox*>(&object)) return SavedHandle{HandleKind::sandbox, refer_to(box)};
+  if (const auto* const secret = dynamic_cast<Secret*>(&object))
+    return SavedHandle{HandleKind::secret, secret->identity(), encode_labels(*secret)};
   if (const auto* const origin = dynamic_cast<ErrorOrigin*>(&object))
     return SavedHandle{HandleKind::error, 0, encode_lost_error(origin->error())};
   if (const auto* const records = dynamic_cast<RecordFlow*>(&object))
@@ -142,6 +159,21 @@ void StateReader::release() {
     held->receiver_end.drop();
   }
   sandboxes_.clear();
+  secrets_.clear();
+}
+
+words::Counted<vm::HostObject> StateReader::read_secret(const SavedHandle& handle) {
+  words::Counted<vm::HostObject>& known = secrets_[{handle.id, handle.bytes}];
+  if (known) return words::retained(*known);
+  const auto saved = codec::decode<std::vector<SavedLabel>>(handle.bytes);
+  if (!saved) return nullptr;
+  Secret::Labels labels;
+  for (const auto& [label, origin] : *saved) {
+    labels.emplace_back(label, origin);
+    if (origin.starts_with(variable_origin)) hide_variable(origin.substr(variable_origin.size()));
+  }
+  known.reset(Secret::stale(handle.id, std::move(labels)).release());
+  return words::retained(*known);
 }
 
 words::Counted<vm::HostObject> StateReader::read_error(std::string_view bytes, const Channel* on) {
@@ -171,6 +203,8 @@ words::Counted<vm::HostObject> StateReader::read_handle(const SavedHandle& handl
       return read_error(handle.bytes, on);
     case HandleKind::stream:
       return words::restore_stream(handle.bytes, streams_);
+    case HandleKind::secret:
+      return read_secret(handle);
     case HandleKind::records:
       break;
   }

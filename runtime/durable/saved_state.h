@@ -18,7 +18,8 @@ class Channel;
 struct Cell;
 
 struct SavedHandle {
-  enum class Kind : std::uint8_t { sender, receiver, closed, sandbox, error, stream, records, last = records } kind{};
+  enum class Kind : std::uint8_t { sender, receiver, closed, sandbox, error, stream, records, secret, last = secret };
+  Kind kind{};
   std::uint64_t id = 0;
   std::string bytes;
   auto fields() { return std::tie(kind, id, bytes); }
@@ -78,7 +79,7 @@ class StateReader {
   // Returns null if it cannot be read. For values, the fibril's result is a list of them. `on` is the channel in which
   // they are queued.
   OwnedState read(const SavedState& state, const Channel* on = nullptr);
-  const Cell* cell(std::uint32_t generation) const;  // Returns null if there is none.
+  const Cell* cell(std::uint32_t generation) const;  // Returns null if no cell has this generation.
 
   Channel& add_channel(std::uint64_t id, std::uint32_t capacity, bool carries_references);
   void add_sandbox(Sandbox* adopted);
@@ -89,12 +90,14 @@ class StateReader {
 
  private:
   words::Counted<vm::HostObject> read_handle(const SavedHandle& handle, const Channel* on);
+  words::Counted<vm::HostObject> read_secret(const SavedHandle& handle);
   words::Counted<vm::HostObject> read_error(std::string_view bytes, const Channel* on);
 
   SessionState& session_;
   HostStreams& streams_;
   std::map<std::uint64_t, Channel*> channels_;
   std::unordered_map<std::uint64_t, words::Counted<Sandbox>> sandboxes_;
+  std::map<std::pair<std::uint64_t, std::string>, words::Counted<vm::HostObject>> secrets_;
 };
 
 }  // namespace m31::runtime

@@ -27,6 +27,7 @@ class Sandbox;
 class Processor;
 class ReplayLog;
 class Resident;
+class SealedRun;
 class StoreTransaction;
 class WriteBuffer;
 class Profile;
@@ -129,6 +130,7 @@ struct FibrilExtra {
   std::string name;                    // from the option `name` of its spawn
   std::unique_ptr<OffloadRecord> offload;
   std::shared_ptr<Resident> resident;  // This fibril stands for it in the shell, and stops it when it ends.
+  std::unique_ptr<SealedRun> sealed_run;   // This is its unfinished reveal, between two slices.
   std::unique_ptr<Answering> answers;
   std::shared_ptr<Sandbox> caller_sandbox;   // of the call of a callback: charged with one fibril more, up to
   const Sandbox* caller_last = nullptr;

@@ -1,5 +1,7 @@
 // Callbacks as a running fibril meets them: a fibril of their owner's does what was asked, and the caller waits for its result; and
 // recordings, which hold or give what operations gave.
+#include "kernel/data/secret_text.h"
+#include "kernel/data/shape.h"
 #include "runtime/fibrils/callback.h"
 
 #include "kernel/base/ensure.h"
@@ -25,6 +27,13 @@ std::string types_in_brackets(std::span<const types::Type* const> all) {
   std::string text;
   for (const types::Type* each : all) text += (text.empty() ? "" : ", ") + types::show(each);
   return "(" + text + ")";
+}
+
+// The hooks of the store get and return their values as Datums, from which a handle cannot be built again.
+std::optional<Failure> refusal_of_handle(const data::Datum& value) {
+  if (const data::Datum* const secret = data::secret_in(value)) return Failure{ErrorKind::denied, data::refusal_of_secret(*secret, "stored")};
+  const data::Datum* const handle = data::handle_in(value);
+  return handle ? std::optional(Failure{ErrorKind::type_error, std::string(handle->text.view()) + " cannot be stored"}) : std::nullopt;
 }
 
 // What one fibril answers another, on its way; freed wherever it ends.
@@ -100,6 +109,7 @@ HostStatus FibrilHost::call_back_any(HostCall& call, Callback& callback, std::st
   std::vector<data::Datum> asked;
   for (std::uint32_t i = 0; i < call.arg_count; ++i) {
     data::Datum value = vm::read(call.types[i], call.args[i]);
+    if (const auto refusal = refusal_of_handle(value)) return call.raise(refusal->kind, refusal->message);
     asked.push_back(call.types[i] == any ? std::move(value) : data::Datum::of_box(call.types[i], std::move(value)));
   }
   FibrilRecord& caller = record_of(call.fibril);
@@ -168,6 +178,8 @@ std::string FibrilHost::track_in(Sandbox* sandbox, FibrilRecord* parent) {
 HostStatus FibrilHost::begin_recording(HostCall& call, Sandbox& sandbox, std::string_view operation) {
   if (!types::is_sendable(call.result_type))
     return call.raise(ErrorKind::denied, "`" + std::string(operation) + "` returns a stream, which cannot be recorded: read it outside the sandbox and pass the values in");
+  if (types::holds_secret(call.result_type))
+    return call.raise(ErrorKind::denied, "a secret cannot be recorded: seal it outside the sandbox and pass it in");
   if (call.result_type->kind == types::TypeKind::fibril)
     return call.raise(ErrorKind::denied, "`" + std::string(operation) + "` starts a program that keeps running, which cannot be recorded: use `sh.run` instead");
   record_of(call.fibril).extra().recording = std::make_unique<Recording>(Recording{hold(sandbox), std::string(operation), Tape::shown(call)});
@@ -198,7 +210,7 @@ HostStatus FibrilHost::replay_from(HostCall& call, Tape& tape, std::string_view 
   const types::Type* type = (*entry)->failed ? types::basic(types::TypeKind::any) : call.result_type;
   std::string_view bytes = (*entry)->gave;
   const auto value = data::decode(type, bytes, Tape::bytes_max);
-  if (!value || !bytes.empty()) return call.raise(ErrorKind::bad_data, "replay: the recorded result of `" + std::string(operation) + "` cannot be read");
+  if (!value || !bytes.empty() || data::handle_in(*value)) return call.raise(ErrorKind::bad_data, "replay: the recorded result of `" + std::string(operation) + "` cannot be read");
   const vm::Slot built = vm::build(vm::heap_of(call.fibril), type, *value);
   if ((*entry)->failed) return raise_value(fibril, built);
   *call.result = built;
@@ -226,6 +238,7 @@ void Processor::answer(FibrilRecord& fibril, std::uint64_t packed, bool is_ref, 
       const data::Datum gave = vm::read(any, parting->take(vm::heap_of(*caller->vm)));
       const bool is_wanted = wanted->kind != types::TypeKind::none;
       auto value = is_wanted ? convert(wanted, any, gave, "the result of the hook for `" + converts + "`") : std::expected<data::Datum, Failure>();
+      if (auto refusal = value ? refusal_of_handle(*value) : std::nullopt) value = std::unexpected(std::move(*refusal));
       if (value) here.resume(*caller, *value);
       else here.resume_error(*caller, value.error().kind, value.error().message, value.error().code);
     } else {

@@ -10,6 +10,7 @@
 #include "kernel/base/ensure.h"
 #include "kernel/data/query_text.h"
 #include "kernel/data/rows.h"
+#include "kernel/data/secret_text.h"
 #include "kernel/jit/jit.h"
 #include "kernel/types/local_read.h"
 #include "kernel/words/streams/text_stream.h"
@@ -28,6 +29,7 @@
 #include "runtime/fibrils/fibril_host.h"
 #include "runtime/fibrils/host_names.h"
 #include "runtime/fibrils/host_observe.h"
+#include "runtime/fibrils/host_secrets.h"
 #include "runtime/fibrils/host_steering.h"
 #include "runtime/fibrils/host_streams.h"
 #include "runtime/launchers/build_id.h"
@@ -46,7 +48,7 @@ using vm::HostStatus;
 namespace {
 
 enum class Builtin : std::uint8_t {
-  args, begin, bytecode, cd, clock_now, clock_ticks, clone, duck, existed, exit, files, flush, info, inspect, move, objects, observe, pause, policy, print, progress, random_float, random_int, records, script, show,
+  args, begin, bytecode, cd, clock_now, clock_ticks, clone, duck, existed, exit, files, flush, info, inspect, move, objects, observe, pause, policy, print, progress, random_float, random_int, records, script, seal, secret, show,
   sh_close, sh_flow, sh_keep, sh_lines, sh_start, sh_status, sh_stop, sh_write, sleep, snapshot, stdin_, stop, stored_files, stored_import, trace, write, write_part
 };
 
@@ -58,19 +60,23 @@ constexpr BuiltinName builtins[] = {           // sorted by name
     {"clock.now", Builtin::clock_now}, {"clock.ticks", Builtin::clock_ticks},   {"fs.begin", Builtin::begin},
     {"fs.delete", Builtin::write},     {"fs.flush", Builtin::flush},            {"fs.history", Builtin::records}, {"fs.historyAny", Builtin::records},
     {"fs.invoke", Builtin::write},     {"fs.pause", Builtin::pause},            {"fs.put", Builtin::write},              {"fs.records", Builtin::records},
-    {"host.files", Builtin::files},    {"host.filesOf", Builtin::files},        {"host.writePart", Builtin::write_part},
+    {"host.files", Builtin::files},    {"host.filesOf", Builtin::files},        {"host.secretEnv", Builtin::seal},
+    {"host.secretFile", Builtin::seal}, {"host.writePart", Builtin::write_part},
     {"http.files", Builtin::objects},
     {"print", Builtin::print},         {"print.clear", Builtin::show},          {"print.error", Builtin::show}, {"print.page", Builtin::show},
     {"print.place", Builtin::show},    {"print.preview", Builtin::show}, {"print.progress", Builtin::progress},
     {"print.row", Builtin::show},          {"print.rows", Builtin::show}, {"print.view", Builtin::show},
     {"print.write", Builtin::show},    {"profile.begin", Builtin::trace},       {"profile.end", Builtin::trace},
     {"random.float", Builtin::random_float}, {"random.int", Builtin::random_int},
+    {"secret.allow", Builtin::secret}, {"secret.error", Builtin::secret},       {"secret.labels", Builtin::secret}, {"secret.map", Builtin::secret},
+    {"secret.provenance", Builtin::secret}, {"secret.reveal", Builtin::secret}, {"secret.reveals", Builtin::secret}, {"secret.seal", Builtin::seal},
+    {"secret.zip", Builtin::secret},
     {"sh.close", Builtin::sh_close},   {"sh.duck", Builtin::duck}, {"sh.flow", Builtin::sh_flow},           {"sh.keep", Builtin::sh_keep},
     {"sh.lines", Builtin::sh_lines},   {"sh.start", Builtin::sh_start},         {"sh.status", Builtin::sh_status},
     {"sh.stop", Builtin::sh_stop},     {"sh.write", Builtin::sh_write},
     {"shell.bytecode", Builtin::bytecode}, {"shell.cd", Builtin::cd}, {"shell.exit", Builtin::exit}, {"shell.info", Builtin::info},
     {"shell.setBinding", Builtin::show}, {"shell.setKeymap", Builtin::show}, {"shell.setTables", Builtin::show}, {"shell.stop", Builtin::stop},
-    {"stdin", Builtin::stdin_},
+    {"stdin", Builtin::stdin_},        {"stdin.secretAsk", Builtin::seal},
     {"stored.files", Builtin::stored_files}, {"stored.import", Builtin::stored_import},
     {"sys.adoptPlan", Builtin::policy}, {"sys.anchor", Builtin::move},     {"sys.args", Builtin::args},
     {"sys.channels", Builtin::inspect}, {"sys.clone", Builtin::clone}, {"sys.disks", Builtin::observe},
@@ -232,6 +238,8 @@ HostStatus FibrilHost::do_operation(HostCall& call, std::string_view name, bool 
     case Builtin::inspect: return inspect(call, name);
     case Builtin::move: return flush_first(call) ? HostStatus::blocked : move_fibril(processor_, call, name);
     case Builtin::policy: return policy_operation(processor_, call, name);
+    case Builtin::seal: return name != "secret.seal" && flush_first(call) ? HostStatus::blocked : seal_secret(processor_, call, name);
+    case Builtin::secret: return secret_operation(processor_, call, name);
     case Builtin::snapshot: return take_snapshot(call);
     case Builtin::clone: return start_clone(call);
     case Builtin::observe: return flush_first(call) ? HostStatus::blocked : observe(processor_, call, name);
@@ -383,7 +391,15 @@ HostStatus FibrilHost::call_driver(HostCall& call, std::string_view name, bool m
     if (const std::string why = refusal_to_write(record_of(call.fibril)); !why.empty()) return call.raise(ErrorKind::store_error, why);
   Call question = question_of(call, name);
   question.view.may_be_stale = may_be_stale;
-  for (std::uint32_t i = 0; i < call.arg_count; ++i) question.args.push_back(vm::read(call.types[i], call.args[i]));
+  const bool has_secret_headers = name == "http.sendSecret";
+  for (std::uint32_t i = 0; i < call.arg_count - has_secret_headers; ++i)
+    if (const data::Datum* const secret = data::secret_in(question.args.emplace_back(vm::read(call.types[i], call.args[i]))))
+      return call.raise(ErrorKind::denied, data::refusal_of_secret(*secret, "stored or sent out"));
+  if (has_secret_headers) {
+    auto headers = secret_headers_of(call);
+    if (!headers) return call.raise(headers.error().kind, headers.error().message);
+    question.secret_headers = std::move(*headers);
+  }
   if (name == "host.write" || name == "host.append" || name == "stored.write")
     warn_if_not_compressed(call.fibril, vm::text_of(call.args[0]), vm::text_of(call.args[1]));
   if (name == "fs.watch") record_of(call.fibril).extra().has_watched = true;

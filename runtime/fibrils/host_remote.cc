@@ -113,15 +113,15 @@ vm::HostStatus start_remote_call(vm::HostCall& call, CallKind kind) {
   if (!state && state.error() == vm::Immobile::too_large)
     return call.raise(ErrorKind::limit_exceeded, "on " + wanted + ": a call can send at most 256 MiB");
   if ((!state || !handles.empty()) && kind != CallKind::library)
+    return call.raise(ErrorKind::value_error, "on " + wanted +
+                                                  ": the function uses a channel, a stream, a sandbox or a secret of "
+                                                  "the shell, which cannot leave this node");
+  if (!state || !handles.empty())
     return call.raise(
         ErrorKind::value_error,
         "on " + wanted +
-            ": the function uses a channel, a stream or a sandbox of the shell, which cannot leave this node");
-  if (!state || !handles.empty())
-    return call.raise(ErrorKind::value_error,
-                      "on " + wanted +
-                          ": a stage of this flow holds a channel or a sandbox, which cannot leave this node: "
-                          "assign the flow to a name before that stage");
+            ": a stage of this flow holds a channel, a sandbox or a secret, which cannot leave this node: "
+            "assign the flow to a name before that stage");
   RemoteCalls& calls = *node.remote_calls();
   const std::string name = calls.choose_node(*candidates);
   const bool has_input = kind == CallKind::library && call.args[3] != 0;

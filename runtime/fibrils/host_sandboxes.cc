@@ -25,7 +25,7 @@ namespace {
 std::string_view capability_of(std::string_view operation) {
   const std::size_t dot = operation.find('.');
   const std::string_view driver = operation.substr(0, dot);
-  if (driver == "sandbox" || driver == "jam" || driver == "trace" || driver == "profile" || driver == "fibril") return {};
+  if (driver == "sandbox" || driver == "jam" || driver == "trace" || driver == "profile" || driver == "fibril" || driver == "secret") return {};
   if (driver == "env") return operation.substr(dot + 1);   // a function of the environment
   return driver == "stored" ? "fs" : driver == "comm" ? "host" : driver;
 }
@@ -81,9 +81,16 @@ constexpr std::pair<std::string_view, std::string_view> bypasses[] = {
     {"stored.where", "stored.entries"}, {"stored.where", "stored.exists"}, {"stored.where", "stored.list"},
     {"stored.place", "stored.write"},   {"stored.unplace", "stored.write"}, {"stored.placements", "stored.list"},
     {"fs.query", "fs.get"},    {"fs.query", "fs.search"}, {"fs.named", "fs.get"},         {"fs.named", "fs.search"},
+    {"host.secretEnv", "host.env"}, {"host.secretFile", "host.read"}, {"http.sendSecret", "http.req"}, {"http.sendSecret", "http.send"},
     // A hook runs in a fibril of its own, which is not in the transaction.
     {"fs.begin", "fs.get"},    {"fs.begin", "fs.version"}, {"fs.begin", "fs.put"},        {"fs.begin", "fs.invoke"},    {"fs.begin", "fs.delete"},
 };
+
+std::string why_not_hooked(std::string_view operation) {
+  if (operation == "http.sendSecret") return "which cannot be given a request that carries a secret";
+  if (operation.starts_with("host.secret")) return "but none for `sys" + std::string(operation.substr(operation.find('.'))) + "`";
+  return "but none for `" + std::string(operation == "fs.begin" ? "fs.atomic" : operation) + "`";
+}
 
 Sandbox& sandbox_of(const HostCall& call) { return *static_cast<Sandbox*>(vm::as<vm::Handle>(call.args[0])->object); }
 
@@ -276,7 +283,7 @@ HostStatus FibrilHost::admit(HostCall& call, std::string_view operation, bool& i
     for (const auto& [bypassing, basic] : bypasses)
       if (bypassing == as_written(operation) && sandbox->callback(basic))
         return call.raise(ErrorKind::denied, "the sandbox /sandbox/" + std::to_string(sandbox->identity()) + " has a hook for `" + std::string(basic) +
-                                      "`, but none for `" + std::string(operation == "fs.begin" ? "fs.atomic" : operation) + "`");
+                                      "`, " + why_not_hooked(operation));
     const Attenuation* restriction = nullptr;
     if (std::string why = sandbox->own_refusal(capability, &restriction); !why.empty()) return call.raise(ErrorKind::denied, why);
     if (restriction)

@@ -2,6 +2,7 @@
 // keeps what one attempt reads and writes. An attempt may be repeated, so it must do nothing else that others can see.
 #include <algorithm>
 
+#include "kernel/data/secret_text.h"
 #include "runtime/concurrency/random.h"
 #include "runtime/drivers/store/fs.h"
 #include "runtime/drivers/store/fs_transaction.h"
@@ -29,7 +30,9 @@ vm::HostStatus FibrilHost::in_transaction(vm::HostCall& call, std::string_view o
   if (code::changes_stored_data(operation))
     if (const std::string why = refusal_to_write(fibril); !why.empty()) return call.raise(ErrorKind::store_error, why);
   Call question = question_of(call, operation);
-  for (std::uint32_t i = 0; i < call.arg_count; ++i) question.args.push_back(vm::read(call.types[i], call.args[i]));
+  for (std::uint32_t i = 0; i < call.arg_count; ++i)
+    if (const auto* const secret = data::secret_in(question.args.emplace_back(vm::read(call.types[i], call.args[i]))))
+      return call.raise(ErrorKind::denied, data::refusal_of_secret(*secret, "stored"));
   question.transaction = extra.transaction;
   if (operation == "fs.begin") ++extra.transaction_depth;
   if ((operation == "fs.commit" || operation == "fs.abort") && --extra.transaction_depth == 0)

@@ -41,7 +41,8 @@ struct ForgetSession {
 struct RemoteHandle {  // all that a program can tell of a handle without a host call
   std::uint8_t role = 0;
   std::uint64_t identity = 0;
-  auto fields() { return std::tie(role, identity); }
+  std::vector<std::string> labels{};  // of a secret
+  auto fields() { return std::tie(role, identity, labels); }
 };
 
 // Which host calls the worker does itself; each includes those before it. Any other call ends the turn.

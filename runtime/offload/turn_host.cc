@@ -21,6 +21,13 @@ TurnHost::TurnHost(const TurnOrder& order, std::function<bool()> is_to_end)
   }
 }
 
+vm::About TurnHost::Proxy::about() const {
+  vm::About about;
+  about.labels.reserve(handle.labels.size());
+  for (const std::string& label : handle.labels) about.labels.emplace_back(label, "");
+  return about;
+}
+
 void TurnHost::put_effects(const std::vector<vm::HostObject*>& held, TurnResult& result) {
   for (vm::HostObject* handle : held)
     result.handles.push_back(static_cast<std::uint32_t>(static_cast<Proxy*>(handle) - proxies_.data()));

@@ -36,6 +36,7 @@ class TurnHost final : public vm::Host {
     void drop() override {}
     std::uint64_t identity() const override { return handle.identity; }
     std::uint8_t role() const override { return handle.role; }
+    vm::About about() const override;
   };
   std::optional<vm::Slot> answer(vm::HostCall& call, std::string_view name);
   std::optional<vm::Slot> buffer_trace_event(const vm::HostCall& call, std::string_view name);

@@ -12,7 +12,11 @@ std::expected<void, TurnEnd> write_state(vm::Fibril& fibril, std::vector<vm::Hos
   if (handles.size() > codec::items_max) return std::unexpected(TurnEnd::too_large);
   order.state = std::move(*state);
   order.handles.reserve(handles.size());
-  for (const vm::HostObject* handle : handles) order.handles.push_back({handle->role(), handle->identity()});
+  for (const vm::HostObject* handle : handles) {
+    RemoteHandle& sent = order.handles.emplace_back(handle->role(), handle->identity());
+    if (sent.role != static_cast<std::uint8_t>(vm::HandleRole::secret)) continue;
+    for (auto& [label, origin] : handle->about().labels) sent.labels.push_back(std::move(label));
+  }
   return {};
 }
 

@@ -17,6 +17,7 @@
 #include "runtime/scheduler/sandbox_accounting.h"
 #include "runtime/scheduler/scheduler.h"
 #include "runtime/scheduler/session_state.h"
+#include "runtime/secrets/sealed_run.h"
 
 namespace m31::runtime {
 

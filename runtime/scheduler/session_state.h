@@ -24,6 +24,7 @@
 #include "runtime/sandbox/aliases.h"
 #include "runtime/scheduler/fibril_moves.h"
 #include "runtime/scheduler/placement_policy.h"
+#include "runtime/secrets/reveal_log.h"
 #include "runtime/session.h"
 
 namespace m31::runtime {
@@ -106,6 +107,7 @@ struct SessionState {
   Aliases aliases{nullptr};                      // any thread
   PlacementPolicy policy;                        // any thread
   ToldWarnings warnings;                         // any thread
+  RevealLog reveals;                             // any thread
   const std::shared_ptr<MadeUpValues> made_up = std::make_shared<MadeUpValues>();   // any thread
 
   std::mutex flows_mutex;                        // guards:
