@@ -4,6 +4,7 @@
 
 #include "kernel/checker/infer/carried.h"
 #include "kernel/checker/infer/inference.h"
+#include "kernel/checker/infer/secret_calls.h"
 #include "kernel/syntax/lexer.h"
 
 namespace m31::types {
@@ -143,7 +144,9 @@ Expr* Inference::coerce(Expr* value, const Type* to, Span span, std::string_view
     instance.diagnostics.back().notes.push_back({context.source, span, "an Int is required here"});
     return poison(span);
   }
-  if (target == TypeKind::duration && is_int_literal(value)) wrapped = text + "ms", more = " or `" + text + "s`: a duration needs a unit";
+  if (holds_secret(vars.zonk(from)) && !holds_secret(vars.zonk(to))) advice = advice_for_secret(*this, {value});
+  else if (target == TypeKind::secret && given != TypeKind::secret) advice = "`sys.secret(" + text + ")` makes a secret of a value";
+  else if (target == TypeKind::duration && is_int_literal(value)) wrapped = text + "ms", more = " or `" + text + "s`: a duration needs a unit";
   else if (target == TypeKind::duration && (given == TypeKind::int_ || given == TypeKind::float_)) advice = "multiply the number by a unit, such as `1ms` or `1s`";
   else if (target == TypeKind::int_ && given == TypeKind::float_) wrapped = "round(" + text + ")", more = ", `floor(..)` or `int(..)`";
   else if (target == TypeKind::string && given == TypeKind::bytes) wrapped = "text(" + text + ")";

@@ -5,6 +5,7 @@
 #include "kernel/checker/infer/inference.h"
 #include "kernel/checker/infer/narrowed_place.h"
 #include "kernel/checker/infer/rounds.h"
+#include "kernel/checker/infer/secret_calls.h"
 #include "kernel/checker/infer/shown_functions.h"
 
 namespace m31::types {
@@ -24,6 +25,7 @@ bool is_inclusive_range(const Node* node) {
 
 Expr* Inference::call_match(const Match& match, std::vector<Arg>& args, const Node& node, Span name_span) {
   const FnDef& def = *match.def;
+  if (Expr* done = def.context.module->is_library ? call_with_secrets(*this, match, args, node, name_span) : nullptr) return done;
   if (def.name == "step" && def.context.module->is_library && args[0].node) {
     const std::vector<const Node*> written = args[0].node->is(Kind::name) ? values_assigned(args[0].node->text) : std::vector{args[0].node};
     if (!written.empty() && std::ranges::all_of(written, is_inclusive_range))

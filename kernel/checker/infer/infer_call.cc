@@ -5,6 +5,7 @@
 #include "kernel/checker/infer/group_fusion.h"
 #include "kernel/checker/infer/ignored_arguments.h"
 #include "kernel/checker/infer/inference.h"
+#include "kernel/checker/infer/secret_calls.h"
 #include "kernel/checker/infer/serve_call.h"
 #include "kernel/checker/infer/moment_methods.h"
 #include "kernel/checker/infer/steering_calls.h"
@@ -28,6 +29,10 @@ bool names_unknown_type(Inference& in, const Callable& callable, const std::vect
   const Node& name = *args[0].node;
   if (in.checker.globals.contains(name.text) || in.context.module->constants.contains(name.text)) return false;
   return !in.type_of_expr(name) && in.report_unknown_type(name, true);
+}
+
+bool needs_capability(const Qualifier& qualifier, std::string_view function) {
+  return !qualifier.capability.empty() && !(qualifier.capability == "sys" && is_function_for_secrets(function));
 }
 
 }  // namespace
@@ -183,7 +188,7 @@ Expr* Inference::call_qualified(const Qualifier& qualifier, std::string_view nam
   Span of{node.span.begin, name_span.begin > node.span.begin ? name_span.begin - 1 : name_span.begin};
   if (node.is(Kind::method_call)) of = node[0].span;
   if (node.is(Kind::pipe)) of = node[1][0].span;
-  if (!qualifier.capability.empty() && !use_capability(qualifier.capability, of)) {
+  if (needs_capability(qualifier, name) && !use_capability(qualifier.capability, of)) {
     for (Arg& arg : args)
       if (arg.node && !arg.node->is(Kind::name)) value_of(arg);
     return poison(node.span);
@@ -389,7 +394,7 @@ Expr* Inference::infer_pipe(const Node& node) {
       if (!qualifier && (callee.is(Kind::member) || visible_functions(*this, callee.text, nullptr, {}).empty()) && !variable_type(*this, callee.text))
         qualifier = hidden_module_unless_field(*this, callee[0], callee.text);
       if (qualifier) {
-        if (!qualifier.capability.empty() && !use_capability(qualifier.capability, callee[0].span)) return poison(node.span);
+        if (needs_capability(qualifier, callee.text) && !use_capability(qualifier.capability, callee[0].span)) return poison(node.span);
         Qualifier granted = qualifier;
         if (qualifier.capability != "sys" && qualifier.capability != "fs") granted.capability.clear();
         return call_qualified(granted, callee.text, with(rest), node, name_span);

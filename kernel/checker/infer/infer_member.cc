@@ -5,6 +5,7 @@
 #include "kernel/checker/infer/column_advice.h"
 #include "kernel/checker/infer/foreign_calls.h"
 #include "kernel/checker/infer/inference.h"
+#include "kernel/checker/infer/secret_calls.h"
 #include "kernel/checker/infer/visible_names.h"
 #include "kernel/checker/store_words.h"
 #include "kernel/data/http_reply.h"
@@ -214,6 +215,7 @@ Expr* Inference::member_of(Expr* object, std::string_view name, const Node& node
   Callable callable = visible_functions(*this, name, nullptr, args);
   std::string message = "a value of type " + show(type) + " has no field `" + std::string(name) + "`";
   if (std::string old = about_old_type(type); !old.empty()) return error(name_span, message, std::move(old));
+  if (type->kind == TypeKind::secret) return error(name_span, message, advice_for_secret(*this, {object}));
   if (name == "days" && type->kind == TypeKind::int_) return error(name_span, message, "delete `.days`: the difference of two dates is a number of days");
   if (type->kind == TypeKind::duration && node.is(Kind::member)) {
     args[0].node = &node[0];

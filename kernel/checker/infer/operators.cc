@@ -7,6 +7,7 @@
 #include "kernel/checker/infer/float_results.h"
 #include "kernel/checker/infer/inference.h"
 #include "kernel/checker/infer/none_test.h"
+#include "kernel/checker/infer/secret_calls.h"
 
 namespace m31::types {
 
@@ -291,6 +292,7 @@ Expr* Inference::binary(std::string_view op, Expr* left, Expr* right, const Node
   } else {
     advice = advice_for_operands(*this, op, a, b, "");
   }
+  if (a->kind == TypeKind::secret || b->kind == TypeKind::secret) return error(span, what, advice_for_secret(*this, {left, right}));
   return error(span, what, advice, edits);
 }
 
@@ -370,7 +372,7 @@ Expr* Inference::compare(std::string_view op, Expr* left, Expr* right, const Nod
   Callable callable = functions_named(op, context, nullptr, args);
   if (!callable.empty()) return call_overloads(callable, args, node, span);
   if (Expr* said = field_fn_operand(op, left, right, span)) return said;
-  return error(span, "`" + std::string(op) + "` cannot compare " + show(a) + " with " + show(b), advice_for_operands(*this, op, a, b, " -> Bool"));
+  return error(span, "`" + std::string(op) + "` cannot compare " + show(a) + " with " + show(b), advice_for_secret(*this, {left, right}, advice_for_operands(*this, op, a, b, " -> Bool")));
 }
 
 // A program's own `==` for a type of its own; `!=` is its opposite. Null: there is none. Keys, patterns and words go by the structure.
@@ -422,7 +424,7 @@ Expr* Inference::equality(bool equal, Expr* left, Expr* right, Span span) {
     } else if (Expr* said = field_fn_operand(equal ? "==" : "!=", left, right, span)) {
       return said;
     } else {
-      return error(span, "a value of type " + show(a) + " never equals one of type " + show(b), advice_for_unequal(*this, *left, *right));
+      return error(span, "a value of type " + show(a) + " never equals one of type " + show(b), advice_for_secret(*this, {left, right}, advice_for_unequal(*this, *left, *right)));
     }
   }
   a = vars.resolve(left->type);

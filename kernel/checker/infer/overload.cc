@@ -9,6 +9,7 @@
 #include "kernel/checker/infer/float_results.h"
 #include "kernel/checker/infer/inference.h"
 #include "kernel/checker/infer/iterables.h"
+#include "kernel/checker/infer/secret_calls.h"
 #include "kernel/checker/infer/widening.h"
 #include "kernel/checker/infer/written_rows.h"
 
@@ -39,6 +40,7 @@ Module* Inference::module_of(const Type* type) {
   if (type->kind == TypeKind::named) return type->decl->module.empty() ? &checker.session : checker.library.find(type->decl->module);
   if (type->kind == TypeKind::range) return checker.library.find("range_words");
   if (type->kind == TypeKind::duration) return checker.library.find("duration");
+  if (type->kind == TypeKind::secret) return checker.library.find("sys");
   if (type->kind == TypeKind::capability || type->kind == TypeKind::module)
     return checker.library.has(type->name) ? checker.library.find(type->name) : nullptr;
   return nullptr;
@@ -69,7 +71,9 @@ Callable Inference::functions_named(std::string_view name, const Context& where,
     if (&module == where.module && !is_in_fallback) return;
     for (const FnDef* def : of_module(module)) (Library::is_fallback(module.name) ? fallbacks : library).push_back(def);
   });
-  add(library);
+  // The library's `map` and `zip` take any value as a collection, so a secret's own methods have to come first.
+  const bool is_of_secret = !args.empty() && args[0].value && vars.resolve(args[0].value->type)->kind == TypeKind::secret;
+  if (!is_of_secret) add(library);
   std::vector<const FnDef*> of_types;
   for (const Arg& arg : args) {
     if (!arg.value) continue;
@@ -81,6 +85,7 @@ Callable Inference::functions_named(std::string_view name, const Context& where,
           if (std::find(of_types.begin(), of_types.end(), def) == of_types.end()) of_types.push_back(def);
   }
   add(of_types);
+  if (is_of_secret) add(library);
   // Overloads of an older word join it; beside a program's own functions they would change what an Any or a failed call does.
   if (fallbacks.empty() || (!callable.empty() && library.empty() && !where.module->is_library)) return callable;
   callable.is_fallback = callable.empty();
@@ -427,6 +432,7 @@ Expr* Inference::call_overloads(const Callable& callable, std::vector<Arg>& args
       advice = "`" + std::string(reads) + "` parses a string; use `" + writes + "` to produce one";
       edits.push_back({name_span, writes});
     }
+  for (const Arg& arg : args) advice = advice_for_secret(*this, {arg.value}, std::move(advice));
   return error(name_span, "no overload of `" + std::string(callable.name) + "` takes (" + types + ")", advice, edits);
 }
 

@@ -171,7 +171,8 @@ Expr* Inference::push_down(const Node& chain) {
   const bool is_stream = trial.type->kind == TypeKind::stream;
   trial.globals.insert(trial.globals.end(), {carried, is_stream ? trial.type->args[0] : trial.type});
   const auto is_data = [&](const Type* type) {
-    return is_sendable(vars.runtime(type)) && !may_hold_handles(vars.runtime(type));
+    return is_sendable(vars.runtime(type)) && !may_hold_handles(vars.runtime(type)) &&
+           !holds_secret(vars.runtime(type));
   };
   if (trial.has_errors || trial.has_effects || trial.type->kind == TypeKind::never ||
       !std::ranges::all_of(trial.globals, is_data))

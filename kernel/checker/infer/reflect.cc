@@ -202,7 +202,7 @@ Expr* Inference::reflect(std::vector<Arg> args, const Node& node) {
   const auto kept = [&] { return read_local(local, type, span); };
   const bool is_handle = type->kind == TypeKind::stream || type->kind == TypeKind::sender || type->kind == TypeKind::receiver ||
                          type->kind == TypeKind::fibril || type->kind == TypeKind::sandbox || type->kind == TypeKind::fn || type->kind == TypeKind::capability ||
-                         type->kind == TypeKind::module || type->kind == TypeKind::type_value || type->kind == TypeKind::space;
+                         type->kind == TypeKind::module || type->kind == TypeKind::type_value || type->kind == TypeKind::space || type->kind == TypeKind::secret;
   Expr* shown = type->kind == TypeKind::any ? native("reflect.type", text_type(), span, {kept()}) : text(show(type));
   Expr* size = is_handle ? int_const(0, span) : native("reflect.size", basic(TypeKind::int_), span, {kept()});
   // Where it is, what is written on it and where it comes from: of values in this fibril's own memory there is nothing to say.
@@ -210,6 +210,8 @@ Expr* Inference::reflect(std::vector<Arg> args, const Node& node) {
   const Type* texts = map_of(string, string);
   const bool has_place = is_placed(type);
   const auto told = [&](std::string_view word) {
+    // An agent knows only the labels of a secret, so the shell is asked.
+    if (type->kind == TypeKind::secret) return host(word == "reflect.labels" ? "secret.labels" : "secret.provenance", texts, span, {kept()});
     return has_place ? native(word, texts, span, {kept()}) : make_with(Op::make_map, texts, span, {});
   };
   Expr* place = record_value({{"node", text(this_node)}, {"uri", has_place ? native("reflect.uri", string, span, {kept()}) : text("")}}, span);

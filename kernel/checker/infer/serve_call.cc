@@ -87,8 +87,9 @@ class ServeCall {
     const Type* const part = lambda ? lambda : part_without_json(in_.vars.runtime(type));
     if (part)
       refuse(field, fmt::format("JSON cannot express {}, which is {}", in_.show(part), what),
-             part->kind == TypeKind::stream ? "collect it with `list`, or publish a function that returns it"
-                                            : "use numbers, strings, lists, records and declared types");
+             part->kind == TypeKind::stream   ? "collect it with `list`, or publish a function that returns it"
+             : part->kind == TypeKind::secret ? "publish only what you have revealed with `.reveal(\"why\")`"
+                                              : "use numbers, strings, lists, records and declared types");
     return !part;
   }
 

@@ -4,6 +4,7 @@
 #include "kernel/checker/infer/ignored_arguments.h"
 #include "kernel/checker/infer/inference.h"
 #include "kernel/checker/infer/read_consistency.h"
+#include "kernel/checker/infer/secret_calls.h"
 #include "kernel/checker/infer/space_definitions.h"
 #include "kernel/checker/infer/store_calls.h"
 #include "kernel/checker/store_words.h"
@@ -285,6 +286,7 @@ Expr* Inference::fs_record(std::string_view name, std::vector<Arg>& args, const 
     const Type* any = basic(TypeKind::any);
     Expr* value = literal ? value_of(args[0]) : args[0].value;
     if (vars.resolve(value->type)->kind == TypeKind::never) return poison(node.span);
+    if (refuse_secret(*this, *value, at, "used in the store")) return poison(node.span);
     return call_with({coerce(value, any, at)}, result_of(name, any), "Any");
   }
   const SpaceShape space = *fits[0];
@@ -319,6 +321,7 @@ Expr* Inference::fs_record(std::string_view name, std::vector<Arg>& args, const 
       continue;
     }
     Expr* value = field.value ? field.value : infer(*field.node, type);
+    if (refuse_secret(*this, *value, field.node ? field.node->span : field.span, "used in the store")) return poison(node.span);
     if (!needs_key && held == integer && vars.resolve(value->type)->kind == TypeKind::range) type = basic(TypeKind::range);
     value = coerce(value, type, field.node ? field.node->span : field.span, what);
     if (vars.resolve(value->type)->kind == TypeKind::never) return poison(node.span);

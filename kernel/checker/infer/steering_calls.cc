@@ -91,6 +91,9 @@ Expr* check_remote_values(Inference& in, std::string_view function, Expr* call) 
   std::vector<const Type*> sent{result};
   if (function == "resident" && result->kind == TypeKind::tuple)
     sent = {result->args[0]->args[0], result->args[1]->args[0]};
+  if (std::ranges::any_of(sent, holds_secret))
+    return in.error(call->span, "a secret cannot pass between the shell and `sys." + std::string(function) + "`",
+                    "a secret stays in the process that sealed it: send only what you have revealed");
   for (const Type* type : sent)
     if (may_hold_handles(type) || in.holds_template(type))
       return in.error(call->span,

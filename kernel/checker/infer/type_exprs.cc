@@ -24,7 +24,14 @@ constexpr Builtin builtins[] = {
     {"Stream", TypeKind::stream, 1},     {"Type", TypeKind::type_value, 1},  {"Space", TypeKind::space, 1},
 };
 
+constexpr Builtin secret_type{"sys.Secret", TypeKind::secret, 1};
+
+bool names_secret_type(const Node& node) {
+  return node.is(Kind::member) && node.text == "Secret" && node[0].is(Kind::name) && node[0].text == "sys";
+}
+
 const Builtin* builtin(std::string_view name) {
+  if (name == secret_type.name) return &secret_type;
   for (const Builtin& each : builtins)
     if (each.name == name) return &each;
   return nullptr;
@@ -277,14 +284,15 @@ const Type* Inference::type_of_expr(const Node& node) {
       return found && found->arity == 0 ? plain(*found) : nullptr;
     }
     case Kind::index: {
-      if (!is_generic_type(node[0])) return nullptr;
+      const bool is_secret = names_secret_type(node[0]) && !lookup("sys");
+      if (!is_secret && !is_generic_type(node[0])) return nullptr;
       std::vector<const Type*> args;
       for (std::size_t i = 1; i < node.size(); ++i) {
         const Type* arg = type_of_expr(node[i]);
         if (!arg) return nullptr;
         args.push_back(arg);
       }
-      return named_type(node[0].text, std::move(args), context, context.type_args, node.span, true);
+      return named_type(is_secret ? secret_type.name : node[0].text, std::move(args), context, context.type_args, node.span, true);
     }
     case Kind::member: {
       if (!node[0].is(Kind::name) || node.text.empty() || node.text[0] < 'A' || node.text[0] > 'Z' || lookup(node[0].text)) return nullptr;
