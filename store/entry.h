@@ -168,11 +168,23 @@ struct CommitCheckpoint {
   Writes writes;
 };
 
+// The authors of one batch. The released bytes of a batch have no room for them.
+struct Authorship {
+  std::vector<Author> authors;
+  std::string places;  // It has one byte for each command, or is empty if all have the first author.
+  auto fields() { return std::tie(authors, places); }
+};
+// Names the authors of the batches of the next change (store/history/authors.h).
+struct NameAuthors {
+  std::vector<Authorship> of_batches;
+  auto fields() { return std::tie(of_batches); }
+};
+
 struct Change
     : std::variant<Writes, RetireSessions, AddSpace, AlterSpace, SetDefaults, AddTag, RemoveTag, AddBranch, DropBranch,
                    MergeBranch, Watch, Sweep, SetLabels, RemoveLabel, PutChunks, BeginUpload, PutFile, RemoveFiles,
                    DropUploads, Upgrade, Place, Unplace, AddBlock, ChangeCopies, DropChunks, AbandonUploads,
-                   KeepDeadUploads, AdoptSession, StagePieces, CommitCheckpoint, EndSession> {
+                   KeepDeadUploads, AdoptSession, StagePieces, CommitCheckpoint, EndSession, NameAuthors> {
   using variant::variant;
 };
 

@@ -8,6 +8,7 @@
 #include <cstring>
 #include <thread>
 
+#include "store/history/authors.h"
 #include "store/lmdb/commit_signal.h"
 #include "store/history/dropped_values.h"
 #include "store/history/expiry.h"
@@ -148,7 +149,7 @@ Result<Outcome> LmdbStore::change(Change change) {
   // Checkpoints are as frequent as other writes, so they use the catalogue that has been read.
   if (std::holds_alternative<CommitCheckpoint>(change)) {
     state_read_ = 0;
-    return map_value(machine_.commit(*environment_, {wall_clock_ns(), {std::move(change)}}), [](std::vector<Outcome> all) { return std::move(all[0]); });
+    return map_value(machine_.commit(*environment_, {wall_clock_ns(), with_authors(std::move(change))}), [](std::vector<Outcome> all) { return std::move(all.back()); });
   }
   // Scripts repeat these at each run, also where they may only read.
   const auto is_made = reading<bool>([&](Tables& tables) {
@@ -169,8 +170,8 @@ std::vector<Result<BatchResult>> LmdbStore::apply_some(std::span<const Batch> ba
         done = std::unexpected(lmdb::error_of(code, "cannot write to", environment_->directory()));
   if (done && !std::ranges::all_of(refusals, &Verdict::has_value)) {
     state_read_ = 0;
-    auto outcomes = machine_.commit(*environment_, {wall_clock_ns(), {Writes{batches}}});
-    if (outcomes) return std::move(outcomes->front().batches);
+    auto outcomes = machine_.commit(*environment_, {wall_clock_ns(), with_authors(Writes{batches})});
+    if (outcomes) return std::move(outcomes->back().batches);
     done = std::unexpected(outcomes.error());
   }
   std::vector<Result<BatchResult>> results;
@@ -275,6 +276,13 @@ Result<Versions> LmdbStore::history(std::uint32_t space, const data::Datum& key,
   return reading<Versions>(space, {}, [&](Tables& tables, const KnownSpace& known, const ViewReader*) -> Result<Versions> {
     if (auto fault = fault_of_key(known, key)) return std::unexpected(std::move(*fault));
     return read_history(tables, known, key, from, view);
+  });
+}
+
+Result<std::vector<Author>> LmdbStore::authors(const KeyInView& record, const std::vector<std::uint64_t>& stamps) {
+  return reading<std::vector<Author>>(record.space, {}, [&](Tables& tables, const KnownSpace& known, const ViewReader*) -> Result<std::vector<Author>> {
+    if (auto fault = fault_of_key(known, record.key)) return std::unexpected(std::move(*fault));
+    return read_authors(tables, known, record, stamps);
   });
 }
 

@@ -47,6 +47,7 @@ class LmdbStore final : public Store {
   Result<std::uint64_t> count(std::uint32_t space, const std::vector<Condition>& conditions, const View& view) override;
   Result<std::string> explain(std::uint32_t space, const std::vector<Condition>& conditions, Reading reading, const View& view) override;
   Result<Versions> history(std::uint32_t space, const data::Datum& key, const std::string& from, const View& view) override;
+  Result<std::vector<Author>> authors(const KeyInView& record, const std::vector<std::uint64_t>& stamps) override;
   Result<std::vector<std::vector<Label>>> dropped_values(const std::vector<KeyInView>& records) override;
   Result<std::vector<Mark>> tags() override;
   Result<std::vector<Mark>> branches() override;

@@ -7,6 +7,7 @@
 #include "store/files/block_rows.h"
 #include "store/files/file_changes.h"
 #include "store/files/placements.h"
+#include "store/history/authors.h"
 #include "store/history/expiry.h"
 #include "store/history/merge.h"
 #include "store/history/tags_and_branches.h"
@@ -125,6 +126,10 @@ class StateMachine::Application {
     end_session(tables_, change);
     return {};
   }
+  Result<Outcome> apply(const NameAuthors& change) {
+    authors_ = change.of_batches;
+    return {};
+  }
   Result<Outcome> apply(const Upgrade&) {
     const std::uint64_t format = format_of(tables_);
     raise_format(tables_);
@@ -139,6 +144,7 @@ class StateMachine::Application {
   std::uint32_t failures_max_ = 0;
   Rules rules_ = Rules::present;
   const VersionFloors* floors_ = nullptr;  // while the batch of a merge is applied
+  std::span<const Authorship> authors_;    // of the next batches
   std::uint64_t stamp_ = 0;  // of the change that is being applied; afterwards the last one that it has used
 };
 
@@ -151,7 +157,7 @@ std::vector<std::vector<std::uint32_t>> StateMachine::Application::steps_by_batc
 std::optional<Error> StateMachine::Application::apply_together(std::span<const Batch> batches,
                                                                std::vector<Verdict>& verdicts) {
   const Prepared& prepared = machine_.prepared_;
-  Applier applier(tables_, stamp_, floors_);
+  Applier applier(tables_, stamp_, floors_, {tables_, batches, authors_});
   std::vector<bool> is_on_trunk(batches.size(), false);
   std::vector<std::vector<std::uint32_t>> steps;
   for (std::uint32_t i = 0; i < batches.size(); ++i) {
@@ -179,7 +185,7 @@ void StateMachine::Application::apply_each(std::span<const Batch> batches, std::
     auto inner = tables_.txn().nested();
     if (!inner) return tables_.fail(inner.error());
     Tables tables(*inner);
-    Applier applier(tables, stamp_, floors_);
+    Applier applier(tables, stamp_, floors_, {tables, batches, authors_});
     const auto is_new = applier.admit(batches[i]);
     std::optional<Error> refused = is_new ? std::nullopt : std::optional(is_new.error());
     if (is_new && *is_new)
@@ -205,6 +211,7 @@ Result<Outcome> StateMachine::Application::apply(const Writes& change) {
     needs_care_ = tables_.code() == 0;
     return std::unexpected(std::move(*refused));
   }
+  authors_ = {};
   stamp_ += std::max<std::size_t>(batches.size(), 1) - 1;
   if (has_feed_to_trim(tables_, stamp_)) trim_feed(tables_, catalogue_, stamp_);
   Outcome outcome;
@@ -221,6 +228,8 @@ Result<Outcome> StateMachine::Application::apply(const MergeBranch& change) {
   if (!plan->conflicts.empty() || tables_.failure()) return Outcome{.conflicts = std::move(plan->conflicts)};
   machine_.prepared_batches_ = nullptr;
   floors_ = &plan->floors;
+  const NameAuthors named = authors_change_for({&plan->batch, 1}).value_or(NameAuthors());
+  authors_ = named.of_batches;
   auto written = apply(Writes{{&plan->batch, 1}});
   floors_ = nullptr;
   machine_.prepared_batches_ = nullptr;

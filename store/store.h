@@ -16,6 +16,7 @@
 #include <memory>
 #include <optional>
 #include <string>
+#include <tuple>
 #include <vector>
 
 #include "kernel/data/datum.h"
@@ -89,6 +90,17 @@ struct AttributeChange {
   data::Datum operand;
 };
 
+// Who wrote a version of a record. All of it is empty if that is not known.
+struct Author {
+  std::string node, function;
+  std::uint64_t fingerprint_high = 0, fingerprint_low = 0;   // of the function's source
+  bool operator==(const Author&) const = default;
+  auto fields() { return std::tie(node, function, fingerprint_high, fingerprint_low); }
+};
+inline constexpr std::uint8_t no_author = UINT8_MAX;
+// Returns the place of the author in the list, to which it may be added. That is `no_author` if the list is full.
+std::uint8_t place_among(std::vector<Author>& authors, Author author);
+
 struct Command {                               // on one record; missing records start from the types' zeros
   std::uint32_t space = 0;
   data::Datum key;
@@ -97,6 +109,7 @@ struct Command {                               // on one record; missing records
   bool deletes = false;                        // instead of any change
   bool only_checks = false;                    // It changes nothing, and does not create the record.
   bool forgets_labels = false;                 // It stands for a delete and a later write.
+  std::uint8_t author = no_author;             // its place in Batch::authors
   std::optional<std::uint64_t> if_version;     // refused with conflict otherwise; 0 = must not exist
   std::optional<std::uint64_t> if_stamp;       // refused as outdated otherwise; 0 = must not exist
 };
@@ -115,6 +128,7 @@ struct Batch {
   std::vector<Command> commands;               // increments of one key already added up
   bool wants_last = false;                     // BatchResult::last is asked for
   std::string branch;                          // empty: the trunk
+  std::vector<Author> authors{};               // They are only kept for spaces with versioning.
 };
 
 // What a read sees: a branch, the trunk as it was at a stamp, or by default the trunk as it is.
@@ -279,6 +293,8 @@ class Store {
 
   // Returns a page of a record's versions, the newest first. `from` is as for page().
   virtual Result<Versions> history(std::uint32_t space, const data::Datum& key, const std::string& from, const View& view = {}) = 0;
+  // Returns the author of each of these versions of a record.
+  virtual Result<std::vector<Author>> authors(const KeyInView& record, const std::vector<std::uint64_t>& stamps) = 0;
   // Returns for each record the values that it had at `view.at` of attributes that have been dropped, under each of their names.
   virtual Result<std::vector<std::vector<Label>>> dropped_values(const std::vector<KeyInView>& records) = 0;
   virtual Result<std::vector<Mark>> tags() = 0;

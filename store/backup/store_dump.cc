@@ -5,6 +5,7 @@
 
 #include "kernel/data/datum.h"
 #include "kernel/data/varint.h"
+#include "store/history/authors.h"
 #include "store/records/catalogue.h"
 #include "store/backup/file_check.h"
 #include "store/records/index.h"
@@ -192,6 +193,7 @@ void Verifier::check_tree(lmdb::Database database) {
     if (database == lmdb::Database::branches) check_branch_row(key, value);
     if (database == lmdb::Database::changes) check_change(key, value);
     if (const char* wrong = database == lmdb::Database::labels ? fault_of_label_row(tables_, key, value) : nullptr) fault(wrong);
+    if (const char* wrong = database == lmdb::Database::authors ? fault_of_author_row(key, value) : nullptr) fault(wrong);
     if (is_ordered && (key <= before || txn_.get(database, key, value) != 0)) {
       fault(title + ": entry " + std::to_string(entries) + " is out of order");
       is_ordered = false;

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "store/history/authors.h"
 #include "store/history/tags_and_branches.h"
 #include "store/lmdb/formats.h"
 #include "store/lmdb/key.h"
@@ -86,7 +87,11 @@ void expire_versions(Tables& tables, const KnownSpace& space, std::uint64_t now)
     if (!keeps_any || (end && *end <= pass.horizon && (pin == pinned.end() || *pin >= *end))) expired.emplace_back(row);
     return true;
   });
-  for (const std::string& row : expired) tables.remove(Database::history, row);
+  for (const std::string_view row : expired) {
+    const std::string_view key = row.substr(0, row.size() - 8);
+    tables.remove(Database::history, row);
+    forget_author(tables, {0, space.space.id, ~read_u64(row.substr(key.size()))}, key);
+  }
   std::string value;
   append_u64(pass.horizon, value);
   tables.put(Database::meta, row_of_space('h', space.space.id), value + pass.next);

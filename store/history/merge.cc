@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "kernel/data/order.h"
+#include "store/history/authors.h"
 #include "store/history/history.h"
 #include "store/history/view_reader.h"
 #include "store/lmdb/key.h"
@@ -134,6 +135,10 @@ Result<MergePlan> plan_merge(Tables& tables, const Catalogue& catalogue, const M
       const MaybeRecord merged = merge.merge(base.record, trunk.record, own.record);
       const bool changes_trunk = !merge.is_same_record(trunk.record, merged);
       if (changes_trunk) merge.replace(trunk.record, merged);
+      // The merged version keeps the author of the branch's version.
+      if (Author author = read_author(tables, {branch.number, space->space.id, own.stamp}, key);
+          changes_trunk && author != Author())
+        plan.batch.commands.back().author = place_among(plan.batch.authors, std::move(author));
       const std::uint64_t floor = own.version + !merge.is_same_record(own.record, merged);
       const std::uint64_t reached = (trunk.record ? trunk.version : version_at_delete(tables, key)) + changes_trunk;
       if (rules == Rules::released || reached >= floor) return;

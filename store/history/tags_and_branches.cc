@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "store/history/authors.h"
 #include "store/lmdb/formats.h"
 #include "store/lmdb/key.h"
 #include "store/result.h"
@@ -103,12 +104,14 @@ Result<void> add_branch(Tables& tables, const std::string& name, std::uint64_t s
 
 void reset_branch(Tables& tables, const std::string& name, const Branch& branch, std::uint64_t stamp) {
   tables.remove_all(Database::branches, branch.prefix());
+  forget_authors_of_branch(tables, branch.number);
   write_branch(tables, name, {branch.number, stamp});
 }
 
 Result<void> drop_branch(Tables& tables, const std::string& name) {
   return map_value(find_branch(tables, name), [&](const Branch& branch) {
     tables.remove_all(Database::branches, branch.prefix());
+    forget_authors_of_branch(tables, branch.number);
     tables.remove(Database::meta, 'b' + name);
   });
 }

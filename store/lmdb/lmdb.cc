@@ -43,7 +43,8 @@ constexpr std::size_t spare_bytes = std::size_t{64} << 20;   // of address space
 
 constexpr int copy_reuse_max = 10;
 
-constexpr const char* database_names[database_count] = {"d", "h", "x", "y", "m", "o", "b", "branches", "changes", "labels", "labeled", "sessions"};
+constexpr const char* database_names[database_count] = {"d", "h", "x", "y", "m", "o", "b", "branches", "changes", "labels", "labeled", "sessions",
+                                                        "authors"};
 
 MDB_val value_of(std::string_view bytes) { return {bytes.size(), const_cast<char*>(bytes.data())}; }
 std::string_view view_of(const MDB_val& value) { return {static_cast<const char*>(value.mv_data), value.mv_size}; }

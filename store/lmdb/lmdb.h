@@ -44,12 +44,12 @@ inline constexpr std::size_t page_header_bytes = 16;
 constexpr std::size_t node_bytes(std::size_t row_bytes) { return 8 + row_bytes + row_bytes % 2 + 2; }
 
 // The fixed databases: d records, h older versions, x index, y records it is behind on, m everything else, o objects (stored
-// files), b their chunks (store/format.md). The last five came with format 2. An older store that cannot be written to lacks them,
+// files), b their chunks (store/format.md). The others came with format 2. An older store that cannot be written to lacks them,
 // and they then read as empty.
-enum class Database : unsigned { records, history, index, behind, meta, objects, chunks, branches, changes, labels, labeled, sessions };
-inline constexpr unsigned database_count = 12;
+enum class Database : unsigned { records, history, index, behind, meta, objects, chunks, branches, changes, labels, labeled, sessions, authors };
+inline constexpr unsigned database_count = 13;
 inline constexpr std::string_view database_titles[database_count] = {"records", "history", "index", "unindexed", "catalogue", "files", "chunks",
-                                                                     "branches", "changes", "labels", "label index", "sessions"};
+                                                                     "branches", "changes", "labels", "label index", "sessions", "authors"};
 
 Error error_of(int code, std::string_view doing, const std::string& directory);
 

@@ -58,7 +58,7 @@ std::optional<Error> Applier::load(Group& group, SortedCursor& records, const da
 }
 
 // What a batch makes of a record is one version, and one change for watchers, whatever shares its transaction.
-std::optional<Error> Applier::end_batch(const Group& group, std::uint32_t batch) {
+std::optional<Error> Applier::end_batch(const Group& group, std::uint32_t batch, const Command& last_write) {
   if (edit_.stamp() != first_stamp_ + batch) return std::nullopt;
   if (floors_) [[unlikely]]
     if (const auto floor = floors_->find(group.key); floor != floors_->end()) edit_.raise_version_to(floor->second);
@@ -69,6 +69,7 @@ std::optional<Error> Applier::end_batch(const Group& group, std::uint32_t batch)
   if (group.space.space.options.versioning) {
     if (!previous_.empty()) keep_version(group.key, previous_);
     if (!edit_.exists()) keep_version(group.key, record_);
+    authors_.add({0, group.space.space.id, edit_.stamp()}, group.key, batch, last_write);
   }
   if (group.is_watched && (edit_.exists() || !previous_.empty())) feed_.add(edit_.stamp(), group.key, previous_, record_);
   if (!edit_.exists()) record_.clear();
@@ -143,7 +144,7 @@ std::optional<Error> Applier::run(const Prepared& prepared, std::span<const std:
         if (auto refused = take(taken, prepared.body_of(taken))) return refused;
         if (has_labels && taken.forgets_labels) remove_labels(tables_, group.key);
         if (has_more && step(i).batch == taken.batch) continue;
-        if (auto refused = end_batch(group, taken.batch)) return refused;
+        if (auto refused = end_batch(group, taken.batch, *taken.command)) return refused;
       }
       if (tables_.failure()) return tables_.failure();
       if (edit_.stamp() < first_stamp_) continue;
@@ -156,12 +157,13 @@ std::optional<Error> Applier::run(const Prepared& prepared, std::span<const std:
   for (auto [space, added] : std::exchange(new_records_, {}))
     tables_.set_number(count_key(space), tables_.number(count_key(space)) + static_cast<std::uint64_t>(added));
   feed_.finish();
+  authors_.finish();
   return std::nullopt;
 }
 
 std::optional<Error> Applier::run_on_branch(const std::string& branch, const Prepared& prepared, std::span<const std::uint32_t> order) {
   std::optional<ViewReader> view;
-  for (const KnownSpace* space = nullptr; const std::uint32_t number : order) {
+  for (const KnownSpace* space = nullptr; const std::uint32_t& number : order) {
     const Step& step = prepared.steps[number];
     if (std::exchange(space, step.space) != step.space) {
       auto opened = ViewReader::open(tables_, *space, {.branch = branch});
@@ -178,7 +180,10 @@ std::optional<Error> Applier::run_on_branch(const std::string& branch, const Pre
     if (auto refused = edit_.exists() ? edit_.check_size() : std::nullopt) return refused;
     edit_.encode(record_);
     tables_.put(Database::branches, view->branch().row_of(key), record_);
+    const bool is_last_of_key = &number == &order.back() || prepared.key_of(prepared.steps[(&number)[1]]) != key;
+    if (is_last_of_key) authors_.add({view->branch().number, space->space.id, edit_.stamp()}, key, step.batch, *step.command);
   }
+  authors_.finish();
   return std::nullopt;
 }
 

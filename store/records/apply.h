@@ -13,6 +13,7 @@
 #include <vector>
 
 #include "store/records/catalogue.h"
+#include "store/history/authors.h"
 #include "store/history/watch_feed.h"
 #include "store/records/index.h"
 #include "store/lmdb/lmdb.h"
@@ -29,8 +30,8 @@ using VersionFloors = std::map<std::string, std::uint64_t, std::less<>>;
 class Applier {
  public:
   // Batch i gets the stamp `first_stamp` + i.
-  Applier(Tables& tables, std::uint64_t first_stamp, const VersionFloors* floors = nullptr)
-      : tables_(tables), first_stamp_(first_stamp), floors_(floors), feed_(tables, first_stamp) {}
+  Applier(Tables& tables, std::uint64_t first_stamp, const VersionFloors* floors, AuthorWriter authors)
+      : tables_(tables), first_stamp_(first_stamp), floors_(floors), feed_(tables, first_stamp), authors_(std::move(authors)) {}
 
   // True when the batch's token is new here, and remembers it; false when it was applied before.
   Result<bool> admit(const Batch& batch);
@@ -45,7 +46,7 @@ class Applier {
   struct Group;
   std::optional<Error> load(Group& group, SortedCursor& records, const data::Datum& key);
   std::optional<Error> take(const Step& step, std::string_view body);
-  std::optional<Error> end_batch(const Group& group, std::uint32_t batch);
+  std::optional<Error> end_batch(const Group& group, std::uint32_t batch, const Command& last_write);
   void store(const Group& group, SortedCursor& records, SortedCursor& behind);
   std::optional<Error> erase(const Group& group, SortedCursor& records, SortedCursor& behind);
   void keep_version(std::string_view key, std::string_view record);
@@ -55,6 +56,7 @@ class Applier {
   std::uint64_t first_stamp_;
   const VersionFloors* floors_;
   FeedWriter feed_;
+  AuthorWriter authors_;
   RecordEdit edit_;
   std::string record_, noted_, old_copy_;
   std::string previous_;                             // the record before the present batch, if it is kept or watched; empty: none

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "store/history/authors.h"
 #include "store/history/tags_and_branches.h"
 #include "store/lmdb/formats.h"
 #include "store/lmdb/key.h"
@@ -227,6 +228,7 @@ Result<void> alter_space(Tables& tables, const Catalogue& catalogue, const Alter
   if (is_versioned && !was_versioned)
     for (std::uint32_t i = 0; i < known.space.options.partitions; ++i)
       tables.remove_all(Database::history, partition_prefix(known.first_partition + i));
+  if (is_versioned != was_versioned) forget_authors_of_space(tables, known.space.id);
   std::vector<Space> definitions = known.definitions;
   // A script that sets an option and later sets it back would otherwise add two definitions at each run.
   const auto is_repeated = [&](const Space& before, const Space& each) {
