@@ -6,6 +6,7 @@
 #include <filesystem>
 #include <numeric>
 
+#include "store/history/authors.h"
 #include "store/lmdb_store.h"
 #include "tests/replica/stage.h"
 
@@ -152,6 +153,23 @@ TEST_CASE("A merge has its released effect while a member is older, and its pres
     stage.world.run_for(3 * second_ns);
   }
   CHECK(conflicts_of_two_new_records(20) == 1);
+  stage.calm_down();
+}
+
+TEST_CASE("Authors are refused as too new while a member is older, so that the client can leave them out") {
+  Stage stage(3, {.level = sessions_level});
+  const std::vector<store::Batch> batches{
+      {.commands = {{.key = data::Datum::of_int(7), .author = 0}}, .authors = {{"a", "load", 1, 2}}}};
+  const Write named = write_of(store::with_authors(store::Writes{batches}));
+  for (Machine& machine : stage.world.machines) {
+    CHECK(stage.error_of(named).code == store::ErrorCode::older_format);
+    machine.kill();
+    machine.tuning.level = authors_level;
+    machine.start();
+    stage.world.run_for(3 * second_ns);
+  }
+  CHECK(decode_result<store::Result<store::Outcome>>(stage.user.await(named)).value().batches.at(0).has_value());
+  CHECK(stage.world.leader()->replica->report().store_level == authors_level);
   stage.calm_down();
 }
 

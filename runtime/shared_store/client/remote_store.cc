@@ -6,6 +6,7 @@
 
 #include "runtime/io/blocking_pool.h"
 #include "runtime/shared_store/client/connection.h"
+#include "store/history/authors.h"
 #include "store/result.h"
 
 namespace m31::runtime::replication {
@@ -92,6 +93,12 @@ class RemoteStore final : public store::Store {
   Result<std::vector<std::vector<store::Label>>> dropped_values(const std::vector<store::KeyInView>& records) override {
     return ask(queries::DroppedValues{records}, records.empty() ? View{} : records.front().view);
   }
+  Result<std::vector<store::Author>> authors(const store::KeyInView& record,
+                                             const std::vector<std::uint64_t>& stamps) override {
+    auto found = ask(queries::Authors{record, stamps}, record.view);
+    // A replica that is too old for the query has stored no authors.
+    return has_failed_as(found, store::ErrorCode::bad_record) ? std::vector<store::Author>() : found;
+  }
   Result<std::vector<store::Mark>> tags() override { return ask(queries::Tags{}); }
   Result<std::vector<store::Mark>> branches() override { return ask(queries::Branches{}); }
   Result<std::uint64_t> stamp_at(std::int64_t time_ns) override { return ask(queries::StampAt{time_ns}); }
@@ -168,6 +175,7 @@ class RemoteStore final : public store::Store {
     expected_.clear();
     return in_same_catalogue([&] { return connection_.write(request, usual_patience_ns, true); });
   }
+  Result<store::Outcome> write_with_authors(const Write& request, std::span<const store::Batch> batches);
   void apply_some(std::span<const store::Batch> batches, std::string_view encoded,
                   std::vector<Result<store::BatchResult>>& results);
 
@@ -204,7 +212,19 @@ Result<store::Outcome> RemoteStore::change(store::Change change) {
     if (auto made = connection_.read(queries::Repeated{change}, Consistency::linearizable);
         !has_failed_as(made, store::ErrorCode::not_writable))
       return made;
-  return write(write_of(std::vector{std::move(change)}));
+  const auto* const checkpoint = std::get_if<store::CommitCheckpoint>(&change);
+  return write_with_authors(write_of({change}), checkpoint ? checkpoint->writes.batches : store::Items<store::Batch>());
+}
+
+// While a member is too old to keep authors, the batches are written without them. `request` has one change.
+Result<store::Outcome> RemoteStore::write_with_authors(const Write& request, std::span<const store::Batch> batches) {
+  auto named = store::authors_change_for(batches);
+  if (!named) return write(request);
+  Write both = write_of({std::move(*named)});
+  both.changes[0] = 2;  // It is the number of changes.
+  both.changes.append(request.changes, 1);
+  auto outcome = write(both);
+  return has_failed_as(outcome, store::ErrorCode::older_format) ? write(request) : outcome;
 }
 
 // `encoded` has the bytes of the batches, which were needed to know how many fit into a request.
@@ -214,7 +234,7 @@ void RemoteStore::apply_some(std::span<const store::Batch> batches, std::string_
   changes.pop_back();  // It is the number of batches.
   codec::write(batches.size(), changes);
   changes += encoded;
-  auto outcome = write({.changes = std::move(changes)});
+  auto outcome = write_with_authors({.changes = std::move(changes)}, batches);
   if (outcome && outcome->batches.size() != batches.size()) outcome = decode_result<Result<store::Outcome>>("");
   for (std::size_t i = 0; i < batches.size(); ++i) {
     results.push_back(outcome ? std::move(outcome->batches[i]) : std::unexpected(outcome.error()));

@@ -21,7 +21,8 @@ inline constexpr std::uint32_t protocol_version = 1;
 // level that it does not know, and a leader proposes none until all replicas know it.
 // The bytes of a released message never change. A new message is appended to its variant, and is only sent to a replica
 // that has reported its level.
-inline constexpr std::uint32_t blocks_level = 2, fences_level = 3, sessions_level = 4, known_level = sessions_level;
+inline constexpr std::uint32_t blocks_level = 2, fences_level = 3, sessions_level = 4, authors_level = 5,
+                               known_level = authors_level;
 
 inline constexpr std::size_t request_bytes_max = std::size_t{128} << 20, response_bytes_max = std::size_t{256} << 20;
 inline constexpr std::size_t usual_request_bytes_max = std::size_t{8} << 20;  // Only a single batch may be larger.

@@ -73,7 +73,8 @@ bool Format<data::Datum>::read(std::string_view& bytes, data::Datum& value) {
 }
 
 void Format<store::Command>::write(const store::Command& command, std::string& to) {
-  const auto& [space, key, changes, replace, deletes, only_checks, forgets_labels, if_version, if_stamp] = command;
+  const auto& [space, key, changes, replace, deletes, only_checks, forgets_labels, author, if_version, if_stamp] =
+      command;
   unsigned flags = 0;
   for (const bool flag : {if_stamp.has_value(), if_version.has_value(), forgets_labels, only_checks, deletes, replace})
     flags = flags << 1 | flag;
@@ -86,7 +87,7 @@ void Format<store::Command>::write(const store::Command& command, std::string& t
 }
 
 bool Format<store::Command>::read(std::string_view& bytes, store::Command& command) {
-  auto& [space, key, changes, replace, deletes, only_checks, forgets_labels, if_version, if_stamp] = command;
+  auto& [space, key, changes, replace, deletes, only_checks, forgets_labels, author, if_version, if_stamp] = command;
   unsigned flags = 0;
   if (!codec::read(bytes, flags) || !codec::read(bytes, space) || !codec::read(bytes, key) ||
       !codec::read(bytes, changes))
@@ -96,6 +97,19 @@ bool Format<store::Command>::read(std::string_view& bytes, store::Command& comma
   for (std::optional<std::uint64_t>* const condition : {&if_version, &if_stamp})
     if (next_flag() && !codec::read(bytes, condition->emplace())) return false;
   return flags == 0;
+}
+
+void Format<store::Batch>::write(const store::Batch& batch, std::string& to) {
+  const auto& [token, commands, wants_last, branch, authors] = batch;
+  codec::write(token, to);
+  codec::write(commands, to);
+  codec::write(wants_last, to);
+  codec::write(branch, to);
+}
+
+bool Format<store::Batch>::read(std::string_view& bytes, store::Batch& batch) {
+  return codec::read(bytes, batch.token) && codec::read(bytes, batch.commands) &&
+         codec::read(bytes, batch.wants_last) && codec::read(bytes, batch.branch);
 }
 
 void Format<store::Change>::write(const store::Change::variant& change, std::string& to) { codec::write(change, to); }

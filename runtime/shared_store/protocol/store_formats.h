@@ -56,8 +56,6 @@ inline constexpr std::size_t member_count<store::AttributeChange> = 3;
 template <>
 inline constexpr std::size_t member_count<store::Token> = 6;
 template <>
-inline constexpr std::size_t member_count<store::Batch> = 4;
-template <>
 inline constexpr std::size_t member_count<store::View> = 3;
 template <>
 inline constexpr std::size_t member_count<store::KeyInView> = 3;
@@ -209,6 +207,13 @@ template <>
 struct Format<store::Command> {
   static void write(const store::Command& command, std::string& to);
   static bool read(std::string_view& bytes, store::Command& command);
+};
+
+// The authors of a batch are sent in a change of their own.
+template <>
+struct Format<store::Batch> {
+  static void write(const store::Batch& batch, std::string& to);
+  static bool read(std::string_view& bytes, store::Batch& batch);
 };
 
 template <>

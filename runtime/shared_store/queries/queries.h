@@ -171,12 +171,18 @@ struct Session {
   auto fields() { return std::tie(name, position); }
   auto run(const Sources& from) const { return from.store.session(name, position); }
 };
+struct Authors {
+  store::KeyInView record;
+  std::vector<std::uint64_t> stamps;
+  auto fields() { return std::tie(record, stamps); }
+  auto run(const Sources& from) const { return from.store.authors(record, stamps); }
+};
 
 // A new one goes last.
 using Query = std::variant<Defaults, ExistingSpace, Repeated, Get, Search, Page, Count, Explain, History, Tags,
                            Branches, StampAt, WatchFrom, Changes, Labels, Labeled, Unindexed, Spaces, Redundancy,
                            FindFile, ListFiles, Preview, ReadFile, Placements, ChooseHolders, IsConfined, Locate,
-                           ReadChunks, CopiesOn, FactsOf, PlanBlocks, DroppedValues, Session>;
+                           ReadChunks, CopiesOn, FactsOf, PlanBlocks, DroppedValues, Session, Authors>;
 
 }  // namespace queries
 

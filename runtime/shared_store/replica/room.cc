@@ -33,8 +33,8 @@ bool is_deletion(const store::Change& change) {
       });
     // A session that waits for room still has to show that it lives, or it would move from member to member.
     if constexpr (std::is_same_v<T, CommitCheckpoint>) return held.checkpoint.number == 0;
-    return is_one_of<T, AdoptSession, EndSession, RetireSessions, RemoveTag, DropBranch, Watch, Sweep, RemoveLabel,
-                     RemoveFiles, Unplace, ChangeCopies, DropChunks, AbandonUploads, KeepDeadUploads>;
+    return is_one_of<T, NameAuthors, AdoptSession, EndSession, RetireSessions, RemoveTag, DropBranch, Watch, Sweep,
+                     RemoveLabel, RemoveFiles, Unplace, ChangeCopies, DropChunks, AbandonUploads, KeepDeadUploads>;
   };
   return std::visit(frees, static_cast<const Change::variant&>(change));
 }
