@@ -138,7 +138,7 @@ std::expected<std::string, Failure> frame_to_resident(const vm::HostCall& call) 
   const data::Datum message = vm::read(type, vm::list_at(call.args[1], 0));
   if (!data::conforms(type, message))
     return std::unexpected(
-        Failure{ErrorKind::value_error, "it holds a function or a channel, or is nested too deeply"});
+        Failure{ErrorKind::value_error, "it holds a function, a channel or a secret, or is nested too deeply"});
   std::string frame = static_cast<char>(ResidentFrame::message) + encode_value(message);
   if (frame.size() > call_message_bytes_max)
     return std::unexpected(Failure{ErrorKind::value_error, "it is larger than 1 GiB"});

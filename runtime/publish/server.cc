@@ -4,6 +4,7 @@
 
 #include <algorithm>
 
+#include "kernel/data/secret_text.h"
 #include "runtime/publish/arguments.h"
 #include "runtime/publish/openapi.h"
 #include "runtime/publish/pages.h"
@@ -30,6 +31,10 @@ Response events_response(std::uint64_t id, std::uint64_t source) {
   return {
       id, 200,   {{"Content-Type", "text/event-stream"}, {"X-Accel-Buffering", "no"}}, ":\n\n", Response::Body::events,
       {}, source};
+}
+
+Response refusal_to_publish(std::uint64_t id, const Datum& secret) {
+  return problem(id, 403, "Denied", data::refusal_of_secret(secret, "published"));
 }
 
 }  // namespace
@@ -192,6 +197,7 @@ void Server::reply(std::uint64_t id, Datum value, std::optional<std::string> nex
   const bool has_no_result =
       route.kind == Kind::messages || (route.kind == Kind::function && route.type->kind == types::TypeKind::none);
   if (has_no_result || exchange->has_left) return respond({.id = id, .status = 204});
+  if (const Datum* const secret = data::secret_in(value)) return respond(refusal_to_publish(id, *secret));
   if (route.has_report_at(exchange->asked.request.path))
     return respond(report_response(exchange->asked.request, data::unboxed(as_any(value)).value->text.view()));
   const bool is_large = estimated_bytes(value, inline_bytes_max) > inline_bytes_max;
@@ -286,14 +292,17 @@ ItemWriter& Server::begin_items(Exchange& exchange) {
 }
 
 void Server::emit(std::uint64_t id, data::Typed item) {
-  const auto failure = [id](const Written& text) { return problem(id, 406, "WrongFormat", text.error()); };
+  const Datum* const secret = data::secret_in(*item.value);
+  const auto failure = [&](const Written& text) {
+    return secret ? refusal_to_publish(id, *secret) : problem(id, 406, "WrongFormat", text.error());
+  };
   if (id < first_request_id) {
-    Written text = event_text(item);
+    Written text = secret ? std::unexpected("") : event_text(item);
     return process_.send(Piece{id, text ? std::move(*text) : "event: failure\ndata: " + failure(text).text + "\n"});
   }
   Exchange* const exchange = exchange_of(id);
   if (!exchange || exchange->has_left) return;
-  Written text = begin_items(*exchange).item(item);
+  Written text = secret ? std::unexpected("") : begin_items(*exchange).item(item);
   if (text) return process_.send(Piece{id, std::move(*text)});
   if (exchange->sandbox) end_call_(*exchange->sandbox);
   fail(failure(text));

@@ -58,8 +58,9 @@ class SealedRun::SealedHost final : public vm::Host {
   vm::HostStatus parent(vm::HostCall& call, bool) override { return refuse(call, "PARENT"); }
   vm::HostStatus select(vm::HostCall& call, std::uint32_t) override { return refuse(call, "select"); }
   vm::HostStatus operation(vm::HostCall& call, std::string_view name) override {
-    // The end of a `try` flushes, and the library uses the other one as a cast.
-    if (name != "fs.flush" && name != "fibril.same") return refuse(call, name);
+    // The end of a `try` flushes, the library has a cast, and code that was mapped under `trace` reports its calls.
+    const bool is_report = name == "trace.enter" || name == "trace.leave";
+    if (!is_report && name != "fs.flush" && name != "fibril.same") return refuse(call, name);
     *call.result = name == "fibril.same" ? call.args[0] : 0;
     return vm::HostStatus::done;
   }
