@@ -52,7 +52,8 @@ inline constexpr StoreWord store_words[] = {
      "as in fs.explain({due: 1..=7})"},
     {"history", "fs.history({key}) -> Stream[{version: Int, at: time.Time, record: record?}]",
      "Returns the versions of a record, the newest first. `record` is None where it was deleted. The space must have "
-     "`versioning`. It accepts `consistency:`, as `fs.get` does.\n"
+     "`versioning`. With `provenance: True`, each row also has the `node`, the `function` and the `fingerprint` of the "
+     "code that wrote the version. It accepts `consistency:`, as `fs.get` does.\n"
      "as in fs.history({task: \"milk\"}) | map(h => (h.at, h.record?.due))"},
     {"watch", "fs.watch(conditions or name of a space, since: Int) -> Receiver[{before, after, version, stamp}]",
      "Returns a channel with each later change in which the record matches before or after. With `since`, it begins "

@@ -26,6 +26,7 @@ Flush take_writes(FibrilRecord& fibril) {
   flush.branch = view_in(fibril.sandbox).branch;
   flush.made_up = fibril.part->session->made_up;
   flush.refusal = refusal_to_write(fibril);
+  flush.own_node = node_of(fibril).author_name();
   return flush;
 }
 

@@ -20,6 +20,7 @@
 #include "runtime/drivers/json_loader.h"
 #include "runtime/drivers/objects/object_driver.h"
 #include "runtime/drivers/reply_warning.h"
+#include "runtime/drivers/store/authors.h"
 #include "runtime/drivers/store/fs_call.h"
 #include "runtime/drivers/store/fs_transaction.h"
 #include "runtime/drivers/store/record_flow.h"
@@ -355,6 +356,11 @@ Call FibrilHost::question_of(HostCall& call, std::string_view name) {
   question.session_high = fibril.part->session->incarnation_high;
   question.session_low = fibril.part->session->incarnation_low;
   if (name.starts_with("fs.")) question.made_up = fibril.part->session->made_up;
+  if (name.starts_with("fs.") && is_write(name)) {
+    store::Author author = author_of_write(call.fibril);
+    author.node = node_of(fibril).author_name();
+    question.author = std::make_shared<const store::Author>(std::move(author));
+  }
   if (fibril.sandbox && name.starts_with("fs.")) question.view = view_in(fibril.sandbox);
   if (fibril.sandbox && name.starts_with("http.") && !fibril.sandbox->attenuations("http").empty())
     question.allows = [sandbox = hold(*fibril.sandbox)](const Url& url) {
@@ -392,8 +398,11 @@ HostStatus FibrilHost::call_driver(HostCall& call, std::string_view name, bool m
   Call question = question_of(call, name);
   question.view.may_be_stale = may_be_stale;
   const bool has_secret_headers = name == "http.sendSecret";
-  for (std::uint32_t i = 0; i < call.arg_count - has_secret_headers; ++i)
-    if (const data::Datum* const secret = data::secret_in(question.args.emplace_back(vm::read(call.types[i], call.args[i]))))
+  for (std::uint32_t i = 0; i < call.arg_count - has_secret_headers; ++i) question.args.push_back(vm::read(call.types[i], call.args[i]));
+  // A server refuses such an answer by itself, because an error here would end the fibril that serves the whole route.
+  const bool is_answer = name.starts_with("net.repl") || name == "net.emit";
+  for (const data::Datum& arg : question.args)
+    if (const data::Datum* const secret = is_answer ? nullptr : data::secret_in(arg))
       return call.raise(ErrorKind::denied, data::refusal_of_secret(*secret, "stored or sent out"));
   if (has_secret_headers) {
     auto headers = secret_headers_of(call);

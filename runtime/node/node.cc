@@ -115,6 +115,11 @@ Node::Node(NodeOptions options)
   ask_before_memory(has_free_memory);
 }
 
+std::string_view Node::author_name() const {
+  static const std::string* const of_machine = new std::string(machine_name());
+  return options_.name.empty() ? *of_machine : options_.name;
+}
+
 Node::~Node() {
   scheduler_.stop();
   io_.stop();

@@ -29,6 +29,8 @@ class Node {
   ~Node();  // REQUIRES: no session is left
 
   const NodeOptions& options() const { return options_; }
+  // Returns its name in what it stores, where "here" would mean nothing: that of its agent, or else of its machine.
+  std::string_view author_name() const;
   bool traces(std::string_view category) const;
   Scheduler& scheduler() { return scheduler_; }
   Constellation* constellation() { return constellation_.get(); }  // null: it connects to nobody

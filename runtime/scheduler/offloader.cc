@@ -369,7 +369,7 @@ TurnEnd Offloader::apply(FibrilRecord& fibril, const TurnResult& result, WorkerI
     if (!result.writes.empty()) writes = std::make_unique<WriteBuffer>();
     if (!state)
       problem = state.error();
-    else if (writes && (fibril.sandbox || !writes->merge(result.writes)))
+    else if (writes && (fibril.sandbox || !writes->merge(result.writes, constellation_.name_of(worker))))
       problem = "invalid writes to the store";
     return TurnEnd::ran;
   });
@@ -377,7 +377,7 @@ TurnEnd Offloader::apply(FibrilRecord& fibril, const TurnResult& result, WorkerI
   if (end != TurnEnd::ran) return end;
   if (is_unwanted()) return TurnEnd::lost;
   if (writes && has_writes(fibril)) {
-    extra.writes->merge(result.writes);
+    extra.writes->merge(result.writes, constellation_.name_of(worker));
   } else if (writes) {
     extra.writes = std::move(writes);
     extra.first_write_line = result.first_write_line;

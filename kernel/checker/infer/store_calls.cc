@@ -13,12 +13,23 @@ class StoreCall {
       : in_(in), args_(args), node_(node), span_(node.span) {}
 
   Expr* history() {
-    if (args_.size() != 1)
+    const bool has_option = args_.size() == 2 && args_[1].name == "provenance";
+    if (args_.size() != 1 && !has_option)
       return in_.error(span_, "fs.history takes the key of a record", "write `fs.history({word: \"pi\"})`");
-    return in_.fs_record("history", args_, node_, [&](const std::vector<Expr*>& kids, const Type* record) {
-      const Type* const row =
-          record_of(std::array<std::string_view, 3>{"version", "at", "record"},
-                    std::array{basic(TypeKind::int_), in_.library_type("time", "Time"), or_none(record)});
+    // The rows were released with three fields, and programs print them. So the others have to be asked for.
+    const Expr* const option = has_option ? in_.value_of(args_[1]) : nullptr;
+    if (option && option->op != Op::boolean)
+      return in_.error(args_[1].span,
+                       "`provenance` must be the literal True or False, because it decides the row's type",
+                       "write `provenance: True`");
+    const std::size_t count = option && option->integer ? 6 : 3;
+    std::vector<Arg> key{args_[0]};
+    return in_.fs_record("history", key, node_, [&](const std::vector<Expr*>& kids, const Type* record) {
+      const Type* const string = basic(TypeKind::string);
+      const std::array<std::string_view, 6> names{"version", "at", "record", "node", "function", "fingerprint"};
+      const std::array types{
+          basic(TypeKind::int_), in_.library_type("time", "Time"), or_none(record), string, string, string};
+      const Type* const row = record_of(std::span(names).first(count), std::span(types).first(count));
       return in_.host(record == any_ ? "fs.historyAny" : "fs.history", unary_of(TypeKind::stream, row), span_, kids);
     });
   }

@@ -5,6 +5,7 @@
 #include "kernel/data/cell_text.h"
 #include "kernel/data/moment.h"
 #include "kernel/data/secret_text.h"
+#include "runtime/drivers/store/authors.h"
 #include "runtime/drivers/store/fs_labels.h"
 #include "runtime/drivers/store/fs_marks.h"
 #include "runtime/drivers/store/fs_query.h"
@@ -106,6 +107,8 @@ Reply history_reply(store::Store& store, const Query& query, const Call& call) {
   std::vector<Datum> rows;
   for (const store::Version& each : page->versions)
     rows.push_back(Datum::of_items({Datum::of_int(static_cast<std::int64_t>(each.version)), time_of_stamp(each.stamp), std::move(records->items[rows.size()])}));
+  if (types::field_index(call.result_type->args[0], "node") >= 0)
+    if (auto failure = add_authors(store, {query.space->id, *key, call.view}, *page, rows)) return std::unexpected(*failure);
   return Datum::of_items({Datum::of_items(std::move(rows)), Datum::of_text(std::string_view(page->next))});
 }
 

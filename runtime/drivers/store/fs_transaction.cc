@@ -78,6 +78,7 @@ Reply StoreTransaction::write(store::Store& store, const std::vector<store::Spac
   for (std::size_t i = 0; i < call.args.size(); ++i) data::encode(call.types[i], call.args[i], encoded);
   bytes_ += encoded.size();
   command->if_version.reset();  // The check of the stamp covers it.
+  if (call.author) command->author = store::place_among(authors_, *call.author);
   record.writes.push_back(writes_.size());
   writes_.push_back(std::move(*command));
   return reply;

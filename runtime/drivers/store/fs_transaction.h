@@ -31,6 +31,7 @@ class StoreTransaction {
   }
   // Returns the checks and the writes.
   std::vector<store::Command> take_commands();
+  const std::vector<store::Author>& authors() const { return authors_; }
   Reply answer(store::Store& store, const Call& call);
 
  private:
@@ -49,6 +50,7 @@ class StoreTransaction {
 
   std::map<std::string, Touched> touched_;  // by space and key
   std::vector<store::Command> writes_;
+  std::vector<store::Author> authors_;
   std::vector<std::size_t> inner_;  // the number of writes at the beginning of each inner fs.atomic
   std::size_t bytes_ = 0;
 };

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "runtime/drivers/store/authors.h"
 #include "runtime/drivers/store/fs_call.h"
 #include "runtime/drivers/store/fs_reply.h"
 #include "runtime/drivers/store/fs_transaction.h"
@@ -20,11 +21,14 @@ store::Result<std::vector<store::Space>> spaces_for(store::Store& store, std::sp
 
 std::expected<store::Batch, Failure> take_batch(const std::vector<store::Space>& spaces, StoreWrite& write) {
   store::Batch batch{.token = write.token};
+  const std::string_view own_node = write.flush.own_node;
   batch.branch = write.kind == StoreWrite::Kind::flush ? write.flush.branch : write.call.view.branch;
   if (write.kind == StoreWrite::Kind::commit) {
     batch.commands = write.call.transaction->take_commands();
+    batch.authors = write.call.transaction->authors();
   } else if (write.kind == StoreWrite::Kind::flush) {
     if (!write.flush.refusal.empty()) return std::unexpected(Failure{ErrorKind::store_error, write.flush.refusal});
+    batch.authors = std::move(write.flush.authors);
     auto translated = commands_of(spaces, std::move(write.flush));
     if (!translated) return std::unexpected(translated.error());
     batch.commands = std::move(*translated);
@@ -32,9 +36,11 @@ std::expected<store::Batch, Failure> take_batch(const std::vector<store::Space>&
   } else {
     auto command = command_of(spaces, write.call);
     if (!command) return std::unexpected(command.error());
+    if (write.call.author) command->author = store::place_among(batch.authors, *write.call.author);
     batch.commands.push_back(std::move(*command));
     batch.wants_last = write.call.result_type && write.call.result_type->kind != types::TypeKind::none;
   }
+  complete_authors(batch, spaces, own_node);
   return batch;
 }
 

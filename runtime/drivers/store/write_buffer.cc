@@ -8,6 +8,7 @@
 
 #include "kernel/base/ensure.h"
 #include "kernel/vm/fibril.h"
+#include "runtime/drivers/store/authors.h"
 
 namespace m31::runtime {
 namespace {
@@ -28,6 +29,8 @@ WriteBuffer& WriteBuffer::operator=(WriteBuffer&& other) noexcept {
   std::swap(limits_, other.limits_);
   std::swap(spaces_, other.spaces_);
   std::swap(last_space_, other.last_space_);
+  std::swap(authors_, other.authors_);
+  std::swap(call_sites_, other.call_sites_);
   std::swap(slots_, other.slots_);
   std::swap(entries_, other.entries_);
   std::swap(changes_, other.changes_);
@@ -84,6 +87,14 @@ void WriteBuffer::enlarge() {
   }
 }
 
+// Each call site has its own list of argument types, whose address therefore identifies it.
+std::uint8_t WriteBuffer::author_of_new_entry() {
+  if (!call_) return author_;
+  for (const auto& [site, author] : call_sites_)
+    if (site == call_->types.data()) return author;
+  return call_sites_.emplace_back(call_->types.data(), store::place_among(authors_, author_of_write(call_->fibril))).second;
+}
+
 WriteBuffer::Entry& WriteBuffer::entry_of(std::uint32_t space, std::string_view key) {
   if (entries_.size() * 2 >= slots_.size()) enlarge();
   std::uint64_t hash = XXH3_64bits_withSeed(key.data(), key.size(), space);
@@ -102,6 +113,7 @@ WriteBuffer::Entry& WriteBuffer::entry_of(std::uint32_t space, std::string_view 
   entry.key_size = static_cast<std::uint32_t>(key.size());
   entry.chunk = static_cast<std::uint32_t>(chunks_.size() - 1);
   entry.space = space;
+  entry.author = author_of_new_entry();
   slots_[at] = {tag, static_cast<std::uint32_t>(entries_.size())};
   bytes_ += sizeof(Entry) + key.size();
   return entry;
@@ -174,6 +186,10 @@ void WriteBuffer::remove(std::uint32_t space, std::string_view key) {
 Flush WriteBuffer::take() {
   Flush flush;
   flush.spaces = std::move(spaces_);
+  flush.authors = std::exchange(authors_, {});
+  call_sites_.clear();
+  call_ = nullptr;
+  author_ = store::no_author;
   flush.commands.reserve(entries_.size());
   XXH3_state_t state;
   XXH3_64bits_reset(&state);
@@ -194,6 +210,7 @@ Flush WriteBuffer::take() {
     command.replace = entry.replaces;
     command.deletes = entry.deletes;
     command.forgets_labels = entry.was_deleted;
+    command.author = entry.author;
     if (names.key_type->kind == types::TypeKind::string) {
       data::Buffer* chunk = chunks_[entry.chunk];
       chunk->retain();
@@ -236,6 +253,7 @@ Flush WriteBuffer::take() {
 }
 
 void buffer_write(WriteBuffer& writes, const vm::HostCall& call, std::string_view operation) {
+  writes.set_author(call);
   const std::uint32_t space = writes.space(vm::text_of(call.args[0]), call.types[1]);
   std::string packed;
   std::string_view key;

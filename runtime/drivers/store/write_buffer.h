@@ -31,9 +31,11 @@ struct Flush {
   std::vector<Names> spaces;
   std::vector<store::Command> commands;                // in the order in which keys were first changed
   std::uint64_t hash = 0;                              // of all the above
+  std::vector<store::Author> authors;                  // A run on another node has other authors, so the hash leaves them out.
   std::string branch;                                  // The host fills in this and what follows.
   std::shared_ptr<MadeUpValues> made_up;
   std::string refusal;                                 // why it must not be written
+  std::string_view own_node;
 };
 
 class WriteBuffer {
@@ -52,6 +54,10 @@ class WriteBuffer {
   std::uint32_t space(std::string_view name, const types::Type* key_type);
   std::uint32_t attribute(std::uint32_t space, std::string_view name, const types::Type* type);
 
+  // The author of a record is that of its first change in the buffer. Looking for it there keeps later changes cheap.
+  // This says which host call makes the next changes.
+  void set_author(const vm::HostCall& call) { call_ = &call; }
+
   // One change of one record. `key` is the bytes of a String key, else the key's compact form.
   void add(std::uint32_t space, std::string_view key, std::uint32_t attribute, std::int64_t by);
   void assign(std::uint32_t space, std::string_view key, std::uint32_t attribute, data::Datum value);
@@ -69,7 +75,8 @@ class WriteBuffer {
   // For the writes of a turn that ran in another process (write_buffer_codec.cc).
   std::string encode() const;
   // Makes the changes of an encoded buffer after its own. False: they are malformed, and some may have been made.
-  bool merge(std::string_view encoded);
+  // `node` is where they were made, or empty if their authors already say that.
+  bool merge(std::string_view encoded, std::string_view node = {});
 
  private:
   static constexpr std::uint32_t none = UINT32_MAX;
@@ -88,6 +95,7 @@ class WriteBuffer {
     bool replaces = false;
     bool deletes = false;               // and replaces, if a change follows
     bool was_deleted = false;           // even if a change follows
+    std::uint8_t author = store::no_author;
     Change first;
     std::string_view key() const { return {key_bytes, key_size}; }
   };
@@ -97,6 +105,7 @@ class WriteBuffer {
   };
 
   Entry& entry_of(std::uint32_t space, std::string_view key);
+  std::uint8_t author_of_new_entry();
   // The latest change of `attribute`, or a new one.
   Change& change_of(Entry& entry, std::uint32_t attribute);
   Change& append_change(Change& after, std::uint32_t attribute);
@@ -107,6 +116,10 @@ class WriteBuffer {
   Limits limits_;
   std::vector<Flush::Names> spaces_;
   std::uint32_t last_space_ = 0;
+  std::vector<store::Author> authors_;
+  std::vector<std::pair<const void*, std::uint8_t>> call_sites_;   // with their authors
+  const vm::HostCall* call_ = nullptr;   // It is only valid until that call returns.
+  std::uint8_t author_ = store::no_author;
   std::vector<Slot> slots_;            // a power of two
   std::vector<Entry> entries_;
   std::vector<Change> changes_;        // but each entry's first

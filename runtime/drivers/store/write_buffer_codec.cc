@@ -1,9 +1,10 @@
 // The bytes of a WriteBuffer. Numbers are varints, texts and types are sized.
 //
-//   buffer = n space* entry*
+//   buffer = authors n space* entry*        authors: a list in the form of kernel/data/codec.h
 //   space  = name type n (name type)*       of its key; of its attributes
-//   entry  = space replaces key change* 0    replaces: 0 no, 1 yes, 2 deletes, 3 deletes and replaces
+//   entry  = space author replaces key change* 0    replaces: 0 no, 1 yes, 2 deletes, 3 deletes and replaces
 //   change = 1 attribute sum | 2 attribute value
+#include "kernel/data/codec.h"
 #include "kernel/data/varint.h"
 #include "runtime/drivers/store/write_buffer.h"
 
@@ -74,7 +75,7 @@ bool merge_entry(std::string_view& bytes, WriteBuffer& into, const Numbered& spa
 }  // namespace
 
 std::string WriteBuffer::encode() const {
-  std::string bytes;
+  std::string bytes = codec::encode(authors_);
   data::write_varint(spaces_.size(), bytes);
   for (const Flush::Names& names : spaces_) {
     write_typed_name(names.name, names.key_type, bytes);
@@ -84,6 +85,7 @@ std::string WriteBuffer::encode() const {
   }
   for (const Entry& entry : entries_) {
     data::write_varint(entry.space, bytes);
+    data::write_varint(entry.author, bytes);
     data::write_varint(entry.deletes ? 2 : entry.was_deleted ? 3 : entry.replaces, bytes);
     data::write_sized(entry.key(), bytes);
     for (const Change* change = &entry.first; change->attribute != none; change = &changes_[change->next]) {
@@ -100,15 +102,27 @@ std::string WriteBuffer::encode() const {
   return bytes;
 }
 
-bool WriteBuffer::merge(std::string_view encoded) {
+bool WriteBuffer::merge(std::string_view encoded, std::string_view node) {
+  constexpr std::size_t name_bytes_max = 300;
   std::vector<Numbered> spaces;
-  std::uint64_t count = 0, space = 0;
-  if (!data::read_varint(encoded, count)) return false;
+  std::vector<store::Author> authors;
+  std::uint64_t count = 0, space = 0, author = 0;
+  if (!codec::read(encoded, authors) || !data::read_varint(encoded, count)) return false;
+  std::vector<std::uint8_t> places;
+  for (store::Author& each : authors) {
+    if (!node.empty()) each.node = node;
+    if (each.node.size() + each.function.size() > 2 * name_bytes_max) return false;
+    places.push_back(store::place_among(authors_, std::move(each)));
+  }
+  call_ = nullptr;
   for (; count > 0; --count)
     if (!merge_space(encoded, *this, spaces.emplace_back())) return false;
-  while (!encoded.empty())
-    if (!data::read_varint(encoded, space) || space >= spaces.size() || !merge_entry(encoded, *this, spaces[space]))
+  while (!encoded.empty()) {
+    if (!data::read_varint(encoded, space) || space >= spaces.size() || !data::read_varint(encoded, author))
       return false;
+    author_ = author < places.size() ? places[author] : store::no_author;
+    if (!merge_entry(encoded, *this, spaces[space])) return false;
+  }
   return true;
 }
 
