@@ -1,4 +1,5 @@
 // The authors of versions: each version keeps its own, and their rows go when the versions do.
+#include "store/backup/snapshot.h"
 #include "store/history/authors.h"
 
 #include <catch2/catch.hpp>
