@@ -1,6 +1,6 @@
 // The authors of versions: each version keeps its own, and their rows go when the versions do.
-#include "store/backup/snapshot.h"
 #include "store/history/authors.h"
+#include "store/backup/snapshot.h"
 
 #include <catch2/catch.hpp>
 #include <map>
@@ -21,7 +21,13 @@ class AuthoredStore {
  public:
   static constexpr std::uint64_t step_ns = 1'000'000'000, keep_ns = 10 * step_ns;
 
-  AuthoredStore() { commit(store::AddSpace{words_space(), {.versioning = true, .keep_ns = keep_ns}}); }
+  AuthoredStore() { add_space("word", {.versioning = true, .keep_ns = keep_ns}); }
+
+  void add_space(const std::string& name, const store::GivenOptions& options) {
+    store::Space space = words_space();
+    space.name = space.key.name = name;
+    commit(store::AddSpace{space, options});
+  }
 
   store::Outcome commit(store::Change change) {
     return machine_.commit(*environment_, {clock_ns += step_ns, store::with_authors(std::move(change))}).value().back();
@@ -77,18 +83,23 @@ TEST_CASE_METHOD(AuthoredStore, "each version has the author of its last command
   std::map<std::string, std::map<std::uint64_t, store::Author>> model;
   for (int round = 0; round < 60; ++round) {
     std::vector<store::Batch> batches(1 + random() % 3);
-    for (std::uint64_t stamp = clock_ns + step_ns; store::Batch & batch : batches) {
+    std::vector<std::map<std::string, store::Author>> written;
+    for (store::Batch& batch : batches) {
+      batch.wants_last = true;
+      written.emplace_back();
       const bool has_authors = random() % 5 > 0;
       for (std::uint64_t count = 1 + random() % 6; count > 0; --count) {
         const std::string word(1, static_cast<char>('a' + random() % 8));
         store::Command& command = batch.commands.emplace_back(increment(0, word));
         const store::Author author = has_authors && random() % 7 > 0 ? author_number(random() % 3) : store::Author();
         if (author != store::Author()) command.author = store::place_among(batch.authors, author);
-        model[word][stamp] = author;
+        written.back()[word] = author;
       }
-      ++stamp;
     }
-    commit(store::Writes{batches});
+    const store::Outcome outcome = commit(store::Writes{batches});
+    for (std::size_t i = 0; i < batches.size(); ++i)
+      for (const auto& [word, author] : written[i])
+        model[word][outcome.batches[i].value().last.value_or(store::Record()).stamp] = author;
     if (round % 10 != 9) continue;
     expire();
     for (const auto& [word, expected] : model)
@@ -100,9 +111,7 @@ TEST_CASE_METHOD(AuthoredStore, "each version has the author of its last command
 }
 
 TEST_CASE_METHOD(AuthoredStore, "a batch with one author takes one row, and none in a space without versioning") {
-  store::Space plain = words_space();
-  plain.name = plain.key.name = "plain";
-  commit(store::AddSpace{plain, {}});
+  add_space("plain", {});
   for (const std::uint32_t space : {1U, 0U}) {
     store::Batch batch{.authors = {author_number(1)}};
     for (int i = 0; i < 100; ++i) batch.commands.emplace_back(increment(space, std::to_string(i))).author = 0;
