@@ -7,6 +7,7 @@
 
 #include "kernel/base/memory.h"
 #include "kernel/base/prefault.h"
+#include "kernel/vm/heap_history.h"
 #include "kernel/vm/layout.h"
 #include "kernel/vm/spare_space.h"
 #include "kernel/vm/work.h"
@@ -119,14 +120,6 @@ char* take_space(std::size_t used, std::size_t request, std::size_t& capacity) {
     capacity = round8(used + used / 16 + 256 + request);
     return static_cast<char*>(take_memory(capacity));
   }
-}
-
-// A fibril that fills its heap again and again, with no other collected on its thread between, gets more room: a 32nd of what it has gone through.
-std::size_t room_earned(const Heap& heap, std::size_t used) {
-  static thread_local constinit const Heap* last = nullptr;
-  static thread_local constinit std::size_t gone_through = 0;
-  gone_through = used + (std::exchange(last, &heap) == &heap && !heap.in_block ? gone_through : 0);
-  return std::min(gone_through / 32, heap.bytes_max / 32);
 }
 
 constexpr std::size_t part_bytes = std::size_t{8} << 20;
@@ -275,6 +268,7 @@ void free_heap(Heap& heap) {
     std::free(large);
   }
   if (heap.in_block) return;
+  forget_earned_room(heap);
   if (static_cast<std::size_t>(heap.limit - heap.begin) >= spare_space_bytes_min) keep_spare_space(nullptr);
   std::free(heap.begin);
 }

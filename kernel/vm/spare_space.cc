@@ -37,4 +37,10 @@ void keep_spare_space(char* space) {
   if (bytes > spare_space_bytes_max) spare_space.reset();
 }
 
+char* exchange_spare_space(char* space) {
+  char* const before = spare_space.release();
+  spare_space.reset(space);
+  return before;
+}
+
 }  // namespace m31::vm

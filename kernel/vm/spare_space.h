@@ -12,5 +12,7 @@ inline constexpr std::size_t spare_space_bytes_min = std::size_t{32} << 10;
 char* take_spare_space(std::size_t bytes_min, std::size_t& capacity);
 // Takes memory of malloc, or null, and frees what was kept before.
 void keep_spare_space(char* space);
+// Takes an earlier result of this function, or null, and returns what was kept before.
+char* exchange_spare_space(char* space);
 
 }  // namespace m31::vm

@@ -42,9 +42,11 @@ class SealedRun::SealedHost final : public vm::Host {
   SealedHost(SealedRun& run, vm::Host& outer, const vm::Fibril& revealer)
       : run_(run), outer_(outer), revealer_(revealer), began_ns_(has_time_limit() ? thread_time_ns() : 0) {
     vm::private_stream_counter = &run.stream_counter_;
+    run.heap_history_.swap_with_thread();
   }
   ~SealedHost() {
     vm::private_stream_counter = nullptr;
+    run_.heap_history_.swap_with_thread();
     if (has_time_limit()) run_.limits_.time_ns -= thread_time_ns() - began_ns_;
   }
   SealedHost(const SealedHost&) = delete;

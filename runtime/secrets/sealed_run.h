@@ -5,6 +5,7 @@
 #include <optional>
 #include <unordered_map>
 
+#include "kernel/vm/heap_history.h"
 #include "runtime/secrets/secret.h"
 
 namespace m31::runtime {
@@ -51,6 +52,7 @@ class SealedRun {
   Holder running_;
   MemoryCharge charge_;  // This is for `running_`.
   std::uint64_t stream_counter_ = 0;
+  vm::HeapHistory heap_history_;
   std::string_view exceeded_;
 };
 

@@ -1,5 +1,6 @@
 #include "runtime/secrets/sealed_value.h"
 
+#include "kernel/vm/heap_history.h"
 #include "kernel/vm/look.h"
 #include "kernel/vm/saved_state.h"
 
@@ -10,6 +11,14 @@ namespace {
 constexpr std::string_view sealed_symbol = "<sealed>";
 
 }  // namespace
+
+// Freeing a large heap also frees the spare space of the thread, which other heaps would notice.
+void DestroyHolder::operator()(vm::Fibril* fibril) const {
+  vm::HeapHistory apart;
+  apart.swap_with_thread();
+  vm::destroy(fibril);
+  apart.swap_with_thread();
+}
 
 Holder make_empty_holder() { return Holder(vm::make_holder()); }
 

@@ -10,7 +10,7 @@
 namespace m31::runtime {
 
 struct DestroyHolder {
-  void operator()(vm::Fibril* fibril) const { vm::destroy(fibril); }
+  void operator()(vm::Fibril* fibril) const;
 };
 // A VM state that no processor knows, so nothing can list, inspect, trace, save or move it.
 using Holder = std::unique_ptr<vm::Fibril, DestroyHolder>;

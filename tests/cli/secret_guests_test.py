@@ -50,7 +50,7 @@ PROBES = [
     "len(hide(a))", "hide(a)[0]", "sort([hide(b), hide(a)])",
     "Int.parse(hide(a))", "hide(a).size", "[x for x in hide(a)]",
     "http.get(\"//127.0.0.1:1\", headers: {Key: a})", "raise hide(a)",
-    "streamNumber() - first", "sys.sandboxes()", "sys.channels()",
+    "streams()", "sys.sandboxes()", "sys.channels()",
     "sys.fibrils() | map(f => (f.name, f.memory))", "reflect(chan(Int)[0])",
     "sys.inspect(sys.fibrils()[0]).frames", "sandbox({})",
     "record(sandbox({})).run(() => a.map(len))",
@@ -77,9 +77,10 @@ fn discard(all: List[sys.Secret[String]]):
     try: _ = s.reveal("a test", {time: 3ms, memory: 8mb, stack: 256kb})
     catch e: None
 all = [sys.secretFile("first"), sys.secretFile("second")]
+# The numbers start at random in each run, so a guest only sees differences.
 first = streamNumber()
 for round in [round0, round1, round2]:
-  try: all = box.run(round, [all, first])
+  try: all = box.run(round, [all, () => streamNumber() - first])
   catch e: print("ended by", e)
   discard(all)
   print(sys.sandboxes() | map(.limits))
@@ -88,8 +89,8 @@ print("finished")
 
 
 def guest_round(random, name):
-    lines = [f"fn {name}(given: List[sys.Secret[String]], first: Int):",
-             "  all = given"]
+    lines = [f"fn {name}(given: List[sys.Secret[String]], "
+             "streams: fn() -> Int):", "  all = given"]
     for _ in range(random.randint(3, 9)):
         lines += [f"  {each} = all[{random.randrange(99)} % len(all)]"
                   for each in "ab"]
@@ -110,7 +111,9 @@ class Guests(shell.ShellTest):
                               f'shell.cd("{number}")\n' + program)
         self.assert_clean(done)
         self.assertIn("finished", done.text, program + done.complaint)
-        return done.status, done.text, done.complaint
+        # The numbers in addresses start at random in each run.
+        return done.status, *(re.sub(r"/fibril/\w+", "", text)
+                              for text in (done.text, done.complaint))
 
     def check(self, number):
         random = seeds.generator(number)
