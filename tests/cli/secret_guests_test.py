@@ -26,7 +26,7 @@ SECRETS = ["", "7", "7000", "a,b\n1,2\n3\n", "zebra " * 3000, "{\"a\": [1]}",
 FUNCTIONS = [
     "upper(t)", "t + t", "show(Int.parse(t))", "show(1 // (len(t) % 2))",
     "show(csv(t))", "show(json(t))", "t[len(t) // 2..]", "t.split(\",\")[1]",
-    "repeat(t, 200)", "repeat(\"x\", 4000 * len(t))", "spin(len(t) % 2 == 1)",
+    "repeat(t, 200)", "repeat(\"x\", 4000 * len(t))", "spin(endless(t))",
     "show(depth(40 * len(t)))", "show(t | words | freq | top(3))",
     "if \"7\" in t: raise errors.KeyError(t) else: t",
     "if t < \"b\": raise hide(csv(t)) else: t",
@@ -60,6 +60,8 @@ PROGRAM = """
 fn spin(ever: Bool) -> String:
   while ever: None
   "done"
+# A guest can reveal what it has sealed itself, so that must never spin.
+fn endless(t: String): any(["zebra", "żółw", "break"], w => t.contains(w))
 fn depth(n: Int) -> Int: if n == 0: 0 else: 1 + depth(n - 1)
 fn streamNumber() -> Int:
   Int.parse(reflect(spread([1])).place.uri.split("/")[-1])
