@@ -3,7 +3,7 @@
 
     bench.py --build DIR [--rounds N] [start] [words] [fibrils] [calls] [interpreter] [compile] [oneliners]
              [sandbox] [notebook] [bombs] [scaling] [constellation] [compiled] [prompt] [tables] [flows] [strings] [store] [versions]
-             [interrupts] [instructions] [machines] [replicas] [serve] [observe] [summaries] [steering] [durable] [join] [blocks]
+             [interrupts] [instructions] [machines] [replicas] [serve] [observe] [summaries] [steering] [durable] [secrets] [join] [blocks]
 
 Without names, all but `join` and `blocks` run; those write several gigabytes.
 
@@ -39,6 +39,7 @@ import other_build  # noqa: E402
 import prompt  # noqa: E402
 import replicas  # noqa: E402
 import scaling  # noqa: E402
+import secret_costs  # noqa: E402
 import serve  # noqa: E402
 import steering  # noqa: E402
 import store  # noqa: E402
@@ -330,6 +331,7 @@ def main():
              "observe": lambda: observe.measure(bench),
              "join": lambda: replicas.measure_join(bench),
              "blocks": lambda: stored_flows.measure_scale(bench),
+             "secrets": lambda: secret_costs.measure(bench),
              "versions": lambda: versions.measure(bench),
              "interrupts": lambda: interrupts.measure(bench),
              "instructions": lambda: other_build.measure(bench),
