@@ -10,6 +10,7 @@
 #include <sstream>
 
 #include "runtime/drivers/beside.h"
+#include "runtime/drivers/bundled_libraries.h"
 #include "runtime/drivers/spawn_process.h"
 #include "runtime/launchers/build_id.h"
 
@@ -63,7 +64,11 @@ std::expected<std::vector<AgentFile>, std::string> open_agent_files() {
     // Turns need none of the helpers.
     if (files.empty()) return std::unexpected("cannot read " + path + " to copy it there: " + system_message(errno));
   }
-  std::istringstream listing(list_libraries());
+  // The helpers of the portable archive work with no other libraries than its own.
+  const std::vector<std::string> bundled = paths_of_bundled_libraries();
+  for (const std::string& path : bundled)
+    if (const std::string name = path.substr(path.rfind('/') + 1); is_copied_library(name)) add(name, path);
+  std::istringstream listing(bundled.empty() ? list_libraries() : "");
   for (std::string name, rest; listing >> name && std::getline(listing, rest);)
     if (constexpr std::string_view arrow = " => "; rest.starts_with(arrow) && is_copied_library(name))
       add(name, rest.substr(arrow.size(), rest.rfind(" (") - arrow.size()));

@@ -6,6 +6,8 @@
 
 #include <cstring>
 
+#include "runtime/drivers/bundled_libraries.h"
+
 namespace m31::runtime {
 
 namespace {
@@ -14,7 +16,7 @@ constexpr std::size_t message_parts_max = 8, messages_at_once = 64;
 constexpr int zmq_sockets_max = 16384;  // a connection takes three
 
 struct ZmqLibrary {
-  void* handle = ::dlopen("libzmq.so.5", RTLD_NOW | RTLD_LOCAL);
+  void* handle = open_library("libzmq.so.5");
 // NOLINTBEGIN(bugprone-macro-parentheses): the name of a member
 #define M31_ZMQ(name) \
   decltype(&zmq_##name) name = reinterpret_cast<decltype(&zmq_##name)>(::dlsym(handle, "zmq_" #name))

@@ -9,6 +9,7 @@
 #include <system_error>
 
 #include "runtime/drivers/beside.h"
+#include "runtime/drivers/bundled_libraries.h"
 #include "runtime/drivers/call_queue.h"
 #include "runtime/drivers/http/http_proxy.h"
 
@@ -78,9 +79,11 @@ HttpClient::~HttpClient() {
 // dlopen reads a dozen libraries: milliseconds that the I/O thread has not. The threads that they may
 // start inherit the pool's mask: signals are not for them.
 void HttpClient::read_plugin() {
-  void* library = dlopen(plugin_path_.c_str(), RTLD_NOW | RTLD_LOCAL);
+  void* library = open_plugin_of_system(plugin_path_);
   if (!library) {
     load_error_ = dlerror();
+    if (load_error_.starts_with("libcurl.so"))
+      load_error_ = "libcurl is missing on this machine; install the package libcurl4 (Debian, Ubuntu) or libcurl (Fedora)";
     return;
   }
   auto entry = reinterpret_cast<decltype(&m31_http_plugin)>(dlsym(library, "m31_http_plugin"));
