@@ -90,17 +90,17 @@ print("finished")
 """
 
 
-def guest_round(random, name):
+def guest_round(dice, name):
     lines = [f"fn {name}(given: List[sys.Secret[String]], "
              "streams: fn() -> Int):", "  all = given"]
-    for _ in range(random.randint(3, 9)):
-        lines += [f"  {each} = all[{random.randrange(99)} % len(all)]"
+    for _ in range(dice.randint(3, 9)):
+        lines += [f"  {each} = all[{dice.randrange(99)} % len(all)]"
                   for each in "ab"]
-        if random.random() < 0.5:
-            lines.append("  all.append(" + random.choice(DERIVATIONS).replace(
-                "FUNCTION", random.choice(FUNCTIONS)) + ")")
+        if dice.random() < 0.5:
+            lines.append("  all.append(" + dice.choice(DERIVATIONS).replace(
+                "FUNCTION", dice.choice(FUNCTIONS)) + ")")
         else:
-            lines.append(f"  probe(() => {random.choice(PROBES)})")
+            lines.append(f"  probe(() => {dice.choice(PROBES)})")
     return "\n".join(lines + ["  all"])
 
 
@@ -118,11 +118,11 @@ class Guests(shell.ShellTest):
                               for text in (done.text, done.complaint))
 
     def check(self, number):
-        random = seeds.generator(number)
-        rounds = "\n".join(guest_round(random, f"round{n}") for n in range(3))
+        dice = seeds.generator(number)
+        rounds = "\n".join(guest_round(dice, f"round{n}") for n in range(3))
         program = PROGRAM.replace("ROUNDS", rounds).replace(
-            "MEMORY", random.choice(["16kb", "64kb", "8mb"]))
-        one, other = (self.behaviour(program, random.sample(SECRETS, 2),
+            "MEMORY", dice.choice(["16kb", "64kb", "8mb"]))
+        one, other = (self.behaviour(program, dice.sample(SECRETS, 2),
                                      f"{number}{run}") for run in "ab")
         self.assertEqual(one, other, f"program {number}:\n{program}")
         return len(re.findall(r"(?m)^raised", one[1]))

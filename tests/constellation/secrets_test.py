@@ -20,6 +20,7 @@ import unittest
 import agents
 import durable
 import kernel_client
+import seeds
 import shell
 
 sys.path += [os.path.join(agents.TESTS, each) for each in ("serve", "tty")]
@@ -240,8 +241,9 @@ for line in stdin: print(sys.fibrils() | filter(f => f.name == "idle")
         self.start_agent(SEALED=SECRET.decode())
         # The store is encrypted, so its size shows what has been saved.
         size = 6_000_000
-        self.write("secret.txt", SECRET + os.urandom(size // 2).hex().encode())
-        self.write("plain.txt", PLAIN + os.urandom(size // 2).hex().encode())
+        for name, marker in ("secret.txt", SECRET), ("plain.txt", PLAIN):
+            noise = seeds.generator(name).randbytes(size // 2)
+            self.write(name, marker + noise.hex().encode())
 
         def stored_bytes():
             return len(bytes_below(self.path("data/**/data.mdb")))

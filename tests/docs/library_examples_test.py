@@ -138,7 +138,8 @@ class Examples(unittest.TestCase):
             kept, HOME=home, XDG_RUNTIME_DIR=home, TZ="UTC", PAGER="true",
             PATH=f"{home}/bin:/usr/bin:/bin",
             AWS_ENDPOINT_URL="http:" + self.address, AWS_REGION="us-east-1",
-            AWS_ACCESS_KEY_ID="test", AWS_SECRET_ACCESS_KEY="test")
+            AWS_ACCESS_KEY_ID="test", AWS_SECRET_ACCESS_KEY="test",
+            API_KEY="test")
 
     def problem_of(self, code):
         if set(re.findall(r"//([^/\"\s]+)", code)) - {"example.org", "bucket"}:

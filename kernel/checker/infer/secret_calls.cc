@@ -11,7 +11,7 @@ namespace {
 struct WayOut {
   std::string_view module, function;  // An empty function stands for all of the module.
   std::string_view use;
-  bool refuses_placeholder = false;  // The text `<secret KEY>` is never what a command or a request is meant to have.
+  bool refuses_interpolation = false;  // The text `<secret KEY>` is never what a command or a request is meant to have.
 };
 constexpr WayOut ways_out[] = {
     {"interchange", "toJson", "written as JSON"},
@@ -48,9 +48,9 @@ Expr* check_way_out(Inference& in, const WayOut& way, const Match& match, std::v
     if (match.arg_of_param[i] < 0) continue;
     const Arg& arg = args[static_cast<std::size_t>(match.arg_of_param[i])];
     const bool is_headers = way.module == "http" && match.def->params[i].name == "headers";
-    if (const Expr* const part = way.refuses_placeholder ? interpolated_secret(in, *arg.value) : nullptr) {
+    if (const Expr* const part = way.refuses_interpolation ? interpolated_secret(in, *arg.value) : nullptr) {
       const std::string name = name_of_secret(in, *part);
-      return in.error(part->span, "this would insert a placeholder such as `<secret KEY>`, and not the secret's value",
+      return in.error(part->span, "this would insert a text such as `<secret KEY>`, and not the secret's value",
                       is_headers ? "build the whole value with `" + name +
                                        R"x(.map(k => "Bearer " + k).allow(address, header: name)`, and pass that)x"
                                  : advice_for_secret(in, {part}));
