@@ -5,7 +5,7 @@
 
 namespace m31::runtime {
 
-// Returns whether code in this sandbox, which may be null, can read the real clock. Other code is told no times,
+// Returns whether code in this sandbox, which may be null, can read the real clock. Other code gets no timestamps,
 // because sealing a value would give it a clock.
 bool has_real_clock(const Sandbox* sandbox);
 
