@@ -5,8 +5,7 @@
 //   run()'s thread     evaluates the queued cells, one after the other, and publishes what they say
 //   helper             answers completion and inspection, also while a cell runs
 //
-// Stock xeus (xkernel, xinterpreter) evaluates on the thread that reads the shell socket, so that nothing is answered while a cell runs, and
-// loses interrupts; of xeus we take the wire format: messages, signatures, configuration (wire.cc).
+// The library xeus is not used, because it evaluates on the thread that reads the shell socket (README.md).
 //
 // A cell that fails aborts those that are queued behind it when they came before its reply went out (stop_on_error).
 #pragma once

@@ -15,20 +15,15 @@
 #include <span>
 #include <utility>
 
-#include <xeus/xauthentication.hpp>
-#include <xeus/xguid.hpp>
-#include <xeus/xkernel_configuration.hpp>
-#include <xeus/xmessage.hpp>
-#include <xeus/xmiddleware.hpp>
-#include <xeus/xzmq_serializer.hpp>
 #include <zmq_addon.hpp>
+
+#include "jupyter/connection_file.h"
+#include "jupyter/message_codec.h"
 
 namespace m31::jupyter {
 
 namespace {
 
-// Bytes that are no UTF-8 must not keep a message back.
-constexpr auto replace = Json::error_handler_t::replace;
 constexpr int linger_ms = 1000;
 using Clock = std::chrono::steady_clock;
 constexpr unsigned requests_a_turn = 64;          // of one socket, before the others are looked at
@@ -36,33 +31,31 @@ constexpr std::chrono::milliseconds gathers_for{1};
 
 struct Outgoing {
   std::optional<Channel> channel;                 // none: iopub
-  std::optional<xeus::xmessage> message;
-  std::optional<xeus::xpub_message> published;
+  Message message;
 };
 
 Json object_of(const Json& json) { return json.is_object() ? json : Json::object(); }
 
 class ZmqWire final : public Wire {
  public:
-  ZmqWire(const xeus::xconfiguration& config)
+  ZmqWire(const ConnectionFile& config, MessageCodec codec)
       : config_(config),
-        authentication_(xeus::make_xauthentication(config.m_key.empty() ? "none" : config.m_signature_scheme, config.m_key)),
+        codec_(std::move(codec)),
         shell_(context_, zmq::socket_type::router),
         control_(context_, zmq::socket_type::router),
         stdin_(context_, zmq::socket_type::router),
         iopub_(context_, zmq::socket_type::xpub),
         heartbeat_(context_, zmq::socket_type::rep),
-        session_(xeus::new_xguid()),
         wake_fd_(::eventfd(0, EFD_NONBLOCK | EFD_CLOEXEC)) {
     // Whoever is slow to read loses nothing: what a cell may publish is bounded before it comes here.
     iopub_.set(zmq::sockopt::sndhwm, 0);
     // A front end that connects anew, before its old connection is known to be gone, takes that one's place.
     for (zmq::socket_t* each : {&shell_, &control_, &stdin_}) each->set(zmq::sockopt::router_handover, true);
-    bind(shell_, config.m_shell_port);
-    bind(control_, config.m_control_port);
-    bind(stdin_, config.m_stdin_port);
-    bind(iopub_, config.m_iopub_port);
-    bind(heartbeat_, config.m_hb_port);
+    bind(shell_, config.shell_port);
+    bind(control_, config.control_port);
+    bind(stdin_, config.stdin_port);
+    bind(iopub_, config.iopub_port);
+    bind(heartbeat_, config.hb_port);
     sigset_t taken;
     sigemptyset(&taken);
     sigaddset(&taken, SIGINT);
@@ -84,8 +77,8 @@ class ZmqWire final : public Wire {
   }
 
   void publish(const Json& parent_header, Published message) override {
-    push({.published = xeus::xpub_message("kernel." + session_ + "." + message.type, make_header(message.type), object_of(parent_header),
-                                          std::move(message.metadata), std::move(message.content), {})});
+    push({.message = {{"kernel." + codec_.session() + "." + message.type}, codec_.make_header(message.type), object_of(parent_header),
+                      std::move(message.metadata), std::move(message.content), {}}});
   }
 
   void run(Listener& listener) override;
@@ -101,31 +94,22 @@ class ZmqWire final : public Wire {
   }
 
   Json ports() const override {
-    const auto number = [](const std::string& port) { return std::atoi(port.c_str()); };
-    return {{"shell_port", number(config_.m_shell_port)}, {"iopub_port", number(config_.m_iopub_port)},
-            {"stdin_port", number(config_.m_stdin_port)}, {"hb_port", number(config_.m_hb_port)},
-            {"control_port", number(config_.m_control_port)}};
+    return {{"shell_port", config_.shell_port}, {"iopub_port", config_.iopub_port},
+            {"stdin_port", config_.stdin_port}, {"hb_port", config_.hb_port},
+            {"control_port", config_.control_port}};
   }
 
  private:
-  void bind(zmq::socket_t& socket, const std::string& port) {
+  void bind(zmq::socket_t& socket, int port) {
     socket.set(zmq::sockopt::linger, linger_ms);
     socket.set(zmq::sockopt::maxmsgsize, message_bytes_max);
-    socket.bind(xeus::get_end_point(config_.m_transport, config_.m_ip, port));
-  }
-
-  Json make_header(std::string_view type) const {
-    Json header = xeus::make_header(std::string(type), "m31", session_);
-    // xeus 2.4 leaves out the zeros in front of the microseconds.
-    auto& date = header["date"].get_ref<std::string&>();
-    if (const std::size_t dot = date.rfind('.'); dot != date.npos && date.size() - dot < 8) date.insert(dot + 1, 8 - (date.size() - dot), '0');
-    return header;
+    socket.bind(config_.end_point(port));
   }
 
   std::string send(Channel channel, const Request& to, std::string_view type, Json content) {
-    Json header = make_header(type);
+    Json header = codec_.make_header(type);
     std::string id = header.value("msg_id", std::string());
-    push({.channel = channel, .message = xeus::xmessage(to.identities, std::move(header), object_of(to.header), Json::object(), std::move(content), {})});
+    push({.channel = channel, .message = {to.identities, std::move(header), object_of(to.header), Json::object(), std::move(content), {}}});
     return id;
   }
 
@@ -147,11 +131,10 @@ class ZmqWire final : public Wire {
   void take_signals(Listener& listener);
   void echo_heartbeat();
 
-  const xeus::xconfiguration config_;
-  const std::unique_ptr<xeus::xauthentication> authentication_;
+  const ConnectionFile config_;
+  const MessageCodec codec_;
   zmq::context_t context_;
   zmq::socket_t shell_, control_, stdin_, iopub_, heartbeat_;
-  const std::string session_;
   const int wake_fd_;
   int signal_fd_ = -1;
   Clock::time_point awake_until_{};               // run()'s own
@@ -168,40 +151,33 @@ void ZmqWire::send_all() {
     all.swap(outgoing_);
   }
   for (Outgoing& each : all) {
-    if (each.published) {
-      zmq::multipart_t parts = xeus::xzmq_serializer::serialize_iopub(std::move(*each.published), *authentication_, replace);
+    zmq::multipart_t parts;
+    for (const std::string& frame : codec_.encode(std::move(each.message))) parts.addstr(frame);
+    if (!each.channel) {
       parts.send(iopub_);
     } else {
-      zmq::multipart_t parts = xeus::xzmq_serializer::serialize(std::move(*each.message), *authentication_, replace);
       // Whoever has gone is not waited for.
       parts.send(socket(*each.channel), static_cast<int>(zmq::send_flags::dontwait));
     }
   }
 }
 
-// Identities, a delimiter, signature and four parts of JSON: what deserialize takes for granted.
-bool is_message(const zmq::multipart_t& parts) {
-  constexpr std::string_view delimiter = "<IDS|MSG>";
-  for (std::size_t i = 0; i < parts.size(); ++i)
-    if (parts[i].to_string_view() == delimiter) return parts.size() >= i + 6;
-  return false;
-}
-
 void ZmqWire::receive(Channel channel, Listener& listener) {
   for (unsigned i = 0; i < requests_a_turn; ++i) {
     zmq::multipart_t parts;
     if (!parts.recv(socket(channel), static_cast<int>(zmq::recv_flags::dontwait))) return;
-    if (!is_message(parts)) continue;
+    std::vector<std::string_view> frames;
+    for (const zmq::message_t& part : parts) frames.push_back(part.to_string_view());
     try {
-      xeus::xmessage message = xeus::xzmq_serializer::deserialize(parts, *authentication_);
-      Request request{channel, message.identities(), object_of(message.header()), object_of(message.parent_header()),
-                      object_of(message.metadata()), object_of(message.content()), {}};
-      request.buffers = std::move(message).buffers();
+      std::optional<Message> message = codec_.decode(frames);
+      if (!message) continue;
+      Request request{channel, std::move(message->identities), object_of(message->header), object_of(message->parent),
+                      object_of(message->metadata), object_of(message->content), std::move(message->buffers)};
       awake_until_ = Clock::now() + stays_awake_for;
       looks_soon_.store(true);
       listener.on_request(std::move(request));
     } catch (const std::exception&) {
-      // Not signed by who holds the key, or no message at all: nobody to answer.
+      // A message whose fields have the wrong types is dropped too.
     }
   }
 }
@@ -265,11 +241,17 @@ void ZmqWire::run(Listener& listener) {
 }  // namespace
 
 std::expected<std::unique_ptr<Wire>, std::string> Wire::open(const std::string& connection_file) {
-  if (!std::ifstream(connection_file)) return std::unexpected("cannot read the connection file " + connection_file);
+  std::ifstream text(connection_file);
+  if (!text) return std::unexpected("cannot read the connection file " + connection_file);
+  const std::string cannot_start = "cannot start the kernel with the connection file " + connection_file + ": ";
   try {
-    return std::make_unique<ZmqWire>(xeus::load_configuration(connection_file));
+    const auto config = ConnectionFile::parse(text);
+    if (!config) return std::unexpected(cannot_start + config.error());
+    auto codec = MessageCodec::make(config->signature_scheme, config->key);
+    if (!codec) return std::unexpected(cannot_start + codec.error());
+    return std::make_unique<ZmqWire>(*config, std::move(*codec));
   } catch (const std::exception& error) {
-    return std::unexpected("cannot start the kernel with the connection file " + connection_file + ": " + error.what());
+    return std::unexpected(cannot_start + error.what());
   }
 }
 

@@ -66,10 +66,11 @@ HOMES = [
     (r"utf8proc\.h", r"(kernel|shell|runtime/parse)/.*\.cc"),
     (r"xxhash\.h", r"(kernel|store|runtime)/.*\.cc"),
     (r"sodium/.*", r"(kernel/(data|words)|store/sessions|runtime/(wire|constellation|drivers/objects|publish|durable))/.*\.cc"),
-    (r"re2/.*", r"(kernel/words/.*|runtime/session/typed_lines)\.cc"),
+    (r"re2/re2\.h", r"(kernel/words/.*|runtime/session/typed_lines)\.cc"),
+    (r"re2/stringpiece\.h", r"kernel/words/regex/regex_search\.h"),
     (r"CLI/.*", r"(shell|agent)/.*\.cc"),
     (r"nlohmann/.*", r"(shell/.*\.cc|jupyter/.*)"),
-    (r"xeus/.*", r"jupyter/.*\.cc"),
+    (r"openssl/.*", r"jupyter/message_codec\.cc"),
     (r"zmq(_addon)?\.hpp", r"jupyter/[a-z_]+\.cc"),
     (r"zmq\.h", r"runtime/wire/zmq_[a-z]+\.cc"),
     (r"fmt/.*", r".*\.cc"),
@@ -84,7 +85,7 @@ HEADER_NEVER = re.compile(r"(regex|iostream|fmt/.*)")
 
 INCLUDE = re.compile(r'^[ \t]*#[ \t]*include[ \t]+([<"])([^>"]+)[>"]', re.MULTILINE)
 SYSTEM = re.compile(
-    r"[a-z0-9_]+|c?(assert|errno|limits|math|signal|stddef|stdint|stdio|stdlib|string|time)\.h|[a-z0-9]*intrin\.h|cxxabi\.h|"
+    r"[a-z0-9_]+|c?(assert|errno|limits|math|signal|stddef|stdint|stdio|stdlib|string|time)\.h|[a-z0-9]*intrin\.h|arm_neon\.h|cxxabi\.h|"
     r"(dirent|dlfcn|endian|execinfo|fcntl|fnmatch|getopt|glob|grp|ifaddrs|langinfo|link|locale|malloc|netdb|poll|pthread|pwd|sched|"
     r"spawn|strings|syslog|termios|ucontext|unistd|wchar|wctype)\.h|(sys|linux|net|netinet|arpa|sanitizer)/[a-z0-9_]+\.h")
 

@@ -7,6 +7,9 @@
 // Value of a native word that is interrupted; used by one thread at a time.
 #pragma once
 
+// StringPiece is a class in some versions of RE2 and an alias in others, so it cannot be declared here.
+#include <re2/stringpiece.h>
+
 #include <chrono>
 #include <cstddef>
 #include <memory>
@@ -17,7 +20,6 @@
 
 namespace re2 {
 class RE2;
-class StringPiece;
 }
 
 namespace m31::words {
