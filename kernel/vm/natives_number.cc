@@ -3,6 +3,7 @@
 #include <cmath>
 #include <limits>
 
+#include "kernel/base/roots.h"
 #include "kernel/vm/native.h"
 
 namespace m31::vm {
@@ -46,14 +47,12 @@ NativeStatus real_pair(NativeCall& call) {
 }
 double logarithm2(double x) { return std::log2(x); }
 double logarithm10(double x) { return std::log10(x); }
-double cube_root(double x) { return std::cbrt(x); }
 double arc_sine(double x) { return std::asin(x); }
 double arc_cosine(double x) { return std::acos(x); }
 double arc_tangent_of(double x) { return std::atan(x); }
 double hyperbolic_sine(double x) { return std::sinh(x); }
 double hyperbolic_cosine(double x) { return std::cosh(x); }
 double hyperbolic_tangent(double x) { return std::tanh(x); }
-double long_side(double x, double y) { return std::hypot(x, y); }
 
 NativeStatus ones(NativeCall& call) { return done(call, static_cast<Slot>(std::popcount(call.args[0]))); }
 
@@ -79,7 +78,7 @@ constexpr NativeEntry number_entries[] = {
     {"sinh.float", real<hyperbolic_sine>},
     {"cosh.float", real<hyperbolic_cosine>},
     {"tanh.float", real<hyperbolic_tangent>},
-    {"hypot.float", real_pair<long_side>},
+    {"hypot.float", real_pair<hypotenuse>},
     {"popcount.int", ones},
 };
 

@@ -14,13 +14,16 @@ constexpr std::int64_t digits_max = 300;
 
 NativeStatus text(NativeCall& call, std::string_view made) { return done(call, vm::make_string(call.heap, made)); }
 
+// The sign of a NaN means nothing, and the same operation gives it one on x86-64 and none on arm64.
+double printed_float(vm::Slot slot) { return std::isnan(vm::float_of(slot)) ? NAN : vm::float_of(slot); }
+
 // args: number, digits after the point.
 NativeStatus fixed(NativeCall& call) {
   const auto digits = static_cast<std::int64_t>(call.args[1]);
   if (digits < 0 || digits > digits_max)
     return call.raise(ErrorKind::value_error, "fixed requires from 0 to " + std::to_string(digits_max) + " digits, not " + std::to_string(digits));
   char out[1024];
-  const auto end = std::to_chars(out, out + sizeof out, vm::float_of(call.args[0]), std::chars_format::fixed, static_cast<int>(digits)).ptr;
+  const auto end = std::to_chars(out, out + sizeof out, printed_float(call.args[0]), std::chars_format::fixed, static_cast<int>(digits)).ptr;
   std::string_view made(out, static_cast<std::size_t>(end - out));
   // -0.00 says nothing that 0.00 does not.
   if (made.starts_with('-') && made.find_first_not_of("-0.") == std::string_view::npos) made.remove_prefix(1);
@@ -33,7 +36,7 @@ NativeStatus scientific(NativeCall& call) {
   if (digits < 0 || digits > digits_max)
     return call.raise(ErrorKind::value_error, "scientific requires from 0 to " + std::to_string(digits_max) + " digits, not " + std::to_string(digits));
   char out[1024];
-  const auto end = std::to_chars(out, out + sizeof out, vm::float_of(call.args[0]), std::chars_format::scientific, static_cast<int>(digits)).ptr;
+  const auto end = std::to_chars(out, out + sizeof out, printed_float(call.args[0]), std::chars_format::scientific, static_cast<int>(digits)).ptr;
   return text(call, {out, static_cast<std::size_t>(end - out)});
 }
 
