@@ -8,6 +8,7 @@
 #include <cstdlib>
 #include <cstring>
 #include <new>
+#include <unistd.h>
 
 #include "kernel/base/prefault.h"
 
@@ -90,7 +91,7 @@ void* take_zeroed_memory(std::size_t bytes) {
 void prefer_huge_pages(void* memory, std::size_t bytes) {
   if (bytes < 2 * huge_page_bytes) return;
   // All of malloc's mapping: advice for a part would split it, and realloc could not move it any more.
-  constexpr std::uintptr_t page_bytes = 4096;
+  const auto page_bytes = static_cast<std::uintptr_t>(::getpagesize());
   const auto at = reinterpret_cast<std::uintptr_t>(memory);
   ::madvise(reinterpret_cast<void*>(at & ~(page_bytes - 1)), at % page_bytes + ::malloc_usable_size(memory), MADV_HUGEPAGE);
 }

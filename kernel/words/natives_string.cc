@@ -2,8 +2,6 @@
 // a text is by bytes, which in UTF-8 comes to the same for well-formed ones.
 //
 // Those that make texts do so in parts (text_job.h); those that only look are quick.
-#include <emmintrin.h>
-
 #include <algorithm>
 #include <charconv>
 #include <cstring>
@@ -14,6 +12,7 @@
 #include "kernel/words/streams/native_state.h"
 #include "kernel/words/streams/slice_list.h"
 #include "kernel/words/streams/text_job.h"
+#include "kernel/words/text/byte_masks.h"
 #include "kernel/words/text/text_index.h"
 
 namespace m31::words {
@@ -109,8 +108,7 @@ NativeStatus split_line(NativeCall& call, char separator) {
   std::size_t count = 0;
   edges[count++] = 0;
   for (std::size_t at = 0; at < size; at += 16) {
-    const __m128i bytes = _mm_loadu_si128(reinterpret_cast<const __m128i*>(line + at));
-    for (unsigned found = _mm_movemask_epi8(_mm_cmpeq_epi8(bytes, _mm_set1_epi8(separator))); found; found &= found - 1) {
+    for (unsigned found = mask_of_equal_bytes(line + at, separator); found; found &= found - 1) {
       edges[count++] = at + __builtin_ctz(found);
       edges[count++] = at + __builtin_ctz(found) + 1;
     }

@@ -19,7 +19,11 @@
 namespace m31::runtime {
 namespace {
 
+#if defined(__x86_64__)
 constexpr std::size_t page_bytes = 4096;
+#else
+constexpr std::size_t page_bytes = 65536;                              // The kernel may use pages of 4, 16 or 64 KiB.
+#endif
 constexpr std::size_t free_stacks_max = 32;
 #if defined(__SANITIZE_ADDRESS__) || defined(__SANITIZE_THREAD__)
 constexpr std::size_t mapped_bytes = NativeFibrils::stack_bytes * 4;   // instrumented frames are larger

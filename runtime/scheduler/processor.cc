@@ -6,6 +6,7 @@
 #include "kernel/base/ensure.h"
 #include "kernel/vm/raise.h"
 #include "runtime/channels/message_copy.h"
+#include "runtime/concurrency/pause.h"
 #include "runtime/drivers/store/write_buffer.h"
 #include "runtime/fault_injection/replay.h"
 #include "runtime/fault_injection/slice_peer.h"
@@ -141,7 +142,7 @@ void Processor::idle(std::uint64_t deadline_ns_max) {
     steal_work();
     for (unsigned i = 0; i < looks_before_sleep; ++i) {
       if (!is_idle()) return;
-      __builtin_ia32_pause();
+      pause_briefly();
     }
   }
   if (offloader_ && offloader_->poll_for_result()) return;

@@ -3,9 +3,7 @@
 #include <bit>
 #include <cstring>
 
-#if defined(__SSE2__)
-#include <emmintrin.h>
-#endif
+#include "kernel/words/text/byte_masks.h"
 
 namespace m31::words {
 namespace {
@@ -24,6 +22,14 @@ constexpr std::size_t row_bytes_max = std::size_t{1} << 20;
     return static_cast<std::uint32_t>(_mm_movemask_epi8(found));
   };
   return half(first) | half(second) << 16;
+#elif defined(__aarch64__)
+  const uint8x16_t first = load_16_bytes(p), second = load_16_bytes(p + 16);
+  high |= vmaxvq_u8(vorrq_u8(first, second)) & 0x80;
+  const auto half = [&](uint8x16_t bytes) {
+    return vorrq_u8(vceqq_u8(bytes, vdupq_n_u8(static_cast<std::uint8_t>(separator))),
+                    vorrq_u8(vceqq_u8(bytes, vdupq_n_u8('"')), vceqq_u8(bytes, vdupq_n_u8('\n'))));
+  };
+  return mask_of(half(first), half(second));
 #else
   std::uint32_t marks = 0;
   for (std::size_t i = 0; i < block_bytes; ++i) {

@@ -7,6 +7,8 @@
 #include <immintrin.h>
 #endif
 
+#include "kernel/words/text/byte_masks.h"
+
 namespace m31::words {
 namespace {
 
@@ -203,6 +205,37 @@ constexpr ByteScan avx512 = {"avx512",
                              classify_avx512<Tokens::split, false>,
                              classify_avx512<Tokens::split, true>,
                              edges_avx512};
+
+#elif defined(__aarch64__)
+// ----------------------------------------------------------------------------------------------- NEON
+template <Tokens tokens, bool lower>
+bool classify_neon(const char* in, size_t blocks, char* out, uint64_t* token, uint64_t* high) {
+  const uint8x16_t bit5 = vdupq_n_u8(0x20);
+  uint64_t any = 0;
+  for (size_t b = 0; b < blocks; ++b, in += 64, out += 64) {
+    uint8x16_t t[4], h[4];
+#pragma GCC unroll 4
+    for (unsigned i = 0; i < 4; ++i) {
+      const uint8x16_t v = load_16_bytes(in + 16 * i);
+      const uint8x16_t letters = vcltq_u8(vsubq_u8(vorrq_u8(v, bit5), vdupq_n_u8('a')), vdupq_n_u8(26));
+      t[i] = tokens == Tokens::words ? letters : vorrq_u8(vceqq_u8(v, bit5), vcltq_u8(vsubq_u8(v, vdupq_n_u8('\t')), vdupq_n_u8(5)));
+      h[i] = vcltzq_s8(vreinterpretq_s8_u8(v));
+      vst1q_u8(reinterpret_cast<uint8_t*>(out + 16 * i), lower ? vorrq_u8(v, vandq_u8(letters, bit5)) : v);
+    }
+    const uint64_t found = mask_of(t[0], t[1], t[2], t[3]);
+    token[b] = tokens == Tokens::split ? ~found : found;
+    high[b] = mask_of(h[0], h[1], h[2], h[3]);
+    any |= high[b];
+  }
+  return any != 0;
+}
+
+constexpr ByteScan neon = {"neon",
+                           classify_neon<Tokens::words, false>,
+                           classify_neon<Tokens::words, true>,
+                           classify_neon<Tokens::split, false>,
+                           classify_neon<Tokens::split, true>,
+                           edges_portable};
 #endif
 
 // What this processor can run, slowest first.
@@ -222,6 +255,8 @@ struct Available {
         scans[count++] = &avx512;
       }
     }
+#elif defined(__aarch64__)
+    scans[count++] = &neon;
 #endif
   }
 };

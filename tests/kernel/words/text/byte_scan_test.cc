@@ -16,6 +16,9 @@ TEST_CASE("every version of the vector part gives the portable one's bits, text 
   std::mt19937_64 random(seed);
   const words::ByteScan& reference = *words::byte_scans().front();
   REQUIRE(words::byte_scans().back() == &words::byte_scan());
+#if defined(__x86_64__) || defined(__aarch64__)
+  REQUIRE(&words::byte_scan() != &reference);
+#endif
   for (const words::ByteScan* scan : words::byte_scans()) {
     for (int round = 0; round < 200; ++round) {
       INFO("seed " << seed << " round " << round << " version " << scan->name);
