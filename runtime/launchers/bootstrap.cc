@@ -76,11 +76,16 @@ std::expected<std::vector<AgentFile>, std::string> open_agent_files() {
   return files;
 }
 
-constexpr std::string_view use_installed =
-    R"sh([ "$(m31d -V 2>/dev/null)" = "m31d {build}" ] && echo {starting} && exec m31d --stdio; )sh";
+constexpr std::string_view define_use =
+    R"sh(use() {{ v=$("$1" -V 2>/dev/null) || return 0; [ "$v" != "m31d {build}" ] || {{ echo {starting}; exec "$1" --stdio; }}; other=$v; }}; other=; )sh";
 
-constexpr std::string_view define_fits =
-    R"sh(fits() {{ m=$(uname -sm); [ "$m" = "{machine}" ] || {{ echo "it is $m, and this m31d is for {machine}" >&2; exit 1; }}; }}; )sh";
+constexpr std::string_view use_installed = "use m31d; ";
+
+// A copy would not run on another architecture. `./m31 install` puts m31d into ~/.local/bin, which is not on the PATH
+// of a command that sshd runs. This comes before the cache, because machines of both kinds may share a home directory.
+constexpr std::string_view use_installed_if_foreign =
+    R"sh(m=$(uname -sm); [ "$m" = "{machine}" ] || {{ use m31d; use "${{HOME:-}}/.local/bin/m31d"; )sh"
+    R"sh(echo "it is $m, and this m31d is for {machine}, so install m31d {build} there${{other:+ in place of $other}}" >&2; exit 1; }}; )sh";
 
 // A folder in /tmp is only used again if it belongs to this user.
 constexpr std::string_view choose_cache =
@@ -95,7 +100,7 @@ constexpr std::string_view define_whole =
 
 // Each file is asked for by itself, because `head` may read beyond what it passes on.
 constexpr std::string_view copy_files =
-    R"sh(whole || {{ fits; find "$d" -maxdepth 1 -name "m31d-*" -mtime +30 -exec rm -r {{}} + 2>/dev/null || :; )sh"
+    R"sh(whole || {{ find "$d" -maxdepth 1 -name "m31d-*" -mtime +30 -exec rm -r {{}} + 2>/dev/null || :; )sh"
     R"sh(t=$(mktemp -d "$f.XXXXXX"); set -- {sizes}; while [ $# -gt 0 ]; do echo {upload}; )sh"
     R"sh(head -c $1 >"$t/$2" && [ $(wc -c <"$t/$2") = $1 ] || {{ rm -r "$t"; exit 1; }}; shift 2; done; )sh"
     R"sh(chmod +x "$t"/*; sync "$t"/* 2>/dev/null || :; : >"$t/complete"; )sh"
@@ -120,8 +125,8 @@ std::string bootstrap_script(const std::vector<AgentFile>& files, bool may_use_i
     sizes += fmt::format("{}{} {}", sizes.empty() ? "" : " ", file.size_bytes, file.name);
     total_bytes += file.size_bytes;
   }
-  const std::string script = fmt::format("set -e; {}{}{}{}{}{}", may_use_installed ? use_installed : "", define_fits,
-                                         choose_cache, define_whole, copy_files, start_agent);
+  const std::string script = fmt::format("set -e; {}{}{}{}{}{}{}", define_use, may_use_installed ? use_installed : "",
+                                         use_installed_if_foreign, choose_cache, define_whole, copy_files, start_agent);
   return fmt::format(fmt::runtime(script), fmt::arg("build", build_id()), fmt::arg("total", total_bytes),
                      fmt::arg("machine", fmt::format("{} {}", system.sysname, system.machine)),
                      fmt::arg("names", names), fmt::arg("sizes", sizes), fmt::arg("upload", upload_request),

@@ -27,7 +27,8 @@ struct AgentFile {
 const std::expected<std::vector<AgentFile>, std::string>& agent_files();
 
 // The script is one line without `'`, `!` or a backslash, so any login shell passes it on between single quotes.
-// If it `may_use_installed`, it prefers an m31d of the same build on the PATH there.
+// If it `may_use_installed`, it prefers an m31d of the same build on the PATH there. On a machine of another
+// architecture, it always needs an installed one.
 std::string bootstrap_script(const std::vector<AgentFile>& files, bool may_use_installed);
 
 }  // namespace m31::runtime

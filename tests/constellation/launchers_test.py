@@ -228,6 +228,30 @@ print(sh.each("echo hey", timeout: 1s) | map(.state) | first)"""))
         self.assert_ok(self.on(f"exec:a=env PATH={shell.BUILD_DIR}:/bin"))
         self.assertFalse(os.path.exists(self.path("cache/m31")))
 
+    def on_another_architecture(self):
+        """Lets `uname` report one, and returns where the home has its m31d."""
+        os.makedirs(self.path("far/.local/bin"))
+        os.chmod(self.write("far/uname", "#!/bin/sh\necho Linux vax"), 0o755)
+        self.environment.update(HOME=self.path("far"),
+                                PATH=self.path("far") + ":/usr/sbin:/bin")
+        return self.path("far/.local/bin/m31d")
+
+    def test_another_architecture_uses_its_installed_agent(self):
+        os.symlink(os.path.join(shell.BUILD_DIR, "m31d"),
+                   self.on_another_architecture())
+        self.assertEqual(self.on("ssh:a").text, "a\n")
+        self.assertFalse(os.path.exists(self.path("cache/m31")))
+
+    def test_another_architecture_is_told_which_build_to_install(self):
+        self.assert_ok(self.on("ssh:a"))  # A shared home may have a copy.
+        installed = self.on_another_architecture()
+        wanted = self.m31d("-V").stdout.strip()
+        self.assertRegex(self.on("ssh:a").complaint,
+                         f"it is Linux vax.* install {wanted} there(?! in)")
+        os.chmod(self.write(installed, "#!/bin/sh\necho m31d 0.1-a"), 0o755)
+        self.assertIn(f"install {wanted} there in place of m31d 0.1-a",
+                      self.on("ssh:a").complaint)
+
     def test_names_are_unique_and_an_agent_is_listed_once(self):
         self.assertEqual(
             self.on("ssh:a:1,ssh:a:2,ssh:a-2,ssh:here,ssh:a:1").text,
