@@ -1,6 +1,7 @@
 // m31-jail: runs one command of /bin/sh in a jail (namespaces.h), for the driver `sh`. Three processes: this one, which lives as long as the
 // jail and dies with the thread that started it; its child, process 1 of the jail, which buries what dies there; and the program.
 // When process 1 goes, for whatever reason, the kernel ends all that runs in the jail.
+#include <climits>
 #include <errno.h>
 #include <fcntl.h>
 #include <poll.h>
@@ -15,6 +16,7 @@
 #include <cstdint>
 #include <string_view>
 
+#include "runtime/jail/apparmor_profile.h"
 #include "runtime/jail/jail_report.h"
 #include "runtime/jail/meter.h"
 #include "runtime/jail/namespaces.h"
@@ -110,11 +112,22 @@ class UseReports {
   bury_all(program, &reports, death);
 }
 
+// Without a path, the profile is for this program.
+int print_apparmor_profile(const char* path) {
+  char own_path[PATH_MAX];
+  if (!path && !(path = realpath("/proc/self/exe", own_path))) {
+    std::perror("m31-jail: cannot find its own path in /proc/self/exe");
+    return 1;
+  }
+  return std::fputs(apparmor_profile(path).c_str(), stdout) < 0 || std::fflush(stdout) != 0;
+}
+
 }  // namespace
 }  // namespace m31::runtime
 
 int main(int argc, char** argv) {
   using namespace m31::runtime;
+  if ((argc == 2 || argc == 3) && std::string_view(argv[1]) == "--apparmor-profile") return print_apparmor_profile(argv[2]);
   int parent_pid = 0;
   std::uint64_t memory_bytes = 0;
   if (argc != 4 || !read_number(argv[1], parent_pid) || !read_number(argv[2], memory_bytes) || fcntl(jail_report_fd, F_SETFD, FD_CLOEXEC) != 0) {

@@ -22,6 +22,9 @@ inline constexpr std::size_t jail_report_bytes_max = 512;
 inline constexpr std::uint64_t jail_memory_unlimited = std::uint64_t{1} << 40;   // only the processor time matters
 // Where programs in a jail may write; TMPDIR says so.
 inline constexpr const char* jail_scratch = "/dev/shm";
+// The text of no_jail for two steps whose failures have causes of their own.
+inline constexpr const char* jail_step_namespaces = "create namespaces";
+inline constexpr const char* jail_step_proc = "mount /proc";
 
 enum class JailVerdict : std::uint32_t { running = 1, ended = 2, no_jail = 3, used = 4 };
 

@@ -69,7 +69,7 @@ std::optional<JailTrouble> make_files_read_only(std::uint64_t scratch_bytes) {
   mount_attr read_only{};
   read_only.attr_set = MOUNT_ATTR_RDONLY;
   if (mount_setattr(AT_FDCWD, "/dev", 0, &read_only, sizeof read_only) != 0) return trouble("make /dev read-only");
-  if (mount("proc", "/proc", "proc", MS_NOSUID | MS_NODEV | MS_NOEXEC, nullptr) != 0) return trouble("mount /proc");
+  if (mount("proc", "/proc", "proc", MS_NOSUID | MS_NODEV | MS_NOEXEC, nullptr) != 0) return trouble(jail_step_proc);
   // Of root RLIMIT_NPROC says nothing; newer kernels (6.14) have this for each jail.
   write_file("/proc/sys/kernel/pid_max", std::to_string(processes_max));
   if (mount_setattr(AT_FDCWD, "/proc", 0, &read_only, sizeof read_only) != 0) return trouble("make /proc read-only");
@@ -112,7 +112,7 @@ std::optional<JailTrouble> leave_namespaces() {
   constexpr int apart = CLONE_NEWNS | CLONE_NEWPID | CLONE_NEWNET | CLONE_NEWIPC | CLONE_NEWUTS;
   if (unshare(apart) == 0) return {};
   const std::string uid = std::to_string(geteuid()), gid = std::to_string(getegid());
-  if (unshare(CLONE_NEWUSER | apart) != 0) return trouble("create namespaces");
+  if (unshare(CLONE_NEWUSER | apart) != 0) return trouble(jail_step_namespaces);
   is_in_own_user_namespace = true;
   if (!write_file("/proc/self/setgroups", "deny") || !write_file("/proc/self/uid_map", uid + " " + uid + " 1") ||
       !write_file("/proc/self/gid_map", gid + " " + gid + " 1"))

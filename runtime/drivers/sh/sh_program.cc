@@ -15,6 +15,7 @@
 #include <utility>
 
 #include "runtime/drivers/hidden_variables.h"
+#include "runtime/drivers/sh/jail_refusal.h"
 #include "runtime/drivers/spawn_process.h"
 #include "runtime/jail/jail_report.h"
 
@@ -37,13 +38,6 @@ Failure no_jail(const std::string& why) {
   return {ErrorKind::denied, "sh: programs run in a jail, but no jail can be created here: " + why + "; `sh(\"..\", jail: False)` runs this program without one"};
 }
 
-// Why a machine gives no namespaces is the same few things everywhere.
-std::string hint_for(int error) {
-  if (error == EPERM || error == ENOSPC || error == EUSERS)
-    return " (are user namespaces switched off? see user.max_user_namespaces and kernel.unprivileged_userns_clone; in a container, also check its security settings)";
-  return error == ENOSYS || error == EINVAL ? " (the kernel is older than Linux 5.12)" : "";
-}
-
 }  // namespace
 
 std::expected<std::unique_ptr<ShProgram>, Failure> ShProgram::start(const ShCommand& command, const std::string& jail_path, TerminalLoan& terminal) {
@@ -52,6 +46,7 @@ std::expected<std::unique_ptr<ShProgram>, Failure> ShProgram::start(const ShComm
     return std::unexpected(Failure{ErrorKind::value_error, "a command can be at most " + std::to_string(command_bytes_max >> 10) + " KiB long: pass the rest as input"});
   std::unique_ptr<ShProgram> program(new ShProgram(command, terminal));
   program->is_jailed_ = command.in_jail;
+  program->jail_path_ = jail_path;
   Fd in, out, err, report;
   int error = open_pipe(program->input, in, false);
   if (!error) error = open_pipe(program->output, out, true);
@@ -154,7 +149,9 @@ bool ShProgram::read_report() {
     char what[jail_report_bytes_max];
     const ssize_t size = read(report_.get(), what, sizeof what);
     phase_ = Phase::refused;
-    why_not_ = "cannot " + std::string(what, size > 0 ? static_cast<std::size_t>(size) : 0) + ": " + system_message(head.number) + hint_for(head.number);
+    const std::string step(what, size > 0 ? static_cast<std::size_t>(size) : 0);
+    const std::string cause = explain_jail_refusal({step, head.number, jail_path_});
+    why_not_ = "cannot " + step + ": " + system_message(head.number) + (cause.empty() ? "" : " (" + cause + ")");
   }
   return true;
 }

@@ -64,6 +64,7 @@ class ShProgram {
   const std::string command_;
   const std::shared_ptr<ProgramCharges> charges_;
   TerminalLoan& terminal_;
+  std::string jail_path_;
 
   pid_t pid_ = -1;                                       // its group's too; -1: reaped
   Fd process_;                                           // readable once it has ended
