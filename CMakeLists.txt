@@ -30,7 +30,16 @@ include(cmake/batches.cmake)
 # -Wrestrict misfires on std::string concatenation in g++ 12 (PR105651), -Wdangling-pointer on vm::Root, which unlinks itself.
 # Designated initialisers leave out what has a zero to begin with, on purpose.
 # `??)` is text of ours, not a trigraph (which C++23 does not have).
-add_compile_options(-Wall -Wextra -Werror -Wno-restrict -Wno-dangling-pointer -Wno-trigraphs -Wno-missing-field-initializers)
+# Each version of g++ has its own false warnings. They stop the build only with the version that CI uses.
+if(CMAKE_CXX_COMPILER_ID STREQUAL "GNU" AND CMAKE_CXX_COMPILER_VERSION MATCHES "^12\\." AND NOT CMAKE_CROSSCOMPILING)
+  set(warnings_are_errors -Werror)
+endif()
+add_compile_options(-Wall -Wextra ${warnings_are_errors} -Wno-restrict -Wno-dangling-pointer -Wno-trigraphs -Wno-missing-field-initializers)
+if(NOT CMAKE_SYSTEM_PROCESSOR STREQUAL "x86_64")
+  # Nodes have to compute what x86-64 computes, where a char has a sign and a product is rounded before it is added to.
+  # -Wpsabi only notes a change from g++ 10.
+  add_compile_options(-fsigned-char -ffp-contract=off -Wno-psabi)
+endif()
 add_compile_definitions(M31_VERSION="${PROJECT_VERSION}")
 include_directories(${CMAKE_SOURCE_DIR})
 
@@ -59,30 +68,7 @@ if(CMAKE_BUILD_TYPE STREQUAL "Release" AND NOT SANITIZE)
 endif()
 
 # --------------------------------------------------------------------------------------- libraries
-find_package(Threads REQUIRED)
-find_package(PkgConfig REQUIRED)
-pkg_check_modules(ZIP REQUIRED IMPORTED_TARGET libzip)
-pkg_check_modules(GUMBO REQUIRED IMPORTED_TARGET gumbo)
-pkg_check_modules(TABLES REQUIRED IMPORTED_TARGET expat sqlite3)
-find_library(XLSXWRITER xlsxwriter REQUIRED)
-pkg_check_modules(CURL REQUIRED IMPORTED_TARGET libcurl)
-pkg_check_modules(CODINGS REQUIRED IMPORTED_TARGET zlib libzstd liblzma libbrotlidec)
-pkg_check_modules(SERVING REQUIRED IMPORTED_TARGET libmicrohttpd gnutls)
-find_package(simdjson REQUIRED)
-find_package(BZip2 REQUIRED)
-find_package(ZLIB REQUIRED)
-find_library(LMDB_ARCHIVE liblmdb.a REQUIRED)
-find_library(BOOST_CONTEXT_ARCHIVE libboost_context.a REQUIRED)
-find_library(UTF8PROC_ARCHIVE libutf8proc.a REQUIRED)
-find_library(ZLIB_ARCHIVE libz.a REQUIRED)
-find_library(ZSTD_ARCHIVE libzstd.a REQUIRED)
-find_library(LZMA_ARCHIVE liblzma.a REQUIRED)
-find_library(BZIP2_ARCHIVE libbz2.a REQUIRED)
-find_library(XXHASH_ARCHIVE libxxhash.a REQUIRED)
-find_library(SODIUM_ARCHIVE libsodium.a REQUIRED)
-find_library(RE2_ARCHIVE libre2.a REQUIRED)
-find_library(ASMJIT_ARCHIVE libasmjit.a REQUIRED)
-find_package(xeus 2.4 REQUIRED)
+include(cmake/libraries.cmake)
 
 # m31_sources(VAR PATTERN... EXCLUDE REGEX...): the .cc files of some folders, sorted.
 function(m31_sources var)
@@ -101,6 +87,17 @@ function(m31_sources var)
   endforeach()
   list(SORT found)
   set(${var} ${found} PARENT_SCOPE)
+endfunction()
+
+# m31_existing_targets(VAR TARGET...): those of the targets that have not been left out.
+function(m31_existing_targets var)
+  set(existing)
+  foreach(target ${ARGN})
+    if(TARGET ${target})
+      list(APPEND existing ${target})
+    endif()
+  endforeach()
+  set(${var} ${existing} PARENT_SCOPE)
 endfunction()
 
 function(m31_fixed_address target)
@@ -182,14 +179,17 @@ execute_process(COMMAND /usr/bin/python3 ${CMAKE_SOURCE_DIR}/kernel/calendar/pac
 set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS ${CMAKE_SOURCE_DIR}/kernel/calendar/pack_zones.py)
 
 m31_sources(kernel_sources RECURSE IN kernel EXCLUDE "/kernel/jit/")
-m31_sources(jit_sources IN kernel/jit)
-m31_batches(jit_sources)
+set(jit_sources kernel/jit/interpreted_only.cc)
+if(M31_HAS_MACHINE_CODE)
+  m31_sources(jit_sources IN kernel/jit EXCLUDE "/interpreted_only\\.cc$")
+  m31_batches(jit_sources)
+endif()
 # In kernel/code two vocabularies of operations meet; three words name the parts of their states alike.
 file(GLOB apart RELATIVE ${CMAKE_SOURCE_DIR} kernel/code/*.cc kernel/code/flows/*.cc)
 m31_batches(kernel_sources ${apart} kernel/vm/interpreter.cc kernel/vm/step.cc
             kernel/words/natives_columnar.cc kernel/words/natives_freq.cc kernel/words/natives_order.cc kernel/words/natives_tokens.cc)
 m31_library(m31_kernel SOURCES ${kernel_sources} ${jit_sources} ${library_cc} ${zones_cc}
-            LINK ${ASMJIT_ARCHIVE} ${UTF8PROC_ARCHIVE} ${XXHASH_ARCHIVE} ${RE2_ARCHIVE} ${SODIUM_ARCHIVE}
+            LINK ${M31_ASMJIT} ${UTF8PROC_ARCHIVE} ${XXHASH_ARCHIVE} m31_re2 ${SODIUM_ARCHIVE}
                  ${ZLIB_ARCHIVE} ${ZSTD_ARCHIVE} ${LZMA_ARCHIVE} ${BZIP2_ARCHIVE} Threads::Threads)
 target_compile_definitions(m31_kernel PUBLIC UTF8PROC_STATIC)
 
@@ -237,27 +237,31 @@ m31_executable(m31d SOURCES ${agent_sources} LINK m31_runtime)
 include(cmake/replica.cmake)
 
 # The Jupyter kernel: the same session behind the protocol's messages.
-m31_sources(jupyter_sources RECURSE IN jupyter EXCLUDE "/main\\.cc$")
-set(spec_cc ${CMAKE_BINARY_DIR}/generated/spec_files.cc)
-execute_process(COMMAND /usr/bin/python3 ${CMAKE_SOURCE_DIR}/jupyter/pack_spec.py ${CMAKE_SOURCE_DIR}/share/jupyter ${spec_cc}
-                COMMAND_ERROR_IS_FATAL ANY)
-file(GLOB_RECURSE spec_files CONFIGURE_DEPENDS ${CMAKE_SOURCE_DIR}/share/jupyter/*)
-set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS ${spec_files} ${CMAKE_SOURCE_DIR}/jupyter/pack_spec.py)
-m31_library(m31_jupyter SOURCES ${jupyter_sources} ${spec_cc} LINK m31_runtime xeus-static)
-if(EXISTS ${CMAKE_SOURCE_DIR}/jupyter/main.cc)
+if(M31_HAS_JUPYTER)
+  m31_sources(jupyter_sources RECURSE IN jupyter EXCLUDE "/main\\.cc$")
+  set(spec_cc ${CMAKE_BINARY_DIR}/generated/spec_files.cc)
+  execute_process(COMMAND /usr/bin/python3 ${CMAKE_SOURCE_DIR}/jupyter/pack_spec.py ${CMAKE_SOURCE_DIR}/share/jupyter ${spec_cc}
+                  COMMAND_ERROR_IS_FATAL ANY)
+  file(GLOB_RECURSE spec_files CONFIGURE_DEPENDS ${CMAKE_SOURCE_DIR}/share/jupyter/*)
+  set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS ${spec_files} ${CMAKE_SOURCE_DIR}/jupyter/pack_spec.py)
+  m31_library(m31_jupyter SOURCES ${jupyter_sources} ${spec_cc} LINK m31_runtime PkgConfig::JUPYTER)
   m31_executable(m31-kernel SHARED_RUNTIME SOURCES ${CMAKE_SOURCE_DIR}/jupyter/main.cc LINK m31_jupyter)
 endif()
 
 # Parses hostile input (HTML, zip, gzip, xlsx, SQL) on behalf of a node, in a process of its own.
-m31_sources(parse_sources RECURSE IN runtime/parse)
-list(APPEND parse_sources ${CMAKE_SOURCE_DIR}/runtime/addresses/url.cc)
-m31_executable(m31-parse SOURCES ${parse_sources} LINK m31_kernel PkgConfig::ZIP PkgConfig::GUMBO PkgConfig::TABLES ${XLSXWRITER} ZLIB::ZLIB)
+if(M31_HAS_PARSE)
+  m31_sources(parse_sources RECURSE IN runtime/parse)
+  list(APPEND parse_sources ${CMAKE_SOURCE_DIR}/runtime/addresses/url.cc)
+  m31_executable(m31-parse SOURCES ${parse_sources} LINK m31_kernel PkgConfig::ZIP PkgConfig::GUMBO PkgConfig::TABLES ${XLSXWRITER} ZLIB::ZLIB)
+endif()
 m31_executable(m31-duck SOURCES runtime/plugins/duck/duck_main.cc LINK ${CMAKE_DL_LIBS})
 
 # Speaks HTTP for net.serve, in a confined process.
-m31_sources(serve_sources IN runtime/serve)
-m31_batches(serve_sources)
-m31_executable(m31-serve SOURCES ${serve_sources} LINK m31_runtime PkgConfig::SERVING)
+if(M31_HAS_SERVE)
+  m31_sources(serve_sources IN runtime/serve)
+  m31_batches(serve_sources)
+  m31_executable(m31-serve SOURCES ${serve_sources} LINK m31_runtime PkgConfig::SERVING)
+endif()
 
 # Runs programs of the machine for `sh`, in a jail; static, for it starts with each of them.
 m31_sources(jail_sources RECURSE IN runtime/jail)
@@ -274,7 +278,7 @@ endif()
 
 # Loaded with dlopen at the first request: libcurl alone would triple the start of a one-liner.
 m31_sources(http_sources RECURSE IN runtime/plugins/http)
-if(http_sources)
+if(M31_HAS_HTTP)
   add_library(m31_http MODULE ${http_sources} kernel/words/text/codecs.cc kernel/words/text/unpacker.cc)
   set_target_properties(m31_http PROPERTIES PREFIX "" POSITION_INDEPENDENT_CODE ON)
   target_link_libraries(m31_http PRIVATE PkgConfig::CURL PkgConfig::CODINGS BZip2::BZip2 Threads::Threads)
@@ -283,26 +287,34 @@ if(http_sources)
   endif()
 endif()
 # Loaded with dlopen once a stream has a lot of JSON: Debian has no static simdjson.
-add_library(m31_json MODULE runtime/plugins/json/json_plugin.cc)
-set_target_properties(m31_json PROPERTIES PREFIX "" POSITION_INDEPENDENT_CODE ON CXX_VISIBILITY_PRESET hidden)
-target_link_libraries(m31_json PRIVATE simdjson::simdjson)
+if(M31_HAS_SIMDJSON)
+  add_library(m31_json MODULE runtime/plugins/json/json_plugin.cc)
+  set_target_properties(m31_json PROPERTIES PREFIX "" POSITION_INDEPENDENT_CODE ON CXX_VISIBILITY_PRESET hidden)
+  target_link_libraries(m31_json PRIVATE simdjson::simdjson)
+endif()
 # A launcher copies the libraries of these two beside them (runtime/launchers/bootstrap.cc). Unlike RUNPATH, RPATH also
 # holds for the libraries that those need.
-foreach(part m31-parse m31_json)
+m31_existing_targets(parts m31-parse m31_json)
+foreach(part ${parts})
   set_target_properties(${part} PROPERTIES INSTALL_RPATH $ORIGIN BUILD_WITH_INSTALL_RPATH ON)
   target_link_options(${part} PRIVATE LINKER:--disable-new-dtags)
 endforeach()
 
 # A session starts or loads these when it needs them. m31d brings m31-store along.
+m31_existing_targets(M31_HELPERS m31-duck m31-parse m31-serve m31-jail m31_http m31_json)
 add_custom_target(m31_session_parts)
-add_dependencies(m31_session_parts m31d m31-duck m31-parse m31-serve m31-jail m31_http m31_json)
-add_dependencies(m31sh m31_session_parts)
-add_dependencies(m31-kernel m31_session_parts)
+add_dependencies(m31_session_parts m31d ${M31_HELPERS})
+m31_existing_targets(M31_FRONT_ENDS m31sh m31-kernel)
+foreach(front_end ${M31_FRONT_ENDS})
+  add_dependencies(${front_end} m31_session_parts)
+endforeach()
+add_custom_target(m31_programs)
+add_dependencies(m31_programs ${M31_FRONT_ENDS})
 
 include(packaging/install.cmake)
 
-find_package(Catch2 2.13 QUIET)
-if(Catch2_FOUND) # installing needs no tests
+include(cmake/catch2.cmake)
+if(TARGET m31_catch) # installing needs no tests
   enable_testing()
   add_subdirectory(tests)
 endif()

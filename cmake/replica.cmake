@@ -5,15 +5,20 @@ find_program(GO go)
 if(SANITIZE STREQUAL "thread") # Go's runtime does not work under ThreadSanitizer.
   return()
 endif()
-if(NOT GO OR NOT EXISTS ${M31_GOPATH}/src/go.etcd.io/etcd/raft)
-  message(STATUS "m31-store is not built, because Go or the sources of etcd are missing")
+set(M31_GO_VERSION 0)
+if(GO)
+  execute_process(COMMAND ${GO} version OUTPUT_VARIABLE M31_GO_VERSION)
+  string(REGEX MATCH "[0-9]+\\.[0-9]+" M31_GO_VERSION "${M31_GO_VERSION}")
+endif()
+if(NOT M31_GO_VERSION VERSION_GREATER_EQUAL 1.19 OR NOT EXISTS ${M31_GOPATH}/src/go.etcd.io/etcd/raft)
+  m31_leave_out("the shared store" "Go 1.19 and the sources of etcd 3.4 or 3.5")
   return()
 endif()
 
 set(shim ${CMAKE_SOURCE_DIR}/runtime/shared_store/replica/raft)
 set(shim_archive ${CMAKE_BINARY_DIR}/generated/raft_shim.a)
 add_custom_command(OUTPUT ${shim_archive} DEPENDS ${shim}/shim.go ${shim}/shim.h WORKING_DIRECTORY ${shim} VERBATIM
-                   COMMAND ${CMAKE_COMMAND} -E env GO111MODULE=off GOFLAGS= CGO_ENABLED=1 GOPATH=${M31_GOPATH}
+                   COMMAND ${CMAKE_COMMAND} -E env GO111MODULE=off GOFLAGS= CGO_ENABLED=1 GOPATH=${M31_GOPATH} ${M31_GO_ENVIRONMENT}
                            GOCACHE=${CMAKE_SOURCE_DIR}/build/go/cache
                            ${GO} build -trimpath -buildmode=c-archive -o ${shim_archive} shim.go)
 add_custom_target(m31_raft_shim DEPENDS ${shim_archive})

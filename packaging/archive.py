@@ -26,7 +26,7 @@ OPENED_LIBRARY = "libzmq.so.5"
 C_LIBRARY = re.compile(r"(ld-linux.*|lib(c|m|dl|rt|pthread|resolv))\.so")
 OLDEST_GLIBC = (2, 36)
 # These name the prefix. `m31-kernel --install` writes the first one later.
-FILES_WITH_PREFIX = ["share/jupyter", "share/systemd"]
+FILES_WITH_PREFIX = ["share/apparmor", "share/jupyter", "share/systemd"]
 
 Libraries = dict[str, pathlib.Path]
 

@@ -1,7 +1,7 @@
 # What `cmake --install` puts below a prefix, and the Debian package of it.
-install(TARGETS m31sh m31d m31-kernel DESTINATION bin)
+install(TARGETS ${M31_FRONT_ENDS} m31d DESTINATION bin)
 # Below lib/, CPack would add scripts for ldconfig, and those stay after apt remove.
-install(TARGETS m31-duck m31-parse m31-serve m31-jail m31_http m31_json DESTINATION libexec/m31)
+install(TARGETS ${M31_HELPERS} DESTINATION libexec/m31)
 if(TARGET m31-store)
   install(TARGETS m31-store DESTINATION libexec/m31)
 endif()
@@ -9,7 +9,7 @@ install(DIRECTORY share/examples DESTINATION share/m31
         REGEX "/scripts/.*m31$" PERMISSIONS OWNER_READ OWNER_WRITE OWNER_EXECUTE GROUP_READ GROUP_EXECUTE WORLD_READ WORLD_EXECUTE)
 install(DIRECTORY docs DESTINATION share/doc/m31)
 install(FILES README.md NOTICE DESTINATION share/doc/m31)
-install(CODE "set(source [[${CMAKE_SOURCE_DIR}]])\nset(build [[${CMAKE_BINARY_DIR}]])")
+install(CODE "set(source [[${CMAKE_SOURCE_DIR}]])\nset(build [[${CMAKE_BINARY_DIR}]])\nset(front_ends ${M31_FRONT_ENDS})")
 install(SCRIPT packaging/install_for_prefix.cmake)
 
 set(CPACK_GENERATOR DEB)
@@ -27,7 +27,7 @@ set(CPACK_DEBIAN_PACKAGE_RECOMMENDS "ca-certificates, openssh-client")
 set(CPACK_DEBIAN_PACKAGE_SUGGESTS jupyter-notebook)
 if(TARGET m31-store AND EXISTS ${CMAKE_SOURCE_DIR}/build/go/sources)
   file(STRINGS ${CMAKE_SOURCE_DIR}/build/go/sources built_using)
-  execute_process(COMMAND dpkg-query -W -f [[${source:Package} (= ${source:Version})]] golang-1.19-go
+  execute_process(COMMAND dpkg-query -W -f [[${source:Package} (= ${source:Version})]] golang-${M31_GO_VERSION}-go
                   OUTPUT_VARIABLE go_source ERROR_QUIET)
   list(APPEND built_using ${go_source})
   list(JOIN built_using ", " built_using)

@@ -20,8 +20,13 @@ set(tsan_ci runtime/ store/ "flows/(cuts|objects|summaries)" "constellation/(tur
 # These have one thread, so ThreadSanitizer has nothing to find in them.
 set(tsan_never "store/(entries|index_runs|key|model|preallocation|search|sorted_cursor)_test")
 
+# `./m31 test aarch64` runs these under an emulator. The other tests of that build have the label `named`.
+set(aarch64_ci kernel/ lang/)
+# These need that build beside the release build, so they have the label `named`, and `./m31 test aarch64` runs them too.
+set(release_named platforms/)
+
 # These would only repeat the release build's work, or take hours, under a sanitizer.
-set(release_only "[^ ]*_long$" lint/ "architecture/(build|gate|summary|determinism)" packaging/ store/golden)
+set(release_only "[^ ]*_long$" lint/ "architecture/(build|gate|summary|determinism)" packaging/ platforms/ store/golden)
 
 # These use every core by themselves.
 set(serial lint/lint architecture/headers)
@@ -45,7 +50,7 @@ if("$ENV{M31_PATIENCE}" MATCHES "^[0-9]+$")
   math(EXPR test_timeout_s "${test_timeout_s} * $ENV{M31_PATIENCE}")
 endif()
 
-foreach(list release_quick release_distributed release_all release_ci torment_ci torment_all tsan_ci tsan_never release_only serial slow waiting)
+foreach(list release_quick release_distributed release_all release_ci release_named aarch64_ci torment_ci torment_all tsan_ci tsan_never release_only serial slow waiting)
   list(JOIN ${list} "|" alternatives)
   set(${list} "^(${alternatives})")
 endforeach()
@@ -53,8 +58,17 @@ endforeach()
 # Sets VAR to the tier of a test in this build, or to nothing if this build does not run it.
 function(m31_tier var name)
   set(tier all)
-  if(M31_STATIC)
-    if(name MATCHES "${release_quick}")
+  if(NOT M31_HAS_MACHINE_CODE AND name MATCHES "^jit/|_compiled$" OR NOT M31_HAS_JUPYTER AND name MATCHES "^jupyter/")
+    set(tier "")
+  elseif(CMAKE_CROSSCOMPILING)
+    set(tier named)
+    if(name MATCHES "${aarch64_ci}" AND NOT name MATCHES "_long$")
+      set(tier ci)
+    endif()
+  elseif(M31_STATIC)
+    if(name MATCHES "${release_named}")
+      set(tier named)
+    elseif(name MATCHES "${release_quick}")
       set(tier quick)
     elseif(name MATCHES "${release_distributed}")
       set(tier distributed)

@@ -79,6 +79,25 @@ class BuildId(unittest.TestCase):
         self.assertNotEqual(id_with(renamed), id_with(zones))
 
 
+class OptionalParts(unittest.TestCase):
+    def test_parts_without_their_libraries_are_left_out_with_a_notice(self):
+        build = self.enterContext(tempfile.TemporaryDirectory())
+        said = subprocess.check_output(
+            ["cmake", "-G", "Ninja", "-B", build, "-S", shell.SOURCE_DIR,
+             "-DCMAKE_DISABLE_FIND_PACKAGE_simdjson=ON", "-DASMJIT_ARCHIVE=",
+             "-DGO="], text=True,
+            env={**os.environ, "PKG_CONFIG_LIBDIR": build})
+        notices = "\n".join(re.findall("Left out: (.*), which needs", said))
+        for part in ("xlsx", "HTTP", "net.serve", "JSON", "Jupyter",
+                     "machine code", "shared store"):
+            self.assertIn(part, notices)
+        commands = output_of("ninja", "-t", "commands", "m31_programs",
+                             cwd=build)
+        self.assertEqual(set(re.findall(r" -o (m31\S*)", commands)),
+                         {"m31sh", "m31d", "m31-duck", "m31-jail"})
+        self.assertIn("interpreted_only.cc", commands)
+
+
 class Targets(unittest.TestCase):
     def setUp(self):
         # ctest would overwrite the log of the run that this test is part of.

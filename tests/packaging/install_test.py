@@ -56,6 +56,11 @@ class Installed(unittest.TestCase):
         unit = self.prefix / "share/systemd/user/m31d.service"
         self.assertIn(f'ExecStart="{self.prefix}/bin/m31d"', unit.read_text())
 
+    def test_the_apparmor_profile_names_the_installed_jail(self):
+        profile = self.prefix / "share/apparmor/extra-profiles/m31-jail"
+        self.assertEqual(profile.read_text(), self.output(
+            self.prefix / "libexec/m31/m31-jail", "--apparmor-profile"))
+
     def test_man(self):
         for name, word in [("m31sh", "--attach"), ("m31d", "--seconds"),
                            ("m31-kernel", "--prefix")]:

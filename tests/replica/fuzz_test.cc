@@ -47,7 +47,8 @@ struct Samples {
     const std::vector<std::string> paths{"/a"};
     const store::AddSpace other{{.name = "w", .key = {"w", text}, .attributes = {{"v", any, true, boxed}}},
                                 {.versioning = true}};
-    const store::AlterSpace alteration{"w", {{"more", text}}, {{"v", "u"}}, {"gone"}, {{"more", boxed}}, {{}}};
+    const store::AlterSpace alteration{"w",      {{"more", text}},  {{"v", "u"}},
+                                       {"gone"}, {{"more", boxed}}, std::vector<std::string>()};
     for (const store::Change& change :
          std::vector<store::Change>{other,
                                     store::AddBranch{"b"},
