@@ -27,6 +27,20 @@ APT_GET = """
 """
 
 
+# simdjson and LMDB are missing, and apt has all packages but $UNKNOWN.
+OTHER_DPKG_QUERY = """
+    case $* in *libsimdjson-dev* | *liblmdb-dev*) exit 1 ;; esac
+    printf installed
+"""
+OTHER_APT_GET = """
+    case $* in *"$UNKNOWN"*) exit 100 ;; *" -s "* | -s*) exit ;; esac
+    echo "$*" >>"$ASKED"
+"""
+OTHER_APT_CACHE = """
+    [ "$2" = "$UNKNOWN" ] || echo "  Candidate: 4:$VERSION-1"
+"""
+
+
 class Packages(unittest.TestCase):
     def setUp(self):
         folder = tempfile.TemporaryDirectory(prefix="m31-driver-")
@@ -39,7 +53,7 @@ class Packages(unittest.TestCase):
             file.write("#!/bin/sh\n" + textwrap.dedent(text))
         os.chmod(path, 0o755)
 
-    def build(self):
+    def build(self, **variables):
         self.program("sudo", 'exec "$@"')
         self.program("cmake", "exit 1")
         asked = os.path.join(self.folder, "asked")
@@ -48,8 +62,9 @@ class Packages(unittest.TestCase):
             [os.path.join(SOURCE_DIR, "m31"), "build"], text=True,
             stdin=subprocess.DEVNULL, stdout=subprocess.PIPE,
             stderr=subprocess.STDOUT, check=False,
-            env={**os.environ, "PATH": path, "ASKED": asked})
-        with open(asked, encoding="utf-8") as file:
+            env={**os.environ, "PATH": path, "ASKED": asked, **variables})
+        with open(asked, "a+", encoding="utf-8") as file:
+            file.seek(0)
             return done, file.read().splitlines()
 
     def test_nothing_is_removed_and_the_package_in_the_way_is_named(self):
@@ -62,6 +77,38 @@ class Packages(unittest.TestCase):
             words = call.split()
             if "install" in words:
                 self.assertTrue({"-s", "--no-remove"} & set(words), call)
+
+    def build_on_ubuntu(self, unknown="nothing", version="13.2"):
+        """Returns the output, and the calls of apt-get that install."""
+        self.program("dpkg-query", OTHER_DPKG_QUERY)
+        self.program("apt-get", OTHER_APT_GET)
+        self.program("apt-cache", OTHER_APT_CACHE)
+        self.program("os-release", 'ID=ubuntu\nPRETTY_NAME="Ubuntu 24.04"')
+        done, asked = self.build(
+            M31_OS_RELEASE=os.path.join(self.folder, "os-release"),
+            UNKNOWN=unknown, VERSION=version, CXX="")
+        return done.stdout, [call for call in asked if " install " in call]
+
+    def test_another_distribution_is_first_told_what_is_needed(self):
+        said, installs = self.build_on_ubuntu()
+        self.assertRegex(said, r"(?s)this is Ubuntu 24.04.* g\+\+ 12 .*"
+                               "required.* liblmdb-dev .*m31: installing")
+        self.assertRegex(installs[0], "liblmdb-dev libsimdjson-dev$")
+
+    def test_an_optional_package_that_is_not_offered_is_left_out(self):
+        said, installs = self.build_on_ubuntu(unknown="libsimdjson-dev")
+        self.assertIn("does not offer libsimdjson-dev", said)
+        self.assertRegex(installs[0], "recommends liblmdb-dev$")
+
+    def test_nothing_is_installed_if_a_required_package_is_not_offered(self):
+        said, installs = self.build_on_ubuntu(unknown="liblmdb-dev")
+        self.assertIn("cannot install: liblmdb-dev", said)
+        self.assertEqual(installs, [])
+
+    def test_nothing_is_installed_if_the_compiler_is_too_old(self):
+        said, installs = self.build_on_ubuntu(version="11.2")
+        self.assertIn("needs g++ 12 or later, and this system has 11.2", said)
+        self.assertEqual(installs, [])
 
 
 if __name__ == "__main__":

@@ -1,0 +1,57 @@
+# shellcheck shell=sh
+# What `./m31` needs to be built, and how that differs between distributions. `./m31` reads this file.
+
+# Prints a field of os-release.
+release_field() { sed -n "s/^$1=//p" "${M31_OS_RELEASE:-/etc/os-release}" 2>/dev/null | tr -d '"'; }
+distribution=$(release_field ID)-$(release_field VERSION_ID)
+
+# `a|b`: either will do. Debian's SciPy needs the headers of its default Boost, which exclude those of another version.
+required_libraries="libfmt-dev liblmdb-dev zlib1g-dev libzstd-dev liblzma-dev libbz2-dev libboost-context-dev|libboost-context1.81-dev
+libutf8proc-dev libcli11-dev libxxhash-dev libre2-dev libsodium-dev nlohmann-json3-dev rapidjson-dev"
+# Without one of these, CMake leaves out a part (cmake/libraries.cmake).
+optional_libraries="libzip-dev libgumbo-dev libexpat1-dev libsqlite3-dev libxlsxwriter-dev libcurl4-openssl-dev libbrotli-dev
+libmicrohttpd-dev libgnutls28-dev libsimdjson-dev cppzmq-dev libzmq3-dev libssl-dev"
+required_packages="g++ cmake ninja-build pkg-config python3 tzdata $required_libraries"
+optional_packages="$optional_libraries golang-go"
+[ "$(uname -m)" != x86_64 ] || optional_packages="$optional_packages libasmjit-dev"
+# Since Debian 13, names such as US/Eastern are in a package of their own.
+[ "$distribution" = debian-12 ] || optional_packages="$optional_packages tzdata-legacy"
+
+is_tested_distribution() { [ "$distribution" = debian-12 ] || [ "$distribution" = debian-13 ]; }
+
+describe_needs() {
+  name=$(release_field PRETTY_NAME)
+  say "M31 is tested on Debian 12 and 13, and this is ${name:-another system}."
+  say "The build needs g++ 12 and CMake 3.25 or later, and the static versions of the required libraries."
+  say "These packages are required, under Debian's names: $(printf '%s' "$required_packages" | tr '\n' ' ' | sed 's/|[^ ]*//g')"
+  say "Without these, some parts are left out: $(printf '%s' "$optional_packages" | tr '\n' ' ')"
+}
+
+# Prints the version that apt would install, without its epoch. It prints nothing if apt has none.
+offered_version() { LC_ALL=C apt-cache policy "$1" 2>/dev/null | sed -n 's/^ *Candidate: \([0-9]*:\)\{0,1\}\([0-9].*\)/\2/p' | head -n 1; }
+
+# require_version PACKAGE VERSION: fails if apt offers only an older version.
+require_version() {
+  offered=$(offered_version "$1")
+  [ -z "$offered" ] || dpkg --compare-versions "$offered" ge "$2" ||
+    fail "nothing was installed: M31 needs $1 $2 or later, and this system has $offered. Use the archive instead (docs/install.md)"
+}
+
+# A compiler or a CMake that the user has installed in another way is left to CMake's own checks.
+require_recent_tools() {
+  [ -n "${CXX:-}" ] || require_version g++ 12
+  command -v cmake >/dev/null 2>&1 || require_version cmake 3.25
+}
+
+# Removes from $missing the optional packages that apt does not offer.
+leave_out_unavailable() {
+  available=
+  for package in $missing; do
+    if [ -z "$(offered_version "$package")" ] && printf '%s\n' "$optional_packages" | tr ' ' '\n' | grep -qxF -- "$package"; then
+      say "this system does not offer $package, so the part that needs it is left out"
+    else
+      available="$available$package "
+    fi
+  done
+  missing=$available
+}
