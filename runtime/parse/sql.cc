@@ -17,9 +17,20 @@ namespace m31::runtime {
 
 namespace {
 
+// Returns SQLite's last message. Since 3.46, SQLite adds quotes and a question if the name of a missing column was in
+// double quotes. They are removed, so that the name can be read from the message with every version.
+std::string last_message(sqlite3* database) {
+  constexpr std::string_view start = "no such column: ";
+  constexpr std::string_view question = "\" - should this be a string literal in single-quotes?";
+  std::string said = sqlite3_errmsg(database);
+  if (said.starts_with(start) && said.ends_with(question))
+    said.erase(said.size() - question.size()).erase(start.size(), 1);
+  return said;
+}
+
 // SQLite's own, and the names that would have been right.
 std::string complaint(sqlite3* database) {
-  std::string said = sqlite3_errmsg(database);
+  std::string said = last_message(database);
   const bool lacks_table = said.starts_with("no such table");
   if (!lacks_table && !said.starts_with("no such column")) return said;
   const Statement names = prepare(
@@ -93,9 +104,9 @@ class Query {
  private:
   // Returns the name that the last error is about, if it is about a column that does not exist.
   std::string missing_column() const {
-    const std::string_view said = sqlite3_errmsg(database_);
+    const std::string said = last_message(database_);
     for (const std::string_view start : {"no such column: ", "cannot join using column "})
-      if (said.starts_with(start)) return std::string(said.substr(start.size(), said.find(" - ") - start.size()));
+      if (said.starts_with(start)) return said.substr(start.size(), said.find(" - ") - start.size());
     return {};
   }
 
