@@ -79,11 +79,11 @@ class Summary(unittest.TestCase):
     def test_the_cases_of_catch_are_counted(self):
         program = os.path.join(shell.BUILD_DIR, "m31_tests_kernel")
         tests = [program, "-#", "[#arena_test]"]
-        names = subprocess.run([*tests, "--list-test-names-only"], text=True,
-                               stdout=subprocess.PIPE, check=False).stdout
+        report = subprocess.check_output([*tests, "-r", "xml"], text=True)
+        cases = report.count("<TestCase ")
         output = subprocess.check_output(tests, text=True)
-        self.assertGreater(names.count("\n"), 1)
-        self.assertEqual(summary.count_cases(output), (names.count("\n"), 0))
+        self.assertGreater(cases, 1)
+        self.assertEqual(summary.count_cases(output), (cases, 0))
 
 
 if __name__ == "__main__":

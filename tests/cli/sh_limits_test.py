@@ -74,8 +74,8 @@ catch (e: errors.ShellError): print(e.message)
             said = self.boxed("{memory: 64mb}",
                               f'sh("/usr/bin/python3 {script} {how}")')
             # Ended, or refused more by the kernel.
-            self.assertRegex(said, "limit of 64 MB of memory|MemoryError.* as "
-                                   "much memory as its sandbox has left")
+            self.assertRegex(said, "(?s)limit of 64 MB of memory|MemoryError.*"
+                                   " as much memory as its sandbox has left")
         # Each of them takes less.
         one = "sh -c 'x=$(yes | head -c 30000000); sleep 600' &"
         said = self.boxed("{memory: 64mb}", f'sh("{one * 5} wait")')
