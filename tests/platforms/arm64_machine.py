@@ -18,10 +18,11 @@ LIBRARIES = "usr/lib/aarch64-linux-gnu"
 PROGRAMS = {"bin": ["m31sh", "m31d"],
             "libexec/m31": ["m31-jail", "m31-parse", "m31-serve", "m31-store",
                             "m31_json.so", "m31_http.so"]}
-MODULES = ["virtio", "virtio_ring", "virtio_mmio", "failover", "net_failover",
+MODULES = ["virtio_ring", "virtio", "virtio_mmio", "failover", "net_failover",
            "virtio_net"]
 # Each connection sends one line with a command, and then that command's input.
 INIT = f"""#!/bin/busybox sh
+set -e
 /bin/busybox --install -s /bin
 mount -t proc proc /proc
 mount -t sysfs sysfs /sys
