@@ -4,7 +4,7 @@
   M31_BUILD_DIR=DIR programs_test.py [FILE...]     without files: those of tests/lang and of share/examples
 
 Each file is run as a script on one processor, through -c on four, on standard input, pasted at a prompt, and by a Session
-without a face (session_face.cc); by an instrumented build, which is slow, only as a script. When fibrils run elsewhere or are killed (torment), only
+without a face (session_face.cc); by an instrumented or emulated build, which is slow, only as a script. When fibrils run elsewhere or are killed (torment), only
 as a script, and those that say `# heavy: WHY` not at all.
 
 A line `# program: NAME` begins a program of its own: what a file holds between two of them is one program. Programs of one
@@ -35,7 +35,7 @@ TORMENTED = 'M31_TORMENT_PEER' in os.environ or 'M31_TORMENT_KILL' in os.environ
 
 def is_instrumented(build):
     with open(os.path.join(build, 'CMakeCache.txt'), encoding='utf-8') as cache:
-        return re.search(r'^SANITIZE:\w+=.', cache.read(), re.M) is not None
+        return re.search(r'^(SANITIZE|CMAKE_TOOLCHAIN_FILE):\w+=.', cache.read(), re.M) is not None
 
 
 def directives(text, word):
