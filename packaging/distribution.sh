@@ -1,5 +1,5 @@
 # shellcheck shell=sh
-# What `./m31` needs to be built, and how that differs between distributions. `./m31` reads this file.
+# What M31 needs to be built, and how that differs between distributions. `./m31` reads this file.
 
 # Prints a field of os-release.
 release_field() { sed -n "s/^$1=//p" "${M31_OS_RELEASE:-/etc/os-release}" 2>/dev/null | tr -d '"'; }
@@ -43,11 +43,17 @@ require_recent_tools() {
   command -v cmake >/dev/null 2>&1 || require_version cmake 3.25
 }
 
+is_optional() { printf '%s\n' "$optional_packages" | tr ' ' '\n' | grep -qxF -- "$1"; }
+
+only_optional_ones_are_missing() {
+  for package in $missing; do is_optional "$package" || return 1; done
+}
+
 # Removes from $missing the optional packages that apt does not offer.
 leave_out_unavailable() {
   available=
   for package in $missing; do
-    if [ -z "$(offered_version "$package")" ] && printf '%s\n' "$optional_packages" | tr ' ' '\n' | grep -qxF -- "$package"; then
+    if [ -z "$(offered_version "$package")" ] && is_optional "$package"; then
       say "this system does not offer $package, so the part that needs it is left out"
     else
       available="$available$package "

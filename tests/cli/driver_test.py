@@ -4,6 +4,7 @@
 dpkg-query and apt-get are scripts of the test's own: nothing is installed.
 """
 import os
+import shutil
 import subprocess
 import tempfile
 import textwrap
@@ -77,6 +78,21 @@ class Packages(unittest.TestCase):
             words = call.split()
             if "install" in words:
                 self.assertTrue({"-s", "--no-remove"} & set(words), call)
+
+    def test_without_root_optional_packages_are_left_out(self):
+        self.program("dpkg-query", DPKG_QUERY)
+        self.program("apt-get", APT_GET)
+        self.program("id", "echo 1000")
+        # This PATH has no sudo.
+        tools = os.path.join(self.folder, "tools")
+        os.mkdir(tools)
+        for name in ("dirname", "uname", "sed", "tr", "grep"):
+            os.symlink(shutil.which(name), os.path.join(tools, name))
+        for name in ("dpkg-query", "apt-get", "id"):
+            os.symlink(f"../{name}", os.path.join(tools, name))
+        done, asked = self.build(PATH=tools)
+        self.assertIn("are left out: libzip-dev", done.stdout)
+        self.assertEqual(asked, [])
 
     def build_on_ubuntu(self, unknown="nothing", version="13.2"):
         """Returns the output, and the calls of apt-get that install."""
