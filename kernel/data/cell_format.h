@@ -12,7 +12,7 @@ namespace m31::data {
 // 0: the value stood in no cell. Else bit 0 is set, and
 //   of a number  1-2 form: plain, with e, with E, its text is kept apart | 3-7 digits behind the point
 //                8 exponent with a plus | 9-10 digits of the exponent
-//                11 it is a label
+//                11 it is a label | 14 it was a DECIMAL in a Parquet file
 //   of a text    1 it stands for a missing number | 2 it is a code | 12 the code equals its number | 13 it is ambiguous
 //                If it is missing, 12 and 13 say what the rest of its column holds.
 //   of a Bool, date or time: plain_cell, or kept_text if it is printed as it was spelt
@@ -34,6 +34,8 @@ inline constexpr CellFormat typed_code_cell = 1 << 12 | code_cell;
 // A string such as 1.250 in a table whose decimal mark is a comma. It may be either of two numbers, so it counts as
 // none.
 inline constexpr CellFormat ambiguous_cell = 1 << 13 | plain_cell;
+// This bit makes a number a DECIMAL again when it is saved as Parquet.
+inline constexpr CellFormat decimal_mark = 1 << 14;
 
 constexpr bool keeps_text(CellFormat format) { return (format & kept_text) == kept_text; }
 constexpr bool is_missing_format(CellFormat format) { return (format & ~(3 << 12)) == missing_cell; }

@@ -27,4 +27,10 @@ void make_names_distinct(std::vector<std::string>& names, bool ignores_case) {
   }
 }
 
+std::string sql_quoted(std::string_view text, char quote) {
+  std::string made(1, quote);
+  for (const char c : text) made.append(c == quote ? 2 : 1, c);
+  return made + quote;
+}
+
 }  // namespace m31::data

@@ -1,5 +1,6 @@
 #include "kernel/data/exchange.h"
 
+#include <algorithm>
 #include <charconv>
 #include <cmath>
 #include <utility>
@@ -180,91 +181,17 @@ struct TableWriter {
   std::string fault;
   std::vector<Typed> cells;                // of the row that is written
 
-  // Spreadsheets skip blanks before the sign that starts a formula.
-  static bool may_be_formula(std::string_view cell) {
-    if (cell.starts_with('\t') || cell.starts_with('\r') || cell.starts_with('\n')) return true;
-    cell = words::trim_start(cell);
-    CellNumber number;
-    return !cell.empty() && std::string_view("=+-@").contains(cell[0]) && !read_number(cell, number);
-  }
-
-  void write_text(std::string_view cell) {
-    if (head.is_for_spreadsheet && may_be_formula(cell)) [[unlikely]] return write_text("'" + std::string(cell));
-    if (form == Table::csv) {
-      // Where a semicolon or a tab is the separator, a spreadsheet would start a new cell after it.
-      if (cell.find_first_of(head.is_for_spreadsheet ? ",\"\r\n;\t" : ",\"\r\n") == std::string_view::npos) {
-        text += cell;
-        return;
-      }
-      text += '"';
-      for (char c : cell) {
-        if (c == '"') text += '"';
-        text += c;
-      }
-      text += '"';
-      return;
-    }
-    // Readers of tables take quotes that enclose a cell for none of it.
-    const bool is_quoted = cell.starts_with('"');
-    if (is_quoted) text += '"';
-    for (char c : cell) {
-      switch (c) {
-        case '"': text.append(is_quoted ? 2 : 1, c); break;
-        case '\t': text += "\\t"; break;
-        case '\n': text += "\\n"; break;
-        case '\r': text += "\\r"; break;
-        case '\\': text += "\\\\"; break;
-        default: text += c;
-      }
-    }
-    if (is_quoted) text += '"';
-  }
+  CellWriter out() { return {form, head.is_for_spreadsheet, text}; }
+  char separator() { return out().separator(); }
 
   bool write_cell(Part cell) {
-    switch (cell.type->kind) {
-      case TypeKind::none: return true;    // an empty cell
-      case TypeKind::string:
-      case TypeKind::bytes: write_text(cell.value->text.view()); return true;
-      case TypeKind::int_:
-        if (!keeps_text(static_cast<CellFormat>(cell.value->tag))) {
-          char digits[24];
-          text.append(digits, std::to_chars(digits, digits + sizeof digits, cell.value->integer).ptr);
-          return true;
-        }
-        [[fallthrough]];
-      case TypeKind::boolean:
-      case TypeKind::duration: write_text(cell_text(cell.type, *cell.value)); return true;
-      case TypeKind::float_:
-        if (std::isfinite(cell.value->real)) write_text(cell_text(cell.type, *cell.value));
-        else text += std::isnan(cell.value->real) ? "NaN" : cell.value->real > 0 ? "inf" : "-inf";       // as csv and others read it
-        return true;
-      default: {
-        if (is_moment(cell.type)) {
-          write_text(cell_text(cell.type, *cell.value));
-          return true;
-        }
-        auto json = to_json(cell.type, *cell.value);
-        if (!json) {
-          fault = json.error();
-          return false;
-        }
-        write_text(*json);
-        return true;
-      }
-    }
+    const auto written = out().write_cell(cell.type, *cell.value);
+    if (!written) fault = written.error();
+    return written.has_value();
   }
 
-  char separator() const { return form == Table::csv ? ',' : '\t'; }
-
   void write_header() {
-    if (!head.columns.begins_with_names() || std::exchange(head.is_written, true)) return;
-    const std::vector<std::string>& names = head.columns.names();
-    if (names.size() == 1 && names[0].empty()) text += "\"\"";       // an empty line is no row
-    for (std::size_t i = 0; i < names.size(); ++i) {
-      if (i) text += separator();
-      write_text(names[i]);
-    }
-    if (!names.empty()) text += '\n';
+    if (head.columns.begins_with_names() && !std::exchange(head.is_written, true)) out().write_names(head.columns.names());
   }
 
   bool write_row(Part row) {
@@ -275,10 +202,7 @@ struct TableWriter {
       if (i) text += separator();
       if (cells[i].value && !write_cell(part_of(cells[i].type, *cells[i].value))) return false;
     }
-    // A line without anything, or with separators alone, is taken for none of the table, and so is one of blanks.
-    if (text.find_first_not_of(separator(), begin) == std::string::npos) text.insert(begin, "\"\"");
-    else if (text[begin] == ' ' && text.find_first_not_of(' ', begin) == std::string::npos) text.insert(begin, 1, '"') += '"';
-    text += '\n';
+    out().end_row(begin);
     return true;
   }
 
@@ -308,7 +232,97 @@ struct TableWriter {
   }
 };
 
+// Spreadsheets skip blanks before the sign that starts a formula.
+bool may_be_formula(std::string_view cell) {
+  if (cell.starts_with('\t') || cell.starts_with('\r') || cell.starts_with('\n')) return true;
+  cell = words::trim_start(cell);
+  CellNumber number;
+  return !cell.empty() && std::string_view("=+-@").contains(cell[0]) && !read_number(cell, number);
+}
+
+// Returns false if the cell is written as it is in every form of table.
+bool may_need_escapes(std::string_view cell) {
+  constexpr std::uint64_t one = 1, special = one << '\t' | one << '\n' | one << '\r' | one << '"' | one << ',' | one << ';';
+  return std::ranges::any_of(cell, [](unsigned char c) { return c < 64 ? (special >> c & 1) != 0 : c == '\\'; });
+}
+
 }  // namespace
+
+void CellWriter::write_text(std::string_view cell) {
+  if (is_for_spreadsheet && may_be_formula(cell)) [[unlikely]] return write_text("'" + std::string(cell));
+  // Where a semicolon or a tab is the separator, a spreadsheet would start a new cell after it.
+  if (!may_need_escapes(cell) || (form == Table::csv && cell.find_first_of(is_for_spreadsheet ? ",\"\r\n;\t" : ",\"\r\n") == std::string_view::npos)) {
+    text += cell;
+    return;
+  }
+  if (form == Table::csv) {
+    text += '"';
+    for (char c : cell) {
+      if (c == '"') text += '"';
+      text += c;
+    }
+    text += '"';
+    return;
+  }
+  // Readers of tables take quotes that enclose a cell for none of it.
+  const bool is_quoted = cell.starts_with('"');
+  if (is_quoted) text += '"';
+  for (char c : cell) {
+    switch (c) {
+      case '"': text.append(is_quoted ? 2 : 1, c); break;
+      case '\t': text += "\\t"; break;
+      case '\n': text += "\\n"; break;
+      case '\r': text += "\\r"; break;
+      case '\\': text += "\\\\"; break;
+      default: text += c;
+    }
+  }
+  if (is_quoted) text += '"';
+}
+
+std::expected<void, std::string> CellWriter::write_cell(const Type* declared, const Datum& whole) {
+  const Part cell = part_of(declared, whole);
+  switch (cell.type->kind) {
+    case TypeKind::none: return {};        // an empty cell
+    case TypeKind::string:
+    case TypeKind::bytes: write_text(cell.value->text.view()); return {};
+    case TypeKind::int_:
+      if (!keeps_text(static_cast<CellFormat>(cell.value->tag))) {
+        char digits[24];
+        text.append(digits, std::to_chars(digits, digits + sizeof digits, cell.value->integer).ptr);
+        return {};
+      }
+      [[fallthrough]];
+    case TypeKind::boolean:
+    case TypeKind::duration: write_text(cell_text(cell.type, *cell.value)); return {};
+    case TypeKind::float_:
+      if (std::isfinite(cell.value->real)) write_text(cell_text(cell.type, *cell.value));
+      else text += std::isnan(cell.value->real) ? "NaN" : cell.value->real > 0 ? "inf" : "-inf";       // as csv and others read it
+      return {};
+    default: {
+      const auto written = is_moment(cell.type) ? cell_text(cell.type, *cell.value) : to_json(cell.type, *cell.value);
+      if (!written) return std::unexpected(written.error());
+      write_text(*written);
+      return {};
+    }
+  }
+}
+
+void CellWriter::write_names(const std::vector<std::string>& names) {
+  if (names.size() == 1 && names[0].empty()) text += "\"\"";         // an empty line is no row
+  for (std::size_t i = 0; i < names.size(); ++i) {
+    if (i) text += separator();
+    write_text(names[i]);
+  }
+  if (!names.empty()) text += '\n';
+}
+
+// A line without anything, or with separators alone, is taken for none of the table, and so is one of blanks.
+void CellWriter::end_row(std::size_t begin) {
+  if (text.find_first_not_of(separator(), begin) == std::string::npos) text.insert(begin, "\"\"");
+  else if (text[begin] == ' ' && text.find_first_not_of(' ', begin) == std::string::npos) text.insert(begin, 1, '"') += '"';
+  text += '\n';
+}
 
 std::expected<std::string, std::string> to_json(const Type* type, const Datum& value) {
   JsonWriter writer;

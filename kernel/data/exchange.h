@@ -20,6 +20,19 @@ namespace m31::data {
 std::expected<std::string, std::string> to_json(const types::Type* type, const Datum& value);
 
 enum class Table { csv, tsv };
+// Appends the cells of a table to `text`.
+struct CellWriter {
+  Table form;
+  bool is_for_spreadsheet;
+  std::string& text;
+
+  char separator() const { return form == Table::csv ? ',' : '\t'; }
+  void write_text(std::string_view cell);
+  std::expected<void, std::string> write_cell(const types::Type* type, const Datum& value);
+  void write_names(const std::vector<std::string>& names);
+  void end_row(std::size_t begin);         // The row's first cell is at `begin`.
+};
+
 // What all rows of a table say of each, when a list is written in parts.
 struct TableHead {
   Columns columns{true};                   // REQUIRES: has the names of all rows

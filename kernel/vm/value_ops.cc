@@ -149,27 +149,6 @@ std::vector<const MapEntry*> entries_by_key(const Type* type, Slot map) {
   return sorted;
 }
 
-// What orders types whose values are not compared part by part. Types have the same text here if their values are.
-std::string order_text(const Type* type) {
-  switch (type->kind) {
-    case TypeKind::float_: return "Int";
-    case TypeKind::tuple: return "(" + std::string(type->args.size(), ',') + ")";
-    case TypeKind::record: {
-      std::string text = "{";
-      for (const std::string_view name : type->names) (text += name) += ',';
-      text.back() = '}';
-      return text;
-    }
-    case TypeKind::list:
-    case TypeKind::map:
-    case TypeKind::named: {
-      const std::string text = types::show(type);
-      return text.substr(0, text.find('['));
-    }
-    default: return types::show(type);
-  }
-}
-
 int compare_types(const Type* a, const Type* b) {
   const int order = compare_texts(order_text(a), order_text(b));
   return order ? order : three_way(a->id, b->id);
@@ -405,6 +384,26 @@ int run(const Pair& first, bool ordering) {
 }
 
 }  // namespace
+
+std::string order_text(const Type* type) {
+  switch (type->kind) {
+    case TypeKind::float_: return "Int";
+    case TypeKind::tuple: return "(" + std::string(type->args.size(), ',') + ")";
+    case TypeKind::record: {
+      std::string text = "{";
+      for (const std::string_view name : type->names) (text += name) += ',';
+      text.back() = '}';
+      return text;
+    }
+    case TypeKind::list:
+    case TypeKind::map:
+    case TypeKind::named: {
+      const std::string text = types::show(type);
+      return text.substr(0, text.find('['));
+    }
+    default: return types::show(type);
+  }
+}
 
 std::span<const Type* const> field_types(const Type* type, std::uint32_t tag) {
   if (type->kind == TypeKind::range) {

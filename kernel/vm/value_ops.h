@@ -7,6 +7,7 @@
 
 #include <cstdint>
 #include <span>
+#include <string>
 #include <string_view>
 
 #include "kernel/types/type.h"
@@ -21,6 +22,9 @@ int compare(const types::Type* type, Slot a, Slot b);       // negative, zero, p
 std::uint64_t hash_text(std::string_view text);             // never 0: the hashes that maps store
 std::uint64_t hash_scalar(std::uint64_t word);
 std::uint64_t hash_value(const types::Type* type, Slot value);
+
+// `compare` orders values of different types by this text. It is the same for types whose values are compared with each other.
+std::string order_text(const types::Type* type);
 
 // How keys of this type are compared.
 enum class KeyKind : std::uint8_t { scalar, text, structural };

@@ -19,14 +19,9 @@
 namespace m31::words {
 namespace {
 
+using data::sql_quoted;
 using data::Typed;
 using types::TypeKind;
-
-std::string sql_quoted(std::string_view text, char quote) {
-  std::string made(1, quote);
-  for (const char c : text) made.append(c == quote ? 2 : 1, c);
-  return made + quote;
-}
 
 std::string json_string(std::string_view text) {
   return data::to_json(types::basic(TypeKind::string), data::Datum::of_text(text)).value_or("");

@@ -21,7 +21,7 @@ constexpr BinaryFormat binary_formats[] = {
     {"PK\x05\x06", "an empty zip archive"},
     {"\xd0\xcf\x11\xe0", "an Office document in a legacy format (save it as .xlsx or .csv)"},
     {"%PDF-", "a PDF document"},
-    {"PAR1\x15", "a Parquet file (`duck.query` reads it)"},
+    {"PAR1\x15", "a Parquet file (`parquet` reads it)"},
     {"SQLite format 3\0"sv, "an SQLite database (`host.sql` reads it)"},
     {"ARROW1\0\0"sv, "an Arrow file"},
     {"Obj\x01", "an Avro file"},
