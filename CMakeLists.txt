@@ -254,7 +254,8 @@ if(M31_HAS_PARSE)
   list(APPEND parse_sources ${CMAKE_SOURCE_DIR}/runtime/addresses/url.cc)
   m31_executable(m31-parse SOURCES ${parse_sources} LINK m31_kernel PkgConfig::ZIP PkgConfig::GUMBO PkgConfig::TABLES ${XLSXWRITER} ZLIB::ZLIB)
 endif()
-m31_executable(m31-duck SOURCES runtime/plugins/duck/duck_main.cc LINK ${CMAKE_DL_LIBS})
+m31_sources(duck_sources IN runtime/plugins/duck)
+m31_executable(m31-duck SOURCES ${duck_sources} LINK ${CMAKE_DL_LIBS} Threads::Threads)
 
 # Speaks HTTP for net.serve, in a confined process.
 if(M31_HAS_SERVE)
