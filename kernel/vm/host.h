@@ -20,7 +20,9 @@ struct FnCode;
 
 namespace m31::vm {
 
+class ColumnSource;
 class MapperProxies;
+class Scratch;
 
 enum class HostStatus : std::uint8_t { done, raised, blocked };
 
@@ -65,6 +67,10 @@ class Host {
   virtual FlowThreads* flow_threads(const Fibril&) { return nullptr; }
   // Returns the agents that can read splits of this source, or null. REQUIRES: flow_threads is not null.
   virtual std::shared_ptr<MapperProxies> mapper_proxies(const Fibril&, const ChunkSource&) { return nullptr; }
+  // Returns null if this fibril has to sort in its heap.
+  virtual std::shared_ptr<Scratch> scratch(Fibril&) { return nullptr; }
+  // Returns a source with one count that decodes these Parquet files, or null if it cannot be done here.
+  virtual ColumnSource* open_parquet(Fibril&, ChunkSource& /*files*/) { return nullptr; }
   // The names chan.make (args: type, capacity), chan.send, chan.recv, chan.close of the standard library are the
   // functions above.
  protected:

@@ -15,7 +15,7 @@ namespace {
 constexpr std::string_view arguments_symbol = "arguments of the flow";
 constexpr std::int64_t mapper_slice_fuel = 50'000;
 // A split that needs more than this beside the program's values is left to the owner.
-constexpr std::size_t part_bytes_max = std::size_t{256} << 20, items_bytes_max = std::size_t{32} << 20;
+constexpr std::size_t part_bytes_max = std::size_t{256} << 20;
 // A cell shows far fewer different warnings than this, so later ones cannot matter.
 constexpr std::size_t kept_warnings_max = 64;
 

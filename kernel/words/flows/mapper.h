@@ -17,6 +17,9 @@ namespace m31::words {
 
 class Mapper final : public vm::HostObject, public vm::Host {
  public:
+  // A split whose items take more than this is left to the owner.
+  static constexpr std::size_t items_bytes_max = std::size_t{32} << 20;
+
   // Copies the arguments of the flow's function and the globals that it reads from the owner. Returns null if they
   // hold a stream, a channel or another handle.
   static std::unique_ptr<Mapper> make(const FlowJob& job, vm::Fibril& owner, std::span<const vm::Slot> arguments);

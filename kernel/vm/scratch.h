@@ -1,0 +1,38 @@
+// Scratch: what a host lends to one sort that may not fit in memory (kernel/words/sorting). It is a file without a
+// name, a share of the memory, and threads.
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <expected>
+#include <functional>
+#include <span>
+#include <string>
+#include <string_view>
+
+namespace m31::vm {
+
+class Fibril;
+
+class Scratch {
+ public:
+  virtual ~Scratch() = default;
+
+  // ---- for the fibril that has borrowed it
+  virtual std::size_t memory_bytes() = 0;  // The sort may take so much. Each call returns the same.
+  virtual unsigned thread_count() const = 0;
+  // Returns what wakes the fibril after a native function has returned `blocked`. It may be called on any thread.
+  virtual std::function<void()> wake_of(Fibril& fibril) = 0;
+  virtual void show_progress(Fibril& fibril, std::uint64_t done_bytes, std::uint64_t total_bytes) = 0;
+
+  // ---- on any thread
+  virtual void submit(std::function<void()> job) = 0;
+  virtual void charge_memory(std::size_t bytes) = 0;  // The sort has so much in all from now on.
+
+  // ---- These wait for the disk, so only jobs may call them. An error is a whole message.
+  virtual std::expected<std::uint64_t, std::string> write(std::string_view bytes) = 0;  // Returns their offset.
+  // Reads bytes that were written together, and frees their space.
+  virtual std::expected<void, std::string> take(std::uint64_t offset, std::span<char> to) = 0;
+};
+
+}  // namespace m31::vm

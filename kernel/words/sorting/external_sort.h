@@ -1,0 +1,52 @@
+// ExternalSort: a stable sort of records in bounded memory. Jobs on the host's threads sort each few megabytes into a
+// run while more are added. Runs stay in memory up to half of what the host allows, and the others go to its scratch
+// file. Another job merges them a few blocks ahead of the reader.
+//
+// It is used by one fibril, and never waits itself.
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <memory>
+#include <string>
+#include <vector>
+
+#include "kernel/vm/native.h"
+#include "kernel/words/sorting/sorted_run.h"
+
+namespace m31::words {
+
+class ExternalSort {
+ public:
+  // `is_numbered` is as for sort_into.
+  ExternalSort(std::shared_ptr<vm::Scratch> scratch, SortOrder order, bool is_numbered);
+  ~ExternalSort();
+  ExternalSort(const ExternalSort&) = delete;
+
+  // After `wait`, the fibril will be woken.
+  enum class Step : std::uint8_t { ready, wait, failed };
+  vm::SourceFailure failure() const;
+
+  std::size_t wanted_block_bytes() const { return run_bytes_ / 8; }
+  Step make_room(vm::Fibril& fibril);  // This has to be ready before each `add`.
+  void add(data::Text block, std::size_t count);
+  // Returns the next sorted records, or none at the end. Nothing can be added after the first call.
+  Step next(vm::Fibril& fibril, std::string& block);
+
+ private:
+  struct Work;
+  std::size_t open_weight() const { return open_bytes_ + open_count_ * sort_bytes_per_record; }
+  void start_run();
+  void end_input();
+
+  const std::shared_ptr<Work> work_;
+  unsigned jobs_max_;
+  std::size_t run_bytes_;
+  std::vector<data::Text> open_blocks_;
+  std::size_t open_bytes_ = 0, open_count_ = 0, held_bytes_ = 0;
+  std::uint32_t earlier_blocks_ = 0;
+  std::uint64_t added_bytes_ = 0, given_bytes_ = 0;
+  bool has_input_ended_ = false;
+};
+
+}  // namespace m31::words

@@ -1,0 +1,37 @@
+// Values as bytes without pointers, which mean the same in every process. Unlike the store's compact form, they are
+// written and read straight from a heap, and a cell keeps its spelling and its origin.
+#pragma once
+
+#include <cstdint>
+#include <string_view>
+#include <unordered_map>
+#include <vector>
+
+#include "kernel/vm/held.h"
+#include "kernel/words/sorting/record_bytes.h"
+
+namespace m31::words {
+
+// The types of the values in Anys. The bytes name such a type by a hash of its structure.
+class FlatTypes {
+ public:
+  std::uint64_t add(const types::Type* type);   // Returns its name.
+  const types::Type* find(std::uint64_t name);  // Returns null if it was not added.
+  const std::vector<const types::Type*>& all() const { return all_; }
+
+ private:
+  std::vector<const types::Type*> all_;
+  std::unordered_map<const types::Type*, std::uint64_t> names_;
+  std::unordered_map<std::uint64_t, const types::Type*> by_name_;
+  const types::Type* last_ = nullptr;
+  std::uint64_t last_name_ = 0;
+};
+
+// Appends the value. Returns false, and leaves a part of it there, if it has to stay in the heap. That is so if it
+// holds a function or a handle, is very deep, or is so large that it probably shares a table with other values.
+bool write_flat(vm::Held value, FlatTypes& types, RecordBytes& to);
+// Takes a value off the front of `bytes`, which must not lie in the heap. May collect. Throws vm::LimitPassed if they
+// are malformed.
+vm::Slot read_flat(vm::Heap& heap, const types::Type* type, FlatTypes& types, std::string_view& bytes);
+
+}  // namespace m31::words

@@ -1,0 +1,50 @@
+// ItemRecords: turns the items of a stream and their keys into the records of an external sort, and back. An item that
+// cannot leave the heap stays in a list, and its record has its index there.
+#pragma once
+
+#include <cstddef>
+#include <optional>
+#include <string>
+#include <string_view>
+
+#include "kernel/words/sorting/cell_places.h"
+#include "kernel/words/sorting/flat_values.h"
+#include "kernel/words/sorting/sort_record.h"
+
+namespace m31::words {
+
+class ItemRecords {
+ public:
+  // `key` is null if the items are their own keys.
+  ItemRecords(const types::Type* item, const types::Type* key, bool is_descending);
+
+  SortOrder order() const;
+  // Only then may the records have to be sorted again, which needs their positions.
+  bool guesses_places() const { return key_type_->kind == types::TypeKind::any; }
+  bool needs_new_keys() const { return guesses_places() && !places_.was_guess_right(); }
+
+  // Appends a record. Returns false if the item has to be appended to `kept`, which has `kept_count` items so far.
+  bool append(vm::Slot item, vm::Slot key, std::size_t kept_count, std::string& block);
+  // These two may collect.
+  vm::Slot item_of(const SortRecord& record, vm::Heap& heap, const vm::Root& kept);
+  void append_with_new_key(SortRecord numbered, vm::Heap& heap, const vm::Root& kept, std::string& block);
+
+  // A mapper's records come with a summary of what it has learnt about them.
+  std::string summary() const;
+  bool add_summary(std::string_view bytes);  // Returns false if they are malformed.
+
+ private:
+  bool is_text_its_key() const { return !has_keys_ && item_type_->kind == types::TypeKind::string; }
+  std::string_view key_of(vm::Slot key);
+  void append_key_cell(vm::Slot key);
+  vm::Slot take_item(std::string_view& value, vm::Heap& heap, const vm::Root& kept);
+
+  const bool has_keys_, is_descending_;
+  const types::Type *const item_type_, *const key_type_;
+  CellPlaces places_;
+  KeyBytes key_bytes_;
+  FlatTypes types_;
+  RecordBytes key_, value_;
+};
+
+}  // namespace m31::words

@@ -1,0 +1,33 @@
+// KeyBytes: turns a key into bytes that compare as vm::compare compares the keys. No key's bytes are the beginning of
+// another one's, so more can be appended to them.
+#pragma once
+
+#include <string_view>
+#include <vector>
+
+#include "kernel/vm/held.h"
+#include "kernel/words/sorting/record_bytes.h"
+
+namespace m31::words {
+
+class KeyBytes {
+ public:
+  void append(vm::Held key, RecordBytes& to);
+
+ private:
+  struct Pending {
+    vm::Held value;  // If its type is null, its value is a byte to append.
+    bool is_in_any;  // Then it may be compared with a value of any other type.
+  };
+  void append_outermost(vm::Held declared, bool is_in_any, RecordBytes& to);
+  void append_kind(const types::Type* type, RecordBytes& to);
+  void push_parts(vm::Held x, bool is_in_any, RecordBytes& to);
+
+  std::vector<Pending> pending_;  // A key may be deeper than the C++ stack.
+  const types::Type* last_type_ = nullptr;
+  RecordBytes last_kind_;
+};
+
+void append_key_text(std::string_view text, RecordBytes& to);
+
+}  // namespace m31::words

@@ -1,0 +1,141 @@
+#include "kernel/words/sorting/stream_sorter.h"
+
+#include <utility>
+
+#include "kernel/words/flows/mapper.h"
+
+namespace m31::words {
+namespace {
+
+// So few records are sorted by the fibril itself, which is quicker than asking the host for anything.
+#ifdef M31_TORMENT
+constexpr std::size_t own_sort_bytes_max = 256;
+#else
+constexpr std::size_t own_sort_bytes_max = std::size_t{32} << 10;
+#endif
+constexpr std::size_t sorted_items_at_once = 64;
+
+}  // namespace
+
+NativeStatus StreamSorter::answer_to(NativeCall& call, ExternalSort::Step step) const {
+  if (step == ExternalSort::Step::failed) return call.raise(sort_->failure());
+  return step == ExternalSort::Step::wait ? NativeStatus::blocked : NativeStatus::done;
+}
+
+bool StreamSorter::is_block_full() const {
+  return sort_ ? block_.size() + block_count_ * sort_bytes_per_record >= sort_->wanted_block_bytes()
+               : block_.size() >= own_sort_bytes_max;
+}
+
+NativeStatus StreamSorter::make_room(NativeCall& call) {
+  if (!sort_) {
+    std::shared_ptr<vm::Scratch> scratch = call.fibril.host->scratch(call.fibril);
+    if (!scratch) return call.raise(ErrorKind::denied, "sort: this code may no longer use a scratch file");
+    sort_ = std::make_unique<ExternalSort>(std::move(scratch), records_.order(),
+                                           phase_ == Phase::adding && records_.guesses_places());
+  }
+  return answer_to(call, sort_->make_room(call.fibril));
+}
+
+NativeStatus StreamSorter::pass_block_on(NativeCall& call) {
+  if (const NativeStatus status = make_room(call); status != NativeStatus::done) return status;
+  sort_->add(data::Text(block_), std::exchange(block_count_, 0));
+  block_.clear();
+  return NativeStatus::done;
+}
+
+NativeStatus StreamSorter::add(NativeCall& call, Slot& kept, Slot item, Slot key) {
+  if (!is_in_mapper_ && is_block_full())
+    if (const NativeStatus status = pass_block_on(call); status != NativeStatus::done) return status;
+  const std::size_t before = block_.size();
+  const bool is_flat = records_.append(item, key, vm::list_count(kept), block_);
+  ++block_count_;
+  spent(call, block_.size() - before);
+  if (is_in_mapper_ && (!is_flat || block_.size() > Mapper::items_bytes_max))
+    return call.raise(ErrorKind::limit_exceeded, "only the owner can sort this split");
+  if (!is_flat) {
+    const vm::Root held(call.heap, item);
+    vm::Root list(call.heap, kept = vm::own(call.heap, kept));
+    vm::list_append(call.heap, list, held.get());
+  }
+  return done(call, 0);
+}
+
+// A part is the summary, the number of records, and the records.
+std::string StreamSorter::take_part() {
+  std::string part;
+  data::write_sized(records_.summary(), part);
+  data::write_varint(std::exchange(block_count_, 0), part);
+  part += std::exchange(block_, {});
+  return part;
+}
+
+NativeStatus StreamSorter::add_part(NativeCall& call, const data::Text& part) {
+  if (const NativeStatus status = block_.empty() ? make_room(call) : pass_block_on(call); status != NativeStatus::done)
+    return status;
+  std::string_view records = part.view(), summary;
+  std::uint64_t count = 0;
+  if (!data::read_sized(records, summary) || !records_.add_summary(summary) || !data::read_varint(records, count) ||
+      count > records.size())
+    return call.raise(ErrorKind::io_error, "an agent returned items that cannot be decoded");
+  part.buffer()->retain();
+  sort_->add(data::Text(part.buffer(), records), count);
+  return done(call, 0);
+}
+
+NativeStatus StreamSorter::end_input(NativeCall& call) {
+  if (sort_ && !block_.empty())
+    if (const NativeStatus status = pass_block_on(call); status != NativeStatus::done) return status;
+  const bool is_first = phase_ == Phase::adding;
+  if (!sort_) {
+    const data::Text block(std::exchange(block_, {}));
+    SortedRun run(nullptr, 2 * block.view().size() + block_count_ * position_bytes + 2 * data::varint_bytes_max);
+    sort_into(run, {{&block, 1}, std::exchange(block_count_, 0)}, records_.order(),
+              is_first && records_.guesses_places());
+    unread_ = sorted_ = run.take_block();
+    spent(call, 4 * sorted_.size());
+  }
+  phase_ = is_first && records_.needs_new_keys() ? Phase::sorting_again : Phase::reading;
+  if (phase_ == Phase::sorting_again) first_sort_ = std::move(sort_);
+  return NativeStatus::done;
+}
+
+// Afterwards `unread_` is only empty at the end.
+NativeStatus StreamSorter::fetch(NativeCall& call, ExternalSort& sort) {
+  if (!unread_.empty()) return NativeStatus::done;
+  const ExternalSort::Step step = sort.next(call.fibril, sorted_);
+  unread_ = step == ExternalSort::Step::ready ? sorted_ : std::string_view();
+  return step == ExternalSort::Step::failed ? call.raise(sort.failure()) : answer_to(call, step);
+}
+
+NativeStatus StreamSorter::sort_again(NativeCall& call, const vm::Root& kept) {
+  for (SortRecord record; call.fuel >= 0; ++block_count_) {
+    NativeStatus status = first_sort_ ? fetch(call, *first_sort_) : NativeStatus::done;
+    if (status == NativeStatus::done && is_block_full()) status = pass_block_on(call);
+    if (status != NativeStatus::done) return status;
+    if (!record.take_from(unread_)) {
+      first_sort_.reset();
+      return end_input(call);
+    }
+    records_.append_with_new_key(record, call.heap, kept, block_);
+    spent(call, 4 * record.value.size());
+  }
+  return NativeStatus::again;
+}
+
+NativeStatus StreamSorter::next(NativeCall& call, Slot kept) {
+  const vm::Root kept_items(call.heap, kept);
+  NativeStatus status = phase_ == Phase::adding ? end_input(call) : NativeStatus::done;
+  if (status == NativeStatus::done && phase_ == Phase::sorting_again) status = sort_again(call, kept_items);
+  if (status == NativeStatus::done && sort_) status = fetch(call, *sort_);
+  if (status != NativeStatus::done) return status;
+  if (unread_.empty()) sort_.reset();  // Its memory and its file are freed at once.
+  vm::Root items(call.heap, vm::make_list(call.heap, call.result_type->args[0]->is_ref, sorted_items_at_once));
+  const std::size_t before = unread_.size();
+  for (SortRecord record; vm::list_count(items.get()) < sorted_items_at_once && record.take_from(unread_);)
+    vm::list_append(call.heap, items, records_.item_of(record, call.heap, kept_items));
+  spent(call, before - unread_.size());
+  return done(call, items.get());
+}
+
+}  // namespace m31::words
