@@ -7,6 +7,7 @@
 #include "kernel/code/call_site.h"
 #include "kernel/data/rows.h"
 #include "kernel/words/csv/table_stream.h"
+#include "kernel/words/parquet/parquet_stream.h"
 
 namespace m31::words {
 namespace {
@@ -33,7 +34,7 @@ RowStream* latest_reader(const vm::Heap& heap) {
 std::string about_last_row(vm::Fibril& trapped, std::string_view headline) {
   RowStream* const rows = latest_reader(vm::heap_of(trapped));
   if (!rows || !std::ranges::any_of(vm::trace(trapped), reads_stream)) return {};
-  const std::string line = fmt::format("line {}", rows->line());
+  const std::string line = fmt::format("{} {}", dynamic_cast<ParquetStream*>(rows) ? "row" : "line", rows->line());
   if (headline.contains(line)) return {};
   const std::string_view file = rows->file_name();
   std::string about =

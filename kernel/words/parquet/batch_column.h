@@ -1,0 +1,64 @@
+// BatchColumn: one column of a batch from m31-duck (kernel/data/column_batch.h). That program has parsed a foreign
+// file, so nothing that it sends is trusted.
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <string>
+#include <string_view>
+#include <tuple>
+#include <vector>
+
+#include "kernel/data/column_batch.h"
+#include "kernel/words/streams/row_shape.h"
+
+namespace m31::words {
+
+struct MomentTypes {
+  const types::Type *date = nullptr, *time = nullptr;
+  auto fields() { return std::tie(date, time); }
+};
+
+class BatchColumn {
+ public:
+  // Takes a column with so many rows off the front of `bytes`, into which it then points. Returns false if they are
+  // malformed.
+  bool read(std::string_view& bytes, std::size_t rows, unsigned level = 0);
+
+  // These are for a record.
+  bool is_record() const { return kind_ == data::ColumnKind::record; }
+  const std::vector<std::string>& names() const { return names_; }
+  const BatchColumn& field(std::size_t number) const { return parts_[number]; }
+
+  // Returns false unless the value is None, a Bool, a string, or a number that needs no text.
+  bool read_cell(std::size_t row, Cell& cell) const;
+  vm::Slot make(vm::Heap& heap, std::size_t row, const MomentTypes& moments) const;  // Returns an Any. May collect.
+  // Returns whether a DECIMAL in it has more digits than a Float.
+  bool has_long_decimals() const;
+
+ private:
+  bool read_ends(std::string_view& bytes, std::size_t& last);
+  bool read_fields(std::string_view& bytes, unsigned level);
+  template <class Number>
+  Number number_at(std::size_t row) const;
+  bool is_null(std::size_t row) const { return !valid_.empty() && (valid_[row / 8] >> row % 8 & 1) == 0; }
+  std::size_t begin_of(std::size_t row) const;
+  std::size_t end_of(std::size_t row) const { return begin_of(row + 1); }
+  bool read_exact_number(std::size_t row, Cell& cell) const;
+  vm::Slot make_unusual(vm::Heap& heap, std::size_t row, const MomentTypes& moments) const;
+  vm::Slot make_long_number(vm::Heap& heap, std::size_t row) const;
+  vm::Slot make_moment(vm::Heap& heap, std::size_t row, const MomentTypes& moments) const;
+  vm::Slot make_list(vm::Heap& heap, std::size_t row, const MomentTypes& moments) const;
+  vm::Slot make_map(vm::Heap& heap, std::size_t row, const MomentTypes& moments) const;
+  vm::Slot make_record(vm::Heap& heap, std::size_t row, const MomentTypes& moments) const;
+
+  data::ColumnKind kind_ = data::ColumnKind::record;
+  std::size_t rows_ = 0;
+  std::uint64_t scale_ = 0;  // For a time, these are the units in a second.
+  std::string_view valid_, numbers_, text_;
+  std::vector<std::string> names_;
+  std::vector<BatchColumn> parts_;
+  const types::Type* type_ = nullptr;  // It is set for a list, a map and a record.
+};
+
+}  // namespace m31::words

@@ -1,0 +1,188 @@
+#include "kernel/words/parquet/parquet_stream.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <utility>
+
+#include "kernel/data/codec.h"
+#include "kernel/vm/ops.h"
+
+namespace m31::words {
+
+struct ParquetStream::State final : ReaderState {
+  bool equals(const ReaderState& other, bool before_text) const override {
+    return before_text || is_in_text == static_cast<const State&>(other).is_in_text;
+  }
+  ParquetStream* open_at_start(ChunkReader input) const override {
+    return new ParquetStream(std::move(input), nullptr, moments);
+  }
+  RowStream* open(ChunkReader input) const override {
+    ParquetStream* const reader = open_at_start(std::move(input));
+    reader->take_over(*this, {});
+    reader->texts().stand_in(0, is_in_text);
+    return reader;
+  }
+  std::size_t guess_begin(std::string_view) const override { return 0; }
+  std::string encode() const override { return state_tag + codec::encode(*this); }
+
+  MomentTypes moments;
+  bool is_in_text = false;
+  auto fields() { return std::tie(moments, is_in_text); }
+};
+
+ParquetStream::ParquetStream(ChunkReader reader, vm::ColumnSource* columns, MomentTypes moments)
+    : texts_(new EachText(std::move(reader))), columns_(columns ? retained(*columns) : nullptr), moments_(moments) {}
+
+SharedState ParquetStream::decode_state(std::string_view bytes) {
+  auto state = std::make_shared<State>();
+  bytes.remove_prefix(1);
+  return codec::read(bytes, *state) && state->moments.date && state->moments.time ? state : nullptr;
+}
+
+SharedState ParquetStream::state() const {
+  auto state = std::make_shared<State>();
+  state->moments = moments_;
+  state->is_in_text = lines_ != nullptr;
+  return state;
+}
+
+void ParquetStream::take_over(const ReaderState& state, const ReadCounts&) {
+  lines_.reset();
+  if (static_cast<const State&>(state).is_in_text)
+    lines_ = std::make_unique<RecordSource>(ChunkReader(retained(*texts_).release()), false);
+}
+
+void ParquetStream::read_only(std::vector<std::string> names) {
+  if (const Counted<vm::ColumnSource> columns = std::move(columns_)) columns->select(std::move(names));
+}
+
+NativeStatus ParquetStream::read_type(NativeCall&, const types::Type*& row, bool& may_grow) {
+  row = row_type_;
+  may_grow = true;
+  return NativeStatus::done;
+}
+
+void ParquetStream::find_columns() {
+  std::vector<std::string> names = rows_.names();
+  keys_ = folder_keys_of(file_);
+  std::erase_if(keys_, [&](const FolderKey& key) { return std::ranges::count(rows_.names(), key.name) > 0; });
+  for (const FolderKey& key : keys_) names.push_back(key.name);
+  row_type_ = RowShape::of_cells(names).type();
+  wanted_.clear();
+}
+
+bool ParquetStream::read_rows(std::string_view bytes) {
+  std::string_view file;
+  std::uint64_t count = 0;
+  if (!data::read_sized(bytes, file) || !data::read_varint(bytes, earlier_rows_) || !data::read_varint(bytes, count) ||
+      !rows_.read(bytes, count) || !rows_.is_record())
+    return false;
+  const bool has_same_columns = row_type_ && file == file_ &&
+                                row_type_->names.size() == rows_.names().size() + keys_.size() &&
+                                std::ranges::equal(row_type_->names.first(rows_.names().size()), rows_.names());
+  file_ = file;
+  if (!has_same_columns) find_columns();
+  row_count_ = count;
+  return true;
+}
+
+NativeStatus ParquetStream::read_batch(NativeCall& call, std::string_view line) {
+  spent(call, line.size());
+  row_count_ = next_row_ = 0;
+  const bool is_whole = !line.empty() && data::read_batch_line(line.substr(1), batch_);
+  if (is_whole && line[0] == data::batch_failure_tag && !batch_.empty()) {
+    const bool is_missing = batch_[0] == static_cast<char>(ErrorKind::not_found);
+    return call.raise(is_missing ? ErrorKind::not_found : ErrorKind::bad_data, batch_.substr(1));
+  }
+  if (!is_whole || line[0] != data::batch_rows_tag || !read_rows(batch_))
+    return call.raise(ErrorKind::bad_data, "parquet: DuckDB has sent rows that cannot be decoded, or has ended early");
+  for (std::size_t i = 0; i < rows_.names().size(); ++i)
+    if (rows_.field(i).has_long_decimals())
+      vm::warn(call.fibril,
+               fmt::format("parquet: the column `{}` has a DECIMAL with more digits than a Float holds; it "
+                           "is rounded in arithmetic, and keeps all digits when it is printed or saved",
+                           rows_.names()[i]));
+  return NativeStatus::done;
+}
+
+// Returns `done` if the stream ends here, for good or at a cut.
+NativeStatus ParquetStream::answer_to(NativeCall& call, vm::ChunkSource::State state, bool can_stop) {
+  using enum vm::ChunkSource::State;
+  if (state == failed) return call.raise(texts_->failure());
+  if (state == again && !texts_->stops_at_cut(can_stop)) return NativeStatus::again;
+  return state == wait ? NativeStatus::blocked : NativeStatus::done;
+}
+
+NativeStatus ParquetStream::find_row(NativeCall& call, bool& found) {
+  using Source = vm::ChunkSource::State;
+  columns_.reset();
+  while (next_row_ == row_count_) {
+    if (call.fuel < 0) return NativeStatus::again;
+    if (!lines_) {
+      if (const Source state = texts_->begin(call.fibril); state != Source::ready) return answer_to(call, state, true);
+      lines_ = std::make_unique<RecordSource>(ChunkReader(retained(*texts_).release()), false);
+    }
+    switch (lines_->next(call.fibril, line_ends_)) {
+      case RecordSource::Step::some:
+        if (const NativeStatus status = read_batch(call, lines_->record()); status != NativeStatus::done) return status;
+        break;
+      case RecordSource::Step::end:
+        lines_.reset();
+        break;
+      case RecordSource::Step::wait:
+        return NativeStatus::blocked;
+      case RecordSource::Step::again:
+        return answer_to(call, Source::again, lines_->is_between_records());
+      case RecordSource::Step::failed:
+        return call.raise(lines_->failure());
+      case RecordSource::Step::too_long:
+        return call.raise(ErrorKind::limit_exceeded, "parquet: a row is larger than 64 MiB");
+    }
+  }
+  --call.fuel;
+  ++next_row_;
+  found = true;
+  return NativeStatus::done;
+}
+
+Slot ParquetStream::make_row(vm::Heap& heap) const {
+  const vm::Root row(heap, vm::make_row_record(heap, row_type_));
+  const std::size_t own = rows_.names().size();
+  for (std::uint32_t i = 0; i < own + keys_.size(); ++i) {
+    const Slot cell =
+        i < own ? rows_.field(i).make(heap, next_row_ - 1, moments_) : boxed_cell(heap, keys_[i - own].cell());
+    vm::field_slot(row.get(), i) = cell;
+  }
+  return vm::make_box(heap, row_type_->id, row.get(), true);
+}
+
+NativeStatus ParquetStream::next(NativeCall& call) {
+  bool found = false;
+  if (const NativeStatus status = find_row(call, found); status != NativeStatus::done) return status;
+  call.args[1] = found;
+  return done(call, found ? make_row(call.heap) : 0);
+}
+
+NativeStatus ParquetStream::next_row(NativeCall& call, std::span<const std::string> wanted, Row& row) {
+  if (columns_) read_only({wanted.begin(), wanted.end()});
+  bool found = false;
+  if (const NativeStatus status = find_row(call, found); status != NativeStatus::done) return status;
+  row = found ? Row::cells : Row::end;
+  if (!found) return NativeStatus::done;
+  for (std::size_t i = wanted_.size(); i < wanted.size(); ++i)
+    wanted_.push_back(types::field_index(row_type_, wanted[i]));
+  cells_.resize(wanted.size());
+  const auto own = static_cast<int>(rows_.names().size());
+  for (std::size_t i = 0; i < wanted.size(); ++i) {
+    if (wanted_[i] >= own) {
+      cells_[i] = keys_[wanted_[i] - own].cell();
+    } else if (wanted_[i] < 0 || !rows_.field(wanted_[i]).read_cell(next_row_ - 1, cells_[i])) {
+      row = Row::whole;
+      return done(call, make_row(call.heap));
+    }
+  }
+  return NativeStatus::done;
+}
+
+}  // namespace m31::words

@@ -1,0 +1,63 @@
+// ParquetStream: the rows of Parquet files, made from the batches of columns that the host's DuckDB sends
+// (kernel/data/column_batch.h). The keys in the folders of a file are further columns.
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <memory>
+#include <optional>
+#include <span>
+#include <string>
+#include <vector>
+
+#include "kernel/vm/column_source.h"
+#include "kernel/words/parquet/batch_column.h"
+#include "kernel/words/saving/folder_keys.h"
+#include "kernel/words/streams/record_stream.h"
+
+namespace m31::words {
+
+class ParquetStream final : public RowStream {
+ public:
+  // `columns` is the source of `reader`, or null if the batches have been asked for already.
+  ParquetStream(ChunkReader reader, vm::ColumnSource* columns, MomentTypes moments);
+
+  NativeStatus next(NativeCall& call) override;
+  NativeStatus next_row(NativeCall& call, std::span<const std::string> wanted, Row& row) override;
+  std::span<const Cell> cells() const override { return cells_; }
+  NativeStatus read_type(NativeCall& call, const types::Type*& row, bool& may_grow) override;
+  void read_only(std::vector<std::string> names) override;
+  std::string_view file_name() const override { return file_; }
+  std::int64_t line() const override { return static_cast<std::int64_t>(earlier_rows_ + next_row_); }  // It is the row.
+  EachText& texts() override { return *texts_; }
+  SharedState state() const override;
+  ReadCounts counts() const override { return {}; }
+  void take_over(const ReaderState& state, const ReadCounts& counts) override;
+  static constexpr char state_tag = 'p';
+  static SharedState decode_state(std::string_view bytes);  // Returns null if they are malformed.
+
+ private:
+  struct State;
+  NativeStatus find_row(NativeCall& call, bool& found);
+  NativeStatus answer_to(NativeCall& call, vm::ChunkSource::State state, bool can_stop);
+  NativeStatus read_batch(NativeCall& call, std::string_view line);
+  bool read_rows(std::string_view bytes);
+  void find_columns();
+  Slot make_row(vm::Heap& heap) const;
+
+  const Counted<EachText> texts_;
+  Counted<vm::ColumnSource> columns_;  // It is null once it has been read from.
+  const MomentTypes moments_;
+  std::unique_ptr<RecordSource> lines_;
+  LineEnds line_ends_;
+
+  std::string batch_, file_;
+  BatchColumn rows_;
+  std::uint64_t earlier_rows_ = 0, row_count_ = 0, next_row_ = 0;
+  std::vector<FolderKey> keys_;
+  const types::Type* row_type_ = nullptr;  // It has the fields of `rows_`, and then the keys.
+  std::vector<int> wanted_;                // These are the fields that next_row is asked for, or -1 for a missing one.
+  std::vector<Cell> cells_;
+};
+
+}  // namespace m31::words
