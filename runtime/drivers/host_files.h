@@ -35,6 +35,13 @@ std::expected<void, Failure> write_whole(const std::string& path, std::string_vi
 std::expected<void, Failure> write_whole_from(const std::string& path, const Fd& source);
 // Returns a file without a name, in which the contents of `path` can be collected. In write_file.cc.
 std::expected<Fd, Failure> open_draft(const std::string& path);
+// The same, but where the file system allows it, publish_draft can give this one a name in place of copying it.
+std::expected<Fd, Failure> open_linkable_draft(const std::string& path);
+// Does what write_whole_from does. REQUIRES: `draft` comes from open_linkable_draft.
+std::expected<void, Failure> publish_draft(const std::string& path, const Fd& draft);
+// Returns a file without a name in $TMPDIR, or else in /tmp, or in /var/tmp if /tmp is memory. In write_file.cc.
+std::expected<Fd, Failure> open_scratch_file();
+Failure scratch_failure(int error);   // It names that folder.
 
 // In one write where that is possible, so that lines of several writers do not mix. In write_file.cc.
 std::expected<void, Failure> append_to(const std::string& path, std::string_view bytes);

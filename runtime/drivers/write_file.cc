@@ -3,8 +3,10 @@
 // that the next writer of the same file takes over.
 #include <errno.h>
 #include <fcntl.h>
+#include <linux/magic.h>
 #include <sys/file.h>
 #include <sys/stat.h>
+#include <sys/statfs.h>
 #include <unistd.h>
 
 #include <atomic>
@@ -79,10 +81,8 @@ int move_over(const std::string& aside, const std::string& path) {
   return error;
 }
 
-// `old`: of the file that is replaced, or null. Nothing: files have names here.
-std::optional<int> write_nameless(const std::string& path, const Fill& fill, const Status* old) {
-  Fd fd(open(folder_of(path).c_str(), O_TMPFILE | O_WRONLY | O_CLOEXEC, old ? 0600 : 0666));
-  if (!fd.is_open()) return std::nullopt;
+// `old`: of the file that is replaced, or null. Nothing: this file cannot be given a name there.
+std::optional<int> fill_and_name(const Fd& fd, const std::string& path, const Fill& fill, const Status* old) {
   if (old) take_after(fd.get(), *old);
   if (const int error = write_whole_to(fd.get(), fill)) return error;
   int error = old ? EEXIST : name_file(fd.get(), path);
@@ -95,6 +95,13 @@ std::optional<int> write_nameless(const std::string& path, const Fill& fill, con
   }
   if (error) return std::nullopt;
   return aside.empty() ? 0 : move_over(aside, path);
+}
+
+// `draft` has the contents already, or is null.
+std::optional<int> write_nameless(const std::string& path, const Fill& fill, const Status* old, const Fd* draft) {
+  if (const auto done = draft ? fill_and_name(*draft, path, with_bytes({}), old) : std::nullopt) return done;
+  const Fd fd(open(folder_of(path).c_str(), O_TMPFILE | O_WRONLY | O_CLOEXEC, old ? 0600 : 0666));
+  return fd.is_open() ? fill_and_name(fd, path, fill, old) : std::nullopt;
 }
 
 // A file beside `path` that nobody else writes, be it what a killed writer has left.
@@ -137,7 +144,7 @@ std::string followed(const std::string& path) {
   return resolved ? resolved.get() : path;
 }
 
-std::expected<void, Failure> replace_file(const std::string& given, const Fill& fill) {
+std::expected<void, Failure> replace_file(const std::string& given, const Fill& fill, const Fd* draft = nullptr) {
   const std::string path = followed(given);
   Status old{};
   const bool is_there = lstat(path.c_str(), &old) == 0;
@@ -146,12 +153,25 @@ std::expected<void, Failure> replace_file(const std::string& given, const Fill& 
     error = write_in_place(path, fill);
   else if (is_there && access(path.c_str(), W_OK) != 0)
     error = errno;
-  else if (const auto done = write_nameless(path, fill, is_there ? &old : nullptr))
+  else if (const auto done = write_nameless(path, fill, is_there ? &old : nullptr, draft))
     error = *done;
   else
     error = write_named(path, fill, is_there ? &old : nullptr);
   if (error) return std::unexpected(file_failure("write", given, error));
   return {};
+}
+
+Fd open_unlinked(const std::string& folder) {
+  std::string name = folder + "/.m31-draft-XXXXXX";
+  Fd file(mkostemp(name.data(), O_CLOEXEC));
+  return file.is_open() && unlink(name.c_str()) == 0 ? std::move(file) : Fd();
+}
+
+std::string scratch_folder() {
+  if (const char* const named = std::getenv("TMPDIR"); named && *named) return named;
+  struct statfs system {};
+  const bool is_memory = statfs("/tmp", &system) == 0 && system.f_type == TMPFS_MAGIC;
+  return is_memory && access("/var/tmp", W_OK) == 0 ? "/var/tmp" : "/tmp";
 }
 
 }  // namespace
@@ -177,11 +197,37 @@ std::expected<void, Failure> write_whole_from(const std::string& path, const Fd&
 std::expected<Fd, Failure> open_draft(const std::string& path) {
   const char* const temporary = std::getenv("TMPDIR");
   for (const std::string& folder : {folder_of(followed(path)), std::string(temporary ? temporary : "/tmp")}) {
-    std::string name = folder + "/.m31-draft-XXXXXX";
-    if (Fd draft(mkostemp(name.data(), O_CLOEXEC)); draft.is_open() && unlink(name.c_str()) == 0) return draft;
+    if (Fd draft = open_unlinked(folder); draft.is_open()) return draft;
     if (errno == ENOENT || errno == ENOTDIR) break;
   }
   return std::unexpected(file_failure("write", path, errno));
+}
+
+std::expected<Fd, Failure> open_linkable_draft(const std::string& path) {
+  // The folder of a device or a pipe, such as /dev, is no place for the contents.
+  if (Status old{}; stat(path.c_str(), &old) == 0 && !S_ISREG(old.st_mode)) return open_scratch_file();
+  if (Fd draft(open(folder_of(followed(path)).c_str(), O_TMPFILE | O_RDWR | O_CLOEXEC, 0666)); draft.is_open())
+    return draft;
+  return open_draft(path);
+}
+
+std::expected<void, Failure> publish_draft(const std::string& path, const Fd& draft) {
+  return replace_file(
+      path, [&](int fd) { return copy_all(draft.get(), fd); }, &draft);
+}
+
+std::expected<Fd, Failure> open_scratch_file() {
+  Fd file(open(scratch_folder().c_str(), O_TMPFILE | O_RDWR | O_EXCL | O_CLOEXEC, 0600));
+  if (!file.is_open()) file = open_unlinked(scratch_folder());
+  if (!file.is_open()) return std::unexpected(scratch_failure(errno));
+  return file;
+}
+
+Failure scratch_failure(int error) {
+  return {ErrorKind::io_error,
+          "cannot use a scratch file in " + scratch_folder() + ": " + system_message(error) +
+              "; set TMPDIR to a folder with enough free space",
+          error};
 }
 
 }  // namespace m31::runtime

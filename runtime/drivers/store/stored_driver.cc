@@ -291,6 +291,17 @@ Reply StoredDriver::write(const Call& call, const std::string& path, std::string
   return Datum();
 }
 
+std::expected<std::unique_ptr<store::FileWriter>, Failure> StoredDriver::begin_file(const Call& call, std::string_view written) {
+  const std::string path = stored_path(written);
+  if (auto right = check_path(path); !right) return std::unexpected(right.error());
+  auto here = files(true);
+  if (!here) return std::unexpected(here.error());
+  (void)(*here)->sweep();
+  auto writer = std::make_unique<store::FileWriter>(**here);
+  writer->begin(path, author_of(call));
+  return writer;
+}
+
 Reply StoredDriver::remove(std::string_view written) {
   auto pattern = pattern_of(written);
   if (!pattern) return std::unexpected(pattern.error());

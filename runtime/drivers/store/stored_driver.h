@@ -24,6 +24,10 @@
 #include "runtime/drivers/store/store_source.h"
 #include "runtime/drivers/store/stored_source.h"
 
+namespace m31::store {
+class FileWriter;
+}
+
 namespace m31::runtime {
 
 class StoredDriver final : public Driver {
@@ -44,6 +48,9 @@ class StoredDriver final : public Driver {
   void open_flow(std::string pattern, data::Datum labels, FlowAnswer answer);
   // The same for these files, of which a missing one is empty. Blocks.
   std::expected<OpenedFlow, Failure> reopen_flow(std::span<const std::string> paths);
+
+  // Returns a writer that has begun the file at this path, for the author of the call. Blocks.
+  std::expected<std::unique_ptr<store::FileWriter>, Failure> begin_file(const Call& call, std::string_view written);
 
   // The text of a stored module, for who checks programs. Blocks.
   std::expected<std::optional<std::string>, Failure> text_of(const std::string& path, std::size_t bytes_max);

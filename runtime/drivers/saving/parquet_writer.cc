@@ -1,0 +1,125 @@
+#include "runtime/drivers/saving/parquet_writer.h"
+
+#include <sys/epoll.h>
+
+#include <cerrno>
+
+#include "kernel/words/streams/text_stream.h"
+#include "runtime/drivers/parquet/parquet_source.h"
+#include "runtime/plugins/duck/duck_frames.h"
+
+namespace m31::runtime {
+namespace {
+
+constexpr std::size_t answer_bytes_max = std::size_t{2} << 20;
+
+}  // namespace
+
+// Callbacks on the I/O thread fill this in. The program ends with it.
+struct ParquetWriter::Program {
+  words::Counted<ProgramHold> hold;
+  Failure failure;  // Its message is empty until the program has failed.
+  std::string answers;
+  bool has_answered_all = false, is_sending = false;
+
+  // The program stops reading unless its output is read too, so that has a fibril of its own.
+  static void listen(NativeFibril& self, const std::weak_ptr<Program>& weak, const Fd& output,
+                     const std::function<void()>& wake) {
+    for (Wake reason = Wake::ready; reason != Wake::cancelled;) {
+      std::shared_ptr<Program> program = weak.lock();
+      if (!program) return;
+      const std::size_t before = program->answers.size();
+      program->answers.resize(before + pipe_step_bytes);
+      const ssize_t got = ::read(output.get(), program->answers.data() + before, pipe_step_bytes);
+      program->has_answered_all = got == 0 || (got < 0 && errno != EAGAIN && errno != EINTR);
+      program->answers.resize(before + static_cast<std::size_t>(std::max<ssize_t>(got, 0)));
+      wake();
+      if (program->has_answered_all) return;
+      const bool is_full = program->answers.size() > 2 * answer_bytes_max;
+      program.reset();
+      reason = is_full ? self.sleep_until(deadline_after(std::chrono::milliseconds(10)))
+                       : self.await_fd(output.get(), EPOLLIN);
+    }
+  }
+};
+
+ParquetWriter::ParquetWriter(const SaveContext& context, ShDriver& programs, std::string path)
+    : context_(context), path_(std::move(path)), program_(std::make_shared<Program>()) {
+  programs.open(duck_command("--write"), context.sandbox, [program = program_, wake = context.waker()](auto opened) {
+    if (opened) {
+      (*opened)->collect_errors();
+      program->hold.reset(new ProgramHold(*opened));
+    } else {
+      program->failure = opened.error();
+    }
+    wake();
+  });
+  context.wait_until([&] { return program_->hold || !program_->failure.message.empty(); });
+  if (!program_->hold) throw program_->failure;
+  context.io.fibrils().start(
+      [weak = std::weak_ptr(program_), output = program_->hold->program().take_pipe(false),
+       wake = context.waker()](NativeFibril& self) { Program::listen(self, weak, output, wake); });
+  receive_until([&] { return is_ready_; });
+}
+
+void ParquetWriter::fail_with_verdict() {
+  program_->hold->program().await_verdict([program = program_, wake = context_.waker()](const Reply& verdict) {
+    program->failure = verdict ? Failure{ErrorKind::io_error, "DuckDB has ended early"} : verdict.error();
+    wake();
+  });
+  context_.wait_until([&] { return !program_->failure.message.empty(); });
+  program_->failure.message.insert(0, "cannot write " + path_ + ": ");
+  throw program_->failure;
+}
+
+// Returns false if no whole frame has arrived.
+bool ParquetWriter::take_frame() {
+  std::string& answers = program_->answers;
+  if (answers.size() < duck_frame_head_bytes) return false;
+  const std::size_t size = duck_frame_size(answers.data());
+  if (size > answer_bytes_max)
+    throw Failure{ErrorKind::io_error, "cannot write " + path_ + ": DuckDB's answer is malformed"};
+  if (answers.size() < duck_frame_head_bytes + size) return false;
+  const auto tag = static_cast<DuckFrame>(answers[0]);
+  const std::string contents = answers.substr(duck_frame_head_bytes, size);
+  answers.erase(0, duck_frame_head_bytes + size);
+  if (tag == DuckFrame::failure)
+    throw Failure{is_ready_ ? ErrorKind::io_error : ErrorKind::not_found, "cannot write " + path_ + ": " + contents};
+  if (tag == DuckFrame::data && draft_) draft_->write(contents);
+  if (tag == DuckFrame::end_of_data) draft_ = nullptr;
+  is_ready_ = true;
+  return true;
+}
+
+void ParquetWriter::receive_until(const std::function<bool()>& is_done) {
+  context_.wait_until([&] {
+    while (take_frame()) continue;
+    if (program_->has_answered_all) fail_with_verdict();
+    return is_done();
+  });
+}
+
+// If the program has stopped reading, its answer says why.
+void ParquetWriter::send(const std::string& frame) {
+  receive_until([&] { return !program_->is_sending; });
+  program_->is_sending = true;
+  program_->hold->program().write(data::Text(frame),
+                                  [weak = std::weak_ptr(program_), wake = context_.waker()](const Reply& sent) {
+                                    if (const auto program = weak.lock()) program->is_sending = !sent;
+                                    wake();
+                                  });
+}
+
+void ParquetWriter::begin(const std::string& query, DraftFile& to) {
+  draft_ = &to;
+  send(duck_frame(DuckFrame::query, query));
+}
+
+void ParquetWriter::add(std::string_view lines) { send(duck_frame(DuckFrame::data, lines)); }
+
+void ParquetWriter::end() {
+  send(duck_frame(DuckFrame::end_of_data));
+  receive_until([&] { return draft_ == nullptr; });
+}
+
+}  // namespace m31::runtime

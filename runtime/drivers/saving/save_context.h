@@ -1,0 +1,48 @@
+// SaveContext: how the native fibril that writes the files of one `host.save` waits. Everything in this folder runs in
+// that fibril, and reports an error by throwing a Failure.
+#pragma once
+
+#include <functional>
+#include <memory>
+
+#include "kernel/vm/flow_threads.h"
+#include "runtime/drivers/driver.h"
+#include "runtime/io/io_thread.h"
+
+namespace m31::runtime {
+
+// The processor time of this thread is charged to the sandbox, which may be null, for as long as this lives.
+class ChargedTime {
+ public:
+  explicit ChargedTime(Sandbox* sandbox);
+  ~ChargedTime();
+  ChargedTime(const ChargedTime&) = delete;
+
+ private:
+  Sandbox* const sandbox_;
+  const std::int64_t began_ns_;
+};
+
+struct SaveContext {
+  NativeFibril& self;
+  IoThread& io;
+  vm::FlowThreads& threads;
+  std::shared_ptr<Sandbox> sandbox;  // It may be null.
+
+  // Runs a short job that may wait for the disk. What it throws is thrown here.
+  void block(const std::function<void()>& job) const;
+  // Runs a job on one of the node's threads. Afterwards `then` runs on the I/O thread, and the fibril is woken.
+  void compute(std::function<void()> job, std::function<void()> then) const;
+  void wait_until(const std::function<bool()>& is_done) const;
+  // Returns what wakes the fibril, if it still lives. It has to be called on the I/O thread.
+  std::function<void()> waker() const;
+};
+
+// Returns the value, or throws the failure.
+template <class Value>
+Value or_throw(std::expected<Value, Failure> result) {
+  if (!result) throw std::move(result.error());
+  if constexpr (!std::is_void_v<Value>) return std::move(*result);
+}
+
+}  // namespace m31::runtime

@@ -1,0 +1,76 @@
+#include "runtime/drivers/saving/save_job.h"
+
+#include <new>
+#include <optional>
+#include <utility>
+
+#include "kernel/data/codec.h"
+#include "runtime/drivers/saving/part_writer.h"
+
+namespace m31::runtime {
+
+// Only the I/O thread uses it.
+struct SaveJob::Mailbox {
+  data::Text part;
+  bool is_last = false;
+  Answer answer;  // It is set while a call waits.
+  std::weak_ptr<NativeFibril> fibril;
+  std::optional<Reply> outcome;
+
+  void answer_with(const Reply& reply) {
+    if (answer) std::exchange(answer, nullptr)(reply);
+  }
+
+  void write_parts(const SaveContext& context, PartWriter& writer) {
+    for (bool was_last = false; !was_last;) {
+      context.wait_until([&] { return answer != nullptr; });
+      const data::Text bytes = std::move(part);
+      was_last = is_last;
+      if (!was_last) answer_with(data::Datum());
+      writer.add(codec::decode<words::SavedPart>(bytes.view()).value_or(words::SavedPart()));
+    }
+    writer.finish();
+  }
+
+  void run(NativeFibril& self, Means means) {
+    const SaveContext context{self, means.io, means.threads, means.sandbox};
+    auto writer = std::make_unique<PartWriter>(context, std::move(means.target), means.programs);
+    Reply reply;
+    try {
+      write_parts(context, *writer);
+    } catch (const Failure& failure) {
+      reply = std::unexpected(failure);
+    } catch (const std::bad_alloc&) {
+      reply = std::unexpected(Failure{ErrorKind::limit_exceeded, "there is not enough memory to write the file"});
+    }
+    writer->end_program();
+    self.run_blocking(means.io.pool(), [&] { writer.reset(); });  // Freeing a large draft waits for the disk.
+    answer_with(*(outcome = reply));
+  }
+};
+
+SaveJob::SaveJob(Means means) : io_(means.io), mailbox_(std::make_shared<Mailbox>()) {
+  io_.post([mailbox = mailbox_, means = std::move(means)]() mutable {
+    IoThread& io = means.io;
+    mailbox->fibril = io.fibrils().start(
+        [mailbox, means = std::move(means)](NativeFibril& self) mutable { mailbox->run(self, std::move(means)); });
+  });
+}
+
+SaveJob::~SaveJob() {
+  io_.post([mailbox = mailbox_] {
+    if (const auto fibril = mailbox->fibril.lock()) fibril->cancel();
+  });
+}
+
+void SaveJob::add(data::Text part, bool is_last, Answer answer) {
+  io_.post([mailbox = mailbox_, part = std::move(part), is_last, answer = std::move(answer)] {
+    if (mailbox->outcome) return answer(*mailbox->outcome);
+    mailbox->part = part;
+    mailbox->is_last = is_last;
+    mailbox->answer = answer;
+    if (const auto fibril = mailbox->fibril.lock()) fibril->wake();
+  });
+}
+
+}  // namespace m31::runtime

@@ -1,0 +1,36 @@
+// SaveJob: the writing side of one `host.save` or `fs.save`. The program's fibril holds it by a handle. When that is
+// dropped, by an error, Ctrl-C or a kill, the job ends, and its drafts vanish.
+#pragma once
+
+#include <memory>
+
+#include "kernel/words/streams/text_stream.h"
+#include "runtime/drivers/saving/save_target.h"
+#include "runtime/drivers/sh/sh_driver.h"
+
+namespace m31::runtime {
+
+class SaveJob final : public words::NativeObject {
+ public:
+  struct Means {
+    IoThread& io;
+    vm::FlowThreads& threads;
+    ShDriver& programs;
+    std::shared_ptr<SaveTarget> target;
+    std::shared_ptr<Sandbox> sandbox;  // The work is charged to it. It may be null.
+  };
+  explicit SaveJob(Means means);
+  ~SaveJob() override;
+
+  // `part` is an encoded words::SavedPart. The answer comes once the job has begun with it, so that the program can
+  // make the next one meanwhile. For the last part it comes when the files are there. REQUIRES: all earlier calls were
+  // answered.
+  void add(data::Text part, bool is_last, Answer answer);
+
+ private:
+  struct Mailbox;
+  IoThread& io_;
+  const std::shared_ptr<Mailbox> mailbox_;
+};
+
+}  // namespace m31::runtime
