@@ -238,8 +238,8 @@ class Influence {
 }  // namespace
 
 bool changes_stored_data(std::string_view operation) {
-  constexpr std::string_view beginnings[] = {"fs.put",     "fs.invoke",    "fs.delete",
-                                             "fs.unlabel", "stored.write", "stored.remove"};
+  constexpr std::string_view beginnings[] = {"fs.put",       "fs.invoke",     "fs.delete",  "fs.unlabel",
+                                             "stored.write", "stored.remove", "stored.save"};
   return operation == "fs.label" || operation == "fs.labelAny" || operation == "fs.labelFile" ||
          std::ranges::any_of(beginnings, [&](std::string_view each) { return operation.starts_with(each); });
 }

@@ -85,6 +85,7 @@ OperationKind kind_of_operation(std::string_view name, const vm::HostCall& call)
   // The checkpoint before the first part stays the fibril's last one, because it holds the unfinished file from then
   // on.
   if (name == "host.writePart" && vm::list_count(call.args[2]) == 0) return OperationKind::at_most_once;
+  if ((name == "host.save" || name == "stored.save") && call.args[4] == 0) return OperationKind::at_most_once;
   if (!name.starts_with("http.send")) return OperationKind::repeatable;
   const std::string_view method = vm::text_of(vm::field_slot(call.args[1], 0));
   return method == "GET" || method == "HEAD" ? OperationKind::download : OperationKind::at_most_once;

@@ -51,6 +51,8 @@ class FibrilHost final : public vm::Host {
   data::MakeJsonParser json_parser_maker() override;
   vm::FlowThreads* flow_threads(const vm::Fibril& fibril) override;
   std::shared_ptr<vm::MapperProxies> mapper_proxies(const vm::Fibril& fibril, const vm::ChunkSource& source) override;
+  std::shared_ptr<vm::Scratch> scratch(vm::Fibril& fibril) override;
+  vm::ColumnSource* open_parquet(vm::Fibril& fibril, vm::ChunkSource& files) override;
 
   bool tell_failure(FibrilRecord& fibril);     // whether somebody had asked for it. REQUIRES: in a sandbox
   static std::string track_in(Sandbox* sandbox, FibrilRecord* parent);   // of a fibril that begins there; empty: nobody records or replays
@@ -120,6 +122,7 @@ class FibrilHost final : public vm::Host {
   Call question_of(vm::HostCall& call, std::string_view name);   // without its arguments
   void ask_driver(Driver& driver, FibrilRecord& fibril, Call question);
   vm::HostStatus write_part(vm::HostCall& call);
+  vm::HostStatus save_part(vm::HostCall& call, std::string_view name);   // host_saving.cc
   vm::HostStatus open_files(vm::HostCall& call);
   FlowOpened await_flow(vm::HostCall& call, std::string_view capability);   // The fibril waits until the result is called.
   vm::HostStatus open_stored(vm::HostCall& call);

@@ -49,7 +49,7 @@ using vm::HostStatus;
 namespace {
 
 enum class Builtin : std::uint8_t {
-  args, begin, bytecode, cd, clock_now, clock_ticks, clone, duck, existed, exit, files, flush, info, inspect, move, objects, observe, pause, policy, print, progress, random_float, random_int, records, script, seal, secret, show,
+  args, begin, bytecode, cd, clock_now, clock_ticks, clone, duck, existed, exit, files, flush, info, inspect, move, objects, observe, pause, policy, print, progress, random_float, random_int, records, save, script, seal, secret, show,
   sh_close, sh_flow, sh_keep, sh_lines, sh_start, sh_status, sh_stop, sh_write, sleep, snapshot, stdin_, stop, stored_files, stored_import, trace, write, write_part
 };
 
@@ -61,7 +61,8 @@ constexpr BuiltinName builtins[] = {           // sorted by name
     {"clock.now", Builtin::clock_now}, {"clock.ticks", Builtin::clock_ticks},   {"fs.begin", Builtin::begin},
     {"fs.delete", Builtin::write},     {"fs.flush", Builtin::flush},            {"fs.history", Builtin::records}, {"fs.historyAny", Builtin::records},
     {"fs.invoke", Builtin::write},     {"fs.pause", Builtin::pause},            {"fs.put", Builtin::write},              {"fs.records", Builtin::records},
-    {"host.files", Builtin::files},    {"host.filesOf", Builtin::files},        {"host.secretEnv", Builtin::seal},
+    {"host.files", Builtin::files},    {"host.filesOf", Builtin::files},        {"host.save", Builtin::save},
+    {"host.secretEnv", Builtin::seal},
     {"host.secretFile", Builtin::seal}, {"host.writePart", Builtin::write_part},
     {"http.files", Builtin::objects},
     {"print", Builtin::print},         {"print.clear", Builtin::show},          {"print.error", Builtin::show}, {"print.page", Builtin::show},
@@ -78,7 +79,7 @@ constexpr BuiltinName builtins[] = {           // sorted by name
     {"shell.bytecode", Builtin::bytecode}, {"shell.cd", Builtin::cd}, {"shell.exit", Builtin::exit}, {"shell.info", Builtin::info},
     {"shell.setBinding", Builtin::show}, {"shell.setKeymap", Builtin::show}, {"shell.setTables", Builtin::show}, {"shell.stop", Builtin::stop},
     {"stdin", Builtin::stdin_},        {"stdin.secretAsk", Builtin::seal},
-    {"stored.files", Builtin::stored_files}, {"stored.import", Builtin::stored_import},
+    {"stored.files", Builtin::stored_files}, {"stored.import", Builtin::stored_import}, {"stored.save", Builtin::save},
     {"sys.adoptPlan", Builtin::policy}, {"sys.anchor", Builtin::move},     {"sys.args", Builtin::args},
     {"sys.channels", Builtin::inspect}, {"sys.clone", Builtin::clone}, {"sys.disks", Builtin::observe},
     {"sys.existed", Builtin::existed}, {"sys.fibrils", Builtin::inspect},     {"sys.inspect", Builtin::inspect},
@@ -280,6 +281,7 @@ HostStatus FibrilHost::do_operation(HostCall& call, std::string_view name, bool 
     }
     case Builtin::files: return open_files(call);
     case Builtin::write_part: return write_part(call);
+    case Builtin::save: return save_part(call, name);
     case Builtin::objects: return open_objects(call);
     case Builtin::records: return open_space(call, name, may_be_stale);
     case Builtin::stored_files: return open_stored(call);

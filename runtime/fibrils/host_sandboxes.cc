@@ -72,7 +72,7 @@ std::string_view as_written(std::string_view operation) {
 // An operation, and one that it would bypass: who has put a function in the place of that counts on seeing all requests, or all changes.
 constexpr std::pair<std::string_view, std::string_view> bypasses[] = {
     {"http.send", "http.req"}, {"host.sql", "host.read"},  {"host.append", "host.write"}, {"host.mkdir", "host.write"}, {"host.remove", "host.write"},
-    {"host.filesOf", "host.files"}, {"host.writePart", "host.write"},
+    {"host.filesOf", "host.files"}, {"host.writePart", "host.write"}, {"host.save", "host.write"}, {"stored.save", "stored.write"},
     {"fs.delete", "fs.put"},   {"fs.delete", "fs.invoke"}, {"fs.deleteIf", "fs.put"},     {"fs.deleteIf", "fs.invoke"}, {"fs.deleteIf", "fs.delete"},
     {"fs.putIf", "fs.put"},    {"fs.invokeIf", "fs.invoke"}, {"fs.count", "fs.search"},   {"fs.version", "fs.get"},
     {"sh.runFor", "sh.run"},   {"sh.runFor", "sh.text"}, {"http.files", "http.req"}, {"http.files", "http.send"},
@@ -264,6 +264,7 @@ HostStatus FibrilHost::admit(HostCall& call, std::string_view operation, bool& i
       data::encode(call.types[0], vm::read(call.types[0], call.args[0]), shown);
       return charge(Resource::output, shown.size(), last);
     }
+    if (operation == "stored.save") return charge(Resource::store, vm::text_of(call.args[2]).size(), last);
     if (capability == "fs" && fibril.sandbox->least(Resource::store) != INT64_MAX) {
       std::string written;
       for (std::uint32_t i = 0; i < call.arg_count; ++i) data::encode(call.types[i], vm::read(call.types[i], call.args[i]), written);

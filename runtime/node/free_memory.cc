@@ -23,13 +23,16 @@ void limit_memory(std::size_t bytes_max, bool heeds_machine) {
   process_bytes_max.store(bytes_max);
 }
 
-bool has_free_memory(std::size_t bytes) {
+bool has_free_memory(std::size_t bytes) { return bytes <= free_memory_bytes(); }
+
+std::size_t free_memory_bytes() {
+  std::uint64_t allowed = SIZE_MAX;
   if (const std::size_t bytes_max = process_bytes_max.load()) {
     const SmallFile pages("/proc/self/statm");
     const std::uint64_t resident = pages.number(" ");  // the second
     const auto page_bytes = static_cast<std::uint64_t>(::sysconf(_SC_PAGESIZE));
-    const bool fits = resident == unknown_amount || bytes <= bytes_max - std::min(bytes_max, resident * page_bytes);
-    if (!fits || !limit_heeds_machine.load()) return fits;
+    if (resident != unknown_amount) allowed = bytes_max - std::min(bytes_max, resident * page_bytes);
+    if (!limit_heeds_machine.load()) return allowed;
   }
   static const ControlGroups groups;
   const SmallFile machine("/proc/meminfo");
@@ -37,7 +40,7 @@ bool has_free_memory(std::size_t bytes) {
   std::uint64_t left = groups.free_memory_bytes();
   if (available_kib != unknown_amount)
     left = std::min(left, 1024 * (available_kib + (swap_kib == unknown_amount ? 0 : swap_kib)));
-  return bytes <= left - left / 16;  // for what is taken unasked, here and elsewhere
+  return std::min(allowed, left - left / 16);  // for what is taken unasked, here and elsewhere
 }
 
 }  // namespace m31::runtime

@@ -9,6 +9,8 @@ namespace m31::runtime {
 
 // Whether `bytes` more can be used. True where nothing is known. Takes some tens of microseconds. Thread: any.
 bool has_free_memory(std::size_t bytes);
+// Returns the most for which that holds.
+std::size_t free_memory_bytes();
 // From now on it is this process that may have so much in all, whatever the machine has left, unless it
 // `heeds_machine`.
 void limit_memory(std::size_t bytes_max, bool heeds_machine = false);

@@ -29,8 +29,8 @@ static_assert(std::ranges::is_sorted(of_a_space));
 // the whole store, and a new rule could override one that keeps the files on certain members.
 constexpr std::string_view of_files[] = {
     "fs.labelFile", "fs.labelsFile", "fs.unlabelFile", "host.append", "host.exists", "host.files", "host.filesOf", "host.list", "host.mkdir", "host.mtime",
-    "host.read", "host.readBytes", "host.remove", "host.secretFile", "host.size", "host.sized", "host.sql", "host.write", "host.writePart", "stored.exists",
-    "stored.files", "stored.list", "stored.read", "stored.readBytes", "stored.remove", "stored.where", "stored.write",
+    "host.read", "host.readBytes", "host.remove", "host.save", "host.secretFile", "host.size", "host.sized", "host.sql", "host.write", "host.writePart",
+    "stored.exists", "stored.files", "stored.list", "stored.read", "stored.readBytes", "stored.remove", "stored.save", "stored.where", "stored.write",
 };
 static_assert(std::ranges::is_sorted(of_files));
 // These reach no record by themselves.

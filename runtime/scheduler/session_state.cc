@@ -100,6 +100,7 @@ SessionState::Progress SessionState::progress() {
     if (is_records != all.is_records) continue;
     all.done += flow->done.load(std::memory_order_relaxed);
     all.total += flow->total;
+    if (all.activity.empty()) all.activity = flow->activity;
     if (all.traffic.empty()) all.traffic = flow->traffic.text(2);
     is_known = is_known && flow->total > 0;
   }

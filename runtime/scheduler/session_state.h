@@ -118,6 +118,7 @@ struct SessionState {
     std::size_t flows = 0;                       // that are being read now
     bool is_records = false;                     // what they have, else bytes
     std::uint64_t done = 0, total = 0;           // total 0: not known
+    std::string_view activity;                   // See Flow.
     std::string traffic;                         // This says what agents have read of the first flow that has any.
   };
   Progress progress();

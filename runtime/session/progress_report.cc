@@ -30,11 +30,13 @@ void report_progress(SessionState& session, std::uint64_t elapsed_ns) {
     flows.total = session.to_count.load();
     flows.is_records = true;
   }
+  const std::string activity = flows.activity.empty() ? "" : std::string(flows.activity) + " ";
   if (flows.flows > 0)
-    return session.emit({.kind = Event::Kind::progress,
-                         .text = progress_text(flows.done, flows.total, flows.is_records, elapsed_ns) + nodes,
-                         .done = flows.done,
-                         .total = flows.total});
+    return session.emit(
+        {.kind = Event::Kind::progress,
+         .text = activity + progress_text(flows.done, flows.total, flows.is_records, elapsed_ns) + nodes,
+         .done = flows.done,
+         .total = flows.total});
   const std::uint64_t fibrils = session.fibrils.load();
   session.emit({.kind = Event::Kind::progress,
                 .text = std::to_string(elapsed_ns / 1'000'000'000) + " s, " + std::to_string(fibrils) +

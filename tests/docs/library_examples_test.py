@@ -30,14 +30,20 @@ import shell  # noqa: E402
 
 TEXT = "to be or not to be\n"
 SALES = "city,amount\nOslo,3\nLima,4\n"
+TRIPS = "city,year,km,fare\nOslo,2026,120,9.5\nLima,2025,4,2.5\n"
 FILES = {"notes.txt": TEXT, "corpus/a.txt": TEXT, "data/a.txt": TEXT,
          "logs/a.log": "error: disk\nok\n", "sales/a.csv": SALES,
+         "trips/a.csv": TRIPS,
          "bin/vi": "#!/bin/sh\ntest -t 0 && test -t 1\n"}
 INPUT = '{"status": 500}\n{"status": 200}\n'
 # An example that matches the pattern runs after this program.
 SETUP = {
     r"a\.xlsx": 'host.write("a.xlsx", toXlsx({Sales: [{n: 1}]}))',
     r"from 'a\.parquet'": 'host.write("a.parquet", duck.toParquet([{n: 1}]))',
+    r"trips/\*\.parquet":
+        'files("trips/*.csv") | csv | host.save("trips/a.parquet")',
+    r"out/\*/trips":
+        'files("trips/*.csv") | csv | host.save("out/trips.csv", by: .year)',
     r"fs\.files": 'fs.import(files("corpus/*.txt"))',
     r"fs\.(at|branch|history)\(.*task":
         'fs.setDefaults({versioning: True})\n'
@@ -57,9 +63,10 @@ def reason_to_skip(code):
     """Returns why an example is only type-checked, or None."""
     if re.search(r"\bcomm\.", code):
         return "it needs a notebook's page"
-    if "duck." in code and not os.environ.get("M31_DUCKDB"):
+    uses_duck = "duck." in code or ".parquet" in code
+    if uses_duck and not os.environ.get("M31_DUCKDB"):
         return "it needs DuckDB, and M31_DUCKDB is not set"
-    if ("duck." in code or jail.is_wanted(code)) and not jail.is_here(
+    if (uses_duck or jail.is_wanted(code)) and not jail.is_here(
             shell.SHELL):
         return "this machine has no jail"
     return None

@@ -30,6 +30,8 @@ SPLIT = {
     "map": NUMBERS + " | sum",
     "parse": LINES + " | parse(Int) | sum",
     "joinBy": ROWS + " | joinBy([{k: 1, v: 2}], .k) | sumBy(.k, .v)",
+    "parquet": LINES + " | parquet | count",
+    "withKeys": ROWS + " | withKeys | countBy(.k)",
     "withFile": ROWS + " | withFile | countBy(.file)",
     "distinct": NUMBERS + " | distinct | count",
     "contains": NUMBERS + " | contains(1)",

@@ -7,6 +7,7 @@
 #include "kernel/checker/infer/serve_call.h"
 #include "kernel/checker/infer/pattern_checker.h"
 #include "kernel/checker/infer/shown_functions.h"
+#include "kernel/checker/infer/sorted_flows.h"
 #include "kernel/checker/infer/widening.h"
 #include "kernel/checker/infer/written_rows.h"
 
@@ -460,7 +461,11 @@ void Inference::run_cell(const Node& root) {
   for (Module* module : checker.new_modules) check_module(*module);
   check_again(root);
   check_cell_reach();
-  if (checker.environment.stream_value >= StreamValue::rows && !checker.environment.at_prompt) body = as_flow(*this, body);
+  if (checker.environment.stream_value >= StreamValue::rows && !checker.environment.at_prompt) {
+    // The rows of a stream are printed by the program, and those of a list by the front end.
+    if (checker.environment.sandbox.empty() && std::ranges::count(checker.environment.capabilities, "print")) body = as_sorted_flow(*this, body, false);
+    body = as_flow(*this, body);
+  }
   body = as_last_result(body);
   if (!is_template(vars.resolve(body->type))) body = with_shown_functions(*this, body);
   warn_of_abandoned_server(*this, *body);

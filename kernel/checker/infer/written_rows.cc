@@ -5,16 +5,12 @@
 #include "kernel/code/flows/flow_roles.h"
 
 namespace m31::types {
-namespace {
 
-// Returns the name of the library's function that this expression calls, or "".
 std::string_view library_callee(const Expr& call) {
   if (call.op == Op::native) return call.text == "drop.list" ? "drop" : "";
   const bool is_call = call.op == Op::call && call.callee && call.callee->source;
   return is_call && call.callee->source->name().starts_with("m31/") ? std::string_view(call.callee->name) : "";
 }
-
-}  // namespace
 
 bool is_reducer(const Callable& callable) {
   return !callable.empty() && callable.levels[0][0]->context.module->is_library &&

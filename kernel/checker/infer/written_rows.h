@@ -5,6 +5,9 @@
 
 namespace m31::types {
 
+// Returns the name of the library's function that this expression calls, or "".
+std::string_view library_callee(const Expr& call);
+
 // Returns whether these are functions of the library that read their first argument once and keep little of it.
 bool is_reducer(const Callable& callable);
 

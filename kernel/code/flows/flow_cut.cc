@@ -39,8 +39,8 @@ bool loops_over_first_parameter(const Expr& expr) {
 Reading reading_by(const Expr& expr, const Reading& of_result) {
   if (expr.op == Op::for_stream) return {true, expr.kids[1], true};
   const bool is_call = is_library_call(expr);
-  // `withFile` asks the reader about each row, so the reader must not be ahead of it.
-  if (is_call ? expr.callee->name == "withFile" : expr.op != Op::native && expr.op != Op::host) return {};
+  if (is_call ? has_role(expr.callee->name, Role::asks_reader) : expr.op != Op::native && expr.op != Op::host)
+    return {};
   if (expr.op == Op::native &&
       (expr.text == "rows.source" || expr.text == "stream.give" || expr.text.starts_with("any.")))
     return {};

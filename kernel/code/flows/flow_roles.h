@@ -19,6 +19,9 @@ enum class Role : std::uint16_t {
   mergeable = 1 << 8,        // It leads to a loop over `_parts` (share/m31/flow_ends.m31).
   reads_once = 1 << 9,       // It reads its first argument once, and keeps little of it.
   also_for_lists = 1 << 10,  // It returns the same items for a stream as for a list.
+  asks_reader = 1 << 11,     // It asks the reader about each row, so the reader must not be ahead of it.
+  writes_parts = 1 << 12,    // It is an end whose effects only the owner has (share/m31/saving_words.m31).
+  reads_sorted = 1 << 13,    // It does the same for a stream as for a list, so a sort before it need not make a list.
 };
 
 struct FlowRoles {
@@ -34,6 +37,7 @@ constexpr FlowRoles with_roles(std::string_view name, Roles... roles) {
 inline constexpr FlowRoles flow_roles[] = {
     with_roles("csv", Role::reader),
     with_roles("json", Role::reader),
+    with_roles("parquet", Role::reader),
     with_roles("tsv", Role::reader),
 
     with_roles("column", Role::text_stage),
@@ -55,9 +59,11 @@ inline constexpr FlowRoles flow_roles[] = {
     with_roles("parse", Role::lazy_stage),
 
     with_roles("joinBy", Role::adds_columns),
-    with_roles("withFile", Role::adds_columns, Role::for_each_node),
+    with_roles("withFile", Role::adds_columns, Role::for_each_node, Role::asks_reader),
+    with_roles("withKeys", Role::adds_columns, Role::for_each_node, Role::asks_reader),
     with_roles("typed", Role::for_each_node),
 
+    with_roles("_inOrder", Role::drops_items),
     with_roles("distinct", Role::sieve),
     with_roles("drop", Role::drops_items, Role::also_for_lists),
     with_roles("dropWhile", Role::drops_items),
@@ -73,9 +79,9 @@ inline constexpr FlowRoles flow_roles[] = {
     with_roles("contains", Role::mergeable),
     with_roles("count", Role::mergeable, Role::reads_once),
     with_roles("countBy", Role::mergeable, Role::reads_once),
-    with_roles("each", Role::reads_once),
+    with_roles("each", Role::reads_once, Role::reads_sorted),
     with_roles("find", Role::mergeable),
-    with_roles("fold", Role::reads_once),
+    with_roles("fold", Role::reads_once, Role::reads_sorted),
     with_roles("freq", Role::mergeable, Role::reads_once),
     with_roles("isEmpty", Role::mergeable),
     with_roles("last", Role::mergeable, Role::reads_once),
@@ -86,6 +92,8 @@ inline constexpr FlowRoles flow_roles[] = {
     with_roles("meanBy", Role::mergeable),
     with_roles("min", Role::mergeable, Role::reads_once),
     with_roles("minBy", Role::mergeable, Role::reads_once),
+    with_roles("save", Role::reads_once, Role::reads_sorted),
+    with_roles("_saveRows", Role::writes_parts),
     with_roles("stdev", Role::reads_once),
     with_roles("sum", Role::mergeable, Role::reads_once),
     with_roles("sumBy", Role::mergeable, Role::reads_once),

@@ -52,7 +52,7 @@ bool leads_to_end(const FnInstance& function, unsigned calls_left) {
   if (!function.body || function.parameter_count == 0 || function.locals[0].type->kind != types::TypeKind::stream)
     return false;
   if (calls_left == 0 || function.gives_items || std::ranges::count(function.is_var, true) > 0) return false;
-  if (is_end(function)) return function.effects.empty();
+  if (is_end(function)) return function.effects.empty() || has_role(function.name, Role::writes_parts);
   return uses_of(*function.body, 0) == 1 + reader_requests(*function.body) &&
          hands_stream_to_end(*function.body, calls_left - 1);
 }
@@ -94,7 +94,8 @@ bool is_itemwise(const Expr& call) {
 
 bool is_lazy_stage(const Expr& stage) {
   if (stage.op != Op::call) return false;
-  if (stage_name(stage) == "withFile") return stage.integer == known_stage || has_table_rows(*stage.kids[0]);
+  if (has_role(stage_name(stage), Role::asks_reader))
+    return stage.integer == known_stage || has_table_rows(*stage.kids[0]);
   return has_role(stage_name(stage), Role::lazy_stage) || is_join(stage) || is_probe(stage);
 }
 

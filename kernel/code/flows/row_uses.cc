@@ -67,6 +67,11 @@ constexpr Move moves[] = {{"contains.map", 0, "", "", nowhere},
                           {"rows.orColumns", 0, "", ""},
                           {"rows.source", 0, "", "", nowhere},
                           {"sort.keys", 0, "", ""},
+                          {"sorter.add", 0, "", "", nowhere},
+                          {"sorter.add", 2, "", "[]", into_first},
+                          {"sorter.next", 0, "", ""},
+                          {"sorter.start", 0, "", "", nowhere},
+                          {"stream.readOn", 0, "", "", nowhere},
                           {"take.list", 0, "", ""}};
 
 // Returns the name in row.name, row?.name or row["name"], or null.

@@ -41,7 +41,8 @@ bool is_table_reader(const Expr& expr) {
 }
 
 bool is_reader(const Expr& expr) {
-  return is_table_reader(expr) || (expr.op == Op::native && expr.text == "json.lines");
+  return is_table_reader(expr) ||
+         (expr.op == Op::native && (expr.text == "json.lines" || expr.text == "parquet.stream"));
 }
 
 bool is_narrowing(const Expr& expr) {

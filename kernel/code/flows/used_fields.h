@@ -1,5 +1,5 @@
-// Finds the readers of `csv`, `tsv` and `json` whose rows are only used as `row.name`, and passes them those names.
-// Making values of fields that nobody looks at would take most of a flow's time.
+// Finds the readers of `csv`, `tsv`, `json` and `parquet` whose rows are only used as `row.name`, and passes them those
+// names. Making values of fields that nobody looks at would take most of a flow's time.
 #pragma once
 
 #include "kernel/base/arena.h"

@@ -10,6 +10,7 @@
 #include "kernel/words/flows/counted_texts.h"
 #include "kernel/words/flows/part_packing.h"
 #include "kernel/words/json/json_lines.h"
+#include "kernel/words/parquet/parquet_stream.h"
 
 namespace m31::words {
 namespace {
@@ -67,6 +68,7 @@ OwnedFibril decode_carrier(std::string_view bytes, vm::MapperProxies& agents) {
 
 SharedState decode_state(std::string_view bytes) {
   if (bytes.starts_with(TableState::tag)) return TableState::decode(bytes);
+  if (bytes.starts_with(ParquetStream::state_tag)) return ParquetStream::decode_state(bytes);
   return bytes.starts_with(JsonLines::state_tag) ? JsonLines::decode_state(bytes) : nullptr;
 }
 

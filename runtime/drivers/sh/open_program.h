@@ -40,6 +40,7 @@ class OpenProgram : public std::enable_shared_from_this<OpenProgram> {
   void await_verdict(Answer then);                       // its standard error, or ShellError. REQUIRES: collect_errors
   // What it writes, as a source with one count; null when that was taken before. It ends with the program, or a moment later.
   FlowSource* read_output(bool errors, MakeWake make_wake, Refusal refusal);
+  Fd take_pipe(bool errors);                             // our end, once; then none
   void end();                                            // kills it, if it still runs
   const std::string& command() const { return command_.text; }
   std::uint64_t number() const { return number_; }       // only told apart
@@ -49,7 +50,6 @@ class OpenProgram : public std::enable_shared_from_this<OpenProgram> {
     data::Text text;
     Answer then;                                         // null: the end of its input
   };
-  Fd take_pipe(bool errors);                             // our end, once; then none
   void cut_pipes();
   void serve_writes(NativeFibril& self);
   Reply put(NativeFibril& self, std::string_view text);

@@ -55,6 +55,11 @@ vm::ChunkSource::State ProgramFlow::poll(vm::Fibril& fibril) {
   return state;
 }
 
+vm::ChunkSource::State ProgramFlow::look(vm::Fibril& fibril) {
+  const State state = output_->look(fibril);
+  return state == State::end ? State::wait : state;
+}
+
 void ProgramFlow::feed(vm::Fibril& fibril) {
   if (input_has_ended_) return;
   {

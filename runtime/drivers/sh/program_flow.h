@@ -36,6 +36,7 @@ class ProgramFlow final : public vm::ChunkSource {
   std::string plan() const override { return plan_; }
 
   State poll(vm::Fibril& fibril) override;
+  State look(vm::Fibril& fibril) override;              // It feeds no input, and leaves the end to poll.
   data::Text take() override { return output_->take(); }
   vm::SourceFailure failure() const override;
 

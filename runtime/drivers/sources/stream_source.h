@@ -44,7 +44,7 @@ using Refusal = std::string (*)(vm::Fibril& fibril, std::string_view capability)
 
 struct StoredLayout;
 
-// What a source reads, and how far its consumer has come: for explain, fs.import and the progress bar. The first seven are set
+// What a source reads, and how far its consumer has come: for explain, fs.import and the progress bar. The first eight are set
 // before anybody else sees it; any thread may look at the others.
 struct Flow {
   enum class From : std::uint8_t { descriptor, files, stored, objects, space } from = From::descriptor;
@@ -54,6 +54,7 @@ struct Flow {
   vm::About about;
   std::shared_ptr<const StoredLayout> layout;   // It is null unless members of a shared store hold the files.
   std::uint64_t total = 0;                 // bytes, of a space records, as far as is known before; 0: not known
+  std::string_view activity;               // The progress bar begins with it, unless it is empty. It is a literal.
   std::atomic<std::uint64_t> done{0};
   std::atomic<bool> has_begun{false}, has_ended{false};
   std::atomic<bool> may_read_again{false};   // It is a terminal, where each reader gets what is typed next, or the user has been warned.

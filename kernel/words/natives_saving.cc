@@ -1,0 +1,132 @@
+// The native functions behind `host.save`, `fs.save` and `withKeys` (share/m31/saving_words.m31).
+#include <fmt/format.h>
+
+#include "kernel/base/utf8.h"
+#include "kernel/data/codec.h"
+#include "kernel/vm/empty_table.h"
+#include "kernel/vm/ops.h"
+#include "kernel/words/flows/mapper.h"
+#include "kernel/words/saving/folder_keys.h"
+#include "kernel/words/saving/row_encoder.h"
+#include "kernel/words/saving/row_fields.h"
+#include "kernel/words/streams/bytes_result.h"
+
+namespace m31::words {
+namespace {
+
+struct Saver final : NativeObject {
+  Saver(std::string name, bool is_in_mapper, RowEncoder encoder)
+      : name(std::move(name)), is_in_mapper(is_in_mapper), encoder(std::move(encoder)) {}
+
+  const std::string name;  // Messages begin with it.
+  const bool is_in_mapper;
+  RowEncoder encoder;
+};
+
+// The fields of rows._Saving.
+enum SavingField : std::uint8_t { function_field, path_field, format_field, spreadsheet_field, keys_field };
+
+SaveFormat format_for(std::string_view path, std::string_view named, bool is_for_spreadsheet, const types::Type* row) {
+  const FileKind kind = FileKind::of(named.empty() ? path : "." + std::string(named));
+  if (!named.empty() && named != "lines" && (kind.format == SaveFormat::lines || named.contains('.')))
+    throw UnsavableRow{
+        fmt::format(R"(there is no format `{}`; use "lines", "csv", "tsv", "jsonl", "json" or "parquet")", named)};
+  if (named.empty() && lower(path).ends_with(".xlsx"))
+    throw UnsavableRow{"a workbook cannot be written row by row; use `host.write(path, toXlsx(rows))`"};
+  if (kind.format == SaveFormat::parquet && FileKind::of(path).compression != data::FileCompression::none)
+    throw UnsavableRow{
+        "a Parquet file is compressed inside, and could not be read in another wrapping; end its name in .parquet"};
+  if (is_for_spreadsheet && !is_table_format(kind.format))
+    throw UnsavableRow{"`spreadsheet: True` only applies to CSV and TSV; end the name of the file in .csv or .tsv"};
+  // Strings are usually the lines of another file in that format.
+  const bool are_lines = row->kind == types::TypeKind::string && named.empty() && !is_for_spreadsheet;
+  return are_lines && kind.format != SaveFormat::parquet ? SaveFormat::lines : kind.format;
+}
+
+// args: a rows._Saving, an empty list of rows, and an empty list of keys.
+NativeStatus start_saving(NativeCall& call) {
+  const auto field = [&](SavingField which) { return vm::field_slot(call.args[0], which); };
+  const std::string name = fmt::format("{}: {}", vm::text_of(field(function_field)), vm::text_of(field(path_field)));
+  std::vector<std::string> names(vm::list_count(field(keys_field)));
+  for (std::size_t i = 0; i < names.size(); ++i) names[i] = vm::text_of(vm::list_at(field(keys_field), i));
+  try {
+    const bool is_for_spreadsheet = field(spreadsheet_field) != 0;
+    RowEncoder encoder(format_for(vm::text_of(field(path_field)), vm::text_of(field(format_field)), is_for_spreadsheet,
+                                  call.types[1]->args[0]),
+                       is_for_spreadsheet, RowKeys(std::move(names), call.types[2]->args[0]));
+    const bool is_in_mapper = dynamic_cast<Mapper*>(call.fibril.host) != nullptr;
+    return done(call, vm::make_handle(call.heap, new Saver(name, is_in_mapper, std::move(encoder))));
+  } catch (const UnsavableRow& refusal) {
+    return call.raise(ErrorKind::value_error, name + ": " + refusal.reason);
+  }
+}
+
+// The first argument is a list of one Saver. The result says whether it is time to write a part.
+template <class Change>
+NativeStatus change_saver(NativeCall& call, Change change) {
+  Saver& saver = *native_object<Saver>(vm::list_at(call.args[0], 0));
+  const std::size_t before = saver.encoder.size_bytes();
+  try {
+    change(saver.encoder);
+  } catch (const UnsavableRow& refusal) {
+    return call.raise(ErrorKind::value_error, saver.name + ": " + refusal.reason);
+  }
+  spent(call, saver.encoder.size_bytes() - before);
+  if (saver.is_in_mapper && saver.encoder.size_bytes() > Mapper::items_bytes_max)
+    return call.raise(ErrorKind::limit_exceeded, "only the owner can write this split");
+  return done(call, !saver.is_in_mapper && saver.encoder.is_full());
+}
+
+// args: the saver, a row, and its key.
+NativeStatus save_row(NativeCall& call) {
+  return change_saver(call, [&](RowEncoder& encoder) {
+    encoder.add({call.types[1], call.args[1]}, {call.types[2], call.args[2]});
+  });
+}
+
+// args: the saver, and what `save.take` has returned in a mapper.
+NativeStatus save_mapped_part(NativeCall& call) {
+  const auto part = codec::decode<SavedPart>(vm::text_of(call.args[1]));
+  if (!part) return call.raise(ErrorKind::io_error, "an agent returned rows that cannot be decoded");
+  return change_saver(call, [&](RowEncoder& encoder) { encoder.add(*part); });
+}
+
+// args: the saver, and a list whose type or whose mark may say the columns.
+NativeStatus save_columns(NativeCall& call) {
+  const types::Type* row = call.types[1]->args[0];
+  if (row->kind == types::TypeKind::any) row = vm::row_type_of_empty(call.args[1]);
+  return row ? change_saver(call, [&](RowEncoder& encoder) { encoder.add_columns(row); }) : done(call, 0);
+}
+
+NativeStatus take_saved_part(NativeCall& call) {
+  return done_with_bytes(call, native_object<Saver>(vm::list_at(call.args[0], 0))->encoder.take_part());
+}
+
+// args: a path, and a row in an Any. Returns a record of the keys in the path for which the row has no column.
+NativeStatus keys_in_path(NativeCall& call) {
+  std::vector<FolderKey> keys = folder_keys_of(vm::text_of(call.args[0]));
+  if (const vm::Held row = vm::held(call.args[1]); has_named_fields(row))
+    each_field(row, [&](std::string_view name, vm::Held) {
+      std::erase_if(keys, [&](const FolderKey& key) { return key.name == name; });
+    });
+  std::vector<std::string> names;
+  std::vector<Cell> cells;
+  for (const FolderKey& key : keys) {
+    names.push_back(key.name);
+    cells.push_back(key.cell());
+  }
+  const RowShape shape = RowShape::of_cells(names);
+  return done(call, vm::make_box(call.heap, shape.type()->id, shape.make(call.heap, cells), true));
+}
+
+constexpr vm::NativeEntry saving_entries[] = {{"save.start", start_saving},    {"save.row", save_row},
+                                              {"save.part", save_mapped_part}, {"save.columns", save_columns},
+                                              {"save.take", take_saved_part},  {"rows.folderKeys", keys_in_path}};
+
+}  // namespace
+}  // namespace m31::words
+
+namespace m31::vm {
+extern const NativeTable saving_natives;
+const NativeTable saving_natives = words::saving_entries;
+}  // namespace m31::vm

@@ -1,0 +1,51 @@
+// The native functions that sort a stream of any size (share/m31/sorting_words.m31). A sorter is passed as a list of
+// one handle.
+#include "kernel/words/flows/mapper.h"
+#include "kernel/words/sorting/stream_sorter.h"
+#include "kernel/words/streams/bytes_result.h"
+
+namespace m31::words {
+namespace {
+
+StreamSorter& sorter_in(Slot list) { return *native_object<StreamSorter>(vm::list_at(list, 0)); }
+
+NativeStatus may_spill(NativeCall& call) {
+  return done(call, call.fibril.host && call.fibril.host->scratch(call.fibril));
+}
+
+// args: an empty list of items, an empty list of keys, whether the keys count, and whether the order is descending.
+NativeStatus start_sorter(NativeCall& call) {
+  ItemRecords records(call.types[0]->args[0], call.args[2] ? call.types[1]->args[0] : nullptr, call.args[3] != 0);
+  const bool is_in_mapper = dynamic_cast<Mapper*>(call.fibril.host) != nullptr;
+  return done(call, vm::make_handle(call.heap, new StreamSorter(std::move(records), is_in_mapper)));
+}
+
+// args: the items that stay in the heap (var), the sorter, an item, and its key.
+NativeStatus add_to_sorter(NativeCall& call) {
+  return sorter_in(call.args[1]).add(call, call.args[0], call.args[2], call.args[3]);
+}
+
+// The list is empty if the items are sorted in the heap.
+NativeStatus take_sorter_part(NativeCall& call) {
+  return done_with_bytes(call, vm::list_count(call.args[0]) > 0 ? sorter_in(call.args[0]).take_part() : "");
+}
+
+// args: the sorter, and what `sorter.take` has returned in a mapper.
+NativeStatus add_sorter_part(NativeCall& call) {
+  return sorter_in(call.args[0]).add_part(call, counted_text(call.args[1]));
+}
+
+// args: the items that have stayed in the heap, and the sorter.
+NativeStatus next_sorted(NativeCall& call) { return sorter_in(call.args[1]).next(call, call.args[0]); }
+
+constexpr vm::NativeEntry sorting_entries[] = {
+    {"sorter.maySpill", may_spill},    {"sorter.start", start_sorter},   {"sorter.add", add_to_sorter, 0b100, 0b1},
+    {"sorter.take", take_sorter_part}, {"sorter.part", add_sorter_part}, {"sorter.next", next_sorted}};
+
+}  // namespace
+}  // namespace m31::words
+
+namespace m31::vm {
+extern const NativeTable sorting_natives;
+const NativeTable sorting_natives = words::sorting_entries;
+}  // namespace m31::vm
