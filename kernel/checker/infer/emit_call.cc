@@ -177,6 +177,8 @@ Expr* Inference::emit_call(const FnDef& def, const std::vector<Expr*>& values, c
       return call;
     }
     if (def.native == "data.read") return read_data(values[0], call->type, node.span);
+    // The reader makes dates and times, whose types are declared in the library.
+    if (def.native == "parquet.stream") return native(def.native, call->type, node.span, {values[0], call_word("_noMoments", {}, node.span)});
     if (def.native == "stream.give") return give(values[0], node.span);
     return fuse(call);
   }

@@ -3,6 +3,7 @@
 
 #include "kernel/checker/habits.h"
 #include "kernel/checker/infer/inference.h"
+#include "kernel/checker/infer/sorted_flows.h"
 #include "kernel/checker/infer/store_calls.h"
 #include "kernel/checker/infer/pattern_checker.h"
 #include "kernel/checker/infer/written_rows.h"
@@ -93,7 +94,7 @@ Expr* Inference::infer_if(const Node& node, const Type* expected, bool wanted) {
 
 Expr* Inference::loop_over(const Node& iterable, const Node* pattern, Span span, const std::function<Expr*()>& body, const Node* repeated) {
   Expr* items = infer(iterable);
-  items = as_flow(*this, items);
+  items = as_flow(*this, as_sorted_flow(*this, items, true));
   const Type* type = known(items->type, iterable.span);
   const bool is_of_set = is_set(type);
   if (is_of_set) items = map_of_set(items);

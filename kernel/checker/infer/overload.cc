@@ -10,6 +10,7 @@
 #include "kernel/checker/infer/inference.h"
 #include "kernel/checker/infer/iterables.h"
 #include "kernel/checker/infer/secret_calls.h"
+#include "kernel/checker/infer/sorted_flows.h"
 #include "kernel/checker/infer/widening.h"
 #include "kernel/checker/infer/written_rows.h"
 
@@ -282,6 +283,7 @@ Expr* Inference::call_overloads(const Callable& callable, std::vector<Arg>& args
     parts.push_back(poison(node.span));
     return block_of(parts, node.span);
   }
+  if (!args.empty()) args[0].value = sorted_argument(*this, callable, args);
   if (!args.empty() && is_reducer(callable)) {
     args[0].value = as_flow(*this, args[0].value);
     if (Expr* count = count_of_distinct(*this, callable, args, node.span)) return count;
