@@ -8,15 +8,15 @@ set(release_distributed demo/demo_test
     "constellation/(turns|remote_calls|steering|slices|residents|agent_cuts|node_flows|store_kills|linearizable|secrets)_test$"
     "constellation/durable_(names|kills|programs|streams|golden)_test$")
 set(attached_sample "constellation/attached/cli/(ask|sh_terminal|pipes|scripts|modules|interrupt)_test")
-set(release_all "[^ ]*_long$" jupyter/notebook_test jupyter/lab_test serve/browser_test observe/outside_tools_test tables/duckdb_test constellation/attached/)
+set(release_all "[^ ]*_long$" jupyter/notebook_test jupyter/lab_test serve/browser_test observe/outside_tools_test "tables/(duckdb|parquet)_test" constellation/attached/)
 set(release_ci lint/ architecture/headers constellation/ demo/kill flows/minio jupyter/tools packaging/)
 
 # The other builds run these in `./m31 test ci`, and the rest in `./m31 test all`. The rest of `tsan` has the label `named`, and only
 # runs in `./m31 test tsan NAME`.
-set(torment_ci kernel/ store/ runtime/ "replica/(damaged_logs|full_store|fuzz|raft_log|restores|scenarios|voters)" shell/ lang/ "flows/(cuts|summaries)" fuzz/ jit/ sim/ states/ demo/figure2 cli/parallel "constellation/(turns|remote_calls|many_nodes|steering|random_steering|residents|secrets|durable_(names|kills|streams))")
+set(torment_ci kernel/ store/ runtime/ "replica/(damaged_logs|full_store|fuzz|raft_log|restores|scenarios|voters)" shell/ lang/ "flows/(cuts|sorting|summaries)" tables/saving fuzz/ jit/ sim/ states/ demo/figure2 cli/parallel "constellation/(turns|remote_calls|many_nodes|steering|random_steering|residents|secrets|durable_(names|kills|streams))")
 # This one takes minutes, and `ci` has the same programs interpreted, and the tests of jit/, in that build.
 set(torment_all lang/programs_test_compiled)
-set(tsan_ci runtime/ store/ "flows/(cuts|objects|summaries)" "constellation/(turns|remote_calls|agent_flows|random_steering|residents)" "constellation/attached/cli/(ask|sh_terminal)_test")
+set(tsan_ci runtime/ store/ "flows/(cuts|objects|sorting|summaries)" tables/saving "constellation/(turns|remote_calls|agent_flows|random_steering|residents)" "constellation/attached/cli/(ask|sh_terminal)_test")
 # These have one thread, so ThreadSanitizer has nothing to find in them.
 set(tsan_never "store/(entries|index_runs|key|model|preallocation|search|sorted_cursor)_test")
 
