@@ -3,9 +3,9 @@
 
     bench.py --build DIR [--rounds N] [start] [words] [fibrils] [calls] [interpreter] [compile] [oneliners]
              [sandbox] [notebook] [bombs] [scaling] [constellation] [compiled] [prompt] [tables] [flows] [strings] [store] [versions]
-             [interrupts] [instructions] [machines] [replicas] [serve] [observe] [summaries] [steering] [durable] [secrets] [join] [blocks]
+             [interrupts] [instructions] [machines] [replicas] [serve] [observe] [summaries] [steering] [durable] [secrets] [join] [blocks] [saving]
 
-Without names, all but `join` and `blocks` run; those write several gigabytes.
+Without names, all but `join`, `blocks` and `saving` run; those write several gigabytes.
 
 Results are compared before times are: a peer that answers differently ends the benchmark with an error. Times alone mean
 little on a shared machine, so every line says how many times the reference's median it took.
@@ -38,6 +38,7 @@ import oneliners  # noqa: E402
 import other_build  # noqa: E402
 import prompt  # noqa: E402
 import replicas  # noqa: E402
+import saving  # noqa: E402
 import scaling  # noqa: E402
 import secret_costs  # noqa: E402
 import serve  # noqa: E402
@@ -321,6 +322,7 @@ def main():
              "compiled": lambda: compiled.measure(bench),
              "prompt": lambda: prompt.measure(bench),
              "flows": lambda: flows.measure(bench),
+             "saving": lambda: saving.measure(bench),
              "summaries": lambda: summaries.measure(bench),
              "machines": lambda: many_machines.measure(bench),
              "tables": lambda: tables.measure(bench),
@@ -341,7 +343,7 @@ def main():
     if unknown:
         parser.error(f"no such measurement: {', '.join(sorted(unknown))} (there are: {', '.join(parts)})")
     try:
-        for name in options.names or [each for each in parts if each not in ("join", "blocks")]:
+        for name in options.names or [each for each in parts if each not in ("join", "blocks", "saving")]:
             parts[name]()
             print()
     finally:

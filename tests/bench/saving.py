@@ -1,0 +1,79 @@
+"""Saving, sorting on disk and Parquet, compared with DuckDB and GNU sort.
+
+The tables are those of summaries.py, and M31_BENCH_ROWS sets their size too.
+"""
+import filecmp
+import os
+import subprocess
+
+import processes
+import summaries
+
+REWRITE = ('files("groups.csv") | csv | filter(r => r.v1 > 1) | '
+           'map(r => {...r, v4: r.v1 * r.v2}) | host.save("ours.csv")')
+TABLES = {
+    "rewrite": (REWRITE,
+                "select *, v1 * v2 v4 from 'groups.csv' where v1 > 1"),
+    "sort": ('files("x.csv") | csv | sortBy(r => (r.v1, r.id3)) | '
+             'host.save("ours.csv")', "from 'x.csv' order by v1, id3")}
+SUM = 'files("groups.{0}") | {0} | filter(r => r.v1 > 2) | sumBy(.id1, .v3)'
+# With the usual number of rows, these lines have 2 GB.
+LINES = """copy (select
+  printf('198.51.100.%d - [%d] "GET /shop/%x HTTP/1.1" %d '
+  || '"a client that is being tested/1.0"', hash(i) % 250,
+  1700000000 + i // 50, hash(i + 1), hash(i + 2) % 90000) from range({}) t(i))
+  to 'lines.txt' (header false, quote '', delimiter '\t')"""
+
+
+def compare(bench, name, commands, goal):
+    """The commands print their answers, or write the two files."""
+    printed = {processes.once(bench, each).output
+               for each in commands.values()}
+    written = [os.path.join(bench.folder, each)
+               for each in ("ours.csv", "theirs.csv")]
+    if not (filecmp.cmp(*written, shallow=False) if printed == {""}
+            else len(printed) == 1):
+        raise SystemExit(f"{name}: the answers differ")
+    runs = processes.in_turns(bench, commands)
+    (_, ours), (peer, theirs) = runs.items()
+    print(f"  {name:8}" + "".join(
+        f"   {who} {run.seconds:5.2f} s {run.megabytes:4.0f} MB"
+        for who, run in runs.items()), flush=True)
+    bench.goal(f"{name}, times {peer}", ours.seconds / theirs.seconds, goal)
+
+
+def in_shell(bench, code, *options):
+    return [bench.shell, *options, "-c", code]
+
+
+def measure_parquet(bench, duck, name):
+    subprocess.run([duck, "copy (from 'groups.csv') to 'groups.parquet'"],
+                   cwd=bench.folder, check=True)
+    compare(bench, name, {"Parquet": in_shell(bench, SUM.format("parquet")),
+                          "CSV": in_shell(bench, SUM.format("csv"))}, 1)
+
+
+def measure(bench):
+    duck = bench.tool("m31-duck")
+    if subprocess.run([duck], capture_output=True).returncode != 0:
+        print("saving: skipped, because M31_DUCKDB names no libduckdb.so")
+        return
+    print(f"saving: {summaries.ROWS:,} rows, whole processes on "
+          f"{len(os.sched_getaffinity(0))} cores", flush=True)
+    summaries.write_tables(bench, duck)
+    for name, (code, query) in TABLES.items():
+        compare(bench, name, {
+            "M31": in_shell(bench, code),
+            "DuckDB": [duck, f"copy ({query}) to 'theirs.csv'"]}, 1.5)
+    measure_parquet(bench, duck, "sum")
+    summaries.repeat_rows(os.path.join(bench.folder, "groups.csv"), 1, 10)
+    measure_parquet(bench, duck, "sum x10")
+    bench.goal("rewrite, MB with ten times the rows",
+               processes.once(bench, in_shell(bench, REWRITE)).megabytes, 100)
+    subprocess.run([duck, LINES.format(10 * summaries.ROWS)],
+                   cwd=bench.folder, check=True)
+    compare(bench, "lines", {
+        "M31": in_shell(bench, 'files("lines.txt") | sort | '
+                        'host.save("ours.csv")', "--memory", "256MB"),
+        "GNU sort": ["env", "LC_ALL=C", "sort", "-S", "256M",
+                     "-o", "theirs.csv", "lines.txt"]}, 1)
