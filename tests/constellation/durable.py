@@ -3,19 +3,23 @@ with one agent."""
 import contextlib
 import os
 import signal
+import threading
 
 import agents
+import mirror
 import shell
 
 # Six fibrils send random numbers through a channel to two that store them.
-# Only a consistent checkpoint keeps all three tallies equal.
+# Only a consistent checkpoint keeps all three tallies equal. The senders
+# stop halfway until the file `gate` exists.
 PIPELINE = """
 fs.addSpace({key: "tally", value: {count: Int, sum: Int}})
 fn note(tally: String, n: Int):
   fs.invoke({tally, count: Int.incr, sum: Int.incr(n)})
-fn produce(out: Sender[Int], count: Int) -> Int:
+fn produce(out: Sender[Int], count: Int, gate: String) -> Int:
   total = 0
-  for _ in 0..count:
+  for i in 0..count:
+    while i == count // 2 and not host.exists(gate): sys.sleep(5ms)
     n = random.int(0, 1000000)
     note("sent", n)
     out.send(n)
@@ -23,15 +27,28 @@ fn produce(out: Sender[Int], count: Int) -> Int:
   total
 fn consume(numbers: Receiver[Int]):
   for n in numbers: note("received", n)
-fn run(count: Int):
+fn run(count: Int, gate: String):
   out, numbers = chan(Int)
   consumers = [spawn consume(numbers) for _ in 0..2]
-  total = sys.gather([spawn produce(out, count) for _ in 0..6]) | sum
+  total = sys.gather([spawn produce(out, count, gate) for _ in 0..6]) | sum
   out.close()
   sys.gather(consumers)
   tallies = fs.space("tally") | map(r => (r.count, r.sum)) | list
   print(tallies == [(6 * count, total), (6 * count, total)])
 """
+
+
+class HeldMirror(mirror.Mirror):
+    """Holds back the second half of its books until it is opened."""
+
+    def __init__(self, books, **options):
+        super().__init__(books, **options)
+        self.is_open = threading.Event()
+
+    def zip_of(self, index):
+        if index >= len(self.books) // 2:
+            self.is_open.wait()
+        return super().zip_of(index)
 
 
 def session_processes(folder):

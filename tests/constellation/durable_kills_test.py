@@ -15,7 +15,6 @@ import books as texts
 import durable
 import figure2
 import figure2_test
-import mirror
 import seeds
 import shell
 
@@ -48,6 +47,22 @@ class Kills(durable.DurableTest):
             self.kill_session()
         return kills
 
+    def run_held_program(self, arguments, query, rng, release):
+        """Runs a program that cannot end before `release` is called, so that
+        it is killed at least once, however slowly the store answers `query`.
+        Returns its output and the number of kills."""
+        before = self.stored(query)
+        process = self.start(*arguments)
+        agents.eventually(lambda: process.poll() is not None
+                          or self.stored(query) not in ("", before),
+                          "the program begins")
+        self.assertIsNone(process.poll())
+        self.kill_session()
+        release()
+        kills = 1 + self.kill_after_progress(
+            process, lambda: self.stored(query), rng, 7)
+        return self.finish(process)[0], kills
+
     def end_and_forget(self):
         self.assert_ok(self.run_shell("sessions", "--end", "work"))
 
@@ -58,23 +73,21 @@ class Kills(durable.DurableTest):
             books = [book for _ in range(4)
                      for book in figure2_test.small_books(rng.getrandbits(32))]
             expected.update(texts.words_of_all(books))
-            server = mirror.Mirror(books, page_books=3, delay_ms=20)
+            server = durable.HeldMirror(books, page_books=3, delay_ms=20)
             threading.Thread(target=server.serve_forever, daemon=True).start()
             run = figure2.Run(shell.SHELL, server.port)
             run.environment = self.environment
             place = ["--connect", "--place", "agents"] * (number % 2)
-            crawl = self.start(*place, "--attach", "work", "--durable",
-                               run.program)
-            kills += self.kill_after_progress(
-                crawl, lambda: self.stored('fs.get({word: "pi"})'), rng, 8)
-            self.assertEqual(self.finish(crawl)[0].split(),
-                             ["pi", str(expected[b"pi"])])
+            output, done = self.run_held_program(
+                [*place, "--attach", "work", "--durable", run.program],
+                'fs.get({word: "pi"})', rng, server.is_open.set)
+            kills += done
+            self.assertEqual(output.split(), ["pi", str(expected[b"pi"])])
             self.assertEqual(figure2.differences(expected, run.table()[0]), [])
             self.end_and_forget()
             run.close()
             server.shutdown()
             server.server_close()
-        self.assertGreater(kills, 0)
         print(f"{RUNS} runs of Figure 2 were exact, with {kills} kills")
 
     def test_a_pipeline_of_random_numbers(self):
@@ -82,14 +95,15 @@ class Kills(durable.DurableTest):
         for number in range(RUNS):
             self.code('fs.delete({tally: "sent"})\n'
                       'fs.delete({tally: "received"})')
-            process = self.start(*self.arguments(
-                durable.PIPELINE + f"run({200 // shell.SLOW})"))
-            kills += self.kill_after_progress(
-                process, lambda: self.stored('fs.get({tally: "sent"})'),
-                seeds.generator(number), 8)
-            self.assertEqual(set(self.finish(process)[0].split()), {"True"})
+            gate = f"gate-{number}"
+            output, done = self.run_held_program(
+                self.arguments(
+                    durable.PIPELINE + f'run({200 // shell.SLOW}, "{gate}")'),
+                'fs.get({tally: "sent"})', seeds.generator(number),
+                lambda: self.write(gate, ""))
+            kills += done
+            self.assertEqual(set(output.split()), {"True"})
             self.end_and_forget()
-        self.assertGreater(kills, 0)
         print(f"{RUNS} runs of the pipeline were exact, with {kills} kills")
 
     def test_a_receiver_keeps_its_message(self):

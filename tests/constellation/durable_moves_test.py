@@ -46,14 +46,13 @@ class Handler(mirror.Handler):
         self.answer(b"", "text/plain")
 
 
-class Library(mirror.Mirror):
-    """A mirror that all machines reach. It holds back the second half of its
-    books until it is opened."""
+class Library(durable.HeldMirror):
+    """A mirror that all machines reach."""
 
     def __init__(self):
         super().__init__([], page_books=4)
         self.RequestHandlerClass = Handler
-        self.counted, self.is_open = [], threading.Event()
+        self.counted = []
 
     def server_bind(self):
         self.server_address = (BRIDGE, 0)
@@ -61,11 +60,6 @@ class Library(mirror.Mirror):
 
     def book_link(self, index):
         return super().book_link(index).replace("127.0.0.1", BRIDGE)
-
-    def zip_of(self, index):
-        if index >= len(self.books) // 2:
-            self.is_open.wait()
-        return super().zip_of(index)
 
     def shelve(self, books):
         self.books, self.zips = books, {}
