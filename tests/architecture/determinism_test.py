@@ -44,6 +44,12 @@ class Determinism(unittest.TestCase):
         self.assertIn(after, (before, programs[:1] + before))
         self.assertAlmostEqual(len(before), 500, delta=125)
 
+    @mock.patch.dict(os.environ, clear=True)
+    def test_paths_are_sampled_by_their_whole_name(self):
+        paths = [f"tests/{number}.m31" for number in range(2000)]
+        self.assertAlmostEqual(len(share.share_of(paths, 4, "files")), 500,
+                               delta=125)
+
     def test_the_rules_can_fail(self):
         for path, line in [("a.cc", "auto seed = std::random_device{}();"),
                            ("a.cc", "std::this_thread::sleep_for(20ms);"),

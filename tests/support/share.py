@@ -6,7 +6,11 @@ import os
 import seeds
 
 
-def share_of(items, one_in, what, name_of=lambda item: item[0]):
+def first_name(item):
+    return item if isinstance(item, str) else item[0]
+
+
+def share_of(items, one_in, what, name_of=first_name):
     """Returns a random share of a list, in its order, and prints the seed.
     Only the seed and its name decide whether an item is taken, so that a new
     program does not bring up the faults of unrelated ones."""
