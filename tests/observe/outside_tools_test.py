@@ -14,7 +14,8 @@ import unittest
 import exporting
 import shell
 
-sys.path.append(str(exporting.HERE.parent / "jupyter" / "notebook"))
+# Debian's package `notebook` has the same name.
+sys.path.insert(0, str(exporting.HERE.parent / "jupyter" / "notebook"))
 import notebook  # noqa: E402
 
 TOOLS = pathlib.Path(shell.SOURCE_DIR, "build")

@@ -10,7 +10,8 @@ import unittest
 import serving
 import shell
 
-sys.path.append(os.path.join(serving.TESTS, "jupyter", "notebook"))
+# Debian's package `notebook` has the same name.
+sys.path.insert(0, os.path.join(serving.TESTS, "jupyter", "notebook"))
 import notebook  # noqa: E402
 
 MARKUP = "<img src=x onerror=alert(1)></td>"
