@@ -1,4 +1,5 @@
 """Jupyter Notebook 6 and a browser on it, for tests: a server with folders of its own, and what a person does in a page."""
+import fcntl
 import json
 import os
 import queue
@@ -24,6 +25,14 @@ def missing(server=SERVER[1], server_package="jupyter-notebook"):
 def install_packages(build_dir):
     """The packages of package-lock.json, in BUILD/npm/node_modules; installed when they are not there yet. Returns that folder's parent."""
     folder = os.path.join(build_dir, "npm")
+    os.makedirs(folder, exist_ok=True)
+    # `npm ci` first removes the packages, which another test may have just installed and begun to use.
+    with open(os.path.join(folder, "lock"), "wb") as lock:
+        fcntl.flock(lock, fcntl.LOCK_EX)
+        return install_if_outdated(folder)
+
+
+def install_if_outdated(folder):
     with open(os.path.join(HERE, "package-lock.json"), "rb") as file:
         wanted = file.read()
     done = os.path.join(folder, "node_modules", ".installed")
@@ -31,7 +40,6 @@ def install_packages(build_dir):
         with open(done, "rb") as file:
             if file.read() == wanted:
                 return folder
-    os.makedirs(folder, exist_ok=True)
     for name in ("package.json", "package-lock.json"):
         shutil.copy(os.path.join(HERE, name), folder)
     subprocess.run(["npm", "ci", "--no-audit", "--no-fund", "--ignore-scripts"], cwd=folder, check=True, stdout=subprocess.DEVNULL, timeout=300)
@@ -103,7 +111,8 @@ class Browser:
     """A page in Chromium; each method is something that a person does or sees there."""
 
     def __init__(self, folder, packages, environment):
-        with open(os.path.join(folder, "browser.log"), "wb") as log:
+        self.log_path = os.path.join(folder, "browser.log")
+        with open(self.log_path, "wb") as log:
             self.process = subprocess.Popen(["node", os.path.join(HERE, "browser.mjs")], stdin=subprocess.PIPE, stdout=subprocess.PIPE, stderr=log,
                                             env={**environment, "M31_NODE_MODULES": packages})
         self.answers = queue.Queue()
@@ -119,7 +128,8 @@ class Browser:
         self.process.stdin.flush()
         line = self.answers.get(timeout=limit_s)
         if not line:
-            raise RuntimeError("the browser is gone")
+            with open(self.log_path, encoding="utf-8", errors="replace") as log:
+                raise RuntimeError("the browser has ended:\n" + log.read()[-4000:])
         answer = json.loads(line)
         if "error" in answer:
             raise RuntimeError(f"{what}: {answer['error']}")
