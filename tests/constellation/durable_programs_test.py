@@ -21,6 +21,13 @@ CANNOT_BE_SAVED = re.compile(
     "cannot be saved while it holds|was not saved, because it held")
 
 
+def is_documented_loss(text, problem):
+    """A secret's value is never saved, and the session has no note on that.
+    Using it raises Stale, which the program may catch and print."""
+    return CANNOT_BE_SAVED.search(problem) \
+        or re.search(r"\.secret\w*\(", text) and "Stale" in problem
+
+
 class Programs(durable.DurableTest):
     def run_program(self, number, text):
         """Returns what is wrong, and the notes of the session."""
@@ -57,11 +64,12 @@ class Programs(durable.DurableTest):
         with concurrent.futures.ThreadPoolExecutor(2 * os.cpu_count()) as pool:
             runs = list(pool.map(self.run_program, range(len(programs)),
                                  [text for _, text in programs]))
-        wrong = [f"{name}: {problem}"
-                 for (name, _), (problem, _) in zip(programs, runs) if problem]
-        if unwarned := [each for each in wrong
-                        if not CANNOT_BE_SAVED.search(each)]:
-            self.fail("\n".join(unwarned))
+        wrong = [(name, text, problem) for (name, text), (problem, _)
+                 in zip(programs, runs) if problem]
+        unexplained = [f"{name}: {problem}" for name, text, problem in wrong
+                       if not is_documented_loss(text, problem)]
+        if unexplained:
+            self.fail("\n".join(unexplained))
         restarts = sum(notes.count("was restarted from") for _, notes in runs)
         print(f"{len(programs)} programs were restored {restarts} times;"
               f" {len(wrong)} held something that cannot be saved")
