@@ -16,6 +16,11 @@ std::uint64_t capacity_of(const Map* map) { return map->entries ? as<Raw>(map->e
 
 bool is_short_key(const types::Type* key_type, Slot key) { return key_type->kind == types::TypeKind::string && ShortText::is_one(key); }
 
+// The Int 1 equals both of the labels 1 and 1.0, which are different keys. It has to find the earlier one each time.
+bool is_first_with_its_hash(Slot map, const MapEntry& entry) {
+  return probe::find(map, entry.hash, [](Slot) { return true; }) == &entry;
+}
+
 // The entry that was found last, if its key is this one: `m[k] += 1` and its like look for the same key two or three times, and comparing is
 // cheaper than hashing. Its number stands in the header's upper half, and is never trusted.
 MapEntry* found_before(Slot map, const types::Type* key_type, Slot key) {
@@ -23,7 +28,8 @@ MapEntry* found_before(Slot map, const types::Type* key_type, Slot key) {
   if (m->high() >= m->used) return nullptr;
   MapEntry& entry = entries_of(map)[m->high()];
   if (!entry.hash) return nullptr;
-  if (key_type->kind != types::TypeKind::string) return equal(key_type, entry.key, key) ? &entry : nullptr;
+  if (key_type->kind != types::TypeKind::string)
+    return equal(key_type, entry.key, key) && is_first_with_its_hash(map, entry) ? &entry : nullptr;
   // Texts of a kind tend to differ at their ends.
   std::string_view known = text_of(entry.key), text = text_of(key);
   if (known.size() != text.size() || (!text.empty() && known.back() != text.back())) return nullptr;
