@@ -135,7 +135,8 @@ void FlowPlan::guess_failed() {
 }
 
 void FlowPlan::cut_was_in_vain() {
-  pause_bytes_ = forced_bytes_ > 0 ? 0 : std::clamp(2 * pause_bytes_, split_bytes_min, split_bytes_max);
+  const bool tries_again_at_once = forced_bytes_ > 0 || is_in_first_held_chunk();
+  pause_bytes_ = tries_again_at_once ? 0 : std::clamp(2 * pause_bytes_, split_bytes_min, split_bytes_max);
   alone_until_bytes_ = std::max(alone_until_bytes_, bytes_ + pause_bytes_);
 }
 
@@ -178,9 +179,11 @@ std::size_t FlowPlan::forced_size() const {
 }
 
 // A cut may fall inside of a quoted cell. With held texts the next one has to follow soon, or more chunks are fetched.
+bool FlowPlan::is_in_first_held_chunk() const { return is_held_ && bytes_ < plenty_bytes; }
+
 std::size_t FlowPlan::portion_bytes() const {
   if (forced_bytes_ > 0) return forced_size();
-  if (is_held_ && bytes_ < plenty_bytes) return first_portion_bytes;
+  if (is_in_first_held_chunk()) return first_portion_bytes;
   return std::max<std::size_t>(first_portion_bytes, (bytes_ - saved_bytes_) / 2);
 }
 

@@ -86,6 +86,7 @@ class FlowPlan {
   bool are_parts_too_large() const;
   bool is_quicker_with_splits() const;
   bool is_bound_by_reading() const;
+  bool is_in_first_held_chunk() const;
 
   const unsigned threads_;
   const bool gives_items_;

@@ -194,3 +194,15 @@ TEST_CASE("a flow over held texts stays at the holders unless its results are la
   CHECK(stays_with(megabyte / 2));
   CHECK_FALSE(stays_with(2 * megabyte));
 }
+
+TEST_CASE("cuts that fall into quoted cells are repeated at once while the owner is in the first stored chunk") {
+  FlowPlan plan(2, false, 0);
+  plan.texts_are_held();
+  plan.owner_read(96 << 10, ms / 100);
+  for (int i = 0; i < 30; ++i) {
+    plan.cut_was_in_vain();
+    plan.owner_read(plan.portion_bytes(), ms / 100);
+    REQUIRE(plan.wants_splits());
+  }
+  CHECK(plan.bytes_read() < 256 << 10);
+}
