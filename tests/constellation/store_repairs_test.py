@@ -190,7 +190,9 @@ class Repairs(agents.AgentTest):
         return self.store_of([a])[0]
 
     def test_a_store_that_fills_its_disk_does_the_same(self):
-        self.fill_and_empty(self.on_small_disk())
+        a = self.on_small_disk()
+        self.fill_and_empty(a)
+        self.assertNotIn("has stopped", str(a.agent))
 
     def test_a_disk_that_another_program_fills_does_the_same(self):
         a = self.on_small_disk()

@@ -12,6 +12,7 @@ namespace {
 
 constexpr std::uint64_t ticks_between_reports = 4, ticks_between_rare_reports = 8;
 constexpr std::uint64_t retry_after_ns = 5 * second_ns;
+constexpr std::uint64_t measurements_until_full = 8, free_bytes_per_log_byte = 4;
 constexpr std::size_t generations_replaced_max = 256;
 
 bool is_plausible(const Report& report) {
@@ -134,12 +135,21 @@ Report Replica::report() const {
 
 void Replica::measure_disk() {
   space_ = folder_.space();
+  measured_used_bytes_ = state().used_bytes;
   const Room left = room();
   holder_.shelf().set_limits(left.free_for_blocks_bytes, left.blocks_bytes_max);
   // A long log only spares a replica that is behind a snapshot, which is not worth the last room on the disk.
-  if (consensus_) consensus_->limit_log(space_.free_bytes);
+  // Its old segment has to be deleted well before writes are refused for lack of that room.
+  if (consensus_) consensus_->limit_log(space_.free_bytes / free_bytes_per_log_byte);
   if (options_.keeps_ballast && reads_ && !left.is_nearly_full)
     ballast_.keep(ballast_bytes(space_, options_.disk_bytes_max), space_.free_bytes);
+}
+
+// Between two regular measurements, fast writes can use up the whole reserve of a small disk.
+void Replica::measure_disk_if_grown() {
+  if (state().used_bytes <= measured_used_bytes_ + space_.free_bytes / measurements_until_full) return;
+  measure_disk();
+  review();
 }
 
 // A replica without a state only speaks to those that speak to it. So a constellation without a store is quiet.
@@ -249,6 +259,7 @@ void Replica::settle_consensus() {
   while (consensus_) {
     follow_leadership();
     tickets_.set_context(state().applied.generation.id, state().catalogue_version);
+    measure_disk_if_grown();
     if (leader_ && leader_->waits_for_voters()) review();
     if (leader_) leader_->settle();
     if (reads_) reads_->settle();

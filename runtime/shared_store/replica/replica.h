@@ -74,6 +74,7 @@ class Replica final : private Consensus::Events {
   void settle_consensus();
   Room room() const { return room_of(space_, options_.disk_bytes_max, state(), holder_.shelf().used_bytes()); }
   void measure_disk();
+  void measure_disk_if_grown();
   void review();
   void check_self();
   void check_stopped();
@@ -106,6 +107,7 @@ class Replica final : private Consensus::Events {
   RestoreFence fence_{host_, loopback_};
   BlockHolder holder_;
   Folder::Space space_;
+  std::uint64_t measured_used_bytes_ = 0;  // the size of the state when `space_` was measured
   CurrentGrants heard_grants_;
   std::uint64_t heard_grants_ns_ = 0;
   bool has_port_ = false, is_suspect_;
