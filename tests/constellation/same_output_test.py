@@ -13,6 +13,19 @@ import shell
 from share import share_of
 
 
+def has_messages(err, fails):
+    """If a turn is slow, fibrils that wait for each other are terminated
+    before the program begins to wait for them. The same finding is then a
+    warning, and the program fails with their Deadlock."""
+    notes = [each.removeprefix("note: ") for each in fails
+             if each.startswith("note: ")]
+    if notes and fails[0].startswith("Deadlock: the program waits for") \
+            and "so it was terminated" in err:
+        fails = ["error: Deadlock: ",
+                 *(f"warning: deadlock: {each}" for each in notes)]
+    return all(each in err for each in fails)
+
+
 class SameOutput(agents.AgentTest):
     def run_program(self, text, place):
         """What is wrong with a run, and its counts of turns."""
@@ -31,7 +44,7 @@ class SameOutput(agents.AgentTest):
                     for each in (done.stdout, done.stderr))
         fails = programs_test.directives(text, "fails")
         if out != lines("expect") or done.returncode != bool(fails) or \
-                not all(each in err for each in fails) or \
+                not has_messages(err, fails) or \
                 "returned an invalid state" in err:
             return f"status {done.returncode}\n{out}{err}", None
         return None, agents.turn_counts(err)
