@@ -244,7 +244,7 @@ if(M31_HAS_JUPYTER)
                   COMMAND_ERROR_IS_FATAL ANY)
   file(GLOB_RECURSE spec_files CONFIGURE_DEPENDS ${CMAKE_SOURCE_DIR}/share/jupyter/*)
   set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS ${spec_files} ${CMAKE_SOURCE_DIR}/jupyter/pack_spec.py)
-  m31_library(m31_jupyter SOURCES ${jupyter_sources} ${spec_cc} LINK m31_runtime PkgConfig::JUPYTER)
+  m31_library(m31_jupyter SOURCES ${jupyter_sources} ${spec_cc} LINK m31_runtime ${XEUS_ARCHIVE} PkgConfig::JUPYTER)
   m31_executable(m31-kernel SHARED_RUNTIME SOURCES ${CMAKE_SOURCE_DIR}/jupyter/main.cc LINK m31_jupyter)
 endif()
 

@@ -48,9 +48,12 @@ m31_optional_part(M31_HAS_SERVE "the server of net.serve" "libmicrohttpd and Gnu
 find_package(simdjson QUIET)
 m31_optional_part(M31_HAS_SIMDJSON "the faster parser for large JSON files" "simdjson" simdjson_FOUND)
 
-pkg_check_modules(JUPYTER IMPORTED_TARGET libzmq libcrypto>=3)
+pkg_check_modules(JUPYTER IMPORTED_TARGET libzmq libcrypto>=3 uuid)
+# The static library starts faster, and leaves out the servers of xeus 2, which the kernel does not use.
+find_library(XEUS_ARCHIVE libxeus.a)
 find_file(CPPZMQ_HEADER zmq_addon.hpp)
-m31_optional_part(M31_HAS_JUPYTER "the Jupyter kernel" "ZeroMQ, cppzmq and OpenSSL 3" JUPYTER_FOUND AND CPPZMQ_HEADER)
+m31_optional_part(M31_HAS_JUPYTER "the Jupyter kernel" "xeus, libuuid, ZeroMQ, cppzmq and OpenSSL 3"
+                  JUPYTER_FOUND AND XEUS_ARCHIVE AND CPPZMQ_HEADER)
 
 include(cmake/asmjit.cmake)
 

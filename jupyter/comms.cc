@@ -145,9 +145,9 @@ void Comms::cancel(std::uint64_t fibril) {
 }
 
 void Comms::on_message(const Request& request) {
-  const std::string type = request.type(), id = request.content.value("comm_id", std::string());
+  const std::string type = request.type(), id = request.content().value("comm_id", std::string());
   if (id.empty() || id.size() > 256) return;
-  const Json sent = request.content.value("data", Json::object());
+  const Json sent = request.content().value("data", Json::object());
   std::string data = sent.dump(-1, ' ', false, Json::error_handler_t::replace);
   std::optional<Json> widget_reply;
   std::vector<Told> told;
@@ -156,7 +156,7 @@ void Comms::on_message(const Request& request) {
     const std::lock_guard lock(mutex_);
     const auto found = comms_.find(id);
     if (type == "comm_open") {
-      const std::string name = request.content.value("target_name", std::string());
+      const std::string name = request.content().value("target_name", std::string());
       const auto target = targets_.find(name);
       // Nobody accepts there, or there are too many: it is closed, as the protocol has it.
       if (found != comms_.end() || target == targets_.end() || comms_.size() >= comms_max || data.size() > waiting_bytes_max) {
@@ -167,11 +167,11 @@ void Comms::on_message(const Request& request) {
         if (!target->second.acceptors.empty()) {
           Waiting first = std::move(target->second.acceptors.front());
           target->second.acceptors.pop_front();
-          data = comm.deliver({std::move(data), request.header}, first.fibril);
+          data = comm.deliver({std::move(data), request.header()}, first.fibril);
           told.push_back({std::move(first.answer), Datum::of_items({Datum::of_text(std::string_view(id)), Datum::of_text(std::string_view(data))})});
         } else {
           comm.bytes = data.size();
-          comm.messages.push_back({std::move(data), request.header});
+          comm.messages.push_back({std::move(data), request.header()});
           target->second.opened.push_back(id);
         }
       }
@@ -188,21 +188,21 @@ void Comms::on_message(const Request& request) {
       } else if (!comm.receivers.empty()) {
         Waiting first = std::move(comm.receivers.front());
         comm.receivers.pop_front();
-        data = comm.deliver({std::move(data), request.header}, first.fibril);
+        data = comm.deliver({std::move(data), request.header()}, first.fibril);
         told.push_back({std::move(first.answer), Datum::of_text(std::string_view(data))});
       } else if (comm.bytes + data.size() <= waiting_bytes_max) {
         comm.bytes += data.size();
-        comm.messages.push_back({std::move(data), comm.messages.size() < waiting_headers_max ? request.header : Json()});
+        comm.messages.push_back({std::move(data), comm.messages.size() < waiting_headers_max ? request.header() : Json()});
       } else {                                   // nobody receives, and the front end goes on
         comm.is_closed = refuse = true;
       }
     }
   }
   if (widget_reply) {
-    publish("comm_msg", {{"comm_id", id}, {"data", std::move(*widget_reply)}}, request.header);
+    publish("comm_msg", {{"comm_id", id}, {"data", std::move(*widget_reply)}}, request.header());
     publisher_.repeat_widget_outputs();
   }
-  if (refuse) publish("comm_close", {{"comm_id", id}, {"data", Json::object()}}, request.header);
+  if (refuse) publish("comm_close", {{"comm_id", id}, {"data", Json::object()}}, request.header());
   for (Told& each : told) each.answer(std::move(each.reply));
 }
 

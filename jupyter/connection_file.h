@@ -1,28 +1,17 @@
-// The connection file in which Jupyter tells a kernel where to listen, and how to sign its messages.
+// Reads the connection file, in which Jupyter specifies where a kernel listens and how it signs its messages.
 #pragma once
 
 #include <expected>
 #include <iosfwd>
 #include <string>
+#include <xeus/xkernel_configuration.hpp>
 
 namespace m31::jupyter {
 
-struct ConnectionFile {
-  std::string transport;  // "tcp" or "ipc"
-  std::string ip;         // For "ipc", this is the beginning of the sockets' paths.
-  int shell_port = 0;
-  int control_port = 0;
-  int stdin_port = 0;
-  int iopub_port = 0;
-  int hb_port = 0;
-  std::string signature_scheme;
-  std::string key;  // Without a key, messages are not signed.
+// The error describes what is wrong with the file.
+std::expected<xeus::xconfiguration, std::string> read_connection_file(std::istream& text);
 
-  // The error says what is wrong with the text.
-  static std::expected<ConnectionFile, std::string> parse(std::istream& text);
-
-  // Returns the ZeroMQ address of one of the ports.
-  std::string end_point(int port) const;
-};
+// Returns the ZeroMQ address of one of the ports.
+std::string end_point(const xeus::xconfiguration& config, const std::string& port);
 
 }  // namespace m31::jupyter

@@ -219,7 +219,11 @@ std::chrono::milliseconds Kernel::on_turn() {
 
 void Kernel::on_request(Request request) {
   const std::string type = request.type();
-  if (type.ends_with("_request")) drop_nulls(request.content);
+  if (type.ends_with("_request")) {
+    Json content = request.content();
+    drop_nulls(content);
+    request = request.with_content(std::move(content));
+  }
   if (type == "execute_request" || type == "complete_request" || type == "inspect_request" || type == "is_complete_request") {
     std::unique_lock lock(mutex_);
     std::deque<Request>& queue = type == "execute_request" ? cells_ : asked_;
@@ -234,20 +238,20 @@ void Kernel::on_request(Request request) {
     return;
   }
   if (type == "input_reply") return questions_.on_reply(request);
-  publisher_.status(request.header, "busy");
+  publisher_.status(request.header(), "busy");
   try {
     answer_at_once(request, type);
   } catch (const Json::exception& error) {          // a field of another type than the protocol says
     wire_.reply(request, reply_type(type), failed("BadData", error.what()));
   }
-  publisher_.status(request.header, "idle");
+  publisher_.status(request.header(), "idle");
 }
 
 void Kernel::answer_at_once(const Request& request, const std::string& type) {
   const auto reply = [&](Json content) { wire_.reply(request, reply_type(type), std::move(content)); };
   if (type == "kernel_info_request") return reply(kernel_info());
-  if (type == "history_request") return reply(history_content(request.content));
-  if (type == "comm_info_request") return reply(comms_.info(request.content));
+  if (type == "history_request") return reply(history_content(request.content()));
+  if (type == "comm_info_request") return reply(comms_.info(request.content()));
   if (type == "comm_open" || type == "comm_msg" || type == "comm_close") return comms_.on_message(request);
   if (type == "connect_request") {
     Json ports = wire_.ports();
@@ -259,10 +263,10 @@ void Kernel::answer_at_once(const Request& request, const std::string& type) {
     return reply({{"status", "ok"}});
   }
   if (type == "shutdown_request") {
-    reply({{"status", "ok"}, {"restart", request.content.value("restart", false)}});
+    reply({{"status", "ok"}, {"restart", request.content().value("restart", false)}});
     return end(0);
   }
-  if (type == "debug_request") return reply(no_debugger(request.content));
+  if (type == "debug_request") return reply(no_debugger(request.content()));
   // Of a protocol that is newer than ours: whoever asks must not wait.
   if (type.ends_with("_request")) reply(failed("Unknown", "this kernel does not support " + type));
 }
@@ -278,15 +282,15 @@ void Kernel::help_out() {
       asked_.pop_front();
     }
     const std::string type = request.type();
-    publisher_.status(request.header, "busy");
+    publisher_.status(request.header(), "busy");
     try {
-      if (type == "complete_request") wire_.reply(request, "complete_reply", complete_content(*session_.load(), request.content));
-      else if (type == "inspect_request") wire_.reply(request, "inspect_reply", inspect_content(*session_.load(), request.content));
-      else wire_.reply(request, "is_complete_reply", is_complete_content(request.content));
+      if (type == "complete_request") wire_.reply(request, "complete_reply", complete_content(*session_.load(), request.content()));
+      else if (type == "inspect_request") wire_.reply(request, "inspect_reply", inspect_content(*session_.load(), request.content()));
+      else wire_.reply(request, "is_complete_reply", is_complete_content(request.content()));
     } catch (const Json::exception& error) {
       wire_.reply(request, reply_type(type), failed("BadData", error.what()));
     }
-    publisher_.status(request.header, "idle");
+    publisher_.status(request.header(), "idle");
     wire_.wake();
   }
 }
@@ -356,11 +360,11 @@ Json Kernel::evaluate_expressions(const Json& expressions) {
 }
 
 void Kernel::announce(Request& request) {
-  if (!std::exchange(request.is_announced, true)) publisher_.status(request.header, "busy");
+  if (!std::exchange(request.is_announced, true)) publisher_.status(request.header(), "busy");
 }
 
 void Kernel::evaluate(Request& request) {
-  const Json& content = request.content;
+  const Json& content = request.content();
   announce(request);
   bool stops_on_error = true;
   try {
@@ -375,13 +379,13 @@ void Kernel::evaluate(Request& request) {
       history_.add(code);
     }
     const std::string cell = is_kept ? "[" + std::to_string(executed_) + "]" : "[*" + std::to_string(++unnumbered_) + "]";
-    publisher_.begin(cell, request.header, silent);
-    if (!silent) wire_.publish(request.header, {.type = "execute_input", .content = {{"code", code}, {"execution_count", executed_}}});
+    publisher_.begin(cell, request.header(), silent);
+    if (!silent) wire_.publish(request.header(), {.type = "execute_input", .content = {{"code", code}, {"execution_count", executed_}}});
     if (!silent) show_notes_in(cell);
     questions_.begin(request);
     reply_ = Json::object();
     payload_ = Json::array();
-    const Json id = request.metadata.value("cellId", Json());
+    const Json id = request.metadata().value("cellId", Json());
     const std::string expanded = runtime::expand_line(*session_.load(), code, false);
     const auto sink = [&](Event event) {
       runtime::advise_on_habit(event);
@@ -412,7 +416,7 @@ void Kernel::evaluate(Request& request) {
   const bool failed = reply_["status"] == "error";
   if (failed && stops_on_error) abort_queued();
   wire_.reply(request, "execute_reply", std::move(reply_));
-  publisher_.status(request.header, "idle");
+  publisher_.status(request.header(), "idle");
   wire_.wake();
   send_aborted();
 }
@@ -433,7 +437,7 @@ void Kernel::send_aborted() {
   for (Request& each : all) {
     announce(each);
     wire_.reply(each, "execute_reply", {{"status", "aborted"}, {"execution_count", executed_}});
-    publisher_.status(each.header, "idle");
+    publisher_.status(each.header(), "idle");
   }
 }
 

@@ -2,13 +2,9 @@
 
 #include <openssl/crypto.h>
 #include <openssl/evp.h>
-#include <openssl/rand.h>
 
 #include <algorithm>
 #include <array>
-#include <chrono>
-#include <ctime>
-#include <stdexcept>
 #include <utility>
 
 namespace m31::jupyter {
@@ -25,24 +21,6 @@ std::string hexadecimal(std::span<const unsigned char> bytes) {
   return text;
 }
 
-std::string new_id() {
-  std::array<unsigned char, 16> bytes{};
-  if (RAND_bytes(bytes.data(), bytes.size()) != 1) throw std::runtime_error("OpenSSL has no random numbers");
-  return hexadecimal(bytes);
-}
-
-std::string now_in_iso_8601() {
-  const auto now =
-      std::chrono::duration_cast<std::chrono::microseconds>(std::chrono::system_clock::now().time_since_epoch());
-  const std::time_t seconds = now.count() / 1'000'000;
-  std::tm fields{};
-  ::gmtime_r(&seconds, &fields);
-  std::array<char, 32> text{};
-  std::strftime(text.data(), text.size(), "%Y-%m-%dT%H:%M:%S.", &fields);
-  // The leading 1 keeps the zeros in front of the microseconds.
-  return text.data() + std::to_string(1'000'000 + now.count() % 1'000'000).substr(1) + "Z";
-}
-
 // Bytes that are not UTF-8 must not keep a message from being sent.
 std::string text_of(const nlohmann::json& part) {
   return part.dump(-1, ' ', false, nlohmann::json::error_handler_t::replace);
@@ -50,8 +28,7 @@ std::string text_of(const nlohmann::json& part) {
 
 }  // namespace
 
-MessageCodec::MessageCodec(std::string hash, std::string key)
-    : hash_(std::move(hash)), key_(std::move(key)), session_(new_id()) {}
+MessageCodec::MessageCodec(std::string hash, std::string key) : hash_(std::move(hash)), key_(std::move(key)) {}
 
 std::expected<MessageCodec, std::string> MessageCodec::make(std::string_view scheme, std::string key) {
   constexpr std::string_view prefix = "hmac-";
@@ -61,11 +38,6 @@ std::expected<MessageCodec, std::string> MessageCodec::make(std::string_view sch
     if (!codec.sign({}).empty()) return codec;
   }
   return std::unexpected("the signature scheme \"" + std::string(scheme) + "\" is not supported; use hmac-sha256");
-}
-
-nlohmann::json MessageCodec::make_header(std::string_view type) const {
-  return {{"msg_id", new_id()},        {"username", "m31"}, {"session", session_},
-          {"date", now_in_iso_8601()}, {"msg_type", type},  {"version", "5.3"}};
 }
 
 // Returns an empty string if nothing is signed, or if OpenSSL fails.
@@ -88,17 +60,17 @@ std::string MessageCodec::sign(std::span<const std::string_view> parts) const {
   return hexadecimal(std::span(signature).first(size));
 }
 
-std::vector<std::string> MessageCodec::encode(Message message) const {
-  std::array parts{text_of(message.header), text_of(message.parent), text_of(message.metadata),
-                   text_of(message.content)};
-  std::vector<std::string> frames = std::move(message.identities);
+std::vector<std::string> MessageCodec::encode(const xeus::xmessage& message) const {
+  std::array parts{text_of(message.header()), text_of(message.parent_header()), text_of(message.metadata()),
+                   text_of(message.content())};
+  std::vector<std::string> frames = message.identities();
   frames.emplace_back(delimiter);
   frames.push_back(sign(std::array<std::string_view, signed_parts>{parts[0], parts[1], parts[2], parts[3]}));
   std::ranges::move(parts, std::back_inserter(frames));
   return frames;
 }
 
-std::optional<Message> MessageCodec::decode(std::span<const std::string_view> frames) const {
+std::optional<xeus::xmessage> MessageCodec::decode(std::span<const std::string_view> frames) const {
   const auto identities = static_cast<std::size_t>(std::ranges::find(frames, delimiter) - frames.begin());
   if (frames.size() < identities + 2 + signed_parts) return std::nullopt;
   const std::string_view signature = frames[identities + 1];
@@ -109,16 +81,17 @@ std::optional<Message> MessageCodec::decode(std::span<const std::string_view> fr
         CRYPTO_memcmp(expected.data(), signature.data(), expected.size()) != 0)
       return std::nullopt;
   }
-  Message message;
-  const std::array fields{&message.header, &message.parent, &message.metadata, &message.content};
+  xeus::xmessage_base_data message;
+  const std::array fields{&message.m_header, &message.m_parent_header, &message.m_metadata, &message.m_content};
   for (std::size_t i = 0; i < signed_parts; ++i) {
     *fields[i] = nlohmann::json::parse(parts[i], nullptr, false);
     if (fields[i]->is_discarded()) return std::nullopt;
+    if (!fields[i]->is_object()) *fields[i] = nlohmann::json::object();
   }
-  for (const std::string_view identity : frames.first(identities)) message.identities.emplace_back(identity);
   for (const std::string_view buffer : frames.subspan(identities + 2 + signed_parts))
-    message.buffers.emplace_back(buffer.begin(), buffer.end());
-  return message;
+    message.m_buffers.emplace_back(buffer.begin(), buffer.end());
+  const auto senders = frames.first(identities);
+  return xeus::xmessage({senders.begin(), senders.end()}, std::move(message));
 }
 
 }  // namespace m31::jupyter

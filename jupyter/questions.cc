@@ -32,8 +32,8 @@ std::unique_ptr<runtime::Driver> Questions::make_driver() { return std::make_uni
 
 void Questions::begin(const Request& cell) {
   const std::lock_guard lock(mutex_);
-  cell_ = {.channel = cell.channel, .identities = cell.identities, .header = cell.header};
-  may_ask_ = cell.content.value("allow_stdin", false);
+  cell_ = cell.with_content({});
+  may_ask_ = cell.content().value("allow_stdin", false);
 }
 
 void Questions::end() {
@@ -86,13 +86,13 @@ void Questions::on_reply(const Request& reply) {
   {
     const std::lock_guard lock(mutex_);
     if (open_.empty()) return;                   // to a question that nobody asks any more
-    const std::string about = reply.parent.value("msg_id", std::string());
+    const std::string about = reply.parent_header().value("msg_id", std::string());
     if (!about.empty() && about != open_.front().id) return;
     answered = std::move(open_.front());
     open_.pop_front();
     if (!open_.empty()) send_first();
   }
-  const Json value = reply.content.value("value", Json());
+  const Json value = reply.content().value("value", Json());
   if (!value.is_string()) return answered.answer(std::unexpected(Failure{ErrorKind::io_error, "ask: the reply from the front end is not a string"}));
   const auto& text = value.get_ref<const std::string&>();
   if (text.size() > answer_bytes_max) return answered.answer(std::unexpected(Failure{ErrorKind::limit_exceeded, "ask: the answer is larger than 16 MB"}));

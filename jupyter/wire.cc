@@ -15,6 +15,8 @@
 #include <span>
 #include <utility>
 
+#include <fmt/chrono.h>
+#include <xeus/xguid.hpp>
 #include <zmq_addon.hpp>
 
 #include "jupyter/connection_file.h"
@@ -31,14 +33,19 @@ constexpr std::chrono::milliseconds gathers_for{1};
 
 struct Outgoing {
   std::optional<Channel> channel;                 // none: iopub
-  Message message;
+  xeus::xmessage message;
 };
 
 Json object_of(const Json& json) { return json.is_object() ? json : Json::object(); }
 
+std::string now_in_iso_8601() {
+  const auto now = std::chrono::duration_cast<std::chrono::microseconds>(std::chrono::system_clock::now().time_since_epoch()).count();
+  return fmt::format("{:%Y-%m-%dT%H:%M:%S}.{:06}Z", fmt::gmtime(std::time_t{now / 1'000'000}), now % 1'000'000);
+}
+
 class ZmqWire final : public Wire {
  public:
-  ZmqWire(const ConnectionFile& config, MessageCodec codec)
+  ZmqWire(const xeus::xconfiguration& config, MessageCodec codec)
       : config_(config),
         codec_(std::move(codec)),
         shell_(context_, zmq::socket_type::router),
@@ -51,11 +58,11 @@ class ZmqWire final : public Wire {
     iopub_.set(zmq::sockopt::sndhwm, 0);
     // A front end that connects anew, before its old connection is known to be gone, takes that one's place.
     for (zmq::socket_t* each : {&shell_, &control_, &stdin_}) each->set(zmq::sockopt::router_handover, true);
-    bind(shell_, config.shell_port);
-    bind(control_, config.control_port);
-    bind(stdin_, config.stdin_port);
-    bind(iopub_, config.iopub_port);
-    bind(heartbeat_, config.hb_port);
+    bind(shell_, config.m_shell_port);
+    bind(control_, config.m_control_port);
+    bind(stdin_, config.m_stdin_port);
+    bind(iopub_, config.m_iopub_port);
+    bind(heartbeat_, config.m_hb_port);
     sigset_t taken;
     sigemptyset(&taken);
     sigaddset(&taken, SIGINT);
@@ -77,7 +84,7 @@ class ZmqWire final : public Wire {
   }
 
   void publish(const Json& parent_header, Published message) override {
-    push({.message = {{"kernel." + codec_.session() + "." + message.type}, codec_.make_header(message.type), object_of(parent_header),
+    push({.message = {{"kernel." + session_ + "." + message.type}, make_header(message.type), object_of(parent_header),
                       std::move(message.metadata), std::move(message.content), {}}});
   }
 
@@ -94,22 +101,31 @@ class ZmqWire final : public Wire {
   }
 
   Json ports() const override {
-    return {{"shell_port", config_.shell_port}, {"iopub_port", config_.iopub_port},
-            {"stdin_port", config_.stdin_port}, {"hb_port", config_.hb_port},
-            {"control_port", config_.control_port}};
+    return {{"shell_port", std::stoi(config_.m_shell_port)}, {"iopub_port", std::stoi(config_.m_iopub_port)},
+            {"stdin_port", std::stoi(config_.m_stdin_port)}, {"hb_port", std::stoi(config_.m_hb_port)},
+            {"control_port", std::stoi(config_.m_control_port)}};
   }
 
  private:
-  void bind(zmq::socket_t& socket, int port) {
+  // xeus omits the leading zeros of the microseconds. It also keeps its session id private, and a front end takes a second id for a restart.
+  Json stamped(Json header) const {
+    header["date"] = now_in_iso_8601();
+    header["session"] = session_;
+    return header;
+  }
+
+  Json make_header(std::string_view type) const { return stamped(xeus::make_header(std::string(type), user_name, session_)); }
+
+  void bind(zmq::socket_t& socket, const std::string& port) {
     socket.set(zmq::sockopt::linger, linger_ms);
     socket.set(zmq::sockopt::maxmsgsize, message_bytes_max);
-    socket.bind(config_.end_point(port));
+    socket.bind(end_point(config_, port));
   }
 
   std::string send(Channel channel, const Request& to, std::string_view type, Json content) {
-    Json header = codec_.make_header(type);
+    Json header = make_header(type);
     std::string id = header.value("msg_id", std::string());
-    push({.channel = channel, .message = {to.identities, std::move(header), object_of(to.header), Json::object(), std::move(content), {}}});
+    push({.channel = channel, .message = {to.identities(), std::move(header), to.header(), Json::object(), std::move(content), {}}});
     return id;
   }
 
@@ -131,7 +147,8 @@ class ZmqWire final : public Wire {
   void take_signals(Listener& listener);
   void echo_heartbeat();
 
-  const ConnectionFile config_;
+  const xeus::xconfiguration config_;
+  const std::string session_ = xeus::new_xguid().c_str();
   const MessageCodec codec_;
   zmq::context_t context_;
   zmq::socket_t shell_, control_, stdin_, iopub_, heartbeat_;
@@ -152,7 +169,7 @@ void ZmqWire::send_all() {
   }
   for (Outgoing& each : all) {
     zmq::multipart_t parts;
-    for (const std::string& frame : codec_.encode(std::move(each.message))) parts.addstr(frame);
+    for (const std::string& frame : codec_.encode(each.message)) parts.addstr(frame);
     if (!each.channel) {
       parts.send(iopub_);
     } else {
@@ -169,13 +186,11 @@ void ZmqWire::receive(Channel channel, Listener& listener) {
     std::vector<std::string_view> frames;
     for (const zmq::message_t& part : parts) frames.push_back(part.to_string_view());
     try {
-      std::optional<Message> message = codec_.decode(frames);
+      std::optional<xeus::xmessage> message = codec_.decode(frames);
       if (!message) continue;
-      Request request{channel, std::move(message->identities), object_of(message->header), object_of(message->parent),
-                      object_of(message->metadata), object_of(message->content), std::move(message->buffers)};
       awake_until_ = Clock::now() + stays_awake_for;
       looks_soon_.store(true);
-      listener.on_request(std::move(request));
+      listener.on_request({std::move(*message), channel});
     } catch (const std::exception&) {
       // A message whose fields have the wrong types is dropped too.
     }
@@ -245,9 +260,9 @@ std::expected<std::unique_ptr<Wire>, std::string> Wire::open(const std::string& 
   if (!text) return std::unexpected("cannot read the connection file " + connection_file);
   const std::string cannot_start = "cannot start the kernel with the connection file " + connection_file + ": ";
   try {
-    const auto config = ConnectionFile::parse(text);
+    const auto config = read_connection_file(text);
     if (!config) return std::unexpected(cannot_start + config.error());
-    auto codec = MessageCodec::make(config->signature_scheme, config->key);
+    auto codec = MessageCodec::make(config->m_signature_scheme, config->m_key);
     if (!codec) return std::unexpected(cannot_start + codec.error());
     return std::make_unique<ZmqWire>(*config, std::move(*codec));
   } catch (const std::exception& error) {

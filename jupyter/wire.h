@@ -21,6 +21,8 @@
 #include <vector>
 
 #include <nlohmann/json.hpp>
+#include <xeus/xkernel_configuration.hpp>
+#include <xeus/xmessage.hpp>
 
 namespace m31::jupyter {
 
@@ -29,13 +31,11 @@ using Json = nlohmann::json;
 enum class Channel : std::uint8_t { shell, control, stdin_ };
 
 // What a front end asks, as it came.
-struct Request {
+struct Request : xeus::xmessage {
   Channel channel = Channel::shell;
-  std::vector<std::string> identities;            // of who asks: where the reply goes
-  Json header, parent, metadata, content;         // objects
-  std::vector<std::vector<char>> buffers;
   bool is_announced = false;                      // that the kernel is busy with it has been said
-  std::string type() const { return header.value("msg_type", std::string()); }
+  std::string type() const { return header().value("msg_type", std::string()); }
+  Request with_content(Json other) const { return {{identities(), header(), parent_header(), metadata(), std::move(other), {}}, channel}; }
 };
 
 struct Published {
@@ -56,6 +56,7 @@ class Listener {
 
 class Wire {
  public:
+  static constexpr const char* user_name = "m31";
   static constexpr std::int64_t message_bytes_max = std::int64_t{256} << 20;
   // Requests come in bursts, and a core that sleeps may take longer to wake than a short cell takes to run: who waits for them looks, and
   // lets others run, for so long before it sleeps.

@@ -71,6 +71,7 @@ HOMES = [
     (r"re2/stringpiece\.h", r"kernel/words/regex/regex_search\.h"),
     (r"CLI/.*", r"(shell|agent)/.*\.cc"),
     (r"nlohmann/.*", r"(shell/.*\.cc|jupyter/.*)"),
+    (r"xeus/.*", r"jupyter/.*"),
     (r"openssl/.*", r"jupyter/message_codec\.cc"),
     (r"zmq(_addon)?\.hpp", r"jupyter/[a-z_]+\.cc"),
     (r"zmq\.h", r"runtime/wire/zmq_[a-z]+\.cc"),

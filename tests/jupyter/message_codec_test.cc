@@ -8,11 +8,11 @@
 namespace m31::jupyter {
 namespace {
 
-std::optional<Message> decoded(const MessageCodec& codec, const std::vector<std::string>& frames) {
+std::optional<xeus::xmessage> decoded(const MessageCodec& codec, const std::vector<std::string>& frames) {
   return codec.decode(std::vector<std::string_view>(frames.begin(), frames.end()));
 }
 
-Message small_message() { return {{"me"}, {{"a", 1}}, {{"b", 2}}, {{"c", 3}}, {{"d", 4}}, {}}; }
+xeus::xmessage small_message() { return {{"me"}, {{"a", 1}}, {{"b", 2}}, {{"c", 3}}, {{"d", 4}}, {}}; }
 
 }  // namespace
 
@@ -30,9 +30,9 @@ TEST_CASE("a message is only accepted whole, and with the signature of the key")
   const std::vector<std::string> frames = codec.encode(small_message());
   std::vector<std::string> with_buffer = frames;
   with_buffer.emplace_back("xy");
-  const Message message = decoded(codec, with_buffer).value_or(Message());
+  const xeus::xmessage message = decoded(codec, with_buffer).value_or(xeus::xmessage());
   CHECK(codec.encode(message) == frames);
-  CHECK(message.buffers == std::vector<std::vector<char>>{{'x', 'y'}});
+  CHECK(message.buffers() == std::vector<std::vector<char>>{{'x', 'y'}});
 
   CHECK_FALSE(decoded(*MessageCodec::make("hmac-sha512", "other"), frames));
   for (std::size_t i = 1; i < frames.size(); ++i) {
@@ -61,10 +61,10 @@ TEST_CASE("a connection file gives the addresses for TCP and for IPC") {
   const auto parsed = [](const std::string& fields) {
     std::istringstream text(R"({"shell_port": 1, "control_port": 2, "stdin_port": 3, "iopub_port": 4, )" + fields +
                             "}");
-    return ConnectionFile::parse(text);
+    return read_connection_file(text);
   };
-  CHECK(parsed(R"("hb_port": 5, "transport": "tcp", "ip": "127.0.0.1")")->end_point(5) == "tcp://127.0.0.1:5");
-  CHECK(parsed(R"("hb_port": 5, "transport": "ipc", "ip": "kernel")")->end_point(5) == "ipc://kernel-5");
+  CHECK(end_point(*parsed(R"("hb_port": 5, "transport": "tcp", "ip": "127.0.0.1")"), "5") == "tcp://127.0.0.1:5");
+  CHECK(end_point(*parsed(R"("hb_port": 5, "transport": "ipc", "ip": "kernel")"), "5") == "ipc://kernel-5");
   CHECK_THAT(parsed(R"("transport": "tcp", "ip": "127.0.0.1")").error(), Catch::Contains("hb_port"));
 }
 
