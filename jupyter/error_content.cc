@@ -69,6 +69,12 @@ Json interrupted_content() {
   return content("Interrupted", message, Json::array({"\x1b[1minterrupted\x1b[0m: " + message}));
 }
 
+Json error_reply(std::string name, std::string message) {
+  Json reply = content(std::move(name), std::move(message), Json::array());
+  reply["status"] = "error";
+  return reply;
+}
+
 std::string warnings_text(const Event& event) {
   std::string shown;
   for (const syntax::Diagnostic& each : event.diagnostics) shown += render_in_bold(each);

@@ -9,11 +9,13 @@
 #include <string>
 #include <vector>
 
+#include "jupyter/cell_history.h"
 #include "jupyter/comms.h"
 #include "jupyter/kernel.h"
 #include "jupyter/kernelspec.h"
 #include "jupyter/publisher.h"
 #include "jupyter/questions.h"
+#include "jupyter/server.h"
 #include "jupyter/wire.h"
 #include "runtime/addresses/address.h"
 #include "runtime/drivers/driver.h"
@@ -95,7 +97,16 @@ int serve(const std::string& connection_file, const jupyter::Agents& agents) {
   jupyter::Publisher publisher(**wire, text_bytes);
   jupyter::Questions questions(**wire);
   jupyter::Comms comms(publisher);
-  jupyter::Kernel kernel(**wire, publisher, questions, comms);
+  auto history = std::make_unique<jupyter::CellHistory>(runtime::history_path());
+  auto interpreter = std::make_unique<jupyter::Kernel>(publisher, questions, *history);
+  jupyter::Kernel& kernel = *interpreter;
+  auto server = std::make_unique<jupyter::Server>(**wire, kernel, publisher, questions, comms);
+  const auto xkernel = jupyter::make_xkernel((*wire)->configuration(), std::move(server), std::move(interpreter), std::move(history));
+  const auto run = [&](runtime::Session& session) {
+    kernel.use(session);
+    xkernel->start();
+    return static_cast<jupyter::Server&>(xkernel->get_server()).exit_status();
+  };
 
   runtime::NodeOptions node_options;
   if (const auto chosen = runtime::choose_agents(agents.connect, {}, node_options, agents.slurm_options); !chosen) return wrong(chosen.error());
@@ -116,12 +127,12 @@ int serve(const std::string& connection_file, const jupyter::Agents& agents) {
   if (!agents.attach.empty()) {
     const auto attached = runtime::attach_session(node_options, agents.attach, session_options);
     if (!attached) std::fprintf(stderr, "m31-kernel: %s\n", attached.error().c_str());
-    return attached ? kernel.run(**attached) : 1;
+    return attached ? run(**attached) : 1;
   }
   const auto node = runtime::make_node(node_options);
   for (const std::string& problem : runtime::await_agents(*node).problems) kernel.tell("warning: " + problem);
   const auto session = runtime::Session::make(node, session_options);
-  return kernel.run(*session);
+  return run(*session);
 }
 
 }  // namespace

@@ -84,9 +84,20 @@ class ZmqWire final : public Wire {
   }
 
   void publish(const Json& parent_header, Published message) override {
-    push({.message = {{"kernel." + session_ + "." + message.type}, make_header(message.type), object_of(parent_header),
+    push({.message = {{topic(message.type)}, make_header(message.type), object_of(parent_header),
                       std::move(message.metadata), std::move(message.content), {}}});
   }
+
+  // The metadata are left out. They only have the time at which a cell started, which xeus gets wrong.
+  void forward(Channel channel, const xeus::xmessage& message, Json content) override {
+    push({.channel = channel, .message = {message.identities(), stamped(message.header()), message.parent_header(), Json::object(), std::move(content), {}}});
+  }
+
+  void forward(const xeus::xpub_message& message, Json content) override {
+    push({.message = {{topic(message.header().at("msg_type"))}, stamped(message.header()), message.parent_header(), Json::object(), std::move(content), {}}});
+  }
+
+  const xeus::xconfiguration& configuration() const override { return config_; }
 
   void run(Listener& listener) override;
 
@@ -113,6 +124,8 @@ class ZmqWire final : public Wire {
     header["session"] = session_;
     return header;
   }
+
+  std::string topic(const std::string& type) const { return "kernel." + session_ + "." + type; }
 
   Json make_header(std::string_view type) const { return stamped(xeus::make_header(std::string(type), user_name, session_)); }
 

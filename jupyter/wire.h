@@ -8,7 +8,7 @@
 //
 // A message with a wrong signature, no JSON or more than message_bytes_max is dropped before anything is made of it.
 //
-// Thread: run() is the one thread that touches a socket; it never waits for anything but them. reply, ask, publish, wake and stop may be
+// Thread: run() is the one thread that touches a socket; it never waits for anything but them. reply, ask, publish, forward, wake and stop may be
 // called from any thread. Owner: main; it outlives whoever holds a reference.
 #pragma once
 
@@ -33,7 +33,6 @@ enum class Channel : std::uint8_t { shell, control, stdin_ };
 // What a front end asks, as it came.
 struct Request : xeus::xmessage {
   Channel channel = Channel::shell;
-  bool is_announced = false;                      // that the kernel is busy with it has been said
   std::string type() const { return header().value("msg_type", std::string()); }
   Request with_content(Json other) const { return {{identities(), header(), parent_header(), metadata(), std::move(other), {}}, channel}; }
 };
@@ -71,9 +70,13 @@ class Wire {
   // A question on the stdin channel to whoever sent `about`; gives the id that its reply's parent header has.
   virtual std::string ask(const Request& about, std::string_view type, Json content) = 0;
   virtual void publish(const Json& parent_header, Published message) = 0;
+  // These send a message that xeus has made, with `content` in place of its own.
+  virtual void forward(Channel channel, const xeus::xmessage& message, Json content) = 0;
+  virtual void forward(const xeus::xpub_message& message, Json content) = 0;
   virtual void run(Listener& listener) = 0;       // until stop(); what is queued goes out first
   virtual void stop() = 0;
   virtual void wake() = 0;                        // what is queued goes out now, and on_turn is called
+  virtual const xeus::xconfiguration& configuration() const = 0;
   virtual Json ports() const = 0;                 // for connect_request
 };
 
