@@ -25,11 +25,11 @@ std::string element(const std::string& tag, const data::Grid::Column& column, co
 std::string html_table(const data::Grid& grid) {
   std::string html = "<table class=\"m31\">\n";
   if (grid.has_names) {
-    html += "<thead><tr>";
+    html += std::string("<thead class=\"") + no_formulas + "\"><tr>";
     for (const data::Grid::Column& column : grid.columns) html += element("th", column, {column.name});
     html += "</tr></thead>\n";
   }
-  html += "<tbody>\n";
+  html += std::string("<tbody class=\"") + no_formulas + "\">\n";
   for (std::size_t row = 0; row < grid.columns[0].cells.size(); ++row) {
     html += "<tr>";
     for (const data::Grid::Column& column : grid.columns) html += element("td", column, column.cells[row]);

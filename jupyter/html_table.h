@@ -5,6 +5,9 @@
 
 namespace m31::jupyter {
 
+// With these classes, MathJax 3 and MathJax 2 do not typeset data such as "$5 to $10" as a formula.
+inline constexpr const char* no_formulas = "mathjax_ignore tex2jax_ignore";
+
 std::string html_table(const data::Grid& grid);   // REQUIRES: it has columns
 
 }  // namespace m31::jupyter

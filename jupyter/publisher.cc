@@ -6,6 +6,8 @@
 
 #include <fmt/format.h>
 
+#include "jupyter/html_table.h"
+
 namespace m31::jupyter {
 
 namespace {
@@ -54,8 +56,7 @@ void Publisher::begin(const std::string& name, Json parent_header, bool silent) 
 
 void Publisher::flush_text(Cell& cell) {
   if (cell.pending.empty()) return;
-  send(cell, {.type = "stream", .content = {{"name", cell.stream}, {"text", std::move(cell.pending)}}});
-  cell.pending.clear();
+  for (auto& [stream, text] : cell.pending.take()) send(cell, {.type = "stream", .content = {{"name", stream}, {"text", std::move(text)}}});
   cell.flushed_at = Clock::now();
 }
 
@@ -73,13 +74,11 @@ void Publisher::end_progress(Cell& cell) {
 }
 
 void Publisher::add_text(Cell& cell, const char* stream, std::string_view text) {
-  if (stream != cell.stream) flush_text(cell);
-  cell.stream = stream;
   const auto now = Clock::now();
   if (cell.pending.empty()) cell.pending_since = now;
-  cell.pending += text;
+  cell.pending.add(stream, text);
   // The first after a while is shown at once.
-  if (cell.pending.size() >= flush_bytes || now - cell.flushed_at >= flush_ms) flush_text(cell);
+  if (cell.pending.bytes() >= flush_bytes || now - cell.flushed_at >= flush_ms) flush_text(cell);
   else look_soon();
 }
 
@@ -92,6 +91,7 @@ void Publisher::text(const std::string& name, const char* stream, std::string_vi
   cell->shown_bytes += fits;
   if (fits == text.size()) return;
   if (cell->left_out_bytes == 0) {
+    flush_text(*cell);
     add_text(*cell, "stderr", fmt::format("\n[a cell shows at most {} bytes of text: further output is dropped, except for its end]\n", text_bytes_max_));
     flush_text(*cell);
   }
@@ -152,7 +152,7 @@ void Publisher::progress(const std::string& name, std::uint64_t done, std::uint6
     const std::lock_guard lock(mutex_);
     if (Cell* cell = find(name)) cell->shows_progress = true;
   }
-  view(name, {{"text/plain", text}, {"text/html", bar + "<span class=\"m31-progress\">" + escaped + "</span>"}}, "progress");
+  view(name, {{"text/plain", text}, {"text/html", bar + "<span class=\"m31-progress " + no_formulas + "\">" + escaped + "</span>"}}, "progress");
 }
 
 void Publisher::result(const std::string& name, int execution_count, Json bundle) {

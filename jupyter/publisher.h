@@ -1,6 +1,6 @@
 // Publisher: what a cell shows, on its way to the front end: which cell it belongs under, how much of it, and how often.
 //
-//   text      is gathered for flush_ms and goes out in one message; before anything else of its cell goes out, so does its text
+//   text      is gathered for flush_ms and goes out in a few messages; before anything else of its cell goes out, so does its text
 //   places    what replaces what is shown at a place waits for flush_ms, too, and only the last of it goes out
 //   bounds    a cell shows text_bytes_max of text and views_bytes_max of the rest; of the text behind it the end is shown when the cell
 //             ends, and how much was left out is said. Who shows thousands of things a second waits
@@ -19,6 +19,7 @@
 #include <set>
 #include <string>
 
+#include "jupyter/pending_text.h"
 #include "jupyter/wire.h"
 
 namespace m31::jupyter {
@@ -55,8 +56,7 @@ class Publisher {
   struct Cell {
     Json parent;
     bool silent = false, shows_progress = false, shows_widget = false;
-    std::string pending;                          // text of one stream
-    const char* stream = "stdout";
+    PendingText pending;
     Clock::time_point flushed_at{}, pending_since{};
     std::size_t shown_bytes = 0, views_bytes = 0, left_out_bytes = 0, views_left_out = 0;
     std::string tail;

@@ -46,6 +46,12 @@ define(['module', 'base/js/namespace', 'codemirror/lib/codemirror'], function (m
     order.splice(order.indexOf('text/html'), 0, 'image/svg+xml');
   }
 
+  // The notebook runs MathJax over all outputs of a cell, which would remove a label such as "$5 to $10" from a plot.
+  function keepFormulasOutOfSvg(appenders) {
+    var append = appenders['image/svg+xml'];
+    appenders['image/svg+xml'] = function () { return append.apply(this, arguments).addClass('tex2jax_ignore'); };
+  }
+
   function control(widget) {
     var labels = widget.state._options_labels, isSlider = widget.state._view_name === 'SelectionSliderView';
     var box = document.createElement('label'), input = document.createElement(isSlider ? 'input' : 'select'), shown = document.createElement('span');
@@ -92,6 +98,7 @@ define(['module', 'base/js/namespace', 'codemirror/lib/codemirror'], function (m
           renew();
         });
         preferSvg(outputarea.OutputArea.display_order);
+        keepFormulasOutOfSvg(outputarea.OutputArea.append_map);
         completeWhileBusy(completer);
         drawControls(outputarea.OutputArea);
       });

@@ -37,6 +37,27 @@ class FrontEnds(KernelCase):
         after = datetime.datetime.now(datetime.timezone.utc)
         self.assertTrue(before <= reply["header"]["date"] <= after)
 
+    def test_mathjax_skips_all_cells_of_a_table(self):
+        _, (table,) = self.kernel.run('[["$a$": "$5 to $10"]]')
+        html = table["content"]["data"]["text/html"]
+        for tag in ("thead", "tbody"):
+            self.assertIn(f'<{tag} class="mathjax_ignore tex2jax_ignore">',
+                          html)
+
+    def test_a_few_prints_and_eprints_keep_their_order(self):
+        self.assertEqual(
+            self.kernel.text_of("for i in 0..10: (print(i); eprint(i))"),
+            "".join(f"{i}\n{i}\n" for i in range(10)))
+
+    @unittest.skipUnless(shell.RELEASE, "a slow cell has time for each line")
+    def test_many_prints_and_eprints_are_combined(self):
+        _, outputs = self.kernel.run("for i in 0..3000: (print(i); eprint(i))")
+        self.assertLess(len(outputs), 300)
+        for stream in ("stdout", "stderr"):
+            self.assertEqual(text_in(each for each in outputs
+                                     if each["content"]["name"] == stream),
+                             "".join(f"{i}\n" for i in range(3000)))
+
     def test_an_empty_key_means_no_signatures(self):
         kernel = self.fresh(key=b"")
         self.assertEqual(kernel.text_of("1 + 1"), "2\n")

@@ -125,6 +125,36 @@ class FrontEnd:
         self.move_slider(4)
         self.page.wait_for_output(0, "at 4")
 
+    def test_dollar_signs_in_data_are_not_typeset(self):
+        self.page.run(4, 'view([["$a$": "$5 to $10"]]); html("$x^2$")')
+        outputs = self.page.cell(4) + ".outputArea.node"
+        self.page.wait_until(f"{outputs}.querySelector("
+                             "'.jp-OutputArea-executeResult mjx-container')")
+        self.assertEqual(self.page.evaluate(
+            f"[...{outputs}.querySelectorAll('th, td')]"
+            ".map(each => each.textContent)"), ["$a$", "$5 to $10"])
+
+    def test_completion_and_late_output_while_a_cell_runs(self):
+        page = self.page
+        page.run(1, 'starter, started = chan(Int)\n'
+                    'spawn (() => print("late", started.recv()))()')
+        page.start(2, "starter.send(7)\nwhile True: None")
+        page.wait_for_output(1, "late 7")
+        self.typed("starte")
+        self.browser.press("Tab")
+        page.wait_until("document.querySelector('.jp-Completer-item"
+                        "[data-value=starter]')")
+        self.photograph("busy")
+        self.browser.press("Escape")
+        page.command("notebook:interrupt-kernel")
+        page.wait_for_output(2, "interrupted")
+        self.photograph("interrupted")
+
+    def photograph(self, title):
+        if folder := os.environ.get("M31_SCREENSHOTS"):
+            name = f"{type(self).__name__}-{title}.png".lower()
+            self.page.ask("photograph", path=os.path.join(folder, name))
+
     def test_outputs_are_readable_in_both_themes(self):
         page = self.page
         page.run(1, "size = 4\nprint(sized + 1)")
@@ -138,9 +168,7 @@ class FrontEnd:
         page.wait_for_output(3, "Oslo: 763")
         for theme in ("Dark", "Light"):
             page.set_theme("JupyterLab " + theme)
-            if folder := os.environ.get("M31_SCREENSHOTS"):
-                name = f"{type(self).__name__}-{theme}.png".lower()
-                page.ask("photograph", path=os.path.join(folder, name))
+            self.photograph(theme)
             for text in (".jp-RenderedText pre, .jp-RenderedText pre *",
                          "table.m31 td", ".m31-plot text"):
                 self.assertGreater(page.lowest_contrast(text), 4.5,

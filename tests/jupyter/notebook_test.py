@@ -122,6 +122,11 @@ class Cells(Notebook):
         table = cell["tables"][0]
         self.assertEqual([row[-2:] for row in table], [["name", "born"], ["Ada", "1815"], ["<b>", "1906"]])
 
+    def test_dollar_signs_in_data_are_not_typeset(self):
+        self.browser.run(0, 'view(["$5 to $10": 1]); view(bar(["$5 to $10": 1])); html("$x^2$")')
+        formulas = "[...document.querySelectorAll('.output script[type^=math]')].map(each => each.textContent)"
+        self.assertEqual(shell.eventually(lambda: self.browser.ask("evaluate", code=formulas), "MathJax has run"), ["x^2"])
+
     def test_an_error_shows_its_place(self):
         cell = self.browser.run(0, "size = 4\ntotal = sized + 1")
         self.assertEqual(cell["kinds"], ["error"])

@@ -97,11 +97,19 @@ class Page:
     def source(self, index):
         return self.evaluate(f"{self.cell(index)}.model.sharedModel.source")
 
-    def run(self, index, code):
+    def fill(self, index, code):
         self.evaluate(f"{self.cell(index)}.model.sharedModel.setSource("
                       f"{json.dumps(code)}), "
                       f"{DOCUMENT}.content.activeCellIndex = {index}")
+
+    def run(self, index, code):
+        self.fill(index, code)
         self.command("notebook:run-cell")
+
+    def start(self, index, code):
+        """Runs a cell without waiting for its end."""
+        self.fill(index, code)
+        self.evaluate("void jupyterapp.commands.execute('notebook:run-cell')")
 
     def wait_for_output(self, index, text):
         self.wait_until(f"{self.cell(index)}.outputArea.node.textContent"
