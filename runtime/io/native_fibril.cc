@@ -3,14 +3,14 @@
 #include <sys/epoll.h>
 #include <sys/mman.h>
 
-#include <boost/context/detail/fcontext.hpp>
+#include <boost/context/fiber.hpp>
 #include <exception>
 #include <utility>
 
 #include "kernel/base/ensure.h"
 
 #if defined(__SANITIZE_ADDRESS__)
-#include <sanitizer/common_interface_defs.h>
+#include <sanitizer/asan_interface.h>
 #endif
 #if defined(__SANITIZE_THREAD__)
 #include <sanitizer/tsan_interface.h>
@@ -31,66 +31,72 @@ constexpr std::size_t mapped_bytes = NativeFibrils::stack_bytes * 4;   // instru
 constexpr std::size_t mapped_bytes = NativeFibrils::stack_bytes;
 #endif
 
+// A StackAllocator of Boost.Context for a stack that stays the property of NativeFibrils.
+struct BorrowedStack {
+  void* bottom;
+
+  boost::context::stack_context allocate() const {
+    boost::context::stack_context stack;
+    stack.size = mapped_bytes;
+    stack.sp = static_cast<char*>(bottom) + mapped_bytes;
+    return stack;
+  }
+  void deallocate(boost::context::stack_context&) const noexcept {}
+};
+
 }  // namespace
 
-// A bare context (fcontext), not boost::context::fiber: a fibril always ends by itself, so there is
-// nothing to unwind, and a switch is one jump between two annotations. The sanitizers must know which
-// stack runs next, and no instrumented function may be entered or left between annotation and jump.
 struct NativeFibril::Context {
-  boost::context::detail::fcontext_t inside = nullptr;     // the fibril, while the loop runs
-  boost::context::detail::fcontext_t outside = nullptr;    // the loop, while the fibril runs
+  boost::context::fiber inside;                            // the fibril, while the loop runs
+  boost::context::fiber outside;                           // the loop, while the fibril runs
   Body body;
   void* stack = nullptr;
   bool ended = false;
 #if defined(__SANITIZE_ADDRESS__)
-  void* fake_stack_loop = nullptr;
   void* fake_stack_fibril = nullptr;
-  const void* loop_bottom = nullptr;
-  std::size_t loop_bytes = 0;
 #endif
 #if defined(__SANITIZE_THREAD__)
-  void* tsan_loop = nullptr;
   void* tsan_fibril = nullptr;
 #endif
 
-  [[gnu::always_inline]] void enter(NativeFibril* self) {  // loop -> fibril, and back
+  // Switches from the loop to the fibril, and returns when that suspends or ends. Boost also switches stacks when it creates and ends a
+  // fiber, where nothing can be annotated. So the sanitizers count all of resume() as the fibril's work.
+  void enter(NativeFibril* self) {
 #if defined(__SANITIZE_ADDRESS__)
+    void* fake_stack_loop = nullptr;
+    const void* loop_bottom = nullptr;
+    std::size_t loop_bytes = 0;
     __sanitizer_start_switch_fiber(&fake_stack_loop, stack, mapped_bytes);
-#endif
-#if defined(__SANITIZE_THREAD__)
-    tsan_loop = __tsan_get_current_fiber();
-    __tsan_switch_to_fiber(tsan_fibril, 0);
-#endif
-    inside = boost::context::detail::jump_fcontext(inside, self).fctx;
-#if defined(__SANITIZE_ADDRESS__)
-    __sanitizer_finish_switch_fiber(fake_stack_loop, nullptr, nullptr);
-#endif
-  }
-  [[gnu::always_inline]] void entered(boost::context::detail::fcontext_t loop) {
-    outside = loop;
-#if defined(__SANITIZE_ADDRESS__)
     __sanitizer_finish_switch_fiber(fake_stack_fibril, &loop_bottom, &loop_bytes);
 #endif
-  }
-  [[gnu::always_inline]] void leave() {                    // fibril -> loop, and back unless it has ended
-#if defined(__SANITIZE_ADDRESS__)
-    __sanitizer_start_switch_fiber(ended ? nullptr : &fake_stack_fibril, loop_bottom, loop_bytes);
+#if defined(__SANITIZE_THREAD__)
+    void* const tsan_loop = __tsan_get_current_fiber();
+    __tsan_switch_to_fiber(tsan_fibril, 0);
 #endif
+    resume(self);
 #if defined(__SANITIZE_THREAD__)
     __tsan_switch_to_fiber(tsan_loop, 0);
 #endif
-    entered(boost::context::detail::jump_fcontext(outside, nullptr).fctx);
+#if defined(__SANITIZE_ADDRESS__)
+    __sanitizer_start_switch_fiber(ended ? nullptr : &fake_stack_fibril, loop_bottom, loop_bytes);
+    __sanitizer_finish_switch_fiber(fake_stack_loop, nullptr, nullptr);
+    if (ended) ASAN_UNPOISON_MEMORY_REGION(stack, mapped_bytes);   // Boost's outermost frame never returns.
+#endif
   }
-};
 
-void NativeFibril::entry(void* fibril, void* loop) {
-  auto* self = static_cast<NativeFibril*>(fibril);
-  self->context_->entered(loop);
-  self->run_body();
-  self->context_->ended = true;
-  self->context_->leave();
-  std::unreachable();
-}
+  void resume(NativeFibril* self) {
+    if (!inside)
+      inside = boost::context::fiber(std::allocator_arg, BorrowedStack{stack}, [this, self](boost::context::fiber&& loop) {
+        outside = std::move(loop);
+        self->run_body();
+        ended = true;
+        return std::move(outside);
+      });
+    inside = std::move(inside).resume();
+  }
+
+  void leave() { outside = std::move(outside).resume(); }
+};
 
 void NativeFibril::run_body() noexcept {
   context_->body(*this);
@@ -217,10 +223,6 @@ std::shared_ptr<NativeFibril> NativeFibrils::start(NativeFibril::Body body) {
   raw->cancelled_ = cancelling_;
   raw->context_->body = std::move(body);
   raw->context_->stack = stack;
-  raw->context_->inside =
-      boost::context::detail::make_fcontext(static_cast<char*>(stack) + mapped_bytes, mapped_bytes, [](auto from) {
-        NativeFibril::entry(from.data, from.fctx);
-      });
 #if defined(__SANITIZE_THREAD__)
   raw->context_->tsan_fibril = __tsan_create_fiber(0);
 #endif

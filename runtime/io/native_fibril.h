@@ -50,7 +50,6 @@ class NativeFibril : public std::enable_shared_from_this<NativeFibril> {
  private:
   friend class NativeFibrils;
   NativeFibril(NativeFibrils& owner, EventLoop& loop);
-  [[noreturn]] static void entry(void* fibril, void* loop);
   void run_body() noexcept;
   void suspend();                                   // to the loop, until resume
   void schedule();                                  // resume in this turn of the loop

@@ -53,7 +53,7 @@ SOURCES_MAY_ALSO_INCLUDE = {
 # Third-party header (regex) -> files that may include it (regex). None of them but json_fwd.hpp is for headers of ours.
 HOMES = [
     (r"lmdb\.h", r"store/lmdb/lmdb\.cc"),
-    (r"boost/context/.*", r"runtime/io/native_fibril\.(h|cc)"),
+    (r"boost/context/fiber\.hpp", r"runtime/io/native_fibril\.(h|cc)"),
     (r"asmjit/.*", r"kernel/jit/emitter\.h"),
     (r"curl/.*", r"runtime/plugins/http/.*\.cc"),
     (r"(zip|gumbo|expat|sqlite3|xlsxwriter)\.h", r"runtime/parse/.*\.cc"),
