@@ -62,6 +62,7 @@ struct Instance {
   const Type* in = nullptr;                // Never: nothing is received
   const Type* out = nullptr;               // what is sent, without the result
   bool uses_parent = false;
+  bool is_closure = false;                 // It is the code of a value with a fn type.
   // state of checking
   enum class State { fresh, running, provisional, done } state = State::fresh;
   std::size_t depth = 0, low = 0;

@@ -1,6 +1,7 @@
 // When the cell is checked: effects, globals and identities of all that it reaches; the messages.
 #include <algorithm>
 
+#include "kernel/checker/bringing.h"
 #include "kernel/checker/checker.h"
 #include "kernel/checker/library_errors.h"
 
@@ -52,6 +53,7 @@ void Checker::finish(Instance& cell) {
     for (const auto& [symbol, type] : instance->globals) whole += "$" + symbol + ":" + encode_type(vars.runtime(type));
     core.identity = core.name + "-" + syntax::hash_bytes(whole).hex();
   }
+  let_closures_bring_variables(*this, reached, core_instances_);
 }
 
 std::vector<UsedInstance> Checker::used() const {

@@ -125,6 +125,7 @@ Checked Program::Implementation::check_tree(std::shared_ptr<const syntax::Tree> 
                       [](const syntax::Diagnostic& each) { return each.severity == syntax::Severity::error; });
     if (ok) {
       checker.finish(*cell);
+      variables_of_closures.add_cell(*cell->core);
       checked.cell = cell->core;
       checked.forgotten = change.removed;
       // A function is checked for each cell that calls it. Its warnings are reported once, and again only if a later cell breaks it again.

@@ -9,6 +9,7 @@
 #include <unordered_map>
 #include <vector>
 
+#include "kernel/checker/bringing.h"
 #include "kernel/checker/checker.h"
 #include "kernel/checker/program.h"
 #include "kernel/checker/session_change.h"
@@ -55,6 +56,7 @@ struct Program::Implementation {
   std::set<std::tuple<syntax::SourcePtr, std::uint32_t, std::string>> warned;   // place and message
   decltype(warned) broken;                 // the same for the functions that did not check when they were last checked again
   std::deque<UndoStep> undo_steps;         // the latest last
+  VariablesOfClosures variables_of_closures;
   Cell last_cell;                          // that was right
   std::vector<std::shared_ptr<const syntax::Tree>> trees;
   std::deque<std::string> symbols;

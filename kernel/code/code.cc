@@ -154,6 +154,8 @@ const FnCode* Code::generate(const core::FnInstance* instance, bool is_traced) {
     }
     if (code->instance->dynamic) code->dynamic = all.entry(code->instance->dynamic, false);
     for (const core::Way& way : code->instance->ways) code->ways.push_back(way.entry ? all.entry(way.entry, false) : nullptr);
+    for (const types::Type* link : code->instance->brought)
+      code->brought.push_back({symbol_id(link->names[0]), symbol_id("<brought> " + std::string(link->names[0])), link->args[0], link});
     for (const std::string& text : code->strings) code->string_objects.push_back(static_string(text));
     made.push_back(code);
   }

@@ -76,6 +76,12 @@ struct FnCode {
   std::vector<std::uint16_t> sites;             // per instruction, when anything was inlined: index in inlined
   std::vector<InlineSite> inlined;
   std::vector<std::uint32_t> symbols;           // process-local ids of names of globals (kernel/code/symbols.h)
+  std::vector<const types::Type*> symbol_types; // The type with which each is read. It is null in a cell, which is never outdated.
+  struct Brought {                              // kernel/vm/brought_variables.h
+    std::uint32_t symbol, foreign_mark;         // The second global exists if the first is not the fibril's own.
+    const types::Type *type, *link;
+  };
+  std::vector<Brought> brought;
   struct Shape {                                // of a Fixed that is made
     std::uint16_t field_count = 0;              // with the tag
     std::int32_t tag = -1;                      // constructor of a sum type

@@ -182,6 +182,7 @@ std::uint32_t Codegen::symbol_index(std::string_view name) {
   std::uint32_t id = symbol_id(name);
   auto [at, is_new] = symbol_numbers_.try_emplace(id, code_.symbols.size());
   if (is_new) code_.symbols.push_back(id);
+  code_.symbol_types.resize(code_.symbols.size());
   return at->second;
 }
 

@@ -204,6 +204,7 @@ void Codegen::gen_to(const Expr& expr, Reg dst, Use use) {
     }
     case CoreOp::global:
       emit_number(Op::get_global, dst, symbol_index(expr.text));
+      if (function_.name != "<cell>") code_.symbol_types[symbol_index(expr.text)] = expr.type;
       set_type(dst, expr.type);
       mark_part(expr, dst, use);
       break;

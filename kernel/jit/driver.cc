@@ -44,7 +44,7 @@ const void* prepare_entry(Activation& activation, const MachineCode& machine) {
     const Reg reg = position.map.holds[home];
     if (reg < f.code->register_count)
       activation.homes[home] = f.base[reg];
-    else if (const vm::Global* global = vm::find_global(f, f.code->symbols[reg - f.code->register_count - item_regs]))
+    else if (const vm::Global* global = vm::readable_global(f, *f.code, reg - f.code->register_count - item_regs))
       activation.homes[home] = global->value;
     else
       is_whole = false;
@@ -58,10 +58,11 @@ const void* prepare_entry(Activation& activation, const MachineCode& machine) {
 void step_once(Activation& activation) {
   const vm::Fibril& f = *activation.stepper.fibril;
   const auto op = static_cast<Op>(f.pc->op);
+  const bool may_add_globals = op == Op::set_global || !f.code->brought.empty();
   const std::int64_t before = activation.fuel.left;
   activation.fuel.left = vm::step_for(op)(activation.stepper, f.pc, f.code, f.base, activation.fuel.left).fuel;
   activation.credited_at -= before - activation.fuel.left;  // no gain of machine code
-  if (op == Op::set_global) find_globals(activation);
+  if (may_add_globals) find_globals(activation);
 }
 
 // Gives what the run ends with, if it does.

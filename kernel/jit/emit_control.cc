@@ -218,6 +218,11 @@ void Emitter::try_fast_path(const Label& done) {
 }
 
 void Emitter::step() {
+  // These may move the table of globals, which only the slow path looks up again.
+  if (node_->op == Op::native && code_.call_sites[node_->b].name.starts_with("brought.")) {
+    a_.jmp(slow());
+    return;
+  }
   const Label done = a_.newLabel();
   save_homes();
   try_fast_path(done);

@@ -16,7 +16,7 @@ void Emitter::find_set_types() {
       set_types_[node.wide] = code_.types[node.extra];
 }
 
-// As vm::find_global.
+// As vm::readable_global, but a type that differs at all is left to the slow path.
 void Emitter::find_global(Reg global, const Label& absent) {
   static_assert(sizeof(vm::Global) == 24 && offsetof(vm::Global, symbol) == 0);
   const std::uint32_t symbol = code_.symbols[global - function_.first_global()];
@@ -33,6 +33,11 @@ void Emitter::find_global(Reg global, const Label& absent) {
     a_.jne(probe);
     a_.jmp(absent);
   }));
+  if (const types::Type* type = code_.symbol_types[global - function_.first_global()]) {
+    a_.mov_address(rcx, type);
+    a_.cmp(rcx, word_at(rax, offsetof(vm::Global, type)));
+    a_.jne(absent);
+  }
 }
 
 // Written through, so an error or Ctrl-C in the middle of a loop finds the table right.

@@ -120,6 +120,9 @@ struct FnInstance {
   // Of a closure, for who calls it out of an Any: a function without parameters that captures the closure and its arguments as Anys.
   const FnInstance* dynamic = nullptr;
   std::vector<Way> ways;              // of one that was made for an Any; none: as its type says
+  // For a closure that reads top-level variables: the type of a link for each, and the capture for their list (kernel/vm/brought_variables.h).
+  std::vector<const types::Type*> brought;
+  std::uint32_t brought_capture = 0;
 };
 
 std::string dump(const FnInstance& instance);      // stable text: --dump=types

@@ -378,15 +378,19 @@ bool is_sendable(const Type* type) {
       entered);
 }
 
+static bool is_no_handle(const Type* type) {
+  return type->kind != TypeKind::sender && type->kind != TypeKind::receiver && type->kind != TypeKind::fibril &&
+         type->kind != TypeKind::stream && type->kind != TypeKind::sandbox;
+}
+
 bool may_hold_handles(const Type* type) {
   std::unordered_set<const Type*> entered;
-  return !holds_throughout(
-      type,
-      [](const Type* part) {
-        return part->kind != TypeKind::sender && part->kind != TypeKind::receiver && part->kind != TypeKind::fibril &&
-               part->kind != TypeKind::stream && part->kind != TypeKind::sandbox && part->kind != TypeKind::fn;
-      },
-      entered);
+  return !holds_throughout(type, [](const Type* part) { return is_no_handle(part) && part->kind != TypeKind::fn; }, entered);
+}
+
+bool declares_handles(const Type* type) {
+  std::unordered_set<const Type*> entered;
+  return !holds_throughout(type, [](const Type* part) { return is_no_handle(part); }, entered);
 }
 
 bool holds_secret(const Type* type) {

@@ -129,6 +129,7 @@ int field_index(const Type* record_or_tuple, std::string_view name);  // -1 when
 bool is_set(const Type* type);                               // Set[T] of the library: a record of one Map[T, Bool]
 bool is_sendable(const Type* type);                          // may stand in a message
 bool may_hold_handles(const Type* type);                     // ends of channels and their like, as far as the type says
+bool declares_handles(const Type* type);                     // the same, apart from what functions may have captured
 bool holds_secret(const Type* type);                         // as far as the type says
 bool is_hashable(const Type* type);                          // may be a map key
 

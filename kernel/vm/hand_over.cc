@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "kernel/vm/layout.h"
+#include "kernel/vm/message.h"
 
 namespace m31::vm {
 namespace {
@@ -110,7 +111,7 @@ class HandedArrays {
 Message* hand_over(Heap& from, const Slot& value) {
   HandedArrays arrays(from, value);
   if (arrays.empty()) return nullptr;
-  Message* const message = detach(from, value, true);
+  Message* const message = detach_to_send(from, value);
   arrays.give_up_ownership();
   note_arrays(*message);
   return message;

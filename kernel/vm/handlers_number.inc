@@ -24,9 +24,9 @@ do_load_string:
   r[ins.a] = reinterpret_cast<Slot>(code->string_objects[static_cast<std::size_t>(wide(ins))]);
   NEXT();
 do_get_global: {
-  const Global* global = find_global(f, code->symbols[static_cast<std::size_t>(wide(ins))]);
-  if (!global) [[unlikely]]
-    RAISE(raise_error(f, ErrorKind::value_error, fmt::format("{} is read before it has a value", code::symbol_name(code->symbols[static_cast<std::size_t>(wide(ins))]))));
+  const auto index = static_cast<std::size_t>(wide(ins));
+  const Global* global = readable_global(f, *code, index);
+  if (!global) [[unlikely]] RAISE(raise_unreadable_global(f, *code, index));
   r[ins.a] = global->value;
   NEXT();
 }

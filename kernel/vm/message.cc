@@ -3,6 +3,7 @@
 #include <cstdlib>
 
 #include "kernel/base/memory.h"
+#include "kernel/vm/brought_variables.h"
 #include "kernel/vm/hand_over.h"
 #include "kernel/vm/layout.h"
 #include "kernel/vm/look.h"
@@ -54,10 +55,7 @@ char* take(Heap& to, std::size_t bytes) {
   return at;
 }
 
-}  // namespace
-
-Message* detach(Heap&, Slot value, bool is_ref) {
-  ENSURE(is_ref && value != 0, value);
+Message* detach_lending(Slot value, VariableLender* lender) {
   Object* root = object(value);
   if (is_leaf(root)) {
     std::size_t bytes = size_bytes(root);
@@ -68,12 +66,24 @@ Message* detach(Heap&, Slot value, bool is_ref) {
     copy_leaf(root, reinterpret_cast<Object*>(message->objects()));
     return message;
   }
-  ObjectCopy copy(root);
+  ObjectCopy copy(root, lender);
   auto* message = static_cast<Message*>(take_memory(sizeof(Message) + copy.bytes()));
   message->bytes = copy.bytes();
   message->outside = message->handed_over = 0;
   copy.write_to(message->objects(), [message](External* external) { message->outside += outside_of(external); });
   return message;
+}
+
+}  // namespace
+
+Message* detach(Heap&, Slot value, bool is_ref) {
+  ENSURE(is_ref && value != 0, value);
+  return detach_lending(value, nullptr);
+}
+
+Message* detach_to_send(Heap& from, Slot value) {
+  VariableLender lender(fibril_of(from));
+  return detach_lending(value, &lender);
 }
 
 void note_arrays(Message& message) {
@@ -137,6 +147,7 @@ Slot attach(Heap& to, Message* message) {
       if (slot) slot += shift;
     });
     if (is_external(o)) note_outside(to, static_cast<External*>(o), outside_of(static_cast<External*>(o)));
+    if (o->kind() == ObjectKind::closure) receive_closure(fibril_of(to), *static_cast<Closure*>(o));
     if (message->handed_over > 0 && o->kind() == ObjectKind::list) [[unlikely]]
       if (Slot& items = static_cast<List*>(o)->items; items && stands_for_array(object(items))) items = adopt_array(to, object(items));
     at += size_bytes(o);
@@ -167,8 +178,7 @@ void visit_handles(const Message& message, void (*visit)(void* context, HostObje
   }
 }
 
-Slot copy_to(Heap& to, Slot value, bool is_ref) {
-  if (!is_ref || !value) return value;
+static Slot copy_lending(Heap& to, Slot value, VariableLender* lender) {
   Object* root = object(value);
   if (is_leaf(root)) {
     char* memory = take(to, size_bytes(root));
@@ -177,10 +187,19 @@ Slot copy_to(Heap& to, Slot value, bool is_ref) {
     if (is_external(copy)) note_outside(to, static_cast<External*>(copy), outside_of(static_cast<External*>(copy)));
     return slot_of(copy);
   }
-  ObjectCopy copy(root);
+  ObjectCopy copy(root, lender);
   char* memory = take(to, copy.bytes());
   copy.write_to(memory, [&to](External* e) { note_outside(to, e, outside_of(e)); });
+  for (char* at = memory; copy.has_closures() && at < memory + copy.bytes(); at += size_bytes(reinterpret_cast<Object*>(at)))
+    if (reinterpret_cast<Object*>(at)->kind() == ObjectKind::closure) receive_closure(fibril_of(to), *reinterpret_cast<Closure*>(at));
   return reinterpret_cast<Slot>(memory);
+}
+
+Slot copy_to(Heap& to, Slot value, bool is_ref) { return is_ref && value ? copy_lending(to, value, nullptr) : value; }
+
+Slot send_to(Heap& to, Heap& from, Slot value) {
+  VariableLender lender(fibril_of(from));
+  return copy_lending(to, value, &lender);
 }
 
 }  // namespace m31::vm

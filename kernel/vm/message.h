@@ -7,6 +7,11 @@
 
 namespace m31::vm {
 
+// These are `detach` and `copy_to` for a value that goes to another fibril: its closures bring their variables (brought_variables.h).
+// REQUIRES: the value is a reference, and not null.
+Message* detach_to_send(Heap& from, Slot value);
+Slot send_to(Heap& to, Heap& from, Slot value);
+
 // Does copying it out of its heap, or the message into one, take long enough for others to notice? The first looks at a few hundred objects at most.
 bool is_large(Heap& heap, Slot value);
 bool is_large(const Message* message);

@@ -3,6 +3,7 @@
 #include <cstdlib>
 
 #include "kernel/base/memory.h"
+#include "kernel/vm/brought_variables.h"
 #include "kernel/vm/layout.h"
 #include "kernel/vm/work.h"
 
@@ -13,7 +14,7 @@ bool is_constant(std::uint64_t header) { return header & flag_static; }
 }  // namespace
 
 // While the walk runs, a found object's header is its number, with bit 0 set.
-ObjectCopy::ObjectCopy(Object* root) {
+ObjectCopy::ObjectCopy(Object* root, VariableLender* lender) {
   segments_[0] = few_;
   try {
     find(slot_of(root));
@@ -22,6 +23,10 @@ ObjectCopy::ObjectCopy(Object* root) {
       // The walk reads headers: put this one's back while its slots are visited. A map reads its entries' Raw, which is
       // found first and holds only words behind its header, and `used` is the map's own.
       if (!is_constant(found.header)) found.object->header = found.header;
+      if (found.object->kind() == ObjectKind::closure) {
+        has_closures_ = true;
+        if (lender) lender->lend_to(*static_cast<Closure*>(found.object));
+      }
       visit_slots(found.object, [this](Slot& slot) { find(slot); });
       if (!is_constant(found.header)) found.object->header = (std::uint64_t{i} << 1) | 1;
     }

@@ -15,13 +15,16 @@
 
 namespace m31::vm {
 
+class VariableLender;
+
 class ObjectCopy {
  public:
-  explicit ObjectCopy(Object* root);
+  explicit ObjectCopy(Object* root, VariableLender* lender = nullptr);   // The lender must outlive the copy.
   ~ObjectCopy() { give_up(); }
   ObjectCopy(const ObjectCopy&) = delete;
   std::size_t bytes() const { return bytes_; }
   std::size_t object_count() const { return count_; }
+  bool has_closures() const { return has_closures_; }
   // `memory` holds bytes(). Externals in the copy have gained a count each; calls external(External*) for each.
   template <class OnExternal>
   void write_to(char* memory, OnExternal external);
@@ -61,7 +64,7 @@ class ObjectCopy {
   std::size_t count_ = 0;
   std::size_t bytes_ = 0;
   Constants constants_;
-  bool marks_ = true;
+  bool marks_ = true, has_closures_ = false;
 };
 
 template <class OnExternal>

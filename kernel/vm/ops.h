@@ -2,6 +2,7 @@
 // it raised (the fibril's error is set). `result` and operands are registers: read again after each allocation.
 #pragma once
 
+#include "kernel/vm/environment.h"
 #include "kernel/vm/layout.h"
 
 namespace m31::vm {
@@ -46,6 +47,12 @@ inline Global* find_global(Fibril& f, std::uint32_t symbol) {   // null when abs
   for (std::size_t at = symbol & mask; table[at].symbol; at = (at + 1) & mask)
     if (table[at].symbol == symbol) return &table[at];
   return nullptr;
+}
+// Returns null if the global with this index in the code's symbols is absent, or has a type that the code cannot read.
+inline const Global* readable_global(Fibril& f, const code::FnCode& code, std::size_t index) {
+  const Global* global = find_global(f, code.symbols[index]);
+  const types::Type* expected = code.symbol_types[index];
+  return !global || !expected || global->type == expected || is_readable_as(global->type, expected) ? global : nullptr;
 }
 void put_global(Fibril& f, std::uint32_t symbol, const types::Type* type, Slot value);
 

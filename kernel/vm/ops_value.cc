@@ -5,6 +5,7 @@
 
 #include "kernel/base/utf8.h"
 #include "kernel/data/secret_text.h"
+#include "kernel/vm/brought_variables.h"
 #include "kernel/vm/cell_box.h"
 #include "kernel/vm/cell_equality.h"
 #include "kernel/vm/convert.h"
@@ -74,7 +75,9 @@ Slot make_closure(Heap& heap, const code::FnCode* code) {
 
 void op_make_closure(Fibril& f, const code::FnCode* code, const Slot* window, Slot* result) {
   const Slot closure = make_closure(f.heap, code);
-  std::copy_n(window, code->capture_count, as<Closure>(closure)->captures + wide_words(code->capture_count));
+  const bool brings = !code->brought.empty();
+  Slot* const list = std::copy_n(window, code->capture_count - brings, as<Closure>(closure)->captures + wide_words(code->capture_count));
+  if (brings) *list = brought_variables(f);
   *result = closure;
 }
 

@@ -5,6 +5,7 @@
 
 #include "kernel/base/cancel.h"
 #include "kernel/code/register_types.h"
+#include "kernel/vm/brought_variables.h"
 #include "kernel/vm/layout.h"
 #include "kernel/vm/ops.h"
 
@@ -157,8 +158,9 @@ bool Reach::has_handle(const HostObject* object, const Type* type) {
 
 bool Reach::may_have_global(std::uint32_t symbol, const Type* type) {
   const Global* const earlier = find_global(fibril_, symbol);
-  return (earlier && earlier->type == type) ||
-         has_code_that([symbol, type](const FnCode& code) { return sets_global(code, symbol, type); });
+  return (earlier && earlier->type == type) || has_code_that([symbol, type](const FnCode& code) {
+           return sets_global(code, symbol, type) || may_bring(code, symbol, type);
+         });
 }
 
 }  // namespace m31::vm

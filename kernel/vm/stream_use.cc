@@ -5,7 +5,7 @@
 #include <atomic>
 #include <utility>
 
-#include "kernel/vm/fibril.h"
+#include "kernel/vm/environment.h"
 
 namespace m31::vm {
 
@@ -13,7 +13,10 @@ void StreamUse::begin(Fibril& fibril, std::string_view name, std::string_view no
   if (std::exchange(is_continued, false)) return;
   static std::atomic<std::uint64_t> readers{0};
   begun_at = readers.fetch_add(1, std::memory_order_relaxed) + 1;
-  if (taken == 0 || std::exchange(was_reported, true)) return;
+  if (taken == 0) return;
+  const std::uint32_t cell = cell_of_main(fibril);
+  const bool is_same_cell = std::exchange(reported_in, cell) == cell;
+  if (std::exchange(was_reported, true) && is_same_cell) return;
   warn(fibril, fmt::format("{}{}this stream was read before, so {} {}{} gone; add `| list` where it is created to read "
                            "it more than once",
                            name, name.empty() ? "" : ": ", taken, noun, taken == 1 ? " is" : "s are"));

@@ -10,7 +10,7 @@ namespace m31::vm {
 class Fibril;
 
 struct StreamUse {
-  // A loop or another reader starts. This warns, once for the stream, if items are gone. `name` is that of a file, or
+  // A loop or another reader starts. This warns, once for each cell, if items are gone. `name` is that of a file, or
   // empty, and `noun` is what one item is called.
   void begin(Fibril& fibril, std::string_view name, std::string_view noun);
   // The reader has received an item, or the end.
@@ -20,9 +20,10 @@ struct StreamUse {
   }
 
   std::uint64_t taken = 0;
-  std::uint64_t begun_at = 0;  // A stream whose reader has started later has a larger number.
-  bool is_at_item = false;     // The reader is working on the last item that was taken.
-  bool is_continued = false;   // The next reader to start is the same as the last.
+  std::uint64_t begun_at = 0;     // A stream whose reader has started later has a larger number.
+  bool is_at_item = false;        // The reader is working on the last item that was taken.
+  bool is_continued = false;      // The next reader to start is the same as the last.
+  std::uint32_t reported_in = 0;  // This is the number of a cell.
   bool was_reported = false;
 };
 

@@ -24,6 +24,14 @@ bool has_valid_columns(Slot list) {
   return row && (row->kind == TypeKind::record || !types::field_names(row).empty());
 }
 
+// A closure may bring the variable in which it is stored. That cycle is harmless, because nothing that shows, compares
+// or hashes a value looks into a closure.
+bool is_brought_list(TypedObject value, std::size_t part) {
+  if (object(value.slot)->kind() != ObjectKind::closure) return false;
+  const auto& code = *static_cast<const code::FnCode*>(as<Closure>(value.slot)->code);
+  return !code.brought.empty() && part == code.instance->brought_capture;
+}
+
 }  // namespace
 
 std::uint32_t& ValueVerifier::mark_of(Slot slot) {
@@ -77,9 +85,14 @@ std::string_view ValueVerifier::enter(TypedObject value) {
 
 std::string_view ValueVerifier::problem_of(TypedObject root) {
   std::string_view problem = enter(root);
-  while (problem.empty() && !path_.empty()) {
-    Visit& visit = path_.back();
-    if (visit.next_part < visit.part_count) {
+  std::vector<TypedObject> further_roots;
+  while (problem.empty() && !(path_.empty() && further_roots.empty())) {
+    if (path_.empty()) {
+      problem = enter(further_roots.back());
+      further_roots.pop_back();
+    } else if (Visit& visit = path_.back(); is_brought_list(visit.value, visit.next_part)) {
+      further_roots.push_back(visit.value.part(visit.next_part++));
+    } else if (visit.next_part < visit.part_count) {
       problem = enter(visit.value.part(visit.next_part++));
     } else {
       mark_of(visit.value.slot) &= ~on_path_mark;

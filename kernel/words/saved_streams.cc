@@ -51,7 +51,7 @@ struct StreamRecord {
   vm::StreamUse use;
   auto fields() {
     return std::tie(reader, input, content, mark, stages, state, is_plain_text, is_pulled, pulled, use.taken,
-                    use.is_at_item, use.is_continued, use.was_reported);
+                    use.is_at_item, use.is_continued, use.reported_in, use.was_reported);
   }
 };
 using SavedReader = StreamRecord::Reader;

@@ -13,7 +13,7 @@ namespace m31::runtime {
 inline constexpr std::size_t large_heap_bytes = std::size_t{1} << 20;   // what is done with all of it lasts, so others run meanwhile
 
 inline std::uint64_t pack(vm::Heap& from, vm::Slot value, bool is_ref) {
-  return is_ref && value ? reinterpret_cast<std::uint64_t>(vm::detach(from, value, true)) : value;
+  return is_ref && value ? reinterpret_cast<std::uint64_t>(vm::detach_to_send(from, value)) : value;
 }
 
 // Returns 0 if the value has nothing to hand over (kernel/vm/hand_over.h). Its fibril must not read that register again.
@@ -34,6 +34,11 @@ inline bool is_large_packed(std::uint64_t packed, bool is_ref) { return is_ref &
 // Straight from heap to heap, on one thread.
 inline vm::Slot copy_across(vm::Heap& to, vm::Slot value, bool is_ref) {
   return is_ref && value ? vm::copy_to(to, value, true) : value;
+}
+
+// The same for a message, whose functions bring their variables.
+inline vm::Slot send_across(vm::Heap& to, vm::Heap& from, vm::Slot value, bool is_ref) {
+  return is_ref && value ? vm::send_to(to, from, value) : value;
 }
 
 }  // namespace m31::runtime

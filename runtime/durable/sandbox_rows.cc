@@ -71,7 +71,7 @@ std::vector<SavedAlias> save_aliases(Aliases& aliases, StateWriter& writer) {
 void restore_aliases(const std::vector<SavedAlias>& all, Aliases& aliases, StateReader& reader) {
   for (const SavedAlias& alias : all)
     if (const OwnedState holder = reader.read(alias.value))
-      aliases.set(alias.name, vm::list_at(vm::result(*holder), 0), nullptr);
+      aliases.set(alias.name, vm::heap_of(*holder), vm::list_at(vm::result(*holder), 0), nullptr);
 }
 
 void warn_of_loss(SessionState& session, const std::string& held) {

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "kernel/vm/environment.h"
 #include "runtime/fibrils/new_fibril.h"
 #include "runtime/sandbox/sandbox.h"
 #include "runtime/scheduler/session_state.h"
@@ -11,7 +12,7 @@ namespace m31::runtime {
 Callback::Callback(FibrilRecord& owner, vm::Slot closure, const types::Type* type)
     : type_(type), code_(code_of(closure)), sandbox_(owner.sandbox), cell_(owner.cell), kept_(vm::make_fibril(code_, {})) {
   give_captures(*kept_, closure);
-  give_globals(*kept_, *owner.vm, *instance(), *cell_);
+  vm::give_globals(*kept_, *owner.vm, *instance());
   charge();
 }
 
@@ -45,7 +46,7 @@ vm::Fibril* Callback::make_call() {
     const std::uint32_t at = code_->parameter_count + i;
     give_argument(*child, at, vm::argument_slots(*kept_)[at], instance()->locals[at].type->is_ref);
   }
-  give_globals(*child, *kept_, *instance(), *cell_);
+  vm::give_globals(*child, *kept_, *instance());
   return child;
 }
 

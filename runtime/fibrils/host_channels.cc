@@ -150,7 +150,7 @@ HostStatus FibrilHost::send(HostCall& call) {
         if (receiver->processor == processor_.index() && receiver->fibril->dying == FibrilRecord::Dying::no && !receiver->select && !message.is_packed()) {
           // The short way: straight into the receiver's heap.
           FibrilRecord& other = *receiver->fibril;
-          processor_.resume_with(other, [&] { return copy_across(vm::heap_of(*other.vm), call.args[1], channel.carries_references()); });
+          processor_.resume_with(other, [&] { return send_across(vm::heap_of(*other.vm), vm::heap_of(call.fibril), call.args[1], channel.carries_references()); });
         } else {
           hand_over(call, *receiver, [&] { return message.take(); });
         }

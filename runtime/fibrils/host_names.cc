@@ -37,7 +37,7 @@ HostStatus set_alias(HostCall& call, Aliases& aliases, const std::string& name) 
   const FibrilRecord& fibril = record_of(call.fibril);
   // The value may hold its own sandbox, which the session then has to release.
   if (fibril.sandbox) fibril.part->session->keep_until_end(*fibril.sandbox);
-  if (!aliases.set(name, call.args[1], code_of(call.args[2])))
+  if (!aliases.set(name, vm::heap_of(call.fibril), call.args[1], code_of(call.args[2])))
     return call.raise(
         ErrorKind::limit_exceeded,
         fmt::format("net.alias: there are {} aliases already; remove some with net.unalias", Aliases::count_max));

@@ -1,7 +1,7 @@
 // Spawn: a new fibril on this processor, with copies of its arguments and of the globals that its code reads, and
 // two buffered channels between it and its parent.
 #include "kernel/base/ensure.h"
-#include "kernel/vm/lazy_stream.h"
+#include "kernel/vm/environment.h"
 #include "runtime/channels/message_copy.h"
 #include "runtime/fibrils/fibril_host.h"
 #include "runtime/fibrils/new_fibril.h"
@@ -116,10 +116,7 @@ HostStatus FibrilHost::spawn(HostCall& call, const code::FnCode* code) {
       vm::argument_slots(*child.vm)[at] = value;
     }
     if (closure) give_captures(*child.vm, closure);
-    give_globals(*child.vm, call.fibril, *code->instance, *parent.cell);
-    // `parallel` hands its stream to a fibril.
-    for (const code::FnCode* resting : vm::resting_functions(vm::heap_of(*child.vm)))
-      give_globals(*child.vm, call.fibril, *resting->instance, *parent.cell);
+    vm::give_globals(*child.vm, call.fibril, *code->instance);
   }
   options.inherit_from(parent, sandbox);
   Child made{code->instance, parent.cell, sandbox};

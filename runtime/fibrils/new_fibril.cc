@@ -1,6 +1,5 @@
 #include "runtime/fibrils/new_fibril.h"
 
-#include "kernel/vm/environment.h"
 #include "runtime/channels/message_copy.h"
 #include "runtime/sandbox/sandbox.h"
 #include "runtime/scheduler/session_state.h"
@@ -18,18 +17,6 @@ vm::Slot captured(vm::Slot closure, std::uint32_t i) {
     i += words;
   }
   return c->captures[i];
-}
-
-bool give_global(vm::Fibril& child, vm::Fibril& from, std::string_view symbol, const Cell& cell, bool is_for_closure) {
-  auto known = cell.global_types.find(std::string(symbol));
-  if (known == cell.global_types.end()) return false;
-  const types::Type* type = known->second;
-  if (vm::global_type(from, symbol) != type) return false;     // not set yet: reading it is an error there too
-  // The child may never call the closure, and must not keep a channel open for it.
-  if (is_for_closure && type->kind != types::TypeKind::fn && types::may_hold_handles(type)) return false;
-  const vm::Slot value = vm::get_global(from, symbol);
-  vm::set_global(child, symbol, type, copy_across(vm::heap_of(child), value, type->is_ref));
-  return true;
 }
 
 }  // namespace
@@ -54,15 +41,6 @@ void give_captures(vm::Fibril& child, vm::Slot closure) {
     const std::uint32_t at = code.parameter_count + i;
     give_argument(child, at, captured(closure, i), code.instance->locals[at].type->is_ref);
   }
-}
-
-void give_globals(vm::Fibril& child, vm::Fibril& from, const core::FnInstance& instance, const Cell& cell) {
-  for (std::string_view symbol : instance.globals) give_global(child, from, symbol, cell, false);
-  // A variable may hold another closure.
-  for (bool has_given = !cell.global_types.empty(); std::exchange(has_given, false);)
-    for (const core::FnInstance* function : vm::functions_of_closures(child))
-      for (std::string_view symbol : function->globals)
-        if (!vm::global_type(child, symbol)) has_given |= give_global(child, from, symbol, cell, true);
 }
 
 }  // namespace m31::runtime

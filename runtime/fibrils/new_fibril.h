@@ -1,4 +1,4 @@
-// What a fibril is given before it begins: its arguments, what its function captured, the globals that its code reads.
+// What a fibril is given before it begins: its arguments, and what its function captured.
 #pragma once
 
 #include "kernel/vm/fibril.h"
@@ -29,8 +29,6 @@ class Unborn {
 void give_argument(vm::Fibril& child, std::uint32_t index, vm::Slot value, bool is_ref);
 // What `closure`, of some other heap, captured; behind the parameters.
 void give_captures(vm::Fibril& child, vm::Slot closure);
-// A child's environment is what that of `from` is now, as far as its function and the closures that it was given read it.
-void give_globals(vm::Fibril& child, vm::Fibril& from, const core::FnInstance& instance, const Cell& cell);
 const code::FnCode* code_of(vm::Slot closure);
 
 }  // namespace m31::runtime

@@ -5,7 +5,6 @@
 #include <initializer_list>
 
 #include "kernel/data/codec.h"
-#include "kernel/vm/environment.h"
 #include "runtime/constellation/remote_calls.h"
 #include "runtime/node/node.h"
 #include "runtime/offload/code_cache.h"
@@ -76,12 +75,6 @@ class CallServer final : private CodeSource, private KeptRoots {
     state_.home->interrupt();
   }
 
-  // The children of the call get the values of the program's variables from it.
-  void note_globals(vm::Fibril& vm) {
-    cell_.global_types.clear();
-    for (const auto& [symbol, type] : vm::global_types(vm)) cell_.global_types.emplace(symbol, type);
-  }
-
   // A function of the program may spawn fibrils that fail, or that wait for ever. Returns when to look again, or 0.
   std::uint64_t watch_fibrils(Processor& processor) {
     state_.errors->tell(state_, processor.now_ns());
@@ -99,7 +92,6 @@ class CallServer final : private CodeSource, private KeptRoots {
     state_.sink = &sink;
     state_.lacks_store = is_of_program;
     cell_.generation = ++state_.generation;
-    if (is_of_program) note_globals(*vm);
     processor.make_runnable(state_.make_root(vm, cell_));
     const auto is_running = [this] { return state_.root_state == SessionState::Root::running; };
     for (processor.run_once(); is_running(); processor.run_once()) {

@@ -3,6 +3,7 @@
 #include "kernel/vm/fibril.h"
 #include "kernel/vm/held.h"
 #include "kernel/vm/look.h"
+#include "kernel/vm/message.h"
 #include "kernel/vm/ops.h"
 #include "kernel/vm/saved_state.h"
 #include "runtime/sandbox/sandbox.h"
@@ -11,10 +12,10 @@ namespace m31::runtime {
 
 class Aliases::Kept {
  public:
-  Kept(const std::string& name, vm::Slot value, const code::FnCode* code, Sandbox* owner)
+  Kept(const std::string& name, vm::Heap& from, vm::Slot value, const code::FnCode* code, Sandbox* owner)
       : holder_(code ? vm::make_fibril(code, {}) : vm::make_holder(), vm::destroy), owner_(owner) {
     const types::Type* const any = types::basic(types::TypeKind::any);
-    vm::set_global(*holder_, symbol, any, value ? vm::copy_to(vm::heap_of(*holder_), value, true) : 0);
+    vm::set_global(*holder_, symbol, any, value ? vm::send_to(vm::heap_of(*holder_), from, value) : 0);
     describe(name, vm::held(value));
     charged_bytes_ = static_cast<std::int64_t>(sizeof(Kept) + 2 * name.size() + vm::memory_bytes(*holder_));
     if (owner_) owner_->charge(Resource::memory, charged_bytes_);
@@ -51,8 +52,8 @@ class Aliases::Kept {
 };
 
 // A value that goes is freed after the lock has been released, because it may hold the last count of a sandbox.
-bool Aliases::set(const std::string& name, vm::Slot value, const code::FnCode* code) {
-  auto kept = std::make_shared<Kept>(name, value, code, owner_);
+bool Aliases::set(const std::string& name, vm::Heap& from, vm::Slot value, const code::FnCode* code) {
+  auto kept = std::make_shared<Kept>(name, from, value, code, owner_);
   const std::lock_guard lock(mutex_);
   if (kept_.size() >= count_max && !kept_.contains(name)) return false;
   kept_[name].swap(kept);

@@ -38,7 +38,7 @@ class Aliases {
   };
 
   // `value` is an Any, and `code` is that of any function. Returns false if there are too many aliases.
-  bool set(const std::string& name, vm::Slot value, const code::FnCode* code);
+  bool set(const std::string& name, vm::Heap& from, vm::Slot value, const code::FnCode* code);
   bool remove(const std::string& name);
   void clear();
   // With `only_data`, it returns nothing for a value that would give authority.

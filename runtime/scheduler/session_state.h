@@ -38,7 +38,6 @@ struct Flow;
 struct Cell {
   std::uint32_t generation = 0;
   std::string name;                              // that eval was given
-  std::unordered_map<std::string, const types::Type*> global_types;   // of the names that it reads or defines
   mutable std::atomic<std::uint64_t> fibrils{0};   // that are alive: its root and all that descend from it
   mutable std::atomic<bool> is_stopped{false};     // It was interrupted, so its fibrils are to end.
 };

@@ -140,8 +140,7 @@ std::expected<std::optional<types::Checked>, std::string> DurableSession::restor
   if (!lost_names.empty()) tell_("these names were not restored: " + listed_losses(lost_names));
   const auto lost_fibrils = checkpoints_.restore_fibrils(checkpoint, [&](const Cell& cell) {
     vm::Fibril* const root = vm::make_fibril(parts_.state.code->find(cells->last.cell->identity), {});
-    Cell unused{cell.generation};
-    parts_.globals.copy_into(*root, cells->last, unused);
+    parts_.globals.copy_into(*root, cells->last, cell.generation);
     return root;
   });
   if (!lost_fibrils.empty()) tell_("these could not be saved, and end with `Unknown`: " + listed_losses(lost_fibrils));

@@ -4,9 +4,9 @@
 #include <unordered_set>
 
 #include "kernel/checker/numbered_results.h"
+#include "kernel/vm/environment.h"
 #include "kernel/vm/look.h"
 #include "runtime/channels/message_copy.h"
-#include "runtime/scheduler/session_state.h"
 
 namespace m31::runtime {
 
@@ -47,21 +47,17 @@ Globals::Undone Globals::undo() {
   return undone;
 }
 
-void Globals::copy_into(vm::Fibril& root, const types::Checked& checked, Cell& cell) {
-  for (const types::GlobalBinding& defined : checked.defined)
-    cell.global_types[std::string(defined.symbol)] = defined.type;
-  for (const std::string_view symbol : checked.cell->globals) {
+void Globals::copy_into(vm::Fibril& root, const types::Checked& checked, std::uint32_t cell) {
+  vm::mark_as_main(root, cell);
+  const auto copy = [&](std::string_view symbol) {
     const auto known = values_.find(symbol);
-    if (known == values_.end()) {
-      if (const types::Type* type = results_.copy_into(root, symbol)) cell.global_types[std::string(symbol)] = type;
-      continue;
-    }
+    if (known == values_.end()) return results_.copy_into(root, symbol);
     const types::Type* const type = known->second.type;
     const Holder& holder = known->second.holder;
-    if (symbol == "_") cell.global_types["_"] = type;          // which is set only when all else has run
-    cell.global_types.try_emplace(std::string(symbol), type);  // not before those that it defines
     vm::set_global(root, symbol, type, copy_across(vm::heap_of(root), vm::get_global(*holder, symbol), type->is_ref));
-  }
+  };
+  std::ranges::for_each(checked.cell->globals, copy);
+  vm::supply_held_functions(root, [&](std::string_view symbol, vm::HeldAs) { copy(symbol); });
 }
 
 void Globals::keep(const types::Checked& checked, const Holder& root) {
@@ -78,9 +74,9 @@ void Globals::keep(const types::Checked& checked, const Holder& root) {
     else if (known != values_.end() && known->second.type != type)
       set(std::string(symbol), {});
   }
-  for (const std::string_view symbol : checked.cell->globals) {
+  for (const auto& [symbol, type] : vm::global_types(*root)) {
     const auto known = values_.find(symbol);
-    if (known == values_.end()) continue;
+    if (known == values_.end() || known->second.type != type) continue;
     known->second.holder = root;
     ++known->second.read_version;
   }

@@ -10,15 +10,13 @@
 
 namespace m31::runtime {
 
-struct Cell;
-
 class Globals {
  public:
   using Holder = std::shared_ptr<vm::Fibril>;
   Globals(bool is_interactive, DataCompletion& completion) : is_interactive_(is_interactive), completion_(completion) {}
 
   void begin_cell(const types::Checked& checked, const std::string& name);  // what it forgets, and what it may replace
-  void copy_into(vm::Fibril& root, const types::Checked& checked, Cell& cell);
+  void copy_into(vm::Fibril& root, const types::Checked& checked, std::uint32_t cell);
   void keep(const types::Checked& checked, const Holder& root);
   void each_holder(const std::function<void(vm::Fibril&)>& visit) const;
   void clear();

@@ -78,13 +78,10 @@ void KeptResults::forget(std::string_view name) {
   std::erase_if(results_, [&](const Result& each) { return each.name == name; });
 }
 
-const types::Type* KeptResults::copy_into(vm::Fibril& root, std::string_view name) {
+void KeptResults::copy_into(vm::Fibril& root, std::string_view name) {
   const auto found = std::ranges::find(results_, name, &Result::name);
-  if (found == results_.end()) return nullptr;
-  if (!found->message) {
-    vm::set_global(root, name, found->type, found->scalar);
-    return found->type;
-  }
+  if (found == results_.end()) return;
+  if (!found->message) return vm::set_global(root, name, found->type, found->scalar);
   // To attach a message uses it up, so a new one is made from the copy.
   try {
     vm::set_global(root, name, found->type, vm::attach(vm::heap_of(root), found->message.release()));
@@ -93,7 +90,6 @@ const types::Type* KeptResults::copy_into(vm::Fibril& root, std::string_view nam
     results_.erase(found);
     throw;
   }
-  return found->type;
 }
 
 void KeptResults::each(const std::function<void(const NamedValue&)>& visit) const {

@@ -25,8 +25,8 @@ class KeptResults {
   // Keeps the `_` of an ended cell under `name`, if it fits, and drops other results to make room.
   void add(std::string_view name, vm::Fibril& root, std::string_view code);
   void forget(std::string_view name);
-  // Sets the global `name` of a new fibril and returns its type. Returns null if there is no such result.
-  const types::Type* copy_into(vm::Fibril& root, std::string_view name);
+  // Sets the global `name` of a new fibril, if there is such a result.
+  void copy_into(vm::Fibril& root, std::string_view name);
   // Calls `visit` for each, the oldest first. The value may only be read.
   void each(const std::function<void(const NamedValue&)>& visit) const;
   Event listing() const;  // what `:results` shows

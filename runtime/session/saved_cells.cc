@@ -28,7 +28,7 @@ struct CellRow {
     auto fields() { return std::tie(name, type); }
   };
   std::string name;
-  std::vector<Global> globals;
+  std::vector<Global> globals;  // Only release 0.4.0 fills this.
   auto fields() { return std::tie(name, globals); }
 };
 
@@ -58,9 +58,7 @@ void SavedCells::write_changes(Rows& rows) {
   rows.merge(added_);
   for (; saved_cells_ < session_.cells.size(); ++saved_cells_) {
     const Cell& cell = *session_.cells[saved_cells_];
-    CellRow row{cell.name};
-    for (const auto& [name, type] : cell.global_types) row.globals.push_back({name, type});
-    rows[{RowKind::cell, cell.generation}] = codec::encode(row);
+    rows[{RowKind::cell, cell.generation}] = codec::encode(CellRow{cell.name});
   }
 }
 
@@ -85,7 +83,6 @@ std::expected<SavedCells::Restored, std::string> SavedCells::restore(const Rows&
     Cell& cell = *session_.cells.emplace_back(std::make_unique<Cell>());
     cell.generation = static_cast<std::uint32_t>(key.id);
     cell.name = row.name;
-    for (const auto& [name, type] : row.globals) cell.global_types[name] = type;
     generation = std::max(generation, cell.generation);
   }
   session_.generation = generation;

@@ -495,7 +495,7 @@ vm::Fibril* SessionImplementation::make_root(const types::Checked& checked) {
   auto cell = std::make_unique<Cell>();
   cell->generation = state_.generation.fetch_add(1) + 1;
   cell->name = checked.cell->source ? checked.cell->source->name() : std::string();
-  globals_.copy_into(*vm, checked, *cell);
+  globals_.copy_into(*vm, checked, cell->generation);
   state_.made_up->add_cell(cell->generation, *checked.cell);
   state_.cells.push_back(std::move(cell));
   return made.release();
@@ -525,7 +525,6 @@ bool SessionImplementation::ask_to_import(const syntax::SourcePtr& text, const E
     Cell& cell = *state_.cells.emplace_back(std::make_unique<Cell>());
     cell.generation = state_.generation.fetch_add(1) + 1;
     cell.name = callback.cell()->name;
-    cell.global_types = callback.cell()->global_types;
     vm::Fibril* vm = callback.make_call();
     vm::argument_slots(*vm)[0] = vm::make_string(vm::heap_of(*vm), names[i / asked.size()]);
     run_root(vm, callback.instance(), callback.sandbox());

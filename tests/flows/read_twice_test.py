@@ -58,7 +58,8 @@ class ReadTwice(shell.ShellTest):
         self.assertEqual(done.text.replace("m31>", "").split(),
                          ["3", "297", "0"])
         self.assertEqual(done.complaint.count("3 rows are gone"), 1)
-        self.assertEqual(done.complaint.count("warning"), 1)
+        self.assertEqual(done.complaint.count("300 rows are gone"), 1)
+        self.assertEqual(done.complaint.count("warning"), 2)
 
     def test_standard_input(self):
         for code in ["print(stdin | count)\nprint(stdin | count)",

@@ -264,6 +264,7 @@ Expr* Inference::close(Expr* value, const Type* fn_type, Span span, const std::v
   made->core->parameter_count = static_cast<std::uint32_t>(count);
   made->core->capture_count = static_cast<std::uint32_t>(closed.captures.size());
   made->core->is_var.resize(count);
+  made->is_closure = true;
   Expr* expr = nullptr;
   std::uint32_t local_index = 0;
   std::vector<Expr*> before, captured;

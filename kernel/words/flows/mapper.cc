@@ -4,6 +4,7 @@
 #include <chrono>
 #include <utility>
 
+#include "kernel/vm/environment.h"
 #include "kernel/vm/layout.h"
 #include "kernel/vm/ops.h"
 #include "kernel/words/flows/split_codec.h"
@@ -36,12 +37,7 @@ std::unique_ptr<Mapper> Mapper::make(const FlowJob& job, vm::Fibril& owner, std:
   std::unique_ptr<Mapper> mapper(new Mapper(job));
   vm::Fibril& fibril = *mapper->fibril_;
   mapper->copy_arguments(arguments);
-  for (const std::string_view symbol : job.code->instance->globals)
-    if (const types::Type* const type = vm::global_type(owner, symbol)) {
-      const Slot copy = vm::copy_to(fibril.heap, vm::get_global(owner, symbol), type->is_ref);
-      if (type->is_ref) vm::share(copy);
-      vm::set_global(fibril, symbol, type, copy);
-    }
+  vm::give_globals(fibril, owner, *job.code->instance);
   if (handle_count(fibril.heap) > 1) return nullptr;
   mapper->limit_memory();
   return mapper;
