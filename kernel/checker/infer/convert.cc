@@ -4,6 +4,7 @@
 
 #include "kernel/checker/infer/carried.h"
 #include "kernel/checker/infer/inference.h"
+#include "kernel/checker/infer/part_conversions.h"
 #include "kernel/checker/infer/secret_calls.h"
 #include "kernel/syntax/lexer.h"
 
@@ -124,6 +125,7 @@ Expr* Inference::coerce(Expr* value, const Type* to, Span span, std::string_view
     if (from->kind == TypeKind::list && to->kind == TypeKind::list && vars.resolve(from->args[0])->kind == TypeKind::never)
       return block_of({value, empty_of(to, span)}, span);
   }
+  if (Expr* converted = convert_by_parts(*this, value, to, span)) return converted;
   // The value that would have given the target its type is an error that has been reported.
   if (to->kind == TypeKind::never && (reporter.error_count() > 0 || reporter.is_wrong_below(0))) return poison(span);
   std::string message = "expected " + show(to) + ", found " + show(from);

@@ -4,6 +4,7 @@
 #include "kernel/checker/infer/carried.h"
 #include "kernel/checker/infer/inference.h"
 #include "kernel/checker/infer/narrowed_place.h"
+#include "kernel/checker/infer/part_conversions.h"
 #include "kernel/checker/infer/rounds.h"
 #include "kernel/checker/infer/secret_calls.h"
 #include "kernel/checker/infer/shown_functions.h"
@@ -300,6 +301,7 @@ Expr* Inference::call_per_member(const Callable& callable, std::vector<Arg>& arg
     missing.push_back(show(member));
   }
   if (!missing.empty()) {
+    if (Expr* whole = call_with_converted_parts(*this, callable, args, node, name_span)) return whole;
     std::string all, there;
     for (std::size_t i = 0; i < missing.size(); ++i) all += std::string(i == 0 ? "" : i + 1 == missing.size() ? " and " : ", ") + "`" + missing[i] + "`";
     std::size_t shown = 0;

@@ -4,6 +4,7 @@
 #include "kernel/checker/infer/destructure.h"
 #include "kernel/checker/infer/foreign_calls.h"
 #include "kernel/checker/infer/inference.h"
+#include "kernel/checker/infer/part_conversions.h"
 #include "kernel/checker/infer/int_division.h"
 #include "kernel/checker/infer/iterables.h"
 #include "kernel/checker/infer/pattern_advice.h"
@@ -285,6 +286,7 @@ Expr* Inference::as_declared(Expr* value, const Type* declared, Span span) {
   const Type* from = vars.zonk(value->type);
   const bool inside = from->kind != TypeKind::any && !is_template(from) && !vars.is_open(from) && from != declared && holds_any(from) && may_be(from, declared);
   if (!inside || converts(value, declared)) return coerce(value, declared, span);
+  if (Expr* converted = holds_template(from) ? convert_by_parts(*this, value, declared, span) : nullptr) return converted;
   return make(Op::cast, declared, span, {coerce(value, basic(TypeKind::any), span)});
 }
 

@@ -9,6 +9,7 @@
 #include "kernel/checker/infer/float_results.h"
 #include "kernel/checker/infer/inference.h"
 #include "kernel/checker/infer/iterables.h"
+#include "kernel/checker/infer/part_conversions.h"
 #include "kernel/checker/infer/secret_calls.h"
 #include "kernel/checker/infer/sorted_flows.h"
 #include "kernel/checker/infer/widening.h"
@@ -329,6 +330,10 @@ Expr* Inference::call_overloads(const Callable& callable, std::vector<Arg>& args
   for (const auto& level : callable.levels)
     if (Expr* done = call_best(level, false)) return done;
   if (Expr* done = call_with_lists(callable, args, node, name_span)) return done;
+  // In an Any, a lambda would not get the parameter types that are declared here. The program's own overloads are still chosen at run time.
+  const bool has_lambda_inside = std::ranges::any_of(args, [&](const Arg& arg) { return holds_any(vars.zonk(arg.value->type)) && holds_template(arg.value->type); });
+  if (has_lambda_inside && (total == 1 || (total > 1 && callable.levels[0][0]->context.module->is_library)))
+    if (Expr* done = call_with_converted_parts(*this, callable, args, node, name_span)) return done;
   if (Expr* done = call_with_any_inside(callable, args, node, name_span)) return done;
   if (has_union) return call_per_member(callable, args, node, name_span);
   for (const auto& level : callable.levels)
@@ -339,6 +344,7 @@ Expr* Inference::call_overloads(const Callable& callable, std::vector<Arg>& args
     return poison(node.span);
   if (widen_argument(*this, callable, args, node.span)) return poison(node.span);
   if (Expr* done = call_with_iterables(*this, callable, args, node, name_span)) return done;
+  if (Expr* done = call_with_converted_parts(*this, callable, args, node, name_span)) return done;
 
   // The type of a parameter is not known, and that has been reported.
   if (wrong_types_ != wrong_types && reporter.error_count() > 0) return poison(node.span);

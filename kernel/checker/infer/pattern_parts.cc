@@ -183,15 +183,17 @@ Expr* PatternChecker::any_record_test(const Site& site) {
     }
     const Span span = each->span;
     const std::string_view name = each->text;
-    Expr* has_field =
-        in_.any_word("any.has", basic(TypeKind::boolean), span, {site.subject.make(), in_.string_const(name, span)});
+    // Unpacking needs no test, because reading a missing field raises an error that names it.
+    Expr* has_field = unpacks_ ? nullptr
+                               : in_.any_word("any.has", basic(TypeKind::boolean), span,
+                                              {site.subject.make(), in_.string_const(name, span)});
     all = both(all, has_field, site.pattern.span);
     const auto read = [&in = in_, whole = site.subject.make, name, any, span] {
       return in.any_word("any.field", any, span, {whole(), in.string_const(name, span)});
     };
     all = both(all, test((*each)[0], {any, read}, site.binds), site.pattern.span);
   }
-  return all ? all : in_.bool_const(true, site.pattern.span);
+  return all || unpacks_ ? all : in_.bool_const(true, site.pattern.span);
 }
 
 void PatternChecker::report_misfit(const Site& site) {
