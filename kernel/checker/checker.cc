@@ -376,7 +376,7 @@ Instance* Checker::instantiate(const FnDef& def, std::vector<const Type*> params
       local += "/" + path_in(def.context.root, def.node) + "[" + def.context.identity + "]";
     }
     for (const Type* type : params) local += "," + (is_template(type) ? template_of(type)->identity : encode_type(vars.runtime(type)));
-    if (forced_out) local += ">" + encode_type(forced_out);
+    if (forced_out) local += ">" + encode_type(vars.runtime(forced_out));
     instance.context.identity = std::string(def.name) + "-" + syntax::hash_bytes(local).hex();
   }
   return ensure_checked(instance, use);
@@ -404,7 +404,7 @@ Instance* Checker::instantiate(const Template& lambda, std::vector<const Type*> 
     core.node = lambda.written ? lambda.written : lambda.node;
     std::string local = lambda.identity;
     for (const Type* type : params) local += "," + (is_template(type) ? template_of(type)->identity : encode_type(vars.runtime(type)));
-    if (forced_out) local += ">" + encode_type(forced_out);
+    if (forced_out) local += ">" + encode_type(vars.runtime(forced_out));
     instance.context.identity = "lambda-" + syntax::hash_bytes(local).hex();
   }
   return ensure_checked(instance, use);

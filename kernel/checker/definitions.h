@@ -118,6 +118,8 @@ struct Template {
   ConstructorDef constructor;
   std::vector<Capture> captures;
   const FnDef* only = nullptr;             // named: of its overloads, the one that is meant
+  const Type* sandbox = nullptr;           // It has come out of a sandbox of this type (infer/confined_functions.h),
+  const Type* unconfined = nullptr;        // where it had this type.
 };
 
 // Sets the constructors of a declared type's instance. Kept per thread of checking by the Program at work.

@@ -146,7 +146,7 @@ Checked Program::Implementation::check_tree(std::shared_ptr<const syntax::Tree> 
       }
       // Variables end with the check.
       for (auto& [name, global] : globals)
-        global.type = checker.vars.is_open(global.type) ? checker.vars.runtime(global.type) : checker.vars.zonk(global.type);
+        global.type = checker.vars.settled(global.type);
       last_cell = {source, environment, changes.modules};
       last_cell.environment.spaces = checker.spaces_before_cell();
     }

@@ -125,6 +125,14 @@ const Type* Variables::zonk(const Type* type) const {
   return rebuild(type, [](const Type* leaf) { return leaf; });
 }
 
+const Type* Variables::settled(const Type* type) const {
+  return rebuild(type, [](const Type* leaf) { return is_template(leaf) ? leaf : basic(TypeKind::never); });
+}
+
+const Type* Variables::with_templates(const Type* type, const std::function<const Type*(const Type*)>& replace) const {
+  return rebuild(type, [&](const Type* leaf) { return is_template(leaf) ? replace(leaf) : leaf; });
+}
+
 const Type* Variables::runtime(const Type* type) const {
   return rebuild(type, [this](const Type* leaf) -> const Type* {
     if (!is_template(leaf)) return basic(TypeKind::never);

@@ -7,6 +7,7 @@
 #pragma once
 
 #include <cstdint>
+#include <functional>
 #include <string>
 #include <vector>
 
@@ -33,6 +34,8 @@ class Variables {
   const Type* resolve(const Type* type) const;          // follows bindings at the root
   const Type* zonk(const Type* type) const;             // everywhere; unbound variables stay
   const Type* runtime(const Type* type) const;          // as it is at run time: unbound -> Never, a template -> its captures
+  const Type* settled(const Type* type) const;          // unbound -> Never; templates stay
+  const Type* with_templates(const Type* type, const std::function<const Type*(const Type*)>& replace) const;
   const Type* with_unknowns(const Type* type);          // a variable for each Never inside: of an estimate
   bool is_open(const Type* type) const;                 // holds an unbound variable
   bool is_too_large(const Type* type) const;            // written out (type_size.h), what is bound included

@@ -1,6 +1,8 @@
 // Calls of values: closures, lambdas and other templates, types, constructors; print.
 #include <algorithm>
 
+#include "kernel/checker/infer/carried.h"
+#include "kernel/checker/infer/confined_functions.h"
 #include "kernel/checker/infer/heap_constructor.h"
 #include "kernel/checker/infer/inference.h"
 #include "kernel/checker/infer/rounds.h"
@@ -84,6 +86,9 @@ Expr* Inference::apply(Expr* callee, std::vector<Arg> args, const Node& node, Sp
 }
 
 Expr* Inference::apply_template(Expr* callee, const Template& called, std::vector<Arg> args, const Node& node, Span callee_span) {
+  if (must_be_evaluated(*this, *callee))
+    return block_of({callee, apply_template(make(Op::none, called.type, callee_span), called, std::move(args), node, callee_span)}, node.span);
+  if (called.sandbox) return call_confined(*this, callee, std::move(args), node, callee_span);
   switch (called.kind) {
     case Template::Kind::operator_: {
       if (args.size() != 2)

@@ -29,6 +29,14 @@ bool check_carried(Inference& inference, const std::vector<Capture>& captures, s
   return true;
 }
 
+bool must_be_evaluated(Inference& inference, const Expr& function) {
+  const Type* type = inference.vars.resolve(function.type);
+  if (!is_template(type) || !template_of(type)->captures.empty()) return false;
+  const Expr* root = &function;
+  while (root->op == Op::field) root = root->kids[0];
+  return !root->kids.empty() || root->op == Op::call || root->op == Op::select;
+}
+
 void check_globals_carried(Inference& inference, const Instance& spawned, syntax::Span span) {
   std::vector<const Instance*> reached{&spawned};
   std::unordered_set<const Instance*> seen{&spawned};

@@ -15,5 +15,7 @@ bool check_sent(Inference& inference, const Type* type, syntax::Span span, const
 bool check_carried(Inference& inference, const std::vector<Capture>& captures, syntax::Span span);
 // Of the names of the top level that `spawned` and all it calls read.
 void check_globals_carried(Inference& inference, const Instance& spawned, syntax::Span span);
+// A template without captures carries nothing, but the expression that returns it, such as `r.recv()`, may still have an effect or fail.
+bool must_be_evaluated(Inference& inference, const Expr& function);
 
 }  // namespace m31::types

@@ -270,6 +270,7 @@ Expr* Inference::close(Expr* value, const Type* fn_type, Span span, const std::v
   Expr* expr = nullptr;
   std::uint32_t local_index = 0;
   std::vector<Expr*> before, captured;
+  if (must_be_evaluated(*this, *value)) before.push_back(value);
   if (!closed.captures.empty()) {
     if (value->op == Op::make_tuple) {
       for (const Expr* part : value->kids) captured.push_back(const_cast<Expr*>(part));

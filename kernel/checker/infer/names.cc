@@ -247,8 +247,8 @@ void Inference::set_result(Expr* body, const Type* declared) {
   }
 
   for (ParentCall& each : parent_calls_) {
-    if (each.callee->out->kind == TypeKind::never || each.callee->out == vars.runtime(wide)) continue;
-    Instance* other = each.instantiate(vars.runtime(wide));
+    if (each.callee->out->kind == TypeKind::never || each.callee->out == vars.settled(wide)) continue;
+    Instance* other = each.instantiate(vars.settled(wide));
     if (!other) continue;
     each.call->callee = other->core;
     std::erase(instance.uses, each.callee);
@@ -275,7 +275,7 @@ void Inference::set_result(Expr* body, const Type* declared) {
     else
       for (const Unknown& each : unknown_) error(each.span, each.message, each.advice);
   }
-  instance.out = vars.runtime(out);
+  instance.out = vars.settled(out);
   if (in_) {
     const Type* in = vars.zonk(in_);
     if (vars.is_open(in)) {
@@ -286,13 +286,12 @@ void Inference::set_result(Expr* body, const Type* declared) {
       instance.in = in;
     }
   }
-  const Type* final = vars.zonk(result);
-  if (vars.is_open(final)) final = vars.runtime(final);
+  const Type* final = vars.settled(result);
   instance.result = final;
   core_fn.result = vars.runtime(final);
   core_fn.in = vars.runtime(instance.in);
   const Type* carried = instance.forced_out ? instance.forced_out : instance.out;
-  core_fn.out = final->kind == TypeKind::none ? carried : vars.runtime(join(carried, final));
+  core_fn.out = vars.runtime(final->kind == TypeKind::none ? carried : join(carried, final));
   finish_core(body);
 }
 

@@ -275,6 +275,9 @@ void Inference::check_changes() {
         if (of_a_change) continue;
         if (read >= change.span.end || (change.loop != UINT32_MAX && read >= change.loop)) seen = true;
       }
+      if (seen && var.origin == Var::Origin::capture && &change == &var.changes.front())
+        reporter.warn(change.span, "this changes only a copy of `" + var.name + "`, which neither the enclosing function nor another call sees",
+                      "pass it as a parameter `var " + var.name + "`; to change a copy on purpose, assign it to another name first");
       if (seen) continue;
       std::string name = "`" + var.name + "`";
       std::string what = var.origin == Var::Origin::loop        ? "a copy of the current element of the loop"

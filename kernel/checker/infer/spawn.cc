@@ -2,6 +2,7 @@
 #include <algorithm>
 
 #include "kernel/checker/infer/carried.h"
+#include "kernel/checker/infer/confined_functions.h"
 #include "kernel/checker/infer/ignored_arguments.h"
 #include "kernel/checker/infer/inference.h"
 #include "kernel/checker/infer/local_effects.h"
@@ -189,6 +190,7 @@ Expr* Inference::spawn_value(Expr* callee, std::vector<Arg> args, const Node& no
     captured = called.captures.size();
     std::uint32_t local = 0;
     bool direct = callee->op == Op::make_tuple;
+    if (must_be_evaluated(*this, *callee)) before.push_back(callee);
     if (captured && !direct) before.push_back(copy_to_temp(callee, local));
     for (std::size_t i = 0; i < captured; ++i) {
       params.push_back(called.captures[i].type);
@@ -336,7 +338,8 @@ Expr* Inference::spawn_value(Expr* callee, std::vector<Arg> args, const Node& no
   }
   for (const syntax::Diagnostic& each : made->diagnostics)
     if (target != made) instance.diagnostics.push_back(each);
-  const Type* ends[] = {unary_of(TypeKind::sender, vars.runtime(in)), unary_of(TypeKind::receiver, vars.runtime(out))};
+  if (box) out = confined_to(*this, out, vars.zonk(box->type));
+  const Type* ends[] = {unary_of(TypeKind::sender, vars.settled(in)), unary_of(TypeKind::receiver, vars.settled(out))};
   Expr* spawn = make_with(Op::spawn, tuple_of(ends), node.span, kids);
   spawn->callee = target->core;
   before.push_back(spawn);
