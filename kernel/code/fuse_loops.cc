@@ -24,6 +24,8 @@ namespace {
 constexpr std::string_view words[] = {"sum.int", "sum.float", "count.list", "max.list", "min.list"};
 
 bool is_word(const Expr& expr) {
+  // Only the native functions know how to treat None and NaN in a box.
+  if (expr.type->kind == TypeKind::any || expr.type->kind == TypeKind::union_) return false;
   return expr.op == Op::native && expr.kids.size() == 1 && std::find(std::begin(words), std::end(words), expr.text) != std::end(words);
 }
 
@@ -226,7 +228,10 @@ const Expr* Inliner::taken_by_word(Stage& stage, const Expr* value) {
   if (word == "min.list") std::swap(best, other);
   Expr* yes = make(Op::boolean, boolean, *value, {});
   yes->integer = 1;
-  const Expr* better = make(Op::if_, boolean, *value, {read(stage.begun, *value), prim(less, boolean, best, other), yes});
+  const Expr* wins = prim(less, boolean, best, other);
+  if (type->kind == TypeKind::float_)   // A NaN wins, and then stays.
+    wins = make(Op::if_, boolean, *value, {prim(Prim::float_lt, boolean, best, other), yes, prim(Prim::float_ne, boolean, read(item, *value), read(item, *value))});
+  const Expr* better = make(Op::if_, boolean, *value, {read(stage.begun, *value), wins, yes});
   Expr* begun = make(Op::boolean, boolean, *value, {});
   begun->integer = 1;
   const Expr* take = make(Op::block, none, *value, {set_local(stage.total, read(item, *value)), set_local(stage.begun, begun)});

@@ -119,7 +119,7 @@ MapEntry* map_find_hashed(Slot map, const types::Type* key_type, std::uint64_t h
       return probe::find(map, hash, [&](Slot other) { return other == key; });
     case KeyKind::structural: break;
   }
-  return probe::find(map, hash, [&](Slot other) { return equal(key_type, other, key); });
+  return probe::find(map, hash, [&](Slot other) { return is_same_key(key_type, other, key); });
 }
 
 MapEntry* map_find_across(Slot map, const types::Type* key_type, std::uint64_t hash, const types::Type* type, Slot key) {

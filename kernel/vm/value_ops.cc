@@ -54,7 +54,7 @@ int compare_mixed(Held a, Held b) {
 Slot hashed_bits(double value) {
   if (value >= -0x1p63 && value < 0x1p63)
     if (const auto whole = static_cast<std::int64_t>(value); static_cast<double>(whole) == value) return static_cast<Slot>(whole);
-  return slot_of_float(value);
+  return slot_of_float(std::isnan(value) ? NAN : value);
 }
 
 Slot box_of(const Type* type, Slot value) { return unboxed(type, value).box; }
@@ -446,6 +446,8 @@ bool equal(const Type* type, Slot a, Slot b) {
 }
 
 bool equal(const Type* type_a, Slot a, const Type* type_b, Slot b) { return run({type_a, a, b, 0, type_b}, false) == 0; }
+
+bool is_same_key(const Type* type, Slot a, Slot b) { return equal(type, a, b) || (!equal(type, b, b) && compare(type, a, b) == 0); }
 
 int compare(const Type* type, Slot a, Slot b) {
   if (type->kind == TypeKind::string || type->kind == TypeKind::bytes) return compare_texts(text_of(a), text_of(b));

@@ -246,14 +246,9 @@ NativeStatus freq_items(NativeCall& call) {
     if (type->is_ref) vm::share(key);
     vm::map_set(call.heap, counts, type, key, static_cast<Slot>(count));
   };
-  // Cells such as 3.1 and 3.10 may be different keys although neither is less. NaNs are counted together.
-  const auto is_same_key = [&](Slot a, Slot b) {
-    if (type->is_ref && vm::equal(type, a, b)) return true;
-    return vm::compare(type, a, b) == 0 && (!type->is_ref || !vm::equal(type, b, b));
-  };
   for (std::size_t i = 0; i < order.size();) {
     std::size_t end = i + 1;
-    while (end < order.size() && is_same_key(item(i), item(end))) ++end;
+    while (end < order.size() && vm::is_same_key(type, item(i), item(end))) ++end;
     add(item(i), end - i);
     i = end;
   }

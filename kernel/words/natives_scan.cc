@@ -1,6 +1,7 @@
 // Words that walk through a list once: sum, max, min, contains; and those that copy a part of it: take, drop, reverse. They pause after
 // some ten thousand items, when their fuel is used up, and go on from there.
 #include <algorithm>
+#include <cmath>
 #include <string>
 
 #include "kernel/data/moment.h"
@@ -77,7 +78,13 @@ struct Search {
       if (a.type != b.type && !(is_number(a) && is_number(b)) && !(data::is_moment(a.type) && data::is_moment(b.type))) return prefers_across(x, best);
       if (a.type->kind == types::TypeKind::string && is_empty_cell(x) != is_empty_cell(best)) return is_empty_cell(best);
     }
+    // In the order of `compare`, NaN is the largest number already.
+    if (sign < 0 && (is_nan(x) || is_nan(best))) return !is_nan(best);
     return sign * vm::compare(type, x, best) > 0;
+  }
+  bool is_nan(Slot item) const {
+    const vm::Held x = vm::held(type, item);
+    return x.type->kind == types::TypeKind::float_ && std::isnan(vm::float_of(x.value));
   }
   static bool is_empty_cell(Slot cell) { return vm::is_missing_cell(cell) && vm::text_of(vm::held(cell).value).empty(); }
   // A string never wins against a number.

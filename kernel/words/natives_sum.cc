@@ -194,6 +194,21 @@ NativeStatus sum_of_cells(NativeCall& call) {
   return done(call, vm::make_box(call.heap, value.type->id, value.value, false));
 }
 
+// args: a sum (var), an Int. Unlike sum.add, it continues after an overflow.
+NativeStatus sum_add_int(NativeCall& call) {
+  call.args[0] = vm::own(call.heap, call.args[0]);
+  RunningSum::add(call.heap, call.args[0], {call.types[1], call.args[1]});
+  return done(call, 1);
+}
+
+// args: a sum of cells.
+NativeStatus sum_for_mean(NativeCall& call) {
+  const RunningSum& sum = *vm::as<RunningSum>(call.args[0]);
+  if (sum.kind != RunningSum::Kind::overflowed_ints) return sum_of_cells(call);
+  const Slot total = vm::slot_of_float(rounded_sum(sum.pair, sum.wide));
+  return done(call, vm::make_box(call.heap, types::basic(TypeKind::float_)->id, total, false));
+}
+
 // args: the totals of the parts of a tuple. Returns a tuple of Anys, as an Any.
 NativeStatus tuple_of_totals(NativeCall& call) {
   const auto count = static_cast<std::uint32_t>(vm::list_count(call.args[0]));
@@ -210,6 +225,8 @@ constexpr vm::NativeEntry sum_entries[] = {{"sum.tuple", tuple_of_totals},
                                            {"sum.start", sum_start},
                                            {"sum.first", sum_first},
                                            {"sum.add", sum_add, 0, 1, fast_path_of_sum_add},
+                                           {"sum.addInt", sum_add_int, 0, 1, fast_path_of_sum_add},
+                                           {"sum.forMean", sum_for_mean},
                                            {"sum.value", sum_value},
                                            {"sum.values", sum_values},
                                            {"sum.addCell", sum_add_cell, 0, 1},

@@ -176,7 +176,7 @@ void JoinIndex::build(const Slot& batches, bool are_words_missing) {
 
 [[gnu::noinline]] bool JoinIndex::has_key(Slot row, const Slot& boxed_key) {
   const Slot known = RowReader(*this, row).cells.next_any();
-  return vm::equal(types::basic(types::TypeKind::any), known, boxed_key);
+  return vm::is_same_key(types::basic(types::TypeKind::any), known, boxed_key);
 }
 
 template <class HasKey>

@@ -81,7 +81,7 @@ template <class MakeKey>
     const Slot known = key_at(offset);
     const vm::Root kept(heap_, key_type_->is_ref ? known : 0);
     const Slot key = make_key();
-    if (vm::equal(key_type_, key_type_->is_ref ? kept.get() : known, key)) return number;
+    if (vm::is_same_key(key_type_, key_type_->is_ref ? kept.get() : known, key)) return number;
   }
 }
 
