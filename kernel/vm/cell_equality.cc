@@ -96,7 +96,9 @@ Unboxed unboxed(const Type* type, Slot value) {
 }
 
 bool equals_text(Unboxed other, Unboxed text) {
-  if ((!cell_format(other.box) && !cell_format(text.box)) || !has_text_form(other.type)) return false;
+  // A date from Parquet, or one that was computed from a cell, has no format.
+  const bool has_cell = cell_format(other.box) || cell_format(text.box);
+  if (!data::is_moment(other.type) && !(has_cell && has_text_form(other.type))) return false;
   const std::string_view spelling = text_of(text.value);
   const bool has_own_text = data::keeps_text(cell_format(other.box));
   CellText room;
@@ -151,8 +153,12 @@ void warn_if_never_equal(Fibril& fibril, Unboxed a, Unboxed b) {
   if (a.type == b.type ||
       (!a.type->is_ref && !b.type->is_ref && a.type->kind != TypeKind::boolean && b.type->kind != TypeKind::boolean))
     return;
-  if (!cell_format(a.box)) std::swap(a, b);
-  if (!cell_format(a.box)) return;
+  const auto is_like_cell = [](Unboxed x, Unboxed other) {
+    return cell_format(x.box) ||
+           (x.box && data::is_moment(x.type) && other.type->kind == TypeKind::string && !cell_format(other.box));
+  };
+  if (!is_like_cell(a, b)) std::swap(a, b);
+  if (!is_like_cell(a, b)) return;
   const bool is_usual = a.type->kind == TypeKind::string
                             ? !data::is_code_cell(cell_format(a.box))
                             : a.type->kind == TypeKind::int_ || a.type->kind == TypeKind::float_;

@@ -12,6 +12,7 @@
 #include "kernel/data/moment_spelling.h"
 #include "kernel/data/read_text.h"
 #include "kernel/data/set.h"
+#include "kernel/data/typed_json.h"
 #include "kernel/vm/spelt_number.h"
 #include "kernel/vm/value_ops.h"
 
@@ -71,14 +72,16 @@ class Fitting {
     if (from->kind == TypeKind::map && to->kind == TypeKind::map) {
       result = Datum::of_pairs({});
       for (std::size_t i = 0; i < value.items.size(); ++i)
-        if (!fits(from->args[i % 2], value.items[i], to->args[i % 2], result.items.emplace_back(), level + 1))
+        if (!fits(from->args[i % 2], value.items[i], to->args[i % 2], result.items.emplace_back(), level + 1) &&
+            !(i % 2 == 0 && fits_as_key(value.items[i], to->args[0], result.items.back())))
           return inside([&] { return "key " + data::show(from->args[0], value.items[i / 2 * 2]); });
       return true;
     }
-    if (from->kind == TypeKind::tuple && to->kind == TypeKind::tuple && from->args.size() == to->args.size()) {
+    const bool is_array = casting == Casting::reading && from->kind == TypeKind::list;   // JSON has no tuples.
+    if ((from->kind == TypeKind::tuple || is_array) && to->kind == TypeKind::tuple && value.items.size() == to->args.size()) {
       result = Datum::of_items({});
       for (std::size_t i = 0; i < value.items.size(); ++i)
-        if (!fits(from->args[i], value.items[i], to->args[i], result.items.emplace_back(), level + 1))
+        if (!fits(from->args[is_array ? 0 : i], value.items[i], to->args[i], result.items.emplace_back(), level + 1))
           return inside([i] { return "item " + std::to_string(i); });
       return true;
     }
@@ -117,7 +120,9 @@ class Fitting {
       return true;
     }
     if (!wanted.empty() && from->kind == TypeKind::map && from->args[0]->kind == TypeKind::string)
-      return fits_entries(from, value, to, wanted, result, level);
+      return fits_entries(from, value, wanted, field_types(to, 0), result, level);
+    if (casting != Casting::strict && is_sum(to) && from->kind == TypeKind::map && from->args[0]->kind == TypeKind::string)
+      return fits_case(from, value, to, result, level);
     if (const auto names = types::field_names(from); !names.empty() && to->kind == TypeKind::map) return fits_map(from, value, to, names, result, level);
     return fail(from, value, to);
   }
@@ -197,9 +202,33 @@ class Fitting {
     return true;
   }
 
-  bool fits_entries(const Type* from, const Datum& value, const Type* to, std::span<const std::string_view> wanted, Datum& result,
+  // toJson writes a case of a sum type as an object whose key `type` has the name of the case.
+  bool fits_case(const Type* from, const Datum& value, const Type* to, Datum& result, unsigned level) {
+    constexpr std::string_view key[] = {"type"};
+    const Type* const string[] = {types::basic(TypeKind::string)};
+    Datum name;
+    if (!fits_entries(from, value, key, string, name, level)) return false;
+    const auto found = std::ranges::find(to->constructors, name.items[0].text.view(), &types::Constructor::name);
+    if (found == to->constructors.end()) {
+      fail(string[0], name.items[0], to);
+      for (const types::Constructor& each : to->constructors) misfit.advice += (misfit.advice.empty() ? "; its cases are " : ", ") + std::string(each.name);
+      return inside([] { return "key `type`"; });
+    }
+    if (!fits_entries(from, value, found->fields, found->types, result, level)) return false;
+    result.tag = static_cast<std::uint32_t>(found - to->constructors.begin());
+    return true;
+  }
+
+  // JSON writes every key as a string.
+  bool fits_as_key(const Datum& key, const Type* to, Datum& result) const {
+    if (casting != Casting::reading || key.kind != DatumKind::text) return false;
+    auto parsed = data::read_parameter(to, key.text.view(), "key");
+    if (parsed) result = std::move(*parsed);
+    return parsed.has_value();
+  }
+
+  bool fits_entries(const Type* from, const Datum& value, std::span<const std::string_view> wanted, std::span<const Type* const> want, Datum& result,
                     unsigned level) {
-    auto want = field_types(to, 0);
     result = Datum::of_items(std::vector<Datum>(wanted.size()));
     std::vector<bool> given(wanted.size());
     for (std::size_t e = 0; e + 1 < value.items.size(); e += 2) {

@@ -419,13 +419,23 @@ NativeStatus is_scalar(NativeCall& call) { return done(call, is_number(held(call
 
 NativeStatus is_map(NativeCall& call) { return done(call, held(call.args[0]).type->kind == TypeKind::map); }
 
-// A cell that keeps its spelling is ordered against a string by the date in it, since their texts sort wrongly.
+// The date counts as its midnight in the zone of the time.
+std::optional<int> order_against_spelt_time(const data::Datum& date, std::string_view text) {
+  const auto time = data::SpeltMoment::of(text);
+  const auto day = time ? time->day(data::DayOrder::unknown) : std::nullopt;
+  if (!day) return std::nullopt;
+  if (const int order = data::compare(date, *day)) return order;
+  return time->second_of_day > 0 || time->nanosecond > 0 ? -1 : 0;
+}
+
+// A date or time is ordered against a string by the date or time that the string spells, since their texts sort wrongly.
 std::optional<int> order_against_text(Slot cell, Slot text) {
   const Held x = held(cell), y = held(text);
-  if (!data::is_moment(x.type) || !data::keeps_text(cell_format(cell)) || y.type->kind != TypeKind::string) return std::nullopt;
+  // A string that is not a cell is only ordered against a cell that keeps its spelling.
+  if (!data::is_moment(x.type) || (!data::keeps_text(cell_format(cell)) && !cell_format(text)) || y.type->kind != TypeKind::string) return std::nullopt;
   const auto moment = data::read_moment(x.type, text_of(y.value));
-  if (!moment) return std::nullopt;
   data::Datum own = read(x.type, x.value);
+  if (!moment) return data::is_time(x.type) ? std::nullopt : order_against_spelt_time(own, text_of(y.value));
   if (data::is_time(x.type)) own.items[1] = moment->items[1];
   return data::compare(own, *moment);
 }
