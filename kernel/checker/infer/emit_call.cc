@@ -4,6 +4,7 @@
 #include "kernel/checker/infer/carried.h"
 #include "kernel/checker/infer/inference.h"
 #include "kernel/checker/infer/narrowed_place.h"
+#include "kernel/checker/infer/own_order.h"
 #include "kernel/checker/infer/part_conversions.h"
 #include "kernel/checker/infer/rounds.h"
 #include "kernel/checker/infer/secret_calls.h"
@@ -27,6 +28,7 @@ bool is_inclusive_range(const Node* node) {
 Expr* Inference::call_match(const Match& match, std::vector<Arg>& args, const Node& node, Span name_span) {
   const FnDef& def = *match.def;
   if (Expr* done = def.context.module->is_library ? call_with_secrets(*this, match, args, node, name_span) : nullptr) return done;
+  if (Expr* done = def.context.module->is_library ? call_with_own_order(*this, match, args, node.span) : nullptr) return done;
   if (def.name == "step" && def.context.module->is_library && args[0].node) {
     const std::vector<const Node*> written = args[0].node->is(Kind::name) ? values_assigned(args[0].node->text) : std::vector{args[0].node};
     if (!written.empty() && std::ranges::all_of(written, is_inclusive_range))
@@ -280,7 +282,7 @@ Expr* Inference::call_per_member(const Callable& callable, std::vector<Arg>& arg
   }
   std::vector<Expr*> calls, tests;
   std::vector<std::string> missing;
-  const std::size_t errors = reporter.error_count();
+  const std::size_t errors = reporter.error_count(), unknowns = unknown_.size();
   for (const Type* member : type->args) {
     const std::size_t told = instance.diagnostics.size();
     std::vector<Arg> mine = args;
@@ -300,8 +302,15 @@ Expr* Inference::call_per_member(const Callable& callable, std::vector<Arg>& arg
     instance.diagnostics.resize(told);
     missing.push_back(show(member));
   }
+  // None alone does not determine the T of a parameter `Tree[T]?`, but the whole union does.
+  const bool lacks_type = unknown_.size() > unknowns && callable.levels.size() == 1 && callable.levels[0].size() == 1 &&
+                          std::ranges::none_of(args, [&](const Arg& arg) { return vars.is_open(arg.value->type); });
+  const std::size_t unknowns_of_members = unknown_.size();
+  if (Expr* whole = lacks_type || !missing.empty() ? call_with_converted_parts(*this, callable, args, node, name_span) : nullptr) {
+    unknown_.erase(unknown_.begin() + unknowns, unknown_.begin() + unknowns_of_members);
+    return whole;
+  }
   if (!missing.empty()) {
-    if (Expr* whole = call_with_converted_parts(*this, callable, args, node, name_span)) return whole;
     std::string all, there;
     for (std::size_t i = 0; i < missing.size(); ++i) all += std::string(i == 0 ? "" : i + 1 == missing.size() ? " and " : ", ") + "`" + missing[i] + "`";
     std::size_t shown = 0;
