@@ -12,6 +12,7 @@
 
 #include "kernel/syntax/ast.h"
 #include "kernel/syntax/fingerprint.h"
+#include "kernel/syntax/imports.h"
 #include "kernel/types/type.h"
 
 namespace m31::types {
@@ -102,6 +103,7 @@ struct Module {
   std::unordered_map<std::string_view, TypeDef*> types;
   std::unordered_map<std::string_view, ConstructorDef> constructors;
   std::unordered_map<std::string_view, ConstDef> constants;
+  std::unordered_map<std::string_view, syntax::Import> imports;   // by the names that its code uses
 };
 
 // A function value whose parameter types are not known yet; see variables.h. At run time it is the tuple of its

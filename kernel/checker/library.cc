@@ -7,6 +7,7 @@
 
 #include "kernel/base/ensure.h"
 #include "kernel/base/library.h"
+#include "kernel/checker/module_loader.h"
 #include "kernel/checker/passage_index.h"
 #include "kernel/syntax/parser.h"
 
@@ -105,7 +106,7 @@ bool define(Module& module, const Node& statement, const syntax::SourcePtr& sour
     def.source = source;
     def.shown = module.name.empty() || Library::is_open(module.name) || Library::has_open_types(module.name)
                     ? std::string(statement.text)
-                    : module.name + "." + std::string(statement.text);
+                    : module.name.substr(module.name.find('/') + 1) + "." + std::string(statement.text);
     if (statement[0])
       for (const Node* name : statement[0].kids) def.params.push_back(name->text);
     const bool is_sum = std::ranges::any_of(statement.kids.subspan(1), [](const Node* each) { return each->is(Kind::type_ctor); });
@@ -148,8 +149,33 @@ Module& Library::add(std::string name, std::shared_ptr<const syntax::Tree> tree,
   module.tree = std::move(tree);
   module.fingerprint = syntax::hash_bytes(syntax::encode(*module.tree->root));
   for (const Node* statement : module.tree->root->kids) define(module, *statement, module.source, {fns_, types_});
+  for (const syntax::Import& import : syntax::imports_in(*module.tree->root)) module.imports[import.name] = import;
   user_[module.name] = &module;
   return module;
+}
+
+std::vector<std::string> Library::user_names_for(std::string_view importer, const syntax::Import& import) {
+  // `duck` is newer than the first release, so a file comes first.
+  const bool is_taken = is_standard(import.path) && import.path != "duck";
+  if (is_taken && !is_open(import.path) && !import.is_renamed) return {};
+  std::vector<std::string> names;
+  if (importer.contains('.') && !importer.starts_with(ModuleLoader::file_prefix))
+    names.push_back(std::string(importer.substr(0, importer.rfind('.') + 1)).append(import.path));
+  names.push_back(std::string(is_taken ? ModuleLoader::file_prefix : "").append(import.path));
+  return names;
+}
+
+Module* Library::imported(const Module& scope, const syntax::Import& import) {
+  for (const std::string& name : user_names_for(scope.name, import))
+    if (const auto found = user_.find(name); found != user_.end()) return found->second;
+  return find(import.path);
+}
+
+Module* Library::named(const Module& scope, std::string_view name) {
+  const auto import = scope.imports.find(name.substr(name.rfind('.') + 1));
+  const bool is_imported = import != scope.imports.end() && (name == import->second.name || name == import->second.path);
+  Module* const module = is_imported ? imported(scope, import->second) : is_open(name) ? nullptr : find(name);
+  return module && !is_open(module->name) ? module : nullptr;
 }
 
 bool Library::is_open(std::string_view name) { return std::ranges::find(open_names, name) != std::end(open_names); }

@@ -21,6 +21,12 @@ class Library {
   const std::vector<FnDef*>& fns_of(Module& module, std::string_view name);   // parses them when they are first asked for
   // Adds a function that the checker has written to an open module, unless that has one of this name already.
   void add_function(Module& module, std::string_view name, std::string text);
+  // Returns the module that the code of `scope` means by `name`, as in `name.f(x)`, or null.
+  Module* named(const Module& scope, std::string_view name);
+  // Returns the module that an import in `scope` has loaded, or null.
+  Module* imported(const Module& scope, const syntax::Import& import);
+  // Returns the names under which a user's module for this import is looked for and kept, in that order.
+  static std::vector<std::string> user_names_for(std::string_view importer, const syntax::Import& import);
   bool has(std::string_view name) const;
   static bool is_standard(std::string_view name);            // a module of share/m31
   static bool is_open(std::string_view name);                // its names are in scope without a qualifier

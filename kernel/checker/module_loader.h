@@ -16,6 +16,8 @@ struct ModuleText {
 class ModuleLoader {
  public:
   // The module `name` as the text that is called `from` ("dir/script.m31", "-c", ..) would import it. Nothing when there is none.
+  // Dots in the name separate folders. With `file_prefix` before the name, the store is not searched.
+  static constexpr std::string_view file_prefix = "./";
   virtual std::optional<ModuleText> load(std::string_view name, std::string_view from) = 0;
 
  protected:

@@ -16,19 +16,10 @@ namespace {
 
 constexpr std::size_t modules_max = 1'000, imports_nesting_max = 100;
 
-template <class Visit>
-void each_import(const Node& node, Visit visit) {
-  if (node.is(Kind::import)) {
-    for (const Node* name : node.kids) visit(*name);
-    return;
-  }
-  for (const Node* kid : node.kids) each_import(*kid, visit);
-}
-
 bool is_definition(const Node& statement) {
   const Node* inner = &statement;
   while (inner->is(Kind::expr_stmt) && inner->size() == 1) inner = inner->kids[0];
-  if (inner->is(Kind::fn) || inner->is(Kind::type_decl) || inner->is(Kind::import)) return true;
+  if (inner->is(Kind::fn) || inner->is(Kind::type_decl) || inner->is(Kind::import) || inner->is(Kind::test)) return true;
   return defines_constant(statement);
 }
 
@@ -36,8 +27,14 @@ class Loading {
  public:
   Loading(Program::Implementation& program, ModuleLoader& loader, ModuleChanges& changes) : program_(program), loader_(loader), changes_(changes) {}
 
-  void imports_of(const Node& node, const syntax::SourcePtr& source) {
-    each_import(node, [&](const Node& name) { load(name, source); });
+  // `base` is the file next to which modules are looked for.
+  void imports_of(const Node& node, const syntax::SourcePtr& source, const std::string& base) {
+    std::map<std::string_view, std::string_view> paths;
+    for (const syntax::Import& import : syntax::imports_in(node)) {
+      if (const auto first = paths.emplace(import.name, import.path).first; first->second != import.path)
+        say(source, import.span, "`" + std::string(import.name) + "` is already the name of the module " + std::string(first->second), advice_to_rename(import));
+      load(import, source, base);
+    }
   }
 
  private:
@@ -49,35 +46,68 @@ class Loading {
     made.advice = std::move(advice);
   }
 
-  void load(const Node& node, const syntax::SourcePtr& from) {
-    const std::string name(node.text);
-    if (Inference::is_capability(name) || (Library::is_standard(name) && name != "duck")) return;   // newer than the first release: a file comes first
+  static std::string advice_to_rename(const syntax::Import& import) { return "choose another name for it: `import " + std::string(import.path) + " as NAME`"; }
+
+  void load(const syntax::Import& import, const syntax::SourcePtr& from, const std::string& base) {
+    const std::string path(import.path);
+    if (Inference::is_capability(path) || Inference::is_capability(import.name)) {
+      if (import.name != path) say(from, import.span, "a capability cannot be renamed, and a module cannot have the name of one", "");
+      return;
+    }
+    const std::vector<std::string> names = Library::user_names_for(under_way_.empty() ? "" : under_way_.back(), import);
+    if (Library::is_standard(path) && path != "duck" && !import.is_renamed && !may_replace_library(import, from, base)) return;
+    if (std::ranges::any_of(names, [&](const std::string& name) { return load_as(name, import, from, base); })) return;
+    std::string file = path;
+    std::ranges::replace(file, '.', '/');
+    // The cell's own import is looked at where it is checked.
+    if (!program_.library.has(path) && !under_way_.empty())
+      say(from, import.span, "the module `" + path + "` is not known", "create `" + file + ".m31` next to this file, in the current directory or in M31_PATH, or store it as /m31/" + file + ".m31");
+  }
+
+  // Such an import has always been accepted, so a file that cannot be used causes only a warning.
+  bool may_replace_library(const syntax::Import& import, const syntax::SourcePtr& from, const std::string& base) {
+    const auto file = loader_.load(std::string(ModuleLoader::file_prefix).append(import.path), base);
+    if (!file) return true;
+    if (from && file->text == from->text()) return false;
+    const syntax::Parsed parsed = syntax::parse(std::make_shared<syntax::Source>(file->path, file->text));
+    const bool is_module = parsed.ok() && std::ranges::all_of(parsed.tree->root->kids, [](const Node* each) { return is_definition(*each); });
+    if (is_module && Library::is_open(import.path)) return true;
+    say(from, import.span, "this imports the library's module `" + std::string(import.path) + "`, and not " + file->path + (is_module ? "" : ", which is not a valid module"),
+        "to import the file, " + advice_to_rename(import));
+    changes_.diagnostics.back().severity = syntax::Severity::warning;
+    return false;
+  }
+
+  // Returns false if there is no module of this name.
+  bool load_as(const std::string& name, const syntax::Import& import, const syntax::SourcePtr& from, const std::string& base) {
     if (auto at = std::find(under_way_.begin(), under_way_.end(), name); at != under_way_.end()) {
       std::string path;
       for (; at != under_way_.end(); ++at) path += *at + " -> ";
-      return say(from, node.span, "modules import each other: " + path + name, "move the shared definitions into a separate module");
+      say(from, import.span, "modules import each other: " + path + name, "move the shared definitions into a separate module");
+      return true;
     }
-    if (!done_.insert(name).second) return;
-    if (done_.size() > modules_max || under_way_.size() > imports_nesting_max)
-      return say(from, node.span, "too many modules are imported here", "");
-    std::optional<ModuleText> found = loader_.load(name, from ? from->name() : "");
+    if (done_.contains(name)) return true;
+    if (done_.size() >= modules_max || under_way_.size() > imports_nesting_max) {
+      say(from, import.span, "too many modules are imported here", "");
+      return true;
+    }
+    std::optional<ModuleText> found = loader_.load(name, base);
     Module* known = program_.library.find(name);
-    if (!found) {
-      // The cell's own import is looked at where it is checked.
-      if (!known && !under_way_.empty())
-        say(from, node.span, "the module `" + name + "` is not known", "create `" + name + ".m31` next to this file, in the current directory or in M31_PATH, or store it as /m31/" + name + ".m31");
-      return;
-    }
+    if (!found) return known != nullptr;
+    done_.insert(name);
     under_way_.push_back(name);
+    // The name of a module in a subfolder is relative to the same folder as the names of its neighbours.
+    const std::string inner_base = name.find('.', 1) != name.npos ? base : found->path;
     if (known && known->source && known->source->text() == found->text && known->source->name() == found->path) {
-      imports_of(*known->tree->root, known->source);
+      imports_of(*known->tree->root, known->source, inner_base);
     } else {
-      read(name, std::move(*found), known);
+      read(name, std::move(*found), known, inner_base);
     }
     under_way_.pop_back();
+    return true;
   }
 
-  void read(const std::string& name, ModuleText found, const Module* known) {
+  void read(const std::string& name, ModuleText found, const Module* known, const std::string& base) {
     auto source = std::make_shared<syntax::Source>(std::move(found.path), std::move(found.text));
     syntax::Parsed parsed = syntax::parse(source);
     changes_.diagnostics.insert(changes_.diagnostics.end(), parsed.diagnostics.begin(), parsed.diagnostics.end());
@@ -86,12 +116,12 @@ class Loading {
     for (const Node* statement : parsed.tree->root->kids) {
       const bool assigns = statement->is(Kind::assign) || statement->is(Kind::multi_assign);
       if (!is_definition(*statement))
-        say(source, statement->span, "a module can only contain definitions: functions, types, constants and imports",
+        say(source, statement->span, "a module can only contain definitions: functions, types, constants, imports and tests",
             assigns ? "a constant is assigned exactly once, with `NAME = ..`" : "move this statement into a function");
       else if (defines_constant(*statement) && !constants.insert((*statement)[0].text).second)
         say(source, statement->span, "the constant `" + std::string((*statement)[0].text) + "` is already defined", "give this one another name, or delete one of them");
     }
-    imports_of(*parsed.tree->root, source);
+    imports_of(*parsed.tree->root, source, base);
     changes_.modules.push_back({name, parsed.tree, source});
     changes_.replaces |= known != nullptr;
   }
@@ -107,7 +137,7 @@ class Loading {
 
 ModuleChanges Program::Implementation::load_modules(const Node& root, const syntax::SourcePtr& source, ModuleLoader& loader) {
   ModuleChanges changes;
-  Loading(*this, loader, changes).imports_of(root, source);
+  Loading(*this, loader, changes).imports_of(root, source, source ? source->name() : "");
   return changes;
 }
 

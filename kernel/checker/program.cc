@@ -234,7 +234,9 @@ Description Program::describe(std::string_view name) {
   if (dot != std::string_view::npos) {
     std::string of(name.substr(0, dot));
     if (of == "Int" || of == "Float" || of == "String" || of == "Duration") of[0] = static_cast<char>(of[0] + 32);
-    if (Module* module = all.library.find(of); module && !in_module(*module)) made = describe_built_in(name);
+    Module* module = all.library.named(all.session, of);
+    if (!module) module = all.library.find(of);
+    if (module && !in_module(*module)) made = describe_built_in(name);
   } else if (auto global = all.globals.find(name); global != all.globals.end() && !is_template(global->second.type)) {
     made.kind = Description::Kind::value;
     made.type = checker.vars.show(global->second.type);
@@ -259,7 +261,8 @@ Description Program::describe(std::string_view name) {
 std::string Program::overview() { return types::overview(implementation_->library); }
 
 std::vector<std::string> Program::members(std::string_view module) {
-  Module* found = implementation_->library.find(module);
+  Module* found = implementation_->library.named(implementation_->session, module);
+  if (!found) found = implementation_->library.find(module);
   if (!found) return {};
   std::vector<std::string> names;
   for (std::string_view each : implementation_->library.names_of(*found)) names.emplace_back(each);

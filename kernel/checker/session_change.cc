@@ -36,6 +36,10 @@ SessionChange::SessionChange(Module& session, const Node& root, const syntax::So
   for (const Node* statement : root.kids)
     if (statement->is(Kind::command) && statement->text == "forget")
       for (const Node* name : statement->kids) forget(name->text);
+  for (const syntax::Import& import : syntax::imports_in(root)) {
+    replaces |= save(session.imports, import.name) && session.imports[import.name].path != import.path;
+    session.imports[import.name] = import;
+  }
   const std::vector<const Node*> definitions = definitions_in(root);
   for (const Node* each : definitions) {
     if (each->is(Kind::type_decl)) {

@@ -11,6 +11,7 @@
 #include "kernel/data/read_type.h"
 #include "kernel/data/set.h"
 #include "kernel/data/shape.h"
+#include "kernel/syntax/dotted_name.h"
 #include "kernel/syntax/parser.h"
 
 namespace m31::data {
@@ -99,8 +100,8 @@ class Reader {
       case Kind::call: return read_constructor(node, node[0], wanted, to, level);
       case Kind::method_call:
         // m.Name(..): what stands before the dot is a module.
-        if (node.number != 1 && node[0].is(Kind::name))
-          return read_named(node, std::string(node[0].text) + "." + std::string(node.text), wanted, to, level);
+        if (const std::string module = syntax::dotted_name(node[0]); node.number != 1 && !module.empty())
+          return read_named(node, module + "." + std::string(node.text), wanted, to, level);
         break;
       default: break;
     }

@@ -1,4 +1,5 @@
 // Expressions that hold blocks: if, for, while, match, select, try; jumps; spawn, move, import.
+#include "kernel/syntax/imports.h"
 #include "kernel/syntax/parser_core.h"
 
 namespace m31::syntax {
@@ -279,7 +280,17 @@ const Node* Parser::import() {
   advance();
   Items names;
   do {
+    const std::uint32_t begin = at_;
     names.push_back(qualified_name(Kind::name));
+    if (!see_name("as")) continue;
+    advance();
+    if (!see(Tok::name)) {
+      unexpected("a name after `as`");
+      return none();
+    }
+    const std::string renamed = std::string(names.back()->text).append(Import::separator).append(token().text);
+    advance();
+    names.back() = make(Kind::name, from(begin), tree_.arena.copy(std::string_view(renamed)));
   } while (!panic_ && take(Tok::comma));
   return make(Kind::import, from(first), {}, names);
 }

@@ -1,5 +1,6 @@
 #include "runtime/session/module_files.h"
 
+#include <algorithm>
 #include <cerrno>
 #include <cstdlib>
 #include <fcntl.h>
@@ -35,14 +36,18 @@ std::optional<std::string> read_file(const std::string& path) {
 
 bool is_plain(std::string_view name) {
   for (char c : name)
-    if (c == '/' || c == '.' || c == '\0') return false;
-  return !name.empty();
+    if (c == '/' || c == '\0') return false;
+  return !name.empty() && !name.starts_with('.');
 }
 
 }  // namespace
 
 std::optional<types::ModuleText> ModuleFiles::load(std::string_view name, std::string_view from) {
+  const bool is_file_only = name.starts_with(file_prefix);
+  if (is_file_only) name.remove_prefix(file_prefix.size());
   if (!is_plain(name)) return std::nullopt;
+  std::string file(name);
+  std::ranges::replace(file, '.', '/');
   std::vector<std::string> folders;
   if (from.ends_with(".m31"))
     if (const std::size_t slash = from.rfind('/'); slash != std::string_view::npos) folders.emplace_back(from.substr(0, slash + 1));
@@ -56,11 +61,11 @@ std::optional<types::ModuleText> ModuleFiles::load(std::string_view name, std::s
     }
   }
   for (const std::string& folder : folders) {
-    const std::string path = folder + std::string(name) + ".m31";
+    const std::string path = folder + file + ".m31";
     if (std::optional<std::string> text = read_file(path)) return types::ModuleText{path, std::move(*text)};
   }
-  if (!read_stored_) return std::nullopt;
-  const std::string stored = "/m31/" + std::string(name) + ".m31";
+  if (!read_stored_ || is_file_only) return std::nullopt;
+  const std::string stored = "/m31/" + file + ".m31";
   if (std::optional<std::string> text = read_stored_(stored, module_bytes_max)) return types::ModuleText{"/fs" + stored, std::move(*text)};
   return std::nullopt;
 }

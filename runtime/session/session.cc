@@ -21,6 +21,7 @@
 #include "kernel/base/utf8.h"
 #include "kernel/checker/program.h"
 #include "kernel/code/code.h"
+#include "kernel/syntax/imports.h"
 #include "kernel/syntax/parser.h"
 #include "kernel/vm/look.h"
 #include "runtime/constellation/remote_calls.h"
@@ -510,14 +511,7 @@ bool SessionImplementation::ask_to_import(const syntax::SourcePtr& text, const E
   const syntax::Parsed parsed = syntax::parse(text);
   if (!parsed.ok()) return true;                 // the check says why
   std::vector<std::string> names;
-  const std::function<void(const syntax::Node&)> collect = [&](const syntax::Node& node) {
-    for (const syntax::Node* kid : node.kids) {
-      if (!kid) continue;
-      if (node.is(syntax::Kind::import)) names.emplace_back(kid->text);
-      collect(*kid);
-    }
-  };
-  collect(*parsed.tree->root);
+  for (const syntax::Import& import : syntax::imports_in(*parsed.tree->root)) names.emplace_back(import.path);
   bool may = true;
   for (std::size_t i = 0; may && i < names.size() * asked.size(); ++i) {
     Callback& callback = *asked[i % asked.size()];

@@ -4,7 +4,9 @@
 #include <map>
 
 #include "kernel/assist/bindings.h"
+#include "kernel/syntax/dotted_name.h"
 #include "kernel/syntax/targets.h"
+#include "kernel/syntax/imports.h"
 
 namespace m31::shell {
 
@@ -19,19 +21,13 @@ class Reader {
   Reader(Names& to, std::string_view text) : to_(to), text_(text) {}
 
   void program(const Node& root) {
-    find_imports(root);
+    for (const syntax::Import& import : syntax::imports_in(root)) to_.imports.emplace(import.name, import.path);
     assist::each_binding(root, [&](std::string_view name, const Node&, assist::Bound::Kind) { bound_.insert(name); });
     walk(root);
   }
 
  private:
   using Scope = std::map<std::string_view, std::string>;
-
-  void find_imports(const Node& node) {
-    if (node.is(Kind::import))
-      for (const Node* name : node.kids) to_.imports.emplace(name->text);
-    for (const Node* kid : node.kids) find_imports(*kid);
-  }
 
   // ---- scopes
   std::string key_of(std::string_view name) const {
@@ -75,6 +71,7 @@ class Reader {
   }
   // `geo` in geo.area: no value of this text.
   bool is_module(const Node& node) const {
+    if (const auto import = to_.imports.find(node.text); node.is(Kind::member) && import != to_.imports.end()) return import->second == syntax::dotted_name(node);
     return node.is(Kind::name) && !is_local(node.text) && (to_.imports.contains(node.text) || !bound_.contains(node.text));
   }
 

@@ -9,6 +9,7 @@
 // Made from a text that parses; pure.
 #pragma once
 
+#include <map>
 #include <set>
 #include <string>
 #include <string_view>
@@ -28,7 +29,7 @@ struct Named {
 
 struct Names {
   std::vector<Named> all;                    // in the order of the tree
-  std::set<std::string, std::less<>> imports;
+  std::map<std::string, std::string, std::less<>> imports;   // the path of each, by the name that the text uses
 
   explicit Names(const syntax::Tree& tree);
   const Named* at(std::uint32_t offset) const;            // null: none stands there

@@ -122,7 +122,7 @@ Workspace::Meant Workspace::meant(const std::shared_ptr<const Text>& in, const N
   if (key[0] == '#') return {in, {key}, {}};
   if (is_field(key)) return field_meant(in, name_of(key));
   if (const std::size_t dot = key.find('.'); dot != std::string::npos) {
-    const std::string module = key.substr(0, dot), path = in->names.imports.contains(module) ? module_path(module, in->source->name()) : std::string();
+    const std::string module = key.substr(0, dot), path = in->names.imports.contains(module) ? module_path(in->names.imports.at(module), in->source->name()) : std::string();
     if (const auto other = path.empty() ? nullptr : text_at(path)) {
       const std::string inner = key.substr(dot + 1);
       if (is_field(inner)) return field_meant(other, name_of(inner));
@@ -144,7 +144,7 @@ std::vector<Workspace::Uses> Workspace::uses_of(const Meant& meant) const {
     if (!uses.places.empty()) all.push_back(std::move(uses));
   };
   take(meant.text, "");
-  const std::string path = normal(meant.text->source->name()), module = module_of(path);
+  const std::string path = normal(meant.text->source->name());
   if (meant.keys[0][0] == '#' || !path.ends_with(".m31")) return all;
   std::error_code failed;
   const std::string folder = folder_.empty() ? std::filesystem::path(path).parent_path().string() : folder_;
@@ -157,7 +157,9 @@ std::vector<Workspace::Uses> Workspace::uses_of(const Meant& meant) const {
     }
     if (other == path || !other.ends_with(".m31") || !at->is_regular_file(failed)) continue;
     const auto text = text_at(other);
-    if (text && text->names.imports.contains(module) && module_path(module, other) == path) take(text, module + ".");
+    if (!text) continue;
+    for (const auto& [name, imported] : text->names.imports)
+      if (module_path(imported, other) == path) take(text, name + ".");
   }
   return all;
 }

@@ -41,7 +41,6 @@ void Inference::check_names(const Node& fn) {
           if (target.is(Kind::name)) bound.insert(target.text);
         });
         break;
-      case Kind::import:
       case Kind::type_params:
         for (const Node* name : node.kids) bound.insert(name->text);
         break;
@@ -51,6 +50,7 @@ void Inference::check_names(const Node& fn) {
     for (const Node* kid : node.kids) collect(*kid);
   };
   collect(fn);
+  for (const auto& [name, import] : context.module->imports) bound.insert({name, import.path.substr(0, import.path.find('.'))});
   const auto is_known = [&](std::string_view name) {
     constexpr std::string_view built_in[] = {"Any", "Bool", "Bytes", "Duration", "Fibril", "Float", "Int", "List", "Map", "Never", "None", "PARENT",
                                              "Range", "Receiver", "Sender", "Space", "Stream", "String", "Type", "help", "reflect", "sandbox"};

@@ -175,7 +175,7 @@ Expr* Inference::call_name(std::string_view name, std::vector<Arg> args, const N
     if (from->kind == TypeKind::never) return poison(node.span);
     return error_rewrite(name_span, "`float` is not a function", name_span, from->kind == TypeKind::string ? "Float.parse" : "toFloat");
   }
-  if (checker.library.has(name) && !Library::is_open(name)) return error(name_span, "`" + std::string(name) + "` is a module, not a function", about_module);
+  if (checker.library.named(*context.module, name)) return error(name_span, "`" + std::string(name) + "` is a module, not a function", about_module);
   for (Arg& arg : args) value_of(arg);
   if (!args.empty() && vars.resolve(args[0].value->type)->kind == TypeKind::any)
     if (Expr* call = call_moment_method(*this, name, args, node, name_span)) return call;

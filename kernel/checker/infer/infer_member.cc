@@ -32,11 +32,10 @@ Qualifier Inference::qualifier_of(const Node& node) {
       if (checker.library.has(name)) found.module = checker.library.find(name);
       return found;
     }
-    if (checker.library.has(name) && !Library::is_open(name)) {
-      found.module = checker.library.find(name);
-      return found;
-    }
+    found.module = checker.library.named(*context.module, name);
+    if (found.module) return found;
   }
+  if (node.is(Kind::member)) found.module = module_at_path(*this, node);
   if (node.is(Kind::name) || node.is(Kind::index) || node.is(Kind::optional)) {
     if (const Type* type = type_of_expr(node)) {
       found.type = type;

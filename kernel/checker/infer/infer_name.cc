@@ -81,7 +81,7 @@ Expr* Inference::infer_name(const Node& node) {
     if (!use_capability(name, span)) return poison(span);
     return make(Op::type_const, capability_of(name), span);
   }
-  if (checker.library.has(name) && !Library::is_open(name)) return make(Op::type_const, types::module_of(name), span);
+  if (const Module* module = checker.library.named(*context.module, name)) return make(Op::type_const, types::module_of(module->name), span);
   const bool is_true = name == "true" || name == "TRUE", is_false = name == "false" || name == "FALSE";
   if (is_true || is_false || name == "none" || name == "null" || name == "nil" || name == "NULL" || name == "NA") {
     std::string right = is_true ? "True" : is_false ? "False" : "None";

@@ -437,22 +437,23 @@ Expr* Inference::infer_assert(const Node& node) {
 
 Expr* Inference::infer_import(const Node& node) {
   for (const Node* name : node.kids) {
-    std::string_view text = name->text;
+    const syntax::Import import = syntax::Import::of(*name);
+    std::string_view text = import.path;
     if (is_capability(text)) {
       use_capability(text, name->span);
       continue;
     }
-    if (checker.library.has(text)) continue;
+    if (checker.library.imported(*context.module, import)) continue;
     std::vector<std::string> names;
     for (std::string_view each : Library::module_names())
       if (!Library::is_open(each)) names.emplace_back(each);
     for (const auto& [each, module] : checker.library.user_modules()) names.push_back(each);
     for (std::string_view each : {"fs", "http", "sys", "clock", "random", "host", "sh", "jam"}) names.emplace_back(each);
-    unknown_name(text, name->span, "the module", names);
+    unknown_name(text, {name->span.begin, std::min<std::uint32_t>(name->span.end, name->span.begin + text.size())}, "the module", names);
     // Its uses are no further mistakes. Those of another language's module are, since each has its own replacement.
     const std::vector<std::string> known_names = names_in_scope();
-    if (advice_for_prefix(text).empty() && std::ranges::find(known_names, text) == known_names.end())
-      assign_name(text, name->span, poison(name->span), nullptr, nullptr);
+    if (advice_for_prefix(import.name).empty() && std::ranges::find(known_names, import.name) == known_names.end())
+      assign_name(import.name, name->span, poison(name->span), nullptr, nullptr);
   }
   return none_const(node.span);
 }

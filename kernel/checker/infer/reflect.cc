@@ -71,6 +71,7 @@ Description Inference::described(const Node& node, std::vector<const FnDef*>* de
       ConstructorDef constructor;
       Module* module = nullptr;
       if (find_constructor(node.text, context, constructor, module)) return types::describe(*constructor.type);
+      if (const Module* module = checker.library.named(*context.module, node.text)) return describe_module(checker.library, module->name);
       if (checker.library.has(node.text)) return describe_module(checker.library, node.text);
       return describe_built_in(node.text);
     }

@@ -1,6 +1,7 @@
 // Types as they are written: in type positions, and as expressions.
 #include "kernel/checker/infer/heap_constructor.h"
 #include "kernel/checker/infer/inference.h"
+#include "kernel/syntax/dotted_name.h"
 
 namespace m31::types {
 
@@ -51,7 +52,7 @@ TypeDef* Inference::find_type(std::string_view name, const Context& where) {
   };
   std::size_t dot = name.rfind('.');
   if (dot != std::string_view::npos) {
-    Module* module = checker.library.has(name.substr(0, dot)) ? checker.library.find(name.substr(0, dot)) : nullptr;
+    Module* module = checker.library.named(*where.module, name.substr(0, dot));
     if (!module) return nullptr;
     auto found = module->types.find(name.substr(dot + 1));
     return found == module->types.end() ? nullptr : note(found->second);
@@ -268,6 +269,20 @@ bool Inference::report_unknown_type(const Node& node, bool is_type_argument) {
 }
 
 // An expression that names a type: Int, List[Int], http.Response, T?, A | B.
+// In brackets, a tuple or record of types is a type too, as in `chan(List[(Int, String)])`.
+static const Type* type_argument(Inference& in, const Node& node) {
+  if (!node.is(Kind::tuple) && !node.is(Kind::record)) return in.type_of_expr(node);
+  std::vector<std::string_view> names;
+  std::vector<const Type*> parts;
+  for (const Node* kid : node.kids) {
+    if (node.is(Kind::record) && (!kid->is(Kind::record_field) || kid->size() == 0 || std::ranges::count(names, kid->text) > 0)) return nullptr;
+    names.push_back(kid->text);
+    parts.push_back(type_argument(in, node.is(Kind::record) ? (*kid)[0] : *kid));
+    if (!parts.back()) return nullptr;
+  }
+  return parts.empty() ? nullptr : node.is(Kind::tuple) ? tuple_of(parts) : record_of(names, parts);
+}
+
 const Type* Inference::type_of_expr(const Node& node) {
   switch (node.kind) {
     case Kind::name: {
@@ -288,15 +303,16 @@ const Type* Inference::type_of_expr(const Node& node) {
       if (!is_secret && !is_generic_type(node[0])) return nullptr;
       std::vector<const Type*> args;
       for (std::size_t i = 1; i < node.size(); ++i) {
-        const Type* arg = type_of_expr(node[i]);
+        const Type* arg = type_argument(*this, node[i]);
         if (!arg) return nullptr;
         args.push_back(arg);
       }
       return named_type(is_secret ? secret_type.name : node[0].text, std::move(args), context, context.type_args, node.span, true);
     }
     case Kind::member: {
-      if (!node[0].is(Kind::name) || node.text.empty() || node.text[0] < 'A' || node.text[0] > 'Z' || lookup(node[0].text)) return nullptr;
-      std::string qualified_name = std::string(node[0].text) + "." + std::string(node.text);
+      if (node.text.empty() || node.text[0] < 'A' || node.text[0] > 'Z') return nullptr;
+      const std::string qualified_name = syntax::dotted_name(node);
+      if (qualified_name.empty() || lookup(qualified_name.substr(0, qualified_name.find('.')))) return nullptr;
       TypeDef* def = find_type(qualified_name, context);
       return def && def->params.empty() ? instance_of(*def, {}) : nullptr;
     }

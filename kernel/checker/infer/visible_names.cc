@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "kernel/checker/private_names.h"
+#include "kernel/syntax/dotted_name.h"
 
 namespace m31::types {
 namespace {
@@ -52,12 +53,18 @@ const Type* variable_type(Inference& in, std::string_view name) {
   return in.vars.resolve(global->second.type);
 }
 
+Module* module_at_path(Inference& in, const syntax::Node& member) {
+  if (!in.context.module->imports.contains(member.text)) return nullptr;
+  const std::string path = syntax::dotted_name(member);
+  if (path.empty() || variable_type(in, path.substr(0, path.find('.')))) return nullptr;
+  return in.checker.library.named(*in.context.module, path);
+}
+
 Qualifier hidden_module(Inference& in, const syntax::Node& object, std::string_view member) {
   Library& library = in.checker.library;
-  if (!object.is(syntax::Kind::name) || in.context.module->is_library || !variable_type(in, object.text) ||
-      !library.has(object.text) || Library::is_open(object.text))
-    return {};
-  Module* module = library.find(object.text);
+  if (!object.is(syntax::Kind::name) || in.context.module->is_library || !variable_type(in, object.text)) return {};
+  Module* module = library.named(*in.context.module, object.text);
+  if (!module) return {};
   if (!has_visible_function(in, *module, member) && !module->constructors.contains(member) &&
       !module->constants.contains(member))
     return {};

@@ -21,4 +21,7 @@ Qualifier hidden_module(Inference& in, const syntax::Node& object, std::string_v
 // Like hidden_module, but returns nothing if the variable may have a field `member`.
 Qualifier hidden_module_unless_field(Inference& in, const syntax::Node& object, std::string_view member);
 
+// Returns the imported module that an expression such as `lib.geo` names, or null.
+Module* module_at_path(Inference& in, const syntax::Node& member);
+
 }  // namespace m31::types
