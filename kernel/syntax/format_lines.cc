@@ -122,6 +122,7 @@ void Layout::track(std::size_t at, unsigned column) {
     brackets_.push_back({at, column, line_indent_, hangs});
   } else if (is_closer(kind) && !brackets_.empty()) {
     leave_blocks_inside(brackets_.size());
+    line_indent_ = std::min(line_indent_, brackets_.back().line_indent);   // A block after it belongs to the line that opened it.
     brackets_.pop_back();
   } else if (kind == Tok::comma && !brackets_.empty() && blocks_.back().brackets == brackets_.size() && !is_target_list(at)) {
     leave_blocks_inside(brackets_.size());

@@ -6,6 +6,7 @@
 #include <fcntl.h>
 #include <unistd.h>
 
+#include <algorithm>
 #include <cstdio>
 #include <cstdlib>
 #include <filesystem>
@@ -16,6 +17,7 @@
 #include "runtime/session.h"
 #include "shell/face.h"
 #include "shell/text_file.h"
+#include "shell/tools/test_selection.h"
 #include "shell/tools/tools.h"
 
 namespace m31::shell {
@@ -34,6 +36,20 @@ struct Ran {
   Outcome outcome = Outcome::ok;
   std::string shown = "None";            // of its value
   std::string output, trouble;
+};
+
+// While it lives, the files below a folder can import modules by their paths from that folder.
+class ModuleRoot {
+ public:
+  explicit ModuleRoot(const std::string& folder) {
+    if (const char* path = std::getenv("M31_PATH")) before_ = path;
+    ::setenv("M31_PATH", (folder + ":" + before_).c_str(), 1);
+  }
+  ~ModuleRoot() { ::setenv("M31_PATH", before_.c_str(), 1); }
+  ModuleRoot(const ModuleRoot&) = delete;
+
+ private:
+  std::string before_;
 };
 
 class FileTests {
@@ -56,7 +72,7 @@ class FileTests {
   FileTests(const FileTests&) = delete;
 
   // False, and its diagnostics are shown, when the file's definitions are no program.
-  bool run(Face& face);
+  bool run(Face& face, bool is_named);
   unsigned passed = 0, failed = 0;
 
  private:
@@ -67,7 +83,9 @@ class FileTests {
   }
   Ran eval(runtime::LocalSession& session, const std::string& name, const std::string& text);
   void keep_definitions(const Node& statements);
-  std::string only(const std::vector<Span>& spans) const;
+  std::string only(const std::vector<const Node*>& nodes) const;
+  Ran eval_after_definitions(const std::string& name, const std::string& text);
+  bool leave_out_command_line();
   void run_test(const Node& test);
   void run_example(const Node& of, const Example& example);
   std::string problem_of(const Example& example, const std::string& place);
@@ -77,7 +95,8 @@ class FileTests {
   std::filesystem::path folder_;
   std::shared_ptr<runtime::Node> node_;
   int input_ = -1;
-  std::vector<Span> definitions_;
+  std::vector<const Node*> definitions_;
+  const Node* reads_command_line_ = nullptr;   // the first definition that was left out for that reason
   std::string definitions_text_;
 };
 
@@ -120,12 +139,12 @@ void FileTests::keep_definitions(const Node& statements) {
       case Kind::import:
       case Kind::assign:
       case Kind::typed_assign:
-        if (!statement->is(Kind::assign) || (statement->text == "=" && (*statement)[0].is(Kind::name))) definitions_.push_back(statement->span);
+        if (!statement->is(Kind::assign) || (statement->text == "=" && (*statement)[0].is(Kind::name))) definitions_.push_back(statement);
         break;
       case Kind::expr_stmt: {
         const Node* inner = statement;
         while (inner->is(Kind::expr_stmt)) inner = inner->kids[0];
-        if (inner->is(Kind::fn)) definitions_.push_back(inner->span);
+        if (inner->is(Kind::fn)) definitions_.push_back(inner);
         if (inner->is(Kind::block)) keep_definitions(*inner);
         break;
       }
@@ -134,7 +153,9 @@ void FileTests::keep_definitions(const Node& statements) {
   }
 }
 
-std::string FileTests::only(const std::vector<Span>& spans) const {
+std::string FileTests::only(const std::vector<const Node*>& nodes) const {
+  std::vector<Span> spans;
+  for (const Node* node : nodes) spans.push_back(node->span);
   const std::string_view text = source_->text();
   std::string kept(text.size(), ' ');
   for (std::size_t i = 0; i < text.size(); ++i)
@@ -170,12 +191,35 @@ void FileTests::report(const std::string& place, const std::string& what, const 
   }
 }
 
+// Returns false if no definition depends on it.
+bool FileTests::leave_out_command_line() {
+  const CommandLineUsers users(definitions_);
+  const auto is_user = [&](const Node* each) { return users.includes(*each); };
+  const auto first = std::ranges::find_if(definitions_, [&](const Node* each) { return !each->is(Kind::fn) && is_user(each); });
+  if (first == definitions_.end()) return false;
+  reads_command_line_ = *first;
+  std::erase_if(definitions_, is_user);
+  definitions_text_ = only(definitions_);
+  return true;
+}
+
+Ran FileTests::eval_after_definitions(const std::string& name, const std::string& text) {
+  auto its_own = session();
+  Ran ran = definitions_.empty() ? Ran() : eval(*its_own, source_->name(), definitions_text_);
+  if (!ran.trouble.empty()) {
+    its_own.reset();
+    return leave_out_command_line() ? eval_after_definitions(name, text) : ran;
+  }
+  ran = eval(*its_own, name, text);
+  if (ran.outcome == Outcome::ill_typed && reads_command_line_)
+    ran.trouble += source_->name() + ":" + std::to_string(source_->position(reads_command_line_->span.begin).line) +
+                   ": note: a test has no command line, so this definition and those that use it were left out\n";
+  return ran;
+}
+
 void FileTests::run_test(const Node& test) {
-  const auto its_own = session();
   std::string problem;
-  Ran ran;
-  if (!definitions_.empty()) ran = eval(*its_own, source_->name(), definitions_text_);
-  if (ran.trouble.empty()) ran = eval(*its_own, source_->name(), only({test[0].span}));
+  const Ran ran = eval_after_definitions(source_->name(), only({&test[0]}));
   if (ran.outcome != Outcome::ok) problem = ran.trouble.empty() ? "the test was stopped" : ran.trouble;
   report(source_->name() + ":" + std::to_string(source_->position(test.span.begin).line), "test \"" + std::string(test.text) + "\"", problem, ran.output);
 }
@@ -192,12 +236,7 @@ std::string FileTests::problem_of(const Example& example, const std::string& pla
     }
     return {};
   }
-  const auto run = [&](const std::string& code) {
-    const auto its_own = session();
-    Ran ran;
-    if (!definitions_.empty()) ran = eval(*its_own, source_->name(), definitions_text_);
-    return ran.trouble.empty() ? eval(*its_own, place, code) : ran;
-  };
+  const auto run = [&](const std::string& code) { return eval_after_definitions(place, code); };
   const Ran ran = run(example.code);
   if (example.how == Example::How::raises) {
     const std::string kind = example.value.substr(0, example.value.find_first_of(" :("));
@@ -220,12 +259,15 @@ void FileTests::run_example(const Node& of, const Example& example) {
          problem_of(example, place), {});
 }
 
-bool FileTests::run(Face& face) {
+bool FileTests::run(Face& face, bool is_named) {
   const syntax::Parsed parsed = syntax::parse(source_);
   if (!parsed.ok()) {
     for (const syntax::Diagnostic& each : parsed.diagnostics) face.report(each);
     return false;
   }
+  // A folder also has scripts without tests, whose definitions need not be a program by themselves.
+  const auto is_tested = [](const Node* each) { return each->is(Kind::test) || !types::examples_of(each->doc).empty(); };
+  if (!is_named && std::ranges::none_of(parsed.tree->root->kids, is_tested)) return true;
   // A module of the library is there already, under its own name.
   const std::string module = std::filesystem::path(source_->name()).stem().string();
   if (types::Library::text_of(module) != source_->text() || module.empty()) keep_definitions(*parsed.tree->root);
@@ -252,24 +294,34 @@ bool FileTests::run(Face& face) {
 int run_test(const Arguments& arguments) {
   if (const int answered = answer_options("test", arguments, {}); answered >= 0) return answered;
   if (arguments.empty()) {
-    std::fputs("m31sh: test needs at least one file\ntry: m31sh test --help\n", stderr);
+    std::fputs("m31sh: test needs at least one file or folder\ntry: m31sh test --help\n", stderr);
     return 2;
   }
   Face face({}, false);
   unsigned passed = 0, failed = 0;
   bool is_broken = false;
-  for (const std::string& file : arguments) {
-    if (file == "--") continue;
+  const auto complain = [&](const std::string& problem) {
+    std::fprintf(stderr, "m31sh: %s\n", problem.c_str());
+    is_broken = true;
+  };
+  const auto run_file = [&](const std::string& file, bool is_named) {
     auto text = read_text_file(file);
-    if (!text) {
-      std::fprintf(stderr, "m31sh: %s\n", text.error().c_str());
-      is_broken = true;
-      continue;
-    }
+    if (!text) return complain(text.error());
     FileTests tests(file, std::move(*text));
-    if (!tests.run(face)) is_broken = true;
+    if (!tests.run(face, is_named)) is_broken = true;
     passed += tests.passed;
     failed += tests.failed;
+  };
+  for (const std::string& path : arguments) {
+    if (path == "--") continue;
+    if (std::error_code ignored; !std::filesystem::is_directory(path, ignored)) {
+      run_file(path, true);
+    } else if (const auto files = programs_below(path)) {
+      const ModuleRoot root(path);
+      for (const std::string& file : *files) run_file(file, false);
+    } else {
+      complain(files.error());
+    }
   }
   std::printf("%u passed, %u failed\n", passed, failed);
   return is_broken ? 2 : failed > 0 ? 1 : 0;
