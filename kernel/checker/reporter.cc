@@ -10,6 +10,12 @@
 
 namespace m31::types {
 
+static std::string file_of_module(std::string_view name) {
+  std::string file(name);
+  std::ranges::replace(file, '.', '/');
+  return file + ".m31";
+}
+
 void Reporter::error(Span span, std::string message, std::string advice, std::vector<syntax::Edit> edits) {
   syntax::Diagnostic diagnostic;
   diagnostic.source = context_.source;
@@ -107,7 +113,7 @@ void Reporter::unknown_name(std::string_view name, Span span, std::string_view w
                  what == "the function"  ? "define it: `fn " + std::string(name) + "(..): ..`"
                  : what == "the command" ? "`:help` lists the commands"
                  : what == "the module"
-                     ? "put the file `" + std::string(name) + ".m31` next to this program, or delete the import"
+                     ? "put the file `" + file_of_module(name) + "` next to this program, or delete the import"
                  : what == "the type" ? "declare it, as in `type " + std::string(name) + " = {field: Int}`"
                  : what == "the constructor"
                      ? "declare it as a case of a type, as in `type T = " + std::string(name) + "(field: Int) | ..`"

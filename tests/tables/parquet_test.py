@@ -26,6 +26,19 @@ class WithDuckDB(shell.ShellTest):
             self.skipTest("needs duckdb")
 
 
+class DateBounds(WithDuckDB):
+    def test_one_filter_fits_csv_and_parquet(self):
+        for reader in ("csv", "parquet"):
+            self.assert_ok(self.code(
+                "[{day: time.date(2026, 3, 30) + i} for i in 0..5]"
+                f' | host.save("t.{reader}")'))
+            for test in ("r.day < time.date(2026, 4, 1)",
+                         'r.day.floor("month") == "2026-03-01"'):
+                self.assert_prints(
+                    f'files("t.{reader}") | {reader} | count(r => {test})',
+                    "2")
+
+
 class WithPyarrow(WithDuckDB):
     def setUp(self):
         super().setUp()

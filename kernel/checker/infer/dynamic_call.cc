@@ -7,6 +7,7 @@
 #include <algorithm>
 
 #include "kernel/checker/infer/inference.h"
+#include "kernel/checker/infer/rebuilt_values.h"
 
 namespace m31::types {
 
@@ -213,7 +214,7 @@ bool Inference::holds_template(const Type* type) {
   return type->kind != TypeKind::fn && std::any_of(type->args.begin(), type->args.end(), [&](const Type* arg) { return holds_template(arg); });
 }
 
-// A tuple or record with such functions in it, or a list or map that is written out, made anew with closed ones.
+// A tuple, record, list or map with such functions in it, made anew with closed ones.
 Expr* Inference::close_within(Expr* value, Span span) {
   const Type* type = vars.resolve(value->type);
   if (is_template(type)) return close_as_held(value, span);
@@ -227,6 +228,13 @@ Expr* Inference::close_within(Expr* value, Span span) {
       if (types.back()->kind == TypeKind::never) return poison(span);
     }
     return make_with(value->op, value->op == Op::make_list ? list_of(types[0]) : map_of(types[0], types[1]), span, items);
+  }
+  if (type->kind == TypeKind::receiver) return make(Op::block, vars.runtime(type), span, {value});
+  if (type->kind == TypeKind::list || type->kind == TypeKind::map) {
+    const Type* item = vars.zonk(close_within(make(Op::none, type->args.back(), span), span)->type);
+    if (item->kind == TypeKind::never) return poison(span);
+    return rebuilt(*this, value, type->kind == TypeKind::list ? list_of(item) : map_of(type->args[0], item), span,
+                   [&](const Access& part, const Type*) { return close_within(part.make(), span); });
   }
   if (type->kind != TypeKind::tuple && type->kind != TypeKind::record)
     return error(span, "cannot infer the types of the functions in this value, which are needed to store it in an Any", "declare the type where the value is created: `fs: List[fn(Int) -> Int] = ..`");

@@ -97,7 +97,7 @@ Expr* check_remote_values(Inference& in, std::string_view function, Expr* call) 
   for (const Type* type : sent)
     if (may_hold_handles(type) || in.holds_template(type))
       return in.error(call->span,
-                      "a value of type " + show(type) + " cannot pass between the shell and `sys." +
+                      "a value of type " + in.show(type) + " cannot pass between the shell and `sys." +
                           std::string(function) + "`, because it may hold a function, a channel or a stream",
                       "send plain data, such as numbers, strings, lists and records");
   return call;

@@ -53,7 +53,8 @@ void replay(std::span<const data::JsonToken> tokens, HeapJson& events) {
 }  // namespace
 
 JsonLines::JsonLines(ChunkReader reader, const types::Type* item)
-    : documents_(std::move(reader), !types::field_names(item).empty()), item_(item) {
+    : documents_(std::move(reader), !types::field_names(item).empty() || item->kind == types::TypeKind::named),
+      item_(item) {
   if (item == any_type()) return;
   auto shape = RowShape::of(item);
   const auto is_scalar = [](const Column& column) { return column.kind < Column::Kind::moment; };
