@@ -15,7 +15,9 @@ BUILD = pathlib.Path(shell.BUILD_DIR)
 
 
 def symbols(*files):
-    return subprocess.check_output(["nm", "--demangle", *files], text=True)
+    listing = subprocess.check_output(["nm", "--demangle", *files], text=True)
+    # The compiler tags a function whose result contains a std::string.
+    return listing.replace("[abi:cxx11]", "")
 
 
 class RequiredLibraries(unittest.TestCase):
