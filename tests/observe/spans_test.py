@@ -143,7 +143,9 @@ stop, stopped = chan(Int, 1)
 fn run():
   _ = net.serve({hello, stop})
   _ = stopped.recv()
-print([s.traceparent for s in sys.spans(run) if s.traceparent != None])""")
+print([s.traceparent for s in sys.spans(run) if s.traceparent != None])
+# The server ends with the program, and may not have replied to /stop yet.
+for _ in stdin: None""")
         for value in (header, "00-" + "0" * 32 + header[35:], "private"):
             self.assertEqual(served.get("/hello", traceparent=value).json, 1)
         served.post("/stop", 1)
