@@ -102,6 +102,20 @@ NativeStatus take_saved_part(NativeCall& call) {
   return done_with_bytes(call, native_object<Saver>(vm::list_at(call.args[0], 0))->encoder.take_part());
 }
 
+// args: a rows._Saving. Returns whether it saves strings as the lines of one file.
+NativeStatus saves_lines(NativeCall& call) {
+  const auto field = [&](SavingField which) { return vm::field_slot(call.args[0], which); };
+  const std::string_view named = vm::text_of(field(format_field));
+  const bool is_parquet = FileKind::of(vm::text_of(field(path_field))).format == SaveFormat::parquet;
+  return done(call,
+              named.empty() && !is_parquet && !field(spreadsheet_field) && vm::list_count(field(keys_field)) == 0);
+}
+
+// args: a string. Returns a part that has exactly these bytes.
+NativeStatus part_of_bytes(NativeCall& call) {
+  return done_with_bytes(call, codec::encode(SavedPart{.sections = {{.text = vm::text_of(call.args[0])}}}));
+}
+
 // args: a path, and a row in an Any. Returns a record of the keys in the path for which the row has no column.
 NativeStatus keys_in_path(NativeCall& call) {
   std::vector<FolderKey> keys = folder_keys_of(vm::text_of(call.args[0]));
@@ -121,7 +135,8 @@ NativeStatus keys_in_path(NativeCall& call) {
 
 constexpr vm::NativeEntry saving_entries[] = {{"save.start", start_saving},    {"save.row", save_row},
                                               {"save.part", save_mapped_part}, {"save.columns", save_columns},
-                                              {"save.take", take_saved_part},  {"rows.folderKeys", keys_in_path}};
+                                              {"save.take", take_saved_part},  {"rows.folderKeys", keys_in_path},
+                                              {"save.isLines", saves_lines},   {"save.bytes", part_of_bytes}};
 
 }  // namespace
 }  // namespace m31::words

@@ -2,6 +2,7 @@
 #include "kernel/vm/fibril.h"
 #include "kernel/words/streams/native_state.h"
 #include "kernel/words/streams/one_text.h"
+#include "kernel/words/streams/program_output.h"
 #include "kernel/words/streams/record_stream.h"
 #include "kernel/words/streams/stream_pass.h"
 #include "kernel/words/text/text_source.h"
@@ -90,11 +91,20 @@ NativeStatus is_plain(NativeCall& call) {
   return done(call, stream && stream->is_plain_text() && stream->can_use());
 }
 
+// Returns whether it is such a plain stream, and an external program writes it.
+NativeStatus is_output_of_program(NativeCall& call) {
+  const auto* const stream = native_object<TextStream>(call.args[0]);
+  if (!stream) return done(call, native_object<ProgramOutput>(call.args[0]) != nullptr);
+  return done(call, stream->is_plain_text() && stream->can_use() && dynamic_cast<const ProgramOutput*>(stream->source()));
+}
+
+NativeStatus is_binary_string(NativeCall& call) { return done(call, is_binary_data(vm::text_of(call.args[0]))); }
+
 // The next bytes of its source; none at the end.
 NativeStatus next_bytes(NativeCall& call) {
   TextStream* const stream = TextStream::behind(call.args[0]);
   if (!stream) return not_text(call);
-  if (!stream->can_use()) return used_twice(call);
+  if (!stream->can_pull()) return used_twice(call);
   data::Text part;
   switch (stream->pull_text(call.fibril, part)) {
     case TextStream::Pull::wait: return NativeStatus::blocked;
@@ -147,6 +157,7 @@ NativeStatus plan_of_stream(NativeCall& call) {
 
 constexpr vm::NativeEntry stream_entries[] = {
     {"explain.stream", plan_of_stream},     {"stream.isPlain", is_plain},           {"stream.bytes", next_bytes},
+    {"stream.isOutput", is_output_of_program}, {"text.isBinary", is_binary_string},
     {"words.stream", staged<Stage::words>}, {"split.stream", staged<Stage::split>}, {"lines.stream", staged<Stage::lines>},
     {"lower.stream", staged<Stage::lower>}, {"upper.stream", staged<Stage::upper>}, {"trim.stream", staged<Stage::trim>},
     {"words.text", of_text<Stage::words>},  {"split.text", of_text<Stage::split>},  {"lines.text", of_text<Stage::lines>},

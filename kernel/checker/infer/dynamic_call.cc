@@ -214,7 +214,7 @@ bool Inference::holds_template(const Type* type) {
   return type->kind != TypeKind::fn && std::any_of(type->args.begin(), type->args.end(), [&](const Type* arg) { return holds_template(arg); });
 }
 
-// A tuple, record, list or map with such functions in it, made anew with closed ones.
+// Returns a copy of a tuple, record, list or map in which each such function is replaced by a closure.
 Expr* Inference::close_within(Expr* value, Span span) {
   const Type* type = vars.resolve(value->type);
   if (is_template(type)) return close_as_held(value, span);

@@ -485,6 +485,8 @@ void Inference::run_cell(const Node& root) {
     body = block_of({call_word("count", {body}, body->span), none_const(body->span)}, body->span);
   } else if (const StreamValue how = checker.environment.stream_value; how >= StreamValue::table) {
     body = as_written_rows(*this, body, how);
+  } else if (how == StreamValue::rows && may_be_program_output(*this, *body)) {
+    body = call_word("_printOutput", {body}, body->span);
   } else if (type->kind == TypeKind::stream) {
     // What can be shown as it comes is, for it may be larger than any memory; the columns of a table need all of them.
     const bool is_text = vars.resolve(type->args[0])->kind == TypeKind::string;

@@ -42,6 +42,18 @@ Expr* count_of_distinct(Inference& in, const Callable& callable, const std::vect
   return in.call_word("_countDistinct", {const_cast<Expr*>(items.kids[0])}, span);
 }
 
+bool may_be_program_output(Inference& in, const Expr& value) {
+  if (in.checker.environment.at_prompt) return false;
+  if (value.op == Op::block && !value.kids.empty()) return may_be_program_output(in, *value.kids.back());
+  const Type* const type = in.vars.resolve(value.type);
+  const std::string_view callee = library_callee(value);
+  if (type->kind == TypeKind::string) return callee == "sh" || (value.op == Op::host && value.text == "sh.text");
+  // Other streams go straight to `printLines`, so that their flows can be split.
+  const bool is_other = value.op == Op::native || (value.op == Op::host && value.text != "sh.flow") ||
+                        (!callee.empty() && callee != "sh" && callee != "lines");
+  return type->kind == TypeKind::stream && in.vars.resolve(type->args[0])->kind == TypeKind::string && !is_other;
+}
+
 Expr* as_written_rows(Inference& in, Expr* value, StreamValue form) {
   const Type* const type = in.vars.resolve(value->type);
   if (type->kind != TypeKind::stream) return value;

@@ -21,4 +21,7 @@ Expr* count_of_distinct(Inference& in, const Callable& callable, const std::vect
 // Makes the value of a cell write itself as CSV or as a JSON array, without a list of all rows.
 Expr* as_written_rows(Inference& in, Expr* value, StreamValue form);
 
+// Returns whether the value of a script may be the unprocessed output of an external program.
+bool may_be_program_output(Inference& in, const Expr& value);
+
 }  // namespace m31::types

@@ -165,6 +165,8 @@ class EndRewriter {
   // Puts the middle, applied to input(head), where `expr` uses the stream.
   const Expr* with_stream(const Expr& expr, const std::function<const Expr*(const Expr*)>& input) const {
     return substituted(arena_, function_, expr, [&](const ExprBuilder& build, const Expr& each) -> const Expr* {
+      if (asks_for_reader(each) && each.text == "stream.isOutput")
+        return chain_.middle.empty() ? build.native(each.text, each.type, {parameter(build, 0)}) : build.boolean(false);
       if (asks_for_reader(each))
         return chain_.keeps_rows() ? build.native(each.text, each.type, {parameter(build, 0)})
                                    : build.native("flow.parts", each.type, {build.none()});

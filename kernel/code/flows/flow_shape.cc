@@ -131,7 +131,8 @@ bool is_split_call(const Expr& expr) {
 }
 
 bool asks_for_reader(const Expr& expr) {
-  return expr.op == Op::native && expr.text == "rows.source" && is_first_parameter(*expr.kids[0]);
+  return expr.op == Op::native && (expr.text == "rows.source" || expr.text == "stream.isOutput") &&
+         is_first_parameter(*expr.kids[0]);
 }
 
 }  // namespace m31::code

@@ -71,6 +71,7 @@ constexpr Move moves[] = {{"contains.map", 0, "", "", nowhere},
                           {"sorter.add", 2, "", "[]", into_first},
                           {"sorter.next", 0, "", ""},
                           {"sorter.start", 0, "", "", nowhere},
+                          {"stream.isOutput", 0, "", "", nowhere},
                           {"stream.readOn", 0, "", "", nowhere},
                           {"take.list", 0, "", ""}};
 

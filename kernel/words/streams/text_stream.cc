@@ -117,7 +117,20 @@ TextStream::Pull TextStream::pull(vm::Fibril& fibril, std::int64_t& fuel) {
   return Pull::item;
 }
 
+TextStream::Pull TextStream::pull_lines(vm::Fibril& fibril, data::Text& part) {
+  constexpr std::size_t part_bytes = std::size_t{64} << 10;
+  std::int64_t fuel = part_bytes / 16;
+  std::string lines;
+  do {
+    if (const Pull pulled = pull(fibril, fuel); pulled != Pull::item) return pulled;
+    (lines += item_) += '\n';
+  } while (has_more_at_hand() && lines.size() < part_bytes);
+  part = data::Text(std::string_view(lines));
+  return Pull::item;
+}
+
 TextStream::Pull TextStream::pull_text(vm::Fibril& fibril, data::Text& part) {
+  if (!is_plain_text_ || each_) return pull_lines(fibril, part);
   switch (reader_.next(fibril)) {
     case ChunkReader::Step::some: break;
     case ChunkReader::Step::wait: return Pull::wait;
@@ -127,6 +140,7 @@ TextStream::Pull TextStream::pull_text(vm::Fibril& fibril, data::Text& part) {
     case ChunkReader::Step::failed: return Pull::failed;
   }
   part = reader_.take_left();
+  if (source()->is_of_several()) part = separators_.remove_from_binary(std::move(part), source()->text_begins());
   was_pulled_as_text_ = true;
   return Pull::item;
 }

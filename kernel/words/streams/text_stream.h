@@ -21,6 +21,7 @@
 
 #include "kernel/base/growing_bytes.h"
 #include "kernel/vm/native.h"
+#include "kernel/words/streams/file_separators.h"
 #include "kernel/words/streams/pipeline.h"
 #include "kernel/words/text/stripe.h"
 
@@ -128,7 +129,8 @@ class TextStream final : public NativeObject {
   enum class Pull : std::uint8_t { item, wait, again, end, failed };
   // Item: item() holds it until the next pull. `fuel` is taken off.
   Pull pull(vm::Fibril& fibril, std::int64_t& fuel);
-  // Or its bytes in parts, as they come from its source. REQUIRES: is_plain_text, and no item was pulled.
+  // Or its bytes in parts, none of which is empty. Plain text is returned as it comes from its source, unless a loop has
+  // begun to read it. Otherwise a part has the items that are at hand, each followed by a newline.
   Pull pull_text(vm::Fibril& fibril, data::Text& part);
   std::string_view item() const { return item_; }
   bool has_more_at_hand() const { return next_piece_ != sizes_.size(); }   // the next pull gives an item
@@ -145,6 +147,7 @@ class TextStream final : public NativeObject {
 
  private:
   void begin_pulling();
+  Pull pull_lines(vm::Fibril& fibril, data::Text& part);
   bool marks_cut();
   void skip_pieces();
   void queue(std::string_view piece);
@@ -165,6 +168,7 @@ class TextStream final : public NativeObject {
   MarkedSource* marked_ = nullptr;  // This is the source, if checkpoints save the stream.
   std::uint64_t earlier_pieces_ = 0, to_skip_ = 0;
   bool was_pulled_as_text_ = false;
+  FileSeparators separators_;
 };
 
 // The stages of a stream `before` on which `stage` is put. A stream of lines stays one under `lines`.

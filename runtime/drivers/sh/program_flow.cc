@@ -32,8 +32,9 @@ struct ProgramFlow::Shared {
 
 ProgramFlow::ProgramFlow(std::shared_ptr<OpenProgram> program, Input input, MakeWake make_wake, Refusal refusal, ShowErrors show_errors)
     : hold_(new ProgramHold(program)), output_(program->read_output(false, make_wake, refusal)), input_(std::move(input.reader), std::move(input.stages)),
-      is_plain_text_(input.is_plain_text),
-      make_wake_(std::move(make_wake)), show_errors_(show_errors), plan_(plan_through(*program, input_.source())), shared_(std::make_shared<Shared>()) {}
+      make_wake_(std::move(make_wake)), show_errors_(show_errors), plan_(plan_through(*program, input_.source())), shared_(std::make_shared<Shared>()) {
+  input_.set_plain_text(input.is_plain_text);
+}
 
 ProgramFlow::~ProgramFlow() {
   output_->drop();
@@ -83,7 +84,7 @@ void ProgramFlow::feed(vm::Fibril& fibril) {
 // `some` may be filled whatever it gives; item: there may be more at once.
 words::TextStream::Pull ProgramFlow::pull_some(vm::Fibril& fibril, data::Text& some) {
   using Pull = words::TextStream::Pull;
-  if (is_plain_text_) return input_.pull_text(fibril, some);
+  if (input_.is_plain_text()) return input_.pull_text(fibril, some);
   std::string batch;
   std::int64_t fuel = batch_bytes / 16;
   Pull pull = Pull::item;
@@ -114,7 +115,6 @@ void ProgramFlow::hand_on(data::Text text) {
 // All that it wrote has been read: did it do well?
 vm::ChunkSource::State ProgramFlow::look_at_end(vm::Fibril& fibril) {
   if (!std::exchange(asked_for_end_, true)) {
-    hold_->program().close_input();                      // a program may close its output and read on
     hold_->program().await_verdict([shared = shared_](Reply verdict) {
       std::unique_lock lock(shared->mutex);
       shared->verdict = std::move(verdict);
@@ -124,6 +124,9 @@ vm::ChunkSource::State ProgramFlow::look_at_end(vm::Fibril& fibril) {
   std::unique_lock lock(shared_->mutex);
   if (!shared_->verdict) {
     shared_->wake = make_wake_(fibril);
+    lock.unlock();
+    // A program may close its output and continue to read, as `exec gzip > file` does.
+    feed(fibril);
     return State::wait;
   }
   if (*shared_->verdict) {

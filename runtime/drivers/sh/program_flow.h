@@ -6,18 +6,18 @@
 // Thread: the processor on which its fibril runs; retain and drop on any.
 #pragma once
 
-#include <atomic>
 #include <memory>
 #include <optional>
 #include <string>
 
+#include "kernel/words/streams/program_output.h"
 #include "kernel/words/streams/text_stream.h"
 #include "runtime/drivers/sh/open_program.h"
 #include "runtime/drivers/sources/stream_source.h"
 
 namespace m31::runtime {
 
-class ProgramFlow final : public vm::ChunkSource {
+class ProgramFlow final : public words::ProgramOutput {
  public:
   struct Input {
     std::vector<words::Stage> stages;
@@ -28,11 +28,6 @@ class ProgramFlow final : public vm::ChunkSource {
   // `make_wake` gives the same waiting call again, as long as the fibril has not been woken: there is more than one thing to wait for.
   ProgramFlow(std::shared_ptr<OpenProgram> program, Input input, MakeWake make_wake, Refusal refusal, ShowErrors show_errors);
 
-  void retain() override { count_.fetch_add(1, std::memory_order_relaxed); }
-  void drop() override {
-    if (count_.fetch_sub(1, std::memory_order_acq_rel) == 1) delete this;
-  }
-  std::uint8_t role() const override { return static_cast<std::uint8_t>(vm::HandleRole::stream); }
   std::string plan() const override { return plan_; }
 
   State poll(vm::Fibril& fibril) override;
@@ -42,7 +37,7 @@ class ProgramFlow final : public vm::ChunkSource {
 
  private:
   struct Shared;                                         // with the I/O thread
-  ~ProgramFlow();
+  ~ProgramFlow() override;
   void feed(vm::Fibril& fibril);
   words::TextStream::Pull pull_some(vm::Fibril& fibril, data::Text& some);
   void hand_on(data::Text text);
@@ -51,14 +46,12 @@ class ProgramFlow final : public vm::ChunkSource {
   ProgramHold* const hold_;
   FlowSource* const output_;
   words::TextStream input_;
-  const bool is_plain_text_;
   const MakeWake make_wake_;
   const ShowErrors show_errors_;
   const std::string plan_;
   const std::shared_ptr<Shared> shared_;
   bool input_has_ended_ = false, input_has_failed_ = false, asked_for_end_ = false;
   std::optional<Failure> failure_;                       // of the program
-  std::atomic<std::uint32_t> count_{1};
 };
 
 }  // namespace m31::runtime
