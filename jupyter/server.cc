@@ -10,6 +10,7 @@
 
 #include "jupyter/error_content.h"
 #include "jupyter/request_fields.h"
+#include "runtime/io/jobs.h"
 
 namespace m31::jupyter {
 
@@ -18,7 +19,7 @@ namespace {
 constexpr std::chrono::milliseconds look_for_parent_every{1000}, repeat_interrupt_every{50};
 // Cells that a person has run in one go arrive within this time.
 constexpr std::chrono::milliseconds abort_window{50};
-constexpr std::chrono::seconds end_patience{3};
+constexpr auto end_patience = runtime::cleanup_time + std::chrono::milliseconds(500);
 constexpr std::size_t queued_max = 10'000;
 
 // Returns the process whose end also ends the kernel, or 0 if a person has started the kernel by hand. Jupyter may
@@ -97,10 +98,12 @@ void Server::end(int status) {
   }
   cells_changed_.notify_one();
   queries_changed_.notify_one();
+  runtime::stop_all_jobs(status == 128 + SIGHUP ? SIGHUP : SIGTERM);
   kernel_.shutdown_request();
 }
 
 void Server::interrupt() {
+  runtime::note_ctrl_c();
   {
     const std::lock_guard lock(mutex_);
     is_interrupted_ = is_evaluating_;
@@ -109,7 +112,7 @@ void Server::interrupt() {
   kernel_.interrupt();
 }
 
-void Server::on_signal(int number) { number == SIGTERM ? end(128 + SIGTERM) : interrupt(); }
+void Server::on_signal(int number) { number == SIGINT ? interrupt() : end(128 + number); }
 
 std::chrono::milliseconds Server::on_turn() {
   if (parent_process_ != 0 && ::getppid() != parent_process_) end(1);

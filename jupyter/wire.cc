@@ -67,6 +67,7 @@ class ZmqWire final : public Wire {
     sigemptyset(&taken);
     sigaddset(&taken, SIGINT);
     sigaddset(&taken, SIGTERM);
+    if (struct sigaction hangup {}; ::sigaction(SIGHUP, nullptr, &hangup) == 0 && hangup.sa_handler != SIG_IGN) sigaddset(&taken, SIGHUP);
     ::pthread_sigmask(SIG_BLOCK, &taken, nullptr);
     signal_fd_ = ::signalfd(-1, &taken, SFD_NONBLOCK | SFD_CLOEXEC);
   }

@@ -2,7 +2,7 @@
 //
 //   front end ──► shell, control, stdin (ROUTER) ──► Listener::on_request, in the order of arrival; control before the others
 //   front end ◄── replies, questions, iopub (XPUB) ◄── reply(), ask(), publish(), in the order of the calls, all in one queue
-//   heartbeat (REP) is echoed; SIGINT and SIGTERM come to Listener::on_signal
+//   heartbeat (REP) is echoed; SIGINT, SIGTERM and SIGHUP come to Listener::on_signal
 //
 // What is said in the first millisecond after a request is gathered, until somebody calls wake(): a short cell is one packet.
 //
@@ -61,7 +61,7 @@ class Wire {
   // lets others run, for so long before it sleeps.
   static constexpr std::chrono::milliseconds stays_awake_for{2};
 
-  // Binds the ports that a connection file of Jupyter names; says why when it cannot. Blocks SIGINT and SIGTERM in this thread and those
+  // Binds the ports that a connection file of Jupyter names; says why when it cannot. Blocks these signals in this thread and those
   // that it starts from here on.
   static std::expected<std::unique_ptr<Wire>, std::string> open(const std::string& connection_file);
   virtual ~Wire() = default;

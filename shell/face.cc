@@ -1,6 +1,7 @@
 #include "shell/face.h"
 
 #include <algorithm>
+#include <cerrno>
 #include <cstdlib>
 #include <cstring>
 #include <ctime>
@@ -205,7 +206,8 @@ void Face::on(const runtime::Event& event) {
 
 bool Face::finish() {
   if (out_.flush()) return !failed_;
-  if (!reported_) {
+  // A closed pipe ends the shell silently, as soon as its programs have ended.
+  if (!reported_ && out_.error() != EPIPE) {
     reported_ = true;
     err_.write(std::string("m31sh: cannot write the output: ") + std::strerror(out_.error()) + "\n");
     err_.flush();

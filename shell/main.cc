@@ -8,6 +8,7 @@
 #include <optional>
 #include <unistd.h>
 
+#include "runtime/io/jobs.h"
 #include "runtime/remote/remote_session.h"
 #include "shell/prompt/config.h"
 #include "shell/face.h"
@@ -30,18 +31,29 @@ std::atomic<m31::runtime::Session*> running{nullptr};
 
 void on_interrupt(int) {
   const int saved = errno;
+  m31::runtime::note_ctrl_c();
   if (auto* session = running.load()) session->interrupt();
   errno = saved;
 }
 
-void install_signals() {
+// The signal still ends the shell, but its programs get it first.
+void on_fatal_signal(int signal) {
+  const int saved = errno;
+  m31::runtime::die_after_jobs(signal);
+  if (auto* session = running.load()) session->interrupt();
+  errno = saved;
+}
+
+void install_signals(bool is_attached) {
   struct sigaction action {};
   sigemptyset(&action.sa_mask);
   action.sa_handler = on_interrupt;
   ::sigaction(SIGINT, &action, nullptr);
   // A parent that ignored SIGPIPE must not turn `m31sh ... | head -1` into an error message.
-  action.sa_handler = SIG_DFL;
+  action.sa_handler = is_attached ? SIG_DFL : on_fatal_signal;
   ::sigaction(SIGPIPE, &action, nullptr);
+  for (const int each : {SIGHUP, SIGQUIT, SIGTERM})
+    if (struct sigaction inherited {}; ::sigaction(each, nullptr, &inherited) == 0 && inherited.sa_handler != SIG_IGN) ::sigaction(each, &action, nullptr);
 }
 
 struct Program {
@@ -182,7 +194,7 @@ int run(Options options) {
   if (!session) return 1;
 
   running.store(session.get());
-  install_signals();
+  install_signals(options.attach.has_value());
   if (options.attach && !options.attach->empty()) ::signal(SIGQUIT, on_quit);
   if (const auto status = options.attach ? catch_up(*session, options, !program) : std::nullopt) {
     running.store(nullptr);

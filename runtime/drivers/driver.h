@@ -16,6 +16,7 @@
 
 #include "kernel/base/error_kind.h"
 #include "kernel/data/datum.h"
+#include "runtime/drivers/program_options.h"
 #include "runtime/secrets/secret_header.h"
 #include "store/store.h"
 
@@ -52,6 +53,7 @@ struct Call {
   std::shared_ptr<MadeUpValues> made_up;        // of the caller's session, for calls of `fs`
   std::shared_ptr<const store::Author> author;  // of a write to the store
   std::vector<SecretHeader> secret_headers;     // of http.sendSecret
+  ProgramOptions program;                       // of calls of `sh`
 };
 
 // Ends a sandbox, and with it all that runs there, whose processor time is used up. From any thread.

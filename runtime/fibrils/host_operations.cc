@@ -33,6 +33,7 @@
 #include "runtime/fibrils/host_secrets.h"
 #include "runtime/fibrils/host_steering.h"
 #include "runtime/fibrils/host_streams.h"
+#include "runtime/fibrils/program_arguments.h"
 #include "runtime/launchers/build_id.h"
 #include "runtime/node/node.h"
 #include "runtime/offload/turn_state.h"
@@ -415,6 +416,7 @@ HostStatus FibrilHost::call_driver(HostCall& call, std::string_view name, bool m
     warn_if_not_compressed(call.fibril, vm::text_of(call.args[0]), vm::text_of(call.args[1]));
   if (name == "fs.watch") record_of(call.fibril).extra().has_watched = true;
   if (name.starts_with("stdin.")) processor_.say(record_of(call.fibril), {.kind = Event::Kind::pause});
+  if (name.starts_with("sh.")) question.program = program_options_of(call);
   if (name.starts_with("sh.")) question.sandbox = sandbox_for_program(call);
   if (Sandbox* around = record_of(call.fibril).sandbox; around && driver->name() == "jam") question.sandbox = hold(*around);
   if (name == "net.bind") question.sandbox = hold(*static_cast<Sandbox*>(vm::as<vm::Handle>(call.args[2])->object));

@@ -7,6 +7,7 @@
 #include "runtime/drivers/sources/stream_source.h"
 #include "runtime/fibrils/fibril_host.h"
 #include "runtime/fibrils/host_streams.h"
+#include "runtime/fibrils/program_arguments.h"
 #include "runtime/node/node.h"
 #include "runtime/sandbox/sandbox.h"
 #include "runtime/scheduler/processor.h"
@@ -48,7 +49,7 @@ std::shared_ptr<Sandbox> FibrilHost::sandbox_for_program(HostCall& call) {
 HostStatus FibrilHost::open_program(HostCall& call) {
   if (flush_first(call)) return HostStatus::blocked;
   auto& driver = static_cast<ShDriver&>(*node_of(record_of(call.fibril)).driver("sh"));
-  ShCommand command{std::string(vm::text_of(call.args[0])), call.args[1] != 0};
+  ShCommand command{std::string(vm::text_of(call.args[0])), call.args[1] != 0, program_options_of(call)};
   std::shared_ptr<Sandbox> sandbox = sandbox_for_program(call);
   auto pending = processor_.open_call(record_of(call.fibril), FibrilState::calling);
   driver.open(std::move(command), std::move(sandbox), [pending](std::expected<std::shared_ptr<OpenProgram>, Failure> opened) {
@@ -83,7 +84,8 @@ HostStatus FibrilHost::flow_through_program(HostCall& call) {
   if (!stream->can_use()) return call.raise(ErrorKind::value_error, "this stream was used before: a stream can be used only once");
   auto& driver = static_cast<ShDriver&>(*node_of(record_of(call.fibril)).driver("sh"));
   auto input = std::make_shared<ProgramFlow::Input>(stream->stages(), stream->is_plain_text(), stream->hand_on());
-  ShCommand command{std::string(vm::text_of(call.args[1])), call.args[2] != 0};
+  ShCommand command{std::string(vm::text_of(call.args[1])), call.args[2] != 0, program_options_of(call)};
+  command.options.is_stream = true;
   std::shared_ptr<Sandbox> sandbox = sandbox_for_program(call);
   auto pending = processor_.open_call(record_of(call.fibril), FibrilState::calling);
   driver.open(std::move(command), std::move(sandbox),
@@ -92,7 +94,7 @@ HostStatus FibrilHost::flow_through_program(HostCall& call) {
     pending->processor->deliver([pending, input, opened = std::move(opened)] {
       if (!opened) return pending->processor->on_reply(*pending, std::unexpected(opened.error()));
       FibrilRecord* waiting = pending->processor->close_call(*pending);
-      if (!waiting) return (*opened)->end();
+      if (!waiting) return (*opened)->stop(SIGTERM);
       auto* flow = new ProgramFlow(*opened, std::move(*input), make_wake, refusal_to_read, show_errors);
       vm::Fibril& reader = *waiting->vm;
       pending->processor->resume(*waiting, vm::make_stream_over(vm::heap_of(reader), vm::pending_args(reader)[0], flow));
@@ -103,7 +105,7 @@ HostStatus FibrilHost::flow_through_program(HostCall& call) {
 
 HostStatus FibrilHost::stop_program(HostCall& call) {
   if (flush_first(call)) return HostStatus::blocked;
-  handle_of(call).stop();
+  handle_of(call).stop(SIGKILL);
   *call.result = 0;
   return HostStatus::done;
 }
@@ -125,9 +127,10 @@ HostStatus FibrilHost::write_to_program(HostCall& call) {
   return HostStatus::blocked;
 }
 
+// args: handle. A second argument closes an output instead of the input, and says whether that is standard error.
 HostStatus FibrilHost::close_program_input(HostCall& call) {
   if (flush_first(call)) return HostStatus::blocked;
-  program_of(call).close_input();
+  call.arg_count == 1 ? program_of(call).close_input() : program_of(call).close_output(call.args[1] != 0);
   *call.result = 0;
   return HostStatus::done;
 }

@@ -46,7 +46,7 @@ class RemoteCallHandle final : public ProgramHandle {
     });
   }
 
-  void stop() override { calls_.stop(id_); }
+  void stop(int signal) override { calls_.stop(id_, signal); }
   void run_as(Resident& resident) const { resident.follow(id_, node_); }
 
  private:
@@ -125,21 +125,21 @@ vm::HostStatus start_remote_call(vm::HostCall& call, CallKind kind) {
   RemoteCalls& calls = *node.remote_calls();
   const std::string name = calls.choose_node(*candidates);
   const bool has_input = kind == CallKind::library && call.args[3] != 0;
-  const auto id = calls.start(
-      name, {fibril.part->session->id(), std::move(*state), std::chrono::nanoseconds(call.args[2]), has_input, kind});
+  const auto id = calls.start(name, {fibril.part->session->id(), std::move(*state),
+                                     std::chrono::nanoseconds(call.args[2]), has_input, kind, fibril.cell});
   *call.result = vm::make_handle(vm::heap_of(call.fibril), new RemoteCallHandle(calls, id, name));
   return vm::HostStatus::done;
 }
 
 // The second argument is a list of one message, or an empty one after the last.
 std::expected<std::string, Failure> frame_to_resident(const vm::HostCall& call) {
-  if (vm::list_count(call.args[1]) == 0) return std::string(1, static_cast<char>(ResidentFrame::end));
+  if (vm::list_count(call.args[1]) == 0) return std::string(1, static_cast<char>(CallFrame::end));
   const types::Type* const type = call.types[1]->args[0];
   const data::Datum message = vm::read(type, vm::list_at(call.args[1], 0));
   if (!data::conforms(type, message))
     return std::unexpected(
         Failure{ErrorKind::value_error, "it holds a function, a channel or a secret, or is nested too deeply"});
-  std::string frame = static_cast<char>(ResidentFrame::message) + encode_value(message);
+  std::string frame = static_cast<char>(CallFrame::message) + encode_value(message);
   if (frame.size() > call_message_bytes_max)
     return std::unexpected(Failure{ErrorKind::value_error, "it is larger than 1 GiB"});
   return frame;

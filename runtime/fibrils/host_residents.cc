@@ -21,7 +21,7 @@ vm::HostStatus stand_for_resident(vm::HostCall& call) {
   auto* const resident = static_cast<Resident*>(vm::as<vm::Handle>(call.args[0])->object);
   resident->retain();
   record_of(call.fibril).extra().resident = {resident, [](Resident* owned) {
-                                               owned->stop();
+                                               owned->stop(SIGTERM);
                                                owned->drop();
                                              }};
   *call.result = 0;

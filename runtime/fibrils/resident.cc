@@ -10,18 +10,18 @@ void Resident::follow(RemoteCalls::CallId call, std::string node) {
   const std::lock_guard lock(mutex_);
   call_ = call;
   node_ = std::move(node);
-  if (is_stopped_) calls_.stop(call_);
+  if (is_stopped_) calls_.stop(call_, SIGTERM);
 }
 
-void Resident::stop() {
+void Resident::stop(int signal) {
   const std::lock_guard lock(mutex_);
   is_stopped_ = true;
-  calls_.stop(call_);
+  calls_.stop(call_, signal);
 }
 
 void Resident::set_paused(bool is_paused) {
   const std::lock_guard lock(mutex_);
-  calls_.send(call_, {static_cast<char>(is_paused ? ResidentFrame::pause : ResidentFrame::resume)}, [](bool) {});
+  calls_.send(call_, {static_cast<char>(is_paused ? CallFrame::pause : CallFrame::resume)}, [](bool) {});
 }
 
 std::string Resident::node() {

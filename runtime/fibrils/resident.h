@@ -22,7 +22,7 @@ class Resident final : public ProgramHandle {
   std::uint8_t role() const override { return static_cast<std::uint8_t>(vm::HandleRole::stream); }  // It stays here.
 
   void follow(RemoteCalls::CallId call, std::string node);
-  void stop() override;
+  void stop(int signal) override;
   void set_paused(bool is_paused);
   std::string node();
 

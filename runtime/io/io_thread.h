@@ -14,6 +14,7 @@
 
 #include "runtime/io/blocking_pool.h"
 #include "runtime/io/event_loop.h"
+#include "runtime/io/jobs.h"
 #include "runtime/io/native_fibril.h"
 
 namespace m31::runtime {
@@ -34,12 +35,14 @@ class IoThread {
 
   EventLoop& loop() { return *loop_; }
   NativeFibrils& fibrils() { return *fibrils_; }
+  Jobs& jobs() { return jobs_; }
   BlockingPool& pool() { return pool_; }            // usable before the I/O thread has started
 
  private:
   void run();
 
   std::mutex mutex_;                                // guards start and stop
+  Jobs jobs_{*this};
   std::unique_ptr<EventLoop> loop_;
   std::unique_ptr<NativeFibrils> fibrils_;
   BlockingPool pool_;

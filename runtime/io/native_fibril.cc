@@ -152,6 +152,15 @@ Wake NativeFibril::sleep_until(SteadyTime when) {
   }
 }
 
+void NativeFibril::pause(std::chrono::milliseconds duration) {
+  bool is_over = false;
+  loop_.add_timer(deadline_after(duration), [this, &is_over] {
+    is_over = true;
+    schedule();
+  });
+  while (!is_over) suspend();
+}
+
 Wake NativeFibril::await_fd(int fd, std::uint32_t events, SteadyTime deadline) {
   if (cancelled_) return Wake::cancelled;
   bool ready = false;

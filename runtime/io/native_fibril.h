@@ -37,6 +37,7 @@ class NativeFibril : public std::enable_shared_from_this<NativeFibril> {
   // Until wake() is called; a wake that came since the last park counts.
   Wake park(SteadyTime deadline = SteadyTime::max());
   Wake sleep_until(SteadyTime when);                // timed_out, or cancelled
+  void pause(std::chrono::milliseconds duration);   // It waits even if the fibril is cancelled.
   // Runs `job` on the pool. Ends only when the job has ended (cancelled or not), so the job may use
   // the fibril's locals. Gives false if the pool has stopped and the job did not run. What the job throws is thrown here.
   bool run_blocking(BlockingPool& pool, std::move_only_function<void()> job);

@@ -26,6 +26,23 @@ namespace {
 
 constexpr timespec look_every{0, 20'000'000};
 
+// The signals that are passed on to the programs, and SIGCHLD. Both outer processes block them, and wait for them.
+sigset_t awaited_signals() {
+  sigset_t signals;
+  sigemptyset(&signals);
+  for (const int each : {SIGCHLD, SIGHUP, SIGINT, SIGQUIT, SIGTERM}) sigaddset(&signals, each);
+  return signals;
+}
+
+// Waits for one of them, and sends it to `target`.
+void pass_signal_on(pid_t target, const timespec* timeout) {
+  const sigset_t signals = awaited_signals();
+  siginfo_t info{};
+  if (sigtimedwait(&signals, &info, timeout) < 0 || info.si_signo == SIGCHLD) return;
+  const bool is_from_jail = getpid() == 1 && info.si_pid != 0;
+  if (!is_from_jail) kill(target, info.si_signo);
+}
+
 bool read_number(std::string_view text, auto& number) {
   const auto read = std::from_chars(text.data(), text.data() + text.size(), number);
   return read.ec == std::errc() && read.ptr == text.data() + text.size();
@@ -65,9 +82,9 @@ class UseReports {
 };
 
 // Until nothing runs in the jail any more.
-[[noreturn]] void bury_all(pid_t program, UseReports* reports, const sigset_t& death) {
+[[noreturn]] void bury_all(pid_t program, UseReports* reports) {
   for (int status = 0;;) {
-    const pid_t ended = waitpid(-1, &status, reports ? WNOHANG : 0);
+    const pid_t ended = waitpid(-1, &status, WNOHANG);
     if (ended == program) {
       if (reports) {
         reports->tell();
@@ -78,8 +95,8 @@ class UseReports {
     }
     if (ended < 0 && errno != EINTR) _exit(0);
     if (ended != 0) continue;
-    reports->tell();
-    sigtimedwait(&death, nullptr, &look_every);
+    if (reports) reports->tell();
+    pass_signal_on(-1, reports ? &look_every : nullptr);
   }
 }
 
@@ -95,21 +112,18 @@ class UseReports {
   // Who could trace this process could say what it liked to whoever waits outside.
   prctl(PR_SET_DUMPABLE, 0);
   report(JailVerdict::running, 0);
-  sigset_t death, before;
-  sigemptyset(&death);
-  sigaddset(&death, SIGCHLD);
-  sigprocmask(SIG_BLOCK, &death, &before);
   const pid_t program = fork();
   if (program < 0) give_up({"start a process", errno});
   if (program == 0) {
-    sigprocmask(SIG_SETMASK, &before, nullptr);
+    const sigset_t signals = awaited_signals();
+    sigprocmask(SIG_UNBLOCK, &signals, nullptr);
     execl("/bin/sh", "sh", "-c", command, static_cast<char*>(nullptr));
     _exit(127);
   }
   for (int fd : {0, 1, 2}) close(fd);                     // whoever reads waits for their end
-  if (memory_bytes == 0) bury_all(program, nullptr, death);
+  if (memory_bytes == 0) bury_all(program, nullptr);
   UseReports reports(memory_bytes);
-  bury_all(program, &reports, death);
+  bury_all(program, &reports);
 }
 
 // Without a path, the profile is for this program.
@@ -139,6 +153,8 @@ int main(int argc, char** argv) {
   int lifeline[2];
   if (pipe2(lifeline, O_CLOEXEC) != 0) give_up({"make a pipe", errno});
   if (auto trouble = leave_namespaces()) give_up(*trouble);
+  const sigset_t signals = awaited_signals();
+  sigprocmask(SIG_BLOCK, &signals, nullptr);
   const pid_t jail = fork();
   if (jail < 0) give_up({"start a process", errno});
   if (jail == 0) {
@@ -146,7 +162,6 @@ int main(int argc, char** argv) {
     keep_jail(argv[3], memory_bytes, lifeline[0]);
   }
   for (int fd : {0, 1, 2, jail_report_fd}) close(fd);
-  while (waitpid(jail, nullptr, 0) < 0 && errno == EINTR) {
-  }
+  while (waitpid(jail, nullptr, WNOHANG) == 0) pass_signal_on(jail, nullptr);
   return 0;
 }

@@ -2,6 +2,7 @@
 
 #include <poll.h>
 
+#include <csignal>
 #include <initializer_list>
 
 #include "kernel/data/codec.h"
@@ -10,6 +11,7 @@
 #include "runtime/offload/code_cache.h"
 #include "runtime/offload/turn_state.h"
 #include "runtime/remote/call_answers.h"
+#include "runtime/remote/call_reader.h"
 #include "runtime/scheduler/session_state.h"
 #include "runtime/wire/value_codec.h"
 
@@ -35,12 +37,9 @@ class CallServer final : private CodeSource, private KeptRoots {
     state_.home = node_.scheduler().claim_processor();
     state_.errors = std::make_shared<UnreceivedErrors>(*state_.home);
     state_.home->enter();
-    watcher_ = start_quiet_thread([this] { interrupt_at_hangup(); });
   }
 
   ~CallServer() {
-    ::shutdown(socket_, SHUT_RDWR);
-    watcher_.join();
     state_.errors->close();
     state_.home->forget_session(state_);
     state_.home->leave();
@@ -48,19 +47,21 @@ class CallServer final : private CodeSource, private KeptRoots {
   }
 
   void serve() {
-    FrameReader reader(call_message_bytes_max);
-    while (const auto frame = await_frame(socket_, reader)) {
-      const auto request = codec::decode<CallRequest>(*frame);
-      if (!request) return;
+    CallReader reader(socket_, state_);
+    while (const auto request = reader.next_request()) {
       for (const std::string& cell : request->cells) code_.add(cell);
       const auto restored = vm::restore(request->state, CodeCache::find_in, &code_, {}, {});
       if (!restored) return;
       // A call may have waited for a slow login until the shell gave it up.
       if (pollfd hangup{.fd = socket_, .events = POLLRDHUP}; ::poll(&hangup, 1, 0) > 0) return vm::destroy(*restored);
-      if (request->has_input) return run_with_input(*restored, reader);
-      if (request->kind == CallKind::resident) return run_resident(*restored, reader);
-      run(*restored, request->kind);
+      if (request->has_input) state_.stdin_fd = reader.input();
+      if (request->kind == CallKind::resident) state_.inbox = &reader.inbox();
+      state_.interrupted ? vm::destroy(*restored) : run(*restored, request->kind);
+      state_.inbox = nullptr;
+      if (request->has_input) reader.drop_input();
     }
+    write_frame(socket_, codec::encode(CallBatch{.is_stopped = true}));
+    write_frame(socket_, codec::encode(CallBatch{.errors = node_.io().jobs().await_stopped(), .is_stopped = true}));
   }
 
  private:
@@ -68,12 +69,6 @@ class CallServer final : private CodeSource, private KeptRoots {
   std::string listing(std::string_view) override { return {}; }
   std::optional<std::string> exported_cell(std::size_t) override { return std::nullopt; }
   void each_kept(const std::function<void(vm::Fibril&)>&) override {}
-
-  void interrupt_at_hangup() {
-    for (pollfd hangup{.fd = socket_, .events = POLLRDHUP}; ::poll(&hangup, 1, -1) <= 0;) continue;
-    state_.interrupted.store(true);
-    state_.home->interrupt();
-  }
 
   // A function of the program may spawn fibrils that fail, or that wait for ever. Returns when to look again, or 0.
   std::uint64_t watch_fibrils(Processor& processor) {
@@ -103,9 +98,9 @@ class CallServer final : private CodeSource, private KeptRoots {
     vm = state_.root->vm;
     std::string raised = state_.root_state == SessionState::Root::trapped ? encode_value(vm::error_datum(*vm)) : "";
     state_.forget_root();
-    if (is_of_program) end_other_fibrils();
+    if (is_of_program || state_.interrupted) end_other_fibrils();
     vm::destroy(vm);
-    if (!state_.interrupted) answers.send_last(std::move(raised));
+    if (!are_all_jobs_stopped()) answers.send_last(std::move(raised));
     state_.sink = nullptr;
   }
 
@@ -117,51 +112,12 @@ class CallServer final : private CodeSource, private KeptRoots {
     state_.forget_sandboxes();
   }
 
-  void run_resident(vm::Fibril* vm, FrameReader& reader) {
-    ResidentInbox inbox([this] { state_.home->interrupt(); });
-    state_.inbox = &inbox;
-    std::thread pump = start_quiet_thread([&] {
-      while (const auto frame = await_frame(socket_, reader)) on_resident_frame(*frame, inbox);
-    });
-    run(vm, CallKind::resident);
-    // Closing a socket with unread input would lose the last answer, so the shell closes first.
-    pump.join();
-    state_.inbox = nullptr;
-  }
-
-  // It runs on the thread that reads the socket.
-  void on_resident_frame(std::string_view frame, ResidentInbox& inbox) {
-    const auto kind = frame.empty() ? ResidentFrame::end : static_cast<ResidentFrame>(frame[0]);
-    if (kind == ResidentFrame::message) return inbox.put(std::string(frame.substr(1)));
-    if (kind == ResidentFrame::end) return inbox.end();
-    state_.home->mailbox().post([this, kind] {
-      if (state_.root) state_.home->set_paused(*state_.root, kind == ResidentFrame::pause);
-    });
-  }
-
-  void run_with_input(vm::Fibril* vm, FrameReader& reader) {
-    input_ = make_socket_pair();
-    state_.stdin_fd = input_.theirs.get();
-    std::thread pump = start_quiet_thread([&] {
-      while (const auto frame = await_frame(socket_, reader))
-        if (frame->empty() || !write_all(input_.ours.get(), *frame)) break;
-      ::shutdown(input_.ours.get(), SHUT_WR);
-    });
-    run(vm, CallKind::library);
-    // Closing a socket with unread input would lose the last answer, so the shell closes first.
-    ::shutdown(input_.ours.get(), SHUT_RDWR);
-    pump.join();
-    while (await_frame(socket_, reader)) continue;
-  }
-
   const int socket_;
-  SocketPair input_;
   Node node_;
   CodeCache code_;
   Cell cell_;
   SessionState state_;
   DeadlockWatch deadlocks_;
-  std::thread watcher_;
 };
 
 }  // namespace

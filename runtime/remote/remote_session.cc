@@ -133,7 +133,9 @@ class RemoteSession final : public Session, private Canceller {
   }
 
   void interrupt() noexcept override {
-    is_interrupted_ = true;
+    // A front end may repeat this call, which the session must not mistake for a second Ctrl-C.
+    const bool is_new = sent_ctrl_c_.exchange(last_ctrl_c()) != last_ctrl_c();
+    if (is_interrupted_.exchange(true) && !is_new) return;
     ::eventfd_write(interrupts_.get(), 1);
   }
 
@@ -352,6 +354,7 @@ class RemoteSession final : public Session, private Canceller {
   EventLoop::TimerId backlog_timer_;
   const Fd interrupts_{::eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK)};
   std::atomic<bool> is_interrupted_{false};
+  std::atomic<SteadyTime> sent_ctrl_c_{};
 
   std::mutex mutex_;  // guards:
   std::condition_variable changed_;

@@ -166,7 +166,10 @@ void SessionServer::on_cell_ended(const attach::CellEnded& ended) {
   set_state(ended.exits ? "exited" : "idle");
 }
 
-void SessionServer::on(attach::Interrupt&) { interrupt(cells_); }
+void SessionServer::on(attach::Interrupt&) {
+  note_ctrl_c();
+  interrupt(cells_);
+}
 
 // Again and again, for a cell forgets what came before it began.
 void SessionServer::interrupt(std::uint64_t cell) {
@@ -177,6 +180,7 @@ void SessionServer::interrupt(std::uint64_t cell) {
 
 void SessionServer::end() {
   if (durable_) files_->mark_ending();
+  stop_all_jobs(face_ || files_ ? SIGPIPE : SIGHUP);
   ::alarm(session_ends_within_s);
   log_.close();
   interrupt(cells_);
@@ -209,7 +213,9 @@ void SessionServer::begin(Session& session) {
 // A machine that shuts down sends SIGTERM, too.
 void SessionServer::on_signal(int signal) {
   if (signal == SIGINT) return interrupt(cells_);
-  durable_ && !files_->is_ending() ? save_and_stop() : end();
+  if (durable_ && !files_->is_ending()) return save_and_stop();
+  stop_all_jobs(signal);
+  end();
 }
 
 void SessionServer::add_connection(Fd socket) {
@@ -255,9 +261,9 @@ void SessionServer::close(Connection& connection, const std::string& why) {
   if (!why.empty()) connection->send(codec::encode(attach::FromSession(attach::Goodbye{why})));
   const bool was_face = &connection == face_;
   connections_.remove_if([&](const Connection& each) { return &each == &connection; });
+  if (was_face) face_ = nullptr;
   if (!files_) end();
   if (!was_face) return;
-  face_ = nullptr;
   log_.detach();
   if (durable_) durable_->session->save_soon();  // Nobody could send the running cell again.
   for (auto& [id, call] : calls_) call.is_sent = false;

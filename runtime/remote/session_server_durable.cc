@@ -1,4 +1,5 @@
 // The part of SessionServer that starts and stops a durable session.
+#include <csignal>
 #include "kernel/data/codec.h"
 #include "runtime/launchers/build_id.h"
 #include "runtime/node/node.h"
@@ -76,11 +77,11 @@ void SessionServer::show_life() {
 // The process exits at once, which also ends its programs. If the session has moved, the front end finds it by itself.
 void SessionServer::on_session_lost(bool has_ended, const std::string& why) {
   files_->remove_info();
-  if (!has_ended) ::_exit(0);
+  if (!has_ended) signal_jobs_and_exit(SIGTERM);
   files_->remove_ticket();
   io_.post([this, why] {
     send(attach::Goodbye{why});
-    ::_exit(0);
+    signal_jobs_and_exit(SIGTERM);
   });
 }
 
@@ -97,7 +98,7 @@ void SessionServer::close_face_when_saved() {
 void SessionServer::save_and_stop() {
   start_quiet_thread([session = durable_->session] {
     session->save_before_stop();
-    ::_exit(0);
+    signal_jobs_and_exit(SIGTERM);
   }).detach();
 }
 

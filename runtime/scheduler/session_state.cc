@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "runtime/drivers/sources/stream_source.h"
+#include "runtime/node/node.h"
 #include "runtime/sandbox/sandbox.h"
 #include "runtime/scheduler/processor.h"
 #include "runtime/scheduler/scheduler.h"
@@ -29,7 +30,10 @@ void SessionState::forget_root() {
 }
 
 void SessionState::kill_running_cell() {
-  if (!root->cell->is_stopped.exchange(true)) ++stops;
+  if (!root->cell->is_stopped.exchange(true)) {
+    ++stops;
+    node->io().jobs().interrupt(*root->cell);
+  }
   home->kill_cancelled(*this, stops);
 }
 

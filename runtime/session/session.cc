@@ -147,6 +147,7 @@ class SessionImplementation final : public LocalSession, private CodeSource, pri
     state_.home->forget_session(state_);
     state_.home->leave();
     node_->scheduler().give_back(*state_.home);
+    node_->io().jobs().await_stopped();
   }
 
   Outcome eval(std::string name, std::string source, const EventSink& sink, std::string_view cell_id) override;
@@ -487,6 +488,8 @@ Outcome SessionImplementation::finish_cell(const types::Checked& checked, const 
     outcome = Outcome::failed;
   }
   if (outcome == Outcome::interrupted && !cell.is_stopped.load()) root_driver_.stop_cell(cell);   // while its value was shown
+  if (std::string errors = outcome == Outcome::interrupted ? node_->io().jobs().await_stopped() : ""; !errors.empty())
+    sink({.kind = Event::Kind::note, .text = errors.ends_with('\n') ? std::move(errors) : errors + '\n'});
   return outcome;
 }
 

@@ -1,6 +1,7 @@
 #include "runtime/drivers/sh/open_program.h"
 
 #include <errno.h>
+#include <fcntl.h>
 #include <sys/epoll.h>
 
 #include <algorithm>
@@ -15,32 +16,44 @@ std::atomic<std::uint64_t> programs{0};
 
 Failure reads_no_more(const std::string& command) { return {ErrorKind::closed, "send: `" + shown_command(command) + "` has stopped reading its input"}; }
 
+// A program that may clean up keeps its pipes open, because their readers may be gone by then.
+Fd pipe_for_reader(Fd& pipe, const ShCommand& command) { return command.options.may_clean_up ? Fd(fcntl(pipe.get(), F_DUPFD_CLOEXEC, 3)) : std::move(pipe); }
+
 }  // namespace
 
 OpenProgram::OpenProgram(IoThread& io, std::unique_ptr<ShProgram> program, ShCommand command)
-    : io_(io), command_(std::move(command)), number_(++programs), output_(std::move(program->output)), errors_(std::move(program->errors)), program_(std::move(program)) {}
+    : io_(io), command_(std::move(command)), number_(++programs), output_(pipe_for_reader(program->output, command_)),
+      errors_(pipe_for_reader(program->errors, command_)), program_(std::move(program)) {}
 
 void OpenProgram::keep(std::function<void()> on_end) {
-  keeper_ = io_.fibrils().start([self = shared_from_this(), on_end = std::move(on_end)](NativeFibril& fibril) {
+  io_.fibrils().start([self = shared_from_this(), on_end = std::move(on_end)](NativeFibril& fibril) {
     const bool ended = self->program_->await_end(fibril);
-    if (!ended) self->program_->kill();
+    on_end();
+    if (!ended) self->clean_up(fibril);
     auto status = self->program_->finish(fibril, self->io_);
-    self->keeper_ = nullptr;
+    self->program_->output.reset();
+    self->program_->errors.reset();
     self->is_ended_ = true;
     if (status) self->status_ = data::Datum::of_int(exit_status_of(self->wait_status_ = *status));
     else self->status_ = std::unexpected(status.error());
     for (Answer& then : std::exchange(self->ask_status_, {})) then(self->status_);
     self->tell_verdict();
-    on_end();
     // Others that it started may hold its pipes, for as long as they like.
     fibril.sleep_until(deadline_after(left_behind_lasts));
     self->cut_pipes();
-  }).get();
+  });
+}
+
+void OpenProgram::clean_up(NativeFibril& keeper) {
+  // After a timeout its output is still being read.
+  was_stopped_ = !program_->is_late();
+  if (was_stopped_ && command_.options.is_stream) cut_pipes();
+  program_->await_cleanup(keeper, was_stopped_);
 }
 
 void OpenProgram::cut_pipes() {
   is_cut_ = true;
-  for (const auto& cut : std::exchange(cuts_, {})) cut();
+  for (const auto& cut : std::exchange(cuts_, {})) cut(was_stopped_ && command_.options.is_stream);
   if (const auto reader = errors_reader_.lock()) reader->cancel();
 }
 
@@ -50,7 +63,7 @@ FlowSource* OpenProgram::read_output(bool errors, MakeWake make_wake, Refusal re
   PipeSource made = make_pipe_source(io_, fd.get(), "from `" + shown_command(command_.text) + "`", std::move(make_wake));
   made.source->ask(refusal, "sh");
   io_.post([self = shared_from_this(), cut = std::move(made.cut)] {
-    if (self->is_cut_) cut();
+    if (self->is_cut_) cut(false);
     else self->cuts_.push_back(cut);
   });
   return made.source;
@@ -61,10 +74,14 @@ Fd OpenProgram::take_pipe(bool errors) {
   return std::move(errors ? errors_ : output_);
 }
 
-void OpenProgram::end() {
-  io_.post([self = shared_from_this()] {
-    if (self->keeper_) self->keeper_->cancel();
+void OpenProgram::close_output(bool errors) {
+  io_.post([self = shared_from_this(), errors] {
+    if (!self->was_stopped_) (errors ? self->program_->errors : self->program_->output).reset();
   });
+}
+
+void OpenProgram::stop(int signal) {
+  io_.post([self = shared_from_this(), signal] { self->program_->stop(signal); });
 }
 
 void OpenProgram::await_status(Answer then) {
@@ -106,6 +123,7 @@ void OpenProgram::tell_verdict() {
   if (!is_ended_ || collects_errors_) return;
   Reply verdict = data::Datum::of_text(std::string_view(said_.shown()));
   if (!status_) verdict = status_;
+  else if (was_stopped_) verdict = std::unexpected(stopped_failure(command_.text));
   else if (status_->integer != 0) verdict = std::unexpected(shell_failure(command_, wait_status_, said_.last(tail_bytes_max)));
   for (Answer& then : std::exchange(ask_verdict_, {})) then(verdict);
 }

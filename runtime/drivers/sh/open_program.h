@@ -1,11 +1,12 @@
 // OpenProgram: a program that runs beside the fibrils that speak with it: sh.start. What it reads and writes goes line by line through
-// channels; fibrils of the library (share/m31/sh.m31) carry the lines, and hold it by a handle. It is killed when no such handle is left, and
+// channels; fibrils of the library (share/m31/sh.m31) carry the lines, and hold it by a handle. It is stopped when no such handle is left, and
 // when its leash is: each channel holds that until nobody holds the user's end of it any more. Both are ProgramHolds.
 //
 // Thread: any, unless said otherwise. The IoThread outlives it.
 #pragma once
 
 #include <atomic>
+#include <csignal>
 #include <deque>
 #include <functional>
 #include <memory>
@@ -27,7 +28,7 @@ class OpenProgram : public std::enable_shared_from_this<OpenProgram> {
  public:
   OpenProgram(IoThread& io, std::unique_ptr<ShProgram> program, ShCommand command);
 
-  // I/O thread, once: waits for its end in a native fibril of its own, then calls `on_end`.
+  // I/O thread, once: waits for its end in a native fibril of its own, and calls `on_end` when it has ended or is stopped.
   void keep(std::function<void()> on_end);
 
   // I/O thread, once: reads its standard error and keeps the last of it, for the verdict. Then read_output(true, ..) gives nothing.
@@ -41,7 +42,10 @@ class OpenProgram : public std::enable_shared_from_this<OpenProgram> {
   // What it writes, as a source with one count; null when that was taken before. It ends with the program, or a moment later.
   FlowSource* read_output(bool errors, MakeWake make_wake, Refusal refusal);
   Fd take_pipe(bool errors);                             // our end, once; then none
-  void end();                                            // kills it, if it still runs
+  void close_output(bool errors);                        // Nobody reads it any more, so the program sees a closed pipe.
+  void stop(int signal);                                 // See runtime/io/jobs.h.
+  // Returns whether it was stopped before it ended. Some of its output may then have been dropped.
+  bool was_stopped() const { return was_stopped_; }
   const std::string& command() const { return command_.text; }
   std::uint64_t number() const { return number_; }       // only told apart
 
@@ -50,6 +54,7 @@ class OpenProgram : public std::enable_shared_from_this<OpenProgram> {
     data::Text text;
     Answer then;                                         // null: the end of its input
   };
+  void clean_up(NativeFibril& keeper);
   void cut_pipes();
   void serve_writes(NativeFibril& self);
   Reply put(NativeFibril& self, std::string_view text);
@@ -61,13 +66,13 @@ class OpenProgram : public std::enable_shared_from_this<OpenProgram> {
   const std::uint64_t number_;
   std::mutex mutex_;                                     // guards the next two
   Fd output_, errors_;
+  std::atomic<bool> was_stopped_{false};
   // I/O thread only:
   std::unique_ptr<ShProgram> program_;
   std::deque<Write> writes_;
   bool is_writing_ = false, input_is_closed_ = false;
-  NativeFibril* keeper_ = nullptr;
   std::weak_ptr<NativeFibril> errors_reader_;
-  std::vector<std::function<void()>> cuts_;              // of the pipes that are read
+  std::vector<std::function<void(bool)>> cuts_;          // of the pipes that are read
   bool is_cut_ = false;
   bool is_ended_ = false, collects_errors_ = false;
   Reply status_;
@@ -83,13 +88,13 @@ class ProgramHold final : public ProgramHandle {
   void retain() override { count_.fetch_add(1, std::memory_order_relaxed); }
   void drop() override {
     if (count_.fetch_sub(1, std::memory_order_acq_rel) != 1) return;
-    program_->end();
+    program_->stop(SIGPIPE);
     delete this;
   }
   std::uint64_t identity() const override { return program_->number(); }
   std::uint8_t role() const override { return static_cast<std::uint8_t>(vm::HandleRole::stream); }   // it stays on its node, as streams do
   OpenProgram& program() const { return *program_; }
-  void stop() override { program_->end(); }
+  void stop(int signal) override { program_->stop(signal); }
 
  private:
   ~ProgramHold() = default;

@@ -49,6 +49,10 @@ vm::SourceFailure ProgramFlow::failure() const {
 
 vm::ChunkSource::State ProgramFlow::poll(vm::Fibril& fibril) {
   if (input_has_failed_) return State::failed;
+  if (hold_->program().was_stopped()) {
+    failure_ = stopped_failure(hold_->program().command());
+    return State::failed;
+  }
   const State state = output_->poll(fibril);
   if (state == State::end) return look_at_end(fibril);
   // From here on the fibril is to be woken when there is output: whatever else comes of feeding, it waits.
@@ -76,6 +80,7 @@ void ProgramFlow::feed(vm::Fibril& fibril) {
   const Pull pull = input_has_ended_ ? Pull::end : pull_some(fibril, some);
   if (!some.view().empty()) hand_on(std::move(some));
   input_has_failed_ = pull == Pull::failed;
+  if (input_has_failed_) hold_->stop(SIGTERM);
   input_has_ended_ = pull == Pull::end;
   if (input_has_ended_) hold_->program().close_input();
   if (pull != Pull::end && pull != Pull::wait) make_wake_(fibril)();

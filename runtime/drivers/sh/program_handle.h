@@ -2,6 +2,7 @@
 #pragma once
 
 #include <atomic>
+#include <csignal>
 
 #include "kernel/vm/value.h"
 
@@ -9,7 +10,7 @@ namespace m31::runtime {
 
 class ProgramHandle : public vm::HostObject {
  public:
-  virtual void stop() = 0;  // Any thread.
+  virtual void stop(int signal) = 0;  // See runtime/io/jobs.h. Any thread may call it.
 
  protected:
   ~ProgramHandle() = default;
@@ -22,7 +23,7 @@ class ProgramLifetime final : public vm::HostObject {
   void retain() override { count_.fetch_add(1, std::memory_order_relaxed); }
   void drop() override {
     if (count_.fetch_sub(1, std::memory_order_acq_rel) != 1) return;
-    program_.stop();
+    program_.stop(SIGPIPE);
     program_.drop();
     delete this;
   }

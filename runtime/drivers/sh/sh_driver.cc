@@ -1,7 +1,7 @@
 // The driver `sh`: programs of the machine of the session (drivers.h). A command goes to /bin/sh -c, in a jail unless the call says otherwise.
 //
 // Input, output and messages flow at the same time, each in a native fibril of its own, so that no two ends wait for each other. A
-// program is killed, with all that it started in its jail, when its call is cancelled (Ctrl-C, a kill) or when it gives more than is taken. Its
+// program is stopped (runtime/io/jobs.h) when its call is cancelled, and killed with all that it started in its jail when it gives more than is taken. Its
 // call is over when it has ended, also when others that it left running hold its pipes.
 #include "runtime/drivers/sh/sh_driver.h"
 
@@ -29,7 +29,7 @@ using data::DatumKind;
 
 constexpr unsigned sh_at_once_max = 256, descriptors_per_program = 6;
 constexpr std::size_t output_bytes_max = std::size_t{256} << 20;
-constexpr unsigned open_max = 64;                     // each takes four descriptors
+constexpr unsigned open_max = 64;                     // each takes several descriptors
 
 }  // namespace
 
@@ -43,7 +43,7 @@ struct ShDriver::Run {
   ErrorOutput errors;              // and otherwise
   std::optional<Failure> too_much;
   std::chrono::nanoseconds limit{0};   // 0: none
-  bool is_late = false;
+  bool wants_rest = true;          // Otherwise what is left in its pipes is not read for the result.
   unsigned pumps = 0;              // that have not ended
   NativeFibril* caller = nullptr;
 
@@ -66,11 +66,12 @@ void pump_in(NativeFibril& self, Fd& input, std::string_view left) {
     }
     if (self.cancelled()) break;
   }
-  input.reset();
+  // A program that is being stopped must not mistake a part of its input for the whole.
+  if (!self.cancelled()) input.reset();
 }
 
 // All that comes, until its end; cancelled, what has come by then. `take` gives false when that was too much.
-void pump_out(NativeFibril& self, Fd& fd, const std::function<bool(std::string_view)>& take) {
+void pump_out(NativeFibril& self, Fd& fd, const bool& wants_rest, const std::function<bool(std::string_view)>& take) {
   const auto bytes = std::make_unique<char[]>(pipe_step_bytes);
   bool goes_on = true;
   const auto read_once = [&](std::size_t bytes_max) {
@@ -82,9 +83,9 @@ void pump_out(NativeFibril& self, Fd& fd, const std::function<bool(std::string_v
   while (goes_on && self.await_fd(fd.get(), EPOLLIN) != Wake::cancelled) read_once(pipe_step_bytes);
   // Somebody may go on writing for ever.
   int left = 0;
-  if (goes_on && ioctl(fd.get(), FIONREAD, &left) == 0)
+  if (goes_on && wants_rest && ioctl(fd.get(), FIONREAD, &left) == 0)
     for (auto rest = static_cast<std::size_t>(left); goes_on && rest > 0;) rest -= std::min(rest, std::max<std::size_t>(read_once(rest), 1));
-  fd.reset();
+  if (!self.cancelled()) fd.reset();
 }
 
 data::Text text_of(words::GrowingBytes& bytes) {
@@ -103,7 +104,7 @@ Reply ShDriver::perform(NativeFibril& self, const Call& call) {
   constexpr DatumKind wanted[] = {DatumKind::text, DatumKind::text, DatumKind::boolean};
   if ((call.operation != "sh.text" && call.operation != "sh.run") || !std::ranges::equal(call.args, wanted, {}, &Datum::kind))
     return std::unexpected(Failure{ErrorKind::unknown, call.operation + " is not an operation of sh with these arguments"});
-  const ShCommand command{std::string(call.args[1].text.view()), call.args[2].integer != 0, std::make_shared<ProgramCharges>(call.sandbox, end_sandbox_)};
+  const ShCommand command{std::string(call.args[1].text.view()), call.args[2].integer != 0, call.program, std::make_shared<ProgramCharges>(call.sandbox, end_sandbox_)};
   const bool gives_status = call.operation == "sh.run";
   auto run = std::make_shared<Run>();
   run->given = call.args[0].text;
@@ -117,19 +118,19 @@ Reply ShDriver::perform(NativeFibril& self, const Call& call) {
 }
 
 Reply ShDriver::run_for(NativeFibril& self, const Call& call) {
-  const ShCommand command{std::string(call.args.at(0).text.view()), call.args.at(2).integer != 0, std::make_shared<ProgramCharges>(call.sandbox, end_sandbox_)};
+  const ShCommand command{std::string(call.args.at(0).text.view()), call.args.at(2).integer != 0, call.program, std::make_shared<ProgramCharges>(call.sandbox, end_sandbox_)};
   auto run = std::make_shared<Run>();
   run->limit = std::chrono::nanoseconds(call.args[1].integer);
   const auto status = run_to_its_end(self, command, run, true);
   if (!status) return std::unexpected(status.error());
   return Datum::of_items({Datum::of_int(exit_status_of(*status)), Datum::of_text(text_of(run->taken)), Datum::of_text(data::Text(run->said)),
-                          Datum::of_bool(run->is_late)});
+                          Datum::of_bool(run->program->is_late())});
 }
 
 // Its wait status.
 std::expected<int, Failure> ShDriver::run_to_its_end(NativeFibril& self, const ShCommand& command, const std::shared_ptr<Run>& run, bool keeps_errors) {
   raise_descriptor_limit(std::size_t{descriptors_per_program} * (queue_.at_once() + open_));
-  auto started = ShProgram::start(command, jail_path_, terminal_);
+  auto started = ShProgram::start(command, jail_path_, terminal_, io_.jobs());
   if (!started) return std::unexpected(started.error());
   run->program = std::move(*started);
   run->charges = command.charges;
@@ -144,41 +145,40 @@ std::expected<int, Failure> ShDriver::run_to_its_end(NativeFibril& self, const S
   const std::array<std::weak_ptr<NativeFibril>, 3> pumps = {
       start_pump(run, [](NativeFibril& pump, Run& it) { pump_in(pump, it.program->input, it.given.view()); }),
       start_pump(run, [has_room](NativeFibril& pump, Run& it) {
-        pump_out(pump, it.program->output, [&](std::string_view more) {
+        pump_out(pump, it.program->output, it.wants_rest, [&](std::string_view more) {
           if (!has_room(it, it.taken.size(), more.size())) return false;
           it.taken.append(more);
           return true;
         });
       }),
       start_pump(run, [has_room, keeps_errors](NativeFibril& pump, Run& it) {
-        pump_out(pump, it.program->errors, [&](std::string_view more) {
+        pump_out(pump, it.program->errors, it.wants_rest, [&](std::string_view more) {
           if (keeps_errors && !has_room(it, it.said.size(), more.size())) return false;
           if (keeps_errors) it.said += more;
           else it.errors.append(more);
           return true;
         });
       })};
-  EventLoop::TimerId timer;
-  if (run->limit.count() > 0)
-    timer = io_.loop().add_timer(deadline_after(std::chrono::ceil<std::chrono::milliseconds>(run->limit)), [run] {
-      run->is_late = true;
-      run->program->kill();
-    });
-  const bool ended = run->program->await_end(self);
-  io_.loop().cancel_timer(timer);
-  if (!ended) run->program->kill();
-  auto status = run->program->finish(self, io_);
+  const bool ended = run->program->await_end(self, run->limit.count() > 0 ? deadline_after(std::chrono::ceil<std::chrono::milliseconds>(run->limit)) : SteadyTime::max());
+  auto status = ended ? run->program->finish(self, io_) : SIGTERM;
   // Others that it started may hold its pipes, for as long as they like.
   const SteadyTime patience_end = deadline_after(left_behind_lasts);
-  while (run->pumps > 0 && self.park(patience_end) == Wake::ready) {
+  while (ended && run->pumps > 0 && self.park(patience_end) == Wake::ready) {
   }
+  run->wants_rest = ended || run->program->is_late();
   for (const auto& each : pumps)
     if (const auto pump = each.lock()) pump->cancel();
   while (run->pumps > 0 && self.park() != Wake::cancelled) {
   }
   run->caller = nullptr;
+  // The caller does not wait while the program cleans up.
+  if (!ended)
+    io_.fibrils().start([this, run](NativeFibril& cleaner) {
+      run->program->await_cleanup(cleaner, true);
+      [[maybe_unused]] const auto unwanted = run->program->finish(cleaner, io_);
+    });
   if (run->too_much) return std::unexpected(*run->too_much);
-  if (!ended || self.cancelled()) return std::unexpected(call_was_cancelled());
+  if ((!ended && !run->program->is_late()) || self.cancelled()) return std::unexpected(call_was_cancelled());
   return status;
 }
 
@@ -203,9 +203,10 @@ std::expected<std::shared_ptr<OpenProgram>, Failure> ShDriver::open_here(NativeF
   if (self.cancelled()) return std::unexpected(node_is_stopping());
   if (open_ == open_max)
     return std::unexpected(Failure{ErrorKind::limit_exceeded, "sh.start: " + std::to_string(open_max) + " programs are already running; a program ends when its channel ends are dropped"});
-  auto program = ShProgram::start(command, jail_path_, terminal_);
+  auto program = ShProgram::start(command, jail_path_, terminal_, io_.jobs());
   if (!program) return std::unexpected(program.error());
   ++open_;
+  raise_descriptor_limit(std::size_t{descriptors_per_program} * (queue_.at_once() + open_));
   const bool is_running = (*program)->await_start(self);
   if (!is_running || (*program)->was_refused()) {
     (*program)->kill();

@@ -14,8 +14,10 @@
 #include <system_error>
 #include <utility>
 
+#include "runtime/drivers/call_queue.h"
 #include "runtime/drivers/hidden_variables.h"
 #include "runtime/drivers/sh/jail_refusal.h"
+#include "runtime/drivers/sh/process_group.h"
 #include "runtime/drivers/spawn_process.h"
 #include "runtime/jail/jail_report.h"
 
@@ -23,6 +25,8 @@ namespace m31::runtime {
 namespace {
 
 constexpr std::chrono::milliseconds stop_look_every{50};
+// A program only notices a closed pipe when it writes. If it is silent for this long, it gets SIGTERM. In a jail it has no work to finish.
+constexpr std::chrono::milliseconds closed_pipe_patience{1000}, closed_pipe_patience_in_jail{0};
 constexpr std::size_t command_bytes_max = std::size_t{128} << 10;   // what Linux takes as one argument
 
 int open_pipe(Fd& ours, Fd& theirs, bool ours_reads) {
@@ -40,11 +44,13 @@ Failure no_jail(const std::string& why) {
 
 }  // namespace
 
-std::expected<std::unique_ptr<ShProgram>, Failure> ShProgram::start(const ShCommand& command, const std::string& jail_path, TerminalLoan& terminal) {
+std::expected<std::unique_ptr<ShProgram>, Failure> ShProgram::start(const ShCommand& command, const std::string& jail_path, TerminalLoan& terminal, Jobs& jobs) {
+  if (are_all_jobs_stopped()) return std::unexpected(node_is_stopping());
   if (command.text.find('\0') != std::string::npos) return std::unexpected(Failure{ErrorKind::value_error, "a command cannot contain a NUL byte"});
   if (command.text.size() >= command_bytes_max)
     return std::unexpected(Failure{ErrorKind::value_error, "a command can be at most " + std::to_string(command_bytes_max >> 10) + " KiB long: pass the rest as input"});
   std::unique_ptr<ShProgram> program(new ShProgram(command, terminal));
+  program->job_.emplace(jobs, command.options.cell, [it = program.get()](int signal) { it->on_stop(signal); });
   program->is_jailed_ = command.in_jail;
   program->jail_path_ = jail_path;
   Fd in, out, err, report;
@@ -85,23 +91,71 @@ void ShProgram::kill() {
   if (pid_ >= 0) ::kill(-pid_, SIGKILL);
 }
 
-bool ShProgram::await_phase_after(NativeFibril& self, Phase phase) {
-  while (phase_ <= phase) {
-    if (self.await_fd(report_.get(), EPOLLIN) == Wake::cancelled) return false;
-    read_report();
-  }
-  return true;
+void ShProgram::send(int signal) {
+  if (pid_ < 0) return;
+  ::kill(-pid_, signal);
+  ::kill(-pid_, SIGCONT);                                // A suspended program could not handle the signal.
 }
 
-bool ShProgram::await_start(NativeFibril& self) { return !is_jailed_ || await_phase_after(self, Phase::starting); }
+void ShProgram::stop(int signal) {
+  if (job_) job_->stop(signal);
+  if (signal == SIGKILL) kill();
+}
 
-bool ShProgram::await_end(NativeFibril& self) {
-  if (is_jailed_) return await_phase_after(self, Phase::running);
-  if (!process_.is_open()) return true;
+void ShProgram::on_stop(int signal) {
+  if (!may_clean_up_) kill();
+  else if (signal != SIGPIPE) send(signal);
+  else if (is_stream_) output.reset();
+  else send(SIGTERM);
+  if (waiter_) waiter_->cancel();
+}
+
+// A program must neither block nor die when it reports that it is cleaning up.
+void ShProgram::drain() {
+  std::string bytes(pipe_step_bytes, '\0');
+  [[maybe_unused]] const ssize_t dropped = ::read(output.get(), bytes.data(), bytes.size());
+  const ssize_t got = ::read(errors.get(), bytes.data(), bytes.size());
+  if (got > 0) job_->add_errors({bytes.data(), static_cast<std::size_t>(got)});
+}
+
+void ShProgram::await_cleanup(NativeFibril& self, bool drains) {
+  bool owes_signal = is_stream_ && job_->signal() == SIGPIPE;
+  for (ProcessGroup group(pid_); may_clean_up_ && job_->signal() != SIGKILL; self.pause(cleanup_look_every)) {
+    const bool is_running = group.is_running();
+    if (drains) drain();
+    if (!is_running || job_->time_since_stop() >= cleanup_time || job_->was_ctrl_c_pressed_again()) break;
+    if (job_->time_since_stop() >= (is_jailed_ ? closed_pipe_patience_in_jail : closed_pipe_patience) && std::exchange(owes_signal, false)) send(SIGTERM);
+  }
+  kill();
+}
+
+Wake ShProgram::await_phase_after(NativeFibril& self, Phase phase, SteadyTime deadline) {
+  while (phase_ <= phase) {
+    if (const Wake wake = self.await_fd(report_.get(), EPOLLIN, deadline); wake != Wake::ready) return wake;
+    read_report();
+  }
+  return Wake::ready;
+}
+
+bool ShProgram::await_start(NativeFibril& self) { return !is_jailed_ || await_phase_after(self, Phase::starting, SteadyTime::max()) == Wake::ready; }
+
+bool ShProgram::await_end(NativeFibril& self, SteadyTime deadline) {
+  if (job_->signal() != 0) return false;
+  waiter_ = &self;
+  const Wake wake = is_jailed_ ? await_phase_after(self, Phase::running, deadline) : await_exit(self, deadline);
+  waiter_ = nullptr;
+  is_late_ = wake == Wake::timed_out;
+  if (wake != Wake::ready) stop(is_late_ ? SIGTERM : SIGPIPE);
+  return wake == Wake::ready;
+}
+
+Wake ShProgram::await_exit(NativeFibril& self, SteadyTime deadline) {
+  if (!process_.is_open()) return Wake::ready;
   const bool can_have_terminal = TerminalLoan::is_possible();
   for (;;) {
-    const Wake wake = self.await_fd(process_.get(), EPOLLIN, can_have_terminal ? deadline_after(stop_look_every) : SteadyTime::max());
-    if (wake != Wake::timed_out) return wake == Wake::ready;
+    const SteadyTime until = can_have_terminal ? std::min(deadline, deadline_after(stop_look_every)) : deadline;
+    const Wake wake = self.await_fd(process_.get(), EPOLLIN, until);
+    if (wake != Wake::timed_out || until == deadline) return wake;
     look_whether_stopped();
   }
 }
@@ -172,7 +226,9 @@ std::expected<int, Failure> ShProgram::finish(NativeFibril& self, IoThread& io) 
   charges_->end_programs();
   const bool had_terminal = terminal_.is_lent_to(pid_);
   terminal_.take_back(std::exchange(pid_, -1));
-  if (had_terminal && WIFSIGNALED(status) && WTERMSIG(status) == SIGINT) {
+  const bool was_stopped = job_->signal() != 0;
+  job_.reset();
+  if (had_terminal && !was_stopped && WIFSIGNALED(status) && WTERMSIG(status) == SIGINT) {
     // As a shell takes it: who typed Ctrl-C meant all that runs. Whoever handles it here cancels this, too.
     ::kill(getpid(), SIGINT);
     self.park(deadline_after(std::chrono::seconds(1)));
@@ -186,6 +242,8 @@ std::expected<int, Failure> ShProgram::finish(NativeFibril& self, IoThread& io) 
 }
 
 std::string shown_command(const std::string& command) { return command.size() <= 60 ? command : command.substr(0, 57) + "..."; }
+
+Failure stopped_failure(const std::string& command) { return {ErrorKind::killed, "`" + shown_command(command) + "` was stopped before the end of its output"}; }
 
 int exit_status_of(int wait_status) { return WIFSIGNALED(wait_status) ? 128 + WTERMSIG(wait_status) : WEXITSTATUS(wait_status); }
 

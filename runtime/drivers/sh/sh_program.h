@@ -34,13 +34,14 @@ inline constexpr std::chrono::milliseconds left_behind_lasts{200};     // how lo
 struct ShCommand {
   std::string text;
   bool in_jail = true;
+  ProgramOptions options;
   std::shared_ptr<ProgramCharges> charges;               // never null where it runs
 };
 
 class ShProgram {
  public:
   // `jail_path`: where m31-jail is. `terminal` outlives it.
-  static std::expected<std::unique_ptr<ShProgram>, Failure> start(const ShCommand& command, const std::string& jail_path, TerminalLoan& terminal);
+  static std::expected<std::unique_ptr<ShProgram>, Failure> start(const ShCommand& command, const std::string& jail_path, TerminalLoan& terminal, Jobs& jobs);
   ~ShProgram();                                          // kills it if it was not finished; then it waits for its end
   ShProgram(const ShProgram&) = delete;
 
@@ -48,15 +49,25 @@ class ShProgram {
 
   bool await_start(NativeFibril& self);                  // until it runs, or will never do; false: cancelled before
   bool was_refused() const { return phase_ == Phase::refused; }   // there is no jail for it; finish() says why
-  bool await_end(NativeFibril& self);                    // false: cancelled before
+  // Returns false if the fibril is cancelled, the program is stopped or the deadline passes first. In each case the program is then stopped.
+  bool await_end(NativeFibril& self, SteadyTime deadline = SteadyTime::max());
+  bool is_late() const { return is_late_; }              // The deadline has stopped it.
+  void stop(int signal);                                 // See runtime/io/jobs.h.
+  // Gives a stopped program its time, and kills what is left of it. With `drains`, its output is read and dropped meanwhile.
+  void await_cleanup(NativeFibril& self, bool drains);
   // Kills what is left, and gives the program's wait status; or why it could not run, or was ended here: Denied when there was no jail for it. Once.
   std::expected<int, Failure> finish(NativeFibril& self, IoThread& io);
   void kill();
 
  private:
-  explicit ShProgram(const ShCommand& command, TerminalLoan& terminal) : command_(command.text), charges_(command.charges), terminal_(terminal) {}
+  explicit ShProgram(const ShCommand& command, TerminalLoan& terminal) : command_(command.text), charges_(command.charges), terminal_(terminal),
+        may_clean_up_(command.options.may_clean_up), is_stream_(command.options.is_stream) {}
   enum class Phase : std::uint8_t { starting, running, ended, refused, lost };   // lost: its jail said no more
-  bool await_phase_after(NativeFibril& self, Phase phase);
+  Wake await_phase_after(NativeFibril& self, Phase phase, SteadyTime deadline);
+  Wake await_exit(NativeFibril& self, SteadyTime deadline);
+  void on_stop(int signal);
+  void send(int signal);
+  void drain();
   bool read_report();                                    // false: there is none yet
   void look_whether_stopped();
   void end_for(Failure why);
@@ -64,7 +75,11 @@ class ShProgram {
   const std::string command_;
   const std::shared_ptr<ProgramCharges> charges_;
   TerminalLoan& terminal_;
+  const bool may_clean_up_, is_stream_;
   std::string jail_path_;
+  std::optional<Job> job_;                               // It lasts until the program is finished.
+  NativeFibril* waiter_ = nullptr;                       // This fibril is in await_end.
+  bool is_late_ = false;
 
   pid_t pid_ = -1;                                       // its group's too; -1: reaped
   Fd process_;                                           // readable once it has ended
@@ -81,6 +96,7 @@ class ShProgram {
 std::string shown_command(const std::string& command);
 // The exit status as a shell gives it: 128 more than the number of the signal that ended it.
 int exit_status_of(int wait_status);
+Failure stopped_failure(const std::string& command);
 // ShellError, of a status that is not 0. `said`: the end of its standard error; where that looks like the restrictions of its jail, they are named.
 Failure shell_failure(const ShCommand& command, int wait_status, std::string said);
 

@@ -50,7 +50,13 @@ class Reader final : public ChunkProducer, public std::enable_shared_from_this<R
   }
 
   // What is in the pipe now is all that is read of it. I/O thread.
-  void cut() {
+  void cut(bool closes) {
+    if (closes && fd_ >= 0) {
+      if (armed_) intake.end();
+      disarm();
+      close(std::exchange(fd_, -1));
+      last_bytes_ = 0;
+    }
     int size = 0;
     if (fd_ < 0 || ioctl(fd_, FIONREAD, &size) != 0) return;
     last_bytes_ = static_cast<std::size_t>(size);
@@ -398,8 +404,8 @@ FlowSource* make_fd_source(IoThread& io, int fd, std::string shown, MakeWake mak
 
 PipeSource make_pipe_source(IoThread& io, int fd, std::string shown, MakeWake make_wake) {
   const auto reader = std::make_shared<Reader>(io, fd, shown);
-  return {source_over(reader, fd, shown, std::move(make_wake)), [reader = std::weak_ptr(reader)] {
-            if (const auto held = reader.lock()) held->cut();
+  return {source_over(reader, fd, shown, std::move(make_wake)), [reader = std::weak_ptr(reader)](bool closes) {
+            if (const auto held = reader.lock()) held->cut(closes);
           }};
 }
 

@@ -126,7 +126,7 @@ FlowSource* make_fd_source(IoThread& io, int fd, std::string shown, MakeWake mak
 // Likewise of a pipe whose writer may leave others behind that hold it open. `cut`, called on the I/O thread, makes what has been written by then the end.
 struct PipeSource {
   FlowSource* source;
-  std::function<void()> cut;
+  std::function<void(bool closes)> cut;    // With `closes`, the pipe is closed at once, and the rest is not read.
 };
 PipeSource make_pipe_source(IoThread& io, int fd, std::string shown, MakeWake make_wake);
 
