@@ -98,6 +98,18 @@ NativeStatus is_output_of_program(NativeCall& call) {
   return done(call, stream->is_plain_text() && stream->can_use() && dynamic_cast<const ProgramOutput*>(stream->source()));
 }
 
+// Returns whether reading the stream runs a function, such as `filter`.
+NativeStatus has_lazy_stage(NativeCall& call) { return done(call, (vm::object(call.args[0])->header & vm::flag_ref_items) != 0); }
+
+// args: a stream of a function that yields the parts.
+NativeStatus output_of_parts(NativeCall& call) {
+  auto* const parts = native_object<vm::LazyStream>(call.args[0]);
+  if (!parts) return not_text(call);
+  return done(call, vm::make_stream_over(call.heap, call.args[0], new RelayedOutput(*parts)));
+}
+
+NativeStatus stream_of_bytes(NativeCall& call) { return done(call, vm::make_handle(call.heap, new OneText(counted_text(call.args[0])))); }
+
 NativeStatus is_binary_string(NativeCall& call) { return done(call, is_binary_data(vm::text_of(call.args[0]))); }
 
 // The next bytes of its source; none at the end.
@@ -157,7 +169,8 @@ NativeStatus plan_of_stream(NativeCall& call) {
 
 constexpr vm::NativeEntry stream_entries[] = {
     {"explain.stream", plan_of_stream},     {"stream.isPlain", is_plain},           {"stream.bytes", next_bytes},
-    {"stream.isOutput", is_output_of_program}, {"text.isBinary", is_binary_string},
+    {"stream.isOutput", is_output_of_program}, {"text.isBinary", is_binary_string}, {"stream.isLazy", has_lazy_stage},
+    {"stream.asOutput", output_of_parts},   {"stream.ofBytes", stream_of_bytes},
     {"words.stream", staged<Stage::words>}, {"split.stream", staged<Stage::split>}, {"lines.stream", staged<Stage::lines>},
     {"lower.stream", staged<Stage::lower>}, {"upper.stream", staged<Stage::upper>}, {"trim.stream", staged<Stage::trim>},
     {"words.text", of_text<Stage::words>},  {"split.text", of_text<Stage::split>},  {"lines.text", of_text<Stage::lines>},

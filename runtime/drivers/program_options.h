@@ -1,14 +1,30 @@
 // ProgramOptions: how an external program is to be run, apart from its command and its jail.
 #pragma once
 
+#include <algorithm>
+#include <chrono>
+#include <cstdint>
+#include <map>
+#include <optional>
+#include <string>
+#include <vector>
+
 namespace m31::runtime {
 
 struct Cell;
 
 struct ProgramOptions {
-  const Cell* cell = nullptr;  // Interrupting this cell stops the program.
-  bool may_clean_up = false;   // Otherwise it is killed at once when it is stopped, as it is in a sandbox.
-  bool is_stream = false;      // It sees a closed pipe when its output is no longer read.
+  const Cell* cell = nullptr;    // Interrupting this cell stops the program.
+  bool may_clean_up = false;     // Otherwise it is killed at once when it is stopped, as it is in a sandbox.
+  bool is_stream = false;        // It sees a closed pipe when its output is no longer read.
+  bool has_live_errors = false;  // Its standard error is shown as it is written, and not at its end.
+
+  std::map<std::string, std::optional<std::string>, std::less<>> variables;  // A variable without a value is removed.
+  std::string folder;                                                        // It is empty for the working folder.
+  std::optional<std::vector<std::int64_t>> ok_statuses;
+  std::chrono::nanoseconds time_limit{0};  // 0 means that there is none.
+
+  bool is_ok(int status) const { return ok_statuses ? std::ranges::count(*ok_statuses, status) > 0 : status == 0; }
 };
 
 }  // namespace m31::runtime

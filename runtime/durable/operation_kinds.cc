@@ -55,6 +55,7 @@ constexpr auto known_operations = [] {
       {"sh.flow", at_most_once},
       {"sh.run", at_most_once},
       {"sh.runFor", at_most_once},
+      {"sh.runWith", at_most_once},
       {"sh.start", at_most_once},
       {"sh.text", at_most_once},
       {"shell.cd", internal},

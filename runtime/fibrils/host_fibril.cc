@@ -5,6 +5,7 @@
 #include "runtime/fibrils/offload_record.h"
 #include "runtime/fibrils/unreceived.h"
 #include "runtime/node/node.h"
+#include "runtime/sandbox/sandbox.h"
 #include "runtime/scheduler/processor.h"
 #include "runtime/scheduler/session_state.h"
 
@@ -26,6 +27,7 @@ vm::HostStatus FibrilHost::own_operation(vm::HostCall& call, std::string_view na
     fibril.part->session->errors->excuse(channels);
   }
   *call.result = name == "fibril.same" ? call.args[0] : 0;
+  if (name == "fibril.maySpawn") *call.result = !fibril.sandbox || fibril.sandbox->refusal("sys").empty();
   // The receivers of a channel that lives on another processor cannot be counted here, so there may be one.
   if (name == "fibril.heard") *call.result = !fibril.out->home()->is_attached() || fibril.out->count_of(false) > 0;
   return vm::HostStatus::done;

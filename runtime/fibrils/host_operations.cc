@@ -51,7 +51,7 @@ namespace {
 
 enum class Builtin : std::uint8_t {
   args, begin, bytecode, cd, clock_now, clock_ticks, clone, duck, existed, exit, files, flush, info, inspect, move, objects, observe, pause, policy, print, progress, random_float, random_int, records, save, script, seal, secret, show,
-  sh_close, sh_flow, sh_keep, sh_lines, sh_start, sh_status, sh_stop, sh_write, sleep, snapshot, stdin_, stop, stored_files, stored_import, trace, write, write_part
+  sh_close, sh_flow, sh_keep, sh_lines, sh_output, sh_start, sh_status, sh_stop, sh_write, sleep, snapshot, stdin_, stop, stored_files, stored_import, trace, write, write_part
 };
 
 struct BuiltinName {
@@ -75,7 +75,7 @@ constexpr BuiltinName builtins[] = {           // sorted by name
     {"secret.provenance", Builtin::secret}, {"secret.reveal", Builtin::secret}, {"secret.reveals", Builtin::secret}, {"secret.seal", Builtin::seal},
     {"secret.zip", Builtin::secret},
     {"sh.close", Builtin::sh_close},   {"sh.duck", Builtin::duck}, {"sh.flow", Builtin::sh_flow},           {"sh.keep", Builtin::sh_keep},
-    {"sh.lines", Builtin::sh_lines},   {"sh.start", Builtin::sh_start},         {"sh.status", Builtin::sh_status},
+    {"sh.lines", Builtin::sh_lines},   {"sh.output", Builtin::sh_output}, {"sh.start", Builtin::sh_start},         {"sh.status", Builtin::sh_status},
     {"sh.stop", Builtin::sh_stop},     {"sh.write", Builtin::sh_write},
     {"shell.bytecode", Builtin::bytecode}, {"shell.cd", Builtin::cd}, {"shell.exit", Builtin::exit}, {"shell.info", Builtin::info},
     {"shell.setBinding", Builtin::show}, {"shell.setKeymap", Builtin::show}, {"shell.setTables", Builtin::show}, {"shell.stop", Builtin::stop},
@@ -291,6 +291,7 @@ HostStatus FibrilHost::do_operation(HostCall& call, std::string_view name, bool 
     case Builtin::sh_flow: return flow_through_program(call);
     case Builtin::sh_stop: return stop_program(call);
     case Builtin::sh_lines: return lines_of_program(call);
+    case Builtin::sh_output: return output_of_program(call);
     case Builtin::sh_write: return write_to_program(call);
     case Builtin::sh_close: return close_program_input(call);
     case Builtin::sh_status: return status_of_program(call);
@@ -400,8 +401,9 @@ HostStatus FibrilHost::call_driver(HostCall& call, std::string_view name, bool m
     if (const std::string why = refusal_to_write(record_of(call.fibril)); !why.empty()) return call.raise(ErrorKind::store_error, why);
   Call question = question_of(call, name);
   question.view.may_be_stale = may_be_stale;
-  const bool has_secret_headers = name == "http.sendSecret";
-  for (std::uint32_t i = 0; i < call.arg_count - has_secret_headers; ++i) question.args.push_back(vm::read(call.types[i], call.args[i]));
+  const bool has_secret_headers = name == "http.sendSecret", runs_program = name.starts_with("sh.");
+  for (std::uint32_t i = 0; i < call.arg_count - has_secret_headers; ++i)
+    if (!runs_program || !is_program_options(call.types[i])) question.args.push_back(vm::read(call.types[i], call.args[i]));
   // A server refuses such an answer by itself, because an error here would end the fibril that serves the whole route.
   const bool is_answer = name.starts_with("net.repl") || name == "net.emit";
   for (const data::Datum& arg : question.args)
@@ -416,8 +418,12 @@ HostStatus FibrilHost::call_driver(HostCall& call, std::string_view name, bool m
     warn_if_not_compressed(call.fibril, vm::text_of(call.args[0]), vm::text_of(call.args[1]));
   if (name == "fs.watch") record_of(call.fibril).extra().has_watched = true;
   if (name.starts_with("stdin.")) processor_.say(record_of(call.fibril), {.kind = Event::Kind::pause});
-  if (name.starts_with("sh.")) question.program = program_options_of(call);
-  if (name.starts_with("sh.")) question.sandbox = sandbox_for_program(call);
+  if (runs_program) {
+    auto options = program_options_of(call);
+    if (!options) return call.raise(options.error().kind, options.error().message);
+    question.program = std::move(*options);
+    question.sandbox = sandbox_for_program(call);
+  }
   if (Sandbox* around = record_of(call.fibril).sandbox; around && driver->name() == "jam") question.sandbox = hold(*around);
   if (name == "net.bind") question.sandbox = hold(*static_cast<Sandbox*>(vm::as<vm::Handle>(call.args[2])->object));
   if (Journal* const journal = processor_.journal(); journal && is_write(name))

@@ -32,6 +32,11 @@ Answer answer_to(Processor& processor, FibrilRecord& fibril) {
   };
 }
 
+// Streams that are no longer referenced, as after `take`, must not count against the limit on running programs.
+void collect_dropped_programs(const ShDriver& driver, HostCall& call) {
+  if (driver.has_many_open()) vm::collect(vm::heap_of(call.fibril));
+}
+
 }  // namespace
 
 // What the fibril does not use any more is room for the program and for what that gives.
@@ -45,14 +50,18 @@ std::shared_ptr<Sandbox> FibrilHost::sandbox_for_program(HostCall& call) {
   return hold(*fibril.sandbox);
 }
 
-// args: command, jail. Result: the handle.
+// args: command, options, jail. Result: the handle.
 HostStatus FibrilHost::open_program(HostCall& call) {
   if (flush_first(call)) return HostStatus::blocked;
   auto& driver = static_cast<ShDriver&>(*node_of(record_of(call.fibril)).driver("sh"));
-  ShCommand command{std::string(vm::text_of(call.args[0])), call.args[1] != 0, program_options_of(call)};
+  auto options = program_options_of(call);
+  if (!options) return call.raise(options.error().kind, options.error().message);
+  collect_dropped_programs(driver, call);
+  ShCommand command{std::string(vm::text_of(call.args[0])), call.args[2] != 0, std::move(*options)};
   std::shared_ptr<Sandbox> sandbox = sandbox_for_program(call);
   auto pending = processor_.open_call(record_of(call.fibril), FibrilState::calling);
   driver.open(std::move(command), std::move(sandbox), [pending](std::expected<std::shared_ptr<OpenProgram>, Failure> opened) {
+    if (opened && (*opened)->options().is_stream) (*opened)->collect_errors();
     pending->processor->deliver([pending, opened = std::move(opened)] {
       if (!opened) return pending->processor->on_reply(*pending, std::unexpected(opened.error()));
       auto* hold = new ProgramHold(*opened);
@@ -67,7 +76,6 @@ HostStatus FibrilHost::open_program(HostCall& call) {
 void show_errors(Processor& processor, const FibrilRecord& fibril, std::string text) {
   if (is_muted(fibril)) return;
   if (fibril.sandbox && fibril.sandbox->try_charge(Resource::output, static_cast<std::int64_t>(text.size()), nullptr)) return;
-  if (!text.ends_with('\n')) text += '\n';
   processor.say(fibril, {.kind = Event::Kind::note, .text = std::move(text)});
 }
 
@@ -76,15 +84,18 @@ void show_errors(vm::Fibril& vm, std::string_view text) {
   show_errors(*this_driver_thread.processor, record_of(vm), std::string(text));
 }
 
-// args: stream of text, command, jail. Result: a stream.
+// args: stream of text, command, options, jail. Result: a stream.
 HostStatus FibrilHost::flow_through_program(HostCall& call) {
   if (flush_first(call)) return HostStatus::blocked;
   words::TextStream* const stream = words::TextStream::behind(call.args[0]);
   if (!stream) return call.raise(ErrorKind::type_error, "sh: this is not a stream of strings");
   if (!stream->can_use()) return call.raise(ErrorKind::value_error, "this stream was used before: a stream can be used only once");
   auto& driver = static_cast<ShDriver&>(*node_of(record_of(call.fibril)).driver("sh"));
+  auto options = program_options_of(call);
+  if (!options) return call.raise(options.error().kind, options.error().message);
+  collect_dropped_programs(driver, call);
   auto input = std::make_shared<ProgramFlow::Input>(stream->stages(), stream->is_plain_text(), stream->hand_on());
-  ShCommand command{std::string(vm::text_of(call.args[1])), call.args[2] != 0, program_options_of(call)};
+  ShCommand command{std::string(vm::text_of(call.args[1])), call.args[3] != 0, std::move(*options)};
   command.options.is_stream = true;
   std::shared_ptr<Sandbox> sandbox = sandbox_for_program(call);
   auto pending = processor_.open_call(record_of(call.fibril), FibrilState::calling);
@@ -103,9 +114,16 @@ HostStatus FibrilHost::flow_through_program(HostCall& call) {
   return HostStatus::blocked;
 }
 
+HostStatus output_of_program(HostCall& call) {
+  auto* const flow = new ProgramFlow(program_of(call).shared_from_this(), {{}, true, words::ChunkReader(nullptr)}, make_wake, refusal_to_read, show_errors);
+  *call.result = vm::make_handle(vm::heap_of(call.fibril), flow);
+  return HostStatus::done;
+}
+
+// args: handle, and optionally a signal.
 HostStatus FibrilHost::stop_program(HostCall& call) {
   if (flush_first(call)) return HostStatus::blocked;
-  handle_of(call).stop(SIGKILL);
+  handle_of(call).stop(call.arg_count > 1 ? static_cast<int>(call.args[1]) : SIGKILL);
   *call.result = 0;
   return HostStatus::done;
 }

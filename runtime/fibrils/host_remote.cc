@@ -117,14 +117,13 @@ vm::HostStatus start_remote_call(vm::HostCall& call, CallKind kind) {
                                                   ": the function uses a channel, a stream, a sandbox or a secret of "
                                                   "the shell, which cannot leave this node");
   if (!state || !handles.empty())
-    return call.raise(
-        ErrorKind::value_error,
-        "on " + wanted +
-            ": a stage of this flow holds a channel, a sandbox or a secret, which cannot leave this node: "
-            "assign the flow to a name before that stage");
+    return call.raise(ErrorKind::value_error, "on " + wanted +
+                                                  ": an argument or a stage of this flow holds a channel, a sandbox or "
+                                                  "a secret, which cannot leave this node: "
+                                                  "for a stage, assign the flow to a name before that stage");
   RemoteCalls& calls = *node.remote_calls();
   const std::string name = calls.choose_node(*candidates);
-  const bool has_input = kind == CallKind::library && call.args[3] != 0;
+  const bool has_input = call.arg_count > 3 && call.args[3] != 0;
   const auto id = calls.start(name, {fibril.part->session->id(), std::move(*state),
                                      std::chrono::nanoseconds(call.args[2]), has_input, kind, fibril.cell});
   *call.result = vm::make_handle(vm::heap_of(call.fibril), new RemoteCallHandle(calls, id, name));

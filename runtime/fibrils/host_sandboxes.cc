@@ -32,7 +32,8 @@ std::string_view capability_of(std::string_view operation) {
 
 // Whose last argument says whether in a jail.
 bool starts_program(std::string_view operation) {
-  return operation == "sh.text" || operation == "sh.run" || operation == "sh.runFor" || operation == "sh.start" || operation == "sh.flow";
+  return operation == "sh.text" || operation == "sh.run" || operation == "sh.runWith" || operation == "sh.runFor" ||
+         operation == "sh.start" || operation == "sh.flow";
 }
 
 std::vector<std::string> names_in(std::string_view listed) {
@@ -75,6 +76,7 @@ constexpr std::pair<std::string_view, std::string_view> bypasses[] = {
     {"host.filesOf", "host.files"}, {"host.writePart", "host.write"}, {"host.save", "host.write"}, {"stored.save", "stored.write"},
     {"fs.delete", "fs.put"},   {"fs.delete", "fs.invoke"}, {"fs.deleteIf", "fs.put"},     {"fs.deleteIf", "fs.invoke"}, {"fs.deleteIf", "fs.delete"},
     {"fs.putIf", "fs.put"},    {"fs.invokeIf", "fs.invoke"}, {"fs.count", "fs.search"},   {"fs.version", "fs.get"},
+    {"sh.runWith", "sh.run"},
     {"sh.runFor", "sh.run"},   {"sh.runFor", "sh.text"}, {"http.files", "http.req"}, {"http.files", "http.send"},
     {"fs.history", "fs.get"},  {"fs.history", "fs.search"}, {"fs.watch", "fs.get"},       {"fs.watch", "fs.search"},    {"fs.labeled", "fs.search"},
     {"fs.merge", "fs.put"},    {"fs.merge", "fs.invoke"}, {"fs.merge", "fs.delete"},      {"fs.alterSpace", "fs.addSpace"}, {"fs.alterSpace", "fs.put"},
@@ -88,6 +90,7 @@ constexpr std::pair<std::string_view, std::string_view> bypasses[] = {
 
 std::string why_not_hooked(std::string_view operation) {
   if (operation == "http.sendSecret") return "which cannot be given a request that carries a secret";
+  if (operation == "sh.runWith") return "which cannot be given `env:`, `dir:` or `ok:`";
   if (operation.starts_with("host.secret")) return "but none for `sys" + std::string(operation.substr(operation.find('.'))) + "`";
   return "but none for `" + std::string(operation == "fs.begin" ? "fs.atomic" : operation) + "`";
 }

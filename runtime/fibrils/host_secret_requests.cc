@@ -1,4 +1,5 @@
-// Secrets as headers of HTTP requests. Whether one may be sent depends only on its permissions, and never on its value.
+// Secrets as headers of HTTP requests, and as environment variables of programs. Whether one may be sent depends only
+// on its permissions, and never on its value.
 #include <algorithm>
 
 #include "kernel/base/utf8.h"
@@ -6,6 +7,7 @@
 #include "kernel/vm/held.h"
 #include "kernel/vm/map_ops.h"
 #include "runtime/drivers/http/http_message.h"
+#include "runtime/drivers/sh/program_environment.h"
 #include "runtime/fibrils/fibril_record.h"
 #include "runtime/fibrils/host_secrets.h"
 #include "runtime/sandbox/attenuation.h"
@@ -25,7 +27,8 @@ std::string text_in(const SealedValue& value) {
 std::function<bool(const Url&)> addresses_for(const Secret& secret, std::string_view header) {
   std::vector<std::string> addresses;
   for (Secret::Permission& permission : secret.permissions())
-    if (words::lower(permission.header) == words::lower(header)) addresses.push_back(std::move(permission.address));
+    if (permission.variable.empty() && words::lower(permission.header) == words::lower(header))
+      addresses.push_back(std::move(permission.address));
   return [addresses = std::move(addresses)](const Url& url) {
     return is_private_connection(url) && std::ranges::any_of(addresses, [&](const std::string& address) {
              const auto whole = parse_request_url(address);
@@ -36,8 +39,9 @@ std::function<bool(const Url&)> addresses_for(const Secret& secret, std::string_
 
 std::string refusal_to_send(const Secret& secret, std::string_view header, const Url& url) {
   std::string allowed;
-  for (const auto& [address, name] : secret.permissions())
-    allowed.append(allowed.empty() ? "to " : ", or to ").append(address).append(", as ").append(name);
+  for (const auto& [address, name, variable] : secret.permissions())
+    if (variable.empty())
+      allowed.append(allowed.empty() ? "to " : ", or to ").append(address).append(", as ").append(name);
   if (allowed.empty())
     return "the secret " + secret.name() +
            " may not be sent: its owner can allow that with `.allow(address, header: \"" +
@@ -62,6 +66,20 @@ std::string fault_of_permission(const Secret::Permission& permission) {
 bool is_valid_header_value(const SealedValue& value) {
   const std::string text = text_in(value);
   return text.size() <= secret_header_bytes_max && HttpRequest{.headers = {{"a", text}}}.fault(false).empty();
+}
+
+bool is_valid_variable_value(const SealedValue& value) { return is_variable_value(text_in(value)); }
+
+std::expected<std::string, Failure> secret_variable_of(const vm::HostCall& call, std::string_view name,
+                                                       const Secret& secret) {
+  if (secret.step().kind == Secret::Kind::stale) return std::unexpected(stale_secret(secret));
+  if (std::ranges::count(secret.permissions(), name, &Secret::Permission::variable) == 0)
+    return std::unexpected(Failure{
+        ErrorKind::denied, "the secret " + secret.name() +
+                               " may not be passed to a program: its owner can allow that with `.allow(env: \"" +
+                               std::string(name) + "\")`, after the last `map`"});
+  log_reveal(record_of(call.fibril), secret, "passed to a program as " + std::string(name));
+  return text_in(*secret.outcome()->value);
 }
 
 std::expected<std::vector<SecretHeader>, Failure> secret_headers_of(const vm::HostCall& call) {

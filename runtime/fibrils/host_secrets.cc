@@ -4,6 +4,7 @@
 #include <algorithm>
 
 #include "kernel/vm/held.h"
+#include "runtime/drivers/sh/program_environment.h"
 #include "runtime/fibrils/callback.h"
 #include "runtime/fibrils/fibril_spans.h"
 #include "runtime/fibrils/new_fibril.h"
@@ -144,14 +145,23 @@ HostStatus reveal_secret(Processor& here, HostCall& call) {
 
 // The value is computed now, so that whoever makes a request never waits for a function or sees its error.
 HostStatus allow_secret(Processor& here, HostCall& call) {
-  Secret::Permission permission{std::string(vm::text_of(call.args[1])), std::string(vm::text_of(call.args[2]))};
+  const bool is_for_programs = call.arg_count == 2;
+  const std::string subject(vm::text_of(call.args[1]));
+  auto permission = is_for_programs ? Secret::Permission{.variable = subject}
+                                    : Secret::Permission{subject, std::string(vm::text_of(call.args[2]))};
   const auto begin = [&]() -> std::expected<SealedLimits, std::string> {
-    if (std::string fault = fault_of_permission(permission); !fault.empty()) return std::unexpected(std::move(fault));
+    if (is_for_programs && !is_variable_name(subject))
+      return std::unexpected(about_variable_name(subject) + "; an address also needs `header:`");
+    if (std::string fault = is_for_programs ? "" : fault_of_permission(permission); !fault.empty())
+      return std::unexpected(std::move(fault));
     return SealedLimits();
   };
   return compute_secret(here, call, "allow", begin, [&](const SealedValue& value) {
     Secret& secret = secret_behind(call.args[0]);
-    if (!is_valid_header_value(value))
+    if (is_for_programs && !is_valid_variable_value(value))
+      return call.raise(ErrorKind::value_error, "allow: the secret " + secret.name() +
+                                                    " contains a NUL byte, or is too long for an environment variable");
+    if (!is_for_programs && !is_valid_header_value(value))
       return call.raise(ErrorKind::value_error,
                         "allow: the secret " + secret.name() +
                             " is longer than 8 KiB, or contains a line break or a control character; `.map(trim)` "

@@ -23,6 +23,10 @@ vm::HostStatus seal_secret(Processor& here, vm::HostCall& call, std::string_view
 std::string fault_of_permission(const Secret::Permission& permission);
 // Returns whether an allowed secret's value can be the value of a header.
 bool is_valid_header_value(const SealedValue& value);
+bool is_valid_variable_value(const SealedValue& value);
+// Returns the value for a program's environment variable if that is allowed, and adds it to the log.
+std::expected<std::string, Failure> secret_variable_of(const vm::HostCall& call, std::string_view name,
+                                                       const Secret& secret);
 // Returns the headers for `http.sendSecret` if all are allowed, and adds them to the log.
 std::expected<std::vector<SecretHeader>, Failure> secret_headers_of(const vm::HostCall& call);
 

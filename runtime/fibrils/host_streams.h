@@ -5,6 +5,7 @@
 #include <string>
 #include <string_view>
 
+#include "kernel/vm/host.h"
 #include "kernel/vm/native.h"
 
 namespace m31::runtime {
@@ -22,5 +23,7 @@ void warn_if_not_compressed(vm::Fibril& vm, std::string_view path, std::string_v
 // Shows what a program wrote to standard error, unless the fibril's sandbox may not print that much.
 void show_errors(vm::Fibril& vm, std::string_view text);
 void show_errors(Processor& processor, const FibrilRecord& fibril, std::string text);
+// args: the handle of a program. Returns the stream of its output, while another fibril writes its input.
+vm::HostStatus output_of_program(vm::HostCall& call);
 
 }  // namespace m31::runtime

@@ -8,6 +8,8 @@
 
 namespace m31::runtime {
 
-ProgramOptions program_options_of(const vm::HostCall& call);
+// The options are optional, and come before the last argument.
+bool is_program_options(const types::Type* argument);
+std::expected<ProgramOptions, Failure> program_options_of(const vm::HostCall& call);
 
 }  // namespace m31::runtime

@@ -14,7 +14,9 @@
 #include <charconv>
 #include <csignal>
 #include <cstdint>
+#include <string>
 #include <string_view>
+#include <vector>
 
 #include "runtime/jail/apparmor_profile.h"
 #include "runtime/jail/jail_report.h"
@@ -100,8 +102,17 @@ class UseReports {
   }
 }
 
+void set_program_variables() {
+  const std::string_view prefix = jail_variable_prefix;
+  std::vector<char*> settings;
+  for (char** each = environ; *each; ++each)
+    if (std::string_view(*each).starts_with(prefix)) settings.push_back(*each);
+  for (const std::string_view each : settings) unsetenv(std::string(each.substr(0, each.find('='))).c_str());
+  for (char* const each : settings) putenv(each + prefix.size());
+}
+
 // Process 1. `lifeline` ends with the process outside, should that be gone already. `memory_bytes`: that the programs may take; 0: not measured.
-[[noreturn]] void keep_jail(const char* command, std::uint64_t memory_bytes, int lifeline) {
+[[noreturn]] void keep_jail(const char* command, const char* folder, std::uint64_t memory_bytes, int lifeline) {
   prctl(PR_SET_PDEATHSIG, SIGKILL);
   pollfd parent{lifeline, 0, 0};
   if (poll(&parent, 1, 0) != 0) _exit(1);
@@ -111,12 +122,15 @@ class UseReports {
   if (auto trouble = confine_jail(memory_bytes)) give_up(*trouble);
   // Who could trace this process could say what it liked to whoever waits outside.
   prctl(PR_SET_DUMPABLE, 0);
+  // Before the confinement, a folder in /proc or /dev would be the one of the machine.
+  if (*folder && chdir(folder) != 0) give_up({jail_step_folder, errno});
   report(JailVerdict::running, 0);
   const pid_t program = fork();
   if (program < 0) give_up({"start a process", errno});
   if (program == 0) {
     const sigset_t signals = awaited_signals();
     sigprocmask(SIG_UNBLOCK, &signals, nullptr);
+    set_program_variables();
     execl("/bin/sh", "sh", "-c", command, static_cast<char*>(nullptr));
     _exit(127);
   }
@@ -144,7 +158,7 @@ int main(int argc, char** argv) {
   if ((argc == 2 || argc == 3) && std::string_view(argv[1]) == "--apparmor-profile") return print_apparmor_profile(argv[2]);
   int parent_pid = 0;
   std::uint64_t memory_bytes = 0;
-  if (argc != 4 || !read_number(argv[1], parent_pid) || !read_number(argv[2], memory_bytes) || fcntl(jail_report_fd, F_SETFD, FD_CLOEXEC) != 0) {
+  if (argc != 5 || !read_number(argv[1], parent_pid) || !read_number(argv[2], memory_bytes) || fcntl(jail_report_fd, F_SETFD, FD_CLOEXEC) != 0) {
     std::fputs("m31-jail is started by m31 to run programs for `sh`; it is not meant to be run directly\n", stderr);
     return 2;
   }
@@ -159,7 +173,7 @@ int main(int argc, char** argv) {
   if (jail < 0) give_up({"start a process", errno});
   if (jail == 0) {
     close(lifeline[1]);
-    keep_jail(argv[3], memory_bytes, lifeline[0]);
+    keep_jail(argv[3], argv[4], memory_bytes, lifeline[0]);
   }
   for (int fd : {0, 1, 2, jail_report_fd}) close(fd);
   while (waitpid(jail, nullptr, WNOHANG) == 0) pass_signal_on(jail, nullptr);

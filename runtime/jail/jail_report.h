@@ -8,8 +8,8 @@
 //
 // No `ended`: the jail was killed from outside.
 //
-// It is started as `m31-jail PARENT MEMORY COMMAND`: the process that starts it, how many bytes the programs may take together (0: nobody asks,
-// and nothing is measured), and what /bin/sh is to run.
+// It is started as `m31-jail PARENT MEMORY COMMAND FOLDER`: the process that starts it, how many bytes the programs may take together (0: nobody asks,
+// and nothing is measured), what /bin/sh is to run, and in which folder (empty: the present one).
 #pragma once
 
 #include <cstddef>
@@ -22,9 +22,12 @@ inline constexpr std::size_t jail_report_bytes_max = 512;
 inline constexpr std::uint64_t jail_memory_unlimited = std::uint64_t{1} << 40;   // only the processor time matters
 // Where programs in a jail may write; TMPDIR says so.
 inline constexpr const char* jail_scratch = "/dev/shm";
-// The text of no_jail for two steps whose failures have causes of their own.
+// The text of no_jail for the steps whose failures have causes of their own.
 inline constexpr const char* jail_step_namespaces = "create namespaces";
 inline constexpr const char* jail_step_proc = "mount /proc";
+inline constexpr const char* jail_step_folder = "enter its folder";
+// The variables of `env:` have this prefix until the jail is complete. Otherwise LD_PRELOAD could run code outside of it.
+inline constexpr const char* jail_variable_prefix = "M31_JAILED_";
 
 enum class JailVerdict : std::uint32_t { running = 1, ended = 2, no_jail = 3, used = 4 };
 

@@ -30,6 +30,8 @@ std::string described_function(const Secret::Step& step) {
 
 std::string described_step(const Secret::Step& step) {
   if (step.kind == Secret::Kind::map) return described_function(step);
+  if (!step.permission.variable.empty())
+    return fmt::format("allow programs as {} at {}", step.permission.variable, step.place);
   if (step.kind == Secret::Kind::allow)
     return fmt::format("allow {} as {} at {}", step.permission.address, step.permission.header, step.place);
   return (step.kind == Secret::Kind::zip ? "zip at " : "error at ") + step.place;

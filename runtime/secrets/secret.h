@@ -31,6 +31,7 @@ class Secret final : public vm::HostObject {
   using Labels = std::vector<std::pair<std::string, std::string>>;
   struct Permission {
     std::string address, header;
+    std::string variable;  // If it is not empty, this is for the environment of programs, and the others are empty.
   };
   struct Step {
     Kind kind = Kind::origin;

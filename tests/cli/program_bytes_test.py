@@ -23,7 +23,7 @@ PROGRAMS = [
     "tac",
     "dd bs=777 2>/dev/null",
 ]
-STAGES = ['sh("{}", jail: False)']
+STAGES = ['sh("{}", jail: False)', 'sh.lines("{}", jail: False, timeout: 1h)']
 # Each sink leaves the bytes in the file `out` or on standard output.
 SINKS = [
     "{}",

@@ -18,7 +18,12 @@ CALLS = [
     "[1] | parallel(n => sh(@))",
     'sh.each(@, on: "here")',
 ]
-STREAMS = ["stdin | sh(@)", "s = stdin | sh(@)\nfor line in s: print(line)"]
+STREAMS = [
+    "sh.lines(@)",
+    "1..3 | sh.lines(@)",
+    "stdin | sh(@)",
+    "s = stdin | sh(@)\nfor line in s: print(line)",
+]
 AWAIT_START = 'while not host.exists("pid"): sys.sleep(5ms)\n'
 
 

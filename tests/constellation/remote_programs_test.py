@@ -4,6 +4,7 @@ import unittest
 
 import agents
 import observer
+import program_lines
 import shell
 
 CALLS = [
@@ -12,10 +13,14 @@ CALLS = [
     'p = sh.start(@, on: "b")\np.status.recv()',
     'sys.on("b", () => sh(@))',
 ]
-STREAMS = ["sh.follow(@)"]
+STREAMS = ['sh.lines(@, on: "b")', "sh.follow(@)"]
 
 
-class RemotePrograms(observer.Observing, agents.AgentTest):
+class RemotePrograms(
+    observer.Observing, program_lines.ProgramLines, agents.AgentTest
+):
+    where = 'jail: False, on: "b"'
+
     def setUp(self):
         super().setUp()
         self.agent(
@@ -30,6 +35,26 @@ class RemotePrograms(observer.Observing, agents.AgentTest):
 
     def test_a_program_observes_what_it_does_under_bash(self):
         self.compare_with_bash(CALLS, STREAMS)
+
+    def test_options_on_each_node(self):
+        arguments = '"echo $WHO$A; exit 1", jail: False, env: {A: 1}, ok: [1]'
+        self.assert_prints(
+            f"sh.each({arguments}) | map(r => r.state + r.output)", "okb1"
+        )
+        self.assertEqual(
+            self.code(f"sh.follow({arguments}) | map(.line)").text, "b1\n"
+        )
+
+    def test_a_secret_does_not_leave_its_node(self):
+        for function in "sh", "sh.lines":
+            self.assert_fails(
+                self.code(
+                    function
+                    + '("true", on: "b", env: {T:'
+                    ' sys.secretEnv("HOME").allow(env: "T")})'
+                ),
+                "cannot leave this node",
+            )
 
     def test_a_second_ctrl_c_kills_it(self):
         self.check_second_ctrl_c('sh(@, on: "b")')

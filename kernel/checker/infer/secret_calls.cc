@@ -55,6 +55,7 @@ Expr* check_way_out(Inference& in, const WayOut& way, const Match& match, std::v
                                        R"x(.map(k => "Bearer " + k).allow(address, header: name)`, and pass that)x"
                                  : advice_for_secret(in, {part}));
     }
+    if (match.def->params[i].name == "env") continue;  // The runtime checks whether the owner has allowed it.
     if (is_headers) {
       const Type* const type = in.vars.zonk(arg.value->type);
       may_send_secret = holds_secret(type) || Inference::holds_any(type) || type->kind == TypeKind::any;

@@ -117,7 +117,8 @@ Expr* Inference::spawn_call(const Node& callee, std::vector<Arg> args, const Nod
 }
 
 Expr* Inference::infer_spawn(const Node& node) {
-  if (!use_capability("sys", {node.span.begin, node.span.begin + 5})) return poison(node.span);
+  // The library uses this form where it can do without a fibril, so there the capability is only checked at run time.
+  if (!context.module->is_library && !use_capability("sys", {node.span.begin, node.span.begin + 5})) return poison(node.span);
   std::vector<Arg> args = args_of(node[0], 1);
   const auto on = std::ranges::find(args, "on", &Arg::name);
   // A function that has a parameter `on` gets it.

@@ -47,10 +47,10 @@ bool may_be_program_output(Inference& in, const Expr& value) {
   if (value.op == Op::block && !value.kids.empty()) return may_be_program_output(in, *value.kids.back());
   const Type* const type = in.vars.resolve(value.type);
   const std::string_view callee = library_callee(value);
-  if (type->kind == TypeKind::string) return callee == "sh" || (value.op == Op::host && value.text == "sh.text");
+  if (type->kind == TypeKind::string) return callee == "sh";
   // Other streams go straight to `printLines`, so that their flows can be split.
-  const bool is_other = value.op == Op::native || (value.op == Op::host && value.text != "sh.flow") ||
-                        (!callee.empty() && callee != "sh" && callee != "lines");
+  const bool is_other =
+      value.op == Op::native || value.op == Op::host || (!callee.empty() && callee != "sh" && callee != "sh.lines");
   return type->kind == TypeKind::stream && in.vars.resolve(type->args[0])->kind == TypeKind::string && !is_other;
 }
 

@@ -25,4 +25,19 @@ class ProgramOutput : public vm::ChunkSource {
   std::atomic<std::uint32_t> count_{1};
 };
 
+// This is output that a function of the library passes on in parts, for example from another node.
+class RelayedOutput final : public ProgramOutput {
+ public:
+  explicit RelayedOutput(vm::ChunkSource& parts) : parts_(parts) { parts_.retain(); }
+  std::string plan() const override { return "the output of a program, as it arrives"; }
+  State poll(vm::Fibril& fibril) override { return parts_.poll(fibril); }
+  data::Text take() override { return parts_.take(); }
+  vm::SourceFailure failure() const override { return parts_.failure(); }
+
+ private:
+  ~RelayedOutput() override { parts_.drop(); }
+
+  vm::ChunkSource& parts_;
+};
+
 }  // namespace m31::words

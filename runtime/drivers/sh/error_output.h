@@ -1,5 +1,5 @@
-// ErrorOutput: what a program has written to standard error. It is shown when the program succeeds, and its end is part
-// of the ShellError when the program fails.
+// ErrorOutput: what a program has written to standard error. It is shown as it arrives or when the program succeeds,
+// and its end is part of the ShellError when the program fails.
 #pragma once
 
 #include <cstddef>
@@ -14,12 +14,14 @@ class ErrorOutput {
 
   void append(std::string_view more);
   std::string last(std::size_t bytes) const;
-  // Returns all of it, or its end after a notice if it is longer than shown_bytes_max.
-  std::string shown() const;
+  std::size_t unshown_bytes() const { return unshown_bytes_; }
+  // Returns what has not been taken yet, or its end after a notice if it is longer than shown_bytes_max.
+  std::string take();
+  std::string take_rest();  // It also ends the last line.
 
  private:
   std::string kept_;
-  std::size_t total_bytes_ = 0;
+  std::size_t unshown_bytes_ = 0;
 };
 
 }  // namespace m31::runtime

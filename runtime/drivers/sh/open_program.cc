@@ -34,14 +34,25 @@ void OpenProgram::keep(std::function<void()> on_end) {
     self->program_->output.reset();
     self->program_->errors.reset();
     self->is_ended_ = true;
-    if (status) self->status_ = data::Datum::of_int(exit_status_of(self->wait_status_ = *status));
-    else self->status_ = std::unexpected(status.error());
+    self->status_ = self->checked_status(status);
     for (Answer& then : std::exchange(self->ask_status_, {})) then(self->status_);
     self->tell_verdict();
     // Others that it started may hold its pipes, for as long as they like.
     fibril.sleep_until(deadline_after(left_behind_lasts));
     self->cut_pipes();
   });
+}
+
+Reply OpenProgram::checked_status(const std::expected<int, Failure>& wait_status) {
+  if (!wait_status) return std::unexpected(wait_status.error());
+  if (program_->is_late()) {
+    const std::string limit = data::show(types::basic(types::TypeKind::duration), data::Datum::of_int(options().time_limit.count()));
+    return std::unexpected(Failure{ErrorKind::timeout, "`" + shown_command(command_.text) + "` did not end within " + limit + ", and was stopped"});
+  }
+  const int status = exit_status_of(wait_status_ = *wait_status);
+  // For a stream, the verdict reports a wrong status together with the standard error.
+  if (options().ok_statuses && !options().is_stream && !was_stopped_ && !options().is_ok(status)) return std::unexpected(shell_failure(command_, wait_status_, ""));
+  return data::Datum::of_int(status);
 }
 
 void OpenProgram::clean_up(NativeFibril& keeper) {
@@ -106,9 +117,34 @@ void OpenProgram::read_errors(NativeFibril& self) {
   char bytes[4096];
   while (self.await_fd(errors.get(), EPOLLIN) != Wake::cancelled) {
     const ssize_t got = ::read(errors.get(), bytes, sizeof bytes);
-    if (got > 0) said_.append({bytes, static_cast<std::size_t>(got)});
     if (got == 0 || (got < 0 && errno != EAGAIN && errno != EINTR)) return;
+    // The program waits while the reader of its stream is behind.
+    for (bool has_room = got < 0 || add_errors({bytes, static_cast<std::size_t>(got)}); !has_room && !is_ended_ && !self.cancelled(); has_room = add_errors({}))
+      self.sleep_until(deadline_after(std::chrono::milliseconds(10)));
   }
+}
+
+// Returns whether there is room for more.
+bool OpenProgram::add_errors(std::string_view text) {
+  std::unique_lock lock(mutex_);
+  said_.append(text);
+  const bool has_room = !options().has_live_errors || said_.unshown_bytes() < ErrorOutput::shown_bytes_max / 2;
+  const std::function<void()> wake = std::exchange(on_errors_, nullptr);
+  lock.unlock();
+  if (wake) wake();
+  return has_room;
+}
+
+std::string OpenProgram::take_errors(bool is_last) {
+  const std::lock_guard lock(mutex_);
+  return is_last ? said_.take_rest() : said_.take();
+}
+
+void OpenProgram::on_next_errors(std::function<void()> wake) {
+  std::unique_lock lock(mutex_);
+  if (said_.unshown_bytes() == 0) return void(on_errors_ = std::move(wake));
+  lock.unlock();
+  wake();
 }
 
 void OpenProgram::await_verdict(Answer then) {
@@ -121,10 +157,10 @@ void OpenProgram::await_verdict(Answer then) {
 
 void OpenProgram::tell_verdict() {
   if (!is_ended_ || collects_errors_) return;
-  Reply verdict = data::Datum::of_text(std::string_view(said_.shown()));
+  Reply verdict;
   if (!status_) verdict = status_;
   else if (was_stopped_) verdict = std::unexpected(stopped_failure(command_.text));
-  else if (status_->integer != 0) verdict = std::unexpected(shell_failure(command_, wait_status_, said_.last(tail_bytes_max)));
+  else if (!options().is_ok(exit_status_of(wait_status_))) verdict = std::unexpected(shell_failure(command_, wait_status_, said_.last(tail_bytes_max)));
   for (Answer& then : std::exchange(ask_verdict_, {})) then(verdict);
 }
 

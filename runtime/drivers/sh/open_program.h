@@ -33,12 +33,15 @@ class OpenProgram : public std::enable_shared_from_this<OpenProgram> {
 
   // I/O thread, once: reads its standard error and keeps the last of it, for the verdict. Then read_output(true, ..) gives nothing.
   void collect_errors();
+  // Returns what has been collected since the last call. With `is_last`, it also ends the last line.
+  std::string take_errors(bool is_last);
+  void on_next_errors(std::function<void()> wake);       // It is called once, as soon as there is something to take.
 
   // Answered once all of it has been taken; Closed when it reads no more. `then` comes on the I/O thread.
   void write(data::Text text, Answer then);
   void close_input();                                    // behind what was written
   void await_status(Answer then);                        // its exit status; Denied when it got no jail
-  void await_verdict(Answer then);                       // its standard error, or ShellError. REQUIRES: collect_errors
+  void await_verdict(Answer then);                       // nothing, or ShellError. REQUIRES: collect_errors
   // What it writes, as a source with one count; null when that was taken before. It ends with the program, or a moment later.
   FlowSource* read_output(bool errors, MakeWake make_wake, Refusal refusal);
   Fd take_pipe(bool errors);                             // our end, once; then none
@@ -47,6 +50,7 @@ class OpenProgram : public std::enable_shared_from_this<OpenProgram> {
   // Returns whether it was stopped before it ended. Some of its output may then have been dropped.
   bool was_stopped() const { return was_stopped_; }
   const std::string& command() const { return command_.text; }
+  const ProgramOptions& options() const { return command_.options; }
   std::uint64_t number() const { return number_; }       // only told apart
 
  private:
@@ -59,13 +63,17 @@ class OpenProgram : public std::enable_shared_from_this<OpenProgram> {
   void serve_writes(NativeFibril& self);
   Reply put(NativeFibril& self, std::string_view text);
   void read_errors(NativeFibril& self);
+  bool add_errors(std::string_view text);
+  Reply checked_status(const std::expected<int, Failure>& wait_status);
   void tell_verdict();
 
   IoThread& io_;
   const ShCommand command_;
   const std::uint64_t number_;
-  std::mutex mutex_;                                     // guards the next two
+  std::mutex mutex_;                                     // guards the next three lines
   Fd output_, errors_;
+  ErrorOutput said_;
+  std::function<void()> on_errors_;
   std::atomic<bool> was_stopped_{false};
   // I/O thread only:
   std::unique_ptr<ShProgram> program_;
@@ -77,7 +85,6 @@ class OpenProgram : public std::enable_shared_from_this<OpenProgram> {
   bool is_ended_ = false, collects_errors_ = false;
   Reply status_;
   int wait_status_ = 0;
-  ErrorOutput said_;
   std::vector<Answer> ask_status_, ask_verdict_;
 };
 

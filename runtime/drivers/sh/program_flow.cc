@@ -34,6 +34,7 @@ ProgramFlow::ProgramFlow(std::shared_ptr<OpenProgram> program, Input input, Make
     : hold_(new ProgramHold(program)), output_(program->read_output(false, make_wake, refusal)), input_(std::move(input.reader), std::move(input.stages)),
       make_wake_(std::move(make_wake)), show_errors_(show_errors), plan_(plan_through(*program, input_.source())), shared_(std::make_shared<Shared>()) {
   input_.set_plain_text(input.is_plain_text);
+  input_has_ended_ = !input_.source();
 }
 
 ProgramFlow::~ProgramFlow() {
@@ -48,6 +49,21 @@ vm::SourceFailure ProgramFlow::failure() const {
 }
 
 vm::ChunkSource::State ProgramFlow::poll(vm::Fibril& fibril) {
+  const bool is_live = hold_->program().options().has_live_errors;
+  if (is_live) show_errors(fibril, false);
+  const State state = poll_output(fibril);
+  if (state == State::end || (is_live && state == State::failed)) show_errors(fibril, true);
+  if (is_live && state == State::wait) hold_->program().on_next_errors(make_wake_(fibril));
+  return state;
+}
+
+void ProgramFlow::show_errors(vm::Fibril& fibril, bool is_last) {
+  if (has_shown_all_errors_) return;
+  has_shown_all_errors_ = is_last;
+  if (const std::string errors = hold_->program().take_errors(is_last); !errors.empty()) show_errors_(fibril, errors);
+}
+
+vm::ChunkSource::State ProgramFlow::poll_output(vm::Fibril& fibril) {
   if (input_has_failed_) return State::failed;
   if (hold_->program().was_stopped()) {
     failure_ = stopped_failure(hold_->program().command());
@@ -134,12 +150,7 @@ vm::ChunkSource::State ProgramFlow::look_at_end(vm::Fibril& fibril) {
     feed(fibril);
     return State::wait;
   }
-  if (*shared_->verdict) {
-    const data::Text errors = std::exchange(shared_->verdict->value().text, {});
-    lock.unlock();
-    if (!errors.view().empty()) show_errors_(fibril, errors.view());
-    return State::end;
-  }
+  if (*shared_->verdict) return State::end;
   failure_ = shared_->verdict->error();
   return State::failed;
 }

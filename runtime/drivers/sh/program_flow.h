@@ -22,7 +22,7 @@ class ProgramFlow final : public words::ProgramOutput {
   struct Input {
     std::vector<words::Stage> stages;
     bool is_plain_text;
-    words::ChunkReader reader;
+    words::ChunkReader reader;                           // It has no source if somebody else writes the input.
   };
   using ShowErrors = void (*)(vm::Fibril& reader, std::string_view standard_error);
   // `make_wake` gives the same waiting call again, as long as the fibril has not been woken: there is more than one thing to wait for.
@@ -38,6 +38,8 @@ class ProgramFlow final : public words::ProgramOutput {
  private:
   struct Shared;                                         // with the I/O thread
   ~ProgramFlow() override;
+  State poll_output(vm::Fibril& fibril);
+  void show_errors(vm::Fibril& fibril, bool is_last);
   void feed(vm::Fibril& fibril);
   words::TextStream::Pull pull_some(vm::Fibril& fibril, data::Text& some);
   void hand_on(data::Text text);
@@ -50,7 +52,7 @@ class ProgramFlow final : public words::ProgramOutput {
   const ShowErrors show_errors_;
   const std::string plan_;
   const std::shared_ptr<Shared> shared_;
-  bool input_has_ended_ = false, input_has_failed_ = false, asked_for_end_ = false;
+  bool input_has_ended_ = false, input_has_failed_ = false, asked_for_end_ = false, has_shown_all_errors_ = false;
   std::optional<Failure> failure_;                       // of the program
 };
 

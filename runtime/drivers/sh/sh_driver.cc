@@ -42,7 +42,6 @@ struct ShDriver::Run {
   std::string said;                // all of its standard error, if that is part of the result
   ErrorOutput errors;              // and otherwise
   std::optional<Failure> too_much;
-  std::chrono::nanoseconds limit{0};   // 0: none
   bool wants_rest = true;          // Otherwise what is left in its pipes is not read for the result.
   unsigned pumps = 0;              // that have not ended
   NativeFibril* caller = nullptr;
@@ -102,25 +101,27 @@ ShDriver::ShDriver(IoThread& io, std::string jail_path, EndSandbox end_sandbox)
 Reply ShDriver::perform(NativeFibril& self, const Call& call) {
   if (call.operation == "sh.runFor") return run_for(self, call);
   constexpr DatumKind wanted[] = {DatumKind::text, DatumKind::text, DatumKind::boolean};
-  if ((call.operation != "sh.text" && call.operation != "sh.run") || !std::ranges::equal(call.args, wanted, {}, &Datum::kind))
+  const bool gives_status = call.operation == "sh.run" || call.operation == "sh.runWith";
+  if ((call.operation != "sh.text" && !gives_status) || !std::ranges::equal(call.args, wanted, {}, &Datum::kind))
     return std::unexpected(Failure{ErrorKind::unknown, call.operation + " is not an operation of sh with these arguments"});
   const ShCommand command{std::string(call.args[1].text.view()), call.args[2].integer != 0, call.program, std::make_shared<ProgramCharges>(call.sandbox, end_sandbox_)};
-  const bool gives_status = call.operation == "sh.run";
   auto run = std::make_shared<Run>();
   run->given = call.args[0].text;
   auto status = run_to_its_end(self, command, run, gives_status);
   if (!status) return std::unexpected(status.error());
-  if (gives_status)
+  const bool is_ok = command.options.is_ok(exit_status_of(*status));
+  if (gives_status && command.options.ok_statuses && !is_ok) run->errors.append(run->said);
+  else if (gives_status)
     return Datum::of_items({Datum::of_int(exit_status_of(*status)), Datum::of_text(text_of(run->taken)), Datum::of_text(data::Text(run->said))});
-  if (exit_status_of(*status) != 0) return std::unexpected(shell_failure(command, *status, run->errors.last(tail_bytes_max)));
-  if (std::string errors = run->errors.shown(); !errors.empty() && call.show_errors) call.show_errors(std::move(errors));
+  if (!is_ok) return std::unexpected(shell_failure(command, *status, run->errors.last(tail_bytes_max)));
+  if (std::string errors = run->errors.take_rest(); !errors.empty() && call.show_errors) call.show_errors(std::move(errors));
   return Datum::of_text(text_of(run->taken));
 }
 
 Reply ShDriver::run_for(NativeFibril& self, const Call& call) {
-  const ShCommand command{std::string(call.args.at(0).text.view()), call.args.at(2).integer != 0, call.program, std::make_shared<ProgramCharges>(call.sandbox, end_sandbox_)};
+  ShCommand command{std::string(call.args.at(0).text.view()), call.args.at(2).integer != 0, call.program, std::make_shared<ProgramCharges>(call.sandbox, end_sandbox_)};
   auto run = std::make_shared<Run>();
-  run->limit = std::chrono::nanoseconds(call.args[1].integer);
+  command.options.time_limit = std::chrono::nanoseconds(call.args[1].integer);
   const auto status = run_to_its_end(self, command, run, true);
   if (!status) return std::unexpected(status.error());
   return Datum::of_items({Datum::of_int(exit_status_of(*status)), Datum::of_text(text_of(run->taken)), Datum::of_text(data::Text(run->said)),
@@ -159,7 +160,7 @@ std::expected<int, Failure> ShDriver::run_to_its_end(NativeFibril& self, const S
           return true;
         });
       })};
-  const bool ended = run->program->await_end(self, run->limit.count() > 0 ? deadline_after(std::chrono::ceil<std::chrono::milliseconds>(run->limit)) : SteadyTime::max());
+  const bool ended = run->program->await_end(self);
   auto status = ended ? run->program->finish(self, io_) : SIGTERM;
   // Others that it started may hold its pipes, for as long as they like.
   const SteadyTime patience_end = deadline_after(left_behind_lasts);
@@ -191,6 +192,8 @@ std::weak_ptr<NativeFibril> ShDriver::start_pump(const std::shared_ptr<Run>& run
   });
 }
 
+bool ShDriver::has_many_open() const { return open_ >= open_max / 8; }
+
 void ShDriver::open(ShCommand command, std::shared_ptr<Sandbox> sandbox, Opened opened) {
   command.charges = std::make_shared<ProgramCharges>(std::move(sandbox), end_sandbox_);
   const bool asked = io_.post([this, command = std::move(command), opened] {
@@ -202,7 +205,7 @@ void ShDriver::open(ShCommand command, std::shared_ptr<Sandbox> sandbox, Opened 
 std::expected<std::shared_ptr<OpenProgram>, Failure> ShDriver::open_here(NativeFibril& self, const ShCommand& command) {
   if (self.cancelled()) return std::unexpected(node_is_stopping());
   if (open_ == open_max)
-    return std::unexpected(Failure{ErrorKind::limit_exceeded, "sh.start: " + std::to_string(open_max) + " programs are already running; a program ends when its channel ends are dropped"});
+    return std::unexpected(Failure{ErrorKind::limit_exceeded, "sh.start: " + std::to_string(open_max) + " programs are already running; a program ends when its stream or its channel ends are dropped"});
   auto program = ShProgram::start(command, jail_path_, terminal_, io_.jobs());
   if (!program) return std::unexpected(program.error());
   ++open_;

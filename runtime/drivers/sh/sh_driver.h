@@ -25,6 +25,7 @@ class ShDriver final : public Driver {
   using Opened = std::function<void(std::expected<std::shared_ptr<OpenProgram>, Failure>)>;
   // `box`: of who starts it, or null.
   void open(ShCommand command, std::shared_ptr<Sandbox> sandbox, Opened opened);
+  bool has_many_open() const;                            // Any thread.
 
  private:
   struct Run;
@@ -38,7 +39,7 @@ class ShDriver final : public Driver {
   const std::string jail_path_;
   const EndSandbox end_sandbox_;
   TerminalLoan terminal_;
-  unsigned open_ = 0;                                    // programs that run on. I/O thread only
+  std::atomic<unsigned> open_{0};                        // programs that run on
   CallQueue queue_;
 };
 

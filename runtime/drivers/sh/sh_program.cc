@@ -15,9 +15,10 @@
 #include <utility>
 
 #include "runtime/drivers/call_queue.h"
-#include "runtime/drivers/hidden_variables.h"
+#include "runtime/drivers/host_files.h"
 #include "runtime/drivers/sh/jail_refusal.h"
 #include "runtime/drivers/sh/process_group.h"
+#include "runtime/drivers/sh/program_environment.h"
 #include "runtime/drivers/spawn_process.h"
 #include "runtime/jail/jail_report.h"
 
@@ -68,11 +69,17 @@ std::expected<std::unique_ptr<ShProgram>, Failure> ShProgram::start(const ShComm
     if (fd->is_open() && fd->get() < 4) fd->reset(fcntl(fd->get(), F_DUPFD_CLOEXEC, 4));
   for (int number = 0; number < (command.in_jail ? 4 : 3); ++number) posix_spawn_file_actions_adddup2(&actions, theirs[static_cast<std::size_t>(number)]->get(), number);
   std::string parent = std::to_string(getpid()), memory = std::to_string(command.charges->memory_bytes_max());
-  std::string text = command.text, shell = "sh", option = "-c", jail = jail_path;
-  std::array<char*, 5> in_jail = {jail.data(), parent.data(), memory.data(), text.data(), nullptr}, free = {shell.data(), option.data(), text.data(), nullptr};
+  std::string text = command.text, shell = "sh", option = "-c", jail = jail_path, folder = command.options.folder;
+  std::array<char*, 6> in_jail = {jail.data(), parent.data(), memory.data(), text.data(), folder.data(), nullptr}, free = {shell.data(), option.data(), text.data(), nullptr};
   const char* path = command.in_jail ? jail_path.c_str() : "/bin/sh";
-  error = spawn_process(program->pid_, path, actions, (command.in_jail ? in_jail : free).data(), visible_environment().data(), command.in_jail ? 4 : 3);
+  const bool changes_folder = !command.in_jail && !folder.empty();
+  if (changes_folder) posix_spawn_file_actions_addchdir_np(&actions, folder.c_str());
+  std::vector<std::string> settings = environment_for(command.options, command.in_jail);
+  std::vector<char*> environment(settings.size() + 1);
+  std::ranges::transform(settings, environment.begin(), [](std::string& each) { return each.data(); });
+  error = spawn_process(program->pid_, path, actions, (command.in_jail ? in_jail : free).data(), environment.data(), command.in_jail ? 4 : 3);
   if (error) program->pid_ = -1;
+  if (error && changes_folder && ::access((folder + "/.").c_str(), X_OK) != 0) return std::unexpected(file_failure("run a program in", folder, error));
   if (error && command.in_jail) return std::unexpected(no_jail("cannot start " + jail_path + ": " + system_message(error)));
   if (error) return std::unexpected(Failure{ErrorKind::io_error, "cannot run /bin/sh: " + system_message(error), error});
   program->process_.reset(static_cast<int>(syscall(SYS_pidfd_open, program->pid_, 0)));
@@ -139,7 +146,8 @@ Wake ShProgram::await_phase_after(NativeFibril& self, Phase phase, SteadyTime de
 
 bool ShProgram::await_start(NativeFibril& self) { return !is_jailed_ || await_phase_after(self, Phase::starting, SteadyTime::max()) == Wake::ready; }
 
-bool ShProgram::await_end(NativeFibril& self, SteadyTime deadline) {
+bool ShProgram::await_end(NativeFibril& self) {
+  const SteadyTime deadline = time_limit_.count() > 0 ? deadline_after(std::chrono::ceil<std::chrono::milliseconds>(time_limit_)) : SteadyTime::max();
   if (job_->signal() != 0) return false;
   waiter_ = &self;
   const Wake wake = is_jailed_ ? await_phase_after(self, Phase::running, deadline) : await_exit(self, deadline);
@@ -204,6 +212,7 @@ bool ShProgram::read_report() {
     const ssize_t size = read(report_.get(), what, sizeof what);
     phase_ = Phase::refused;
     const std::string step(what, size > 0 ? static_cast<std::size_t>(size) : 0);
+    if (step == jail_step_folder) ended_for_ = file_failure("run a program in", folder_, head.number);
     const std::string cause = explain_jail_refusal({step, head.number, jail_path_});
     why_not_ = "cannot " + step + ": " + system_message(head.number) + (cause.empty() ? "" : " (" + cause + ")");
   }

@@ -49,9 +49,9 @@ class ShProgram {
 
   bool await_start(NativeFibril& self);                  // until it runs, or will never do; false: cancelled before
   bool was_refused() const { return phase_ == Phase::refused; }   // there is no jail for it; finish() says why
-  // Returns false if the fibril is cancelled, the program is stopped or the deadline passes first. In each case the program is then stopped.
-  bool await_end(NativeFibril& self, SteadyTime deadline = SteadyTime::max());
-  bool is_late() const { return is_late_; }              // The deadline has stopped it.
+  // Returns false if the fibril is cancelled, the program is stopped or its time limit passes first. In each case the program is then stopped.
+  bool await_end(NativeFibril& self);
+  bool is_late() const { return is_late_; }              // The time limit has stopped it.
   void stop(int signal);                                 // See runtime/io/jobs.h.
   // Gives a stopped program its time, and kills what is left of it. With `drains`, its output is read and dropped meanwhile.
   void await_cleanup(NativeFibril& self, bool drains);
@@ -61,7 +61,8 @@ class ShProgram {
 
  private:
   explicit ShProgram(const ShCommand& command, TerminalLoan& terminal) : command_(command.text), charges_(command.charges), terminal_(terminal),
-        may_clean_up_(command.options.may_clean_up), is_stream_(command.options.is_stream) {}
+        may_clean_up_(command.options.may_clean_up), is_stream_(command.options.is_stream),
+        time_limit_(command.options.time_limit), folder_(command.options.folder) {}
   enum class Phase : std::uint8_t { starting, running, ended, refused, lost };   // lost: its jail said no more
   Wake await_phase_after(NativeFibril& self, Phase phase, SteadyTime deadline);
   Wake await_exit(NativeFibril& self, SteadyTime deadline);
@@ -76,6 +77,8 @@ class ShProgram {
   const std::shared_ptr<ProgramCharges> charges_;
   TerminalLoan& terminal_;
   const bool may_clean_up_, is_stream_;
+  const std::chrono::nanoseconds time_limit_;
+  const std::string folder_;
   std::string jail_path_;
   std::optional<Job> job_;                               // It lasts until the program is finished.
   NativeFibril* waiter_ = nullptr;                       // This fibril is in await_end.
