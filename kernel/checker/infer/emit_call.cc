@@ -6,6 +6,7 @@
 #include "kernel/checker/infer/narrowed_place.h"
 #include "kernel/checker/infer/own_order.h"
 #include "kernel/checker/infer/part_conversions.h"
+#include "kernel/checker/infer/program_warnings.h"
 #include "kernel/checker/infer/rounds.h"
 #include "kernel/checker/infer/secret_calls.h"
 #include "kernel/checker/infer/shown_functions.h"
@@ -125,6 +126,7 @@ Expr* Inference::call_match(const Match& match, std::vector<Arg>& args, const No
     }
   }
   Expr* call = emit_call(def, values, type_args, node, name_span);
+  if (def.context.module->is_library) warn_of_misleading_call(*this, def, *call, node, name_span);
   for (auto at = holes.rbegin(); at != holes.rend(); ++at) {
     Expr* modify = make(Op::place_modify, call->type, node.span, {call});
     modify->place = make_place(at->first);

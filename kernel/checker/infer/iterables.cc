@@ -2,6 +2,8 @@
 
 #include <algorithm>
 
+#include "kernel/checker/infer/program_warnings.h"
+
 namespace m31::types {
 namespace {
 
@@ -118,6 +120,8 @@ Expr* call_with_iterables(Inference& in, const Callable& callable, const std::ve
       conversions = std::move(found);
     }
   if (!chosen) return nullptr;
+  if (callable.name == "sh" && conversions[0] == Conversion::list)
+    warn_of_converted_input(in, in.vars.resolve(args[0].value->type), name_span);
   // Among the characters, a part that is longer than one of them would never be found.
   if (is_on_string && callable.name == "indexOf")
     return in.call_word("find", {args[0].value, args[1].value}, node.span, "text");

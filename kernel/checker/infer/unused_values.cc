@@ -136,7 +136,9 @@ void Inference::check_unused_values() {
     // A script is refused for a bare value between its statements; at a prompt and in a notebook people leave such
     // lines.
     const bool is_bare = !each.is_last && is_effect_free(node);
-    const bool is_stream = vars.resolve(each.value->type)->kind == TypeKind::stream;
+    const Type* const type = vars.resolve(each.value->type);
+    const bool is_stream =
+        (type->kind == TypeKind::list ? vars.resolve(type->args[0]) : type)->kind == TypeKind::stream;
     if (!is_bare && (each.has_purpose || (!is_stream && may_act(each.value)) || reporter.is_wrong_within(node.span)))
       continue;
     const std::string whole = reporter.source_text(node.span),

@@ -1,0 +1,85 @@
+#include "kernel/checker/infer/program_warnings.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+
+#include "kernel/checker/infer/written_rows.h"
+
+namespace m31::types {
+namespace {
+
+const Expr& last_value(const Expr& expr) {
+  return (expr.op == Op::block || expr.op == Op::box) && !expr.kids.empty() ? last_value(*expr.kids.back()) : expr;
+}
+
+bool is_whole_output(Inference& in, const Expr& value) {
+  return library_callee(value) == "sh" && in.vars.resolve(value.type)->kind == TypeKind::string;
+}
+
+// Taking the first lines of a command that ends is common and correct, so only these signs cause a warning.
+bool seems_endless(const Expr& command) {
+  constexpr std::string_view signs[] = {" -f ",   " -F ",    " --follow", " yes ",
+                                        " ping ", " watch ", " while :",  " while true"};
+  if (command.op == Op::concat)
+    return std::ranges::any_of(command.kids, [](const Expr* part) { return seems_endless(*part); });
+  const std::string text = command.op == Op::string ? fmt::format(" {} ", command.text) : "";
+  const bool follows = text.contains("tail ") || text.contains("journalctl ") || text.contains(" logs ");
+  return !text.contains("head") && std::ranges::any_of(signs, [&](std::string_view sign) {
+    return text.contains(sign) && (follows || !sign.starts_with(" -"));
+  });
+}
+
+bool is_lines_of_endless_command(Inference& in, const Expr& value) {
+  const bool is_lines = library_callee(value) == "lines" || (value.op == Op::native && value.text.starts_with("lines"));
+  return is_lines && is_whole_output(in, *value.kids[0]) && seems_endless(*value.kids[0]->kids[0]);
+}
+
+// This looks at the body of an instance of `each`, in which only the given function can return a stream.
+bool makes_stream(Inference& in, const Expr& expr) {
+  if (expr.op == Op::call || expr.op == Op::call_closure) return in.vars.resolve(expr.type)->kind == TypeKind::stream;
+  return std::ranges::any_of(expr.kids, [&](const Expr* kid) { return makes_stream(in, *kid); });
+}
+
+bool may_be_path(const Expr& text) {
+  return text.op != Op::string || (text.text.find_first_of("./") != text.text.npos && !text.text.contains('\n'));
+}
+
+}  // namespace
+
+void warn_of_converted_input(Inference& in, const Type* input, syntax::Span at) {
+  if (!in.reporter.is_users_text()) return;
+  if (input->kind == TypeKind::map)
+    in.reporter.warn(at, "`sh` sends only the keys of a Map to the program",
+                     "`sh.lines` sends each key with a tab and its value; write `keys | sh(..)` to send only the keys");
+  if (input->kind == TypeKind::stream)
+    in.reporter.warn(
+        at, "with `timeout:` or `on:`, `sh` reads all lines first, and returns one String instead of a stream",
+        "`sh.lines` takes the same arguments and returns a stream; write `list | sh(..)` to keep the String");
+}
+
+void warn_of_misleading_call(Inference& in, const FnDef& def, const Expr& call, const syntax::Node& node,
+                             syntax::Span at) {
+  if (!in.reporter.is_users_text() || call.kids.empty()) return;
+  const std::string_view module = def.context.module->name, name = def.name;
+  const Expr& first = last_value(*call.kids[0]);
+  if (name == "count" && def.params.size() == 1 && is_whole_output(in, first)) {
+    in.reporter.warn(at, "`sh` returns one String here, so `count` counts its characters",
+                     "`sh.lines(..) | count` counts lines, and `len` counts characters");
+  } else if ((name == "take" || name == "first" || name == "takeWhile") && is_lines_of_endless_command(in, first)) {
+    in.reporter.warn(at, "`sh` waits until its program has ended, and this one may never end",
+                     "`sh.lines(..)` returns the lines as they arrive");
+  } else if (name == "each" && module == "collections" && call.callee && call.callee->body &&
+             makes_stream(in, *call.callee->body)) {
+    in.reporter.warn(
+        at, "`each` drops the stream that this function returns, so its stages and programs do not run to their end",
+        "read the stream inside the function, for example with `| stdout` or `| count`");
+  } else if ((name == "write" || name == "append") && (module == "host" || module == "fs") &&
+             node.is(syntax::Kind::pipe) && may_be_path(*call.kids[1])) {
+    in.reporter.warn(
+        at, fmt::format("the piped value becomes the path of `{}.{}`, and not the contents", module, name),
+        fmt::format("write `{0}.{1}(path, contents)`, or pipe rows or lines into `{0}.save(path)`", module, name));
+  }
+}
+
+}  // namespace m31::types
