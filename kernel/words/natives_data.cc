@@ -3,6 +3,7 @@
 #include <charconv>
 
 #include "kernel/base/utf8.h"
+#include "kernel/data/conformance.h"
 #include "kernel/data/exchange.h"
 #include "kernel/data/figures.h"
 #include "kernel/data/moment.h"
@@ -36,6 +37,30 @@ NativeStatus read_data(NativeCall& call) {
   auto found = data::read_text(text, known->args, wanted);
   if (!found) return call.raise(text.size() > data::read_text_bytes_max ? ErrorKind::limit_exceeded : ErrorKind::bad_data, found.error());
   return done(call, vm::build(call.heap, wanted, found->value));
+}
+
+// An encoded value begins with its type between two NUL bytes.
+std::string encoding_head(const Type* type) { return '\0' + types::show(type) + '\0'; }
+
+// Returns no bytes for a value that holds a function or a handle.
+NativeStatus encode_data(NativeCall& call) {
+  const data::Datum value = vm::read(call.types[0], call.args[0]);
+  std::string bytes;
+  if (data::conforms(call.types[0], value)) data::encode(call.types[0], value, bytes = encoding_head(call.types[0]));
+  spent(call, bytes.size());
+  return done(call, vm::make_string(call.heap, bytes));
+}
+
+// args: the bytes, and a value of the expected type.
+NativeStatus decode_data(NativeCall& call) {
+  std::string_view bytes = vm::text_of(call.args[0]);
+  const std::string head = encoding_head(call.types[1]);
+  if (!bytes.starts_with(head)) return call.raise(ErrorKind::bad_data, "it has another type");
+  bytes.remove_prefix(head.size());
+  spent(call, bytes.size());
+  const auto value = data::decode(call.types[1], bytes, vm::room_bytes(call.heap));
+  if (!value || !bytes.empty()) return call.raise(ErrorKind::bad_data, value ? "its type has changed" : value.error());
+  return done(call, vm::build(call.heap, call.types[1], *value));
 }
 
 using Written = std::expected<std::string, std::string>;
@@ -260,6 +285,7 @@ NativeStatus write_table(NativeCall& call) {
 
 constexpr vm::NativeEntry data_entries[] = {
     {"show", small_int_or<show>}, {"display", small_int_or<display>}, {"text.interpolate", interpolate},
+    {"data.encode", encode_data}, {"data.decode", decode_data},
     {"time.iso", iso}, {"time.layout", layout_of}, {"parse.formatted", parse_formatted}, {"data.read", read_data}, {"json.write", write_json},
     {"csv.write", write_table<data::Table::csv>}, {"tsv.write", write_table<data::Table::tsv>},
 };

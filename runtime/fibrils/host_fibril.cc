@@ -4,6 +4,8 @@
 #include "runtime/fibrils/fibril_host.h"
 #include "runtime/fibrils/offload_record.h"
 #include "runtime/fibrils/unreceived.h"
+#include "runtime/inspect/error_report.h"
+#include "runtime/inspect/function_summary.h"
 #include "runtime/node/node.h"
 #include "runtime/sandbox/sandbox.h"
 #include "runtime/scheduler/processor.h"
@@ -13,7 +15,18 @@ namespace m31::runtime {
 
 vm::HostStatus FibrilHost::own_operation(vm::HostCall& call, std::string_view name) {
   FibrilRecord& fibril = record_of(call.fibril);
-  if (name == "fibril.limit") {
+  if (name == "fibril.fingerprint") {
+    *call.result = vm::make_string(vm::heap_of(call.fibril), fingerprint_of_call(call.fibril, call.args[0]));
+    return vm::HostStatus::done;
+  }
+  if (name == "fibril.onlyComputes") {
+    *call.result = only_computes(call.args[0]);
+    return vm::HostStatus::done;
+  }
+  if (name == "fibril.failedItem") {
+    fibril.cell->failed_item.set(
+        {headline(vm::read(call.types[0], call.args[0])), std::string(vm::text_of(call.args[1]))});
+  } else if (name == "fibril.limit") {
     const auto limit_ns = static_cast<std::uint64_t>(call.args[0]);
     fibril.extra().call_limit.reset(
         limit_ns ? new CallLimit{monotonic_ns() + limit_ns, std::string(vm::text_of(call.args[1]))} : nullptr);

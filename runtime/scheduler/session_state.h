@@ -14,6 +14,7 @@
 #include <unordered_map>
 #include <vector>
 
+#include "runtime/concurrency/guarded.h"
 #include "runtime/drivers/store/made_up_values.h"
 #include "runtime/fibrils/fibril_record.h"
 #include "runtime/fibrils/told_warnings.h"
@@ -40,6 +41,9 @@ struct Cell {
   std::string name;                              // that eval was given
   mutable std::atomic<std::uint64_t> fibrils{0};   // that are alive: its root and all that descend from it
   mutable std::atomic<bool> is_stopped{false};     // It was interrupted, so its fibrils are to end.
+  mutable std::atomic<bool> has_live_stream{false};   // It reads a stream that follows a file or the clock.
+  // These are the headline of the last error that `parallel` has raised, and the item whose call has failed.
+  mutable Guarded<std::pair<std::string, std::string>> failed_item;
 };
 
 // Why a session as a whole is ended: a limit, a deadlock.

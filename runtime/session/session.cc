@@ -95,6 +95,13 @@ void add_details(ErrorReport& report, const Trouble& trouble) {
   report.text.replace(0, plain_bytes, syntax::render(place, {}));
 }
 
+// Returns a line for the report of an error that has come out of `parallel`, or nothing.
+std::string about_failed_item(const FibrilRecord& root, std::string_view what) {
+  const auto [error, item] = root.cell->failed_item.get();
+  const auto is_parallel = [](const vm::FrameInfo& frame) { return frame.code && frame.code->instance->name == "_inParallel"; };
+  return error == what && std::ranges::any_of(vm::trace(*root.vm), is_parallel) ? "  while `parallel` processed " + words::escape_controls(item) + "\n" : "";
+}
+
 class SessionImplementation final : public LocalSession, private CodeSource, private KeptRoots {
  public:
   SessionImplementation(std::shared_ptr<Node> node, SessionOptions options)
@@ -453,7 +460,7 @@ Outcome SessionImplementation::finish_cell(const types::Checked& checked, const 
   } else if (ended == SessionState::Root::trapped) {
     const std::string what = headline(vm::error_datum(*root.vm));
     ErrorReport report = report_error(what, vm::trace(*root.vm));
-    report.text += words::about_last_row(*root.vm, what);
+    report.text += words::about_last_row(*root.vm, what) + about_failed_item(root, what);
     if (state_.trouble) add_details(report, *state_.trouble);
     last = {.kind = Event::Kind::error, .text = std::move(report.text), .diagnostics = std::move(report.places), .ok = false};
     has_last = true;

@@ -105,6 +105,42 @@ print(first == parallel(0..3, make, resume: "r"),
 for _ in 0..2: [1] | parallel(n => print("once"), resume: "s")''',
                            "True 3\nonce")
 
+    def test_resume_reads_whatever_it_has_saved(self):
+        values = ['repeat("x", 5mib)', "list(0..900000)",
+                  'json(toJson([repeat("y", 1mb)]))']
+        for n, value in enumerate(values):
+            code = (f'r = [1] | parallel(n => (print("ran"); {value}), '
+                    f'resume: "r{n}")\nr == [{value}]')
+            self.assert_prints(code, "ran\nTrue")
+            self.assert_prints(code, "True")
+        self.assert_fails(self.code('[1] | parallel(n => n, resume: "r0")'),
+                          "does not fit")
+
+    def test_resume_warns_if_the_results_may_be_outdated(self):
+        os.mkdir(self.path("other"))
+        code = """k = 1
+fn g(n): n + k + len(host.list("none*"))
+fn main(c): [1, 2] | parallel(n => g(n) * c, resume: "r")
+main(10)"""
+        for old, new, warnings in [
+                ("", "", 0), ("k = 1", "# Note.\nunused = 3; k = 1", 0),
+                ("n => g(n)", "m  =>  g(m)", 0), ("* c", "+ c", 1),
+                ("n + k", "n - k", 1), ("k = 1", "k = 2", 1),
+                ("(10)", "(11)", 1), ("k = 1", 'k = 1; shell.cd("other")', 1)]:
+            done = self.assert_ok(self.code(code.replace(old, new)))
+            self.assertEqual(done.text, "20\n30\n")
+            self.assertEqual(done.complaint.count("outdated"), warnings, new)
+
+    def test_the_failed_item_is_named(self):
+        for items in '["1", "lane"]', '["1", "lane"] | spread':
+            code = items + " | parallel(s => [0, 1][len(s)]) | count"
+            self.assert_fails(self.code(code), 'item 2, "lane"')
+        done = self.code(f"try: {code}\ncatch e: [0, 1][4]")
+        self.assertNotIn("item 2", done.complaint)
+        self.assert_fails(
+            self.code('sh("false " + repeat("-a ", 99) + "z", jail: False)'),
+            "-a z` ended")
+
     def test_retries(self):
         self.assert_prints(r'''
 fn flaky(n: Int):

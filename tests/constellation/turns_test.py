@@ -44,6 +44,16 @@ sys.gather([spawn outer()])""")
     def test_assert_quotes_its_source(self):
         self.assert_as_alone("fn f(n: Int): assert(n  >  1)\nf(0)")
 
+    def test_parallel_uses_agents_for_calls_that_only_compute(self):
+        done = self.assert_ok(self.on_agents("""
+fn heavy(n: Int) -> Int:
+  began = clock.ticks()
+  while clock.ticks() - began < 100ms: _ = sum([i % 7 for i in 0..9999])
+  n
+0..(4 * sys.nodes()[0].cores) | parallel(heavy) | take(3)""", place="auto"))
+        self.assertEqual(done.text, "0\n1\n2\n")
+        self.assertGreater(agents.turn_counts(done.complaint)[0], 0)
+
     def test_warnings_arrive(self):
         self.assert_as_alone(r'print(len(csv("a;b\n1;2\n")))')
 

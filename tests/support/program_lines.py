@@ -116,7 +116,10 @@ class ProgramLines:
 
     def test_each_form_takes_the_options(self):
         os.mkdir(self.path("a b"))
-        arguments = '''"echo $A $N ${HOME-none} ${PWD##*/}; exit 1", %, env: {A: "$(id)'", N: 7, HOME: None}'''
+        arguments = (
+            '"echo $A $N ${HOME-none} ${PWD##*/}; exit 1", %, '
+            '''env: {A: "$(id)'", N: 7, HOME: None}'''
+        )
         for form in FORMS:
 
             def run(more):

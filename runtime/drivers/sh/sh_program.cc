@@ -250,7 +250,16 @@ std::expected<int, Failure> ShProgram::finish(NativeFibril& self, IoThread& io) 
   return phase_ == Phase::ended ? status_ : SIGKILL;     // a status as wait() gives it
 }
 
-std::string shown_command(const std::string& command) { return command.size() <= 60 ? command : command.substr(0, 57) + "..."; }
+// The end of a long command is kept, because it usually names the file.
+std::string shown_command(const std::string& command) {
+  constexpr std::size_t part_bytes = 57;
+  if (command.size() <= 2 * part_bytes + 6) return command;
+  const auto at_character = [&](std::size_t at) {
+    for (int steps = 0; steps < 3 && (command[at] & 0xc0) == 0x80; ++steps) --at;
+    return at;
+  };
+  return command.substr(0, at_character(part_bytes)) + "..." + command.substr(at_character(command.size() - part_bytes));
+}
 
 Failure stopped_failure(const std::string& command) { return {ErrorKind::killed, "`" + shown_command(command) + "` was stopped before the end of its output"}; }
 

@@ -48,6 +48,8 @@ const std::set<std::string_view> short_words = {
     "save.bytes",
     "stream.isOutput",
     "stream.isLazy",
+    "data.encode",
+    "data.decode",
     "stream.asOutput",
     "stream.ofBytes",
     "text.isBinary",
