@@ -25,7 +25,8 @@ TYPE_MODULES = {"duration", "float", "int", "string"}
 TOPICS = {
     "Strings": "text string regex coding path",
     "Collections and streams":
-        "collections streams flow_ends set_words heap_words range_words",
+        "collections streams live_words flow_ends set_words heap_words "
+        "range_words",
     "Numbers": "numbers int float statistics sums random chance",
     "Tables": "table_words cell_words summary_words rows",
     "Data formats": "interchange format_words duck jam",

@@ -34,6 +34,7 @@ constexpr auto known_operations = [] {
       {"host.append", at_most_once},
       {"host.files", opens_stream},
       {"host.filesOf", opens_stream},
+      {"host.follow", at_most_once},
       {"host.mkdir", idempotent},
       {"host.read", download},
       {"host.readBytes", download},

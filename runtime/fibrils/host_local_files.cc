@@ -9,6 +9,7 @@
 #include "kernel/words/streams/text_stream.h"
 #include "runtime/drivers/host_files.h"
 #include "runtime/drivers/sources/file_search.h"
+#include "runtime/drivers/sources/follow_source.h"
 #include "runtime/drivers/sources/stream_source.h"
 #include "runtime/fibrils/fibril_host.h"
 #include "runtime/fibrils/host_streams.h"
@@ -37,6 +38,12 @@ struct Draft final : words::NativeObject {
 
 bool is_url(std::string_view text) {
   return text.starts_with("s3://") || text.starts_with("https://") || text.starts_with("http://");
+}
+
+// A source calls this before each read, so it is where the reader's cell is marked.
+std::string refusal_to_read_live(vm::Fibril& vm, std::string_view capability) {
+  record_of(vm).cell->has_live_stream = true;
+  return refusal_to_read(vm, capability);
 }
 
 }  // namespace
@@ -78,6 +85,31 @@ vm::HostStatus FibrilHost::open_files(vm::HostCall& call) {
       pending->processor->on_flow(*pending, source, source->flow());
     });
   });
+  return vm::HostStatus::blocked;
+}
+
+vm::HostStatus follow_files(Processor& here, vm::HostCall& call) {
+  FibrilRecord& fibril = record_of(call.fibril);
+  FollowRequest request;
+  for (std::size_t i = 0; i < vm::list_count(call.args[0]); ++i)
+    request.patterns.emplace_back(vm::text_of(vm::list_at(call.args[0], i)));
+  if (static_cast<std::int64_t>(call.args[1]) >= 0) request.last_lines = call.args[1];
+  const auto pending = here.open_call(fibril, FibrilState::calling);
+  const auto warnings = std::make_shared<std::vector<std::string>>();
+  request.warn = [warnings](std::string warning) { warnings->push_back(std::move(warning)); };
+  open_followed_files(node_of(fibril).io(), std::move(request),
+                      [pending, warnings](std::expected<OpenedFlow, Failure> opened) {
+                        pending->processor->deliver([pending, warnings, opened = std::move(opened)] {
+                          Processor& processor = *pending->processor;
+                          if (!opened) return processor.on_reply(*pending, std::unexpected(opened.error()));
+                          FibrilRecord* const waiting = processor.close_call(*pending);
+                          if (!waiting) return opened->producer->abandon();
+                          for (const std::string& warning : *warnings) processor.host().warn(*waiting->vm, warning);
+                          FlowSource* const source = make_source(opened->producer, opened->flow, make_wake);
+                          source->ask(refusal_to_read_live, "host");
+                          processor.resume(*waiting, vm::make_handle(vm::heap_of(*waiting->vm), source));
+                        });
+                      });
   return vm::HostStatus::blocked;
 }
 

@@ -50,7 +50,7 @@ using vm::HostStatus;
 namespace {
 
 enum class Builtin : std::uint8_t {
-  args, begin, bytecode, cd, clock_now, clock_ticks, clone, duck, existed, exit, files, flush, info, inspect, move, objects, observe, pause, policy, print, progress, random_float, random_int, records, save, script, seal, secret, show,
+  args, begin, bytecode, cd, clock_now, clock_ticks, clone, duck, existed, exit, files, flush, follow, info, inspect, move, objects, observe, pause, policy, print, progress, random_float, random_int, records, save, script, seal, secret, show,
   sh_close, sh_flow, sh_keep, sh_lines, sh_output, sh_start, sh_status, sh_stop, sh_write, sleep, snapshot, stdin_, stop, stored_files, stored_import, trace, write, write_part
 };
 
@@ -62,7 +62,7 @@ constexpr BuiltinName builtins[] = {           // sorted by name
     {"clock.now", Builtin::clock_now}, {"clock.ticks", Builtin::clock_ticks},   {"fs.begin", Builtin::begin},
     {"fs.delete", Builtin::write},     {"fs.flush", Builtin::flush},            {"fs.history", Builtin::records}, {"fs.historyAny", Builtin::records},
     {"fs.invoke", Builtin::write},     {"fs.pause", Builtin::pause},            {"fs.put", Builtin::write},              {"fs.records", Builtin::records},
-    {"host.files", Builtin::files},    {"host.filesOf", Builtin::files},        {"host.save", Builtin::save},
+    {"host.files", Builtin::files},    {"host.filesOf", Builtin::files},        {"host.follow", Builtin::follow}, {"host.save", Builtin::save},
     {"host.secretEnv", Builtin::seal},
     {"host.secretFile", Builtin::seal}, {"host.writePart", Builtin::write_part},
     {"http.files", Builtin::objects},
@@ -281,6 +281,7 @@ HostStatus FibrilHost::do_operation(HostCall& call, std::string_view name, bool 
       return HostStatus::done;
     }
     case Builtin::files: return open_files(call);
+    case Builtin::follow: return flush_first(call) ? HostStatus::blocked : follow_files(processor_, call);
     case Builtin::write_part: return write_part(call);
     case Builtin::save: return save_part(call, name);
     case Builtin::objects: return open_objects(call);

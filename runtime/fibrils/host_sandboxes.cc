@@ -57,7 +57,7 @@ std::string_view subject_of(const HostCall& call, std::string_view operation) {
 
 // Returns why the restriction forbids the call, or an empty string.
 std::string refusal_of(const Attenuation& restriction, const HostCall& call, std::string_view operation) {
-  if (operation != "host.filesOf") return restriction.refusal(operation, subject_of(call, operation));
+  if (operation != "host.filesOf" && operation != "host.follow") return restriction.refusal(operation, subject_of(call, operation));
   for (std::size_t i = 0; i < vm::list_count(call.args[0]); ++i)
     if (std::string why = restriction.refusal(operation, vm::text_of(vm::list_at(call.args[0], i))); !why.empty()) return why;
   return {};
@@ -76,7 +76,7 @@ constexpr std::pair<std::string_view, std::string_view> bypasses[] = {
     {"host.filesOf", "host.files"}, {"host.writePart", "host.write"}, {"host.save", "host.write"}, {"stored.save", "stored.write"},
     {"fs.delete", "fs.put"},   {"fs.delete", "fs.invoke"}, {"fs.deleteIf", "fs.put"},     {"fs.deleteIf", "fs.invoke"}, {"fs.deleteIf", "fs.delete"},
     {"fs.putIf", "fs.put"},    {"fs.invokeIf", "fs.invoke"}, {"fs.count", "fs.search"},   {"fs.version", "fs.get"},
-    {"sh.runWith", "sh.run"},
+    {"sh.runWith", "sh.run"},  {"host.follow", "host.files"},
     {"sh.runFor", "sh.run"},   {"sh.runFor", "sh.text"}, {"http.files", "http.req"}, {"http.files", "http.send"},
     {"fs.history", "fs.get"},  {"fs.history", "fs.search"}, {"fs.watch", "fs.get"},       {"fs.watch", "fs.search"},    {"fs.labeled", "fs.search"},
     {"fs.merge", "fs.put"},    {"fs.merge", "fs.invoke"}, {"fs.merge", "fs.delete"},      {"fs.alterSpace", "fs.addSpace"}, {"fs.alterSpace", "fs.put"},

@@ -25,5 +25,7 @@ void show_errors(vm::Fibril& vm, std::string_view text);
 void show_errors(Processor& processor, const FibrilRecord& fibril, std::string text);
 // args: the handle of a program. Returns the stream of its output, while another fibril writes its input.
 vm::HostStatus output_of_program(vm::HostCall& call);
+// args: the paths or patterns, and how many of the present lines to read, or -1 for all.
+vm::HostStatus follow_files(Processor& here, vm::HostCall& call);
 
 }  // namespace m31::runtime

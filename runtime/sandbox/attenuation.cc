@@ -12,7 +12,7 @@ constexpr std::string_view reads[] = {
     "fs.branches", "fs.changes", "fs.count", "fs.countAny", "fs.defaults", "fs.explain", "fs.explainAny", "fs.explainPages", "fs.get",
     "fs.getAny", "fs.history", "fs.historyAny", "fs.labeled", "fs.labels", "fs.labelsAny", "fs.labelsFile", "fs.named", "fs.page",
     "fs.query", "fs.records", "fs.schema", "fs.search", "fs.searchAny", "fs.spaces", "fs.status", "fs.tags", "fs.version", "fs.versionAny", "fs.watch", "host.env",
-    "host.exists", "host.files", "host.filesOf", "host.folder", "host.list", "host.mtime", "host.read", "host.readBytes", "host.secretFile", "host.size",
+    "host.exists", "host.files", "host.filesOf", "host.folder", "host.follow", "host.list", "host.mtime", "host.read", "host.readBytes", "host.secretFile", "host.size",
     "host.sized", "host.sql", "host.zone", "stored.entries", "stored.exists", "stored.files", "stored.list", "stored.placements", "stored.read",
     "stored.readBytes", "stored.where",
 };
@@ -28,7 +28,7 @@ static_assert(std::ranges::is_sorted(of_a_space));
 // A file, or a pattern of files, of the store or of this machine. The rules of fs.place are not among these: they are one ordered list for
 // the whole store, and a new rule could override one that keeps the files on certain members.
 constexpr std::string_view of_files[] = {
-    "fs.labelFile", "fs.labelsFile", "fs.unlabelFile", "host.append", "host.exists", "host.files", "host.filesOf", "host.list", "host.mkdir", "host.mtime",
+    "fs.labelFile", "fs.labelsFile", "fs.unlabelFile", "host.append", "host.exists", "host.files", "host.filesOf", "host.follow", "host.list", "host.mkdir", "host.mtime",
     "host.read", "host.readBytes", "host.remove", "host.save", "host.secretFile", "host.size", "host.sized", "host.sql", "host.write", "host.writePart",
     "stored.exists", "stored.files", "stored.list", "stored.read", "stored.readBytes", "stored.remove", "stored.save", "stored.where", "stored.write",
 };

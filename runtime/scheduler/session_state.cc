@@ -3,7 +3,6 @@
 #include <algorithm>
 
 #include "runtime/drivers/sources/stream_source.h"
-#include "runtime/node/node.h"
 #include "runtime/sandbox/sandbox.h"
 #include "runtime/scheduler/processor.h"
 #include "runtime/scheduler/scheduler.h"
@@ -30,10 +29,7 @@ void SessionState::forget_root() {
 }
 
 void SessionState::kill_running_cell() {
-  if (!root->cell->is_stopped.exchange(true)) {
-    ++stops;
-    node->io().jobs().interrupt(*root->cell);
-  }
+  if (!root->cell->is_stopped.exchange(true)) ++stops;
   home->kill_cancelled(*this, stops);
 }
 

@@ -1,5 +1,6 @@
 #include "runtime/session/root_driver.h"
 
+#include "runtime/node/node.h"
 #include "runtime/scheduler/processor.h"
 #include "runtime/session/progress_report.h"
 
@@ -8,6 +9,16 @@ namespace {
 
 constexpr std::uint64_t first_progress_ns = 500'000'000, progress_every_ns = 200'000'000;
 constexpr std::uint64_t pause_after_ns = 2'000'000, rest_heard_for_ns = 50'000'000;
+
+// Its jobs get SIGINT after it is marked, so that no fibril takes their end for an error. They get it before its
+// fibrils are killed, which would send SIGTERM.
+void interrupt_cell(SessionState& session) {
+  if (const Cell& cell = *session.root->cell; !cell.is_stopped.exchange(true)) {
+    ++session.stops;
+    session.node->io().jobs().interrupt(cell);
+  }
+  session.kill_running_cell();
+}
 
 }  // namespace
 
@@ -42,7 +53,7 @@ void RootDriver::drive() {
     if (state_.root_state != SessionState::Root::running) break;
     if (state_.next_trouble) state_.fail_all(std::move(*std::exchange(state_.next_trouble, nullptr)));
     state_.reclaim.look_if_due(processor, state_);
-    if (state_.interrupted.load(std::memory_order_relaxed)) state_.kill_running_cell();
+    if (state_.interrupted.load(std::memory_order_relaxed)) interrupt_cell(state_);
     if (!processor.is_idle()) {
       deadlock_watch_.forget();
       continue;

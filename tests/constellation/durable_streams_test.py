@@ -38,6 +38,17 @@ class Streams(durable.DurableTest):
         return self.cell(LOOP.replace("SOURCE", source)
                          .replace("COMMAND", f"{before}; kill -9 $PPID"))
 
+    def test_a_live_source_is_not_silently_read_again(self):
+        for number, source in enumerate([
+                'sh.lines("yes", jail: False)',
+                '1..9999 | sh.lines("cat", jail: False)',
+                'files("plain.txt", follow: True)',
+                'files("plain.txt", follow: True) | chunk(10ms)']):
+            done = self.cell(f"""fn read():
+  for item in {source}: _ = sh("kill -9 $PPID", jail: False)
+read()""", name=f"work{number}")
+            self.assert_fails(done, "Unknown", "restarted")
+
     def check(self, *sources):
         for source in sources:
             with self.subTest(source):

@@ -3,6 +3,7 @@
 import unittest
 
 import agents
+import live_example
 import observer
 import program_lines
 import shell
@@ -55,6 +56,14 @@ class RemotePrograms(
                 ),
                 "cannot leave this node",
             )
+
+    def test_a_file_of_the_node_is_followed(self):
+        process = self.start(
+            "-c", 'files("log", follow: True, on: "b") | json | map(.status)'
+        )
+        for status in 200, 404:
+            live_example.add_request(self.path("log"), status)
+            self.assertEqual(int(process.stdout.readline()), status)
 
     def test_a_second_ctrl_c_kills_it(self):
         self.check_second_ctrl_c('sh(@, on: "b")')

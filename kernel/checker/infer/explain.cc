@@ -124,7 +124,8 @@ Expr* Inference::explain(std::vector<Arg> args, const Node& node) {
       source = make(Op::concat, source->type, node.span, {source, host(with_consistency_of(*filter.records, "fs.explainPages"), source->type, node.span, filter.arguments)});
   }
   const auto line = [&](std::string text) { plan += "\n" + std::move(text); };
-  if (!source) plan = "source   " + on_one_line(syntax::print(*steps[0])) + ": " + show(type) + ", computed first, in memory";
+  if (!source) plan = "source   " + on_one_line(syntax::print(*steps[0])) + ": " + show(type) +
+                      (type->kind == TypeKind::stream ? ", read as its items arrive" : ", computed first, in memory");
   if (first_here > 1 || is_remote_files(*steps[0]))
     plan = "there    " + on_one_line(syntax::print(*steps[first_here - 1])) + "; sent: " + show(type);
   Pass pass;

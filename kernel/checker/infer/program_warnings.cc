@@ -10,11 +10,17 @@ namespace m31::types {
 namespace {
 
 const Expr& last_value(const Expr& expr) {
-  return (expr.op == Op::block || expr.op == Op::box) && !expr.kids.empty() ? last_value(*expr.kids.back()) : expr;
+  return expr.op == Op::block && !expr.kids.empty() ? last_value(*expr.kids.back()) : expr;
 }
 
 bool is_whole_output(Inference& in, const Expr& value) {
   return library_callee(value) == "sh" && in.vars.resolve(value.type)->kind == TypeKind::string;
+}
+
+// Returns whether the value is the `lines` or `chars` of such a string.
+bool is_part_of_output(Inference& in, const Expr& value, std::string_view function) {
+  const bool is_call = library_callee(value) == function || (value.op == Op::native && value.text.contains(function));
+  return is_call && is_whole_output(in, last_value(*value.kids[0]));
 }
 
 // Taking the first lines of a command that ends is common and correct, so only these signs cause a warning.
@@ -28,11 +34,6 @@ bool seems_endless(const Expr& command) {
   return !text.contains("head") && std::ranges::any_of(signs, [&](std::string_view sign) {
     return text.contains(sign) && (follows || !sign.starts_with(" -"));
   });
-}
-
-bool is_lines_of_endless_command(Inference& in, const Expr& value) {
-  const bool is_lines = library_callee(value) == "lines" || (value.op == Op::native && value.text.starts_with("lines"));
-  return is_lines && is_whole_output(in, *value.kids[0]) && seems_endless(*value.kids[0]->kids[0]);
 }
 
 // This looks at the body of an instance of `each`, in which only the given function can return a stream.
@@ -63,10 +64,11 @@ void warn_of_misleading_call(Inference& in, const FnDef& def, const Expr& call, 
   if (!in.reporter.is_users_text() || call.kids.empty()) return;
   const std::string_view module = def.context.module->name, name = def.name;
   const Expr& first = last_value(*call.kids[0]);
-  if (name == "count" && def.params.size() == 1 && is_whole_output(in, first)) {
+  if (name == "count" && def.params.size() == 1 && is_part_of_output(in, first, "chars")) {
     in.reporter.warn(at, "`sh` returns one String here, so `count` counts its characters",
                      "`sh.lines(..) | count` counts lines, and `len` counts characters");
-  } else if ((name == "take" || name == "first" || name == "takeWhile") && is_lines_of_endless_command(in, first)) {
+  } else if ((name == "take" || name == "first" || name == "takeWhile") && is_part_of_output(in, first, "lines") &&
+             seems_endless(*last_value(*first.kids[0]).kids[0])) {
     in.reporter.warn(at, "`sh` waits until its program has ended, and this one may never end",
                      "`sh.lines(..)` returns the lines as they arrive");
   } else if (name == "each" && module == "collections" && call.callee && call.callee->body &&

@@ -125,6 +125,10 @@ Inference::Trial Inference::try_inferring(const std::function<Expr*()>& step) {
 }
 
 bool Inference::is_remote_files(const Node& node) {
+  // The lines of a followed file are all sent here.
+  if (std::ranges::any_of(node.kids,
+                          [](const Node* kid) { return kid && kid->is(Kind::named_arg) && kid->text == "follow"; }))
+    return false;
   if (node.is(Kind::method_call))
     return node.text == "files" && has_on_argument(node) && qualifier_of(node[0]).capability == "host";
   return node.is(Kind::call) && node[0].is(Kind::name) && node[0].text == "files" && has_on_argument(node) &&

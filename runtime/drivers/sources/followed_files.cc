@@ -1,0 +1,136 @@
+#include "runtime/drivers/sources/followed_files.h"
+
+#include <fcntl.h>
+#include <sys/inotify.h>
+#include <unistd.h>
+
+#include <algorithm>
+#include <array>
+#include <cstring>
+
+#include "kernel/words/text/text_decoder.h"
+#include "runtime/drivers/host_files.h"
+#include "runtime/drivers/sources/file_list.h"
+
+namespace m31::runtime {
+namespace {
+
+constexpr std::size_t open_rotations_max = 128, idle_rotations_max = 8;
+constexpr std::chrono::milliseconds rotated_file_lasts{10'000}, move_takes_max{200};
+
+Failure cannot_follow(const std::string& path, std::string_view why) {
+  return {ErrorKind::io_error, "cannot follow " + path + ": " + std::string(why)};
+}
+
+}  // namespace
+
+FollowedFiles::FollowedFiles() : events_(::inotify_init1(IN_NONBLOCK | IN_CLOEXEC)) {}
+
+std::expected<bool, Failure> FollowedFiles::add(const std::string& path, std::optional<std::uint64_t> last_lines) {
+  struct stat status {};
+  if (::access(path.c_str(), R_OK) != 0 && errno != ENOENT) return std::unexpected(file_failure("follow", path, errno));
+  if (::stat(path.c_str(), &status) == 0 && !S_ISREG(status.st_mode))
+    return std::unexpected(
+        cannot_follow(path, "it is not a regular file; a pipe is read as it is written without `follow:`"));
+  if (is_standard_output(status)) return std::unexpected(cannot_follow(path, "it is also the output of this program"));
+  const std::size_t name_at = path.rfind('/') + 1;
+  Path& added = paths_.emplace_back(path, path.substr(0, name_at), RotatedNames(path.substr(name_at)));
+  watch(added);
+  open_oldest(added);
+  if (added.open.empty()) return false;
+  if (words::is_encoded(added.open[0].file.head()))
+    return std::unexpected(cannot_follow(path, "it is compressed or in UTF-16; read it without `follow:`"));
+  if (last_lines) added.open[0].file.skip_all_but(*last_lines);
+  return true;
+}
+
+void FollowedFiles::watch(Path& path) const {
+  if (path.watch < 0)
+    path.watch =
+        ::inotify_add_watch(events_.get(), (path.folder + ".").c_str(), IN_CREATE | IN_DELETE | IN_MOVE | IN_MODIFY);
+}
+
+void FollowedFiles::take_events() {
+  constexpr int reads_max = 256;  // A busy folder must not keep it here for ever.
+  std::array<char, 16384> bytes;
+  for (int reads = 0; reads < reads_max; ++reads) {
+    const ssize_t size = ::read(events_.get(), bytes.data(), bytes.size());
+    if (size <= 0) return;
+    inotify_event event{};
+    for (const char* at = bytes.data(); at < bytes.data() + size; at += sizeof event + event.len) {
+      std::memcpy(&event, at, sizeof event);
+      for (Path& path : paths_) {
+        if (path.watch != event.wd) continue;
+        if (event.mask & IN_IGNORED) path.watch = -1;
+        if (event.len > 0) path.unopened.on_event(event.mask, event.cookie, at + sizeof event);
+      }
+    }
+  }
+}
+
+// Returns whether there may be another file to open.
+bool FollowedFiles::open_oldest(Path& path) {
+  const std::uint64_t version = path.unopened.version();
+  const std::string name = path.folder + path.unopened.oldest();
+  struct stat status {};
+  const auto is_new = [&] {
+    return S_ISREG(status.st_mode) &&
+           std::ranges::none_of(path.open, [&](const OpenFile& each) { return each.file.is(status); });
+  };
+  const bool exists = !path.unopened.oldest().empty() && ::stat(name.c_str(), &status) == 0;
+  if (path.unopened.empty() && !is_new()) return false;
+  Fd file(is_new() ? ::open(name.c_str(), O_RDONLY | O_CLOEXEC | O_NONBLOCK | O_NOCTTY) : -1);
+  take_events();
+  if (path.unopened.version() != version) return true;
+  const SteadyTime now = std::chrono::steady_clock::now();
+  // The event of a move comes a moment after the move. If none comes, the file has left the folder.
+  if (!path.unopened.empty() && (!exists || (is_new() && !file.is_open()))) {
+    path.missing_since = path.missing_since.value_or(now);
+    if (now - *path.missing_since < move_takes_max) return false;
+  }
+  path.missing_since.reset();
+  if (::fstat(file.get(), &status) == 0 && is_new()) path.open.push_back({GrowingFile(std::move(file), status), now});
+  const bool was_tracked = !path.unopened.empty();
+  path.unopened.drop_oldest();
+  return was_tracked;
+}
+
+void FollowedFiles::open_new() {
+  take_events();
+  for (Path& path : paths_) {
+    watch(path);
+    for (std::size_t tries = path.open.size(); tries < open_rotations_max && open_oldest(path);) ++tries;
+  }
+}
+
+std::expected<bool, Failure> FollowedFiles::read(Path& path, std::string& lines) {
+  const SteadyTime now = std::chrono::steady_clock::now();
+  // The newest file is measured first. Whatever was written to an older one before that is then read before it.
+  std::size_t current = 0;
+  for (std::size_t i = path.open.size(); i-- > 0;)
+    if (path.open[i].file.measure() > 0) current = std::max(current, i);
+  for (std::size_t i = 0; i < path.open.size(); ++i) {
+    auto& [file, active_at] = path.open[i];
+    if (!file.is_at_end() || i >= current) active_at = now;
+    if (const int error = file.read(lines); error != 0 && error != ESTALE)
+      return std::unexpected(file_failure("read", path.path, error));
+    if (!file.is_at_end()) return true;
+    if (i < current || i + idle_rotations_max < path.open.size()) file.end_line(lines);
+  }
+  while (path.open.size() > idle_rotations_max ||
+         (!path.open.empty() && now - path.open[0].active_at > rotated_file_lasts))
+    path.open.pop_front();
+  return false;
+}
+
+// The paths take turns, so that a busy one does not delay the others.
+std::expected<bool, Failure> FollowedFiles::read(std::string& lines) {
+  for (std::size_t tried = 0; tried < paths_.size(); ++tried) {
+    const auto has_more = read(paths_[next_path_++ % paths_.size()], lines);
+    if (!has_more) return std::unexpected(has_more.error());
+    if (*has_more || !lines.empty()) return true;
+  }
+  return false;
+}
+
+}  // namespace m31::runtime
