@@ -8,7 +8,8 @@ namespace m31::runtime {
 namespace {
 
 constexpr std::uint64_t first_progress_ns = 500'000'000, progress_every_ns = 200'000'000;
-constexpr std::uint64_t pause_after_ns = 2'000'000, rest_heard_for_ns = 50'000'000;
+constexpr std::uint64_t pause_after_ns = 2'000'000, pause_when_busy_after_ns = 50'000'000,
+                        rest_heard_for_ns = 50'000'000;
 
 // Its jobs get SIGINT after it is marked, so that no fibril takes their end for an error. They get it before its
 // fibrils are killed, which would send SIGTERM.
@@ -41,7 +42,7 @@ void RootDriver::drive() {
   deadlock_watch_.forget();
   state_.counted = state_.to_count = 0;
   const std::uint64_t began_ns = monotonic_ns();
-  std::uint64_t progress_ns = began_ns + first_progress_ns, pause_ns = 0;
+  std::uint64_t progress_ns = began_ns + first_progress_ns, spoken_ns = 0;
   while (state_.root_state == SessionState::Root::running) {
     processor.run_once();
     state_.errors->tell(state_, processor.now_ns());
@@ -54,6 +55,14 @@ void RootDriver::drive() {
     if (state_.next_trouble) state_.fail_all(std::move(*std::exchange(state_.next_trouble, nullptr)));
     state_.reclaim.look_if_due(processor, state_);
     if (state_.interrupted.load(std::memory_order_relaxed)) interrupt_cell(state_);
+    // The front end flushes soon, but not for each of the lines that arrive one by one from other processors. It also
+    // does so while other fibrils keep this processor busy.
+    if (state_.has_spoken && spoken_ns == 0) spoken_ns = processor.now_ns();
+    if (spoken_ns != 0 &&
+        processor.now_ns() >= spoken_ns + (processor.is_idle() ? pause_after_ns : pause_when_busy_after_ns)) {
+      spoken_ns = 0;
+      if (state_.has_spoken) state_.emit({.kind = Event::Kind::pause});
+    }
     if (!processor.is_idle()) {
       deadlock_watch_.forget();
       continue;
@@ -64,16 +73,7 @@ void RootDriver::drive() {
     for (std::uint64_t look_ns :
          {deadlock_watch_.next_look_ns(), state_.reclaim.next_look_ns(), state_.errors->next_ns()})
       if (look_ns && look_ns < until_ns) until_ns = look_ns;
-    // The front end flushes soon, but not for each of the lines that arrive one by one from other processors.
-    if (state_.has_spoken) {
-      if (pause_ns == 0) pause_ns = processor.now_ns() + pause_after_ns;
-      if (processor.now_ns() >= pause_ns) {
-        pause_ns = 0;
-        state_.emit({.kind = Event::Kind::pause});
-      } else {
-        until_ns = std::min(until_ns, pause_ns);
-      }
-    }
+    if (spoken_ns != 0) until_ns = std::min(until_ns, spoken_ns + pause_after_ns);
     processor.idle(until_ns);
   }
 }

@@ -157,6 +157,12 @@ class LiveStreams(shell.ShellTest):
         process.stdin = None
         self.assertEqual(sum(map(int, process.stdout)), 2000)
 
+    def test_lines_appear_while_another_fibril_computes(self):
+        self.write("log", "a\nb\n")
+        code = "busy = sys.spawn(() => (while True: None), [])\n" + FOLLOW
+        self.process = self.start("--processors", "1", "-c", code, text=True)
+        self.expect("a", "b")
+
     def test_an_error_follows_the_last_period(self):
         done = self.code(
             "stdin | map(Int.parse) | chunk(1h) | map(sum)", stdin=b"1\n2\nx\n"
