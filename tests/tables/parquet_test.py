@@ -39,6 +39,16 @@ class DateBounds(WithDuckDB):
                     "2")
 
 
+class Floats(WithDuckDB):
+    def test_each_magnitude_is_read_back_unchanged(self):
+        self.assert_prints(r"""
+xs = [Float.parse("\(digits)e\(power)") for power in -323..308
+      for digits in ["1", "-1", "1.5"]] + [0.0, -0.0]
+[{x, inner: [x]} for x in xs] | host.save("f.parquet")
+rows = files("f.parquet") | parquet | list
+show([(r.x, r.inner[0]) for r in rows]) == show(zip(xs, xs))""", "True")
+
+
 class WithPyarrow(WithDuckDB):
     def setUp(self):
         super().setUp()

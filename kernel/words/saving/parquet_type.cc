@@ -129,7 +129,10 @@ void ParquetType::add_number(vm::Held x, vm::Slot box, std::string& json, unsign
   } else {
     const double value = vm::float_of(x.value);
     // With a point or an exponent, -0.0 keeps its sign.
-    json += std::isfinite(value) ? fmt::format("{:#}", value) : fmt::format("\"{}\"", value);
+    const std::string digits = fmt::format("{}", value);
+    json += !std::isfinite(value)                             ? '"' + digits + '"'
+            : digits.find_first_of(".e") == std::string::npos ? digits + ".0"
+                                                              : digits;
   }
 }
 
