@@ -10,6 +10,7 @@
 #include <unistd.h>
 
 #include <atomic>
+#include <charconv>
 #include <cstdlib>
 #include <functional>
 #include <memory>
@@ -144,12 +145,27 @@ std::string followed(const std::string& path) {
   return resolved ? resolved.get() : path;
 }
 
+// Returns the inherited descriptor that a path such as /dev/stdout names, if it was redirected to a file, or else -1.
+// Opening that path again would erase what `>>` has kept, and would not share the position with other output.
+int redirected_descriptor(std::string_view path) {
+  int fd = path == "/dev/stdout" ? STDOUT_FILENO : path == "/dev/stderr" ? STDERR_FILENO : -1;
+  for (const std::string_view folder : {"/dev/fd/", "/proc/self/fd/"})
+    if (path.starts_with(folder) && std::from_chars(path.begin() + folder.size(), path.end(), fd).ptr != path.end())
+      return -1;
+  Status status{};
+  const bool is_inherited_file =
+      fd >= 0 && fcntl(fd, F_GETFD) == 0 && fstat(fd, &status) == 0 && S_ISREG(status.st_mode);
+  return is_inherited_file && (fcntl(fd, F_GETFL) & O_ACCMODE) != O_RDONLY ? fd : -1;
+}
+
 std::expected<void, Failure> replace_file(const std::string& given, const Fill& fill, const Fd* draft = nullptr) {
   const std::string path = followed(given);
   Status old{};
   const bool is_there = lstat(path.c_str(), &old) == 0;
   int error = 0;
-  if (is_there && (!S_ISREG(old.st_mode) || old.st_nlink > 1))
+  if (const int fd = redirected_descriptor(given); fd >= 0)
+    error = write_whole_to(fd, fill);
+  else if (is_there && (!S_ISREG(old.st_mode) || old.st_nlink > 1))
     error = write_in_place(path, fill);
   else if (is_there && access(path.c_str(), W_OK) != 0)
     error = errno;
@@ -177,6 +193,7 @@ std::string scratch_folder() {
 }  // namespace
 
 std::expected<void, Failure> append_to(const std::string& path, std::string_view bytes) {
+  if (redirected_descriptor(path) >= 0) return replace_file(path, with_bytes(bytes));
   // O_NONBLOCK: a pipe that nobody reads is an error, not a wait.
   const Fd fd(open(path.c_str(), O_WRONLY | O_CREAT | O_APPEND | O_CLOEXEC | O_NOCTTY | O_NONBLOCK, 0666));
   const int error =
@@ -195,6 +212,7 @@ std::expected<void, Failure> write_whole_from(const std::string& path, const Fd&
 
 // The folder of the file comes first, because it must have room for the contents anyway.
 std::expected<Fd, Failure> open_draft(const std::string& path) {
+  if (redirected_descriptor(path) >= 0) return open_scratch_file();
   const char* const temporary = std::getenv("TMPDIR");
   for (const std::string& folder : {folder_of(followed(path)), std::string(temporary ? temporary : "/tmp")}) {
     if (Fd draft = open_unlinked(folder); draft.is_open()) return draft;
@@ -205,7 +223,8 @@ std::expected<Fd, Failure> open_draft(const std::string& path) {
 
 std::expected<Fd, Failure> open_linkable_draft(const std::string& path) {
   // The folder of a device or a pipe, such as /dev, is no place for the contents.
-  if (Status old{}; stat(path.c_str(), &old) == 0 && !S_ISREG(old.st_mode)) return open_scratch_file();
+  if (Status old{}; redirected_descriptor(path) >= 0 || (stat(path.c_str(), &old) == 0 && !S_ISREG(old.st_mode)))
+    return open_scratch_file();
   if (Fd draft(open(folder_of(followed(path)).c_str(), O_TMPFILE | O_RDWR | O_CLOEXEC, 0666)); draft.is_open())
     return draft;
   return open_draft(path);

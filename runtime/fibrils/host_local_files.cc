@@ -48,6 +48,23 @@ std::string refusal_to_read_live(vm::Fibril& vm, std::string_view capability) {
 
 }  // namespace
 
+void look_at_path(Processor& here, const vm::HostCall& call, std::string_view operation) {
+  const bool is_stored = operation.starts_with("stored.");
+  const std::uint32_t at = operation == "stored.import" || operation.ends_with(".save") ? 1 : 0;
+  if (at >= call.arg_count || call.types[at]->kind != types::TypeKind::string) return;
+  const std::string_view path = vm::text_of(call.args[at]);
+  if (!is_stored &&
+      (path.starts_with("/dev/std") || path.starts_with("/dev/fd/") || path.starts_with("/proc/self/fd/")))
+    here.say(record_of(call.fibril), {.kind = Event::Kind::pause});
+  const std::string_view scheme = path.substr(0, path.find_first_not_of("abcdefghijklmnopqrstuvwxyz0123456789"));
+  // `files` reports these in its own error.
+  if (scheme.empty() || !path.substr(scheme.size()).starts_with("://") || (operation == "host.files" && is_url(path)))
+    return;
+  vm::warn(call.fibril, fmt::format("an address that begins with {}:// is used as a path {}: `http.files` reads from "
+                                    "servers and S3, and only an external program can write there",
+                                    scheme, is_stored ? "in the store" : "on this machine"));
+}
+
 void warn_if_not_compressed(vm::Fibril& vm, std::string_view path, std::string_view contents) {
   constexpr std::pair<std::string_view, std::string_view> programs[] = {
       {".gz", "gzip"}, {".zst", "zstd"}, {".xz", "xz"}, {".bz2", "bzip2"}};

@@ -168,6 +168,7 @@ HostStatus FibrilHost::do_operation(HostCall& call, std::string_view name, bool 
     if (record_of(call.fibril).sandbox)
       return call.raise(ErrorKind::denied, "only the owner of the session can start or control a server, not code in a sandbox");
   }
+  if (name.starts_with("host.") || name.starts_with("stored.")) look_at_path(processor_, call, name);
   const auto* known = std::ranges::lower_bound(builtins, name, {}, &BuiltinName::name);
   if (known == std::end(builtins) || known->name != name) return call_driver(call, name, may_be_stale);
   SessionState& session = *record_of(call.fibril).part->session;
@@ -500,8 +501,10 @@ HostStatus FibrilHost::import_files(HostCall& call) {
   const auto* source = stream && stream->can_use() ? dynamic_cast<const FlowSource*>(stream->source()) : nullptr;
   if (stream && !stream->can_use()) return call.raise(ErrorKind::value_error, "this stream was used before: a stream can be used only once");
   const bool is_untouched = stream && stream->stages().size() == 1 && stream->stages()[0] == words::Stage::lines;
-  if (!source || source->flow()->from != Flow::From::files || !is_untouched)
-    return call.raise(ErrorKind::value_error, "fs.import stores whole files: pass it `files(..)` directly, with no stages after it");
+  if (!source || source->flow()->from != Flow::From::files)
+    return call.raise(ErrorKind::value_error, "fs.import only stores the unprocessed files of this machine: fetch those of another node with `host.copy(.., from:)` first, "
+                                              "or store the lines of any stream with `fs.save`");
+  if (!is_untouched) return call.raise(ErrorKind::value_error, "fs.import stores whole files: pass it `files(..)` directly, with no stages after it");
   Call question = question_of(call, "stored.import");
   std::vector<data::Datum> paths;
   for (const std::string& path : source->flow()->paths) paths.push_back(data::Datum::of_text(std::string_view(path)));

@@ -18,6 +18,8 @@ struct FibrilRecord;
 std::function<void()> make_wake(vm::Fibril& vm);
 // Reading on is a use of what a stream was opened by: empty, or why the sandbox of who reads does not grant that, or not any more.
 std::string refusal_to_read(vm::Fibril& vm, std::string_view capability);
+// Prepares an operation on local or stored files. It warns if a path is really an address, and flushes the output before a device is written.
+void look_at_path(Processor& here, const vm::HostCall& call, std::string_view operation);
 // Warns if plain text is written to a file whose name, such as a.csv.gz, promises compressed data.
 void warn_if_not_compressed(vm::Fibril& vm, std::string_view path, std::string_view contents);
 // Shows what a program wrote to standard error, unless the fibril's sandbox may not print that much.
