@@ -120,7 +120,7 @@ void follow(IoThread& io, NativeFibril& self, const FollowRequest& request, cons
 
 }  // namespace
 
-void open_followed_files(IoThread& io, FollowRequest request, FlowOpened opened) {
+void open_followed_files(IoThread& io, FollowRequest request, const FlowOpened& opened) {
   const bool is_asked = io.post([&io, request = std::move(request), opened] {
     io.fibrils().start([&io, request, opened](NativeFibril& self) { follow(io, self, request, opened); });
   });

@@ -11,6 +11,6 @@ struct FollowRequest {
   std::function<void(std::string)> warn;  // It is only called before `opened`.
 };
 
-void open_followed_files(IoThread& io, FollowRequest request, FlowOpened opened);
+void open_followed_files(IoThread& io, FollowRequest request, const FlowOpened& opened);
 
 }  // namespace m31::runtime
