@@ -502,7 +502,8 @@ HostStatus FibrilHost::import_files(HostCall& call) {
   if (stream && !stream->can_use()) return call.raise(ErrorKind::value_error, "this stream was used before: a stream can be used only once");
   const bool is_untouched = stream && stream->stages().size() == 1 && stream->stages()[0] == words::Stage::lines;
   if (!source || source->flow()->from != Flow::From::files)
-    return call.raise(ErrorKind::value_error, "fs.import only stores the unprocessed files of this machine: fetch those of another node with `host.copy(.., from:)` first, "
+    return call.raise(ErrorKind::value_error, "fs.import only stores files of this machine, directly from `files(..)`: "
+                                              "fetch those of another node with `host.copy(.., from:)` first, "
                                               "or store the lines of any stream with `fs.save`");
   if (!is_untouched) return call.raise(ErrorKind::value_error, "fs.import stores whole files: pass it `files(..)` directly, with no stages after it");
   Call question = question_of(call, "stored.import");
