@@ -256,6 +256,7 @@ if(M31_HAS_PARSE)
 endif()
 m31_sources(duck_sources IN runtime/plugins/duck)
 m31_executable(m31-duck SOURCES ${duck_sources} LINK ${CMAKE_DL_LIBS} Threads::Threads)
+include(cmake/duckdb.cmake)
 
 # Speaks HTTP for net.serve, in a confined process.
 if(M31_HAS_SERVE)

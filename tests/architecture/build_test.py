@@ -85,11 +85,11 @@ class OptionalParts(unittest.TestCase):
         said = subprocess.check_output(
             ["cmake", "-G", "Ninja", "-B", build, "-S", shell.SOURCE_DIR,
              "-DCMAKE_DISABLE_FIND_PACKAGE_simdjson=ON", "-DASMJIT_ARCHIVE=",
-             "-DGO="], text=True,
+             "-DGO=", "-DM31_DUCKDB_FOLDER=" + build], text=True,
             env={**os.environ, "PKG_CONFIG_LIBDIR": build})
         notices = "\n".join(re.findall("Left out: (.*), which needs", said))
         for part in ("xlsx", "HTTP", "net.serve", "JSON", "Jupyter",
-                     "machine code", "shared store"):
+                     "machine code", "shared store", "DuckDB"):
             self.assertIn(part, notices)
         commands = output_of("ninja", "-t", "commands", "m31_programs",
                              cwd=build)

@@ -102,7 +102,7 @@ def measure(bench):
     duck = bench.tool("m31-duck")
     has_duck = subprocess.run([duck], capture_output=True).returncode == 0
     print(f"flows: whole processes on {len(os.sched_getaffinity(0))} cores"
-          + ("" if has_duck else "; M31_DUCKDB names no libduckdb.so"))
+          + ("" if has_duck else "; this build has no DuckDB"))
     for name, (flow, query, goal) in zip(NAMES, FLOWS):
         commands = {"one": [bench.shell, "--processors", "1", "-c", flow],
                     "all": [bench.shell, "-c", flow]}

@@ -56,7 +56,7 @@ def measure_parquet(bench, duck, name):
 def measure(bench):
     duck = bench.tool("m31-duck")
     if subprocess.run([duck], capture_output=True).returncode != 0:
-        print("saving: skipped, because M31_DUCKDB names no libduckdb.so")
+        print("saving: skipped, because this build has no DuckDB")
         return
     print(f"saving: {summaries.ROWS:,} rows, whole processes on "
           f"{len(os.sched_getaffinity(0))} cores", flush=True)

@@ -104,7 +104,7 @@ def measure_ten_times(bench, name):
 def measure(bench):
     duck = bench.tool("m31-duck")
     if subprocess.run([duck], capture_output=True).returncode != 0:
-        print("summaries: skipped, because M31_DUCKDB names no libduckdb.so")
+        print("summaries: skipped, because this build has no DuckDB")
         return
     print(f"summaries: {ROWS:,} rows, whole processes on "
           f"{len(os.sched_getaffinity(0))} cores", flush=True)

@@ -64,8 +64,8 @@ def reason_to_skip(code):
     if re.search(r"\bcomm\.", code):
         return "it needs a notebook's page"
     uses_duck = "duck." in code or ".parquet" in code
-    if uses_duck and not os.environ.get("M31_DUCKDB"):
-        return "it needs DuckDB, and M31_DUCKDB is not set"
+    if uses_duck and not shell.HAS_DUCKDB:
+        return "it needs DuckDB, which this build has left out"
     if (uses_duck or jail.is_wanted(code)) and not jail.is_here(
             shell.SHELL):
         return "this machine has no jail"

@@ -15,6 +15,8 @@ import sys
 import tempfile
 import unittest
 
+import first_parquet_line
+
 TESTS = pathlib.Path(__file__).resolve().parents[1]
 sys.path += [str(TESTS / each) for each in ("support", "jupyter")]
 import kernel_client  # noqa: E402
@@ -125,6 +127,10 @@ _ = fs.put({k: "a", n: 3})"""), "[{n: 1}, {n: 2}] [{s: 3}] a")
             self.assertEqual(self.code('fs.get({k: "a"})?.n'), "3")
         self.in_each([self.bare, *GIVEN_ROOTS], check)
 
+    def test_parquet_files(self):
+        self.in_each([self.bare, *GIVEN_ROOTS], lambda: self.assertEqual(
+            self.code(first_parquet_line.PROGRAM), first_parquet_line.OUTPUT))
+
     def test_three_agents_and_their_shared_store(self):
         def check():
             script = """sh -c 'echo $$; exec m31d --local 3 --cores 1 2>&1' | {
@@ -173,8 +179,10 @@ print(sys.agents() | map(a => sys.on(a.name, () => 6 * 7)),
         folder = self.unpacked / "share/doc/m31/libraries"
         rows = re.findall(r"(?m)^(lib\S+) +(\S+) +\S+=\S+$",
                           (folder / "README").read_text())
+        self.assertIn("DuckDB", (folder / "../LICENSE.duckdb").read_text())
         self.assertCountEqual(
-            [name.replace(".so", "-m31.so") for name, _ in rows],
+            [name.replace(".so", "-m31.so") for name, _ in rows]
+            + ["libduckdb.so"],
             [each.name for each in self.unpacked.glob("libexec/m31/lib*")])
         for _, package in rows:
             self.assertTrue((folder / f"{package}.copyright").read_text())

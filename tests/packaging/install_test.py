@@ -9,6 +9,8 @@ import sys
 import tempfile
 import unittest
 
+import first_parquet_line
+
 ROOT = pathlib.Path(__file__).resolve().parents[2]
 BUILD = os.environ.get("M31_BUILD_DIR", str(ROOT / "build/release"))
 sys.path.insert(0, str(ROOT / "tests/support"))
@@ -45,6 +47,12 @@ class Installed(unittest.TestCase):
         self.assertEqual(self.output("m31sh", "-c", 'sh("echo a")'), "a\n")
         script = self.prefix / "share/m31/examples/scripts/topwords.m31"
         self.assertEqual(self.output(script, input="a A"), "a\t2\n")
+
+    def test_duckdb_comes_with_its_licence(self):
+        printed = self.output("m31sh", "-c", first_parquet_line.PROGRAM)
+        self.assertEqual(printed.strip(), first_parquet_line.OUTPUT)
+        licence = self.prefix / "share/doc/m31/LICENSE.duckdb"
+        self.assertIn("DuckDB Foundation", licence.read_text())
 
     def test_jupyter_and_systemd_are_told_the_place(self):
         listed = json.JSONDecoder().raw_decode(

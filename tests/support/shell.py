@@ -32,6 +32,7 @@ def cached(name):
 TORMENT = cached("TORMENT") == "ON"
 SANITIZED = cached("SANITIZE") != ""
 RELEASE = cached("CMAKE_BUILD_TYPE") == "Release" and not SANITIZED and not TORMENT
+HAS_DUCKDB = os.path.exists(os.environ.get("M31_DUCKDB") or os.path.join(BUILD_DIR, "libduckdb.so"))
 ATTACHED = "M31_TEST_ATTACHED" in os.environ      # by tests/constellation/attached_test.py
 SLOW = 20 if TORMENT else 5 if SANITIZED or not RELEASE else 1
 PATIENCE = SLOW * int(os.environ.get("M31_PATIENCE") or 1)

@@ -1,4 +1,4 @@
-"""Runs in the Python that has pyarrow, for parquet_test.py.
+"""Runs in the Python that has pyarrow, for pyarrow_test.py.
 
     arrow_peer.py write FOLDER    writes the sample files
     arrow_peer.py read PATH       prints the types and the rows as JSON

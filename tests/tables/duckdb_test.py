@@ -1,16 +1,16 @@
 #!/usr/bin/python3
-"""The module `duck` with the real DuckDB, which `./m31 test all` installs."""
+"""The module `duck` with the real DuckDB."""
 import re
 import unittest
 
-from formats_test import ROWS, shell
+from formats_test import ROWS
+from parquet_test import WithDuckDB
 
 
-class WithDuckDB(shell.ShellTest):
-    def setUp(self):
-        super().setUp()
-        if "not installed" in self.code('duck.query("select 1")').complaint:
-            self.skipTest("needs duckdb")
+class Queries(WithDuckDB):
+    def test_lambdas_keep_their_arrow(self):
+        self.assert_prints('duck.query("select list_transform([1], x -> x + 1)'
+                           '[1] as n") | map(.n)', "2")
 
     def test_parquet_there_and_back(self):
         self.assert_prints(

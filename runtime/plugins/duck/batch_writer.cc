@@ -56,6 +56,8 @@ class ColumnWriter {
     switch (id_of(type_.get())) {
       case boolean:
         return begin(ColumnKind::boolean).numbers<std::uint8_t>();
+      case null:
+        return begin(ColumnKind::integer).fill<std::int64_t>([](std::uint64_t) { return 0; });
       case int8:
         return begin(ColumnKind::integer).numbers<std::int8_t>();
       case int16:
@@ -88,6 +90,7 @@ class ColumnWriter {
       case timestamp_tz:
         return times(1'000'000);
       case timestamp_ns:
+      case timestamp_tz_ns:
         return times(1'000'000'000);
       case time:
         return begin(ColumnKind::duration).fill<std::int64_t>([&](std::uint64_t row) {
@@ -225,7 +228,7 @@ bool can_write_column(void* type) {
     return true;
   }
   return (id >= TypeId::boolean && id <= TypeId::timestamp_ns && id != TypeId::interval) || id == TypeId::uuid ||
-         id == TypeId::timestamp_tz || id == TypeId::time_ns;
+         id == TypeId::timestamp_tz || id == TypeId::time_ns || id == TypeId::timestamp_tz_ns || id == TypeId::null;
 }
 
 void write_chunk(void* chunk, const std::vector<std::string>& names, Rows rows, std::string& to) {

@@ -3,7 +3,10 @@
 #include <sys/utsname.h>
 #include <unistd.h>
 
+#include <cstdio>
 #include <cstdlib>
+#include <filesystem>
+#include <sstream>
 #include <vector>
 
 namespace m31::duck {
@@ -21,20 +24,40 @@ void* load_library() {
       std::string("@duckdb/node-bindings-linux-") + (std::string(system.machine) == "aarch64" ? "arm64" : "x64");
   std::vector<std::string> paths = {variable("M31_DUCKDB")};
   if (paths[0].empty())
-    paths = {variable("HOME") + "/.local/lib/m31/node_modules/" + package + "/libduckdb.so", "libduckdb.so"};
+    paths = {std::filesystem::read_symlink("/proc/self/exe").replace_filename("libduckdb.so"),
+             variable("HOME") + "/.local/lib/m31/node_modules/" + package + "/libduckdb.so", "libduckdb.so"};
   std::string reasons;
   for (const std::string& path : paths) {
     void* const loaded = ::dlopen(path.c_str(), RTLD_LAZY);
-    if (loaded && ::dlsym(loaded, "duckdb_result_error")) return loaded;
+    if (loaded && ::dlsym(loaded, "duckdb_library_version")) return loaded;
     const char* const reason = ::dlerror();
     if (paths.size() == 1 || ::access(path.c_str(), F_OK) == 0)
       reasons += path + " cannot be loaded: " + (reason ? reason : "it is not DuckDB") + "\n";
   }
   throw Error(reasons + "DuckDB is not installed: run `npm install --prefix ~/.local/lib/m31 " + package +
-              "`, or set M31_DUCKDB to the path of libduckdb.so");
+              "@2.0.0-r.1`, or set M31_DUCKDB to the path of libduckdb.so");
+}
+
+Version read_version() {
+  Version found;
+  char mark = 0;
+  std::istringstream(call<const char*>("duckdb_library_version")) >> mark >> found.first >> mark >> found.second;
+  return found;
 }
 
 }  // namespace
+
+std::string advice_to_upgrade() {
+  return variable("M31_DUCKDB").empty() ? "set M31_DUCKDB to the libduckdb.so of DuckDB 2.0"
+                                        : "unset M31_DUCKDB to use the DuckDB that comes with M31";
+}
+
+std::string with_version_advice(const std::string& message) {
+  if (!library || version >= Version{1, 5}) return message;
+  return message + (message.empty() ? "" : "; ") + "DuckDB " + std::to_string(version.first) + "." +
+         std::to_string(version.second) + " is too old, and may give wrong results: M31 needs 1.5 or later, so " +
+         advice_to_upgrade();
+}
 
 // DuckDB 1.5 calls its streaming function deprecated, but has no other that avoids holding the whole result.
 Result::Result(void* connection, const std::string& statement, Rows rows) {
@@ -58,6 +81,10 @@ void* Result::next_chunk() {
 
 void* connect() {
   library = load_library();
+  version = read_version();
+  // Programs that have worked with an older library still run.
+  if (const std::string warning = with_version_advice(""); !warning.empty())
+    std::fprintf(stderr, "warning: %s\n", warning.c_str());
   ::setenv("HOME", variable("TMPDIR").c_str(), 1);
   void *database = nullptr, *connection = nullptr;
   if (call<int>("duckdb_open", ":memory:", &database) != 0 || call<int>("duckdb_connect", database, &connection) != 0)
@@ -66,6 +93,8 @@ void* connect() {
   const Result settings(connection,
                         "set autoinstall_known_extensions = false; set autoload_known_extensions = false; "
                         "set memory_limit = '2GB'; set temp_directory = '~/spill'");
+  // Queries that were written for DuckDB 1 may have lambdas such as `x -> x + 1`.
+  if (version == Version{2, 0}) const Result lambdas(connection, "set lambda_syntax = 'ENABLE_SINGLE_ARROW'");
   return connection;
 }
 

@@ -6,6 +6,7 @@
 #include <cstdint>
 #include <stdexcept>
 #include <string>
+#include <utility>
 
 namespace m31::duck {
 
@@ -39,19 +40,29 @@ enum class TypeId : int {  // NOLINT(performance-enum-size): the library returns
   uuid = 27,
   timestamp_tz = 31,
   array = 33,
+  null = 36,
   time_ns = 39,
+  timestamp_tz_ns = 42,
 };
 
 struct Error : std::runtime_error {
   using runtime_error::runtime_error;
 };
 
+using Version = std::pair<int, int>;
+
+// `connect` sets these.
 inline void* library = nullptr;
+inline Version version;
+
+std::string advice_to_upgrade();
+// Adds to a message that the library is too old, if it is.
+std::string with_version_advice(const std::string& message);
 
 template <class Result = void, class... Args>
 Result call(const char* name, Args... args) {
   void* const function = ::dlsym(library, name);
-  if (!function) throw Error(std::string("this version of DuckDB has no ") + name + "; install DuckDB 1.5");
+  if (!function) throw Error(std::string("this version of DuckDB has no ") + name);
   return reinterpret_cast<Result (*)(Args...)>(function)(args...);
 }
 

@@ -44,6 +44,7 @@ std::string shape_of(void* type) {
     case timestamp_ms:
     case timestamp_ns:
     case timestamp_tz:
+    case timestamp_tz_ns:
       return "\"time\"";
     case interval:
       return "\"duration\"";

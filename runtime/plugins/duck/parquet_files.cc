@@ -54,7 +54,7 @@ int copy_data_to(const Fd& file) {
 
 void send_failure_line(ErrorKind kind, const std::string& message) {
   std::string line;
-  data::append_batch_line(data::batch_failure_tag, static_cast<char>(kind) + message, line);
+  data::append_batch_line(data::batch_failure_tag, static_cast<char>(kind) + with_version_advice(message), line);
   send(line);
 }
 
@@ -230,7 +230,7 @@ void write_parquet_files() {
       send(runtime::duck_frame(DuckFrame::end_of_data));
     }
   } catch (const Error& error) {
-    send(runtime::duck_frame(DuckFrame::failure, error.what()));
+    send(runtime::duck_frame(DuckFrame::failure, with_version_advice(error.what())));
   }
 }
 

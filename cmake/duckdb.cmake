@@ -1,0 +1,8 @@
+# m31-duck loads DuckDB's library from its own folder. `./m31` fetches the library (packaging/fetch_duckdb.py). Without it,
+# everything is still built, and users can name a library of their own in M31_DUCKDB.
+set(M31_DUCKDB_FOLDER ${CMAKE_SOURCE_DIR}/build/duckdb/${CMAKE_SYSTEM_PROCESSOR} CACHE PATH "Where libduckdb.so and its LICENSE are")
+m31_optional_part(M31_HAS_DUCKDB "the DuckDB library for Parquet files" "npm and a network, or M31_DUCKDB at run time"
+                  EXISTS ${M31_DUCKDB_FOLDER}/libduckdb.so AND EXISTS ${M31_DUCKDB_FOLDER}/LICENSE)
+if(M31_HAS_DUCKDB)
+  configure_file(${M31_DUCKDB_FOLDER}/libduckdb.so libduckdb.so COPYONLY)
+endif()

@@ -1,0 +1,105 @@
+#!/usr/bin/python3
+"""Fetches DuckDB's library and its licence from its makers' npm package.
+
+usage: packaging/fetch_duckdb.py [--check] MACHINE FOLDER [VERSION]
+
+MACHINE is what `uname -m` prints. The default version is the one that M31
+ships. With --check, the status only says whether FOLDER already has it.
+npm does the download, so its settings for mirrors and proxies apply.
+"""
+import hashlib
+import pathlib
+import shutil
+import subprocess
+import sys
+import tarfile
+import tempfile
+
+SHIPPED_VERSION = "2.0.0"
+ARCHITECTURES = {"x86_64": "x64", "aarch64": "arm64"}
+# The older version is for the tests of M31_DUCKDB.
+SHA256 = {
+    "x64@2.0.0":
+        "2f9b6e86ad150db10be37ba9488840ef80d13e5bc19cc9c38a67f0969ef3e556",
+    "arm64@2.0.0":
+        "7beb1a3497a24a5ae4de0fbd530d369ef32c557e64fef2ccf332ae4e1308a2d5",
+    "x64@1.5.6":
+        "1b9f82478539bb9a1d1df44bd103121a12ae52142c07158dc52b97d2ec1d69ff",
+    "arm64@1.5.6":
+        "3a45a6305b3235a781ed9de25aa795a3862acd042782d1f864e1bdb656de212b",
+}
+FILES = ("libduckdb.so", "LICENSE")
+DOWNLOAD_TIMEOUT_S = 300
+
+
+class NotFetched(Exception):
+    """Its text is the reason."""
+
+
+def download(package: str, folder: pathlib.Path) -> pathlib.Path:
+    try:
+        done = subprocess.run(
+            ["npm", "pack", "--ignore-scripts", "--prefer-offline",
+             "--loglevel=error", "--fetch-retries=1",
+             "--fetch-retry-mintimeout=1000", package],
+            cwd=folder, stdin=subprocess.DEVNULL, capture_output=True,
+            text=True, timeout=DOWNLOAD_TIMEOUT_S, check=False)
+    except FileNotFoundError:
+        raise NotFetched("npm is not installed") from None
+    except subprocess.TimeoutExpired:
+        raise NotFetched(f"npm did not download {package} within "
+                         f"{DOWNLOAD_TIMEOUT_S} seconds") from None
+    archives = list(folder.glob("*.tgz"))
+    if done.returncode != 0 or not archives:
+        reason = done.stderr.partition("\n")[0]
+        raise NotFetched(f"npm could not download {package} ({reason})")
+    return archives[0]
+
+
+def is_fetched(release: str, folder: pathlib.Path) -> bool:
+    return all((folder / name).is_file() for name in (release, *FILES))
+
+
+def fetch(release: str, folder: pathlib.Path) -> None:
+    if release not in SHA256:
+        raise NotFetched(f"no package is pinned for {release}")
+    package = f"@duckdb/node-bindings-linux-{release}-r.1"
+    with tempfile.TemporaryDirectory() as scratch:
+        archive = download(package, pathlib.Path(scratch))
+        found = hashlib.sha256(archive.read_bytes()).hexdigest()
+        if found != SHA256[release]:
+            raise NotFetched(f"{package} has the SHA-256 hash {found} instead "
+                             f"of {SHA256[release]}; check npm's registry")
+        folder.mkdir(parents=True, exist_ok=True)
+        for old in [*folder.glob("*@*"), *(folder / name for name in FILES)]:
+            old.unlink(missing_ok=True)
+        with tarfile.open(archive) as contents:
+            for name in FILES:
+                member = contents.extractfile("package/" + name)
+                assert member is not None
+                with open(folder / "partial", "wb") as copy:
+                    shutil.copyfileobj(member, copy)
+                (folder / "partial").rename(folder / name)
+    (folder / release).touch()
+
+
+def main(arguments: list[str]) -> int:
+    only_checks = arguments[:1] == ["--check"]
+    if len(words := arguments[only_checks:]) not in (2, 3):
+        sys.exit(__doc__)
+    machine, folder, version = [*words, SHIPPED_VERSION][:3]
+    release = f"{ARCHITECTURES.get(machine, machine)}@{version}"
+    if is_fetched(release, pathlib.Path(folder)):
+        return 0
+    if only_checks:
+        return 1
+    print(f"m31: fetching DuckDB {version}", flush=True)
+    try:
+        fetch(release, pathlib.Path(folder))
+    except (NotFetched, OSError) as reason:
+        sys.exit(f"m31: DuckDB was not fetched: {reason}")
+    return 0
+
+
+if __name__ == "__main__":
+    sys.exit(main(sys.argv[1:]))
