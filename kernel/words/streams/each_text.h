@@ -16,7 +16,7 @@
 
 namespace m31::words {
 
-class EachText final : public vm::ChunkSource {
+class EachText final : public CountedSource<> {
  public:
   explicit EachText(ChunkReader reader) : reader_(std::move(reader)) {}
 
@@ -53,18 +53,13 @@ class EachText final : public vm::ChunkSource {
   }
 
   // ---- as a source
-  void retain() override { count_.fetch_add(1, std::memory_order_relaxed); }
-  void drop() override {
-    if (count_.fetch_sub(1, std::memory_order_acq_rel) == 1) delete this;
-  }
-  std::uint8_t role() const override { return static_cast<std::uint8_t>(vm::HandleRole::stream); }
   vm::ItemSource* items() override { return reader_.source()->items(); }
   State poll(vm::Fibril& fibril) override { return has_piece_ ? State::ready : fetch(fibril); }
   data::Text take() override;
   vm::SourceFailure failure() const override { return reader_.failure(); }
 
  private:
-  ~EachText() = default;
+  ~EachText() override = default;
   State fetch(vm::Fibril& fibril);
   void join(std::string_view before);
   std::string rewritten(std::string_view piece);
@@ -73,7 +68,6 @@ class EachText final : public vm::ChunkSource {
   CutSource* cuts_ = nullptr;
   std::function<void()> at_cut_;
   std::function<std::string(std::string_view)> rewriter_;
-  std::atomic<std::uint32_t> count_{1};
   data::Text chunk_;
   std::vector<TextBegin> begins_;        // in it
   std::size_t at_ = 0, next_begin_ = 0;  // of chunk_ and begins_, what comes next

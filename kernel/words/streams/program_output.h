@@ -4,26 +4,11 @@
 // It is used by the processor on which its fibril runs, and may be retained and dropped on any thread.
 #pragma once
 
-#include <atomic>
-
-#include "kernel/vm/native.h"
+#include "kernel/words/streams/counted_source.h"
 
 namespace m31::words {
 
-class ProgramOutput : public vm::ChunkSource {
- public:
-  void retain() final { count_.fetch_add(1, std::memory_order_relaxed); }
-  void drop() final {
-    if (count_.fetch_sub(1, std::memory_order_acq_rel) == 1) delete this;
-  }
-  std::uint8_t role() const final { return static_cast<std::uint8_t>(vm::HandleRole::stream); }
-
- protected:
-  virtual ~ProgramOutput() = default;
-
- private:
-  std::atomic<std::uint32_t> count_{1};
-};
+class ProgramOutput : public CountedSource<> {};
 
 // This is output that a function of the library passes on in parts, for example from another node.
 class RelayedOutput final : public ProgramOutput {

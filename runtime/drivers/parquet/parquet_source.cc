@@ -5,6 +5,7 @@
 #include <optional>
 #include <utility>
 
+#include "kernel/words/streams/counted_source.h"
 #include "runtime/drivers/beside.h"
 #include "runtime/plugins/duck/duck_frames.h"
 
@@ -12,23 +13,8 @@ namespace m31::runtime {
 namespace {
 
 using words::Counted;
+using words::CountedSource;
 using words::retained;
-
-template <class Source>
-class CountedSource : public Source {
- public:
-  void retain() final { count_.fetch_add(1, std::memory_order_relaxed); }
-  void drop() final {
-    if (count_.fetch_sub(1, std::memory_order_acq_rel) == 1) delete this;
-  }
-  std::uint8_t role() const final { return static_cast<std::uint8_t>(vm::HandleRole::stream); }
-
- protected:
-  virtual ~CountedSource() = default;
-
- private:
-  std::atomic<std::uint32_t> count_{1};
-};
 
 // Returns whether the program can open the files by itself. In the jail, /dev and /proc mean other things.
 bool has_plain_paths(const Flow& flow) {
