@@ -14,7 +14,7 @@ namespace m31::data {
 //                8 exponent with a plus | 9-10 digits of the exponent
 //                11 it is a label | 14 it was a DECIMAL in a Parquet file
 //   of a text    1 it stands for a missing number | 2 it is a code | 12 the code equals its number | 13 it is ambiguous
-//                If it is missing, 12 and 13 say what the rest of its column holds.
+//                If it is missing, 12 and 13 say what the rest of its column holds. 13 and 14 together mark an outlier.
 //   of a Bool, date or time: plain_cell, or kept_text if it is printed as it was spelt
 using CellFormat = std::uint16_t;
 
@@ -34,6 +34,8 @@ inline constexpr CellFormat typed_code_cell = 1 << 12 | code_cell;
 // A string such as 1.250 in a table whose decimal mark is a comma. It may be either of two numbers, so it counts as
 // none.
 inline constexpr CellFormat ambiguous_cell = 1 << 13 | plain_cell;
+// A string for an integer or a time that is out of range (kernel/vm/outlier.h).
+inline constexpr CellFormat outlier_cell = 1 << 14 | ambiguous_cell;
 // This bit makes a number a DECIMAL again when it is saved as Parquet.
 inline constexpr CellFormat decimal_mark = 1 << 14;
 

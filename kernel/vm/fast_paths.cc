@@ -4,6 +4,7 @@
 #include "kernel/code/opcodes.h"
 #include "kernel/vm/held.h"
 #include "kernel/vm/map_probe.h"
+#include "kernel/vm/outlier.h"
 
 namespace m31::vm {
 namespace {
@@ -177,7 +178,9 @@ std::int64_t fast_binary(Stepper& stepper, Slot& result, Slot name, Slot left, S
   Slot value = 0;
   if (op[0] == '<' || op[0] == '>') {
     if (!are_numbers) {
-      if (a.type->kind != TypeKind::string || b.type != a.type || !ShortText::is_one(a.value)) return 0;
+      if (a.type->kind != TypeKind::string || b.type != a.type || !ShortText::is_one(a.value) || is_outlier(left) ||
+          is_outlier(right))
+        return 0;
       x = text_of(a.value).compare(text_of(b.value));
       y = 0;
     }

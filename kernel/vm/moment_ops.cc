@@ -63,6 +63,7 @@ NativeStatus shifted_date(NativeCall& call, Held date, Nanoseconds days) {
 
 int compare_moments(Held a, Held b) { return sign_of(instant_of(a, b) - instant_of(b, a)); }
 int compare_moments_in_utc(Held a, Held b) { return sign_of(instant_of(a, a) - instant_of(b, b)); }
+__int128 utc_nanoseconds(Held moment) { return instant_of(moment, moment); }
 
 std::optional<NativeStatus> moment_binary(NativeCall& call, std::string_view op, Held a, Held b) {
   if (op == "+" && !data::is_moment(a.type)) std::swap(a, b);

@@ -12,6 +12,7 @@ namespace m31::vm {
 int compare_moments(Held a, Held b);
 // The same with midnight in UTC, which is a total order.
 int compare_moments_in_utc(Held a, Held b);
+__int128 utc_nanoseconds(Held moment);  // They are counted from 1970.
 
 // Computes `a + b` or `a - b` as the result of the call. Returns nothing if there is no such operation.
 std::optional<NativeStatus> moment_binary(NativeCall& call, std::string_view op, Held a, Held b);

@@ -19,6 +19,7 @@
 #include "kernel/vm/layout.h"
 #include "kernel/vm/map_ops.h"
 #include "kernel/vm/moment_ops.h"
+#include "kernel/vm/outlier.h"
 #include "kernel/vm/native.h"
 #include "kernel/vm/ops.h"
 #include "kernel/vm/raise.h"
@@ -474,7 +475,10 @@ NativeStatus binary(NativeCall& call) {
   if (op[0] == '<' || op[0] == '>') {
     int order;
     if (numbers && (is_nan(a) || is_nan(b))) return result_of(call, types::basic(TypeKind::boolean), false);
-    if (a.type == b.type) order = compare(a.type, a.value, b.value);
+    const bool has_outlier = is_outlier(call.args[1]) || is_outlier(call.args[2]);
+    if (has_outlier && (is_gap(call.args[1]) || is_gap(call.args[2]) || is_nan(a) || is_nan(b))) return result_of(call, types::basic(TypeKind::boolean), false);
+    if (const auto by_value = has_outlier ? compare_outlier_values({a, call.args[1]}, {b, call.args[2]}) : std::nullopt) order = *by_value;
+    else if (a.type == b.type) order = compare(a.type, a.value, b.value);
     else if (numbers) order = compare(types::basic(TypeKind::any), call.args[1], call.args[2]);
     else if ((is_quantity(a) && is_gap(call.args[2])) || (is_quantity(b) && is_gap(call.args[1])))
       return result_of(call, types::basic(TypeKind::boolean), false);          // neither less nor greater

@@ -14,6 +14,7 @@
 #include "kernel/vm/held.h"
 #include "kernel/vm/map_ops.h"
 #include "kernel/vm/moment_ops.h"
+#include "kernel/vm/outlier.h"
 #include "kernel/vm/short_text.h"
 #include "kernel/vm/work.h"
 
@@ -160,6 +161,8 @@ int step_across(Pair pair, bool ordering, std::vector<Pair>& pending) {
   const auto [type, a] = held(pair.type, pair.a);
   const auto [other, b] = held(pair.type_b, pair.b);
   if (!ordering && is_boxed(pair.type) && is_boxed(pair.type_b) && pair.a && pair.b && are_different_labels(pair.a, pair.b) && is_number(type) && is_number(other)) return 1;
+  if (ordering && ((is_boxed(pair.type) && is_outlier(pair.a)) || (is_boxed(pair.type_b) && is_outlier(pair.b)))) [[unlikely]]
+    if (const auto order = compare_outliers(unboxed(pair.type, pair.a), unboxed(pair.type_b, pair.b))) return *order;
   if (type == other) {
     pending.push_back({type, a, b});
     return 0;
@@ -250,7 +253,7 @@ int step(Pair pair, bool ordering, std::vector<Pair>& pending) {
       if (!a || !b) return three_way(a != 0, b != 0);
       const Box* x = as<Box>(a);
       const Box* y = as<Box>(b);
-      if (x->type_id != y->type_id) return step_across({type, a, b, 0, type}, ordering, pending);
+      if (x->type_id != y->type_id || (ordering && (is_outlier(a) || is_outlier(b)))) return step_across({type, a, b, 0, type}, ordering, pending);
       if (!ordering && are_different_labels(a, b)) return 1;
       pending.push_back({types::by_id(static_cast<std::uint32_t>(x->type_id)), x->value, y->value});
       return 0;
@@ -337,6 +340,7 @@ int small_order(const Type* type, Slot a, Slot b, bool ordering, int& parts_left
   if (is_boxed(type)) {
     if (!a || !b || as<Box>(a)->type_id != as<Box>(b)->type_id) return is_not_small;
     if (!ordering && are_different_labels(a, b)) return 1;
+    if (ordering && (is_outlier(a) || is_outlier(b))) return is_not_small;
     type = held(a).type, a = as<Box>(a)->value, b = as<Box>(b)->value;
   }
   if (type->kind == TypeKind::int_ || type->kind == TypeKind::duration) return three_way(static_cast<std::int64_t>(a), static_cast<std::int64_t>(b));

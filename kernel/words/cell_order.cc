@@ -3,6 +3,7 @@
 #include "kernel/data/rows.h"
 #include "kernel/vm/cell_box.h"
 #include "kernel/vm/held.h"
+#include "kernel/vm/outlier.h"
 #include "kernel/words/slot_order.h"
 
 namespace m31::words {
@@ -23,8 +24,8 @@ CellOrder::CellOrder(const types::Type* type, const Slot* items, std::size_t cou
     has_others |= !format;
     has_nones |= !items[i];
     has_numbers |= held->kind == TypeKind::int_ || held->kind == TypeKind::float_;
-    has_strings |= held->kind == TypeKind::string;
-    has_quantities = has_quantities || is_quantity(held);
+    has_strings |= held->kind == TypeKind::string && format != data::outlier_cell;
+    has_quantities = has_quantities || is_quantity(held) || format == data::outlier_cell;
     has_codes |= data::is_code_cell(format);
   }
   texts_ = has_numbers && has_codes && !has_others;
@@ -32,7 +33,10 @@ CellOrder::CellOrder(const types::Type* type, const Slot* items, std::size_t cou
 }
 
 int CellOrder::rank(Slot item) const {
-  const int place = !item ? 2 : vm::is_missing_cell(item) ? 3 : vm::held(item).type->kind == TypeKind::string ? 1 : 0;
+  const int place = !item                                                                    ? 2
+                    : vm::is_missing_cell(item)                                              ? 3
+                    : vm::held(item).type->kind == TypeKind::string && !vm::is_outlier(item) ? 1
+                                                                                             : 0;
   return missing_first_ ? -place : place;
 }
 

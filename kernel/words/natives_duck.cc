@@ -11,6 +11,7 @@
 #include "kernel/data/moment.h"
 #include "kernel/data/rounded_numbers.h"
 #include "kernel/vm/cell_box.h"
+#include "kernel/vm/outlier.h"
 #include "kernel/vm/value_ops.h"
 #include "kernel/vm/work.h"
 #include "kernel/words/column_lists.h"
@@ -241,12 +242,16 @@ NativeStatus duck_table(NativeCall& call) {
 }
 
 // args: a String in an Any, and Type[time.Date] or Type[time.Time]. Returns it as such a cell, which can still be used
-// as a string. What these types cannot hold, such as "infinity", stays a String.
+// as a string. What these types cannot hold, such as "infinity", is an outlier.
 NativeStatus duck_moment(NativeCall& call) {
   const types::Type* const type = call.types[1]->args[0];
   const vm::Held x = vm::held(call.args[0]);
   const auto moment = x.type->kind == TypeKind::string ? data::iso_moment_of(type, vm::text_of(x.value)) : std::nullopt;
   vm::share(call.args[0]);
+  if (!moment && x.type->kind == TypeKind::string && vm::Outlier::read(vm::text_of(x.value))) {
+    vm::share(x.value);
+    return done(call, vm::make_cell(call.heap, x.type, x.value, data::outlier_cell));
+  }
   if (!moment) return done(call, call.args[0]);
   const Slot value = vm::build(call.heap, type, *moment);
   return done(call, vm::make_cell(call.heap, type, value, data::kept_text, data::iso_of(type, *moment)));

@@ -7,6 +7,7 @@
 #include "kernel/data/moment.h"
 #include "kernel/base/cancel.h"
 #include "kernel/vm/cell_box.h"
+#include "kernel/vm/outlier.h"
 #include "kernel/vm/empty_table.h"
 #include "kernel/vm/held.h"
 #include "kernel/vm/held_errors.h"
@@ -75,6 +76,8 @@ struct Search {
     if (vm::is_boxed(type) && (!x || !best)) return x != 0;
     if (type->kind == types::TypeKind::any) {
       const vm::Held a = vm::held(x), b = vm::held(best);
+      if (vm::is_outlier(x) || vm::is_outlier(best)) [[unlikely]]
+        if (const auto order = vm::compare_outlier_values({a, x}, {b, best})) return sign * *order > 0;
       if (a.type != b.type && !(is_number(a) && is_number(b)) && !(data::is_moment(a.type) && data::is_moment(b.type))) return prefers_across(x, best);
       if (a.type->kind == types::TypeKind::string && is_empty_cell(x) != is_empty_cell(best)) return is_empty_cell(best);
     }

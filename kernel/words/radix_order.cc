@@ -7,6 +7,7 @@
 
 #include "kernel/base/memory.h"
 #include "kernel/vm/held.h"
+#include "kernel/vm/outlier.h"
 #include "kernel/vm/value_ops.h"
 #include "kernel/vm/work.h"
 
@@ -127,7 +128,7 @@ class RadixSort {
     Words is_last(std::ranges::count(values, 0) ? values.size() : 0, !none_is_last);
     for (std::size_t i = 0; i < values.size(); ++i) {
       const vm::Box& box = values[i] ? *vm::as<vm::Box>(values[i]) : some;
-      if (box.type_id != some.type_id) return false;
+      if (box.type_id != some.type_id || vm::is_outlier(values[i])) return false;
       if (!values[i]) is_last[i] = none_is_last;
       values[i] = box.value;
     }

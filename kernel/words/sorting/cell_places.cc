@@ -3,6 +3,7 @@
 #include "kernel/data/moment.h"
 #include "kernel/data/rows.h"
 #include "kernel/vm/cell_box.h"
+#include "kernel/vm/outlier.h"
 
 namespace m31::words {
 namespace {
@@ -13,7 +14,10 @@ constexpr char middle_place = 4, last_place = 8;
 
 char CellPlaces::place_of(vm::Slot key, bool is_missing) const {
   if (!key && none_last_) return last_place;
-  const int rank = !key ? 2 : is_missing ? 3 : vm::held(key).type->kind == types::TypeKind::string ? 1 : 0;
+  const int rank = !key                                                                          ? 2
+                   : is_missing                                                                  ? 3
+                   : vm::held(key).type->kind == types::TypeKind::string && !vm::is_outlier(key) ? 1
+                                                                                                 : 0;
   return static_cast<char>(middle_place + (missing_first_ ? -rank : rank));
 }
 
@@ -28,6 +32,8 @@ void CellPlaces::append_guess(vm::Slot key, KeyBytes& bytes, RecordBytes& to) {
   const bool is_apart = format == data::missing_value_cell;
   if (!key)
     seen_ |= nones;
+  else if (format == data::outlier_cell)
+    seen_ |= non_strings | quantities;
   else if (type->kind == types::TypeKind::string)
     seen_ |= strings;
   else if (type->kind == types::TypeKind::int_ || type->kind == types::TypeKind::float_)

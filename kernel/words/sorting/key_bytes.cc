@@ -8,6 +8,7 @@
 #include "kernel/base/cancel.h"
 #include "kernel/data/moment.h"
 #include "kernel/vm/map_ops.h"
+#include "kernel/vm/outlier.h"
 #include "kernel/vm/value_ops.h"
 
 namespace m31::words {
@@ -37,41 +38,63 @@ void append_key_float(double number, RecordBytes& to) {
   append_big_endian(std::isnan(number) ? ~std::uint64_t{0} : (bits & sign) != 0 ? ~bits : bits | sign, sizeof bits, to);
 }
 
-// Ints and Floats are compared by their exact values. So a large number is the Float below it, and what remains.
-void append_key_number(vm::Held x, RecordBytes& to) {
-  const auto whole = static_cast<std::int64_t>(x.value);
-  const bool is_int = x.type->kind == TypeKind::int_;
-  double below = is_int ? static_cast<double>(whole) : vm::float_of(x.value);
-  if (is_int && (below >= 0x1p63 || static_cast<std::int64_t>(below) > whole)) below = std::nextafter(below, -HUGE_VAL);
+// Integers and Floats are compared by their exact values. So a large number is the Float below it, and what remains.
+void append_key_parts(double below, __int128 rest, RecordBytes& to) {
   append_key_float(below, to);
-  if (std::fabs(below) >= exact_integer_max)
-    append_big_endian(is_int ? whole - static_cast<std::int64_t>(below) : 0, 2, to);
+  if (std::fabs(below) >= 0x1p63) append_big_endian(static_cast<std::uint64_t>(rest >> 16), 8, to);
+  if (std::fabs(below) >= exact_integer_max) append_big_endian(static_cast<std::uint16_t>(rest), 2, to);
+}
+
+template <class Integer>
+void append_key_integer(Integer whole, RecordBytes& to) {
+  constexpr double end_of_range = sizeof whole == 8 ? 0x1p63 : 0x1p127;
+  auto below = static_cast<double>(whole);
+  if (below >= end_of_range || static_cast<Integer>(below) > whole) below = std::nextafter(below, -HUGE_VAL);
+  append_key_parts(below, whole - static_cast<Integer>(below), to);
+}
+
+void append_key_number(vm::Held x, RecordBytes& to) {
+  x.type->kind == TypeKind::int_ ? append_key_integer(static_cast<std::int64_t>(x.value), to)
+                                 : append_key_parts(vm::float_of(x.value), 0, to);
 }
 
 // A date comes before the times of its day in UTC.
-void append_key_moment(vm::Held x, RecordBytes& to) {
-  const auto field = [&](std::uint32_t i) { return static_cast<std::int64_t>(vm::field_slot(x.value, i)); };
-  constexpr std::int64_t ns_per_day = data::seconds_per_day * 1'000'000'000;
-  const bool is_time = data::is_time(x.type);
-  const data::CivilDay day =
-      is_time ? data::CivilDay::of_number(field(0) / ns_per_day - (field(0) % ns_per_day < 0 ? 1 : 0))
-              : data::CivilDay{field(0), field(1), field(2)};
+void append_key_day(const data::CivilDay& day, bool is_time, RecordBytes& to) {
   for (const std::int64_t part : {day.year, day.month, day.day}) append_key_int(part, to);
   to.add_byte(is_time);
-  if (is_time) append_key_int(field(0), to);
+}
+
+template <class Nanoseconds>
+void append_key_time(Nanoseconds at, RecordBytes& to) {
+  constexpr std::int64_t ns_per_day = data::seconds_per_day * 1'000'000'000;
+  const auto days = static_cast<std::int64_t>(at / ns_per_day), rest = static_cast<std::int64_t>(at % ns_per_day);
+  append_key_day(data::CivilDay::of_number(rest < 0 ? days - 1 : days), true, to);
+  append_key_int(rest < 0 ? rest + ns_per_day : rest, to);
+}
+
+void append_key_moment(vm::Held x, RecordBytes& to) {
+  const auto field = [&](std::uint32_t i) { return static_cast<std::int64_t>(vm::field_slot(x.value, i)); };
+  data::is_time(x.type) ? append_key_time(field(0), to) : append_key_day({field(0), field(1), field(2)}, false, to);
 }
 
 // The usual kinds take one byte. Any other one takes the byte between its neighbours, and its text.
-RecordBytes kind_bytes_of(const Type* type) {
+RecordBytes kind_bytes_of(std::string_view text) {
   constexpr std::string_view usual[] = {"Bool", "Duration", "Int", "List", "Map", "String", "time.Date"};
   static_assert(std::ranges::is_sorted(usual));
-  const std::string text = data::is_moment(type) ? "time.Date" : vm::order_text(type);
   const auto* const found = std::ranges::lower_bound(usual, text);
   const bool is_usual = found != std::end(usual) && *found == text;
   RecordBytes bytes;
   bytes.add_byte(2 * (found - usual) + (is_usual ? 2 : 1));
   if (!is_usual) append_key_text(text, bytes);
   return bytes;
+}
+RecordBytes kind_bytes_of(const Type* type) {
+  return kind_bytes_of(data::is_moment(type) ? "time.Date" : vm::order_text(type));
+}
+
+void append_key_outlier(const vm::Outlier& x, RecordBytes& to) {
+  to.add_text(kind_bytes_of(x.order_text()).view());
+  x.is_moment ? append_key_time(x.value, to) : append_key_integer(x.value, to);
 }
 
 }  // namespace
@@ -125,6 +148,8 @@ void KeyBytes::push_parts(vm::Held x, bool is_in_any, RecordBytes& to) {
 }
 
 void KeyBytes::append_outermost(vm::Held declared, bool is_in_any, RecordBytes& to) {
+  if (vm::is_boxed(declared.type) && vm::is_outlier(declared.value)) [[unlikely]]
+    if (const auto outlier = vm::Outlier::in(declared.value)) return append_key_outlier(*outlier, to);
   is_in_any |= vm::is_boxed(declared.type);
   const vm::Held x = vm::held(declared.type, declared.value);
   if (is_in_any) append_kind(x.type, to);
