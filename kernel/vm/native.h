@@ -28,6 +28,10 @@
 #include "kernel/vm/stream_use.h"
 #include "kernel/vm/value.h"
 
+namespace m31::data {
+struct FolderKinds;
+}
+
 namespace m31::vm {
 
 class Fibril;
@@ -120,6 +124,7 @@ class ChunkSource : public HostObject {
   };
   virtual std::span<const TextBegin> text_begins() const { return {}; }
   virtual std::string_view text_name(std::size_t) const { return {}; }   // "sales.csv"; empty: it has none
+  virtual const data::FolderKinds* folder_kinds() const { return nullptr; }   // They are about the names of all its texts.
   virtual std::uint64_t size_bytes() const { return 0; }                 // It is 0 if that is not known.
 
   // ---- for flows that are split (kernel/words/flows)

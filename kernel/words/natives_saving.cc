@@ -10,6 +10,7 @@
 #include "kernel/words/saving/row_encoder.h"
 #include "kernel/words/saving/row_fields.h"
 #include "kernel/words/streams/bytes_result.h"
+#include "kernel/words/streams/record_stream.h"
 
 namespace m31::words {
 namespace {
@@ -116,18 +117,21 @@ NativeStatus part_of_bytes(NativeCall& call) {
   return done_with_bytes(call, codec::encode(SavedPart{.sections = {{.text = vm::text_of(call.args[0])}}}));
 }
 
-// args: a path, and a row in an Any. Returns a record of the keys in the path for which the row has no column.
+// args: a reader's stream, and a row in an Any. Returns a record of the keys in the path of its file for which the row
+// has no column.
 NativeStatus keys_in_path(NativeCall& call) {
-  std::vector<FolderKey> keys = folder_keys_of(vm::text_of(call.args[0]));
+  auto* const reader = native_object<RowStream>(call.args[0]);
+  std::vector<data::FolderKey> keys = data::folder_keys_of(reader ? reader->file_name() : "");
+  const data::FolderKinds* const kinds = reader ? reader->texts().source().folder_kinds() : nullptr;
   if (const vm::Held row = vm::held(call.args[1]); has_named_fields(row))
     each_field(row, [&](std::string_view name, vm::Held) {
-      std::erase_if(keys, [&](const FolderKey& key) { return key.name == name; });
+      std::erase_if(keys, [&](const data::FolderKey& key) { return key.name == name; });
     });
   std::vector<std::string> names;
   std::vector<Cell> cells;
-  for (const FolderKey& key : keys) {
+  for (const data::FolderKey& key : keys) {
     names.push_back(key.name);
-    cells.push_back(key.cell());
+    cells.push_back(cell_of_key(key, kinds));
   }
   const RowShape shape = RowShape::of_cells(names);
   return done(call, vm::make_box(call.heap, shape.type()->id, shape.make(call.heap, cells), true));

@@ -23,6 +23,7 @@ class SentOrigin final : public CutSource, private vm::InputSet {
   std::string_view text_name(std::size_t text) const override {
     return text < texts_.names.size() ? texts_.names[text] : std::string_view();
   }
+  const data::FolderKinds* folder_kinds() const override { return &texts_.folder_kinds; }
   const vm::InputSet& inputs() const override { return *this; }
 
  private:

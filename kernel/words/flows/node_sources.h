@@ -42,6 +42,7 @@ class ShareSource final : public NodeSource {
   bool is_all_there() const override { return text_->is_all_there(); }
   std::span<const TextBegin> text_begins() const override { return text_->text_begins(); }
   std::string_view text_name(std::size_t text) const override { return text_->text_name(text); }
+  const data::FolderKinds* folder_kinds() const override { return text_->folder_kinds(); }
   std::uint64_t size_bytes() const override { return text_->size_bytes(); }
   bool can_look() const override { return text_->can_look(); }
   State look(vm::Fibril& fibril) override { return text_->look(fibril); }

@@ -30,6 +30,7 @@ class PieceSource : public CutSource {
   data::Text take() final;
   std::span<const TextBegin> text_begins() const final { return begins_; }
   std::string_view text_name(std::size_t text) const final { return origin_->text_name(text); }
+  const data::FolderKinds* folder_kinds() const final { return origin_->folder_kinds(); }
   bool is_of_several() const final { return origin_->is_of_several(); }
   std::function<void()> wake_of(vm::Fibril& fibril) final { return origin_->wake_of(fibril); }
   std::size_t bytes_taken() const { return bytes_taken_; }

@@ -81,6 +81,7 @@ vm::MapperProxies::Order encode_attempt(const Attempt& attempt, const vm::ChunkS
                    .entry = attempt.entry ? attempt.entry->encode() : "",
                    .picoseconds_per_byte = static_cast<std::uint64_t>(1000 * attempt.patience.ns_per_byte)};
   for (std::size_t text = first; text < end; ++text) sent.texts.names.emplace_back(origin.text_name(text));
+  if (const data::FolderKinds* const kinds = origin.folder_kinds()) sent.texts.folder_kinds = *kinds;
   for (const Piece& piece : split.pieces)
     sent.pieces.push_back({piece.bytes.view(), piece.text - first, piece.is_its_start});
   sent.range.end -= std::exchange(sent.range.first, 0);

@@ -8,6 +8,7 @@
 #include <tuple>
 #include <vector>
 
+#include "kernel/data/folder_names.h"
 #include "kernel/vm/mapper_proxies.h"
 #include "kernel/words/flows/attempt.h"
 
@@ -25,7 +26,8 @@ struct SentJob {
 struct SentTexts {
   std::vector<std::string> names;
   bool is_of_several = false, has_more = false;
-  auto fields() { return std::tie(names, is_of_several, has_more); }
+  data::FolderKinds folder_kinds;
+  auto fields() { return std::tie(names, is_of_several, has_more, folder_kinds); }
 };
 
 // Each function that decodes returns false, or null, if the bytes are malformed.

@@ -65,9 +65,9 @@ NativeStatus ParquetStream::read_type(NativeCall&, const types::Type*& row, bool
 
 void ParquetStream::find_columns() {
   std::vector<std::string> names = rows_.names();
-  keys_ = folder_keys_of(file_);
-  std::erase_if(keys_, [&](const FolderKey& key) { return std::ranges::count(rows_.names(), key.name) > 0; });
-  for (const FolderKey& key : keys_) names.push_back(key.name);
+  keys_ = data::folder_keys_of(file_);
+  std::erase_if(keys_, [&](const data::FolderKey& key) { return std::ranges::count(rows_.names(), key.name) > 0; });
+  for (const data::FolderKey& key : keys_) names.push_back(key.name);
   row_type_ = RowShape::of_cells(names).type();
   wanted_.clear();
 }
@@ -150,8 +150,8 @@ Slot ParquetStream::make_row(vm::Heap& heap) const {
   const vm::Root row(heap, vm::make_row_record(heap, row_type_));
   const std::size_t own = rows_.names().size();
   for (std::uint32_t i = 0; i < own + keys_.size(); ++i) {
-    const Slot cell =
-        i < own ? rows_.field(i).make(heap, next_row_ - 1, moments_) : boxed_cell(heap, keys_[i - own].cell());
+    const Slot cell = i < own ? rows_.field(i).make(heap, next_row_ - 1, moments_)
+                              : boxed_cell(heap, cell_of_key(keys_[i - own], nullptr));
     vm::field_slot(row.get(), i) = cell;
   }
   return vm::make_box(heap, row_type_->id, row.get(), true);
@@ -176,7 +176,7 @@ NativeStatus ParquetStream::next_row(NativeCall& call, std::span<const std::stri
   const auto own = static_cast<int>(rows_.names().size());
   for (std::size_t i = 0; i < wanted.size(); ++i) {
     if (wanted_[i] >= own) {
-      cells_[i] = keys_[wanted_[i] - own].cell();
+      cells_[i] = cell_of_key(keys_[wanted_[i] - own], nullptr);
     } else if (wanted_[i] < 0 || !rows_.field(wanted_[i]).read_cell(next_row_ - 1, cells_[i])) {
       row = Row::whole;
       return done(call, make_row(call.heap));

@@ -54,7 +54,7 @@ class ParquetStream final : public RowStream {
   std::string batch_, file_;
   BatchColumn rows_;
   std::uint64_t earlier_rows_ = 0, row_count_ = 0, next_row_ = 0;
-  std::vector<FolderKey> keys_;
+  std::vector<data::FolderKey> keys_;
   const types::Type* row_type_ = nullptr;  // It has the fields of `rows_`, and then the keys.
   std::vector<int> wanted_;                // These are the fields that next_row is asked for, or -1 for a missing one.
   std::vector<Cell> cells_;

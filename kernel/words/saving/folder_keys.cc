@@ -4,14 +4,15 @@
 
 #include <algorithm>
 #include <cctype>
-#include <charconv>
+#include <map>
+#include <set>
 
 #include "kernel/base/utf8.h"
 
 namespace m31::words {
 namespace {
 
-constexpr std::string_view folder_of_none = "__HIVE_DEFAULT_PARTITION__";
+using data::folder_of_none;
 
 // `escapes_first` is for a first character that would give the name another meaning.
 void append_escaped(std::string_view text, bool escapes_first, std::string& to) {
@@ -26,19 +27,6 @@ void append_escaped(std::string_view text, bool escapes_first, std::string& to) 
   }
 }
 
-std::string without_escapes(std::string_view text) {
-  std::string plain;
-  for (std::size_t i = 0; i < text.size(); ++i) {
-    unsigned char byte = 0;
-    const char* const digits = text.data() + i + 1;
-    const bool is_escape =
-        text[i] == '%' && i + 2 < text.size() && std::from_chars(digits, digits + 2, byte, 16).ptr == digits + 2;
-    plain += is_escape ? static_cast<char>(byte) : text[i];
-    i += is_escape ? 2 : 0;
-  }
-  return plain;
-}
-
 }  // namespace
 
 void append_key_folder(std::string_view name, std::optional<std::string_view> value, std::string& to) {
@@ -48,30 +36,32 @@ void append_key_folder(std::string_view name, std::optional<std::string_view> va
   to += '/';
 }
 
-Cell FolderKey::cell() const {
-  if (!value) return {.state = Cell::State::none};
-  data::CellNumber number;
-  if (data::read_number(*value, number))
-    return {number.is_float ? Cell::State::real : Cell::State::integer, number.format, number.integer, number.real,
-            *value};
-  const data::CellFormat format = data::is_code(*value)      ? data::code_cell
-                                  : data::is_missing(*value) ? data::missing_cell
-                                                             : data::plain_cell;
-  return {.state = Cell::State::text, .format = format, .text = *value};
+data::FolderKinds folder_kinds_of(std::span<const std::string> paths) {
+  std::set<std::string> with_codes, with_strings;
+  std::map<std::tuple<std::string, std::int64_t, double>, std::string> spellings;
+  for (const std::string& path : paths) {
+    for (const auto& [name, value] : data::folder_keys_of(path)) {
+      if (!value || data::is_missing(*value)) continue;
+      if (data::is_code(*value)) with_codes.insert(name);
+      // No program writes one number in two ways, so 1.1 beside 1.10 is a version.
+      data::CellNumber number;
+      if (!data::read_number(*value, number) ||
+          spellings.try_emplace({name, number.integer, number.real}, *value).first->second != *value)
+        with_strings.insert(name);
+    }
+  }
+  return {{with_codes.begin(), with_codes.end()}, {with_strings.begin(), with_strings.end()}};
 }
 
-std::vector<FolderKey> folder_keys_of(std::string_view path) {
-  std::vector<FolderKey> keys;
-  for (std::size_t slash = 0; (slash = path.find('/')) != std::string_view::npos; path.remove_prefix(slash + 1)) {
-    const std::size_t equals = path.find('=');
-    if (equals == 0 || equals > slash) continue;
-    const std::string_view value = path.substr(equals + 1, slash - equals - 1);
-    FolderKey key{without_escapes(path.substr(0, equals))};
-    if (value != folder_of_none) key.value = without_escapes(value);
-    std::erase_if(keys, [&](const FolderKey& outer) { return outer.name == key.name; });
-    keys.push_back(std::move(key));
-  }
-  return keys;
+Cell cell_of_key(const data::FolderKey& key, const data::FolderKinds* kinds) {
+  if (!key.value) return {.state = Cell::State::none};
+  Column column;
+  column.is_code = kinds && std::ranges::binary_search(kinds->with_codes, key.name);
+  column.is_mixed = kinds && std::ranges::binary_search(kinds->with_strings, key.name);
+  if (column.is_mixed) column.holds = Column::Holds::strings;
+  Cell cell;
+  read_cell(column, *key.value, cell);
+  return cell;
 }
 
 }  // namespace m31::words

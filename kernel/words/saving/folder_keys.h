@@ -2,10 +2,11 @@
 #pragma once
 
 #include <optional>
+#include <span>
 #include <string>
 #include <string_view>
-#include <vector>
 
+#include "kernel/data/folder_names.h"
 #include "kernel/words/streams/row_shape.h"
 
 namespace m31::words {
@@ -13,13 +14,8 @@ namespace m31::words {
 // Appends "name=value/". Whatever they contain, that is one folder, and has no wildcard. A missing value means None.
 void append_key_folder(std::string_view name, std::optional<std::string_view> value, std::string& to);
 
-struct FolderKey {
-  std::string name;
-  std::optional<std::string> value;
-
-  Cell cell() const;  // It is a number or a string, as a cell of CSV would be. Its text points into this key.
-};
-// Returns the keys of the folders in which a file lies. If a name occurs twice, the inner folder counts.
-std::vector<FolderKey> folder_keys_of(std::string_view path);
+data::FolderKinds folder_kinds_of(std::span<const std::string> paths);
+// Returns the cell that the key would be in a CSV column with the keys of all folders. Its text points into the key.
+Cell cell_of_key(const data::FolderKey& key, const data::FolderKinds* kinds);
 
 }  // namespace m31::words

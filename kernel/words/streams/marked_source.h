@@ -57,6 +57,7 @@ class MarkedSource final : public CutSource {
   bool is_of_several() const override { return whole_->is_of_several(); }
   bool is_all_there() const override { return source_->is_all_there(); }
   std::string_view text_name(std::size_t text) const override { return whole_->text_name(text); }
+  const data::FolderKinds* folder_kinds() const override { return whole_->folder_kinds(); }
   std::uint64_t size_bytes() const override { return whole_->size_bytes(); }
   const ChunkSource& host_source() const override { return whole_->host_source(); }
 

@@ -39,6 +39,7 @@ class TextSource final : public vm::ChunkSource, private vm::InputSet {
   bool is_all_there() const override { return source_->is_all_there(); }
   std::span<const TextBegin> text_begins() const override { return given_begins_; }
   std::string_view text_name(std::size_t text) const override { return source_->text_name(text); }
+  const data::FolderKinds* folder_kinds() const override { return source_->folder_kinds(); }
   std::uint64_t size_bytes() const override { return source_->size_bytes(); }
   bool can_look() const override { return source_->can_look(); }
   State look(vm::Fibril& fibril) override { return decode(fibril, false); }

@@ -12,6 +12,7 @@
 #include <optional>
 
 #include "kernel/vm/fibril.h"
+#include "kernel/words/saving/folder_keys.h"
 #include "runtime/concurrency/progress_text.h"
 #include "runtime/drivers/host_files.h"
 #include "runtime/drivers/terminal_loan.h"
@@ -331,6 +332,10 @@ class StreamSource final : public FlowSource, private vm::InputSet {
   }
   std::string_view text_name(std::size_t text) const override {
     return flow_->from != Flow::From::descriptor && text < flow_->paths.size() ? flow_->paths[text] : std::string_view();
+  }
+  const data::FolderKinds* folder_kinds() const override {
+    std::call_once(flow_->folder_kinds_once, [&] { flow_->folder_kinds = words::folder_kinds_of(flow_->paths); });
+    return &flow_->folder_kinds;
   }
   const std::shared_ptr<Flow>& flow() const override { return flow_; }
   const std::shared_ptr<ChunkProducer>& producer() const override { return producer_; }

@@ -16,11 +16,13 @@
 #include <atomic>
 #include <functional>
 #include <memory>
+#include <mutex>
 #include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
 
+#include "kernel/data/folder_names.h"
 #include "kernel/vm/native.h"
 #include "kernel/words/streams/marked_source.h"
 #include "runtime/concurrency/guarded.h"
@@ -59,6 +61,8 @@ struct Flow {
   std::atomic<bool> has_begun{false}, has_ended{false};
   std::atomic<bool> may_read_again{false};   // It is a terminal, where each reader gets what is typed next, or the user has been warned.
   std::atomic<bool> is_saved{false};         // Its session is durable.
+  std::once_flag folder_kinds_once;
+  data::FolderKinds folder_kinds;
   FlowTraffic traffic;
   Guarded<std::shared_ptr<FlowLog>> splits;   // It is null unless the flow can be split.
 };
