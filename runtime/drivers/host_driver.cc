@@ -14,6 +14,7 @@
 #include "runtime/drivers/hidden_variables.h"
 #include "runtime/drivers/sources/file_search.h"
 #include "runtime/drivers/host_files.h"
+#include "runtime/sandbox/attenuation.h"
 
 namespace m31::runtime {
 namespace {
@@ -25,10 +26,11 @@ using data::DatumKind;
 constexpr unsigned host_at_once_max = 256;
 
 // The argument is a pattern or a list of names. The result is an encoded FoundFiles.
-Reply files_of(const Datum& wanted) {
+Reply files_of(const Datum& wanted, const Sandbox* sandbox) {
+  const auto may_enter = [&](const std::string& folder) { return may_read_below(sandbox, false, folder); };
   std::vector<std::string> names;
   for (const Datum& name : wanted.items) names.emplace_back(name.text.view());
-  auto found = wanted.kind == DatumKind::text ? find_files(std::string(wanted.text.view())) : find_each_file(names);
+  auto found = wanted.kind == DatumKind::text ? find_files(std::string(wanted.text.view()), may_enter) : find_each_file(names, may_enter);
   if (!found) return std::unexpected(found.error());
   return Datum::of_text(std::string_view(codec::encode(*found)));
 }
@@ -95,7 +97,7 @@ class HostDriver final : public Driver {
         for (const std::string& found : *paths) items.push_back(Datum::of_text(std::string_view(found)));
         reply = Datum::of_items(std::move(items));
       } else if (operation == "sized") {
-        reply = files_of(call.args[0]);
+        reply = files_of(call.args[0], call.sandbox.get());
       }
     });
     return ran ? reply : std::unexpected(node_is_stopping());

@@ -85,6 +85,7 @@ vm::HostStatus FibrilHost::open_files(vm::HostCall& call) {
   Driver* const driver = node.driver("host");
   if (!driver) return call.raise(ErrorKind::unknown, "host.files: this operation is not available here");
   Call question = question_of(call, "host.sized");
+  if (fibril.sandbox) question.sandbox = hold(*fibril.sandbox);
   const data::Datum& wanted = question.args.emplace_back(vm::read(call.types[0], call.args[0]));
   if (call.types[0]->kind == types::TypeKind::string && is_url(wanted.text.view()))
     return call.raise(ErrorKind::not_found, fmt::format("no file matches {0}: `files` reads this machine's files, and "

@@ -450,7 +450,8 @@ FlowOpened FibrilHost::await_flow(HostCall& call, std::string_view capability) {
 HostStatus FibrilHost::open_stored(HostCall& call) {
   if (flush_first(call)) return HostStatus::blocked;
   auto& driver = static_cast<StoredDriver&>(*node_of(record_of(call.fibril)).driver("stored"));
-  driver.open_flow(std::string(vm::text_of(call.args[0])), call.arg_count > 1 ? vm::read(call.types[1], call.args[1]) : data::Datum(), await_flow(call, "fs"));
+  const std::string pattern(vm::text_of(call.args[0]));
+  driver.open_flow(pattern, may_read_below(record_of(call.fibril).sandbox, true, pattern), call.arg_count > 1 ? vm::read(call.types[1], call.args[1]) : data::Datum(), await_flow(call, "fs"));
   return HostStatus::blocked;
 }
 

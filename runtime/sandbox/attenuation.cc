@@ -183,6 +183,11 @@ std::string Attenuation::refusal(std::string_view operation, std::string_view su
   return "for " + (all.empty() ? "nothing" : listed(all)) + " only" + (subject.empty() ? "" : ", not for `" + std::string(subject.substr(0, 200)) + "`");
 }
 
+bool may_read_below(const Sandbox* sandbox, bool is_stored, const std::string& folder) {
+  const auto allows_all = [&](const Attenuation* each) { return each->refusal(is_stored ? "stored.files" : "host.files", folder + "/**").empty(); };
+  return !sandbox || std::ranges::all_of(sandbox->attenuations(is_stored ? "fs" : "host"), allows_all);
+}
+
 store::View view_in(const Sandbox* sandbox) {
   if (sandbox)
     for (const Attenuation* const restriction : sandbox->attenuations("fs"))

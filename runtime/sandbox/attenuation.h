@@ -61,5 +61,7 @@ bool is_at_or_below(const Url& url, const Url& whole, std::string_view written);
 class Sandbox;
 // Returns the view of the store that code in a sandbox has, which may be null.
 store::View view_in(const Sandbox* sandbox);
+// A grant such as "/data/*" covers the path of a folder, but not the files in it.
+bool may_read_below(const Sandbox* sandbox, bool is_stored, const std::string& folder);
 
 }  // namespace m31::runtime

@@ -124,7 +124,7 @@ class Web(ObjectTest):
         self.assertEqual(len(self.server.requests), 1)
         for code, said in [
                 ('http.files("data.csv")', "a URL or s3://BUCKET/KEY"),
-                ('http.files("s3://b/logs/")', "s3://b/logs/*"),
+                ('http.files("s3://b/")', "s3://b/*"),
                 ('http.files("s3://b*/a")', "name of a bucket"),
                 ('http.files("s3://b/a/../c")', "`..`"),
                 ('files("s3://b/*")', 'http.files("s3://b/*")')]:

@@ -11,6 +11,7 @@
 #include "runtime/drivers/call_queue.h"
 #include "runtime/drivers/objects/s3_signature.h"
 #include "runtime/drivers/payload_items.h"
+#include "runtime/drivers/sources/table_folder.h"
 
 namespace m31::runtime {
 namespace {
@@ -57,12 +58,14 @@ std::expected<RemoteObject, Failure> object_in(const std::string& bucket, std::s
 
 class BucketListing {
  public:
-  BucketListing(ObjectSet& set, ParseClient& parsers, std::string bucket, std::string written, PathPattern pattern)
+  BucketListing(ObjectSet& set, ParseClient& parsers, std::string bucket, std::string written, PathPattern pattern,
+                bool is_folder)
       : set_(set),
         parsers_(parsers),
         bucket_(std::move(bucket)),
         written_(std::move(written)),
         pattern_(std::move(pattern)),
+        is_folder_(is_folder),
         name_(fmt::format("s3://{}/{}", bucket_, data::without_controls(written_))) {}
 
   Added add_matches(NativeFibril& self, std::uint64_t fibril) {
@@ -117,6 +120,8 @@ class BucketListing {
       has_hidden_match_ = has_hidden_match_ || (!is_match && pattern_.matches(key));
       // A key that ends in a slash stands for a folder.
       if (key.ends_with('/') || (!is_match && key != written_)) continue;
+      if (is_folder_ && !is_data_of_folder(key.substr(std::min(key.size(), written_.find_first_of("*?[{\\")))))
+        continue;
       auto object = object_in(bucket_, key);
       if (!object) return std::unexpected(object.error());
       object->version = {.etag = std::string(page[i + 2].text.view()),
@@ -149,6 +154,7 @@ class BucketListing {
   ParseClient& parsers_;
   const std::string bucket_, written_;
   const PathPattern pattern_;
+  const bool is_folder_;  // The program has named a folder, and `**` was appended to that.
   const std::string name_;
   std::vector<Keyed> matches_, literal_;
   bool has_hidden_match_ = false;
@@ -156,13 +162,15 @@ class BucketListing {
 
 Added add_from_bucket(NativeFibril& self, ObjectSet& set, ParseClient& parsers, const std::string& bucket,
                       const std::string& key, std::uint64_t fibril) {
-  auto pattern = PathPattern::read(key);
-  if (!pattern) return failure(ErrorKind::value_error, pattern.error());
-  if (key.empty() || key.ends_with('/'))
+  if (key.empty())
     return failure(ErrorKind::value_error,
-                   fmt::format("s3://{0}/{1} is a folder: write s3://{0}/{1}* for the objects in it", bucket, key));
+                   fmt::format("s3://{0}/ is a folder: write s3://{0}/* for the objects in it", bucket));
+  const std::string written = key.ends_with('/') ? key + "**" : key;
+  auto pattern = PathPattern::read(written);
+  if (!pattern) return failure(ErrorKind::value_error, pattern.error());
   if (!pattern->is_plain())
-    return BucketListing(set, parsers, bucket, key, std::move(*pattern)).add_matches(self, fibril);
+    return BucketListing(set, parsers, bucket, written, std::move(*pattern), key.ends_with('/'))
+        .add_matches(self, fibril);
   auto object = object_in(bucket, key);
   return object ? add_probed(self, set, std::move(*object)) : std::unexpected(object.error());
 }

@@ -4,11 +4,15 @@
 #include <unistd.h>
 
 #include <algorithm>
+#include <filesystem>
 
 #include "runtime/drivers/host_files.h"
+#include "runtime/drivers/sources/table_folder.h"
 
 namespace m31::runtime {
 namespace {
+
+constexpr std::size_t folder_entries_max = 1'000'000;
 
 std::string as_literal(std::string_view text) {
   return data::show(types::basic(types::TypeKind::string), data::Datum::of_text(text));
@@ -35,10 +39,59 @@ std::string about_folders(const std::string& pattern, const std::vector<std::str
                      folders.size() == 1 ? "it" : "them");
 }
 
-std::expected<void, Failure> add_files_of(const std::string& pattern, FoundFiles& found) {
+bool is_folder_at(const std::string& path) {
+  struct stat status {};
+  return stat(path.c_str(), &status) == 0 && S_ISDIR(status.st_mode);
+}
+
+// As for `**`, a symbolic link to a folder is not followed.
+std::expected<void, Failure> add_folder(const std::string& folder, const MayEnter& may_enter, FoundFiles& found) {
+  namespace fs = std::filesystem;
+  if (!may_enter(folder))
+    return std::unexpected(
+        Failure{ErrorKind::denied, folder + " is a folder, and the sandbox does not grant all files below it"});
+  std::vector<std::string> paths;
+  std::error_code error, ignored;
+  std::size_t entries = 0;
+  for (fs::recursive_directory_iterator at(folder, error), end; !error && at != end; at.increment(error)) {
+    if (++entries > folder_entries_max)
+      return std::unexpected(
+          Failure{ErrorKind::limit_exceeded,
+                  fmt::format("the folder {} has more than {} files; use a pattern", folder, folder_entries_max)});
+    const std::string name = at->path().filename();
+    if (name == "_delta_log")
+      found.warnings.push_back(
+          folder + " has a Delta table, whose log is not read, so rows that were deleted or updated may appear");
+    if (!is_data_of_folder(name))
+      at.disable_recursion_pending();
+    else if (at->is_regular_file(ignored))
+      paths.push_back(at->path());
+  }
+  if (error) return std::unexpected(file_failure("list all files in", folder, error.value()));
+  if (paths.empty())
+    return std::unexpected(
+        Failure{ErrorKind::not_found,
+                "the folder " + folder + " has no files, apart from any whose names begin with `_` or `.`"});
+  std::ranges::sort(paths);
+  found.paths.insert(found.paths.end(), paths.begin(), paths.end());
+  return {};
+}
+
+// `parquet` leaves such files out by itself.
+void warn_of_unfinished_task(const std::string& pattern, const std::vector<std::string>& paths, FoundFiles& found) {
+  const auto copy = std::ranges::find_if(paths, is_of_unfinished_task);
+  if (copy != paths.end() && !copy->ends_with(".parquet") && !is_of_unfinished_task(pattern))
+    found.warnings.push_back(fmt::format(
+        "files({}) also reads {}, which an unfinished task has left; pass the table's folder itself to skip such files",
+        as_literal(pattern), *copy));
+}
+
+std::expected<void, Failure> add_files_of(const std::string& pattern, const MayEnter& may_enter, FoundFiles& found) {
   std::vector<std::string> folders;
   const auto paths = list_files(pattern, &folders);
   if (!paths) return std::unexpected(paths.error());
+  if (const std::string path = with_home(pattern); (paths->empty() || paths->front() == path) && is_folder_at(path))
+    return add_folder(path, may_enter, found);
   // With `**` the files in the folders are matched as well.
   if (pattern.ends_with("**") || pattern.ends_with("**/*")) folders.clear();
   if (paths->empty())
@@ -47,6 +100,7 @@ std::expected<void, Failure> add_files_of(const std::string& pattern, FoundFiles
         "no file matches " + as_literal(pattern) + (folders.empty() ? "" : ": " + about_folders(pattern, folders))});
   if (!folders.empty() && (std::ranges::any_of(folders, is_partition) || std::ranges::all_of(*paths, is_marker)))
     found.warnings.push_back("files(" + as_literal(pattern) + "): " + about_folders(pattern, folders));
+  warn_of_unfinished_task(pattern, *paths, found);
   found.paths.insert(found.paths.end(), paths->begin(), paths->end());
   return {};
 }
@@ -65,20 +119,20 @@ FoundFiles with_stamps(FoundFiles found) {
 
 }  // namespace
 
-std::expected<FoundFiles, Failure> find_files(const std::string& pattern) {
+std::expected<FoundFiles, Failure> find_files(const std::string& pattern, const MayEnter& may_enter) {
   FoundFiles found;
-  if (const auto added = add_files_of(pattern, found); !added) return std::unexpected(added.error());
+  if (const auto added = add_files_of(pattern, may_enter, found); !added) return std::unexpected(added.error());
   return with_stamps(std::move(found));
 }
 
-std::expected<FoundFiles, Failure> find_each_file(std::span<const std::string> names) {
+std::expected<FoundFiles, Failure> find_each_file(std::span<const std::string> names, const MayEnter& may_enter) {
   if (names.empty()) return std::unexpected(Failure{ErrorKind::not_found, "files: the list of paths is empty"});
   FoundFiles found;
   for (const std::string& name : names) {
     if (name.contains('\0')) return std::unexpected(Failure{ErrorKind::not_found, "a path cannot contain a NUL byte"});
-    if (access(name.c_str(), F_OK) == 0)
+    if (access(name.c_str(), F_OK) == 0 && !is_folder_at(name))
       found.paths.push_back(name);
-    else if (const auto added = add_files_of(name, found); !added)
+    else if (const auto added = add_files_of(name, may_enter, found); !added)
       return std::unexpected(added.error());
   }
   return with_stamps(std::move(found));

@@ -3,6 +3,7 @@
 #pragma once
 
 #include <expected>
+#include <functional>
 #include <span>
 #include <string>
 #include <tuple>
@@ -21,9 +22,12 @@ struct FoundFiles {
   auto fields() { return std::tie(paths, stamps, bytes, warnings); }
 };
 
+// The path of a folder stands for the files of a table below it (table_folder.h), provided that this allows it.
+using MayEnter = std::function<bool(const std::string& folder)>;
+
 // Nothing to count would look like counting nothing, so it is an error if no file matches.
-std::expected<FoundFiles, Failure> find_files(const std::string& pattern);
+std::expected<FoundFiles, Failure> find_files(const std::string& pattern, const MayEnter& may_enter);
 // Each name is the path of a file or, if there is no such file, a pattern. Their order is kept.
-std::expected<FoundFiles, Failure> find_each_file(std::span<const std::string> names);
+std::expected<FoundFiles, Failure> find_each_file(std::span<const std::string> names, const MayEnter& may_enter);
 
 }  // namespace m31::runtime

@@ -42,7 +42,7 @@ class Follower final : public ChunkProducer, public std::enable_shared_from_this
   std::expected<void, Failure> open(const FollowRequest& request) {
     std::vector<std::string> paths;
     for (const std::string& pattern : request.patterns) {
-      const auto found = find_each_file({&pattern, 1});
+      const auto found = find_each_file({&pattern, 1}, [](const std::string&) { return false; });
       const bool is_path =
           !pattern.empty() && pattern.find_first_of(std::string_view("*?[{\0", 5)) == std::string::npos;
       if (!found && !is_path) return std::unexpected(found.error());

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <map>
 
+#include "runtime/drivers/sources/table_folder.h"
 #include "runtime/drivers/store/file_import.h"
 #include "runtime/drivers/store/file_placement.h"
 #include "runtime/drivers/store/fs_call.h"
@@ -108,8 +109,8 @@ std::vector<std::string> StoredDriver::next_parts(std::string_view start) {
   return paths;
 }
 
-void StoredDriver::open_flow(std::string pattern, Datum labels, FlowAnswer answer) {
-  const bool accepted = io_.pool().submit([this, pattern = std::move(pattern), labels = std::move(labels), answer] {
+void StoredDriver::open_flow(std::string pattern, bool may_be_folder, Datum labels, FlowAnswer answer) {
+  const bool accepted = io_.pool().submit([this, pattern = std::move(pattern), may_be_folder, labels = std::move(labels), answer] {
     auto read = pattern_of(pattern);
     if (!read) return answer(std::unexpected(read.error()));
     auto here = files(false);
@@ -118,6 +119,11 @@ void StoredDriver::open_flow(std::string pattern, Datum labels, FlowAnswer answe
     store::FileReader reader(**here);   // before the list: what that names is kept for it
     auto found = matching(*read);
     if (!found) return answer(std::unexpected(found.error()));
+    if (const std::string folder = stored_path(pattern) + "/"; found->empty() && may_be_folder && read->is_plain() && folder.size() < store::path_bytes_max) {
+      auto below = (*here)->list(folder, [&](std::string_view path) { return is_data_of_folder(path.substr(folder.size())); });
+      if (!below) return answer(std::unexpected(failure_of(below.error())));
+      *found = std::move(*below);
+    }
     if (found->empty()) return answer(std::unexpected(read->is_plain() ? not_stored(stored_path(pattern)) : none_matches(pattern)));
     if (labels.kind != DatumKind::none)
       if (const auto kept = keep_labeled(**here, labels, *found); !kept) return answer(std::unexpected(kept.error()));
