@@ -4,6 +4,7 @@
 //   line     a tag, the bytes in pieces (append_batch_line), a full stop, and a newline
 //   rows     the file's name, the number of its rows before these, the number of rows, and a record column
 //   failure  an ErrorKind, and the message
+//   warning  the message
 //   column   a ColumnKind, whether it has nulls, then a bit for each row that is not null, and then the data
 //
 // Names are sized, counts are varints, and arrays are little-endian. It needs nothing but headers.
@@ -16,9 +17,10 @@
 
 namespace m31::data {
 
-inline constexpr char batch_rows_tag = 'R', batch_failure_tag = 'F';
+inline constexpr char batch_rows_tag = 'R', batch_failure_tag = 'F', batch_warning_tag = 'W';
 
 enum class ColumnKind : std::uint8_t {
+  none,     // Every row is null, and there is no data.
   boolean,  // Each row has 8 bytes, as in the next five kinds.
   integer,
   real,

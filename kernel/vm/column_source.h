@@ -10,8 +10,9 @@ namespace m31::vm {
 
 class ColumnSource : public ChunkSource {
  public:
-  // Only these columns are needed. A file that lacks one of them is still read whole. REQUIRES: nothing was polled.
+  // Only these columns are needed. They are None in a file that lacks them. REQUIRES: nothing was polled.
   virtual void select(std::vector<std::string> names) = 0;
+  virtual bool has_several_files() const = 0;
 
  protected:
   ~ColumnSource() = default;

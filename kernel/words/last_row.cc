@@ -39,7 +39,10 @@ std::string about_last_row(vm::Fibril& trapped, std::string_view headline) {
   const std::string_view file = rows->file_name();
   std::string about =
       fmt::format("  while reading {}{}\n", data::without_controls(file) + (file.empty() ? "" : ", "), line);
-  if (headline.contains(" has no field ") && dynamic_cast<TableStream*>(rows) && !rows->texts().is_single())
+  const auto* const parquet = dynamic_cast<ParquetStream*>(rows);
+  const bool has_several =
+      parquet ? parquet->has_several_files() : dynamic_cast<TableStream*>(rows) && !rows->texts().is_single();
+  if (headline.contains(" has no field ") && has_several)
     about += "  if only later files have this column, add `| typed` after the reader\n";
   return about;
 }

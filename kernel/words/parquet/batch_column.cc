@@ -37,8 +37,8 @@ bool take_bytes(std::string_view& bytes, std::size_t size, std::string_view& tak
   return true;
 }
 
-Slot string_in_any(vm::Heap& heap, std::string_view text) {
-  return boxed_cell(heap, {.state = Cell::State::text, .text = text});
+Slot make_outlier(vm::Heap& heap, std::string_view text) {
+  return boxed_cell(heap, {.state = Cell::State::text, .format = data::outlier_cell, .text = text});
 }
 
 // Returns a time that time.Time cannot hold, such as the year 9999, in the form of ISO 8601.
@@ -97,6 +97,8 @@ bool BatchColumn::read(std::string_view& bytes, std::size_t rows, unsigned level
   if (kind_ > ColumnKind::last || !take_bytes(bytes, head[1] != 0 ? (rows + 7) / 8 : 0, valid_)) return false;
   std::size_t last = 0;
   switch (kind_) {
+    case ColumnKind::none:
+      return true;
     case ColumnKind::time:
       return data::read_varint(bytes, scale_) && scale_ > 0 && ns_per_second % scale_ == 0 &&
              take_bytes(bytes, rows * 8, numbers_);
@@ -137,7 +139,7 @@ bool BatchColumn::read_exact_number(std::size_t row, Cell& cell) const {
 bool BatchColumn::read_cell(std::size_t row, Cell& cell) const {
   cell.format = 0;
   cell.state = Cell::State::none;
-  if (is_null(row)) return true;
+  if (is_null(row) || kind_ == ColumnKind::none) return true;
   switch (kind_) {
     case ColumnKind::boolean:
       cell.state = Cell::State::boolean;
@@ -174,12 +176,47 @@ bool BatchColumn::has_long_decimals() const {
   return false;
 }
 
+const types::Type* BatchColumn::declared_type(const MomentTypes& moments) const {
+  std::vector<const types::Type*> parts;
+  parts.reserve(parts_.size());
+  if (kind_ >= ColumnKind::list)
+    for (const BatchColumn& part : parts_) parts.push_back(part.declared_type(moments));
+  switch (kind_) {
+    case ColumnKind::none:
+      return types::basic(TypeKind::none);
+    case ColumnKind::boolean:
+      return types::basic(TypeKind::boolean);
+    case ColumnKind::integer:
+    case ColumnKind::wide_integer:
+      return types::basic(TypeKind::int_);
+    case ColumnKind::real:
+    case ColumnKind::decimal:
+      return types::basic(TypeKind::float_);
+    case ColumnKind::duration:
+      return types::basic(TypeKind::duration);
+    case ColumnKind::date:
+      return moments.date;
+    case ColumnKind::time:
+      return moments.time;
+    case ColumnKind::text:
+      return types::basic(TypeKind::string);
+    case ColumnKind::bytes:
+      return types::basic(TypeKind::bytes);
+    case ColumnKind::list:
+      return types::list_of(parts[0]);
+    case ColumnKind::map:
+      return types::map_of(parts[0]->args[0], parts[0]->args[1]);
+    default:
+      return types::record_of(type_->names, parts);
+  }
+}
+
 // An integer that is too large for an Int becomes a String. A fraction is rounded, but keeps its digits as its
 // spelling.
 Slot BatchColumn::make_long_number(vm::Heap& heap, std::size_t row) const {
   const auto digits = number_at<__int128>(row);
   std::string text = fmt::format("{:0{}}", digits, scale_ + (digits < 0 ? 2 : 1));
-  if (scale_ == 0) return string_in_any(heap, text);
+  if (scale_ == 0) return make_outlier(heap, text);
   text.insert(text.size() - scale_, 1, '.');
   double rounded = 0;
   std::from_chars(text.data(), text.data() + text.size(), rounded);
@@ -190,7 +227,7 @@ Slot BatchColumn::make_long_number(vm::Heap& heap, std::size_t row) const {
 Slot BatchColumn::make_moment(vm::Heap& heap, std::size_t row, const MomentTypes& moments) const {
   const auto number = number_at<std::int64_t>(row);
   const std::int64_t finite_max = kind_ == ColumnKind::date ? INT32_MAX - 1 : INT64_MAX - 1;
-  if (number < -finite_max || number > finite_max) return string_in_any(heap, number < 0 ? "-infinity" : "infinity");
+  if (number < -finite_max || number > finite_max) return make_outlier(heap, number < 0 ? "-infinity" : "infinity");
   if (kind_ == ColumnKind::date) {
     const data::CivilDay day = data::CivilDay::of_number(number);
     const Slot date = vm::make_record(heap, moments.date, 0);
@@ -201,8 +238,8 @@ Slot BatchColumn::make_moment(vm::Heap& heap, std::size_t row, const MomentTypes
   std::int64_t ns = 0;
   if (__builtin_mul_overflow(number, ns_per_second / units, &ns)) {
     const std::int64_t part = (number % units + units) % units;
-    return string_in_any(heap,
-                         distant_time(number / units - (number % units < 0 ? 1 : 0), part * (ns_per_second / units)));
+    return make_outlier(heap,
+                        distant_time(number / units - (number % units < 0 ? 1 : 0), part * (ns_per_second / units)));
   }
   const vm::Root zone(heap, vm::make_string(heap, "UTC"));
   const Slot time = vm::make_record(heap, moments.time, 0);

@@ -35,6 +35,8 @@ class BatchColumn {
   vm::Slot make(vm::Heap& heap, std::size_t row, const MomentTypes& moments) const;  // Returns an Any. May collect.
   // Returns whether a DECIMAL in it has more digits than a Float.
   bool has_long_decimals() const;
+  const types::Type* declared_type(
+      const MomentTypes& moments) const;  // Returns the type of its values other than None.
 
  private:
   bool read_ends(std::string_view& bytes, std::size_t& last);

@@ -32,7 +32,10 @@ struct ParquetStream::State final : ReaderState {
 };
 
 ParquetStream::ParquetStream(ChunkReader reader, vm::ColumnSource* columns, MomentTypes moments)
-    : texts_(new EachText(std::move(reader))), columns_(columns ? retained(*columns) : nullptr), moments_(moments) {}
+    : texts_(new EachText(std::move(reader))),
+      columns_(columns ? retained(*columns) : nullptr),
+      moments_(moments),
+      has_several_files_(columns && columns->has_several_files()) {}
 
 SharedState ParquetStream::decode_state(std::string_view bytes) {
   auto state = std::make_shared<State>();
@@ -57,7 +60,11 @@ void ParquetStream::read_only(std::vector<std::string> names) {
   if (const Counted<vm::ColumnSource> columns = std::move(columns_)) columns->select(std::move(names));
 }
 
-NativeStatus ParquetStream::read_type(NativeCall&, const types::Type*& row, bool& may_grow) {
+NativeStatus ParquetStream::read_type(NativeCall& call, const types::Type*& row, bool& may_grow) {
+  if (bool found = false; !row_type_ && !texts_->has_cuts()) {
+    if (const NativeStatus status = find_row(call, found); status != NativeStatus::done) return status;
+    next_row_ -= found ? 1 : 0;
+  }
   row = row_type_;
   may_grow = true;
   return NativeStatus::done;
@@ -67,7 +74,11 @@ void ParquetStream::find_columns() {
   std::vector<std::string> names = rows_.names();
   keys_ = data::folder_keys_of(file_);
   std::erase_if(keys_, [&](const data::FolderKey& key) { return std::ranges::count(rows_.names(), key.name) > 0; });
-  for (const data::FolderKey& key : keys_) names.push_back(key.name);
+  key_cells_.clear();
+  for (const data::FolderKey& key : keys_) {
+    names.push_back(key.name);
+    key_cells_.push_back(cell_of_key(key, texts_->source().folder_kinds()));
+  }
   row_type_ = RowShape::of_cells(names).type();
   wanted_.clear();
 }
@@ -95,8 +106,14 @@ NativeStatus ParquetStream::read_batch(NativeCall& call, std::string_view line) 
     const bool is_missing = batch_[0] == static_cast<char>(ErrorKind::not_found);
     return call.raise(is_missing ? ErrorKind::not_found : ErrorKind::bad_data, batch_.substr(1));
   }
-  if (!is_whole || line[0] != data::batch_rows_tag || !read_rows(batch_))
+  if (is_whole && line[0] == data::batch_warning_tag) {
+    vm::warn(call.fibril, batch_);
+    return NativeStatus::done;
+  }
+  if (!is_whole || line[0] != data::batch_rows_tag || !read_rows(batch_)) {
+    row_type_ = nullptr;
     return call.raise(ErrorKind::bad_data, "parquet: DuckDB has sent rows that cannot be decoded, or has ended early");
+  }
   for (std::size_t i = 0; i < rows_.names().size(); ++i)
     if (rows_.field(i).has_long_decimals())
       vm::warn(call.fibril,
@@ -150,8 +167,8 @@ Slot ParquetStream::make_row(vm::Heap& heap) const {
   const vm::Root row(heap, vm::make_row_record(heap, row_type_));
   const std::size_t own = rows_.names().size();
   for (std::uint32_t i = 0; i < own + keys_.size(); ++i) {
-    const Slot cell = i < own ? rows_.field(i).make(heap, next_row_ - 1, moments_)
-                              : boxed_cell(heap, cell_of_key(keys_[i - own], nullptr));
+    const Slot cell =
+        i < own ? rows_.field(i).make(heap, next_row_ - 1, moments_) : boxed_cell(heap, key_cells_[i - own]);
     vm::field_slot(row.get(), i) = cell;
   }
   return vm::make_box(heap, row_type_->id, row.get(), true);
@@ -176,7 +193,7 @@ NativeStatus ParquetStream::next_row(NativeCall& call, std::span<const std::stri
   const auto own = static_cast<int>(rows_.names().size());
   for (std::size_t i = 0; i < wanted.size(); ++i) {
     if (wanted_[i] >= own) {
-      cells_[i] = cell_of_key(keys_[wanted_[i] - own], nullptr);
+      cells_[i] = key_cells_[wanted_[i] - own];
     } else if (wanted_[i] < 0 || !rows_.field(wanted_[i]).read_cell(next_row_ - 1, cells_[i])) {
       row = Row::whole;
       return done(call, make_row(call.heap));

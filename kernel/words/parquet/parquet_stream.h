@@ -26,9 +26,11 @@ class ParquetStream final : public RowStream {
   NativeStatus next_row(NativeCall& call, std::span<const std::string> wanted, Row& row) override;
   std::span<const Cell> cells() const override { return cells_; }
   NativeStatus read_type(NativeCall& call, const types::Type*& row, bool& may_grow) override;
+  const types::Type* declared_type() const override { return row_type_ ? rows_.declared_type(moments_) : nullptr; }
   void read_only(std::vector<std::string> names) override;
   std::string_view file_name() const override { return file_; }
   std::int64_t line() const override { return static_cast<std::int64_t>(earlier_rows_ + next_row_); }  // It is the row.
+  bool has_several_files() const { return has_several_files_; }
   EachText& texts() override { return *texts_; }
   SharedState state() const override;
   ReadCounts counts() const override { return {}; }
@@ -48,6 +50,7 @@ class ParquetStream final : public RowStream {
   const Counted<EachText> texts_;
   Counted<vm::ColumnSource> columns_;  // It is null once it has been read from.
   const MomentTypes moments_;
+  const bool has_several_files_;
   std::unique_ptr<RecordSource> lines_;
   LineEnds line_ends_;
 
@@ -55,6 +58,7 @@ class ParquetStream final : public RowStream {
   BatchColumn rows_;
   std::uint64_t earlier_rows_ = 0, row_count_ = 0, next_row_ = 0;
   std::vector<data::FolderKey> keys_;
+  std::vector<Cell> key_cells_;
   const types::Type* row_type_ = nullptr;  // It has the fields of `rows_`, and then the keys.
   std::vector<int> wanted_;                // These are the fields that next_row is asked for, or -1 for a missing one.
   std::vector<Cell> cells_;

@@ -1,12 +1,14 @@
 #include "runtime/drivers/parquet/parquet_source.h"
 
 #include <algorithm>
+#include <deque>
 #include <mutex>
 #include <optional>
 #include <utility>
 
 #include "kernel/words/streams/counted_source.h"
 #include "runtime/drivers/beside.h"
+#include "runtime/drivers/sources/table_folder.h"
 #include "runtime/plugins/duck/duck_frames.h"
 
 namespace m31::runtime {
@@ -24,13 +26,24 @@ bool has_plain_paths(const Flow& flow) {
          });
 }
 
+// If no file would be left, the first one is read for the sake of its error.
+std::deque<std::size_t> files_with_rows(const Flow& flow) {
+  const bool wants_unfinished = std::ranges::all_of(flow.paths, is_of_unfinished_task);
+  std::deque<std::size_t> files;
+  for (std::size_t i = 0; i < flow.paths.size(); ++i)
+    if (may_hold_parquet_rows(flow.paths[i]) && (wants_unfinished || !is_of_unfinished_task(flow.paths[i])))
+      files.push_back(i);
+  if (files.empty() && !flow.paths.empty()) files.push_back(0);
+  return files;
+}
+
 // This is the standard input of the program. Files that it cannot open are sent to it one after another.
 class ParquetRequest final : public CountedSource<vm::ChunkSource> {
  public:
-  ParquetRequest(FlowSource& files, std::string frames) : files_(retained(files)), frames_(std::move(frames)) {
-    const Flow& flow = *files.flow();
-    if (!has_plain_paths(flow)) return;
-    for (; next_file_ < flow.paths.size(); ++next_file_) frames_ += duck_frame(DuckFrame::path, flow.paths[next_file_]);
+  ParquetRequest(FlowSource& files, std::string frames)
+      : files_(retained(files)), frames_(std::move(frames)), waiting_(files_with_rows(*files.flow())) {
+    const bool has_paths = has_plain_paths(*files.flow());
+    while (has_paths && !waiting_.empty()) add_frames_of_next(DuckFrame::path);
   }
 
   State poll(vm::Fibril& fibril) override {
@@ -47,19 +60,25 @@ class ParquetRequest final : public CountedSource<vm::ChunkSource> {
   vm::SourceFailure failure() const override { return file_->failure(); }
 
  private:
+  std::size_t add_frames_of_next(DuckFrame tag) {
+    const std::size_t file = waiting_.front();
+    waiting_.pop_front();
+    if (waiting_.empty()) frames_ += duck_frame(DuckFrame::last_file);
+    frames_ += duck_frame(tag, files_->text_name(file));
+    return file;
+  }
+
   State begin_file() {
-    const std::size_t count = files_->flow()->paths.size();
-    if (next_file_ == count) return State::end;
-    frames_ = duck_frame(DuckFrame::name, files_->text_name(next_file_));
-    file_.reset(count == 1 ? retained(*files_).release()
-                           : files_->inputs().open({next_file_, next_file_ + 1}, nullptr));
-    ++next_file_;
+    if (waiting_.empty()) return State::end;
+    const std::size_t file = add_frames_of_next(DuckFrame::name);
+    file_.reset(files_->is_of_several() ? files_->inputs().open({file, file + 1}, nullptr)
+                                        : retained(*files_).release());
     return State::ready;
   }
 
   const Counted<FlowSource> files_;
   std::string frames_;
-  std::size_t next_file_ = 0;
+  std::deque<std::size_t> waiting_;
   Counted<vm::ChunkSource> file_;
 };
 
@@ -77,6 +96,7 @@ class ParquetSource final : public CountedSource<vm::ColumnSource> {
     if (is_refused(fibril)) return State::failed;
     return output_ ? output_->poll(fibril) : start(fibril);
   }
+  bool has_several_files() const override { return files_->is_of_several(); }
   bool can_look() const override { return true; }
   State look(vm::Fibril& fibril) override {
     return is_refused(fibril) ? State::failed : output_ ? output_->look(fibril) : State::wait;
@@ -87,6 +107,7 @@ class ParquetSource final : public CountedSource<vm::ColumnSource> {
   }
   bool is_all_there() const override { return opens_paths_; }
   std::function<void()> wake_of(vm::Fibril& fibril) override { return reader_.make_wake(fibril); }
+  const data::FolderKinds* folder_kinds() const override { return files_->folder_kinds(); }
   std::string plan() const override { return files_->plan(); }
 
  private:

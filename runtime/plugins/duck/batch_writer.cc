@@ -1,5 +1,7 @@
 #include "runtime/plugins/duck/batch_writer.h"
 
+#include <charconv>
+#include <cmath>
 #include <cstring>
 
 #include "kernel/data/varint.h"
@@ -10,17 +12,6 @@ namespace {
 using data::ColumnKind;
 using Rows = std::span<const std::uint64_t>;
 
-// This is duckdb_string_t.
-struct DuckString {
-  std::uint32_t size;
-  char bytes[12];  // A longer string has its first four bytes here, and then a pointer to all of them.
-
-  std::string_view view() const {
-    const char* elsewhere = nullptr;
-    std::memcpy(static_cast<void*>(&elsewhere), bytes + 4, sizeof elsewhere);
-    return {size > sizeof bytes ? elsewhere : bytes, size};
-  }
-};
 struct DuckList {
   std::uint64_t offset, size;
 };
@@ -43,11 +34,13 @@ std::string uuid_text(DuckHuge id) {
 
 class ColumnWriter {
  public:
-  ColumnWriter(void* vector, Rows rows, std::string& to)
+  ColumnWriter(void* vector, const SchemaNode& schema, SentColumn& column, Rows rows, std::string& to)
       : vector_(vector),
         type_(owned_type(call<void*>("duckdb_vector_get_column_type", vector))),
         values_(call<void*>("duckdb_vector_get_data", vector)),
         valid_(call<const std::uint64_t*>("duckdb_vector_get_validity", vector)),
+        schema_(schema),
+        column_(column),
         rows_(rows),
         to_(to) {}
 
@@ -57,7 +50,7 @@ class ColumnWriter {
       case boolean:
         return begin(ColumnKind::boolean).numbers<std::uint8_t>();
       case null:
-        return begin(ColumnKind::integer).fill<std::int64_t>([](std::uint64_t) { return 0; });
+        return void(begin(ColumnKind::none));
       case int8:
         return begin(ColumnKind::integer).numbers<std::int8_t>();
       case int16:
@@ -79,7 +72,8 @@ class ColumnWriter {
       case float32:
         return begin(ColumnKind::real).numbers<float, double>();
       case float64:
-        return begin(ColumnKind::real).numbers<double, double>();
+        begin(ColumnKind::real);
+        return schema_.is_wide_decimal ? wide_decimals() : numbers<double, double>();
       case date:
         return begin(ColumnKind::date).numbers<std::int32_t>();
       case timestamp_s:
@@ -170,6 +164,23 @@ class ColumnWriter {
     }
   }
 
+  // DuckDB rounds up to four times on its way to a DOUBLE, so that 1.5 arrives as 1.4999999999999998. That error is
+  // smaller than half a unit of the 15th digit.
+  void wide_decimals() {
+    constexpr int exact_digits = 15;
+    constexpr double relative_error_max = 5e-16;
+    fill<double>([&](std::uint64_t row) {
+      const double given = is_valid(row) ? at<double>(row) : 0;
+      char text[32];
+      double rounded = given;
+      std::from_chars(text, std::to_chars(text, std::end(text), given, std::chars_format::general, exact_digits).ptr,
+                      rounded);
+      const bool is_short = std::fabs(rounded - given) <= std::fabs(given) * relative_error_max;
+      column_.has_lost_digits |= !is_short;
+      return is_short ? rounded : given;
+    });
+  }
+
   // A batch whose ends overflow is far too large to be sent, and is written again in parts.
   template <class Text>
   void texts(Text text) {
@@ -191,7 +202,7 @@ class ColumnWriter {
         items.push_back(at<DuckList>(row).offset + i);
       return items.size();
     });
-    ColumnWriter(call<void*>("duckdb_list_vector_get_child", vector_), items, to_).write();
+    ColumnWriter(call<void*>("duckdb_list_vector_get_child", vector_), schema_, column_, items, to_).write();
   }
 
   void fields() {
@@ -199,9 +210,11 @@ class ColumnWriter {
     data::write_varint(count, to_);
     for (std::uint64_t i = 0; i < count; ++i) {
       char* const name = call<char*>("duckdb_struct_type_child_name", type_.get(), i);
-      data::write_sized(name, to_);
+      data::write_sized(schema_.name_of_field(i, count, name), to_);
       call("duckdb_free", name);
-      ColumnWriter(call<void*>("duckdb_struct_vector_get_child", vector_, i), rows_, to_).write();
+      ColumnWriter(call<void*>("duckdb_struct_vector_get_child", vector_, i), schema_.field(i, count), column_, rows_,
+                   to_)
+          .write();
     }
   }
 
@@ -209,6 +222,8 @@ class ColumnWriter {
   const Owned type_;
   const void* const values_;
   const std::uint64_t* const valid_;  // It is null if no row is.
+  const SchemaNode& schema_;
+  SentColumn& column_;  // The vector is this column, or a part of it.
   const Rows rows_;
   std::string& to_;
 };
@@ -231,15 +246,13 @@ bool can_write_column(void* type) {
          id == TypeId::timestamp_tz || id == TypeId::time_ns || id == TypeId::timestamp_tz_ns || id == TypeId::null;
 }
 
-void write_chunk(void* chunk, const std::vector<std::string>& names, Rows rows, std::string& to) {
+void write_chunk(void* chunk, std::vector<SentColumn>& columns, Rows rows, std::string& to) {
   (to += static_cast<char>(ColumnKind::record)) += '\0';
-  data::write_varint(names.size(), to);
-  for (std::uint64_t i = 0; i < names.size(); ++i) {
-    data::write_sized(names[i], to);
-    if (chunk)
-      ColumnWriter(call<void*>("duckdb_data_chunk_get_vector", chunk, i), rows, to).write();
-    else
-      (to += static_cast<char>(ColumnKind::integer)) += '\0';
+  data::write_varint(columns.size(), to);
+  for (std::uint64_t i = 0; i < columns.size(); ++i) {
+    data::write_sized(columns[i].name, to);
+    ColumnWriter(call<void*>("duckdb_data_chunk_get_vector", chunk, i), *columns[i].schema, columns[i], rows, to)
+        .write();
   }
 }
 

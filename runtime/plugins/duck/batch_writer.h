@@ -1,4 +1,4 @@
-// Writes DuckDB's vectors as the columns of kernel/data/column_batch.h.
+// Writes the chunks of a DuckDB result in the form of kernel/data/column_batch.h.
 #pragma once
 
 #include <cstdint>
@@ -8,14 +8,19 @@
 
 #include "kernel/data/column_batch.h"
 #include "runtime/plugins/duck/duck_library.h"
+#include "runtime/plugins/duck/file_schema.h"
 
 namespace m31::duck {
 
-// A column of any other type has to be cast to VARCHAR.
-bool can_write_column(void* type);
+struct SentColumn {
+  std::string name;
+  const SchemaNode* schema;
+  bool has_lost_digits = false;  // write_chunk sets this for a wide decimal that no Float holds.
+};
 
-// Appends these rows of a chunk as a record column. `chunk` may be null if there are none.
-void write_chunk(void* chunk, const std::vector<std::string>& names, std::span<const std::uint64_t> rows,
-                 std::string& to);
+// Returns whether a column of this type can be written as it is. Any other has to be cast to a string.
+bool can_write_column(void* type);
+// Appends these rows of the first columns of the chunk, as one record column.
+void write_chunk(void* chunk, std::vector<SentColumn>& columns, std::span<const std::uint64_t> rows, std::string& to);
 
 }  // namespace m31::duck

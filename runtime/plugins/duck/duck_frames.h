@@ -13,8 +13,9 @@ enum class DuckFrame : std::uint8_t {
   // These are for reading. The answer is in the lines of kernel/data/column_batch.h.
   only_columns,  // Only the columns that follow are wanted, which may be none.
   column,
-  path,  // It reads this file.
-  name,  // It reads the file whose data follows.
+  last_file,  // The next file is the last one.
+  path,       // It reads this file.
+  name,       // It reads the file whose data follows.
   // These are for writing.
   ready,    // DuckDB has been loaded.
   query,    // It writes what this query selects from the data that follows, which is at duck_input_path.

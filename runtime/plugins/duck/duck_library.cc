@@ -79,6 +79,15 @@ void* Result::next_chunk() {
   return chunk;
 }
 
+Owned Result::empty_chunk() {
+  std::vector<void*> types(column_count());
+  for (std::uint64_t i = 0; i < types.size(); ++i) types[i] = call<void*>("duckdb_column_logical_type", &raw_, i);
+  void* const chunk = call<void*>("duckdb_create_data_chunk", types.data(), types.size());
+  for (void*& type : types) call("duckdb_destroy_logical_type", &type);
+  if (!chunk) throw Error("a column has an unknown type");
+  return {chunk, "duckdb_destroy_data_chunk"};
+}
+
 void* connect() {
   library = load_library();
   version = read_version();

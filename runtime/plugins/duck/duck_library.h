@@ -4,8 +4,10 @@
 #include <dlfcn.h>
 
 #include <cstdint>
+#include <cstring>
 #include <stdexcept>
 #include <string>
+#include <string_view>
 #include <utility>
 
 namespace m31::duck {
@@ -43,6 +45,18 @@ enum class TypeId : int {  // NOLINT(performance-enum-size): the library returns
   null = 36,
   time_ns = 39,
   timestamp_tz_ns = 42,
+};
+
+// This is duckdb_string_t.
+struct DuckString {
+  std::uint32_t size;
+  char bytes[12];  // A longer string has its first four bytes here, and then a pointer to all of them.
+
+  std::string_view view() const {
+    const char* elsewhere = nullptr;
+    std::memcpy(static_cast<void*>(&elsewhere), bytes + 4, sizeof elsewhere);
+    return {size > sizeof bytes ? elsewhere : bytes, size};
+  }
 };
 
 struct Error : std::runtime_error {
@@ -93,6 +107,7 @@ class Result {
   std::string name(std::uint64_t column) { return call<const char*>("duckdb_column_name", &raw_, column); }
   Owned type(std::uint64_t column) { return owned_type(call<void*>("duckdb_column_logical_type", &raw_, column)); }
   void* next_chunk();  // It is null at the end. Throws Error.
+  Owned empty_chunk();
 
  private:
   struct Raw {

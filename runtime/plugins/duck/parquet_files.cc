@@ -9,10 +9,12 @@
 #include <cstdlib>
 #include <numeric>
 #include <optional>
+#include <set>
 #include <thread>
 #include <vector>
 
 #include "kernel/base/error_kind.h"
+#include "kernel/data/folder_names.h"
 #include "kernel/data/varint.h"
 #include "runtime/io/fd.h"
 #include "runtime/plugins/duck/batch_writer.h"
@@ -81,6 +83,10 @@ class FileReader {
       if (frame.tag == DuckFrame::column) wanted_->push_back(frame.contents);
       return;
     }
+    if (frame.tag == DuckFrame::last_file) {
+      is_last_file_ = true;
+      return;
+    }
     // DuckDB would take a path with brackets or a star for a pattern, and its folders for keys.
     name_ = frame.contents;
     path_ = folder_ + "/" + std::to_string(++files_) + ".parquet";
@@ -108,30 +114,62 @@ class FileReader {
     if (error != 0) throw Error(runtime::system_message(error));
   }
 
-  // A row without a wanted column is sent whole, so that the program's error can list the columns that there are.
-  std::vector<std::uint64_t> columns_to_send(Result& all) const {
+  // Returns the wanted columns that this file lacks. If no file has one of them, it returns nothing: the rows are then
+  // sent whole, so that the program's error can list the columns that there are.
+  std::optional<std::vector<std::string>> find_missing(const std::vector<std::string>& names) {
+    if (!wanted_) return std::nullopt;
+    std::vector<std::string> missing;
+    const std::vector<data::FolderKey> keys = data::folder_keys_of(name_);
+    for (const std::string& name : *wanted_) {
+      if (std::ranges::count(names, name) > 0 || std::ranges::count(keys, name, &data::FolderKey::name) > 0)
+        found_.insert(name);
+      else if (is_last_file_ && !found_.contains(name))
+        return std::nullopt;
+      else
+        missing.push_back(name);
+    }
+    return missing;
+  }
+
+  void warn_once(const std::string& message) {
+    if (!warnings_.insert(message).second) return;
+    line_.clear();
+    data::append_batch_line(data::batch_warning_tag, "parquet: " + (name_.empty() ? "" : name_ + ": ") + message,
+                            line_);
+    send(line_);
+  }
+
+  // Sets `columns_`, and returns the expressions that select them.
+  std::string select_columns(Result& all) {
     std::vector<std::string> names(all.column_count());
-    for (std::uint64_t i = 0; i < names.size(); ++i) names[i] = all.name(i);
-    const auto exists = [&](const std::string& name) {
-      return std::ranges::count(names, name) > 0 || ("/" + name_).contains("/" + name + "=");
-    };
-    const bool is_whole = !wanted_ || !std::ranges::all_of(*wanted_, exists);
-    std::vector<std::uint64_t> columns;
-    for (std::uint64_t i = 0; i < names.size(); ++i)
-      if (is_whole || std::ranges::count(*wanted_, names[i]) > 0) columns.push_back(i);
-    return columns;
+    for (std::uint64_t i = 0; i < names.size(); ++i) names[i] = schema_.name_of_field(i, names.size(), all.name(i));
+    const auto missing = find_missing(names);
+    std::string selected;
+    columns_.clear();
+    for (std::uint64_t i = 0; i < names.size(); ++i) {
+      if (missing && wanted_ && std::ranges::count(*wanted_, names[i]) == 0) continue;
+      if (columns_.emplace_back(names[i], &schema_.field(i, names.size())).schema->has_misread_decimal)
+        throw Error("the column `" + names[i] +
+                    "` has a DECIMAL of more than 38 digits, which DuckDB reads wrongly before version 2.0; " +
+                    advice_to_upgrade());
+      if (columns_.back().schema->loses_nanoseconds)
+        warn_once("the column `" + names[i] + "` has nanoseconds, which DuckDB drops before version 2.0; " +
+                  advice_to_upgrade());
+      selected += "#" + std::to_string(i + 1) + (can_write_column(all.type(i).get()) ? ", " : "::varchar, ");
+    }
+    for (const std::string& name : missing.value_or(std::vector<std::string>())) {
+      warn_once("there is no column `" + name + "`, so its cells are None here, and in other files without it");
+      columns_.push_back({name, &schema_});
+      selected += "null, ";
+    }
+    return selected.empty() ? "null" : selected;
   }
 
   void send_rows() {
     const std::string from = " from read_parquet('" + path_ + "', hive_partitioning = false)";
     Result all(connection_, "select *" + from + " limit 0");
-    std::string selected;
-    names_.clear();
-    for (const std::uint64_t column : columns_to_send(all)) {
-      names_.push_back(all.name(column));
-      selected += "#" + std::to_string(column + 1) + (can_write_column(all.type(column).get()) ? ", " : "::varchar, ");
-    }
-    Result rows(connection_, "select " + (selected.empty() ? "null" : selected) + from, Result::Rows::streamed);
+    schema_ = read_schema(connection_, path_);
+    Result rows(connection_, "select " + select_columns(all) + from, Result::Rows::streamed);
     earlier_rows_ = 0;
     while (void* const next = rows.next_chunk()) {
       const Owned chunk(next, "duckdb_destroy_data_chunk");
@@ -139,7 +177,7 @@ class FileReader {
       std::iota(numbers.begin(), numbers.end(), 0);
       send_batch(next, numbers);
     }
-    if (earlier_rows_ == 0) send_batch(nullptr, {});  // It still says the columns.
+    if (earlier_rows_ == 0) send_batch(rows.empty_chunk().get(), {});  // It still says the columns.
   }
 
   void send_batch(void* chunk, std::span<const std::uint64_t> rows) {
@@ -147,7 +185,10 @@ class FileReader {
     data::write_sized(name_, batch_);
     data::write_varint(earlier_rows_, batch_);
     data::write_varint(rows.size(), batch_);
-    write_chunk(chunk, names_, rows, batch_);
+    write_chunk(chunk, columns_, rows, batch_);
+    for (const SentColumn& column : columns_)
+      if (column.has_lost_digits)
+        warn_once("the column `" + column.name + "` has a DECIMAL of more than 38 digits, which is rounded to a Float");
     if (batch_.size() > batch_bytes_max && rows.size() > 1) {
       const std::size_t step = std::max<std::size_t>(rows.size() * (batch_bytes_max / 2) / batch_.size(), 1);
       for (std::size_t at = 0; at < rows.size(); at += step)
@@ -163,10 +204,14 @@ class FileReader {
   void* const connection_;
   const std::string folder_;
   std::optional<std::vector<std::string>> wanted_;
+  std::set<std::string> found_;  // These wanted columns were in one of the files so far.
+  std::set<std::string> warnings_;
+  bool is_last_file_ = false;
   std::uint64_t files_ = 0, earlier_rows_ = 0;
   Fd file_;
   std::string name_, path_, batch_, line_;
-  std::vector<std::string> names_;
+  SchemaNode schema_;
+  std::vector<SentColumn> columns_;
 };
 
 // Puts one end of a new pipe at `number`, where DuckDB opens it by its name, and returns the other end.

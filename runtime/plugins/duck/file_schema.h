@@ -1,0 +1,26 @@
+// SchemaNode: what a Parquet file says about a column, where DuckDB's types say something else. DuckDB renames a field
+// that differs from another only in its case, and reads a DECIMAL of more than 38 digits as a DOUBLE.
+#pragma once
+
+#include <cstddef>
+#include <string>
+#include <vector>
+
+namespace m31::duck {
+
+// A group with one child is merged with that child. Lists then leave no trace, however a writer has nested them.
+struct SchemaNode {
+  std::string name;
+  bool is_wide_decimal = false;
+  bool has_misread_decimal = false;  // This version of DuckDB returns wrong numbers for it, or for one of its fields.
+  bool loses_nanoseconds = false;    // This version of DuckDB cuts its times, or those of a field, to microseconds.
+  std::vector<SchemaNode> fields;
+
+  // Returns the node for the field `index` of a struct with `count` fields. It is empty if the two trees disagree.
+  const SchemaNode& field(std::size_t index, std::size_t count) const;
+  std::string name_of_field(std::size_t index, std::size_t count, std::string name_in_duckdb) const;
+};
+
+SchemaNode read_schema(void* connection, const std::string& path);  // Throws Error.
+
+}  // namespace m31::duck
