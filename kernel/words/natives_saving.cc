@@ -99,6 +99,16 @@ NativeStatus save_columns(NativeCall& call) {
   return row ? change_saver(call, [&](RowEncoder& encoder) { encoder.add_columns(row); }) : done(call, 0);
 }
 
+// args: the saver, and the Type of a record or the stream of a reader.
+NativeStatus declare_saved_types(NativeCall& call) {
+  const types::Type* record = call.types[1]->args[0];
+  if (call.types[1]->kind == types::TypeKind::stream) {
+    const auto* const reader = native_object<RowStream>(call.args[1]);
+    record = reader ? reader->declared_type() : nullptr;
+  }
+  return record ? change_saver(call, [&](RowEncoder& encoder) { encoder.declare_types(record); }) : done(call, 0);
+}
+
 NativeStatus take_saved_part(NativeCall& call) {
   return done_with_bytes(call, native_object<Saver>(vm::list_at(call.args[0], 0))->encoder.take_part());
 }
@@ -137,10 +147,10 @@ NativeStatus keys_in_path(NativeCall& call) {
   return done(call, vm::make_box(call.heap, shape.type()->id, shape.make(call.heap, cells), true));
 }
 
-constexpr vm::NativeEntry saving_entries[] = {{"save.start", start_saving},    {"save.row", save_row},
-                                              {"save.part", save_mapped_part}, {"save.columns", save_columns},
-                                              {"save.take", take_saved_part},  {"rows.folderKeys", keys_in_path},
-                                              {"save.isLines", saves_lines},   {"save.bytes", part_of_bytes}};
+constexpr vm::NativeEntry saving_entries[] = {
+    {"save.start", start_saving},   {"save.row", save_row},         {"save.part", save_mapped_part},
+    {"save.columns", save_columns}, {"save.take", take_saved_part}, {"rows.folderKeys", keys_in_path},
+    {"save.isLines", saves_lines},  {"save.bytes", part_of_bytes},  {"save.types", declare_saved_types}};
 
 }  // namespace
 }  // namespace m31::words

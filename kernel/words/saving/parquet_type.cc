@@ -9,6 +9,7 @@
 #include "kernel/data/column_names.h"
 #include "kernel/vm/cell_box.h"
 #include "kernel/vm/cell_equality.h"
+#include "kernel/vm/outlier.h"
 #include "kernel/words/saving/row_fields.h"
 
 namespace m31::words {
@@ -49,11 +50,47 @@ ParquetType& ParquetType::part_named(std::string_view name, ParquetType& unused)
 void ParquetType::merge(const ParquetType& other) {
   widen(other.kind_);
   has_gaps_ |= other.has_gaps_;
+  is_distant_ |= other.is_distant_;
   whole_digits_ = std::max(whole_digits_, other.whole_digits_);
   scale_ = std::max(scale_, other.scale_);
   ParquetType unused;
   for (std::size_t i = 0; i < std::min(other.names_.size(), other.parts_.size()); ++i)
     part_named(other.names_[i], unused).merge(other.parts_[i]);
+}
+
+// `outer` has the types around this one, because a type may contain itself.
+void ParquetType::declare(const types::Type* type, std::vector<const types::Type*> outer) {
+  using types::TypeKind;
+  type = types::without_none(type);
+  if (outer.size() > parquet_levels_max || std::ranges::count(outer, type) > 0) return;
+  outer.push_back(type);
+  const auto is_now = [&](Kind kind) { return (kind_ = kind_ == Kind::none ? kind : kind_) == kind; };
+  constexpr std::pair<TypeKind, Kind> scalars[] = {{TypeKind::boolean, Kind::boolean}, {TypeKind::int_, Kind::integer},
+                                                   {TypeKind::float_, Kind::real},     {TypeKind::duration, Kind::real},
+                                                   {TypeKind::string, Kind::text},     {TypeKind::bytes, Kind::bytes}};
+  for (const auto& [declared, kind] : scalars)
+    if (type->kind == declared) is_now(kind);
+  if (data::is_moment(type)) is_now(data::is_time(type) ? Kind::time : Kind::date);
+  if (type->kind == TypeKind::map && kind_ == Kind::record && parts_.empty()) kind_ = Kind::none;  // All were empty.
+  ParquetType unused;
+  if ((type->kind == TypeKind::list || type->kind == TypeKind::tuple) && is_now(Kind::list)) {
+    ParquetType items;
+    for (const types::Type* const item : type->args) {
+      ParquetType each = part_named("item", unused);
+      each.declare(item, outer);
+      items.merge(each);
+    }
+    part_named("item", unused) = std::move(items);
+  } else if (is_record_row(type) && is_now(Kind::record)) {
+    const auto names = types::field_names(type);
+    for (std::size_t i = 0; i < names.size(); ++i)
+      part_named(names[i], unused).declare(vm::field_types(type, 0)[i], outer);
+  } else if (type->kind == TypeKind::map && kind_ == Kind::record) {
+    for (ParquetType& field : parts_) field.declare(type->args[1], outer);
+  } else if (type->kind == TypeKind::map && is_now(Kind::map)) {
+    part_named("key", unused).declare(type->args[0], outer);
+    part_named("value", unused).declare(type->args[1], outer);
+  }
 }
 
 void ParquetType::add(vm::Held declared, std::string& json, unsigned level) {
@@ -104,8 +141,20 @@ void ParquetType::add_string(vm::Held x, vm::Slot box, std::string& json, unsign
   append_json_string(vm::text_of(x.value), json);
   if (format == data::missing_cell && level == 0)
     has_gaps_ = true;
+  else if (const auto outlier = vm::Outlier::in(box))
+    add_outlier(outlier->is_moment, vm::text_of(x.value));
   else
     widen(Kind::text);
+}
+
+void ParquetType::add_outlier(bool is_moment, std::string_view text) {
+  const std::size_t digits = text.size() - (text.starts_with('-') ? 1 : 0);
+  if (is_moment) {
+    is_distant_ |= !text.ends_with("infinity");
+    return widen(text.contains(':') ? Kind::time : Kind::date);
+  }
+  whole_digits_ = std::max<std::size_t>(whole_digits_, digits);
+  widen(digits > decimal_digits_max ? Kind::text : Kind::decimal);
 }
 
 // A number is written as a string where its spelling may matter, which DuckDB can still read as a number.
@@ -139,6 +188,7 @@ void ParquetType::add_number(vm::Held x, vm::Slot box, std::string& json, unsign
 void ParquetType::add_moment(vm::Held x, std::string& json) {
   data::Datum value = vm::read(x.type, x.value);
   const bool is_time = data::is_time(x.type);
+  is_distant_ |= !is_time && (value.items[0].integer <= 1677 || value.items[0].integer >= 2262);
   if (is_time) value.items[1] = data::Datum::of_text("UTC");
   append_json_string(data::iso_of(x.type, value), json);
   widen(!is_time ? Kind::date : value.items[0].integer % 1000 == 0 ? Kind::time : Kind::time_ns);
@@ -195,7 +245,7 @@ std::string ParquetType::sql(bool is_for_json) const {
   if (kind_ == Kind::decimal && digits <= decimal_digits_max)
     return fmt::format("DECIMAL({}, {})",
                        digits > short_decimal_digits_max ? decimal_digits_max : short_decimal_digits_max, scale_);
-  if (kind_ == Kind::bytes && is_for_json) return "VARCHAR";
+  if ((kind_ == Kind::bytes && is_for_json) || (kind_ == Kind::time_ns && is_distant_)) return "VARCHAR";
   if (kind_ <= Kind::text) return std::string(names[static_cast<std::size_t>(kind_)]);
   if (parts_.empty()) return "JSON";
   if (kind_ == Kind::list) return parts_[0].sql(is_for_json) + "[]";

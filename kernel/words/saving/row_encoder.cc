@@ -6,6 +6,7 @@
 #include <charconv>
 
 #include "kernel/data/codec.h"
+#include "kernel/data/column_names.h"
 #include "kernel/vm/cell_box.h"
 #include "kernel/words/saving/row_fields.h"
 #include "kernel/words/saving/row_widener.h"
@@ -77,11 +78,46 @@ void RowEncoder::note_rows(Rows rows) {
   part_.rows = rows;
 }
 
-void RowEncoder::add_columns(const types::Type* record) {
-  const bool has_columns = is_table_format(part_.format) || part_.format == SaveFormat::parquet;
-  if (!has_columns || part_.rows != Rows::unknown || !is_record_row(record)) return;
-  note_rows(Rows::named);
-  for (const std::string_view name : types::field_names(record)) column_of(name);
+void RowEncoder::add_unnamed_columns(std::size_t count) {
+  for (std::size_t i = part_.columns.size(); part_.format == SaveFormat::parquet && i < count; ++i)
+    column_of(i == 0 ? "value" : fmt::format("value{}", i + 1));
+}
+
+void RowEncoder::add_columns(const types::Type* row) {
+  if (!has_columns()) return;
+  row = part_.format == SaveFormat::parquet ? types::without_none(row) : row;
+  if (is_record_row(row)) {
+    if (part_.rows == Rows::unknown) {
+      note_rows(Rows::named);
+      for (const std::string_view name : types::field_names(row)) column_of(name);
+    }
+    return declare_types(row);
+  }
+  if (row->kind == types::TypeKind::map || row->kind == types::TypeKind::list) {
+    for (ParquetType& type : part_.types) type.declare(row->args.back());
+  } else if (row->kind == types::TypeKind::tuple || data::is_name(row)) {
+    const auto cells = row->kind == types::TypeKind::tuple ? row->args : std::span<const types::Type* const>(&row, 1);
+    add_unnamed_columns(cells.size());
+    for (std::size_t i = 0; i < std::min(cells.size(), part_.types.size()); ++i) part_.types[i].declare(cells[i]);
+  }
+}
+
+void RowEncoder::declare_types(const types::Type* record) {
+  const auto names = types::field_names(record);
+  for (std::size_t i = 0; part_.format == SaveFormat::parquet && i < names.size(); ++i)
+    if (const auto column = by_name_.find(std::string(names[i])); column != by_name_.end())
+      part_.types[column->second].declare(vm::field_types(record, 0)[i]);
+}
+
+std::string RowEncoder::about_renamed_column() const {
+  std::vector<std::string> names = part_.columns;
+  if (part_.format == SaveFormat::parquet) data::make_names_distinct(names, true);
+  const auto [saved, own] = std::ranges::mismatch(names, part_.columns);
+  if (saved == names.end()) return {};
+  return fmt::format(
+      "the column `{}` is saved as `{}`, because DuckDB needs names that are not empty and differ in more than their "
+      "case",
+      *own, *saved);
 }
 
 void RowEncoder::find_record_cells(vm::Held row) {
@@ -121,8 +157,7 @@ void RowEncoder::find_cells(vm::Held declared, vm::Held row) {
     each_item(row, [&](vm::Held item) { cells_.push_back(item); });
   else
     cells_.push_back(declared);
-  for (std::size_t i = part_.columns.size(); part_.format == SaveFormat::parquet && i < cells_.size(); ++i)
-    column_of(i == 0 ? "value" : fmt::format("value{}", i + 1));
+  add_unnamed_columns(cells_.size());
 }
 
 void RowEncoder::refuse_cell(std::size_t column, const std::string& reason) const {

@@ -22,9 +22,13 @@ class RowEncoder {
   RowEncoder(SaveFormat format, bool is_for_spreadsheet, RowKeys keys);
 
   void add(vm::Held declared, vm::Held key);
-  void add(const SavedPart& part);              // A mapper has encoded it.
-  void add_columns(const types::Type* record);  // A table without rows still has a header.
+  void add(const SavedPart& part);  // A mapper has encoded it.
+  // These come after the last row. A table without rows still has a header, and a column without values its type.
+  void add_columns(const types::Type* row);
+  void declare_types(const types::Type* record);
 
+  bool has_columns() const { return is_table_format(part_.format) || part_.format == SaveFormat::parquet; }
+  std::string about_renamed_column() const;  // It is empty if all columns keep their names.
   std::size_t size_bytes() const { return size_bytes_; }
   bool is_full() const;
   std::string take_part();  // Returns an encoded SavedPart with the rows that were added since the last call.
@@ -33,6 +37,7 @@ class RowEncoder {
   static constexpr std::uint32_t is_key = UINT32_MAX;
   std::string& text_of_folder(const std::string& folder);
   std::uint32_t column_of(std::string_view name);
+  void add_unnamed_columns(std::size_t count);
   void note_rows(SavedPart::Rows rows);
   void find_cells(vm::Held declared, vm::Held row);
   void find_record_cells(vm::Held row);

@@ -44,6 +44,7 @@ const std::set<std::string_view> short_words = {
     "save.part",
     "save.columns",
     "save.take",
+    "save.types",
     "save.isLines",
     "save.bytes",
     "stream.isOutput",
