@@ -9,11 +9,14 @@ namespace m31::words {
 namespace {
 
 // args: a Stream[Any] that has not been read. Returns the reader's stream, or another one if there is no reader.
+// With a second argument, it also looks through stages that add columns, provided that they will run to their end.
 NativeStatus row_source(NativeCall& call) {
   Slot stream = call.args[0];
+  bool may_add = call.arg_count > 1;
   while (!native_object<RowStream>(stream)) {
     const vm::StreamStage stage = vm::stage_of(stream);
-    if (!stage.input || !code::has_role(stage.library_function, code::Role::drops_items)) break;
+    if (!stage.input || !code::keeps_columns(stage.library_function, may_add)) break;
+    may_add = may_add && !stage.library_function.starts_with("take");
     stream = stage.input;
   }
   vm::share(stream);
@@ -28,7 +31,7 @@ NativeStatus source_columns(NativeCall& call) {
   bool may_grow = true;
   if (rows)
     if (const NativeStatus status = rows->read_type(call, row, may_grow); status != NativeStatus::done) return status;
-  if (!row || may_grow) return done(call, 0);
+  if (!row || may_grow || rows->extended_type) return done(call, 0);
   const Slot empty = vm::make_empty_table(call.heap, row);
   return done(call, vm::make_box(call.heap, types::list_of(types::basic(types::TypeKind::any))->id, empty, true));
 }
@@ -41,9 +44,17 @@ NativeStatus rows_or_columns(NativeCall& call) {
   bool may_grow = true;
   if (rows)
     if (const NativeStatus status = rows->read_type(call, row, may_grow); status != NativeStatus::done) return status;
-  if (row) return done(call, vm::make_empty_table(call.heap, row));
+  if (row) return done(call, vm::make_empty_table(call.heap, rows->extended_type ? rows->extended_type : row));
   vm::share(call.args[0]);
   return done(call, call.args[0]);
+}
+
+// args: a reader's stream, and an Any with the columns that a later stage gives to its rows.
+NativeStatus note_extended_row(NativeCall& call) {
+  const types::Type* const row = vm::held(call.args[1]).type;
+  if (auto* const rows = native_object<RowStream>(call.args[0]); rows && row->kind == types::TypeKind::record)
+    rows->extended_type = row;
+  return done(call, 0);
 }
 
 // args: a reader's stream. Returns the file of the row that was read last, or "".
@@ -89,6 +100,7 @@ constexpr vm::NativeEntry row_source_entries[] = {{"rows.source", row_source},
                                                   {"rows.only", narrow_rows<&RowStream::read_only>, 1},
                                                   {"rows.sparse", narrow_rows<&RowStream::read_sparse>, 1},
                                                   {"rows.file", source_file},
+                                                  {"rows.extended", note_extended_row},
                                                   {"rows.used", used_fields},
                                                   {"rows.none", without_rows},
                                                   {"rows.withColumnType", with_column_type}};

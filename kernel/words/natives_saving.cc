@@ -78,9 +78,27 @@ NativeStatus change_saver(NativeCall& call, Change change) {
   return done(call, !saver.is_in_mapper && saver.encoder.is_full());
 }
 
+// `json` reads a file that holds one array as one item, which is hardly ever meant as one row.
+void warn_if_array_of_objects(vm::Fibril& fibril, Slot boxed) {
+  const vm::Held row = vm::held(boxed);
+  if (row.type->kind == types::TypeKind::list && vm::list_count(row.value) > 0 &&
+      has_named_fields(vm::held(row.type->args[0], vm::list_at(row.value, 0))))
+    vm::warn(fibril,
+             "an item is a whole list of objects, such as a JSON array, and becomes one row of the table; add `| "
+             "flatten` to get a row for each object");
+}
+
+// args: an Any that is written as a row.
+NativeStatus check_written_row(NativeCall& call) {
+  warn_if_array_of_objects(call.fibril, call.args[0]);
+  return done(call, 0);
+}
+
 // args: the saver, a row, and its key.
 NativeStatus save_row(NativeCall& call) {
   return change_saver(call, [&](RowEncoder& encoder) {
+    if (encoder.size_bytes() == 0 && encoder.has_columns() && vm::is_boxed(call.types[1]))
+      warn_if_array_of_objects(call.fibril, call.args[1]);
     encoder.add({call.types[1], call.args[1]}, {call.types[2], call.args[2]});
   });
 }
@@ -96,7 +114,10 @@ NativeStatus save_mapped_part(NativeCall& call) {
 NativeStatus save_columns(NativeCall& call) {
   const types::Type* row = call.types[1]->args[0];
   if (row->kind == types::TypeKind::any) row = vm::row_type_of_empty(call.args[1]);
-  return row ? change_saver(call, [&](RowEncoder& encoder) { encoder.add_columns(row); }) : done(call, 0);
+  return change_saver(call, [&](RowEncoder& encoder) {
+    if (row) encoder.add_columns(row);
+    if (const std::string renamed = encoder.about_renamed_column(); !renamed.empty()) vm::warn(call.fibril, renamed);
+  });
 }
 
 // args: the saver, and the Type of a record or the stream of a reader.
@@ -147,10 +168,11 @@ NativeStatus keys_in_path(NativeCall& call) {
   return done(call, vm::make_box(call.heap, shape.type()->id, shape.make(call.heap, cells), true));
 }
 
-constexpr vm::NativeEntry saving_entries[] = {
-    {"save.start", start_saving},   {"save.row", save_row},         {"save.part", save_mapped_part},
-    {"save.columns", save_columns}, {"save.take", take_saved_part}, {"rows.folderKeys", keys_in_path},
-    {"save.isLines", saves_lines},  {"save.bytes", part_of_bytes},  {"save.types", declare_saved_types}};
+constexpr vm::NativeEntry saving_entries[] = {{"save.start", start_saving},        {"save.row", save_row},
+                                              {"save.part", save_mapped_part},     {"save.columns", save_columns},
+                                              {"save.take", take_saved_part},      {"rows.folderKeys", keys_in_path},
+                                              {"save.isLines", saves_lines},       {"save.bytes", part_of_bytes},
+                                              {"save.types", declare_saved_types}, {"rows.check", check_written_row}};
 
 }  // namespace
 }  // namespace m31::words

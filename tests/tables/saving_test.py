@@ -87,6 +87,33 @@ class Formats(Saving):
         self.assert_ok(self.code(none + ' | host.save("o.jsonl.gz")'))
         self.assertEqual(self.read("o.jsonl.gz")[:2], b"\x1f\x8b")
 
+    def test_added_columns_are_in_the_header_of_an_empty_table(self):
+        os.mkdir(self.path("k=1"))
+        self.write("k=1/t.csv", "a,b\n" + "1,2\n" * 50)
+        self.write("u.csv", "a,c\n9,2\n")
+        join = 'joinBy(files("u.csv") | csv, .a, inner: True)'
+        none = "filter(r => r.a > 1)"
+        for stages, header in {
+                join: "a,b,c\n", f"{none} | {join} | {join}": "a,b,c,c2\n",
+                f"withFile | {join} | sortBy(.a)": "a,b,file,c\n",
+                f"{none} | withKeys": "a,b,k\n"}.items():
+            for split in "0", "40":
+                self.environment["M31_SPLIT_BYTES"] = split
+                rows = 'files("k=1/t.csv") | csv | ' + stages
+                self.assertEqual(self.saved(rows, "o.csv"), header)
+                self.assertEqual(self.code(rows + " | toCsv").text, header)
+                self.assertEqual(
+                    self.run_shell("--csv", "-c", rows).text, header)
+
+    def test_a_json_array_that_becomes_one_row_is_reported(self):
+        self.saved("[{a: 1}, {a: 2}]", "t.json")
+        for end in ' | host.save("o.csv")', " | toTsv", "":
+            for stage, count in ("", 1), (" | flatten", 0):
+                done = self.assert_ok(self.run_shell(
+                    "--csv", "-c", 'files("t.json") | json' + stage + end))
+                self.assertEqual(done.complaint.count("`| flatten`"), count)
+        self.assertEqual(self.read("o.csv"), b"a\n1\n2\n")
+
     def test_spreadsheet_keeps_cells_from_becoming_formulas(self):
         option = ", spreadsheet: True"
         self.assertEqual(

@@ -167,9 +167,11 @@ class EndRewriter {
     return substituted(arena_, function_, expr, [&](const ExprBuilder& build, const Expr& each) -> const Expr* {
       if (asks_for_reader(each) && each.text == "stream.isOutput")
         return chain_.middle.empty() ? build.native(each.text, each.type, {parameter(build, 0)}) : build.boolean(false);
+      if (asks_for_reader(each) && !chain_.keeps_rows(each.kids.size() > 1))
+        return build.native("flow.parts", each.type, {build.none()});
       if (asks_for_reader(each))
-        return chain_.keeps_rows() ? build.native(each.text, each.type, {parameter(build, 0)})
-                                   : build.native("flow.parts", each.type, {build.none()});
+        return build.with_kids(
+            each, [&](const Expr& kid) { return &kid == each.kids[0] ? parameter(build, 0) : build.boolean(true); });
       if (each.op != Op::local || each.index != 0) return nullptr;
       return through_middle(build, chain_, input(parameter(build, 0)),
                             [&](std::uint32_t i) { return parameter(build, i + 1); });
@@ -232,9 +234,9 @@ const FnInstance* FlowFunctions::in_order(const FlowChain& chain, const FnInstan
   const types::Type* const never = types::basic(types::TypeKind::never);
   FnInstance& function =
       add({.result = last.type, .gives_items = true, .in = never, .out = last.type}, std::move(identity), chain);
-  // Whoever looks for the reader behind a stream knows that `filter` changes no row
-  // (kernel/words/natives_row_source.cc).
-  function.name = chain.keeps_rows() ? "filter" : "map";
+  // Whoever looks for the reader behind a stream knows that `filter` changes no row, and that `withKeys` only adds
+  // columns (kernel/words/natives_row_source.cc).
+  function.name = chain.keeps_rows() ? "filter" : chain.keeps_rows(true) ? "withKeys" : "map";
   function.is_of_library = function.is_hidden = true;
   function.locals.push_back({"", chain.head->type});
   for (const Expr* argument : arguments_of(chain)) function.locals.push_back({"", argument->type});

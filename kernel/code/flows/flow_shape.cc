@@ -68,8 +68,9 @@ FlowChain FlowChain::of(const Expr& stream) {
   return chain;
 }
 
-bool FlowChain::keeps_rows() const {
-  return std::ranges::all_of(middle, [](const Expr* stage) { return has_role(stage_name(*stage), Role::drops_items); });
+bool FlowChain::keeps_rows(bool may_add_columns) const {
+  return std::ranges::all_of(middle,
+                             [&](const Expr* stage) { return keeps_columns(stage_name(*stage), may_add_columns); });
 }
 
 std::string_view stage_name(const Expr& call) {

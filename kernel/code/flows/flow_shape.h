@@ -20,7 +20,7 @@ struct FlowChain {
 
   // Returns the stages that `stream` ends in, which may be none.
   static FlowChain of(const core::Expr& stream);
-  bool keeps_rows() const;  // Every stage only leaves items out.
+  bool keeps_rows(bool may_add_columns = false) const;  // Every stage only leaves items out.
 };
 
 // A call has this as its `integer` if it was copied from a chain. Its source may no longer be visible from there.

@@ -36,6 +36,8 @@ const std::set<std::string_view> short_words = {
     "duck.moment",
     "json.readExactly",
     "parse.formatted",
+    "rows.check",
+    "rows.extended",
     "rows.file",
     "rows.folderKeys",
     "parquet.stream",
