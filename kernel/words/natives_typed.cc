@@ -19,7 +19,7 @@ using types::TypeKind;
 // The column that is the first argument of a native call, with what `typed` was told.
 class TypedColumn {
  public:
-  enum Argument : std::uint32_t { cells, name, sources, options, date_type, time_type, wanted };
+  enum Argument : std::uint32_t { cells, name, sources, options, date_type, time_type, wanted, earlier_rows };
 
   explicit TypedColumn(NativeCall& call) : call_(call), count_(vm::list_count(call.args[cells])) {
     const auto option = [&](std::uint32_t i) { return vm::field_slot(call.args[options], i); };
@@ -97,6 +97,7 @@ class TypedColumn {
 
   // Returns "sales.csv, line 3, column `day`" or "row 2, column `day`".
   std::string place(std::size_t row) const {
+    if (call_.arg_count > earlier_rows) row += call_.args[earlier_rows];
     const Slot streams = call_.args[sources];
     const auto* const table = vm::list_count(streams) ? native_object<TableStream>(vm::list_at(streams, 0)) : nullptr;
     const std::string line = table ? table->places().of(row) : "";
@@ -356,20 +357,25 @@ NativeStatus typed_by_cells(NativeCall& call) {
 }
 
 // ------------------------------------------------------------------------------------ a type that is asked for
+// Returns the order of the first date that has only one. `has_open` is set if a date before it has two.
+data::DayOrder first_day_order(Slot cells, bool& has_open) {
+  data::DayOrderVote vote;
+  for (std::size_t i = 0; i < vm::list_count(cells) && vote.order() == data::DayOrder::unknown; ++i) {
+    vm::note_cancellable_work(cell_work);
+    const Slot cell = vm::list_at(cells, i);
+    const auto spelt =
+        TypedColumn::is_string(cell) ? data::SpeltMoment::of(vm::text_of(vm::held(cell).value)) : std::nullopt;
+    has_open = has_open || (spelt && spelt->is_open());
+    if (spelt && (spelt->first > 12 || spelt->second > 12)) vote.add(*spelt);
+  }
+  return vote.order();
+}
+
 // It reads a cell as `csv` reads it for a column of this type, so that both accept the same cells.
 class AskedType {
  public:
   AskedType(const TypedColumn& typed, const Column& column) : typed_(typed), column_(column) {
     column_.order = typed.said().order;
-    if (column.kind != Column::Kind::moment || column_.order != data::DayOrder::unknown) return;
-    data::DayOrderVote vote;
-    for (std::size_t i = 0; i < typed.count() && vote.order() == data::DayOrder::unknown; ++i) {
-      vm::note_cancellable_work(cell_work);
-      if (!TypedColumn::is_string(typed.cell(i))) continue;
-      const auto spelt = data::SpeltMoment::of(vm::text_of(vm::held(typed.cell(i)).value));
-      if (spelt && (spelt->first > 12 || spelt->second > 12)) vote.add(*spelt);
-    }
-    column_.order = vote.order();
   }
 
   std::optional<Slot> operator()(Slot cell) const {
@@ -402,7 +408,7 @@ class AskedType {
   Column column_;
 };
 
-// The last argument is the Type of a record, one of whose fields has the name of the column.
+// The argument `wanted` is the Type of a record, one of whose fields has the name of the column.
 NativeStatus typed_as_asked(NativeCall& call) {
   const auto shape = RowShape::of(call.types[TypedColumn::wanted]->args[0]);
   if (!shape) return call.raise(ErrorKind::type_error, "typed: " + shape.error());
@@ -421,6 +427,25 @@ NativeStatus typed_as_asked(NativeCall& call) {
   return done(call, call.args[TypedColumn::cells]);
 }
 
+// args: the cells, the name of their column, and the Type of a record. Returns what comes first in their dates, "open"
+// if they do not show that, or "" if it does not matter.
+NativeStatus typed_day_order(NativeCall& call) {
+  const Type* const record = call.types[2]->args[0];
+  const int field = types::field_index(record, vm::text_of(call.args[1]));
+  const bool has_dates = field >= 0 && data::is_moment(types::without_none(vm::field_types(record, 0)[field]));
+  bool has_open = false;
+  const data::DayOrder order = has_dates ? first_day_order(call.args[0], has_open) : data::DayOrder::unknown;
+  if (order == data::DayOrder::unknown) return done(call, vm::make_string(call.heap, has_open ? "open" : ""));
+  return done(call, vm::make_string(call.heap, order == data::DayOrder::day_first ? "day" : "month"));
+}
+
+// args: a list of one stream, and the number of the row that it has just returned, or -1 before the first.
+NativeStatus typed_note_place(NativeCall& call) {
+  if (auto* const table = native_object<TableStream>(vm::list_at(call.args[0], 0)))
+    static_cast<std::int64_t>(call.args[1]) < 0 ? table->expect_typed() : table->note_place(call.args[1]);
+  return done(call, 0);
+}
+
 // Returns the names of the fields of Type[{..}].
 NativeStatus typed_field_names(NativeCall& call) {
   const auto names = types::field_names(call.types[0]->args[0]);
@@ -434,8 +459,11 @@ NativeStatus typed_field_names(NativeCall& call) {
   return done(call, made.get());
 }
 
-constexpr vm::NativeEntry typed_entries[] = {
-    {"typed.byCells", typed_by_cells}, {"typed.asAsked", typed_as_asked}, {"typed.names", typed_field_names}};
+constexpr vm::NativeEntry typed_entries[] = {{"typed.byCells", typed_by_cells},
+                                             {"typed.asAsked", typed_as_asked},
+                                             {"typed.names", typed_field_names},
+                                             {"typed.dayOrder", typed_day_order},
+                                             {"typed.notePlace", typed_note_place}};
 
 }  // namespace
 }  // namespace m31::words

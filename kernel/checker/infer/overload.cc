@@ -287,6 +287,7 @@ Expr* Inference::call_overloads(const Callable& callable, std::vector<Arg>& args
   if (!args.empty()) args[0].value = sorted_argument(*this, callable, args);
   if (!args.empty() && is_reducer(callable)) {
     args[0].value = as_flow(*this, args[0].value);
+    if (callable.name == "save") args[0].value = as_typed_later(*this, args[0].value);
     if (Expr* count = count_of_distinct(*this, callable, args, node.span)) return count;
   }
   // Which collection an Any is, and so which `remove` changes it, is seen when it runs.

@@ -8,13 +8,6 @@
 namespace m31::types {
 namespace {
 
-std::vector<Expr*> changeable_kids(const Expr& expr) {
-  std::vector<Expr*> kids;
-  kids.reserve(expr.kids.size());
-  for (const Expr* kid : expr.kids) kids.push_back(const_cast<Expr*>(kid));
-  return kids;
-}
-
 // Returns a call of the library's function in place of `list`, or null if it has effects or gives other items.
 Expr* pure_call(Inference& in, std::string_view name, const std::vector<Expr*>& kids, const Expr& list,
                 bool may_read_globals) {

@@ -12,6 +12,12 @@ std::string_view library_callee(const Expr& call) {
   return is_call && call.callee->source->name().starts_with("m31/") ? std::string_view(call.callee->name) : "";
 }
 
+std::vector<Expr*> changeable_kids(const Expr& expr) {
+  std::vector<Expr*> kids;
+  for (const Expr* kid : expr.kids) kids.push_back(const_cast<Expr*>(kid));
+  return kids;
+}
+
 bool is_reducer(const Callable& callable) {
   return !callable.empty() && callable.levels[0][0]->context.module->is_library &&
          code::has_role(callable.name, code::Role::reads_once);
@@ -19,8 +25,7 @@ bool is_reducer(const Callable& callable) {
 
 Expr* as_flow(Inference& in, Expr* rows) {
   if (rows->kids.empty() || in.vars.resolve(rows->type)->kind != TypeKind::list) return rows;
-  std::vector<Expr*> kids;
-  for (const Expr* kid : rows->kids) kids.push_back(const_cast<Expr*>(kid));
+  std::vector<Expr*> kids = changeable_kids(*rows);
   if (rows->op == Op::block) {
     Expr* const last = std::exchange(kids.back(), as_flow(in, kids.back()));
     return kids.back() == last ? rows : in.block_of(kids, rows->span);
@@ -31,6 +36,17 @@ Expr* as_flow(Inference& in, Expr* rows) {
   if (!code::has_role(name, code::Role::also_for_lists)) return rows;
   Expr* const input = std::exchange(kids[0], as_flow(in, kids[0]));
   return kids[0] == input ? rows : in.call_word(name, kids, rows->span, "streams");
+}
+
+Expr* as_typed_later(Inference& in, Expr* rows) {
+  std::vector<Expr*> kids = changeable_kids(*rows);
+  if (rows->op == Op::block && !kids.empty()) {
+    Expr* const last = std::exchange(kids.back(), as_typed_later(in, kids.back()));
+    return kids.back() == last ? rows : in.block_of(kids, rows->span);
+  }
+  const bool has_columns =
+      library_callee(*rows) == "typed" && in.vars.resolve(kids[1]->type)->kind == TypeKind::type_value;
+  return has_columns ? in.call_word("_typedLater", kids, rows->span) : rows;
 }
 
 Expr* count_of_distinct(Inference& in, const Callable& callable, const std::vector<Arg>& args, syntax::Span span) {

@@ -7,6 +7,7 @@ namespace m31::types {
 
 // Returns the name of the library's function that this expression calls, or "".
 std::string_view library_callee(const Expr& call);
+std::vector<Expr*> changeable_kids(const Expr& expr);
 
 // Returns whether these are functions of the library that read their first argument once and keep little of it.
 bool is_reducer(const Callable& callable);
@@ -14,6 +15,10 @@ bool is_reducer(const Callable& callable);
 // `deltas` of a stream returns a list, since programs index it. If `rows` is such a list, perhaps behind `map` or
 // `filter`, this returns a stream of the same items. Otherwise it returns `rows`.
 Expr* as_flow(Inference& in, Expr* rows);
+
+// `rows` are about to be saved. If they come from `typed` with declared columns, this returns the arguments of that
+// call, which `save` converts in batches (share/m31/typed_saving.m31). Otherwise it returns `rows`.
+Expr* as_typed_later(Inference& in, Expr* rows);
 
 // If this call of a reducer is `stream | distinct | count`, returns a call of an end that does both. Otherwise null.
 Expr* count_of_distinct(Inference& in, const Callable& callable, const std::vector<Arg>& args, syntax::Span span);
