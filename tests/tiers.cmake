@@ -9,7 +9,7 @@ set(release_distributed demo/demo_test
     "constellation/durable_(names|kills|programs|streams|golden)_test$" store/golden_homes)
 set(attached_sample "constellation/attached/cli/(ask|sh_terminal|pipes|scripts|modules|interrupt)_test")
 set(release_all "[^ ]*_long$" jupyter/notebook_test jupyter/lab_test serve/browser_test observe/outside_tools_test tables/pyarrow_test constellation/attached/)
-set(release_ci lint/ architecture/headers constellation/ demo/kill flows/minio jupyter/tools jupyter/conformance packaging/ tables/older_duckdb_test)
+set(release_ci lint/ architecture/headers constellation/ demo/kill flows/minio jupyter/tools jupyter/conformance packaging/ tables/older_duckdb_test serve/nginx_test)
 
 # The other builds run these in `./m31 test ci`, and the rest in `./m31 test all`. The rest of `tsan` has the label `named`, and only
 # runs in `./m31 test tsan NAME`.

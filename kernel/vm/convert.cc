@@ -106,6 +106,7 @@ class Fitting {
         return fits(number->type, read(number->type, number->value), to, result, level + 1);
     if (casting != Casting::strict && from->kind == TypeKind::string && to->kind == TypeKind::duration && value.text.view().size() <= duration_bytes_max)
       if (auto duration = data::read_text(value.text.view(), {}, to)) return result = std::move(duration->value), true;
+    if (from->kind == TypeKind::string && to->kind == TypeKind::bytes && fits_as_key(value, to, result)) return true;   // JSON has them in base64.
     if (from->kind == TypeKind::named && to->kind == TypeKind::named && from->decl == to->decl) return fits_declared(from, value, to, result, level);
     auto wanted = types::field_names(to);
     if (!wanted.empty() && from->kind == TypeKind::record && from->names.size() == wanted.size()) {

@@ -2,6 +2,7 @@
 
     arrow_peer.py write FOLDER    writes the sample files
     arrow_peer.py read PATH       prints the types and the rows as JSON
+    arrow_peer.py rewrite FOLDER  reads each file, and writes it again
 """
 import datetime
 import json
@@ -50,8 +51,23 @@ OTHERS = {
     "nothing": pa.array([None]),
 }
 
+# awkward.parquet beside this file has these, for the tests without pyarrow.
+AWKWARD = {
+    "price": pa.array([Decimal("1.5"), Decimal("-20.25")],
+                      pa.decimal256(65, 30)),
+    "parts": pa.array([[{"n": 1, "N": Decimal("0.1")}], []], pa.list_(
+        pa.struct([("n", pa.int8()), ("N", pa.decimal256(40, 2))]))),
+    "long": pa.array([Decimal("1.234567890123456789"), None],
+                     pa.decimal256(76, 38)),
+    "t": pa.array([1, 2], pa.timestamp("ns", "UTC")),
+    "T": pa.array([300, 301]),
+    "nones": pa.array([[None], []]),
+}
+
 
 def write(folder):
+    pq.write_table(pa.table(AWKWARD), folder / "awkward.parquet",
+                   store_schema=False, write_statistics=False)
     pq.write_table(pa.table({name: pa.array([*values, None], kind)
                              for name, (kind, values) in COLUMNS.items()}),
                    folder / "types.parquet")
@@ -70,4 +86,10 @@ def read(path):
     print(json.dumps({"types": types, "rows": rows}, default=str))
 
 
-{"write": write, "read": read}[sys.argv[1]](pathlib.Path(sys.argv[2]))
+def rewrite(folder):
+    for path in folder.rglob("*.parquet"):
+        pq.write_table(pq.ParquetFile(path).read(), path)
+
+
+{"write": write, "read": read, "rewrite": rewrite}[sys.argv[1]](
+    pathlib.Path(sys.argv[2]))

@@ -6,6 +6,7 @@ import os
 import subprocess
 import unittest
 
+import generated_tables
 from parquet_test import WithDuckDB
 
 PEER = os.path.join(os.path.dirname(os.path.abspath(__file__)),
@@ -95,6 +96,14 @@ print(toJson(nulls) == toJson([name: None for name in keys(a)]))
             "d: -1500ms}]")["rows"],
             [{"at": "2026-01-05 00:00:00+00:00", "d": -1.5}])
 
+    def test_generated_tables_pass_through_it_unchanged(self):
+        tables = generated_tables.generate("parquet")
+        for table in tables:
+            self.assert_ok(self.code(table.saving()))
+        self.peer("rewrite", "tables")
+        for table in tables:
+            self.assert_prints(table.differences(), "")
+
     def test_keys_in_both_directions(self):
         read = 'files("keyed/*/*.parquet") | parquet | sortBy(.n)'
         self.assert_prints(read + " | toJson",
@@ -102,6 +111,7 @@ print(toJson(nulls) == toJson([name: None for name in keys(a)]))
         ours = self.as_pyarrow_reads(read + " | take(1)", "out/o.parquet",
                                      ", by: .k")
         self.assertEqual(ours["rows"], [{"n": 1, "k": "a/b c"}])
+        self.assert_prints('files("keyed") | parquet | sumBy(.n)', "3")
 
 
 if __name__ == "__main__":
