@@ -5,6 +5,7 @@
 #include <optional>
 
 #include "runtime/drivers/driver.h"
+#include "runtime/publish/accept.h"
 #include "runtime/publish/formats.h"
 #include "runtime/publish/frames.h"
 

@@ -87,19 +87,6 @@ std::string_view content_type_of(TextFormat format) {
   return by_format[static_cast<std::size_t>(format)];
 }
 
-std::optional<TextFormat> accepted_format(std::string_view accept) {
-  std::optional<TextFormat> found;
-  for (const TextFormat format : {TextFormat::json, TextFormat::csv, TextFormat::ndjson, TextFormat::html}) {
-    const std::string_view type = content_type_of(format);
-    // Clients list what they prefer first.
-    if (const std::size_t at = accept.find(type.substr(0, type.find(';'))); at != std::string_view::npos) {
-      found = format;
-      accept = accept.substr(0, at);
-    }
-  }
-  return found;
-}
-
 std::size_t estimated_bytes(const data::Datum& value, std::size_t enough) {
   std::size_t bytes = 16 + value.text.view().size();
   for (auto item = value.items.begin(); item != value.items.end() && bytes <= enough; ++item)
@@ -120,13 +107,20 @@ Written ItemWriter::item(Typed value) {
   value = data::unboxed(value);
   const types::Type* const list = types::list_of(value.type);
   const data::Datum rows = data::Datum::of_items({*value.value});
-  if (is_first) head_.columns.add_all({list, &rows});
+  const std::size_t width = head_.columns.names().size();
+  head_.columns.add_all({list, &rows});
+  if (!is_first && head_.columns.names().size() > width)
+    return std::unexpected(fmt::format(
+        "a later row has the column `{}`, which the header of the CSV lacks; ask for fmt=ndjson, or return a list",
+        head_.columns.names()[width].substr(0, 100)));
   return data::to_table(list, rows, data::Table::csv, head_);
 }
 
 // A browser opens a stream of events again when it ends, unless the page is told to stop.
-std::string ItemWriter::end() const {
+std::string ItemWriter::end(const types::Type* list) const {
   if (!format_) return "event: end\ndata: null\n\n";
+  if (format_ == TextFormat::csv && !has_items_)
+    return data::to_table(list, data::Datum::of_items({}), data::Table::csv, head_.is_for_spreadsheet).value_or("");
   return format_ != TextFormat::json ? "" : has_items_ ? "]\n" : "[]\n";
 }
 

@@ -15,8 +15,6 @@ using Written = std::expected<std::string, std::string>;
 // HTML is a table or a `pre` element, without the page around it.
 Written value_text(data::Typed value, data::TextFormat format, bool is_for_spreadsheet = false);
 std::string_view content_type_of(data::TextFormat format);
-// Returns the format that an Accept header asks for, if it names one.
-std::optional<data::TextFormat> accepted_format(std::string_view accept);
 
 // Returns about how many bytes the text of a value has. It stops counting above `enough`.
 std::size_t estimated_bytes(const data::Datum& value, std::size_t enough);
@@ -32,7 +30,7 @@ class ItemWriter {
   bool writes_events() const { return !format_; }
   std::string_view content_type() const;
   Written item(data::Typed value);
-  std::string end() const;
+  std::string end(const types::Type* list) const;  // If there were no items, the type of their list gives the header.
 
  private:
   std::optional<data::TextFormat> format_;

@@ -65,7 +65,7 @@ void report(Server& server, Call& call) {
   if (call.operation == "net.reply") return server.reply(id, std::move(call.args[2]), optional_text_in(call.args[3]));
   if (call.operation == "net.bind") return server.bind(id, std::move(call.sandbox));
   if (call.operation == "net.emit") return server.emit(id, {call.types[2], &call.args[2]});
-  if (call.operation == "net.finish") return server.finish(id);
+  if (call.operation == "net.finish") return server.finish(id, data::unboxed({call.types[2], &call.args[2]}).type);
   server.fail(problem(id, call.args[2].integer, call.args[3].text.view(), call.args[4].text.view()));
 }
 

@@ -82,6 +82,7 @@ class OpenApiWriter {
     if (!is_public) components.emplace_back("securitySchemes", R"({"token":{"type":"http","scheme":"bearer"}})");
     return json_object({{"openapi", R"("3.1.0")"},
                         {"info", R"({"title":"Published with M31","version":"1"})"},
+                        {"servers", R"([{"url":"."}])"},  // A proxy may serve the routes below a prefix.
                         {"paths", json_object(paths_)},
                         {"components", json_object(components)},
                         {"security", is_public ? "[]" : R"([{"token":[]}])"}}) +

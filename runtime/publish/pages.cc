@@ -2,6 +2,8 @@
 
 #include <fmt/format.h>
 
+#include <algorithm>
+
 #include "kernel/data/markup.h"
 #include "kernel/data/query_text.h"
 #include "kernel/data/typed_json.h"
@@ -38,9 +40,12 @@ source.onmessage = event => {
 };
 )";
 
+// Links are relative, so that they stay below the prefix at which a proxy serves the pages. `path` begins with a slash.
 std::string link_target(std::string_view path, const Request& request) {
+  std::string root = ".";
+  for (auto depth = std::ranges::count(request.path, '/'); depth > 1; --depth) root += "/..";
   return escaped(
-      fmt::format("{}{}", path, request.token.empty() ? "" : "?token=" + data::percent_encoded(request.token)));
+      fmt::format("{}{}{}", root, path, request.token.empty() ? "" : "?token=" + data::percent_encoded(request.token)));
 }
 
 Response whole_page(const Request& request, std::string_view content, std::string_view script = "") {
@@ -78,7 +83,7 @@ std::string call_form(const Route& route, const Request& request) {
   }
   // The server takes the first `token` as its own, so a parameter of that name still arrives.
   return fmt::format(
-      R"(<form action="/{}">{}{}<button>Call</button></form>)", data::percent_encoded(route.name),
+      R"(<form action="./{}">{}{}<button>Call</button></form>)", data::percent_encoded(route.name),
       request.token.empty() ? "" : R"(<input type="hidden" name="token" value=")" + escaped(request.token) + "\">",
       fields);
 }

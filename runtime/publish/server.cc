@@ -109,8 +109,7 @@ std::optional<Response> Server::begin(std::size_t index, Request request) {
     if (!format) return problem(id, 400, "BadData", format.error());
     asked.format = *format;
   }
-  const bool wants_page =
-      asked.wanted_format() == data::TextFormat::html && !asked.request.accept.contains("text/event-stream");
+  const bool wants_page = asked.wanted_format() == data::TextFormat::html && !accepts_events(asked.request.accept);
   if (route.kind == Kind::events && queues_[index].has_ended)
     return problem(id, 410, "Stale", "this channel has ended");
   if (route.kind == Kind::events) return wants_page ? events_page(asked.request) : events_response(id, index + 1);
@@ -277,7 +276,7 @@ ItemWriter& Server::begin_items(Exchange& exchange) {
   if (exchange.items) return *exchange.items;
   count_response(exchange.route, 200);
   const Asked& asked = exchange.asked;
-  const bool is_events = asked.request.accept.contains("text/event-stream");
+  const bool is_events = accepts_events(asked.request.accept);
   const data::TextFormat format = asked.wanted_format().value_or(data::TextFormat::ndjson);
   ItemWriter& items = exchange.items.emplace(
       is_events ? std::nullopt : std::optional(format == data::TextFormat::html ? data::TextFormat::ndjson : format),
@@ -308,13 +307,13 @@ void Server::emit(std::uint64_t id, data::Typed item) {
   fail(failure(text));
 }
 
-void Server::finish(std::uint64_t id) {
+void Server::finish(std::uint64_t id, const types::Type* list) {
   if (id < first_request_id) {
     queues_[id - 1].has_ended = true;
-    return process_.send(Piece{id, ItemWriter({}, false).end(), Piece::End::complete});
+    return process_.send(Piece{id, ItemWriter({}, false).end(list), Piece::End::complete});
   }
   if (Exchange* const exchange = exchange_of(id))
-    process_.send(Piece{id, begin_items(*exchange).end(), Piece::End::complete});
+    process_.send(Piece{id, begin_items(*exchange).end(list), Piece::End::complete});
   exchanges_.erase(id);
 }
 

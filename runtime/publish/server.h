@@ -35,7 +35,7 @@ class Server : public std::enable_shared_from_this<Server> {
   void fail(Response problem);
   // The id of these two is that of a request for a stream, or that of a route of events, which is its index plus 1.
   void emit(std::uint64_t id, data::Typed item);
-  void finish(std::uint64_t id);
+  void finish(std::uint64_t id, const types::Type* list);  // `list` is the type of a list of its items.
 
   void take(ToSession message);
   // Returns rows of a route, a status and a count. What m31-serve refuses by itself is not counted.

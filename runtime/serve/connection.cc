@@ -33,6 +33,13 @@ void Connection::end_exchange() {
   offset_ = unsent_bytes_ = 0;
 }
 
+// Without chunks, the end of the connection is the end of the body, and only a reset can say that it is incomplete. The
+// option is set ahead, so that it also holds if this process is killed.
+void Connection::set_resets(bool resets) {
+  const linger option{resets ? 1 : 0, 0};
+  if (std::exchange(resets_, resets) != resets) ::setsockopt(socket_, SOL_SOCKET, SO_LINGER, &option, sizeof option);
+}
+
 bool Connection::respond(Response response) {
   exchange.state = Exchange::State::responding;
   const auto reader = [](void* self, std::uint64_t, char* to, std::size_t room) {
@@ -44,6 +51,12 @@ bool Connection::respond(Response response) {
           : MHD_create_response_from_callback(response.size_bytes.value_or(MHD_SIZE_UNKNOWN), block_bytes, reader, this,
                                               nullptr);
   if (!made) return false;
+  if (response.body != Response::Body::whole && !response.size_bytes) {
+    // libmicrohttpd 0.9.75 would send the last chunk even in response to HEAD.
+    if (exchange.is_head) MHD_set_response_options(made, MHD_RF_HTTP_1_0_COMPATIBLE_STRICT, MHD_RO_END);
+    set_resets(!exchange.is_head && !exchange.knows_chunks);
+    MHD_add_response_header(made, "X-Accel-Buffering", "no");  // nginx would hold items back until its buffer is full.
+  }
   for (const auto& [name, value] : response.headers) MHD_add_response_header(made, name.c_str(), value.c_str());
   MHD_add_response_header(made, "Cache-Control", "no-store");
   MHD_add_response_header(made, "X-Content-Type-Options", "nosniff");
@@ -83,7 +96,10 @@ ssize_t Connection::read_pieces(char* to, std::size_t room) {
   unsent_bytes_ -= count;
   has_progressed_ |= count > 0;
   if (count > 0) return static_cast<ssize_t>(count);
-  if (exchange.end == Piece::End::complete) return MHD_CONTENT_READER_END_OF_STREAM;
+  if (exchange.end == Piece::End::complete) {
+    set_resets(false);
+    return MHD_CONTENT_READER_END_OF_STREAM;
+  }
   if (exchange.end == Piece::End::broken) return MHD_CONTENT_READER_END_WITH_ERROR;
   suspend();
   return 0;
@@ -100,7 +116,9 @@ void Connection::resume() {
 // libmicrohttpd has no call that closes a connection, but it does so when it finds the socket shut down.
 void Connection::drop() {
   is_dropped_ = true;
-  ::shutdown(socket_, SHUT_RDWR);
+  // Shutting the sending side down would look like the end of the body.
+  ::shutdown(socket_, resets_ ? SHUT_RD : SHUT_RDWR);
+  if (resets_ && !is_suspended_) MHD_set_connection_option(handle_, MHD_CONNECTION_OPTION_TIMEOUT, 1U);
   resume();
 }
 

@@ -25,9 +25,10 @@ class Connection {
     SteadyTime since = std::chrono::steady_clock::now();  // of the state, or of the last piece
     std::string target;
     Admission admission;
+    bool knows_chunks = true;  // A client of HTTP/1.0 does not.
     std::size_t body_bytes = 0;
     std::uint64_t id = 0, source = 0;  // 0: the session does not know it, and it reads no events
-    bool is_events = false;
+    bool is_events = false, is_head = false;
     publish::Piece::End end = publish::Piece::End::no;
 
     bool is_reading() const { return state <= State::reading_body; }
@@ -52,6 +53,7 @@ class Connection {
   int socket() const { return socket_; }
 
  private:
+  void set_resets(bool resets);
   ssize_t read_pieces(char* to, std::size_t room);
 
   MHD_Connection* const handle_;
@@ -59,6 +61,7 @@ class Connection {
   std::deque<Bytes> pieces_;
   std::size_t offset_ = 0, unsent_bytes_ = 0;  // `offset_` is in the first piece
   bool is_suspended_ = false, is_dropped_ = false, has_progressed_ = false;
+  bool resets_ = false;  // Closing the socket resets the connection.
 };
 
 }  // namespace m31::runtime::serve

@@ -51,9 +51,11 @@ void HttpServer::take(publish::Setup setup) {
 
 std::string HttpServer::start_daemon() {
   const MHD_AccessHandlerCallback on_request = [](void* self, MHD_Connection* handle, const char*, const char* method,
-                                                  const char*, const char* upload, std::size_t* size, void**) {
+                                                  const char* version, const char* upload, std::size_t* size, void**) {
+    Connection& connection = connection_of(handle);
+    connection.exchange.knows_chunks = std::string_view(version) != MHD_HTTP_VERSION_1_0;
     const std::string_view bytes(upload, std::exchange(*size, 0));
-    return static_cast<HttpServer*>(self)->handle(connection_of(handle), method, bytes) ? MHD_YES : MHD_NO;
+    return static_cast<HttpServer*>(self)->handle(connection, method, bytes) ? MHD_YES : MHD_NO;
   };
   const MHD_NotifyConnectionCallback on_connection = [](void* self, MHD_Connection* handle, void** context,
                                                         MHD_ConnectionNotificationCode code) {
@@ -160,6 +162,7 @@ void HttpServer::make_room() {
 bool HttpServer::begin_request(Connection& connection, std::string_view method) {
   Connection::Exchange& exchange = connection.exchange;
   exchange.state = State::reading_body;
+  exchange.is_head = method == "HEAD";
   exchange.admission = admit(connection.head(method), setup_);
   const auto is_in_use = [](const auto& each) {
     return !each.second.is_dropped() && each.second.exchange.state != State::reading_head;

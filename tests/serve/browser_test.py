@@ -68,10 +68,10 @@ class Pages(serving.ServeTest):
         self.look("index")
         self.click("[name=item]", "[name=item]:focus")
         self.browser.type("ink")
-        self.click("form[action='/price'] button", "pre")
+        self.click("form[action='./price'] button", "pre")
         self.assertEqual(self.texts("pre"), ["7.0"])
         self.click("text=All routes", "form")
-        self.click("form[action='/countdown'] button", "text=has ended")
+        self.click("form[action='./countdown'] button", "text=has ended")
         self.assertEqual(self.texts("li"), ["3", "2", "1"])
 
     def test_a_table_shows_markup_as_text_and_links_its_next_page(self):

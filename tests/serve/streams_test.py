@@ -96,6 +96,19 @@ class Streams(serving.ServeTest):
         self.assertRegex(served.get("/upto?n=9000&bad=8000", **AS_EVENTS).text,
                          r'event: failure\ndata: .*"bad 8000"}\n\n$')
 
+    def test_the_header_of_csv_names_every_column(self):
+        self.write("t.csv", "a,b\n1,2\n")
+        self.write("t.jsonl", '{"a": 1}\n{"a": 2, "b": 3}\n')
+        served = self.serve("""fn declared(): [{n: 1}] | spread | take(0)
+fn read(): files("t.csv") | csv | filter(r => r.a > 1)
+fn uneven(): files("t.jsonl") | json
+net.serve({declared, read, uneven}).wait()""")
+        self.assertEqual(served.get("/declared?fmt=csv").text, "n\n")
+        self.assertEqual(served.get("/read?fmt=csv").text, "a,b\n")
+        self.assertEqual(served.get("/read?fmt=json").json, [])
+        self.assertRaises(serving.http.client.IncompleteRead, served.get,
+                          "/uneven?fmt=csv")
+
     def test_a_stream_waits_for_its_reader_and_ends_when_that_leaves(self):
         served = self.serve(STREAMS)
         before = len(served.get("/fibril").json)

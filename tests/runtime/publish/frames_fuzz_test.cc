@@ -85,7 +85,7 @@ class FrameFuzzer {
     if (kind_of(route) != Route::Kind::stream)
       return server_->reply(id, data::Datum::of_box(type, request.items.back()), {});
     server_->emit(id, {type, &request.items.back()});
-    server_->finish(id);
+    server_->finish(id, types::list_of(types::basic(types::TypeKind::int_)));
   }
 
   tests::RandomData random_{static_cast<std::uint32_t>(tests::seed())};
