@@ -133,6 +133,11 @@ class Responses(Bucket):
 
 
 class Patterns(Bucket):
+    def test_a_key_that_ends_in_a_slash_is_the_folder_of_a_table(self):
+        self.serve({key: key.encode() for key in [
+            "_t/a", "_t/k=1/b", "_t/_SUCCESS", "_t/_temporary/c", "_t2/d"]})
+        self.assert_prints('http.files("s3://b/_t/")', "_t/a\n_t/k=1/b")
+
     def test_a_pattern_selects_what_it_does_in_a_folder(self):
         keys = ["a1", "aZ", "a-", ".a1", "d/a2", "d/.a2", ".h/a3", "d/.h/a4",
                 "d/.h/e/a5", "d/.h/.h/a6"]
@@ -222,6 +227,11 @@ sts =
         self.assert_fails(self.code(ONE, AWS_CA_BUNDLE="missing.pem"),
                           "missing.pem, which is not a readable file")
         self.last_request(AWS_CA_BUNDLE="ca.pem")
+        self.last_request(SSL_CERT_FILE="ca.pem")
+        get = f'http.get("https{self.url[4:]}/b/none", check: False).status'
+        self.assert_ok(self.code(get, SSL_CERT_FILE="ca.pem"))
+        self.assert_fails(self.code(get, SSL_CERT_FILE="missing.pem"),
+                          "SSL_CERT_FILE names missing.pem")
         self.configure("[default]\nca_bundle = ~/ca.pem")
         self.last_request()
 

@@ -30,6 +30,17 @@ std::string shown(Url url, const HttpRequest& request) {
   return request.hides_query ? without_secrets(std::move(url)) : url.text();
 }
 
+// The program curl reads this variable, but libcurl does not. A name without a file would make every request fail.
+const char* trusted_file() {
+  const char* const path = std::getenv("SSL_CERT_FILE");
+  return path && ::access(path, R_OK) == 0 ? path : nullptr;
+}
+
+std::string about_trusted_file() {
+  const char* const path = std::getenv("SSL_CERT_FILE");
+  return path && *path && !trusted_file() ? "; SSL_CERT_FILE names " + std::string(path) + ", which cannot be read" : "";
+}
+
 }  // namespace
 
 std::unique_ptr<HttpClient> make_http_client(IoThread& io, const NodeOptions& options) {
@@ -228,7 +239,7 @@ std::expected<HttpResponse, Failure> HttpClient::fetch_one(NativeFibril& self, c
   const std::string headers = asked.header_lines();
   const M31HttpRequest what{address.c_str(), asked.method.c_str(), headers.c_str(), asked.body.view().data(), asked.body.view().size(),
                             is_loopback(url.host), host->empty() ? nullptr : host->c_str(), transfer.sink != nullptr,
-                            asked.ca_bundle.empty() ? nullptr : asked.ca_bundle.c_str()};
+                            asked.ca_bundle.empty() ? trusted_file() : asked.ca_bundle.c_str()};
   const bool started = plugin_->start(http_, request, &what);
   const Wake wake = started ? wait_for_answer(self, request, transfer, turn, deadline) : Wake::ready;
   transfers_.erase(request);
@@ -301,7 +312,7 @@ Failure HttpClient::explain(const std::string& where, const Transfer& transfer) 
     case M31_HTTP_BAD_ADDRESS: return {ErrorKind::http_error, where + " is not an address that can be fetched" + details};
     case M31_HTTP_BAD_ANSWER:
       return {ErrorKind::http_error, where + " sent a response that is truncated or is not valid HTTP" + details, response.status};
-    case M31_HTTP_TLS: return {ErrorKind::io_error, where + " cannot be reached securely" + details};
+    case M31_HTTP_TLS: return {ErrorKind::io_error, where + " cannot be reached securely" + details + about_trusted_file()};
     case M31_HTTP_FAILED: break;
   }
   return {ErrorKind::io_error, where + " could not be fetched" + details, transfer.system_error};
