@@ -31,9 +31,9 @@ bool SpanFile::write(runtime::Session& session) const {
   session.eval("--spans", ":forget sys", ignore);
   session.eval("--spans", ":forget host", ignore);
   const std::string cell =
-      fmt::format(R"(host.write({}, sys.{}(sys.spans()) + "\n"))",
+      fmt::format(R"(host.write({}, {} + "\n"))",
                   data::show(types::basic(types::TypeKind::string), data::Datum::of_text(std::string_view(path_))),
-                  path_.ends_with(".jsonl") ? "toOtlp" : "toPerfetto");
+                  path_.ends_with(".jsonl") ? "sys.toOtlp(sys.spans(), lines: True)" : "sys.toPerfetto(sys.spans())");
   Face face(Options(), false);
   return session.eval("--spans", cell, [&](const runtime::Event& event) { face.on(event); }) == runtime::Outcome::ok;
 }

@@ -99,6 +99,17 @@ class Spans(GoldenTest):
         for name in ("perfetto.json", "otlp.jsonl"):
             self.assert_golden(name, self.read(name) + "\n")
 
+    def test_a_long_run_is_written_in_short_lines(self):
+        self.assert_ok(self.run_shell(
+            "--spans", "run.jsonl", "-c",
+            "fn f(): 1\nlen(sys.gather([spawn f() for _ in 0..1000]))"))
+        lines = self.read("run.jsonl").splitlines()
+        self.assertLess(max(map(len, lines)), 1 << 20)
+        spans = [each for line in lines for each in exporting.otlp_spans(line)]
+        self.assertEqual([each["name"] for each in spans].count("f"), 1000)
+        self.assertLessEqual({each.get("parentSpanId") for each in spans},
+                             {each["spanId"] for each in spans} | {None})
+
     def test_a_thread_is_added_only_for_turns_that_overlap(self):
         self.export(exporting.MADE_UP)
         tids = {each["args"]["id"]: each["tid"] for each in self.events()["X"]}
