@@ -17,24 +17,35 @@ struct SchemaElement {
   bool has_utc_nanoseconds;
 };
 
+template <class Value>
+const Value* value_in(void* chunk, std::uint64_t column, std::uint64_t row) {
+  static const Value none{};
+  void* const vector = call<void*>("duckdb_data_chunk_get_vector", chunk, column);
+  const auto* const valid = call<const std::uint64_t*>("duckdb_vector_get_validity", vector);
+  return valid && (valid[row / 64] >> row % 64 & 1) == 0 ? &none
+                                                         : call<const Value*>("duckdb_vector_get_data", vector) + row;
+}
+
+// The query has no expressions, because planning them would take longer than reading a small file does.
 std::deque<SchemaElement> read_elements(void* connection, const std::string& path) {
-  Result rows(
-      connection,
-      "select coalesce(name, ''), coalesce(num_children, 0)::bigint, coalesce(precision, 0)::bigint, "
-      "coalesce(type_length::bigint, 0), "
-      "coalesce(logical_type like 'TimestampType(isAdjustedToUTC=1%NanoSeconds%', false) from parquet_schema('" +
-          path + "')");
+  Result rows(connection,
+              "select name, num_children, precision, type_length, logical_type from parquet_schema('" + path + "')");
+  for (std::uint64_t i = 0; i < rows.column_count(); ++i)
+    if (id_of(rows.type(i).get()) != (i == 1 || i == 2 ? TypeId::int64 : TypeId::varchar))
+      throw Error("this version of DuckDB describes it in an unknown way; " + advice_to_upgrade());
   std::deque<SchemaElement> elements;
   while (void* const next = rows.next_chunk()) {
     const Owned chunk(next, "duckdb_destroy_data_chunk");
-    const auto column = [&]<class Value>(std::uint64_t number, Value) {
-      return call<const Value*>("duckdb_vector_get_data", call<void*>("duckdb_data_chunk_get_vector", next, number));
-    };
-    const DuckString* const names = column(0, DuckString());
-    const std::int64_t *const children = column(1, 0L), *const precisions = column(2, 0L), *const sizes = column(3, 0L);
-    for (std::uint64_t row = 0, count = call<std::uint64_t>("duckdb_data_chunk_get_size", next); row < count; ++row)
+    for (std::uint64_t row = 0, count = call<std::uint64_t>("duckdb_data_chunk_get_size", next); row < count; ++row) {
+      const auto text = [&](std::uint64_t column) {
+        return std::string(value_in<DuckString>(next, column, row)->view());
+      };
+      const std::string logical_type = text(4);
       elements.push_back(
-          {std::string(names[row].view()), children[row], precisions[row], sizes[row], column(4, false)[row]});
+          {text(0), *value_in<std::int64_t>(next, 1, row), *value_in<std::int64_t>(next, 2, row),
+           std::strtoll(text(3).c_str(), nullptr, 10),
+           logical_type.starts_with("TimestampType(isAdjustedToUTC=1") && logical_type.contains("NanoSeconds")});
+    }
   }
   return elements;
 }
