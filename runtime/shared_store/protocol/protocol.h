@@ -22,7 +22,7 @@ inline constexpr std::uint32_t protocol_version = 1;
 // The bytes of a released message never change. A new message is appended to its variant, and is only sent to a replica
 // that has reported its level.
 inline constexpr std::uint32_t blocks_level = 2, fences_level = 3, sessions_level = 4, authors_level = 5,
-                               known_level = authors_level;
+                               restores_level = 6, known_level = restores_level;
 
 inline constexpr std::size_t request_bytes_max = std::size_t{128} << 20, response_bytes_max = std::size_t{256} << 20;
 inline constexpr std::size_t usual_request_bytes_max = std::size_t{8} << 20;  // Only a single batch may be larger.
@@ -275,9 +275,38 @@ struct CheckProgress {
   auto fields() { return std::tie(is_done, checked, damaged); }
 };
 
+// A restore asks the next three, which need restores_level.
+struct ListBlocks {  // a ShelfPage
+  Holder holder;
+  store::BlockId first;
+  auto fields() { return std::tie(holder, first); }
+};
+struct ShelfPage {
+  struct Block {
+    store::BlockId id;
+    std::uint64_t size_bytes = 0;
+    auto fields() { return std::tie(id, size_bytes); }
+  };
+  std::vector<Block> blocks;
+  std::optional<store::BlockId> next;
+  auto fields() { return std::tie(blocks, next); }
+};
+struct VerifyBlock {  // a bool: whether the holder has a sound copy
+  Holder holder;
+  store::BlockId block;
+  bool reads_again = false;  // even if it was sound when it was last read or written
+  auto fields() { return std::tie(holder, block, reads_again); }
+};
+struct DropFormerBlock {  // a bool: whether it is being deleted, which a block of the present generation never is
+  Holder holder;
+  store::BlockId block;
+  GenerationId present = 0;
+  auto fields() { return std::tie(holder, block, present); }
+};
+
 using Question = std::variant<OpenClient, Write, Read, AwaitCommit, Grant, Evict, BeginCopy, FetchCopy, Describe,
                               UploadBackup, BeginGeneration, Reclaim, PutBlock, PullBlock, ReadBlock, CheckBlocks,
-                              Drain, DescribeFully, Fence, DescribeFolder>;
+                              Drain, DescribeFully, Fence, DescribeFolder, ListBlocks, VerifyBlock, DropFormerBlock>;
 
 // Returns null unless the question is for a holder.
 inline const Holder* holder_of(const Question& question) {

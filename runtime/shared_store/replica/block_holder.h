@@ -25,7 +25,8 @@ class BlockHolder {
   const BlockShelf& shelf() const { return shelf_; }
 
  private:
-  BlockShelf::Written answer_when_written(Ticket ticket);
+  BlockShelf::Written answer_when_written(Ticket ticket, GenerationId generation);
+  void serve_restore(Ticket ticket, const Question& question);
 
   Host& host_;
   Tickets& tickets_;

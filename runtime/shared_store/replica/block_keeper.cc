@@ -20,6 +20,12 @@ void BlockKeeper::expect_strays() {
   compare_within(tuning_.expire_every_ns);
 }
 
+// A restore waits until its blocks have been offered to their rows.
+void BlockKeeper::expect_block_of(GenerationId generation) {
+  expect_strays();
+  if (generation != generation_) compare_within(0);
+}
+
 std::uint64_t BlockKeeper::compare_now() {
   due_ns_ = rests_until_ns_ = 0;
   return begun_comparisons_ + 1;

@@ -19,6 +19,7 @@ class BlockKeeper {
   void tick(const Report* leader);
   // A writer's block may never be recorded, and nothing in the rows would then call for a comparison.
   void expect_strays();
+  void expect_block_of(GenerationId generation);
   // The rows know of all damage that was found before the call once `comparisons()` has reached the result.
   std::uint64_t compare_now();
   std::uint64_t comparisons() const { return reported_comparisons_; }
