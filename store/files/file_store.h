@@ -54,6 +54,10 @@ class FileStore {
   virtual Result<std::vector<std::string>> labeled(const std::vector<Condition>& conditions) = 0;
   // Copies bytes from `at` on, until `to` is full or the file ends. It checks the sums of the chunks that it begins.
   virtual Result<std::size_t> read(const FileRecord& file, std::uint64_t at, std::span<char> to) = 0;
+  // Returns whether the bytes from `at` on can be read. It is asked about consecutive parts, and may overwrite `room`.
+  virtual bool is_intact(const FileRecord& file, std::uint64_t at, std::span<char> room) {
+    return read(file, at, room).has_value();
+  }
   // Returns for each file the extents that cover it, in order. Those of a local store have no holders.
   virtual Result<std::vector<std::vector<Extent>>> extents(std::span<const FileRecord> files) = 0;
   virtual Result<std::vector<Placement>> placements() = 0;

@@ -70,9 +70,9 @@ std::expected<void, Failure> FileImport::compare_some() {
   if (!got) return std::unexpected(got.error());
   if (*got > 0) {
     hash_.add({buffer_.data(), *got});
-    return {};
-  }
-  if (read_bytes_ == before_->size_bytes && hash_.end() == before_->hash) {
+    // A stored file that is damaged or lost is replaced.
+    if (files_.is_intact(*before_, read_bytes_ - *got, {buffer_.data(), *got})) return {};
+  } else if (read_bytes_ == before_->size_bytes && hash_.end() == before_->hash) {
     writer_.label(to_[next_ - 1]);
     rows_.push_back({to_[next_ - 1], read_bytes_});
     close_file(Change::unchanged);

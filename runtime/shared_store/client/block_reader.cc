@@ -81,6 +81,15 @@ store::Result<std::shared_ptr<const Layouts>> BlockReader::layout_of(const store
   return layouts_[upload] = std::make_shared<const Layouts>(std::move(*layout));
 }
 
+store::Result<bool> BlockReader::has_holders(const store::FileRecord& file) {
+  const auto layout = layout_of(file.upload, true);
+  if (predates_blocks(layout)) return true;
+  if (!layout) return std::unexpected(layout.error());
+  return std::ranges::none_of((*layout)->blocks.front(), [&](const LocatedBlock& block) {
+    return holders_with(store::CopyState::held, block.row, **layout).empty();
+  });
+}
+
 // A damaged copy is tried last, because most of its chunks are still sound.
 store::Result<std::string> BlockReader::fetch_by(const Layouts& layout, const store::UploadId& upload,
                                                  std::uint32_t chunk, std::uint32_t count) {

@@ -16,6 +16,8 @@ class BlockReader {
   // See store::FileStore for these two.
   store::Result<std::vector<std::vector<store::Extent>>> extents(std::span<const store::FileRecord> files);
   store::Result<std::size_t> read(const store::FileRecord& file, std::uint64_t at, std::span<char> to);
+  // Returns whether each block has a copy on a member that answers, and which is not known to be damaged.
+  store::Result<bool> has_holders(const store::FileRecord& file);
   // Returns between one and `count` chunks, each with its checksum.
   store::Result<std::string> fetch(const store::FileRecord& file, std::uint32_t chunk, std::uint32_t count);
 

@@ -35,6 +35,15 @@ class RemoteFiles final : public store::FileStore {
     return predates_blocks(count) ? read_from_state(file, at, to) : std::move(count);
   }
 
+  // Fetching the file would cost as much as storing it, so only the start of each block is read. The rows know of any
+  // other damage that a read or a check has met.
+  bool is_intact(const store::FileRecord& file, std::uint64_t at, std::span<char> room) override {
+    constexpr std::uint64_t block_bytes = store::block_chunks * store::chunk_bytes_max;
+    if (at == 0 && !reader_.has_holders(file).value_or(false)) return false;
+    const std::uint64_t next_block = (at + block_bytes - 1) / block_bytes * block_bytes;
+    return next_block >= at + room.size() || read(file, next_block, room.first(1));
+  }
+
   store::Result<std::vector<std::vector<store::Extent>>> extents(std::span<const store::FileRecord> files) override {
     return reader_.extents(files);
   }
