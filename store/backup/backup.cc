@@ -129,31 +129,82 @@ bool holds_replica(const std::string& directory) {
   return present && is_replica(present->txn);
 }
 
-// A replica's own rows are removed from a copy in a folder that begins with `scratch`, and that is copied again.
-Result<void> write_backup(const Snapshot& source, int fd, std::string scratch, const std::string& target,
+std::string temporary_name() {
+  const char* const folder = std::getenv("TMPDIR");
+  return std::string(folder && *folder ? folder : "/var/tmp") + "/m31-backup";
+}
+
+// Opens the regular file `fd` as a store, through a folder whose name begins with `scratch`. That is removed at once.
+Result<void> change_in_place(int fd, std::string scratch, const CompleteCopy& change) {
+  if (!mkdtemp(scratch.append("-XXXXXX").data())) return copy_error(errno, "", scratch);
+  std::error_code error;
+  std::filesystem::create_symlink("/proc/self/fd/" + std::to_string(fd), scratch + "/data.mdb", error);
+  // A file system such as that of a USB stick has no symbolic links.
+  if (error && !scratch.starts_with(temporary_name()) && rmdir(scratch.c_str()) == 0)
+    return change_in_place(fd, temporary_name(), change);
+  const auto environment =
+      error ? copy_error(error.value(), "", scratch) : lmdb::Environment::open(scratch, OpenOptions().map_bytes);
+  std::filesystem::remove_all(scratch, error);
+  return and_then(environment, [&](const std::shared_ptr<lmdb::Environment>& opened) -> Result<void> {
+    if (auto changed = change(*opened); !changed) return changed;
+    return ftruncate(fd, static_cast<off_t>(opened->used_bytes())) == 0 ? Result<void>()
+                                                                        : copy_error(errno, "", scratch);
+  });
+}
+
+// A replica's own rows are removed from a copy whose name begins with `scratch`, and that is copied again.
+Result<void> write_backup(const Snapshot& source, int fd, const std::string& scratch, const std::string& target,
                           const CompleteCopy& complete) {
-  const std::string& from = source.environment->directory();
   const auto copy = [&](lmdb::Environment& environment, int to, const std::string& name) -> Result<void> {
     const int code = to < 0 ? errno : environment.copy_to(to);
-    return code == 0 ? Result<void>() : copy_error(code, from, name);
+    return code == 0 ? Result<void>() : copy_error(code, source.environment->directory(), name);
   };
   if (!is_replica(source.txn)) return copy(*source.environment, fd, target);
-  if (!mkdtemp(scratch.append("-XXXXXX").data())) return copy_error(errno, from, scratch);
-  const int data = open((scratch + "/data.mdb").c_str(), O_WRONLY | O_CREAT | O_CLOEXEC, 0600);
-  const auto copied = and_then(copy(*source.environment, data, scratch), [&] { return open_environment(scratch, {}); });
-  if (data >= 0) close(data);
-  std::error_code ignored;
-  std::filesystem::remove_all(scratch, ignored);
-  return and_then(copied, [&](const std::shared_ptr<lmdb::Environment>& environment) {
-    const auto stripped = lmdb::write_whole(*environment, [](lmdb::Transaction& txn) {
+  const auto strip_and_copy = [&](lmdb::Environment& environment) {
+    const auto stripped = lmdb::write_whole(environment, [](lmdb::Transaction& txn) {
       Tables tables(txn);
       remove_replica_rows(tables);
       end_all_sessions(tables);
       return tables.code();
     });
-    const auto completed = stripped && complete ? complete(*environment) : stripped;
-    return and_then(completed, [&] { return copy(*environment, fd, target); });
+    return and_then(stripped && complete ? complete(environment) : stripped,
+                    [&] { return copy(environment, fd, target); });
+  };
+  std::string name = scratch + "-XXXXXX";
+  const int data = mkostemp(name.data(), O_CLOEXEC);
+  if (data >= 0) unlink(name.c_str());
+  auto written =
+      and_then(copy(*source.environment, data, name), [&] { return change_in_place(data, scratch, strip_and_copy); });
+  if (data >= 0) close(data);
+  return written;
+}
+
+// Each transaction is small, because its pages stay in memory until it commits.
+Result<void> copy_rows(Snapshot& source, Database database, const std::function<bool(std::string_view)>& wants,
+                       lmdb::Environment& to) {
+  constexpr std::size_t transaction_bytes = std::size_t{16} << 20;
+  std::vector<std::pair<std::string_view, std::string_view>> rows;
+  std::size_t size_bytes = 0;
+  Result<void> written;
+  const auto write = [&] {
+    if (!rows.empty())
+      written = lmdb::write_whole(to, [&](lmdb::Transaction& txn) {
+        for (const auto& [key, value] : rows)
+          if (const int code = txn.append(database, key, value)) return code;
+        return 0;
+      });
+    rows.clear();
+    size_bytes = 0;
+    return written ? 0 : ECANCELED;
+  };
+  int code = lmdb::for_each(source.txn, database, {}, [&](std::string_view key, std::string_view value) {
+    if (!wants(key)) return 0;
+    rows.emplace_back(key, value);
+    size_bytes += key.size() + value.size() + sizeof rows[0];
+    return size_bytes < transaction_bytes ? 0 : write();
   });
+  if (code == 0) code = write();
+  return code == 0 || !written ? written : copy_error(code, source.environment->directory(), "a copy of the backup");
 }
 
 }  // namespace
@@ -161,9 +212,7 @@ Result<void> write_backup(const Snapshot& source, int fd, std::string scratch, c
 Result<void> back_up(const std::string& directory, int fd, const CompleteCopy& complete) {
   const auto source = Snapshot::open(directory);
   if (!source) return std::unexpected(source.error());
-  const char* const temporary = std::getenv("TMPDIR");
-  return write_backup(*source, fd, std::string(temporary ? temporary : "/var/tmp") + "/m31-backup", "the backup",
-                      complete);
+  return write_backup(*source, fd, temporary_name(), "the backup", complete);
 }
 
 Result<void> back_up(const std::string& directory, const std::string& file, const CompleteCopy& complete) {
@@ -172,7 +221,9 @@ Result<void> back_up(const std::string& directory, const std::string& file, cons
   std::string partial = file + ".partial-XXXXXX";
   const int fd = mkostemp(partial.data(), O_CLOEXEC);
   if (fd < 0) return copy_error(errno, directory, file);
-  const auto written = write_backup(*source, fd, file + ".partial", file, complete);
+  auto written = write_backup(*source, fd, file + ".partial", file, {});
+  // The blocks may be far larger than the rest, so they are not copied twice.
+  if (written && complete && is_replica(source->txn)) written = change_in_place(fd, file + ".partial", complete);
   int code = written ? 0 : ECANCELED;
   if (code == 0 && (fsync(fd) != 0 || rename(partial.c_str(), file.c_str()) != 0)) code = errno;
   close(fd);
@@ -180,6 +231,31 @@ Result<void> back_up(const std::string& directory, const std::string& file, cons
   if (code == 0) return {};
   unlink(partial.c_str());
   return written ? copy_error(code, directory, file) : written;
+}
+
+Result<void> rename_backup(const std::string& from, const std::string& to) {
+  const int code = rename(from.c_str(), to.c_str()) == 0 ? sync_directory_of(to) : errno;
+  return code == 0 ? Result<void>() : copy_error(code, from, to);
+}
+
+Result<void> copy_with_chunks_of(Snapshot& source, const std::set<UploadId>& uploads, int fd,
+                                 const std::function<void(Tables&)>& complete) {
+  return change_in_place(fd, temporary_name(), [&](lmdb::Environment& to) {
+    for (unsigned i = 0; i < lmdb::database_count; ++i) {
+      const auto database = static_cast<Database>(i);
+      const auto wants = [&](std::string_view key) {
+        UploadId upload{};
+        key.copy(upload.data(), upload.size(), std::min(key.size(), sizeof(std::uint32_t)));
+        return database != Database::chunks || uploads.contains(upload);
+      };
+      if (auto copied = copy_rows(source, database, wants, to); !copied) return copied;
+    }
+    return lmdb::write_whole(to, [&](lmdb::Transaction& txn) {
+      Tables tables(txn);
+      complete(tables);
+      return tables.code();
+    });
+  });
 }
 
 Result<void> restore(const std::string& backup, const std::string& directory) {

@@ -3,6 +3,7 @@
 #include <cstring>
 #include <set>
 
+#include "store/backup/snapshot.h"
 #include "store/files/block_rows.h"
 #include "store/files/file_record.h"
 #include "store/lmdb/key.h"
@@ -27,6 +28,7 @@ std::uint64_t check_chunks(const lmdb::Transaction& txn, const FileRecord& file,
     std::uint64_t sum = 0;
     if (bytes.size() == chunk_head_bytes + expected) std::memcpy(&sum, bytes.data(), sizeof sum);
     if (bytes.size() != chunk_head_bytes + expected || sum != chunk_sum(bytes.substr(chunk_head_bytes))) faults.push_back(what + " is damaged");
+    release_pages(bytes);
   }
   return sound;
 }
@@ -52,6 +54,7 @@ Result<FileCheck> check_files(lmdb::Transaction& txn, std::size_t listed_max, co
       Tables tables(txn);
       const bool is_in_blocks = file.size_bytes > 0 && !part_with_chunks(tables, file.upload) && blocks_cover(tables, file, false);
       if (!is_in_blocks) check.chunks += check_chunks(txn, file, check.faults);
+      if (is_in_blocks) check.in_blocks.emplace_back(file.path());
       named.insert(chunk_range(file_part(file.path()), file.upload));
       if (check.files <= listed_max)
         check.listing += "  " + std::string(file.path()) + "  " + std::to_string(file.size_bytes) + " bytes  version " + std::to_string(file.version) + "\n";

@@ -14,9 +14,11 @@ struct FileCheck {
   std::uint64_t files = 0, chunks = 0;
   std::uint64_t waiting = 0;                // uploads whose chunks the next sweep deletes
   std::vector<std::string> faults;
+  std::vector<std::string> in_blocks;       // These files have their bytes on the members of a shared store.
   std::string listing;                      // a line for each of the first files
 };
 
+// REQUIRES: the transaction only reads.
 Result<FileCheck> check_files(lmdb::Transaction& txn, std::size_t listed_max, const std::string& directory);
 
 }  // namespace m31::store

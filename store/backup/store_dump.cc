@@ -1,5 +1,6 @@
 #include "store/backup/store_dump.h"
 
+#include <algorithm>
 #include <map>
 #include <set>
 
@@ -225,6 +226,8 @@ Result<Verification> Verifier::run() {
   result_.files = files->files;
   result_.chunks = files->chunks;
   result_.waiting = files->waiting;
+  result_.in_blocks = std::move(files->in_blocks);
+  std::ranges::sort(result_.in_blocks);
   result_.listing = std::move(files->listing);
   for (std::string& each : files->faults) fault(std::move(each));
   return std::move(result_);

@@ -23,6 +23,7 @@ struct Verification {
   std::uint64_t files = 0, chunks = 0;
   std::uint64_t waiting = 0;         // uploads whose chunks are to be deleted
   std::string listing;               // of files
+  std::vector<std::string> in_blocks;   // See FileCheck.
   std::vector<std::string> faults;   // the first hundred; empty: sound
 };
 

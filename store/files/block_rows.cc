@@ -97,6 +97,15 @@ void each_copy_on(Tables& tables, DiskId disk, const BlockId& from,
 
 std::uint64_t stamp_of_disk(Tables& tables, DiskId disk) { return tables.number(row_of_disk('D', disk)); }
 
+std::vector<FileRecord> files_with_bytes(Tables& tables) {
+  std::vector<FileRecord> files;
+  tables.each(Database::objects, {}, {}, [&](std::string_view, std::string_view bytes) {
+    if (FileRecord file; !read_file_record(bytes, file) && file.size_bytes > 0) files.push_back(std::move(file));
+    return true;
+  });
+  return files;
+}
+
 bool is_upload_open(Tables& tables, const UploadId& upload) {
   return tables.get(Database::meta, begun_key(upload)).has_value();
 }
@@ -131,11 +140,15 @@ Result<void> add_block(Tables& tables, const AddBlock& change, std::uint64_t sta
     return std::unexpected(Error{ErrorCode::stale, "the upload was interrupted for too long; store the file again"});
   // The file may have been removed since the leader planned to move it out of the state.
   if ((!is_open && !part_with_chunks(tables, change.block.upload)) || find_block(tables, change.block)) return {};
+  write_block(tables, change, stamp);
+  return {};
+}
+
+void write_block(Tables& tables, const AddBlock& change, std::uint64_t stamp) {
   BlockRow row{change.chunks, change.size_bytes};
   for (const DiskId disk : change.disks)
     write_copy(tables, change.block, row.copies.emplace_back(disk, CopyState::held, stamp));
   tables.put(Database::meta, with_block("B", change.block), codec::encode(row));
-  return {};
 }
 
 void change_copies(Tables& tables, const ChangeCopies& change, std::uint64_t stamp) {

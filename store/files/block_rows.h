@@ -19,6 +19,7 @@ void each_copy_on(Tables& tables, DiskId disk, const BlockId& from,
 // Returns the stamp of the last change to the disk's copies that its member has to act on.
 std::uint64_t stamp_of_disk(Tables& tables, DiskId disk);
 
+std::vector<FileRecord> files_with_bytes(Tables& tables);  // Returns all files that are not empty.
 bool is_upload_open(Tables& tables, const UploadId& upload);
 // Returns the part in which the state has the first chunk of the upload. Until that is dropped, all chunks are there.
 std::optional<std::uint32_t> part_with_chunks(Tables& tables, const UploadId& upload);
@@ -26,6 +27,7 @@ std::optional<std::uint32_t> part_with_chunks(Tables& tables, const UploadId& up
 bool blocks_cover(Tables& tables, const FileRecord& file, bool are_held);
 
 Result<void> add_block(Tables& tables, const AddBlock& change, std::uint64_t stamp);
+void write_block(Tables& tables, const AddBlock& change, std::uint64_t stamp);  // It checks nothing.
 void change_copies(Tables& tables, const ChangeCopies& change, std::uint64_t stamp);
 std::size_t drop_blocks(Tables& tables, const UploadId& upload, std::size_t count_max, std::uint64_t stamp);
 void forget_all_blocks(Tables& tables);
