@@ -15,7 +15,7 @@
 #include "runtime/session.h"
 #include "runtime/shared_store/client/administration.h"
 #include "runtime/shared_store/client/block_administration.h"
-#include "runtime/shared_store/client/new_generation.h"
+#include "runtime/shared_store/client/restore.h"
 #include "shell/tools/tools.h"
 #include "store/backup/backup.h"
 #include "store/backup/export.h"
@@ -46,6 +46,7 @@ struct StoreRequest {
   std::string operand;
   bool may_replace = false, is_shared = false, omits_blocks = false;
   store::CompleteCopy complete_copy;
+  std::vector<std::string> lost_files;  // complete_copy finds these.
   std::string title() const { return is_shared ? "the shared store" : store; }
 };
 
@@ -72,7 +73,10 @@ extern "C" void on_damaged_page(int /*signal*/) {
   _exit(1);
 }
 
-int check_store(const StoreRequest& request) {
+using runtime::replication::listed_paths;
+
+// `absent` gets the files whose bytes are not in it. For the shared store, the members have been asked about those.
+int check_contents(const StoreRequest& request, std::vector<std::string>& absent) {
   const auto found = store::verify(request.store);
   if (!found) return store_failure(found.error().message);
   for (const std::string& fault : found->faults) put_line(data::without_controls(fault));
@@ -80,9 +84,32 @@ int check_store(const StoreRequest& request) {
     std::fflush(stdout);
     return store_failure(request.title() + " is damaged\ntry: m31sh store restore --replace EARLIER_BACKUP");
   }
-  put_line(fmt::format("{} is sound: {} records, {} index entries, {} files", request.title(), found->records,
+  if (!request.is_shared) absent = found->in_blocks;
+  const std::string verdict =
+      absent.empty() ? "is sound"
+                     : fmt::format("lacks the bytes of {} of its files, and the rest is undamaged", absent.size());
+  put_line(fmt::format("{} {}: {} records, {} index entries, {} files", request.title(), verdict, found->records,
                        found->index_entries, found->files));
+  std::fflush(stdout);
   return 0;
+}
+
+bool is_replica_with_blocks(const std::string& directory) {
+  auto now = store::Snapshot::open(directory);
+  if (!now) return false;
+  store::Tables tables(now->txn);
+  return store::is_replica(now->txn) && store::has_any_block(tables);
+}
+
+// A replica, and a backup that was made with --no-files, are not meant to have those bytes.
+int check_store(const StoreRequest& request) {
+  std::vector<std::string> absent;
+  const int status = check_contents(request, absent);
+  std::error_code ignored;
+  if (absent.empty() || !std::filesystem::is_directory(request.store, ignored) || is_replica_with_blocks(request.store))
+    return status;
+  return store_failure("these files cannot be read:" + listed_paths(absent) +
+                       "\ntry: import them again, or restore a backup that has their bytes");
 }
 
 int show_stats(const StoreRequest& request) {
@@ -118,6 +145,15 @@ bool is_part_of_store(const StoreRequest& request) {
       [&](const char* part) { return std::filesystem::equivalent(request.operand, request.store + part, ignored); });
 }
 
+// The earlier backup may have the only copy of a file that has been lost since.
+int replace_backup_if_complete(const StoreRequest& request) {
+  const std::string beside = request.operand + ".incomplete";
+  if (const int status = status_of(store::back_up(request.store, beside, request.complete_copy))) return status;
+  if (!request.lost_files.empty())
+    return store_failure(fmt::format("{} was kept, and the new backup is {}", request.operand, beside));
+  return status_of(store::rename_backup(beside, request.operand));
+}
+
 int back_up_store(const StoreRequest& request) {
   if (request.operand == "-")
     return isatty(STDOUT_FILENO)
@@ -129,8 +165,23 @@ int back_up_store(const StoreRequest& request) {
       return store_failure(request.operand + " cannot be replaced by a backup: name a new file");
     if (!request.may_replace)
       return store_failure(request.operand + " already exists\ntry: choose another name, or add --replace");
+    if (request.complete_copy) return replace_backup_if_complete(request);
   }
   return status_of(store::back_up(request.store, request.operand, request.complete_copy));
+}
+
+// The present store may have the only copies of those files.
+int prepare_for_absent_files(const StoreRequest& request, const std::vector<std::string>& absent) {
+  fmt::print(stderr, "m31sh: warning: the backup lacks the bytes of these files, so they will be unreadable:{}\n",
+             listed_paths(absent));
+  if (const auto now = store::Snapshot::open(request.store); !now || now->txn.entry_count(store::Database::chunks) == 0)
+    return 0;
+  std::string kept;
+  for (unsigned number = 1; kept.empty() || ::access(kept.c_str(), F_OK) == 0; ++number)
+    kept = fmt::format("{}/replaced-{}.mdb", request.store, number);
+  if (const int status = status_of(store::back_up(request.store, kept))) return status;
+  fmt::print(stderr, "m31sh: note: the present store is kept as the backup {}\n", kept);
+  return 0;
 }
 
 int restore_store(const StoreRequest& request) {
@@ -139,14 +190,17 @@ int restore_store(const StoreRequest& request) {
   if (!request.may_replace && std::filesystem::exists(request.store + "/data.mdb", ignored))
     return store_failure("there is already a store in " + request.store +
                          "\ntry: add --replace to overwrite its contents, or choose another directory with --store");
-  if (const int status = check_store({.store = request.operand})) return status;
+  std::vector<std::string> absent;
+  if (const int status = check_contents({.store = request.operand}, absent)) return status;
+  if (const int status = absent.empty() ? 0 : prepare_for_absent_files(request, absent)) return status;
   if (const int status = status_of(store::restore(request.operand, request.store))) return status;
   put_line("restored to " + request.store);
   return 0;
 }
 
 int restore_shared_store(const StoreRequest& request) {
-  if (const int status = check_store({.store = request.operand})) return status;
+  std::vector<std::string> absent;
+  if (const int status = check_contents({.store = request.operand}, absent)) return status;
   runtime::replication::Routes routes;
   if (const int status = status_of(restore_shared(routes, request.operand, request.may_replace))) return status;
   put_line("restored to the shared store");
@@ -197,7 +251,7 @@ int check_shared_blocks(runtime::replication::Routes& routes) {
   if (!check->unreadable_files.empty())
     return store_failure(
         "the shared store has files that cannot be read whole\ntry: start the agents that do not answer, or "
-        "remove these files and store them again");
+        "import these files again");
   if (check->copies > 0)
     put_line(fmt::format("{} {} read{}", check->copies,
                          check->copies == 1 ? "copy of a block was" : "copies of blocks were",
@@ -217,18 +271,12 @@ int export_with_blocks(const StoreRequest& request) {
   return export_store({.store = "/proc/self/fd/" + std::to_string(whole.get())});
 }
 
-bool is_replica_with_blocks(const std::string& directory) {
-  auto now = store::Snapshot::open(directory);
-  if (!now) return false;
-  store::Tables tables(now->txn);
-  return store::is_replica(now->txn) && store::has_any_block(tables);
-}
-
 // No member has all blocks, so they come from the running store. Without that, the export ends at the first such file.
 int export_replica(StoreRequest request) {
   runtime::replication::Routes routes;
   request.complete_copy = [&](store::lmdb::Environment& state) {
-    if (const auto gathered = gather_blocks(routes, state); !gathered)
+    std::vector<std::string> lost;
+    if (const auto gathered = gather_blocks(routes, state, lost); !gathered)
       fmt::print(stderr, "m31sh: warning: the files that lie in blocks cannot be fetched: {}\n",
                  gathered.error().message);
     return store::Result<void>();
@@ -246,8 +294,16 @@ int run_on_shared_store(const StoreVerb& verb, StoreRequest request) {
   request.store = "/proc/self/fd/" + std::to_string(copy->get());
   if (const int status = verb.run == check_store ? check_shared_blocks(routes) : 0) return status;
   if (!request.omits_blocks)
-    request.complete_copy = [&](store::lmdb::Environment& state) { return gather_blocks(routes, state); };
-  return verb.run == export_store && request.operand.empty() ? export_with_blocks(request) : verb.run(request);
+    request.complete_copy = [&](store::lmdb::Environment& state) {
+      return gather_blocks(routes, state, request.lost_files);
+    };
+  const int status =
+      verb.run == export_store && request.operand.empty() ? export_with_blocks(request) : verb.run(request);
+  if (request.lost_files.empty()) return status;
+  return store_failure(
+      fmt::format("the {} is incomplete, because no member that answers has a sound copy of these files:{}\ntry: start "
+                  "the other agents, or import the files again",
+                  verb.name, listed_paths(request.lost_files)));
 }
 
 int wrong_store_usage(const std::string& what) { return store_failure(what + "\n" + std::string(store_usage), 2); }

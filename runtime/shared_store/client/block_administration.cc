@@ -4,6 +4,7 @@
 
 #include "runtime/concurrency/event_count.h"
 #include "runtime/concurrency/random.h"
+#include "runtime/io/progress_line.h"
 #include "runtime/shared_store/client/administration.h"
 #include "runtime/shared_store/client/block_reader.h"
 #include "store/files/block_rows.h"
@@ -20,24 +21,26 @@ store::Result<std::vector<store::FileRecord>> files_in_blocks(store::lmdb::Envir
   auto txn = environment.read();
   if (!txn) return std::unexpected(txn.error());
   store::Tables tables(*txn);
-  std::vector<store::FileRecord> files;
-  tables.each(store::Database::objects, {}, {}, [&](std::string_view, std::string_view bytes) {
-    if (store::FileRecord file;
-        !store::read_file_record(bytes, file) && file.size_bytes > 0 && !store::part_with_chunks(tables, file.upload))
-      files.push_back(std::move(file));
-    return true;
-  });
+  std::vector<store::FileRecord> files = store::files_with_bytes(tables);
+  std::erase_if(
+      files, [&](const store::FileRecord& file) { return store::part_with_chunks(tables, file.upload).has_value(); });
   return tables.checked<std::vector<store::FileRecord>>(std::move(files));
 }
 
 class BlockGatherer {
  public:
-  BlockGatherer(Routes& routes, store::lmdb::Environment& copy) : copy_(copy), connections_(routes) {}
+  BlockGatherer(Routes& routes, store::lmdb::Environment& copy, std::uint64_t total_bytes)
+      : copy_(copy), connections_(routes), total_bytes_(total_bytes) {}
+
+  const std::vector<store::FileRecord>& lost() const { return lost_; }
 
   store::Result<void> add(const store::FileRecord& file) {
+    // The reader waits some seconds for a missing holder, and once is enough.
+    if (!lost_.empty() && !reader_.has_holders(file).value_or(true)) return skip(file);
     for (std::uint32_t number = 0; number < file.chunk_count();) {
       const auto chunks = reader_.fetch(file, number, read_chunks_max);
-      if (!chunks) return std::unexpected(chunks.error());
+      if (!chunks) return skip(file);
+      progress_.show(done_bytes_ = std::min(done_bytes_ + chunks->size(), total_bytes_), total_bytes_);
       for (std::size_t at = 0; at < chunks->size(); at += store::stored_chunk_bytes)
         gathered_.push_back({store::chunk_key(store::file_part(file.path()), file.upload, number++),
                              chunks->substr(at, store::stored_chunk_bytes)});
@@ -57,7 +60,7 @@ class BlockGatherer {
     auto written = store::lmdb::write_whole(copy_, [&](store::lmdb::Transaction& txn) {
       store::Tables tables(txn);
       for (const store::Chunk& chunk : gathered_) tables.put(store::Database::chunks, chunk.key, chunk.bytes);
-      if (is_last) store::forget_all_blocks(tables);
+      if (is_last) keep_only_rows_of_lost(tables);
       return tables.code();
     });
     gathered_.clear();
@@ -66,11 +69,34 @@ class BlockGatherer {
   }
 
  private:
+  // Without a quorum, every further file would fail too.
+  store::Result<void> skip(const store::FileRecord& file) {
+    lost_.push_back(file);
+    return store::without_value(reader_.has_holders(file));
+  }
+
+  void keep_only_rows_of_lost(store::Tables& tables) const {
+    std::vector<store::AddBlock> rows;
+    for (const store::FileRecord& file : lost_) {
+      tables.remove_all(store::Database::chunks, store::chunk_range(store::file_part(file.path()), file.upload));
+      store::each_block_of(tables, file.upload, [&](const store::BlockId& id, const store::BlockRow& row) {
+        rows.push_back({id, row.chunks, row.size_bytes});
+        return true;
+      });
+    }
+    store::forget_all_blocks(tables);
+    for (const store::AddBlock& row : rows) store::write_block(tables, row, 0);
+  }
+
   store::lmdb::Environment& copy_;
   ConnectionPool connections_;
   BlockReader reader_{connections_, Consistency::linearizable};
   std::vector<store::Chunk> gathered_;
   std::size_t gathered_bytes_ = 0;
+  std::vector<store::FileRecord> lost_;
+  ProgressLine progress_{"fetching files"};
+  const std::uint64_t total_bytes_;
+  std::uint64_t done_bytes_ = 0;
   std::uint64_t kept_ns_ = monotonic_ns();
 };
 
@@ -114,12 +140,16 @@ store::Result<BlockCheck> check_blocks(Routes& routes) {
                           });
 }
 
-store::Result<void> gather_blocks(Routes& routes, store::lmdb::Environment& copy) {
+store::Result<void> gather_blocks(Routes& routes, store::lmdb::Environment& copy, std::vector<std::string>& lost) {
   const auto files = files_in_blocks(copy);
   if (!files) return std::unexpected(files.error());
-  BlockGatherer gatherer(routes, copy);
+  std::uint64_t total_bytes = 0;
+  for (const store::FileRecord& file : *files) total_bytes += file.size_bytes;
+  BlockGatherer gatherer(routes, copy, total_bytes);
   for (const store::FileRecord& file : *files)
     if (auto added = gatherer.add(file); !added) return added;
+  for (const store::FileRecord& file : gatherer.lost()) lost.emplace_back(file.path());
+  std::ranges::sort(lost);
   return gatherer.write(true);
 }
 

@@ -16,6 +16,7 @@ struct BlockCheck {
 store::Result<BlockCheck> check_blocks(Routes& routes);
 
 // Writes the bytes of the files that lie in blocks into a private copy of the state, so that it needs no other member.
-store::Result<void> gather_blocks(Routes& routes, store::lmdb::Environment& copy);
+// A file that cannot be read is added to `lost`, and keeps the rows of its blocks.
+store::Result<void> gather_blocks(Routes& routes, store::lmdb::Environment& copy, std::vector<std::string>& lost);
 
 }  // namespace m31::runtime::replication

@@ -11,7 +11,6 @@ namespace m31::runtime::replication {
 store::Result<std::uint32_t> found_generation(Routes& routes, const std::string& agent, BeginGeneration::From from,
                                               const Survey& before, std::string_view program);
 
-// Replaces the contents of the store, or creates it. REQUIRES: the backup is sound.
-store::Result<void> restore_shared(Routes& routes, const std::string& backup, bool may_replace);
+std::size_t count_agents(Routes& routes);
 
 }  // namespace m31::runtime::replication
