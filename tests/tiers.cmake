@@ -33,7 +33,7 @@ set(serial lint/lint architecture/headers)
 # These start first, so that no core is idle while the last of them runs.
 set(slow "[^ ]*_long$" lang/programs runtime/drivers/parse "cli/(bombs|streams|world)" demo/kill "constellation/(same|sliced)_output" tty/editor jupyter/)
 # These mostly wait, so that more of them can run at a time.
-set(waiting "constellation/(network|sessions|routes|slurm|launchers|store_faults|store_repairs|stored_blocks|durable_(moves|names|kills|streams))" flows/objects serve/limits store/golden_homes)
+set(waiting "constellation/(network|sessions|routes|slurm|launchers|store_faults|store_repairs|stored_blocks|backups|maintenance|durable_(moves|names|kills|streams))" flows/objects serve/limits store/golden_homes)
 
 set(test_environment
     M31_BUILD_DIR=${CMAKE_BINARY_DIR} M31_SOURCE_DIR=${CMAKE_SOURCE_DIR}
