@@ -75,8 +75,7 @@ bool may_receive_closure(const core::Expr& expr, std::unordered_set<const Type*>
 
 }  // namespace
 
-void let_closures_bring_variables(Checker& checker, std::span<Instance* const> reached,
-                                  std::deque<core::FnInstance>& functions) {
+void let_closures_bring_variables(Checker& checker, std::span<Instance* const> reached) {
   for (const Instance* closure : reached) {
     if (!closure->is_closure) continue;
     const std::vector<const Type*> links = link_types_of(*closure, checker.vars);
@@ -84,7 +83,7 @@ void let_closures_bring_variables(Checker& checker, std::span<Instance* const> r
     const std::uint32_t capture = closure->core->capture_count;
     const auto prepare = [&](core::FnInstance& function) {
       if (!function.brought.empty()) return;
-      wrap_closure(checker.arena, function, functions.emplace_back(), capture);
+      wrap_closure(checker.code_arena, function, checker.core_instances.emplace_back(), capture);
       function.brought = links;
     };
     prepare(*closure->core);

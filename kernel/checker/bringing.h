@@ -18,8 +18,7 @@
 namespace m31::types {
 
 // `reached` begins with the cell. New functions are added to `functions`.
-void let_closures_bring_variables(Checker& checker, std::span<Instance* const> reached,
-                                  std::deque<core::FnInstance>& functions);
+void let_closures_bring_variables(Checker& checker, std::span<Instance* const> reached);
 
 // A main fibril drops the variables that closures bring, so a cell that may receive a closure of an earlier cell has
 // to read them itself.

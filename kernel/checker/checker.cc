@@ -45,9 +45,9 @@ void add_type_key(std::string& key, const Type* type) {
 
 Checker::Checker(Arena& arena_, Library& library_, Module& session_, std::map<std::string, Global, std::less<>>& globals_,
                  std::vector<SpaceShape>& spaces_, std::unordered_map<std::string, Template*>& templates,
-                 std::deque<Template>& template_store, std::deque<core::FnInstance>& instances, const Environment& environment_)
+                 std::deque<Template>& template_store, const Environment& environment_)
     : arena(arena_), library(library_), session(session_), globals(globals_), spaces(spaces_), environment(environment_),
-      templates_(templates), template_store_(template_store), core_instances_(instances),
+      templates_(templates), template_store_(template_store),
       globals_before_(globals_), spaces_before_(spaces_), complete_scope_(complete_for, this) {
   for (auto& [name, def] : session.types)
     if (def->decl) type_defs[def->decl] = def;
@@ -199,7 +199,7 @@ Instance* Checker::find_or_make(const std::string& key) {
   auto [at, is_new] = by_key_.try_emplace(key, nullptr);
   if (is_new) {
     Instance& made = instances_.emplace_back();
-    made.core = &core_instances_.emplace_back();
+    made.core = &core_instances.emplace_back();
     made.result = made.in = made.out = basic(TypeKind::never);
     at->second = &made;
   }

@@ -115,7 +115,7 @@ class Checker {
   // The definitions of `session` are those before the cell; `globals` and `spaces` likewise.
   Checker(Arena& arena, Library& library, Module& session, std::map<std::string, Global, std::less<>>& globals,
           std::vector<SpaceShape>& spaces, std::unordered_map<std::string, Template*>& templates,
-          std::deque<Template>& template_store, std::deque<core::FnInstance>& instances, const Environment& environment);
+          std::deque<Template>& template_store, const Environment& environment);
   ~Checker();
 
   // The cell of `root`; gives its instance (its messages are in diagnostics()).
@@ -152,6 +152,9 @@ class Checker {
   const std::vector<SpaceShape>& spaces_before_cell() const { return spaces_before_; }
 
   Arena& arena;
+  // These two have the typed code, and end with the check (kept_code.h).
+  Arena code_arena;
+  std::deque<core::FnInstance> core_instances;
   Library& library;
   Module& session;
   std::map<std::string, Global, std::less<>>& globals;
@@ -193,7 +196,6 @@ class Checker {
 
   std::unordered_map<std::string, Template*>& templates_;
   std::deque<Template>& template_store_;
-  std::deque<core::FnInstance>& core_instances_;
   std::deque<Instance> instances_;
   std::unordered_map<std::string, Instance*> by_key_;
   std::vector<Instance*> stack_;

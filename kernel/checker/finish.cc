@@ -53,7 +53,7 @@ void Checker::finish(Instance& cell) {
     for (const auto& [symbol, type] : instance->globals) whole += "$" + symbol + ":" + encode_type(vars.runtime(type));
     core.identity = core.name + "-" + syntax::hash_bytes(whole).hex();
   }
-  let_closures_bring_variables(*this, reached, core_instances_);
+  let_closures_bring_variables(*this, reached);
 }
 
 std::vector<UsedInstance> Checker::used() const {

@@ -33,7 +33,6 @@ std::vector<Foreseen> Program::foresee(const syntax::SourcePtr& source, const En
   std::vector<SpaceShape> spaces_before = all.spaces;
   const Library::UserModules modules_before = all.library.user_modules();
   auto functions_before = all.environment_functions;
-  const std::size_t instances_before = all.instances.size();
   SessionChange change(all.session, *parsed.tree->root, source, {}, {all.fns, all.types});
   Environment seen = environment;
   seen.modules = nullptr;
@@ -43,7 +42,7 @@ std::vector<Foreseen> Program::foresee(const syntax::SourcePtr& source, const En
   {
     // Its lambdas are not those of a cell that has run, though they may look the same.
     std::unordered_map<std::string, Template*> templates;
-    Checker checker(all.arena, all.library, all.session, all.globals, all.spaces, templates, all.template_store, all.instances, seen);
+    Checker checker(all.arena, all.library, all.session, all.globals, all.spaces, templates, all.template_store, seen);
     checker.load_errors();
     checker.used_before = &all.used;
     for (const auto& [name, type] : seen.functions) all.environment_functions[name] = type;
@@ -58,8 +57,7 @@ std::vector<Foreseen> Program::foresee(const syntax::SourcePtr& source, const En
       if (!is_template(known) && known->kind != TypeKind::never) found.push_back({std::string(name), known});
     };
     std::vector<const core::FnInstance*> around;
-    for (std::size_t i = instances_before; i < all.instances.size(); ++i) {
-      const core::FnInstance& each = all.instances[i];
+    for (const core::FnInstance& each : checker.core_instances) {
       if (each.source == source && each.span.begin <= offset && offset <= each.span.end) around.push_back(&each);
     }
     std::ranges::stable_sort(around, {}, [](const core::FnInstance* each) { return each->span.end - each->span.begin; });
@@ -78,7 +76,7 @@ std::vector<Foreseen> Program::foresee(const syntax::SourcePtr& source, const En
 
 std::vector<std::string> Program::functions_on(const Type* type) {
   Implementation& all = *implementation_;
-  Checker checker(all.arena, all.library, all.session, all.globals, all.spaces, all.templates, all.template_store, all.instances, of_everything());
+  Checker checker(all.arena, all.library, all.session, all.globals, all.spaces, all.templates, all.template_store, of_everything());
   checker.environment_functions = &all.environment_functions;
   Instance nobody;
   core::FnInstance core;
@@ -104,7 +102,7 @@ std::vector<Foreseen> Program::fields_of(const Type* type) {
     for (std::size_t i = 0; i < type->args.size(); ++i) fields.push_back({std::string(type->names[i]), type->args[i]});
   if (type->kind != TypeKind::named || type->decl->is_sum) return fields;
   Implementation& all = *implementation_;
-  Checker checker(all.arena, all.library, all.session, all.globals, all.spaces, all.templates, all.template_store, all.instances, of_everything());
+  Checker checker(all.arena, all.library, all.session, all.globals, all.spaces, all.templates, all.template_store, of_everything());
   checker.environment_functions = &all.environment_functions;
   checker.complete(type);
   if (!type->constructors.empty())

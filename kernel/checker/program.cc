@@ -109,7 +109,7 @@ Checked Program::Implementation::check_tree(std::shared_ptr<const syntax::Tree> 
     if (globals.erase(std::string(name))) change.removed.push_back(name);
   bool ok = false;
   {
-    Checker checker(arena, library, session, globals, spaces, templates, template_store, instances, environment);
+    Checker checker(arena, library, session, globals, spaces, templates, template_store, environment);
     if (!is_trivial(root)) checker.load_errors();
     checker.redefines = change.replaces;
     checker.forgotten = change.removed;
@@ -126,7 +126,7 @@ Checked Program::Implementation::check_tree(std::shared_ptr<const syntax::Tree> 
     if (ok) {
       checker.finish(*cell);
       variables_of_closures.add_cell(*cell->core);
-      checked.cell = cell->core;
+      checked.cell = code.keep(*cell->core);
       checked.forgotten = change.removed;
       // A function is checked for each cell that calls it. Its warnings are reported once, and again only if a later cell breaks it again.
       const auto broken_before = cell->checked_again.empty() ? broken : std::exchange(broken, {});
@@ -213,7 +213,7 @@ Description Program::describe(std::string_view name) {
   const std::string_view last = dot == std::string_view::npos ? name : name.substr(dot + 1);
   Environment environment;
   environment.capabilities = {"clock", "fs", "host", "http", "net", "print", "random", "sh", "stdin", "sys"};
-  Checker checker(all.arena, all.library, all.session, all.globals, all.spaces, all.templates, all.template_store, all.instances, environment);
+  Checker checker(all.arena, all.library, all.session, all.globals, all.spaces, all.templates, all.template_store, environment);
   checker.environment_functions = &all.environment_functions;
   const auto in_module = [&](Module& module) {
     const std::vector<FnDef*>& found = all.library.fns_of(module, last);
@@ -271,7 +271,7 @@ std::vector<std::string> Program::members(std::string_view module) {
 
 std::vector<const core::FnInstance*> Program::instances_named(std::string_view name) const {
   std::vector<const core::FnInstance*> all;
-  for (const core::FnInstance& each : implementation_->instances)
+  for (const core::FnInstance& each : implementation_->code.functions())
     if (each.name == name && each.body && !each.identity.empty()) all.push_back(&each);
   return all;
 }

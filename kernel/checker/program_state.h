@@ -11,6 +11,7 @@
 
 #include "kernel/checker/bringing.h"
 #include "kernel/checker/checker.h"
+#include "kernel/checker/kept_code.h"
 #include "kernel/checker/program.h"
 #include "kernel/checker/session_change.h"
 
@@ -48,7 +49,7 @@ struct Program::Implementation {
   std::unordered_map<std::string, Template*> templates;
   std::deque<Template> template_store;
   std::map<std::string, const Type*, std::less<>> environment_functions;   // of all sandboxes that cells made or were in
-  std::deque<core::FnInstance> instances;
+  KeptCode code;
   std::deque<FnDef> fns;
   std::deque<TypeDef> types;
   std::vector<UsedInstance> used;          // by the cells that were right, each once

@@ -8,13 +8,13 @@
 namespace m31::types {
 
 Expr* Inference::make_with(Op op, const Type* type, Span span, const std::vector<Expr*>& kids) {
-  Expr* expr = checker.arena.make<Expr>();
+  Expr* expr = checker.code_arena.make<Expr>();
   expr->op = op;
   expr->type = type;
   expr->span = span;
   if (!kids.empty()) {
     std::vector<const Expr*> items(kids.begin(), kids.end());
-    expr->kids = checker.arena.copy(items);
+    expr->kids = checker.code_arena.copy(items);
   }
   made_.push_back(expr);
   return expr;

@@ -135,12 +135,12 @@ std::optional<PlaceUse> Inference::place_of(const Node& node, bool for_change) {
 }
 
 core::Place* Inference::make_place(const PlaceUse& place) {
-  core::Place* made = checker.arena.make<core::Place>();
+  core::Place* made = checker.code_arena.make<core::Place>();
   made->is_global = place.root->is_global;
   made->local = place.root->local;
   if (place.root->is_global) made->symbol = checker.arena.copy(std::string_view(place.root->name));
   made->type = place.root->type;
-  std::span<core::Step> steps = checker.arena.copy(place.steps);
+  std::span<core::Step> steps = checker.code_arena.copy(place.steps);
   for (core::Step& step : steps) made_steps_.push_back(&step);
   made->steps = steps;
   made_places_.push_back(made);

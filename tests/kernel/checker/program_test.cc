@@ -26,6 +26,15 @@ TEST_CASE("a definition replaces the one with the same parameter types", "[progr
   CHECK(types::show(test::check(program, "(f(1), f(\"a\"))").cell->result) == "(String, String)");
 }
 
+TEST_CASE("cells share the code of a function until something that it calls changes", "[program_test]") {
+  types::Program program;
+  REQUIRE(test::check(program, "fn inner(n: Int): n + 1\nfn outer(n: Int): 2 * inner(n)").ok());
+  for (int i = 0; i < 20; ++i) REQUIRE(test::check(program, "outer(" + std::to_string(i) + ")").ok());
+  CHECK(program.instances_named("outer").size() == 1);
+  REQUIRE(test::check(program, "fn inner(n: Int): n + 2\nouter(1)").ok());
+  CHECK(program.instances_named("outer").size() == 2);
+}
+
 TEST_CASE("a space that was added is known to later cells", "[program_test]") {
   types::Program program;
   REQUIRE(test::check(program, "fs.addSpace({key: \"word\", value: {freq: Int}})").ok());
