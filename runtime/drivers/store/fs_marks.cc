@@ -2,10 +2,12 @@
 
 #include <algorithm>
 
+#include "runtime/concurrency/event_count.h"
 #include "runtime/drivers/store/fs_call.h"
 #include "runtime/drivers/store/fs_reply.h"
 #include "store/entry.h"
 #include "store/history/tags_and_branches.h"
+#include "store/result.h"
 
 namespace m31::runtime {
 namespace {
@@ -24,14 +26,26 @@ Reply marks_reply(store::Result<std::vector<store::Mark>> marks) {
   return data::Datum::of_items(std::move(rows));
 }
 
-store::Result<std::uint64_t> stamp_of(store::Store& store, const data::Datum& tag_or_time) {
-  if (tag_or_time.kind != data::DatumKind::text) return store.stamp_at(tag_or_time.integer);
+// Stamps never go back. After a write under a clock that was ahead, all later ones have stamps in the future, so only
+// the present can be found among them. The result is then negative, which makes `fs.at` warn.
+store::Result<std::int64_t> stamp_of_time(store::Store& store, std::int64_t time_ns) {
+  constexpr std::int64_t tolerance_ns = 1'000'000'000;
+  const auto asked_ns = static_cast<std::int64_t>(time_of(CLOCK_REALTIME));
+  return store::map_value(store.stamp_at(INT64_MAX), [&](std::uint64_t stamp) {
+    const auto last = static_cast<std::int64_t>(stamp), found = std::clamp<std::int64_t>(time_ns, 1, last);
+    if (last <= static_cast<std::int64_t>(time_of(CLOCK_REALTIME)) + tolerance_ns || found == last) return found;
+    return time_ns >= asked_ns - tolerance_ns && time_ns <= asked_ns ? -last : -found;
+  });
+}
+
+store::Result<std::int64_t> stamp_of(store::Store& store, const data::Datum& tag_or_time) {
+  if (tag_or_time.kind != data::DatumKind::text) return stamp_of_time(store, tag_or_time.integer);
   const std::string name(tag_or_time.text.view());
   const auto tags = store.tags();
   if (!tags) return std::unexpected(tags.error());
   const auto found = std::ranges::find(*tags, name, &store::Mark::name);
   if (found == tags->end()) return std::unexpected(store::no_such_tag(name, *tags));
-  return found->stamp;
+  return static_cast<std::int64_t>(found->stamp);
 }
 
 Reply merge_reply(store::Store& store, const std::string& name, std::string_view preferred) {
@@ -70,8 +84,7 @@ Reply mark_operation(store::Store& store, const Call& call) {
   if (call.args.size() != (call.operation == "fs.merge" ? 2 : 1)) return wrong_arguments(call);
   if (call.operation == "fs.stampOf") {
     const auto stamp = stamp_of(store, call.args[0]);
-    return stamp ? Reply(data::Datum::of_int(static_cast<std::int64_t>(*stamp)))
-                 : std::unexpected(failure_of(stamp.error()));
+    return stamp ? Reply(data::Datum::of_int(*stamp)) : std::unexpected(failure_of(stamp.error()));
   }
   const std::string name(call.args[0].text.view());
   if (call.operation == "fs.merge") return merge_reply(store, name, call.args[1].text.view());
