@@ -29,6 +29,11 @@ std::string RemoteCalls::choose_node(std::span<const Constellation::Candidate> c
   return name;
 }
 
+std::map<std::string, unsigned> RemoteCalls::open_calls() {
+  const std::lock_guard lock(busy_mutex_);
+  return busy_;
+}
+
 RemoteCalls::CallId RemoteCalls::start(std::string node, Order order) {
   const CallId id = ++last_id_;
   io_.post([this, id, node = std::move(node), order = std::move(order)]() mutable {

@@ -73,6 +73,7 @@ class RemoteCalls {
   };
   // Returns the name of the node with the fewest calls for its cores, and counts one more call there for `start`.
   std::string choose_node(std::span<const Constellation::Candidate> candidates);
+  std::map<std::string, unsigned> open_calls();  // by node
   CallId start(std::string node, Order order);
   // Calls `done` when the text is under way, or with false if the call is over. For a resident, the text is a frame.
   void send(CallId id, std::string text, std::function<void(bool)> done);

@@ -128,8 +128,8 @@ HostStatus FibrilHost::inspect(HostCall& call, std::string_view name) {
   auto target = FibrilTarget::of(call, name);
   if (!target) return call.raise(target.error().kind, target.error().message);
   const auto act = [operation = std::string(name), who = asker.is_root ? "the program" : name_of(asker), result, scope](
-                       Processor& processor, FibrilRecord& fibril, const FibrilAction&) -> std::optional<Reply> {
-    if (operation == "sys.inspect") return describe_in_depth(result, fibril, scope, monotonic_ns());
+                       Processor& processor, FibrilRecord& fibril, const FibrilAction& action) -> std::optional<Reply> {
+    if (operation == "sys.inspect") return describe_in_depth(result, fibril, scope, monotonic_ns(), action.recalled_from());
     if (operation == "sys.kill") processor.end(fibril, ErrorKind::killed, (fibril.is_root ? "the program" : name_of(fibril)) + " was killed by " + who);
     else processor.set_paused(fibril, operation == "sys.pause");
     return Datum();

@@ -91,7 +91,9 @@ void FibrilAction::start_with_present_state() const {
         if (!fibril || !Offloader::is_away(*fibril)) return 0;
         // The session does not end before the state has come.
         action.scope_.session->messages_in_flight.fetch_add(1, std::memory_order_relaxed);
-        processor.offloader()->recall(*fibril, [&here, action] {
+        FibrilAction recalled = action;
+        recalled.recalled_from_ = node_name_of(*fibril);
+        processor.offloader()->recall(*fibril, [&here, action = std::move(recalled)] {
           here.mailbox().post([action] {
             action.start();
             action.scope_.session->messages_in_flight.fetch_sub(1, std::memory_order_release);

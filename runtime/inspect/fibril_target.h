@@ -34,6 +34,7 @@ class FibrilAction {
   FibrilAction(Processor& here, FibrilRecord& caller, FibrilTarget target, Act act);
 
   const std::shared_ptr<PendingCall>& caller() const { return caller_; }
+  const std::string& recalled_from() const { return recalled_from_; }  // This is a node, or empty.
   // Both are for the caller's processor. The second one first fetches the state of a fibril that runs on an agent.
   void start() const;
   void start_with_present_state() const;
@@ -43,6 +44,7 @@ class FibrilAction {
   Scope scope_;
   FibrilTarget target_;
   Act act_;
+  std::string recalled_from_;
 };
 
 Scope scope_of(FibrilRecord& asker);

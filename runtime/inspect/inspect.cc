@@ -105,7 +105,7 @@ std::string wait_of(const FibrilRecord& fibril, std::uint64_t now_ns) {
 // Nothing of one that is in the middle of a step.
 std::vector<vm::FrameInfo> trace_of(const FibrilRecord& fibril) { return fibril.is_detached ? std::vector<vm::FrameInfo>() : vm::trace(*fibril.vm); }
 
-std::vector<Field> fields_of(const FibrilRecord& fibril, const Scope& scope, std::uint64_t now_ns) {
+std::vector<Field> fields_of(const FibrilRecord& fibril, const Scope& scope, std::uint64_t now_ns, const std::string& recalled_from = {}) {
   char parent[32] = "";
   if (fibril.parent) std::snprintf(parent, sizeof parent, "/fibril/%016llx", static_cast<unsigned long long>(fibril.parent));
   std::vector<Field> fields;
@@ -118,7 +118,7 @@ std::vector<Field> fields_of(const FibrilRecord& fibril, const Scope& scope, std
   fields.push_back({"sandbox", text(fibril.sandbox ? "/sandbox/" + std::to_string(fibril.sandbox->identity()) : std::string())});
   fields.push_back({"memory", Datum::of_int(static_cast<std::int64_t>(memory_bytes_of(fibril)))});
   fields.push_back({"time", whole_ms(fibril.busy_ns)});
-  fields.push_back({"node", text(node_name_of(fibril))});
+  fields.push_back({"node", text(recalled_from.empty() ? node_name_of(fibril) : recalled_from)});
   return fields;
 }
 
@@ -183,7 +183,7 @@ Datum describe_fibril(const types::Type* type, const FibrilRecord& fibril, const
   return record(type, fields_of(fibril, scope, now_ns));
 }
 
-Datum describe_in_depth(const types::Type* type, const FibrilRecord& fibril, const Scope& scope, std::uint64_t now_ns) {
+Datum describe_in_depth(const types::Type* type, const FibrilRecord& fibril, const Scope& scope, std::uint64_t now_ns, const std::string& recalled_from) {
   const types::Type* frame_type = type_of(type, "frames")->args[0];
   const types::Type* variable_type = type_of(frame_type, "locals")->args[0];
   std::vector<Datum> frames;
@@ -198,7 +198,7 @@ Datum describe_in_depth(const types::Type* type, const FibrilRecord& fibril, con
                                          {"source", text(source_line(*frame.function, frame.line))},
                                          {"locals", Datum::of_items(std::move(variables))}}));
   }
-  std::vector<Field> fields = fields_of(fibril, scope, now_ns);
+  std::vector<Field> fields = fields_of(fibril, scope, now_ns, recalled_from);
   fields.push_back({"frames", Datum::of_items(std::move(frames))});
   return record(type, std::move(fields));
 }

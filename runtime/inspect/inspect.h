@@ -39,7 +39,7 @@ std::string sentence_of(const FibrilRecord& fibril);   // "work#1f2e (file:12) w
 
 // Records of the type, whose fields are found by their names.
 data::Datum describe_fibril(const types::Type* type, const FibrilRecord& fibril, const Scope& scope, std::uint64_t now_ns);
-data::Datum describe_in_depth(const types::Type* type, const FibrilRecord& fibril, const Scope& scope, std::uint64_t now_ns);
+data::Datum describe_in_depth(const types::Type* type, const FibrilRecord& fibril, const Scope& scope, std::uint64_t now_ns, const std::string& recalled_from);
 data::Datum describe_nodes(const types::Type* type, const Scope& scope, std::string_view label);   // a list of them; no label: all
 data::Datum describe_sandbox(const types::Type* type, const Sandbox& sandbox, std::uint64_t fibrils);
 

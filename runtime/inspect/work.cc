@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <map>
 
+#include "kernel/vm/look.h"
 #include "runtime/fibrils/wait_name.h"
 #include "runtime/inspect/fibril_walk.h"
 #include "runtime/inspect/row_values.h"
@@ -47,6 +48,10 @@ struct FunctionTally {
   }
 };
 
+bool awaits_remote_call(const FibrilRecord& fibril) {
+  return fibril.state == FibrilState::calling && !fibril.is_detached && vm::operation_of(*fibril.vm) == "remote.next";
+}
+
 class ProcessorTally {
  public:
   void add(const FibrilRecord& fibril, const Offloader* offloader, bool is_asker) {
@@ -57,7 +62,7 @@ class ProcessorTally {
     row.time_ns += time_ns_of(fibril);
     const bool is_away = offloader && Offloader::is_away(fibril);
     const std::string_view wait = is_asker ? "" : wait_name_of(fibril);
-    row.away += is_away;
+    row.away += is_away || (fibril.extra_ && fibril.extra_->resident) || awaits_remote_call(fibril);
     ++(!wait.empty() ? row.waiting : is_away || is_asker || is_running_here(fibril) ? row.running : row.ready);
     tally.waits.add(wait);
     if (offloader) tally.stays.add(offloader->why_stays(fibril));

@@ -68,6 +68,7 @@ std::vector<std::string> node_row(const Nodes& nodes, const AgentInfo& node) {
   const Activity::Lanes& lanes = lanes_of(nodes, node);
   const std::optional<MachineFacts>& facts = node.figures.facts;
   const std::string state = node.state_text();
+  const auto calls = nodes.calls.find(node.status.name);
   const auto rate_text = [&](const std::deque<Stretch>& lane) {
     const std::uint64_t rate = rate_of(lane, nodes.now_ns);
     return rate == 0 ? "" : count_text(rate);
@@ -76,6 +77,7 @@ std::vector<std::string> node_row(const Nodes& nodes, const AgentInfo& node) {
           state.substr(0, state.find(':')),
           count_text(node.load.cores),
           is_here ? "" : count_text(node.load.turns),
+          calls == nodes.calls.end() || calls->second == 0 ? "" : count_text(calls->second),
           rate_text(lanes.turns),
           rate_text(lanes.splits),
           core_share(nodes, node).transform(percent_text).value_or(""),
@@ -115,6 +117,7 @@ Table node_table(const Nodes& nodes) {
                {"state"},
                {"cores", true, 1},
                {"running", true},
+               {"calls", true},
                {"turns/s", true, 4},
                {"splits/s", true, 3},
                {"core share", true},

@@ -12,6 +12,7 @@ struct Nodes {
   std::vector<AgentInfo> all;  // This machine comes first.
   Activity::ByNode activity;
   std::uint64_t now_ns = 0;
+  std::map<std::string, unsigned> calls{};  // This counts the residents and the calls with `on:` of each node.
 };
 
 Table node_table(const Nodes& nodes);

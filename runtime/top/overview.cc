@@ -6,6 +6,7 @@
 #include <algorithm>
 
 #include "kernel/data/plot_svg.h"
+#include "runtime/constellation/remote_calls.h"
 #include "runtime/drivers/sources/stream_source.h"
 #include "runtime/inspect/machines.h"
 #include "runtime/node/node.h"
@@ -21,7 +22,11 @@ namespace {
 constexpr std::size_t notes_max = 4;
 constexpr std::uint64_t noted_flow_bytes_min = 10'000'000, noted_time_ns_min = 100'000'000;
 
-Nodes nodes_of(Node& node) { return {nodes_with_facts(node), node.scheduler().activity()->recent(), monotonic_ns()}; }
+Nodes nodes_of(Node& node) {
+  Nodes nodes{nodes_with_facts(node), node.scheduler().activity()->recent(), monotonic_ns()};
+  if (RemoteCalls* const calls = node.remote_calls()) nodes.calls = calls->open_calls();
+  return nodes;
+}
 
 void add_work(const std::vector<WorkRow>& work, Page& page) {
   Table table{{{"function"},

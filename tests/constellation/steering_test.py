@@ -18,6 +18,11 @@ for node in ["a", "big", "a", "here"]:
                                    'here ["here"]')
         self.assertRegex(done.complaint, r"hot#\w+ migrates to big")
 
+    def test_inspecting_names_the_node(self):
+        self.assert_steered("""
+c = sys.spawn(spin, [])
+print(sys.migrate(c, "a"), sys.inspect(c).node)""", "a a")
+
     def test_a_waiting_fibril_is_only_marked(self):
         done = self.assert_steered("""
 c = spawn counter()
