@@ -7,22 +7,13 @@
 #include "kernel/vm/ops.h"
 #include "kernel/words/flows/mapper.h"
 #include "kernel/words/saving/folder_keys.h"
-#include "kernel/words/saving/row_encoder.h"
 #include "kernel/words/saving/row_fields.h"
+#include "kernel/words/saving/saver.h"
 #include "kernel/words/streams/bytes_result.h"
 #include "kernel/words/streams/record_stream.h"
 
 namespace m31::words {
 namespace {
-
-struct Saver final : NativeObject {
-  Saver(std::string name, bool is_in_mapper, RowEncoder encoder)
-      : name(std::move(name)), is_in_mapper(is_in_mapper), encoder(std::move(encoder)) {}
-
-  const std::string name;  // Messages begin with it.
-  const bool is_in_mapper;
-  RowEncoder encoder;
-};
 
 // The fields of rows._Saving.
 enum SavingField : std::uint8_t { function_field, path_field, format_field, spreadsheet_field, keys_field };

@@ -118,6 +118,7 @@ class Channel {
   bool is_counted() const { return is_counted_; }
   // Holds `adopted` until nobody holds an end of this kind any more. At most one for each channel.
   void keep_while_held(bool sender, vm::HostObject* adopted);
+  const vm::HostObject* kept_for(bool sender) const { return kept_for_senders_ == sender ? kept_ : nullptr; }
   void let_go(bool sender);            // on the home: nobody does
 
   // ---- steps, on the home

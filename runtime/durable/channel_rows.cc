@@ -7,6 +7,7 @@
 #include "kernel/vm/saved_state.h"
 #include "runtime/channels/channel.h"
 #include "runtime/channels/message_copy.h"
+#include "runtime/fibrils/resident.h"
 
 namespace m31::runtime {
 namespace {
@@ -16,9 +17,10 @@ struct ChannelFacts {
   bool carries_references = false, was_ended = false, has_senders = false, has_closed_sender = false;
   bool is_excused = false, is_failed = false, is_counted = false;
   std::uint64_t sandbox = 0;
+  std::uint64_t resident_of_senders = 0, resident_of_receivers = 0;  // It is kept while those ends are held.
   auto fields() {
     return std::tie(capacity, carries_references, was_ended, has_senders, has_closed_sender, is_excused, is_failed,
-                    is_counted, sandbox);
+                    is_counted, sandbox, resident_of_senders, resident_of_receivers);
   }
 };
 
@@ -37,10 +39,15 @@ ChannelFacts facts_in(std::string_view row) {
   return facts;
 }
 
+std::uint64_t kept_resident(const Channel& channel, bool sender) {
+  const auto* const lifetime = dynamic_cast<const ProgramLifetime*>(channel.kept_for(sender));
+  return lifetime && dynamic_cast<Resident*>(&lifetime->program()) ? lifetime->identity() : 0;
+}
+
 std::string row_of_channel(Channel& channel, StateWriter& writer) {
   ChannelRow row{{channel.capacity(), channel.carries_references(), channel.was_ended(), channel.count_of(true) > 0,
                   channel.has_closed_sender(), channel.is_excused.load(), channel.is_failed(), channel.is_counted(),
-                  writer.refer_to(channel.sandbox())}};
+                  writer.refer_to(channel.sandbox()), kept_resident(channel, true), kept_resident(channel, false)}};
   std::vector<vm::Slot> references;
   channel.each_queued([&](std::uint64_t value, bool is_reference) {
     if (!is_reference) return codec::write(value, row.scalars);
@@ -101,6 +108,8 @@ void ChannelRows::make_all(const Rows& rows, StateReader& reader) {
     known_.insert(&channel);
     channel.is_excused = facts.is_excused;
     if (facts.has_closed_sender) channel.note_closed_sender();
+    if (auto* const lifetime = reader.lifetime_of_resident(facts.resident_of_senders | facts.resident_of_receivers))
+      channel.keep_while_held(facts.resident_of_senders != 0, words::retained(*lifetime).release());
     if (Sandbox* const sandbox = reader.sandbox(facts.sandbox)) {
       if (facts.is_counted) sandbox->charge(Resource::channels, 1);
       channel.charge_to(*sandbox, facts.is_counted);

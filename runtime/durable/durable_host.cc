@@ -1,6 +1,7 @@
 #include "runtime/durable/durable_host.h"
 
 #include "runtime/channels/closed_end.h"
+#include "runtime/fibrils/host_saving.h"
 #include "runtime/scheduler/processor.h"
 
 namespace m31::runtime {
@@ -132,7 +133,11 @@ vm::HostStatus DurableHost::operation(vm::HostCall& call, std::string_view name)
     return call.raise(ErrorKind::io_error,
                       "the session has moved, and the files and programs that this code means are on the machine "
                       "where it was started: name a node with `on:`, or run it again in a new cell");
-  const OperationKind kind = kind_of_operation(name, call);
+  OperationKind kind = kind_of_operation(name, call);
+  if (is_save(name) && call.args[save_step] != check_target && tracked.rests_before_save && !has_writes(fibril)) {
+    kind = OperationKind::repeatable;
+    tracked.rests_before_save = call.args[save_step] == add_part;
+  }
   if (kind >= OperationKind::idempotent && !is_transacting(fibril)) return after_checkpoint(call, name, kind);
   if (kind == OperationKind::internal && !may_interact(fibril)) return vm::HostStatus::blocked;
   prepare(call, name, kind);
@@ -149,6 +154,7 @@ void DurableHost::prepare(const vm::HostCall& call, std::string_view name, Opera
     const bool has_sandbox = call.arg_count > 0 && call.types[0]->kind == types::TypeKind::sandbox;
     if (has_sandbox) checkpoints_.sandboxes().changed(static_cast<Sandbox*>(vm::as<vm::Handle>(call.args[0])->object));
     if (name.starts_with("net.")) checkpoints_.sandboxes().changed(fibril.sandbox);
+    for (std::uint32_t end = 1; name == "sh.keep" && end < call.arg_count; ++end) use_end(call.args[end]);
   } else if (kind == OperationKind::opens_stream ||
              (kind == OperationKind::download && vm::used_bytes(call.fibril) < cheap_state_bytes)) {
     if (tracker.has_interacted(fibril)) tracker.try_to_save(fibril);
@@ -168,6 +174,7 @@ vm::HostStatus DurableHost::after_checkpoint(vm::HostCall& call, std::string_vie
     return vm::HostStatus::blocked;
   }
   tracked.step = Step::made;
+  tracked.rests_before_save = is_save(name) && call.args[save_step] == check_target;
   const vm::HostStatus status = with_children(fibril, [&] { return host_.operation(call, name); });
   if (tracked.awaits == FibrilStanding::Awaits::hook) {
     tracked.step = Step::none;  // The hook has taken the place of the call, and is saved like any other fibril.

@@ -2,6 +2,7 @@
 
 #include "kernel/data/codec.h"
 #include "runtime/drivers/store/write_buffer.h"
+#include "runtime/fibrils/resident.h"
 #include "runtime/fibrils/spawn_options.h"
 #include "runtime/offload/turn_state.h"
 #include "runtime/scheduler/processor.h"
@@ -26,7 +27,7 @@ struct FibrilRow {
   FibrilStanding standing;
   std::string function;
   std::uint32_t generation = 0, spawned = 0, first_write_line = 0;
-  std::uint64_t parent = 0, in = 0, out = 0, sandbox = 0, leave = 0, since_ticks = 0;
+  std::uint64_t parent = 0, in = 0, out = 0, sandbox = 0, leave = 0, resident = 0, since_ticks = 0;
   bool is_root = false, is_unwatched = false, is_hidden = false, is_paused = false, has_failed = false;
   bool has_watched = false, is_calling = false;
   std::optional<std::uint64_t> wakes_ticks, deadline_ticks, limit_ticks;
@@ -38,9 +39,9 @@ struct FibrilRow {
   auto fields() {
     Steering& wishes = options.wishes;
     return std::tie(standing, function, generation, spawned, first_write_line, parent, in, out, sandbox, leave,
-                    since_ticks, is_root, is_unwatched, is_hidden, is_paused, has_failed, has_watched, is_calling,
-                    wakes_ticks, deadline_ticks, limit_ticks, limit_message, writes, options.name, wishes.anchor,
-                    wishes.on, wishes.memory_bytes, wishes.near, answers, lost, state);
+                    resident, since_ticks, is_root, is_unwatched, is_hidden, is_paused, has_failed, has_watched,
+                    is_calling, wakes_ticks, deadline_ticks, limit_ticks, limit_message, writes, options.name,
+                    wishes.anchor, wishes.on, wishes.memory_bytes, wishes.near, answers, lost, state);
   }
 };
 
@@ -55,6 +56,7 @@ void save_extra(const FibrilRecord& fibril, std::uint64_t offset_ns, FibrilRow& 
   row.has_watched = extra.has_watched;
   row.first_write_line = extra.first_write_line;
   if (extra.leave) row.leave = extra.leave->identity();
+  if (extra.resident) row.resident = extra.resident->identity();
   if (has_writes(fibril) && row.lost.empty()) row.writes = extra.writes->encode();
   if (fibril.state == FibrilState::sleeping) row.wakes_ticks = extra.timer.deadline_ns + offset_ns;
   if (extra.call_limit) {
@@ -74,6 +76,8 @@ void restore_extra(FibrilRow& row, FibrilRecord& fibril, StateReader& reader) {
   if (row.has_watched) fibril.extra().has_watched = true;
   if (row.first_write_line) fibril.extra().first_write_line = row.first_write_line;
   if (row.leave) fibril.extra().leave = reader.sandbox(row.leave);
+  if (Resident* const resident = reader.resident(row.resident))
+    fibril.extra().resident = resident->stop_with_last_owner();
   if (row.limit_ticks)
     fibril.extra().call_limit =
         std::make_unique<CallLimit>(local_deadline(*row.limit_ticks, session), row.limit_message);
@@ -131,7 +135,6 @@ SavingResult save_state_of(FibrilRecord& fibril, StateWriter& writer) {
     if (extra->trace || extra->profile || !extra->followed.empty() || fibril.is_recorded || extra->span_reading)
       return std::unexpected("a trace, a profile or spans");
     if (extra->transaction) return std::unexpected("an unfinished transaction");
-    if (extra->resident) return std::unexpected("a resident");
     if (extra->pending_message) return std::unexpected("a large message that it had not read");
   }
   return writer.write(*fibril.vm);

@@ -65,6 +65,7 @@ void FibrilTracker::keep_row(FibrilRecord& fibril, SavingResult state) {
   rows_[{RowKind::fibril, fibril.id}] =
       row_of_fibril(fibril, {tracked.awaits, has_begun_call, tracked.machine}, std::move(state), writer_);
   tracked.row = row;
+  tracked.rests_before_save = false;
   tracked.saved_slices = fibril.slices - (fibril.state == FibrilState::running);
   interacted_.erase(&fibril);
   if (row == TrackedRow::exact)
@@ -77,6 +78,7 @@ bool FibrilTracker::try_to_save(FibrilRecord& fibril) {
   Tracked& tracked = of(fibril);
   if ((fibril.is_root && !saves_root_) || tracked.step == CallStep::made || awaits_quick_answer(fibril, tracked))
     return false;
+  if (tracked.rests_before_save && !has_interacted(fibril)) return false;
   const std::uint64_t began_ns = monotonic_ns();
   if (began_ns < tracked.next_attempt_ns) return false;
   SavingResult state = save_state_of(fibril, writer_);

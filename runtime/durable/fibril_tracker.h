@@ -21,6 +21,9 @@ class FibrilTracker {
     CallStep step = CallStep::none;
     bool is_idempotent = false;  // This describes that call.
     bool awaits_others = false;  // Its call acts on other fibrils, and should end before it is saved.
+    // Its row is from the beginning of a `host.save` that is under way, and covers all of its parts. It is kept unless
+    // the fibril interacts, because a flow that is split cannot be saved.
+    bool rests_before_save = false;
     std::uint64_t machine = 0;
     enum class Row : std::uint8_t { none, exact, inexact, lost } row = Row::none;
     std::uint32_t saved_slices = 0;

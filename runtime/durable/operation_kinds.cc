@@ -4,6 +4,7 @@
 #include <array>
 
 #include "kernel/vm/heap.h"
+#include "runtime/fibrils/host_saving.h"
 
 namespace m31::runtime {
 namespace {
@@ -53,7 +54,9 @@ constexpr auto known_operations = [] {
       {"remote.start", at_most_once},
       {"remote.startFunction", at_most_once},
       {"remote.startResident", at_most_once},
+      {"resident.offerError", internal},
       {"sh.flow", at_most_once},
+      {"sh.keep", internal},
       {"sh.run", at_most_once},
       {"sh.runFor", at_most_once},
       {"sh.runWith", at_most_once},
@@ -87,13 +90,14 @@ OperationKind kind_of_operation(std::string_view name, const vm::HostCall& call)
   // The checkpoint before the first part stays the fibril's last one, because it holds the unfinished file from then
   // on.
   if (name == "host.writePart" && vm::list_count(call.args[2]) == 0) return OperationKind::at_most_once;
-  if ((name == "host.save" || name == "stored.save") && call.args[4] == 0) return OperationKind::at_most_once;
+  if (is_save(name) && vm::list_count(call.args[saved_job]) == 0) return OperationKind::at_most_once;
   if (!name.starts_with("http.send")) return OperationKind::repeatable;
   const std::string_view method = vm::text_of(vm::field_slot(call.args[1], 0));
   return method == "GET" || method == "HEAD" ? OperationKind::download : OperationKind::at_most_once;
 }
 
 bool uses_own_machine(std::string_view name) {
+  if (name == "sh.keep") return false;
   return (name.starts_with("host.") && name != "host.zone") || name.starts_with("sh.") || name.starts_with("copy.");
 }
 

@@ -2,11 +2,13 @@
 
 #include "kernel/data/codec.h"
 #include "kernel/vm/saved_state.h"
+#include "kernel/words/saving/saver.h"
 #include "runtime/channels/closed_end.h"
 #include "runtime/drivers/hidden_variables.h"
-#include "runtime/drivers/sh/program_handle.h"
 #include "runtime/drivers/store/record_flow.h"
 #include "runtime/durable/rows.h"
+#include "runtime/fibrils/resident.h"
+#include "runtime/node/node.h"
 #include "runtime/offload/turn_state.h"
 #include "runtime/scheduler/processor.h"
 #include "runtime/scheduler/session_state.h"
@@ -88,6 +90,11 @@ std::optional<SavedHandle> StateWriter::write_handle(vm::HostObject& object, boo
     return SavedHandle{HandleKind::error, 0, encode_lost_error(origin->error())};
   if (const auto* const records = dynamic_cast<RecordFlow*>(&object))
     return SavedHandle{HandleKind::records, 0, HostStreams::save_records(*records)};
+  if (auto* const resident = dynamic_cast<Resident*>(&object))
+    return SavedHandle{HandleKind::resident, resident->identity(), resident->node()};
+  if (auto node = node_of_resident_call(object)) return SavedHandle{HandleKind::resident_call, 0, std::move(*node)};
+  if (const auto* const saver = dynamic_cast<words::Saver*>(&object))
+    return SavedHandle{HandleKind::saver, 0, saver->encode()};
   auto stream = words::save_stream(object, streams_);
   if (!stream) return std::nullopt;
   is_exact = is_exact && stream->is_exact;
@@ -153,6 +160,29 @@ Sandbox* StateReader::sandbox(std::uint64_t id) {
   return id == 0 ? nullptr : sandboxes_[id].get();
 }
 
+Resident* StateReader::resident(std::uint64_t id) {
+  RemoteCalls* const calls = session_.node->remote_calls();
+  if (id == 0 || !calls) return nullptr;
+  if (!residents_.contains(id)) residents_[id].reset(new Resident(*calls, id));
+  return static_cast<Resident*>(residents_[id].get());
+}
+
+vm::HostObject* StateReader::lifetime_of_resident(std::uint64_t id) {
+  if (!lifetimes_[id] && resident(id)) lifetimes_[id].reset(new ProgramLifetime(*resident(id)));
+  return lifetimes_[id].get();
+}
+
+words::Counted<vm::HostObject> StateReader::read_resident(const SavedHandle& handle) {
+  RemoteCalls* const calls = session_.node->remote_calls();
+  if (!calls) return nullptr;
+  if (handle.kind == HandleKind::resident_call)
+    return words::Counted<vm::HostObject>(make_lost_resident_call(*calls, handle.bytes));
+  Resident* const restored = resident(handle.id);
+  if (!restored) return nullptr;
+  restored->follow(0, handle.bytes);
+  return words::retained(*restored);
+}
+
 void StateReader::release() {
   for (const auto& [id, held] : std::exchange(channels_, {})) {
     held->sender_end.drop();
@@ -160,6 +190,8 @@ void StateReader::release() {
   }
   sandboxes_.clear();
   secrets_.clear();
+  lifetimes_.clear();
+  residents_.clear();
 }
 
 words::Counted<vm::HostObject> StateReader::read_secret(const SavedHandle& handle) {
@@ -205,6 +237,11 @@ words::Counted<vm::HostObject> StateReader::read_handle(const SavedHandle& handl
       return words::restore_stream(handle.bytes, streams_);
     case HandleKind::secret:
       return read_secret(handle);
+    case HandleKind::resident:
+    case HandleKind::resident_call:
+      return read_resident(handle);
+    case HandleKind::saver:
+      return words::Saver::decode(handle.bytes);
     case HandleKind::records:
       break;
   }

@@ -15,10 +15,24 @@
 namespace m31::runtime {
 
 class Channel;
+class Resident;
 struct Cell;
 
 struct SavedHandle {
-  enum class Kind : std::uint8_t { sender, receiver, closed, sandbox, error, stream, records, secret, last = secret };
+  enum class Kind : std::uint8_t {
+    sender,
+    receiver,
+    closed,
+    sandbox,
+    error,
+    stream,
+    records,
+    secret,
+    resident,
+    resident_call,
+    saver,
+    last = saver
+  };
   Kind kind{};
   std::uint64_t id = 0;
   std::string bytes;
@@ -86,11 +100,15 @@ class StateReader {
   // An older row may name one that has gone since. That is replaced by one that has ended. Both return null for 0.
   Channel* channel(std::uint64_t id);
   Sandbox* sandbox(std::uint64_t id);
+  // Both return null for 0, and in a session without agents.
+  Resident* resident(std::uint64_t id);
+  vm::HostObject* lifetime_of_resident(std::uint64_t id);
   void release();
 
  private:
   words::Counted<vm::HostObject> read_handle(const SavedHandle& handle, const Channel* on);
   words::Counted<vm::HostObject> read_secret(const SavedHandle& handle);
+  words::Counted<vm::HostObject> read_resident(const SavedHandle& handle);
   words::Counted<vm::HostObject> read_error(std::string_view bytes, const Channel* on);
 
   SessionState& session_;
@@ -98,6 +116,7 @@ class StateReader {
   std::map<std::uint64_t, Channel*> channels_;
   std::unordered_map<std::uint64_t, words::Counted<Sandbox>> sandboxes_;
   std::map<std::pair<std::uint64_t, std::string>, words::Counted<vm::HostObject>> secrets_;
+  std::map<std::uint64_t, words::Counted<vm::HostObject>> residents_, lifetimes_;
 };
 
 }  // namespace m31::runtime

@@ -18,12 +18,17 @@ namespace {
 
 class RemoteCallHandle final : public ProgramHandle {
  public:
-  RemoteCallHandle(RemoteCalls& calls, RemoteCalls::CallId id, const std::string& node)
-      : calls_(calls), id_(id), node_(node), prefix_("on " + node + ": ") {}
+  static constexpr RemoteCalls::CallId lost = 0;
+
+  RemoteCallHandle(RemoteCalls& calls, RemoteCalls::CallId id, const std::string& node, CallKind kind)
+      : calls_(calls), id_(id), node_(node), prefix_("on " + node + ": "), kind_(kind) {
+    if (id == lost)
+      end_ = std::unexpected(Failure{ErrorKind::unknown, "the resident was lost when the session was restarted"});
+  }
   void retain() override { count_.fetch_add(1, std::memory_order_relaxed); }
   void drop() override {
     if (count_.fetch_sub(1, std::memory_order_acq_rel) != 1) return;
-    calls_.end(id_);
+    if (id_ != lost) calls_.end(id_);
     delete this;
   }
   std::uint64_t identity() const override { return id_; }
@@ -48,6 +53,9 @@ class RemoteCallHandle final : public ProgramHandle {
 
   void stop(int signal) override { calls_.stop(id_, signal); }
   void run_as(Resident& resident) const { resident.follow(id_, node_); }
+  std::optional<std::string> node_of_resident() const {
+    return kind_ == CallKind::resident ? std::optional(node_) : std::nullopt;
+  }
 
  private:
   ~RemoteCallHandle() = default;
@@ -93,6 +101,7 @@ class RemoteCallHandle final : public ProgramHandle {
   RemoteCalls& calls_;
   const RemoteCalls::CallId id_;
   const std::string node_, prefix_;
+  const CallKind kind_;
   std::optional<RemoteCalls::Batch> end_;  // the answer from now on
 };
 
@@ -126,7 +135,7 @@ vm::HostStatus start_remote_call(vm::HostCall& call, CallKind kind) {
   const bool has_input = call.arg_count > 3 && call.args[3] != 0;
   const auto id = calls.start(name, {fibril.part->session->id(), std::move(*state),
                                      std::chrono::nanoseconds(call.args[2]), has_input, kind, fibril.cell});
-  *call.result = vm::make_handle(vm::heap_of(call.fibril), new RemoteCallHandle(calls, id, name));
+  *call.result = vm::make_handle(vm::heap_of(call.fibril), new RemoteCallHandle(calls, id, name, kind));
   return vm::HostStatus::done;
 }
 
@@ -145,6 +154,15 @@ std::expected<std::string, Failure> frame_to_resident(const vm::HostCall& call) 
 }
 
 }  // namespace
+
+std::optional<std::string> node_of_resident_call(const vm::HostObject& handle) {
+  const auto* const call = dynamic_cast<const RemoteCallHandle*>(&handle);
+  return call ? call->node_of_resident() : std::nullopt;
+}
+
+vm::HostObject* make_lost_resident_call(RemoteCalls& calls, const std::string& node) {
+  return new RemoteCallHandle(calls, RemoteCallHandle::lost, node, CallKind::resident);
+}
 
 vm::HostStatus FibrilHost::remote(vm::HostCall& call, std::string_view name) {
   FibrilRecord& fibril = record_of(call.fibril);

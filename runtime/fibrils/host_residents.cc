@@ -1,6 +1,7 @@
 // The operations of the fibrils that carry a resident's messages, in the shell and in the resident's process. Its calls
 // are those of host_remote.cc.
 #include "runtime/channels/message_copy.h"
+#include "runtime/concurrency/random.h"
 #include "runtime/fibrils/host_steering.h"
 #include "runtime/fibrils/resident.h"
 #include "runtime/fibrils/resident_inbox.h"
@@ -19,11 +20,7 @@ vm::HostStatus return_handle(vm::HostCall& call, vm::HostObject* adopted) {
 
 vm::HostStatus stand_for_resident(vm::HostCall& call) {
   auto* const resident = static_cast<Resident*>(vm::as<vm::Handle>(call.args[0])->object);
-  resident->retain();
-  record_of(call.fibril).extra().resident = {resident, [](Resident* owned) {
-                                               owned->stop(SIGTERM);
-                                               owned->drop();
-                                             }};
+  record_of(call.fibril).extra().resident = resident->stop_with_last_owner();
   *call.result = 0;
   return vm::HostStatus::done;
 }
@@ -55,7 +52,7 @@ vm::HostStatus resident_operation(Processor& here, vm::HostCall& call, std::stri
     return return_handle(call, &fibril.out->sender_end);
   }
   if (RemoteCalls* const calls = node_of(fibril).remote_calls(); calls && operation == "resident.make")
-    return return_handle(call, new Resident(*calls));
+    return return_handle(call, new Resident(*calls, random_word() | 1));
   if (ResidentInbox* const inbox = fibril.part->session->inbox; inbox && operation == "resident.receive") {
     inbox->take(here.open_call(fibril, FibrilState::calling));
     return vm::HostStatus::blocked;

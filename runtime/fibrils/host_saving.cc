@@ -1,4 +1,6 @@
 // `host.save`, `fs.save` and `parquet`, as a running fibril sees them.
+#include "runtime/fibrils/host_saving.h"
+
 #include "kernel/words/streams/record_stream.h"
 #include "runtime/drivers/parquet/parquet_source.h"
 #include "runtime/drivers/saving/save_job.h"
@@ -11,9 +13,6 @@
 
 namespace m31::runtime {
 namespace {
-
-enum SaveArgument : std::uint8_t { saved_files, saved_path, saved_part, saved_job, save_step };
-enum SaveStep : std::uint8_t { check_target, add_part, add_last_part };
 
 // Resumes the caller with a list that holds the job, or with an empty one if `job` is null.
 void resume_saver(PendingCall& pending, const Reply& reply, SaveJob* job) {

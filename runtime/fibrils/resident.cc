@@ -6,6 +6,14 @@ void Resident::drop() {
   if (count_.fetch_sub(1, std::memory_order_acq_rel) == 1) delete this;
 }
 
+std::shared_ptr<Resident> Resident::stop_with_last_owner() {
+  retain();
+  return {this, [](Resident* owned) {
+            owned->stop(SIGTERM);
+            owned->drop();
+          }};
+}
+
 void Resident::follow(RemoteCalls::CallId call, std::string node) {
   const std::lock_guard lock(mutex_);
   call_ = call;

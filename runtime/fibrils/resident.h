@@ -15,12 +15,14 @@ namespace m31::runtime {
 
 class Resident final : public ProgramHandle {
  public:
-  explicit Resident(RemoteCalls& calls) : calls_(calls) {}
+  // `id` names it in the checkpoints of a durable session.
+  Resident(RemoteCalls& calls, std::uint64_t id) : calls_(calls), id_(id) {}
   void retain() override { count_.fetch_add(1, std::memory_order_relaxed); }
   void drop() override;
-  std::uint64_t identity() const override { return 0; }
+  std::uint64_t identity() const override { return id_; }
   std::uint8_t role() const override { return static_cast<std::uint8_t>(vm::HandleRole::stream); }  // It stays here.
 
+  std::shared_ptr<Resident> stop_with_last_owner();
   void follow(RemoteCalls::CallId call, std::string node);
   void stop(int signal) override;
   void set_paused(bool is_paused);
@@ -31,10 +33,15 @@ class Resident final : public ProgramHandle {
 
   std::atomic<std::size_t> count_{1};
   RemoteCalls& calls_;
+  const std::uint64_t id_;
   std::mutex mutex_;  // It guards the rest.
   RemoteCalls::CallId call_ = 0;
   std::string node_;
   bool is_stopped_ = false;
 };
+
+// A durable session saves the call of a resident as its node, and restores it as a call that was lost.
+std::optional<std::string> node_of_resident_call(const vm::HostObject& handle);
+vm::HostObject* make_lost_resident_call(RemoteCalls& calls, const std::string& node);
 
 }  // namespace m31::runtime

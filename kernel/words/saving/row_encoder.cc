@@ -42,12 +42,34 @@ bool has_items(const types::Type* row) {
   return row->kind == types::TypeKind::tuple || row->kind == types::TypeKind::list;
 }
 
+struct EncoderState {
+  bool is_for_spreadsheet = false, has_narrow_rows = false;
+  RowKeys keys;
+  SavedPart part;
+  auto fields() { return std::tie(is_for_spreadsheet, has_narrow_rows, keys, part); }
+};
+
 }  // namespace
 
 RowEncoder::RowEncoder(SaveFormat format, bool is_for_spreadsheet, RowKeys keys)
     : is_for_spreadsheet_(is_for_spreadsheet),
       keys_(std::move(keys)),
       part_{.format = format, .has_keys = !keys_.empty()} {}
+
+void RowEncoder::write_to(std::string& bytes) const {
+  EncoderState state{is_for_spreadsheet_, has_narrow_rows_, keys_, part_};
+  for (const auto& [folder, text] : texts_) state.part.sections.push_back({folder, text});
+  codec::write(state, bytes);
+}
+
+std::optional<RowEncoder> RowEncoder::decode(std::string_view bytes) {
+  auto state = codec::decode<EncoderState>(bytes);
+  if (!state) return std::nullopt;
+  RowEncoder encoder(state->part.format, state->is_for_spreadsheet, std::move(state->keys));
+  encoder.add(state->part);
+  encoder.has_narrow_rows_ = state->has_narrow_rows;
+  return encoder;
+}
 
 bool RowEncoder::is_full() const { return size_bytes_ >= (keys_.empty() ? saved_part_bytes : keyed_part_bytes); }
 

@@ -7,6 +7,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <map>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <unordered_map>
@@ -20,6 +21,8 @@ namespace m31::words {
 class RowEncoder {
  public:
   RowEncoder(SaveFormat format, bool is_for_spreadsheet, RowKeys keys);
+  void write_to(std::string& bytes) const;
+  static std::optional<RowEncoder> decode(std::string_view bytes);
 
   void add(vm::Held declared, vm::Held key);
   void add(const SavedPart& part);  // A mapper has encoded it.

@@ -4,6 +4,7 @@
 #include <cstddef>
 #include <string>
 #include <string_view>
+#include <tuple>
 #include <vector>
 
 #include "kernel/vm/held.h"
@@ -16,6 +17,8 @@ class RowKeys {
   // `key` is the type that the function of `by:` returns, and `names` are the fields that it reads. If that type is
   // None, there is no function, and the keys are the columns with these names.
   RowKeys(std::vector<std::string> names, const types::Type* key);
+  RowKeys() = default;
+  auto fields() { return std::tie(names_, is_computed_, has_parts_); }
 
   bool empty() const { return names_.empty(); }
   bool has(std::string_view column) const;
@@ -26,7 +29,7 @@ class RowKeys {
   void find_values(vm::Held row, vm::Held key);
 
   std::vector<std::string> names_;
-  bool is_computed_, has_parts_ = false;
+  bool is_computed_ = false, has_parts_ = false;
   std::vector<vm::Held> values_;
   std::string folder_;
 };

@@ -29,6 +29,7 @@ class ProgramLifetime final : public vm::HostObject {
   }
   std::uint64_t identity() const override { return program_.identity(); }
   std::uint8_t role() const override { return program_.role(); }
+  ProgramHandle& program() const { return program_; }
 
  private:
   ~ProgramLifetime() = default;

@@ -1,0 +1,14 @@
+// The arguments of the host operations behind `host.save` and `fs.save`.
+#pragma once
+
+#include <cstdint>
+#include <string_view>
+
+namespace m31::runtime {
+
+enum SaveArgument : std::uint8_t { saved_files, saved_path, saved_part, saved_job, save_step };
+enum SaveStep : std::uint8_t { check_target, add_part, add_last_part };
+
+constexpr bool is_save(std::string_view operation) { return operation == "host.save" || operation == "stored.save"; }
+
+}  // namespace m31::runtime
