@@ -75,6 +75,7 @@ class StatusWriter {
       if (blocks.waiting + blocks.unreadable > 0 && std::ranges::count(main_.seats, name, &Seat::name) == 0)
         add_row(name, "-", "silent", nullptr);
     add_overall_problem();
+    add_problem_of_room();
     add_problems_of_folders();
     add_problems_of_blocks(blocks, status_.problems);
     std::ranges::sort(rows_);
@@ -117,7 +118,10 @@ class StatusWriter {
                                                          : "ready";
     add_row(seat.name, main_.leads && seat.id == main_.id ? "leader" : seat.votes ? "voter" : "learner", state, report);
     voters_ += seat.votes;
-    if (seat.votes && std::string_view(state) != "ready") missing_.push_back(printable(seat.name));
+    if (seat.votes && std::string_view(state) != "ready")
+      missing_.push_back(printable(seat.name));
+    else if (seat.votes && report->is_nearly_full)
+      full_.push_back(printable(seat.name));
     if (!report && main_.leads)
       status_.problems.push_back(fmt::format(
           "{0} is silent: start its agent, or run `m31d remove {0}` if it is gone for good", printable(seat.name)));
@@ -157,6 +161,16 @@ class StatusWriter {
               : printable(advice)));
   }
 
+  void add_problem_of_room() {
+    if (full_.empty()) return;
+    std::ranges::sort(full_);
+    status_.problems.push_back(fmt::format(
+        "{}there is hardly any room left on {}: delete records or files, free space there, or start the agents with a "
+        "larger --disk",
+        2 * (full_.size() + missing_.size()) >= voters_ ? "the store is full and only takes deletes, because " : "",
+        fmt::join(full_, ", ")));
+  }
+
   void add_problems_of_folders() {
     for (const Survey::Answer& answer : survey_.answers) {
       const Report& own = answer.description.own;
@@ -178,7 +192,7 @@ class StatusWriter {
   const Report& main_;
   std::map<MemberId, const Report*> reports_;
   std::vector<std::vector<std::string>> rows_;
-  std::vector<std::string> missing_;
+  std::vector<std::string> missing_, full_;
   std::size_t voters_ = 0;
   StoreStatus status_;
 };

@@ -306,7 +306,24 @@ void Replica::bound_doubt(const OtherVoters& others) {
   bounded ? open() : stop(bounded.error());
 }
 
+// Writes to files without a name would be acknowledged and lost. A new folder might land on the wrong disk, so that is
+// left to the operator.
+void Replica::stop_for_vanished_state() {
+  std::string why =
+      "its data has vanished from " + options_.directory + "; put it back, or restart the agent to get a new copy";
+  if (std::ranges::count_if(state().applied.seats, &Seat::votes) == 1 && leads()) {
+    if (const auto rescued = folder_.rescue(*consensus_->environment()))
+      why += "; the records were saved as the backup " + *rescued;
+  }
+  stop({store::ErrorCode::io, why});
+  stopped_.has_vanished = true;
+}
+
 void Replica::check_self() {
+  if (!Folder::has_state(options_.directory)) {
+    if (reads_) stop_for_vanished_state();
+    if (!consensus_ && stopped_.has_vanished) return;
+  }
   const GenerationId generation = consensus_ ? consensus_->head().generation : state().applied.generation.id;
   if (const Report* const successor = find_successor(peers_, generation))
     return start_over("the store was restored or recovered at " + successor->name, true);

@@ -55,7 +55,7 @@ class Replica final : private Consensus::Events {
     store::Error why;
     StateSummary state;
     std::uint64_t retries_ns = 0;
-    bool is_in_apply = false;
+    bool is_in_apply = false, has_vanished = false;
   };
 
   void send(Raft::Message message) override;
@@ -76,6 +76,7 @@ class Replica final : private Consensus::Events {
   void measure_disk();
   void measure_disk_if_grown();
   void review();
+  void stop_for_vanished_state();
   void check_self();
   void check_stopped();
   void bound_doubt(const OtherVoters& others);

@@ -140,6 +140,17 @@ Result<void> Folder::discard() const {
   return renamed;
 }
 
+Result<std::string> Folder::rescue(store::lmdb::Environment& environment) const {
+  constexpr std::string_view extension = ".mdb";
+  std::string path = path_ + "-rescued-XXXXXX" + std::string(extension);
+  store::make_directory(fs::path(path).parent_path());
+  const Fd file(::mkostemps(path.data(), extension.size(), O_CLOEXEC));
+  if (file.is_open() && environment.copy_to(file.get()) == 0 && ::fsync(file.get()) == 0) return path;
+  auto error = file_error("write", path);
+  ::unlink(path.c_str());
+  return error;
+}
+
 Result<Copy> Folder::copy(store::lmdb::Environment& environment) const {
   const auto txn = environment.read();
   if (!txn) return std::unexpected(txn.error());

@@ -57,6 +57,8 @@ class Folder {
   store::Result<void> discard() const;
 
   store::Result<Copy> copy(store::lmdb::Environment& environment) const;
+  // Copies a state whose files have been deleted into a file beside the folder, and returns its path.
+  store::Result<std::string> rescue(store::lmdb::Environment& environment) const;
   enum class Arriving : std::uint8_t { snapshot, backup };
   // A piece at 0 begins the file. Each other piece must follow the one before it, or repeat it.
   store::Result<void> write_piece(Arriving file, std::uint64_t at, std::string_view bytes) const;
