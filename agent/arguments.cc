@@ -71,15 +71,16 @@ void add_options(CLI::App& app, Arguments& arguments) {
   app.add_flag_callback(
          "--no-dedicated", [&] { arguments.is_dedicated = false; }, "take any fibril again")
       ->excludes(dedicated);
-  app.add_option("--cores", arguments.cores, "number of cores to offer (default: all)")
+  app.add_option("--cores", arguments.cores, "number of cores to offer (default and 0: all); the setting is saved")
       ->type_name("N")
-      ->check(CLI::Range(1U, 4096U).description(""));
-  app.add_option("--memory", arguments.memory_bytes,
-                 "memory limit for each session and for the work of each shell, such as 8GB (default: half of the "
-                 "machine's memory)")
+      ->check(CLI::Range(0U, 4096U).description(""));
+  app.add_option(
+         "--memory", arguments.memory_bytes,
+         "memory limit for each session and for the work of each shell, such as 8GB (default and 0: half of the "
+         "machine's memory); the setting is saved")
       ->type_name("SIZE")
       ->transform(CLI::AsSizeValue(false).description(""))
-      ->check(CLI::PositiveNumber.description(""));
+      ->check(CLI::NonNegativeNumber.description(""));
   app.add_option("--data", arguments.data,
                  "directory for this agent's copy of the shared store (default: $XDG_DATA_HOME/m31/shared/NAME); the "
                  "setting is saved")
@@ -91,7 +92,7 @@ void add_options(CLI::App& app, Arguments& arguments) {
       ->type_name("SIZE")
       ->transform(CLI::AsSizeValue(false).description(""));
   app.add_option("--forget-after", arguments.forget_after_s,
-                 "discard the work of a shell that has not responded for this long (default: 30)")
+                 "discard the work of a shell that has not responded for this long (default: 30); the setting is saved")
       ->type_name("SECONDS")
       ->check(CLI::Range(3U, 86'400U).description(""));
 }

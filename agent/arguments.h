@@ -18,10 +18,11 @@ struct Arguments {
   std::string name, listen, advertise, invitation, only;
   std::optional<std::vector<std::string>> labels;
   std::optional<bool> is_dedicated;
-  unsigned local = 0, cores = 0;
+  unsigned local = 0;
+  std::optional<unsigned> cores;
   std::uint32_t seconds = 600;
   std::optional<std::uint32_t> forget_after_s;
-  std::size_t memory_bytes = 0;
+  std::optional<std::size_t> memory_bytes;
   bool stdio = false, login = false, allow_login = false, undo = false, force = false, read_only = false,
        untrusted = false;
 };

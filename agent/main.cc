@@ -36,8 +36,8 @@ AgentOptions share_of_machine(const Arguments& arguments, unsigned count) {
   return {.name = !arguments.name.empty() ? arguments.name
                   : arguments.local       ? "local"
                                           : machine_name(),
-          .cores = arguments.cores ? arguments.cores : std::max(1U, cores / count),
-          .memory_bytes_max = arguments.memory_bytes ? arguments.memory_bytes : memory_bytes / count,
+          .cores = arguments.cores.value_or(0) > 0 ? *arguments.cores : std::max(1U, cores / count),
+          .memory_bytes_max = arguments.memory_bytes.value_or(0) > 0 ? *arguments.memory_bytes : memory_bytes / count,
           .forget_after_s = arguments.forget_after_s.value_or(m31::runtime::usual_forget_after_s),
           .labels = arguments.labels.value_or(std::vector<std::string>()),
           .advertise = arguments.advertise,
@@ -72,6 +72,22 @@ void recall_settings(Arguments& arguments) {
   std::string advertise;
   std::istringstream(read_state_file("listen")) >> arguments.listen >> advertise;
   if (arguments.advertise.empty()) arguments.advertise = advertise;
+}
+
+// The limits are also saved before the agent becomes a member. An agent has to start on a full disk, too.
+void recall_limits(Arguments& arguments) {
+  const std::string before = read_state_file("limits");
+  std::istringstream saved(MemberFile().self() ? before : "");
+  std::string now;
+  const auto recall = [&]<class Number>(std::optional<Number>& limit) {
+    if (Number last = 0; saved >> last && last > 0 && !limit) limit = last;
+    now += std::to_string(limit.value_or(0)) + "\n";
+  };
+  recall(arguments.cores);
+  recall(arguments.memory_bytes);
+  recall(arguments.forget_after_s);
+  if (now != before) [[maybe_unused]]
+    const Done kept = write_state_file("limits", now);
 }
 
 Done recall_dedication(Arguments& arguments) {
@@ -119,6 +135,7 @@ int serve(Arguments arguments) {
     return 0;
   }
   if (member_lock.is_open()) recall_settings(arguments);
+  if (member_lock.is_open()) recall_limits(arguments);
   if (member_lock.is_open() && status_of(recall_dedication(arguments)) != 0) return 1;
   std::vector<AgentOptions> all(std::max(1U, arguments.local));
   for (AgentOptions& options : all) {

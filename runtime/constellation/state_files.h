@@ -5,6 +5,7 @@
 //   listen        where the agent of a member listens when it is started without --listen
 //   allow-login   while it exists, members with the role `login` may log in here
 //   dedicated     "yes" if the agent of a member only takes turns that ask for it
+//   limits        the last --cores, --memory and --forget-after of that agent, with 0 for the default
 //   data          the limit and the directory of the agent's replica of the shared store
 //   constellation a random number that changes when the machine joins another constellation
 //   sessions/     runtime/remote/session_folder.h
