@@ -202,6 +202,10 @@ std::vector<AgentInfo> Constellation::agents() {
 std::expected<WorkerId, std::string> Constellation::find(std::string_view node) {
   const std::vector<WorkerId> found = directory_.matching(node);
   if (!found.empty()) return found.front();
+  for (WorkerId worker = 0; worker < coordinator_.worker_count(); ++worker)
+    if (const WorkerStatus& status = coordinator_.status(worker);
+        status.name == node && status.why.ends_with(install_same_build))
+      return std::unexpected(status.why);
   std::string names = "here";
   for (const WorkerId worker : directory_.matching({})) names += ", " + coordinator_.status(worker).name;
   return std::unexpected("no node has the name or label `" + printable(node) + "`: the nodes are " + names);

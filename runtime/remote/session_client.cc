@@ -107,8 +107,24 @@ bool SessionClient::is_ready(const std::string& agent) {
   });
 }
 
+// An agent that has been upgraded never accepts this shell again. Another member may still adopt the session.
+std::string SessionClient::why_out_of_reach() {
+  if (last_owner_.empty() || is_ready(last_owner_)) return {};
+  const auto listed = node_.constellation()->candidates(last_owner_);
+  std::string why = listed ? "" : listed.error();
+  for (const AgentInfo& each : node_.constellation()->agents())
+    if (each.status.name == last_owner_) why = each.status.why;
+  if (!why.ends_with(install_same_build)) return {};
+  if (upgraded_ns_ == 0) upgraded_ns_ = monotonic_ns();
+  if (search_.has_others() && monotonic_ns() < upgraded_ns_ + first_attach_patience_ns) return {};
+  why.resize(why.size() - install_same_build.size());
+  return "its agent was upgraded (" + why + "): attach with the new build to see the rest";
+}
+
 void SessionClient::connect_again(const std::string& owner, std::chrono::milliseconds delay) {
+  if (!owner.empty()) last_owner_ = owner;
   io_.after(delay, [this, owner] {
+    if (const std::string why = why_out_of_reach(); !why.empty()) return end(why);
     search_.go_on(owner, [this](const std::string& agent) { return is_ready(agent); });
     connect();
   });
@@ -128,6 +144,8 @@ void SessionClient::on_welcome(const attach::Welcome& welcome) {
   is_attached_ = request_.must_exist = true;
   search_.was_found();
   last_reason_.clear();
+  last_owner_ = search_.agent();
+  upgraded_ns_ = 0;
   handlers_.attached(search_.agent());
   if (!std::exchange(attach_.resumes, true)) {
     attach_.next = welcome.first;

@@ -48,6 +48,7 @@ class SessionClient {
   void on_entries(attach::Entries entries);
   void connect_again(const std::string& owner, std::chrono::milliseconds delay);
   bool is_ready(const std::string& agent);
+  std::string why_out_of_reach();
   void watch_silence();
   void on_closed(const TunnelClosing& closing);
   void disconnect();
@@ -72,7 +73,8 @@ class SessionClient {
   EntryOrigins origins_;
   std::uint64_t next_origin_ = 0;  // All entries with lower origins have been received.
   std::uint64_t new_from_ = 0;     // The entries before this one were received in an earlier epoch.
-  std::uint64_t gives_up_ns_ = 0;
+  std::uint64_t gives_up_ns_ = 0, upgraded_ns_ = 0;
+  std::string last_owner_;
   std::string last_reason_;
   std::uint64_t heard_ = 0, last_cell_ = 0;
   attach::Eval cell_;

@@ -54,7 +54,7 @@ std::string_view build_in_hello() {
 std::string build_mismatch(std::string_view name, std::string_view build, std::string_view peer_name,
                            std::string_view peer_build) {
   return std::string(name) + " has m31 " + std::string(build) + ", " + std::string(peer_name) + " has " +
-         printable(peer_build) + ": install the same build on both, and restart `m31d`";
+         printable(peer_build) + std::string(install_same_build);
 }
 
 std::optional<std::uint64_t> Link::incarnation_in(std::string_view hello) {

@@ -45,6 +45,8 @@ struct LinkEnd {
 // Returns the message for two nodes whose builds do not fit together.
 std::string build_mismatch(std::string_view name, std::string_view build, std::string_view peer_name,
                            std::string_view peer_build);
+// This is the end of that message.
+inline constexpr std::string_view install_same_build = ": install the same build on both, and restart `m31d`";
 
 class Link {
  public:
