@@ -8,9 +8,10 @@
 //   relayed      members          the key of who asked  a connection to this agent
 //   call         logins           -                     a process for `on:`
 //   attach       logins           SessionRequest        the session's socket
-//   sessions     logins           -                     SessionInfo of each
+//   sessions     logins           - or only_jobs        SessionInfo of each
 //   end_session  logins           its name              -
 //   keep_session logins           SessionTicket         the number of this machine, which may now adopt the session
+//   kept_sessions members         -                     KeptSession of each session of the shared store
 //   top          logins           its name              the socket on which the session answers `m31sh top`
 //   map          runs             -                     a process for the splits of a flow; confined without a login
 //                                 for_held_texts        a confined one that reads this member's stored blocks
@@ -47,6 +48,7 @@ bool needs_same_build(Service service) {
     case Service::sessions:
     case Service::end_session:
     case Service::keep_session:
+    case Service::kept_sessions:
     case Service::top:
     case Service::map:
       break;
@@ -85,6 +87,10 @@ Agent::Served Agent::serve(const Identity& peer, Service service, const std::str
       return join(peer, argument);
     case Service::log:
       if (is_peer || access_.is_owner(peer)) return log_.last_lines();
+      break;
+    case Service::kept_sessions:
+      if ((access_.roles_of(peer).value_or(0) & login_role) || (is_peer && !(~member->roles & (run_role | work_role))))
+        return codec::encode(kept_sessions());
       break;
     case Service::relay:
       if (is_peer && !peer.relay) return relay(peer, argument);
@@ -142,7 +148,7 @@ Agent::Served Agent::log_in(const Identity& peer, Service service, const std::st
     log_("auth", "refused a login by " + who);
     return std::unexpected(access_.why_no_login(peer));
   }
-  if (service == Service::sessions) return codec::encode(list_sessions());
+  if (service == Service::sessions) return codec::encode(list_sessions(argument));
   if (service == Service::keep_session) return keep_session_ticket(argument);
   const LoginOptions options = login_options();
   log_("login", who + (service == Service::call     ? " uses programs and files"

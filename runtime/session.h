@@ -179,6 +179,11 @@ class LocalSession : public Session {
   virtual Dumped dump(std::string_view stage, std::string name, std::string source) = 0;
   // What a cell is checked against: for tools that check and do not run. Names the store's spaces when it is asked for them.
   virtual types::Environment environment() = 0;
+  struct Background {
+    bool has_fibrils = false;
+    std::string unreceived_error;  // the headline of one with which a fibril has ended
+  };
+  virtual Background background() const = 0;  // Any thread may call it.
   // Before the first cell: restores the checkpoint, if there is one, and takes checkpoints from then on. `catch_up` finishes a cell that was running.
   virtual std::expected<DurableSession*, std::string> make_durable(DurableStart start) = 0;
 };

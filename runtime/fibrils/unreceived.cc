@@ -67,6 +67,13 @@ void UnreceivedErrors::forget(ErrorOrigin& origin) {
   expected_.erase(&origin);
 }
 
+std::string UnreceivedErrors::any_expected() {
+  const std::lock_guard lock(mutex_);
+  if (expected_.empty()) return {};
+  const LostError& error = (*expected_.begin())->told_;
+  return error.is_muted ? "a fibril in a sandbox has failed" : error.headline;
+}
+
 void UnreceivedErrors::lose(ErrorOrigin& origin) {
   const std::lock_guard lock(mutex_);
   if (expected_.erase(&origin) == 0) return;

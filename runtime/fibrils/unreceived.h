@@ -46,10 +46,11 @@ class UnreceivedErrors {
   explicit UnreceivedErrors(Processor& home) : home_(&home) {}
 
   // ---- any thread
-  void expect(ErrorOrigin& origin, const Channel* on);                         // it may be received there
-  void excuse(std::span<Channel* const> channels);                             // errors on these are never lost
-  void forget(ErrorOrigin& origin);                                            // it was
-  void lose(ErrorOrigin& origin);                                              // it never will be
+  void expect(ErrorOrigin& origin, const Channel* on);  // it may be received there
+  void excuse(std::span<Channel* const> channels);      // errors on these are never lost
+  std::string any_expected();        // Returns the headline of an error that still waits for its receiver, or nothing.
+  void forget(ErrorOrigin& origin);  // it was
+  void lose(ErrorOrigin& origin);    // it never will be
   bool has_some() const { return has_some_.load(std::memory_order_acquire); }  // to tell, now or soon
 
   // ---- the home

@@ -137,14 +137,20 @@ std::expected<Fd, std::string> LoginProcesses::open_session(std::string_view byt
   return spawn({options, true, has_died_before, *request}, *listener);
 }
 
+void LoginProcesses::log_failure(const std::optional<SessionInfo>& info, const Log& log) {
+  if (info && info->state == "failed" && std::exchange(logged_failures_[info->name], info->since_s) != info->since_s)
+    log("login", "the job of the durable session " + info->name + " has failed: " + info->cell);
+}
+
 void LoginProcesses::restart_sessions(const LoginOptions& options, const Log& log) {
+  host_.follow(log);
   for (const std::string& name : sessions_with_tickets()) {
     const auto files = SessionFiles::of(name);
-    const auto has_process = [&] { return files->connect().is_open() || (errno != ENOENT && errno != ECONNREFUSED); };
-    if (!files || has_process()) continue;
+    if (files) log_failure(files->read_info(), log);
+    if (!files || files->has_process()) continue;
     const Fd lock = lock_state_file("sessions", false);
     const auto ticket = files->read_ticket();
-    if (!lock.is_open() || !ticket || has_process()) continue;
+    if (!lock.is_open() || !ticket || files->has_process()) continue;
     if (!files->is_ending() && !files->failure().empty()) continue;
     if (!files->is_ending() && ticket->build != build_id()) {
       files->set_failure("it was saved by m31 " + ticket->build + ": attach to it to restore its names");

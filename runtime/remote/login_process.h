@@ -3,8 +3,10 @@
 #pragma once
 
 #include <expected>
+#include <map>
 
 #include "runtime/io/fd.h"
+#include "runtime/remote/renamed_host.h"
 #include "runtime/remote/session_protocol.h"
 #include "runtime/wire/transport.h"
 
@@ -29,13 +31,16 @@ class LoginProcesses {
   // `request`: a SessionRequest. The session is started unless it runs.
   std::expected<Fd, std::string> open_session(std::string_view request, const LoginOptions& options);
   void reap(const Log& log);
-  // Starts a process for each ticket of a durable session that has none.
+  // Starts a process for each ticket of a durable session that has none, and logs the jobs that have failed.
   void restart_sessions(const LoginOptions& options, const Log& log);
 
  private:
   std::expected<Fd, std::string> spawn(const LoginStart& start, const Fd& listener);
+  void log_failure(const std::optional<SessionInfo>& info, const Log& log);
 
   std::vector<pid_t> children_;
+  RenamedHost host_;
+  std::map<std::string, std::uint64_t> logged_failures_;  // the time of the last one of each session
 };
 
 [[noreturn]] void login_process_main();

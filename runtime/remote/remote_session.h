@@ -15,7 +15,7 @@ struct SessionList {
   std::vector<std::string> problems;
 };
 // Of the agents in `connect` and their members; empty: of this machine and its constellation.
-SessionList find_sessions(const std::string& connect);
+SessionList find_sessions(const std::string& connect, bool only_with_jobs = false);
 // `name` may begin with its agent: "big:work".
 std::expected<void, std::string> end_found_session(const std::string& connect, const std::string& name);
 

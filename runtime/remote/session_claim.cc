@@ -2,6 +2,8 @@
 
 #include <poll.h>
 
+#include <thread>
+
 #include "kernel/data/codec.h"
 #include "runtime/drivers/store/store_source.h"
 #include "runtime/launchers/build_id.h"
@@ -37,6 +39,7 @@ void turn_all_away(const SessionClaim::Sockets& sockets, const attach::FromSessi
 }  // namespace
 
 void OwnerWatch::saw(const store::SessionHead& head, std::uint64_t now_ns) {
+  has_seen_life_ |= read_ns_ != 0 && head.beats != beats_;
   if (read_ns_ == 0) read_ns_ = readable_since_ns_ = now_ns;
   if (now_ns - read_ns_ > read_gap_ns_max) readable_since_ns_ = now_ns;
   if (head.epoch != epoch_ || head.beats != beats_) changed_ns_ = read_ns_;
@@ -101,6 +104,12 @@ SessionClaim::Step SessionClaim::consider(CheckpointStore& store) {
     answer_ = {head.owner.agent, "it belongs to " + head.owner.agent + ", which does not answer", is_of_this_build};
     if (!is_of_this_build || !watch_.is_silent(monotonic_ns())) return Step::again;
   }
+  if (ticket_.uses_shared_store && is_handing_over_sessions()) {
+    if (is_own) answer_ = {"", "its machine is leaving, so it is moving to another member", true};
+    if (cause_ != Cause::creation) return Step::again;
+    fail("its machine is leaving the constellation");
+    return Step::stop;
+  }
   const auto adopted = store.adopt(head, machine_, node_.options().name);
   return adopted ? Step::adopted : on_store_error(adopted.error());
 }
@@ -109,7 +118,9 @@ SessionClaim::Step SessionClaim::consider_foreign(CheckpointStore& store, const 
   if (head.owner.machine != machine_)
     return give_up(attach::Elsewhere{
         head.owner.agent, "the store has a durable session of this name, which belongs to " + head.owner.agent +
-                              ", and this machine does not have its key: attach there, or choose another name"});
+                              ", and this machine does not have its key: attach there, or choose another name; if that "
+                              "machine is gone, run `m31sh sessions --end " +
+                              ticket_.name + "`"});
   // This machine has lost the key of an earlier session, so nobody could restart that.
   const auto ended = store.end(head);
   return ended ? consider(store) : on_store_error(ended.error());
@@ -154,6 +165,20 @@ bool SessionClaim::stand_by() {
   const auto present = files_.read_ticket();
   return !waited[1].revents && !files_.is_ending() && present && present->secret == ticket_.secret &&
          present->build == ticket_.build;
+}
+
+bool remove_stranded_session(const std::string& name) {
+  const auto node = make_node({.uses_shared_store = true});
+  const auto store = node->store_source()->open();
+  for (OwnerWatch watch; store; std::this_thread::sleep_for(std::chrono::milliseconds(watch_every_ms))) {
+    const auto page = (*store)->session(name, std::nullopt);
+    if (!page || !page->head) break;
+    watch.saw(*page->head, monotonic_ns());
+    if (watch.has_seen_life()) break;
+    if (watch.is_silent(monotonic_ns()))
+      return (*store)->change(store::EndSession{name, page->head->public_key}).has_value();
+  }
+  return false;
 }
 
 std::expected<void, std::string> remove_durable_session(Node& node, const SessionFiles& files,

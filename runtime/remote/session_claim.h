@@ -13,8 +13,10 @@ class OwnerWatch {
  public:
   void saw(const store::SessionHead& head, std::uint64_t now_ns);
   bool is_silent(std::uint64_t now_ns) const;
+  bool has_seen_life() const { return has_seen_life_; }
 
  private:
+  bool has_seen_life_ = false;
   std::uint64_t epoch_ = 0, beats_ = 0;
   std::uint64_t read_ns_ = 0, changed_ns_ = 0, readable_since_ns_ = 0;
 };
@@ -57,6 +59,8 @@ class SessionClaim {
 
 // Gives a front end that has connected one answer, and hangs up.
 void turn_face_away(Fd face, const attach::FromSession& answer);
+// Removes a session from the shared store without its key, if its owner stays silent. Returns whether it has. Blocks.
+bool remove_stranded_session(const std::string& name);
 // Removes the session from its store, and then its ticket. Blocks.
 std::expected<void, std::string> remove_durable_session(Node& node, const SessionFiles& files,
                                                         const SessionTicket& ticket);

@@ -1,6 +1,7 @@
 #include "runtime/remote/session_folder.h"
 
 #include <fcntl.h>
+#include <sys/file.h>
 #include <sys/un.h>
 
 #include <algorithm>
@@ -12,13 +13,13 @@
 #include "runtime/addresses/address.h"
 #include "runtime/concurrency/random.h"
 #include "runtime/constellation/state_files.h"
-#include "runtime/wire/local_sockets.h"
+#include "runtime/launchers/build_id.h"
 
 namespace m31::runtime {
 
 namespace {
 
-std::string sessions_folder() { return state_path("sessions/" + machine_name()); }
+std::string sessions_folder(const std::string& host = machine_name()) { return state_path("sessions/" + host); }
 
 template <class Use>
 Fd session_socket(const std::string& path, Use use) {
@@ -31,18 +32,19 @@ Fd session_socket(const std::string& path, Use use) {
 
 }  // namespace
 
-std::expected<SessionFiles, std::string> SessionFiles::of(const std::string& name) {
+std::expected<SessionFiles, std::string> SessionFiles::of(const std::string& name, const std::string& host) {
   if (name.contains(':'))
     return std::unexpected("give the agent and the session separately: `--connect AGENT --attach NAME`");
   if (!is_agent_name(name))
     return std::unexpected("a session name must consist of at most 64 letters, digits, `.`, `-` and `_`");
   if (const auto made = make_state_folder(); !made) return std::unexpected(made.error());
   std::error_code ignored;
-  std::filesystem::create_directories(sessions_folder(), ignored);
+  std::filesystem::create_directories(sessions_folder(host), ignored);
   SessionFiles files;
+  files.host_ = host;
   files.name_ = name;
-  files.folder_.reset(::open(sessions_folder().c_str(), O_PATH | O_DIRECTORY | O_CLOEXEC));
-  if (!files.folder_.is_open()) return std::unexpected(sessions_folder() + ": " + system_message(errno));
+  files.folder_.reset(::open(sessions_folder(host).c_str(), O_PATH | O_DIRECTORY | O_CLOEXEC));
+  if (!files.folder_.is_open()) return std::unexpected(sessions_folder(host) + ": " + system_message(errno));
   return files;
 }
 
@@ -52,6 +54,15 @@ std::string SessionFiles::path(std::string_view ending) const {
 }
 
 Fd SessionFiles::connect() const { return session_socket(path(".socket"), ::connect); }
+
+bool SessionFiles::has_process() const { return connect().is_open() || (errno != ENOENT && errno != ECONNREFUSED); }
+
+bool SessionFiles::stop_process() const {
+  const auto info = read_info();
+  if (!info || info->pid <= 1 || !connect().is_open()) return false;
+  ::kill(static_cast<pid_t>(info->pid), SIGTERM);
+  return true;
+}
 
 std::expected<Fd, std::string> SessionFiles::listen() const {
   if (!read_ticket()) remove_info();  // A durable session stays in the list while it is being restored.
@@ -79,13 +90,22 @@ Fd SessionFiles::make_spool() const {
 }
 
 void SessionFiles::remove() const {
-  for (const char* ending : {".info", ".socket"}) ::unlink(path(ending).c_str());
+  for (const char* ending : {".info", ".socket", ".busy"}) ::unlink(path(ending).c_str());
 }
 
 void SessionFiles::remove_info() const { ::unlink(path(".info").c_str()); }
 
+bool SessionFiles::is_busy() const { return ::access(path(".busy").c_str(), F_OK) == 0; }
+
+void SessionFiles::set_busy(bool is_busy) const {
+  if (is_busy)
+    std::ofstream(path(".busy")).flush();
+  else
+    ::unlink(path(".busy").c_str());
+}
+
 std::string SessionFiles::state_file(std::string_view ending) const {
-  return "sessions/" + machine_name() + "/" + name_ + std::string(ending);
+  return "sessions/" + host_ + "/" + name_ + std::string(ending);
 }
 
 std::optional<SessionTicket> SessionFiles::read_ticket() const {
@@ -143,13 +163,40 @@ std::expected<std::string, std::string> keep_session_ticket(std::string_view byt
   return std::to_string(session_machine());
 }
 
-std::vector<SessionInfo> list_sessions() {
+std::vector<KeptSession> kept_sessions() {
+  std::vector<KeptSession> kept;
+  for (const std::string& name : sessions_with_tickets()) {
+    const auto files = SessionFiles::of(name);
+    const auto ticket = files ? files->read_ticket() : std::nullopt;
+    if (!ticket || !ticket->uses_shared_store || files->is_ending()) continue;
+    const bool is_owner = files->read_info().has_value();
+    if (is_owner || (ticket->build == build_id() && files->failure().empty())) kept.push_back({name, is_owner});
+  }
+  return kept;
+}
+
+void forget_sessions_of_others() {
+  for (const auto& [name, is_owner] : kept_sessions())
+    if (const auto files = SessionFiles::of(name); files && !is_owner) files->remove_ticket();
+}
+
+// It is a lock, so that it ends with a command that is interrupted.
+Fd begin_session_handover() { return lock_state_file("handover"); }
+
+bool is_handing_over_sessions() {
+  const Fd lock(::open(state_path("handover.lock").c_str(), O_RDONLY | O_CLOEXEC));
+  return lock.is_open() && ::flock(lock.get(), LOCK_SH | LOCK_NB) != 0 && errno == EWOULDBLOCK;
+}
+
+std::vector<SessionInfo> list_sessions(std::string_view which) {
   std::vector<SessionInfo> all;
   std::error_code ignored;
   for (const auto& entry : std::filesystem::directory_iterator(sessions_folder(), ignored)) {
     const auto files = SessionFiles::of(entry.path().stem());
     auto info = files && entry.path().extension() == ".info" ? files->read_info() : std::nullopt;
     if (!info) continue;
+    const auto can_run = [&] { return files->has_process() || (files->read_ticket() && files->failure().empty()); };
+    if (which == only_jobs && !((info->state == "running" || files->is_busy()) && can_run())) continue;
     std::uint64_t pages = 0;
     if (files->connect().is_open()) {
       std::ifstream("/proc/" + std::to_string(info->pid) + "/statm") >> pages >> pages;
@@ -172,10 +219,7 @@ std::expected<std::string, std::string> end_session(const std::string& name) {
   const auto info = files ? files->read_info() : std::nullopt;
   if (!info) return std::unexpected("no session is called " + printable(name));
   if (files->read_ticket()) files->mark_ending();
-  if (files->connect().is_open() && info->pid > 1)
-    ::kill(static_cast<pid_t>(info->pid), SIGTERM);
-  else
-    files->remove();
+  if (!files->stop_process()) files->remove();
   return {};
 }
 

@@ -1,5 +1,6 @@
 // Where the named sessions of a user are found, whichever agent has started them: NAME.socket and NAME.info in
 // sessions/HOST of the state files. Not in $XDG_RUNTIME_DIR, which is emptied at the last logout.
+// NAME.busy exists while the session has fibrils between two cells.
 //
 // A durable session also has these files:
 //   NAME.ticket   on its own machine, and on each that may adopt it
@@ -11,20 +12,25 @@
 
 #include "runtime/io/fd.h"
 #include "runtime/remote/session_ticket.h"
+#include "runtime/wire/local_sockets.h"
 
 namespace m31::runtime {
 
 class SessionFiles {
  public:
-  static std::expected<SessionFiles, std::string> of(const std::string& name);
+  static std::expected<SessionFiles, std::string> of(const std::string& name, const std::string& host = machine_name());
 
   Fd connect() const;  // else errno says why
+  bool has_process() const;
+  bool stop_process() const;  // Returns false if there is none. A durable session saves itself first.
   std::expected<Fd, std::string> listen() const;
   std::optional<SessionInfo> read_info() const;
   void write_info(const SessionInfo& info) const;
   Fd make_spool() const;  // a file without a name
   void remove() const;
   void remove_info() const;
+  bool is_busy() const;
+  void set_busy(bool is_busy) const;
 
   std::optional<SessionTicket> read_ticket() const;
   std::expected<void, std::string> write_ticket(const SessionTicket& ticket) const;
@@ -39,7 +45,7 @@ class SessionFiles {
   std::string path(std::string_view ending) const;
 
   Fd folder_;
-  std::string name_;
+  std::string host_, name_;
 };
 
 // Returns a random number that stays the same for this folder.
@@ -48,7 +54,21 @@ std::vector<std::string> sessions_with_tickets();
 // Keeps the ticket of a session that runs elsewhere, and returns session_machine().
 std::expected<std::string, std::string> keep_session_ticket(std::string_view bytes);
 
-std::vector<SessionInfo> list_sessions();
+// A session of the shared store that this machine owns, or could adopt.
+struct KeptSession {
+  std::string name;
+  bool is_owner = false;
+  auto fields() { return std::tie(name, is_owner); }
+};
+std::vector<KeptSession> kept_sessions();
+void forget_sessions_of_others();
+// While the descriptor is open, this machine adopts no session of the shared store, not even its own.
+Fd begin_session_handover();
+bool is_handing_over_sessions();
+
+// With this argument, the list only has the sessions in which a cell or a fibril is running.
+inline constexpr std::string_view only_jobs = "jobs";
+std::vector<SessionInfo> list_sessions(std::string_view which = {});
 std::expected<std::string, std::string> end_session(const std::string& name);
 
 }  // namespace m31::runtime

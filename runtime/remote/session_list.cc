@@ -3,7 +3,7 @@
 #include "kernel/data/codec.h"
 #include "runtime/constellation/constellation.h"
 #include "runtime/remote/remote_session.h"
-#include "runtime/remote/session_folder.h"
+#include "runtime/remote/session_claim.h"
 #include "runtime/wire/address_list.h"
 #include "runtime/wire/local_sockets.h"
 
@@ -17,28 +17,28 @@ DirectoryOptions agents_with_sessions(const std::string& connect) {
 }
 
 // Those of this machine need no agent, and are the same at all of its agents.
-SessionList ask_for_sessions(Constellation& agents, bool lists_own) {
+SessionList ask_for_sessions(Constellation& agents, bool lists_own, std::string_view which = {}) {
   SessionList list{.problems = agents.await_agents()};
   for (const AgentInfo& agent : agents.agents()) {
     lists_own |= agent.status.address.kind == Address::Kind::local;
     if (agent.status.state != WorkerStatus::State::ready || agent.status.address.kind == Address::Kind::local) continue;
-    const auto answer = agents.ask(agent.status.name, Service::sessions, {});
+    const auto answer = agents.ask(agent.status.name, Service::sessions, which);
     if (!answer) list.problems.push_back(agent.status.name + ": " + answer.error());
     for (SessionInfo& info :
          codec::decode<std::vector<SessionInfo>>(answer.value_or("")).value_or(std::vector<SessionInfo>()))
       list.sessions.emplace_back(agent.status.name, std::move(info));
   }
   if (lists_own)
-    for (SessionInfo& info : list_sessions()) list.sessions.emplace_back("here", std::move(info));
+    for (SessionInfo& info : list_sessions(which)) list.sessions.emplace_back("here", std::move(info));
   std::ranges::stable_sort(list.sessions, {}, [](const auto& each) { return each.first; });
   return list;
 }
 
 }  // namespace
 
-SessionList find_sessions(const std::string& connect) {
+SessionList find_sessions(const std::string& connect, bool only_with_jobs) {
   Constellation agents(agents_with_sessions(connect));
-  return ask_for_sessions(agents, connect.empty());
+  return ask_for_sessions(agents, connect.empty(), only_with_jobs ? only_jobs : "");
 }
 
 std::expected<void, std::string> end_found_session(const std::string& connect, const std::string& name) {
@@ -51,6 +51,9 @@ std::expected<void, std::string> end_found_session(const std::string& connect, c
     return list.sessions;
   };
   const auto found = find();
+  const bool asks_members =
+      std::ranges::any_of(agents.agents(), [](const AgentInfo& each) { return each.member.has_value(); });
+  if (found.empty() && asks_members && is_agent_name(name) && remove_stranded_session(name)) return {};
   if (found.empty()) return std::unexpected("no session is called " + printable(name) + ": see `m31sh sessions`");
   const auto& [agent, info] = found.front();
   if (found.size() > 1)

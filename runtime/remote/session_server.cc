@@ -15,7 +15,13 @@ namespace m31::runtime {
 
 namespace {
 constexpr unsigned session_ends_within_s = 10;
-constexpr std::size_t shown_cell_bytes = 60;
+constexpr std::size_t shown_cell_bytes = 60, shown_error_bytes = 200;
+
+std::string first_line_of_error(std::string_view text) {
+  constexpr std::string_view prefix = "error: ";
+  if (text.starts_with(prefix)) text.remove_prefix(prefix.size());
+  return printable(text.substr(0, std::min(text.find('\n'), shown_error_bytes)));
+}
 }  // namespace
 
 class SessionServer::FaceDriver final : public Driver {
@@ -133,6 +139,10 @@ void SessionServer::end_cell(LocalSession& session, std::uint64_t number, Outcom
 void SessionServer::say(const Event& event) {
   if ((event.kind == Event::Kind::progress || event.kind == Event::Kind::pause) && !log_.is_attached()) return;
   if (event.kind == Event::Kind::done && durable_) return;
+  if (durable_ && (event.kind == Event::Kind::error || event.kind == Event::Kind::lost_error))
+    io_.post([this, line = first_line_of_error(event.text)] {
+      if (failure_.empty()) failure_ = line;
+    });
   console_.drain_if_lent();
   std::string bytes = attach::encode_event(event);
   if (bytes.size() > session_message_bytes_max / 2) throw std::bad_alloc();
@@ -152,6 +162,7 @@ void SessionServer::on(attach::Eval& eval) {
   const std::string_view source =
       std::string_view(eval.source).substr(std::min(eval.source.find_first_not_of(" \n"), eval.source.size()));
   info_.cell = printable(source.substr(0, std::min(source.find('\n'), shown_cell_bytes)));
+  failure_.clear();
   set_state("running");
   const std::lock_guard lock(mutex_);
   next_cell_ = {std::move(eval), std::exchange(face_options_, std::nullopt), info_.cell};
@@ -163,7 +174,25 @@ void SessionServer::on_cell_ended(const attach::CellEnded& ended) {
   place_ = ended.place;
   append(ended);
   if (ended.exits) exited_at_ = log_.position().end;
-  set_state(ended.exits ? "exited" : "idle");
+  if (ended.outcome == static_cast<std::uint8_t>(Outcome::interrupted)) failure_.clear();
+  if (ended.outcome == static_cast<std::uint8_t>(Outcome::failed) && failure_.empty()) failure_ = "the cell has failed";
+  ended.exits ? set_state("exited") : set_resting_state();
+}
+
+void SessionServer::watch_background() {
+  if (!is_running_ && info_.state != "exited") set_resting_state();
+  io_.after(std::chrono::seconds(1), [this] { watch_background(); });
+}
+
+// An error only counts when it is seen twice, because its receiver may be about to take it.
+void SessionServer::set_resting_state() {
+  const auto before = std::exchange(background_, session_ ? session_->background() : background_);
+  if (files_ && files_->is_busy() != background_.has_fibrils) files_->set_busy(background_.has_fibrils);
+  shown_failure_ = failure_.empty() && before.unreceived_error == background_.unreceived_error
+                       ? first_line_of_error(before.unreceived_error)
+                       : failure_;
+  if (const char* const state = durable_ && !shown_failure_.empty() ? "failed" : "idle"; state != info_.state)
+    set_state(state);
 }
 
 void SessionServer::on(attach::Interrupt&) {
@@ -192,14 +221,17 @@ void SessionServer::end() {
 void SessionServer::set_state(std::string state) {
   if (state != info_.state) info_.since_s = std::time(nullptr);
   info_.state = std::move(state);
-  if (files_) files_->write_info(info_);
+  SessionInfo shown = info_;
+  if (shown.state == "failed") shown.cell += " (" + shown_failure_ + ")";
+  if (files_) files_->write_info(shown);
 }
 
 // ------------------------------------------------------------------------------------------------ front ends
 
-void SessionServer::begin(Session& session) {
+void SessionServer::begin(LocalSession& session) {
   session_ = &session;
   if (info_.state.empty()) set_state(is_running_ ? "running" : "idle");
+  if (files_) watch_background();
   io_.loop().watch(signals_.get(), EPOLLIN, [this](std::uint32_t) {
     signalfd_siginfo signal{};
     if (::read(signals_.get(), &signal, sizeof signal) > 0) on_signal(static_cast<int>(signal.ssi_signo));

@@ -55,7 +55,7 @@ class SessionServer {
   void close_face_when_saved();
   void save_and_stop();
 
-  void begin(Session& session);
+  void begin(LocalSession& session);
   void on_signal(int signal);
   void add_connection(Fd socket);
   void on_frame(Connection& from, std::string_view frame);
@@ -64,6 +64,8 @@ class SessionServer {
   void send(const attach::FromSession& message);
   void flush();
   void set_state(std::string state);
+  void watch_background();
+  void set_resting_state();
   void interrupt(std::uint64_t cell);
   void write_input();
   void lose_input();
@@ -101,7 +103,7 @@ class SessionServer {
   std::optional<NextCell> next_cell_;
   bool is_ending_ = false;
 
-  Session* session_ = nullptr;
+  LocalSession* session_ = nullptr;
   Fd listener_, signals_;
   std::list<Connection> connections_;
   Connection* face_ = nullptr;
@@ -111,6 +113,9 @@ class SessionServer {
   std::string place_;
   std::uint64_t exited_at_ = UINT64_MAX;  // the end of the log after shell.exit
   SessionInfo info_;
+  std::string failure_;  // This is the first error that was reported since the last cell began.
+  LocalSession::Background background_;
+  std::string shown_failure_;
   std::map<std::uint64_t, OpenDriverCall> calls_;
   Fd input_reader_, input_;
   std::string unwritten_input_;

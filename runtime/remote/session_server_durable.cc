@@ -62,6 +62,8 @@ void SessionServer::restore_progress(const Session& session) {
     info_.cell = progress.label;
     is_running_ = progress.is_running;
     place_ = place;
+    if (const auto before = files_->read_info(); before && before->state == "failed" && !is_running_)
+      failure_ = "it failed before the last restart";
     if (!is_running_ && cells_ > 0)
       on_cell_ended({cells_, progress.outcome, place, progress.exit_status.has_value(),
                      static_cast<std::uint8_t>(progress.exit_status.value_or(0))});

@@ -161,6 +161,10 @@ class SessionImplementation final : public LocalSession, private CodeSource, pri
   std::expected<DurableSession*, std::string> make_durable(DurableStart start) override;
   Outcome catch_up(const EventSink& sink) override;
 
+  Background background() const override {
+    return {state_.fibrils.load() > 0, state_.errors ? state_.errors->any_expected() : ""};
+  }
+
   void change_face(const SessionOptions& options) override {
     options_.stream_value = options.stream_value;
     const std::lock_guard lock(state_.face_mutex);

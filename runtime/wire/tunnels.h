@@ -32,7 +32,8 @@ enum class Service : std::uint8_t {
   replica,
   top,
   keep_session,
-  last = keep_session
+  kept_sessions,
+  last = kept_sessions
 };
 
 struct TunnelClosing {

@@ -14,9 +14,8 @@ _m31sh() {
     'sessions '*)
       case $prev in
         --connect) return ;;
-        --end) return ;;
       esac
-      flags='--connect --end --help' files=0 ;;
+      flags='--connect --help' files=0 ;;
     'store '*)
       case $prev in
         --store) return ;;

@@ -37,19 +37,37 @@ int print_sessions(const runtime::SessionList& list) {
   return complain("no session was found: start one with `m31sh --connect AGENT --attach NAME`", !list.problems.empty());
 }
 
+// The status is 0 only if all agents have answered that nothing is running, so that a script can wait for that.
+int print_jobs(const runtime::SessionList& list) {
+  std::vector<std::vector<std::string>> rows;
+  rows.reserve(list.sessions.size());
+  for (const auto& [agent, info] : list.sessions)
+    rows.push_back({runtime::printable(agent + ":" + info.name),
+                    info.state.ends_with("durable") ? "a reboot after an upgrade" : "any reboot",
+                    runtime::printable(info.cell)});
+  std::fputs(runtime::text_columns({"session", "ended by", "cell"}, rows).c_str(), stdout);
+  std::fflush(stdout);
+  for (const std::string& problem : list.problems) complain("warning: " + problem, 0);
+  return rows.empty() ? complain("no running job was found", !list.problems.empty()) : 1;
+}
+
 }  // namespace
 
-int run_sessions(const Arguments& arguments) {
+int run_sessions(const Arguments& given) {
+  Arguments arguments = given;
+  const bool lists_jobs = std::erase(arguments, "--jobs") > 0;
   if (const int code = answer_options("sessions", arguments, {"--connect", "--end"}); code >= 0) return code;
   std::string connect, to_end;
   for (std::size_t i = 0; i < arguments.size(); i += 2) {
     if ((arguments[i] != "--connect" && arguments[i] != "--end") || i + 1 == arguments.size())
-      return complain("sessions takes --connect AGENTS and --end NAME", 2);
+      return complain("sessions takes --connect AGENTS and --end NAME, or --jobs", 2);
     (arguments[i] == "--end" ? to_end : connect) = arguments[i + 1];
     if (arguments[i] == "--connect" && runtime::is_blank_list(connect)) complain(runtime::blank_list_warning, 0);
   }
   runtime::NodeOptions options;
   if (const auto chosen = runtime::choose_agents(connect, {}, options); !chosen) return complain(chosen.error(), 2);
+  if (lists_jobs && !to_end.empty()) return complain("sessions takes either --end or --jobs", 2);
+  if (lists_jobs) return print_jobs(runtime::find_sessions(options.connect, true));
   if (to_end.empty()) return print_sessions(runtime::find_sessions(options.connect));
   const auto ended = runtime::end_found_session(options.connect, to_end);
   return ended ? 0 : complain(ended.error(), 1);
