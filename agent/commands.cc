@@ -6,11 +6,13 @@
 #include <set>
 #include <sstream>
 
+#include "agent/session_moves.h"
 #include "agent/store_commands.h"
 #include "kernel/data/codec.h"
 #include "runtime/concurrency/text_columns.h"
 #include "runtime/constellation/key_files.h"
 #include "runtime/launchers/build_id.h"
+#include "runtime/remote/session_folder.h"
 
 namespace m31::agent {
 
@@ -68,6 +70,24 @@ std::vector<std::string> status_row(const Member& member, const AgentInfo* agent
               ? agent->status.address.text()
           : member.address.empty() ? "-"
                                    : member.address};
+}
+
+Done prepare_departure(Constellation& peers, const Member& going, Member::State state, bool is_forced) {
+  if (is_forced || state != Member::State::left) {
+    for (const auto& [session, owner] : sessions_without_heir(peers))
+      if (owner == going.name)
+        fmt::print(stderr,
+                   "m31d: warning: the durable session {0} stops, because no other member can adopt it; `m31sh "
+                   "sessions --end {0}` frees its name\n",
+                   session);
+    return is_forced ? Done() : release_from_store(going, false);
+  }
+  const std::vector<std::string> sessions = own_shared_sessions();
+  Done done = find_heirs(peers, sessions);
+  if (done) done = release_from_store(going, true);
+  if (!done || sessions.empty()) return done;
+  done = hand_over(peers, sessions);
+  return done ? release_from_store(going, true) : done;  // The store may have seated it again meanwhile.
 }
 
 }  // namespace
@@ -141,10 +161,10 @@ Done set_state(const std::string& name, Member::State state, bool is_forced) {
     return std::unexpected(
         "only a member with the roles run and work can drain or remove another member: see `m31d status`");
   const Member* const going = name.empty() ? members.self() : members.list().named(name);
-  if (going && state >= Member::State::left && !is_forced)
-    if (auto released = release_from_store(*going, state == Member::State::left); !released) return released;
   Constellation peers(all_members());
   peers.await_agents();
+  if (going && state >= Member::State::left)
+    if (auto prepared = prepare_departure(peers, *going, state, is_forced); !prepared) return prepared;
   Member member;
   auto written = members.update([&](Membership& list) {
     const Member* found = name.empty() ? list.find(members.own_key()) : list.named(name);
@@ -168,8 +188,10 @@ Done set_state(const std::string& name, Member::State state, bool is_forced) {
   for (const AgentInfo& agent : peers.agents())
     if (!has_heard(agent) && (state != Member::State::left || is_ready(agent))) unreached.insert(agent.status.name);
   unreached.erase(member.name);
-  if (state == Member::State::left)
+  if (state == Member::State::left) {
     for (const char* file : {"listen", "allow-login"}) ::unlink(state_path(file).c_str());
+    forget_sessions_of_others();
+  }
   fmt::print("{}: {}\n", member.name, member.state_text());
   if (!unreached.empty())
     fmt::print(stderr, "m31d: warning: could not reach {}; they will get the change when they next contact a member\n",

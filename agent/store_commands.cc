@@ -6,9 +6,11 @@
 #include <algorithm>
 #include <thread>
 
+#include "agent/session_moves.h"
 #include "agent/store_status.h"
 #include "runtime/concurrency/event_count.h"
 #include "runtime/constellation/key_files.h"
+#include "runtime/remote/ticket_sharing.h"
 #include "runtime/shared_store/client/new_generation.h"
 
 namespace m31::agent {
@@ -82,6 +84,15 @@ void drop_former_members(Survey& seen) {
   }
 }
 
+// The store itself is healthy, so this does not change the exit status.
+void warn_of_sessions_without_heir(Routes& routes) {
+  for (const auto& [session, owner] : sessions_without_heir(routes.agents()))
+    fmt::print(stderr,
+               "m31d: warning: the durable session {0} has nowhere to move, because no other member of its build has "
+               "its key; `m31sh --connect {1} --attach {0}` gives it to the members on which you may log in\n",
+               session, owner);
+}
+
 Done print_store_status() {
   Routes routes;
   auto seen = settled_survey(routes);
@@ -92,6 +103,7 @@ Done print_store_status() {
   fmt::print("{}", status.table);
   std::fflush(stdout);
   print_former_states(*seen);
+  if (seen->answers.size() > 1) warn_of_sessions_without_heir(routes);
   return status.problems.empty() ? Done() : std::unexpected(fmt::format("{}", fmt::join(status.problems, "\nm31d: ")));
 }
 
@@ -142,6 +154,7 @@ Done recover_store(bool is_forced) {
     fmt::print(stderr, "m31d: warning: writes that {} has acknowledged may be missing there, because {}\n",
                printable(own.name),
                own.failure.empty() ? "the end of its log was torn or damaged" : printable(own.failure));
+  warn_of_ending_sessions(routes.agents(), "m31d", "a recovery");
   if (!is_forced)
     return std::unexpected("nothing was changed: with --force, " + printable(own.name) +
                            " goes on alone, and whatever only other replicas have is lost");

@@ -4,7 +4,9 @@
 
 #include <set>
 
+#include "kernel/data/codec.h"
 #include "runtime/constellation/constellation.h"
+#include "runtime/remote/session_folder.h"
 
 namespace m31::runtime {
 
@@ -35,6 +37,35 @@ std::string describe_durability(const std::string& name, const attach::Durable& 
     return fmt::format("{} is durable; it can move to {}", name, fmt::join(shared.keepers, ", "));
   return name + " is durable, but no other member can adopt it" +
          (shared.problems.empty() ? "" : " (" + printable(shared.problems.front()) + ")");
+}
+
+// A member that is silent, or has another build, could not adopt a session either.
+std::map<std::string, KeyHolders> key_holders(Constellation& members, bool asks_this_machine) {
+  std::map<std::string, KeyHolders> sessions;
+  const Key own_key = MemberFile().own_key();
+  for (const AgentInfo& agent : members.agents()) {
+    const WorkerStatus& status = agent.status;
+    if (!agent.member || status.state != WorkerStatus::State::ready || !status.other_build.empty()) continue;
+    if (agent.member == own_key && !asks_this_machine) continue;
+    const auto kept =
+        codec::decode<std::vector<KeptSession>>(members.ask(status.name, Service::kept_sessions, {}).value_or(""));
+    for (const auto& [name, is_owner] : kept.value_or(std::vector<KeptSession>())) {
+      if (is_owner)
+        sessions[name].owner = status.name;
+      else
+        sessions[name].heirs.push_back(status.name);
+    }
+  }
+  return sessions;
+}
+
+void warn_of_ending_sessions(Constellation& members, std::string_view program, std::string_view cause) {
+  members.await_agents();
+  std::vector<std::string> names;
+  for (const auto& [name, holders] : key_holders(members, true)) names.push_back(printable(name));
+  if (!names.empty())
+    fmt::print(stderr, "{}: warning: {} ends the durable sessions of the store: {}\n", program, cause,
+               fmt::join(names, ", "));
 }
 
 }  // namespace m31::runtime

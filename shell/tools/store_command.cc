@@ -12,6 +12,7 @@
 
 #include "kernel/data/rows.h"
 #include "runtime/drivers/store/store_source.h"
+#include "runtime/remote/ticket_sharing.h"
 #include "runtime/session.h"
 #include "runtime/shared_store/client/administration.h"
 #include "runtime/shared_store/client/block_administration.h"
@@ -202,6 +203,7 @@ int restore_shared_store(const StoreRequest& request) {
   std::vector<std::string> absent;
   if (const int status = check_contents({.store = request.operand}, absent)) return status;
   runtime::replication::Routes routes;
+  runtime::warn_of_ending_sessions(routes.agents(), "m31sh", "a restore");
   if (const int status = status_of(restore_shared(routes, request.operand, request.may_replace))) return status;
   put_line("restored to the shared store");
   return 0;

@@ -28,10 +28,9 @@ class Routes {
   TunnelEnd open(const std::string& name, std::string_view argument = {});
   // Waits until each agent has been tried once.
   void await_agents() { agents().await_agents(); }
-
- private:
   Constellation& agents();
 
+ private:
   const std::optional<Address> first_;
   Constellation* const launched_;
   std::once_flag once_;
