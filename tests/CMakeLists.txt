@@ -163,6 +163,7 @@ m31_test(states/forged_test_long SCRIPT states/forged_test ENVIRONMENT M31_TEST_
 m31_test(constellation/kills_test_long SCRIPT constellation/kills_test ENVIRONMENT M31_TEST_RUNS=3)
 m31_test(constellation/store_faults_test_long SCRIPT constellation/store_faults_test ENVIRONMENT M31_TEST_SECONDS=300)
 m31_test(constellation/store_kills_test_long SCRIPT constellation/store_kills_test ENVIRONMENT M31_TEST_RUNS=20)
+m31_test(constellation/operator_test_long SCRIPT constellation/operator_test ENVIRONMENT M31_TEST_ROUNDS=5)
 m31_test(constellation/durable_programs_test_long SCRIPT constellation/durable_programs_test ENVIRONMENT M31_WHOLE=1)
 m31_test(constellation/durable_kills_test_long SCRIPT constellation/durable_kills_test ENVIRONMENT M31_TEST_RUNS=100)
 m31_test(constellation/durable_moves_test_long SCRIPT constellation/durable_moves_test ENVIRONMENT M31_TEST_SECONDS=600)

@@ -6,14 +6,14 @@ set(release_quick constellation/local)
 # Every change has to pass these, so they must not need a downloaded server or a fast machine.
 set(release_distributed demo/demo_test
     "constellation/(boundaries|turns|remote_calls|steering|slices|residents|agent_cuts|node_flows|store_kills|linearizable|secrets)_test$"
-    "constellation/durable_(names|kills|programs|streams|golden)_test$" store/golden_homes)
+    "constellation/(backups|durable_(names|kills|programs|streams|golden|jobs))_test$" store/golden_homes)
 set(attached_sample "constellation/attached/cli/(ask|sh_terminal|pipes|scripts|modules|interrupt)_test")
 set(release_all "[^ ]*_long$" jupyter/notebook_test jupyter/lab_test serve/browser_test observe/outside_tools_test tables/pyarrow_test constellation/attached/)
 set(release_ci lint/ architecture/headers constellation/ demo/kill flows/minio jupyter/tools jupyter/conformance packaging/ tables/older_duckdb_test serve/nginx_test)
 
 # The other builds run these in `./m31 test ci`, and the rest in `./m31 test all`. The rest of `tsan` has the label `named`, and only
 # runs in `./m31 test tsan NAME`.
-set(torment_ci kernel/ store/ runtime/ "replica/(damaged_logs|full_store|fuzz|raft_log|restores|scenarios|voters)" shell/ lang/ "flows/(cuts|sorting|summaries)" tables/saving fuzz/ jit/ sim/ states/ demo/figure2 cli/parallel "constellation/(turns|remote_calls|many_nodes|steering|random_steering|residents|secrets|durable_(names|kills|streams))")
+set(torment_ci kernel/ store/ runtime/ "replica/(damaged_logs|full_store|fuzz|raft_log|restores|scenarios|voters)" shell/ lang/ "flows/(cuts|sorting|summaries)" tables/saving fuzz/ jit/ sim/ states/ demo/figure2 cli/parallel "constellation/(turns|remote_calls|many_nodes|steering|random_steering|residents|secrets|durable_(names|kills|streams|jobs))")
 # This one takes minutes, and `ci` has the same programs interpreted, and the tests of jit/, in that build.
 set(torment_all lang/programs_test_compiled)
 set(tsan_ci runtime/ store/ "flows/(cuts|objects|sorting|summaries)" tables/saving "constellation/(turns|remote_calls|agent_flows|random_steering|residents)" "constellation/attached/cli/(ask|sh_terminal)_test")
@@ -26,14 +26,14 @@ set(aarch64_ci kernel/ lang/)
 set(release_named platforms/)
 
 # These would only repeat the release build's work, or take hours, under a sanitizer.
-set(release_only "[^ ]*_long$" lint/ "architecture/(build|gate|summary|determinism|required)" packaging/ platforms/ store/golden)
+set(release_only "[^ ]*_long$" lint/ "architecture/(build|gate|summary|determinism|required)" packaging/ platforms/ store/golden store/clock)
 
 # These use every core by themselves.
 set(serial lint/lint architecture/headers)
 # These start first, so that no core is idle while the last of them runs.
 set(slow "[^ ]*_long$" lang/programs runtime/drivers/parse "cli/(bombs|streams|world)" demo/kill "constellation/(same|sliced)_output" tty/editor jupyter/)
 # These mostly wait, so that more of them can run at a time.
-set(waiting "constellation/(network|sessions|routes|slurm|launchers|store_faults|store_repairs|stored_blocks|backups|maintenance|durable_(moves|names|kills|streams))" flows/objects serve/limits store/golden_homes)
+set(waiting "constellation/(network|sessions|routes|slurm|launchers|store_faults|store_repairs|stored_blocks|backups|maintenance|operator|durable_(jobs|moves|names|kills|streams))" flows/objects serve/limits store/golden_homes)
 
 set(test_environment
     M31_BUILD_DIR=${CMAKE_BINARY_DIR} M31_SOURCE_DIR=${CMAKE_SOURCE_DIR}
