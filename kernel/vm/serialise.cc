@@ -9,6 +9,7 @@
 #include "kernel/vm/layout.h"
 #include "kernel/vm/lazy_stream.h"
 #include "kernel/vm/map_ops.h"
+#include "kernel/vm/object_numbers.h"
 #include "kernel/vm/object_walk.h"
 #include "kernel/vm/saved_state.h"
 #include "kernel/vm/serial_form.h"
@@ -26,7 +27,7 @@ enum class Purpose : std::uint8_t { this_process, migration, checkpoint };
 struct Writer {
   std::vector<HostObject*>& handles;
   Purpose purpose;
-  std::unordered_map<const Object*, std::uint64_t> numbers;
+  ObjectNumbers numbers;
   std::vector<Object*> objects;
   std::unordered_map<const types::Type*, std::uint64_t> type_numbers;
   std::vector<const types::Type*> types;
@@ -54,9 +55,11 @@ struct Writer {
   std::uint64_t reference(Slot slot) {
     if (!slot) return 0;
     cancellable_work(numbering_work);
-    auto [at, is_new] = numbers.try_emplace(object(slot), objects.size() + 1);
-    if (is_new) objects.push_back(object(slot));
-    return at->second;
+    std::uint32_t& number = numbers[object(slot)];
+    if (number != 0) return number;
+    if (objects.size() == UINT32_MAX) throw std::bad_alloc();
+    objects.push_back(object(slot));
+    return number = static_cast<std::uint32_t>(objects.size());
   }
   std::uint64_t slot(Slot value, bool is_ref) { return is_ref ? reference(value) : value; }
 
