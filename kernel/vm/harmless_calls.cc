@@ -2,15 +2,11 @@
 // A new native function does not count as one until it is listed here, and tests/states has run it on forged states.
 #include <algorithm>
 
+#include "kernel/code/operations.h"
 #include "kernel/vm/verify.h"
 
 namespace m31::vm {
 namespace {
-
-constexpr std::string_view harmless_operations[] = {"chan.close", "chan.make",   "chan.recv", "chan.send",
-                                                    "clock.now",  "clock.ticks", "parent",    "random.float",
-                                                    "random.int", "select",      "sys.sleep"};
-static_assert(std::ranges::is_sorted(harmless_operations));
 
 // Most of those that are missing work on the library's own tables, such as packed keys, and trust their offsets.
 constexpr std::string_view harmless_natives[] = {"acos.float",        "any.binary",       "any.count",
@@ -70,8 +66,9 @@ static_assert(std::ranges::is_sorted(harmless_natives));
 }  // namespace
 
 bool is_harmless(const code::FnCode::CallSite& site) {
-  return site.native ? std::ranges::binary_search(harmless_natives, std::string_view(site.name))
-                     : std::ranges::binary_search(harmless_operations, std::string_view(site.name));
+  if (site.native) return std::ranges::binary_search(harmless_natives, std::string_view(site.name));
+  const code::HostOperation* const operation = code::find_operation(site.name);
+  return operation && operation->is_harmless;
 }
 
 bool is_harmless(Reach& fibril) {

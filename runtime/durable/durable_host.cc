@@ -7,12 +7,32 @@
 namespace m31::runtime {
 namespace {
 
+using code::AfterRestart;
 using Step = FibrilTracker::CallStep;
 
 // Saving so little costs less than a download.
 constexpr std::size_t cheap_state_bytes = std::size_t{64} << 10;
 constexpr std::int64_t saved_sleep_ns_min = 1'000'000'000;
 constexpr vm::Slot select_timer_arm = 2;
+
+// Some calls need less than their operation declares. The checkpoint before the first part of a file covers the later
+// parts, because the fibril holds the unfinished file from then on.
+AfterRestart kind_of_operation(std::string_view name, const vm::HostCall& call) {
+  if (name == "host.writePart" && vm::list_count(call.args[2]) > 0) return AfterRestart::repeatable;
+  if (is_save(name) && vm::list_count(call.args[saved_job]) > 0) return AfterRestart::repeatable;
+  if (name.starts_with("http.send")) {
+    const std::string_view method = vm::text_of(vm::field_slot(call.args[1], 0));
+    if (method == "GET" || method == "HEAD") return AfterRestart::download;
+  }
+  const code::HostOperation* const declared = code::find_operation(name);
+  return declared ? declared->restart : AfterRestart::at_most_once;
+}
+
+// Returns whether it uses the files or the programs of the machine on which the session runs.
+bool uses_own_machine(std::string_view name) {
+  if (name == "sh.keep") return false;
+  return (name.starts_with("host.") && name != "host.zone") || name.starts_with("sh.") || name.starts_with("copy.");
+}
 
 // Returns the name under which a program knows it.
 std::string_view public_name(std::string_view operation) {
@@ -133,43 +153,43 @@ vm::HostStatus DurableHost::operation(vm::HostCall& call, std::string_view name)
     return call.raise(ErrorKind::io_error,
                       "the session has moved, and the files and programs that this code means are on the machine "
                       "where it was started: name a node with `on:`, or run it again in a new cell");
-  OperationKind kind = kind_of_operation(name, call);
+  AfterRestart kind = kind_of_operation(name, call);
   if (is_save(name) && call.args[save_step] != check_target && tracked.rests_before_save && !has_writes(fibril)) {
-    kind = OperationKind::repeatable;
+    kind = AfterRestart::repeatable;
     tracked.rests_before_save = call.args[save_step] == add_part;
   }
-  if (kind >= OperationKind::idempotent && !is_transacting(fibril)) return after_checkpoint(call, name, kind);
-  if (kind == OperationKind::internal && !may_interact(fibril)) return vm::HostStatus::blocked;
+  if (kind >= AfterRestart::idempotent && !is_transacting(fibril)) return after_checkpoint(call, name, kind);
+  if (kind == AfterRestart::internal && !may_interact(fibril)) return vm::HostStatus::blocked;
   prepare(call, name, kind);
   const vm::HostStatus status = with_children(fibril, [&] { return host_.operation(call, name); });
-  if (kind == OperationKind::internal && fibril.state == FibrilState::calling)
+  if (kind == AfterRestart::internal && fibril.state == FibrilState::calling)
     tracked.awaits_others = tracked.awaits == FibrilStanding::Awaits::nothing;
   return status;
 }
 
-void DurableHost::prepare(const vm::HostCall& call, std::string_view name, OperationKind kind) {
+void DurableHost::prepare(const vm::HostCall& call, std::string_view name, AfterRestart kind) {
   FibrilRecord& fibril = record_of(call.fibril);
   FibrilTracker& tracker = checkpoints_.fibrils();
-  if (kind == OperationKind::internal) {
+  if (kind == AfterRestart::internal) {
     const bool has_sandbox = call.arg_count > 0 && call.types[0]->kind == types::TypeKind::sandbox;
     if (has_sandbox) checkpoints_.sandboxes().changed(static_cast<Sandbox*>(vm::as<vm::Handle>(call.args[0])->object));
     if (name.starts_with("net.")) checkpoints_.sandboxes().changed(fibril.sandbox);
     for (std::uint32_t end = 1; name == "sh.keep" && end < call.arg_count; ++end) use_end(call.args[end]);
-  } else if (kind == OperationKind::opens_stream ||
-             (kind == OperationKind::download && vm::used_bytes(call.fibril) < cheap_state_bytes)) {
+  } else if (kind == AfterRestart::opens_stream ||
+             (kind == AfterRestart::download && vm::used_bytes(call.fibril) < cheap_state_bytes)) {
     if (tracker.has_interacted(fibril)) tracker.try_to_save(fibril);
   } else if (name == "sys.sleep" && static_cast<std::int64_t>(call.args[0]) >= saved_sleep_ns_min) {
     tracker.improve(fibril);
   }
 }
 
-vm::HostStatus DurableHost::after_checkpoint(vm::HostCall& call, std::string_view name, OperationKind kind) {
+vm::HostStatus DurableHost::after_checkpoint(vm::HostCall& call, std::string_view name, AfterRestart kind) {
   FibrilRecord& fibril = record_of(call.fibril);
   FibrilTracker::Tracked& tracked = checkpoints_.fibrils().of(fibril);
   if (has_writes(fibril)) return host_.operation(call, "fs.flush");
   if (tracked.step != Step::permitted) {
     tracked.step = Step::asked;
-    tracked.is_idempotent = kind == OperationKind::idempotent;
+    tracked.is_idempotent = kind == AfterRestart::idempotent;
     checkpoints_.await_commit(fibril);
     return vm::HostStatus::blocked;
   }

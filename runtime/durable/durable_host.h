@@ -3,8 +3,8 @@
 // Other sessions call the processor's host directly, and so pay nothing for this.
 #pragma once
 
+#include "kernel/code/operations.h"
 #include "runtime/durable/checkpoints.h"
-#include "runtime/durable/operation_kinds.h"
 #include "runtime/fibrils/fibril_host.h"
 
 namespace m31::runtime {
@@ -45,8 +45,8 @@ class DurableHost final : public vm::Host {
   void use_end(vm::Slot handle);
   template <class Forward>
   vm::HostStatus with_children(FibrilRecord& fibril, Forward forward);
-  void prepare(const vm::HostCall& call, std::string_view name, OperationKind kind);
-  vm::HostStatus after_checkpoint(vm::HostCall& call, std::string_view name, OperationKind kind);
+  void prepare(const vm::HostCall& call, std::string_view name, code::AfterRestart kind);
+  vm::HostStatus after_checkpoint(vm::HostCall& call, std::string_view name, code::AfterRestart kind);
 
   FibrilHost& host_;
   Checkpoints& checkpoints_;

@@ -12,6 +12,7 @@
 #include <string>
 #include <vector>
 
+#include "kernel/code/operations.h"
 #include "kernel/vm/host.h"
 #include "runtime/drivers/sources/stream_source.h"
 #include "runtime/sandbox/sandbox.h"
@@ -109,7 +110,7 @@ class FibrilHost final : public vm::Host {
   vm::HostStatus begin_recording(vm::HostCall& call, Sandbox& sandbox, std::string_view operation);
   vm::HostStatus replay_from(vm::HostCall& call, Tape& tape, std::string_view operation);
   vm::HostStatus finish_recorded(vm::HostCall& call, vm::HostStatus status);
-  vm::HostStatus do_operation(vm::HostCall& call, std::string_view name, bool may_be_stale);   // that may be done
+  vm::HostStatus do_operation(vm::HostCall& call, std::string_view name, code::OperationHandler handler, bool may_be_stale);   // that may be done
   vm::HostStatus inspect(vm::HostCall& call, std::string_view name);      // sys.fibrils, sys.kill, ..
   vm::HostStatus trace(vm::HostCall& call, std::string_view name);        // trace.begin, trace.enter, profile.end, ..
   vm::HostStatus remote(vm::HostCall& call, std::string_view name);       // `on:`

@@ -49,55 +49,7 @@ using vm::HostStatus;
 
 namespace {
 
-enum class Builtin : std::uint8_t {
-  args, begin, bytecode, cd, clock_now, clock_ticks, clone, duck, existed, exit, files, flush, follow, info, inspect, move, objects, observe, pause, policy, print, progress, random_float, random_int, records, save, script, seal, secret, show,
-  sh_close, sh_flow, sh_keep, sh_lines, sh_output, sh_start, sh_status, sh_stop, sh_write, sleep, snapshot, stdin_, stop, stored_files, stored_import, trace, write, write_part
-};
-
-struct BuiltinName {
-  std::string_view name;
-  Builtin builtin;
-};
-constexpr BuiltinName builtins[] = {           // sorted by name
-    {"clock.now", Builtin::clock_now}, {"clock.ticks", Builtin::clock_ticks},   {"fs.begin", Builtin::begin},
-    {"fs.delete", Builtin::write},     {"fs.flush", Builtin::flush},            {"fs.history", Builtin::records}, {"fs.historyAny", Builtin::records},
-    {"fs.invoke", Builtin::write},     {"fs.pause", Builtin::pause},            {"fs.put", Builtin::write},              {"fs.records", Builtin::records},
-    {"host.files", Builtin::files},    {"host.filesOf", Builtin::files},        {"host.follow", Builtin::follow}, {"host.save", Builtin::save},
-    {"host.secretEnv", Builtin::seal},
-    {"host.secretFile", Builtin::seal}, {"host.writePart", Builtin::write_part},
-    {"http.files", Builtin::objects},
-    {"print", Builtin::print},         {"print.clear", Builtin::show},          {"print.error", Builtin::show}, {"print.page", Builtin::show},
-    {"print.place", Builtin::show},    {"print.preview", Builtin::show}, {"print.progress", Builtin::progress},
-    {"print.row", Builtin::show},          {"print.rows", Builtin::show}, {"print.view", Builtin::show},
-    {"print.write", Builtin::show},    {"profile.begin", Builtin::trace},       {"profile.end", Builtin::trace},
-    {"random.float", Builtin::random_float}, {"random.int", Builtin::random_int},
-    {"secret.allow", Builtin::secret}, {"secret.error", Builtin::secret},       {"secret.labels", Builtin::secret}, {"secret.map", Builtin::secret},
-    {"secret.provenance", Builtin::secret}, {"secret.reveal", Builtin::secret}, {"secret.reveals", Builtin::secret}, {"secret.seal", Builtin::seal},
-    {"secret.zip", Builtin::secret},
-    {"sh.close", Builtin::sh_close},   {"sh.duck", Builtin::duck}, {"sh.flow", Builtin::sh_flow},           {"sh.keep", Builtin::sh_keep},
-    {"sh.lines", Builtin::sh_lines},   {"sh.output", Builtin::sh_output}, {"sh.start", Builtin::sh_start},         {"sh.status", Builtin::sh_status},
-    {"sh.stop", Builtin::sh_stop},     {"sh.write", Builtin::sh_write},
-    {"shell.bytecode", Builtin::bytecode}, {"shell.cd", Builtin::cd}, {"shell.exit", Builtin::exit}, {"shell.info", Builtin::info},
-    {"shell.setBinding", Builtin::show}, {"shell.setKeymap", Builtin::show}, {"shell.setTables", Builtin::show}, {"shell.stop", Builtin::stop},
-    {"stdin", Builtin::stdin_},        {"stdin.secretAsk", Builtin::seal},
-    {"stored.files", Builtin::stored_files}, {"stored.import", Builtin::stored_import}, {"stored.save", Builtin::save},
-    {"sys.adoptPlan", Builtin::policy}, {"sys.anchor", Builtin::move},     {"sys.args", Builtin::args},
-    {"sys.channels", Builtin::inspect}, {"sys.clone", Builtin::clone}, {"sys.disks", Builtin::observe},
-    {"sys.existed", Builtin::existed}, {"sys.fibrils", Builtin::inspect},     {"sys.inspect", Builtin::inspect},
-    {"sys.kill", Builtin::inspect},    {"sys.links", Builtin::observe},        {"sys.lost", Builtin::observe}, {"sys.machines", Builtin::observe},
-    {"sys.migrate", Builtin::move},    {"sys.newPolicy", Builtin::policy},     {"sys.noPolicy", Builtin::policy},
-    {"sys.nodes", Builtin::inspect},   {"sys.pause", Builtin::inspect},        {"sys.probe", Builtin::observe},
-    {"sys.resume", Builtin::inspect},  {"sys.sandboxes", Builtin::inspect}, {"sys.script", Builtin::script},
-    {"sys.setPlanner", Builtin::policy}, {"sys.sleep", Builtin::sleep},
-    {"sys.snapshot", Builtin::snapshot},
-    {"sys.spansBegin", Builtin::observe}, {"sys.spansContinue", Builtin::observe}, {"sys.spansEnd", Builtin::observe},
-    {"sys.spansPage", Builtin::observe}, {"sys.spansSoFar", Builtin::observe},
-    {"sys.top", Builtin::observe},     {"sys.topPage", Builtin::observe},      {"sys.work", Builtin::observe},
-    {"trace.begin", Builtin::trace},   {"trace.end", Builtin::trace},          {"trace.enter", Builtin::trace},
-    {"trace.follow", Builtin::trace},  {"trace.followed", Builtin::trace},
-    {"trace.leave", Builtin::trace},   {"trace.received", Builtin::trace},     {"trace.sent", Builtin::trace},
-};
-static_assert(std::ranges::is_sorted(builtins, {}, &BuiltinName::name));
+using Builtin = code::OperationHandler;
 
 std::int64_t clock_ns(clockid_t clock) {
   timespec t{};
@@ -142,37 +94,39 @@ data::MakeJsonParser FibrilHost::json_parser_maker() { return make_json_parser; 
 
 HostStatus FibrilHost::operation(HostCall& call, std::string_view name) {
   const AttachedSection attached;
-  if (name.starts_with("sandbox.")) return sandbox_operation(call, name);
-  if (name.starts_with("remote.")) return remote(call, name);
-  if (name.starts_with("fibril.")) return own_operation(call, name);
-  if (name.starts_with("resident.")) return resident_operation(processor_, call, name);
-  if (record_of(call.fibril).part->session->lacks_store && (name.starts_with("fs.") || name.starts_with("stored.")) && name != "fs.flush") [[unlikely]]
+  const code::HostOperation* const declared = code::find_operation(name);
+  if (!declared) return call.raise(ErrorKind::unknown, std::string(name) + ": this operation is not declared");
+  if (record_of(call.fibril).part->session->lacks_store && declared->capability == "fs") [[unlikely]]
     return call.raise(ErrorKind::denied, "`fs` cannot be used on another node, where it would be another store: send the results to the shell, and store them there");
   const bool may_be_stale = core::is_local_read(name);
   name = core::without_consistency(name);
-  if (record_of(call.fibril).sandbox) [[unlikely]] {
+  if (record_of(call.fibril).sandbox && !declared->capability.empty()) [[unlikely]] {
     bool is_done = false;
     HostStatus status = admit(call, name, is_done);
-    if (!is_done && status == HostStatus::done) status = do_operation(call, name, may_be_stale);
+    if (!is_done && status == HostStatus::done) status = do_operation(call, name, declared->handler, may_be_stale);
     return finish_recorded(call, status);
   }
-  return do_operation(call, name, may_be_stale);
+  return do_operation(call, name, declared->handler, may_be_stale);
 }
 
-HostStatus FibrilHost::do_operation(HostCall& call, std::string_view name, bool may_be_stale) {
+HostStatus FibrilHost::do_operation(HostCall& call, std::string_view name, Builtin handler, bool may_be_stale) {
   // A transaction ignores `may_be_stale`, since it could not commit after a stale read.
   if (is_transacting(record_of(call.fibril)) && joins_transaction(name)) [[unlikely]] return in_transaction(call, name);
-  if (name.starts_with("net.")) [[unlikely]] {
-    if (flush_first(call)) return HostStatus::blocked;
-    if (const auto status = name_operation(call, name)) return *status;
-    if (record_of(call.fibril).sandbox)
-      return call.raise(ErrorKind::denied, "only the owner of the session can start or control a server, not code in a sandbox");
-  }
   if (name.starts_with("host.") || name.starts_with("stored.")) look_at_path(processor_, call, name);
-  const auto* known = std::ranges::lower_bound(builtins, name, {}, &BuiltinName::name);
-  if (known == std::end(builtins) || known->name != name) return call_driver(call, name, may_be_stale);
   SessionState& session = *record_of(call.fibril).part->session;
-  switch (known->builtin) {
+  switch (handler) {
+    case Builtin::net:
+      if (flush_first(call)) return HostStatus::blocked;
+      if (const auto status = name_operation(call, name)) return *status;
+      if (record_of(call.fibril).sandbox)
+        return call.raise(ErrorKind::denied, "only the owner of the session can start or control a server, not code in a sandbox");
+      [[fallthrough]];
+    case Builtin::instruction:
+    case Builtin::driver: return call_driver(call, name, may_be_stale);
+    case Builtin::sandbox: return sandbox_operation(call, name);
+    case Builtin::remote: return remote(call, name);
+    case Builtin::fibril: return own_operation(call, name);
+    case Builtin::resident: return resident_operation(processor_, call, name);
     case Builtin::print:
       if (flush_first(call)) return HostStatus::blocked;
       processor_.say(record_of(call.fibril), {.kind = Event::Kind::output, .text = std::string(vm::text_of(call.args[0])) + "\n"});

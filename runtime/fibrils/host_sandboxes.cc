@@ -2,6 +2,7 @@
 #include <algorithm>
 
 #include "kernel/base/ensure.h"
+#include "kernel/code/operations.h"
 #include "runtime/fibrils/callback.h"
 #include "runtime/fibrils/fibril_host.h"
 #include "runtime/fibrils/host_steering.h"
@@ -20,21 +21,6 @@ using vm::HostCall;
 using vm::HostStatus;
 
 namespace {
-
-// The capability that an operation needs; empty: it reaches nothing that its caller does not hold.
-std::string_view capability_of(std::string_view operation) {
-  const std::size_t dot = operation.find('.');
-  const std::string_view driver = operation.substr(0, dot);
-  if (driver == "sandbox" || driver == "jam" || driver == "trace" || driver == "profile" || driver == "fibril" || driver == "secret") return {};
-  if (driver == "env") return operation.substr(dot + 1);   // a function of the environment
-  return driver == "stored" ? "fs" : driver == "comm" ? "host" : driver;
-}
-
-// Whose last argument says whether in a jail.
-bool starts_program(std::string_view operation) {
-  return operation == "sh.text" || operation == "sh.run" || operation == "sh.runWith" || operation == "sh.runFor" ||
-         operation == "sh.start" || operation == "sh.flow";
-}
 
 std::vector<std::string> names_in(std::string_view listed) {
   std::vector<std::string> names;
@@ -57,7 +43,7 @@ std::string_view subject_of(const HostCall& call, std::string_view operation) {
 
 // Returns why the restriction forbids the call, or an empty string.
 std::string refusal_of(const Attenuation& restriction, const HostCall& call, std::string_view operation) {
-  if (operation != "host.filesOf" && operation != "host.follow") return restriction.refusal(operation, subject_of(call, operation));
+  if (code::find_operation(operation)->subject != code::OperationSubject::files) return restriction.refusal(operation, subject_of(call, operation));
   for (std::size_t i = 0; i < vm::list_count(call.args[0]); ++i)
     if (std::string why = restriction.refusal(operation, vm::text_of(vm::list_at(call.args[0], i))); !why.empty()) return why;
   return {};
@@ -247,11 +233,8 @@ HostStatus FibrilHost::sandbox_operation(HostCall& call, std::string_view name) 
 HostStatus FibrilHost::admit(HostCall& call, std::string_view operation, bool& is_done) {
   FibrilRecord& fibril = record_of(call.fibril);
   is_done = true;
-  const std::string_view capability = capability_of(operation);
-  if (capability.empty() || operation == "fs.flush") {
-    is_done = false;
-    return HostStatus::done;
-  }
+  const code::HostOperation& declared = *code::find_operation(operation);
+  const std::string_view capability = declared.name == "env" ? operation.substr(operation.find('.') + 1) : declared.capability;
   // What is kept back goes out before anything is charged, for then the call is done again.
   const bool is_kept_back = (call.result_unused && is_bufferable(operation)) || is_transacting(fibril);
   if (!is_kept_back && flush_first(call)) return HostStatus::blocked;
@@ -293,7 +276,7 @@ HostStatus FibrilHost::admit(HostCall& call, std::string_view operation, bool& i
     if (restriction)
       if (std::string why = refusal_of(*restriction, call, operation); !why.empty())
         return call.raise(ErrorKind::denied, "the sandbox /sandbox/" + std::to_string(sandbox->identity()) + " grants `" + std::string(capability) + "` " + why);
-    if (starts_program(operation) && !call.args[call.arg_count - 1])
+    if (declared.subject == code::OperationSubject::program && !call.args[call.arg_count - 1])
       return call.raise(ErrorKind::denied, "sh: in a sandbox, programs always run in a jail; `jail: False` is allowed only outside sandboxes");
     if (Tape* tape = sandbox->tape()) {
       if (!tape->is_recording()) return replay_from(call, *tape, operation);

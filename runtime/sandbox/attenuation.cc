@@ -3,51 +3,11 @@
 
 #include <algorithm>
 
+#include "kernel/code/operations.h"
+
 namespace m31::runtime {
 
 namespace {
-
-// What changes nothing. All others of `fs`, `stored` and `host` are writes.
-constexpr std::string_view reads[] = {
-    "fs.branches", "fs.changes", "fs.count", "fs.countAny", "fs.defaults", "fs.explain", "fs.explainAny", "fs.explainPages", "fs.get",
-    "fs.getAny", "fs.history", "fs.historyAny", "fs.labeled", "fs.labels", "fs.labelsAny", "fs.labelsFile", "fs.named", "fs.page",
-    "fs.query", "fs.records", "fs.schema", "fs.search", "fs.searchAny", "fs.spaces", "fs.status", "fs.tags", "fs.version", "fs.versionAny", "fs.watch", "host.env",
-    "host.exists", "host.files", "host.filesOf", "host.folder", "host.follow", "host.list", "host.mtime", "host.read", "host.readBytes", "host.secretFile", "host.size",
-    "host.sized", "host.sql", "host.zone", "stored.entries", "stored.exists", "stored.files", "stored.list", "stored.placements", "stored.read",
-    "stored.readBytes", "stored.where",
-};
-static_assert(std::ranges::is_sorted(reads));
-
-// Whose first argument names a space.
-constexpr std::string_view of_a_space[] = {
-    "fs.addSpace", "fs.alterSpace", "fs.changes", "fs.count", "fs.delete", "fs.deleteIf", "fs.explain", "fs.explainPages", "fs.get",
-    "fs.history", "fs.invoke", "fs.invokeIf", "fs.label", "fs.labels", "fs.named", "fs.page", "fs.put", "fs.putIf", "fs.query",
-    "fs.records", "fs.schema", "fs.search", "fs.unlabel", "fs.version", "fs.watch",
-};
-static_assert(std::ranges::is_sorted(of_a_space));
-// A file, or a pattern of files, of the store or of this machine. The rules of fs.place are not among these: they are one ordered list for
-// the whole store, and a new rule could override one that keeps the files on certain members.
-constexpr std::string_view of_files[] = {
-    "fs.labelFile", "fs.labelsFile", "fs.unlabelFile", "host.append", "host.exists", "host.files", "host.filesOf", "host.follow", "host.list", "host.mkdir", "host.mtime",
-    "host.read", "host.readBytes", "host.remove", "host.save", "host.secretFile", "host.size", "host.sized", "host.sql", "host.write", "host.writePart",
-    "stored.exists", "stored.files", "stored.list", "stored.read", "stored.readBytes", "stored.remove", "stored.save", "stored.where", "stored.write",
-};
-static_assert(std::ranges::is_sorted(of_files));
-// These reach no record by themselves.
-constexpr std::string_view always_allowed[] = {"fs.abort", "fs.begin", "fs.commit", "fs.pause", "fs.stampOf"};
-static_assert(std::ranges::is_sorted(always_allowed));
-// What a view of the store can serve, each also with `Any` appended.
-constexpr std::string_view in_a_view[] = {
-    "fs.addSpace", "fs.branches", "fs.count", "fs.defaults", "fs.delete", "fs.deleteIf", "fs.explain", "fs.explainPages", "fs.get", "fs.history", "fs.invoke",
-    "fs.invokeIf", "fs.named", "fs.page", "fs.put", "fs.putIf", "fs.query", "fs.records", "fs.schema", "fs.search", "fs.spaces",
-    "fs.status", "fs.tags", "fs.version",
-};
-static_assert(std::ranges::is_sorted(in_a_view));
-
-template <class List>
-bool is_one_of(std::string_view name, const List& list) {
-  return std::ranges::binary_search(list, name);
-}
 
 const data::Datum* field_of(const types::Type* type, const data::Datum& value, std::string_view name) {
   const int at = types::field_index(type, name);
@@ -155,24 +115,25 @@ bool Attenuation::allows(const Url& url) const {
 }
 
 std::string Attenuation::refusal(std::string_view operation, std::string_view subject) const {
+  using Subject = code::OperationSubject;
+  const code::HostOperation& declared = *code::find_operation(operation);
+  if (declared.access == code::OperationAccess::unlimited) return {};
   if (is_http_) {
-    if (operation == "http.urls") return {};         // reads a page that is here
     auto url = parse_request_url(subject);
     if (!url || allows(*url)) return {};             // what is no address fails by itself
   } else {
-    if (is_one_of(operation, always_allowed)) return {};
-    if (!view_.is_present() && !is_one_of(operation.substr(0, operation.size() - (operation.ends_with("Any") ? 3 : 0)), in_a_view))
+    if (!view_.is_present() && !declared.works_in_view)
       return std::string(view_.at ? "as it was at an earlier time" : "on a branch") + ", where only the records of spaces with versioning can be used; do this outside the sandbox, which `:exit` leaves at the prompt";
-    if (!writes_ && !is_one_of(operation, reads)) return "for reading only";
+    if (!writes_ && declared.access != code::OperationAccess::reads) return "for reading only";
     if (only_.empty()) return {};
-    if (is_one_of(operation, of_a_space)) {
+    if (declared.subject == Subject::space) {
       const bool fits = std::ranges::all_of(only_, [&](const std::vector<Name>& names) {
         return std::ranges::any_of(names, [&](const Name& name) { return name.written == subject; });
       });
       if (fits) return {};
-    } else if (is_one_of(operation, of_files)) {
+    } else if (declared.subject == Subject::file || declared.subject == Subject::files) {
       if (is_whole_path(operation, subject) && names_file(subject, false)) return {};
-    } else if (operation == "stored.entries") {
+    } else if (declared.subject == Subject::prefix) {
       if (names_file(subject, subject.find_first_of("*?[{") == std::string_view::npos)) return {};
     }
   }
