@@ -22,6 +22,15 @@ class AgentCuts(flow_agents.FlowAgentTest):
         confined = self.without_login("c", cores=2).address
         constellations = ["local:a", confined, "local," + confined]
 
+        self.write("lines.txt", "a line\n" * 500)
+        for connect in constellations:
+            done = self.assert_ok(self.run_shell(
+                "--trace=nodes", "-c", 'files("lines.txt") | words | freq',
+                M31_CONSTELLATION=connect, M31_PLACE="agents",
+                M31_SPLIT_BYTES="120"))
+            self.assertTrue(any(flow_agents.traffic(done.complaint)),
+                            f"no agent of {connect} takes such small splits")
+
         # Only a file of more than 128 KiB is divided before it is opened.
         def difference(number):
             is_large = number % 7 == 6 and not shell.TORMENT

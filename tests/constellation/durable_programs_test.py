@@ -16,20 +16,27 @@ import shell
 from share import share_of
 
 RESTARTS = os.environ.get("M31_TEST_RESTARTS", "6")
-# A session says so if it has something that a restart loses.
-CANNOT_BE_SAVED = re.compile(
-    "cannot be saved while it holds|was not saved, because it held")
+LOSS = re.compile(r"error: (Stale|Unknown): .*the session was restarted")
+# These catch the error of a loss and print it, or print what a checkpoint
+# adds. Each has to show this.
+PRINTS_OTHERWISE = {
+    "computing.m31: a function on a secret holds no way out": "Stale",
+    "spans.m31: a call of a driver has its operation and the type of its"
+    " error, but not its arguments": '("fs.flush", None)',
+}
 
 
-def is_documented_loss(text, problem):
-    """A secret's value is never saved, and the session has no note on that.
-    Using it raises Stale, which the program may catch and print."""
-    return CANNOT_BE_SAVED.search(problem) \
-        or re.search(r"\.secret\w*\(", text) and "Stale" in problem
+def is_documented_loss(name, text, expected, out, err):
+    """Secrets and recordings are not saved. A program that uses one has to
+    be right until it ends with an error that says so."""
+    if name in PRINTS_OTHERWISE:
+        return PRINTS_OTHERWISE[name] in out
+    return (re.search(r"\.secret\w*\(|\brecord\(", text)
+            and LOSS.search(err) and expected.startswith(out))
 
 
 class Programs(durable.DurableTest):
-    def run_program(self, number, text):
+    def run_program(self, number, title, text):
         """Returns what is wrong, and the notes of the session."""
         def lines(word):
             return "".join(line + "\n"
@@ -47,8 +54,10 @@ class Programs(durable.DurableTest):
         fails = programs_test.directives(text, "fails")
         is_same = out == lines("expect") and done.returncode == bool(fails) \
             and all(each in err for each in fails)
-        return None if is_same else f"status {done.returncode}\n{out}{err}", \
-            err
+        if is_same or is_documented_loss(title, text, lines("expect"), out,
+                                         err):
+            return None, err
+        return f"{title}: status {done.returncode}\n{out}{err}", err
 
     def test_restored_at_each_call(self):
         self.start_agent(M31_RESTARTS=RESTARTS)
@@ -63,16 +72,11 @@ class Programs(durable.DurableTest):
         programs = share_of(programs, len(programs) // 30, "programs")
         with concurrent.futures.ThreadPoolExecutor(2 * os.cpu_count()) as pool:
             runs = list(pool.map(self.run_program, range(len(programs)),
-                                 [text for _, text in programs]))
-        wrong = [(name, text, problem) for (name, text), (problem, _)
-                 in zip(programs, runs) if problem]
-        unexplained = [f"{name}: {problem}" for name, text, problem in wrong
-                       if not is_documented_loss(text, problem)]
-        if unexplained:
-            self.fail("\n".join(unexplained))
+                                 *zip(*programs)))
+        if wrong := [problem for problem, _ in runs if problem]:
+            self.fail("\n".join(wrong))
         restarts = sum(notes.count("was restarted from") for _, notes in runs)
-        print(f"{len(programs)} programs were restored {restarts} times;"
-              f" {len(wrong)} held something that cannot be saved")
+        print(f"{len(programs)} programs were restored {restarts} times")
         self.assertGreater(restarts, len(programs))
 
 

@@ -89,7 +89,7 @@ class StoredFlows(HolderTest):
     def harm_during(self, victim, code, harm=shared_store.crash):
         """Returns the output of a run in which the victim had a mapper when
         it was harmed. A run that ends too soon for that is repeated."""
-        while True:
+        for _ in range(20):
             run = self.laptop.start(*self.command(code))
             agents.eventually(
                 lambda: mappers_of(victim) or run.poll() is not None)
@@ -102,6 +102,7 @@ class StoredFlows(HolderTest):
             self.assertEqual(run.returncode, 0, errors)
             if is_in_time:
                 return output.strip()
+        return self.fail(f"{victim.name} never had a mapper")
 
     def test_a_corpus_that_fits_on_no_member_is_counted_where_it_lies(self):
         a = self.start_members("abcde", "--disk 64MB")

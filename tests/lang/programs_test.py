@@ -5,7 +5,7 @@
 
 Each file is run as a script on one processor, through -c on four, on standard input, pasted at a prompt, and by a Session
 without a face (session_face.cc); by an instrumented or emulated build, which is slow, only as a script. When fibrils run elsewhere or are killed (torment), only
-as a script, and those that say `# heavy: WHY` not at all.
+as a script, and those that say `# heavy: WHY` (slow) or `# no replay: WHY` (changed by those faults) not at all.
 
 A line `# program: NAME` begins a program of its own: what a file holds between two of them is one program. Programs of one
 theme stand in one file.
@@ -186,7 +186,7 @@ def programs():
 
 def is_run(text):
     # An example that says nothing of what it prints wants a network or a book.
-    return directives(text, '(?:expect|error|fails)') and not (TORMENTED and directives(text, 'heavy'))
+    return directives(text, '(?:expect|error|fails)') and not (TORMENTED and directives(text, '(?:heavy|no replay)'))
 
 
 def main():
