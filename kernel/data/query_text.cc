@@ -20,14 +20,14 @@ std::string percent_decoded(std::string_view text) {
   return plain;
 }
 
-std::string percent_encoded(std::string_view text) {
+std::string percent_encoded(std::string_view text, std::string_view kept) {
   std::string encoded;
   for (const char c : text) {
     const auto byte = static_cast<unsigned char>(c);
-    if ((byte < 0x80 && std::isalnum(byte)) || std::string_view("-._~").contains(c))
+    if ((byte < 0x80 && std::isalnum(byte)) || c == '-' || c == '.' || c == '_' || c == '~' || kept.contains(c))
       encoded += c;
     else
-      encoded += fmt::format("%{:02X}", byte);
+      append_percent_escape(byte, encoded);
   }
   return encoded;
 }

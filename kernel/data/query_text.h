@@ -9,8 +9,12 @@ namespace m31::data {
 
 // A `%` that begins no escape stays as it is, as in browsers.
 std::string percent_decoded(std::string_view text);
-// Encodes every byte but letters, digits and `-._~`.
-std::string percent_encoded(std::string_view text);
+inline void append_percent_escape(unsigned char byte, std::string& to) {
+  constexpr std::string_view digits = "0123456789ABCDEF";
+  to += {'%', digits[byte >> 4], digits[byte & 15]};
+}
+// Encodes every byte but letters, digits, `-._~` and those in `kept`.
+std::string percent_encoded(std::string_view text, std::string_view kept = {});
 // Encodes only what `net.get` would take for something else, so that names stay readable.
 std::string as_uri_path(std::string_view path);
 

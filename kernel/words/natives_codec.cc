@@ -7,6 +7,8 @@
 #include <array>
 #include <string>
 
+#include "kernel/data/markup.h"
+#include "kernel/data/query_text.h"
 #include "kernel/vm/fibril.h"
 #include "kernel/words/streams/native_state.h"
 #include "kernel/words/streams/text_job.h"
@@ -70,15 +72,9 @@ NativeStatus base64(NativeCall& call) {
   return run_text_job(call, [&](TextJob& job) {
     const std::string_view bytes = vm::text_of(first_argument(call));
     const std::size_t stop = std::min(bytes.size(), job.at + quantum_bytes / 3 * 3);
-    while (job.at < stop) {
-      const std::size_t n = std::min<std::size_t>(3, bytes.size() - job.at);
-      std::uint32_t word = 0;
-      for (std::size_t i = 0; i < 3; ++i) word = word << 8 | (i < n ? static_cast<unsigned char>(bytes[job.at + i]) : 0);
-      char digits[4];
-      for (std::size_t i = 0; i < 4; ++i) digits[i] = i <= n ? base64_digits[word >> (18 - 6 * i) & 63] : '=';
-      job.out.append(digits, 4);
-      job.at += n;
-    }
+    const std::string digits = data::base64(bytes.substr(job.at, stop - job.at));
+    job.out.append(digits.data(), digits.size());
+    job.at = stop;
     return job.at < bytes.size();
   });
 }
@@ -117,21 +113,13 @@ NativeStatus unbase64(NativeCall& call) {
   return status;
 }
 
-bool is_plain(char c) {
-  return (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || (c >= '0' && c <= '9') || c == '-' || c == '_' || c == '.' || c == '~';
-}
-
 NativeStatus url_encode(NativeCall& call) {
   return run_text_job(call, [&](TextJob& job) {
     const std::string_view text = vm::text_of(first_argument(call));
     const std::size_t stop = std::min(text.size(), job.at + quantum_bytes);
-    for (; job.at < stop; ++job.at) {
-      const char c = text[job.at];
-      const auto byte = static_cast<unsigned char>(c);
-      const char coded[3] = {'%', "0123456789ABCDEF"[byte >> 4], "0123456789ABCDEF"[byte & 15]};
-      if (is_plain(c)) job.out.append(c);
-      else job.out.append(coded, 3);
-    }
+    const std::string coded = data::percent_encoded(text.substr(job.at, stop - job.at));
+    job.out.append(coded.data(), coded.size());
+    job.at = stop;
     return job.at < text.size();
   });
 }

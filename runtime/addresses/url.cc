@@ -4,6 +4,8 @@
 #include <charconv>
 #include <vector>
 
+#include "kernel/data/query_text.h"
+
 namespace m31::runtime {
 namespace {
 
@@ -30,14 +32,11 @@ std::string cleaned(std::string_view text) {
 }
 
 std::string percent_encoded(std::string_view text, std::string_view also) {
-  static constexpr char digits[] = "0123456789ABCDEF";
   std::string result;
   for (char c : text) {
     auto byte = static_cast<unsigned char>(c);
     if (byte <= ' ' || byte >= 0x7f || also.find(c) != std::string_view::npos) {
-      result += '%';
-      result += digits[byte >> 4];
-      result += digits[byte & 15];
+      data::append_percent_escape(byte, result);
     } else {
       result += c;
     }

@@ -10,6 +10,7 @@
 #include <optional>
 
 #include "kernel/base/utf8.h"
+#include "kernel/data/query_text.h"
 #include "runtime/parse/sql_tables.h"
 #include "runtime/parse/sql_time.h"
 
@@ -148,11 +149,7 @@ class Query {
   sqlite3* database_ = nullptr;
 };
 
-std::string file_uri(std::string_view path) {
-  std::string uri = "file://";
-  for (const unsigned char c : path) uri += c == '/' ? "/" : fmt::format("%{:02X}", c);
-  return uri;
-}
+std::string file_uri(std::string_view path) { return "file://" + data::percent_encoded(path, "/"); }
 
 // Identifies the contents of a database in WAL mode that no program has open. Returns nothing for any other file.
 std::optional<std::string> state_of_closed_wal_database(const std::string& path) {

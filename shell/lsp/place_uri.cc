@@ -8,6 +8,7 @@
 #include <fstream>
 #include <sstream>
 
+#include "kernel/data/query_text.h"
 #include "kernel/base/library.h"
 
 namespace m31::shell {
@@ -48,17 +49,7 @@ std::optional<std::string> library_copy(std::string_view module) {
   return std::nullopt;
 }
 
-std::string file_uri(std::string_view path) {
-  constexpr char digits[] = "0123456789ABCDEF";
-  std::string uri = "file://";
-  for (const char c : path) {
-    const auto byte = static_cast<unsigned char>(c);
-    const bool is_plain = (c >= '0' && c <= '9') || (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || std::string_view("/-._~").find(c) != std::string_view::npos;
-    if (is_plain) uri += c;
-    else (uri += '%') += {digits[byte >> 4], digits[byte & 15]};
-  }
-  return uri;
-}
+std::string file_uri(std::string_view path) { return "file://" + data::percent_encoded(path, "/"); }
 
 }  // namespace
 

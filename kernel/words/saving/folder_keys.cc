@@ -1,13 +1,12 @@
 #include "kernel/words/saving/folder_keys.h"
 
-#include <fmt/format.h>
-
 #include <algorithm>
 #include <cctype>
 #include <map>
 #include <set>
 
 #include "kernel/base/utf8.h"
+#include "kernel/data/query_text.h"
 
 namespace m31::words {
 namespace {
@@ -23,7 +22,7 @@ void append_escaped(std::string_view text, bool escapes_first, std::string& to) 
     if (!std::exchange(escapes_first, false) && is_plain)
       to += c;
     else
-      to += fmt::format("%{:02X}", byte);
+      data::append_percent_escape(byte, to);
   }
 }
 

@@ -6,6 +6,7 @@
 #include <unordered_set>
 
 #include "kernel/base/utf8.h"
+#include "kernel/data/query_text.h"
 #include "kernel/data/rows.h"
 #include "runtime/addresses/path_pattern.h"
 #include "runtime/drivers/call_queue.h"
@@ -49,7 +50,7 @@ Added add_probed(NativeFibril& self, ObjectSet& set, RemoteObject object) {
 }
 
 std::expected<RemoteObject, Failure> object_in(const std::string& bucket, std::string_view key) {
-  RemoteObject object{fmt::format("s3://{}/{}", bucket, data::without_controls(key)), aws_encoded(key, "/")};
+  RemoteObject object{fmt::format("s3://{}/{}", bucket, data::without_controls(key)), data::percent_encoded(key, "/")};
   // Clients and proxies remove such parts from a URL, which would then name another object.
   if (const std::string path = fmt::format("/{}/", key); path.contains("/./") || path.contains("/../"))
     return failure(ErrorKind::value_error, "cannot read " + object.name + ": a key cannot have `.` or `..` as a part");
@@ -86,9 +87,9 @@ class BucketListing {
   std::string query(const std::string& token) const {
     const std::size_t wildcard = written_.find_first_of("*?[{\\");
     const bool is_one_level = written_.find('/', wildcard) == std::string::npos && !written_.contains("**");
-    return fmt::format("?list-type=2&encoding-type=url&prefix={}{}{}", aws_encoded(written_.substr(0, wildcard)),
-                       is_one_level ? "&delimiter=%2F" : "",
-                       token.empty() ? "" : "&continuation-token=" + aws_encoded(token));
+    return fmt::format("?list-type=2&encoding-type=url&prefix={}{}{}",
+                       data::percent_encoded(written_.substr(0, wildcard)), is_one_level ? "&delimiter=%2F" : "",
+                       token.empty() ? "" : "&continuation-token=" + data::percent_encoded(token));
   }
 
   Page read_page(NativeFibril& self, const std::string& token, std::uint64_t fibril) {

@@ -4,6 +4,7 @@
 
 #include <algorithm>
 
+#include "kernel/data/query_text.h"
 #include "kernel/data/rows.h"
 #include "runtime/drivers/objects/s3_signature.h"
 
@@ -29,7 +30,7 @@ constexpr std::string_view host_letters = "abcdefghijklmnopqrstuvwxyz0123456789-
 }  // namespace
 
 std::expected<S3Bucket, Failure> S3Bucket::open(std::string name, AwsSettings settings) {
-  if (consists_of(name, ".") || name.size() > 255 || aws_encoded(name) != name)
+  if (consists_of(name, ".") || name.size() > 255 || data::percent_encoded(name) != name)
     return std::unexpected(Failure{
         ErrorKind::value_error,
         fmt::format("`{}` is not the name of a bucket: write s3://BUCKET/KEY, with wildcards only in the key", name)});

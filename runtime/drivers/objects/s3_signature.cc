@@ -9,6 +9,8 @@
 #include <array>
 #include <vector>
 
+#include "kernel/data/query_text.h"
+
 namespace m31::runtime {
 namespace {
 
@@ -87,18 +89,6 @@ class Signer {
 
 }  // namespace
 
-std::string aws_encoded(std::string_view text, std::string_view kept) {
-  std::string encoded;
-  for (const char c : text) {
-    const auto byte = static_cast<unsigned char>(c);
-    if ((byte < 0x80 && std::isalnum(byte) != 0) || std::string_view("-._~").contains(c) || kept.contains(c))
-      encoded += c;
-    else
-      encoded += fmt::format("%{:02X}", byte);
-  }
-  return encoded;
-}
-
 HttpHeaders sign_s3_get(const Url& url, const AwsCredentials& credentials, std::string_view region, std::time_t now) {
   const Signer signer(credentials, region, now);
   const std::string body_hash = hex(sha256(""));
@@ -115,9 +105,9 @@ Url presign_s3_get(Url url, const AwsCredentials& credentials, std::string_view 
                    std::chrono::seconds valid_for) {
   const Signer signer(credentials, region, now);
   url.query = fmt::format("?X-Amz-Algorithm=AWS4-HMAC-SHA256&X-Amz-Credential={}&X-Amz-Date={}&X-Amz-Expires={}",
-                          aws_encoded(signer.credential()), signer.moment(), valid_for.count());
+                          data::percent_encoded(signer.credential()), signer.moment(), valid_for.count());
   if (!credentials.session_token.empty())
-    url.query += "&X-Amz-Security-Token=" + aws_encoded(credentials.session_token);
+    url.query += "&X-Amz-Security-Token=" + data::percent_encoded(credentials.session_token);
   url.query += "&X-Amz-SignedHeaders=host";
   url.query += "&X-Amz-Signature=" + signer.signature(url, {}, "UNSIGNED-PAYLOAD");
   return url;

@@ -6,17 +6,15 @@
 #include <string>
 #include <string_view>
 
+#include "kernel/data/query_text.h"
 #include "runtime/addresses/url.h"
 #include "runtime/drivers/http/http_message.h"
 #include "runtime/drivers/objects/aws_settings.h"
 
 namespace m31::runtime {
 
-// Percent-encodes every byte but letters, digits, "-._~" and those in `kept`.
-std::string aws_encoded(std::string_view text, std::string_view kept = {});
-
 // Returns the headers that authorise a GET. Other headers are not signed, so a proxy may change them.
-// REQUIRES: the path, and the names and values in the query, were encoded by aws_encoded.
+// REQUIRES: the path, and the names and values in the query, were encoded by data::percent_encoded.
 HttpHeaders sign_s3_get(const Url& url, const AwsCredentials& credentials, std::string_view region, std::time_t now);
 // Returns the URL with a query that authorises a GET for a time. It holds the key's id and the session token, but not
 // the secret key. REQUIRES: `url` has no query.

@@ -2,6 +2,7 @@
 
 #include <catch2/catch.hpp>
 
+#include "kernel/data/query_text.h"
 #include "runtime/drivers/objects/s3_bucket.h"
 
 using namespace m31::runtime;
@@ -44,7 +45,7 @@ TEST_CASE("a presigned URL equals the published example") {
 }
 
 TEST_CASE("keys are encoded once, in upper case") {
-  CHECK(aws_encoded("a b/c+d=\xc3\xbc~%", "/") == "a%20b/c%2Bd%3D%C3%BC~%25");
+  CHECK(m31::data::percent_encoded("a b/c+d=\xc3\xbc~%", "/") == "a%20b/c%2Bd%3D%C3%BC~%25");
 }
 
 TEST_CASE("a bucket is part of the host name only where Amazon's certificate covers that") {
