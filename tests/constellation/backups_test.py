@@ -38,6 +38,15 @@ class Backups(HolderTest):
             lambda: a.output("m31d", "store", "status"), 3)
         self.assertEqual([len(nodes) for nodes in a.holders()], [2] * 33)
 
+    def test_a_backup_is_restored_to_members_that_have_no_store_yet(self):
+        self.grace_s, self.members = LONG_GRACE_S, {}
+        a, *_ = [self.add(name) for name in "abc"]
+        a.make_file("corpus/large", MB)
+        a.output("m31sh", "-c", 'fs.import(files("corpus/*"))')
+        a.output("m31sh", "store", "backup", "local.mdb")
+        a.output(*store("restore", "local.mdb"))
+        a.assert_reads_corpus()
+
     def test_a_backup_that_cannot_fit_replaces_nothing(self):
         a, *_ = self.create(LONG_GRACE_S, **dict.fromkeys("abc", "--disk 6MB"))
         self.fill(a, 2)

@@ -95,11 +95,18 @@ store::Result<void> with_preface(store::Result<void> result, std::string_view pr
   return result;
 }
 
+// Before there is a store, an agent only starts its replica for a request, and a survey does not count as one.
+store::Result<Survey> survey_without_store(Routes& routes) {
+  for (const std::string& agent : routes.names().value_or(std::vector<std::string>()))
+    std::ignore = Connection(routes, agent).ask(Describe{});
+  return settled_survey(routes);
+}
+
 // Returns the survey of a store that may be replaced.
 store::Result<Survey> survey_for_restore(Routes& routes, bool may_replace) {
   auto seen = settled_survey(routes);
   if (seen && !seen->principal())
-    seen = store::and_then(refuse_in_minority(routes), [&] { return settled_survey(routes); });
+    seen = store::and_then(refuse_in_minority(routes), [&] { return survey_without_store(routes); });
   if (!seen) return seen;
   auto possible = refuse_without_quorum(*seen);
   if (possible && seen->principal() && !may_replace) possible = refuse_unless_empty(routes);
