@@ -14,8 +14,9 @@ _m31sh() {
     'sessions '*)
       case $prev in
         --connect) return ;;
+        --end) return ;;
       esac
-      flags='--connect --help' files=0 ;;
+      flags='--connect --end --jobs --help' files=0 ;;
     'store '*)
       case $prev in
         --store) return ;;

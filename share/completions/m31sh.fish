@@ -36,6 +36,8 @@ complete -c m31sh -n '__fish_seen_subcommand_from lsp' -l help
 complete -c m31sh -n __fish_is_first_arg -a sessions -d 'list the sessions on agents, or end one'
 complete -c m31sh -n '__fish_seen_subcommand_from sessions' -f
 complete -c m31sh -n '__fish_seen_subcommand_from sessions' -l connect -x
+complete -c m31sh -n '__fish_seen_subcommand_from sessions' -l end -x
+complete -c m31sh -n '__fish_seen_subcommand_from sessions' -l jobs
 complete -c m31sh -n '__fish_seen_subcommand_from sessions' -l help
 complete -c m31sh -n __fish_is_first_arg -a store -d 'check, inspect, back up, restore, export or upgrade the store, even while it is in use'
 complete -c m31sh -n '__fish_seen_subcommand_from store' -a 'check stats backup restore export upgrade'
