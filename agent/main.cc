@@ -33,11 +33,13 @@ int status_of(const Done& done) { return done ? 0 : fail(done.error()); }
 // Of one of `count` agents that share this machine.
 AgentOptions share_of_machine(const Arguments& arguments, unsigned count) {
   const auto [cores, memory_bytes] = usable_resources();
+  const unsigned given_cores = arguments.cores.value_or(0);
+  const std::size_t given_bytes = arguments.memory_bytes.value_or(0);
   return {.name = !arguments.name.empty() ? arguments.name
                   : arguments.local       ? "local"
                                           : machine_name(),
-          .cores = arguments.cores.value_or(0) > 0 ? *arguments.cores : std::max(1U, cores / count),
-          .memory_bytes_max = arguments.memory_bytes.value_or(0) > 0 ? *arguments.memory_bytes : memory_bytes / count,
+          .cores = given_cores ? given_cores : std::max(1U, cores / count),
+          .memory_bytes_max = given_bytes ? given_bytes : memory_bytes / count,
           .forget_after_s = arguments.forget_after_s.value_or(m31::runtime::usual_forget_after_s),
           .labels = arguments.labels.value_or(std::vector<std::string>()),
           .advertise = arguments.advertise,

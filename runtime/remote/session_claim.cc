@@ -172,11 +172,11 @@ bool remove_stranded_session(const std::string& name) {
   const auto store = node->store_source()->open();
   for (OwnerWatch watch; store; std::this_thread::sleep_for(std::chrono::milliseconds(watch_every_ms))) {
     const auto page = (*store)->session(name, std::nullopt);
-    if (!page || !page->head) break;
-    watch.saw(*page->head, monotonic_ns());
+    const auto head = page ? page->head : std::nullopt;
+    if (!head) break;
+    watch.saw(*head, monotonic_ns());
     if (watch.has_seen_life()) break;
-    if (watch.is_silent(monotonic_ns()))
-      return (*store)->change(store::EndSession{name, page->head->public_key}).has_value();
+    if (watch.is_silent(monotonic_ns())) return (*store)->change(store::EndSession{name, head->public_key}).has_value();
   }
   return false;
 }
