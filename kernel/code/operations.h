@@ -19,6 +19,7 @@ enum class OperationHandler : std::uint8_t {
 // clang-format on
 
 // What a restricted capability, such as `fs.readonly()`, has to allow. No restriction applies to an unlimited one.
+// A policy can restrict any capability, so all operations of those other than `fs`, `host` and `http` count as writes.
 enum class OperationAccess : std::uint8_t { unlimited, reads, writes, requests };
 
 // What the first argument names. `only` refuses an operation with none, which could reach anything. For instance, a

@@ -32,6 +32,7 @@ class Operations(unittest.TestCase):
         for row in ROWS:
             if row.subject not in ("none", "program"):
                 self.assertIn(row.needs, ("fs", "host", "http"), row)
+            if row.subject != "none" or row.needs not in ("", "fs", "http"):
                 self.assertNotEqual(row.access, "unlimited", row)
 
 
