@@ -95,11 +95,23 @@ store::Result<void> BlockRestore::list_disks(const Survey& seen) {
   return {};
 }
 
+// A backup is often restored to other machines, and its rules can only be changed afterwards.
+const Rule& BlockRestore::rule_for(const store::FileRecord& file, bool is_in_backup) {
+  const Rule& rule = rules_.of(file.path());
+  if (!is_in_backup || std::ranges::any_of(disks_.all, [&](const KnownDisk& disk) { return rule.allows(disk); }))
+    return rule;
+  misplaced_.emplace_back(file.path());
+  Rule& relaxed = relaxed_rules_.try_emplace(&rule, rule).first->second;
+  relaxed.on = {};
+  return relaxed;
+}
+
 void BlockRestore::add_blocks_of(const store::FileRecord& file, bool is_in_backup) {
+  const Rule& rule = rule_for(file, is_in_backup);
   for (std::uint32_t first = 0; first < file.chunk_count(); first += store::block_chunks) {
     const std::uint32_t chunks = std::min(store::block_chunks, file.chunk_count() - first);
     blocks_.push_back({&file,
-                       &rules_.of(file.path()),
+                       &rule,
                        {file.upload, first},
                        chunks,
                        store::size_of_block(file.size_bytes, first, chunks),

@@ -22,6 +22,8 @@ class BlockRestore {
   store::Result<void> prepare(const Survey& seen);
   bool has_blocks() const { return !blocks_.empty(); }
   std::size_t count_short_of_room() const { return short_of_room_; }
+  // Returns the files whose rule names no member that answers. Any member may get those.
+  const std::vector<std::string>& misplaced_files() const { return misplaced_; }
   // Returns the files that have a block on no disk, among those whose bytes the backup has, or among the others.
   std::vector<std::string> files_without_copy(bool in_backup) const;
 
@@ -36,6 +38,7 @@ class BlockRestore {
   using Shelf = std::map<store::BlockId, std::uint64_t>;  // It has the size of each block.
   store::Result<void> list_disks(const Survey& seen);
   void choose_blocks();
+  const Rule& rule_for(const store::FileRecord& file, bool is_in_backup);
   void add_blocks_of(const store::FileRecord& file, bool is_in_backup);
   void find_copies();
   std::string piece_of(const RestoredBlock& block, std::uint64_t at);
@@ -49,6 +52,8 @@ class BlockRestore {
   const GenerationId lineage_;
   std::vector<store::FileRecord> files_;
   std::vector<RestoredBlock> blocks_;
+  std::map<const Rule*, Rule> relaxed_rules_;
+  std::vector<std::string> misplaced_;
   Disks disks_;
   std::map<store::DiskId, Shelf> shelves_;  // After `prepare`, they have the blocks that the backup lacks.
   std::size_t short_of_room_ = 0;

@@ -129,6 +129,9 @@ store::Result<void> send_blocks_ahead(BlockRestore& blocks) {
     warn_of_restore(
         "neither the backup nor a member that answers has the bytes of these files, so they will be unreadable:" +
         listed_paths(lost));
+  if (!blocks.misplaced_files().empty())
+    warn_of_restore("no member that answers fits the `on:` of the rules of these files, so other members get them:" +
+                    listed_paths(blocks.misplaced_files()));
   if (blocks.count_short_of_room() > 0)
     warn_of_restore(fmt::format("{} of the blocks will have too few copies, because the disks are too small",
                                 blocks.count_short_of_room()));
