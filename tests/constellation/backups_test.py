@@ -19,16 +19,25 @@ class Backups(HolderTest):
             member.make_file(f"{folder}/{number:02}", MB)
         member.store_files(f"{folder}/*")
 
+    def fill_evenly(self, member, count, folder):
+        """An import chooses holders at random, and may fill two small disks
+        before the third. A restore plans ahead."""
+        for number in range(count):
+            member.make_file(f"{folder}/{number:02}", MB)
+        local = ("--store", f"./{folder}-store")
+        member.output("m31sh", *local, "-c", f'fs.import(files("{folder}/*"))')
+        member.output("m31sh", "store", "backup", *local, f"{folder}.mdb")
+        member.output(*store("restore", "--replace", f"{folder}.mdb"))
+
     def copies(self):
         return [path for each in self.members.values()
                 for path in each.block_files()]
 
     def test_a_store_that_is_larger_than_each_member_is_restored(self):
         a, *_ = self.create(LONG_GRACE_S, **SMALL_DISKS)
-        self.fill(a, 33)
+        self.fill_evenly(a, 33, "corpus")
         a.output(*store("backup", "all.mdb"))
-        a.output(*shared('fs.remove("/**")'))
-        self.fill(a, 33, "other")
+        self.fill_evenly(a, 33, "other")
         status, _, err = a.run(*store("restore", "--replace", "all.mdb"))
         self.assertEqual(status, 0, err)
         self.assertIn("no room for the files of both stores", err)
