@@ -203,7 +203,7 @@ m31_sources(store_sources RECURSE IN store)
 m31_batches(store_sources)
 m31_library(m31_store SOURCES ${store_sources} LINK m31_kernel ${LMDB_WITH_OWN_LOCKS} Threads::Threads)
 
-m31_sources(runtime_sources RECURSE IN runtime EXCLUDE "/runtime/plugins/" "/runtime/parse/" "/runtime/jail/" "/runtime/shared_store/replica/" "/runtime/serve/" "_main\\.cc$")
+m31_sources(runtime_sources RECURSE IN runtime EXCLUDE "/runtime/sidecars/" "/runtime/shared_store/replica/" "_main\\.cc$")
 m31_batches(runtime_sources)
 # All sources of the product count, because a list of those that define messages would miss some of them. So do the time zones,
 # because they come from the build machine, and a fibril must get the same answers on every node.
@@ -215,8 +215,8 @@ file(CONFIGURE OUTPUT ${build_id_list} CONTENT "@build_id_files@" @ONLY)
 set(build_id_cc ${CMAKE_BINARY_DIR}/generated/build_id.cc)
 add_custom_command(OUTPUT ${build_id_cc} DEPENDS ${build_id_files} ${build_id_list} ${zones_cc} WORKING_DIRECTORY ${CMAKE_SOURCE_DIR} VERBATIM
                    COMMAND ${CMAKE_COMMAND} -DVERSION=${PROJECT_VERSION} -DLIST=${build_id_list} -DZONES=${zones_cc} -DOUTPUT=${build_id_cc}
-                           -P runtime/launchers/build_id.cmake)
-m31_library(m31_runtime SOURCES ${runtime_sources} ${build_id_cc} runtime/parse/confine.cc
+                           -P runtime/cluster/launchers/build_id.cmake)
+m31_library(m31_runtime SOURCES ${runtime_sources} ${build_id_cc} runtime/sidecars/serve/frames.cc
             LINK m31_store m31_kernel ${BOOST_CONTEXT_ARCHIVE} Threads::Threads ${CMAKE_DL_LIBS})
 target_compile_options(m31_runtime PRIVATE -Wno-maybe-uninitialized) # g++ 12 misreads the moves of std::expected
 
@@ -250,23 +250,23 @@ endif()
 
 # Parses hostile input (HTML, zip, gzip, xlsx, SQL) on behalf of a node, in a process of its own.
 if(M31_HAS_PARSE)
-  m31_sources(parse_sources RECURSE IN runtime/parse)
-  list(APPEND parse_sources ${CMAKE_SOURCE_DIR}/runtime/addresses/url.cc)
+  m31_sources(parse_sources RECURSE IN runtime/sidecars/parse)
+  list(APPEND parse_sources runtime/base/addresses/url.cc runtime/base/processes/confine.cc)
   m31_executable(m31-parse SOURCES ${parse_sources} LINK m31_kernel PkgConfig::ZIP PkgConfig::GUMBO PkgConfig::TABLES ${XLSXWRITER} ZLIB::ZLIB)
 endif()
-m31_sources(duck_sources IN runtime/plugins/duck)
+m31_sources(duck_sources IN runtime/sidecars/plugins/duck)
 m31_executable(m31-duck SOURCES ${duck_sources} LINK ${CMAKE_DL_LIBS} Threads::Threads)
 include(cmake/duckdb.cmake)
 
 # Speaks HTTP for net.serve, in a confined process.
 if(M31_HAS_SERVE)
-  m31_sources(serve_sources IN runtime/serve)
+  m31_sources(serve_sources IN runtime/sidecars/serve EXCLUDE "/frames\\.cc$")
   m31_batches(serve_sources)
   m31_executable(m31-serve SOURCES ${serve_sources} LINK m31_runtime PkgConfig::SERVING)
 endif()
 
 # Runs programs of the machine for `sh`, in a jail; static, for it starts with each of them.
-m31_sources(jail_sources RECURSE IN runtime/jail)
+m31_sources(jail_sources RECURSE IN runtime/sidecars/jail)
 m31_executable(m31-jail SOURCES ${jail_sources})
 if(SANITIZE) # what it takes from a program, addresses among them, a sanitizer in itself could not do without
   foreach(jailed m31-jail m31-duck)
@@ -279,7 +279,7 @@ if(M31_STATIC)
 endif()
 
 # Loaded with dlopen at the first request: libcurl alone would triple the start of a one-liner.
-m31_sources(http_sources RECURSE IN runtime/plugins/http)
+m31_sources(http_sources RECURSE IN runtime/sidecars/plugins/http)
 if(M31_HAS_HTTP)
   add_library(m31_http MODULE ${http_sources} kernel/words/text/codecs.cc kernel/words/text/unpacker.cc)
   set_target_properties(m31_http PROPERTIES PREFIX "" POSITION_INDEPENDENT_CODE ON)
@@ -290,11 +290,11 @@ if(M31_HAS_HTTP)
 endif()
 # Loaded with dlopen once a stream has a lot of JSON: Debian has no static simdjson.
 if(M31_HAS_SIMDJSON)
-  add_library(m31_json MODULE runtime/plugins/json/json_plugin.cc)
+  add_library(m31_json MODULE runtime/sidecars/plugins/json/json_plugin.cc)
   set_target_properties(m31_json PROPERTIES PREFIX "" POSITION_INDEPENDENT_CODE ON CXX_VISIBILITY_PRESET hidden)
   target_link_libraries(m31_json PRIVATE simdjson::simdjson)
 endif()
-# A launcher copies the libraries of these two beside them (runtime/launchers/bootstrap.cc). Unlike RUNPATH, RPATH also
+# A launcher copies the libraries of these two beside them (runtime/cluster/launchers/bootstrap.cc). Unlike RUNPATH, RPATH also
 # holds for the libraries that those need.
 m31_existing_targets(parts m31-parse m31_json)
 foreach(part ${parts})

@@ -1,7 +1,7 @@
 #include "agent/access.h"
 
-#include "runtime/concurrency/event_count.h"
-#include "runtime/constellation/key_files.h"
+#include "runtime/base/concurrency/event_count.h"
+#include "runtime/cluster/constellation/key_files.h"
 
 namespace m31::agent {
 

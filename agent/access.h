@@ -4,7 +4,7 @@
 #include <chrono>
 #include <map>
 
-#include "runtime/constellation/member_file.h"
+#include "runtime/cluster/constellation/member_file.h"
 
 namespace m31::agent {
 

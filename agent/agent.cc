@@ -6,12 +6,12 @@
 
 #include <csignal>
 
-#include "runtime/concurrency/event_count.h"
-#include "runtime/constellation/key_files.h"
-#include "runtime/launchers/build_id.h"
-#include "runtime/machine/machine_reader.h"
-#include "runtime/offload/process_executor.h"
-#include "runtime/wire/host_names.h"
+#include "runtime/base/concurrency/event_count.h"
+#include "runtime/base/machine/machine_reader.h"
+#include "runtime/cluster/constellation/key_files.h"
+#include "runtime/cluster/launchers/build_id.h"
+#include "runtime/cluster/offload/process_executor.h"
+#include "runtime/cluster/wire/host_names.h"
 
 namespace m31::agent {
 

@@ -7,13 +7,13 @@
 #include "agent/access.h"
 #include "agent/log.h"
 #include "agent/replica_process.h"
-#include "runtime/concurrency/random.h"
-#include "runtime/constellation/constellation.h"
-#include "runtime/constellation/worker.h"
-#include "runtime/offload/turn_process.h"
-#include "runtime/remote/login_process.h"
+#include "runtime/base/concurrency/random.h"
+#include "runtime/base/io/local_sockets.h"
+#include "runtime/cluster/constellation/constellation.h"
+#include "runtime/cluster/constellation/worker.h"
+#include "runtime/cluster/offload/turn_process.h"
+#include "runtime/sessions/remote/login_process.h"
 #include "runtime/shared_store/client/routes.h"
-#include "runtime/wire/local_sockets.h"
 
 namespace m31::agent {
 

@@ -1,7 +1,7 @@
 // The agent as a member: it keeps its own line right, tells its clients of each change, invites and lets join.
 #include "agent/agent.h"
 #include "kernel/data/codec.h"
-#include "runtime/wire/host_names.h"
+#include "runtime/cluster/wire/host_names.h"
 
 namespace m31::agent {
 

@@ -2,8 +2,8 @@
 
 #include <CLI/CLI.hpp>
 
-#include "runtime/constellation/membership.h"
-#include "runtime/launchers/build_id.h"
+#include "runtime/cluster/constellation/membership.h"
+#include "runtime/cluster/launchers/build_id.h"
 
 namespace m31::agent {
 

@@ -9,10 +9,10 @@
 #include "agent/session_moves.h"
 #include "agent/store_commands.h"
 #include "kernel/data/codec.h"
-#include "runtime/concurrency/text_columns.h"
-#include "runtime/constellation/key_files.h"
-#include "runtime/launchers/build_id.h"
-#include "runtime/remote/session_folder.h"
+#include "runtime/base/concurrency/text_columns.h"
+#include "runtime/cluster/constellation/key_files.h"
+#include "runtime/cluster/launchers/build_id.h"
+#include "runtime/sessions/remote/session_folder.h"
 
 namespace m31::agent {
 

@@ -11,12 +11,12 @@
 #include "agent/commands.h"
 #include "agent/resources.h"
 #include "agent/store_commands.h"
+#include "runtime/base/processes/confine.h"
+#include "runtime/cluster/launchers/keeper.h"
+#include "runtime/cluster/offload/turn_process.h"
 #include "runtime/drivers/store/store_source.h"
-#include "runtime/launchers/keeper.h"
-#include "runtime/mappers/agent/split_server.h"
-#include "runtime/offload/turn_process.h"
-#include "runtime/parse/confine.h"
-#include "runtime/remote/login_process.h"
+#include "runtime/execution/mappers/agent/split_server.h"
+#include "runtime/sessions/remote/login_process.h"
 
 namespace {
 

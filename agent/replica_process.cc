@@ -6,9 +6,9 @@
 #include <csignal>
 
 #include "kernel/data/codec.h"
-#include "runtime/concurrency/event_count.h"
-#include "runtime/drivers/beside.h"
-#include "runtime/drivers/spawn_process.h"
+#include "runtime/base/concurrency/event_count.h"
+#include "runtime/base/processes/beside.h"
+#include "runtime/base/processes/spawn_process.h"
 
 namespace m31::agent {
 

@@ -4,9 +4,9 @@
 
 #include <expected>
 
-#include "runtime/io/event_loop.h"
+#include "runtime/base/io/event_loop.h"
+#include "runtime/cluster/wire/transport.h"
 #include "runtime/shared_store/protocol/control_socket.h"
-#include "runtime/wire/transport.h"
 
 namespace m31::agent {
 

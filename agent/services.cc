@@ -21,11 +21,11 @@
 // The services for logins, and `map`, are refused to a client of another build.
 #include "agent/agent.h"
 #include "kernel/data/codec.h"
-#include "runtime/launchers/build_id.h"
-#include "runtime/mappers/agent/split_server.h"
-#include "runtime/mappers/split_messages.h"
-#include "runtime/remote/session_folder.h"
-#include "runtime/top/sockets.h"
+#include "runtime/cluster/launchers/build_id.h"
+#include "runtime/execution/mappers/agent/split_server.h"
+#include "runtime/execution/mappers/split_messages.h"
+#include "runtime/execution/top/sockets.h"
+#include "runtime/sessions/remote/session_folder.h"
 
 namespace m31::agent {
 

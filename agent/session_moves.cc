@@ -6,8 +6,8 @@
 #include <thread>
 
 #include "kernel/data/codec.h"
-#include "runtime/remote/session_folder.h"
-#include "runtime/remote/ticket_sharing.h"
+#include "runtime/sessions/remote/session_folder.h"
+#include "runtime/sessions/remote/ticket_sharing.h"
 
 namespace m31::agent {
 

@@ -3,7 +3,7 @@
 #pragma once
 
 #include "agent/commands.h"
-#include "runtime/constellation/constellation.h"
+#include "runtime/cluster/constellation/constellation.h"
 
 namespace m31::agent {
 

@@ -8,9 +8,9 @@
 
 #include "agent/session_moves.h"
 #include "agent/store_status.h"
-#include "runtime/concurrency/event_count.h"
-#include "runtime/constellation/key_files.h"
-#include "runtime/remote/ticket_sharing.h"
+#include "runtime/base/concurrency/event_count.h"
+#include "runtime/cluster/constellation/key_files.h"
+#include "runtime/sessions/remote/ticket_sharing.h"
 #include "runtime/shared_store/client/new_generation.h"
 
 namespace m31::agent {

@@ -2,7 +2,7 @@
 
 #include <fmt/format.h>
 
-#include "runtime/concurrency/text_columns.h"
+#include "runtime/base/concurrency/text_columns.h"
 
 #include <algorithm>
 

@@ -11,7 +11,7 @@
 #include <vector>
 #include <xeus/xhistory_manager.hpp>
 
-#include "runtime/session/history.h"
+#include "runtime/sessions/session/history.h"
 
 namespace m31::jupyter {
 

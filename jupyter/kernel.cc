@@ -7,8 +7,8 @@
 #include "jupyter/mime.h"
 #include "kernel/assist/assist.h"
 #include "kernel/assist/rest_of_word.h"
-#include "runtime/session/command_errors.h"
-#include "runtime/session/typed_lines.h"
+#include "runtime/sessions/session/command_errors.h"
+#include "runtime/sessions/session/typed_lines.h"
 
 namespace m31::jupyter {
 

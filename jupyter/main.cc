@@ -17,10 +17,10 @@
 #include "jupyter/questions.h"
 #include "jupyter/server.h"
 #include "jupyter/wire.h"
-#include "runtime/addresses/address.h"
+#include "runtime/base/addresses/address.h"
 #include "runtime/drivers/driver.h"
-#include "runtime/remote/remote_session.h"
-#include "runtime/wire/address_list.h"
+#include "runtime/sessions/remote/remote_session.h"
+#include "runtime/cluster/wire/address_list.h"
 
 namespace {
 

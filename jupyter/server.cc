@@ -10,7 +10,7 @@
 
 #include "jupyter/error_content.h"
 #include "jupyter/request_fields.h"
-#include "runtime/io/jobs.h"
+#include "runtime/base/io/jobs.h"
 
 namespace m31::jupyter {
 

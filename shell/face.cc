@@ -11,7 +11,7 @@
 #include "kernel/data/plot_text.h"
 #include "kernel/data/rich.h"
 #include "kernel/data/width.h"
-#include "runtime/concurrency/progress_text.h"
+#include "runtime/base/concurrency/progress_text.h"
 #include "shell/editor/word_wrap.h"
 #include "shell/render.h"
 

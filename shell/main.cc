@@ -8,8 +8,8 @@
 #include <optional>
 #include <unistd.h>
 
-#include "runtime/io/jobs.h"
-#include "runtime/remote/remote_session.h"
+#include "runtime/base/io/jobs.h"
+#include "runtime/sessions/remote/remote_session.h"
 #include "shell/prompt/config.h"
 #include "shell/face.h"
 #include "shell/prompt/late_events.h"

@@ -3,7 +3,7 @@
 #include <CLI/CLI.hpp>
 #include <unistd.h>
 
-#include "runtime/wire/address_list.h"
+#include "runtime/cluster/wire/address_list.h"
 #include "shell/tools/tools.h"
 
 namespace m31::shell {

@@ -6,7 +6,7 @@
 #include <filesystem>
 
 #include "kernel/data/datum.h"
-#include "runtime/io/fd.h"
+#include "runtime/base/io/fd.h"
 #include "shell/face.h"
 
 namespace m31::shell {

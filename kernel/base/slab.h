@@ -2,7 +2,7 @@
 // kernel's, for pages.
 //
 // Whoever touches a huge page first waits until it is cleared: a tenth of a millisecond, but five where a virtual machine has to be given the
-// memory first. That would be a fibril that only wanted to spawn another, so whoever has a thread to spare for it (runtime/scheduler/prefault_thread.h)
+// memory first. That would be a fibril that only wanted to spawn another, so whoever has a thread to spare for it (runtime/execution/scheduler/prefault_thread.h)
 // touches a few of them ahead.
 //
 // Thread: any.

@@ -1,6 +1,6 @@
 // Numbered results: at a prompt and in a notebook, the result of the cell `[3]` is the variable `_3`, unless the user
 // has defined that name. The checker knows their types. The session keeps their values, and may drop them earlier
-// (runtime/session/kept_results.h). Nothing here depends on the values, so that all nodes check a cell alike.
+// (runtime/sessions/session/kept_results.h). Nothing here depends on the values, so that all nodes check a cell alike.
 #pragma once
 
 #include <string_view>

@@ -5,7 +5,7 @@
 
 #include <filesystem>
 
-#include "runtime/drivers/beside.h"
+#include "runtime/base/processes/beside.h"
 
 namespace m31::runtime {
 namespace {

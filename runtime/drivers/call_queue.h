@@ -12,7 +12,7 @@
 #include <unordered_set>
 
 #include "runtime/drivers/driver.h"
-#include "runtime/io/io_thread.h"
+#include "runtime/base/io/io_thread.h"
 
 namespace m31::runtime {
 

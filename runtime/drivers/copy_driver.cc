@@ -1,7 +1,7 @@
 // The driver `copy`: the functions of file_copy.h, for share/m31/remote_files.m31. No sandbox grants it.
 #include <fmt/format.h>
 
-#include "runtime/concurrency/random.h"
+#include "runtime/base/concurrency/random.h"
 #include "runtime/drivers/call_queue.h"
 #include "runtime/drivers/drivers.h"
 #include "runtime/drivers/file_copy.h"

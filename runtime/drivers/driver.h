@@ -17,7 +17,7 @@
 #include "kernel/base/error_kind.h"
 #include "kernel/data/datum.h"
 #include "runtime/drivers/program_options.h"
-#include "runtime/secrets/secret_header.h"
+#include "runtime/isolation/secrets/secret_header.h"
 #include "store/store.h"
 
 namespace m31::runtime {

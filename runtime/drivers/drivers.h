@@ -22,7 +22,7 @@
 #include <string>
 
 #include "runtime/drivers/driver.h"
-#include "runtime/io/io_thread.h"
+#include "runtime/base/io/io_thread.h"
 #include "runtime/session.h"
 
 namespace m31::runtime {

@@ -7,8 +7,8 @@
 #include <chrono>
 #include <filesystem>
 
+#include "runtime/base/io/fd.h"
 #include "runtime/drivers/host_files.h"
-#include "runtime/io/fd.h"
 
 namespace m31::runtime {
 namespace {

@@ -14,7 +14,7 @@
 #include "runtime/drivers/hidden_variables.h"
 #include "runtime/drivers/sources/file_search.h"
 #include "runtime/drivers/host_files.h"
-#include "runtime/sandbox/attenuation.h"
+#include "runtime/isolation/sandbox/attenuation.h"
 
 namespace m31::runtime {
 namespace {

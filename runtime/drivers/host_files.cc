@@ -11,7 +11,7 @@
 #include <algorithm>
 
 #include "kernel/calendar/zone.h"
-#include "runtime/io/fd.h"
+#include "runtime/base/io/fd.h"
 
 namespace m31::runtime {
 namespace {

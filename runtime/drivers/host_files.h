@@ -8,7 +8,7 @@
 
 #include "kernel/data/text.h"
 #include "runtime/drivers/driver.h"
-#include "runtime/io/fd.h"
+#include "runtime/base/io/fd.h"
 
 namespace m31::runtime {
 

@@ -11,7 +11,7 @@
 namespace m31::runtime {
 namespace {
 
-// The last byte of the payload is a flag (runtime/parse/archive.h).
+// The last byte of the payload is a flag (runtime/sidecars/parse/archive.h).
 Reply gunzip_reply(const data::Text& payload) {
   const std::string_view all = payload.view();
   if (all.empty()) return std::unexpected(Failure{ErrorKind::bad_data, "the parser's answer is damaged"});

@@ -2,7 +2,7 @@
 
 #include <dlfcn.h>
 
-#include "runtime/drivers/beside.h"
+#include "runtime/base/processes/beside.h"
 
 namespace m31::runtime {
 

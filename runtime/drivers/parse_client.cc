@@ -11,11 +11,11 @@
 #include <algorithm>
 #include <array>
 
-#include "runtime/drivers/beside.h"
+#include "runtime/base/processes/beside.h"
 #include "runtime/drivers/call_queue.h"
 #include "runtime/drivers/drivers.h"
-#include "runtime/drivers/spawn_process.h"
-#include "runtime/io/fd.h"
+#include "runtime/base/processes/spawn_process.h"
+#include "runtime/base/io/fd.h"
 
 namespace m31::runtime {
 namespace {

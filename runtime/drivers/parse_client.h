@@ -1,4 +1,4 @@
-// ParseClient: the node's side of the parse helper (runtime/parse): at most two processes, started when
+// ParseClient: the node's side of the parse helper (runtime/sidecars/parse): at most two processes, started when
 // there is work and kept for more. Each job has a deadline; a helper that misses it, dies or answers
 // nonsense is killed, its caller gets a Failure, and the next job gets a new one.
 //
@@ -16,8 +16,8 @@
 
 #include "kernel/data/text.h"
 #include "runtime/drivers/driver.h"
-#include "runtime/io/io_thread.h"
-#include "runtime/parse/parse_frame.h"
+#include "runtime/base/io/io_thread.h"
+#include "runtime/sidecars/parse/parse_frame.h"
 
 namespace m31::runtime {
 

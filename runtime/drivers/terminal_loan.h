@@ -12,7 +12,7 @@
 #include <optional>
 #include <string>
 
-#include "runtime/io/fd.h"
+#include "runtime/base/io/fd.h"
 
 namespace m31::runtime {
 

@@ -17,8 +17,8 @@
 #include <optional>
 #include <string>
 
+#include "runtime/base/io/fd.h"
 #include "runtime/drivers/host_files.h"
-#include "runtime/io/fd.h"
 
 namespace m31::runtime {
 namespace {

@@ -4,7 +4,7 @@
 
 #include <utility>
 
-#include "runtime/io/blocking_pool.h"
+#include "runtime/base/io/blocking_pool.h"
 
 namespace m31::shell {
 

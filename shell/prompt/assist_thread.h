@@ -7,7 +7,7 @@
 #include <mutex>
 #include <thread>
 
-#include "runtime/io/fd.h"
+#include "runtime/base/io/fd.h"
 
 namespace m31::shell {
 

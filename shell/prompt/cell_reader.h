@@ -3,7 +3,7 @@
 #pragma once
 
 #include "runtime/session.h"
-#include "runtime/session/history.h"
+#include "runtime/sessions/session/history.h"
 #include "shell/editor/keymap.h"
 
 namespace m31::shell {

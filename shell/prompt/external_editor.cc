@@ -10,7 +10,7 @@
 #include <cstring>
 #include <filesystem>
 
-#include "runtime/session/programs.h"
+#include "runtime/sessions/session/programs.h"
 #include "shell/editor/keys.h"
 #include "shell/face.h"
 #include "shell/prompt/language.h"

@@ -6,7 +6,7 @@
 #include <csignal>
 #include <utility>
 
-#include "runtime/io/fd.h"
+#include "runtime/base/io/fd.h"
 #include "shell/prompt/cell_reader.h"
 #include "shell/prompt/language.h"
 

@@ -7,9 +7,9 @@
 #include "kernel/base/utf8.h"
 #include "kernel/checker/numbered_results.h"
 #include "kernel/data/width.h"
-#include "runtime/io/fd.h"
-#include "runtime/session/command_errors.h"
-#include "runtime/session/typed_lines.h"
+#include "runtime/base/io/fd.h"
+#include "runtime/sessions/session/command_errors.h"
+#include "runtime/sessions/session/typed_lines.h"
 #include "shell/editor/word_wrap.h"
 #include "shell/prompt/external_editor.h"
 

@@ -9,7 +9,7 @@
 #include <cstdio>
 
 #include "kernel/assist/rest_of_word.h"
-#include "runtime/session/typed_lines.h"
+#include "runtime/sessions/session/typed_lines.h"
 #include "shell/face.h"
 #include "shell/prompt/assist_thread.h"
 #include "shell/prompt/cell_reader.h"

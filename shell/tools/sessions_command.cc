@@ -1,10 +1,10 @@
 // m31sh sessions: lists the sessions at agents, or ends one.
 #include <cstdio>
 
-#include "runtime/addresses/address.h"
-#include "runtime/concurrency/text_columns.h"
-#include "runtime/remote/remote_session.h"
-#include "runtime/wire/address_list.h"
+#include "runtime/base/addresses/address.h"
+#include "runtime/base/concurrency/text_columns.h"
+#include "runtime/cluster/wire/address_list.h"
+#include "runtime/sessions/remote/remote_session.h"
 #include "shell/tools/tools.h"
 
 namespace m31::shell {

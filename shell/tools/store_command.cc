@@ -12,8 +12,8 @@
 
 #include "kernel/data/rows.h"
 #include "runtime/drivers/store/store_source.h"
-#include "runtime/remote/ticket_sharing.h"
 #include "runtime/session.h"
+#include "runtime/sessions/remote/ticket_sharing.h"
 #include "runtime/shared_store/client/administration.h"
 #include "runtime/shared_store/client/block_administration.h"
 #include "runtime/shared_store/client/restore.h"

@@ -4,7 +4,7 @@
 #include <cstdio>
 #include <cstdlib>
 
-#include "runtime/addresses/address.h"
+#include "runtime/base/addresses/address.h"
 #include "shell/tools/tools.h"
 #include "shell/top/full_screen.h"
 

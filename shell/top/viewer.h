@@ -7,8 +7,8 @@
 #include <string>
 #include <vector>
 
-#include "runtime/top/layout.h"
-#include "runtime/top/source.h"
+#include "runtime/execution/top/layout.h"
+#include "runtime/execution/top/source.h"
 
 namespace m31::shell {
 

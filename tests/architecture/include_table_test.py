@@ -21,18 +21,24 @@ MAY_INCLUDE = {
     "jupyter": {"kernel", "store", "runtime", "jupyter"},
 }
 
+# The layers of the runtime, from the bottom up, and the folders of each. No include runs upwards from one layer to another.
+RUNTIME_LAYERS = {
+    "base": ["concurrency", "addresses", "io", "processes", "machine"],
+    "isolation": ["sandbox", "recording", "secrets"],
+    "sidecars": ["parse", "jail", "plugins/duck", "plugins/http", "plugins/json", "serve"],
+    "drivers": ["", "sources", "http", "objects", "sh", "store", "parquet", "saving", "publish"],
+    "cluster": ["launchers", "wire", "offload", "constellation"],
+    "shared_store": ["protocol", "placement", "queries", "client", "replica/raft", "replica/disk", "replica", "replica/process"],
+    "execution": ["mappers", "mappers/agent", "mappers/coordinator", "channels", "fibrils", "fault_injection", "liveness",
+                  "scheduler", "node", "inspect", "top"],
+    "sessions": ["durable", "session", "remote"],
+}
 # The folders of each part, as its README lists them: a file includes only its own folder and those before it. "" is the part's top.
 ORDER = {
     "kernel": ["base", "syntax", "types", "calendar", "data", "code", "code/flows", "vm", "jit", "words/text", "words/streams", "words/regex",
                "words/csv", "words/json", "words/saving", "words/parquet", "words/flows", "words/keyed", "words/sorting", "words",
                "checker", "checker/infer", "assist"],
-    "runtime": ["", "concurrency", "addresses", "io", "machine", "parse", "jail", "plugins/duck", "plugins/http", "plugins/json", "sandbox", "recording", "secrets",
-                "drivers", "drivers/sources", "drivers/http", "drivers/objects", "drivers/sh", "drivers/store",
-                "drivers/parquet", "drivers/saving", "launchers", "wire", "offload", "constellation",
-                "shared_store/protocol", "shared_store/placement", "shared_store/queries", "shared_store/client", "shared_store/replica/raft",
-                "shared_store/replica/disk", "shared_store/replica", "shared_store/replica/process",
-                "publish", "serve", "mappers", "mappers/agent", "mappers/coordinator", "channels", "fibrils",
-                "fault_injection", "liveness", "scheduler", "node", "inspect", "top", "durable", "session", "remote"],
+    "runtime": ["", *(f"{layer}/{folder}".rstrip("/") for layer, folders in RUNTIME_LAYERS.items() for folder in folders)],
     "shell": ["editor", "", "prompt", "top", "tools", "lsp"],
 }
 # But for these sources, never headers, which call into a folder that calls them back. An entry that nothing needs must go.
@@ -43,38 +49,38 @@ SOURCES_MAY_ALSO_INCLUDE = {
     "kernel/vm": {"jit"},
     "kernel/checker": {"checker/infer"},
     "runtime/drivers": {"drivers/sources"},
-    "runtime/fibrils": {"scheduler", "node", "inspect", "top"},
-    "runtime/fault_injection": {"scheduler"},
-    "runtime/liveness": {"scheduler", "inspect"},
-    "runtime/scheduler": {"inspect"},
+    "runtime/execution/fibrils": {"execution/scheduler", "execution/node", "execution/inspect", "execution/top"},
+    "runtime/execution/fault_injection": {"execution/scheduler"},
+    "runtime/execution/liveness": {"execution/scheduler", "execution/inspect"},
+    "runtime/execution/scheduler": {"execution/inspect"},
     "shell": {"prompt", "tools"},
 }
 
 # Third-party header (regex) -> files that may include it (regex). None of them but json_fwd.hpp is for headers of ours.
 HOMES = [
     (r"lmdb\.h", r"store/lmdb/lmdb\.cc"),
-    (r"boost/context/fiber\.hpp", r"runtime/io/native_fibril\.(h|cc)"),
+    (r"boost/context/fiber\.hpp", r"runtime/base/io/native_fibril\.(h|cc)"),
     (r"asmjit/.*", r"kernel/jit/emitter\.h"),
-    (r"curl/.*", r"runtime/plugins/http/.*\.cc"),
-    (r"(zip|gumbo|expat|sqlite3|xlsxwriter)\.h", r"runtime/parse/.*\.cc"),
-    (r"zlib\.h", r"(runtime/parse/.*|kernel/words/text/codecs|kernel/data/file_compression)\.cc"),
+    (r"curl/.*", r"runtime/sidecars/plugins/http/.*\.cc"),
+    (r"(zip|gumbo|expat|sqlite3|xlsxwriter)\.h", r"runtime/sidecars/parse/.*\.cc"),
+    (r"zlib\.h", r"(runtime/sidecars/parse/.*|kernel/words/text/codecs|kernel/data/file_compression)\.cc"),
     (r"(zstd_errors|lzma|bzlib)\.h", r"kernel/(words/text/codecs|data/file_compression)\.cc"),
     (r"zstd\.h", r"kernel/(words/text/codecs|data/(file_)?compression)\.cc"),
-    (r"microhttpd\.h|gnutls/.*", r"runtime/serve/.*\.cc"),
-    (r"brotli/.*", r"runtime/plugins/http/content_decoder\.cc"),
+    (r"microhttpd\.h|gnutls/.*", r"runtime/sidecars/serve/.*\.cc"),
+    (r"brotli/.*", r"runtime/sidecars/plugins/http/content_decoder\.cc"),
     (r"rapidjson/.*", r"kernel/data/json_events\.cc"),
-    (r"simdjson\.h", r"runtime/plugins/json/.*\.cc"),
-    (r"utf8proc\.h", r"(kernel|shell|runtime/parse)/.*\.cc"),
+    (r"simdjson\.h", r"runtime/sidecars/plugins/json/.*\.cc"),
+    (r"utf8proc\.h", r"(kernel|shell|runtime/sidecars/parse)/.*\.cc"),
     (r"xxhash\.h", r"(kernel|store|runtime)/.*\.cc"),
-    (r"sodium/.*", r"(kernel/(data|words)|store/sessions|runtime/(wire|constellation|drivers/objects|publish|durable))/.*\.cc"),
-    (r"re2/re2\.h", r"(kernel/words/.*|runtime/session/typed_lines)\.cc"),
+    (r"sodium/.*", r"(kernel/(data|words)|store/sessions|runtime/(cluster/(wire|constellation)|drivers/(objects|publish)|sidecars/serve|sessions/durable))/.*\.cc"),
+    (r"re2/re2\.h", r"(kernel/words/.*|runtime/sessions/session/typed_lines)\.cc"),
     (r"re2/stringpiece\.h", r"kernel/words/regex/regex_search\.h"),
     (r"CLI/.*", r"(shell|agent)/.*\.cc"),
     (r"nlohmann/.*", r"(shell/.*\.cc|jupyter/.*)"),
     (r"xeus/.*", r"jupyter/.*"),
     (r"openssl/.*", r"jupyter/message_codec\.cc"),
     (r"zmq(_addon)?\.hpp", r"jupyter/[a-z_]+\.cc"),
-    (r"zmq\.h", r"runtime/wire/zmq_[a-z]+\.cc"),
+    (r"zmq\.h", r"runtime/cluster/wire/zmq_[a-z]+\.cc"),
     (r"fmt/.*", r".*\.cc"),
     (r"catch2/catch\.hpp", r"tests/.*"),
 ]
@@ -167,6 +173,11 @@ class IncludeTable(unittest.TestCase):
         allowed = {(own, other) for own, others in SOURCES_MAY_ALSO_INCLUDE.items() for other in others}
         self.assertEqual(allowed - used, set())
 
+    def test_no_exception_leaves_a_layer_of_the_runtime(self):
+        for own, others in SOURCES_MAY_ALSO_INCLUDE.items():
+            if own.startswith("runtime/"):
+                self.assertEqual({other.split("/")[0] for other in others}, {own.split("/")[1]})
+
     def test_the_rules_can_fail(self):
         heading = "// What it is.\n#pragma once\n"
         for path, text, said in [
@@ -176,10 +187,12 @@ class IncludeTable(unittest.TestCase):
             ("kernel/a.cc", '#include "a.h"\n', "no path"),
             ("kernel/a.cc", "#include <thread>\n", "kernel has no"),
             ("kernel/a.cc", "#include <lmdb.h>\n", "lives in"),
-            ("runtime/fibrils/a.h", heading + '#include "runtime/scheduler/processor.h"\n', "comes after"),
-            ("runtime/channels/a.cc", '#include "runtime/scheduler/processor.h"\n', "comes after"),
-            ("runtime/scheduler/a.cc", '#include "runtime/node/node.h"\n', "comes after"),
-            ("runtime/session.h", heading + '#include "runtime/io/io_thread.h"\n', "comes after"),
+            ("runtime/execution/fibrils/a.h", heading + '#include "runtime/execution/scheduler/processor.h"\n', "comes after"),
+            ("runtime/execution/channels/a.cc", '#include "runtime/execution/scheduler/processor.h"\n', "comes after"),
+            ("runtime/execution/scheduler/a.cc", '#include "runtime/execution/node/node.h"\n', "comes after"),
+            ("runtime/session.h", heading + '#include "runtime/base/io/io_thread.h"\n', "comes after"),
+            ("runtime/drivers/a.cc", '#include "runtime/cluster/wire/link.h"\n', "comes after"),
+            ("runtime/base/a.cc", "", "no folder"),
             ("runtime/a.cc", "", "no folder"),
             ("runtime/drivers/ftp/a.cc", "", "no folder"),
             ("runtime/drivers/a.cc", '#include "runtime/drivers/store/fs.h"\n', "comes after"),

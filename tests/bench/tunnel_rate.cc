@@ -6,11 +6,11 @@
 #include <cstdio>
 #include <thread>
 
-#include "runtime/concurrency/event_count.h"
-#include "runtime/constellation/key_files.h"
-#include "runtime/wire/link.h"
-#include "runtime/wire/network.h"
-#include "runtime/wire/tunnels.h"
+#include "runtime/base/concurrency/event_count.h"
+#include "runtime/cluster/constellation/key_files.h"
+#include "runtime/cluster/wire/link.h"
+#include "runtime/cluster/wire/network.h"
+#include "runtime/cluster/wire/tunnels.h"
 
 namespace {
 

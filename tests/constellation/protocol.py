@@ -1,5 +1,5 @@
-"""The protocol of runtime/wire and runtime/offload, written again from its
-headers, to say to an agent what no shell would."""
+"""The protocol of runtime/cluster/wire and runtime/cluster/offload, written
+again from its headers, to say to an agent what no shell would."""
 import io
 import itertools
 import socket

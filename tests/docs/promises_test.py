@@ -1,5 +1,5 @@
 #!/usr/bin/python3
-"""runtime/sandbox/README.md names an existing test for each promise of docs/sandboxes.md."""
+"""runtime/isolation/sandbox/README.md names an existing test for each promise of docs/sandboxes.md."""
 import os
 import re
 import sys
@@ -20,18 +20,18 @@ def main():
     with open(os.path.join(root, 'docs', 'sandboxes.md'), encoding='utf-8') as page:
         text = page.read()
     promised = re.findall(r'^- (.*)', text[text.index('## What is promised'):text.index('## What is not')], re.M)
-    with open(os.path.join(root, 'runtime', 'sandbox', 'README.md'), encoding='utf-8') as page:
-        table = page.read().replace('../../docs/', '')
+    with open(os.path.join(root, 'runtime', 'isolation', 'sandbox', 'README.md'), encoding='utf-8') as page:
+        table = page.read().replace('../../../docs/', '')
     rows = re.findall(r'^\| ([^|]+) \| (`.*`) \|$', table, re.M)
     untested = set(promised) - {promise for promise, _ in rows}
     for promise in untested:
-        print(f'docs/sandboxes.md: "{promise}" has no row in runtime/sandbox/README.md')
+        print(f'docs/sandboxes.md: "{promise}" has no row in runtime/isolation/sandbox/README.md')
     failed = len(untested)
     for promise, tests in rows:
         for test in re.findall(r'`([^`]+)`', tests):
             if not is_there(test):
                 failed += 1
-                print(f'runtime/sandbox/README.md: "{promise}": there is no test {test}')
+                print(f'runtime/isolation/sandbox/README.md: "{promise}": there is no test {test}')
     print(f'{len(rows) - failed} passed, {failed} failed')
     return 1 if failed or len(promised) < 10 else 0
 

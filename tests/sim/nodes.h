@@ -4,8 +4,8 @@
 
 #include <memory>
 
-#include "runtime/constellation/coordinator.h"
-#include "runtime/constellation/worker.h"
+#include "runtime/cluster/constellation/coordinator.h"
+#include "runtime/cluster/constellation/worker.h"
 #include "tests/sim/world.h"
 
 namespace m31::sim {

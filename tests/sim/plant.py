@@ -40,7 +40,7 @@ BUGS = {
 SWITCH = """#include <string>
 static const std::string planted = std::getenv("M31_PLANTED");
 """
-HEAD = """#include "runtime/offload/dispatcher.h"
+HEAD = """#include "runtime/cluster/offload/dispatcher.h"
 static std::map<std::uint64_t, std::uint64_t> again;
 static std::map<std::pair<void*, std::uint64_t>,
                 m31::runtime::Dispatcher::Done> closed;

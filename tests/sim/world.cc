@@ -1,7 +1,7 @@
 #include "tests/sim/world.h"
 
 #include "kernel/data/varint.h"
-#include "runtime/constellation/endpoint.h"
+#include "runtime/cluster/constellation/endpoint.h"
 
 namespace m31::sim {
 

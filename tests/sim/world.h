@@ -11,7 +11,7 @@
 #include <random>
 #include <stdexcept>
 
-#include "runtime/wire/link.h"
+#include "runtime/cluster/wire/link.h"
 
 namespace m31::sim {
 

@@ -1,7 +1,7 @@
 // Sandboxes: sandbox({print}, limits: {time: 5s}), box.run(f, [x]), box.spawn(f, [x]).
 //
 // What a box grants is part of its type, so that code which reaches further is refused where it is written. The run asks again, at
-// each use (runtime/sandbox/sandbox.h): that is what holds, for whatever the checker cannot see.
+// each use (runtime/isolation/sandbox/sandbox.h): that is what holds, for whatever the checker cannot see.
 #include <algorithm>
 
 #include "kernel/checker/infer/inference.h"

@@ -1,5 +1,5 @@
-// What the checker does for `sys.Secret`. The runtime keeps the value confined by itself (runtime/secrets/README.md),
-// so these checks only give earlier and clearer errors.
+// What the checker does for `sys.Secret`. The runtime keeps the value confined by itself
+// (runtime/isolation/secrets/README.md), so these checks only give earlier and clearer errors.
 #pragma once
 
 #include <initializer_list>

@@ -8,7 +8,7 @@
 #include <cstring>
 #include <system_error>
 
-#include "runtime/drivers/beside.h"
+#include "runtime/base/processes/beside.h"
 #include "runtime/drivers/bundled_libraries.h"
 #include "runtime/drivers/call_queue.h"
 #include "runtime/drivers/http/http_proxy.h"

@@ -1,4 +1,4 @@
-// HttpClient: requests over the HTTP plugin (runtime/plugins/http), loaded at the first one, driven by the event
+// HttpClient: requests over the HTTP plugin (runtime/sidecars/plugins/http), loaded at the first one, driven by the event
 // loop. Connections are kept and used again.
 //
 // There is a limit for finding the host, one for the connection and one for silence; as long as bytes come a request without a timeout may take any time.
@@ -18,12 +18,12 @@
 #include <vector>
 
 #include "kernel/data/text.h"
-#include "runtime/addresses/url.h"
+#include "runtime/base/addresses/url.h"
 #include "runtime/drivers/driver.h"
 #include "runtime/drivers/http/http_message.h"
 #include "runtime/drivers/http/http_names.h"
-#include "runtime/io/io_thread.h"
-#include "runtime/plugins/http/http_abi.h"
+#include "runtime/base/io/io_thread.h"
+#include "runtime/sidecars/plugins/http/http_abi.h"
 #include "runtime/session.h"
 
 namespace m31::runtime {

@@ -11,8 +11,8 @@
 #include <vector>
 
 #include "kernel/data/text.h"
-#include "runtime/addresses/url.h"
-#include "runtime/secrets/secret_header.h"
+#include "runtime/base/addresses/url.h"
+#include "runtime/isolation/secrets/secret_header.h"
 
 namespace m31::runtime {
 

@@ -13,7 +13,7 @@
 #include <string>
 #include <unordered_map>
 
-#include "runtime/io/io_thread.h"
+#include "runtime/base/io/io_thread.h"
 
 namespace m31::runtime {
 

@@ -6,7 +6,7 @@
 #include <string>
 #include <string_view>
 
-#include "runtime/addresses/url.h"
+#include "runtime/base/addresses/url.h"
 
 namespace m31::runtime {
 

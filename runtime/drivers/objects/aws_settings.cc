@@ -7,9 +7,9 @@
 #include <optional>
 
 #include "kernel/base/utf8.h"
+#include "runtime/base/io/fd.h"
 #include "runtime/drivers/host_files.h"
 #include "runtime/drivers/objects/aws_config_file.h"
-#include "runtime/io/fd.h"
 
 namespace m31::runtime {
 namespace {

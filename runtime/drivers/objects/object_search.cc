@@ -8,7 +8,7 @@
 #include "kernel/base/utf8.h"
 #include "kernel/data/query_text.h"
 #include "kernel/data/rows.h"
-#include "runtime/addresses/path_pattern.h"
+#include "runtime/base/addresses/path_pattern.h"
 #include "runtime/drivers/call_queue.h"
 #include "runtime/drivers/objects/s3_signature.h"
 #include "runtime/drivers/payload_items.h"
@@ -82,7 +82,7 @@ class BucketListing {
   }
 
  private:
-  using Page = std::expected<std::vector<data::Datum>, Failure>;  // See runtime/parse/s3_listing.h.
+  using Page = std::expected<std::vector<data::Datum>, Failure>;  // See runtime/sidecars/parse/s3_listing.h.
 
   std::string query(const std::string& token) const {
     const std::size_t wildcard = written_.find_first_of("*?[{\\");

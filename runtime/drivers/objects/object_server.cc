@@ -5,7 +5,7 @@
 #include <algorithm>
 #include <cerrno>
 
-#include "runtime/concurrency/random.h"
+#include "runtime/base/concurrency/random.h"
 #include "runtime/drivers/call_queue.h"
 
 namespace m31::runtime {

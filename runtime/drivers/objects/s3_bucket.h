@@ -5,7 +5,7 @@
 #include <string>
 #include <string_view>
 
-#include "runtime/addresses/url.h"
+#include "runtime/base/addresses/url.h"
 #include "runtime/drivers/http/http_message.h"
 #include "runtime/drivers/objects/aws_settings.h"
 

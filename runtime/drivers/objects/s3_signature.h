@@ -7,7 +7,7 @@
 #include <string_view>
 
 #include "kernel/data/query_text.h"
-#include "runtime/addresses/url.h"
+#include "runtime/base/addresses/url.h"
 #include "runtime/drivers/http/http_message.h"
 #include "runtime/drivers/objects/aws_settings.h"
 

@@ -7,9 +7,9 @@
 #include <utility>
 
 #include "kernel/words/streams/counted_source.h"
-#include "runtime/drivers/beside.h"
+#include "runtime/base/processes/beside.h"
 #include "runtime/drivers/sources/table_folder.h"
-#include "runtime/plugins/duck/duck_frames.h"
+#include "runtime/sidecars/plugins/duck/duck_frames.h"
 
 namespace m31::runtime {
 namespace {

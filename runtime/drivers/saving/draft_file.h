@@ -9,8 +9,8 @@
 #include <string_view>
 
 #include "kernel/data/file_compression.h"
+#include "runtime/base/io/fd.h"
 #include "runtime/drivers/saving/save_context.h"
-#include "runtime/io/fd.h"
 
 namespace m31::runtime {
 

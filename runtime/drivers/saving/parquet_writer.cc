@@ -6,7 +6,7 @@
 
 #include "kernel/words/streams/text_stream.h"
 #include "runtime/drivers/parquet/parquet_source.h"
-#include "runtime/plugins/duck/duck_frames.h"
+#include "runtime/sidecars/plugins/duck/duck_frames.h"
 
 namespace m31::runtime {
 namespace {

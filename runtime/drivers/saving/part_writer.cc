@@ -5,7 +5,7 @@
 #include <utility>
 
 #include "kernel/words/saving/row_widener.h"
-#include "runtime/plugins/duck/duck_frames.h"
+#include "runtime/sidecars/plugins/duck/duck_frames.h"
 
 namespace m31::runtime {
 namespace {

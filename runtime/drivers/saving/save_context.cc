@@ -3,7 +3,7 @@
 #include <ctime>
 
 #include "runtime/drivers/call_queue.h"
-#include "runtime/sandbox/sandbox.h"
+#include "runtime/isolation/sandbox/sandbox.h"
 
 namespace m31::runtime {
 namespace {

@@ -6,8 +6,8 @@
 #include <memory>
 
 #include "kernel/vm/flow_threads.h"
+#include "runtime/base/io/io_thread.h"
 #include "runtime/drivers/driver.h"
-#include "runtime/io/io_thread.h"
 
 namespace m31::runtime {
 

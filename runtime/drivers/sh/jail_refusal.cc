@@ -8,8 +8,8 @@
 #include <sstream>
 #include <utility>
 
-#include "runtime/addresses/command_words.h"
-#include "runtime/jail/jail_report.h"
+#include "runtime/base/addresses/command_words.h"
+#include "runtime/sidecars/jail/jail_report.h"
 
 namespace m31::runtime {
 namespace {

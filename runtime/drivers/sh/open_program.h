@@ -20,7 +20,7 @@
 #include "runtime/drivers/sh/program_handle.h"
 #include "runtime/drivers/sh/sh_program.h"
 #include "runtime/drivers/sources/stream_source.h"
-#include "runtime/io/io_thread.h"
+#include "runtime/base/io/io_thread.h"
 
 namespace m31::runtime {
 
@@ -46,7 +46,7 @@ class OpenProgram : public std::enable_shared_from_this<OpenProgram> {
   FlowSource* read_output(bool errors, MakeWake make_wake, Refusal refusal);
   Fd take_pipe(bool errors);                             // our end, once; then none
   void close_output(bool errors);                        // Nobody reads it any more, so the program sees a closed pipe.
-  void stop(int signal);                                 // See runtime/io/jobs.h.
+  void stop(int signal);                                 // See runtime/base/io/jobs.h.
   // Returns whether it was stopped before it ended. Some of its output may then have been dropped.
   bool was_stopped() const { return was_stopped_; }
   const std::string& command() const { return command_.text; }

@@ -9,7 +9,7 @@
 #include <memory>
 #include <string>
 
-#include "runtime/io/fd.h"
+#include "runtime/base/io/fd.h"
 
 namespace m31::runtime {
 

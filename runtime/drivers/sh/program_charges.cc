@@ -2,8 +2,8 @@
 
 #include <algorithm>
 
-#include "runtime/jail/jail_report.h"
-#include "runtime/sandbox/sandbox.h"
+#include "runtime/isolation/sandbox/sandbox.h"
+#include "runtime/sidecars/jail/jail_report.h"
 
 namespace m31::runtime {
 namespace {

@@ -4,7 +4,7 @@
 
 #include "kernel/data/rows.h"
 #include "runtime/drivers/hidden_variables.h"
-#include "runtime/jail/jail_report.h"
+#include "runtime/sidecars/jail/jail_report.h"
 
 namespace m31::runtime {
 namespace {

@@ -10,7 +10,7 @@ namespace m31::runtime {
 
 class ProgramHandle : public vm::HostObject {
  public:
-  virtual void stop(int signal) = 0;  // See runtime/io/jobs.h. Any thread may call it.
+  virtual void stop(int signal) = 0;  // See runtime/base/io/jobs.h. Any thread may call it.
 
  protected:
   ~ProgramHandle() = default;

@@ -1,7 +1,7 @@
 // The driver `sh`: programs of the machine of the session (drivers.h). A command goes to /bin/sh -c, in a jail unless the call says otherwise.
 //
 // Input, output and messages flow at the same time, each in a native fibril of its own, so that no two ends wait for each other. A
-// program is stopped (runtime/io/jobs.h) when its call is cancelled, and killed with all that it started in its jail when it gives more than is taken. Its
+// program is stopped (runtime/base/io/jobs.h) when its call is cancelled, and killed with all that it started in its jail when it gives more than is taken. Its
 // call is over when it has ended, also when others that it left running hold its pipes.
 #include "runtime/drivers/sh/sh_driver.h"
 
@@ -19,7 +19,7 @@
 #include "kernel/words/streams/native_state.h"
 #include "runtime/drivers/drivers.h"
 #include "runtime/drivers/sh/error_output.h"
-#include "runtime/io/descriptor_limit.h"
+#include "runtime/base/io/descriptor_limit.h"
 
 namespace m31::runtime {
 namespace {

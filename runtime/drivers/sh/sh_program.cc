@@ -19,8 +19,8 @@
 #include "runtime/drivers/sh/jail_refusal.h"
 #include "runtime/drivers/sh/process_group.h"
 #include "runtime/drivers/sh/program_environment.h"
-#include "runtime/drivers/spawn_process.h"
-#include "runtime/jail/jail_report.h"
+#include "runtime/base/processes/spawn_process.h"
+#include "runtime/sidecars/jail/jail_report.h"
 
 namespace m31::runtime {
 namespace {

@@ -1,5 +1,5 @@
 // ShProgram: a program of this machine that runs for `sh`, as /bin/sh -c starts it, with pipes for its standard streams: in a jail
-// (runtime/jail), which ends with it, or free. It leads a process group of its own, and dies with the I/O thread.
+// (runtime/sidecars/jail), which ends with it, or free. It leads a process group of its own, and dies with the I/O thread.
 //
 // It has ended when the shell that was given the command has; others that it started and left behind have a moment more if they are in a
 // jail, and are ended by finish() then. They stay if not.
@@ -22,8 +22,8 @@
 #include "runtime/drivers/driver.h"
 #include "runtime/drivers/sh/program_charges.h"
 #include "runtime/drivers/terminal_loan.h"
-#include "runtime/io/fd.h"
-#include "runtime/io/io_thread.h"
+#include "runtime/base/io/fd.h"
+#include "runtime/base/io/io_thread.h"
 
 namespace m31::runtime {
 
@@ -52,7 +52,7 @@ class ShProgram {
   // Returns false if the fibril is cancelled, the program is stopped or its time limit passes first. In each case the program is then stopped.
   bool await_end(NativeFibril& self);
   bool is_late() const { return is_late_; }              // The time limit has stopped it.
-  void stop(int signal);                                 // See runtime/io/jobs.h.
+  void stop(int signal);                                 // See runtime/base/io/jobs.h.
   // Gives a stopped program its time, and kills what is left of it. With `drains`, its output is read and dropped meanwhile.
   void await_cleanup(NativeFibril& self, bool drains);
   // Kills what is left, and gives the program's wait status; or why it could not run, or was ended here: Denied when there was no jail for it. Once.

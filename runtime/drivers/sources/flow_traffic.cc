@@ -4,7 +4,7 @@
 
 #include <vector>
 
-#include "runtime/concurrency/progress_text.h"
+#include "runtime/base/concurrency/progress_text.h"
 
 namespace m31::runtime {
 

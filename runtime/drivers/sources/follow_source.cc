@@ -5,11 +5,11 @@
 
 #include <utility>
 
+#include "runtime/base/io/descriptor_limit.h"
 #include "runtime/drivers/call_queue.h"
 #include "runtime/drivers/host_files.h"
 #include "runtime/drivers/sources/file_search.h"
 #include "runtime/drivers/sources/followed_files.h"
-#include "runtime/io/descriptor_limit.h"
 
 namespace m31::runtime {
 namespace {

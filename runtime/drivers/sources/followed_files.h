@@ -12,10 +12,10 @@
 #include <string>
 #include <vector>
 
+#include "runtime/base/io/event_loop.h"
 #include "runtime/drivers/driver.h"
 #include "runtime/drivers/sources/growing_file.h"
 #include "runtime/drivers/sources/rotated_names.h"
-#include "runtime/io/event_loop.h"
 
 namespace m31::runtime {
 

@@ -8,7 +8,7 @@
 #include <cstdint>
 #include <string>
 
-#include "runtime/io/fd.h"
+#include "runtime/base/io/fd.h"
 
 namespace m31::runtime {
 

@@ -13,10 +13,10 @@
 
 #include "kernel/vm/fibril.h"
 #include "kernel/words/saving/folder_keys.h"
-#include "runtime/concurrency/progress_text.h"
+#include "runtime/base/concurrency/progress_text.h"
 #include "runtime/drivers/host_files.h"
 #include "runtime/drivers/terminal_loan.h"
-#include "runtime/io/fd.h"
+#include "runtime/base/io/fd.h"
 
 namespace m31::runtime {
 namespace {

@@ -25,12 +25,12 @@
 #include "kernel/data/folder_names.h"
 #include "kernel/vm/native.h"
 #include "kernel/words/streams/marked_source.h"
-#include "runtime/concurrency/guarded.h"
+#include "runtime/base/concurrency/guarded.h"
 #include "runtime/drivers/sources/chunk_intake.h"
 #include "runtime/drivers/driver.h"
 #include "runtime/drivers/sources/file_list.h"
 #include "runtime/drivers/sources/flow_traffic.h"
-#include "runtime/io/io_thread.h"
+#include "runtime/base/io/io_thread.h"
 
 namespace m31::runtime {
 

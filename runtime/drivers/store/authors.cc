@@ -3,7 +3,7 @@
 #include <algorithm>
 
 #include "runtime/drivers/store/fs_call.h"
-#include "runtime/recording/function_names.h"
+#include "runtime/isolation/recording/function_names.h"
 
 namespace m31::runtime {
 

@@ -3,7 +3,7 @@
 #include <errno.h>
 #include <unistd.h>
 
-#include "runtime/concurrency/event_count.h"
+#include "runtime/base/concurrency/event_count.h"
 #include "runtime/drivers/store/fs_call.h"
 
 namespace m31::runtime {

@@ -6,7 +6,7 @@
 #include <array>
 #include <map>
 
-#include "runtime/addresses/path_pattern.h"
+#include "runtime/base/addresses/path_pattern.h"
 #include "runtime/drivers/store/fs_labels.h"
 #include "runtime/drivers/store/named_values.h"
 #include "store/records/labels.h"

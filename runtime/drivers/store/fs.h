@@ -16,7 +16,7 @@
 #include <thread>
 #include <vector>
 
-#include "runtime/concurrency/polling.h"
+#include "runtime/base/concurrency/polling.h"
 #include "runtime/drivers/driver.h"
 #include "runtime/drivers/store/fs_watches.h"
 #include "runtime/drivers/store/store_source.h"

@@ -1,6 +1,6 @@
 #include "runtime/drivers/store/fs_labels.h"
 
-#include "runtime/addresses/path_pattern.h"
+#include "runtime/base/addresses/path_pattern.h"
 #include "runtime/drivers/store/fs_call.h"
 #include "runtime/drivers/store/named_values.h"
 #include "store/records/labels.h"

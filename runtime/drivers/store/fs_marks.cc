@@ -2,7 +2,7 @@
 
 #include <algorithm>
 
-#include "runtime/concurrency/event_count.h"
+#include "runtime/base/concurrency/event_count.h"
 #include "runtime/drivers/store/fs_call.h"
 #include "runtime/drivers/store/fs_reply.h"
 #include "store/entry.h"

@@ -19,7 +19,7 @@
 #include <optional>
 #include <string>
 
-#include "runtime/addresses/path_pattern.h"
+#include "runtime/base/addresses/path_pattern.h"
 #include "runtime/drivers/call_queue.h"
 #include "runtime/drivers/store/store_source.h"
 #include "runtime/drivers/store/stored_source.h"

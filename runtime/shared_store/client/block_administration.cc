@@ -2,9 +2,9 @@
 
 #include <thread>
 
-#include "runtime/concurrency/event_count.h"
-#include "runtime/concurrency/random.h"
-#include "runtime/io/progress_line.h"
+#include "runtime/base/concurrency/event_count.h"
+#include "runtime/base/concurrency/random.h"
+#include "runtime/base/io/progress_line.h"
 #include "runtime/shared_store/client/administration.h"
 #include "runtime/shared_store/client/block_reader.h"
 #include "store/files/block_rows.h"

@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <thread>
 
-#include "runtime/concurrency/event_count.h"
+#include "runtime/base/concurrency/event_count.h"
 #include "runtime/shared_store/protocol/block_file.h"
 
 namespace m31::runtime::replication {

@@ -3,9 +3,9 @@
 #include <future>
 #include <set>
 
-#include "runtime/concurrency/random.h"
+#include "runtime/base/concurrency/random.h"
+#include "runtime/base/io/progress_line.h"
 #include "runtime/drivers/store/store_source.h"
-#include "runtime/io/progress_line.h"
 #include "runtime/shared_store/client/scratch_file.h"
 #include "store/backup/backup.h"
 #include "store/files/block_rows.h"

@@ -3,9 +3,9 @@
 #include <condition_variable>
 #include <set>
 
-#include "runtime/concurrency/event_count.h"
-#include "runtime/concurrency/random.h"
-#include "runtime/io/blocking_pool.h"
+#include "runtime/base/concurrency/event_count.h"
+#include "runtime/base/concurrency/random.h"
+#include "runtime/base/io/blocking_pool.h"
 #include "runtime/shared_store/client/block_placing.h"
 #include "store/result.h"
 

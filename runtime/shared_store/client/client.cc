@@ -1,6 +1,6 @@
 #include "runtime/shared_store/client/client.h"
 
-#include "runtime/addresses/address.h"
+#include "runtime/base/addresses/address.h"
 #include "runtime/shared_store/protocol/store_formats.h"
 
 #include <algorithm>

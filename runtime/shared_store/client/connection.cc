@@ -4,7 +4,7 @@
 #include <poll.h>
 #include <sys/eventfd.h>
 
-#include "runtime/concurrency/event_count.h"
+#include "runtime/base/concurrency/event_count.h"
 
 #include <algorithm>
 

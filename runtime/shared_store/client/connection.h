@@ -3,10 +3,10 @@
 
 #include <atomic>
 
+#include "runtime/base/io/frame_stream.h"
 #include "runtime/shared_store/client/routes.h"
 #include "runtime/shared_store/protocol/levels.h"
 #include "runtime/shared_store/queries/queries.h"
-#include "runtime/wire/frame_stream.h"
 
 namespace m31::runtime::replication {
 

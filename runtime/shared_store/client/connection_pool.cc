@@ -2,7 +2,7 @@
 
 #include <algorithm>
 
-#include "runtime/concurrency/event_count.h"
+#include "runtime/base/concurrency/event_count.h"
 
 namespace m31::runtime::replication {
 namespace {

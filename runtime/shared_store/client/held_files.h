@@ -2,7 +2,7 @@
 // read-only descriptor of each block, so it opens no file itself. It blocks, and starts no thread.
 #pragma once
 
-#include "runtime/io/fd.h"
+#include "runtime/base/io/fd.h"
 #include "store/files/block.h"
 
 namespace m31::runtime::replication {

@@ -4,8 +4,8 @@
 
 #include <thread>
 
-#include "runtime/concurrency/event_count.h"
-#include "runtime/io/progress_line.h"
+#include "runtime/base/concurrency/event_count.h"
+#include "runtime/base/io/progress_line.h"
 #include "runtime/shared_store/client/copy_tally.h"
 
 namespace m31::runtime::replication {

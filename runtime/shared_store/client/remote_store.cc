@@ -4,7 +4,7 @@
 #include <map>
 #include <thread>
 
-#include "runtime/io/blocking_pool.h"
+#include "runtime/base/io/blocking_pool.h"
 #include "runtime/shared_store/client/connection.h"
 #include "store/history/authors.h"
 #include "store/result.h"

@@ -5,9 +5,9 @@
 #include <filesystem>
 #include <thread>
 
-#include "runtime/concurrency/event_count.h"
+#include "runtime/base/concurrency/event_count.h"
+#include "runtime/base/io/progress_line.h"
 #include "runtime/drivers/store/store_source.h"
-#include "runtime/io/progress_line.h"
 #include "runtime/shared_store/client/block_restore.h"
 #include "runtime/shared_store/client/new_generation.h"
 #include "runtime/shared_store/client/scratch_file.h"

@@ -2,7 +2,7 @@
 
 #include <algorithm>
 
-#include "runtime/wire/local_sockets.h"
+#include "runtime/base/io/local_sockets.h"
 
 namespace m31::runtime::replication {
 

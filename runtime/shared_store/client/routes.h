@@ -7,7 +7,7 @@
 #include <memory>
 #include <mutex>
 
-#include "runtime/constellation/constellation.h"
+#include "runtime/cluster/constellation/constellation.h"
 #include "runtime/shared_store/client/client.h"
 
 namespace m31::runtime::replication {

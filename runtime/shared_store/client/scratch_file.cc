@@ -5,7 +5,7 @@
 
 #include <filesystem>
 
-#include "runtime/concurrency/progress_text.h"
+#include "runtime/base/concurrency/progress_text.h"
 
 namespace m31::runtime::replication {
 namespace {

@@ -1,7 +1,7 @@
 // Files without a name for temporary copies of a store. A backup has to work when the store's own disk is full.
 #pragma once
 
-#include "runtime/io/fd.h"
+#include "runtime/base/io/fd.h"
 #include "store/store.h"
 
 namespace m31::runtime::replication {

@@ -1,7 +1,7 @@
 // Where blocks belong: the members' disks as a replica sees them, the rule of each file, and the choice of holders.
 #pragma once
 
-#include "runtime/addresses/path_pattern.h"
+#include "runtime/base/addresses/path_pattern.h"
 #include "runtime/shared_store/protocol/protocol.h"
 #include "store/lmdb/tables.h"
 

@@ -2,7 +2,7 @@
 // one are full.
 #pragma once
 
-#include "runtime/io/fd.h"
+#include "runtime/base/io/fd.h"
 #include "store/files/block.h"
 
 namespace m31::runtime::replication {

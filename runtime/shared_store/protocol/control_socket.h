@@ -3,7 +3,7 @@
 // its log. When the agent shuts its side down, the helper hands over and ends.
 #pragma once
 
-#include "runtime/io/fd.h"
+#include "runtime/base/io/fd.h"
 #include "runtime/shared_store/protocol/protocol.h"
 
 namespace m31::runtime::replication {

@@ -1,7 +1,7 @@
 #include "runtime/shared_store/protocol/store_formats.h"
 
 #include "kernel/data/shape.h"
-#include "runtime/wire/value_codec.h"
+#include "runtime/cluster/wire/value_codec.h"
 #include "store/records/record.h"
 
 namespace m31::runtime::replication {

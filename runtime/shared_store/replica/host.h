@@ -4,7 +4,7 @@
 
 #include <memory>
 
-#include "runtime/io/event_loop.h"
+#include "runtime/base/io/event_loop.h"
 #include "runtime/shared_store/protocol/protocol.h"
 #include "store/files/files.h"
 

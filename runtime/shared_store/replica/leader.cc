@@ -1,5 +1,5 @@
 #include "runtime/shared_store/replica/leader.h"
-#include "runtime/addresses/address.h"
+#include "runtime/base/addresses/address.h"
 #include "runtime/shared_store/protocol/levels.h"
 
 #include <algorithm>

@@ -1,7 +1,7 @@
 #include "runtime/shared_store/replica/replica.h"
 
-#include "runtime/addresses/address.h"
-#include "runtime/constellation/membership.h"
+#include "runtime/base/addresses/address.h"
+#include "runtime/cluster/constellation/membership.h"
 #include "runtime/shared_store/replica/known_disks.h"
 #include "store/result.h"
 

@@ -1,5 +1,5 @@
 // Where a replica sends each request: to its own parts, to the leader, or back with the reason why it cannot be served.
-#include "runtime/addresses/address.h"
+#include "runtime/base/addresses/address.h"
 #include "runtime/shared_store/protocol/store_formats.h"
 #include "runtime/shared_store/replica/replica.h"
 #include "runtime/shared_store/replica/rights.h"

@@ -2,7 +2,7 @@
 
 #include <fmt/format.h>
 
-#include "runtime/concurrency/progress_text.h"
+#include "runtime/base/concurrency/progress_text.h"
 #include "runtime/shared_store/protocol/store_formats.h"
 
 namespace m31::runtime::replication {

@@ -7,7 +7,7 @@
 #include <stdexcept>
 
 #include "runtime/drivers/call_queue.h"
-#include "runtime/node/node.h"
+#include "runtime/execution/node/node.h"
 #include "tests/runtime/conversation.h"
 #include "tests/runtime/drivers/driver_stage.h"
 

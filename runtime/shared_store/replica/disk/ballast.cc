@@ -2,7 +2,7 @@
 
 #include <fcntl.h>
 
-#include "runtime/io/fd.h"
+#include "runtime/base/io/fd.h"
 
 namespace m31::runtime::replication {
 

@@ -12,7 +12,7 @@
 
 #include <mutex>
 
-#include "runtime/io/fd.h"
+#include "runtime/base/io/fd.h"
 #include "store/files/block.h"
 
 namespace m31::runtime::replication {

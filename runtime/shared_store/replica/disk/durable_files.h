@@ -5,7 +5,7 @@
 
 #include <filesystem>
 
-#include "runtime/io/fd.h"
+#include "runtime/base/io/fd.h"
 #include "store/store.h"
 
 namespace m31::runtime::replication {

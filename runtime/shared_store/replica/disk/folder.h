@@ -13,7 +13,7 @@
 // Its functions block. Those that change replica/ require that nothing in it is open.
 #pragma once
 
-#include "runtime/io/fd.h"
+#include "runtime/base/io/fd.h"
 #include "runtime/shared_store/replica/disk/state.h"
 
 namespace m31::runtime::replication {

@@ -6,7 +6,7 @@
 // may be a little behind after a power failure. It is never ahead.
 #pragma once
 
-#include "runtime/io/fd.h"
+#include "runtime/base/io/fd.h"
 #include "runtime/shared_store/replica/disk/log_head.h"
 
 namespace m31::runtime::replication {

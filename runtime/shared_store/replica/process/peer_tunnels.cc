@@ -1,7 +1,7 @@
 #include "runtime/shared_store/replica/process/peer_tunnels.h"
 
 #include "kernel/data/codec.h"
-#include "runtime/concurrency/event_count.h"
+#include "runtime/base/concurrency/event_count.h"
 
 #include <algorithm>
 

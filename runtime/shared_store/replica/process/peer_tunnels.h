@@ -4,10 +4,10 @@
 // Thread: that of the loop.
 #pragma once
 
-#include "runtime/constellation/constellation.h"
+#include "runtime/base/io/frame_stream.h"
+#include "runtime/cluster/constellation/constellation.h"
 #include "runtime/shared_store/protocol/control_socket.h"
 #include "runtime/shared_store/replica/peers.h"
-#include "runtime/wire/frame_stream.h"
 
 #include <set>
 

@@ -8,7 +8,7 @@
 #include <cstdio>
 #include <fstream>
 
-#include "runtime/io/descriptor_limit.h"
+#include "runtime/base/io/descriptor_limit.h"
 #include "runtime/shared_store/replica/process/store_process.h"
 #include "store/lmdb_store.h"
 #include "store/result.h"

@@ -8,8 +8,8 @@
 #include <charconv>
 #include <filesystem>
 
-#include "runtime/concurrency/event_count.h"
-#include "runtime/concurrency/random.h"
+#include "runtime/base/concurrency/event_count.h"
+#include "runtime/base/concurrency/random.h"
 #include "runtime/shared_store/replica/disk/watermark.h"
 
 namespace m31::runtime::replication {

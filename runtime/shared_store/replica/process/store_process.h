@@ -2,7 +2,7 @@
 // for the state, one for copies, and a few for reads and for blocks.
 #pragma once
 
-#include "runtime/io/blocking_pool.h"
+#include "runtime/base/io/blocking_pool.h"
 #include "runtime/shared_store/replica/process/peer_tunnels.h"
 #include "runtime/shared_store/replica/replica.h"
 

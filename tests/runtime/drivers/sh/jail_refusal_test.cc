@@ -7,7 +7,7 @@
 #include <fstream>
 #include <map>
 
-#include "runtime/jail/jail_report.h"
+#include "runtime/sidecars/jail/jail_report.h"
 
 namespace m31::runtime {
 namespace {

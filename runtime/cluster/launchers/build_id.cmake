@@ -1,0 +1,11 @@
+# Writes the definition of build_id() (build_id.h):  cmake -DVERSION=.. -DLIST=.. -DZONES=.. -DOUTPUT=.. -P build_id.cmake
+file(READ ${LIST} files)
+string(STRIP "${files}" files)
+set(hashes "")
+foreach(file ${files} ${ZONES})
+  file(SHA256 ${file} hash)
+  string(APPEND hashes ${hash})
+endforeach()
+string(SHA256 hash ${hashes})
+string(SUBSTRING ${hash} 0 12 hash)
+file(WRITE ${OUTPUT} "#include \"runtime/cluster/launchers/build_id.h\"\n\nstd::string_view m31::runtime::build_id() { return \"${VERSION}-${hash}\"; }\n")

@@ -1,0 +1,144 @@
+#include "runtime/cluster/launchers/launcher.h"
+
+#include <sys/epoll.h>
+#include <sys/socket.h>
+
+#include <algorithm>
+#include <array>
+#include <span>
+
+#include "runtime/base/concurrency/random.h"
+#include "runtime/cluster/launchers/launch_command.h"
+
+namespace m31::runtime {
+namespace {
+
+constexpr std::size_t kept_text_bytes = 4096, kept_lines_max = 8;
+constexpr unsigned retries_max = 6, first_retry_ms = 100;
+
+bool ends_with_line(std::string_view text, std::string_view line) {
+  return text.ends_with('\n') && text.substr(0, text.size() - 1).ends_with(line);
+}
+
+// Returns the number in "srun: job 12 queued and waiting for resources", or nothing for any other line.
+std::string queued_job(std::string_view line) {
+  constexpr std::string_view before = "srun: job ";
+  if (!line.starts_with(before) || !line.contains(" queued")) return {};
+  line.remove_prefix(before.size());
+  return std::string(line.substr(0, line.find_first_not_of("0123456789")));
+}
+
+}  // namespace
+
+std::expected<void, std::string> Launcher::start() {
+  const auto& files = agent_files();
+  if (!files) return std::unexpected(files.error());
+  auto data = make_socket_pair(), errors = make_socket_pair();
+  if (!data.ours.is_open() || !errors.ours.is_open()) return std::unexpected(system_message(errno));
+  const KeptCommand command = launch_command(address_, *files);
+  if (auto started = keeper_.emplace(shared_.keepers).start(command, data.theirs, errors); !started) return started;
+  socket_ = std::move(data.ours);
+  errors_ = std::move(errors.ours);
+  said_.clear();
+  watch_socket(false);
+  loop_.watch(errors_.get(), EPOLLIN, [this](std::uint32_t) { read_errors(); });
+  return {};
+}
+
+void Launcher::end() {
+  loop_.cancel_timer(retry_timer_);
+  shared_.slurm_queue.unwatch(pending_job_);
+  loop_.unwatch(socket_.get());
+  loop_.unwatch(errors_.get());
+  socket_.reset();
+  errors_.reset();
+  keeper_.reset();
+}
+
+void Launcher::watch_socket(bool uploads) {
+  loop_.watch(socket_.get(), uploads ? EPOLLIN | EPOLLOUT : EPOLLIN,
+              [this](std::uint32_t events) { events == EPOLLOUT ? upload() : read_requests(); });
+}
+
+// It reads a byte at a time, because frames follow. What a login script prints is skipped.
+void Launcher::read_requests() {
+  for (std::size_t i = 0; i < kept_text_bytes; ++i) {
+    char c = 0;
+    const ssize_t count = ::recv(socket_.get(), &c, 1, MSG_DONTWAIT);
+    if (count < 0 && errno == EAGAIN) return;
+    if (count <= 0) return fail();
+    output_ += c;
+    if (ends_with_line(output_, agent_is_starting)) return finish();
+    if (ends_with_line(output_, upload_request)) {
+      if (next_file_ == 0) handlers_.waits("the agent is being copied");
+      watch_socket(next_file_ < agent_files()->size());
+    }
+    if (output_.size() > kept_text_bytes) output_.erase(0, kept_text_bytes / 2);
+  }
+}
+
+void Launcher::upload() {
+  const AgentFile& file = (*agent_files())[next_file_];
+  std::array<char, std::size_t{64} << 10> bytes;
+  const ssize_t count = ::pread(file.file.get(), bytes.data(), bytes.size(), uploaded_bytes_);
+  if (count <= 0) return fail();
+  uploaded_bytes_ += std::max<ssize_t>(
+      ::send(socket_.get(), bytes.data(), static_cast<std::size_t>(count), MSG_DONTWAIT | MSG_NOSIGNAL), 0);
+  if (uploaded_bytes_ < file.size_bytes) return;
+  ++next_file_;
+  uploaded_bytes_ = 0;
+  watch_socket(false);
+}
+
+void Launcher::read_errors() {
+  std::array<char, kept_text_bytes> bytes;
+  const ssize_t count = ::recv(errors_.get(), bytes.data(), bytes.size(), MSG_DONTWAIT);
+  if (count == 0) loop_.unwatch(errors_.get());
+  for (const char c : std::span(bytes).first(static_cast<std::size_t>(std::max<ssize_t>(count, 0))))
+    if (c == '\n')
+      on_error_line(std::exchange(error_line_, {}));
+    else if (error_line_.size() < kept_text_bytes)
+      error_line_ += c;
+}
+
+void Launcher::on_error_line(const std::string& line) {
+  const std::string text = printable(line.substr(0, line.find_last_not_of("\r.") + 1));
+  if (text.empty()) return;
+  if (said_.size() == kept_lines_max) said_.erase(said_.begin());
+  said_.push_back(text);
+  if (address_.kind != Address::Kind::slurm || !socket_.is_open() || text.contains("error")) return;
+  shared_.slurm_queue.unwatch(std::exchange(pending_job_, queued_job(text)));
+  if (pending_job_.empty()) return handlers_.waits(text.contains("has been allocated") ? "" : text);
+  const std::string pending = "job " + pending_job_ + " is pending";
+  shared_.slurm_queue.watch(
+      pending_job_, [this, pending](const std::string& reason) { handlers_.waits(pending + " (" + reason + ")"); });
+  handlers_.waits(pending);
+}
+
+std::string Launcher::last_error_line() {
+  read_errors();
+  on_error_line(std::exchange(error_line_, {}));
+  return last_complaint(said_);
+}
+
+void Launcher::finish() {
+  loop_.unwatch(socket_.get());
+  shared_.slurm_queue.unwatch(pending_job_);
+  if (keeper_) keeper_->note_running_agent();
+  std::exchange(handlers_.finished, nullptr)(std::move(socket_));
+}
+
+void Launcher::fail() {
+  last_error_line();
+  end();
+  if (address_.kind != Address::Kind::ssh || !was_turned_away(said_) || next_file_ > 0 || retries_ == retries_max)
+    return std::exchange(handlers_.finished, nullptr)(std::unexpected(explain_failed_launch(address_, said_)));
+  const unsigned pause_ms = first_retry_ms << retries_++;
+  retry_timer_ =
+      loop_.add_timer(deadline_after(std::chrono::milliseconds(pause_ms / 2 + random_below(pause_ms))), [this] {
+        if (auto started = start(); !started)
+          std::exchange(handlers_.finished, nullptr)(std::unexpected(started.error()));
+      });
+}
+
+}  // namespace m31::runtime

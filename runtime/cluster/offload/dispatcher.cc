@@ -1,0 +1,130 @@
+#include "runtime/cluster/offload/dispatcher.h"
+
+#include <algorithm>
+#include <utility>
+
+namespace m31::runtime {
+
+namespace {
+constexpr std::size_t small_state_bytes = 4096;  // its journey is a round trip and no more
+}
+
+void Dispatcher::add_cell(SessionId session, std::string cell) {
+  cells_[session].push_back(std::move(cell));
+  for (WorkerId worker = 0; worker < loads_.size(); ++worker)
+    if (loads_[worker].slots > 0) send_cells(worker, session);
+}
+
+void Dispatcher::send_cells(WorkerId worker, SessionId session) {
+  const std::vector<std::string>& cells = cells_[session];
+  for (std::size_t& sent = workers_[worker].cells[session]; sent < cells.size(); ++sent)
+    send_(worker, AddCell{session, cells[sent]});
+}
+
+void Dispatcher::forget(SessionId session) {
+  for (auto next = turns_.begin(); next != turns_.end();)
+    if (const auto turn = next++; turn->second.session == session) cancel(turn);
+  for (WorkerId worker = 0; worker < workers_.size(); ++worker)
+    if (workers_[worker].cells.erase(session)) send_(worker, ForgetSession{session});
+  cells_.erase(session);
+}
+
+std::optional<Reservation> Dispatcher::reserve(SessionId session, const TurnCost& cost,
+                                               std::span<const WorkerId> among) {
+  std::vector<WorkerLoad> some;
+  for (const WorkerId each : among) some.push_back(loads_[each]);
+  std::optional<WorkerId> worker = place(cost, among.empty() ? loads_ : some);
+  if (!worker) return std::nullopt;
+  if (!among.empty()) worker = among[*worker];
+  WorkerLoad& load = loads_[*worker];
+  ++load.turns;
+  turns_[++last_turn_] = {*worker, session};
+  return Reservation{last_turn_, *worker, checkpoint_after_ns(cost, load, turns_.size()), load.round_trip_ns};
+}
+
+void Dispatcher::start(TurnOrder order, Done done, std::uint64_t now_ns) {
+  const auto found = turns_.find(order.id);
+  if (found == turns_.end()) return done({order.id, TurnEnd::lost});
+  Turn& turn = found->second;
+  turn.done = std::move(done);
+  turn.started_ns = now_ns;
+  turn.state_bytes = order.state.size();
+  send_cells(turn.worker, turn.session);
+  send_(turn.worker, std::move(order));
+}
+
+std::optional<TurnId> Dispatcher::hold(SessionId session, WorkerId worker, Done lost) {
+  WorkerLoad& load = loads_[worker];
+  if (load.turns >= std::min(load.cores, load.slots)) return std::nullopt;
+  ++load.turns;
+  turns_[++last_turn_] = {worker, session, std::move(lost)};
+  return last_turn_;
+}
+
+void Dispatcher::recall(TurnId id) {
+  if (const auto turn = turns_.find(id); turn != turns_.end()) send_(turn->second.worker, RecallTurn{id});
+}
+
+void Dispatcher::withdraw(TurnId id) {
+  if (const auto turn = turns_.find(id); turn != turns_.end()) cancel(turn);
+}
+
+Dispatcher::Turn Dispatcher::close(Turns::iterator turn) {
+  --loads_[turn->second.worker].turns;
+  return std::move(turns_.extract(turn).mapped());
+}
+
+Dispatcher::Done Dispatcher::cancel(Turns::iterator turn) {
+  if (turn->second.done) send_(turn->second.worker, WithdrawTurn{turn->first});
+  return close(turn).done;
+}
+
+WorkerId Dispatcher::add_worker() {
+  loads_.emplace_back();
+  workers_.emplace_back();
+  return workers_.size() - 1;
+}
+
+void Dispatcher::set_slots(WorkerId worker, const OfferSlots& offer) {
+  if (workers_[worker].is_refused) return;
+  WorkerLoad& load = loads_[worker];
+  if (load.slots == 0 && offer.slots > 0)
+    for (const auto& [session, cells] : cells_) send_cells(worker, session);
+  slots_ = slots_ - load.slots + offer.slots;
+  load.slots = offer.slots;
+  load.cores = offer.cores;
+}
+
+void Dispatcher::refuse(WorkerId worker) {
+  workers_[worker].is_refused = true;
+  slots_ -= std::exchange(loads_[worker].slots, 0);
+  give_up_turns(worker);
+}
+
+void Dispatcher::came(WorkerId worker, TurnResult result, std::uint64_t now_ns) {
+  const auto found = turns_.find(result.id);
+  if (found == turns_.end() || found->second.worker != worker || !found->second.done) return;
+  const Turn turn = close(found);
+  const std::uint64_t away_ns = now_ns - turn.started_ns;
+  result.elapsed_ns = std::min(result.elapsed_ns, away_ns);
+  result.busy_ns = std::min(result.busy_ns, away_ns);
+  if (result.end == TurnEnd::ran) {
+    ++workers_[worker].turns_run;
+    // Falls at once and rises slowly: a late result mostly tells of a busy machine, not of a far one.
+    std::uint64_t& round_trip_ns = loads_[worker].round_trip_ns;
+    if (turn.state_bytes + result.state.size() <= small_state_bytes)
+      round_trip_ns = std::min(away_ns - result.elapsed_ns, round_trip_ns + round_trip_ns / 8 + 1000);
+  }
+  turn.done(std::move(result));
+}
+
+void Dispatcher::give_up_turns(WorkerId worker) {
+  for (auto next = turns_.begin(); loads_[worker].turns > 0;) {
+    const auto turn = next++;
+    const TurnId id = turn->first;
+    if (turn->second.worker != worker) continue;
+    if (const Done done = cancel(turn)) done({id, TurnEnd::lost});
+  }
+}
+
+}  // namespace m31::runtime

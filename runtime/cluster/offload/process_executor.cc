@@ -1,0 +1,142 @@
+#include "runtime/cluster/offload/process_executor.h"
+
+#include <sys/wait.h>
+
+#include <algorithm>
+
+namespace m31::runtime {
+
+namespace {
+constexpr auto withdrawal_grace = std::chrono::milliseconds(50), warm_up_delay = std::chrono::milliseconds(1000);
+constexpr std::size_t cell_overhead_bytes = 256;
+}  // namespace
+
+ProcessExecutor::~ProcessExecutor() {
+  loop_.cancel_timer(warm_up_timer_);
+  for (const Process& process : processes_) loop_.cancel_timer(process.kill_timer);
+}
+
+void ProcessExecutor::handle(ToWorker message) {
+  std::visit([this](auto& body) { on(body); }, message);
+}
+
+std::size_t ProcessExecutor::turns() const {
+  return waiting_.size() +
+         std::ranges::count_if(processes_, [](const Process& each) { return each.is_busy && !each.is_withdrawn; });
+}
+
+std::size_t ProcessExecutor::held_bytes() const {
+  std::size_t bytes = cell_bytes_;
+  for (const TurnOrder& order : waiting_) bytes += order.state.size();
+  for (const Process& process : processes_) bytes += process.stream->held_bytes();
+  return bytes;
+}
+
+void ProcessExecutor::on(AddCell& added) {
+  std::vector<std::string>& cells = cells_[added.session];
+  cell_bytes_ += cells.emplace_back(encode(std::move(added))).size() + cell_overhead_bytes;
+  // A process is made ready for turns, but not for a short program that only makes calls on many nodes.
+  if (processes_.empty() && warm_up_timer_.second == 0)
+    warm_up_timer_ = loop_.add_timer(deadline_after(warm_up_delay), [this] {
+      warm_up_timer_ = {};
+      if (processes_.empty()) start_process();
+    });
+  for (Process& process : processes_) send_cells(process);
+}
+
+void ProcessExecutor::on(ForgetSession& ended) {
+  for (const std::string& cell : cells_[ended.session]) cell_bytes_ -= cell.size() + cell_overhead_bytes;
+  cells_.erase(ended.session);
+  for (Process& process : processes_) send_cells(process);
+}
+
+void ProcessExecutor::on(TurnOrder& order) {
+  waiting_.push_back(std::move(order));
+  start_turns();
+}
+
+void ProcessExecutor::on(RecallTurn& recall) {
+  if (Process* process = running(recall.id); process && !std::exchange(process->is_recalled, true))
+    process->stream->send(encode(recall));
+}
+
+void ProcessExecutor::on(WithdrawTurn& withdrawal) {
+  std::erase_if(waiting_, [&](const TurnOrder& order) { return order.id == withdrawal.id; });
+  Process* process = running(withdrawal.id);
+  if (!process) return;
+  process->is_withdrawn = true;
+  process->stream->send(encode(withdrawal));
+  process->kill_timer = loop_.add_timer(deadline_after(withdrawal_grace), [this, process] { remove(*process); });
+}
+
+ProcessExecutor::Process* ProcessExecutor::running(TurnId turn) {
+  for (Process& process : processes_)
+    if (process.is_busy && !process.is_withdrawn && process.turn == turn) return &process;
+  return nullptr;
+}
+
+ProcessExecutor::Process* ProcessExecutor::start_process() {
+  Process& process = processes_.emplace_back();
+  auto socket = process.child.start(options_.program, options_.process_bytes_max, true);
+  if (!socket) {
+    options_.log("turn", "cannot start a process: " + socket.error());
+    processes_.pop_back();
+    return nullptr;
+  }
+  FrameStream::Handlers handlers{[this, &process](std::string_view frame) { on_frame(process, frame); },
+                                 [this, &process](const std::string&) { remove(process); }};
+  process.stream =
+      std::make_unique<FrameStream>(loop_, std::move(*socket), Fd(), turn_message_bytes_max, std::move(handlers));
+  send_cells(process);
+  return &process;
+}
+
+void ProcessExecutor::send_cells(Process& process) {
+  if (process.is_busy) return;
+  std::erase_if(process.cells, [&](const auto& each) {
+    if (!cells_.contains(each.first)) process.stream->send(encode(ForgetSession{each.first}));
+    return !cells_.contains(each.first);
+  });
+  for (const auto& [session, cells] : cells_)
+    for (std::size_t& sent = process.cells[session]; sent < cells.size(); ++sent) process.stream->send(cells[sent]);
+}
+
+void ProcessExecutor::start_turns() {
+  for (; !waiting_.empty(); waiting_.pop_front()) {
+    const auto idle = std::ranges::find(processes_, false, &Process::is_busy);
+    if (idle == processes_.end() && processes_.size() >= options_.processes_max) return;
+    if (Process* process = idle == processes_.end() ? start_process() : &*idle) {
+      process->is_busy = true;
+      process->turn = waiting_.front().id;
+      process->stream->send(encode(std::move(waiting_.front())));
+    } else {
+      done_({waiting_.front().id, TurnEnd::crashed});
+    }
+  }
+}
+
+void ProcessExecutor::on_frame(Process& process, std::string_view frame) {
+  auto result = decode_result(frame);
+  if (!result || !process.is_busy || result->id != process.turn) return remove(process);
+  if (result->end == TurnEnd::unreadable || result->end == TurnEnd::too_large)
+    options_.log("turn", "refused a turn: " + std::string(describe(result->end)));
+  loop_.cancel_timer(process.kill_timer);
+  process.is_busy = process.is_recalled = false;
+  if (!std::exchange(process.is_withdrawn, false)) done_(std::move(*result));
+  send_cells(process);
+  start_turns();
+}
+
+void ProcessExecutor::remove(Process& process) {
+  loop_.cancel_timer(process.kill_timer);
+  const int status = process.child.end();
+  if (!process.is_withdrawn) {
+    options_.log("turn", WIFSIGNALED(status) ? "a process was killed by signal " + std::to_string(WTERMSIG(status))
+                                             : "a process died with status " + std::to_string(WEXITSTATUS(status)));
+    if (process.is_busy) done_({process.turn, TurnEnd::crashed});
+  }
+  processes_.remove_if([&](const Process& each) { return &each == &process; });
+  start_turns();
+}
+
+}  // namespace m31::runtime

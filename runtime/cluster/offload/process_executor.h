@@ -1,0 +1,67 @@
+// ProcessExecutor: an Executor with a turn process for each turn that runs, so that the system shares the cores among
+// them and a crash has one cause. Processes are started when needed, kept, and never serve another coordinator.
+#pragma once
+
+#include <deque>
+#include <list>
+#include <map>
+#include <memory>
+
+#include "runtime/base/io/frame_stream.h"
+#include "runtime/cluster/offload/executor.h"
+#include "runtime/cluster/offload/turn_process.h"
+#include "runtime/cluster/wire/transport.h"
+
+namespace m31::runtime {
+
+struct ExecutorOptions {
+  std::string program;  // that knows turn_process_flag
+  std::size_t processes_max = 1;
+  std::size_t process_bytes_max = 0;
+  Log log;
+};
+
+class ProcessExecutor final : public Executor {
+ public:
+  ProcessExecutor(EventLoop& loop, ExecutorOptions options, Done done)
+      : loop_(loop), options_(std::move(options)), done_(std::move(done)) {}
+  ~ProcessExecutor() override;
+
+  void handle(ToWorker message) override;
+  std::size_t turns() const override;
+  std::size_t held_bytes() const override;
+
+ private:
+  struct Process {
+    TurnProcess child;
+    std::unique_ptr<FrameStream> stream;
+    std::map<SessionId, std::size_t> cells;  // how many it was sent
+    bool is_busy = false, is_withdrawn = false, is_recalled = false;
+    TurnId turn = 0;
+    EventLoop::TimerId kill_timer;
+  };
+
+  void on(AddCell& added);
+  void on(ForgetSession& ended);
+  void on(TurnOrder& order);
+  void on(RecallTurn& recall);
+  void on(WithdrawTurn& withdrawal);
+  void on(AskReport&) {}  // The Worker answers it.
+  Process* running(TurnId turn);
+  Process* start_process();
+  void send_cells(Process& process);
+  void start_turns();
+  void on_frame(Process& process, std::string_view frame);
+  void remove(Process& process);
+
+  EventLoop& loop_;
+  const ExecutorOptions options_;
+  const Done done_;
+  std::map<SessionId, std::vector<std::string>> cells_;  // as messages
+  std::size_t cell_bytes_ = 0;
+  std::deque<TurnOrder> waiting_;  // for a process whose turn was withdrawn
+  std::list<Process> processes_;
+  EventLoop::TimerId warm_up_timer_;
+};
+
+}  // namespace m31::runtime

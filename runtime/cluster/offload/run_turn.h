@@ -1,0 +1,17 @@
+// One turn at a worker: restores the fibril, runs it until it needs the coordinator or its checkpoint has come, and
+// writes it again. A fibril that cannot be written at its checkpoint, or only at too high a price, runs on.
+#pragma once
+
+#include <functional>
+
+#include "runtime/cluster/offload/code_cache.h"
+#include "runtime/cluster/offload/messages.h"
+
+namespace m31::runtime {
+
+enum class TurnRequest : std::uint8_t { none, recall, withdraw };
+
+// `poll` is asked about every millisecond for what the coordinator has said since.
+TurnResult run_turn(const TurnOrder& order, CodeCache& code, const std::function<TurnRequest()>& poll);
+
+}  // namespace m31::runtime

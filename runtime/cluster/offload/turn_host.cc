@@ -1,0 +1,91 @@
+#include "runtime/cluster/offload/turn_host.h"
+
+#include <algorithm>
+
+#include "kernel/vm/fibril.h"
+#include "runtime/base/concurrency/event_count.h"
+#include "runtime/base/concurrency/random.h"
+
+namespace m31::runtime {
+
+namespace {
+constexpr std::size_t turn_warnings_max = 100;  // more than a cell shows
+constexpr std::size_t traced_bytes_max = std::size_t{1} << 20;
+}  // namespace
+
+TurnHost::TurnHost(const TurnOrder& order, std::function<bool()> is_to_end)
+    : order_(order), is_to_end_(std::move(is_to_end)), began_ns_(monotonic_ns()), proxies_(order.handles.size()) {
+  for (std::size_t i = 0; i < proxies_.size(); ++i) {
+    proxies_[i].handle = order.handles[i];
+    handles_.push_back(&proxies_[i]);
+  }
+}
+
+vm::About TurnHost::Proxy::about() const {
+  vm::About about;
+  about.labels.reserve(handle.labels.size());
+  for (const std::string& label : handle.labels) about.labels.emplace_back(label, "");
+  return about;
+}
+
+void TurnHost::put_effects(const std::vector<vm::HostObject*>& held, TurnResult& result) {
+  for (vm::HostObject* handle : held)
+    result.handles.push_back(static_cast<std::uint32_t>(static_cast<Proxy*>(handle) - proxies_.data()));
+  if (!writes_.empty()) result.writes = writes_.encode();
+  result.first_write_line = first_write_line_;
+  result.warnings = std::move(warnings_);
+  result.trace_events = std::move(trace_events_);
+  result.last_ticks_ns = last_ticks_ns_;
+}
+
+vm::HostStatus TurnHost::parent(vm::HostCall& call, bool receiver) {
+  if (!order_.has_parent || handles_.size() < 2) return vm::HostStatus::blocked;
+  *call.result = vm::make_handle(vm::heap_of(call.fibril), handles_[receiver]);
+  return vm::HostStatus::done;
+}
+
+vm::HostStatus TurnHost::operation(vm::HostCall& call, std::string_view name) {
+  const std::optional<vm::Slot> value = answer(call, name);
+  if (!value) return vm::HostStatus::blocked;
+  *call.result = *value;
+  return vm::HostStatus::done;
+}
+
+// When the buffer is full, the turn ends, and the coordinator takes this report like any other call.
+std::optional<vm::Slot> TurnHost::buffer_trace_event(const vm::HostCall& call, std::string_view name) {
+  if (traced_bytes_ >= traced_bytes_max) return std::nullopt;
+  auto event = trace_event_of(call, name, order_.ticks_ns + (monotonic_ns() - began_ns_));
+  if (!event) return std::nullopt;
+  traced_bytes_ += sizeof(TraceEvent) + event->text.size();
+  trace_events_.push_back(std::move(*event));
+  return 0;
+}
+
+std::optional<vm::Slot> TurnHost::answer(vm::HostCall& call, std::string_view name) {
+  if (name.starts_with("trace.")) return buffer_trace_event(call, name);
+  if (order_.calls == WorkerCalls::none) return std::nullopt;
+  if (is_bufferable(name)) {
+    if (order_.calls < WorkerCalls::writes || !call.result_unused || writes_.is_full()) return std::nullopt;
+    if (writes_.empty()) first_write_line_ = vm::trace(call.fibril).front().line;
+    buffer_write(writes_, call, name);
+    return 0;
+  }
+  if (name == "fs.flush" && order_.calls == WorkerCalls::empty_flush && writes_.empty()) return 0;
+  if (name == "clock.ticks" || name == "clock.now") {
+    // This machine was started at another time, and its clock may be wrong.
+    const std::uint64_t passed_ns = monotonic_ns() - began_ns_;
+    last_ticks_ns_ = order_.ticks_ns + passed_ns;
+    return name == "clock.now" ? order_.now_ns + passed_ns : last_ticks_ns_;
+  }
+  if (name == "random.float") return vm::slot_of_float(random_fraction());
+  if (name == "random.int" && static_cast<std::int64_t>(call.args[0]) < static_cast<std::int64_t>(call.args[1]))
+    return call.args[0] + random_below(call.args[1] - call.args[0]);
+  return std::nullopt;
+}
+
+void TurnHost::warn(const vm::Fibril&, std::string_view message) {
+  if (warnings_.size() < turn_warnings_max && std::ranges::find(warnings_, message) == warnings_.end())
+    warnings_.emplace_back(message);
+}
+
+}  // namespace m31::runtime

@@ -1,0 +1,72 @@
+// Keeps one m31-serve running: it owns the listening socket, starts the process again if it dies, and gives it the
+// tokens and the certificate, also when these change.
+//
+// Thread: the I/O thread.
+#pragma once
+
+#include <functional>
+#include <map>
+#include <memory>
+
+#include "runtime/drivers/driver.h"
+#include "runtime/sidecars/serve/frames.h"
+
+namespace m31::runtime::publish {
+
+struct ServerOptions {
+  std::int64_t port = 0;
+  std::string address;
+  bool is_public = false, waives_tls = false;
+  std::string certificate_path, key_path;
+  std::vector<std::string> origins;
+};
+
+class ServerProcess {
+ public:
+  struct Handlers {
+    std::function<void(ToSession)> came;  // anything but Ready
+    std::function<void()> lost;           // All requests so far have lost their clients.
+    std::function<void()> stopped;        // It must destroy this object, but not before it has returned.
+  };
+  ServerProcess(EventLoop& loop, ServerOptions options, Handlers handlers)
+      : loop_(loop), options_(std::move(options)), handlers_(std::move(handlers)) {}
+  ~ServerProcess();
+
+  // `started` gets the URL.
+  void start(Answer started);
+  void stop();
+  bool is_running() const { return stream_ != nullptr; }
+  void send(const ToServer& message);
+
+  // Without a token, the one of that name is revoked. Returns whether there was one.
+  bool set_token(const std::string& name, std::optional<std::string_view> token);
+  bool is_public() const { return options_.is_public; }
+
+ private:
+  std::expected<void, Failure> listen();
+  std::expected<Certificate, Failure> read_certificate() const;
+  void watch_certificate();
+  void launch();
+  void on_frame(std::string_view frame);
+  void on_end(const std::string& why);
+  void kill();
+  Tokens tokens() const;
+
+  EventLoop& loop_;
+  ServerOptions options_;
+  const Handlers handlers_;
+  Answer started_;
+  Fd listener_;
+  std::string url_;
+  Setup setup_;
+  std::optional<Certificate> newest_certificate_;  // It may not be usable, unlike that of `setup_`.
+  std::map<std::string, std::string> token_hashes_;
+  pid_t pid_ = 0;
+  std::unique_ptr<FrameStream> stream_;
+  Outbox<ToServer> outbox_;
+  EventLoop::TimerId process_timer_{}, certificate_timer_{};
+  const std::shared_ptr<bool> alive_ = std::make_shared<bool>();
+  bool is_stopping_ = false;
+};
+
+}  // namespace m31::runtime::publish

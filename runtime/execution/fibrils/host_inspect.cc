@@ -1,0 +1,142 @@
+// sys.fibrils() and its like, as a running fibril asks for them: every processor that may know is asked, and the fibril waits for what
+// they say.
+#include <algorithm>
+#include <optional>
+#include <unordered_map>
+
+#include "kernel/base/ensure.h"
+#include "runtime/execution/fibrils/fibril_host.h"
+#include "runtime/execution/inspect/fibril_target.h"
+#include "runtime/execution/inspect/holdings.h"
+#include "runtime/execution/inspect/survey.h"
+#include "runtime/isolation/sandbox/sandbox.h"
+#include "runtime/execution/scheduler/processor.h"
+#include "runtime/execution/scheduler/scheduler.h"
+#include "runtime/execution/scheduler/session_state.h"
+
+namespace m31::runtime {
+
+using data::Datum;
+using vm::HostCall;
+using vm::HostStatus;
+
+namespace {
+
+constexpr unsigned tries_max = 8;                // somebody may be on the way between two processors
+
+using Pending = std::shared_ptr<PendingCall>;
+
+// ------------------------------------------------------------------------------------- lists
+
+using Found = std::vector<std::pair<std::uint64_t, Datum>>;   // by id
+
+void list_fibrils(Processor& here, Pending pending, Scope scope, const types::Type* row, unsigned tries) {
+  survey<Found>(
+      here, *scope.session,
+      [scope, row](Processor& processor) {
+        Found found;
+        for (FibrilRecord* fibril = processor.first_of(*scope.session); fibril; fibril = fibril->next)
+          if (scope.holds(*fibril)) found.emplace_back(fibril->id, fibril->is_hidden ? Datum() : describe_fibril(row, *fibril, scope, monotonic_ns()));
+        return found;
+      },
+      [&here, pending, scope, row, tries](std::vector<Found> answers) {
+        if (!pending->fibril) return;            // it was killed meanwhile
+        std::unordered_map<std::uint64_t, Datum> all;
+        for (Found& answer : answers)
+          for (auto& [id, datum] : answer) all.insert_or_assign(id, std::move(datum));
+        if (!scope.sandbox && all.size() < scope.session->fibrils.load() && tries < tries_max)
+          return list_fibrils(here, pending, scope, row, tries + 1);
+        // Parents before children, else by uri: the order of ids.
+        std::vector<std::pair<std::uint64_t, Datum>> sorted(std::make_move_iterator(all.begin()), std::make_move_iterator(all.end()));
+        std::sort(sorted.begin(), sorted.end(), [](const auto& a, const auto& b) { return a.first < b.first; });
+        std::vector<Datum> rows;
+        for (auto& [id, datum] : sorted)
+          if (datum.kind != data::DatumKind::none) rows.push_back(std::move(datum));   // Hidden fibrils were only counted.
+        here.on_reply(*pending, Datum::of_items(std::move(rows)));
+      });
+}
+
+void list_channels(Processor& here, Pending pending, Scope scope, const types::Type* row) {
+  using States = std::vector<std::pair<Channel*, ChannelState>>;
+  survey<Holdings>(
+      here, *scope.session, [scope](Processor& processor) { return Holdings::found_on(processor, scope); },
+      [&here, pending, scope, row](std::vector<Holdings> answers) {
+        auto all = std::make_shared<Holdings>();
+        for (Holdings& answer : answers) all->add(std::move(answer));
+        // Only its home knows a channel.
+        survey<States>(
+            here, *scope.session,
+            [all](Processor& processor) {
+              States states;
+              for (auto& [channel, held] : all->channels)
+                if (channel->home() == &processor) states.emplace_back(channel, state_of(*channel));
+              return states;
+            },
+            [&here, pending, row, all](std::vector<States> answers) {
+              std::vector<std::pair<std::uint64_t, Datum>> found;
+              for (States& answer : answers)
+                for (auto& [channel, state] : answer) {
+                  state.waiting = std::move(all->channels[channel].waiting);
+                  found.emplace_back(channel->id(), describe_channel(row, channel->id(), state));
+                }
+              all->let_go();
+              if (!pending->fibril) return;
+              std::sort(found.begin(), found.end(), [](const auto& a, const auto& b) { return a.first < b.first; });
+              std::vector<Datum> rows;
+              for (auto& [id, datum] : found) rows.push_back(std::move(datum));
+              here.on_reply(*pending, Datum::of_items(std::move(rows)));
+            });
+      });
+}
+
+void list_sandboxes(Processor& here, Pending pending, Scope scope, const types::Type* row) {
+  survey<Holdings>(
+      here, *scope.session, [scope](Processor& processor) { return Holdings::found_on(processor, scope); },
+      [&here, pending, scope, row](std::vector<Holdings> answers) {
+        Holdings all;
+        for (Holdings& answer : answers) all.add(std::move(answer));
+        std::vector<std::pair<std::uint64_t, Datum>> found;
+        for (auto& [sandbox, fibrils] : all.sandboxes) found.emplace_back(sandbox->identity(), describe_sandbox(row, *sandbox, fibrils));
+        all.let_go();
+        if (!pending->fibril) return;
+        std::sort(found.begin(), found.end(), [](const auto& a, const auto& b) { return a.first < b.first; });
+        std::vector<Datum> rows;
+        for (auto& [id, datum] : found) rows.push_back(std::move(datum));
+        here.on_reply(*pending, Datum::of_items(std::move(rows)));
+      });
+}
+
+}  // namespace
+
+HostStatus FibrilHost::inspect(HostCall& call, std::string_view name) {
+  if (flush_first(call)) return HostStatus::blocked;
+  FibrilRecord& asker = record_of(call.fibril);
+  Scope scope = scope_of(asker);
+  const types::Type* result = call.result_type;
+  if (name == "sys.nodes") {
+    *call.result = vm::build(vm::heap_of(call.fibril), result, describe_nodes(result->args[0], scope, call.arg_count ? vm::text_of(call.args[0]) : ""));
+    return HostStatus::done;
+  }
+  if (call.arg_count == 0) {
+    Pending pending = processor_.open_call(asker, FibrilState::calling);
+    const types::Type* row = result->args[0];
+    if (name == "sys.fibrils") list_fibrils(processor_, pending, scope, row, 1);
+    else if (name == "sys.channels") list_channels(processor_, pending, scope, row);
+    else list_sandboxes(processor_, pending, scope, row);
+    return HostStatus::blocked;
+  }
+  auto target = FibrilTarget::of(call, name);
+  if (!target) return call.raise(target.error().kind, target.error().message);
+  const auto act = [operation = std::string(name), who = asker.is_root ? "the program" : name_of(asker), result, scope](
+                       Processor& processor, FibrilRecord& fibril, const FibrilAction& action) -> std::optional<Reply> {
+    if (operation == "sys.inspect") return describe_in_depth(result, fibril, scope, monotonic_ns(), action.recalled_from());
+    if (operation == "sys.kill") processor.end(fibril, ErrorKind::killed, (fibril.is_root ? "the program" : name_of(fibril)) + " was killed by " + who);
+    else processor.set_paused(fibril, operation == "sys.pause");
+    return Datum();
+  };
+  const FibrilAction action(processor_, asker, std::move(*target), act);
+  name == "sys.pause" || name == "sys.inspect" ? action.start_with_present_state() : action.start();
+  return HostStatus::blocked;
+}
+
+}  // namespace m31::runtime

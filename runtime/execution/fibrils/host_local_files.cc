@@ -1,0 +1,158 @@
+// Streams that come from local files, and streams that are written to one.
+#include <errno.h>
+#include <fmt/format.h>
+
+#include <algorithm>
+
+#include "kernel/base/utf8.h"
+#include "kernel/data/codec.h"
+#include "kernel/words/streams/text_stream.h"
+#include "runtime/drivers/host_files.h"
+#include "runtime/drivers/sources/file_search.h"
+#include "runtime/drivers/sources/follow_source.h"
+#include "runtime/drivers/sources/stream_source.h"
+#include "runtime/execution/fibrils/fibril_host.h"
+#include "runtime/execution/fibrils/host_streams.h"
+#include "runtime/execution/node/node.h"
+#include "runtime/execution/scheduler/processor.h"
+#include "runtime/execution/scheduler/session_state.h"
+
+namespace m31::runtime {
+namespace {
+
+// The parts of a file that are collected until it is complete. They vanish with the last handle, so an error or Ctrl-C
+// leaves the old file, and a stream can be written to the file that it reads.
+struct Draft final : words::NativeObject {
+  Fd file;
+
+  std::expected<void, Failure> add(const std::string& path, std::string_view part, bool is_last) {
+    if (!file.is_open()) {
+      auto opened = open_draft(path);
+      if (!opened) return std::unexpected(opened.error());
+      file = std::move(*opened);
+    }
+    if (!write_all(file.get(), part)) return std::unexpected(file_failure("write", path, errno));
+    return is_last ? write_whole_from(path, std::exchange(file, Fd())) : std::expected<void, Failure>();
+  }
+};
+
+bool is_url(std::string_view text) {
+  return text.starts_with("s3://") || text.starts_with("https://") || text.starts_with("http://");
+}
+
+// A source calls this before each read, so it is where the reader's cell is marked.
+std::string refusal_to_read_live(vm::Fibril& vm, std::string_view capability) {
+  record_of(vm).cell->has_live_stream = true;
+  return refusal_to_read(vm, capability);
+}
+
+}  // namespace
+
+void look_at_path(Processor& here, const vm::HostCall& call, std::string_view operation) {
+  const bool is_stored = operation.starts_with("stored.");
+  const std::uint32_t at = operation == "stored.import" || operation.ends_with(".save") ? 1 : 0;
+  if (at >= call.arg_count || call.types[at]->kind != types::TypeKind::string) return;
+  const std::string_view path = vm::text_of(call.args[at]);
+  if (!is_stored &&
+      (path.starts_with("/dev/std") || path.starts_with("/dev/fd/") || path.starts_with("/proc/self/fd/")))
+    here.say(record_of(call.fibril), {.kind = Event::Kind::pause});
+  const std::string_view scheme = path.substr(0, path.find_first_not_of("abcdefghijklmnopqrstuvwxyz0123456789"));
+  // `files` reports these in its own error.
+  if (scheme.empty() || !path.substr(scheme.size()).starts_with("://") || (operation == "host.files" && is_url(path)))
+    return;
+  vm::warn(call.fibril, fmt::format("an address that begins with {}:// is used as a path {}: `http.files` reads from "
+                                    "servers and S3, and only an external program can write there",
+                                    scheme, is_stored ? "in the store" : "on this machine"));
+}
+
+void warn_if_not_compressed(vm::Fibril& vm, std::string_view path, std::string_view contents) {
+  constexpr std::pair<std::string_view, std::string_view> programs[] = {
+      {".gz", "gzip"}, {".zst", "zstd"}, {".xz", "xz"}, {".bz2", "bzip2"}};
+  const auto* const program =
+      std::ranges::find_if(programs, [&](const auto& each) { return path.ends_with(each.first); });
+  if (program == std::end(programs) || contents.empty() || contents.starts_with("BZh") || !words::is_valid(contents))
+    return;
+  vm::warn(vm, fmt::format("{}: the text is written as it is and is not compressed, despite the name; pass it through "
+                           "`sh(\"{}\")` first",
+                           path, program->second));
+}
+
+// args: a pattern, or a list of paths. The host driver finds the files, and the stream reads them one after the other.
+vm::HostStatus FibrilHost::open_files(vm::HostCall& call) {
+  if (flush_first(call)) return vm::HostStatus::blocked;
+  FibrilRecord& fibril = record_of(call.fibril);
+  Node& node = node_of(fibril);
+  Driver* const driver = node.driver("host");
+  if (!driver) return call.raise(ErrorKind::unknown, "host.files: this operation is not available here");
+  Call question = question_of(call, "host.sized");
+  if (fibril.sandbox) question.sandbox = hold(*fibril.sandbox);
+  const data::Datum& wanted = question.args.emplace_back(vm::read(call.types[0], call.args[0]));
+  if (call.types[0]->kind == types::TypeKind::string && is_url(wanted.text.view()))
+    return call.raise(ErrorKind::not_found, fmt::format("no file matches {0}: `files` reads this machine's files, and "
+                                                        "http.files({0}) reads from a server",
+                                                        data::show(call.types[0], wanted)));
+  auto pending = processor_.open_call(fibril, FibrilState::calling);
+  driver->call(std::move(question), [this, &node, pending](Reply reply) {
+    pending->processor->deliver([this, &node, pending, reply = std::move(reply)] {
+      if (!reply || !pending->fibril) return pending->processor->on_reply(*pending, reply);
+      FoundFiles found = codec::decode<FoundFiles>(reply->text.view()).value_or(FoundFiles());
+      for (const std::string& warning : found.warnings) warn(*pending->fibril->vm, warning);
+      auto files = std::make_shared<FileList>(std::move(found.paths), std::move(found.stamps));
+      FlowSource* const source = make_files_source(node.io(), std::move(files), make_wake, found.bytes);
+      source->ask(refusal_to_read, "host");
+      pending->processor->on_flow(*pending, source, source->flow());
+    });
+  });
+  return vm::HostStatus::blocked;
+}
+
+vm::HostStatus follow_files(Processor& here, vm::HostCall& call) {
+  FibrilRecord& fibril = record_of(call.fibril);
+  FollowRequest request;
+  for (std::size_t i = 0; i < vm::list_count(call.args[0]); ++i)
+    request.patterns.emplace_back(vm::text_of(vm::list_at(call.args[0], i)));
+  if (static_cast<std::int64_t>(call.args[1]) >= 0) request.last_lines = call.args[1];
+  const auto pending = here.open_call(fibril, FibrilState::calling);
+  const auto warnings = std::make_shared<std::vector<std::string>>();
+  request.warn = [warnings](std::string warning) { warnings->push_back(std::move(warning)); };
+  open_followed_files(node_of(fibril).io(), std::move(request),
+                      [pending, warnings](std::expected<OpenedFlow, Failure> opened) {
+                        pending->processor->deliver([pending, warnings, opened = std::move(opened)] {
+                          Processor& processor = *pending->processor;
+                          if (!opened) return processor.on_reply(*pending, std::unexpected(opened.error()));
+                          FibrilRecord* const waiting = processor.close_call(*pending);
+                          if (!waiting) return opened->producer->abandon();
+                          for (const std::string& warning : *warnings) processor.host().warn(*waiting->vm, warning);
+                          FlowSource* const source = make_source(opened->producer, opened->flow, make_wake);
+                          source->ask(refusal_to_read_live, "host");
+                          processor.resume(*waiting, vm::make_handle(vm::heap_of(*waiting->vm), source));
+                        });
+                      });
+  return vm::HostStatus::blocked;
+}
+
+// args: the path, the next part, a list that is empty or has the result of the last call, whether this part is the
+// last.
+vm::HostStatus FibrilHost::write_part(vm::HostCall& call) {
+  if (flush_first(call)) return vm::HostStatus::blocked;
+  const std::string path(vm::text_of(call.args[0]));
+  if (path.contains('\0')) return call.raise(ErrorKind::not_found, "a path or name cannot contain a NUL byte");
+  const bool is_first = vm::list_count(call.args[2]) == 0, is_last = call.args[3] != 0;
+  if (is_first) warn_if_not_compressed(call.fibril, path, vm::text_of(call.args[1]));
+  auto* const begun = is_first ? nullptr : words::native_object<Draft>(vm::list_at(call.args[2], 0));
+  const std::shared_ptr<Draft> draft = begun ? words::retained(*begun) : words::Counted<Draft>(new Draft);
+  FibrilRecord& fibril = record_of(call.fibril);
+  auto pending = processor_.open_call(fibril, FibrilState::calling);
+  limit_call(fibril, pending);
+  node_of(fibril).io().pool().submit([pending, draft, path, is_last, part = data::Text(vm::text_of(call.args[1]))] {
+    pending->processor->deliver([pending, draft, added = draft->add(with_home(path), part.view(), is_last)] {
+      if (!added) return pending->processor->on_reply(*pending, std::unexpected(added.error()));
+      if (FibrilRecord* const waiting = pending->processor->close_call(*pending))
+        pending->processor->resume(*waiting,
+                                   vm::make_handle(vm::heap_of(*waiting->vm), words::retained(*draft).release()));
+    });
+  });
+  return vm::HostStatus::blocked;
+}
+
+}  // namespace m31::runtime

@@ -1,0 +1,93 @@
+// `host.save`, `fs.save` and `parquet`, as a running fibril sees them.
+#include "runtime/execution/fibrils/host_saving.h"
+
+#include "kernel/words/streams/record_stream.h"
+#include "runtime/drivers/parquet/parquet_source.h"
+#include "runtime/drivers/saving/save_job.h"
+#include "runtime/drivers/store/stored_driver.h"
+#include "runtime/execution/fibrils/fibril_host.h"
+#include "runtime/execution/fibrils/host_streams.h"
+#include "runtime/execution/node/node.h"
+#include "runtime/execution/scheduler/processor.h"
+#include "runtime/execution/scheduler/session_state.h"
+
+namespace m31::runtime {
+namespace {
+
+// Resumes the caller with a list that holds the job, or with an empty one if `job` is null.
+void resume_saver(PendingCall& pending, const Reply& reply, SaveJob* job) {
+  if (!reply) return pending.processor->on_reply(pending, reply);
+  FibrilRecord* const waiting = pending.processor->close_call(pending);
+  if (!waiting) return;
+  vm::Heap& heap = vm::heap_of(*waiting->vm);
+  vm::Root list(heap, vm::make_list(heap, true, 1));
+  if (job) vm::list_append(heap, list, vm::make_handle(heap, words::retained(*job).release()));
+  pending.processor->resume(*waiting, list.get());
+}
+
+void check_save_target(IoThread& io, std::shared_ptr<SaveTarget> target, std::shared_ptr<PendingCall> pending) {
+  io.pool().submit([target = std::move(target), pending = std::move(pending)] {
+    Reply reply;
+    try {
+      target->check();
+    } catch (const Failure& failure) {
+      reply = std::unexpected(failure);
+    }
+    pending->processor->deliver([pending, reply] { resume_saver(*pending, reply, nullptr); });
+  });
+}
+
+}  // namespace
+
+// args: a pattern of the files, which is what a sandbox has allowed; the path; a part; a list that is empty or has the
+// result of the last call; a SaveStep.
+vm::HostStatus FibrilHost::save_part(vm::HostCall& call, std::string_view name) {
+  if (flush_first(call)) return vm::HostStatus::blocked;
+  FibrilRecord& fibril = record_of(call.fibril);
+  Node& node = node_of(fibril);
+  const std::string path(vm::text_of(call.args[saved_path]));
+  if (path.contains('\0')) return call.raise(ErrorKind::not_found, "a path or name cannot contain a NUL byte");
+  const bool is_stored = name == "stored.save";
+  if (const std::string why = is_stored ? refusal_to_write(fibril) : ""; !why.empty())
+    return call.raise(ErrorKind::store_error, why);
+  const auto make_target = [&] {
+    return is_stored
+               ? make_stored_target(path, static_cast<StoredDriver&>(*node.driver("stored")), question_of(call, name))
+               : make_local_target(path, vm::text_of(call.args[saved_files]) != path);
+  };
+  const std::shared_ptr<PendingCall> pending = processor_.open_call(fibril, FibrilState::calling);
+  limit_call(fibril, pending);
+  if (call.args[save_step] == check_target) {
+    check_save_target(node.io(), make_target(), pending);
+    return vm::HostStatus::blocked;
+  }
+  // Only the fibril may hold the job, so that the job ends with it. The list is an argument, and so lives during the
+  // call.
+  if (vm::list_count(call.args[saved_job]) == 0) {
+    vm::Heap& heap = vm::heap_of(call.fibril);
+    vm::Root list(heap, vm::make_list(heap, true, 1));
+    vm::list_append(
+        heap, list,
+        vm::make_handle(heap, new SaveJob({node.io(), node.mapper_threads(), static_cast<ShDriver&>(*node.driver("sh")),
+                                           make_target(), fibril.sandbox ? hold(*fibril.sandbox) : nullptr})));
+    call.args[saved_job] = list.get();
+  }
+  SaveJob* const job = words::native_object<SaveJob>(vm::list_at(call.args[saved_job], 0));
+  job->add(
+      words::counted_text(call.args[saved_part]), call.args[save_step] == add_last_part, [pending, job](Reply reply) {
+        pending->processor->deliver([pending, job, reply = std::move(reply)] { resume_saver(*pending, reply, job); });
+      });
+  return vm::HostStatus::blocked;
+}
+
+vm::ColumnSource* FibrilHost::open_parquet(vm::Fibril& vm, vm::ChunkSource& files) {
+  const AttachedSection attached;
+  auto* const source = dynamic_cast<FlowSource*>(&files);
+  if (!source) return nullptr;
+  const FibrilRecord& fibril = record_of(vm);
+  return make_parquet_source(
+      *source, {static_cast<ShDriver&>(*node_of(fibril).driver("sh")), fibril.sandbox ? hold(*fibril.sandbox) : nullptr,
+                make_wake, refusal_to_read, show_errors});
+}
+
+}  // namespace m31::runtime

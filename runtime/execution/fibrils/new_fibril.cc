@@ -1,0 +1,46 @@
+#include "runtime/execution/fibrils/new_fibril.h"
+
+#include "runtime/execution/channels/message_copy.h"
+#include "runtime/isolation/sandbox/sandbox.h"
+#include "runtime/execution/scheduler/session_state.h"
+
+namespace m31::runtime {
+
+namespace {
+
+// More than 32 captures are preceded by their pointer map, as in a wide Fixed.
+vm::Slot captured(vm::Slot closure, std::uint32_t i) {
+  const auto* c = vm::as<vm::Closure>(closure);
+  if (c->header & vm::flag_wide) {
+    std::uint32_t words = 1;
+    while (words + 64 * words < c->count()) ++words;
+    i += words;
+  }
+  return c->captures[i];
+}
+
+}  // namespace
+
+Unborn::~Unborn() {
+  if (is_born_) return;
+  if (vm) vm::destroy(vm);
+  session_.fibrils.fetch_sub(1, std::memory_order_relaxed);   // never the last: who makes it lives
+  if (sandbox_) sandbox_->refund(Resource::fibrils, 1);
+}
+
+const code::FnCode* code_of(vm::Slot closure) { return static_cast<const code::FnCode*>(vm::as<vm::Closure>(closure)->code); }
+
+void give_argument(vm::Fibril& child, std::uint32_t index, vm::Slot value, bool is_ref) {
+  const vm::Slot copy = copy_across(vm::heap_of(child), value, is_ref);
+  vm::argument_slots(child)[index] = copy;
+}
+
+void give_captures(vm::Fibril& child, vm::Slot closure) {
+  const code::FnCode& code = *code_of(closure);
+  for (std::uint32_t i = 0; i < code.capture_count; ++i) {
+    const std::uint32_t at = code.parameter_count + i;
+    give_argument(child, at, captured(closure, i), code.instance->locals[at].type->is_ref);
+  }
+}
+
+}  // namespace m31::runtime

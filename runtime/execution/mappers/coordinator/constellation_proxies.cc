@@ -1,0 +1,78 @@
+#include "runtime/execution/mappers/coordinator/constellation_proxies.h"
+
+#include <thread>
+
+#include "runtime/execution/mappers/coordinator/agent_survey.h"
+
+namespace m31::runtime {
+namespace {
+
+// Agents that come or return while a flow runs are noticed within this time.
+constexpr std::chrono::milliseconds repeat_wish_every{250};
+
+}  // namespace
+
+ConstellationProxies::ConstellationProxies(IoThread& io, Constellation& constellation, const FlowSource& source,
+                                           const Options& options)
+    : io_(io),
+      constellation_(constellation),
+      options_(options),
+      sharing_(std::make_shared<FlowSharing>(
+          io, source.flow(), source.producer(),
+          source.flow()->layout ? FlowHolders::find(source, constellation.working()) : nullptr)),
+      connections_(
+          std::make_shared<MapperConnections>(io, constellation, sharing_, options.session, uses_this_machine())) {}
+
+ConstellationProxies::~ConstellationProxies() {
+  io_.post([connections = connections_] { connections->close(); });
+}
+
+// If the shell uses all cores anyway, agents on its machine would only compete with it, unless they hold the text.
+bool ConstellationProxies::uses_this_machine() const {
+  return sharing_->holders() || options_.is_exclusive || options_.cores_here < std::thread::hardware_concurrency();
+}
+
+auto ConstellationProxies::holding() const -> const Holding& {
+  static const Holding nothing;
+  return sharing_->holders() ? sharing_->holders()->holding() : nothing;
+}
+
+void ConstellationProxies::begin(std::string job, std::weak_ptr<Events> events) {
+  io_.post([connections = connections_, job = std::move(job), events = std::move(events)]() mutable {
+    connections->begin(std::move(job), std::move(events));
+  });
+}
+
+void ConstellationProxies::want(std::size_t mappers, bool sends_blocks) {
+  const bool is_same = mappers / 2 < wanted_ && (sends_blocks_ || !sends_blocks);
+  if (!connections_->has_lost_holder() && is_same && std::chrono::steady_clock::now() < repeat_at_) return;
+  wanted_ = mappers;
+  sends_blocks_ = sends_blocks;
+  repeat_at_ = deadline_after(repeat_wish_every);
+  connections_->announce_wish();
+  io_.post([connections = connections_, mappers, sends_blocks] { connections->want(mappers, sends_blocks); });
+}
+
+void ConstellationProxies::send(MapperId mapper, Order order) {
+  io_.post([connections = connections_, mapper, order = std::move(order)]() mutable {
+    connections->send(mapper, std::move(order));
+  });
+}
+
+void ConstellationProxies::stop(MapperId mapper) {
+  io_.post([connections = connections_, mapper] { connections->stop(mapper); });
+}
+
+void ConstellationProxies::dismiss(MapperId mapper) {
+  io_.post([connections = connections_, mapper] { connections->remove(mapper); });
+}
+
+void ConstellationProxies::describe(std::function<void(std::string)> done) {
+  if (const FlowHolders* const holders = sharing_->holders()) return done(holders->describe());
+  const SurveyOptions survey{uses_this_machine(), options_.is_exclusive ? 0 : options_.cores_here};
+  io_.post([&io = io_, &constellation = constellation_, sharing = sharing_, survey, done = std::move(done)] {
+    survey_agents(io, constellation, sharing, survey, done);
+  });
+}
+
+}  // namespace m31::runtime

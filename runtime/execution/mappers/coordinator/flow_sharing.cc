@@ -1,0 +1,46 @@
+#include "runtime/execution/mappers/coordinator/flow_sharing.h"
+
+#include <algorithm>
+
+namespace m31::runtime {
+namespace {
+
+// A flow sends no range of more than 64 MiB, but its file may have grown.
+constexpr std::size_t sent_range_bytes_max = std::size_t{65} << 20;
+
+}  // namespace
+
+// The largest file matters most, and unlike the first one it is hardly ever empty.
+void FlowSharing::take_sample(std::function<void()> done) {
+  if (flow_->sizes.empty()) return done();
+  sample_text_ = static_cast<std::size_t>(std::ranges::max_element(flow_->sizes) - flow_->sizes.begin());
+  if (!files_->address_of(sample_text_, true)) return done();
+  read_range(io_, *files_, {sample_text_, sample_text_ + 1, 0, sample_bytes}, sample_bytes,
+             [self = shared_from_this(), done = std::move(done)](const std::optional<SentRange>& sent) {
+               if (sent) self->sample_hash_ = sent->hash();
+               done();
+             });
+}
+
+StartMapper FlowSharing::request_for(const Constellation::Working& agent) const {
+  if (sample_hash_.empty() || !agent.gives_login) return {};
+  auto address = files_->address_of(sample_text_, agent.is_on_this_machine);
+  return address ? StartMapper{std::move(address), sample_hash_} : StartMapper();
+}
+
+std::optional<std::vector<TextAddress>> FlowSharing::addresses(const vm::TextRange& texts,
+                                                               bool is_on_this_machine) const {
+  std::vector<TextAddress> all;
+  for (std::size_t text = texts.first; text < texts.end; ++text) {
+    auto address = files_->address_of(text, is_on_this_machine);
+    if (!address) return std::nullopt;
+    all.push_back(std::move(*address));
+  }
+  return all;
+}
+
+void FlowSharing::read(const vm::TextRange& texts, std::function<void(std::optional<SentRange>)> done) const {
+  read_range(io_, *files_, texts, sent_range_bytes_max, std::move(done));
+}
+
+}  // namespace m31::runtime

@@ -1,0 +1,42 @@
+// FlowSharing: how the text of a flow gets to an agent. The agent receives its location or its bytes, or holds
+// it as a stored file.
+//
+// It is used on the I/O thread.
+#pragma once
+
+#include <functional>
+#include <memory>
+
+#include "runtime/cluster/constellation/constellation.h"
+#include "runtime/execution/mappers/coordinator/flow_holders.h"
+#include "runtime/execution/mappers/split_messages.h"
+
+namespace m31::runtime {
+
+class FlowSharing : public std::enable_shared_from_this<FlowSharing> {
+ public:
+  FlowSharing(IoThread& io, std::shared_ptr<Flow> flow, std::shared_ptr<ChunkProducer> files,
+              std::shared_ptr<const FlowHolders> holders)
+      : io_(io), flow_(std::move(flow)), files_(std::move(files)), holders_(std::move(holders)) {}
+
+  Flow& flow() const { return *flow_; }
+  const FlowHolders* holders() const {
+    return holders_.get();
+  }  // It is null unless the flow runs at its holders. Any thread.
+  // Reads the sample by which agents recognise the files, and then calls `done`. That may be at once.
+  void take_sample(std::function<void()> done);
+  // Returns a request that asks the agent about the sample, unless it cannot share the files anyway.
+  StartMapper request_for(const Constellation::Working& agent) const;
+  std::optional<std::vector<TextAddress>> addresses(const vm::TextRange& texts, bool is_on_this_machine) const;
+  void read(const vm::TextRange& texts, std::function<void(std::optional<SentRange>)> done) const;
+
+ private:
+  IoThread& io_;
+  const std::shared_ptr<Flow> flow_;
+  const std::shared_ptr<ChunkProducer> files_;
+  const std::shared_ptr<const FlowHolders> holders_;
+  std::size_t sample_text_ = 0;
+  std::string sample_hash_;  // It is empty if there is no sample.
+};
+
+}  // namespace m31::runtime

@@ -1,0 +1,32 @@
+#include "runtime/execution/node/driver_table.h"
+
+#include "runtime/base/processes/beside.h"
+#include "runtime/drivers/drivers.h"
+#include "runtime/drivers/objects/object_driver.h"
+#include "runtime/drivers/store/fs.h"
+#include "runtime/drivers/store/stored_driver.h"
+#include "runtime/execution/node/node.h"
+#include "runtime/drivers/publish/net_driver.h"
+#include "runtime/isolation/sandbox/sandbox.h"
+
+namespace m31::runtime {
+
+std::unique_ptr<Driver> make_driver(std::string_view name, Node& node) {
+  if (name == "http") return make_http_driver(node.io(), node.options(), node.parsers());
+  if (name == "objects") return std::make_unique<ObjectDriver>(node.io(), node.options(), node.parsers());
+  if (name == "jam") return make_jam_driver(node.io(), node.parsers());
+  if (name == "fs") return std::make_unique<FsDriver>(node.store_source(), node.traces("store"));
+  if (name == "stored") return std::make_unique<StoredDriver>(node.io(), node.store_source());
+  if (name == "host") return make_host_driver(node.io());
+  if (name == "copy") return make_copy_driver(node.io());
+  if (name == "stdin") return make_ask_driver(node.io());
+  if (name == "sh") return make_sh_driver(node.io(), beside_executable("m31-jail"), [&node](Sandbox& sandbox) {
+    node.scheduler().end_sandbox(sandbox, ErrorKind::limit_exceeded, sandbox.describe(Resource::time));
+  });
+  if (name == "net") return std::make_unique<publish::NetDriver>(node.io(), [&node](Sandbox& sandbox) {
+    node.scheduler().end_sandbox(sandbox, ErrorKind::killed, "the client has left");   // share/m31/net.m31 knows this message
+  });
+  return nullptr;
+}
+
+}  // namespace m31::runtime

@@ -1,0 +1,46 @@
+#include "runtime/execution/node/free_memory.h"
+
+#include <unistd.h>
+
+#include <algorithm>
+#include <atomic>
+#include <cstdint>
+
+#include "runtime/base/machine/control_groups.h"
+#include "runtime/base/machine/small_file.h"
+
+namespace m31::runtime {
+
+namespace {
+
+std::atomic<std::size_t> process_bytes_max{0};  // 0: what the machine has
+std::atomic<bool> limit_heeds_machine{false};
+
+}  // namespace
+
+void limit_memory(std::size_t bytes_max, bool heeds_machine) {
+  limit_heeds_machine.store(heeds_machine);
+  process_bytes_max.store(bytes_max);
+}
+
+bool has_free_memory(std::size_t bytes) { return bytes <= free_memory_bytes(); }
+
+std::size_t free_memory_bytes() {
+  std::uint64_t allowed = SIZE_MAX;
+  if (const std::size_t bytes_max = process_bytes_max.load()) {
+    const SmallFile pages("/proc/self/statm");
+    const std::uint64_t resident = pages.number(" ");  // the second
+    const auto page_bytes = static_cast<std::uint64_t>(::sysconf(_SC_PAGESIZE));
+    if (resident != unknown_amount) allowed = bytes_max - std::min(bytes_max, resident * page_bytes);
+    if (!limit_heeds_machine.load()) return allowed;
+  }
+  static const ControlGroups groups;
+  const SmallFile machine("/proc/meminfo");
+  const std::uint64_t available_kib = machine.number("MemAvailable"), swap_kib = machine.number("SwapFree");
+  std::uint64_t left = groups.free_memory_bytes();
+  if (available_kib != unknown_amount)
+    left = std::min(left, 1024 * (available_kib + (swap_kib == unknown_amount ? 0 : swap_kib)));
+  return std::min(allowed, left - left / 16);  // for what is taken unasked, here and elsewhere
+}
+
+}  // namespace m31::runtime

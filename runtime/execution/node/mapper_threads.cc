@@ -1,0 +1,55 @@
+#include "runtime/execution/node/mapper_threads.h"
+
+#include <pthread.h>
+
+#include <algorithm>
+#include <cstdlib>
+
+#include "runtime/drivers/sources/stream_source.h"
+#include "runtime/execution/fibrils/fibril_spans.h"
+#include "runtime/execution/node/free_memory.h"
+#include "runtime/execution/scheduler/scheduler.h"
+#include "runtime/execution/scheduler/session_state.h"
+#include "runtime/isolation/recording/flow_log.h"
+
+namespace m31::runtime {
+namespace {
+
+#ifdef M31_TORMENT
+constexpr std::size_t default_forced_bytes = 5;
+#else
+constexpr std::size_t default_forced_bytes = 0;
+#endif
+
+std::size_t forced_bytes_of_environment() {
+  const char* const set = std::getenv("M31_SPLIT_BYTES");
+  return set ? std::min<std::size_t>(std::strtoull(set, nullptr, 10), std::size_t{1} << 30) : default_forced_bytes;
+}
+
+}  // namespace
+
+MapperThreads::MapperThreads(unsigned count)
+    : count_(count), forced_split_bytes_(forced_bytes_of_environment()), pool_(count) {}
+
+void MapperThreads::submit(std::function<void()> job) {
+  pool_.submit([job = std::move(job)] {
+    // The name tells these threads from the others in `top -H` and in the benchmark.
+    [[maybe_unused]] static thread_local const int named = pthread_setname_np(pthread_self(), "m31-mapper");
+    job();
+  });
+}
+
+std::shared_ptr<vm::SplitLog> MapperThreads::begin_flow(vm::Fibril& owner, const vm::ChunkSource& source) {
+  FibrilRecord& fibril = record_of(owner);
+  const auto* const input = dynamic_cast<const FlowSource*>(&source.host_source());
+  const std::shared_ptr<Activity>& activity = fibril.part->session->home->scheduler().activity();
+  FibrilSpans* const spans = spans_of(fibril);
+  auto log = std::make_shared<FlowLog>(activity, spans ? spans->recorder() : nullptr,
+                                       spans ? spans->span_here(input ? kind_of(*input->flow()) : "flow") : Span());
+  if (input) input->flow()->splits.set(log);
+  return log;
+}
+
+bool MapperThreads::has_free_memory(std::size_t bytes) const { return runtime::has_free_memory(bytes); }
+
+}  // namespace m31::runtime

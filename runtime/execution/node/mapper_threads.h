@@ -1,0 +1,26 @@
+// MapperThreads: the threads on which the flows of a node run their splits. There is one for each processor, and each
+// starts when it is first needed.
+#pragma once
+
+#include "kernel/vm/flow_threads.h"
+#include "runtime/base/io/blocking_pool.h"
+
+namespace m31::runtime {
+
+class MapperThreads final : public vm::FlowThreads {
+ public:
+  explicit MapperThreads(unsigned count);
+
+  unsigned count() const override { return count_; }
+  void submit(std::function<void()> job) override;
+  bool has_free_memory(std::size_t bytes) const override;
+  std::size_t forced_split_bytes() const override { return forced_split_bytes_; }
+  std::shared_ptr<vm::SplitLog> begin_flow(vm::Fibril& owner, const vm::ChunkSource& source) override;
+
+ private:
+  const unsigned count_;
+  const std::size_t forced_split_bytes_;
+  BlockingPool pool_;
+};
+
+}  // namespace m31::runtime

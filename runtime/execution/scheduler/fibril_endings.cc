@@ -1,0 +1,286 @@
+// The part of Processor that ends a fibril: sending its last message, killing it in each of its states, and freeing it.
+#include "kernel/base/ensure.h"
+#include "kernel/vm/held.h"
+#include "kernel/vm/raise.h"
+#include "runtime/drivers/store/write_buffer.h"
+#include "runtime/execution/channels/message_copy.h"
+#include "runtime/execution/channels/send_errors.h"
+#include "runtime/execution/fault_injection/replay.h"
+#include "runtime/execution/fibrils/fibril_spans.h"
+#include "runtime/execution/fibrils/host_spans.h"
+#include "runtime/execution/fibrils/resident.h"
+#include "runtime/execution/scheduler/offloader.h"
+#include "runtime/execution/scheduler/processor.h"
+#include "runtime/execution/scheduler/sandbox_accounting.h"
+#include "runtime/execution/scheduler/scheduler.h"
+#include "runtime/execution/scheduler/session_state.h"
+#include "runtime/isolation/sandbox/sandbox.h"
+
+namespace m31::runtime {
+namespace {
+
+constexpr std::size_t heap_bytes_freed_at_once = std::size_t{64} << 10;
+
+bool is_send_error(vm::Slot error, std::string_view message) {
+  if (!vm::is_error_kind(error, ErrorKind::closed)) return false;
+  const vm::Held closed = vm::held(error);
+  return closed.type->decl->module == "errors" && vm::text_of(vm::field_slot(closed.value, 0)) == message;
+}
+
+// Who was killed, ended by a limit of its sandbox, or left alone at its channels has made no error that anybody must
+// hear of.
+bool was_ended(const FibrilRecord& fibril) {
+  if (vm::is_killed(*fibril.vm)) return true;
+  const vm::Slot error = vm::error(*fibril.vm);
+  if (is_send_error(error, ended_channel_message)) return false;  // Its receiver did not leave, and misses the message.
+  return vm::is_error_kind(error, ErrorKind::ended) || vm::is_error_kind(error, ErrorKind::closed) ||
+         (fibril.sandbox && vm::is_error_kind(error, ErrorKind::limit_exceeded));
+}
+
+}  // namespace
+
+// After the last instruction: what is buffered goes out, the result or the error is sent, the ends are dropped.
+void Processor::finish(FibrilRecord& fibril, bool failed) {
+  SessionState& session = *fibril.part->session;
+  if (journal_) journal_->changed(fibril);
+  if (traces_) trace(fibril, failed ? "failed" : "ended");
+  fibril.failed = failed;
+  if (failed && fibril.is_recorded) fibril.extra_->spans->fails(vm::error(*fibril.vm));
+  if (is_transacting(fibril))
+    fibril.extra_->transaction.reset();  // It was killed there, and a root fibril goes on with the next cell.
+  if (!session.is_in_trouble.load(std::memory_order_relaxed) && flush_at_end(fibril))
+    return;  // comes back when the verdict is in
+  const bool is_ended = failed && was_ended(fibril);
+  const bool is_heard = failed && fibril.sandbox && host_.tell_failure(fibril);
+  if (fibril.is_root) {
+    fibril.state = FibrilState::ending;
+    session.root_state = failed ? SessionState::Root::trapped : SessionState::Root::done;
+    return;
+  }
+  if (is_ended && !is_heard && is_send_error(vm::error(*fibril.vm), closed_end_message))
+    host_.warn(*fibril.vm,
+               "a fibril ended with `Closed`, because it sent on a sender that was already closed; call `close` after "
+               "the last `send`");
+  send_exit_message(fibril, failed, is_heard || is_ended);
+  free_values(fibril);
+  destroy(fibril);
+}
+
+// In its turn; nobody looks at them any more.
+void Processor::free_values(FibrilRecord& fibril) {
+  if (vm::used_bytes(*fibril.vm) <= large_heap_bytes) return;
+  fibril.state = FibrilState::ending;
+  const DetachedSection detached(fibril);
+  vm::free_values(*fibril.vm);
+}
+
+void Processor::send_error(FibrilRecord& fibril, vm::Slot error, bool is_heard) {
+  std::uint64_t packed = 0;
+  try {
+    packed = pack_error(fibril, error, is_heard);
+  } catch (const std::bad_alloc&) {
+    packed = pack(vm::heap_of(*fibril.vm), vm::memory_error(), true);
+  }
+  if (!fibril.out || fibril.is_unwatched) return discard_packed(packed, true);  // which tells of it
+  SessionState& session = *fibril.part->session;
+  session.messages_in_flight.fetch_add(1, std::memory_order_relaxed);
+  if (FibrilSpans* spans = spans_of(fibril)) spans->sends_last_message(*fibril.out);
+  deliver_exit_message(*fibril.out, packed, true, true, &session);
+}
+
+void Processor::send_exit_message(FibrilRecord& fibril, bool failed, bool is_heard) {
+  vm::Heap& heap = vm::heap_of(*fibril.vm);
+  if (fibril.extra_ && fibril.extra_->answers) {
+    const bool is_ref = failed || fibril.extra_->answers->is_ref;
+    std::uint64_t packed = 0;
+    try {
+      packed =
+          failed ? pack_error(fibril, vm::error(*fibril.vm), is_heard) : pack(heap, vm::result(*fibril.vm), is_ref);
+    } catch (const std::bad_alloc&) {
+      return answer(fibril, pack(heap, vm::memory_error(), true), true, true);
+    }
+    return answer(fibril, packed, is_ref, failed);
+  }
+  if (failed) return send_error(fibril, vm::error(*fibril.vm), is_heard);
+  if (!fibril.out) return;
+  Channel& out = *fibril.out;
+  try {
+    tell_result(fibril, out);
+  } catch (const std::bad_alloc&) {
+    send_error(fibril, vm::memory_error(), is_heard);
+  }
+}
+
+void Processor::tell_result(FibrilRecord& fibril, Channel& out) {
+  vm::Heap& heap = vm::heap_of(*fibril.vm);
+  const types::Type* type = fibril.instance->result;
+  if (type->kind == types::TypeKind::none || type->kind == types::TypeKind::never) return;
+  vm::Slot value = vm::result(*fibril.vm);
+  const bool is_boxed = type->kind == types::TypeKind::any || type->kind == types::TypeKind::union_;
+  if (is_boxed && value == 0) return;  // None is not sent
+  // A channel that carries more than the result's type carries boxes.
+  if (fibril.instance->out != type && !is_boxed) value = vm::make_box(heap, type->id, value, type->is_ref);
+  const bool is_reference = out.carries_references();
+  std::uint64_t packed = 0;
+  if (is_large(heap, value, is_reference)) {
+    const DetachedSection detached(fibril);
+    packed = journal_ ? 0 : pack_by_hand_over(heap, value);  // A checkpoint could not read that message.
+    if (!packed) packed = pack(heap, value, true);
+  } else {
+    packed = pack(heap, value, is_reference);
+  }
+  if (FibrilSpans* spans = spans_of(fibril)) spans->sends_last_message(out);
+  deliver_exit_message(out, packed, false, is_reference);
+}
+
+void Processor::destroy(FibrilRecord& fibril) {
+  SessionState& session = *fibril.part->session;
+  ENSURE(!fibril.waiter.is_linked(), fibril.id);
+  if (fibril.extra_ && fibril.extra_->answers) {
+    vm::Heap& heap = vm::heap_of(*fibril.vm);
+    answer(fibril, pack(heap, vm::make_error(heap, ErrorKind::killed, "the sandbox's hook was terminated"), true), true,
+           true);
+  }
+  if (journal_) journal_->ended(fibril);
+  vm::destroy(fibril.vm);  // drops every end it held
+  SandboxAccounting(fibril).leave();
+  if (fibril.out) fibril.out->sender_end.drop();
+  if (fibril.in) fibril.in->receiver_end.drop();
+  const Cell& cell = *fibril.cell;
+  release(fibril);
+  records_.destroy(&fibril);
+  const bool is_awaited =
+      cell.fibrils.fetch_sub(1, std::memory_order_acq_rel) == 1 && cell.is_stopped.load(std::memory_order_relaxed);
+  Processor* home = session.home;  // the session may be gone once its last fibril is
+  if ((session.fibrils.fetch_sub(1, std::memory_order_acq_rel) == 1 || is_awaited) && home != this) home->interrupt();
+}
+
+// The root of a cell is kept: its session reads what it leaves behind.
+void Processor::terminate(FibrilRecord& fibril) {
+  if (fibril.is_restarting) return restart(fibril);
+  const bool is_unheard = fibril.part->session->is_cancelled(fibril);
+  const bool has_why = vm::is_killed(*fibril.vm) || (fibril.sandbox && fibril.sandbox->over());
+  if (has_why && fibril.state != FibrilState::ending && !is_unheard) return make_runnable(fibril);  // it says why
+  // A session ends all its fibrils at once, and freeing a hundred heaps lasts: each is freed when it is the fibril's
+  // turn.
+  if (is_unheard && !fibril.is_root && !(fibril.extra_ && fibril.extra_->answers)) {
+    if (fibril.state == FibrilState::runnable)
+      free_values(fibril);
+    else if (vm::used_bytes(*fibril.vm) > heap_bytes_freed_at_once)
+      return make_runnable(fibril);
+  }
+  if (!fibril.is_root) return destroy(fibril);
+  SessionState& session = *fibril.part->session;
+  if (session.trouble) {
+    vm::kill(*fibril.vm, session.trouble->kind, session.trouble->message);
+    make_runnable(fibril);
+  } else {
+    fibril.state = FibrilState::ending;
+    session.root_state = SessionState::Root::interrupted;
+  }
+}
+
+void Processor::forget_root(FibrilRecord& fibril) {
+  ENSURE(fibril.is_root && fibril.state == FibrilState::ending, fibril.id);
+  if (journal_) journal_->ended(fibril);
+  fibril.cell->fibrils.fetch_sub(1, std::memory_order_acq_rel);
+  fibril.part->session->fibrils.fetch_sub(1, std::memory_order_acq_rel);
+  SandboxAccounting(fibril).leave();
+  release(fibril);
+  records_.destroy(&fibril);
+}
+
+void Processor::kill(FibrilRecord& fibril) {
+  if (journal_) journal_->changed(fibril);
+  switch (fibril.state) {
+    case FibrilState::running:
+      fibril.kill_pending = true;
+      return;  // it is detached: dies when it waits, or its turn comes
+    case FibrilState::runnable:
+      return;  // dies when its turn comes
+    case FibrilState::held:
+      break;
+    case FibrilState::at_channel:
+      if (fibril.waits_anew) fibril.kill_pending = true;
+      if (fibril.dying != FibrilRecord::Dying::no || !call_back_waiter(fibril)) return;
+      if (fibril.waiter.sends) discard_packed(fibril.waiter.value, fibril.waiter.channel->carries_references());
+      break;
+    case FibrilState::colocating:
+      fibril.dying = FibrilRecord::Dying::waits_for_one;
+      return;
+    case FibrilState::selecting:
+      if (fibril.extra().timer.is_set()) external_done(fibril);
+      leave_select(fibril);
+      break;
+    case FibrilState::sleeping:
+      timers_.cancel(fibril.extra().timer);
+      external_done(fibril);
+      break;
+    case FibrilState::offloaded:
+      if (!offloader_->withdraw_to_kill(fibril)) return;
+      break;
+    case FibrilState::calling:
+    case FibrilState::streaming:
+    case FibrilState::flushing:
+    case FibrilState::ending:
+      if (!fibril.extra_ || !fibril.extra_->call) return;  // a root that has ended already
+      scheduler_.options().cancel_calls(fibril.id);
+      close_call(*std::shared_ptr<PendingCall>(fibril.extra_->call));
+      break;
+  }
+  terminate(fibril);
+}
+
+void Processor::end(FibrilRecord& fibril, ErrorKind kind, std::string_view message) {
+  if (fibril.state == FibrilState::ending) return;  // it has ended, but for its last writes
+  if (journal_) journal_->changed(fibril);
+  if (fibril.extra_) fibril.extra_->writes.reset();
+  if (fibril.is_detached) {
+    fibril.extra().ended = std::make_unique<Trouble>(kind, std::string(message));
+    fibril.kill_pending = true;
+    return;
+  }
+  vm::kill(*fibril.vm, kind, message);
+  kill(fibril);
+}
+
+void Processor::set_paused(FibrilRecord& fibril, bool paused) {
+  if (journal_) journal_->changed(fibril);
+  fibril.is_paused = paused;
+  if (fibril.extra_ && fibril.extra_->resident) fibril.extra_->resident->set_paused(paused);
+  if (!paused && fibril.extra_) fibril.extra_->pause_token.reset();
+  if (!paused && fibril.state == FibrilState::held) make_runnable(fibril);
+  if (!paused || fibril.state != FibrilState::offloaded) return;
+  offloader_->withdraw(fibril);
+  make_runnable(fibril);
+}
+
+// Who looks at a waiter owns it: the home first.
+bool Processor::call_back_waiter(FibrilRecord& fibril) {
+  Waiter& waiter = fibril.waiter;
+  if (waiter.channel->home() == this && waiter.is_linked()) {
+    waiter.channel->withdraw(waiter);
+    return true;
+  }
+  // It is lent out, or on its way. The withdrawal takes the queue that it took.
+  fibril.dying = FibrilRecord::Dying::waits_for_both;
+  post(scheduler_.processor(waiter.lent_to), {.kind = MessageKind::withdraw, .subject = &waiter});
+  return false;
+}
+
+// One of the two things that such a fibril waits for has come: its waiter, or the word that the withdrawal was seen.
+void Processor::came_back(FibrilRecord& fibril) {
+  if (fibril.dying == FibrilRecord::Dying::waits_for_both) {
+    fibril.dying = FibrilRecord::Dying::waits_for_one;
+    return;
+  }
+  if (std::exchange(fibril.waits_anew, false)) {
+    if (fibril.kill_pending) return finish_wait(fibril.waiter);  // killed meanwhile: comes here again
+    fibril.dying = FibrilRecord::Dying::no;
+    return fibril.waiter.outcome == WaitOutcome::withdrawn ? resume_again(fibril) : finish_wait(fibril.waiter);
+  }
+  fibril.dying = FibrilRecord::Dying::no;
+  terminate(fibril);
+}
+
+}  // namespace m31::runtime

@@ -1,0 +1,534 @@
+#include "runtime/execution/scheduler/offloader.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "kernel/base/cancel.h"
+#include "kernel/vm/look.h"
+#include "kernel/vm/verify.h"
+#include "runtime/cluster/constellation/constellation.h"
+#include "runtime/cluster/offload/turn_state.h"
+#include "runtime/drivers/store/write_buffer.h"
+#include "runtime/execution/fibrils/fibril_spans.h"
+#include "runtime/execution/inspect/tracing.h"
+#include "runtime/execution/scheduler/processor.h"
+#include "runtime/execution/scheduler/sandbox_accounting.h"
+#include "runtime/execution/scheduler/scheduler.h"
+#include "runtime/execution/scheduler/session_state.h"
+#include "runtime/isolation/sandbox/sandbox.h"
+
+namespace m31::runtime {
+
+namespace {
+
+constexpr std::chrono::milliseconds recall_wait{50}, migration_wait{2000};
+constexpr std::uint64_t stay_ns_min = 1'000'000, sandbox_turn_ns_min = 1'000'000, clock_lead_ns_max = 1'000'000'000;
+constexpr std::size_t measured_state_bytes_min = std::size_t{64} << 10, known_functions_max = 1000;
+constexpr std::uint8_t crashes_max = 2, extra_sleeps_max = 100, newest_fibrils = 64;
+
+bool is_anchored_away(const FibrilRecord& fibril) {
+  const OffloadRecord* const record = offload_if_any(fibril);
+  return record && !record->wishes.anchor.empty() && !record->wishes.stays_here() && !record->stays_for_good &&
+         record->last_end == TurnEnd::ran;
+}
+
+bool is_harmless(FibrilRecord& fibril) {
+  vm::Reach reach(*fibril.vm);
+  const bool is_traced = fibril.extra_ && fibril.extra_->trace;  // The events of a trace are not verified.
+  const bool result = !fibril.is_root && !is_traced && vm::is_harmless(reach);
+  offload_of(fibril).is_harmless = result;
+  return result;
+}
+
+// Torment builds keep a log of the fibril's calls in this process.
+bool is_logged(const FibrilRecord& fibril) { return fibril.extra_ && fibril.extra_->log; }
+
+bool is_loss(TurnEnd end) { return end == TurnEnd::lost || end == TurnEnd::crashed; }
+
+// Writes or reads a state, which may take long: others run meanwhile, and Ctrl-C ends it.
+template <class Step>
+TurnEnd convert_state(FibrilRecord& fibril, Step step) {
+  struct UnlessEnded final : Canceller {
+    explicit UnlessEnded(const FibrilRecord& of) : fibril(of), began_ns(monotonic_ns()) {}
+    bool is_cancelled(std::size_t) override {
+      const bool is_ended = fibril.kill_pending || fibril.part->session->is_interrupted(fibril);
+      return is_ended && std::chrono::nanoseconds(monotonic_ns() - began_ns) > recall_wait / 2;
+    }
+    const FibrilRecord& fibril;
+    const std::uint64_t began_ns;
+  } by(fibril);
+  fibril.state = FibrilState::running;
+  fibril.kill_pending = false;
+  try {
+    const DetachedSection detached(fibril, false);
+    const CancelScope cancels(&by);
+    return step();
+  } catch (const Cancelled&) {
+    return TurnEnd::lost;
+  } catch (const std::bad_alloc&) {
+    return TurnEnd::too_large;
+  }
+}
+
+}  // namespace
+
+std::int64_t Offloader::before_slice(FibrilRecord& fibril) {
+  if (OffloadRecord* record = offload_if_any(fibril); record && record->result && record->slot) {
+    const TurnResult result = std::move(*record->result);
+    const Reservation slot = *record->slot;
+    record->result.reset();
+    record->slot.reset();
+    take_result(fibril, result, slot);
+    return 0;
+  }
+  if (fibril.busy_ns > 0 || offload_if_any(fibril))
+    if (vm::status_of(*fibril.vm) == vm::RunStatus::blocked) {  // its wait is over
+      offload_of(fibril).busy_at_wait_ns = fibril.busy_ns;
+      offload_of(fibril).stays_for_ns = 0;
+    }
+  if ((place_ == Place::away || !fibril.is_root) && !is_to_stop(fibril)) {
+    if (vm::calls_host_next(*fibril.vm) || (fibril.extra_ && fibril.extra_->pending_message)) {
+      if (fibril.extra_) Migration::finish(fibril);  // The call may wait for a long time.
+      return (place_ == Place::away || is_anchored_away(fibril)) && !is_logged(fibril) ? 1 : slice_fuel;
+    }
+    if ((place_ == Place::away && sleeps_on(fibril)) || try_to_leave(fibril)) return 0;
+  }
+  if (fibril.extra_) Migration::finish(fibril);
+  give_back_slot(fibril);
+  return slice_fuel;
+}
+
+// On one processor, fibrils that were just spawned run before a sleeper wakes. Place::away is there to show that a
+// program prints the same on agents, so it keeps that order for up to 100 ms.
+bool Offloader::sleeps_on(FibrilRecord& fibril) {
+  if (vm::operation_of(*fibril.vm) != "sys.sleep" || offload_of(fibril).slot) return false;
+  std::uint8_t& sleeps = offload_of(fibril).extra_sleeps;
+  const FibrilRecord* other = fibril.part->first;
+  for (unsigned i = 0; other && i < newest_fibrils && sleeps < extra_sleeps_max; ++i, other = other->next) {
+    const bool can_run = other->state == FibrilState::offloaded || other->state == FibrilState::runnable;
+    if (!can_run || other->parent != fibril.id || other->busy_ns > 10 * stay_ns_min) continue;
+    ++sleeps;
+    processor_.block_on_external(fibril, FibrilState::sleeping);
+    processor_.set_timer(fibril, monotonic_ns() + stay_ns_min);
+    return true;
+  }
+  sleeps = 0;
+  return false;
+}
+
+bool Offloader::is_to_stop(const FibrilRecord& fibril) const {
+  return fibril.is_paused || vm::is_killed(*fibril.vm) || vm::is_over_memory(*fibril.vm) ||
+         fibril.part->session->is_cancelled(fibril) || (fibril.sandbox && fibril.sandbox->over());
+}
+
+// ------------------------------------------------------------------------------------------ leaving
+
+TurnCost Offloader::cost_of(FibrilRecord& fibril) {
+  TurnCost cost{fibril.busy_ns, estimate_transfer_ns(vm::used_bytes(*fibril.vm)), processor_.queue_.size(),
+                place_ != Place::automatic};
+  if (const OffloadRecord* record = offload_if_any(fibril)) {
+    cost.computed_ns -= record->busy_at_wait_ns;
+    cost.transfer_ns = static_cast<std::uint64_t>(static_cast<double>(cost.transfer_ns) * record->transfer_factor);
+  } else if (fibril.slices == 0) {
+    if (const auto known = first_turn_ns_.find(fibril.instance); known != first_turn_ns_.end())
+      cost.computed_ns = known->second;
+  }
+  return cost;
+}
+
+Steering Offloader::steering_of(FibrilRecord& fibril) {
+  const OffloadRecord* const record = offload_if_any(fibril);
+  Steering steering = record ? record->wishes : Steering();
+  if (fibril.sandbox) steering.slice = fibril.sandbox->slice();
+  if (PlacementPolicy& policy = fibril.part->session->policy; policy.is_set() && !fibril.is_root)
+    steering.plan = policy.nodes_for(processor_, fibril);
+  if (constellation_.has_untrusted_agents())
+    steering.is_harmless = record && record->is_harmless ? *record->is_harmless : is_harmless(fibril);
+  return steering;
+}
+
+bool Offloader::try_to_leave(FibrilRecord& fibril) {
+  const OffloadRecord* const record = offload_if_any(fibril);
+  if (record && record->slot) return leave(fibril, Reservation(*record->slot));
+  if (record && record->wishes.stays_here()) return false;
+  const bool is_steered = (record && record->wishes.has_wishes()) || fibril.part->session->policy.is_set();
+  if (place_ == Place::automatic && !is_steered && !constellation_.has_free_slot()) return false;
+  TurnCost cost = cost_of(fibril);
+  if (record && cost.computed_ns < record->stays_for_ns) return false;
+  const auto pays = [&] {
+    return cost.is_forced || (is_worth_moving(cost) && (processor_.worker_kind() == WorkerKind::long_running ||
+                                                        !processor_.scheduler().has_idle_worker()));
+  };
+  if (!is_steered && !pays()) return false;
+  const Steering steering = steering_of(fibril);
+  const NodeChoice choice = constellation_.choose(steering);
+  if (!choice.warning.empty() && !(record && record->migration)) processor_.host_.warn(*fibril.vm, choice.warning);
+  if (!choice.warning.empty() && !choice.must_leave()) Migration::refuse(fibril, choice.warning);
+  cost.is_forced |= choice.must_leave();
+  if (!pays()) return false;
+  const bool is_too_large = vm::used_bytes(*fibril.vm) > movable_heap_bytes_max;
+  if (is_too_large) report_immobile(fibril, describe(TurnEnd::too_large));
+  if (is_too_large || is_logged(fibril) || choice.rule == NodeChoice::Rule::stays || (record && record->stays_for_good))
+    return stay_for_now(fibril, cost), false;
+  if (!choice.must_leave())
+    if (const auto slot = constellation_.reserve(fibril.part->session->id(), cost, choice.among))
+      return leave(fibril, *slot);
+  if (cost.is_forced) wait_for_slot(fibril, cost, steering, choice.rule);
+  return cost.is_forced;
+}
+
+void Offloader::stay_for_now(FibrilRecord& fibril, const TurnCost& cost) {
+  ++constellation_.turn_counts.stayed;
+  offload_of(fibril).stays_for_ns = cost.computed_ns + std::min(cost.computed_ns + stay_ns_min, heartbeat_ns);
+}
+
+void Offloader::report_immobile(FibrilRecord& fibril, std::string_view reason) {
+  const OffloadRecord& record = offload_of(fibril);
+  if (!record.migration && !record.wishes.anchor.empty())
+    processor_.host_.warn(*fibril.vm, "a fibril that is anchored to `" + record.wishes.anchor +
+                                          "` runs here instead: " + std::string(reason));
+  Migration::refuse(fibril, reason);
+}
+
+void Offloader::wait_for_slot(FibrilRecord& fibril, const TurnCost& cost, const Steering& steering,
+                              NodeChoice::Rule rule) {
+  const std::uint64_t deadline_ns = offload_of(fibril).deadline_ns;
+  if (processor_.traces_ && rule == NodeChoice::Rule::anchored)
+    processor_.trace(fibril, "waits for " + steering.anchor);
+  const auto call = processor_.open_call(fibril, FibrilState::offloaded);
+  const auto granted = [this, call](std::optional<Reservation> slot) {
+    processor_.mailbox().post([this, call, slot] {
+      if (FibrilRecord* waiting = processor_.close_call(*call)) {
+        offload_of(*waiting).slot = slot;
+        processor_.make_runnable(*waiting);
+      } else if (slot) {
+        constellation_.withdraw(slot->turn);
+      }
+    });
+  };
+  constellation_.reserve_later(steering, {fibril.part->session->id(), cost, deadline_ns, rule, granted});
+}
+
+// The fibril may have received a function since it was last found harmless.
+bool Offloader::may_use(FibrilRecord& fibril, WorkerId worker) {
+  return !constellation_.has_untrusted_agents() || !constellation_.is_untrusted(worker) || is_harmless(fibril);
+}
+
+bool Offloader::leave(FibrilRecord& fibril, const Reservation& slot) {
+  OffloadRecord& record = offload_of(fibril);
+  record.slot = slot;
+  if (!may_use(fibril, slot.worker)) return false;
+  record.left_ns = monotonic_ns();
+  TurnOrder order = order_for(fibril, slot);
+  record.handles.clear();
+  if (order.has_parent) record.handles = {&fibril.out->sender_end, &fibril.in->receiver_end};
+  const TurnEnd written = convert_state(fibril, [&] {
+    const auto done = write_state(*fibril.vm, record.handles, order);
+    return done ? TurnEnd::ran : done.error();
+  });
+  fibril.state = FibrilState::runnable;
+  if (written != TurnEnd::ran) keep_here(fibril, written, monotonic_ns() - record.left_ns);
+  if (written != TurnEnd::ran || is_to_stop(fibril)) return false;
+  if (processor_.traces_) processor_.trace(fibril, "runs on " + constellation_.name_of(slot.worker));
+  record.sent_bytes = order.state.size();
+  order.now_ns = time_of(CLOCK_REALTIME);
+  const std::uint64_t offset_ns = fibril.part->session->ticks_offset_ns;
+  fibril.since_ns = monotonic_ns();
+  order.ticks_ns = fibril.since_ns + offset_ns;
+  const auto call = processor_.open_call(fibril, FibrilState::offloaded);
+  constellation_.start(std::move(order), [this, call, offset_ns](TurnResult result) {
+    if (result.last_ticks_ns) result.last_ticks_ns -= offset_ns;
+    on_result(call, std::move(result));
+  });
+  polling_.wait_began(fibril.since_ns);
+  if (record.migration) place_anew(fibril);
+  return true;
+}
+
+TurnOrder Offloader::order_for(const FibrilRecord& fibril, const Reservation& slot) const {
+  const SessionState& session = *fibril.part->session;
+  TurnOrder order{.id = slot.turn,
+                  .session = session.id(),
+                  .has_parent = fibril.in && fibril.out,
+                  .checkpoint_ns = slot.checkpoint_ns,
+                  .may_grow = place_ != Place::automatic || offload_if_any(fibril)->wishes.has_wishes(),
+                  .is_profiled = fibril.extra_->profile != nullptr};
+  const Sandbox* sandbox = fibril.sandbox;
+  if (!sandbox) {  // which would have to be asked at each call
+    order.calls = is_transacting(fibril)             ? WorkerCalls::clock_and_random
+                  : !has_writes(fibril)              ? WorkerCalls::empty_flush
+                  : fibril.extra_->writes->is_full() ? WorkerCalls::clock_and_random
+                                                     : WorkerCalls::writes;
+    return order;
+  }
+  if (sandbox->only_limits()) order.calls = WorkerCalls::clock_and_random;
+  const auto limit = [](std::int64_t amount, std::size_t more = 0) -> std::uint64_t {
+    return amount == INT64_MAX ? 0 : std::max<std::int64_t>(amount, 1) + more;
+  };
+  order.time_ns_max = limit(sandbox->left(Resource::time));
+  order.memory_bytes_max = limit(sandbox->left(Resource::memory), fibril.charged_bytes);
+  order.stack_bytes_max = limit(sandbox->least(Resource::stack));
+  // Time is charged when a turn is back, so each gets a share of what is left.
+  const std::uint64_t sharers = std::min<std::uint64_t>(session.fibrils, constellation_.slots()) + 1;
+  if (order.time_ns_max)
+    order.checkpoint_ns = std::min(order.checkpoint_ns, std::max(order.time_ns_max / sharers, sandbox_turn_ns_min));
+  return order;
+}
+
+// -------------------------------------------------------------------------------------- coming back
+
+bool Offloader::poll_for_result() {
+  return polling_.poll([this] { return !processor_.is_idle(); });
+}
+
+// Any thread.
+void Offloader::on_result(const std::shared_ptr<PendingCall>& call, TurnResult result) {
+  // Where the agent's clock runs faster, the result waits until the time that it has seen has come here, too.
+  const std::uint64_t now_ns = monotonic_ns(), lead_ns = std::max(result.last_ticks_ns, now_ns) - now_ns;
+  if (lead_ns > clock_lead_ns_max) {
+    result = {result.id, TurnEnd::unreadable};
+  } else if (lead_ns > 0) {
+    return processor_.scheduler().options().run_after(
+        std::chrono::ceil<std::chrono::milliseconds>(std::chrono::nanoseconds(lead_ns)),
+        [this, call, result = std::move(result)]() mutable { on_result(call, std::move(result)); });
+  }
+  processor_.mailbox().post([this, call, now_ns, result = std::move(result)]() mutable {
+    FibrilRecord* fibril = processor_.close_call(*call);
+    if (!fibril) return;
+    OffloadRecord& record = offload_of(*fibril);
+    record.away_ns = now_ns - record.left_ns;
+    polling_.wait_ended(record.away_ns);
+    record.result = std::move(result);
+    processor_.make_runnable(*fibril);
+  });
+}
+
+void Offloader::take_result(FibrilRecord& fibril, const TurnResult& result, const Reservation& slot) {
+  OffloadRecord& record = offload_of(fibril);
+  const std::uint64_t began_ns = monotonic_ns();
+  const AwayTurn turn{constellation_.name_of(slot.worker),         record.left_ns,    record.left_ns + record.away_ns,
+                      std::min(result.elapsed_ns, record.away_ns), record.sent_bytes, result.state.size()};
+  const TurnEnd end = result.end == TurnEnd::ran ? apply(fibril, result, slot.worker) : result.end;
+  record.away_ns += monotonic_ns() - began_ns;
+  ++fibril.slices;
+  fibril.state = FibrilState::running;
+  const vm::RunStatus status = end == TurnEnd::ran ? vm::status_of(*fibril.vm) : vm::RunStatus::yielded;
+  report_turn(fibril, turn, result, end);
+  end == TurnEnd::ran ? learn_costs(fibril, result, slot) : keep_here(fibril, end, result.busy_ns);
+  if (fibril.sandbox && (end == TurnEnd::ran || end == TurnEnd::out_of_time))
+    SandboxAccounting(fibril).charge_turn(result.busy_ns, status, processor_.scheduler());
+  // Whoever recalled it wants a look, and perhaps many: it must not spend all its time on the way.
+  if (!record.on_return.empty() && record.wishes.anchor.empty()) {
+    const TurnCost cost = cost_of(fibril);
+    record.stays_for_ns = cost.computed_ns + cost.transfer_ns + stay_ns_min;
+  }
+  for (const auto& then : std::exchange(record.on_return, {})) then();
+  if (status == vm::RunStatus::done || status == vm::RunStatus::trapped)
+    return processor_.finish(fibril, status == vm::RunStatus::trapped);
+  if (status == vm::RunStatus::blocked) vm::retry(*fibril.vm);
+  if (const auto& trouble = fibril.part->session->trouble; std::exchange(record.is_killed_on_return, false) && trouble)
+    vm::kill(*fibril.vm, trouble->kind, trouble->message);
+  processor_.make_runnable(fibril);
+}
+
+void Offloader::report_turn(FibrilRecord& fibril, const AwayTurn& turn, const TurnResult& result, TurnEnd end) {
+  if (end != TurnEnd::ran) {
+    if (fibril.is_recorded && !is_to_stop(fibril))
+      fibril.extra_->spans->came_back_unchanged(turn, describe(end), is_loss(end));
+    return;
+  }
+  processor_.scheduler().activity()->add_turn(
+      turn.node, {turn.began_ns(), turn.began_ns() + turn.elapsed_ns, 1, turn.elapsed_ns, result.busy_ns});
+  observe_away_turn(fibril, turn, result);
+}
+
+TurnEnd Offloader::refuse(FibrilRecord& fibril, WorkerId worker, const std::string& problem) {
+  if (!types::has_room_for_foreign_types()) return TurnEnd::too_large;  // An honest agent can meet this limit, too.
+  constellation_.refuse(worker);
+  processor_.host_.warn(*fibril.vm, "the agent " + constellation_.name_of(worker) + " returned an invalid state (" +
+                                        problem + "), so this shell sends it no more work: check that machine");
+  return TurnEnd::unreadable;
+}
+
+// All of a result, or nothing.
+TurnEnd Offloader::apply(FibrilRecord& fibril, const TurnResult& result, WorkerId worker) {
+  const auto is_unwanted = [&] {
+    return vm::is_killed(*fibril.vm) || (fibril.sandbox && fibril.sandbox->over()) ||
+           (!fibril.is_root && fibril.part->session->is_cancelled(fibril));
+  };
+  if (is_unwanted()) return TurnEnd::lost;
+  FibrilExtra& extra = *fibril.extra_;
+  std::unique_ptr<vm::Fibril, void (*)(vm::Fibril*)> restored(nullptr, vm::destroy);
+  std::unique_ptr<WriteBuffer> writes;
+  std::string problem;
+  const TurnEnd end = convert_state(fibril, [&] {
+    vm::Reach earlier(*fibril.vm, fibril.out ? &fibril.out->sender_end : nullptr,
+                      fibril.in ? &fibril.in->receiver_end : nullptr);
+    const auto state = read_state(result, extra.offload->handles, *fibril.part->session->code, earlier);
+    restored.reset(state.value_or(nullptr));
+    if (!result.writes.empty()) writes = std::make_unique<WriteBuffer>();
+    if (!state)
+      problem = state.error();
+    else if (writes && (fibril.sandbox || !writes->merge(result.writes, constellation_.name_of(worker))))
+      problem = "invalid writes to the store";
+    return TurnEnd::ran;
+  });
+  if (!problem.empty()) return refuse(fibril, worker, problem);
+  if (end != TurnEnd::ran) return end;
+  if (is_unwanted()) return TurnEnd::lost;
+  if (writes && has_writes(fibril)) {
+    extra.writes->merge(result.writes, constellation_.name_of(worker));
+  } else if (writes) {
+    extra.writes = std::move(writes);
+    extra.first_write_line = result.first_write_line;
+  }
+  vm::replace(fibril.vm, restored.release());
+  for (const std::string& warning : result.warnings) processor_.host_.warn(*fibril.vm, warning);
+  return TurnEnd::ran;
+}
+
+void Offloader::learn_costs(FibrilRecord& fibril, const TurnResult& result, const Reservation& slot) {
+  OffloadRecord& record = offload_of(fibril);
+  ++constellation_.turn_counts.ran;
+  const std::uint64_t computed_here_ns = fibril.busy_ns - record.busy_at_wait_ns,
+                      journey_ns = record.away_ns - result.elapsed_ns;
+  fibril.busy_ns += result.busy_ns;
+  record.crashes = 0;
+  record.last_end = TurnEnd::ran;
+  if (first_turn_ns_.size() >= known_functions_max) first_turn_ns_.clear();
+  if (record.busy_at_wait_ns == 0) first_turn_ns_[fibril.instance] = fibril.busy_ns;
+  const std::size_t bytes = vm::used_bytes(*fibril.vm);
+  if (bytes >= measured_state_bytes_min)
+    record.transfer_factor = static_cast<double>(journey_ns - std::min(journey_ns, slot.round_trip_ns)) /
+                             static_cast<double>(estimate_transfer_ns(bytes));
+  if (vm::status_of(*fibril.vm) != vm::RunStatus::blocked) return;
+  // One that often calls the host without waiting there, to print, say, comes back too soon each time.
+  record.busy_at_wait_ns = fibril.busy_ns;
+  record.stays_for_ns = place_ == Place::automatic && !record.wishes.has_wishes() &&
+                                !is_worth_moving({result.busy_ns, estimate_transfer_ns(bytes), 1})
+                            ? 2 * computed_here_ns
+                            : 0;
+}
+
+void Offloader::keep_here(FibrilRecord& fibril, TurnEnd why, std::uint64_t wasted_ns) {
+  if (is_to_stop(fibril)) return;
+  OffloadRecord& record = offload_of(fibril);
+  if (processor_.traces_)
+    processor_.trace(fibril, "is restored to its state before the turn: " + std::string(describe(why)));
+  auto& counts = constellation_.turn_counts;
+  ++(is_loss(why) ? counts.lost : why == TurnEnd::holds_stream ? counts.held_stream : counts.stayed);
+  // The loss of an agent says nothing of the fibril.
+  if (why == TurnEnd::lost || (why == TurnEnd::crashed && ++record.crashes < crashes_max)) return;
+  report_immobile(fibril, describe(why));
+  first_turn_ns_.erase(fibril.instance);
+  record.last_end = why;
+  record.stays_for_good = why != TurnEnd::holds_stream;
+  record.stays_for_ns = 2 * (fibril.busy_ns - record.busy_at_wait_ns + wasted_ns) + stay_ns_min;
+}
+
+std::string_view Offloader::why_stays(const FibrilRecord& fibril) const {
+  if (is_away(fibril)) return {};
+  if (fibril.extra_ && fibril.extra_->resident) return "resident";
+  const OffloadRecord* const record = offload_if_any(fibril);
+  switch (record ? record->last_end : TurnEnd::ran) {
+    case TurnEnd::holds_stream:
+      return "holds a stream";
+    case TurnEnd::too_large:
+      return "too large";
+    case TurnEnd::unreadable:
+      return "unreadable there";
+    case TurnEnd::crashed:
+      return "crashed there";
+    case TurnEnd::ran:
+    case TurnEnd::out_of_time:
+    case TurnEnd::lost:
+      break;
+  }
+  if (record && record->wishes.stays_here()) return record->wishes.anchor.empty() ? "on: \"here\"" : "anchored here";
+  // A large fibril stays here until it has computed for as long as its transfer would take, unless the user has chosen
+  // its place. The size of its heap is only an upper bound, because its serialised state is often smaller.
+  const bool is_forced = place_ != Place::automatic || (record && record->wishes.has_wishes());
+  const std::size_t bytes = !fibril.is_detached ? vm::used_bytes(*fibril.vm)
+                            : fibril.extra_     ? fibril.extra_->last_used_bytes
+                                                : 0;
+  return !fibril.is_root && bytes > (is_forced ? movable_heap_bytes_max : state_bytes_max) ? "too large" : "";
+}
+
+// ------------------------------------------------------------------------------------ taken back early
+
+bool Offloader::is_away(const FibrilRecord& fibril) {
+  const OffloadRecord* record = offload_if_any(fibril);
+  return record && record->slot && (fibril.state == FibrilState::offloaded || record->result);
+}
+
+void Offloader::give_back_slot(FibrilRecord& fibril) {
+  if (OffloadRecord* record = offload_if_any(fibril))
+    if (const auto slot = std::exchange(record->slot, std::nullopt)) constellation_.withdraw(slot->turn);
+}
+
+void Offloader::place_anew(FibrilRecord& fibril) {
+  OffloadRecord& record = offload_of(fibril);
+  if (fibril.state != FibrilState::offloaded) return;
+  if (record.slot && record.migration->is_destination(record.slot->worker))
+    return Migration::finish(fibril, constellation_.name_of(record.slot->worker));
+  const auto take_back = [this, call = fibril.extra_->call] {
+    if (FibrilRecord* const waiting = call->fibril) {
+      withdraw(*waiting);
+      processor_.make_runnable(*waiting);
+    }
+  };
+  if (!record.slot) return take_back();
+  constellation_.recall(record.slot->turn);
+  // A turn that reads a stream of its own cannot return its state. It then starts again from its last checkpoint.
+  const std::chrono::nanoseconds way(record.slot->round_trip_ns +
+                                     time_worth_checkpoint_ns(estimate_transfer_ns(record.sent_bytes)));
+  processor_.scheduler().options().run_after(migration_wait + std::chrono::ceil<std::chrono::milliseconds>(way),
+                                             [&mailbox = processor_.mailbox(), take_back] { mailbox.post(take_back); });
+}
+
+void Offloader::withdraw(FibrilRecord& fibril) {
+  give_back_slot(fibril);
+  processor_.close_call(*std::shared_ptr<PendingCall>(fibril.extra_->call));
+  for (const auto& then : std::exchange(offload_of(fibril).on_return, {})) then();
+}
+
+void Offloader::recall(FibrilRecord& fibril, std::function<void()> then) {
+  OffloadRecord& record = offload_of(fibril);
+  const auto once = [&mailbox = processor_.mailbox(), left = std::make_shared<std::function<void()>>(std::move(then))] {
+    mailbox.post([left] {
+      if (const auto first = std::exchange(*left, nullptr)) first();
+    });
+  };
+  if (!record.slot) return once();
+  constellation_.recall(record.slot->turn);
+  record.on_return.emplace_back(once);
+  // A root is recalled by Ctrl-C, which cannot wait for a far agent.
+  const auto way = std::chrono::milliseconds(fibril.is_root ? 0 : record.slot->round_trip_ns / 1'000'000);
+  processor_.scheduler().options().run_after(fibril.is_root ? recall_wait : 10 * recall_wait + way, once);
+}
+
+void Offloader::recall_if_misplaced(FibrilRecord& fibril) {
+  const Reservation slot = offload_of(fibril).slot.value_or(Reservation());
+  const NodeChoice choice = constellation_.choose(steering_of(fibril));
+  const bool may_stay = choice.among.empty() ? choice.rule == NodeChoice::Rule::if_it_pays
+                                             : std::ranges::count(choice.among, slot.worker) > 0;
+  if (!may_stay) constellation_.recall(slot.turn);
+}
+
+// A root comes back first, for the names that it has bound outlive it.
+bool Offloader::withdraw_to_kill(FibrilRecord& fibril) {
+  OffloadRecord& record = offload_of(fibril);
+  if (!fibril.is_root || !record.slot || vm::is_killed(*fibril.vm)) {
+    withdraw(fibril);
+    return true;
+  }
+  if (std::exchange(record.is_killed_on_return, true)) return false;
+  recall(fibril, [this, call = fibril.extra_->call] {
+    if (!call->fibril) return;
+    give_back_slot(*call->fibril);
+    processor_.kill(*call->fibril);
+  });
+  return false;
+}
+
+}  // namespace m31::runtime

@@ -1,0 +1,80 @@
+// Offloader: how a fibril leaves a processor for one turn on an agent, and comes back
+// (runtime/cluster/constellation/README.md).
+//
+//   runnable ──► offloaded: waits for a slot, then for the result ──► runnable: takes the result, whole, in place of a
+//   slice
+//
+// Then the call that the fibril stands at is made here, as for one that never left.
+// Thread: the one that drives the processor.
+#pragma once
+
+#include <cstdint>
+#include <functional>
+#include <string>
+#include <unordered_map>
+
+#include "runtime/base/concurrency/polling.h"
+#include "runtime/execution/fibrils/fibril_record.h"
+#include "runtime/execution/fibrils/offload_record.h"
+#include "runtime/session.h"
+
+namespace m31::runtime {
+
+class Constellation;
+struct AwayTurn;
+
+class Offloader {
+ public:
+  Offloader(Processor& processor, Constellation& constellation, Place place)
+      : processor_(processor), constellation_(constellation), place_(place) {}
+
+  // Before each slice: the fuel that it gets here; 0: there is none, and the fibril is taken care of.
+  std::int64_t before_slice(FibrilRecord& fibril);
+
+  // In place of sleeping, while a result is due soon. True: the processor has something to do.
+  bool poll_for_result();
+
+  static bool is_away(const FibrilRecord& fibril);  // or its result is not taken yet
+  // Returns a few words on why the fibril does not run on agents, or "" if nothing keeps it here.
+  std::string_view why_stays(const FibrilRecord& fibril) const;
+
+  // Makes a change of its anchor or wishes take effect now, in whatever state it is. REQUIRES: it has a migration.
+  void place_anew(FibrilRecord& fibril);
+
+  // The rest REQUIRES: the fibril is offloaded; `recall`: that it is away.
+  void withdraw(FibrilRecord& fibril);  // it is as before its turn, and in no queue
+  // `then` is called once: when its present state is here, or has not come soon enough.
+  void recall(FibrilRecord& fibril, std::function<void()> then);
+  void recall_if_misplaced(FibrilRecord& fibril);  // after a change of the plan; REQUIRES: it is away
+  bool withdraw_to_kill(FibrilRecord& fibril);     // false: not yet; Processor::kill will be called again
+
+ private:
+  bool sleeps_on(FibrilRecord& fibril);
+  bool is_to_stop(const FibrilRecord& fibril) const;
+  TurnCost cost_of(FibrilRecord& fibril);
+  bool try_to_leave(FibrilRecord& fibril);
+  Steering steering_of(FibrilRecord& fibril);
+  void stay_for_now(FibrilRecord& fibril, const TurnCost& cost);
+  void report_immobile(FibrilRecord& fibril, std::string_view reason);
+  void wait_for_slot(FibrilRecord& fibril, const TurnCost& cost, const Steering& steering, NodeChoice::Rule rule);
+  bool may_use(FibrilRecord& fibril, WorkerId worker);
+  bool leave(FibrilRecord& fibril, const Reservation& slot);
+  TurnOrder order_for(const FibrilRecord& fibril, const Reservation& slot) const;
+  void on_result(const std::shared_ptr<PendingCall>& call, TurnResult result);
+  void take_result(FibrilRecord& fibril, const TurnResult& result, const Reservation& slot);
+  void report_turn(FibrilRecord& fibril, const AwayTurn& turn, const TurnResult& result, TurnEnd end);
+  TurnEnd apply(FibrilRecord& fibril, const TurnResult& result, WorkerId worker);
+  TurnEnd refuse(FibrilRecord& fibril, WorkerId worker, const std::string& problem);
+  void learn_costs(FibrilRecord& fibril, const TurnResult& result, const Reservation& slot);
+  void keep_here(FibrilRecord& fibril, TurnEnd why, std::uint64_t wasted_ns);
+  void give_back_slot(FibrilRecord& fibril);
+
+  Processor& processor_;
+  Constellation& constellation_;
+  const Place place_;
+  Polling polling_{turn_polling_ns_max};
+  // How long the last first turn of a function computed. Pointers are compared, never followed.
+  std::unordered_map<const core::FnInstance*, std::uint64_t> first_turn_ns_;
+};
+
+}  // namespace m31::runtime

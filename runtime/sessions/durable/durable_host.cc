@@ -1,0 +1,207 @@
+#include "runtime/sessions/durable/durable_host.h"
+
+#include "runtime/execution/channels/closed_end.h"
+#include "runtime/execution/fibrils/host_saving.h"
+#include "runtime/execution/scheduler/processor.h"
+
+namespace m31::runtime {
+namespace {
+
+using code::AfterRestart;
+using Step = FibrilTracker::CallStep;
+
+// Saving so little costs less than a download.
+constexpr std::size_t cheap_state_bytes = std::size_t{64} << 10;
+constexpr std::int64_t saved_sleep_ns_min = 1'000'000'000;
+constexpr vm::Slot select_timer_arm = 2;
+
+// Some calls need less than their operation declares. The checkpoint before the first part of a file covers the later
+// parts, because the fibril holds the unfinished file from then on.
+AfterRestart kind_of_operation(std::string_view name, const vm::HostCall& call) {
+  if (name == "host.writePart" && vm::list_count(call.args[2]) > 0) return AfterRestart::repeatable;
+  if (is_save(name) && vm::list_count(call.args[saved_job]) > 0) return AfterRestart::repeatable;
+  if (name.starts_with("http.send")) {
+    const std::string_view method = vm::text_of(vm::field_slot(call.args[1], 0));
+    if (method == "GET" || method == "HEAD") return AfterRestart::download;
+  }
+  const code::HostOperation* const declared = code::find_operation(name);
+  return declared ? declared->restart : AfterRestart::at_most_once;
+}
+
+// Returns whether it uses the files or the programs of the machine on which the session runs.
+bool uses_own_machine(std::string_view name) {
+  if (name == "sh.keep") return false;
+  return (name.starts_with("host.") && name != "host.zone") || name.starts_with("sh.") || name.starts_with("copy.");
+}
+
+// Returns the name under which a program knows it.
+std::string_view public_name(std::string_view operation) {
+  if (operation.starts_with("sh.")) return "sh";
+  if (operation.starts_with("remote.") || operation.starts_with("copy.")) return "a call on another node";
+  if (operation.starts_with("stored.")) return "a change of stored files";
+  if (operation == "http.sendSecret") return "http.send";
+  return operation == "host.writePart" ? "host.write" : operation;
+}
+
+std::string interruption_of(std::string_view operation) {
+  if (operation.starts_with("net.")) return "the session was restarted, which ended its server: call `net.serve` again";
+  if (operation == "host.follow")
+    return "the session was restarted while it followed a file, and its position was not saved";
+  return "the session was restarted during " + std::string(public_name(operation)) +
+         ", which may or may not have been carried out";
+}
+
+}  // namespace
+
+void DurableHost::stop_after(std::uint64_t calls, std::function<void()> then) {
+  calls_before_stop_ = calls;
+  stop_ = std::move(then);
+}
+
+bool DurableHost::is_stopped_for_test(FibrilRecord& fibril) {
+  if (calls_before_stop_ == 0) return false;
+  if (--calls_before_stop_ > 0) return false;
+  checkpoints_.stop_after_next(stop_);
+  checkpoints_.pause(fibril);
+  return true;
+}
+
+bool DurableHost::may_interact(FibrilRecord& fibril) {
+  // In a transaction the call is refused anyway.
+  if (checkpoints_.is_pausing() && !is_transacting(fibril)) {
+    checkpoints_.pause(fibril);
+    return false;
+  }
+  checkpoints_.changed(fibril);
+  return true;
+}
+
+// A send may give its message straight to a waiting receiver. The processor reports all others that it wakes.
+void DurableHost::use_end(vm::Slot handle) {
+  vm::HostObject* const end = vm::as<vm::Handle>(handle)->object;
+  if (end == &closed_end) return;
+  const bool is_sender = end->role() == static_cast<std::uint8_t>(vm::HandleRole::sender);
+  Channel& channel = is_sender ? static_cast<SenderEnd*>(end)->channel() : static_cast<ReceiverEnd*>(end)->channel();
+  checkpoints_.changed(channel);
+  if (FibrilRecord* const receiver = is_sender ? channel.first_in_line(false) : nullptr)
+    checkpoints_.changed(*receiver);
+}
+
+// The call may spawn a fibril, or call a hook of a sandbox and wait for it.
+template <class Forward>
+vm::HostStatus DurableHost::with_children(FibrilRecord& fibril, Forward forward) {
+  const std::uint32_t spawned_before = fibril.spawned;
+  const vm::HostStatus status = forward();
+  if (fibril.spawned == spawned_before) return status;
+  FibrilTracker& tracker = checkpoints_.fibrils();
+  FibrilRecord& child = *fibril.part->first;
+  tracker.interacted(fibril);
+  tracker.of(child).machine = tracker.of(fibril).machine;
+  if (child.extra_ && child.extra_->answers) tracker.of(fibril).awaits = FibrilStanding::Awaits::hook;
+  return status;
+}
+
+vm::HostStatus DurableHost::send(vm::HostCall& call) {
+  const AttachedSection attached;
+  FibrilRecord& fibril = record_of(call.fibril);
+  if (is_stopped_for_test(fibril) || !may_interact(fibril)) return vm::HostStatus::blocked;
+  use_end(call.args[0]);
+  return host_.send(call);
+}
+
+vm::HostStatus DurableHost::receive(vm::HostCall& call) {
+  const AttachedSection attached;
+  FibrilRecord& fibril = record_of(call.fibril);
+  if (is_stopped_for_test(fibril) || !may_interact(fibril)) return vm::HostStatus::blocked;
+  use_end(call.args[0]);
+  return host_.receive(call);
+}
+
+vm::HostStatus DurableHost::close(vm::HostCall& call) {
+  const AttachedSection attached;
+  if (!may_interact(record_of(call.fibril))) return vm::HostStatus::blocked;
+  use_end(call.args[0]);
+  return host_.close(call);
+}
+
+vm::HostStatus DurableHost::spawn(vm::HostCall& call, const code::FnCode* code) {
+  const AttachedSection attached;
+  FibrilRecord& fibril = record_of(call.fibril);
+  if (is_stopped_for_test(fibril) || !may_interact(fibril)) return vm::HostStatus::blocked;
+  return with_children(fibril, [&] { return host_.spawn(call, code); });
+}
+
+vm::HostStatus DurableHost::select(vm::HostCall& call, std::uint32_t arm_count) {
+  const AttachedSection attached;
+  FibrilRecord& fibril = record_of(call.fibril);
+  if (is_stopped_for_test(fibril) || !may_interact(fibril)) return vm::HostStatus::blocked;
+  for (std::size_t arm = 0; arm < arm_count; ++arm)
+    if (call.args[3 * arm] != select_timer_arm) use_end(call.args[3 * arm + 1]);
+  return host_.select(call, arm_count);
+}
+
+vm::HostStatus DurableHost::operation(vm::HostCall& call, std::string_view name) {
+  const AttachedSection attached;
+  FibrilRecord& fibril = record_of(call.fibril);
+  if (is_stopped_for_test(fibril)) return vm::HostStatus::blocked;
+  FibrilTracker::Tracked& tracked = checkpoints_.fibrils().of(fibril);
+  if (tracked.step == Step::interrupted) {
+    tracked.step = Step::none;
+    return call.raise(ErrorKind::unknown, interruption_of(name));
+  }
+  if (tracked.machine != checkpoints_.machine() && uses_own_machine(name))
+    return call.raise(ErrorKind::io_error,
+                      "the session has moved, and the files and programs that this code means are on the machine "
+                      "where it was started: name a node with `on:`, or run it again in a new cell");
+  AfterRestart kind = kind_of_operation(name, call);
+  if (is_save(name) && call.args[save_step] != check_target && tracked.rests_before_save && !has_writes(fibril)) {
+    kind = AfterRestart::repeatable;
+    tracked.rests_before_save = call.args[save_step] == add_part;
+  }
+  if (kind >= AfterRestart::idempotent && !is_transacting(fibril)) return after_checkpoint(call, name, kind);
+  if (kind == AfterRestart::internal && !may_interact(fibril)) return vm::HostStatus::blocked;
+  prepare(call, name, kind);
+  const vm::HostStatus status = with_children(fibril, [&] { return host_.operation(call, name); });
+  if (kind == AfterRestart::internal && fibril.state == FibrilState::calling)
+    tracked.awaits_others = tracked.awaits == FibrilStanding::Awaits::nothing;
+  return status;
+}
+
+void DurableHost::prepare(const vm::HostCall& call, std::string_view name, AfterRestart kind) {
+  FibrilRecord& fibril = record_of(call.fibril);
+  FibrilTracker& tracker = checkpoints_.fibrils();
+  if (kind == AfterRestart::internal) {
+    const bool has_sandbox = call.arg_count > 0 && call.types[0]->kind == types::TypeKind::sandbox;
+    if (has_sandbox) checkpoints_.sandboxes().changed(static_cast<Sandbox*>(vm::as<vm::Handle>(call.args[0])->object));
+    if (name.starts_with("net.")) checkpoints_.sandboxes().changed(fibril.sandbox);
+    for (std::uint32_t end = 1; name == "sh.keep" && end < call.arg_count; ++end) use_end(call.args[end]);
+  } else if (kind == AfterRestart::opens_stream ||
+             (kind == AfterRestart::download && vm::used_bytes(call.fibril) < cheap_state_bytes)) {
+    if (tracker.has_interacted(fibril)) tracker.try_to_save(fibril);
+  } else if (name == "sys.sleep" && static_cast<std::int64_t>(call.args[0]) >= saved_sleep_ns_min) {
+    tracker.improve(fibril);
+  }
+}
+
+vm::HostStatus DurableHost::after_checkpoint(vm::HostCall& call, std::string_view name, AfterRestart kind) {
+  FibrilRecord& fibril = record_of(call.fibril);
+  FibrilTracker::Tracked& tracked = checkpoints_.fibrils().of(fibril);
+  if (has_writes(fibril)) return host_.operation(call, "fs.flush");
+  if (tracked.step != Step::permitted) {
+    tracked.step = Step::asked;
+    tracked.is_idempotent = kind == AfterRestart::idempotent;
+    checkpoints_.await_commit(fibril);
+    return vm::HostStatus::blocked;
+  }
+  tracked.step = Step::made;
+  tracked.rests_before_save = is_save(name) && call.args[save_step] == check_target;
+  const vm::HostStatus status = with_children(fibril, [&] { return host_.operation(call, name); });
+  if (tracked.awaits == FibrilStanding::Awaits::hook) {
+    tracked.step = Step::none;  // The hook has taken the place of the call, and is saved like any other fibril.
+  } else if (status != vm::HostStatus::blocked || !fibril.extra().call) {
+    checkpoints_.answered(fibril);
+  }
+  return status;
+}
+
+}  // namespace m31::runtime

@@ -1,0 +1,128 @@
+#include "runtime/sessions/durable/host_streams.h"
+
+#include <numeric>
+
+#include "kernel/data/codec.h"
+#include "runtime/cluster/wire/value_codec.h"
+#include "runtime/drivers/store/record_flow.h"
+#include "runtime/drivers/store/stored_driver.h"
+#include "runtime/execution/fibrils/host_streams.h"
+#include "runtime/execution/node/node.h"
+#include "runtime/execution/scheduler/session_state.h"
+
+namespace m31::runtime {
+namespace {
+
+struct SavedFiles {
+  bool is_stored = false;
+  std::uint64_t machine = 0;
+  std::vector<std::string> paths;
+  std::vector<FileStamp> stamps;
+  auto fields() { return std::tie(is_stored, machine, paths, stamps); }
+};
+
+struct SavedRecords {
+  std::string operation, arguments;
+  std::vector<const types::Type*> types;
+  const types::Type* result_type = nullptr;
+  store::View view;
+  std::uint64_t fibril = 0;
+  std::optional<std::uint64_t> compact_count;  // If it is set, `rest` has so many records in compact form.
+  std::string rest, from;
+  bool is_last = false;
+  auto fields() {
+    return std::tie(operation, arguments, types, result_type, view.branch, view.at, view.may_be_stale, fibril,
+                    compact_count, rest, from, is_last);
+  }
+};
+
+// A change of permissions or of the number of links does not count.
+bool has_same_contents(const FileStamp& before, const FileStamp& now) {
+  return before.size_bytes == now.size_bytes && before.inode == now.inode && before.modified_ns == now.modified_ns;
+}
+
+FileStamp present_stamp(const std::string& path) {
+  struct stat status {};
+  return ::stat(path.c_str(), &status) == 0 ? FileStamp::of(status) : FileStamp();
+}
+
+std::uint64_t bytes_of_first(const SavedFiles& files, std::size_t count) {
+  const auto add = [](std::uint64_t sum, const FileStamp& stamp) { return sum + stamp.size_bytes; };
+  return std::accumulate(files.stamps.begin(), files.stamps.begin() + static_cast<std::ptrdiff_t>(count),
+                         std::uint64_t{0}, add);
+}
+
+}  // namespace
+
+std::optional<std::string> HostStreams::describe(const vm::ChunkSource& source, bool is_unread) {
+  const auto* const files = dynamic_cast<const FlowSource*>(&source);
+  if (!files || !files->is_saved()) return std::nullopt;
+  const Flow& flow = *files->flow();
+  if ((is_unread && flow.has_begun) || flow.paths.size() > codec::items_max) return std::nullopt;
+  return codec::encode(SavedFiles{flow.from == Flow::From::stored, machine_, flow.paths, flow.stamps});
+}
+
+std::expected<words::Counted<vm::ChunkSource>, std::string> HostStreams::reopen(std::string_view description,
+                                                                                const words::StreamMark& from) {
+  const SavedFiles saved = codec::decode<SavedFiles>(description).value_or(SavedFiles());
+  const std::size_t count = saved.paths.size();
+  if (from.text >= count || saved.stamps.size() != count) return std::unexpected("its position is malformed");
+  if (!saved.is_stored && saved.machine != machine_) return std::unexpected("its files are on another machine");
+  Node& node = *session_.node;
+  words::Counted<FlowSource> source;
+  if (saved.is_stored) {
+    const auto opened = static_cast<StoredDriver&>(*node.driver("stored")).reopen_flow(saved.paths);
+    if (!opened) return std::unexpected(opened.error().message);
+    source.reset(make_source(opened->producer, opened->flow, make_wake));
+  } else {
+    source.reset(make_files_source(node.io(), std::make_shared<FileList>(saved.paths, saved.stamps), make_wake,
+                                   bytes_of_first(saved, count)));
+  }
+  for (std::size_t i = from.text; i < count; ++i)
+    if (!has_same_contents(saved.stamps[i],
+                           saved.is_stored ? source->flow()->stamps[i] : present_stamp(saved.paths[i])))
+      return std::unexpected(saved.paths[i] + " has changed since it was opened");
+  source->ask(refusal_to_read, saved.is_stored ? "fs" : "host");
+  source->flow()->done = bytes_of_first(saved, from.text) + from.offset;
+  session_.watch(source->flow());
+  return source;
+}
+
+std::string HostStreams::save_records(const RecordFlow& flow) {
+  const Call& question = flow.question();
+  const auto [rest, from, is_last] = flow.position();
+  const bool is_compact = rest.kind == data::DatumKind::compact_list;
+  return codec::encode(SavedRecords{question.operation, encode_value(data::Datum::of_items(question.args)),
+                                    question.types, question.result_type, question.view, question.fibril,
+                                    is_compact ? std::optional<std::uint64_t>(rest.integer) : std::nullopt,
+                                    is_compact ? std::string(rest.text.view()) : encode_value(rest), from, is_last});
+}
+
+words::Counted<vm::HostObject> HostStreams::restore_records(std::string_view bytes) {
+  const auto saved = codec::decode<SavedRecords>(bytes);
+  data::Datum arguments, rest;
+  if (!saved || !ValueReader(saved->arguments).read(arguments) || arguments.items.empty()) return nullptr;
+  if (saved->compact_count)
+    rest = {.kind = data::DatumKind::compact_list,
+            .integer = static_cast<std::int64_t>(*saved->compact_count),
+            .text = data::Text(std::string_view(saved->rest))};
+  else if (!ValueReader(saved->rest).read(rest))
+    return nullptr;
+  auto flow = std::make_shared<Flow>();
+  flow->from = Flow::From::space;
+  flow->paths.emplace_back(arguments.items[0].text.view());
+  session_.watch(flow);
+  Call question{.operation = saved->operation,
+                .args = std::move(arguments.items),
+                .types = saved->types,
+                .result_type = saved->result_type,
+                .fibril = saved->fibril,
+                .view = saved->view,
+                .made_up = session_.made_up};
+  words::Counted<RecordFlow> records(
+      new RecordFlow(*session_.node->driver("fs"), std::move(question), flow, make_wake, refusal_to_read));
+  records->resume({std::move(rest), saved->from, saved->is_last});
+  return records;
+}
+
+}  // namespace m31::runtime

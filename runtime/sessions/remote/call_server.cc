@@ -1,0 +1,127 @@
+#include "runtime/sessions/remote/call_server.h"
+
+#include <poll.h>
+
+#include <csignal>
+#include <initializer_list>
+
+#include "kernel/data/codec.h"
+#include "runtime/cluster/constellation/remote_calls.h"
+#include "runtime/cluster/offload/code_cache.h"
+#include "runtime/cluster/offload/turn_state.h"
+#include "runtime/cluster/wire/value_codec.h"
+#include "runtime/execution/node/node.h"
+#include "runtime/execution/scheduler/session_state.h"
+#include "runtime/sessions/remote/call_answers.h"
+#include "runtime/sessions/remote/call_reader.h"
+
+namespace m31::runtime {
+
+namespace {
+
+// A time of 0 stands for never.
+std::uint64_t earliest(std::initializer_list<std::uint64_t> times_ns) {
+  std::uint64_t first_ns = 0;
+  for (const std::uint64_t time_ns : times_ns)
+    if (time_ns != 0 && (first_ns == 0 || time_ns < first_ns)) first_ns = time_ns;
+  return first_ns;
+}
+
+class CallServer final : private CodeSource, private KeptRoots {
+ public:
+  CallServer(int socket, NodeOptions options) : socket_(socket), node_(std::move(options)) {
+    state_.node = &node_;
+    state_.fibrils_max = node_.options().fibrils_max;
+    state_.code = this;
+    state_.kept = this;
+    state_.home = node_.scheduler().claim_processor();
+    state_.errors = std::make_shared<UnreceivedErrors>(*state_.home);
+    state_.home->enter();
+  }
+
+  ~CallServer() {
+    state_.errors->close();
+    state_.home->forget_session(state_);
+    state_.home->leave();
+    node_.scheduler().give_back(*state_.home);
+  }
+
+  void serve() {
+    CallReader reader(socket_, state_);
+    while (const auto request = reader.next_request()) {
+      for (const std::string& cell : request->cells) code_.add(cell);
+      const auto restored = vm::restore(request->state, CodeCache::find_in, &code_, {}, {});
+      if (!restored) return;
+      // A call may have waited for a slow login until the shell gave it up.
+      if (pollfd hangup{.fd = socket_, .events = POLLRDHUP}; ::poll(&hangup, 1, 0) > 0) return vm::destroy(*restored);
+      if (request->has_input) state_.stdin_fd = reader.input();
+      if (request->kind == CallKind::resident) state_.inbox = &reader.inbox();
+      state_.interrupted ? vm::destroy(*restored) : run(*restored, request->kind);
+      state_.inbox = nullptr;
+      if (request->has_input) reader.drop_input();
+    }
+    write_frame(socket_, codec::encode(CallBatch{.is_stopped = true}));
+    write_frame(socket_, codec::encode(CallBatch{.errors = node_.io().jobs().await_stopped(), .is_stopped = true}));
+  }
+
+ private:
+  const code::FnCode* find(std::string_view identity) override { return CodeCache::find_in(&code_, identity, 0); }
+  std::string listing(std::string_view) override { return {}; }
+  std::optional<std::string> exported_cell(std::size_t) override { return std::nullopt; }
+  void each_kept(const std::function<void(vm::Fibril&)>&) override {}
+
+  // A function of the program may spawn fibrils that fail, or that wait for ever. Returns when to look again, or 0.
+  std::uint64_t watch_fibrils(Processor& processor) {
+    state_.errors->tell(state_, processor.now_ns());
+    if (state_.next_trouble) state_.fail_all(std::move(*std::exchange(state_.next_trouble, nullptr)));
+    state_.reclaim.look_if_due(processor, state_);
+    processor.is_idle() ? deadlocks_.look(processor, state_) : deadlocks_.forget();
+    return earliest({deadlocks_.next_look_ns(), state_.reclaim.next_look_ns(), state_.errors->next_ns()});
+  }
+
+  void run(vm::Fibril* vm, CallKind kind) {
+    Processor& processor = *state_.home;
+    const bool is_of_program = kind != CallKind::library;
+    CallAnswers answers(socket_, kind, state_.inbox);
+    const EventSink sink = [&](const Event& event) { answers.add(event); };
+    state_.sink = &sink;
+    state_.lacks_store = is_of_program;
+    cell_.generation = ++state_.generation;
+    processor.make_runnable(state_.make_root(vm, cell_));
+    const auto is_running = [this] { return state_.root_state == SessionState::Root::running; };
+    for (processor.run_once(); is_running(); processor.run_once()) {
+      if (state_.interrupted) state_.kill_running_cell();
+      answers.send_if_due(processor.now_ns(), processor.is_idle());
+      const std::uint64_t look_ns = is_of_program && is_running() ? watch_fibrils(processor) : 0;
+      if (is_running()) processor.idle(earliest({answers.due_ns(), look_ns}));
+    }
+    vm = state_.root->vm;
+    std::string raised = state_.root_state == SessionState::Root::trapped ? encode_value(vm::error_datum(*vm)) : "";
+    state_.forget_root();
+    if (is_of_program || state_.interrupted) end_other_fibrils();
+    vm::destroy(vm);
+    if (!are_all_jobs_stopped()) answers.send_last(std::move(raised));
+    state_.sink = nullptr;
+  }
+
+  void end_other_fibrils() {
+    state_.errors->tell_all(state_);
+    state_.forget_trouble();
+    state_.stop_all();
+    state_.policy.clear();
+    state_.forget_sandboxes();
+  }
+
+  const int socket_;
+  Node node_;
+  CodeCache code_;
+  Cell cell_;
+  SessionState state_;
+  DeadlockWatch deadlocks_;
+};
+
+}  // namespace
+
+void serve_calls(int socket, NodeOptions options) { CallServer(socket, std::move(options)).serve(); }
+
+}  // namespace m31::runtime

@@ -1,0 +1,93 @@
+#include "runtime/sessions/session/saved_cells.h"
+
+#include <xxhash.h>
+
+#include "kernel/data/codec.h"
+
+namespace m31::runtime {
+namespace {
+
+// This is a stored format.
+struct SourceRow {
+  struct Defined {
+    std::string name;
+    std::uint64_t type_hash = 0;
+    bool operator==(const Defined&) const = default;
+    auto fields() { return std::tie(name, type_hash); }
+  };
+  std::string exported;
+  std::vector<Defined> defined;
+  std::uint32_t generation = 0;
+  auto fields() { return std::tie(exported, defined, generation); }
+};
+
+struct CellRow {
+  struct Global {
+    std::string name;
+    const types::Type* type = nullptr;
+    auto fields() { return std::tie(name, type); }
+  };
+  std::string name;
+  std::vector<Global> globals;  // Only release 0.4.0 fills this.
+  auto fields() { return std::tie(name, globals); }
+};
+
+std::vector<SourceRow::Defined> defined_by(const types::Checked& checked) {
+  std::vector<SourceRow::Defined> all;
+  for (const auto& [symbol, type] : checked.defined) {
+    const std::string encoded = types::encode_type(type);
+    all.push_back({std::string(symbol), XXH3_64bits(encoded.data(), encoded.size())});
+  }
+  return all;
+}
+
+}  // namespace
+
+// `add` appends the last field.
+std::string SavedCells::row_of(std::string exported, const types::Checked& checked) {
+  exported = codec::encode(exported);
+  return exported += codec::encode(defined_by(checked));
+}
+
+void SavedCells::add(std::string row, std::uint32_t generation) {
+  codec::write(generation, row);
+  added_[{RowKind::source, sources_++}] = std::move(row);
+}
+
+void SavedCells::write_changes(Rows& rows) {
+  rows.merge(added_);
+  for (; saved_cells_ < session_.cells.size(); ++saved_cells_) {
+    const Cell& cell = *session_.cells[saved_cells_];
+    rows[{RowKind::cell, cell.generation}] = codec::encode(CellRow{cell.name});
+  }
+}
+
+std::expected<SavedCells::Restored, std::string> SavedCells::restore(const Rows& rows, const ImportCell& import) {
+  Restored restored;
+  std::uint32_t generation = 0;
+  for (const auto& [key, bytes] : rows_of_kind(rows, RowKind::source)) {
+    const auto row = codec::decode<SourceRow>(bytes);
+    if (!row) return std::unexpected("cell " + std::to_string(key.id + 1) + " is malformed");
+    auto checked = import(row->exported);
+    if (!checked) return std::unexpected("cell " + std::to_string(key.id + 1) + " is refused: " + checked.error());
+    const std::vector<SourceRow::Defined> now = defined_by(*checked);
+    for (const SourceRow::Defined& before : row->defined)
+      if (std::ranges::find(now, before) == now.end()) restored.retyped.insert(before.name);
+    if (row->generation > 0) session_.made_up->add_cell(row->generation, *checked->cell);
+    generation = std::max(generation, row->generation);
+    restored.last = std::move(*checked);
+    sources_ = key.id + 1;
+  }
+  for (const auto& [key, bytes] : rows_of_kind(rows, RowKind::cell)) {
+    const CellRow row = codec::decode<CellRow>(bytes).value_or(CellRow());
+    Cell& cell = *session_.cells.emplace_back(std::make_unique<Cell>());
+    cell.generation = static_cast<std::uint32_t>(key.id);
+    cell.name = row.name;
+    generation = std::max(generation, cell.generation);
+  }
+  session_.generation = generation;
+  saved_cells_ = session_.cells.size();
+  return restored;
+}
+
+}  // namespace m31::runtime

@@ -1,0 +1,39 @@
+// SavedCells: the rows of a durable session's code. They hold each cell as it is sent to an agent, and a restart checks
+// and compiles all of them again, in order.
+//
+// Used on the session's processor.
+#pragma once
+
+#include <set>
+
+#include "runtime/execution/scheduler/session_state.h"
+#include "runtime/sessions/durable/rows.h"
+
+namespace m31::runtime {
+
+// Checks an exported cell as the session's next one, and generates its code.
+using ImportCell = std::function<std::expected<types::Checked, std::string>(const std::string& exported)>;
+
+class SavedCells {
+ public:
+  explicit SavedCells(SessionState& session) : session_(session) {}
+
+  // Returns the row of a cell that has been checked, for `add`. Any thread.
+  static std::string row_of(std::string exported, const types::Checked& checked);
+  void add(std::string row, std::uint32_t generation);  // The generation is 0 if the cell never ran.
+  void write_changes(Rows& rows);
+
+  struct Restored {
+    types::Checked last;
+    std::set<std::string> retyped;  // This build infers another type for these names.
+  };
+  std::expected<Restored, std::string> restore(const Rows& rows, const ImportCell& import);
+
+ private:
+  SessionState& session_;
+  Rows added_;
+  std::uint64_t sources_ = 0;
+  std::size_t saved_cells_ = 0;  // of session_.cells
+};
+
+}  // namespace m31::runtime

@@ -1,0 +1,589 @@
+// Session::eval, step by step: check the text → generate code → a root fibril with the globals it reads → drive
+// this session's processor until the root has ended → stop what it left behind (a program) or let it be (a
+// prompt) → tell value or error. Globals live on in the root fibril that last touched them.
+#include "kernel/assist/place.h"
+#include "kernel/jit/jit.h"
+#include "kernel/words/last_row.h"
+#include "runtime/execution/fibrils/fibril_spans.h"
+#include "runtime/execution/scheduler/sandbox_accounting.h"
+#include "runtime/session.h"
+
+#include <algorithm>
+#include <chrono>
+#include <map>
+#include <mutex>
+#include <new>
+#include <sys/random.h>
+#include <unistd.h>
+
+#include "kernel/base/cancel.h"
+#include "kernel/base/ensure.h"
+#include "kernel/base/utf8.h"
+#include "kernel/checker/program.h"
+#include "kernel/code/code.h"
+#include "kernel/syntax/imports.h"
+#include "kernel/syntax/parser.h"
+#include "kernel/vm/look.h"
+#include "runtime/cluster/constellation/remote_calls.h"
+#include "runtime/drivers/store/fs.h"
+#include "runtime/execution/fibrils/callback.h"
+#include "runtime/execution/inspect/error_report.h"
+#include "runtime/execution/node/node.h"
+#include "runtime/cluster/offload/turn_state.h"
+#include "runtime/drivers/publish/net_driver.h"
+#include "runtime/isolation/sandbox/sandbox.h"
+#include "runtime/execution/scheduler/session_state.h"
+#include "runtime/sessions/session/background_driver.h"
+#include "runtime/sessions/session/cell_result.h"
+#include "runtime/sessions/session/durable_session.h"
+#include "runtime/sessions/session/globals.h"
+#include "runtime/sessions/session/ignored_files.h"
+#include "runtime/sessions/session/module_files.h"
+#include "runtime/sessions/session/processor_scope.h"
+#include "runtime/sessions/session/root_driver.h"
+#include "runtime/sessions/session/store_definitions.h"
+#include "runtime/sessions/session/watchable.h"
+
+namespace m31::runtime {
+
+namespace {
+
+constexpr auto assist_wait_max = std::chrono::seconds(1);
+constexpr std::size_t kept_machine_code_bytes = std::size_t{1} << 20;
+
+// Of what a cell gave, which may take long to read and to show. False: somebody interrupted it.
+template <class Step>
+bool unless_interrupted(const SessionState& session, Step step) {
+  class OfSession final : public Canceller {
+   public:
+    explicit OfSession(const SessionState& of) : of_(of) {}
+    bool is_cancelled(std::size_t) override { return of_.interrupted.load(std::memory_order_relaxed); }
+
+   private:
+    const SessionState& of_;
+  };
+  OfSession by(session);
+  const CancelScope cancels(&by);
+  try {
+    step();
+  } catch (const Cancelled&) {
+    return false;
+  }
+  return true;
+}
+
+// Why a cell fails for which there is too little memory outside of its fibrils.
+Event lacks_memory(std::string_view for_what) {
+  return {.kind = Event::Kind::error, .text = "error: LimitExceeded: there is not enough memory " + std::string(for_what) + "\n", .ok = false};
+}
+
+// Returns whether the whole cell is this command.
+bool is_command(std::string_view source, std::string_view command) {
+  const auto is_space = [](char c) { return c == ' ' || c == '\n' || c == '\r'; };
+  while (!source.empty() && is_space(source.back())) source.remove_suffix(1);
+  while (!source.empty() && is_space(source.front())) source.remove_prefix(1);
+  return source == command;
+}
+
+// The advice and the notes of a trouble follow the source line, and precede the calls.
+void add_details(ErrorReport& report, const Trouble& trouble) {
+  if (report.places.empty() || trouble.advice.empty()) return;
+  syntax::Diagnostic& place = report.places[0];
+  const std::size_t plain_bytes = syntax::render(place, {}).size();
+  place.advice = trouble.advice;
+  place.notes = trouble.notes;
+  report.text.replace(0, plain_bytes, syntax::render(place, {}));
+}
+
+// Returns a line for the report of an error that has come out of `parallel`, or nothing.
+std::string about_failed_item(const FibrilRecord& root, std::string_view what) {
+  const auto [error, item] = root.cell->failed_item.get();
+  const auto is_parallel = [](const vm::FrameInfo& frame) { return frame.code && frame.code->instance->name == "_inParallel"; };
+  return error == what && std::ranges::any_of(vm::trace(*root.vm), is_parallel) ? "  while `parallel` processed " + words::escape_controls(item) + "\n" : "";
+}
+
+class SessionImplementation final : public LocalSession, private CodeSource, private KeptRoots {
+ public:
+  SessionImplementation(std::shared_ptr<Node> node, SessionOptions options)
+      : node_(std::move(node)), options_(std::move(options)), module_files_(stored_modules(*node_, options_)) {
+    state_.node = node_.get();
+    state_.code = this;
+    state_.kept = this;
+    state_.home = node_->scheduler().claim_processor();
+    state_.fibrils_max = node_->options().fibrils_max;
+    if (options_.records_spans) state_.spans = std::make_shared<SpanRecorder>(SpanRecorder::usual_limit, nullptr);
+    state_.stdin_fd = options_.stdin_fd;
+    state_.open_stdin = options_.open_stdin;
+    state_.arguments = options_.arguments;
+    state_.between_cells = options_.between_cells;
+    state_.lost_errors = options_.lost_errors;
+    if (state_.home) state_.errors = std::make_shared<UnreceivedErrors>(*state_.home);
+    std::uint64_t random[2] = {};
+    if (getrandom(random, sizeof random, 0) != sizeof random) random[0] = monotonic_ns();
+    state_.incarnation_high = random[0];
+    state_.incarnation_low = random[1];
+    std::sort(options_.capabilities.begin(), options_.capabilities.end());
+    state_.capabilities = options_.capabilities;
+    state_.title = options_.title;
+    state_.began_ns = monotonic_ns();
+    if (state_.home && !options_.name.empty()) watchable_.open(options_.name);
+    see_environment();
+  }
+
+  ~SessionImplementation() override {
+    if (!state_.home) return;
+    watchable_.close();
+    // A checkpoint must not record that the fibrils were stopped.
+    if (!durable_) state_.cancel_all();
+    background_driver_.end();
+    state_.home->enter();
+    durable_.reset();
+    state_.stop_all();
+    if (node_->constellation()) node_->constellation()->forget(state_.id());
+    state_.errors->close();
+    globals_.clear();
+    entered_.clear();
+    state_.entering = {};
+    state_.forget_sandboxes();
+    state_.policy.clear();
+    if (state_.stdin_stream) state_.stdin_stream->drop();
+    if (node_->remote_calls()) node_->remote_calls()->forget(state_.id());
+    if (Driver* net = node_->driver_if_made("net")) static_cast<publish::NetDriver*>(net)->retire(state_.id());
+    // No fibril of ours will ever flush again.
+    if (Driver* fs = node_->driver_if_made("fs")) static_cast<FsDriver*>(fs)->retire(state_.incarnation_high, state_.incarnation_low);
+    state_.home->forget_session(state_);
+    state_.home->leave();
+    node_->scheduler().give_back(*state_.home);
+    node_->io().jobs().await_stopped();
+  }
+
+  Outcome eval(std::string name, std::string source, const EventSink& sink, std::string_view cell_id) override;
+  std::expected<DurableSession*, std::string> make_durable(DurableStart start) override;
+  Outcome catch_up(const EventSink& sink) override;
+
+  Background background() const override {
+    return {state_.fibrils.load() > 0, state_.errors ? state_.errors->any_expected() : ""};
+  }
+
+  void change_face(const SessionOptions& options) override {
+    options_.stream_value = options.stream_value;
+    const std::lock_guard lock(state_.face_mutex);
+    state_.arguments = options.arguments;
+    if (state_.stdin_stream) std::exchange(state_.stdin_stream, nullptr)->drop();
+  }
+
+  void interrupt() noexcept override {
+    state_.interrupted.store(true);
+    if (state_.home) state_.home->interrupt();
+  }
+
+  std::vector<std::string> names() const override {
+    std::lock_guard lock(program_mutex_);
+    return program_.own_names();
+  }
+  assist::Suggestions complete(std::string_view text, std::uint32_t offset) override;
+  std::optional<std::string> inspect(std::string_view text, std::uint32_t offset, int detail_level) override;
+  std::optional<syntax::Diagnostic> first_problem(std::string_view text) override;
+  void stop_recording_spans() override { options_.records_spans = false; }
+  std::optional<int> exit_status() const override { return exit_status_; }
+  std::string place() const override {
+    std::string names;
+    for (const SessionState::Entered& each : entered_) names += (names.empty() ? "" : "/") + each.name;
+    return names;
+  }
+  Dumped dump(std::string_view stage, std::string name, std::string source) override;
+
+ private:
+  std::optional<std::string> exported_cell(std::size_t index) override;
+  std::string listing(std::string_view name) override;
+  const code::FnCode* find(std::string_view identity) override;
+  void each_kept(const std::function<void(vm::Fibril&)>& visit) override { globals_.each_holder(visit); }
+  const code::FnCode* generate(const core::FnInstance* instance);
+  types::Environment environment() override;
+  types::Checked check(const syntax::SourcePtr& text, std::string_view cell_id = {});
+  void see_environment();                        // what is completed is seen from the place that the next cell runs in
+  Outcome run_cell(const types::Checked& checked, const std::string& name, const EventSink& sink);
+  Outcome finish_cell(const types::Checked& checked, const EventSink& sink);
+  vm::Fibril* make_root(const types::Checked& checked);
+  void run_root(vm::Fibril* vm, const core::FnInstance* instance, Sandbox* sandbox);
+  bool ask_to_import(const syntax::SourcePtr& text, const EventSink& sink);
+
+  const std::shared_ptr<Node> node_;
+  SessionOptions options_;
+  ModuleFiles module_files_;
+  // Of the program, what is known about it and seen_environment_: other threads complete words, and ask for code in torment builds. Held
+  // while a cell is checked, never while it runs, and never together with code_mutex_.
+  mutable std::timed_mutex program_mutex_;
+  types::Program program_;
+  assist::Assistant assistant_{program_};
+  types::Environment seen_environment_;          // that of the last cell
+  std::vector<std::string> exported_cells_;
+  code::Code code_;
+  std::mutex code_mutex_;                        // any processor restores fibrils
+  SessionState state_;
+  std::optional<int> exit_status_;
+  std::vector<SessionState::Entered> entered_;   // the innermost last
+  Watchable watchable_{state_};
+  DataCompletion data_completion_{*node_, watchable_.gate()};
+  Globals globals_{options_.interactive, data_completion_};
+  RootDriver root_driver_{state_, watchable_};
+  BackgroundDriver background_driver_{state_};
+  std::unique_ptr<DurableSession> durable_;
+  std::optional<types::Checked> restored_cell_;  // It was running, and catch_up goes on with it.
+};
+
+const code::FnCode* SessionImplementation::generate(const core::FnInstance* instance) {
+  std::lock_guard lock(code_mutex_);
+  // What is still hot is compiled again in microseconds.
+  if (jit::code_bytes() > kept_machine_code_bytes && state_.fibrils.load() == 0) code_.drop_machine_code();
+  return code_.generate(instance);
+}
+
+const code::FnCode* SessionImplementation::find(std::string_view identity) {
+  std::lock_guard lock(code_mutex_);
+  return code_.find(identity);
+}
+
+std::optional<std::string> SessionImplementation::exported_cell(std::size_t index) {
+  std::lock_guard lock(program_mutex_);
+  return index < exported_cells_.size() ? std::optional(exported_cells_[index]) : std::nullopt;
+}
+
+std::string SessionImplementation::listing(std::string_view name) {
+  std::vector<const core::FnInstance*> instances;
+  {
+    std::lock_guard lock(program_mutex_);
+    instances = program_.instances_named(name);
+  }
+  std::string all;
+  for (const core::FnInstance* instance : instances) all += code::dump(*generate(instance));
+  return all;
+}
+
+types::Checked SessionImplementation::check(const syntax::SourcePtr& text, std::string_view cell_id) {
+  types::Environment environment = this->environment();
+  environment.cell_id = cell_id;
+  environment.may_undo = globals_.can_undo() && entered_.empty();
+  std::lock_guard lock(program_mutex_);
+  seen_environment_ = environment;
+  types::Checked checked = program_.check(text, environment);
+  assistant_.forget();
+  if (checked.ok() && node_->constellation()) node_->constellation()->add_cell(state_.id(), program_.export_last_cell());
+  if (checked.ok() && !node_->scheduler().torment().peer.empty()) exported_cells_.push_back(program_.export_last_cell());
+  if (checked.ok() && durable_) durable_->note_checked(program_.export_last_cell(), checked);
+  return checked;
+}
+
+std::expected<DurableSession*, std::string> SessionImplementation::make_durable(DurableStart start) {
+  const auto import = [this](const std::string& exported) {
+    std::unique_lock lock(program_mutex_);
+    auto checked = program_.import_cell(exported);
+    if (!node_->scheduler().torment().peer.empty()) exported_cells_.push_back(exported);
+    lock.unlock();
+    if (checked) generate(checked->cell);
+    if (checked && node_->constellation()) node_->constellation()->add_cell(state_.id(), exported);
+    return checked;
+  };
+  {
+    const ProcessorScope scope(state_, background_driver_, state_.between_cells, false);
+    durable_ = std::make_unique<DurableSession>(DurableSession::Parts{state_, background_driver_, globals_, entered_}, start);
+    auto restored = durable_->restore(std::move(start.checkpoint), import);
+    if (!restored) return std::unexpected(restored.error());
+    restored_cell_ = std::move(*restored);
+  }
+  see_environment();
+  return durable_.get();
+}
+
+Outcome SessionImplementation::catch_up(const EventSink& sink) {
+  if (!durable_) return Outcome::ok;
+  const ProcessorScope scope(state_, background_driver_, sink, options_.interactive);
+  const std::optional<types::Checked> cell = std::exchange(restored_cell_, std::nullopt);
+  if (!cell) return Outcome::ok;
+  root_driver_.drive();
+  return finish_cell(*cell, sink);
+}
+
+void SessionImplementation::see_environment() {
+  types::Environment now = environment();
+  data_completion_.set_environment(now);
+  std::lock_guard lock(program_mutex_);
+  seen_environment_ = std::move(now);
+  assistant_.forget();
+}
+
+assist::Suggestions SessionImplementation::complete(std::string_view text, std::uint32_t offset) {
+  if (auto of_data = data_completion_.complete(text.substr(0, assist::at_character(text, offset)))) return std::move(*of_data);
+  std::unique_lock lock(program_mutex_, std::defer_lock);
+  // (By the system's clock, as thread sanitizers do not know of waiting by the steady one.)
+  if (!lock.try_lock_until(std::chrono::system_clock::now() + assist_wait_max)) return {offset, offset, {}};
+  return assistant_.complete(text, offset, seen_environment_);
+}
+
+std::optional<std::string> SessionImplementation::inspect(std::string_view text, std::uint32_t offset, int detail_level) {
+  std::unique_lock lock(program_mutex_, std::defer_lock);
+  if (!lock.try_lock_until(std::chrono::system_clock::now() + assist_wait_max)) return std::nullopt;
+  auto found = assistant_.inspect(text, offset, detail_level, seen_environment_);
+  return found ? std::optional(std::move(found->text)) : std::nullopt;
+}
+
+std::optional<syntax::Diagnostic> SessionImplementation::first_problem(std::string_view text) {
+  const auto source = std::make_shared<const syntax::Source>("", std::string(text));
+  if (auto columns = data_completion_.misspelt_columns(source); !columns.empty()) return std::move(columns[0]);
+  std::unique_lock lock(program_mutex_, std::defer_lock);
+  if (!lock.try_lock_until(std::chrono::system_clock::now() + assist_wait_max)) return std::nullopt;
+  return assistant_.first_error(source, seen_environment_);
+}
+
+types::Environment SessionImplementation::environment() {
+  types::Environment environment;
+  environment.at_prompt = options_.interactive;
+  environment.stream_value = options_.stream_value;
+  environment.capabilities = options_.capabilities;
+  if (!entered_.empty()) {
+    const Sandbox& sandbox = *entered_.back().sandbox;
+    environment.sandbox = entered_.back().name;
+    if (!sandbox.only_limits()) environment.capabilities = sandbox.names_granted();   // A slice keeps those of the session.
+    environment.functions = environment_functions(sandbox);
+  }
+  environment.modules = &module_files_;
+  // A program that does not name `fs` opens no store.
+  environment.context = node_.get();
+  environment.load_spaces = [](void* node) { return shapes_of_spaces(*static_cast<Node*>(node)); };
+  return environment;
+}
+
+Outcome SessionImplementation::eval(std::string name, std::string source, const EventSink& sink, std::string_view cell_id) {
+  if (!state_.home) {
+    sink({.kind = Event::Kind::error, .text = "too many sessions on one node"});
+    sink({.kind = Event::Kind::done, .ok = false});
+    return Outcome::failed;
+  }
+  state_.interrupted.store(false);               // from here on one stops this cell, also while it is checked
+  // Whatever the sandbox grants, or has used up, one gets out of it.
+  if (!entered_.empty() && is_command(source, ":exit")) {
+    entered_.pop_back();
+    see_environment();
+    sink({.kind = Event::Kind::done});
+    return Outcome::ok;
+  }
+  if (is_command(source, ":results")) {
+    sink(globals_.results().listing());
+    sink({.kind = Event::Kind::done});
+    return Outcome::ok;
+  }
+  // This works in any sandbox, too, and does not wait for a long step of the fibrils that it stops.
+  if (is_command(source, ":stop")) {
+    state_.cancel_all();
+    {
+      const ProcessorScope scope(state_, background_driver_, sink, options_.interactive);
+      state_.stop_all();
+    }
+    sink({.kind = Event::Kind::done});
+    return Outcome::ok;
+  }
+  const auto text = std::make_shared<const syntax::Source>(std::move(name), std::move(source));
+  if (!ask_to_import(text, sink)) {
+    sink({.kind = Event::Kind::done, .ok = false});
+    return state_.interrupted.load() ? Outcome::interrupted : Outcome::failed;
+  }
+  types::Checked checked;
+  try {
+    checked = check(text, cell_id);
+    if (checked.ok() && !options_.interactive) warn_of_ignored_files(checked, options_.arguments);
+    if (checked.ok() && options_.interactive) std::ranges::move(data_completion_.misspelt_columns(text), std::back_inserter(checked.diagnostics));
+  } catch (const std::bad_alloc&) {
+    sink(lacks_memory("to check this cell"));
+    sink({.kind = Event::Kind::done, .ok = false});
+    return Outcome::failed;
+  }
+  if (!checked.diagnostics.empty())
+    sink({.kind = Event::Kind::diagnostics, .diagnostics = std::move(checked.diagnostics), .ok = checked.ok()});
+  if (!checked.ok()) {
+    if (!checked.why_no_spaces.empty()) sink({.kind = Event::Kind::note, .text = "the spaces of the store are not known, because " + checked.why_no_spaces + "\n"});
+    sink({.kind = Event::Kind::done, .ok = false});
+    return Outcome::ill_typed;
+  }
+
+  const Outcome outcome = run_cell(checked, text->name(), sink);
+  sink({.kind = Event::Kind::done, .ok = outcome == Outcome::ok});
+  return outcome;
+}
+
+Outcome SessionImplementation::run_cell(const types::Checked& checked, const std::string& name, const EventSink& sink) {
+  const ProcessorScope scope(state_, background_driver_, sink, options_.interactive);
+  while (!state_.unheard.empty()) {
+    sink(std::move(state_.unheard.front()));
+    state_.unheard.pop_front();
+  }
+  globals_.begin_cell(checked, name);
+  if (checked.undoes) {
+    const auto [cell, names] = globals_.undo();
+    sink({.kind = Event::Kind::setting, .setting = setting::Undone{cell}});
+    sink({.kind = Event::Kind::note, .text = "undid " + cell + ": " + names + "\n"});
+  }
+  vm::Fibril* made = nullptr;
+  try {
+    made = make_root(checked);
+  } catch (const std::bad_alloc&) {
+    sink(lacks_memory("to copy the names that this cell reads"));
+    return Outcome::failed;
+  }
+  if (durable_) durable_->begin_root();
+  run_root(made, checked.cell, entered_.empty() ? nullptr : entered_.back().sandbox.get());
+  return finish_cell(checked, sink);
+}
+
+// Its root has ended.
+Outcome SessionImplementation::finish_cell(const types::Checked& checked, const EventSink& sink) {
+  root_driver_.hear_the_rest();
+  FibrilRecord& root = *state_.root;
+  const auto ended = state_.root_state;
+  Globals::Holder holder(root.vm, &vm::destroy);
+  Outcome outcome = Outcome::ok;
+  Event last;
+  bool has_last = false;
+  if (state_.trouble && state_.trouble->exit_status) {
+    exit_status_ = state_.trouble->exit_status;
+    outcome = exit_status_ == 0 ? Outcome::ok : Outcome::failed;
+  } else if (ended == SessionState::Root::done) {
+    const types::Type* type = checked.cell->result;
+    if (type->kind != types::TypeKind::none && type->kind != types::TypeKind::never) {
+      last = {.kind = Event::Kind::value, .type = type};
+      try {
+        if (!unless_interrupted(state_, [&] { read_result(*root.vm, options_, sink, last); })) outcome = Outcome::interrupted;
+        const data::Datum* value = &last.value;
+        if (value->kind == data::DatumKind::boxed && !value->items.empty()) value = &value->items[0];
+        has_last = value->kind != data::DatumKind::none;
+      } catch (const std::bad_alloc&) {
+        last = lacks_memory("to show the value");
+        has_last = true;
+        outcome = Outcome::failed;
+      }
+    }
+  } else if (ended == SessionState::Root::trapped) {
+    const std::string what = headline(vm::error_datum(*root.vm));
+    ErrorReport report = report_error(what, vm::trace(*root.vm));
+    report.text += words::about_last_row(*root.vm, what) + about_failed_item(root, what);
+    if (state_.trouble) add_details(report, *state_.trouble);
+    last = {.kind = Event::Kind::error, .text = std::move(report.text), .diagnostics = std::move(report.places), .ok = false};
+    has_last = true;
+    outcome = Outcome::failed;
+  } else if (ended == SessionState::Root::unflushed) {
+    last = {.kind = Event::Kind::error, .text = "error: " + std::string(name_of(state_.trouble->kind)) + ": " + words::escape_controls(state_.trouble->message) + "\n", .ok = false};
+    has_last = true;
+    outcome = Outcome::failed;
+  } else {
+    outcome = Outcome::interrupted;
+  }
+  const Cell& cell = *root.cell;
+  state_.forget_root();
+  // What a program leaves running ends with it; at a prompt it goes on.
+  const bool has_run_away = state_.trouble && state_.trouble->kind != ErrorKind::deadlock;
+  if (std::exchange(state_.stops_all_after_cell, false) || !options_.interactive || has_run_away) state_.stop_all();
+  else if (state_.interrupted.load()) root_driver_.stop_cell(cell);
+  if (state_.fibrils.load() > 0) watchable_.open();
+  globals_.keep(checked, std::exchange(holder, nullptr));
+  if (options_.interactive) state_.errors->tell(state_, monotonic_ns());
+  else state_.errors->tell_all(state_);
+  state_.errors->tell_rest(state_);
+  state_.forget_trouble();
+  if (SessionState::Entered entering = std::exchange(state_.entering, {}); entering.sandbox && outcome == Outcome::ok) {
+    entered_.push_back(std::move(entering));
+    see_environment();
+  }
+  try {
+    if (has_last && !unless_interrupted(state_, [&] { sink(std::move(last)); })) outcome = Outcome::interrupted;
+  } catch (const std::bad_alloc&) {
+    sink(lacks_memory("to show the value"));
+    outcome = Outcome::failed;
+  }
+  if (outcome == Outcome::interrupted && !cell.is_stopped.load()) root_driver_.stop_cell(cell);   // while its value was shown
+  if (std::string errors = outcome == Outcome::interrupted ? node_->io().jobs().await_stopped() : ""; !errors.empty())
+    sink({.kind = Event::Kind::note, .text = errors.ends_with('\n') ? std::move(errors) : errors + '\n'});
+  return outcome;
+}
+
+vm::Fibril* SessionImplementation::make_root(const types::Checked& checked) {
+  std::unique_ptr<vm::Fibril, void (*)(vm::Fibril*)> made(vm::make_fibril(generate(checked.cell), {}), &vm::destroy);
+  vm::Fibril* const vm = made.get();
+  auto cell = std::make_unique<Cell>();
+  cell->generation = state_.generation.fetch_add(1) + 1;
+  cell->name = checked.cell->source ? checked.cell->source->name() : std::string();
+  globals_.copy_into(*vm, checked, cell->generation);
+  state_.made_up->add_cell(cell->generation, *checked.cell);
+  state_.cells.push_back(std::move(cell));
+  return made.release();
+}
+
+// Those who put an `onImport` into the sandboxes around this cell are asked for each module that it names, before it is read.
+bool SessionImplementation::ask_to_import(const syntax::SourcePtr& text, const EventSink& sink) {
+  std::vector<std::shared_ptr<Callback>> asked;
+  for (Sandbox* sandbox = entered_.empty() ? nullptr : entered_.back().sandbox.get(); sandbox; sandbox = sandbox->parent())
+    if (auto callback = sandbox->callback("onImport")) asked.push_back(std::move(callback));
+  if (asked.empty()) return true;
+  const syntax::Parsed parsed = syntax::parse(text);
+  if (!parsed.ok()) return true;                 // the check says why
+  std::vector<std::string> names;
+  for (const syntax::Import& import : syntax::imports_in(*parsed.tree->root)) names.emplace_back(import.path);
+  bool may = true;
+  for (std::size_t i = 0; may && i < names.size() * asked.size(); ++i) {
+    Callback& callback = *asked[i % asked.size()];
+    const ProcessorScope scope(state_, background_driver_, sink, options_.interactive);
+    Cell& cell = *state_.cells.emplace_back(std::make_unique<Cell>());
+    cell.generation = state_.generation.fetch_add(1) + 1;
+    cell.name = callback.cell()->name;
+    vm::Fibril* vm = callback.make_call();
+    vm::argument_slots(*vm)[0] = vm::make_string(vm::heap_of(*vm), names[i / asked.size()]);
+    run_root(vm, callback.instance(), callback.sandbox());
+    vm = state_.root->vm;                        // another one, if it ran on an agent
+    may = state_.root_state == SessionState::Root::done;
+    if (state_.root_state == SessionState::Root::trapped) {
+      ErrorReport report = report_error(headline(vm::error_datum(*vm)), vm::trace(*vm));
+      sink({.kind = Event::Kind::error, .text = std::move(report.text), .diagnostics = std::move(report.places), .ok = false});
+    }
+    state_.forget_root();
+    if (state_.interrupted.load()) root_driver_.stop_cell(cell);
+    state_.forget_trouble();
+    vm::destroy(vm);
+  }
+  return may;
+}
+
+void SessionImplementation::run_root(vm::Fibril* vm, const core::FnInstance* instance, Sandbox* sandbox) {
+  FibrilRecord& root = state_.make_root(vm, *state_.cells.back());
+  root.instance = instance;
+  if (options_.records_spans) FibrilSpans::record_new(root, state_.spans, nullptr);
+  if (sandbox) SandboxAccounting(root).enter_as_root(*sandbox);
+  state_.home->make_runnable(root);
+  root_driver_.drive();
+}
+
+LocalSession::Dumped SessionImplementation::dump(std::string_view stage, std::string name, std::string source) {
+  const auto text = std::make_shared<const syntax::Source>(std::move(name), std::move(source));
+  if (stage == "tokens") return syntax::dump_tokens(*text);
+  if (stage == "ast") {
+    syntax::Parsed parsed = syntax::parse(text);
+    if (!parsed.ok()) return std::unexpected(std::move(parsed.diagnostics));
+    return syntax::dump(*parsed.tree->root);
+  }
+  types::Checked checked = check(text);
+  if (!checked.ok()) return std::unexpected(std::move(checked.diagnostics));
+  // The cell first, then what it reaches, each once, in the order of first mention.
+  std::vector<const core::FnInstance*> reached = {checked.cell};
+  for (std::size_t i = 0; i < reached.size(); ++i)
+    for (const core::FnInstance* callee : reached[i]->callees)
+      if (std::find(reached.begin(), reached.end(), callee) == reached.end()) reached.push_back(callee);
+  std::string all;
+  for (const core::FnInstance* instance : reached)
+    all += stage == "asm" ? jit::dump(*generate(instance)) : stage == "bytecode" ? code::dump(*generate(instance)) : core::dump(*instance);
+  return all;
+}
+
+}  // namespace
+
+std::unique_ptr<LocalSession> Session::make(std::shared_ptr<Node> node, SessionOptions options) {
+  return std::make_unique<SessionImplementation>(std::move(node), std::move(options));
+}
+
+}  // namespace m31::runtime

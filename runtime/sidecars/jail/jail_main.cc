@@ -1,0 +1,181 @@
+// m31-jail: runs one command of /bin/sh in a jail (namespaces.h), for the driver `sh`. Three processes: this one, which lives as long as the
+// jail and dies with the thread that started it; its child, process 1 of the jail, which buries what dies there; and the program.
+// When process 1 goes, for whatever reason, the kernel ends all that runs in the jail.
+#include <climits>
+#include <errno.h>
+#include <fcntl.h>
+#include <poll.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <sys/prctl.h>
+#include <sys/wait.h>
+#include <unistd.h>
+
+#include <charconv>
+#include <csignal>
+#include <cstdint>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "runtime/sidecars/jail/apparmor_profile.h"
+#include "runtime/sidecars/jail/jail_report.h"
+#include "runtime/sidecars/jail/meter.h"
+#include "runtime/sidecars/jail/namespaces.h"
+
+namespace m31::runtime {
+namespace {
+
+constexpr timespec look_every{0, 20'000'000};
+
+// The signals that are passed on to the programs, and SIGCHLD. Both outer processes block them, and wait for them.
+sigset_t awaited_signals() {
+  sigset_t signals;
+  sigemptyset(&signals);
+  for (const int each : {SIGCHLD, SIGHUP, SIGINT, SIGQUIT, SIGTERM}) sigaddset(&signals, each);
+  return signals;
+}
+
+// Waits for one of them, and sends it to `target`.
+void pass_signal_on(pid_t target, const timespec* timeout) {
+  const sigset_t signals = awaited_signals();
+  siginfo_t info{};
+  if (sigtimedwait(&signals, &info, timeout) < 0 || info.si_signo == SIGCHLD) return;
+  const bool is_from_jail = getpid() == 1 && info.si_pid != 0;
+  if (!is_from_jail) kill(target, info.si_signo);
+}
+
+bool read_number(std::string_view text, auto& number) {
+  const auto read = std::from_chars(text.data(), text.data() + text.size(), number);
+  return read.ec == std::errc() && read.ptr == text.data() + text.size();
+}
+
+void report(JailVerdict verdict, int number, std::string_view text = {}) {
+  char bytes[jail_report_bytes_max];
+  const JailReportHead head{verdict, number};
+  text = text.substr(0, sizeof bytes - sizeof head);
+  __builtin_memcpy(bytes, &head, sizeof head);
+  __builtin_memcpy(bytes + sizeof head, text.data(), text.size());
+  while (write(jail_report_fd, bytes, sizeof head + text.size()) < 0 && errno == EINTR) {
+  }
+}
+
+[[noreturn]] void give_up(const JailTrouble& trouble) {
+  report(JailVerdict::no_jail, trouble.error, trouble.what);
+  _exit(1);
+}
+
+// Says what the programs use up, as long as somebody listens.
+class UseReports {
+ public:
+  explicit UseReports(std::uint64_t memory_bytes_max) : meter_(memory_bytes_max) {}
+  void tell() {
+    const JailUse use = meter_.look();
+    if (use == told_ || has_ended_) return;
+    told_ = use;
+    report(JailVerdict::used, 0, {reinterpret_cast<const char*>(&use), sizeof use});
+  }
+  void end() { has_ended_ = true; }
+
+ private:
+  Meter meter_;
+  JailUse told_;
+  bool has_ended_ = false;
+};
+
+// Until nothing runs in the jail any more.
+[[noreturn]] void bury_all(pid_t program, UseReports* reports) {
+  for (int status = 0;;) {
+    const pid_t ended = waitpid(-1, &status, WNOHANG);
+    if (ended == program) {
+      if (reports) {
+        reports->tell();
+        reports->end();
+      }
+      report(JailVerdict::ended, status);
+      close(jail_report_fd);
+    }
+    if (ended < 0 && errno != EINTR) _exit(0);
+    if (ended != 0) continue;
+    if (reports) reports->tell();
+    pass_signal_on(-1, reports ? &look_every : nullptr);
+  }
+}
+
+void set_program_variables() {
+  const std::string_view prefix = jail_variable_prefix;
+  std::vector<char*> settings;
+  for (char** each = environ; *each; ++each)
+    if (std::string_view(*each).starts_with(prefix)) settings.push_back(*each);
+  for (const std::string_view each : settings) unsetenv(std::string(each.substr(0, each.find('='))).c_str());
+  for (char* const each : settings) putenv(each + prefix.size());
+}
+
+// Process 1. `lifeline` ends with the process outside, should that be gone already. `memory_bytes`: that the programs may take; 0: not measured.
+[[noreturn]] void keep_jail(const char* command, const char* folder, std::uint64_t memory_bytes, int lifeline) {
+  prctl(PR_SET_PDEATHSIG, SIGKILL);
+  pollfd parent{lifeline, 0, 0};
+  if (poll(&parent, 1, 0) != 0) _exit(1);
+  close(lifeline);
+  setsid();
+  setenv("TMPDIR", jail_scratch, 1);
+  if (auto trouble = confine_jail(memory_bytes)) give_up(*trouble);
+  // Who could trace this process could say what it liked to whoever waits outside.
+  prctl(PR_SET_DUMPABLE, 0);
+  // Before the confinement, a folder in /proc or /dev would be the one of the machine.
+  if (*folder && chdir(folder) != 0) give_up({jail_step_folder, errno});
+  report(JailVerdict::running, 0);
+  const pid_t program = fork();
+  if (program < 0) give_up({"start a process", errno});
+  if (program == 0) {
+    const sigset_t signals = awaited_signals();
+    sigprocmask(SIG_UNBLOCK, &signals, nullptr);
+    set_program_variables();
+    execl("/bin/sh", "sh", "-c", command, static_cast<char*>(nullptr));
+    _exit(127);
+  }
+  for (int fd : {0, 1, 2}) close(fd);                     // whoever reads waits for their end
+  if (memory_bytes == 0) bury_all(program, nullptr);
+  UseReports reports(memory_bytes);
+  bury_all(program, &reports);
+}
+
+// Without a path, the profile is for this program.
+int print_apparmor_profile(const char* path) {
+  char own_path[PATH_MAX];
+  if (!path && !(path = realpath("/proc/self/exe", own_path))) {
+    std::perror("m31-jail: cannot find its own path in /proc/self/exe");
+    return 1;
+  }
+  return std::fputs(apparmor_profile(path).c_str(), stdout) < 0 || std::fflush(stdout) != 0;
+}
+
+}  // namespace
+}  // namespace m31::runtime
+
+int main(int argc, char** argv) {
+  using namespace m31::runtime;
+  if ((argc == 2 || argc == 3) && std::string_view(argv[1]) == "--apparmor-profile") return print_apparmor_profile(argv[2]);
+  int parent_pid = 0;
+  std::uint64_t memory_bytes = 0;
+  if (argc != 5 || !read_number(argv[1], parent_pid) || !read_number(argv[2], memory_bytes) || fcntl(jail_report_fd, F_SETFD, FD_CLOEXEC) != 0) {
+    std::fputs("m31-jail is started by m31 to run programs for `sh`; it is not meant to be run directly\n", stderr);
+    return 2;
+  }
+  prctl(PR_SET_PDEATHSIG, SIGKILL);
+  if (getppid() != parent_pid) return 1;
+  int lifeline[2];
+  if (pipe2(lifeline, O_CLOEXEC) != 0) give_up({"make a pipe", errno});
+  if (auto trouble = leave_namespaces()) give_up(*trouble);
+  const sigset_t signals = awaited_signals();
+  sigprocmask(SIG_BLOCK, &signals, nullptr);
+  const pid_t jail = fork();
+  if (jail < 0) give_up({"start a process", errno});
+  if (jail == 0) {
+    close(lifeline[1]);
+    keep_jail(argv[3], argv[4], memory_bytes, lifeline[0]);
+  }
+  for (int fd : {0, 1, 2, jail_report_fd}) close(fd);
+  while (waitpid(jail, nullptr, WNOHANG) == 0) pass_signal_on(jail, nullptr);
+  return 0;
+}

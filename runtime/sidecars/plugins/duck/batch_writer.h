@@ -1,0 +1,26 @@
+// Writes the chunks of a DuckDB result in the form of kernel/data/column_batch.h.
+#pragma once
+
+#include <cstdint>
+#include <span>
+#include <string>
+#include <vector>
+
+#include "kernel/data/column_batch.h"
+#include "runtime/sidecars/plugins/duck/duck_library.h"
+#include "runtime/sidecars/plugins/duck/file_schema.h"
+
+namespace m31::duck {
+
+struct SentColumn {
+  std::string name;
+  const SchemaNode* schema;
+  bool has_lost_digits = false;  // write_chunk sets this for a wide decimal that no Float holds.
+};
+
+// Returns whether a column of this type can be written as it is. Any other has to be cast to a string.
+bool can_write_column(void* type);
+// Appends these rows of the first columns of the chunk, as one record column.
+void write_chunk(void* chunk, std::vector<SentColumn>& columns, std::span<const std::uint64_t> rows, std::string& to);
+
+}  // namespace m31::duck

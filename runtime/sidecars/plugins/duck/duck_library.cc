@@ -1,0 +1,110 @@
+#include "runtime/sidecars/plugins/duck/duck_library.h"
+
+#include <sys/utsname.h>
+#include <unistd.h>
+
+#include <cstdio>
+#include <cstdlib>
+#include <filesystem>
+#include <sstream>
+#include <vector>
+
+namespace m31::duck {
+namespace {
+
+std::string variable(const char* name) {
+  const char* const value = std::getenv(name);
+  return value ? value : "";
+}
+
+void* load_library() {
+  utsname system{};
+  ::uname(&system);
+  const std::string package =
+      std::string("@duckdb/node-bindings-linux-") + (std::string(system.machine) == "aarch64" ? "arm64" : "x64");
+  std::vector<std::string> paths = {variable("M31_DUCKDB")};
+  if (paths[0].empty())
+    paths = {std::filesystem::read_symlink("/proc/self/exe").replace_filename("libduckdb.so"),
+             variable("HOME") + "/.local/lib/m31/node_modules/" + package + "/libduckdb.so", "libduckdb.so"};
+  std::string reasons;
+  for (const std::string& path : paths) {
+    void* const loaded = ::dlopen(path.c_str(), RTLD_LAZY);
+    if (loaded && ::dlsym(loaded, "duckdb_library_version")) return loaded;
+    const char* const reason = ::dlerror();
+    if (paths.size() == 1 || ::access(path.c_str(), F_OK) == 0)
+      reasons += path + " cannot be loaded: " + (reason ? reason : "it is not DuckDB") + "\n";
+  }
+  throw Error(reasons + "DuckDB is not installed: run `npm install --prefix ~/.local/lib/m31 " + package +
+              "@2.0.0-r.1`, or set M31_DUCKDB to the path of libduckdb.so");
+}
+
+Version read_version() {
+  Version found;
+  char mark = 0;
+  std::istringstream(call<const char*>("duckdb_library_version")) >> mark >> found.first >> mark >> found.second;
+  return found;
+}
+
+}  // namespace
+
+std::string advice_to_upgrade() {
+  return variable("M31_DUCKDB").empty() ? "set M31_DUCKDB to the libduckdb.so of DuckDB 2.0"
+                                        : "unset M31_DUCKDB to use the DuckDB that comes with M31";
+}
+
+std::string with_version_advice(const std::string& message) {
+  if (!library || version >= Version{1, 5}) return message;
+  return message + (message.empty() ? "" : "; ") + "DuckDB " + std::to_string(version.first) + "." +
+         std::to_string(version.second) + " is too old, and may give wrong results: M31 needs 1.5 or later, so " +
+         advice_to_upgrade();
+}
+
+// DuckDB 1.5 calls its streaming function deprecated, but has no other that avoids holding the whole result.
+Result::Result(void* connection, const std::string& statement, Rows rows) {
+  if (rows == Rows::streamed && call<int>("duckdb_prepare", connection, statement.c_str(), &prepared_) != 0)
+    throw Error(call<const char*>("duckdb_prepare_error", prepared_));
+  const int status = rows == Rows::streamed ? call<int>("duckdb_execute_prepared_streaming", prepared_, &raw_)
+                                            : call<int>("duckdb_query", connection, statement.c_str(), &raw_);
+  if (status != 0) throw Error(call<const char*>("duckdb_result_error", &raw_));
+}
+
+Result::~Result() {
+  reinterpret_cast<void (*)(Raw*)>(::dlsym(library, "duckdb_destroy_result"))(&raw_);
+  const Owned prepared(prepared_, "duckdb_destroy_prepare");
+}
+
+void* Result::next_chunk() {
+  void* const chunk = call<void*>("duckdb_fetch_chunk", raw_);
+  if (const char* const error = chunk ? nullptr : call<const char*>("duckdb_result_error", &raw_)) throw Error(error);
+  return chunk;
+}
+
+Owned Result::empty_chunk() {
+  std::vector<void*> types(column_count());
+  for (std::uint64_t i = 0; i < types.size(); ++i) types[i] = call<void*>("duckdb_column_logical_type", &raw_, i);
+  void* const chunk = call<void*>("duckdb_create_data_chunk", types.data(), types.size());
+  for (void*& type : types) call("duckdb_destroy_logical_type", &type);
+  if (!chunk) throw Error("a column has an unknown type");
+  return {chunk, "duckdb_destroy_data_chunk"};
+}
+
+void* connect() {
+  library = load_library();
+  version = read_version();
+  // Programs that have worked with an older library still run.
+  if (const std::string warning = with_version_advice(""); !warning.empty())
+    std::fprintf(stderr, "warning: %s\n", warning.c_str());
+  ::setenv("HOME", variable("TMPDIR").c_str(), 1);
+  void *database = nullptr, *connection = nullptr;
+  if (call<int>("duckdb_open", ":memory:", &database) != 0 || call<int>("duckdb_connect", database, &connection) != 0)
+    throw Error("DuckDB cannot start");
+  // Else it would download extensions, and take more memory than the jail gives.
+  const Result settings(connection,
+                        "set autoinstall_known_extensions = false; set autoload_known_extensions = false; "
+                        "set memory_limit = '2GB'; set temp_directory = '~/spill'");
+  // Queries that were written for DuckDB 1 may have lambdas such as `x -> x + 1`.
+  if (version == Version{2, 0}) const Result lambdas(connection, "set lambda_syntax = 'ENABLE_SINGLE_ARROW'");
+  return connection;
+}
+
+}  // namespace m31::duck

@@ -1,0 +1,98 @@
+#include "runtime/sidecars/plugins/duck/file_schema.h"
+
+#include <deque>
+
+#include "runtime/sidecars/plugins/duck/duck_library.h"
+
+namespace m31::duck {
+namespace {
+
+constexpr unsigned schema_levels_max = 1000;
+constexpr std::int64_t duckdb_decimal_digits_max = 38;
+
+// A file lists the nodes of its schema in preorder.
+struct SchemaElement {
+  std::string name;
+  std::int64_t children, precision, size_bytes;
+  bool has_utc_nanoseconds;
+};
+
+template <class Value>
+const Value* value_in(void* chunk, std::uint64_t column, std::uint64_t row) {
+  static const Value none{};
+  void* const vector = call<void*>("duckdb_data_chunk_get_vector", chunk, column);
+  const auto* const valid = call<const std::uint64_t*>("duckdb_vector_get_validity", vector);
+  return valid && (valid[row / 64] >> row % 64 & 1) == 0 ? &none
+                                                         : call<const Value*>("duckdb_vector_get_data", vector) + row;
+}
+
+// The query has no expressions, because planning them would take longer than reading a small file does.
+std::deque<SchemaElement> read_elements(void* connection, const std::string& path) {
+  Result rows(connection,
+              "select name, num_children, precision, type_length, logical_type from parquet_schema('" + path + "')");
+  for (std::uint64_t i = 0; i < rows.column_count(); ++i)
+    if (id_of(rows.type(i).get()) != (i == 1 || i == 2 ? TypeId::int64 : TypeId::varchar))
+      throw Error("this version of DuckDB describes it in an unknown way; " + advice_to_upgrade());
+  std::deque<SchemaElement> elements;
+  while (void* const next = rows.next_chunk()) {
+    const Owned chunk(next, "duckdb_destroy_data_chunk");
+    for (std::uint64_t row = 0, count = call<std::uint64_t>("duckdb_data_chunk_get_size", next); row < count; ++row) {
+      const auto text = [&](std::uint64_t column) {
+        return std::string(value_in<DuckString>(next, column, row)->view());
+      };
+      const std::string logical_type = text(4);
+      elements.push_back(
+          {text(0), *value_in<std::int64_t>(next, 1, row), *value_in<std::int64_t>(next, 2, row),
+           std::strtoll(text(3).c_str(), nullptr, 10),
+           logical_type.starts_with("TimestampType(isAdjustedToUTC=1") && logical_type.contains("NanoSeconds")});
+    }
+  }
+  return elements;
+}
+
+SchemaNode take_node(std::deque<SchemaElement>& elements, unsigned level) {
+  if (elements.empty() || level > schema_levels_max) throw Error("its schema is damaged");
+  const SchemaElement element = std::move(elements.front());
+  elements.pop_front();
+  SchemaNode node;
+  if (element.children == 1) {
+    node = take_node(elements, level + 1);
+  } else if (element.children > 1) {
+    for (std::int64_t i = 0; i < element.children; ++i) {
+      const SchemaNode& field = node.fields.emplace_back(take_node(elements, level + 1));
+      node.has_misread_decimal |= field.has_misread_decimal;
+      node.loses_nanoseconds |= field.loses_nanoseconds;
+    }
+  } else if (element.has_utc_nanoseconds) {
+    node.loses_nanoseconds = version < Version{2, 0};
+  } else if (element.precision > duckdb_decimal_digits_max) {
+    node.is_wide_decimal = true;
+    // Before 2.0, DuckDB assumes that such a number consists of whole words.
+    node.has_misread_decimal = version < Version{2, 0} && (element.size_bytes == 0 || element.size_bytes % 8 != 0);
+  }
+  node.name = element.name;
+  return node;
+}
+
+}  // namespace
+
+const SchemaNode& SchemaNode::field(std::size_t index, std::size_t count) const {
+  static const SchemaNode unknown;
+  return count == 1 ? *this : count == fields.size() ? fields[index] : unknown;
+}
+
+// A field that has no name, or exactly that of an earlier one, keeps the name that DuckDB has given it.
+std::string SchemaNode::name_of_field(std::size_t index, std::size_t count, std::string name_in_duckdb) const {
+  const std::string& own = field(index, count).name;
+  if (count == 1 || own.empty() || own == name_in_duckdb) return name_in_duckdb;
+  for (std::size_t earlier = 0; earlier < index; ++earlier)
+    if (fields[earlier].name == own) return name_in_duckdb;
+  return own;
+}
+
+SchemaNode read_schema(void* connection, const std::string& path) {
+  std::deque<SchemaElement> elements = read_elements(connection, path);
+  return take_node(elements, 0);
+}
+
+}  // namespace m31::duck
