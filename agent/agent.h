@@ -59,7 +59,7 @@ class Agent {
     Identity identity;
     std::weak_ptr<runtime::Tunnels> tunnels;
     bool is_member = false, is_member_agent = false;
-    std::list<runtime::TurnProcess> confined_mappers;
+    std::list<runtime::ChildProcess> confined_mappers;
   };
 
   runtime::WorkerOptions worker_options();

@@ -8,7 +8,6 @@
 #include "kernel/data/codec.h"
 #include "runtime/base/concurrency/event_count.h"
 #include "runtime/base/processes/beside.h"
-#include "runtime/base/processes/spawn_process.h"
 
 namespace m31::agent {
 
@@ -21,19 +20,7 @@ constexpr std::uint64_t restart_after_ns = 200 * millisecond_ns, retry_failed_af
 constexpr std::uint64_t quick_crash_ns = 60 * second_ns;
 constexpr unsigned quick_crashes_max = 3;
 
-SocketPair make_packet_sockets() {
-  int ends[2] = {-1, -1};
-  ::socketpair(AF_UNIX, SOCK_SEQPACKET | SOCK_CLOEXEC, 0, ends);
-  return {Fd(ends[0]), Fd(ends[1])};
-}
-
 }  // namespace
-
-ReplicaProcess::~ReplicaProcess() {
-  if (pid_ == 0) return;
-  ::kill(pid_, SIGKILL);
-  ::waitpid(pid_, nullptr, 0);
-}
 
 std::expected<void, std::string> ReplicaProcess::start() {
   if (!start_) return std::unexpected("this agent keeps no replica of the shared store");
@@ -42,21 +29,18 @@ std::expected<void, std::string> ReplicaProcess::start() {
   starts_again_ns_ = started_ns_ + retry_failed_after_ns;
   HelperStart start = *start_;
   start.is_suspect = quick_crashes_ >= quick_crashes_max;
-  SocketPair control = make_packet_sockets();
+  SocketPair control = make_socket_pair(SOCK_SEQPACKET);
   if (!send_packet(control.ours.get(), codec::encode(start))) return std::unexpected(failure_ = system_message(errno));
   const std::string path = beside_executable(helper_name);
-  posix_spawn_file_actions_t actions;
-  posix_spawn_file_actions_init(&actions);
-  posix_spawn_file_actions_adddup2(&actions, control.theirs.get(), helper_control_fd);
-  const char* arguments[] = {helper_name, nullptr};
-  if (const int error =
-          spawn_process(pid_, path.c_str(), actions, const_cast<char**>(arguments), environ, helper_control_fd + 1)) {
-    pid_ = 0;
-    failure_ = start.name + " cannot start " + path + ": " + system_message(error) +
+  auto socket =
+      helper_.start({{path, {helper_name}, {{STDERR_FILENO, STDERR_FILENO}}, own_environment()}, helper_control_fd},
+                    std::move(control));
+  if (!socket) {
+    failure_ = start.name + " cannot start " + path + ": " + system_message(socket.error()) +
                "; the shared store is only built where Go is installed, so run `./m31 build`, which installs it";
     return std::unexpected(failure_);
   }
-  control_ = std::move(control.ours);
+  control_ = std::move(*socket);
   loop_.watch(control_.get(), EPOLLIN, [this](std::uint32_t) { hear(); });
   return {};
 }
@@ -73,16 +57,13 @@ void ReplicaProcess::hear() {
 void ReplicaProcess::reap() {
   loop_.unwatch(control_.get());
   control_.reset();
-  int status = 0;
-  ::waitpid(std::exchange(pid_, 0), &status, 0);
+  const int status = helper_.wait();
   const bool has_refused = WIFEXITED(status) && WEXITSTATUS(status) == 1;
   const bool has_crashed = WIFSIGNALED(status) ? WTERMSIG(status) != SIGKILL : WEXITSTATUS(status) > 1;
   quick_crashes_ = has_crashed && monotonic_ns() < started_ns_ + quick_crash_ns ? quick_crashes_ + 1 : 0;
   failure_ = has_refused ? last_line_ : "the replica of the shared store is restarting";
   starts_again_ns_ = monotonic_ns() + (has_refused ? retry_failed_after_ns : restart_after_ns);
-  if (status != 0 && !has_refused)
-    log_("store", WIFSIGNALED(status) ? "m31-store was killed by signal " + std::to_string(WTERMSIG(status))
-                                      : "m31-store ended with status " + std::to_string(WEXITSTATUS(status)));
+  if (status != 0 && !has_refused) log_("store", "m31-store " + ending_text(status));
 }
 
 void ReplicaProcess::tick(std::optional<HelperStart> start) {
@@ -99,7 +80,7 @@ void ReplicaProcess::tick(std::optional<HelperStart> start) {
 std::expected<Fd, std::string> ReplicaProcess::admit(const Visitor& visitor) {
   if (!is_running())
     if (auto started = start(); !started) return std::unexpected(started.error());
-  SocketPair sockets = visitor.is_mapper ? make_packet_sockets() : make_socket_pair();
+  SocketPair sockets = make_socket_pair(visitor.is_mapper ? SOCK_SEQPACKET : SOCK_STREAM);
   if (!sockets.ours.is_open() || !send_packet(control_.get(), codec::encode(visitor), sockets.theirs))
     return std::unexpected("the replica of the shared store takes no connections: " + system_message(errno));
   return std::move(sockets.ours);

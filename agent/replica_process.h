@@ -4,7 +4,7 @@
 
 #include <expected>
 
-#include "runtime/base/io/event_loop.h"
+#include "runtime/base/processes/child_process.h"
 #include "runtime/cluster/wire/transport.h"
 #include "runtime/shared_store/protocol/control_socket.h"
 
@@ -13,7 +13,6 @@ namespace m31::agent {
 class ReplicaProcess {
  public:
   ReplicaProcess(runtime::EventLoop& loop, runtime::Log log) : loop_(loop), log_(std::move(log)) {}
-  ~ReplicaProcess();
 
   // Says how it is to run from now on. Without `start`, it is asked to hand over and end.
   void tick(std::optional<runtime::replication::HelperStart> start);
@@ -30,7 +29,7 @@ class ReplicaProcess {
   const runtime::Log log_;
   std::optional<runtime::replication::HelperStart> start_;
   runtime::Fd control_;
-  pid_t pid_ = 0;
+  runtime::ChildProcess helper_;
   std::uint64_t started_ns_ = 0, starts_again_ns_ = 0;
   unsigned quick_crashes_ = 0;
   std::string last_line_, failure_;

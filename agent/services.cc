@@ -173,15 +173,18 @@ Agent::Served Agent::start_mapper(Client& client, bool reads_stored_files) {
   std::expected<Fd, std::string> lender;
   if (reads_stored_files) lender = lend_blocks(client.identity);
   if (!lender) return std::unexpected(lender.error());
-  return client.confined_mappers.emplace_back().start("/proc/self/exe", bytes_per_slot(), true,
-                                                      reads_stored_files ? holding_mapper_flag : confined_mapper_flag,
-                                                      *lender);
+  HelperCommand command = turn_command("/proc/self/exe", bytes_per_slot(), true,
+                                       reads_stored_files ? holding_mapper_flag : confined_mapper_flag);
+  command.process.descriptors[lender_fd] = lender->get();
+  auto socket = client.confined_mappers.emplace_back().start(std::move(command));
+  if (!socket) return std::unexpected("cannot start a process: " + system_message(socket.error()));
+  return std::move(*socket);
 }
 
 void Agent::reap_mappers() {
   for (Client& client : clients_)
     client.confined_mappers.remove_if(
-        [&](TurnProcess& process) { return client.tunnels.expired() || process.has_ended(); });
+        [&](ChildProcess& process) { return client.tunnels.expired() || process.has_ended(); });
 }
 
 }  // namespace m31::agent

@@ -2,19 +2,16 @@
 
 #include <errno.h>
 #include <fcntl.h>
-#include <signal.h>
 #include <sys/epoll.h>
 #include <sys/socket.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
 #include <algorithm>
-#include <array>
 
 #include "runtime/base/processes/beside.h"
 #include "runtime/drivers/call_queue.h"
 #include "runtime/drivers/drivers.h"
-#include "runtime/base/processes/spawn_process.h"
 #include "runtime/base/io/fd.h"
 
 namespace m31::runtime {
@@ -48,21 +45,12 @@ std::string how_it_ended(int wait_status) {
 ParseClient::ParseClient(IoThread& io, std::string helper_path, ParseLimits limits)
     : io_(io), helper_path_(std::move(helper_path)), limits_(limits), helpers_(limits.helpers_max) {}
 
-ParseClient::~ParseClient() {
-  io_.stop();
-  for (Helper& helper : helpers_) {
-    if (helper.pid < 0) continue;
-    close(helper.fd);
-    kill(helper.pid, SIGKILL);
-    while (waitpid(helper.pid, nullptr, 0) < 0 && errno == EINTR) {
-    }
-  }
-}
+ParseClient::~ParseClient() { io_.stop(); }
 
 std::vector<pid_t> ParseClient::helpers() const {
   std::vector<pid_t> pids;
   for (const Helper& helper : helpers_)
-    if (helper.pid >= 0) pids.push_back(helper.pid);
+    if (helper.process) pids.push_back(helper.process->pid());
   return pids;
 }
 
@@ -76,7 +64,7 @@ void ParseClient::submit(Job job) {
   // An idle helper that runs is better than one that has to be started.
   Helper* chosen = nullptr;
   for (Helper& helper : helpers_)
-    if (!helper.server && (!chosen || (chosen->pid < 0 && helper.pid >= 0))) chosen = &helper;
+    if (!helper.server && (!chosen || (!chosen->process && helper.process))) chosen = &helper;
   if (!chosen) return;
   chosen->server = io_.fibrils().start([this, chosen](NativeFibril& self) { serve(self, *chosen); }).get();
 }
@@ -120,21 +108,21 @@ void ParseClient::serve(NativeFibril& self, Helper& helper) {
 }
 
 ParseClient::Payload ParseClient::perform(NativeFibril& self, Helper& helper, const Job& job) {
-  if (helper.pid >= 0) {
+  if (helper.process) {
     // Somebody may have killed it while it was idle: nobody's fault.
     char none;
-    if (recv(helper.fd, &none, 1, MSG_PEEK | MSG_DONTWAIT) >= 0 || errno != EAGAIN) end(self, helper);
+    if (recv(helper.fd.get(), &none, 1, MSG_PEEK | MSG_DONTWAIT) >= 0 || errno != EAGAIN) end(self, helper);
   }
-  if (helper.pid < 0)
+  if (!helper.process)
     if (int error = start(helper))
       return std::unexpected(Failure{ErrorKind::io_error, "cannot start " + helper_path_ + ", which parses untrusted input: " +
                                                     system_message(error), error});
   SteadyTime deadline = deadline_after(job.may_take_long ? std::chrono::seconds(long_task_s + 10) : limits_.deadline);
   std::string_view base = job.base.view(), body = job.body.view();
   ParseRequestHead head{parse_magic, job.task, limits_.payload_bytes_max, limits_.entries_max, base.size(), body.size()};
-  Io status = write_all(self, helper.fd, {reinterpret_cast<const char*>(&head), sizeof head}, deadline);
-  if (status == Io::done) status = write_all(self, helper.fd, base, deadline);
-  if (status == Io::done) status = write_all(self, helper.fd, body, deadline);
+  Io status = write_all(self, helper.fd.get(), {reinterpret_cast<const char*>(&head), sizeof head}, deadline);
+  if (status == Io::done) status = write_all(self, helper.fd.get(), base, deadline);
+  if (status == Io::done) status = write_all(self, helper.fd.get(), body, deadline);
   Payload payload;
   if (status == Io::done) payload = receive(self, helper, deadline, status);
   if (status == Io::done) return payload;
@@ -145,7 +133,7 @@ ParseClient::Payload ParseClient::perform(NativeFibril& self, Helper& helper, co
 
 ParseClient::Payload ParseClient::receive(NativeFibril& self, Helper& helper, SteadyTime deadline, Io& status) {
   ParseReplyHead head;
-  status = read_all(self, helper.fd, reinterpret_cast<char*>(&head), sizeof head, deadline);
+  status = read_all(self, helper.fd.get(), reinterpret_cast<char*>(&head), sizeof head, deadline);
   if (status != Io::done) return {};
   bool done = head.verdict == ParseVerdict::done;
   if (head.magic != parse_magic || head.size_bytes > (done ? limits_.payload_bytes_max : refusal_bytes_max)) {
@@ -155,7 +143,7 @@ ParseClient::Payload ParseClient::receive(NativeFibril& self, Helper& helper, St
   if (head.size_bytes == 0) return data::Text();
   data::Buffer* buffer = data::Buffer::make(head.size_bytes);
   data::Text payload(buffer, std::string_view(buffer->bytes, head.size_bytes));
-  status = read_all(self, helper.fd, buffer->bytes, head.size_bytes, deadline);
+  status = read_all(self, helper.fd.get(), buffer->bytes, head.size_bytes, deadline);
   if (status != Io::done || done) return payload;
   return std::unexpected(Failure{ErrorKind::bad_data, std::string(payload.view())});
 }
@@ -207,43 +195,28 @@ ParseClient::Io ParseClient::read_all(NativeFibril& self, int fd, char* to, std:
   return Io::done;
 }
 
-// The helper gets descriptor 0 and no other, an empty environment, and a process group of its own, so that Ctrl-C
-// at the terminal is not for it. It dies with this thread: so this thread must start it.
+// The helper dies with the thread that starts it, so that has to be the I/O thread.
 int ParseClient::start(Helper& helper) {
-  int ends[2];
-  if (socketpair(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0, ends) != 0) return errno;
-  for (int end : ends)
+  SocketPair sockets = make_socket_pair();
+  for (int end : {sockets.ours.get(), sockets.theirs.get()})
     for (int option : {SO_SNDBUF, SO_RCVBUF}) setsockopt(end, SOL_SOCKET, option, &socket_buffer_bytes, sizeof socket_buffer_bytes);
-  fcntl(ends[0], F_SETFL, fcntl(ends[0], F_GETFL) | O_NONBLOCK);
-
-  posix_spawn_file_actions_t actions;
-  posix_spawn_file_actions_init(&actions);
-  posix_spawn_file_actions_adddup2(&actions, ends[1], 0);
-  posix_spawn_file_actions_addopen(&actions, 1, "/dev/null", O_WRONLY, 0);
-  posix_spawn_file_actions_addopen(&actions, 2, "/dev/null", O_WRONLY, 0);
-  std::string parent = std::to_string(getpid());
-  std::array<char*, 4> arguments = {const_cast<char*>(helper_path_.c_str()), parent.data(), const_cast<char*>(limits_.opens_files ? "files" : nullptr), nullptr};
-  char* environment[] = {nullptr};
-  const int error = spawn_process(helper.pid, helper_path_.c_str(), actions, arguments.data(), environment);
-  close(ends[1]);
-  if (error) {
-    close(ends[0]);
-    helper.pid = -1;
-    return error;
-  }
-  helper.fd = ends[0];
+  fcntl(sockets.ours.get(), F_SETFL, O_NONBLOCK);
+  HelperCommand command{{helper_path_, {helper_path_, std::to_string(getpid())}}};
+  if (limits_.opens_files) command.process.arguments.push_back("files");
+  auto process = std::make_unique<ChildProcess>();
+  auto socket = process->start(std::move(command), std::move(sockets));
+  if (!socket) return socket.error();
+  helper.process = std::move(process);
+  helper.fd = std::move(*socket);
   return 0;
 }
 
 int ParseClient::end(NativeFibril& self, Helper& helper) {
   int wait_status = 0;
-  close(helper.fd);
-  pid_t pid = std::exchange(helper.pid, -1);
-  kill(pid, SIGKILL);
-  auto reap = [&] {
-    while (waitpid(pid, &wait_status, 0) < 0 && errno == EINTR) {
-    }
-  };
+  const std::unique_ptr<ChildProcess> process = std::move(helper.process);
+  process->kill();
+  helper.fd.reset();
+  auto reap = [&] { wait_status = process->wait(); };
   if (!self.run_blocking(io_.pool(), reap)) reap();
   return wait_status;
 }

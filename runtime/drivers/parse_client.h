@@ -15,6 +15,7 @@
 #include <vector>
 
 #include "kernel/data/text.h"
+#include "runtime/base/processes/child_process.h"
 #include "runtime/drivers/driver.h"
 #include "runtime/base/io/io_thread.h"
 #include "runtime/sidecars/parse/parse_frame.h"
@@ -61,8 +62,8 @@ class ParseClient {
 
  private:
   struct Helper {
-    pid_t pid = -1;
-    int fd = -1;
+    Fd fd;
+    std::unique_ptr<ChildProcess> process;
     std::uint64_t fibril = 0;                             // whose job it has
     NativeFibril* server = nullptr;                       // null: idle
   };

@@ -46,11 +46,12 @@ inline bool write_all(int fd, std::string_view bytes) {
 
 struct SocketPair {
   Fd ours, theirs;
+  int error = 0;
 };
 // For a child process. Neither is open when it fails.
-inline SocketPair make_socket_pair() {
+inline SocketPair make_socket_pair(int type = SOCK_STREAM) {
   int ends[2];
-  if (::socketpair(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0, ends) != 0) return {};
+  if (::socketpair(AF_UNIX, type | SOCK_CLOEXEC, 0, ends) != 0) return {.error = errno};
   return {Fd(ends[0]), Fd(ends[1])};
 }
 

@@ -3,14 +3,13 @@
 #include <fcntl.h>
 #include <fmt/format.h>
 #include <sys/utsname.h>
-#include <sys/wait.h>
 
 #include <algorithm>
 #include <array>
 #include <sstream>
 
 #include "runtime/base/processes/beside.h"
-#include "runtime/base/processes/spawn_process.h"
+#include "runtime/base/processes/child_process.h"
 #include "runtime/cluster/launchers/build_id.h"
 #include "runtime/drivers/bundled_libraries.h"
 
@@ -24,24 +23,15 @@ constexpr std::array parts_of_c_library = {"libc.so", "libm.so", "libdl.so", "li
 // Returns what the dynamic linker lists for m31-parse and the JSON plug-in, which both look beside themselves first.
 // The libraries of libcurl are left out, because they have to fit the certificates and settings of the other machine.
 std::string list_libraries() {
-  SocketPair output = make_socket_pair();
-  if (!output.ours.is_open()) return {};
-  posix_spawn_file_actions_t actions;
-  posix_spawn_file_actions_init(&actions);
-  posix_spawn_file_actions_adddup2(&actions, output.theirs.get(), STDOUT_FILENO);
-  posix_spawn_file_actions_addopen(&actions, STDERR_FILENO, "/dev/null", O_WRONLY, 0);
-  std::string program = beside_executable("m31-parse"), trace = "LD_TRACE_LOADED_OBJECTS=1",
-              plugin = "LD_PRELOAD=" + beside_executable("m31_json.so");
-  const std::array<char*, 2> arguments{program.data()};
-  const std::array<char*, 3> environment{trace.data(), plugin.data()};
-  pid_t pid = 0;
-  if (spawn_process(pid, program.c_str(), actions, arguments.data(), environment.data()) != 0) return {};
-  output.theirs.reset();
+  const std::string program = beside_executable("m31-parse"), plugin = beside_executable("m31_json.so");
+  ChildProcess linker;
+  const auto output =
+      linker.start({{program, {program}, {}, {"LD_TRACE_LOADED_OBJECTS=1", "LD_PRELOAD=" + plugin}}, STDOUT_FILENO});
+  if (!output) return {};
   std::string listing;
   std::array<char, 4096> some{};
-  for (ssize_t count = 0; (count = ::read(output.ours.get(), some.data(), some.size())) > 0;)
+  for (ssize_t count = 0; (count = ::read(output->get(), some.data(), some.size())) > 0;)
     listing.append(some.data(), static_cast<std::size_t>(count));
-  ::waitpid(pid, nullptr, 0);
   return listing;
 }
 

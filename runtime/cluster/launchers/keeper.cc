@@ -24,12 +24,6 @@ using std::chrono::milliseconds;
 constexpr int lifeline_fd = 3, errors_fd = 4;
 constexpr milliseconds time_after_input{500};
 
-std::vector<char*> pointers_to(const std::vector<std::string>& words) {
-  std::vector<char*> pointers(words.size() + 1);
-  for (std::size_t i = 0; i < words.size(); ++i) pointers[i] = const_cast<char*>(words[i].c_str());
-  return pointers;
-}
-
 // The launcher leads a process group, and is not reaped before the keeper ends, so its number is not used again.
 class KeptLauncher {
  public:
@@ -114,22 +108,19 @@ Keeper::~Keeper() {
 std::expected<void, std::string> Keeper::start(const KeptCommand& command, const Fd& data, const SocketPair& errors) {
   SocketPair lifeline = make_socket_pair();
   if (!lifeline.ours.is_open()) return std::unexpected(system_message(errno));
-  posix_spawn_file_actions_t actions;
-  posix_spawn_file_actions_init(&actions);
-  posix_spawn_file_actions_adddup2(&actions, data.get(), STDIN_FILENO);
-  posix_spawn_file_actions_adddup2(&actions, data.get(), STDOUT_FILENO);
-  posix_spawn_file_actions_adddup2(&actions, errors.theirs.get(), STDERR_FILENO);
-  const Fd moved_lifeline(::fcntl(lifeline.theirs.get(), F_DUPFD_CLOEXEC, errors_fd + 1));
-  posix_spawn_file_actions_adddup2(&actions, errors.ours.get(), errors_fd);
-  posix_spawn_file_actions_adddup2(&actions, moved_lifeline.get(), lifeline_fd);
-  std::vector<std::string> words{"m31d", keeper_flag, std::to_string(command.time_to_end.count())};
-  words.insert(words.end(), command.words.begin(), command.words.end());
-  const std::string program = beside_executable("m31d");
-  if (const int error = spawn_process(pid_, program.c_str(), actions, pointers_to(words).data(),
-                                      pointers_to(command.environment).data(), errors_fd + 1, true)) {
-    pid_ = 0;
-    return std::unexpected("cannot start " + program + ": " + system_message(error));
-  }
+  ProcessCommand keeper{.path = beside_executable("m31d"),
+                        .arguments = {"m31d", keeper_flag, std::to_string(command.time_to_end.count())},
+                        .descriptors = {{STDIN_FILENO, data.get()},
+                                        {STDOUT_FILENO, data.get()},
+                                        {STDERR_FILENO, errors.theirs.get()},
+                                        {lifeline_fd, lifeline.theirs.get()},
+                                        {errors_fd, errors.ours.get()}},
+                        .environment = command.environment,
+                        .leads_session = true};
+  keeper.arguments.insert(keeper.arguments.end(), command.words.begin(), command.words.end());
+  const auto started = spawn_process(keeper);
+  if (!started) return std::unexpected("cannot start " + keeper.path + ": " + system_message(started.error()));
+  pid_ = *started;
   lifeline_ = std::move(lifeline.ours);
   return {};
 }

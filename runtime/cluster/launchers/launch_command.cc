@@ -20,7 +20,7 @@ constexpr const char* own_job_variable = "M31_OWN_JOB";
 
 void append(Words& words, const Words& more) { words.insert(words.end(), more.begin(), more.end()); }
 
-Words own_environment() {
+Words launcher_environment() {
   Words settings;
   for (const char* const each : visible_environment())
     if (each) settings.emplace_back(each);
@@ -38,7 +38,7 @@ KeptCommand ssh_command(const Address& address, const std::string& script) {
     append(words, {"-o", option});
   if (address.port != 0) append(words, {"-p", std::to_string(address.port)});
   append(words, {"--", address.host, "sh -c '" + script + "'"});
-  return {words, own_environment(), usual_time_to_end};
+  return {words, launcher_environment(), usual_time_to_end};
 }
 
 // srun reads these variables as options. They describe the enclosing step, or would alter the agent's input and output.
@@ -50,7 +50,8 @@ bool misleads_srun(const std::string& setting) {
 
 KeptCommand srun_command(const Address& address, std::string script) {
   // Without -u, output waits for a line end.
-  KeptCommand command{{"srun", "-u", "--nodes=1", "--ntasks=1", "--job-name=m31"}, own_environment(), srun_time_to_end};
+  KeptCommand command{
+      {"srun", "-u", "--nodes=1", "--ntasks=1", "--job-name=m31"}, launcher_environment(), srun_time_to_end};
   std::erase_if(command.environment, misleads_srun);
   if (std::getenv(own_job_variable)) {
     std::erase_if(command.environment, [](const std::string& setting) {
@@ -91,7 +92,7 @@ KeptCommand launch_command(const Address& address, const std::vector<AgentFile>&
   if (address.kind == Address::Kind::slurm) return srun_command(address, script);
   Words words = address.words;
   append(words, {"sh", "-c", script});
-  return {words, own_environment(), usual_time_to_end};
+  return {words, launcher_environment(), usual_time_to_end};
 }
 
 std::string last_complaint(const Words& said) {

@@ -1,15 +1,11 @@
 #include "runtime/cluster/launchers/slurm_queue.h"
 
-#include <fcntl.h>
 #include <sys/epoll.h>
-#include <sys/wait.h>
 
 #include <array>
-#include <csignal>
 #include <sstream>
 
 #include "runtime/base/addresses/address.h"
-#include "runtime/base/processes/spawn_process.h"
 
 namespace m31::runtime {
 namespace {
@@ -27,7 +23,7 @@ SlurmQueue::~SlurmQueue() {
 void SlurmQueue::watch(const std::string& job, OnReason on_reason) {
   jobs_[job] = std::move(on_reason);
   pause_ = first_pause;
-  if (squeue_ == 0) ask_later();
+  if (!output_.is_open()) ask_later();
 }
 
 void SlurmQueue::ask_later() {
@@ -37,20 +33,13 @@ void SlurmQueue::ask_later() {
 }
 
 void SlurmQueue::ask() {
-  SocketPair output = make_socket_pair();
-  if (jobs_.empty() || !output.ours.is_open()) return;
+  if (jobs_.empty()) return;
   std::string jobs;
   for (const auto& [job, on_reason] : jobs_) jobs += (jobs.empty() ? "--jobs=" : ",") + job;
-  posix_spawn_file_actions_t actions;
-  posix_spawn_file_actions_init(&actions);
-  posix_spawn_file_actions_adddup2(&actions, output.theirs.get(), STDOUT_FILENO);
-  for (const int fd : {STDIN_FILENO, STDERR_FILENO})
-    posix_spawn_file_actions_addopen(&actions, fd, "/dev/null", O_RDWR, 0);
-  const char* words[] = {"env", "squeue", "--noheader", "--states=PENDING", "--format=%A %r", jobs.c_str(), nullptr};
-  pid_t started = 0;
-  if (spawn_process(started, "/usr/bin/env", actions, const_cast<char**>(words), environ) != 0) return;
-  squeue_ = started;
-  output_ = std::move(output.ours);
+  const std::vector<std::string> words{"env", "squeue", "--noheader", "--states=PENDING", "--format=%A %r", jobs};
+  auto output = squeue_.start({{"/usr/bin/env", words, {}, own_environment()}, STDOUT_FILENO});
+  if (!output) return;
+  output_ = std::move(*output);
   loop_.watch(output_.get(), EPOLLIN, [this](std::uint32_t) { read_answer(); });
 }
 
@@ -67,11 +56,10 @@ void SlurmQueue::read_answer() {
 }
 
 void SlurmQueue::end_squeue() {
-  if (squeue_ == 0) return;
+  if (!output_.is_open()) return;
   loop_.unwatch(output_.get());
   output_.reset();
-  ::kill(-squeue_, SIGKILL);
-  ::waitpid(std::exchange(squeue_, 0), nullptr, 0);
+  squeue_.end();
 }
 
 }  // namespace m31::runtime

@@ -10,7 +10,7 @@
 #include <string>
 
 #include "runtime/base/io/event_loop.h"
-#include "runtime/base/io/fd.h"
+#include "runtime/base/processes/child_process.h"
 
 namespace m31::runtime {
 
@@ -35,7 +35,7 @@ class SlurmQueue {
   std::map<std::string, OnReason> jobs_;
   EventLoop::TimerId timer_;
   std::chrono::milliseconds pause_{};
-  pid_t squeue_ = 0;
+  ChildProcess squeue_;
   Fd output_;
   std::string answer_;
 };

@@ -1,7 +1,5 @@
 #include "runtime/cluster/offload/process_executor.h"
 
-#include <sys/wait.h>
-
 #include <algorithm>
 
 namespace m31::runtime {
@@ -11,10 +9,7 @@ constexpr auto withdrawal_grace = std::chrono::milliseconds(50), warm_up_delay =
 constexpr std::size_t cell_overhead_bytes = 256;
 }  // namespace
 
-ProcessExecutor::~ProcessExecutor() {
-  loop_.cancel_timer(warm_up_timer_);
-  for (const Process& process : processes_) loop_.cancel_timer(process.kill_timer);
-}
+ProcessExecutor::~ProcessExecutor() { loop_.cancel_timer(warm_up_timer_); }
 
 void ProcessExecutor::handle(ToWorker message) {
   std::visit([this](auto& body) { on(body); }, message);
@@ -28,7 +23,8 @@ std::size_t ProcessExecutor::turns() const {
 std::size_t ProcessExecutor::held_bytes() const {
   std::size_t bytes = cell_bytes_;
   for (const TurnOrder& order : waiting_) bytes += order.state.size();
-  for (const Process& process : processes_) bytes += process.stream->held_bytes();
+  for (const Process& process : processes_)
+    if (const FrameStream* frames = process.child.frames()) bytes += frames->held_bytes();
   return bytes;
 }
 
@@ -57,7 +53,7 @@ void ProcessExecutor::on(TurnOrder& order) {
 
 void ProcessExecutor::on(RecallTurn& recall) {
   if (Process* process = running(recall.id); process && !std::exchange(process->is_recalled, true))
-    process->stream->send(encode(recall));
+    process->child.frames()->send(encode(recall));
 }
 
 void ProcessExecutor::on(WithdrawTurn& withdrawal) {
@@ -65,8 +61,8 @@ void ProcessExecutor::on(WithdrawTurn& withdrawal) {
   Process* process = running(withdrawal.id);
   if (!process) return;
   process->is_withdrawn = true;
-  process->stream->send(encode(withdrawal));
-  process->kill_timer = loop_.add_timer(deadline_after(withdrawal_grace), [this, process] { remove(*process); });
+  process->child.frames()->send(encode(withdrawal));
+  process->child.abandon_after(withdrawal_grace);
 }
 
 ProcessExecutor::Process* ProcessExecutor::running(TurnId turn) {
@@ -77,16 +73,15 @@ ProcessExecutor::Process* ProcessExecutor::running(TurnId turn) {
 
 ProcessExecutor::Process* ProcessExecutor::start_process() {
   Process& process = processes_.emplace_back();
-  auto socket = process.child.start(options_.program, options_.process_bytes_max, true);
-  if (!socket) {
-    options_.log("turn", "cannot start a process: " + socket.error());
+  const auto started = process.child.supervise(
+      loop_, turn_command(options_.program, options_.process_bytes_max, true),
+      {turn_message_bytes_max, [this, &process](std::string_view frame) { on_frame(process, frame); },
+       [this, &process](int wait_status) { remove(process, wait_status); }});
+  if (!started) {
+    options_.log("turn", "cannot start a process: " + options_.program + ": " + system_message(started.error()));
     processes_.pop_back();
     return nullptr;
   }
-  FrameStream::Handlers handlers{[this, &process](std::string_view frame) { on_frame(process, frame); },
-                                 [this, &process](const std::string&) { remove(process); }};
-  process.stream =
-      std::make_unique<FrameStream>(loop_, std::move(*socket), Fd(), turn_message_bytes_max, std::move(handlers));
   send_cells(process);
   return &process;
 }
@@ -94,11 +89,12 @@ ProcessExecutor::Process* ProcessExecutor::start_process() {
 void ProcessExecutor::send_cells(Process& process) {
   if (process.is_busy) return;
   std::erase_if(process.cells, [&](const auto& each) {
-    if (!cells_.contains(each.first)) process.stream->send(encode(ForgetSession{each.first}));
+    if (!cells_.contains(each.first)) process.child.frames()->send(encode(ForgetSession{each.first}));
     return !cells_.contains(each.first);
   });
   for (const auto& [session, cells] : cells_)
-    for (std::size_t& sent = process.cells[session]; sent < cells.size(); ++sent) process.stream->send(cells[sent]);
+    for (std::size_t& sent = process.cells[session]; sent < cells.size(); ++sent)
+      process.child.frames()->send(cells[sent]);
 }
 
 void ProcessExecutor::start_turns() {
@@ -108,7 +104,7 @@ void ProcessExecutor::start_turns() {
     if (Process* process = idle == processes_.end() ? start_process() : &*idle) {
       process->is_busy = true;
       process->turn = waiting_.front().id;
-      process->stream->send(encode(std::move(waiting_.front())));
+      process->child.frames()->send(encode(std::move(waiting_.front())));
     } else {
       done_({waiting_.front().id, TurnEnd::crashed});
     }
@@ -117,22 +113,19 @@ void ProcessExecutor::start_turns() {
 
 void ProcessExecutor::on_frame(Process& process, std::string_view frame) {
   auto result = decode_result(frame);
-  if (!result || !process.is_busy || result->id != process.turn) return remove(process);
+  if (!result || !process.is_busy || result->id != process.turn) return process.child.abandon();
   if (result->end == TurnEnd::unreadable || result->end == TurnEnd::too_large)
     options_.log("turn", "refused a turn: " + std::string(describe(result->end)));
-  loop_.cancel_timer(process.kill_timer);
+  process.child.cancel_timer();
   process.is_busy = process.is_recalled = false;
   if (!std::exchange(process.is_withdrawn, false)) done_(std::move(*result));
   send_cells(process);
   start_turns();
 }
 
-void ProcessExecutor::remove(Process& process) {
-  loop_.cancel_timer(process.kill_timer);
-  const int status = process.child.end();
+void ProcessExecutor::remove(Process& process, int wait_status) {
   if (!process.is_withdrawn) {
-    options_.log("turn", WIFSIGNALED(status) ? "a process was killed by signal " + std::to_string(WTERMSIG(status))
-                                             : "a process died with status " + std::to_string(WEXITSTATUS(status)));
+    options_.log("turn", "a process " + ending_text(wait_status));
     if (process.is_busy) done_({process.turn, TurnEnd::crashed});
   }
   processes_.remove_if([&](const Process& each) { return &each == &process; });

@@ -5,9 +5,7 @@
 #include <deque>
 #include <list>
 #include <map>
-#include <memory>
 
-#include "runtime/base/io/frame_stream.h"
 #include "runtime/cluster/offload/executor.h"
 #include "runtime/cluster/offload/turn_process.h"
 #include "runtime/cluster/wire/transport.h"
@@ -33,12 +31,10 @@ class ProcessExecutor final : public Executor {
 
  private:
   struct Process {
-    TurnProcess child;
-    std::unique_ptr<FrameStream> stream;
+    ChildProcess child;
     std::map<SessionId, std::size_t> cells;  // how many it was sent
     bool is_busy = false, is_withdrawn = false, is_recalled = false;
     TurnId turn = 0;
-    EventLoop::TimerId kill_timer;
   };
 
   void on(AddCell& added);
@@ -52,7 +48,7 @@ class ProcessExecutor final : public Executor {
   void send_cells(Process& process);
   void start_turns();
   void on_frame(Process& process, std::string_view frame);
-  void remove(Process& process);
+  void remove(Process& process, int wait_status);
 
   EventLoop& loop_;
   const ExecutorOptions options_;

@@ -3,15 +3,12 @@
 #include <fcntl.h>
 #include <poll.h>
 #include <sys/prctl.h>
-#include <sys/wait.h>
 
-#include <csignal>
 #include <map>
 
 #include "kernel/base/memory.h"
 #include "runtime/base/io/frame_stream.h"
 #include "runtime/base/processes/confine.h"
-#include "runtime/base/processes/spawn_process.h"
 #include "runtime/cluster/offload/run_turn.h"
 
 namespace m31::runtime {
@@ -71,39 +68,11 @@ void be_first_victim_of_oom_killer() {
 
 }  // namespace
 
-std::expected<Fd, std::string> TurnProcess::start(const std::string& program, std::size_t memory_bytes_max,
-                                                  bool dies_with_thread, const char* flag, const Fd& lender) {
-  SocketPair sockets = make_socket_pair();
-  // This copy is out of the way of the descriptors that are set before it.
-  const Fd passed(lender.is_open() ? ::fcntl(lender.get(), F_DUPFD_CLOEXEC, lender_fd + 1) : -1);
-  if (!sockets.ours.is_open() || passed.is_open() != lender.is_open()) return std::unexpected(system_message(errno));
-  posix_spawn_file_actions_t actions;
-  posix_spawn_file_actions_init(&actions);
-  posix_spawn_file_actions_adddup2(&actions, sockets.theirs.get(), agent_fd);
-  if (passed.is_open()) posix_spawn_file_actions_adddup2(&actions, passed.get(), lender_fd);
-  for (int fd = 0; fd < agent_fd; ++fd) posix_spawn_file_actions_addopen(&actions, fd, "/dev/null", O_RDWR, 0);
-  posix_spawn_file_actions_addchdir_np(&actions, "/");
-  const std::string parent = std::to_string(dies_with_thread ? ::getpid() : 0),
-                    memory = std::to_string(memory_bytes_max);
-  const char* arguments[] = {"m31d", flag, parent.c_str(), memory.c_str(), nullptr};
-  char* no_environment[] = {nullptr};
-  if (const int error = spawn_process(pid_, program.c_str(), actions, const_cast<char**>(arguments), no_environment,
-                                      (passed.is_open() ? lender_fd : agent_fd) + 1))
-    return std::unexpected(program + ": " + system_message(error));
-  return std::move(sockets.ours);
-}
-
-bool TurnProcess::has_ended() {
-  if (pid_ != 0 && ::waitpid(pid_, nullptr, WNOHANG) != 0) pid_ = 0;
-  return pid_ == 0;
-}
-
-int TurnProcess::end() {
-  int status = 0;
-  if (pid_ == 0) return status;
-  ::kill(pid_, SIGKILL);
-  ::waitpid(std::exchange(pid_, 0), &status, 0);
-  return status;
+HelperCommand turn_command(const std::string& program, std::size_t memory_bytes_max, bool dies_with_thread,
+                           const char* flag) {
+  const std::string parent = std::to_string(dies_with_thread ? ::getpid() : 0);
+  return {{.path = program, .arguments = {"m31d", flag, parent, std::to_string(memory_bytes_max)}, .folder = "/"},
+          agent_fd};
 }
 
 int confine_as_turn_process(int parent_pid, std::size_t memory_bytes_max, int lender) {

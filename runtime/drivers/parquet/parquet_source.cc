@@ -170,9 +170,7 @@ class ParquetSource final : public CountedSource<vm::ColumnSource> {
 }  // namespace
 
 ShCommand duck_command(std::string_view option) {
-  std::string command = "exec '";
-  for (const char c : beside_executable("m31-duck")) command += c == '\'' ? "'\\''" : std::string(1, c);
-  return {(command += "' ") += option};
+  return {.text = "m31-duck " + std::string(option), .words = {beside_executable("m31-duck"), std::string(option)}};
 }
 
 vm::ColumnSource* make_parquet_source(FlowSource& files, ParquetReader reader) {

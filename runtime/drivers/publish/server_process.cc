@@ -4,8 +4,6 @@
 #include <fmt/format.h>
 #include <netdb.h>
 #include <netinet/in.h>
-#include <signal.h>
-#include <sys/wait.h>
 
 #include <algorithm>
 #include <filesystem>
@@ -13,13 +11,12 @@
 #include "runtime/base/addresses/url.h"
 #include "runtime/base/io/local_sockets.h"
 #include "runtime/base/processes/beside.h"
-#include "runtime/base/processes/spawn_process.h"
 #include "runtime/drivers/host_files.h"
 
 namespace m31::runtime::publish {
 namespace {
 
-constexpr std::chrono::milliseconds restart_after{100}, kill_after{3000}, certificate_checked_every{1000};
+constexpr std::chrono::milliseconds kill_after{3000}, certificate_checked_every{1000};
 
 std::unexpected<Failure> wrong_option(const std::string& why) {
   return std::unexpected(Failure{ErrorKind::value_error, "net.serve: " + why});
@@ -36,19 +33,7 @@ std::expected<std::string, Failure> read_pem_file(const std::string& path) {
 
 }  // namespace
 
-ServerProcess::~ServerProcess() {
-  loop_.cancel_timer(process_timer_);
-  loop_.cancel_timer(certificate_timer_);
-  kill();
-}
-
-void ServerProcess::kill() {
-  stream_.reset();
-  outbox_ = {};
-  if (pid_ == 0) return;
-  ::kill(pid_, SIGKILL);
-  ::waitpid(std::exchange(pid_, 0), nullptr, 0);
-}
+ServerProcess::~ServerProcess() { loop_.cancel_timer(certificate_timer_); }
 
 std::expected<void, Failure> ServerProcess::listen() {
   std::string host = options_.address == "localhost" ? "127.0.0.1" : options_.address;
@@ -128,29 +113,17 @@ void ServerProcess::start(Answer started) {
 }
 
 void ServerProcess::launch() {
-  SocketPair control = make_socket_pair();
-  std::string program = beside_executable("m31-serve"), parent = std::to_string(::getpid());
-  // The copy cannot be one of the descriptors that the child gets, so the order of the two steps does not matter.
-  const Fd listener(::fcntl(listener_.get(), F_DUPFD_CLOEXEC, listener_descriptor + 1));
-  posix_spawn_file_actions_t actions;
-  posix_spawn_file_actions_init(&actions);
-  posix_spawn_file_actions_adddup2(&actions, control.theirs.get(), control_descriptor);
-  posix_spawn_file_actions_adddup2(&actions, listener.get(), listener_descriptor);
-  for (const int output : {STDOUT_FILENO, STDERR_FILENO})
-    posix_spawn_file_actions_addopen(&actions, output, "/dev/null", O_WRONLY, 0);
-  const std::array<char*, 3> arguments{program.data(), parent.data()};
-  const std::array<char*, 1> environment{};
-  if (const int error = spawn_process(pid_, program.c_str(), actions, arguments.data(), environment.data(),
-                                      listener_descriptor + 1)) {
-    pid_ = 0;
-    return on_end(fmt::format("cannot start {}: {}", program, system_message(error)));
-  }
-  const auto ended = [this](const std::string&) {
-    on_end("m31-serve did not start; it needs the library of the Debian package libmicrohttpd12");
-  };
-  stream_ =
-      std::make_unique<FrameStream>(loop_, std::move(control.ours), Fd(), 4 * body_bytes_max,
-                                    FrameStream::Handlers{[this](std::string_view frame) { on_frame(frame); }, ended});
+  const std::string program = beside_executable("m31-serve");
+  const auto started = helper_.supervise(
+      loop_,
+      {{program, {program, std::to_string(::getpid())}, {{listener_descriptor, listener_.get()}}}, control_descriptor},
+      {4 * body_bytes_max, [this](std::string_view frame) { on_frame(frame); }, [this](int) { on_end(); },
+       [this] { send_setup(); }});
+  if (!started) return fail(fmt::format("cannot start {}: {}", program, system_message(started.error())));
+  send_setup();
+}
+
+void ServerProcess::send_setup() {
   setup_.first_id += first_request_id;
   setup_.is_public = options_.is_public;
   setup_.origins = options_.origins;
@@ -161,44 +134,50 @@ void ServerProcess::launch() {
 
 void ServerProcess::on_frame(std::string_view frame) {
   auto messages = messages_in<ToSession>(frame);
-  if (!messages) return on_end("m31-serve sent a malformed message");
+  if (!messages) return fail("m31-serve sent a malformed message");
   for (ToSession& message : *messages) {
     const Ready* const ready = std::get_if<Ready>(&message);
-    if (ready && !ready->failure.empty()) return on_end(ready->failure);
+    if (ready && !ready->failure.empty()) return fail(ready->failure);
     if (ready && started_) std::exchange(started_, nullptr)(data::Datum::of_text(url_));
     if (!ready) handlers_.came(std::move(message));
   }
 }
 
-void ServerProcess::on_end(const std::string& why) {
-  kill();
-  loop_.cancel_timer(process_timer_);
+void ServerProcess::fail(std::string why) {
+  start_failure_ = std::move(why);
+  helper_.abandon();
+}
+
+void ServerProcess::on_end() {
+  outbox_ = {};
   if (started_) {
     is_stopping_ = true;
     listener_.reset();
-    std::exchange(started_, nullptr)(std::unexpected(Failure{ErrorKind::io_error, "net.serve: " + why}));
+    std::exchange(started_, nullptr)(std::unexpected(Failure{ErrorKind::io_error, "net.serve: " + start_failure_}));
   }
   handlers_.lost();
-  if (is_stopping_) return handlers_.stopped();
-  process_timer_ = loop_.add_timer(deadline_after(restart_after), [this] { launch(); });
+  if (!is_stopping_) return;
+  helper_.end();
+  handlers_.stopped();
 }
 
 void ServerProcess::stop() {
   if (std::exchange(is_stopping_, true)) return;
   listener_.reset();
-  if (!stream_) return on_end("it was stopped");
+  start_failure_ = "it was stopped";
+  if (!is_running()) return on_end();
   send(Stop{});
-  process_timer_ = loop_.add_timer(deadline_after(kill_after), [this] { on_end("it was stopped"); });
+  helper_.abandon_after(kill_after);
 }
 
 void ServerProcess::send(const ToServer& message) {
-  if (!stream_) return;
+  if (!is_running()) return;
   // A timer that is due runs after all the tasks of this turn of the loop, so their messages share a frame.
   if (outbox_.empty())
     loop_.add_timer({}, [this, alive = std::weak_ptr(alive_)] {
-      if (!alive.expired() && stream_) outbox_.flush(*stream_);
+      if (!alive.expired() && is_running()) outbox_.flush(*helper_.frames());
     });
-  outbox_.add(message, *stream_);
+  outbox_.add(message, *helper_.frames());
 }
 
 Tokens ServerProcess::tokens() const {
@@ -212,7 +191,7 @@ bool ServerProcess::set_token(const std::string& name, std::optional<std::string
   if (token) token_hashes_[name] = token_hash(*token);
   send(tokens());
   // The caller may use the token as soon as it has it.
-  if (stream_) outbox_.flush(*stream_);
+  if (is_running()) outbox_.flush(*helper_.frames());
   return existed;
 }
 

@@ -8,6 +8,7 @@
 #include <map>
 #include <memory>
 
+#include "runtime/base/processes/child_process.h"
 #include "runtime/drivers/driver.h"
 #include "runtime/sidecars/serve/frames.h"
 
@@ -35,7 +36,7 @@ class ServerProcess {
   // `started` gets the URL.
   void start(Answer started);
   void stop();
-  bool is_running() const { return stream_ != nullptr; }
+  bool is_running() const { return helper_.frames() != nullptr; }
   void send(const ToServer& message);
 
   // Without a token, the one of that name is revoked. Returns whether there was one.
@@ -47,9 +48,10 @@ class ServerProcess {
   std::expected<Certificate, Failure> read_certificate() const;
   void watch_certificate();
   void launch();
+  void send_setup();
   void on_frame(std::string_view frame);
-  void on_end(const std::string& why);
-  void kill();
+  void fail(std::string why);
+  void on_end();
   Tokens tokens() const;
 
   EventLoop& loop_;
@@ -61,10 +63,10 @@ class ServerProcess {
   Setup setup_;
   std::optional<Certificate> newest_certificate_;  // It may not be usable, unlike that of `setup_`.
   std::map<std::string, std::string> token_hashes_;
-  pid_t pid_ = 0;
-  std::unique_ptr<FrameStream> stream_;
+  ChildProcess helper_;
+  std::string start_failure_ = "m31-serve did not start; it needs the library of the Debian package libmicrohttpd12";
   Outbox<ToServer> outbox_;
-  EventLoop::TimerId process_timer_{}, certificate_timer_{};
+  EventLoop::TimerId certificate_timer_{};
   const std::shared_ptr<bool> alive_ = std::make_shared<bool>();
   bool is_stopping_ = false;
 };

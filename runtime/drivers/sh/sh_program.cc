@@ -61,25 +61,18 @@ std::expected<std::unique_ptr<ShProgram>, Failure> ShProgram::start(const ShComm
   if (!error && command.in_jail) error = open_pipe(program->report_, report, true);
   if (error) return std::unexpected(Failure{ErrorKind::io_error, "cannot run /bin/sh: " + system_message(error), error});
 
-  posix_spawn_file_actions_t actions;
-  posix_spawn_file_actions_init(&actions);
-  // Where a number that is to be taken is in use already, the descriptor moves out of the way first.
-  std::array<Fd*, 4> theirs = {&in, &out, &err, &report};
-  for (Fd* fd : theirs)
-    if (fd->is_open() && fd->get() < 4) fd->reset(fcntl(fd->get(), F_DUPFD_CLOEXEC, 4));
-  for (int number = 0; number < (command.in_jail ? 4 : 3); ++number) posix_spawn_file_actions_adddup2(&actions, theirs[static_cast<std::size_t>(number)]->get(), number);
-  std::string parent = std::to_string(getpid()), memory = std::to_string(command.charges->memory_bytes_max());
-  std::string text = command.text, shell = "sh", option = "-c", jail = jail_path, folder = command.options.folder;
-  std::array<char*, 6> in_jail = {jail.data(), parent.data(), memory.data(), text.data(), folder.data(), nullptr}, free = {shell.data(), option.data(), text.data(), nullptr};
-  const char* path = command.in_jail ? jail_path.c_str() : "/bin/sh";
-  const bool changes_folder = !command.in_jail && !folder.empty();
-  if (changes_folder) posix_spawn_file_actions_addchdir_np(&actions, folder.c_str());
-  std::vector<std::string> settings = environment_for(command.options, command.in_jail);
-  std::vector<char*> environment(settings.size() + 1);
-  std::ranges::transform(settings, environment.begin(), [](std::string& each) { return each.data(); });
-  error = spawn_process(program->pid_, path, actions, (command.in_jail ? in_jail : free).data(), environment.data(), command.in_jail ? 4 : 3);
-  if (error) program->pid_ = -1;
-  if (error && changes_folder && ::access((folder + "/.").c_str(), X_OK) != 0) return std::unexpected(file_failure("run a program in", folder, error));
+  const std::string& folder = command.options.folder;
+  ProcessCommand process{"/bin/sh", {"sh", "-c", command.text}, {{0, in.get()}, {1, out.get()}, {2, err.get()}, {jail_report_fd, report.get()}},
+                         environment_for(command.options, command.in_jail), command.in_jail ? "" : folder};
+  if (command.in_jail) {
+    process.path = jail_path;
+    process.arguments = {jail_path, std::to_string(getpid()), std::to_string(command.charges->memory_bytes_max()), command.text, folder};
+    process.arguments.insert(process.arguments.end(), command.words.begin(), command.words.end());
+  }
+  const auto started = spawn_process(process);
+  program->pid_ = started.value_or(-1);
+  error = started ? 0 : started.error();
+  if (error && !process.folder.empty() && ::access((folder + "/.").c_str(), X_OK) != 0) return std::unexpected(file_failure("run a program in", folder, error));
   if (error && command.in_jail) return std::unexpected(no_jail("cannot start " + jail_path + ": " + system_message(error)));
   if (error) return std::unexpected(Failure{ErrorKind::io_error, "cannot run /bin/sh: " + system_message(error), error});
   program->process_.reset(static_cast<int>(syscall(SYS_pidfd_open, program->pid_, 0)));

@@ -36,6 +36,7 @@ struct ShCommand {
   bool in_jail = true;
   ProgramOptions options;
   std::shared_ptr<ProgramCharges> charges;               // never null where it runs
+  std::vector<std::string> words;                        // If there are any, the jail runs them without a shell, and `text` is only for messages.
 };
 
 class ShProgram {

@@ -13,8 +13,8 @@ namespace {
 }  // namespace
 
 SlicePeer::SlicePeer(const std::string& program) {
-  auto socket = process_.start(program, std::size_t{4} << 30, false);
-  if (!socket) abort_for_peer(socket.error());
+  auto socket = process_.start(turn_command(program, std::size_t{4} << 30, false));
+  if (!socket) abort_for_peer(program + ": " + system_message(socket.error()));
   socket_ = std::move(*socket);
 }
 

@@ -18,7 +18,7 @@ class SlicePeer {
   bool run(vm::Fibril*& fibril, SessionId session, CodeSource& code);
 
  private:
-  TurnProcess process_;
+  ChildProcess process_;
   Fd socket_;
   FrameReader reader_{turn_message_bytes_max};
   std::map<SessionId, std::size_t> cells_sent_;

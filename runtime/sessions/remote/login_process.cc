@@ -85,19 +85,15 @@ std::expected<Fd, std::string> LoginProcesses::spawn(const LoginStart& start, co
   SocketPair client = make_socket_pair(), input = make_socket_pair();
   if (!client.ours.is_open() || !write_frame(input.ours.get(), codec::encode(start)))
     return std::unexpected(system_message(errno));
-  posix_spawn_file_actions_t actions;
-  posix_spawn_file_actions_init(&actions);
-  posix_spawn_file_actions_adddup2(&actions, input.theirs.get(), STDIN_FILENO);
-  posix_spawn_file_actions_adddup2(&actions, client.theirs.get(), login_client_fd);
-  if (listener.is_open()) posix_spawn_file_actions_adddup2(&actions, listener.get(), login_listener_fd);
-  for (const int fd : {STDOUT_FILENO, STDERR_FILENO})
-    posix_spawn_file_actions_addopen(&actions, fd, "/dev/null", O_WRONLY, 0);
-  const char* arguments[] = {"m31d", login_process_flag, nullptr};
-  pid_t pid = 0;
-  if (const int error = spawn_process(pid, "/proc/self/exe", actions, const_cast<char**>(arguments), environ,
-                                      login_listener_fd + listener.is_open(), true))
-    return std::unexpected("cannot start a process: " + system_message(error));
-  children_.push_back(pid);
+  const auto started = spawn_process({.path = "/proc/self/exe",
+                                      .arguments = {"m31d", login_process_flag},
+                                      .descriptors = {{STDIN_FILENO, input.theirs.get()},
+                                                      {login_client_fd, client.theirs.get()},
+                                                      {login_listener_fd, listener.get()}},
+                                      .environment = own_environment(),
+                                      .leads_session = true});
+  if (!started) return std::unexpected("cannot start a process: " + system_message(started.error()));
+  children_.push_back(*started);
   return std::move(client.ours);
 }
 
@@ -105,7 +101,7 @@ void LoginProcesses::reap(const Log& log) {
   std::erase_if(children_, [&](pid_t child) {
     int status = 0;
     if (::waitpid(child, &status, WNOHANG) == 0) return false;
-    if (WIFSIGNALED(status)) log("login", "a process was killed by signal " + std::to_string(WTERMSIG(status)));
+    if (WIFSIGNALED(status)) log("login", "a process " + ending_text(status));
     return true;
   });
 }

@@ -112,7 +112,7 @@ void set_program_variables() {
 }
 
 // Process 1. `lifeline` ends with the process outside, should that be gone already. `memory_bytes`: that the programs may take; 0: not measured.
-[[noreturn]] void keep_jail(const char* command, const char* folder, std::uint64_t memory_bytes, int lifeline) {
+[[noreturn]] void keep_jail(const char* command, char** words, const char* folder, std::uint64_t memory_bytes, int lifeline) {
   prctl(PR_SET_PDEATHSIG, SIGKILL);
   pollfd parent{lifeline, 0, 0};
   if (poll(&parent, 1, 0) != 0) _exit(1);
@@ -131,7 +131,9 @@ void set_program_variables() {
     const sigset_t signals = awaited_signals();
     sigprocmask(SIG_UNBLOCK, &signals, nullptr);
     set_program_variables();
-    execl("/bin/sh", "sh", "-c", command, static_cast<char*>(nullptr));
+    if (*words) execv(*words, words);
+    else execl("/bin/sh", "sh", "-c", command, static_cast<char*>(nullptr));
+    std::perror(*words ? *words : "/bin/sh");
     _exit(127);
   }
   for (int fd : {0, 1, 2}) close(fd);                     // whoever reads waits for their end
@@ -158,7 +160,7 @@ int main(int argc, char** argv) {
   if ((argc == 2 || argc == 3) && std::string_view(argv[1]) == "--apparmor-profile") return print_apparmor_profile(argv[2]);
   int parent_pid = 0;
   std::uint64_t memory_bytes = 0;
-  if (argc != 5 || !read_number(argv[1], parent_pid) || !read_number(argv[2], memory_bytes) || fcntl(jail_report_fd, F_SETFD, FD_CLOEXEC) != 0) {
+  if (argc < 5 || !read_number(argv[1], parent_pid) || !read_number(argv[2], memory_bytes) || fcntl(jail_report_fd, F_SETFD, FD_CLOEXEC) != 0) {
     std::fputs("m31-jail is started by m31 to run programs for `sh`; it is not meant to be run directly\n", stderr);
     return 2;
   }
@@ -173,7 +175,7 @@ int main(int argc, char** argv) {
   if (jail < 0) give_up({"start a process", errno});
   if (jail == 0) {
     close(lifeline[1]);
-    keep_jail(argv[3], argv[4], memory_bytes, lifeline[0]);
+    keep_jail(argv[3], argv + 5, argv[4], memory_bytes, lifeline[0]);
   }
   for (int fd : {0, 1, 2, jail_report_fd}) close(fd);
   while (waitpid(jail, nullptr, WNOHANG) == 0) pass_signal_on(jail, nullptr);
