@@ -8,14 +8,17 @@ namespace m31::runtime {
 
 enum class Confined { wholly, without_seccomp, orphaned };   // orphaned: not at all, for the parent has died already
 
+// What a helper keeps.
+struct Confinement {
+  std::size_t memory_bytes_max = std::size_t{2} << 30;
+  int lender = -1;             // It may receive one descriptor at a time from this socket, and read it. That descriptor is 0.
+  unsigned accepted_max = 0;   // It may accept so many connections on the sockets that it has, but cannot make one.
+  bool opens_files = false;    // It gets no seccomp filter.
+};
+
 bool has_seccomp();
 // Once, before the first request. It dies with the thread that started it, unless `parent_pid` is 0.
-// With a `lender`, it may also receive one descriptor at a time from that socket, and read it. That descriptor is 0.
-Confined confine_process(int parent_pid, std::size_t memory_bytes_max = std::size_t{2} << 30, int lender = -1);
-// For m31-serve: it may also accept connections on the sockets that it has, but cannot make one.
-Confined confine_server(int parent_pid, unsigned descriptors_max);
-// Less than that, for a helper that opens files: it ends with its parent, and has so much memory.
-Confined bind_to_parent(int parent_pid, std::size_t memory_bytes_max = std::size_t{2} << 30);
+Confined confine_process(int parent_pid, const Confinement& confinement);
 // Before each request: the processor time that it may use.
 void limit_processor_time(unsigned seconds);
 

@@ -77,7 +77,7 @@ HelperCommand turn_command(const std::string& program, std::size_t memory_bytes_
 
 int confine_as_turn_process(int parent_pid, std::size_t memory_bytes_max, int lender) {
   be_first_victim_of_oom_killer();
-  if (confine_process(parent_pid, memory_bytes_max, lender) != Confined::wholly) ::_exit(1);
+  if (confine_process(parent_pid, {memory_bytes_max, lender}) != Confined::wholly) ::_exit(1);
   return agent_fd;
 }
 

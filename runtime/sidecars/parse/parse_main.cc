@@ -89,8 +89,7 @@ int main(int argc, char** argv) {
     std::fputs("m31-parse is started by m31 to parse HTML and archives; it is not meant to be run directly\n", stderr);
     return 2;
   }
-  const bool opens_files = argc == 3;
-  if ((opens_files ? m31::runtime::bind_to_parent(parent_pid) : m31::runtime::confine_process(parent_pid)) == m31::runtime::Confined::orphaned) return 1;
+  if (m31::runtime::confine_process(parent_pid, {.opens_files = argc == 3}) == m31::runtime::Confined::orphaned) return 1;
   try {
     while (m31::runtime::serve_one()) {
     }

@@ -17,7 +17,7 @@ int main(int count, char** arguments) {
   }
   std::signal(SIGPIPE, SIG_IGN);
   const auto parent = static_cast<int>(std::strtol(arguments[1], nullptr, 10));
-  if (confine_server(parent, serve::HttpServer::accepted_max + 32) == Confined::orphaned) return 1;
+  if (confine_process(parent, {.accepted_max = serve::HttpServer::accepted_max}) == Confined::orphaned) return 1;
   EventLoop loop;
   serve::HttpServer server(loop);
   loop.run_until([&] { return !server.run(); });
