@@ -16,7 +16,7 @@ namespace {
 constexpr std::size_t functions_max = 200;
 
 // Values of such a type are read up as they are used, or stand for something outside.
-constexpr TypeKind handles[] = {TypeKind::stream, TypeKind::receiver, TypeKind::sender, TypeKind::fibril,
+constexpr TypeKind handles[] = {TypeKind::stream, TypeKind::receiver, TypeKind::sender, TypeKind::fibril, TypeKind::opaque,
                                 TypeKind::space,  TypeKind::module,   TypeKind::capability, TypeKind::secret};
 
 bool is_handle(const types::Type* type) {

@@ -194,6 +194,7 @@ struct Decoder {
       case TypeKind::sender:
       case TypeKind::receiver:
       case TypeKind::fibril:
+      case TypeKind::opaque:
       case TypeKind::stream:
       case TypeKind::sandbox:
       case TypeKind::secret:
@@ -246,6 +247,7 @@ void encode(const types::Type* type, const Datum& value, std::string& to) {
     case TypeKind::sender:
     case TypeKind::receiver:
     case TypeKind::fibril:
+    case TypeKind::opaque:
     case TypeKind::stream:
     case TypeKind::sandbox:
     case TypeKind::secret:

@@ -20,6 +20,7 @@ bool is_mantle(TypeKind kind) {
     case TypeKind::sender:
     case TypeKind::receiver:
     case TypeKind::fibril:
+    case TypeKind::opaque:
     case TypeKind::stream:
     case TypeKind::sandbox:
     case TypeKind::secret:

@@ -284,6 +284,7 @@ void write(const Type* type, const Datum& value, Shown& to) {
     case TypeKind::sender:
     case TypeKind::receiver:
     case TypeKind::fibril:
+    case TypeKind::opaque:
     case TypeKind::stream:
     case TypeKind::sandbox:
     case TypeKind::secret:

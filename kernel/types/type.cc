@@ -57,6 +57,7 @@ bool slot_is_ref(TypeKind kind) {
     case TypeKind::sender:
     case TypeKind::receiver:
     case TypeKind::fibril:
+    case TypeKind::opaque:
     case TypeKind::stream:
     case TypeKind::sandbox:
     case TypeKind::secret:
@@ -268,6 +269,7 @@ const Type* unary_of(TypeKind kind, const Type* item) {
 
 const Type* capability_of(std::string_view name) { return intern(TypeKind::capability, name, nullptr, {}, {}); }
 
+const Type* opaque_of(std::string_view name) { return intern(TypeKind::opaque, name, nullptr, {}, {}); }
 const Type* module_of(std::string_view name) { return intern(TypeKind::module, name, nullptr, {}, {}); }
 
 const Type* named_of(const TypeDecl* decl, std::span<const Type* const> args) {
@@ -380,7 +382,7 @@ bool is_sendable(const Type* type) {
 
 static bool is_no_handle(const Type* type) {
   return type->kind != TypeKind::sender && type->kind != TypeKind::receiver && type->kind != TypeKind::fibril &&
-         type->kind != TypeKind::stream && type->kind != TypeKind::sandbox;
+         type->kind != TypeKind::stream && type->kind != TypeKind::sandbox && type->kind != TypeKind::opaque;
 }
 
 bool may_hold_handles(const Type* type) {
@@ -409,6 +411,7 @@ bool is_hashable(const Type* type) {
           case TypeKind::sender:
           case TypeKind::receiver:
           case TypeKind::fibril:
+          case TypeKind::opaque:
           case TypeKind::stream:
           case TypeKind::sandbox:
           case TypeKind::space:

@@ -46,6 +46,7 @@ enum class TypeKind : std::uint8_t {
   capability,  // name: fs, http, ... as a value
   module,      // name
   secret,      // args[0]: the type of the value, which is not in the heap
+  opaque,      // name: the handle of a native object, which only the library can name
   variable,    // inference only; never in a finished FnInstance
 };
 
@@ -98,6 +99,7 @@ const Type* without_none(const Type* type);                  // the other member
 const Type* unary_of(TypeKind kind, const Type* item);       // type_value stream sender receiver space sandbox secret
 const Type* capability_of(std::string_view name);
 const Type* module_of(std::string_view name);
+const Type* opaque_of(std::string_view name);
 const Type* named_of(const TypeDecl* decl, std::span<const Type* const> args);
 const Type* by_late_id(std::uint32_t id);
 inline constinit std::atomic<const Type*> early_types[4096] = {};   // every look into a box asks for one

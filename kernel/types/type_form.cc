@@ -47,7 +47,7 @@ constexpr Letter letters[] = {
     {TypeKind::tuple, 'T'},    {TypeKind::list, 'L'},     {TypeKind::map, 'M'},      {TypeKind::fn, 'N'},
     {TypeKind::union_, 'U'},   {TypeKind::record, 'R'},   {TypeKind::named, 'D'},    {TypeKind::type_value, 'V'},
     {TypeKind::stream, 'Z'},   {TypeKind::sender, 'S'},   {TypeKind::receiver, 'r'}, {TypeKind::space, 'P'}, {TypeKind::sandbox, 'X'},
-    {TypeKind::capability, 'C'}, {TypeKind::module, 'm'}, {TypeKind::secret, 'K'},
+    {TypeKind::capability, 'C'}, {TypeKind::module, 'm'}, {TypeKind::secret, 'K'}, {TypeKind::opaque, 'O'},
 };
 
 char letter_of(TypeKind kind) {
@@ -112,6 +112,7 @@ struct Encoder {
       case TypeKind::named: return write_named(type);
       case TypeKind::record: write_fields(type->names, type->args); break;
       case TypeKind::capability:
+      case TypeKind::opaque:
       case TypeKind::module: write_sized(type->name, to); break;
       case TypeKind::fn:
         write_all(type->args);
@@ -344,10 +345,11 @@ struct Decoder {
         break;
       }
       case TypeKind::capability:
+      case TypeKind::opaque:
       case TypeKind::module:
         if (!read_name(name)) return nullptr;
         if (name.empty()) return fail("a module or capability has no name");
-        type = kind == TypeKind::module ? module_of(name) : capability_of(name);
+        type = kind == TypeKind::module ? module_of(name) : kind == TypeKind::opaque ? opaque_of(name) : capability_of(name);
         break;
       case TypeKind::fn: type = read_fn(level); break;
       case TypeKind::tuple:

@@ -132,6 +132,7 @@ void write(const Type* type, std::string& to) {
     case TypeKind::space: write_applied("Space", type->args, to); return;
     case TypeKind::named: write_applied(type->decl->name, type->args, to); return;
     case TypeKind::capability:
+    case TypeKind::opaque:
     case TypeKind::module: to += type->name; return;
     case TypeKind::tuple:
       to += '(';

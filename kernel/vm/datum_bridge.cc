@@ -71,6 +71,7 @@ std::string_view handle_prefix(TypeKind kind) {
     case TypeKind::sender: return "<chan /chan/";
     case TypeKind::receiver: return "<chan /chan/";
     case TypeKind::fibril: return "<fibril /fibril/";
+    case TypeKind::opaque: return "<handle ";
     case TypeKind::sandbox: return "<sandbox /sandbox/";
     default: return "<stream /stream/";
   }
@@ -162,6 +163,7 @@ Datum read_value(const Type* type, Slot value, unsigned level, Reading& reading)
     case TypeKind::sender:
     case TypeKind::receiver:
     case TypeKind::fibril:
+    case TypeKind::opaque:
     case TypeKind::stream:
     case TypeKind::sandbox:
       return reading.noted(handle_datum(std::string(handle_prefix(type->kind)) +
@@ -238,6 +240,7 @@ Slot build_value(Heap& heap, const Type* type, const Datum& value, unsigned leve
     case TypeKind::sender:
     case TypeKind::receiver:
     case TypeKind::fibril:
+    case TypeKind::opaque:
     case TypeKind::stream:
     case TypeKind::secret:
     case TypeKind::sandbox: {

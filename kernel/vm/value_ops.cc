@@ -315,6 +315,7 @@ int step(Pair pair, bool ordering, std::vector<Pair>& pending) {
     case TypeKind::sender:
     case TypeKind::receiver:
     case TypeKind::fibril:
+    case TypeKind::opaque:
     case TypeKind::stream:
     case TypeKind::secret:
     case TypeKind::sandbox: {
@@ -535,6 +536,7 @@ std::uint64_t hash_value(const Type* boxed_type, Slot boxed) {
       case TypeKind::sender:
       case TypeKind::receiver:
       case TypeKind::fibril:
+      case TypeKind::opaque:
       case TypeKind::stream:
       case TypeKind::secret:
       case TypeKind::sandbox: mix(as<Handle>(part.value)->object->identity()); break;

@@ -56,7 +56,7 @@ NativeStatus start_saving(NativeCall& call) {
 // The first argument is a list of one Saver. The result says whether it is time to write a part.
 template <class Change>
 NativeStatus change_saver(NativeCall& call, Change change) {
-  Saver& saver = *native_object<Saver>(vm::list_at(call.args[0], 0));
+  Saver& saver = *native_object<Saver>(call.args[0]);
   const std::size_t before = saver.encoder.size_bytes();
   try {
     change(saver.encoder);
@@ -122,7 +122,7 @@ NativeStatus declare_saved_types(NativeCall& call) {
 }
 
 NativeStatus take_saved_part(NativeCall& call) {
-  return done_with_bytes(call, native_object<Saver>(vm::list_at(call.args[0], 0))->encoder.take_part());
+  return done_with_bytes(call, native_object<Saver>(call.args[0])->encoder.take_part());
 }
 
 // args: a rows._Saving. Returns whether it saves strings as the lines of one file.

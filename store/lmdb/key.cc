@@ -112,6 +112,7 @@ void append_key(const Type* type, const Datum& value, std::string& to) {
     case TypeKind::sender:
     case TypeKind::receiver:
     case TypeKind::fibril:
+    case TypeKind::opaque:
     case TypeKind::stream:
     case TypeKind::sandbox:
     case TypeKind::secret:

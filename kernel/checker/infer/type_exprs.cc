@@ -25,6 +25,10 @@ constexpr Builtin builtins[] = {
     {"Stream", TypeKind::stream, 1},     {"Type", TypeKind::type_value, 1},  {"Space", TypeKind::space, 1},
 };
 
+// These are the types of native handles. A _Job is a running program, or a call on another node.
+constexpr std::string_view opaque_types[] = {"_Draft", "_Job", "_MovedStream", "_Resident", "_SavedFile", "_Saver",
+                                             "_Share", "_Snapshot", "_Sorter", "_TextCounts"};
+
 constexpr Builtin secret_type{"sys.Secret", TypeKind::secret, 1};
 
 bool names_secret_type(const Node& node) {
@@ -160,6 +164,7 @@ const Type* Inference::named_type(std::string_view name, std::vector<const Type*
     }
     return unary_of(found->kind, args[0]);
   }
+  if (where.module->is_library && std::ranges::count(opaque_types, name)) return opaque_of(name);
   if (TypeDef* def = find_type(name, where)) {
     if (def->params.size() != args.size()) return wrong_count(def->params.size());
     return instance_of(*def, args);

@@ -11,7 +11,7 @@
 namespace m31::words {
 
 inline bool is_count_table(const types::Type* type) {
-  return type->kind == types::TypeKind::list && type->args[0]->kind == types::TypeKind::stream;
+  return type->kind == types::TypeKind::list && type->args[0]->name == "_TextCounts";
 }
 std::string encode_counts(vm::Slot table);                       // The table is not used afterwards.
 vm::Slot decode_counts(vm::Heap& heap, std::string_view bytes);  // Returns 0 if the bytes are malformed.

@@ -180,7 +180,7 @@ HostStatus FibrilHost::begin_recording(HostCall& call, Sandbox& sandbox, std::st
     return call.raise(ErrorKind::denied, "`" + std::string(operation) + "` returns a stream, which cannot be recorded: read it outside the sandbox and pass the values in");
   if (types::holds_secret(call.result_type))
     return call.raise(ErrorKind::denied, "a secret cannot be recorded: seal it outside the sandbox and pass it in");
-  if (call.result_type->kind == types::TypeKind::fibril)
+  if (call.result_type->kind == types::TypeKind::fibril || call.result_type->kind == types::TypeKind::opaque)
     return call.raise(ErrorKind::denied, "`" + std::string(operation) + "` starts a program that keeps running, which cannot be recorded: use `sh.run` instead");
   record_of(call.fibril).extra().recording = std::make_unique<Recording>(Recording{hold(sandbox), std::string(operation), Tape::shown(call)});
   return HostStatus::done;
