@@ -47,10 +47,9 @@ void number_result(Program::Implementation& program, const syntax::Node& root, c
 
 void advise_on_results(std::vector<syntax::Diagnostic>& diagnostics) {
   for (syntax::Diagnostic& each : diagnostics) {
-    const std::size_t open = each.message.find('`'), close = each.message.find("` is not known");
-    if (close == std::string::npos || open >= close) continue;
-    if (const std::string name = each.message.substr(open + 1, close - open - 1); result_number(name) > 0) {
-      each.message = "there is no result `" + name + "`";
+    if (each.unknown_name.empty()) continue;
+    if (result_number(each.unknown_name) > 0) {
+      each.message = "there is no result `" + each.unknown_name + "`";
       each.advice = result_advice;
       each.edits.clear();
     } else if (each.edits.size() == 1 && result_number(each.edits[0].text) > 0) {

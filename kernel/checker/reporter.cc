@@ -78,6 +78,12 @@ bool Reporter::is_users_text() const { return context_.source && !(context_.modu
 
 void Reporter::unknown_name(std::string_view name, Span span, std::string_view what,
                             const std::vector<std::string>& candidates) {
+  report_with_suggestion(name, span, what, candidates);
+  instance_.diagnostics.back().unknown_name = name;
+}
+
+void Reporter::report_with_suggestion(std::string_view name, Span span, std::string_view what,
+                                      const std::vector<std::string>& candidates) {
   std::string message = std::string(what) + " `" + std::string(name) + "` is not known";
   if (const std::string_view advice = advice_for_name(name); !advice.empty())
     return error(span, message, std::string(advice));

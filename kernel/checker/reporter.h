@@ -45,6 +45,9 @@ class Reporter {
   Span name_before(Span value, std::string_view name) const;
 
  private:
+  void report_with_suggestion(std::string_view name, Span span, std::string_view what,
+                              const std::vector<std::string>& candidates);
+
   Instance& instance_;
   const Context& context_;
   Library& library_;

@@ -23,7 +23,7 @@ struct Note {  // a second place: "inside f, used here"
 };
 
 // The checker treats a few diagnostics specially, and must not depend on their wording for that.
-enum class Cause { other, unknown_type, expected_never, broken_by_later_cell };
+enum class Cause { other, unknown_type, not_inferred, expected_never, broken_by_later_cell };
 
 struct Diagnostic {
   Severity severity = Severity::error;
@@ -34,6 +34,7 @@ struct Diagnostic {
   std::vector<Edit> edits;      // mechanical form of the advice, if there is one
   std::vector<Note> notes;
   Cause cause = Cause::other;
+  std::string unknown_name;     // It is empty unless the error is that this name is not defined.
 };
 
 struct RenderOptions {

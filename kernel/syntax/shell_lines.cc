@@ -51,7 +51,7 @@ void report_shell_lines(const SourcePtr& source, std::vector<Diagnostic>& errors
     if (errors[i].source != source || errors[i].severity != Severity::error) continue;
     const std::size_t at = std::min<std::size_t>(errors[i].span.begin, text.size());
     const std::size_t begin = text.find_first_not_of(' ', at == 0 ? 0 : text.rfind('\n', at - 1) + 1);
-    if (begin > at || (has_parsed && (begin != at || !errors[i].message.ends_with("is not known")))) continue;
+    if (begin > at || (has_parsed && (begin != at || errors[i].unknown_name.empty()))) continue;
     const std::string_view line = text.substr(begin, text.find_first_of("\r\n", begin) - begin);
     if (line.size() > line_bytes_max || !is_shell_command(line, text)) continue;
     const Span span{static_cast<std::uint32_t>(begin), static_cast<std::uint32_t>(begin + line.size())};

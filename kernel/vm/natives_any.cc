@@ -66,6 +66,18 @@ NativeStatus reflect_pairs(NativeCall& call) {
 
 NativeStatus reflect_type(NativeCall& call) { return done(call, make_string(call.heap, types::show(held(call.args[0]).type))); }
 
+NativeStatus holds_tuples(NativeCall& call) {
+  const Type* const item = call.types[0]->args[0];
+  return done(call, item->kind == TypeKind::tuple || (item->kind == TypeKind::union_ && std::ranges::count(item->args, TypeKind::tuple, &Type::kind) > 0));
+}
+
+// Returns whether the items of a list are declared as records or tuples, or the first one turns out to be one.
+NativeStatus holds_fields(NativeCall& call) {
+  const auto has_fields = [](const Type* type) { return type->kind == TypeKind::tuple || type->kind == TypeKind::record; };
+  const Type* const item = call.types[0]->args[0];
+  return done(call, has_fields(types::without_none(item)) || (list_count(call.args[0]) > 0 && has_fields(held(item, list_at(call.args[0], 0)).type)));
+}
+
 NativeStatus cannot(NativeCall& call, const Type* type, std::string_view what) {
   return call.raise(ErrorKind::type_error, fmt::format("a value of type {} {}", types::show(type), what));
 }
@@ -528,6 +540,7 @@ constexpr NativeEntry any_words[] = {
     {"vm.too_large", too_large}, {"any.field", field},   {"any.index", index}, {"any.method", method_field}, {"any.fieldUnlessNone", field_unless_none},
     {"any.isNone", is_none},
     {"reflect.labels", reflect_pairs<&About::labels>}, {"reflect.provenance", reflect_pairs<&About::provenance>},
+    {"list.holdsTuples", holds_tuples}, {"list.holdsFields", holds_fields},
     {"reflect.size", reflect_size}, {"reflect.type", reflect_type}, {"reflect.uri", reflect_uri},
     {"any.items", items},   {"any.count", count},   {"any.binary", binary}, {"any.with", with_part}, {"any.isScalar", is_scalar},
     {"any.isMap", is_map}, {"reply.part", reply_part},

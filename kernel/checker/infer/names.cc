@@ -273,7 +273,10 @@ void Inference::set_result(Expr* body, const Type* declared) {
     if (found)
       learned = true;
     else
-      for (const Unknown& each : unknown_) error(each.span, each.message, each.advice);
+      for (const Unknown& each : unknown_) {
+        error(each.span, each.message, each.advice);
+        reporter.set_cause(syntax::Cause::not_inferred);
+      }
   }
   instance.out = vars.settled(out);
   if (in_) {

@@ -158,7 +158,7 @@ void Rounds::drop_follow_up_errors(const Inference& round) {
     if (!is_error(each))
       instance_.diagnostics.push_back(each);
     else if (earlier != errors_before_guesses_.end())  // Its earlier wording shows no guessed type.
-      instance_.diagnostics.push_back(earlier->message.starts_with("cannot infer") ? each : *earlier);
+      instance_.diagnostics.push_back(earlier->cause == syntax::Cause::not_inferred ? each : *earlier);
   }
   std::erase_if(instance_.uses, [&](Instance* each) { return std::ranges::count(uses_before_guesses_, each) == 0; });
   // The errors of a callee that is still being checked may be gone in its next round.

@@ -116,6 +116,8 @@ void NetDriver::perform(Call& call, Answer answer) {
   const auto found = servers_.find(call.args[0].integer);
   const bool exists = found != servers_.end() && found->second.session == call.session_high;
   if (!answer) return exists ? report(*found->second.server, call) : void();
+  if (call.operation == "net.hasLeft")
+    return answer(Datum::of_bool(!exists || !found->second.server->has_client(call.args[1].integer)));
   if (exists) return control(found->second, call, std::move(answer));
   if (call.operation == "net.next") return answer(Datum::of_items({}));
   if (call.result_type->kind == types::TypeKind::none) return answer(Datum());

@@ -33,6 +33,7 @@ class Server : public std::enable_shared_from_this<Server> {
   void bind(std::uint64_t id, std::shared_ptr<Sandbox> sandbox);
   void reply(std::uint64_t id, data::Datum value, std::optional<std::string> next);
   void fail(Response problem);
+  bool has_client(std::uint64_t id) const { return exchanges_.contains(id) && !exchanges_.at(id).has_left; }
   // The id of these two is that of a request for a stream, or that of a route of events, which is its index plus 1.
   void emit(std::uint64_t id, data::Typed item);
   void finish(std::uint64_t id, const types::Type* list);  // `list` is the type of a list of its items.

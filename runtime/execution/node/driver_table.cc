@@ -24,7 +24,7 @@ std::unique_ptr<Driver> make_driver(std::string_view name, Node& node) {
     node.scheduler().end_sandbox(sandbox, ErrorKind::limit_exceeded, sandbox.describe(Resource::time));
   });
   if (name == "net") return std::make_unique<publish::NetDriver>(node.io(), [&node](Sandbox& sandbox) {
-    node.scheduler().end_sandbox(sandbox, ErrorKind::killed, "the client has left");   // share/m31/net.m31 knows this message
+    node.scheduler().end_sandbox(sandbox, ErrorKind::killed, "the client has left");
   });
   return nullptr;
 }

@@ -83,7 +83,7 @@ void quote_as_typed(Event& event, std::string_view typed, std::string_view code)
       return note.source && starts_with_library_file(note.source->name());
     });
     if (is_generated) move_to_typed_line(each, TypedPlaces(typed, code), code);
-    if (typed == ":page" && each.message.contains("`_`")) {
+    if (typed == ":page" && each.unknown_name == "_") {
       each.message = "there is no last result to show";
       each.advice = "write `:page` followed by a string or a table";
     }

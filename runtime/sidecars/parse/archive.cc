@@ -130,7 +130,7 @@ ParseResult unzip_file(std::string_view bytes, std::uint64_t entries_max, const 
     std::ranges::replace(path, '\\', '/');
     if (::strcasecmp(path.c_str() + path.starts_with('/'), wanted.c_str()) == 0) return zip->read(i, name, to);
   }
-  return std::unexpected(bad_data("the archive has no " + shown(wanted)));
+  return std::unexpected(Refusal{ParseVerdict::missing_entry, "the archive has no " + shown(wanted)});
 }
 
 ParseResult unzip_files(std::string_view bytes, std::uint64_t entries_max, Payload& items) {

@@ -184,7 +184,7 @@ class BookReader {
     if (!result_) return;
     Payload xml(part_bytes_max);
     if (const auto read = unzip_file(book_, entries_max_, path, xml); !read) {
-      if (!is_optional || !read.error().message.starts_with("the archive has no"))
+      if (!is_optional || read.error().verdict != ParseVerdict::missing_entry)
         result_ = refused("xlsx: " + read.error().message);
     } else if (!reader.read(xml.bytes()) && result_) {
       result_ = refused("xlsx: " + path + " is damaged: " + XML_ErrorString(XML_GetErrorCode(reader.parser.get())));

@@ -134,6 +134,8 @@ const std::set<std::string_view> short_words = {
     "reflect.labels",
     "reflect.provenance",
     "reflect.type",
+    "list.holdsFields",
+    "list.holdsTuples",
     "reflect.uri",
     "count.list",
     "count.map",
