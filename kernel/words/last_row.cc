@@ -24,7 +24,9 @@ RowStream* latest_reader(const vm::Heap& heap) {
   for (const vm::External* each = heap.externals; each; each = each->next) {
     if (each->kind() != vm::ObjectKind::handle) continue;
     auto* const rows = dynamic_cast<RowStream*>(static_cast<const vm::Handle*>(each)->object);
-    if (rows && (!latest || rows->use.begun_at > latest->use.begun_at) && rows->use.is_at_item) latest = rows;
+    if (rows && (!latest || rows->use.begun_at > latest->use.begun_at) &&
+        (rows->use.is_at_item || rows->mapped_taken > 0))
+      latest = rows;
   }
   return latest;
 }
@@ -34,9 +36,12 @@ RowStream* latest_reader(const vm::Heap& heap) {
 std::string about_last_row(vm::Fibril& trapped, std::string_view headline) {
   RowStream* const rows = latest_reader(vm::heap_of(trapped));
   if (!rows || !std::ranges::any_of(vm::trace(trapped), reads_stream)) return {};
-  const std::string line = fmt::format("{} {}", dynamic_cast<ParquetStream*>(rows) ? "row" : "line", rows->line());
+  const auto place = rows->mapped_taken > 0 ? rows->mapped_places.find(rows->mapped_taken - 1, rows->counts().lines)
+                                            : ItemPlaces::Place{std::string(rows->file_name()), rows->line()};
+  if (!place) return {};
+  const std::string line = fmt::format("{} {}", dynamic_cast<ParquetStream*>(rows) ? "row" : "line", place->line);
   if (headline.contains(line)) return {};
-  const std::string_view file = rows->file_name();
+  const std::string_view file = place->file;
   std::string about =
       fmt::format("  while reading {}{}\n", data::without_controls(file) + (file.empty() ? "" : ", "), line);
   const auto* const parquet = dynamic_cast<ParquetStream*>(rows);

@@ -78,6 +78,16 @@ NativeStatus flow_take_part(NativeCall& call) {
   return run ? run->take_part(call) : node_source_of<PartsSource>(call)->take_part(call);
 }
 
+NativeStatus flow_collects_item(NativeCall& call) {
+  mapper_of(call)->note_item();
+  return done(call, 0);
+}
+
+NativeStatus flow_takes_item(NativeCall& call) {
+  run_of(call)->note_item();
+  return done(call, 0);
+}
+
 NativeStatus flow_refuse(NativeCall& call) {
   if (auto* const parts = node_source_of<PartsSource>(call)) return parts->refuse(call);
   run_of(call)->refuse_part();
@@ -105,11 +115,18 @@ class NoItems final : public ItemStream {
 // A function that was not rewritten gets no parts.
 NativeStatus flow_parts(NativeCall& call) { return done(call, vm::make_handle(call.heap, new NoItems)); }
 
-constexpr vm::NativeEntry flow_entries[] = {
-    {"flow.begin", flow_begin, 1},     {"flow.segment", flow_segment, 1}, {"flow.handsOver", flow_hands_over},
-    {"flow.handOver", flow_hand_over}, {"flow.nextPart", flow_next_part}, {"flow.takePart", flow_take_part},
-    {"flow.refuse", flow_refuse},      {"flow.goesOn", flow_goes_on},     {"flow.end", flow_end},
-    {"flow.parts", flow_parts}};
+constexpr vm::NativeEntry flow_entries[] = {{"flow.begin", flow_begin, 1},
+                                            {"flow.segment", flow_segment, 1},
+                                            {"flow.handsOver", flow_hands_over},
+                                            {"flow.handOver", flow_hand_over},
+                                            {"flow.nextPart", flow_next_part},
+                                            {"flow.takePart", flow_take_part},
+                                            {"flow.refuse", flow_refuse},
+                                            {"flow.goesOn", flow_goes_on},
+                                            {"flow.end", flow_end},
+                                            {"flow.parts", flow_parts},
+                                            {"flow.collectsItem", flow_collects_item},
+                                            {"flow.takesItem", flow_takes_item}};
 
 }  // namespace
 }  // namespace m31::words

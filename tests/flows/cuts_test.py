@@ -45,7 +45,7 @@ def difference(number, program=shell.SHELL, scale=1, **environment):
         whole = run(folder, case, 1)
         cut = run(folder, case, r.choice([2, 3]), program,
                   M31_SPLIT_BYTES=size, **environment)
-        if whole[0] not in (0, 1) or cut not in (whole, without_line(whole)):
+        if whole[0] not in (0, 1) or cut != whole:
             return f"case {number}, {size} bytes: {case.code}\n{whole}\n{cut}"
         # A row that passes through a list is made with all of its fields.
         code = re.sub(r"\| (csv|tsv|json) \| (filter|map)",
@@ -59,13 +59,6 @@ def difference(number, program=shell.SHELL, scale=1, **environment):
     if messages_of(rows, case.code) != messages_of(whole, case.code):
         return f"case {number}, whole rows: {case.code}\n{whole}\n{rows}"
     return None
-
-
-def without_line(result):
-    """The line of a row is not known if another core has passed it on."""
-    status, out, err = result
-    return status, out, re.sub(rb"  while reading .*\n(  if only .*\n)?\Z",
-                               b"", err)
 
 
 def messages_of(result, code):

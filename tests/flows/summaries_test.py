@@ -10,7 +10,6 @@ import unittest
 from concurrent.futures import ThreadPoolExecutor
 
 sys.path.insert(0, os.path.join(os.path.dirname(__file__), "..", "support"))
-import cuts_test  # noqa: E402
 import seeds  # noqa: E402
 import shell  # noqa: E402
 import summary_cases  # noqa: E402
@@ -71,6 +70,12 @@ def report(title, code, **results):
     return "\n".join(lines)
 
 
+def without_line(result):
+    status, out, err = result
+    return status, out, re.sub(rb"  while reading .*\n(  if only .*\n)?\Z",
+                               b"", err)
+
+
 def compare(folder, case, **environment):
     """Returns the exit status of the plain form, and a description of how
     another run differs from it, or None. The environment is that of the run
@@ -82,12 +87,12 @@ def compare(folder, case, **environment):
     expected, actual = (comparable(each, case.fused, keeps_position)
                         for each in (plain, fused))
     # A reader that has been collected cannot report its line.
-    is_same = expected in (actual, cuts_test.without_line(actual))
+    is_same = expected in (actual, without_line(actual))
     if plain[0] not in (0, 1, 2) or not is_same:
         return plain[0], report("the fused form differs", case.fused,
                                 plain=plain, fused=fused)
     split = run(folder, case.fused, 2, **environment)
-    if split not in (fused, cuts_test.without_line(fused)):
+    if split != fused:
         return plain[0], report("the split run differs", case.fused,
                                 sequential=fused, split=split)
     return plain[0], None

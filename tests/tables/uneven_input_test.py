@@ -84,6 +84,24 @@ class Uneven(shell.ShellTest):
                 for done in self.runs(f'files("a.jsonl") | json | {ending}'):
                     self.assert_fails(done, "a.jsonl, line 71")
 
+    def test_an_item_from_another_core_keeps_its_line(self):
+        for name in "ab":
+            numbers = [0 if (name, n) == ("b", 7000) else n
+                       for n in range(1, 9000)]
+            self.write(name + ".csv", "n,note\n" + "".join(
+                f'{n},"two\nlines"\n' for n in numbers))
+            self.write(name + ".json", "".join(
+                f'{{"n":{n}}}\n' for n in numbers))
+        for reader, line in ("csv", 14000), ("json", 7000):
+            for size in "100", "3000", "100000":
+                done = self.run_shell(
+                    "--processors", "2", "-c",
+                    f'for n in files("*.{reader}") | {reader} | map(.n)'
+                    " | filter(n => n % 3 == 0): _ = 1 // n",
+                    M31_SPLIT_BYTES=size)
+                self.assert_fails(
+                    done, f"while reading b.{reader}, line {line}\n")
+
     def test_an_error_after_the_reading_names_no_line(self):
         self.write("a.jsonl", '{"ms":3}\n' * 9)
         for ending in "list", "take(2) | list":

@@ -183,6 +183,11 @@ class EndRewriter {
   const FlowChain& chain_;
 };
 
+// Runs `note` before `then`. Only errors about rows name a line, so a flow of strings does not pay for that.
+const Expr* with_place(const ExprBuilder& build, const FlowChain& chain, const Expr* note, const Expr* then) {
+  return chain.head->type->args[0]->kind == types::TypeKind::string ? then : build.block({note, then});
+}
+
 // Returns a loop that runs each(item) for the items of a stream or list.
 const Expr* for_each(const ExprBuilder& build, Op loop, const Expr* items,
                      const std::function<const Expr*(const Expr*)>& each) {
@@ -247,13 +252,17 @@ const FnInstance* FlowFunctions::in_order(const FlowChain& chain, const FnInstan
   const ExprBuilder build(arena_, function, Expr());
   const FlowLoop flow(build, chain.head->type);
   const auto give = [&](const Expr* item) { return build.native("stream.give", no_type(), {item}); };
+  const auto give_mapped = [&](const Expr* item) {
+    return with_place(build, chain, flow.call("flow.takesItem", no_type()), give(item));
+  };
   const auto argument = [&](std::uint32_t i) { return build.read(i + 1); };
   const Expr* const own = through_middle(build, chain, flow.segment(), argument);
   const Expr* const part = flow.call("flow.takePart", types::list_of(last.type->args[0]));
-  function.body = build.block({flow.begin(build.read(0), true),
-                               flow.loop(for_each(build, Op::for_stream, own, give), *collector,
-                                         for_each(build, Op::for_list, part, give), FlowJoins(build, chain, argument)),
-                               flow.call("flow.end", no_type())});
+  function.body =
+      build.block({flow.begin(build.read(0), true),
+                   flow.loop(for_each(build, Op::for_stream, own, give), *collector,
+                             for_each(build, Op::for_list, part, give_mapped), FlowJoins(build, chain, argument)),
+                   flow.call("flow.end", no_type())});
   return &function;
 }
 
@@ -271,7 +280,8 @@ const FnInstance* FlowFunctions::collector_of(const FnInstance& items, const FnI
   const types::Type* const list_type = types::list_of(items.result->args[0]);
   const std::uint32_t list = build.add_local(list_type);
   const auto append = [&](const Expr* item) {
-    return build.native("list.append", no_type(), {build.read(list), item});
+    return with_place(build, chain, build.native("flow.collectsItem", no_type(), {build.read(0)}),
+                      build.native("list.append", no_type(), {build.read(list), item}));
   };
   const FlowJoins joins(build, chain, [&](std::uint32_t i) { return build.read(i + 1); });
   const Expr* const hand_over = build.native("flow.handOver", no_type(), {build.read(0), build.read(list)});

@@ -10,6 +10,7 @@
 #include "kernel/vm/flow_threads.h"
 #include "kernel/words/flows/flow_plan.h"
 #include "kernel/words/flows/split.h"
+#include "kernel/words/streams/item_places.h"
 
 namespace m31::words {
 
@@ -47,6 +48,7 @@ struct Outcome {
   RangeEnds ends;
   std::vector<std::string> warnings;
   FlowPlan::Work work;
+  ItemPlaces places;
 };
 
 // A split, and the state in which its reader is guessed to be. Several mappers may try it at once.

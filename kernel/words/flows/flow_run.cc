@@ -88,6 +88,7 @@ NativeStatus FlowRun::take_part(NativeCall& call) {
     is_valid = part != 0;
   }
   if (!is_valid) return call.raise(ErrorKind::io_error, "an agent returned a partial result of the wrong type");
+  if (rows_) rows_->mapped_places = std::move(outcome.places);
   // What the program does with items is not the price of splitting.
   if (job_.gives_items) outcome.work.merge_ns = elapsed_ns(taken_at_);
   return done(call, part);
@@ -103,6 +104,7 @@ void FlowRun::commit(vm::Fibril& fibril) {
   outcome.work.elapsed_ns = elapsed_ns(std::exchange(at_cut_since_, std::chrono::steady_clock::now()));
   queue_->plan().committed(outcome.work);
   if (!rows_) return;
+  rows_->mapped_taken = 0;
   rows_->use.taken += outcome.counts.taken;
   rows_->take_over(*outcome.exit, outcome.counts);
   rows_->texts().stand_in(outcome.last_text, queue_->cut() == CutSource::Cut::in_text);

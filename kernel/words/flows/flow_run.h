@@ -31,6 +31,10 @@ class FlowRun final : public NativeObject {
   // Its result says whether there is a part to take. Mappers call `code` with `arguments`, which are roots.
   NativeStatus next_part(NativeCall& call, const code::FnCode* code, std::span<const vm::Slot> arguments);
   NativeStatus take_part(NativeCall& call);
+  // The program is about to get the next item of that part.
+  void note_item() {
+    if (rows_) ++rows_->mapped_taken;
+  }
   void refuse_part() { is_refused_ = true; }
   bool goes_on();  // Returns false at the end of the input.
   // Ends the mappers. Whoever reads the stream afterwards gets the rest of it.

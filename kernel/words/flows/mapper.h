@@ -40,6 +40,9 @@ class Mapper final : public vm::HostObject, public vm::Host {
   // ---- for the native words of flows. In its fibril, the mapper stands in place of the flow's source.
   NativeStatus open_split(NativeCall& call);
   NativeStatus hand_over(NativeCall& call, const types::Type* type, vm::Slot part);
+  void note_item() {
+    if (rows_) outcome_.places.add(*rows_);
+  }
   // A native word may keep objects here from one split to the next.
   std::vector<Counted<NativeObject>>& kept() { return kept_; }
   void retain() override {}

@@ -6,6 +6,7 @@
 namespace m31::words {
 
 void RowStream::begin_reading(vm::Fibril& fibril) {
+  mapped_taken = 0;
   use.begin(fibril, texts().is_single() ? file_name() : std::string_view(), "row");
   if (texts().has_cuts() || !is_saved(texts().source())) return;
   const Counted<MarkedSource> marked(new MarkedSource(retained(texts().source()), texts().last_fetched()));

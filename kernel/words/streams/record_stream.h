@@ -14,6 +14,7 @@
 #include <vector>
 
 #include "kernel/words/streams/each_text.h"
+#include "kernel/words/streams/item_places.h"
 #include "kernel/words/streams/native_state.h"
 #include "kernel/words/streams/reader_state.h"
 #include "kernel/words/streams/row_shape.h"
@@ -67,6 +68,9 @@ class RowStream : public ItemStream {
   virtual ReadCounts counts() const = 0;
   // Goes on where another reader of the same stream has stopped.
   virtual void take_over(const ReaderState& state, const ReadCounts& counts) = 0;
+  // While the program takes the items of a mapper, these are their places, and the number of those that it has taken.
+  ItemPlaces mapped_places;
+  std::uint64_t mapped_taken = 0;
 
   // ---- for checkpoints (kernel/words/saved_streams.h)
   void mark_positions_in(MarkedSource& source);   // It takes the place of the source of texts().

@@ -14,7 +14,7 @@ using data::TextFormat;
 
 constexpr std::array offered_formats{TextFormat::json, TextFormat::ndjson, TextFormat::csv, TextFormat::html};
 
-// Of types with the same weight, a client prefers those that it names, and lists the best one first.
+// If two media types have equal weights, an exact match beats a wildcard, and then the earlier entry wins.
 struct Preference {
   double weight = 0;
   bool is_named = false;

@@ -74,6 +74,8 @@ const std::set<std::string_view> short_words = {
     "flow.nextPart",
     "flow.parts",
     "flow.refuse",
+    "flow.collectsItem",
+    "flow.takesItem",
     "flow.segment",
     "flow.takePart",
     "freq.start",

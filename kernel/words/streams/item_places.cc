@@ -1,0 +1,32 @@
+#include "kernel/words/streams/item_places.h"
+
+#include <utility>
+
+#include "kernel/data/codec.h"
+#include "kernel/words/streams/record_stream.h"
+
+namespace m31::words {
+
+void ItemPlaces::add(RowStream& rows) {
+  // One text holds the batches of many Parquet files, so the name counts too.
+  const std::size_t text = rows.texts().number();
+  if (std::exchange(last_text_, text) != text || files_.empty() || files_.back().name != rows.file_name()) {
+    files_.push_back({std::string(rows.file_name()), rows.counts().are_absolute});
+    last_line_ = 0;
+  }
+  const std::int64_t line = rows.line();
+  data::write_varint(static_cast<std::uint64_t>(line - std::exchange(last_line_, line)), files_.back().steps);
+}
+
+std::optional<ItemPlaces::Place> ItemPlaces::find(std::uint64_t item, std::int64_t lines_before) const {
+  for (const File& file : files_) {
+    std::uint64_t line = file.is_from_start ? 0 : lines_before, step = 0;
+    for (std::string_view steps = file.steps; data::read_varint(steps, step); --item) {
+      line += step;
+      if (item == 0) return Place{file.name, static_cast<std::int64_t>(line)};
+    }
+  }
+  return std::nullopt;
+}
+
+}  // namespace m31::words

@@ -1,0 +1,39 @@
+// ItemPlaces: the file and the line of each item that a mapper has passed on. The owner's reader has not seen those
+// rows, but an error in a later stage has to name them.
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <tuple>
+#include <vector>
+
+namespace m31::words {
+
+class RowStream;
+
+class ItemPlaces {
+ public:
+  struct Place {
+    std::string file;
+    std::int64_t line = 0;
+  };
+  void add(RowStream& rows);  // The next item comes from the row that was read last.
+  // `lines_before` precede the split in its first file. Returns nothing if an agent has sent too few places.
+  std::optional<Place> find(std::uint64_t item, std::int64_t lines_before) const;
+  auto fields() { return std::tie(files_); }
+
+ private:
+  struct File {
+    std::string name;
+    bool is_from_start = false;
+    std::string steps;  // Each item has a varint, which is the number of lines since the item before it.
+    auto fields() { return std::tie(name, is_from_start, steps); }
+  };
+  std::vector<File> files_;
+  std::size_t last_text_ = 0;
+  std::int64_t last_line_ = 0;
+};
+
+}  // namespace m31::words
