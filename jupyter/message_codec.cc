@@ -7,19 +7,14 @@
 #include <array>
 #include <utility>
 
+#include "kernel/base/strings.h"
+
 namespace m31::jupyter {
 
 namespace {
 
 constexpr std::string_view delimiter = "<IDS|MSG>";
 constexpr std::size_t signed_parts = 4;
-
-std::string hexadecimal(std::span<const unsigned char> bytes) {
-  constexpr std::string_view digits = "0123456789abcdef";
-  std::string text;
-  for (const unsigned char byte : bytes) text += {digits[byte >> 4], digits[byte & 15]};
-  return text;
-}
 
 // Bytes that are not UTF-8 must not keep a message from being sent.
 std::string text_of(const nlohmann::json& part) {

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "kernel/base/strings.h"
 #include "kernel/checker/infer/inference.h"
 #include "kernel/checker/private_names.h"
 #include "kernel/checker/store_words.h"
@@ -54,12 +55,6 @@ void indented(std::string& to, std::string_view text) {
     to += '\n';
     text.remove_prefix(std::min(end + 1, text.size()));
   }
-}
-
-std::string_view trimmed(std::string_view text) {
-  while (text.starts_with(' ')) text.remove_prefix(1);
-  while (text.ends_with(' ')) text.remove_suffix(1);
-  return text;
 }
 
 bool parses(std::string_view text) {
@@ -157,7 +152,7 @@ std::vector<Example> examples_of(std::string_view doc) {
     constexpr std::string_view as_in = "as in ";
     const std::size_t as_in_at = line.starts_with(as_in) ? 0 : line.rfind("  as in ");
     if (as_in_at != std::string_view::npos) {
-      const std::string_view code = trimmed(line.substr(as_in_at + (as_in_at ? 2 : 0) + as_in.size()));
+      const std::string_view code = without_blanks(line.substr(as_in_at + (as_in_at ? 2 : 0) + as_in.size()));
       if (parses(code)) all.push_back({Example::How::as_in, std::string(code), {}, number});
       continue;
     }
@@ -169,8 +164,8 @@ std::vector<Example> examples_of(std::string_view doc) {
     std::size_t begin = 0;
     for (std::size_t i = 1; i + 1 < code.size(); ++i)
       if (code[i] == ' ' && code[i + 1] == ' ' && std::string_view(".:;?)").find(code[i - 1]) != std::string_view::npos) begin = i;
-    code = trimmed(code.substr(begin));
-    const std::string_view value = trimmed(line.substr(at + (is_error ? 8 : 7)));
+    code = without_blanks(code.substr(begin));
+    const std::string_view value = without_blanks(line.substr(at + (is_error ? 8 : 7)));
     // Prose gives and raises things too.
     const std::string_view whole = is_error ? value.substr(0, value.find_first_of(" :(")) : value;
     if (code.empty() || whole.empty() || !parses(code) || !parses(whole)) continue;

@@ -5,6 +5,8 @@
 #include <cmath>
 #include <string>
 
+#include "kernel/base/strings.h"
+
 namespace m31::data {
 namespace {
 
@@ -23,12 +25,6 @@ constexpr std::size_t exact_digits = 15;
 constexpr double tens[] = {1e0, 1e1, 1e2, 1e3, 1e4, 1e5, 1e6, 1e7, 1e8, 1e9, 1e10, 1e11, 1e12, 1e13, 1e14, 1e15};
 
 bool is_digit(char c) { return c >= '0' && c <= '9'; }
-
-std::string_view without_blanks(std::string_view text) {
-  while (!text.empty() && text.front() == ' ') text.remove_prefix(1);
-  while (!text.empty() && text.back() == ' ') text.remove_suffix(1);
-  return text;
-}
 
 std::size_t digits_at(std::string_view text, std::size_t at) {
   std::size_t count = 0;

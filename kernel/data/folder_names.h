@@ -9,6 +9,8 @@
 #include <tuple>
 #include <vector>
 
+#include "kernel/base/strings.h"
+
 namespace m31::data {
 
 inline constexpr std::string_view folder_of_none = "__HIVE_DEFAULT_PARTITION__";
@@ -24,19 +26,6 @@ struct FolderKinds {
   auto fields() { return std::tie(with_codes, with_strings); }
 };
 
-inline std::string without_percent_escapes(std::string_view text) {
-  std::string plain;
-  for (std::size_t i = 0; i < text.size(); ++i) {
-    unsigned char byte = 0;
-    const char* const digits = text.data() + i + 1;
-    const bool is_escape =
-        text[i] == '%' && i + 2 < text.size() && std::from_chars(digits, digits + 2, byte, 16).ptr == digits + 2;
-    plain += is_escape ? static_cast<char>(byte) : text[i];
-    i += is_escape ? 2 : 0;
-  }
-  return plain;
-}
-
 // Returns the keys of the folders in which a file lies. If a name occurs twice, the inner folder counts.
 inline std::vector<FolderKey> folder_keys_of(std::string_view path) {
   std::vector<FolderKey> keys;
@@ -44,8 +33,8 @@ inline std::vector<FolderKey> folder_keys_of(std::string_view path) {
     const std::size_t equals = path.find('=');
     if (equals == 0 || equals > slash) continue;
     const std::string_view value = path.substr(equals + 1, slash - equals - 1);
-    FolderKey key{without_percent_escapes(path.substr(0, equals))};
-    if (value != folder_of_none) key.value = without_percent_escapes(value);
+    FolderKey key{percent_decoded(path.substr(0, equals))};
+    if (value != folder_of_none) key.value = percent_decoded(value);
     std::erase_if(keys, [&](const FolderKey& outer) { return outer.name == key.name; });
     keys.push_back(std::move(key));
   }

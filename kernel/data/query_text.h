@@ -7,8 +7,6 @@
 
 namespace m31::data {
 
-// A `%` that begins no escape stays as it is, as in browsers.
-std::string percent_decoded(std::string_view text);
 inline void append_percent_escape(unsigned char byte, std::string& to) {
   constexpr std::string_view digits = "0123456789ABCDEF";
   to += {'%', digits[byte >> 4], digits[byte & 15]};

@@ -4,9 +4,9 @@
 #include <sodium/utils.h>
 
 #include <algorithm>
-#include <charconv>
 #include <cmath>
 
+#include "kernel/base/strings.h"
 #include "kernel/data/cell_text.h"
 #include "kernel/data/exchange.h"
 #include "kernel/data/json_events.h"
@@ -67,13 +67,6 @@ std::string excerpt_of(const Datum& tree) {
   }
 }
 
-template <class Number>
-std::optional<Number> whole_number_text(std::string_view text) {
-  Number number{};
-  const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), number);
-  return error == std::errc() && end == text.data() + text.size() ? std::optional(number) : std::nullopt;
-}
-
 // Returns a value of a type that JSON writes as a string.
 std::optional<Datum> from_json_string(const Type* type, std::string_view text) {
   if (type->kind == TypeKind::string) return Datum::of_text(text);
@@ -117,9 +110,9 @@ std::optional<Datum> from_bare_text(const Type* type, std::string_view text) {
       if (!equal_in_any_case(text, "true") && !equal_in_any_case(text, "false")) return std::nullopt;
       return Datum::of_bool(equal_in_any_case(text, "true"));
     case TypeKind::int_:
-      return whole_number_text<std::int64_t>(text).transform(Datum::of_int);
+      return whole_number<std::int64_t>(text).transform(Datum::of_int);
     case TypeKind::float_: {
-      const auto number = whole_number_text<double>(text);
+      const auto number = whole_number<double>(text);
       return number && std::isfinite(*number) ? std::optional(Datum::of_float(*number)) : std::nullopt;
     }
     case TypeKind::union_: {

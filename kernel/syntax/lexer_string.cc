@@ -2,39 +2,12 @@
 // becomes the value here; \( ) hands over to the ordinary lexer until its `)`.
 #include <cstring>
 
+#include "kernel/base/strings.h"
+#include "kernel/base/utf8.h"
 #include "kernel/syntax/lexer_core.h"
 #include "kernel/syntax/parser.h"
 
 namespace m31::syntax {
-
-namespace {
-
-int hex_digit(char c) {
-  if (c >= '0' && c <= '9') return c - '0';
-  if (c >= 'a' && c <= 'f') return c - 'a' + 10;
-  if (c >= 'A' && c <= 'F') return c - 'A' + 10;
-  return -1;
-}
-
-void append_utf8(std::string& to, std::uint32_t c) {
-  if (c < 0x80) {
-    to += static_cast<char>(c);
-  } else if (c < 0x800) {
-    to += static_cast<char>(0xC0 | (c >> 6));
-    to += static_cast<char>(0x80 | (c & 0x3F));
-  } else if (c < 0x10000) {
-    to += static_cast<char>(0xE0 | (c >> 12));
-    to += static_cast<char>(0x80 | ((c >> 6) & 0x3F));
-    to += static_cast<char>(0x80 | (c & 0x3F));
-  } else {
-    to += static_cast<char>(0xF0 | (c >> 18));
-    to += static_cast<char>(0x80 | ((c >> 12) & 0x3F));
-    to += static_cast<char>(0x80 | ((c >> 6) & 0x3F));
-    to += static_cast<char>(0x80 | (c & 0x3F));
-  }
-}
-
-}  // namespace
 
 bool Lexer::string_begins() const {
   char c = text_[at_];
@@ -229,7 +202,8 @@ void Lexer::escape(const StringForm& form, std::string& value) {
         error(begin, at_, "`\\u` needs a code point in braces", "write it as \\u{1F600}");
         return;
       }
-      append_utf8(value, code_point);
+      char bytes[4];
+      value.append(bytes, words::encode(code_point, bytes));
       return;
     }
     default:

@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <utility>
 
+#include "kernel/base/strings.h"
+
 namespace m31::syntax {
 namespace {
 
@@ -13,13 +15,6 @@ constexpr std::pair<std::string_view, std::string_view> foreign_basic_types[] = 
     {"boolean", "Bool"}, {"any", "Any"},       {"void", "None"},   {"Array", "List"},    {"Record", "Map"}};
 
 bool is_literal(Tok kind) { return kind == Tok::string || kind == Tok::int_number || kind == Tok::float_number; }
-
-// Removes the first part of `text` up to `separator`, and returns it.
-std::string_view take_part(std::string_view& text, char separator) {
-  const std::string_view part = text.substr(0, text.find(separator));
-  text.remove_prefix(std::min(text.size(), part.size() + 1));
-  return part;
-}
 
 }  // namespace
 

@@ -7,6 +7,7 @@
 #include <array>
 #include <string>
 
+#include "kernel/base/strings.h"
 #include "kernel/data/markup.h"
 #include "kernel/data/query_text.h"
 #include "kernel/vm/fibril.h"
@@ -18,13 +19,6 @@ namespace {
 
 constexpr char hex_digits[] = "0123456789abcdef";
 constexpr char base64_digits[] = "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789+/";
-
-constexpr int hex_value(char c) {
-  if (c >= '0' && c <= '9') return c - '0';
-  if (c >= 'a' && c <= 'f') return c - 'a' + 10;
-  if (c >= 'A' && c <= 'F') return c - 'A' + 10;
-  return -1;
-}
 
 constexpr std::array<std::int8_t, 256> base64_values = [] {
   std::array<std::int8_t, 256> values;
@@ -55,7 +49,7 @@ NativeStatus unhex(NativeCall& call) {
     const std::string_view text = vm::text_of(first_argument(call));
     const std::size_t stop = std::min(text.size(), job.at + quantum_bytes);
     for (; job.at < stop; job.at += 2) {
-      const int high = hex_value(text[job.at]), low = hex_value(text[job.at + 1]);
+      const int high = hex_digit(text[job.at]), low = hex_digit(text[job.at + 1]);
       if (high < 0 || low < 0) {
         wrong = job.at;
         return false;
@@ -131,8 +125,8 @@ NativeStatus url_decode(NativeCall& call) {
     const std::size_t stop = std::min(text.size(), job.at + quantum_bytes);
     while (job.at < stop) {
       const char c = text[job.at];
-      const bool coded = c == '%' && job.at + 2 < text.size() && hex_value(text[job.at + 1]) >= 0 && hex_value(text[job.at + 2]) >= 0;
-      job.out.append(coded ? static_cast<char>(hex_value(text[job.at + 1]) << 4 | hex_value(text[job.at + 2])) : c);
+      const bool coded = c == '%' && job.at + 2 < text.size() && hex_digit(text[job.at + 1]) >= 0 && hex_digit(text[job.at + 2]) >= 0;
+      job.out.append(coded ? static_cast<char>(hex_digit(text[job.at + 1]) << 4 | hex_digit(text[job.at + 2])) : c);
       job.at += coded ? 3 : 1;
     }
     return job.at < text.size();

@@ -8,6 +8,7 @@
 #include "kernel/data/cell_text.h"
 #include "kernel/data/column_names.h"
 #include "kernel/data/exchange.h"
+#include "kernel/data/json_schema.h"
 #include "kernel/data/moment.h"
 #include "kernel/data/rounded_numbers.h"
 #include "kernel/vm/cell_box.h"
@@ -23,10 +24,6 @@ namespace {
 using data::sql_quoted;
 using data::Typed;
 using types::TypeKind;
-
-std::string json_string(std::string_view text) {
-  return data::to_json(types::basic(TypeKind::string), data::Datum::of_text(text)).value_or("");
-}
 
 // The type of DuckDB that holds all values of a column, or of a part of its cells.
 class DuckType {
@@ -63,14 +60,14 @@ class DuckType {
     cell = data::unboxed(cell);
     if (cell.value->kind == data::DatumKind::none) return "null";
     if (is_json() && has_labels_ && cell.type->kind != TypeKind::string)
-      return json_string(data::cell_text(cell.type, *cell.value));
+      return data::json_string(data::cell_text(cell.type, *cell.value));
     if (is_json()) return data::to_json(cell.type, *cell.value);
     if (kind_ != Kind::list && kind_ != Kind::record) return scalar_json(cell);
     std::expected<std::string, std::string> made = "";
     each_part(cell, [&](std::string_view name, Typed part) {
       const auto text = parts_[std::ranges::find(names_, name) - names_.begin()].json(part);
       if (made && text)
-        *made += (made->empty() ? "" : ",") + (kind_ == Kind::record ? json_string(name) + ":" : "") + *text;
+        *made += (made->empty() ? "" : ",") + (kind_ == Kind::record ? data::json_string(name) + ":" : "") + *text;
       else if (made)
         made = text;
     });
@@ -159,14 +156,14 @@ class DuckType {
   static std::string scalar_json(Typed cell) {
     data::Datum value = *cell.value;
     if (data::is_time(cell.type)) value.items[1] = data::Datum::of_text("UTC");
-    if (data::is_moment(cell.type)) return json_string(data::iso_of(cell.type, value));
+    if (data::is_moment(cell.type)) return data::json_string(data::iso_of(cell.type, value));
     if (cell.type->kind == TypeKind::float_)
       return std::isfinite(value.real) ? fmt::format("{:.17e}", value.real) : fmt::format("\"{}\"", value.real);
     if (cell.type->kind == TypeKind::duration) return fmt::format("\"{} microseconds\"", value.integer / 1000);
     if (cell.type->kind != TypeKind::bytes) return data::to_json(cell.type, value).value_or("null");
     std::string escaped;
     for (const unsigned char byte : value.text.view()) escaped += fmt::format("\\x{:02X}", byte);
-    return json_string(escaped);
+    return data::json_string(escaped);
   }
 
   Kind kind_ = Kind::none;

@@ -4,6 +4,7 @@
 // each use (runtime/isolation/sandbox/sandbox.h): that is what holds, for whatever the checker cannot see.
 #include <algorithm>
 
+#include "kernel/base/strings.h"
 #include "kernel/checker/infer/inference.h"
 
 namespace m31::types {
@@ -24,12 +25,6 @@ constexpr Limit limits[] = {
 #include "kernel/types/limits.def"
 #undef LIMIT
 };
-
-std::string listed(const std::vector<std::string>& names) {
-  std::string all;
-  for (const std::string& each : names) all += (all.empty() ? "" : ", ") + each;
-  return all;
-}
 
 }  // namespace
 

@@ -2,6 +2,7 @@
 // no further than its environment.
 #include <algorithm>
 
+#include "kernel/base/strings.h"
 #include "kernel/checker/infer/carried.h"
 #include "kernel/checker/infer/inference.h"
 
@@ -26,12 +27,6 @@ constexpr Event events[] = {
 
 // Operations that the checker makes itself: what they take depends on the space.
 constexpr std::string_view dynamic_operations[] = {"addSpace", "count", "delete", "get", "invoke", "put", "search", "version"};
-
-std::string listed(std::span<const std::string_view> names) {
-  std::string all;
-  for (std::string_view each : names) all += (all.empty() ? "" : ", ") + std::string(each);
-  return all;
-}
 
 }  // namespace
 

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <vector>
 
+#include "kernel/base/strings.h"
 #include "kernel/code/flows/used_fields.h"
 
 namespace m31::code {
@@ -28,25 +29,19 @@ std::string shown(const Expr& call) {
   return std::string(stage_name(call)) + (call.kids.size() > 1 && !is_reader(call) ? "(..)" : "");
 }
 
-std::string joined(std::span<const std::string_view> names) {
-  std::string all;
-  for (const std::string_view name : names) (all += all.empty() ? "" : ", ") += name;
-  return all;
-}
-
 std::string fields_read_by(std::span<const Expr* const> steps) {
   const auto narrowing = std::ranges::find_if(steps, [](const Expr* step) { return is_narrowing(*step); });
   if (narrowing == steps.end()) return {};
   std::vector<std::string_view> names;
   for (const Expr* name : (*narrowing)->kids.subspan(1)) names.push_back(name->text);
-  return "; read: " + (names.empty() ? "no field" : joined(names));
+  return "; read: " + (names.empty() ? "no field" : listed(names));
 }
 
 std::string why_not_split(std::span<const Expr* const> steps) {
   for (const Expr* step : steps.subspan(1)) {
     if (is_narrowing(*step) || (is_reader(*step) && may_be_source(*step))) continue;
     if (step->op == Op::call && !step->callee->effects.empty())
-      return shown(*step) + " uses " + joined(step->callee->effects);
+      return shown(*step) + " uses " + listed(step->callee->effects);
     if (!is_itemwise(*step)) return shown(*step) + " takes the items in order, and no function comes before it";
   }
   return "no function is applied to the items, and handing them over would take longer than reading them";

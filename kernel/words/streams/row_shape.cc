@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <charconv>
 
+#include "kernel/base/strings.h"
 #include "kernel/data/codec.h"
 #include "kernel/data/datum.h"
 #include "kernel/data/figures.h"
@@ -55,12 +56,6 @@ inline bool read_short_number(std::string_view text, Cell& cell) {
   cell.real = static_cast<double>(digits) / tens[decimals];
   cell.format = data::with_decimals(decimals);
   return true;
-}
-
-std::string_view without_blanks(std::string_view text) {
-  while (text.starts_with(' ')) text.remove_prefix(1);
-  while (text.ends_with(' ')) text.remove_suffix(1);
-  return text;
 }
 
 bool parse_int(std::string_view text, std::int64_t& value) {

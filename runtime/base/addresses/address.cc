@@ -4,6 +4,7 @@
 #include <cctype>
 #include <charconv>
 
+#include "kernel/base/strings.h"
 #include "runtime/base/addresses/command_words.h"
 
 namespace m31::runtime {
@@ -96,12 +97,7 @@ std::expected<Address, std::string> parse_address(std::string_view text) {
                          "m31://HOST:PORT/KEY as m31d prints it");
 }
 
-std::string key_text(const Key& key) {
-  constexpr std::string_view digits = "0123456789abcdef";
-  std::string text;
-  for (const std::uint8_t byte : key) text += {digits[byte >> 4], digits[byte & 15]};
-  return text;
-}
+std::string key_text(const Key& key) { return hexadecimal(key); }
 
 std::optional<Key> parse_key(std::string_view text) {
   Key key;

@@ -5,9 +5,9 @@
 
 #include <algorithm>
 #include <array>
-#include <charconv>
 #include <cstdlib>
 
+#include "kernel/base/strings.h"
 #include "runtime/base/addresses/command_words.h"
 #include "runtime/base/io/fd.h"
 
@@ -31,11 +31,7 @@ std::string_view take(std::string_view& text, std::size_t end) {
   return taken;
 }
 
-std::optional<std::size_t> number_in(std::string_view digits) {
-  std::uint32_t number = 0;
-  const auto [end, error] = std::from_chars(digits.begin(), digits.end(), number);
-  return error == std::errc() && end == digits.end() ? std::optional(number) : std::nullopt;
-}
+std::optional<std::size_t> number_in(std::string_view digits) { return whole_number<std::uint32_t>(digits); }
 
 // Returns where the first address of a line ends.
 std::size_t end_of_address(std::string_view line) {

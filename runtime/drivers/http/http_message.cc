@@ -1,9 +1,9 @@
 #include "runtime/drivers/http/http_message.h"
 
 #include <algorithm>
-#include <charconv>
 #include <unordered_map>
 
+#include "kernel/base/strings.h"
 #include "kernel/base/utf8.h"
 #include "kernel/data/rows.h"
 
@@ -131,12 +131,6 @@ std::uint64_t retry_after_s(const HttpResponse& response, std::time_t now) {
   const std::optional<std::time_t> until = http_date(asked);
   if (!until) return whole_number(asked).value_or(0);
   return std::max<std::time_t>(*until - http_date(response.header("date")).value_or(now), 0);
-}
-
-std::optional<std::uint64_t> whole_number(std::string_view text) {
-  std::uint64_t number = 0;
-  const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), number);
-  return error == std::errc() && end == text.data() + text.size() ? std::optional(number) : std::nullopt;
 }
 
 std::string media_type(std::string_view sent) {

@@ -70,9 +70,6 @@ std::string why_invalid(std::string_view written);
 // Returns how many seconds the header Retry-After asks to wait, or 0. It has either a number or a date.
 std::uint64_t retry_after_s(const HttpResponse& response, std::time_t now);
 
-// Returns the number in a header that has only digits.
-std::optional<std::uint64_t> whole_number(std::string_view text);
-
 // "Text/HTML; charset=utf-8" -> "text/html"
 std::string media_type(std::string_view sent);
 

@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <unordered_set>
 
+#include "kernel/base/strings.h"
 #include "kernel/base/utf8.h"
 #include "kernel/data/query_text.h"
 #include "kernel/data/rows.h"

@@ -1,5 +1,7 @@
 #include "runtime/drivers/objects/remote_object.h"
 
+#include "kernel/base/strings.h"
+
 namespace m31::runtime {
 namespace {
 

@@ -4,6 +4,7 @@
 #include <array>
 #include <charconv>
 
+#include "kernel/base/strings.h"
 #include "kernel/data/query_text.h"
 #include "runtime/drivers/publish/formats.h"
 
@@ -24,8 +25,7 @@ struct Preference {
 
 // Takes the text up to the separator, and returns it without blanks around it.
 std::string_view take_element(std::string_view& text, char separator) {
-  std::string_view element = text.substr(0, text.find(separator));
-  text.remove_prefix(std::min(element.size() + 1, text.size()));
+  std::string_view element = take_part(text, separator);
   element.remove_prefix(std::min(element.find_first_not_of(" \t"), element.size()));
   return element.substr(0, element.find_last_not_of(" \t") + 1);
 }

@@ -1,5 +1,6 @@
 #include "runtime/drivers/publish/exchange.h"
 
+#include "kernel/base/strings.h"
 #include "runtime/drivers/publish/pages.h"
 
 namespace m31::runtime::publish {
@@ -14,7 +15,7 @@ std::string query_of_next_page(const Request& request, const std::string& after)
 }
 
 Header attachment_header(const Request& request, std::string_view suffix) {
-  const std::string path = data::percent_decoded(request.path);
+  const std::string path = percent_decoded(request.path);
   return {"Content-Disposition", "attachment; filename*=UTF-8''" +
                                      data::percent_encoded(path.substr(path.rfind('/') + 1, 200)).append(suffix)};
 }

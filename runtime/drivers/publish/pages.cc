@@ -4,6 +4,7 @@
 
 #include <algorithm>
 
+#include "kernel/base/strings.h"
 #include "kernel/data/markup.h"
 #include "kernel/data/query_text.h"
 #include "kernel/data/typed_json.h"
@@ -55,7 +56,7 @@ Response whole_page(const Request& request, std::string_view content, std::strin
       "<!doctype html>\n<html lang=\"en\"><meta charset=\"utf-8\"><meta name=\"viewport\" "
       "content=\"width=device-width\">\n"
       "<title>{0}</title><link rel=\"icon\" href=\"data:,\"><style>{1}</style>\n<h1>{0}</h1>\n{2}{3}",
-      is_index ? "Published with M31" : escaped(data::percent_decoded(request.path)), page_style, content,
+      is_index ? "Published with M31" : escaped(percent_decoded(request.path)), page_style, content,
       is_index ? "" : fmt::format("<p><a href=\"{}\">All routes</a></p>\n", link_target("/", request)));
   if (!script.empty()) text += fmt::format("<script nonce=\"{}\">{}</script>\n", nonce, script);
   const std::string policy = fmt::format(
@@ -96,8 +97,7 @@ std::string route_section(const Route& route, const Request& request) {
   std::string body = route.doc.empty() ? "" : "<p>" + escaped(route.doc) + "</p>";
   if (route.kind == Route::Kind::function || route.kind == Route::Kind::stream) body += call_form(route, request);
   for (const std::string& path : route.links)
-    body +=
-        fmt::format("<p><a href=\"{}\">{}</a></p>", link_target(path, request), escaped(data::percent_decoded(path)));
+    body += fmt::format("<p><a href=\"{}\">{}</a></p>", link_target(path, request), escaped(percent_decoded(path)));
   const bool is_link = route.kind == Route::Kind::value || route.kind == Route::Kind::events;
   const std::string name = (route.kind == Route::Kind::session ? "" : "/") + escaped(route.name);
   return fmt::format(

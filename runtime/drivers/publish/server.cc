@@ -4,6 +4,7 @@
 
 #include <algorithm>
 
+#include "kernel/base/strings.h"
 #include "kernel/data/secret_text.h"
 #include "runtime/drivers/publish/arguments.h"
 #include "runtime/drivers/publish/openapi.h"
@@ -66,7 +67,7 @@ void Server::take(ToSession message) {
 void Server::on_request(Request request) {
   if (request.id < first_request_id || exchanges_.contains(request.id) || !request.path.starts_with('/')) return;
   const std::size_t end = std::min(request.path.find('/', 1), request.path.size());
-  const std::string first = data::percent_decoded(std::string_view(request.path).substr(1, end - 1));
+  const std::string first = percent_decoded(std::string_view(request.path).substr(1, end - 1));
   const auto route = std::ranges::find_if(routes_, [&](const Route& each) {
     return each.serves(first, end < request.path.size()) || each.has_report_at(request.path);
   });

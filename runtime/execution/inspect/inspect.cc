@@ -5,6 +5,7 @@
 #include <charconv>
 
 #include "kernel/base/ensure.h"
+#include "kernel/base/strings.h"
 #include "kernel/vm/look.h"
 #include "runtime/cluster/constellation/constellation.h"
 #include "runtime/execution/fibrils/offload_record.h"
@@ -51,12 +52,6 @@ const types::Type* type_of(const types::Type* record, std::string_view field) {
 
 std::string chan(const Waiter& waiter) { return "/chan/" + std::to_string(waiter.channel->id()); }
 
-std::string in_a_row(const std::vector<std::string>& parts) {
-  std::string all;
-  for (const std::string& part : parts) all += (all.empty() ? "" : ", ") + part;
-  return all;
-}
-
 std::string place_in(const core::FnInstance& function, std::uint32_t line) {
   return function.source && line > 0 ? std::string(function.source->name()) + ":" + std::to_string(line) : std::string();
 }
@@ -87,7 +82,7 @@ std::string wait_of(const FibrilRecord& fibril, std::uint64_t now_ns) {
       std::vector<std::string> arms;
       for (const Waiter& arm : fibril.extra_->select->arms) arms.push_back((arm.sends ? "to send to " : "to receive from ") + chan(arm));
       if (fibril.extra_->timer.is_set()) arms.push_back("until a time");
-      return "selects: " + in_a_row(arms);
+      return "selects: " + listed(arms);
     }
     case FibrilState::sleeping: {
       const Timer& timer = fibril.extra_->timer;
@@ -129,9 +124,7 @@ std::string uri_of(const FibrilRecord& fibril) { return fmt::format("/fibril/{:0
 std::uint64_t fibril_named(std::string_view uri) {
   constexpr std::string_view prefix = "/fibril/";
   if (!uri.starts_with(prefix) || uri.size() != prefix.size() + 16) return 0;
-  std::uint64_t id = 0;
-  const auto [end, error] = std::from_chars(uri.data() + prefix.size(), uri.data() + uri.size(), id, 16);
-  return error == std::errc() && end == uri.data() + uri.size() ? id : 0;
+  return whole_number(uri.substr(prefix.size()), 16).value_or(0);
 }
 
 std::string state_of(const FibrilRecord& fibril, std::uint64_t now_ns) {
@@ -226,7 +219,7 @@ Datum describe_channel(const types::Type* type, std::uint64_t id, const ChannelS
                        {"queued", Datum::of_int(state.queued)},
                        {"senders", Datum::of_int(state.senders)},
                        {"receivers", Datum::of_int(state.receivers)},
-                       {"waiting", text(in_a_row(state.waiting))}});
+                       {"waiting", text(listed(state.waiting))}});
 }
 
 Datum describe_sandbox(const types::Type* type, const Sandbox& sandbox, std::uint64_t fibrils) {
@@ -235,8 +228,8 @@ Datum describe_sandbox(const types::Type* type, const Sandbox& sandbox, std::uin
     if (std::string limit = sandbox.used_of(static_cast<Resource>(i)); !limit.empty()) limits.push_back(std::move(limit));
   const Sandbox* over = sandbox.over();
   return record(type, {{"uri", text("/sandbox/" + std::to_string(sandbox.identity()))},
-                       {"grants", text(in_a_row(sandbox.names_granted()))},
-                       {"limits", text(in_a_row(limits))},
+                       {"grants", text(listed(sandbox.names_granted()))},
+                       {"limits", text(listed(limits))},
                        {"fibrils", Datum::of_int(static_cast<std::int64_t>(fibrils))},
                        {"state", text(over ? "over: " + over->end_message() : sandbox.is_revoked() ? "revoked" : "open")},
                        {"around", text(sandbox.parent() ? "/sandbox/" + std::to_string(sandbox.parent()->identity()) : std::string())}});

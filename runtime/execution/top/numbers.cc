@@ -2,13 +2,11 @@
 
 #include <fmt/format.h>
 
+#include "kernel/data/plot_scale.h"
+
 namespace m31::runtime::top {
 
-std::string count_text(std::uint64_t count) {
-  std::string digits = std::to_string(count);
-  for (std::size_t at = digits.size(); at > 3; at -= 3) digits.insert(at - 3, ",");
-  return digits;
-}
+std::string count_text(std::uint64_t count) { return data::grouped(count); }
 
 std::string counted(std::uint64_t count, std::string_view noun) {
   return fmt::format("{} {}{}", count_text(count), noun, count == 1 ? "" : "s");

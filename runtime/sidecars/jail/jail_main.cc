@@ -11,13 +11,13 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
-#include <charconv>
 #include <csignal>
 #include <cstdint>
 #include <string>
 #include <string_view>
 #include <vector>
 
+#include "kernel/base/strings.h"
 #include "runtime/sidecars/jail/apparmor_profile.h"
 #include "runtime/sidecars/jail/jail_report.h"
 #include "runtime/sidecars/jail/meter.h"
@@ -43,11 +43,6 @@ void pass_signal_on(pid_t target, const timespec* timeout) {
   if (sigtimedwait(&signals, &info, timeout) < 0 || info.si_signo == SIGCHLD) return;
   const bool is_from_jail = getpid() == 1 && info.si_pid != 0;
   if (!is_from_jail) kill(target, info.si_signo);
-}
-
-bool read_number(std::string_view text, auto& number) {
-  const auto read = std::from_chars(text.data(), text.data() + text.size(), number);
-  return read.ec == std::errc() && read.ptr == text.data() + text.size();
 }
 
 void report(JailVerdict verdict, int number, std::string_view text = {}) {
@@ -158,9 +153,9 @@ int print_apparmor_profile(const char* path) {
 int main(int argc, char** argv) {
   using namespace m31::runtime;
   if ((argc == 2 || argc == 3) && std::string_view(argv[1]) == "--apparmor-profile") return print_apparmor_profile(argv[2]);
-  int parent_pid = 0;
-  std::uint64_t memory_bytes = 0;
-  if (argc < 5 || !read_number(argv[1], parent_pid) || !read_number(argv[2], memory_bytes) || fcntl(jail_report_fd, F_SETFD, FD_CLOEXEC) != 0) {
+  const auto parent_pid = m31::whole_number<int>(argc < 5 ? "" : argv[1]);
+  const auto memory_bytes = m31::whole_number(argc < 5 ? "" : argv[2]);
+  if (!parent_pid || !memory_bytes || fcntl(jail_report_fd, F_SETFD, FD_CLOEXEC) != 0) {
     std::fputs("m31-jail is started by m31 to run programs for `sh`; it is not meant to be run directly\n", stderr);
     return 2;
   }
@@ -175,7 +170,7 @@ int main(int argc, char** argv) {
   if (jail < 0) give_up({"start a process", errno});
   if (jail == 0) {
     close(lifeline[1]);
-    keep_jail(argv[3], argv + 5, argv[4], memory_bytes, lifeline[0]);
+    keep_jail(argv[3], argv + 5, argv[4], *memory_bytes, lifeline[0]);
   }
   for (int fd : {0, 1, 2, jail_report_fd}) close(fd);
   while (waitpid(jail, nullptr, WNOHANG) == 0) pass_signal_on(jail, nullptr);

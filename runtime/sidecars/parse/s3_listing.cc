@@ -2,10 +2,11 @@
 
 #include <expat.h>
 
-#include <charconv>
 #include <memory>
 #include <string>
 #include <vector>
+
+#include "kernel/base/strings.h"
 
 namespace m31::runtime {
 namespace {
@@ -57,18 +58,9 @@ bool parse_listing(std::string_view xml, Listing& listing) {
 
 // Some servers write a blank as a plus sign, and all of them encode a real plus sign.
 std::string form_decoded(std::string_view text) {
-  std::string decoded;
-  for (std::size_t i = 0; i < text.size(); ++i) {
-    unsigned char byte = 0;
-    if (text[i] == '%' && i + 2 < text.size() &&
-        std::from_chars(text.data() + i + 1, text.data() + i + 3, byte, 16).ptr == text.data() + i + 3) {
-      decoded += static_cast<char>(byte);
-      i += 2;
-    } else {
-      decoded += text[i] == '+' ? ' ' : text[i];
-    }
-  }
-  return decoded;
+  std::string spaced(text);
+  std::ranges::replace(spaced, '+', ' ');
+  return percent_decoded(spaced);
 }
 
 }  // namespace

@@ -31,11 +31,7 @@ constexpr DeclaredType declared_types[] = {
     {moment_bits, "date_or_timestamp"}, {bit_of(Kind::boolean), "boolean"}, {bit_of(Kind::duration), "real_seconds"},
     {bit_of(Kind::integer), "int"},     {bit_of(Kind::real), "real"},       {bit_of(Kind::text), "text"}};
 
-std::string identifier(std::string_view name) {
-  std::string quoted = "\"";
-  for (const char c : name) quoted.append(c == '"' ? 2 : 1, c);
-  return quoted + '"';
-}
+std::string identifier(std::string_view name) { return data::sql_quoted(name, '"'); }
 
 PackedCell result_cell(sqlite3_stmt* query, int i, unsigned declared) {
   const int type = sqlite3_column_type(query, i);

@@ -12,6 +12,7 @@
 #include <optional>
 #include <utility>
 
+#include "kernel/base/strings.h"
 #include "kernel/base/utf8.h"
 #include "runtime/sidecars/parse/archive.h"
 #include "runtime/sidecars/parse/xlsx_sheet.h"
@@ -118,15 +119,9 @@ SheetPosition position_of(std::string_view reference) {
 
 // The target of a relationship is a URI reference, which some programs write with backslashes.
 std::string resolved_target(const std::string& folder, std::string_view target) {
-  std::string path;
-  for (std::size_t i = 0; i < target.size(); ++i) {
-    unsigned char byte = target[i] == '\\' ? '/' : target[i];
-    if (const char* const digits = target.data() + i + 1;
-        byte == '%' && i + 2 < target.size() && std::from_chars(digits, digits + 2, byte, 16).ptr == digits + 2)
-      i += 2;
-    path += static_cast<char>(byte);
-  }
-  return (std::filesystem::path("/" + folder) / path).lexically_normal().relative_path();
+  std::string path(target);
+  std::ranges::replace(path, '\\', '/');
+  return (std::filesystem::path("/" + folder) / percent_decoded(path)).lexically_normal().relative_path();
 }
 
 // The format decides the type of a number, but never hides a part of its value.
