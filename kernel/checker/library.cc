@@ -139,6 +139,15 @@ bool define(Module& module, const Node& statement, const syntax::SourcePtr& sour
 Library::Library() = default;
 Library::~Library() = default;
 
+// The source of a module of the library has a name such as "m31/sys.m31". Returns "" for any other source.
+std::string_view Library::module_of(const syntax::Source& source) {
+  constexpr std::string_view folder = "m31/", ending = ".m31";
+  std::string_view name = source.name();
+  if (!name.starts_with(folder) || !name.ends_with(ending)) return {};
+  name = name.substr(folder.size(), name.size() - folder.size() - ending.size());
+  return is_standard(name) ? name : std::string_view();
+}
+
 bool Library::is_standard(std::string_view name) { return source_of(name) != nullptr; }
 bool Library::has(std::string_view name) const { return is_standard(name) || user_.find(name) != user_.end(); }
 

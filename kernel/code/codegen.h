@@ -151,7 +151,6 @@ class Codegen {
   };
   Path gen_keys(const core::Place& place, const Expr& until);
   void reach(const core::Place& place, Path& path, bool own_root);
-  void store_root(const core::Place& place, const Path& path);
   void put(const core::Place& place, const Path& path, Reg value);
   void gen_place_set(const Expr& expr);
   void gen_place_modify(const Expr& expr, Reg dst, Use use, bool dropped);

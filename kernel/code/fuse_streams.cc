@@ -7,6 +7,7 @@
 
 #include "kernel/code/flows/flow_shape.h"
 #include "kernel/code/inliner.h"
+#include "kernel/code/loop_shape.h"
 #include "kernel/code/purity.h"
 
 namespace m31::code {
@@ -36,12 +37,6 @@ bool can_join(const Expr& expr, Joined& found) {
   return std::all_of(expr.kids.begin(), expr.kids.end(), [&](const Expr* kid) { return can_join(*kid, found); });
 }
 
-// The loop of a function over its first parameter, when that is all that it does with it.
-bool goes_through_first(const Expr& expr) {
-  if (expr.op == Op::for_stream && expr.kids[0]->op == Op::local && expr.kids[0]->index == 0) return true;
-  return std::any_of(expr.kids.begin(), expr.kids.end(), [](const Expr* kid) { return goes_through_first(*kid); });
-}
-
 bool gives(const Expr& expr) {
   return gives_item(expr) || std::any_of(expr.kids.begin(), expr.kids.end(), [](const Expr* kid) { return gives(*kid); });
 }
@@ -66,7 +61,7 @@ const Expr* Inliner::joined(const Expr& call, const Expr* taker, std::uint32_t i
   if (std::find(callee.is_var.begin(), callee.is_var.end(), true) != callee.is_var.end()) return nullptr;
   Joined found;
   if (!can_join(*callee.body, found) || found.gives != (taker ? 1u : 0u)) return nullptr;
-  if (!goes_through_first(*callee.body) || uses_of(*callee.body, 0) != 1) return nullptr;
+  if (!loops_over_first_parameter(*callee.body) || uses_of(*callee.body, 0) != 1) return nullptr;
   if (!std::all_of(call.kids.begin() + 1, call.kids.end(), [](const Expr* kid) { return is_pure(*kid); })) return nullptr;
   if (added_ + found.nodes > added_nodes_max || to_.function.locals.size() + callee.locals.size() > original_.locals.size() + locals_max)
     return nullptr;

@@ -70,6 +70,11 @@ void count_uses(const Expr& expr, std::vector<std::uint32_t>& uses) {
   }
 }
 
+bool loops_over_first_parameter(const Expr& expr) {
+  if (expr.op == Op::for_stream && expr.kids[0]->op == Op::local && expr.kids[0]->index == 0) return true;
+  return std::ranges::any_of(expr.kids, [](const Expr* kid) { return loops_over_first_parameter(*kid); });
+}
+
 bool leaves_loop(const Expr& body) {
   if (body.op == Op::break_ || body.op == Op::continue_) return true;
   if (is_loop(body.op) || body.op == Op::for_stream || body.op == Op::for_receiver)

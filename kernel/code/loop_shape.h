@@ -35,6 +35,7 @@ std::optional<LoopShape> loop_shape(const core::Expr& body, std::uint32_t parame
 std::uint32_t uses_of(const core::Expr& expr, std::uint32_t local);
 // The same of all variables, added up in `uses`.
 void count_uses(const core::Expr& expr, std::vector<std::uint32_t>& uses);
+bool loops_over_first_parameter(const core::Expr& expr);   // That parameter is a stream.
 // A `break` or `continue` in the body of a loop that means this loop.
 bool leaves_loop(const core::Expr& body);
 

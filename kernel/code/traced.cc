@@ -15,12 +15,7 @@ namespace {
 
 // Which module of the library a function stands in; empty: the user's own.
 std::string_view library_module(const FnInstance& function) {
-  if (!function.source) return {};
-  std::string_view name = function.source->name();             // "m31/sys.m31" (library.cc)
-  constexpr std::string_view folder = "m31/", ending = ".m31";
-  if (!name.starts_with(folder) || !name.ends_with(ending)) return {};
-  name = name.substr(folder.size(), name.size() - folder.size() - ending.size());
-  return types::Library::is_standard(name) ? name : std::string_view();
+  return function.source ? types::Library::module_of(*function.source) : std::string_view();
 }
 
 class Rewriter {

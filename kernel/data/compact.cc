@@ -190,18 +190,7 @@ struct Decoder {
       case TypeKind::named: return read_named(type, to, level);
       case TypeKind::any:
       case TypeKind::union_: return read_boxed(type, to, level);
-      case TypeKind::fn:
-      case TypeKind::sender:
-      case TypeKind::receiver:
-      case TypeKind::fibril:
-      case TypeKind::opaque:
-      case TypeKind::stream:
-      case TypeKind::sandbox:
-      case TypeKind::secret:
-      case TypeKind::space:
-      case TypeKind::capability:
-      case TypeKind::module:
-      case TypeKind::variable: return read_text(to, DatumKind::handle);
+      M31_CASES_OF_HANDLES: return read_text(to, DatumKind::handle);
     }
     return fail("a type is unknown");
   }
@@ -243,18 +232,7 @@ void encode(const types::Type* type, const Datum& value, std::string& to) {
     case TypeKind::union_: write_boxed(type, value, to); return;
     case TypeKind::string:
     case TypeKind::bytes:
-    case TypeKind::fn:
-    case TypeKind::sender:
-    case TypeKind::receiver:
-    case TypeKind::fibril:
-    case TypeKind::opaque:
-    case TypeKind::stream:
-    case TypeKind::sandbox:
-    case TypeKind::secret:
-    case TypeKind::space:
-    case TypeKind::capability:
-    case TypeKind::module:
-    case TypeKind::variable: write_sized(value.text.view(), to); return;
+    M31_CASES_OF_HANDLES: write_sized(value.text.view(), to); return;
   }
 }
 

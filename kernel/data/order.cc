@@ -1,21 +1,10 @@
 #include "kernel/data/order.h"
 
 #include <algorithm>
-#include <cmath>
 #include <cstring>
 
 namespace m31::data {
 namespace {
-
-template <class T>
-int three_way(const T& a, const T& b) {
-  return a < b ? -1 : b < a ? 1 : 0;
-}
-
-int compare_floats(double a, double b) {
-  if (std::isnan(a) || std::isnan(b)) return three_way(std::isnan(a), std::isnan(b));
-  return three_way(a, b);
-}
 
 int compare_bytes(std::string_view a, std::string_view b) {
   std::size_t shorter = std::min(a.size(), b.size());

@@ -5,9 +5,21 @@
 // NaN equals itself and is the greatest Float; -0.0 equals 0.0. The store's keys sort the same way (store/lmdb/key.h).
 #pragma once
 
+#include <cmath>
+
 #include "kernel/data/datum.h"
 
 namespace m31::data {
+
+template <class T>
+int three_way(const T& a, const T& b) {
+  return a < b ? -1 : b < a ? 1 : 0;
+}
+
+inline int compare_floats(double a, double b) {
+  if (std::isnan(a) || std::isnan(b)) return three_way(std::isnan(a), std::isnan(b));
+  return three_way(a, b);
+}
 
 // Negative, zero or positive. REQUIRES: a and b have the same type.
 int compare(const Datum& a, const Datum& b);

@@ -16,18 +16,7 @@ constexpr std::size_t zero_parts_max = 100'000;
 
 bool is_mantle(TypeKind kind) {
   switch (kind) {
-    case TypeKind::fn:
-    case TypeKind::sender:
-    case TypeKind::receiver:
-    case TypeKind::fibril:
-    case TypeKind::opaque:
-    case TypeKind::stream:
-    case TypeKind::sandbox:
-    case TypeKind::secret:
-    case TypeKind::space:
-    case TypeKind::capability:
-    case TypeKind::module:
-    case TypeKind::variable: return true;
+    M31_CASES_OF_HANDLES: return true;
     default: return false;
   }
 }

@@ -159,13 +159,6 @@ void write_duration(std::int64_t nanoseconds, std::string& to) {
   }
 }
 
-bool is_plain_key(std::string_view name) {
-  if (name.empty() || (name[0] >= '0' && name[0] <= '9')) return false;
-  return std::all_of(name.begin(), name.end(), [](unsigned char c) {
-    return c == '_' || (c >= '0' && c <= '9') || (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || c >= 0x80;
-  });
-}
-
 struct Shown : std::string {
   bool is_for_people = false;
 };
@@ -177,7 +170,7 @@ void write_fields(std::span<const std::string_view> names, std::span<const Type*
   ENSURE(types.size() == values.size(), types.size(), values.size());
   for (std::size_t i = 0; i < values.size(); ++i) {
     if (i) to += ", ";
-    if (is_plain_key(names[i]))
+    if (types::is_plain_key(names[i]))
       to += names[i];
     else
       write_string(names[i], to);
@@ -280,18 +273,7 @@ void write(const Type* type, const Datum& value, Shown& to) {
       to += '}';
       return;
     case TypeKind::named: write_named(type, value, to); return;
-    case TypeKind::fn:
-    case TypeKind::sender:
-    case TypeKind::receiver:
-    case TypeKind::fibril:
-    case TypeKind::opaque:
-    case TypeKind::stream:
-    case TypeKind::sandbox:
-    case TypeKind::secret:
-    case TypeKind::space:
-    case TypeKind::capability:
-    case TypeKind::module:
-    case TypeKind::variable: to.append("<").append(types::show(type)).append(">"); return;
+    M31_CASES_OF_HANDLES: to.append("<").append(types::show(type)).append(">"); return;
   }
 }
 

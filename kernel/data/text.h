@@ -54,6 +54,12 @@ class Text {
     if (buffer_) buffer_->drop();
   }
   std::string_view view() const { return view_; }
+  // The result shares the buffer.
+  Text slice(std::size_t from, std::size_t count = std::string_view::npos) const {
+    Text part = *this;
+    part.view_ = view_.substr(from, count);
+    return part;
+  }
   Buffer* buffer() const { return buffer_; }  // null when empty
 
  private:

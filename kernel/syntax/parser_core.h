@@ -116,7 +116,6 @@ class Parser {
   std::string found() const;
   std::string source_text(Span span) const { return std::string(source_->text().substr(span.begin, span.end - span.begin)); }
   void recover(std::size_t depth);
-  void skip_deeper_lines();
 
   // --- nodes (parser.cc)
   Node* make(Kind kind, Span span, std::string_view text = {}, std::span<const Node* const> kids = {});
@@ -224,7 +223,6 @@ class Parser {
   bool field_key(std::string_view& key);   // reads a record's key
 
   // --- blocks as expressions (parser_control.cc)
-  bool block_in_header();
   const Node* header(std::string_view of);   // condition and `:`
   const Node* if_expression();
   const Node* for_expression();

@@ -50,6 +50,11 @@ enum class TypeKind : std::uint8_t {
   variable,    // inference only; never in a finished FnInstance
 };
 
+// These are the labels of a switch for all kinds that are not data. Outside its heap, such a value is only its printed form.
+#define M31_CASES_OF_HANDLES \
+  case TypeKind::fn: case TypeKind::sender: case TypeKind::receiver: case TypeKind::fibril: case TypeKind::opaque: case TypeKind::stream: \
+  case TypeKind::sandbox: case TypeKind::secret: case TypeKind::space: case TypeKind::capability: case TypeKind::module: case TypeKind::variable
+
 struct Type;
 
 struct Constructor {                   // Circle(r: Float)
@@ -130,6 +135,7 @@ std::span<const std::string_view> field_names(const Type* type);     // of a rec
 int field_index(const Type* record_or_tuple, std::string_view name);  // -1 when absent; named record types too
 bool is_set(const Type* type);                               // Set[T] of the library: a record of one Map[T, Bool]
 bool is_sendable(const Type* type);                          // may stand in a message
+bool is_plain_key(std::string_view name);                    // A field of this name is written without quotes.
 bool may_hold_handles(const Type* type);                     // ends of channels and their like, as far as the type says
 bool declares_handles(const Type* type);                     // the same, apart from what functions may have captured
 bool holds_secret(const Type* type);                         // as far as the type says

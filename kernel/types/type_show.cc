@@ -6,13 +6,6 @@
 namespace m31::types {
 namespace {
 
-bool is_plain_key(std::string_view name) {
-  if (name.empty() || (name[0] >= '0' && name[0] <= '9')) return false;
-  return std::all_of(name.begin(), name.end(), [](unsigned char c) {
-    return c == '_' || (c >= '0' && c <= '9') || (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || c >= 0x80;
-  });
-}
-
 void write_key(std::string_view name, std::string& to) {
   if (is_plain_key(name)) {
     to += name;
@@ -155,6 +148,13 @@ void write(const Type* type, std::string& to) {
 }
 
 }  // namespace
+
+bool is_plain_key(std::string_view name) {
+  if (name.empty() || (name[0] >= '0' && name[0] <= '9')) return false;
+  return std::all_of(name.begin(), name.end(), [](unsigned char c) {
+    return c == '_' || (c >= '0' && c <= '9') || (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || c >= 0x80;
+  });
+}
 
 std::string show(const Type* type) {
   std::string text;

@@ -74,7 +74,7 @@ template <char first>
 std::int64_t fast_change_case(Stepper& stepper, Slot& result, Slot string, Slot, Slot) noexcept {
   if (!(object(string)->header & flag_ascii)) return 0;
   if (!ShortText::is_exact_one(string) ||
-      ShortText::letters_in(word_at(as<Str>(string)->bytes), first) << (64 - 8 * object(string)->high()) != 0)
+      ShortText::letters_in(words::load64(as<Str>(string)->bytes), first) << (64 - 8 * object(string)->high()) != 0)
     return copy_with_case_flipped<first>(stepper.fibril->heap, result, string);
   result = string;
   return 1;

@@ -23,7 +23,7 @@ bool all_ascii(std::string_view text) {
     std::memcpy(&word, at, 8);
     seen |= word;
   }
-  if (text.size() >= 8) seen |= word_at(at + left - 8);
+  if (text.size() >= 8) seen |= words::load64(at + left - 8);
   else for (; left; --left, ++at) seen |= static_cast<unsigned char>(*at);
   return (seen & 0x8080808080808080u) == 0;
 }

@@ -23,7 +23,6 @@ class ObjectCopy {
   ~ObjectCopy() { give_up(); }
   ObjectCopy(const ObjectCopy&) = delete;
   std::size_t bytes() const { return bytes_; }
-  std::size_t object_count() const { return count_; }
   bool has_closures() const { return has_closures_; }
   // `memory` holds bytes(). Externals in the copy have gained a count each; calls external(External*) for each.
   template <class OnExternal>

@@ -4,15 +4,10 @@
 
 #include <algorithm>
 
+#include "kernel/base/utf8.h"
 #include "kernel/vm/layout.h"
 
 namespace m31::vm {
-
-inline std::uint64_t word_at(const char* bytes) {
-  std::uint64_t word = 0;
-  std::memcpy(&word, bytes, sizeof word);
-  return word;
-}
 
 struct ShortText {
   static constexpr std::size_t bytes_max = 16;
@@ -27,13 +22,13 @@ struct ShortText {
   // REQUIRES: fits, and the bytes can be read up to a multiple of 8.
   [[gnu::always_inline]] static ShortText at(const char* bytes, std::size_t size) {
     const std::uint64_t last = ~std::uint64_t{0} >> (-size % 8 * 8), has_two = -std::uint64_t{size > 8};
-    return {word_at(bytes) & (last | has_two), word_at(bytes + (has_two & 8)) & last & has_two, size};
+    return {words::load64(bytes) & (last | has_two), words::load64(bytes + (has_two & 8)) & last & has_two, size};
   }
   static ShortText of(Slot string) { return at(as<Str>(string)->bytes, object(string)->high()); }  // REQUIRES: is_one
   // REQUIRES: fits.
   static ShortText of(std::string_view text) {
     const std::size_t size = text.size();
-    if (size > 8) return {word_at(text.data()), word_at(&text[size - 8]) >> (128 - 8 * size), size};
+    if (size > 8) return {words::load64(text.data()), words::load64(&text[size - 8]) >> (128 - 8 * size), size};
     const auto byte = [&](std::size_t i) { return std::uint64_t{static_cast<unsigned char>(text[i])} << 8 * i; };
     if (size < 4) return {byte(0) | byte(size / 2) | byte(size - 1), 0, size};
     std::uint32_t first = 0, last = 0;
@@ -72,7 +67,7 @@ struct ShortText {
   // As of(string).hash(), in fewer steps. REQUIRES: is_exact_one.
   static std::uint64_t exact_hash(Slot string) {
     const std::uint64_t size = object(string)->high();
-    return mixed((word_at(as<Str>(string)->bytes) << (64 - 8 * size) >> (61 - 8 * size)) + size);
+    return mixed((words::load64(as<Str>(string)->bytes) << (64 - 8 * size) >> (61 - 8 * size)) + size);
   }
 
   [[gnu::always_inline]] Slot make(Heap& heap, std::uint64_t flags = 0) const {
@@ -103,8 +98,10 @@ struct ShortText {
   const std::string_view whole = text_of(string);
   if (!ShortText::fits(size) || from + size < 8) return slice_string(heap, string, from, size);
   // Reads backwards from its end, so that nothing behind the text is touched.
-  const std::uint64_t last = word_at(&whole[from + size - 8]) >> (-size % 8 * 8), has_two = -std::uint64_t{size > 8};
-  return ShortText{(word_at(&whole[from & has_two]) & has_two) | (last & ~has_two), last & has_two, size}.make(heap);
+  const std::uint64_t last = words::load64(&whole[from + size - 8]) >> (-size % 8 * 8),
+                      has_two = -std::uint64_t{size > 8};
+  return ShortText{(words::load64(&whole[from & has_two]) & has_two) | (last & ~has_two), last & has_two, size}.make(
+      heap);
 }
 
 }  // namespace m31::vm

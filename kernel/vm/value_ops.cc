@@ -9,6 +9,7 @@
 
 #include "kernel/base/ensure.h"
 #include "kernel/data/moment.h"
+#include "kernel/data/order.h"
 #include "kernel/vm/cell_box.h"
 #include "kernel/vm/cell_equality.h"
 #include "kernel/vm/held.h"
@@ -20,20 +21,11 @@
 
 namespace m31::vm {
 
+using data::three_way;
 using types::Type;
 using types::TypeKind;
 
 namespace {
-
-template <class T>
-int three_way(const T& a, const T& b) {
-  return a < b ? -1 : b < a ? 1 : 0;
-}
-
-int compare_floats(double a, double b) {
-  if (std::isnan(a) || std::isnan(b)) return three_way(std::isnan(a), std::isnan(b));
-  return three_way(a, b);
-}
 
 bool is_number(const Type* type) { return type->kind == TypeKind::int_ || type->kind == TypeKind::float_; }
 
@@ -244,7 +236,7 @@ int step(Pair pair, bool ordering, std::vector<Pair>& pending) {
     case TypeKind::int_:
     case TypeKind::duration: return three_way(static_cast<std::int64_t>(a), static_cast<std::int64_t>(b));
     case TypeKind::float_:
-      if (ordering) return compare_floats(float_of(a), float_of(b));
+      if (ordering) return data::compare_floats(float_of(a), float_of(b));
       return float_of(a) == float_of(b) ? 0 : 1;
     case TypeKind::string:
     case TypeKind::bytes: return a == b ? 0 : compare_texts(text_of(a), text_of(b));
@@ -345,7 +337,7 @@ int small_order(const Type* type, Slot a, Slot b, bool ordering, int& parts_left
     type = held(a).type, a = as<Box>(a)->value, b = as<Box>(b)->value;
   }
   if (type->kind == TypeKind::int_ || type->kind == TypeKind::duration) return three_way(static_cast<std::int64_t>(a), static_cast<std::int64_t>(b));
-  if (type->kind == TypeKind::float_) return ordering ? compare_floats(float_of(a), float_of(b)) : float_of(a) != float_of(b);
+  if (type->kind == TypeKind::float_) return ordering ? data::compare_floats(float_of(a), float_of(b)) : float_of(a) != float_of(b);
   if (type->kind == TypeKind::string) return a == b ? 0 : three_way(compare_texts(text_of(a), text_of(b)), 0);
   if (!is_record(type) || --parts_left < 0) return is_not_small;
   for (std::uint32_t i = 0; const Type* field : compared_fields(type, 0)) {

@@ -12,6 +12,8 @@
 #include <utility>
 #include <vector>
 
+#include "runtime/base/machine/small_file.h"
+
 namespace m31::runtime {
 namespace {
 
@@ -35,12 +37,7 @@ class Undisturbed {
   sigset_t before_{};
 };
 
-std::string read_all(const std::string& path) {
-  char text[4096];
-  const Fd fd(::open(path.c_str(), O_RDONLY | O_CLOEXEC));
-  const ssize_t size = fd.is_open() ? ::read(fd.get(), text, sizeof text) : 0;
-  return {text, static_cast<std::size_t>(std::max<ssize_t>(size, 0))};
-}
+std::string read_all(const std::string& path) { return std::string(SmallFile(path.c_str()).text()); }
 
 bool is_stopped_in(pid_t group, const std::string& process) {
   const std::string stat = read_all("/proc/" + process + "/stat");

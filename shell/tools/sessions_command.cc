@@ -18,11 +18,6 @@ std::string rough_time(std::uint64_t seconds) {
   return std::to_string(seconds) + "s";
 }
 
-int complain(const std::string& why, int status) {
-  std::fprintf(stderr, "m31sh: %s\n", why.c_str());
-  return status;
-}
-
 int print_sessions(const runtime::SessionList& list) {
   std::vector<std::vector<std::string>> rows;
   for (const auto& [agent, info] : list.sessions) {

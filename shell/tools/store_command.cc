@@ -51,15 +51,10 @@ struct StoreRequest {
   std::string title() const { return is_shared ? "the shared store" : store; }
 };
 
-int store_failure(const std::string& message, int status = 1) {
-  std::fprintf(stderr, "m31sh: %s\n", message.c_str());
-  return status;
-}
-
-int status_of(const store::Result<void>& done) { return done ? 0 : store_failure(done.error().message); }
+int status_of(const store::Result<void>& done) { return done ? 0 : complain(done.error().message); }
 
 [[noreturn]] void end_for_output() {
-  _exit(store_failure(fmt::format("cannot write to standard output: {}", std::strerror(errno))));
+  _exit(complain(fmt::format("cannot write to standard output: {}", std::strerror(errno))));
 }
 
 void put_line(std::string_view line) {
@@ -79,11 +74,11 @@ using runtime::replication::listed_paths;
 // `absent` gets the files whose bytes are not in it. For the shared store, the members have been asked about those.
 int check_contents(const StoreRequest& request, std::vector<std::string>& absent) {
   const auto found = store::verify(request.store);
-  if (!found) return store_failure(found.error().message);
+  if (!found) return complain(found.error().message);
   for (const std::string& fault : found->faults) put_line(data::without_controls(fault));
   if (!found->faults.empty()) {
     std::fflush(stdout);
-    return store_failure(request.title() + " is damaged\ntry: m31sh store restore --replace EARLIER_BACKUP");
+    return complain(request.title() + " is damaged\ntry: m31sh store restore --replace EARLIER_BACKUP");
   }
   if (!request.is_shared) absent = found->in_blocks;
   const std::string verdict =
@@ -109,13 +104,13 @@ int check_store(const StoreRequest& request) {
   std::error_code ignored;
   if (absent.empty() || !std::filesystem::is_directory(request.store, ignored) || is_replica_with_blocks(request.store))
     return status;
-  return store_failure("these files cannot be read:" + listed_paths(absent) +
-                       "\ntry: import them again, or restore a backup that has their bytes");
+  return complain("these files cannot be read:" + listed_paths(absent) +
+                  "\ntry: import them again, or restore a backup that has their bytes");
 }
 
 int show_stats(const StoreRequest& request) {
   auto now = store::Snapshot::open(request.store);
-  if (!now) return store_failure(now.error().message);
+  if (!now) return complain(now.error().message);
   const auto row = [](std::string_view name, const auto& first, const auto& second) {
     put_line(fmt::format("{:<20} {:>12} {:>14}", name, first, second));
   };
@@ -124,7 +119,7 @@ int show_stats(const StoreRequest& request) {
   row("space", "records", "unindexed");
   for (const auto& known : now->catalogue.spaces()) {
     const auto records = store::read_number(now->txn, store::count_key(known->space.id), request.store);
-    if (!records) return store_failure(records.error().message);
+    if (!records) return complain(records.error().message);
     row(data::without_controls(known->space.name), *records, store::count_behind(now->txn, *known, SIZE_MAX));
   }
   put_line("");
@@ -151,21 +146,20 @@ int replace_backup_if_complete(const StoreRequest& request) {
   const std::string beside = request.operand + ".incomplete";
   if (const int status = status_of(store::back_up(request.store, beside, request.complete_copy))) return status;
   if (!request.lost_files.empty())
-    return store_failure(fmt::format("{} was kept, and the new backup is {}", request.operand, beside));
+    return complain(fmt::format("{} was kept, and the new backup is {}", request.operand, beside));
   return status_of(store::rename_backup(beside, request.operand));
 }
 
 int back_up_store(const StoreRequest& request) {
   if (request.operand == "-")
-    return isatty(STDOUT_FILENO)
-               ? store_failure("cannot write a backup to a terminal: name a file, or redirect the output")
-               : status_of(store::back_up(request.store, STDOUT_FILENO, request.complete_copy));
+    return isatty(STDOUT_FILENO) ? complain("cannot write a backup to a terminal: name a file, or redirect the output")
+                                 : status_of(store::back_up(request.store, STDOUT_FILENO, request.complete_copy));
   std::error_code ignored;
   if (const auto there = std::filesystem::status(request.operand, ignored); exists(there)) {
     if (!is_regular_file(there) || is_part_of_store(request))
-      return store_failure(request.operand + " cannot be replaced by a backup: name a new file");
+      return complain(request.operand + " cannot be replaced by a backup: name a new file");
     if (!request.may_replace)
-      return store_failure(request.operand + " already exists\ntry: choose another name, or add --replace");
+      return complain(request.operand + " already exists\ntry: choose another name, or add --replace");
     if (request.complete_copy) return replace_backup_if_complete(request);
   }
   return status_of(store::back_up(request.store, request.operand, request.complete_copy));
@@ -187,10 +181,10 @@ int prepare_for_absent_files(const StoreRequest& request, const std::vector<std:
 
 int restore_store(const StoreRequest& request) {
   std::error_code ignored;
-  if (is_part_of_store(request)) return store_failure(request.operand + " is the store itself: name a backup");
+  if (is_part_of_store(request)) return complain(request.operand + " is the store itself: name a backup");
   if (!request.may_replace && std::filesystem::exists(request.store + "/data.mdb", ignored))
-    return store_failure("there is already a store in " + request.store +
-                         "\ntry: add --replace to overwrite its contents, or choose another directory with --store");
+    return complain("there is already a store in " + request.store +
+                    "\ntry: add --replace to overwrite its contents, or choose another directory with --store");
   std::vector<std::string> absent;
   if (const int status = check_contents({.store = request.operand}, absent)) return status;
   if (const int status = absent.empty() ? 0 : prepare_for_absent_files(request, absent)) return status;
@@ -211,21 +205,21 @@ int restore_shared_store(const StoreRequest& request) {
 
 int export_store(const StoreRequest& request) {
   auto now = store::Snapshot::open(request.store);
-  if (!now) return store_failure(now.error().message);
+  if (!now) return complain(now.error().message);
   if (request.operand.empty()) return status_of(store::export_all(*now, put_line));
   const store::KnownSpace* const space = now->catalogue.find(request.operand);
   return space ? status_of(store::export_space(*now, *space, put_line))
-               : store_failure("the store has no space named " + request.operand + "\ntry: m31sh store stats");
+               : complain("the store has no space named " + request.operand + "\ntry: m31sh store stats");
 }
 
 int upgrade_store(const StoreRequest& request) {
   std::error_code ignored;
   if (std::filesystem::is_regular_file(request.store, ignored))
-    return store_failure(request.store + " is a backup, which needs no upgrade: every later version can restore it");
-  if (const auto there = store::Snapshot::open(request.store); !there) return store_failure(there.error().message);
+    return complain(request.store + " is a backup, which needs no upgrade: every later version can restore it");
+  if (const auto there = store::Snapshot::open(request.store); !there) return complain(there.error().message);
   const auto done = store::and_then(store::Store::open(request.store),
                                     [](const auto& opened) { return opened->change(store::Upgrade{}); });
-  if (!done) return store_failure(done.error().message);
+  if (!done) return complain(done.error().message);
   put_line(fmt::format("{} {} format {}", request.store, done->number < store::store_format ? "now has" : "already has",
                        store::store_format));
   return 0;
@@ -242,7 +236,7 @@ constexpr StoreVerb store_verbs[] = {{"check", 0, 0, check_store},    {"stats", 
 
 int check_shared_blocks(runtime::replication::Routes& routes) {
   const auto check = check_blocks(routes);
-  if (!check) return store_failure(check.error().message);
+  if (!check) return complain(check.error().message);
   for (const std::string& name : check->unchecked)
     put_line(data::without_controls(name) + " does not answer, so its blocks were not read");
   for (const auto& [name, count] : check->damaged)
@@ -251,7 +245,7 @@ int check_shared_blocks(runtime::replication::Routes& routes) {
     put_line(data::without_controls(path) + " has a block without a sound copy");
   std::fflush(stdout);
   if (!check->unreadable_files.empty())
-    return store_failure(
+    return complain(
         "the shared store has files that cannot be read whole\ntry: start the agents that do not answer, or "
         "import these files again");
   if (check->copies > 0)
@@ -267,8 +261,8 @@ int export_with_blocks(const StoreRequest& request) {
   const std::string folder = given ? given : "/var/tmp";
   const runtime::Fd whole(::open(folder.c_str(), O_TMPFILE | O_RDWR | O_CLOEXEC, 0600));
   if (!whole.is_open())
-    return store_failure(fmt::format("cannot create a temporary file in {}: {}\ntry: set TMPDIR to another directory",
-                                     folder, std::strerror(errno)));
+    return complain(fmt::format("cannot create a temporary file in {}: {}\ntry: set TMPDIR to another directory",
+                                folder, std::strerror(errno)));
   if (const int status = status_of(store::back_up(request.store, whole.get(), request.complete_copy))) return status;
   return export_store({.store = "/proc/self/fd/" + std::to_string(whole.get())});
 }
@@ -289,10 +283,10 @@ int export_replica(StoreRequest request) {
 // All verbs that only read work on a copy.
 int run_on_shared_store(const StoreVerb& verb, StoreRequest request) {
   if (verb.run == restore_store) return restore_shared_store(request);
-  if (verb.run == upgrade_store) return store_failure("the shared store always has the newest format");
+  if (verb.run == upgrade_store) return complain("the shared store always has the newest format");
   runtime::replication::Routes routes;
   const auto copy = fetch_copy(routes);
-  if (!copy) return store_failure(copy.error().message);
+  if (!copy) return complain(copy.error().message);
   request.store = "/proc/self/fd/" + std::to_string(copy->get());
   if (const int status = verb.run == check_store ? check_shared_blocks(routes) : 0) return status;
   if (!request.omits_blocks)
@@ -302,13 +296,13 @@ int run_on_shared_store(const StoreVerb& verb, StoreRequest request) {
   const int status =
       verb.run == export_store && request.operand.empty() ? export_with_blocks(request) : verb.run(request);
   if (request.lost_files.empty()) return status;
-  return store_failure(
+  return complain(
       fmt::format("the {} is incomplete, because no member that answers has a sound copy of these files:{}\ntry: start "
                   "the other agents, or import the files again",
                   verb.name, listed_paths(request.lost_files)));
 }
 
-int wrong_store_usage(const std::string& what) { return store_failure(what + "\n" + std::string(store_usage), 2); }
+int wrong_store_usage(const std::string& what) { return complain(what + "\n" + std::string(store_usage), 2); }
 
 int run_store_verb(const Arguments& words, StoreRequest request) {
   if (words.empty()) return wrong_store_usage("store needs a command");

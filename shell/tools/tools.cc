@@ -34,6 +34,11 @@ const Tool* find_tool(std::string_view name) {
   return found == std::end(tools) ? nullptr : found;
 }
 
+int complain(const std::string& why, int status) {
+  std::fprintf(stderr, "m31sh: %s\n", why.c_str());
+  return status;
+}
+
 std::string tool_list() {
   std::string all;
   for (const Tool& tool : tools) all += line_of(tool);

@@ -24,6 +24,8 @@ std::string tool_list();                        // for --help
 // What every tool does with -h, --help and options that it does not know: 0 or 2 after it printed, -1 to go on.
 int answer_options(std::string_view tool, const Arguments& arguments, const std::vector<std::string_view>& known);
 
+int complain(const std::string& why, int status = 1);   // It prints the reason, and returns the status.
+
 int run_check(const Arguments& arguments);
 int run_doc(const Arguments& arguments);
 int run_fmt(const Arguments& arguments);

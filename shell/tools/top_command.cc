@@ -61,11 +61,6 @@ std::expected<runtime::top::Sources, std::string> open_sources(const TopOptions&
                          std::string(": a program appears after it has run for a second, unless M31_TOP is off"));
 }
 
-int fail_top(const std::string& why, int status) {
-  std::fprintf(stderr, "m31sh: %s\n", why.c_str());
-  return status;
-}
-
 }  // namespace
 
 int run_top(const Arguments& arguments) {
@@ -73,21 +68,21 @@ int run_top(const Arguments& arguments) {
   if (code == 0) std::fputs(top_details, stdout);
   if (code >= 0) return code;
   const auto options = parse_top_options(arguments);
-  if (!options) return fail_top(options.error(), 2);
+  if (!options) return complain(options.error(), 2);
   auto sources = open_sources(*options);
-  if (!sources) return fail_top(sources.error(), 1);
+  if (!sources) return complain(sources.error(), 1);
   Viewer viewer(std::move(*sources));
-  if (viewer.is_over()) return fail_top(viewer.why_over(), 1);
+  if (viewer.is_over()) return complain(viewer.why_over(), 1);
   const char* const terminal = std::getenv("TERM");
   const bool has_screen =
       ::isatty(STDIN_FILENO) == 1 && ::isatty(STDOUT_FILENO) == 1 && terminal && std::string_view(terminal) != "dumb";
   if (options->is_once || !has_screen) {
-    if (viewer.is_silent()) return fail_top(viewer.page().headline, 1);
+    if (viewer.is_silent()) return complain(viewer.page().headline, 1);
     std::fputs(plain_text(viewer.page()).c_str(), stdout);
     return 0;
   }
   show_on_full_screen(viewer);
-  return viewer.why_over().empty() ? 0 : fail_top(viewer.why_over(), 0);
+  return viewer.why_over().empty() ? 0 : complain(viewer.why_over(), 0);
 }
 
 }  // namespace m31::shell

@@ -108,18 +108,7 @@ void append_key(const Type* type, const Datum& value, std::string& to) {
       return;
     case TypeKind::string:
     case TypeKind::bytes:
-    case TypeKind::fn:
-    case TypeKind::sender:
-    case TypeKind::receiver:
-    case TypeKind::fibril:
-    case TypeKind::opaque:
-    case TypeKind::stream:
-    case TypeKind::sandbox:
-    case TypeKind::secret:
-    case TypeKind::space:
-    case TypeKind::capability:
-    case TypeKind::module:
-    case TypeKind::variable: append_text_key(value.text.view(), to); return;
+    M31_CASES_OF_HANDLES: append_text_key(value.text.view(), to); return;
   }
 }
 

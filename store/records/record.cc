@@ -5,6 +5,7 @@
 
 #include <cstring>
 
+#include "kernel/base/utf8.h"
 #include "kernel/data/datum.h"
 #include "kernel/data/varint.h"
 #include "store/lmdb/key.h"
@@ -17,12 +18,6 @@ using types::TypeKind;
 
 constexpr std::size_t sum_at = 2;
 constexpr std::size_t summed_at = 10;
-
-std::uint64_t load_u64(const char* bytes) {
-  std::uint64_t value = 0;
-  std::memcpy(&value, bytes, sizeof value);
-  return value;
-}
 
 std::uint64_t sum_of(std::string_view record) {
   std::uint64_t seed = static_cast<unsigned char>(record[0]) | static_cast<std::uint64_t>(static_cast<unsigned char>(record[1])) << 8;
@@ -59,13 +54,13 @@ void write_record(const RecordView& record, std::string& to) {
 
 [[gnu::flatten]] const char* read_record(std::string_view bytes, RecordView& record) {
   if (bytes.size() < summed_at + 8) return "a record is cut off";
-  if (sum_of(bytes) != load_u64(bytes.data() + sum_at)) return "a record's checksum does not match";
+  if (sum_of(bytes) != words::load64(bytes.data() + sum_at)) return "a record's checksum does not match";
   if (static_cast<unsigned char>(bytes[0]) != record_format || (bytes[1] & ~1) != 0) return "a record has a newer format";
   record.is_tombstone = bytes[1] == 1;
-  record.type_fingerprint = load_u64(bytes.data() + summed_at);
+  record.type_fingerprint = words::load64(bytes.data() + summed_at);
   bytes.remove_prefix(summed_at + 8);
   if (!data::read_varint(bytes, record.version) || bytes.size() < 8) return "a record is cut off";
-  record.stamp = load_u64(bytes.data());
+  record.stamp = words::load64(bytes.data());
   record.body = bytes.substr(8);
   return nullptr;
 }

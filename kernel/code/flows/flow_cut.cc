@@ -30,11 +30,6 @@ bool assigns_global(const Expr& expr, std::string_view symbol) {
          std::ranges::any_of(expr.arms, [&](const core::SelectArm& arm) { return assigns_global(*arm.body, symbol); });
 }
 
-bool loops_over_first_parameter(const Expr& expr) {
-  if (expr.op == Op::for_stream && expr.kids[0]->op == Op::local && expr.kids[0]->index == 0) return true;
-  return std::ranges::any_of(expr.kids, [](const Expr* kid) { return loops_over_first_parameter(*kid); });
-}
-
 // Returns how `expr` reads its first kid, given how its own value is read.
 Reading reading_by(const Expr& expr, const Reading& of_result) {
   if (expr.op == Op::for_stream) return {true, expr.kids[1], true};

@@ -2,6 +2,7 @@
 #pragma once
 
 #include <atomic>
+#include <chrono>
 #include <memory>
 #include <string>
 #include <vector>
@@ -13,6 +14,10 @@
 #include "kernel/words/streams/item_places.h"
 
 namespace m31::words {
+
+inline std::uint64_t ns_since(std::chrono::steady_clock::time_point then) {
+  return static_cast<std::uint64_t>(std::chrono::nanoseconds(std::chrono::steady_clock::now() - then).count());
+}
 
 // What the mappers of one flow have in common.
 struct FlowJob {

@@ -9,13 +9,6 @@
 #include "kernel/words/streams/marked_source.h"
 
 namespace m31::words {
-namespace {
-
-std::uint64_t elapsed_ns(std::chrono::steady_clock::time_point since) {
-  return static_cast<std::uint64_t>(std::chrono::nanoseconds(std::chrono::steady_clock::now() - since).count());
-}
-
-}  // namespace
 
 FlowRun* FlowRun::begin(vm::Fibril& fibril, Slot head, bool gives_items) {
   vm::FlowThreads* const threads = fibril.host ? fibril.host->flow_threads(fibril) : nullptr;
@@ -90,7 +83,7 @@ NativeStatus FlowRun::take_part(NativeCall& call) {
   if (!is_valid) return call.raise(ErrorKind::io_error, "an agent returned a partial result of the wrong type");
   if (rows_) rows_->mapped_places = std::move(outcome.places);
   // What the program does with items is not the price of splitting.
-  if (job_.gives_items) outcome.work.merge_ns = elapsed_ns(taken_at_);
+  if (job_.gives_items) outcome.work.merge_ns = ns_since(taken_at_);
   return done(call, part);
 }
 
@@ -98,10 +91,10 @@ void FlowRun::commit(vm::Fibril& fibril) {
   const std::shared_ptr<Attempt> attempt = std::move(taken_);
   Outcome& outcome = attempt->outcome;
   if (attempt->split.range.is_packed) outcome.work.packed_bytes = attempt->split.range.bytes;
-  if (!job_.gives_items) outcome.work.merge_ns = elapsed_ns(taken_at_);
+  if (!job_.gives_items) outcome.work.merge_ns = ns_since(taken_at_);
   for (const std::string& warning : outcome.warnings) vm::warn(fibril, warning);
   queue_->skip(outcome.ends);
-  outcome.work.elapsed_ns = elapsed_ns(std::exchange(at_cut_since_, std::chrono::steady_clock::now()));
+  outcome.work.elapsed_ns = ns_since(std::exchange(at_cut_since_, std::chrono::steady_clock::now()));
   queue_->plan().committed(outcome.work);
   if (!rows_) return;
   rows_->mapped_taken = 0;

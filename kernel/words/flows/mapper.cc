@@ -20,10 +20,6 @@ constexpr std::size_t part_bytes_max = std::size_t{256} << 20;
 // A cell shows far fewer different warnings than this, so later ones cannot matter.
 constexpr std::size_t kept_warnings_max = 64;
 
-std::uint64_t ns_since(std::chrono::steady_clock::time_point then) {
-  return static_cast<std::uint64_t>(std::chrono::nanoseconds(std::chrono::steady_clock::now() - then).count());
-}
-
 std::size_t handle_count(const vm::Heap& heap) {
   std::size_t count = 0;
   for (const vm::External* each = heap.externals; each; each = each->next)

@@ -13,10 +13,7 @@ using Reach = SplitSchedule::Reach;
 constexpr std::chrono::milliseconds job_time{50};
 constexpr SplitSchedule::MapperId first_id_here = 1U << 31;
 
-std::uint64_t steady_ns() {
-  return static_cast<std::uint64_t>(
-      std::chrono::nanoseconds(std::chrono::steady_clock::now().time_since_epoch()).count());
-}
+std::uint64_t steady_ns() { return ns_since({}); }
 
 }  // namespace
 

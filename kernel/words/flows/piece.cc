@@ -3,18 +3,10 @@
 #include <utility>
 
 namespace m31::words {
-namespace {
-
-data::Text slice_of(const data::Text& text, std::size_t from, std::size_t count) {
-  text.buffer()->retain();
-  return {text.buffer(), text.view().substr(from, count)};
-}
-
-}  // namespace
 
 Piece Piece::take_front(std::size_t count) {
-  Piece front{slice_of(bytes, 0, count), text, std::exchange(is_its_start, false)};
-  bytes = slice_of(bytes, count, std::string_view::npos);
+  Piece front{bytes.slice(0, count), text, std::exchange(is_its_start, false)};
+  bytes = bytes.slice(count, std::string_view::npos);
   return front;
 }
 

@@ -6,17 +6,14 @@
 #include <cstring>
 #include <utility>
 
+#include "kernel/base/utf8.h"
+
 namespace m31::words {
 namespace {
 
 constexpr std::size_t places_max = 256;
 
 static_assert(std::endian::native == std::endian::little);
-std::uint64_t word_at(const char* p) {
-  std::uint64_t word;
-  std::memcpy(&word, p, 8);
-  return word;
-}
 constexpr std::uint64_t ones = 0x0101010101010101u, tops = 0x8080808080808080u;
 // The top bit of each byte of the word that is `c`; of bytes behind the first one perhaps more.
 constexpr std::uint64_t bytes_equal(std::uint64_t word, unsigned char c) {
@@ -30,7 +27,7 @@ bool is_digit(char c) { return static_cast<unsigned char>(c - '0') < 10; }
 // The first byte from `p` on that is no digit.
 const char* digits_end(const char* p, const char* end) {
   while (end - p >= 8) {
-    const std::uint64_t word = word_at(p);
+    const std::uint64_t word = load64(p);
     // A digit is 0x30 .. 0x39: its upper half is 3, also when 6 is added.
     if (((word & 0xf0f0f0f0f0f0f0f0u) | ((word + 0x0606060606060606u) & 0xf0f0f0f0f0f0f0f0u) >> 4) != 0x3333333333333333u) break;
     p += 8;
@@ -42,7 +39,7 @@ const char* digits_end(const char* p, const char* end) {
 // The closing quote of a string whose text begins at `p`; null: there is an escape, or what no string holds.
 const char* plain_string_end(const char* p, const char* end) {
   for (; end - p >= 8; p += 8) {
-    const std::uint64_t word = word_at(p);
+    const std::uint64_t word = load64(p);
     const std::uint64_t found = bytes_equal(word, '"') | bytes_equal(word, '\\') | bytes_below_space(word);
     if (!found) continue;
     p += std::countr_zero(found) / 8;
@@ -129,10 +126,10 @@ void JsonPattern::add(std::string_view before, int column) {
   const std::size_t size = before.size() < 16 ? before.size() : 16;
   std::memcpy(bytes, before.data(), size);
   std::memset(mask, 0xff, size);
-  place.low = word_at(bytes);
-  place.high = word_at(bytes + 8);
-  place.low_mask = word_at(mask);
-  place.high_mask = word_at(mask + 8);
+  place.low = load64(bytes);
+  place.high = load64(bytes + 8);
+  place.low_mask = load64(mask);
+  place.high_mask = load64(mask + 8);
 }
 
 void JsonPattern::learn(std::string_view line, const RowShape& shape) {
@@ -171,7 +168,7 @@ bool JsonPattern::matches(const Place& place, const char* at, const char* end) {
   const std::size_t size = place.before.size();
   if (static_cast<std::size_t>(end - at) < size) return false;
   if (end - at < 16) return std::memcmp(at, place.before.data(), size) == 0;
-  const std::uint64_t differs = ((word_at(at) & place.low_mask) ^ place.low) | ((word_at(at + 8) & place.high_mask) ^ place.high);
+  const std::uint64_t differs = ((load64(at) & place.low_mask) ^ place.low) | ((load64(at + 8) & place.high_mask) ^ place.high);
   if (differs) return false;
   return size <= 16 || std::memcmp(at + 16, place.before.data() + 16, size - 16) == 0;
 }

@@ -22,8 +22,7 @@ auto EachText::fetch(vm::Fibril& fibril) -> State {
         text_ = begins_[next_begin_++].text;
       }
       const std::size_t end = next_begin_ < begins_.size() ? begins_[next_begin_].offset : size;
-      chunk_.buffer()->retain();
-      piece_ = {chunk_.buffer(), chunk_.view().substr(at_, end - at_)};
+      piece_ = chunk_.slice(at_, end - at_);
       at_ = end;
       if (rewriter_) [[unlikely]]
         piece_ = data::Text(rewritten(piece_.view()));
@@ -120,8 +119,7 @@ void EachText::skip(std::size_t bytes) {
   if (is_joined_) {
     joined_.erase(0, bytes);
   } else {
-    piece_.buffer()->retain();
-    piece_ = {piece_.buffer(), piece_.view().substr(bytes)};
+    piece_ = piece_.slice(bytes);
   }
 }
 

@@ -61,12 +61,8 @@ void MarkedSource::fetch() {
 
 void MarkedSource::split_at(std::size_t at, Cut cut, std::uint64_t offset) {
   const data::Text whole = front_.bytes;
-  const auto slice = [&](std::size_t from, std::size_t count) {
-    whole.buffer()->retain();
-    return data::Text(whole.buffer(), whole.view().substr(from, count));
-  };
-  front_.bytes = slice(0, at);
-  back_ = {slice(at, std::string_view::npos)};
+  front_.bytes = whole.slice(0, at);
+  back_ = {whole.slice(at, std::string_view::npos)};
   if (cut == Cut::after_text) {
     back_.begins.push_back({0, text_});
     front_.begins.pop_back();

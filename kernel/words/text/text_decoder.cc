@@ -14,10 +14,7 @@ constexpr std::array marks = {utf8_mark, utf16_little, utf16_big};
 constexpr std::size_t waiting_bytes_max = std::size_t{64} << 20, unpacked_bytes = std::size_t{64} << 10;
 
 data::Text part_of(const data::Text& text, std::size_t from, std::size_t size = std::string_view::npos) {
-  const std::string_view part = text.view().substr(from, size);
-  if (part.empty()) return {};
-  text.buffer()->retain();
-  return {text.buffer(), part};
+  return from == text.view().size() || size == 0 ? data::Text() : text.slice(from, size);
 }
 
 data::Text with_lf_for_cr(std::string_view text) {

@@ -46,9 +46,7 @@ data::Text TextSource::next_piece(vm::Fibril& fibril) {
     if (at_ == size) return {};
     const bool is_last = next_begin_ == begins_.size();
     const std::size_t end = is_last ? size : begins_[next_begin_].offset;
-    chunk_.buffer()->retain();
-    decoder_.add({chunk_.buffer(), chunk_.view().substr(at_, end - at_)},
-                 !is_last && begins_[next_begin_].is_separated);
+    decoder_.add(chunk_.slice(at_, end - at_), !is_last && begins_[next_begin_].is_separated);
     has_text_ = true;
     offset_ += end - std::exchange(at_, end);
   }

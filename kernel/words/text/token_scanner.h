@@ -35,7 +35,6 @@ class TokenScanner {
   template <class Sink>
   bool end_text(Sink& sink);
 
-  bool inside_token() const { return !carry_.empty(); }
 
  private:
   template <class Sink>

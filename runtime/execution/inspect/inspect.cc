@@ -2,8 +2,6 @@
 
 #include <fmt/format.h>
 
-#include <charconv>
-
 #include "kernel/base/ensure.h"
 #include "kernel/base/strings.h"
 #include "kernel/vm/look.h"
@@ -154,17 +152,6 @@ std::string place_of(const FibrilRecord& fibril) {
   for (const vm::FrameInfo& frame : trace_of(fibril))
     if (frame.function && is_users(*frame.function)) return place_in(*frame.function, frame.line);
   return {};
-}
-
-syntax::Diagnostic diagnostic_at(const FibrilRecord& fibril) {
-  syntax::Diagnostic place;
-  for (const vm::FrameInfo& frame : trace_of(fibril)) {
-    if (!frame.function || !is_users(*frame.function)) continue;
-    place.source = frame.function->source;
-    place.span = {frame.offset, frame.offset + 1};
-    break;
-  }
-  return place;
 }
 
 std::string sentence_of(const FibrilRecord& fibril) {

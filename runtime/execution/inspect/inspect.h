@@ -34,7 +34,6 @@ std::string node_name_of(const FibrilRecord& fibril);   // "here", or the agent 
 std::vector<std::string> stack_lines_of(const FibrilRecord& fibril);   // It returns the calls and their variables.
 // Where the user's code stands: "file:12"; empty when it is not known.
 std::string place_of(const FibrilRecord& fibril);
-syntax::Diagnostic diagnostic_at(const FibrilRecord& fibril);   // without a message, at the user's line where it stands
 std::string sentence_of(const FibrilRecord& fibril);   // "work#1f2e (file:12) waits to send to /chan/7"
 
 // Records of the type, whose fields are found by their names.

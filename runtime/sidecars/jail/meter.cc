@@ -13,16 +13,14 @@
 #include <string>
 #include <vector>
 
+#include "runtime/base/machine/small_file.h"
+
 namespace m31::runtime {
 namespace {
 
 // Empty when the process has gone meanwhile.
 std::string read_of(pid_t process, const char* name) {
-  char text[4096];
-  const int fd = open(("/proc/" + std::to_string(process) + "/" + name).c_str(), O_RDONLY | O_CLOEXEC);
-  const ssize_t size = fd < 0 ? 0 : read(fd, text, sizeof text);
-  if (fd >= 0) close(fd);
-  return {text, static_cast<std::size_t>(std::max<ssize_t>(size, 0))};
+  return std::string(SmallFile(("/proc/" + std::to_string(process) + "/" + name).c_str()).text());
 }
 
 std::vector<pid_t> processes() {

@@ -11,6 +11,7 @@
 #include <new>
 #include <string_view>
 
+#include "runtime/base/io/fd.h"
 #include "runtime/sidecars/parse/archive.h"
 #include "runtime/base/processes/confine.h"
 #include "runtime/sidecars/parse/links.h"
@@ -34,20 +35,9 @@ bool read_all(char* to, std::size_t size_bytes) {
   return true;
 }
 
-bool write_all(const char* from, std::size_t size_bytes) {
-  while (size_bytes > 0) {
-    ssize_t put = write(0, from, size_bytes);
-    if (put < 0 && errno == EINTR) continue;
-    if (put <= 0) return false;
-    from += put;
-    size_bytes -= static_cast<std::size_t>(put);
-  }
-  return true;
-}
-
 bool reply(ParseVerdict verdict, std::string_view payload) {
   ParseReplyHead head{parse_magic, verdict, payload.size()};
-  return write_all(reinterpret_cast<const char*>(&head), sizeof head) && write_all(payload.data(), payload.size());
+  return write_all(0, {reinterpret_cast<const char*>(&head), sizeof head}) && write_all(0, payload);
 }
 
 ParseResult perform(const ParseRequestHead& head, std::string_view base, std::string_view body, Payload& payload) {
