@@ -33,18 +33,7 @@ class NoEcho {
   bool is_set_ = false;
 };
 
-class AskDriver final : public Driver {
- public:
-  explicit AskDriver(IoThread& io)
-      : io_(io), queue_(io, 1, [](NativeFibril& self, const Call& call) { return perform(self, call); }) {}
-  ~AskDriver() override { io_.stop(); }
-
-  std::string_view name() const override { return "stdin"; }
-  void call(Call call, Answer answer) override { queue_.call(std::move(call), std::move(answer)); }
-  void cancel(std::uint64_t fibril) override { queue_.cancel(fibril); }
-  bool has_failed() const override { return queue_.has_failed(); }
-
- private:
+struct AskDriver {
   static Reply perform(NativeFibril& self, const Call& call) {
     const bool is_secret = call.operation == "stdin.secret";
     if (call.args.size() != 1 || call.args[0].kind != data::DatumKind::text || (!is_secret && call.operation != "stdin.ask"))
@@ -75,13 +64,10 @@ class AskDriver final : public Driver {
     if (line.ends_with('\r')) line.pop_back();
     return data::Datum::of_text(std::string_view(line));
   }
-
-  IoThread& io_;
-  CallQueue queue_;
 };
 
 }  // namespace
 
-std::unique_ptr<Driver> make_ask_driver(IoThread& io) { return std::make_unique<AskDriver>(io); }
+std::unique_ptr<Driver> make_ask_driver(IoThread& io) { return std::make_unique<QueueDriver>("stdin", io, 1, AskDriver::perform); }
 
 }  // namespace m31::runtime

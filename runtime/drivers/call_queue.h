@@ -58,6 +58,24 @@ class CallQueue {
   unsigned servers_ = 0;
 };
 
+// This is a driver that has no state apart from its queue.
+class QueueDriver final : public Driver {
+ public:
+  QueueDriver(std::string_view name, IoThread& io, unsigned at_once_max, CallQueue::Perform perform)
+      : io_(io), name_(name), queue_(io, at_once_max, std::move(perform)) {}
+  ~QueueDriver() override { io_.stop(); }
+
+  std::string_view name() const override { return name_; }
+  void call(Call call, Answer answer) override { queue_.call(std::move(call), std::move(answer)); }
+  void cancel(std::uint64_t fibril) override { queue_.cancel(fibril); }
+  bool has_failed() const override { return queue_.has_failed(); }
+
+ private:
+  IoThread& io_;
+  const std::string_view name_;
+  CallQueue queue_;
+};
+
 // What an answer is when the I/O thread has stopped, or its call was cancelled.
 Failure node_is_stopping();
 Failure call_was_cancelled();

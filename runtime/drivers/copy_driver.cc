@@ -82,28 +82,13 @@ Reply perform(const Call& call) {
   return Datum();
 }
 
-class CopyDriver final : public Driver {
- public:
-  explicit CopyDriver(IoThread& io)
-      : io_(io), queue_(io, copies_at_once_max, [&io](NativeFibril& self, const Call& call) {
-          Reply reply;
-          return self.run_blocking(io.pool(), [&] { reply = perform(call); }) ? reply
-                                                                              : std::unexpected(node_is_stopping());
-        }) {}
-  ~CopyDriver() override { io_.stop(); }
-
-  std::string_view name() const override { return "copy"; }
-  void call(Call call, Answer answer) override { queue_.call(std::move(call), std::move(answer)); }
-  void cancel(std::uint64_t fibril) override { queue_.cancel(fibril); }
-  bool has_failed() const override { return queue_.has_failed(); }
-
- private:
-  IoThread& io_;
-  CallQueue queue_;
-};
-
 }  // namespace
 
-std::unique_ptr<Driver> make_copy_driver(IoThread& io) { return std::make_unique<CopyDriver>(io); }
+std::unique_ptr<Driver> make_copy_driver(IoThread& io) {
+  return std::make_unique<QueueDriver>("copy", io, copies_at_once_max, [&io](NativeFibril& self, const Call& call) {
+    Reply reply;
+    return self.run_blocking(io.pool(), [&] { reply = perform(call); }) ? reply : std::unexpected(node_is_stopping());
+  });
+}
 
 }  // namespace m31::runtime

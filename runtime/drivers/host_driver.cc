@@ -46,16 +46,10 @@ Reply status_of(const std::string& path, bool wants_size) {
   return Datum::of_items({Datum::of_int(at_ns), Datum::of_text(std::string_view("UTC"))});
 }
 
-class HostDriver final : public Driver {
+class HostDriver {
  public:
-  explicit HostDriver(IoThread& io)
-      : io_(io), queue_(io, host_at_once_max, [this](NativeFibril& self, const Call& call) { return perform(self, call); }) {}
-  ~HostDriver() override { io_.stop(); }
-
-  std::string_view name() const override { return "host"; }
-  void call(Call call, Answer answer) override { queue_.call(std::move(call), std::move(answer)); }
-  void cancel(std::uint64_t fibril) override { queue_.cancel(fibril); }
-  bool has_failed() const override { return queue_.has_failed(); }
+  explicit HostDriver(IoThread& io) : io_(io) {}
+  Reply operator()(NativeFibril& self, const Call& call) { return perform(self, call); }
 
  private:
   Reply perform(NativeFibril& self, const Call& call) {
@@ -149,11 +143,10 @@ class HostDriver final : public Driver {
   static constexpr std::size_t unending_bytes_max = std::size_t{256} << 20;
 
   IoThread& io_;
-  CallQueue queue_;
 };
 
 }  // namespace
 
-std::unique_ptr<Driver> make_host_driver(IoThread& io) { return std::make_unique<HostDriver>(io); }
+std::unique_ptr<Driver> make_host_driver(IoThread& io) { return std::make_unique<QueueDriver>("host", io, host_at_once_max, HostDriver(io)); }
 
 }  // namespace m31::runtime
