@@ -284,10 +284,4 @@ void warn(Fibril& fibril, std::string_view message) {
   if (fibril.host) fibril.host->warn(fibril, message);
 }
 
-void for_each_handle(Fibril& fibril, void (*visit)(void* context, HostObject* object), void* context) {
-  collect(fibril.heap);
-  for (External* each = fibril.heap.externals; each; each = each->next)
-    if (each->kind() == ObjectKind::handle) visit(context, static_cast<Handle*>(each)->object);
-}
-
 }  // namespace m31::vm

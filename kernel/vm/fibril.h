@@ -96,8 +96,6 @@ void set_memory_max(Fibril& fibril, std::size_t bytes, std::string_view message)
 
 void* host_data(const Fibril& fibril);           // the runtime's own pointer
 void set_host_data(Fibril& fibril, void* data);
-// Calls `visit` for each handle alive in the heap (termination, migration); collects first.
-void for_each_handle(Fibril& fibril, void (*visit)(void* context, HostObject* object), void* context);
 bool interrupted(const Fibril& fibril);                    // a native word may ask
 // By a native word, to whoever runs the program: "sales.csv: its cells are separated by `;`". On stderr, and the same words once.
 void warn(Fibril& fibril, std::string_view message);

@@ -233,14 +233,21 @@ void find_frame(const Fibril& fibril, bool (*visit)(void* context, const code::F
 
 std::size_t stack_depth(const Fibril& fibril) { return static_cast<std::size_t>(fibril.base - fibril.stack); }
 
-void visit_handles(const Fibril& fibril, void (*visit)(void* context, HostObject* object), void* context) {
+void visit_handles(const Fibril& fibril, const std::function<void(HostObject*)>& visit) {
   for (External* each = fibril.heap.externals; each; each = each->next)
-    if (each->kind() == ObjectKind::handle) visit(context, static_cast<Handle*>(each)->object);
+    if (each->kind() == ObjectKind::handle) visit(static_cast<Handle*>(each)->object);
 }
 
 bool holds_handles(const Fibril& fibril) {
   bool found = false;
-  visit_handles(fibril, [](void* at, HostObject*) { *static_cast<bool*>(at) = true; }, &found);
+  visit_handles(fibril, [&](HostObject*) { found = true; });
+  return found;
+}
+
+bool holds_stream(Fibril& fibril) {
+  collect(fibril.heap);
+  bool found = false;
+  visit_handles(fibril, [&](HostObject* object) { found |= object->role() == static_cast<std::uint8_t>(HandleRole::stream); });
   return found;
 }
 

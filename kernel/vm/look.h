@@ -5,6 +5,7 @@
 // list of a million costs as much as at one of ten.
 #pragma once
 
+#include <functional>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -37,9 +38,10 @@ void find_frame(const Fibril& fibril, bool (*visit)(void* context, const code::F
 // How far the innermost frame lies from the first: of two frames of a fibril, the one that was called by the other has more.
 std::size_t stack_depth(const Fibril& fibril);
 // Handles in its heap, of garbage also; each as often as there are handles.
-void visit_handles(const Fibril& fibril, void (*visit)(void* context, HostObject* object), void* context);
-void visit_handles(const Message& message, void (*visit)(void* context, HostObject* object), void* context);
+void visit_handles(const Fibril& fibril, const std::function<void(HostObject*)>& visit);
+void visit_handles(const Message& message, const std::function<void(HostObject*)>& visit);
 bool holds_handles(const Fibril& fibril);
+bool holds_stream(Fibril& fibril);   // It collects the garbage first.
 struct NamedHandle {
   HostObject* object = nullptr;
   std::string name;                      // a variable, or a path that begins with one: `pool.jobs`, `senders[2]`

@@ -169,11 +169,11 @@ void discard(Message* message) {
   std::free(message);
 }
 
-void visit_handles(const Message& message, void (*visit)(void* context, HostObject* object), void* context) {
+void visit_handles(const Message& message, const std::function<void(HostObject*)>& visit) {
   const char* begin = reinterpret_cast<const char*>(&message + 1);
   for (const char* at = begin; at < begin + message.bytes;) {
     const auto* o = reinterpret_cast<const Object*>(at);
-    if (o->kind() == ObjectKind::handle) visit(context, static_cast<const Handle*>(o)->object);
+    if (o->kind() == ObjectKind::handle) visit(static_cast<const Handle*>(o)->object);
     at += size_bytes(o);
   }
 }

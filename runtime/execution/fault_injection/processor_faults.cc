@@ -1,4 +1,5 @@
 // What torment builds add to a processor: slices in another process, deaths and restarts, late answers (torment.h).
+#include "kernel/vm/look.h"
 #include "runtime/drivers/store/write_buffer.h"
 #include "runtime/execution/fault_injection/replay.h"
 #include "runtime/execution/fault_injection/slice_peer.h"
@@ -15,17 +16,6 @@ namespace {
 
 constexpr std::uint64_t one_death_in = 23;       // suspensions
 constexpr std::uint64_t delay_ms_max = 5;
-
-bool holds_stream(vm::Fibril& fibril) {
-  bool found = false;
-  vm::for_each_handle(
-      fibril,
-      [](void* context, vm::HostObject* object) {
-        if (object->role() == static_cast<std::uint8_t>(vm::HandleRole::stream)) *static_cast<bool*>(context) = true;
-      },
-      &found);
-  return found;
-}
 
 }  // namespace
 
@@ -53,7 +43,7 @@ bool Processor::injects_kill(FibrilRecord& fibril) {
   if (fibril.extra_->has_transacted || fibril.extra_->has_watched) return false;
   if (mix(scheduler_.torment().kill_seed + index_, suspensions_++) % one_death_in != 0) return false;
   if (fibril.state == FibrilState::at_channel && fibril.waiter.channel->home() != this) return false;
-  return !holds_stream(*fibril.vm);
+  return !vm::holds_stream(*fibril.vm);
 }
 
 void Processor::restart(FibrilRecord& fibril) {

@@ -1,4 +1,5 @@
 // sys.migrate and sys.anchor change what steers a fibril, and then let the Offloader place its next turn.
+#include "kernel/vm/look.h"
 #include "runtime/cluster/constellation/constellation.h"
 #include "runtime/execution/fibrils/host_steering.h"
 #include "runtime/execution/fibrils/offload_record.h"
@@ -13,12 +14,7 @@ namespace {
 
 // Returns why a fibril that is waiting could not leave afterwards, or "".
 std::string_view why_immobile(FibrilRecord& fibril) {
-  bool holds_stream = false;
-  const auto note = [](void* found, vm::HostObject* object) {
-    *static_cast<bool*>(found) |= object->role() == static_cast<std::uint8_t>(vm::HandleRole::stream);
-  };
-  vm::for_each_handle(*fibril.vm, note, &holds_stream);
-  if (holds_stream) return describe(TurnEnd::holds_stream);
+  if (vm::holds_stream(*fibril.vm)) return describe(TurnEnd::holds_stream);
   return vm::used_bytes(*fibril.vm) > movable_heap_bytes_max ? describe(TurnEnd::too_large) : "";
 }
 

@@ -71,20 +71,13 @@ HostStatus format_value_for(HostCall& call) {
 }
 
 bool is_held_on(Processor& processor, const Scope& scope, bool is_program, std::uint64_t identity) {
-  struct Search {
-    bool is_program;
-    std::uint64_t identity;
-    bool is_found = false;
-  } search{is_program, identity};
+  bool is_found = false;
   const auto look_in = [&](vm::Fibril& fibril) {
-    const auto compare = [](void* context, vm::HostObject* object) {
-      Search& wanted = *static_cast<Search*>(context);
+    vm::visit_handles(fibril, [&](vm::HostObject* object) {
       // A program has the role of a stream, because it cannot leave its node either. The two are numbered separately.
-      wanted.is_found |= object->role() == static_cast<std::uint8_t>(vm::HandleRole::stream) &&
-                         object->identity() == wanted.identity &&
-                         (dynamic_cast<ProgramHandle*>(object) != nullptr) == wanted.is_program;
-    };
-    vm::visit_handles(fibril, compare, &search);
+      is_found |= object->role() == static_cast<std::uint8_t>(vm::HandleRole::stream) &&
+                  object->identity() == identity && (dynamic_cast<ProgramHandle*>(object) != nullptr) == is_program;
+    });
   };
   for (FibrilRecord* fibril = processor.first_of(*scope.session); fibril; fibril = fibril->next) {
     if (!scope.holds(*fibril) || fibril->is_detached || fibril->state == FibrilState::ending) continue;
@@ -93,7 +86,7 @@ bool is_held_on(Processor& processor, const Scope& scope, bool is_program, std::
   }
   if (scope.session->home == &processor && !scope.sandbox && scope.session->kept)
     scope.session->kept->each_kept(look_in);
-  return search.is_found;
+  return is_found;
 }
 
 }  // namespace

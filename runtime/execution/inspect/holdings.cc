@@ -35,20 +35,12 @@ void Holdings::keep(Sandbox& sandbox) {
 }
 
 void Holdings::keep_handles(const vm::Fibril& fibril, const Scope& scope) {
-  struct Context {
-    Holdings& holdings;
-    const Scope& scope;
-  } context{*this, scope};
-  vm::visit_handles(
-      fibril,
-      [](void* at, vm::HostObject* object) {
-        auto& [holdings, scope] = *static_cast<Context*>(at);
-        if (Channel* channel = channel_behind(object)) holdings.keep(*channel);
-        if (!has_role(*object, vm::HandleRole::sandbox)) return;
-        auto& sandbox = *static_cast<Sandbox*>(object);
-        if (!scope.sandbox || sandbox.is_inside(*scope.sandbox)) holdings.keep(sandbox);
-      },
-      &context);
+  vm::visit_handles(fibril, [&](vm::HostObject* object) {
+    if (Channel* channel = channel_behind(object)) keep(*channel);
+    if (!has_role(*object, vm::HandleRole::sandbox)) return;
+    auto& sandbox = *static_cast<Sandbox*>(object);
+    if (!scope.sandbox || sandbox.is_inside(*scope.sandbox)) keep(sandbox);
+  });
 }
 
 Holdings Holdings::found_on(Processor& processor, const Scope& scope) {

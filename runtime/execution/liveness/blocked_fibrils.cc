@@ -20,12 +20,9 @@ std::optional<EndKey> end_behind(vm::HostObject* object) {
 
 void add_ends(BlockedFibril& blocked, const vm::Fibril& vm, bool finds_variables) {
   const std::size_t before = blocked.holds.size();
-  vm::visit_handles(
-      vm,
-      [](void* holds, vm::HostObject* object) {
-        if (const auto end = end_behind(object)) static_cast<std::vector<EndKey>*>(holds)->push_back(*end);
-      },
-      &blocked.holds);
+  vm::visit_handles(vm, [&](vm::HostObject* object) {
+    if (const auto end = end_behind(object)) blocked.holds.push_back(*end);
+  });
   if (!finds_variables || blocked.is_muted || blocked.holds.size() == before) return;
   for (vm::NamedHandle& handle : vm::named_handles(vm))
     if (const auto end = end_behind(handle.object))

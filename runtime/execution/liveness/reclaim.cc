@@ -77,20 +77,12 @@ void collect_where_few(Processor& processor, SessionState& session) {
 }
 
 void add_handles(WaitGraph& graph, Kept& kept, const vm::Fibril& vm) {
-  struct Context {
-    WaitGraph& graph;
-    Kept& kept;
-  } context{graph, kept};
-  vm::visit_handles(
-      vm,
-      [](void* at, vm::HostObject* object) {
-        auto& [graph, kept] = *static_cast<Context*>(at);
-        Channel* channel = channel_behind(object);
-        if (!channel) return;
-        keep(kept, *channel);
-        graph.holds(end_key(*channel, object->role() == static_cast<std::uint8_t>(vm::HandleRole::sender)));
-      },
-      &context);
+  vm::visit_handles(vm, [&](vm::HostObject* object) {
+    Channel* channel = channel_behind(object);
+    if (!channel) return;
+    keep(kept, *channel);
+    graph.holds(end_key(*channel, object->role() == static_cast<std::uint8_t>(vm::HandleRole::sender)));
+  });
 }
 
 Seen see(Processor& processor, SessionState& session) {
@@ -115,13 +107,10 @@ Seen see(Processor& processor, SessionState& session) {
 
 void add_message(WaitGraph& graph, std::uint64_t packed) {
   if (!packed) return;
-  vm::visit_handles(
-      *reinterpret_cast<const vm::Message*>(packed),
-      [](void* at, vm::HostObject* object) {
-        if (Channel* channel = channel_behind(object))
-          static_cast<WaitGraph*>(at)->holds(end_key(*channel, object->role() == static_cast<std::uint8_t>(vm::HandleRole::sender)));
-      },
-      &graph);
+  vm::visit_handles(*reinterpret_cast<const vm::Message*>(packed), [&](vm::HostObject* object) {
+    if (Channel* channel = channel_behind(object))
+      graph.holds(end_key(*channel, object->role() == static_cast<std::uint8_t>(vm::HandleRole::sender)));
+  });
 }
 
 Counted count_on(Processor& processor, const Kept& kept) {

@@ -34,9 +34,7 @@ class Aliases::Kept {
   static constexpr std::string_view symbol = "alias";
 
   void describe(const std::string& name, vm::Held value) {
-    row_ = {name, types::show(value.type), "", true};
-    vm::visit_handles(
-        *holder_, [](void* is_data, vm::HostObject*) { *static_cast<bool*>(is_data) = false; }, &row_.is_data);
+    row_ = {name, types::show(value.type), "", !vm::holds_handles(*holder_)};
     const types::TypeKind kind = value.type->kind;
     if (kind == types::TypeKind::string && vm::text_of(value.value).starts_with('/'))
       row_.target = vm::text_of(value.value);

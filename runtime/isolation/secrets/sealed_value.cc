@@ -24,12 +24,9 @@ Holder make_empty_holder() { return Holder(vm::make_holder()); }
 
 bool has_way_out(const vm::Fibril& holder) {
   bool is_found = false;
-  vm::visit_handles(
-      holder,
-      [](void* found, vm::HostObject* object) {
-        *static_cast<bool*>(found) |= object->role() != static_cast<std::uint8_t>(vm::HandleRole::secret);
-      },
-      &is_found);
+  vm::visit_handles(holder, [&](vm::HostObject* object) {
+    is_found |= object->role() != static_cast<std::uint8_t>(vm::HandleRole::secret);
+  });
   return is_found;
 }
 
