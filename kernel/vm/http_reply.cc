@@ -6,8 +6,6 @@
 #include "kernel/data/http_reply.h"
 #include "kernel/vm/attachment.h"
 #include "kernel/vm/held.h"
-#include "kernel/vm/map_ops.h"
-#include "kernel/vm/value_ops.h"
 
 namespace m31::vm {
 

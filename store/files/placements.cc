@@ -3,7 +3,6 @@
 #include <algorithm>
 
 #include "kernel/data/codec.h"
-#include "kernel/data/shape.h"
 #include "store/lmdb/formats.h"
 #include "store/records/labels.h"
 

@@ -5,7 +5,6 @@
 
 #include "kernel/data/shape.h"
 #include "store/lmdb/key.h"
-#include "store/records/record.h"
 
 namespace m31::store {
 namespace {

@@ -4,7 +4,6 @@
 
 #include <algorithm>
 #include <cstdlib>
-#include <optional>
 
 #include "kernel/base/utf8.h"
 #include "runtime/base/io/fd.h"

@@ -11,7 +11,6 @@
 #include "kernel/data/rows.h"
 #include "runtime/base/addresses/path_pattern.h"
 #include "runtime/drivers/call_queue.h"
-#include "runtime/drivers/objects/s3_signature.h"
 #include "runtime/drivers/payload_items.h"
 #include "runtime/drivers/sources/table_folder.h"
 

@@ -3,7 +3,6 @@
 #include <algorithm>
 #include <cerrno>
 #include <new>
-#include <optional>
 
 #include "kernel/words/text/unpacker.h"
 #include "runtime/drivers/host_files.h"

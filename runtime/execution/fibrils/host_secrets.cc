@@ -7,7 +7,6 @@
 #include "runtime/drivers/sh/program_environment.h"
 #include "runtime/execution/fibrils/callback.h"
 #include "runtime/execution/fibrils/fibril_spans.h"
-#include "runtime/execution/fibrils/new_fibril.h"
 #include "runtime/execution/inspect/inspect.h"
 #include "runtime/execution/inspect/row_values.h"
 #include "runtime/execution/scheduler/processor.h"

@@ -1,6 +1,5 @@
 // Spawn: a new fibril on this processor, with copies of its arguments and of the globals that its code reads, and
 // two buffered channels between it and its parent.
-#include "kernel/base/ensure.h"
 #include "kernel/vm/environment.h"
 #include "runtime/execution/channels/message_copy.h"
 #include "runtime/execution/fibrils/fibril_host.h"

@@ -7,7 +7,6 @@
 #include "kernel/code/code.h"
 #include "kernel/data/conformance.h"
 #include "kernel/syntax/fingerprint.h"
-#include "kernel/vm/convert.h"
 #include "kernel/vm/held.h"
 #include "runtime/drivers/host_files.h"
 #include "runtime/execution/fibrils/new_fibril.h"

@@ -7,7 +7,6 @@
 #include "runtime/execution/channels/send_errors.h"
 #include "runtime/execution/fault_injection/replay.h"
 #include "runtime/execution/fibrils/fibril_spans.h"
-#include "runtime/execution/fibrils/host_spans.h"
 #include "runtime/execution/fibrils/resident.h"
 #include "runtime/execution/scheduler/offloader.h"
 #include "runtime/execution/scheduler/processor.h"

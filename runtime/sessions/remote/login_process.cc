@@ -9,7 +9,6 @@
 
 #include "kernel/base/memory.h"
 #include "kernel/data/codec.h"
-#include "runtime/base/addresses/address.h"
 #include "runtime/base/processes/spawn_process.h"
 #include "runtime/cluster/constellation/state_files.h"
 #include "runtime/cluster/launchers/build_id.h"

@@ -1,7 +1,6 @@
 #include <algorithm>
 
 #include "kernel/data/codec.h"
-#include "runtime/base/io/local_sockets.h"
 #include "runtime/cluster/constellation/constellation.h"
 #include "runtime/cluster/wire/address_list.h"
 #include "runtime/sessions/remote/remote_session.h"

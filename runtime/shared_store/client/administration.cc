@@ -5,7 +5,6 @@
 
 #include "runtime/base/concurrency/event_count.h"
 #include "runtime/base/concurrency/random.h"
-#include "runtime/cluster/constellation/key_files.h"
 #include "runtime/drivers/store/store_source.h"
 #include "runtime/shared_store/client/scratch_file.h"
 #include "store/lmdb_store.h"

@@ -1,6 +1,5 @@
 #include "runtime/shared_store/replica/tickets.h"
 
-#include "runtime/shared_store/protocol/store_formats.h"
 #include "runtime/shared_store/replica/messages.h"
 
 #include <algorithm>

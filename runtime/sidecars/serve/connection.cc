@@ -2,8 +2,6 @@
 
 #include <microhttpd.h>
 
-#include <cstring>
-
 namespace m31::runtime::serve {
 
 using publish::Piece;

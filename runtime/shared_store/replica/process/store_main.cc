@@ -11,7 +11,6 @@
 #include "runtime/base/io/descriptor_limit.h"
 #include "runtime/shared_store/replica/process/store_process.h"
 #include "store/lmdb_store.h"
-#include "store/result.h"
 
 namespace {
 
