@@ -35,6 +35,10 @@ struct HostCall {
   Slot* result;                                  // register that gets the value (now, or at completion)
   bool result_unused;
   HostStatus raise(ErrorKind kind, std::string_view message);
+  HostStatus answer(Slot value) {
+    *result = value;
+    return HostStatus::done;
+  }
 };
 
 class Host {

@@ -40,15 +40,13 @@ void TurnHost::put_effects(const std::vector<vm::HostObject*>& held, TurnResult&
 
 vm::HostStatus TurnHost::parent(vm::HostCall& call, bool receiver) {
   if (!order_.has_parent || handles_.size() < 2) return vm::HostStatus::blocked;
-  *call.result = vm::make_handle(vm::heap_of(call.fibril), handles_[receiver]);
-  return vm::HostStatus::done;
+  return call.answer(vm::make_handle(vm::heap_of(call.fibril), handles_[receiver]));
 }
 
 vm::HostStatus TurnHost::operation(vm::HostCall& call, std::string_view name) {
   const std::optional<vm::Slot> value = answer(call, name);
   if (!value) return vm::HostStatus::blocked;
-  *call.result = *value;
-  return vm::HostStatus::done;
+  return call.answer(*value);
 }
 
 // When the buffer is full, the turn ends, and the coordinator takes this report like any other call.

@@ -11,6 +11,7 @@
 #include "runtime/drivers/sh/program_handle.h"
 #include "runtime/execution/fibrils/new_fibril.h"
 #include "runtime/execution/inspect/inspect.h"
+#include "runtime/execution/inspect/row_values.h"
 #include "runtime/execution/inspect/survey.h"
 
 namespace m31::runtime {
@@ -19,11 +20,6 @@ namespace {
 using data::Datum;
 using vm::HostCall;
 using vm::HostStatus;
-
-HostStatus give_datum(HostCall& call, const Datum& value) {
-  *call.result = vm::build(vm::heap_of(call.fibril), call.result_type, value);
-  return HostStatus::done;
-}
 
 Datum alias_row(const Aliases::Row& row) {
   return Datum::of_items({Datum::of_text("/name/" + data::percent_encoded(row.name)), Datum::of_text(row.name),
@@ -41,8 +37,7 @@ HostStatus set_alias(HostCall& call, Aliases& aliases, const std::string& name) 
     return call.raise(
         ErrorKind::limit_exceeded,
         fmt::format("net.alias: there are {} aliases already; remove some with net.unalias", Aliases::count_max));
-  *call.result = 0;
-  return HostStatus::done;
+  return call.answer(0);
 }
 
 HostStatus select_rows_for(HostCall& call) {
@@ -54,20 +49,17 @@ HostStatus select_rows_for(HostCall& call) {
     value.items[0] = std::move(rows->rows);
     if (rows->next) next = Datum::of_box(types::basic(types::TypeKind::string), Datum::of_text(*rows->next));
   }
-  return give_datum(call, Datum::of_items({std::move(value), std::move(next)}));
+  return return_value(call, Datum::of_items({std::move(value), std::move(next)}));
 }
 
 HostStatus format_value_for(HostCall& call) {
   data::QueryPairs pairs = data::read_query_pairs(vm::text_of(call.args[1]));
   const std::optional<data::TextFormat> format = data::take_format(pairs).value_or(std::nullopt);
-  if (!format) {
-    *call.result = call.args[0];
-    return HostStatus::done;
-  }
+  if (!format) return call.answer(call.args[0]);
   const Datum value = vm::read(call.types[0], call.args[0]);
   const auto text = publish::value_text({call.types[0], &value}, *format);
   if (!text) return call.raise(ErrorKind::value_error, text.error());
-  return give_datum(call, Datum::of_box(types::basic(types::TypeKind::string), Datum::of_text(*text)));
+  return return_value(call, Datum::of_box(types::basic(types::TypeKind::string), Datum::of_text(*text)));
 }
 
 bool is_held_on(Processor& processor, const Scope& scope, bool is_program, std::uint64_t identity) {
@@ -97,40 +89,39 @@ std::optional<HostStatus> name_operation(HostCall& call, std::string_view operat
   Aliases& aliases = fibril.sandbox ? fibril.sandbox->aliases() : session.aliases;
   const auto name = [&] { return std::string(vm::text_of(call.args[0])); };
   if (operation == "net.incarnation")
-    return give_datum(call, Datum::of_text(fmt::format("{:08x}", session.incarnation_high >> 32)));
+    return return_value(call, Datum::of_text(fmt::format("{:08x}", session.incarnation_high >> 32)));
   if (operation == "net.select") return select_rows_for(call);
   if (operation == "net.format") return format_value_for(call);
   if (operation == "net.alias") return set_alias(call, aliases, name());
-  if (operation == "net.unalias") return give_datum(call, Datum::of_bool(aliases.remove(name())));
+  if (operation == "net.unalias") return return_value(call, Datum::of_bool(aliases.remove(name())));
   if (operation == "net.aliases") {
     Datum rows = Datum::of_items({});
     std::ranges::transform(aliases.rows(), std::back_inserter(rows.items), alias_row);
-    return give_datum(call, rows);
+    return return_value(call, rows);
   }
   if (operation != "net.lookup" && operation != "net.aliased") return std::nullopt;
   const std::string alias = name();
   const bool only_data = operation == "net.aliased";
   const auto row = aliases.row(alias);
   if (only_data && row && !row->is_data && !row->target.empty())
-    return give_datum(call, Datum::of_box(types::basic(types::TypeKind::string), Datum::of_text(row->target)));
+    return return_value(call, Datum::of_box(types::basic(types::TypeKind::string), Datum::of_text(row->target)));
   if (only_data && row && !row->is_data) {
     constexpr std::array<std::string_view, 4> names{"uri", "name", "type", "target"};
     const types::Type* const text = types::basic(types::TypeKind::string);
-    return give_datum(call,
-                      Datum::of_box(types::record_of(names, std::array{text, text, text, text}), alias_row(*row)));
+    return return_value(call,
+                        Datum::of_box(types::record_of(names, std::array{text, text, text, text}), alias_row(*row)));
   }
   const auto value = aliases.copy(alias, vm::heap_of(call.fibril), only_data);
   if (!value)
     return call.raise(ErrorKind::not_found, fmt::format("there is no alias `{}`{}; net.get(\"/name\") lists them",
                                                         alias, fibril.sandbox ? " in this sandbox" : ""));
-  *call.result = *value;
-  return HostStatus::done;
+  return call.answer(*value);
 }
 
 HostStatus ask_whether_existed(Processor& here, HostCall& call) {
   const std::string kind(vm::text_of(call.args[0]));
   const std::uint64_t number = call.args[1];
-  if (kind == "sandbox") return give_datum(call, Datum::of_bool(Sandbox::was_made(number)));
+  if (kind == "sandbox") return return_value(call, Datum::of_bool(Sandbox::was_made(number)));
   FibrilRecord& asker = record_of(call.fibril);
   const Scope scope{asker.part->session, asker.sandbox ? hold(*asker.sandbox) : nullptr, asker.id};
   const auto pending = here.open_call(asker, FibrilState::calling);

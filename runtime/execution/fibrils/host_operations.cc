@@ -139,25 +139,20 @@ HostStatus FibrilHost::do_operation(HostCall& call, std::string_view name, Built
         return call.raise(failure.kind, failure.message);
       }
       session.last_folder = here;
-      *call.result = 0;
-      return HostStatus::done;
+      return call.answer(0);
     }
     case Builtin::args: {
       std::vector<data::Datum> texts;
       const std::lock_guard lock(session.face_mutex);
       for (const std::string& each : session.arguments) texts.push_back(data::Datum::of_text(std::string_view(each)));
-      *call.result = vm::build(vm::heap_of(call.fibril), call.result_type, data::Datum::of_items(std::move(texts)));
-      return HostStatus::done;
+      return call.answer(vm::build(vm::heap_of(call.fibril), call.result_type, data::Datum::of_items(std::move(texts))));
     }
-    case Builtin::duck: *call.result = vm::make_string(vm::heap_of(call.fibril), beside_executable("m31-duck")); return HostStatus::done;
+    case Builtin::duck: return call.answer(vm::make_string(vm::heap_of(call.fibril), beside_executable("m31-duck")));
     case Builtin::progress:
       session.counted.store(call.args[0], std::memory_order_relaxed);
       session.to_count.store(call.args[1], std::memory_order_relaxed);
-      *call.result = 0;
-      return HostStatus::done;
-    case Builtin::script:
-      *call.result = vm::make_string(vm::heap_of(call.fibril), record_of(call.fibril).cell->name);
-      return HostStatus::done;
+      return call.answer(0);
+    case Builtin::script: return call.answer(vm::make_string(vm::heap_of(call.fibril), record_of(call.fibril).cell->name));
     case Builtin::show: return show(call, name);
     case Builtin::bytecode: {
       // The session's own code is read by the thread that checks it.
@@ -168,8 +163,7 @@ HostStatus FibrilHost::do_operation(HostCall& call, std::string_view name, Built
       if (listing.empty())
         listing = "`" + std::string(name) + "` has no bytecode: it is native, or it is generic and has not been called yet\n";
       processor_.say(record_of(call.fibril), {.kind = Event::Kind::output, .text = std::move(listing)});
-      *call.result = 0;
-      return HostStatus::done;
+      return call.answer(0);
     }
     case Builtin::exit: {
       if (flush_first(call)) return HostStatus::blocked;
@@ -187,11 +181,8 @@ HostStatus FibrilHost::do_operation(HostCall& call, std::string_view name, Built
       if (!record_of(call.fibril).is_root || record_of(call.fibril).sandbox)
         return call.raise(ErrorKind::denied, "shell.stop cannot be called in a spawned fibril or in a sandbox: use `sys.kill` there");
       session.stops_all_after_cell = true;
-      *call.result = 0;
-      return HostStatus::done;
-    case Builtin::info:
-      *call.result = vm::make_string(vm::heap_of(call.fibril), fmt::format("m31 {}\n{}", build_id(), jit::status()));
-      return HostStatus::done;
+      return call.answer(0);
+    case Builtin::info: return call.answer(vm::make_string(vm::heap_of(call.fibril), fmt::format("m31 {}\n{}", build_id(), jit::status())));
     case Builtin::existed: return ask_whether_existed(processor_, call);
     case Builtin::inspect: return inspect(call, name);
     case Builtin::move: return flush_first(call) ? HostStatus::blocked : move_fibril(processor_, call, name);
@@ -209,17 +200,15 @@ HostStatus FibrilHost::do_operation(HostCall& call, std::string_view name, Built
     case Builtin::pause: return pause_after_conflict(call);
     case Builtin::flush:
       if (!is_transacting(record_of(call.fibril)) && flush_first(call)) return HostStatus::blocked;
-      *call.result = 0;
-      return HostStatus::done;
+      return call.answer(0);
     case Builtin::write: return write(call, name);
-    case Builtin::clock_now: *call.result = static_cast<vm::Slot>(clock_ns(CLOCK_REALTIME)); return HostStatus::done;
-    case Builtin::clock_ticks: *call.result = static_cast<vm::Slot>(clock_ns(CLOCK_MONOTONIC)) + session.ticks_offset_ns; return HostStatus::done;
-    case Builtin::random_float: *call.result = vm::slot_of_float(random_fraction()); return HostStatus::done;
+    case Builtin::clock_now: return call.answer(static_cast<vm::Slot>(clock_ns(CLOCK_REALTIME)));
+    case Builtin::clock_ticks: return call.answer(static_cast<vm::Slot>(clock_ns(CLOCK_MONOTONIC)) + session.ticks_offset_ns);
+    case Builtin::random_float: return call.answer(vm::slot_of_float(random_fraction()));
     case Builtin::random_int: {
       const auto from = static_cast<std::int64_t>(call.args[0]), to = static_cast<std::int64_t>(call.args[1]);
       if (from >= to) return call.raise(ErrorKind::value_error, "random.int: the range from " + std::to_string(from) + " up to " + std::to_string(to) + " is empty");
-      *call.result = call.args[0] + random_below(call.args[1] - call.args[0]);
-      return HostStatus::done;
+      return call.answer(call.args[0] + random_below(call.args[1] - call.args[0]));
     }
     case Builtin::stdin_: {
       std::lock_guard lock(session.face_mutex);
@@ -232,8 +221,7 @@ HostStatus FibrilHost::do_operation(HostCall& call, std::string_view name, Built
       }
       FlowSource* const reader = make_next_reader(static_cast<FlowSource&>(*session.stdin_stream), make_wake);
       reader->ask(refusal_to_read, "stdin");
-      *call.result = vm::make_handle(vm::heap_of(call.fibril), reader);
-      return HostStatus::done;
+      return call.answer(vm::make_handle(vm::heap_of(call.fibril), reader));
     }
     case Builtin::files: return open_files(call);
     case Builtin::follow: return flush_first(call) ? HostStatus::blocked : follow_files(processor_, call);
@@ -259,8 +247,7 @@ HostStatus FibrilHost::do_operation(HostCall& call, std::string_view name, Built
 // What a face shows otherwise than as lines of text.
 HostStatus FibrilHost::show(HostCall& call, std::string_view name) {
   if (name == "print.place") {
-    *call.result = vm::make_string(vm::heap_of(call.fibril), fmt::format("{:016x}{:016x}", random_word(), random_word()));
-    return HostStatus::done;
+    return call.answer(vm::make_string(vm::heap_of(call.fibril), fmt::format("{:016x}{:016x}", random_word(), random_word())));
   }
   if (flush_first(call)) return HostStatus::blocked;
   Event event;

@@ -52,8 +52,7 @@ vm::HostStatus policy_operation(Processor& here, vm::HostCall& call, std::string
   } else if (policy.adopt(call.args[0], read_plan(call.args[1]))) {
     apply_new_plan(here, session);
   }
-  *call.result = result;
-  return vm::HostStatus::done;
+  return call.answer(result);
 }
 
 }  // namespace m31::runtime

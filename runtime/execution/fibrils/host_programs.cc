@@ -116,24 +116,21 @@ HostStatus FibrilHost::flow_through_program(HostCall& call) {
 
 HostStatus output_of_program(HostCall& call) {
   auto* const flow = new ProgramFlow(program_of(call).shared_from_this(), {{}, true, words::ChunkReader(nullptr)}, make_wake, refusal_to_read, show_errors);
-  *call.result = vm::make_handle(vm::heap_of(call.fibril), flow);
-  return HostStatus::done;
+  return call.answer(vm::make_handle(vm::heap_of(call.fibril), flow));
 }
 
 // args: handle, and optionally a signal.
 HostStatus FibrilHost::stop_program(HostCall& call) {
   if (flush_first(call)) return HostStatus::blocked;
   handle_of(call).stop(call.arg_count > 1 ? static_cast<int>(call.args[1]) : SIGKILL);
-  *call.result = 0;
-  return HostStatus::done;
+  return call.answer(0);
 }
 
 // args: handle, whether of standard error. Result: a stream of what it writes there.
 HostStatus FibrilHost::lines_of_program(HostCall& call) {
   FlowSource* const source = program_of(call).read_output(call.args[1] != 0, make_wake, refusal_to_read);
   if (!source) return call.raise(ErrorKind::value_error, "sh: the output of a program can be read only once");
-  *call.result = vm::make_handle(vm::heap_of(call.fibril), source);
-  return HostStatus::done;
+  return call.answer(vm::make_handle(vm::heap_of(call.fibril), source));
 }
 
 // args: handle, text. Waits until the program has taken it.
@@ -149,8 +146,7 @@ HostStatus FibrilHost::write_to_program(HostCall& call) {
 HostStatus FibrilHost::close_program_input(HostCall& call) {
   if (flush_first(call)) return HostStatus::blocked;
   call.arg_count == 1 ? program_of(call).close_input() : program_of(call).close_output(call.args[1] != 0);
-  *call.result = 0;
-  return HostStatus::done;
+  return call.answer(0);
 }
 
 // Waits until it has ended. Result: its exit status.
@@ -176,8 +172,7 @@ HostStatus FibrilHost::keep_program(HostCall& call) {
     }
   }
   lifetime->drop();
-  *call.result = 0;
-  return HostStatus::done;
+  return call.answer(0);
 }
 
 }  // namespace m31::runtime

@@ -135,8 +135,7 @@ vm::HostStatus start_remote_call(vm::HostCall& call, CallKind kind) {
   const bool has_input = call.arg_count > 3 && call.args[3] != 0;
   const auto id = calls.start(name, {fibril.part->session->id(), std::move(*state),
                                      std::chrono::nanoseconds(call.args[2]), has_input, kind, fibril.cell});
-  *call.result = vm::make_handle(vm::heap_of(call.fibril), new RemoteCallHandle(calls, id, name, kind));
-  return vm::HostStatus::done;
+  return call.answer(vm::make_handle(vm::heap_of(call.fibril), new RemoteCallHandle(calls, id, name, kind)));
 }
 
 // The second argument is a list of one message, or an empty one after the last.
@@ -171,8 +170,7 @@ vm::HostStatus FibrilHost::remote(vm::HostCall& call, std::string_view name) {
                       "`on:` cannot be used in a sandbox: a sandbox cannot grant access to another machine");
   if (name == "remote.isHere") {
     const std::string& own = node_of(fibril).options().name;
-    *call.result = !own.empty() && vm::text_of(call.args[0]) == own;
-    return vm::HostStatus::done;
+    return call.answer(!own.empty() && vm::text_of(call.args[0]) == own);
   }
   if (flush_first(call)) return vm::HostStatus::blocked;
   if (name == "remote.start") return start_remote_call(call, CallKind::library);
@@ -182,8 +180,7 @@ vm::HostStatus FibrilHost::remote(vm::HostCall& call, std::string_view name) {
   if (!handle) return call.raise(ErrorKind::type_error, "this is not a call on another node");
   if (name == "remote.runAs") {
     handle->run_as(*static_cast<Resident*>(vm::as<vm::Handle>(call.args[1])->object));
-    *call.result = 0;
-    return vm::HostStatus::done;
+    return call.answer(0);
   }
   if (name == "remote.next") {
     handle->answer(processor_.open_call(fibril, FibrilState::calling), *this);

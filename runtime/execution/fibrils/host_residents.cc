@@ -14,15 +14,13 @@ namespace m31::runtime {
 namespace {
 
 vm::HostStatus return_handle(vm::HostCall& call, vm::HostObject* adopted) {
-  *call.result = vm::make_handle(vm::heap_of(call.fibril), adopted);
-  return vm::HostStatus::done;
+  return call.answer(vm::make_handle(vm::heap_of(call.fibril), adopted));
 }
 
 vm::HostStatus stand_for_resident(vm::HostCall& call) {
   auto* const resident = static_cast<Resident*>(vm::as<vm::Handle>(call.args[0])->object);
   record_of(call.fibril).extra().resident = resident->stop_with_last_owner();
-  *call.result = 0;
-  return vm::HostStatus::done;
+  return call.answer(0);
 }
 
 // Raises an error in a fibril that is waiting for the caller's next message. It is never queued, so the caller knows
@@ -37,8 +35,7 @@ vm::HostStatus offer_error(Processor& here, vm::HostCall& call) {
   bool is_awaited = false;
   out.each_waiter([&](const Waiter& waiter) { is_awaited |= !waiter.sends; });
   if (is_awaited) here.deliver_exit_message(out, pack(vm::heap_of(call.fibril), call.args[0], true), true, true);
-  *call.result = is_awaited || !out.has_receivers();
-  return vm::HostStatus::done;
+  return call.answer(is_awaited || !out.has_receivers());
 }
 
 }  // namespace

@@ -136,9 +136,7 @@ HostStatus reveal_secret(Processor& here, HostCall& call) {
   };
   return compute_secret(here, call, "reveal", begin, [&](const SealedValue& value) {
     const DetachedSection detached(fibril, false);
-    const vm::Slot copy = value.copy_into(vm::heap_of(call.fibril));
-    *call.result = copy;
-    return HostStatus::done;
+    return call.answer(value.copy_into(vm::heap_of(call.fibril)));
   });
 }
 
@@ -176,9 +174,7 @@ HostStatus allow_secret(Processor& here, HostCall& call) {
 }  // namespace
 
 HostStatus return_secret(HostCall& call, Secret::Ptr secret) {
-  const vm::Slot handle = vm::make_handle(vm::heap_of(call.fibril), secret.release());
-  *call.result = handle;
-  return HostStatus::done;
+  return call.answer(vm::make_handle(vm::heap_of(call.fibril), secret.release()));
 }
 
 void note_bytes_behind_handle(vm::Fibril& fibril, std::size_t bytes) {

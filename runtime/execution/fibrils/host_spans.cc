@@ -86,8 +86,7 @@ vm::HostStatus span_operation(vm::HostCall& call, std::string_view name) {
   } else if (FibrilSpans* const spans = spans_of(fibril)) {
     spans->continue_trace(std::string(vm::text_of(call.args[0])));
   }
-  *call.result = 0;
-  return vm::HostStatus::done;
+  return call.answer(0);
 }
 
 }  // namespace m31::runtime

@@ -20,8 +20,7 @@ vm::HostStatus FibrilHost::begin_transaction(vm::HostCall& call) {
   extra.transaction = std::make_shared<StoreTransaction>();
   extra.transaction_depth = 1;
   extra.has_transacted = true;
-  *call.result = 0;
-  return vm::HostStatus::done;
+  return call.answer(0);
 }
 
 vm::HostStatus FibrilHost::in_transaction(vm::HostCall& call, std::string_view operation) {

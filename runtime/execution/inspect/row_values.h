@@ -26,9 +26,7 @@ inline data::Datum text_unless_empty(std::string_view text) {
 }
 
 inline vm::HostStatus return_value(vm::HostCall& call, const data::Datum& value) {
-  const vm::Slot built = vm::build(vm::heap_of(call.fibril), call.result_type, value);
-  *call.result = built;
-  return vm::HostStatus::done;
+  return call.answer(vm::build(vm::heap_of(call.fibril), call.result_type, value));
 }
 
 }  // namespace m31::runtime

@@ -63,8 +63,7 @@ class SealedRun::SealedHost final : public vm::Host {
     // The end of a `try` flushes, the library has a cast, and code that was mapped under `trace` reports its calls.
     const bool is_report = name == "trace.enter" || name == "trace.leave";
     if (!is_report && name != "fs.flush" && name != "fibril.same") return refuse(call, name);
-    *call.result = name == "fibril.same" ? call.args[0] : 0;
-    return vm::HostStatus::done;
+    return call.answer(name == "fibril.same" ? call.args[0] : 0);
   }
   data::MakeJsonParser json_parser_maker() override { return outer_.json_parser_maker(); }
   bool is_slice_over() override { return outer_.is_slice_over(); }
