@@ -93,9 +93,25 @@ class AbandonedSplits(ResumedTest):
     and tries again later. The moment depends on timing, but the output must
     not."""
 
+    def assert_abandoned(self, flow):
+        """Mappers read nearly all of an input that is split throughout."""
+        expected = self.run_shell("--processors", "1", "-c", f"print({flow})")
+        for _ in range(10):
+            done = self.assert_ok(self.run_shell(
+                "--processors", "2", "-c",
+                f"spans = sys.spans(() => print({flow}))\n"
+                'splits = spans | filter(s => s.kind == "split")\n'
+                'eprint(splits.sumBy(.bytes) / host.size("in0.csv"))'))
+            self.assertTrue(done.text == expected.text)
+            if 0 < float(done.complaint) < 0.7:
+                return
+        self.fail(f"mappers have read a share of {done.complaint}")
+
     def test_keys_that_are_all_different(self):
         self.write_input(lambda n: f"{n},{n},{n % 97},ok\n",
-                         before=20_000, length=60_000, after=250_000)
+                         before=20_000, length=150_000, after=160_000)
+        self.assert_abandoned(GROUPED + " | mapValues(g => (len(g), "
+                              "g.sumBy(.a), g.last().id))")
         self.check(GROUPED, "map((k, g) => (k, len(g), g.sumBy(.a), "
                    "g.last().id))")
         self.check(JOINED, "sumBy(r => (r.k, r.w), .a)")
@@ -105,6 +121,7 @@ class AbandonedSplits(ResumedTest):
         cell = '"' + "1,2,3,ok\n" * 400 + '"'
         self.write_input(lambda n: f"{n},{n % 13},5,{cell}\n",
                          before=40_000, length=1500, after=200_000)
+        self.assert_abandoned(f"{GROUPED} | {SUMMARY}")
         self.check(GROUPED, SUMMARY)
         self.check(JOINED, "sumBy(.w, .a)")
 

@@ -75,6 +75,23 @@ class RolesTest(shell.ShellTest):
                 self.assertRegex(plan, rf"splits .*\b{name}\b")
                 self.assertRegex(plan, rf"splits .*{last}(\(..\))?: on 2 co")
 
+    def test_a_mapper_reads_a_split_of_each_flow(self):
+        # The ends that stop at their first hit must not find one at once.
+        self.write("t.csv", "k,n\n" + "1,2\n" * 3000)
+        self.write("t.txt", "1\n" * 3000)
+        flows = {**SPLIT, "any": NUMBERS + " | any(n => n > 2)",
+                 "find": NUMBERS + " | find(n => n > 2)",
+                 "isEmpty": NUMBERS + " | filter(n => n > 2) | isEmpty"}
+        for name in "json", "parse", "tsv":
+            flows[name] = flows[name].replace("t.csv", "t.txt")
+        del flows["parquet"]  # It needs DuckDB; see tables/pruning_test.py.
+        done = self.assert_ok(self.run_shell(
+            "--processors", "2", "-c", "\n".join(
+                f'if sys.spans(() => {flow}) | any(s => s.kind == "split"): '
+                f'print("{name}")' for name, flow in flows.items()),
+            M31_SPLIT_BYTES="300"))
+        self.assertEqual(done.text.split(), list(flows))
+
     def test_explain_reports_what_a_summary_keeps(self):
         kept = {
             "{n: len(g), m: g.meanBy(.n)}": "for each key: count, mean",
