@@ -1,6 +1,7 @@
 // The names of the columns of a table that is read, made distinct. Pure.
 #pragma once
 
+#include <algorithm>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -12,5 +13,12 @@ void make_names_distinct(std::vector<std::string>& names, bool ignores_case = fa
 
 // Returns it between two of `quote`, which is '"' for a name in SQL and '\'' for a string.
 std::string sql_quoted(std::string_view text, char quote);
+
+// Returns whether a program that reads these fields may read this column. A join can add a number to its name.
+inline bool may_be_used(std::string_view column, const std::vector<std::string>& fields) {
+  return std::ranges::any_of(fields, [&](std::string_view name) {
+    return name.starts_with(column) && name.find_first_not_of("0123456789", column.size()) == name.npos;
+  });
+}
 
 }  // namespace m31::data

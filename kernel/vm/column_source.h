@@ -10,8 +10,9 @@ namespace m31::vm {
 
 class ColumnSource : public ChunkSource {
  public:
-  // Only these columns are needed. They are None in a file that lacks them. REQUIRES: nothing was polled.
-  virtual void select(std::vector<std::string> names) = 0;
+  // Only these columns are needed. They are None in a file that lacks them. With `is_sparse`, the rows have the columns
+  // of their file instead, and the other cells are None. REQUIRES: nothing was polled.
+  virtual void select(const std::vector<std::string>& names, bool is_sparse) = 0;
   virtual bool has_several_files() const = 0;
 
  protected:

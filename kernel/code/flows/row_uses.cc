@@ -140,8 +140,8 @@ class RowTracker {
 
   Paths after_call(const Expr& call, const std::vector<Paths>& arguments, Frame& frame) {
     const FnInstance& callee = *call.callee;
-    if (callee.is_of_library && callee.name == "_handedOn") {
-      escape(arguments[0].contains(Path()) ? Paths() : arguments[0]);
+    if (callee.is_of_library && (callee.name == "_handedOn" || callee.name == "_allHandedOn")) {
+      escape(arguments[0] == Paths{callee.name == "_handedOn" ? "" : item_step} ? Paths() : arguments[0]);
       frame.hands_on |= !arguments[0].empty();
       return {};
     }

@@ -26,11 +26,11 @@ const Expr* narrowed(const Expr& expr, FnInstance& function, Arena& arena) {
   const Expr* const copy = build.with_kids(expr, [&](const Expr& kid) { return narrowed(kid, function, arena); });
   if (!is_dynamic_reader(expr)) return copy;
   const RowUses uses = uses_of_rows(function, expr);
-  if (uses.is_whole || (uses.needs_names && !is_table_reader(expr))) return copy;
+  if (uses.is_whole || (uses.needs_names && expr.text == "json.lines")) return copy;
   ExprBuilder::Kids arguments{copy};
   for (const std::string_view name : uses.fields) arguments.push_back(build.string(name));
   // With `rows.only`, it is an error if no file has a used column. A row that is stored may never be asked for it.
-  const bool is_sparse = is_table_reader(expr) && (uses.needs_names || uses.is_stored);
+  const bool is_sparse = uses.needs_names || (is_table_reader(expr) && uses.is_stored);
   return build.native(is_sparse ? "rows.sparse" : "rows.only", expr.type, arguments);
 }
 

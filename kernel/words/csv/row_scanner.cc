@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "kernel/data/column_names.h"
 #include "kernel/vm/ops.h"
 #include "kernel/words/text/windows_1252.h"
 
@@ -68,10 +69,7 @@ void RowScanner::bind_used_columns() {
 }
 
 bool RowScanner::is_used(const Column& column) const {
-  if (options_.filled)
-    return std::ranges::any_of(*options_.filled, [&](std::string_view name) {
-      return name.starts_with(column.name) && name.find_first_not_of("0123456789", column.name.size()) == name.npos;
-    });
+  if (options_.filled) return data::may_be_used(column.name, *options_.filled);
   return !narrow_type_ || types::field_index(narrow_type_, column.name) >= 0;
 }
 

@@ -30,6 +30,7 @@ class BatchColumn {
   const std::vector<std::string>& names() const { return names_; }
   const BatchColumn& field(std::size_t number) const { return parts_[number]; }
 
+  bool is_blank() const { return kind_ == data::ColumnKind::none; }
   // Returns false unless the value is None, a Bool, a string, or a number that needs no text.
   bool read_cell(std::size_t row, Cell& cell) const;
   vm::Slot make(vm::Heap& heap, std::size_t row, const MomentTypes& moments) const;  // Returns an Any. May collect.

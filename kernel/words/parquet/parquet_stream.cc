@@ -57,7 +57,12 @@ void ParquetStream::take_over(const ReaderState& state, const ReadCounts&) {
 }
 
 void ParquetStream::read_only(std::vector<std::string> names) {
-  if (const Counted<vm::ColumnSource> columns = std::move(columns_)) columns->select(std::move(names));
+  if (const Counted<vm::ColumnSource> columns = std::move(columns_)) columns->select(names, false);
+}
+
+void ParquetStream::read_sparse(std::vector<std::string> names) {
+  if (const Counted<vm::ColumnSource> columns = std::move(columns_))
+    columns->select(sparse_.emplace(std::move(names)), true);
 }
 
 NativeStatus ParquetStream::read_type(NativeCall& call, const types::Type*& row, bool& may_grow) {
@@ -167,6 +172,7 @@ Slot ParquetStream::make_row(vm::Heap& heap) const {
   const vm::Root row(heap, vm::make_row_record(heap, row_type_));
   const std::size_t own = rows_.names().size();
   for (std::uint32_t i = 0; i < own + keys_.size(); ++i) {
+    if (i < own && rows_.field(i).is_blank()) continue;
     const Slot cell =
         i < own ? rows_.field(i).make(heap, next_row_ - 1, moments_) : boxed_cell(heap, key_cells_[i - own]);
     vm::field_slot(row.get(), i) = cell;

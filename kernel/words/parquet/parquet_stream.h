@@ -28,6 +28,8 @@ class ParquetStream final : public RowStream {
   NativeStatus read_type(NativeCall& call, const types::Type*& row, bool& may_grow) override;
   const types::Type* declared_type() const override { return row_type_ ? rows_.declared_type(moments_) : nullptr; }
   void read_only(std::vector<std::string> names) override;
+  void read_sparse(std::vector<std::string> names) override;
+  const std::vector<std::string>* sparse_fields() const override { return sparse_ ? &*sparse_ : nullptr; }
   std::string_view file_name() const override { return file_; }
   std::int64_t line() const override { return static_cast<std::int64_t>(earlier_rows_ + next_row_); }  // It is the row.
   bool has_several_files() const { return has_several_files_; }
@@ -49,6 +51,7 @@ class ParquetStream final : public RowStream {
 
   const Counted<EachText> texts_;
   Counted<vm::ColumnSource> columns_;  // It is null once it has been read from.
+  std::optional<std::vector<std::string>> sparse_;
   const MomentTypes moments_;
   const bool has_several_files_;
   std::unique_ptr<RecordSource> lines_;

@@ -87,8 +87,8 @@ class ParquetSource final : public CountedSource<vm::ColumnSource> {
   ParquetSource(FlowSource& files, ParquetReader reader)
       : files_(retained(files)), reader_(std::move(reader)), opens_paths_(has_plain_paths(*files.flow())) {}
 
-  void select(std::vector<std::string> names) override {
-    selection_ = duck_frame(DuckFrame::only_columns);
+  void select(const std::vector<std::string>& names, bool is_sparse) override {
+    selection_ = duck_frame(is_sparse ? DuckFrame::sparse_columns : DuckFrame::only_columns);
     for (const std::string& name : names) selection_ += duck_frame(DuckFrame::column, name);
   }
 

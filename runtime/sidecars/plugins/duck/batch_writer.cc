@@ -249,10 +249,14 @@ bool can_write_column(void* type) {
 void write_chunk(void* chunk, std::vector<SentColumn>& columns, Rows rows, std::string& to) {
   (to += static_cast<char>(ColumnKind::record)) += '\0';
   data::write_varint(columns.size(), to);
-  for (std::uint64_t i = 0; i < columns.size(); ++i) {
-    data::write_sized(columns[i].name, to);
-    ColumnWriter(call<void*>("duckdb_data_chunk_get_vector", chunk, i), *columns[i].schema, columns[i], rows, to)
-        .write();
+  std::uint64_t next = 0;
+  for (SentColumn& column : columns) {
+    data::write_sized(column.name, to);
+    if (column.schema)
+      ColumnWriter(call<void*>("duckdb_data_chunk_get_vector", chunk, next++), *column.schema, column, rows, to)
+          .write();
+    else
+      (to += static_cast<char>(ColumnKind::none)) += '\0';
   }
 }
 

@@ -14,8 +14,8 @@ namespace m31::duck {
 
 struct SentColumn {
   std::string name;
-  const SchemaNode* schema;
-  bool has_lost_digits = false;  // write_chunk sets this for a wide decimal that no Float holds.
+  const SchemaNode* schema = nullptr;  // Without one, the column is null, and is not in the chunk.
+  bool has_lost_digits = false;        // write_chunk sets this for a wide decimal that no Float holds.
 };
 
 // Returns whether a column of this type can be written as it is. Any other has to be cast to a string.

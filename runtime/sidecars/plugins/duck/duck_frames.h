@@ -23,6 +23,8 @@ enum class DuckFrame : std::uint8_t {
   // These are for both.
   data,
   end_of_data,
+  // This is like only_columns, but the other columns keep their names and places, and are null.
+  sparse_columns,
 };
 
 inline constexpr std::string_view duck_input_path = "/dev/fd/100";

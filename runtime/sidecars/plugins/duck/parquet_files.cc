@@ -14,6 +14,7 @@
 #include <vector>
 
 #include "kernel/base/error_kind.h"
+#include "kernel/data/column_names.h"
 #include "kernel/data/folder_names.h"
 #include "kernel/data/varint.h"
 #include "runtime/base/io/fd.h"
@@ -78,7 +79,9 @@ class FileReader {
   }
 
   void follow(const Frame& frame) {
-    if (frame.tag == DuckFrame::only_columns || frame.tag == DuckFrame::column) {
+    is_sparse_ |= frame.tag == DuckFrame::sparse_columns;
+    if (frame.tag == DuckFrame::only_columns || frame.tag == DuckFrame::sparse_columns ||
+        frame.tag == DuckFrame::column) {
       if (!wanted_) wanted_.emplace();
       if (frame.tag == DuckFrame::column) wanted_->push_back(frame.contents);
       return;
@@ -117,7 +120,7 @@ class FileReader {
   // Returns the wanted columns that this file lacks. If no file has one of them, it returns nothing: the rows are then
   // sent whole, so that the program's error can list the columns that there are.
   std::optional<std::vector<std::string>> find_missing(const std::vector<std::string>& names) {
-    if (!wanted_) return std::nullopt;
+    if (!wanted_ || is_sparse_) return std::nullopt;
     std::vector<std::string> missing;
     const std::vector<data::FolderKey> keys = data::folder_keys_of(name_);
     for (const std::string& name : *wanted_) {
@@ -148,6 +151,10 @@ class FileReader {
     columns_.clear();
     for (std::uint64_t i = 0; i < names.size(); ++i) {
       if (missing && wanted_ && std::ranges::count(*wanted_, names[i]) == 0) continue;
+      if (is_sparse_ && wanted_ && !data::may_be_used(names[i], *wanted_)) {
+        columns_.push_back({names[i]});
+        continue;
+      }
       if (columns_.emplace_back(names[i], &schema_.field(i, names.size())).schema->has_misread_decimal)
         throw Error("the column `" + names[i] +
                     "` has a DECIMAL of more than 38 digits, which DuckDB reads wrongly before version 2.0; " +
@@ -206,7 +213,7 @@ class FileReader {
   std::optional<std::vector<std::string>> wanted_;
   std::set<std::string> found_;  // These wanted columns were in one of the files so far.
   std::set<std::string> warnings_;
-  bool is_last_file_ = false;
+  bool is_sparse_ = false, is_last_file_ = false;
   std::uint64_t files_ = 0, earlier_rows_ = 0;
   Fd file_;
   std::string name_, path_, batch_, line_;
