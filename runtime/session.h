@@ -126,6 +126,7 @@ struct SessionOptions {
   std::vector<std::string> arguments;   // of the script: sys.args()
   int stdin_fd = 0;
   bool interactive = false;
+  bool is_script = false;               // No cell uses the variables of another.
   std::string title;                    // `m31sh top` lists the session under it. If it is empty, `top` cannot watch the session.
   std::string name;                     // Only a session at an agent can have a name.
   bool records_spans = false;           // All cells are recorded, and `sys.spans()` returns their spans.

@@ -170,6 +170,7 @@ int run(Options options) {
   session_options.title = !program ? "prompt" : options.input == Options::Input::code ? "m31sh -c" : program->name;
   session_options.records_spans = span_file.has_value();
   session_options.interactive = !program || options.interactive;
+  session_options.is_script = !session_options.interactive && !options.attach;
   // Who reads rows has each as soon as it is there; other forms are of the whole, and a terminal's columns are as wide as their widest cell.
   using m31::types::StreamValue;
   const bool writes_rows = options.form == m31::shell::Form::tsv || (options.form == m31::shell::Form::automatic && ::isatty(1) == 0);

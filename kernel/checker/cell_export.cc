@@ -1,7 +1,8 @@
 // Code shipping: a cell with all that it was checked against.
 //
 //   sent   = 'p' cell | 'z' zstd(cell)          a short cell is sent plain
-//   cell   = source n capability* n space* n (name source)* n (function type)* stream_value at_prompt sandbox id
+//   cell   = source n capability* n space* n (name source)* n (function type)* stream_value flags sandbox id
+//   flags  = at_prompt + 2 * is_last
 //   source = name text                          of the cell; of its modules, in the order in which they need each other
 //   space  = name key type n (attribute type)*  type: encode_type
 //
@@ -128,7 +129,7 @@ std::string Program::export_last_cell() const {
     write_sized(encode_type(type), bytes);
   }
   write_varint(static_cast<std::uint64_t>(environment.stream_value), bytes);
-  write_varint(environment.at_prompt, bytes);
+  write_varint(environment.at_prompt + 2 * environment.is_last, bytes);
   write_sized(environment.sandbox, bytes);
   write_sized(environment.cell_id, bytes);
   return pack_cell(bytes);
@@ -151,7 +152,9 @@ std::expected<Checked, std::string> Program::import_cell(std::string_view export
     environment.functions.emplace_back(std::move(name), reader.type());
   });
   environment.stream_value = static_cast<StreamValue>(reader.count(static_cast<std::uint64_t>(StreamValue::array)));
-  environment.at_prompt = reader.count(1) == 1;
+  const std::uint64_t flags = reader.count(3);
+  environment.at_prompt = (flags & 1) != 0;
+  environment.is_last = (flags & 2) != 0;
   environment.sandbox = reader.text();
   environment.cell_id = reader.text();
   if (reader.bad || !reader.rest.empty()) return std::unexpected("the cell is malformed");

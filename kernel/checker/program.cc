@@ -126,6 +126,7 @@ Checked Program::Implementation::check_tree(std::shared_ptr<const syntax::Tree> 
     if (ok) {
       checker.finish(*cell);
       variables_of_closures.add_cell(*cell->core);
+      cell->core->is_last_cell = environment.is_last;
       checked.cell = code.keep(*cell->core);
       checked.forgotten = change.removed;
       // A function is checked for each cell that calls it. Its warnings are reported once, and again only if a later cell breaks it again.

@@ -49,6 +49,7 @@ struct Environment {
   std::vector<std::pair<std::string, const Type*>> functions;
   // A line that is nothing but a dotted name and `?`, or `help`, asks for help.
   bool at_prompt = false;
+  bool is_last = false;                    // No cell follows it, as after a script.
   bool may_undo = true;                    // the values that `:undo` would bring back are there
   std::string cell_id;                     // what a notebook calls the cell, the same when it is edited and run again; may be empty
   StreamValue stream_value = StreamValue::texts;

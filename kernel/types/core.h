@@ -111,6 +111,7 @@ struct FnInstance {
   bool gives_items = false;           // it is a stream, even where each `give` is optimised away
   bool is_of_library = false;
   bool is_hidden = false;             // The compiler made it, and traces leave it out.
+  bool is_last_cell = false;          // It is a cell after which no code can read its variables.
   const types::Type* in = nullptr;    // what PARENT.recv gives; never when it is not used
   const types::Type* out = nullptr;   // union of what is sent to PARENT and the result
   std::vector<std::string_view> effects;           // capabilities, "chan", "any"; sorted

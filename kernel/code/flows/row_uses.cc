@@ -85,6 +85,8 @@ const Expr* field_read_by(const Expr& native) {
 // This is where rows are in one call of a function. The order of its statements is ignored.
 struct Frame {
   std::vector<Paths> locals;
+  const FnInstance* script = nullptr;  // If this is the frame of a script, its top-level variables are followed too.
+  std::map<std::string_view, Paths> globals;
   Paths result;
   bool hands_on = false;  // A row has been passed to `_handedOn` (share/m31/join_words.m31).
   bool operator==(const Frame&) const = default;
@@ -95,7 +97,8 @@ class RowTracker {
   explicit RowTracker(const Expr& reader) : reader_(reader) {}
 
   RowUses uses_in(const FnInstance& function) {
-    const Frame frame = settled(function, {.locals = std::vector<Paths>(function.locals.size())});
+    const Frame frame = settled(function, {.locals = std::vector<Paths>(function.locals.size()),
+                                           .script = function.is_last_cell ? &function : nullptr});
     for (std::size_t i = 0; i < function.is_var.size(); ++i)
       if (function.is_var[i]) escape(frame.locals[i]);
     escape(frame.result);
@@ -123,6 +126,18 @@ class RowTracker {
   Paths stored(const Path& steps, const Paths& paths) {
     uses_.is_stored |= !paths.empty();
     return outside(steps, paths);
+  }
+
+  // Rows in a top-level variable keep all their column names, so that a script and a notebook treat a missing one
+  // alike.
+  void assign_global(Frame& frame, std::string_view symbol, const Paths& paths) {
+    if (paths.empty()) return;
+    const auto reads_it = [&](const FnInstance* function) {
+      return std::ranges::binary_search(function->globals, symbol);
+    };
+    if (!frame.script || std::ranges::any_of(frame.script->callees, reads_it)) return escape(paths);
+    uses_.needs_names = true;
+    add(frame.globals[symbol], paths);
   }
 
   // Returns null for a recursive call.
@@ -196,10 +211,12 @@ class RowTracker {
                                                            : value_step;
     }
     const bool has_hole = change.op == Op::place_modify;
-    if (has_hole && !place.is_global) add(frame.locals[change.index], inside(steps, frame.locals[place.local]));
+    if (has_hole)
+      add(frame.locals[change.index],
+          inside(steps, place.is_global ? frame.globals[place.symbol] : frame.locals[place.local]));
     const Paths value = visit(*change.kids[0], frame);
     const Paths changed = stored(steps, has_hole ? frame.locals[change.index] : value);
-    place.is_global ? escape(changed) : add(frame.locals[place.local], changed);
+    place.is_global ? assign_global(frame, place.symbol, changed) : add(frame.locals[place.local], changed);
     return has_hole ? value : Paths();
   }
 
@@ -212,6 +229,7 @@ class RowTracker {
       for (const Expr* part : {arm.channel, arm.value, arm.body})
         if (part) escape(visit(*part, frame));
     if (expr.op == Op::local) return frame.locals[expr.index];
+    if (expr.op == Op::global) return frame.globals[expr.text];
     const bool has_rows = std::ranges::any_of(kids, [](const Paths& each) { return !each.empty(); });
     Paths value = has_rows ? value_of(expr, kids, frame) : Paths();
     if (&expr == &reader_) value.insert(item_step);
@@ -236,6 +254,9 @@ class RowTracker {
         break;
       case Op::set_local:
         add(frame.locals[expr.index], kids[0]);
+        break;
+      case Op::set_global:
+        assign_global(frame, expr.text, kids[0]);
         break;
       case Op::for_stream:
       case Op::for_list:

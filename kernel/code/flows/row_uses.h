@@ -12,7 +12,7 @@ namespace m31::code {
 struct RowUses {
   bool is_whole = false;
   bool is_stored = false;    // Rows are put into other values.
-  bool needs_names = false;  // Columns are added to the rows, and their names depend on those that exist.
+  bool needs_names = false;  // The rows have to keep all their columns, as when a join adds further ones.
   std::set<std::string_view> fields;
 };
 

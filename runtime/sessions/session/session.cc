@@ -337,6 +337,7 @@ std::optional<syntax::Diagnostic> SessionImplementation::first_problem(std::stri
 
 types::Environment SessionImplementation::environment() {
   types::Environment environment;
+  environment.is_last = options_.is_script;
   environment.at_prompt = options_.interactive;
   environment.stream_value = options_.stream_value;
   environment.capabilities = options_.capabilities;
