@@ -44,6 +44,13 @@ class RefusedSplits(ResumedTest):
     """With forced splits, the owner reads exactly those that it cannot
     commit, so these cases do not depend on timing."""
 
+    def test_this_input_has_many_splits(self):
+        self.write_input(usual)
+        done = self.assert_ok(self.run_shell(
+            "--processors", "2", "-c", f"sys.spans(() => {GROUPED} | "
+            f'{SUMMARY}) | count(s => s.kind == "split")', **FORCED))
+        self.assertGreater(int(done.text), 10)
+
     def test_sums_that_might_overflow(self):
         big = 2 ** 62
         self.write_input(lambda n: f"{n},3,{big * (-1) ** n},ok\n")

@@ -77,8 +77,8 @@ class RolesTest(shell.ShellTest):
 
     def test_a_mapper_reads_a_split_of_each_flow(self):
         # The ends that stop at their first hit must not find one at once.
-        self.write("t.csv", "k,n\n" + "1,2\n" * 3000)
-        self.write("t.txt", "1\n" * 3000)
+        self.write("t.csv", "k,n\n" + "1,2\n" * 20_000)
+        self.write("t.txt", "0\n" + "1\n" * 40_000)
         flows = {**SPLIT, "any": NUMBERS + " | any(n => n > 2)",
                  "find": NUMBERS + " | find(n => n > 2)",
                  "isEmpty": NUMBERS + " | filter(n => n > 2) | isEmpty"}

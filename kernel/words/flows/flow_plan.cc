@@ -135,6 +135,8 @@ void FlowPlan::guess_failed() {
 }
 
 void FlowPlan::cut_was_in_vain() {
+  // A reader of tables passes a cut at each line of its first 64 KiB. Forced splits must still be small after that.
+  steps_ -= std::min<std::uint64_t>(steps_, 1);
   const bool tries_again_at_once = forced_bytes_ > 0 || is_in_first_held_chunk();
   pause_bytes_ = tries_again_at_once ? 0 : std::clamp(2 * pause_bytes_, split_bytes_min, split_bytes_max);
   alone_until_bytes_ = std::max(alone_until_bytes_, bytes_ + pause_bytes_);
