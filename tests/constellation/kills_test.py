@@ -16,7 +16,8 @@ import shell
 
 def spans_of_otlp(path):
     with open(path) as file:
-        resources = json.load(file)["resourceSpans"]
+        resources = [each for line in file
+                     for each in json.loads(line)["resourceSpans"]]
     return {span["spanId"]: {
         "kind": next(each["value"]["stringValue"]
                      for each in span["attributes"]
