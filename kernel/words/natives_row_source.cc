@@ -57,6 +57,13 @@ NativeStatus note_extended_row(NativeCall& call) {
   return done(call, 0);
 }
 
+// args: a reader's stream. Returns whether only a segment of its flow has ended, and not its input.
+NativeStatus source_is_at_cut(NativeCall& call) {
+  auto* const rows = native_object<RowStream>(call.args[0]);
+  const auto* const cuts = rows ? dynamic_cast<const CutSource*>(&rows->texts().source()) : nullptr;
+  return done(call, cuts && cuts->cut() != CutSource::Cut::none);
+}
+
 // args: a reader's stream. Returns the file of the row that was read last, or "".
 NativeStatus source_file(NativeCall& call) {
   const auto* const rows = native_object<RowStream>(call.args[0]);
@@ -102,6 +109,7 @@ constexpr vm::NativeEntry row_source_entries[] = {{"rows.source", row_source},
                                                   {"rows.file", source_file},
                                                   {"rows.extended", note_extended_row},
                                                   {"rows.used", used_fields},
+                                                  {"rows.isAtCut", source_is_at_cut},
                                                   {"rows.none", without_rows},
                                                   {"rows.withColumnType", with_column_type}};
 

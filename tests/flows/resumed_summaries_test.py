@@ -86,6 +86,14 @@ class RefusedSplits(ResumedTest):
         for end in ("sumBy(.k, .w)", "last(2)", "count"):
             self.check(JOINED, end, **FORCED)
 
+    def test_columns_are_not_named_before_a_row_reaches_the_join(self):
+        self.write_input(usual)
+        self.write("in1.csv", "id,k,a,note,w\n" + "-1,2,3,ok,4\n" * 10_000)
+        for bound in -1, 0:
+            self.check(f"{ROWS} | filter(r => r.id < {bound})"
+                       ' | joinBy(files("others.csv") | csv, .k)',
+                       "take(1) | toCsv", **FORCED)
+
     def test_one_row_decides_whether_the_keys_can_match(self):
         for key, status in (("x", 0), ("y", 0), ("1", 1)):
             self.write_input(

@@ -101,6 +101,7 @@ const std::set<std::string_view> short_words = {
     "keys.numberOf",
     "rows.sparse",
     "rows.used",
+    "rows.isAtCut",
     "sums.add",
     "sums.at",
     "sums.hasItems",
