@@ -10,7 +10,7 @@
 
 #include "kernel/code/call_site.h"
 #include "kernel/code/codegen.h"
-#include "kernel/code/flows/flow_cut.h"
+#include "kernel/code/flows/flow_rules.h"
 #include "kernel/code/symbols.h"
 #include "kernel/code/traced.h"
 #include "kernel/vm/object_walk.h"
@@ -95,7 +95,7 @@ FnCode::~FnCode() {
 }
 
 struct Code::Implementation {
-  FlowCut flows;
+  FlowRules flows;
   std::unordered_map<std::string, std::unique_ptr<FnCode>> by_identity;
   std::vector<FnCode*> pending;
 

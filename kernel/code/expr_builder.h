@@ -10,6 +10,19 @@
 
 namespace m31::code {
 
+// Calls `visit` for each expression that is directly inside `expr`.
+template <class Visit>
+void for_each_part(const core::Expr& expr, Visit visit) {
+  for (const core::SelectArm& arm : expr.arms)
+    for (const core::Expr* part : {arm.channel, arm.value, arm.body})
+      if (part) visit(*part);
+  if (expr.place)
+    for (const core::Step& step : expr.place->steps)
+      if (step.key) visit(*step.key);
+  if (expr.arms.empty())  // The kids of a `select` repeat the bodies of its arms.
+    for (const core::Expr* kid : expr.kids) visit(*kid);
+}
+
 class ExprBuilder {
  public:
   using Expr = core::Expr;
@@ -55,6 +68,15 @@ class ExprBuilder {
     copy->kids = arena_.copy(kids);
     return copy;
   }
+  // This also changes the arms of a `select` and the keys of a place. It copies nothing if no part changes.
+  template <class Change>
+  const Expr* with_changed_parts(const Expr& expr, Change change) const {
+    const Expr* result = &expr;
+    for_each_part(expr, [&](const Expr& part) {
+      if (const Expr* const changed = change(part); changed != &part) result = with_part(*result, &part, changed);
+    });
+    return result;
+  }
   const Expr* read(std::uint32_t local) const { return make(core::Op::local, function_.locals[local].type, {}, local); }
   const Expr* set(std::uint32_t local, const Expr* value) const {
     return make(core::Op::set_local, none_type(), {value}, local);
@@ -79,6 +101,23 @@ class ExprBuilder {
   }
 
  private:
+  const Expr* with_part(const Expr& expr, const Expr* old, const Expr* changed) const {
+    Expr* const copy = with_kids(expr, [&](const Expr& kid) { return &kid == old ? changed : &kid; });
+    const auto arms = arena_.copy(expr.arms);
+    for (core::SelectArm& arm : arms)
+      for (const Expr** part : {&arm.channel, &arm.value, &arm.body})
+        if (*part == old) *part = changed;
+    copy->arms = arms;
+    if (!expr.place) return copy;
+    auto* const place = arena_.make<core::Place>(*expr.place);
+    const auto steps = arena_.copy(place->steps);
+    for (core::Step& step : steps)
+      if (step.key == old) step.key = changed;
+    place->steps = steps;
+    copy->place = place;
+    return copy;
+  }
+
   Arena& arena_;
   core::FnInstance& function_;
   syntax::Span span_;

@@ -5,7 +5,7 @@
 // Not where the body leaves its loop, nor where a function gives in several places, ends early or catches errors: those take turns.
 #include <algorithm>
 
-#include "kernel/code/flows/flow_shape.h"
+#include "kernel/code/flows/plan_text.h"
 #include "kernel/code/inliner.h"
 #include "kernel/code/loop_shape.h"
 #include "kernel/code/purity.h"
@@ -28,7 +28,7 @@ struct Joined {
 
 bool can_join(const Expr& expr, Joined& found) {
   if (is_parts_loop(expr)) return true;
-  if (++found.nodes > joined_nodes_max) return false;
+  if (++found.nodes > joined_nodes_max || is_explain(expr)) return false;
   if (gives_item(expr)) ++found.gives;
   else if (expr.op != Op::for_stream && stays_in_its_function(expr.op)) return false;
   if (expr.place)

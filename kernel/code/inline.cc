@@ -4,11 +4,10 @@
 #include <algorithm>
 
 #include "kernel/code/copies.h"
-#include "kernel/code/flows/flow_cut.h"
+#include "kernel/code/flows/flow_rules.h"
 #include "kernel/code/fold.h"
 #include "kernel/code/purity.h"
 #include "kernel/code/small_values.h"
-#include "kernel/code/flows/used_fields.h"
 
 namespace m31::code {
 namespace {
@@ -240,8 +239,9 @@ const Expr* Inliner::inlined(const Expr& call, std::uint32_t site) {
   return block;
 }
 
-Inlined::Inlined(const FnInstance& original, FlowCut& flows) : function(original) {
-  Inliner(*this, original).run(*flows.cut(function, *with_used_fields(function, arena), arena));
+Inlined::Inlined(const FnInstance& original, FlowRules& flows) : function(original) {
+  flows.apply(function, arena);
+  Inliner(*this, original).run(*function.body);
   split_small_values(function, arena);
   forget_copies(function, arena);
 }

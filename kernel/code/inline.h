@@ -17,7 +17,7 @@
 
 namespace m31::code {
 
-class FlowCut;
+class FlowRules;
 
 struct InlineSite {
   const core::FnInstance* function = nullptr;   // whose body this is
@@ -29,7 +29,7 @@ struct Inlined {
   core::FnInstance function;                    // the original with another body and more locals
   std::vector<InlineSite> sites;
   Arena arena;                                  // of the new body
-  Inlined(const core::FnInstance& original, FlowCut& flows);
+  Inlined(const core::FnInstance& original, FlowRules& flows);
 };
 
 }  // namespace m31::code

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "kernel/code/flows/plan_text.h"
 #include "kernel/code/purity.h"
 
 namespace m31::code {
@@ -24,7 +25,7 @@ void for_each_kid(const Expr& expr, F&& f) {
 }
 
 bool can_stand_elsewhere(const Expr& expr, std::uint32_t loops, std::uint32_t& nodes) {
-  if (++nodes > nodes_max || stays_in_its_function(expr.op)) return false;
+  if (++nodes > nodes_max || stays_in_its_function(expr.op) || is_explain(expr)) return false;
   if ((expr.op == Op::break_ || expr.op == Op::continue_) && loops == 0) return false;
   bool can = true;
   for_each_kid(expr, [&](const Expr& kid) { can = can && can_stand_elsewhere(kid, loops + is_loop(expr.op), nodes); });

@@ -3,6 +3,7 @@
 #include <vector>
 
 #include "kernel/checker/library.h"
+#include "kernel/code/flows/plan_text.h"
 
 namespace m31::code {
 
@@ -99,6 +100,7 @@ const core::Place* Rewriter::rewrite(const core::Place& place) {
 }
 
 const Expr* Rewriter::rewrite(const Expr& expr) {
+  if (is_explain(expr)) return rewrite(*plan_text(expr, nullptr, to_.function, to_.arena));
   std::vector<const Expr*> kids;
   for (const Expr* kid : expr.kids) kids.push_back(rewrite(*kid));
   std::vector<core::SelectArm> arms(expr.arms.begin(), expr.arms.end());

@@ -6,6 +6,7 @@
 #include "kernel/vm/fibril.h"
 #include "kernel/vm/layout.h"
 #include "kernel/vm/mapper_proxies.h"
+#include "kernel/words/streams/marked_source.h"
 #include "kernel/words/streams/native_state.h"
 
 namespace m31::words {
@@ -51,31 +52,40 @@ std::string where_it_runs(unsigned threads, const vm::MapperProxies* agents) {
   return fmt::format("on {} {} here", threads, threads == 1 ? "core" : "cores");
 }
 
-// args: a source that has not been read, the stages that are split or "", and what else there is to say.
+enum SplitsArgument : std::uint8_t { source_argument, stages_argument, why_argument, fields_argument, items_argument };
+
+// args: a source that has not been read, the stages that are split, why none is, the fields that are read, and whether
+// mappers hand over items.
 NativeStatus explain_splits(NativeCall& call) {
   const TextStream* const stream = native_object<TextStream>(first_argument(call));
   auto* const source =
       stream ? const_cast<vm::ChunkSource*>(stream->source()) : native_object<vm::ChunkSource>(first_argument(call));
-  if (call.arg_count < 3 || !source || source->size_bytes() < explained_bytes_min)
-    return done(call, vm::make_string(call.heap, ""));
-  const std::string stages(vm::text_of(call.args[1])), more(vm::text_of(call.args[2]));
-  const auto say = [&](const std::string& line) {
-    return done(call, vm::make_string(call.heap, "\nsplits   " + line));
+  if (!source || source->size_bytes() < explained_bytes_min) return done(call, vm::make_string(call.heap, ""));
+  const std::string stages(vm::text_of(call.args[stages_argument])), fields(vm::text_of(call.args[fields_argument]));
+  const auto say = [&](std::string_view what, std::string_view where, std::string_view agents = {}) {
+    return done(call, vm::make_string(call.heap, fmt::format("\nsplits   {}: {}{}{}{}", what, where, fields,
+                                                             agents.empty() ? "" : "\nagents   ", agents)));
   };
-  if (stages.empty()) return say("none: " + more);
   vm::Host& host = *call.fibril.host;
   const vm::FlowThreads* const threads = host.flow_threads(call.fibril);
-  if (!threads)
-    return say("none: a flow is not split with one processor, in a sandbox, or while it is observed" + more);
+  if (!threads) return say("none", "a flow is not split with one processor, in a sandbox, or while it is observed");
+  if (stages.empty()) return say("none", vm::text_of(call.args[why_argument]));
+  const bool is_parquet = stages.starts_with("parquet |");
+  if (call.args[items_argument] && is_saved(*source) && !is_parquet)
+    return say("none", "a durable session only splits reductions, so that checkpoints can save the reader's position");
+  if (is_parquet && threads->count() == 1) return say("none", "there is one processor, and agents do not read Parquet");
+  if (is_parquet)
+    return say(stages, where_it_runs(threads->count(), nullptr),
+               host.mapper_proxies(call.fibril, *source) ? "none: Parquet is fetched and decoded by this machine" : "");
   const auto& survey =
       job_of<AgentSurvey>(call, [&] { return new AgentSurvey(host.mapper_proxies(call.fibril, *source)); });
   const std::optional<std::string> agents = survey.await(call.fibril, *source);
-  if (!agents) return NativeStatus::blocked;
-  return say(fmt::format("{}: {}{}{}", stages, where_it_runs(threads->count(), survey.agents.get()), more,
-                         agents->empty() ? "" : "\nagents   " + *agents));
+  return agents ? say(stages, where_it_runs(threads->count(), survey.agents.get()), *agents) : NativeStatus::blocked;
 }
 
-constexpr vm::NativeEntry explain_entries[] = {{"explain.splits", explain_splits}};
+NativeStatus use_item(NativeCall& call) { return done(call, 0); }
+
+constexpr vm::NativeEntry explain_entries[] = {{"explain.splits", explain_splits}, {"explain.item", use_item}};
 
 }  // namespace
 }  // namespace m31::words

@@ -1,11 +1,10 @@
-// explain(flow): the plan of a pipeline, as text. The pipeline is checked and not run: only the source at its head is opened, which
-// reads nothing, and asked what it is (explain.stream); what the words after it will do is known when the program is checked. Of
-// fs.search the store tells its own plan.
+// explain(flow): the plan of a pipeline, as text. The pipeline is checked and not run. The code generator describes it
+// (kernel/code/flows/plan_text.h), and gets the program's own text of each step from here. Of fs.search the store tells its own plan.
 #include <algorithm>
 
-#include "kernel/checker/infer/group_fusion.h"
 #include "kernel/checker/infer/inference.h"
 #include "kernel/checker/infer/read_consistency.h"
+#include "kernel/code/flows/flow_shape.h"
 #include "kernel/syntax/printer.h"
 #include "kernel/types/local_read.h"
 
@@ -17,21 +16,6 @@ using syntax::Span;
 
 namespace {
 
-const Expr& last_of(const Expr& expr) { return expr.op == Op::block && !expr.kids.empty() ? last_of(*expr.kids.back()) : expr; }
-
-// Sources that can be opened for what they are, without an effect that anybody sees.
-bool opens_lazily(const Expr& expr) {
-  constexpr std::string_view lazy[] = {"fs.records", "host.files", "host.filesOf", "http.files", "stdin", "stored.files"};
-  if (expr.op == Op::host) return std::find(std::begin(lazy), std::end(lazy), core::without_consistency(expr.text)) != std::end(lazy);
-  return expr.op == Op::local || expr.op == Op::global;
-}
-
-// `count` and `freq` of strings are functions of the library, but a native word does their work.
-bool is_native_word(const Expr& call) {
-  if (call.op != Op::call || !call.callee->is_of_library || call.kids.size() != 1) return call.op == Op::native;
-  return (call.callee->name == "count" || call.callee->name == "freq") && call.callee->locals[0].type == unary_of(TypeKind::stream, basic(TypeKind::string));
-}
-
 std::string on_one_line(std::string text) {
   std::string line;
   for (const char c : text)
@@ -40,32 +24,11 @@ std::string on_one_line(std::string text) {
   return line;
 }
 
-// Only flows over files and pipes are split. A list that is written out or looked up in the store is taken to be short.
-bool advises_parallel(const Node& source, const Expr& first_step) {
-  const Expr& call = last_of(first_step);
-  if (call.op != Op::call || !call.callee->is_of_library || call.callee->name != "map") return false;
-  return call.kids[0]->type->kind == TypeKind::range || (call.kids[0]->type->kind == TypeKind::list && source.is(Kind::name));
-}
-
-// The words of one pass, as they are put together.
-struct Pass {
-  std::string native, in_vm;               // texts of stages, `|` between them
-  void add(std::string text, bool is_native) {
-    std::string& to = is_native && in_vm.empty() ? native : in_vm;
-    to += (to.empty() ? "" : " | ") + std::move(text);
-  }
-  bool empty() const { return native.empty() && in_vm.empty(); }
-  std::string text() const {
-    if (in_vm.empty()) return native + ": native, one pass over the data as it comes";
-    return (native.empty() ? "" : native + ": native; ") + in_vm + ": in the VM, one item at a time";
-  }
-};
-
 }  // namespace
 
-// `value` opened as a source, as a line of text; null when it is none.
+// Returns the store's plan if `value` is a search, and otherwise null.
 Expr* Inference::explained_source(Expr* value, Span span) {
-  const Expr& head = last_of(*value);
+  const Expr& head = code::value_of(*value);
   const Type* text = basic(TypeKind::string);
   if (head.op == Op::host && (core::without_consistency(head.text) == "fs.search" || core::without_consistency(head.text) == "fs.count")) {
     std::vector<Expr*> kids;
@@ -76,8 +39,7 @@ Expr* Inference::explained_source(Expr* value, Span span) {
     kids.push_back(host(with_consistency_of(head, "fs.explain"), text, span, asked));
     return block_of(kids, span);
   }
-  if (vars.resolve(value->type)->kind != TypeKind::stream || !opens_lazily(head)) return nullptr;
-  return make(Op::concat, text, span, {string_const("source   ", span), native("explain.stream", text, span, {value})});
+  return nullptr;
 }
 
 Expr* Inference::explain(std::vector<Arg> args, const Node& node) {
@@ -105,55 +67,27 @@ Expr* Inference::explain(std::vector<Arg> args, const Node& node) {
 
   Expr* head = looked_at(*steps[first_here - 1]);
   const Type* type = known(vars.zonk(head->type), steps[0]->span);
-  std::string plan;
-  // How a flow is split is only known when its code is made, so the flow goes along in a branch that is never taken (kernel/code/flows/flow_cut.cc).
-  std::vector<Expr*> statements;
-  Expr* splits = string_const("", node.span);
-  if (type->kind == TypeKind::stream && opens_lazily(last_of(*head))) {
-    std::uint32_t opened = 0;
-    statements.push_back(copy_to_temp(head, opened));
-    head = read_local(opened, type, node.span);
-    Expr* const unread = block_of({make(Op::box, basic(TypeKind::any), node.span, {whole}), none_const(node.span)}, node.span);
-    Expr* const never = if_expr(make(Op::boolean, basic(TypeKind::boolean), node.span), unread, none_const(node.span), unread->type, node.span);
-    splits = native("explain.splits", splits->type, node.span, {read_local(opened, type, node.span), never});
-  }
-  Expr* source = explained_source(head, node.span);
-  if (source && space_filters_.size() > filters_before) {
+  const Type* const text = basic(TypeKind::string);
+  const std::string written = on_one_line(syntax::print(*steps[first_here - 1]));
+  std::string line = "source   " + written + ": " + show(type) + (type->kind == TypeKind::stream ? ", read as its items arrive" : ", computed first, in memory");
+  if (first_here > 1 || is_remote_files(*steps[0])) line = "there    " + written + "; sent: " + show(type);
+  Expr* const search = explained_source(head, node.span);
+  Expr* pages = string_const("", node.span);
+  if (space_filters_.size() > filters_before) {
     const SpaceFilter& filter = space_filters_[filters_before];
     if (filter.arguments.size() > 1 && std::ranges::find(steps, filter.call) != steps.end())
-      source = make(Op::concat, source->type, node.span, {source, host(with_consistency_of(*filter.records, "fs.explainPages"), source->type, node.span, filter.arguments)});
+      pages = host(with_consistency_of(*filter.records, "fs.explainPages"), text, node.span, filter.arguments);
   }
-  const auto line = [&](std::string text) { plan += "\n" + std::move(text); };
-  if (!source) plan = "source   " + on_one_line(syntax::print(*steps[0])) + ": " + show(type) +
-                      (type->kind == TypeKind::stream ? ", read as its items arrive" : ", computed first, in memory");
-  if (first_here > 1 || is_remote_files(*steps[0]))
-    plan = "there    " + on_one_line(syntax::print(*steps[first_here - 1])) + "; sent: " + show(type);
-  Pass pass;
-  for (std::size_t i = first_here; i < steps.size(); ++i) {
-    Expr* value = looked_at(*steps[i]);
-    const Type* result = known(vars.zonk(value->type), steps[i]->span);
-    const bool is_native = is_native_word(last_of(*value));
-    const bool was_stream = type->kind == TypeKind::stream, is_stream = result->kind == TypeKind::stream;
-    std::string stage = on_one_line(syntax::print((*steps[i])[1]));
-    if (was_stream) {
-      pass.add(std::move(stage), is_native);
-      if (!is_stream) {
-        line("pass     " + pass.text() + "; kept: " + kept_by(*steps[i], *whole, show(result)));
-        pass = {};
-      }
-    } else if (is_stream) {
-      line("flow     " + stage + ": its items one by one, in memory");
-    } else {
-      line("then     " + stage + ": " + (is_native ? "native" : "in the VM") + ", in memory -> " + show(result));
-      if (i == 1 && advises_parallel(*steps[0], *value)) line("cores    `map` uses one core here; for a slow function, `parallel` uses them all");
-    }
-    type = result;
-  }
-  if (!pass.empty()) line("pass     " + pass.text() + "; nothing is kept");
-  if (type->kind == TypeKind::stream) line("runs     when something takes from it: a loop, a word like count, or to be shown");
-  if (!source) return string_const(plan, node.span);
-  statements.push_back(make(Op::concat, basic(TypeKind::string), node.span, {source, string_const(plan, node.span), splits}));
-  return block_of(statements, node.span);
+  // A stream is planned as if a loop read all of it.
+  const auto read = [&](Expr* flow) {
+    const Span nowhere{node.span.begin, node.span.begin};
+    return vars.resolve(flow->type)->kind == TypeKind::stream ? call_word("_drained", {flow}, nowhere) : flow;
+  };
+  std::vector<Expr*> parts{search ? none_const(node.span) : head, search ? search : string_const(line, node.span), pages, read(whole)};
+  for (std::size_t i = first_here; i < steps.size(); ++i) parts.push_back(string_const(on_one_line(syntax::print((*steps[i])[1])), steps[i]->span));
+  Expr* const plan = make_with(Op::native, text, node.span, parts);
+  plan->text = "explain.plan";
+  return plan;
 }
 
 }  // namespace m31::types

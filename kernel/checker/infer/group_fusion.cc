@@ -133,15 +133,6 @@ Expr* fuse_groups(Inference& in, const Node& node) {
   return trial.has_errors || trial.type != plain.type ? nullptr : fused();
 }
 
-std::string kept_by(const Node& pipeline, const Expr& whole, const std::string& type) {
-  const std::optional<CallStep> call = CallStep::of(pipeline);
-  if (!call || (call->name != "groupBy" && call->name != "summarizeBy")) return type;
-  for (const Expr* each = &whole; !each->kids.empty(); each = each->op == Op::block ? each->kids.back() : each->kids[0])
-    if (each->op == Op::call && each->callee->name.starts_with("_accumulate") && each->span.end == pipeline.span.end)
-      return "for each key: " + std::string(each->kids.back()->text);
-  return call->name == "groupBy" ? "all rows, as " + type : "all rows, because the function needs them";
-}
-
 Expr* call_group_function(Inference& in, std::string_view name, std::vector<Arg>& args, const Node& node) {
   if (!name.starts_with(group_function_prefix)) return nullptr;
   for (Arg& arg : args) in.value_of(arg);

@@ -13,10 +13,6 @@ namespace m31::types {
 // Returns the value of this call or pipe if its groups can be fused, and otherwise null.
 Expr* fuse_groups(Inference& in, const syntax::Node& node);
 
-// Returns what `explain` says that the pipeline keeps, whose last call is `groupBy`, `summarizeBy` or something else.
-// `whole` is the value of the pipeline that it is a part of, and `type` is the type of its result.
-std::string kept_by(const syntax::Node& pipeline, const Expr& whole, const std::string& type);
-
 // The rewritten program calls the library's private functions by names that no program can write. Returns null for
 // any other name.
 Expr* call_group_function(Inference& in, std::string_view name, std::vector<Arg>& args, const syntax::Node& node);

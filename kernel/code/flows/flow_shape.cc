@@ -16,11 +16,7 @@ using core::Op;
 
 constexpr unsigned calls_to_end_max = 6;
 
-bool is_stream(const Expr& expr) { return expr.type->kind == types::TypeKind::stream; }
 bool is_first_parameter(const Expr& expr) { return expr.op == Op::local && expr.index == 0; }
-const Expr& value_of(const Expr& expr) {
-  return expr.op == Op::block && !expr.kids.empty() ? value_of(*expr.kids.back()) : expr;
-}
 
 std::uint32_t reader_requests(const Expr& expr) {
   std::uint32_t count = asks_for_reader(expr) ? 1 : 0;
@@ -71,6 +67,10 @@ FlowChain FlowChain::of(const Expr& stream) {
 bool FlowChain::keeps_rows(bool may_add_columns) const {
   return std::ranges::all_of(middle,
                              [&](const Expr* stage) { return keeps_columns(stage_name(*stage), may_add_columns); });
+}
+
+const Expr& value_of(const Expr& expr) {
+  return expr.op == Op::block && !expr.kids.empty() ? value_of(*expr.kids.back()) : expr;
 }
 
 std::string_view stage_name(const Expr& call) {

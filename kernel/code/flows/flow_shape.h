@@ -26,6 +26,10 @@ struct FlowChain {
 // A call has this as its `integer` if it was copied from a chain. Its source may no longer be visible from there.
 inline constexpr std::int64_t known_stage = 1;
 
+inline bool is_stream(const core::Expr& expr) { return expr.type->kind == types::TypeKind::stream; }
+// Returns the last statement of a block, and any other expression as it is.
+const core::Expr& value_of(const core::Expr& expr);
+
 // Returns the name by which a program calls this function or native word.
 std::string_view stage_name(const core::Expr& call);
 // Returns whether the library's function of this name treats each item of a stream by itself.

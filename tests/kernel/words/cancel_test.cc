@@ -66,6 +66,7 @@ const std::set<std::string_view> short_words = {
     "any.orderKind",
     "counts.add",
     "explain.splits",
+    "explain.item",
     "flow.begin",
     "flow.end",
     "flow.goesOn",

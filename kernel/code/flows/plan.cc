@@ -1,0 +1,80 @@
+#include "kernel/code/flows/plan.h"
+
+#include <algorithm>
+
+#include "kernel/code/flows/flow_roles.h"
+#include "kernel/code/loop_shape.h"
+
+namespace m31::code {
+namespace {
+
+using core::Expr;
+using core::Op;
+
+bool assigns_global(const Expr& expr, std::string_view symbol) {
+  if ((expr.op == Op::set_global && expr.text == symbol) ||
+      (expr.place && expr.place->is_global && expr.place->symbol == symbol))
+    return true;
+  return std::ranges::any_of(expr.kids, [&](const Expr* kid) { return assigns_global(*kid, symbol); }) ||
+         std::ranges::any_of(expr.arms, [&](const core::SelectArm& arm) { return assigns_global(*arm.body, symbol); });
+}
+
+// Returns how `expr` reads its first kid, given how its own value is read.
+Reading reading_by(const Expr& expr, const Reading& of_result) {
+  if (expr.op == Op::for_stream) return {true, expr.kids[1], true};
+  const bool is_call = is_library_call(expr);
+  if (is_call ? has_role(expr.callee->name, Role::asks_reader) : expr.op != Op::native && expr.op != Op::host)
+    return {};
+  if (expr.op == Op::native && (expr.text == "rows.source" || expr.text == "stream.isOutput" ||
+                                expr.text == "stream.give" || expr.text.starts_with("any.")))
+    return {};
+  Reading reading{.is_here = true};
+  if (expr.type->kind == types::TypeKind::stream) reading = {of_result.is_here, of_result.loop_body};
+  if (!is_call) return reading;
+  reading.is_by_item = uses_of(*expr.callee->body, 0) == 1 && loops_over_first_parameter(*expr.callee->body);
+  if (has_role(expr.callee->name, Role::sieve)) reading.sieve = expr.callee;
+  return reading;
+}
+
+bool can_run_ahead(const FlowChain& chain, const Reading& reading) {
+  if (chain.middle.empty() || !reading.is_here || !is_fresh_source(*chain.head)) return false;
+  // Handing over an item costs more than a native stage does, unless that matches a regular expression.
+  const auto is_slow = [](const Expr* stage) {
+    return is_lazy_stage(*stage) || has_role(stage_name(*stage), Role::matches_regex);
+  };
+  if (!is_lazy_stage(*chain.middle.back()) && !(reading.is_by_item && std::ranges::any_of(chain.middle, is_slow)))
+    return false;
+  // Mappers have copies of the globals, so those must not change while the flow runs.
+  return !reading.loop_body || std::ranges::none_of(chain.middle, [&](const Expr* stage) {
+    return stage->op == Op::call && std::ranges::any_of(stage->callee->globals, [&](std::string_view symbol) {
+             return assigns_global(*reading.loop_body, symbol);
+           });
+  });
+}
+
+// `sumBy(.key, .value)` and `count(example)` first ask their stream whether it is a reader, and then call an end.
+bool reads_cells(const Expr& expr) {
+  return (expr.op == Op::native && expr.text == "rows.areRows") ||
+         std::ranges::any_of(expr.kids, [](const Expr* kid) { return reads_cells(*kid); });
+}
+
+}  // namespace
+
+Reading reading_of(const Expr& part, const Expr& expr, const Reading& of_result) {
+  if (!is_stream(part) || expr.kids.empty()) return {};
+  if (expr.op == Op::block) return &part == expr.kids.back() ? of_result : Reading();
+  if (expr.op == Op::if_) return of_result;
+  return &part == expr.kids[0] ? reading_by(expr, of_result) : Reading();
+}
+
+std::optional<Plan> plan_of(const Expr& expr, const Reading& reading) {
+  if (expr.kids.empty() || !is_stream(*expr.kids[0])) return std::nullopt;
+  if (is_split_call(expr)) return Plan{Plan::Mode::reduced, FlowChain::of(*expr.kids[0]), &expr};
+  if (FlowChain chain = FlowChain::of(expr); can_run_ahead(chain, reading))
+    return Plan{Plan::Mode::in_order, std::move(chain), nullptr, reading.sieve};
+  if (is_library_call(expr) && may_be_source(*expr.kids[0]) && reads_cells(*expr.callee->body))
+    return Plan{Plan::Mode::by_cells, {expr.kids[0]}, &expr};
+  return std::nullopt;
+}
+
+}  // namespace m31::code

@@ -1,0 +1,154 @@
+#include "kernel/code/flows/plan_text.h"
+
+#include <algorithm>
+#include <string>
+#include <vector>
+
+#include "kernel/base/strings.h"
+#include "kernel/code/expr_builder.h"
+#include "kernel/code/flows/pass_text.h"
+#include "kernel/code/flows/used_fields.h"
+#include "kernel/code/purity.h"
+#include "kernel/types/local_read.h"
+
+namespace m31::code {
+namespace {
+
+using core::Expr;
+using core::Op;
+using Steps = std::span<const Expr* const>;
+
+constexpr unsigned opening_depth_max = 8;
+
+// The checker puts these functions in the place of those that the program calls.
+constexpr std::pair<std::string_view, std::string_view> written_names[] = {
+    {"set_words._members", "Set"}, {"_countDistinct", "distinct | count"}, {"_sortFlow", "sort"},
+    {"_sortFlowBy", "sortBy(..)"}, {"_deltaFlow", "deltas(..)"},           {"_typedLater", "typed(..)"},
+};
+
+std::string shown(const Expr& call) {
+  const std::string_view name = stage_name(call);
+  for (const auto& [own, written] : written_names)
+    if (name == own) return std::string(written);
+  if (name.starts_with("_accumulate")) return "groupBy(..)";
+  return std::string(name) + (call.kids.size() > 1 && !is_reader(call) ? "(..)" : "");
+}
+
+bool is_hidden(const Expr& step) { return is_narrowing(step); }
+bool is_part_of_source(const Expr* step) { return is_reader(*step) || is_hidden(*step); }
+
+// Returns whether evaluating this reads nothing, and has no effect that anybody sees.
+bool only_opens(const Expr& expr, unsigned depth) {
+  if (expr.op == Op::host ? !is_fresh_source(expr) : stays_in_its_function(expr.op) && expr.op != Op::return_)
+    return false;
+  if (expr.op == Op::call_closure || expr.op == Op::while_ || (expr.op == Op::global && is_stream(expr))) return false;
+  if (expr.op == Op::native && !is_stream(expr) && !expr.kids.empty() && is_stream(*expr.kids[0])) return false;
+  if (expr.op == Op::call && !expr.callee->gives_items && !is_pure(*expr.callee) &&
+      (depth == opening_depth_max || !expr.callee->body || !only_opens(*expr.callee->body, depth + 1)))
+    return false;
+  if (expr.op == Op::local && is_stream(expr) && depth == 0) return false;
+  return std::ranges::all_of(expr.kids, [&](const Expr* kid) { return only_opens(*kid, depth); });
+}
+
+bool can_open(const Expr& source) {
+  const Expr& value = value_of(source);
+  if (!is_stream(value)) return false;
+  if (value.op == Op::host) return is_fresh_source(value) || core::without_consistency(value.text) == "fs.records";
+  if (value.op == Op::call) return !is_library_call(value) && only_opens(source, 0);
+  return value.op == Op::local || value.op == Op::global;
+}
+
+std::string fields_read_by(Steps steps) {
+  const auto narrowing = std::ranges::find_if(steps, [](const Expr* step) { return is_narrowing(*step); });
+  if (narrowing == steps.end()) return {};
+  std::vector<std::string_view> names;
+  for (const Expr* name : (*narrowing)->kids.subspan(1)) names.push_back(name->text);
+  return "; read: " + (names.empty() ? "no field" : listed(names));
+}
+
+std::string why_not_split(Steps steps) {
+  for (const Expr* step : steps.subspan(1)) {
+    if (is_hidden(*step) || (is_reader(*step) && may_be_source(*step))) continue;
+    if (stage_name(*step) == "_drained") break;
+    if (step->op == Op::call && !step->callee->effects.empty())
+      return shown(*step) + " uses " + listed(step->callee->effects);
+    if (step->op == Op::call && !is_library_call(*step) && is_stream(*step))
+      return "the stages that " + shown(*step) + " returns are only known when it runs";
+    if (!is_itemwise(*step)) return shown(*step) + " takes the items in order, and no function comes before it";
+  }
+  return "no function is applied to the items, and handing them over would take longer than reading them";
+}
+
+// Returns what the mappers run, or nothing if the plan begins at a stream that turns out to be no source.
+std::string split_steps(const Plan& plan) {
+  std::vector<const Expr*> steps = steps_of(*plan.chain.head);
+  steps.erase(steps.begin());
+  if (!std::ranges::all_of(steps, is_part_of_source)) return {};
+  steps.insert(steps.end(), plan.chain.middle.begin(), plan.chain.middle.end());
+  if (plan.consumer) steps.push_back(plan.consumer);
+  std::string text;
+  for (const Expr* step : steps)
+    if (!is_hidden(*step)) text += (text.empty() ? "" : " | ") + shown(*step);
+  return text;
+}
+
+class PlanWriter {
+ public:
+  PlanWriter(const Expr& explain, core::FnInstance& function, Arena& arena)
+      : explain_(explain), build_(arena, function, explain), arena_(arena) {}
+
+  const Expr* write(const Plan* plan) const {
+    const Expr& source = *explain_.kids[explained_source];
+    if (!can_open(source)) return joined({explain_.kids[explained_source_line], passes()});
+    const std::uint32_t opened = build_.add_local(source.type);
+    return build_.block(
+        {build_.set(opened, &source),
+         joined({text("source   "), build_.native("explain.stream", explain_.type, {build_.read(opened)}),
+                 explain_.kids[explained_store_plan], passes(), splits(opened, plan)})});
+  }
+
+ private:
+  const Expr* text(const std::string& made) const { return build_.string(arena_.copy(std::string_view(made))); }
+  const Expr* joined(const ExprBuilder::Kids& parts) const { return build_.make(Op::concat, explain_.type, parts); }
+
+  const Expr* passes() const {
+    const std::string with_disk = pass_text(explain_, true), without = pass_text(explain_, false);
+    if (with_disk == without) return text(without);
+    const Expr* const may_spill = build_.native("sorter.maySpill", types::basic(types::TypeKind::boolean), {});
+    return build_.if_else(may_spill, text(with_disk), text(without));
+  }
+
+  // kernel/words/natives_explain.cc adds what is only known when the program runs.
+  const Expr* splits(std::uint32_t opened, const Plan* plan) const {
+    const std::string split = plan ? split_steps(*plan) : "";
+    const std::vector<const Expr*> steps = steps_of(split.empty() ? *explain_.kids[explained_flow] : *plan->chain.head);
+    return build_.native("explain.splits", explain_.type,
+                         {build_.read(opened), text(split), text(split.empty() ? why_not_split(steps) : ""),
+                          text(fields_read_by(steps)), build_.boolean(plan && plan->mode == Plan::Mode::in_order)});
+  }
+
+  const Expr& explain_;
+  const ExprBuilder build_;
+  Arena& arena_;
+};
+
+}  // namespace
+
+std::vector<const Expr*> steps_of(const Expr& flow) {
+  std::vector<const Expr*> steps;
+  for (const Expr* step = &value_of(flow);; step = &value_of(*step->kids[0])) {
+    const bool is_call = step->op == Op::call || step->op == Op::native;
+    const bool is_conversion = step->op == Op::box || step->op == Op::cast || step->op == Op::make_record;
+    if (!is_conversion || step->kids.empty()) steps.push_back(step);
+    if (step->kids.empty() || !(is_call || is_conversion)) break;
+  }
+  while (steps.size() > 1 && !is_stream(*steps.back())) steps.pop_back();
+  std::ranges::reverse(steps);
+  return steps;
+}
+
+const Expr* plan_text(const Expr& explain, const Plan* plan, core::FnInstance& function, Arena& arena) {
+  return PlanWriter(explain, function, arena).write(plan);
+}
+
+}  // namespace m31::code
