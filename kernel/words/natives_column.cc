@@ -3,6 +3,7 @@
 #include <cstring>
 
 #include "kernel/words/streams/record_stream.h"
+#include "kernel/words/streams/text_stage.h"
 #include "kernel/words/text/item_limit.h"
 
 namespace m31::words {
@@ -109,7 +110,7 @@ NativeStatus column(NativeCall& call) {
   }
 }
 
-constexpr vm::NativeEntry column_entries[] = {{"column.stream", column<false>}, {"column.text", column<true>}};
+constexpr vm::NativeEntry column_entries[] = {{"column.stream", recorded<column<false>>}, {"column.text", column<true>}};
 
 }  // namespace
 }  // namespace m31::words

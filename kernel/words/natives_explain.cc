@@ -58,8 +58,7 @@ enum SplitsArgument : std::uint8_t { source_argument, stages_argument, why_argum
 // mappers hand over items.
 NativeStatus explain_splits(NativeCall& call) {
   const TextStream* const stream = native_object<TextStream>(first_argument(call));
-  auto* const source =
-      stream ? const_cast<vm::ChunkSource*>(stream->source()) : native_object<vm::ChunkSource>(first_argument(call));
+  auto* const source = stream ? stream->source() : native_object<vm::ChunkSource>(first_argument(call));
   if (!source || source->size_bytes() < explained_bytes_min) return done(call, vm::make_string(call.heap, ""));
   const std::string stages(vm::text_of(call.args[stages_argument])), fields(vm::text_of(call.args[fields_argument]));
   const auto say = [&](std::string_view what, std::string_view where, std::string_view agents = {}) {

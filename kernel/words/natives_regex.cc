@@ -11,6 +11,7 @@
 #include "kernel/words/regex/regex_search.h"
 #include "kernel/words/streams/native_state.h"
 #include "kernel/words/streams/text_job.h"
+#include "kernel/words/streams/text_stage.h"
 
 namespace m31::words {
 namespace {
@@ -385,9 +386,9 @@ constexpr vm::NativeEntry regex_entries[] = {
     {"regex.names", group_names},
     {"regex.replace", replace},
     {"regex.quote", quote},
-    {"regex.matchesLines", changed_lines<Change::keep>},
-    {"regex.allLines", changed_lines<Change::find_all>},
-    {"regex.replaceLines", changed_lines<Change::replace>},
+    {"regex.matchesLines", recorded<changed_lines<Change::keep>>},
+    {"regex.allLines", recorded<changed_lines<Change::find_all>>},
+    {"regex.replaceLines", recorded<changed_lines<Change::replace>>},
 };
 
 }  // namespace

@@ -5,6 +5,7 @@
 #include "kernel/words/streams/program_output.h"
 #include "kernel/words/streams/record_stream.h"
 #include "kernel/words/streams/stream_pass.h"
+#include "kernel/words/streams/text_stage.h"
 #include "kernel/words/text/text_source.h"
 
 namespace m31::words {
@@ -171,8 +172,8 @@ constexpr vm::NativeEntry stream_entries[] = {
     {"explain.stream", plan_of_stream},     {"stream.isPlain", is_plain},           {"stream.bytes", next_bytes},
     {"stream.isOutput", is_output_of_program}, {"text.isBinary", is_binary_string}, {"stream.isLazy", has_lazy_stage},
     {"stream.asOutput", output_of_parts},   {"stream.ofBytes", stream_of_bytes},
-    {"words.stream", staged<Stage::words>}, {"split.stream", staged<Stage::split>}, {"lines.stream", staged<Stage::lines>},
-    {"lower.stream", staged<Stage::lower>}, {"upper.stream", staged<Stage::upper>}, {"trim.stream", staged<Stage::trim>},
+    {"words.stream", recorded<staged<Stage::words>>}, {"split.stream", recorded<staged<Stage::split>>}, {"lines.stream", recorded<staged<Stage::lines>>},
+    {"lower.stream", recorded<staged<Stage::lower>>}, {"upper.stream", recorded<staged<Stage::upper>>}, {"trim.stream", recorded<staged<Stage::trim>>},
     {"words.text", of_text<Stage::words>},  {"split.text", of_text<Stage::split>},  {"lines.text", of_text<Stage::lines>},
     {"stream.next", next},                  {"count.stream", count_stream},
     {"stream.begin", begin_loop},           {"stream.readOn", read_on},

@@ -29,6 +29,7 @@ FlowRun* FlowRun::begin(vm::Fibril& fibril, Slot head, bool gives_items) {
     rows->texts().read_through(*run->queue_);
     rows->begin_reading(fibril);
   } else {
+    run->lines_ = retained(*lines);
     run->job_.stages = lines->stages();
     run->queue_.reset(new SplitQueue(retained(*lines->use().source()), 0, false, plan));
   }
@@ -50,7 +51,11 @@ void FlowRun::look_for_holders(vm::Fibril& fibril) {
 }
 
 vm::HostObject* FlowRun::open_segment() {
-  if (!rows_) return lines_up_to_cut(*queue_, job_.stages);
+  if (lines_) {
+    lines_->restart(text_up_to_cut(*queue_));
+    lines_->loop_use().is_continued = true;
+    return retained(*lines_).release();
+  }
   rows_->use.is_continued = true;
   return retained(*rows_).release();
 }
@@ -64,7 +69,9 @@ bool FlowRun::goes_on() {
 }
 
 void FlowRun::end() {
-  if (queue_) queue_->stop_cutting();
+  if (!queue_ || std::exchange(has_ended_, true)) return;
+  queue_->stop_cutting();
+  if (lines_ && lines_->has_ended() && queue_->cut() != CutSource::Cut::none) lines_->restart(text_up_to_cut(*queue_));
   if (rows_) rows_->use.is_continued = false;
   attempts_.clear();
   recruiter_.reset();
@@ -96,6 +103,7 @@ void FlowRun::commit(vm::Fibril& fibril) {
   queue_->skip(outcome.ends);
   outcome.work.elapsed_ns = ns_since(std::exchange(at_cut_since_, std::chrono::steady_clock::now()));
   queue_->plan().committed(outcome.work);
+  if (lines_) lines_->loop_use().taken += outcome.counts.taken;
   if (!rows_) return;
   rows_->mapped_taken = 0;
   rows_->use.taken += outcome.counts.taken;

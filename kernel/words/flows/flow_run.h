@@ -56,8 +56,9 @@ class FlowRun final : public NativeObject {
   vm::FlowThreads& threads_;
   FlowJob job_;
   Counted<SplitQueue> queue_;
-  Counted<RowStream> rows_;  // It is null for lines.
-  SharedState state_;        // The owner's reader is in this state. It is null once that has read on.
+  Counted<RowStream> rows_;  // One of these two is null.
+  Counted<TextStream> lines_;
+  SharedState state_;  // The owner's reader is in this state. It is null once that has read on.
   SharedState state_in_text_;
   std::shared_ptr<vm::MapperProxies> holders_;  // These agents have the texts. The recruiter takes them over.
   std::unique_ptr<Recruiter> recruiter_;
@@ -68,6 +69,7 @@ class FlowRun final : public NativeObject {
   std::chrono::steady_clock::time_point taken_at_, at_cut_since_;
   bool is_at_cut_ = false;
   bool is_refused_ = false;
+  bool has_ended_ = false;
 };
 
 }  // namespace m31::words

@@ -115,11 +115,15 @@ Mapper::Progress Mapper::run() {
   attempt_.reset();
   source_.reset();
   rows_.reset();
+  lines_.reset();
   return Progress::finished;
 }
 
 NativeStatus Mapper::open_split(NativeCall& call) {
-  if (!attempt_->entry) return done(call, vm::make_handle(call.heap, lines_up_to_cut(*source_, job_.stages)));
+  if (!attempt_->entry) {
+    lines_.reset(new TextStream(ChunkReader(text_up_to_cut(*source_)), job_.stages));
+    return done(call, vm::make_handle(call.heap, retained(*lines_).release()));
+  }
   rows_.reset(attempt_->entry->open(ChunkReader(retained(*source_).release())));
   rows_->texts().stop_at_cuts_of(*source_);
   if (!attempt_->split.begins_text()) rows_->texts().stand_in(attempt_->split.first_text(), true);
@@ -132,6 +136,8 @@ NativeStatus Mapper::hand_over(NativeCall& call, const types::Type* type, Slot p
     outcome_.counts = rows_->counts();
     outcome_.counts.taken = rows_->use.taken;
     outcome_.last_text = rows_->texts().number();
+  } else if (lines_) {
+    outcome_.counts.taken = lines_->loop_use().taken;
   }
   if (source_->cut() == CutSource::Cut::none || outcome_.counts.were_reported || outcome_.counts.kinds_have_changed ||
       (job_.gives_items && !outcome_.warnings.empty()))

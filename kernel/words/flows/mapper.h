@@ -75,6 +75,7 @@ class Mapper final : public vm::HostObject, public vm::Host {
   Outcome outcome_;
   Counted<SplitSource> source_;
   Counted<RowStream> rows_;
+  Counted<TextStream> lines_;
   std::vector<Counted<NativeObject>> kept_;
 };
 

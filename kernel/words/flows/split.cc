@@ -81,8 +81,6 @@ vm::SourceFailure SplitSource::failure() const {
   return could_not_read_ ? files_->failure() : vm::SourceFailure{"a record goes on beyond its split"};
 }
 
-TextStream* lines_up_to_cut(CutSource& source, std::vector<Stage> stages) {
-  return new TextStream(ChunkReader(new UpToCut(source)), std::move(stages));
-}
+vm::ChunkSource* text_up_to_cut(CutSource& source) { return new UpToCut(source); }
 
 }  // namespace m31::words

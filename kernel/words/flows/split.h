@@ -84,7 +84,7 @@ class SplitSource final : public PieceSource {
   bool ends_line_ = true, is_overrun_ = false, could_not_read_ = false;
 };
 
-// Returns a stream of what `source` gives up to its next cut. Lines have no state, so any cut ends it.
-TextStream* lines_up_to_cut(CutSource& source, std::vector<Stage> stages);
+// Returns a source with one count, which ends at the next cut.
+vm::ChunkSource* text_up_to_cut(CutSource& source);
 
 }  // namespace m31::words

@@ -55,7 +55,14 @@ TextStream* TextStream::behind(vm::Slot handle) {
   return stream;
 }
 
+void TextStream::restart(vm::ChunkSource* adopted) {
+  reader_.replace_source(adopted);
+  each_.reset();
+  used_ = ended_ = is_plain_text_ = false;
+}
+
 void TextStream::begin_pulling() {
+  made_by.reset();
   reader_.read_text();
   if (!marked_ && is_saved(*reader_.source())) {
     marked_ = new MarkedSource(retained(*reader_.source()), 0);
@@ -131,6 +138,7 @@ TextStream::Pull TextStream::pull_lines(vm::Fibril& fibril, data::Text& part) {
 
 TextStream::Pull TextStream::pull_text(vm::Fibril& fibril, data::Text& part) {
   if (!is_plain_text_ || each_) return pull_lines(fibril, part);
+  made_by.reset();
   switch (reader_.next(fibril)) {
     case ChunkReader::Step::some: break;
     case ChunkReader::Step::wait: return Pull::wait;

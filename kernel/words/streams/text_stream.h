@@ -28,6 +28,7 @@
 namespace m31::words {
 
 class MarkedSource;
+class TextStage;
 
 // Owns one count of a HostObject.
 struct DropCount {
@@ -60,7 +61,9 @@ class ChunkReader {
   vm::SourceFailure failure() const { return source_->failure(); }
   // What comes is wanted as text, and not as the bytes of files. REQUIRES: nothing was read.
   void read_text();
-  void replace_source(vm::ChunkSource* adopted) { std::exchange(source_, adopted)->drop(); }
+  void replace_source(vm::ChunkSource* adopted) {
+    if (vm::ChunkSource* const old = std::exchange(source_, adopted)) old->drop();
+  }
   vm::ChunkSource* source() const { return source_; }         // null once it was moved from
   bool gives_items() const { return source_->items(); }       // each chunk is a text of its own, and not a part of one
 
@@ -109,7 +112,7 @@ class TextStream final : public NativeObject {
   static TextStream* behind(vm::Slot handle);
 
   const std::vector<Stage>& stages() const { return stages_; }
-  const vm::ChunkSource* source() const { return reader_.source(); }
+  vm::ChunkSource* source() const { return reader_.source(); }
   vm::About about() const override { return source() ? source()->about() : vm::About(); }
   // Whether it gives the text of its source as that comes: no word was put on it, not even `lines`.
   bool is_plain_text() const { return is_plain_text_; }
@@ -122,8 +125,12 @@ class TextStream final : public NativeObject {
   }
   ChunkReader hand_on() {
     used_ = true;
+    made_by.reset();
     return std::move(reader_);
   }
+  // From now on the stream has the lines of this source, as if it were new. A flow calls this for each segment.
+  void restart(vm::ChunkSource* adopted);
+  std::shared_ptr<const TextStage> made_by;   // It is null once the stream has been used.
 
   // Pulling items one by one, for a loop over the stream.
   enum class Pull : std::uint8_t { item, wait, again, end, failed };
