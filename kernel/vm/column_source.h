@@ -14,6 +14,10 @@ class ColumnSource : public ChunkSource {
   // of their file instead, and the other cells are None. REQUIRES: nothing was polled.
   virtual void select(const std::vector<std::string>& names, bool is_sparse) = 0;
   virtual bool has_several_files() const = 0;
+  virtual std::uint64_t file_bytes() const = 0;
+  // `reopen` returns a source with one count that has all columns of the same files, from their first row on.
+  virtual bool can_reopen() const = 0;
+  virtual ColumnSource* reopen() const = 0;
 
  protected:
   ~ColumnSource() = default;

@@ -39,6 +39,8 @@ class RestingFrame {
     fixed_->slots[at / 64] |= std::uint64_t{1} << (at % 64);
   }
 
+  bool is_reference(std::uint32_t reg) const { return (words_ == 0 ? fixed_->header >> 32 : fixed_->slots[reg / 64]) >> (reg % 64) & 1; }
+
  private:
   Fixed* fixed_;
   std::uint32_t words_, registers_;
@@ -127,6 +129,20 @@ StreamStage stage_of(Slot stream) {
       function.locals[0].type->kind != types::TypeKind::stream || !function.is_of_library)
     return {};
   return {function.name, frame.registers()[0]};
+}
+
+const core::FnInstance* unread_function_of(Slot stream) {
+  if (!stage_of(stream).input) return nullptr;
+  const FnCode& code = *code_of(as<Handle>(stream)->word);
+  const RestingFrame frame(as<Handle>(stream)->word, code.register_count);
+  for (std::uint32_t i = 0; i < code.parameter_count; ++i)
+    if (code.instance->locals[i].type->is_ref && !frame.is_reference(i)) return nullptr;
+  return stream_of(frame).is_lent() ? nullptr : code.instance;
+}
+
+Slot argument_of(Slot stream, std::uint32_t index) {
+  const Slot fixed = as<Handle>(stream)->word;
+  return RestingFrame(fixed, code_of(fixed)->register_count).registers()[index];
 }
 
 bool is_used_up(Slot stream) {
@@ -222,10 +238,6 @@ void give_item(Fibril& f, Slot item) {
   ++f.pc;
 }
 
-void end_stream(Fibril& f) {
-  LazyStream& stream = stream_of(leave(f));
-  stream.runs_ = false;
-  stream.has_ended_ = true;
-}
+void end_stream(Fibril& f) { stream_of(leave(f)).end(); }
 
 }  // namespace m31::vm

@@ -19,6 +19,10 @@
 #include "kernel/vm/heap.h"
 #include "kernel/vm/native.h"
 
+namespace m31::core {
+struct FnInstance;
+}  // namespace m31::core
+
 namespace m31::code {
 struct FnCode;
 struct Instruction;
@@ -51,19 +55,24 @@ class LazyStream final : public ChunkSource, public ItemSource {
   data::Text take() override;
   SourceFailure failure() const override { return {}; }
 
+  // A consumer has taken over the function's work (kernel/words/flows/stream_parts.h). Unless the function can begin in the middle of its
+  // input, the stream counts as failed until `end` is called.
+  void lend(bool is_resumable) { is_lent_ = true, runs_ = !is_resumable; }
+  bool is_lent() const { return is_lent_; }
+  void end() { runs_ = false, has_ended_ = true; }
+
   // A checkpoint keeps these. An item that a word on text has asked for is lost, as is that word's stream.
   auto fields() { return std::tie(wants_text_, runs_, has_ended_, turn_); }
 
  private:
   friend bool resume_stream(Fibril& fibril);
   friend void give_item(Fibril& fibril, Slot item);
-  friend void end_stream(Fibril& fibril);
   friend StreamStage stage_of(Slot stream);
   friend bool is_used_up(Slot stream);
 
   std::atomic<std::uint32_t> count_{1};
   data::Text item_;
-  bool has_item_ = false, wants_text_ = false, runs_ = false, has_ended_ = false;
+  bool has_item_ = false, wants_text_ = false, runs_ = false, has_ended_ = false, is_lent_ = false;
   std::uint64_t turn_ = 0;
 };
 
@@ -71,6 +80,9 @@ class LazyStream final : public ChunkSource, public ItemSource {
 Slot make_stream_over(Heap& heap, Slot from, HostObject* adopted);
 
 StreamStage stage_of(Slot stream);
+// Returns the function of stage_of, unless the stream is lent or has not kept all of its arguments.
+const core::FnInstance* unread_function_of(Slot stream);
+Slot argument_of(Slot stream, std::uint32_t index);   // REQUIRES: unread_function_of(stream)
 // Returns whether it is a lazy stream that will raise an error if it is read again.
 bool is_used_up(Slot stream);
 

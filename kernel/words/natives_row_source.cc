@@ -19,6 +19,7 @@ NativeStatus row_source(NativeCall& call) {
     may_add = may_add && !stage.library_function.starts_with("take");
     stream = stage.input;
   }
+  if (auto* const rows = native_object<RowStream>(stream)) rows->restore_fields(call.fibril);
   vm::share(stream);
   return done(call, stream);
 }
@@ -75,7 +76,8 @@ template <void (RowStream::*read)(std::vector<std::string>)>
 NativeStatus narrow_rows(NativeCall& call) {
   std::vector<std::string> names;
   for (std::uint32_t i = 1; i < call.arg_count; ++i) names.emplace_back(vm::text_of(call.args[i]));
-  (native_object<RowStream>(call.args[0])->*read)(std::move(names));
+  if (auto* const rows = native_object<RowStream>(call.args[0]); rows->begin_narrowing())
+    (rows->*read)(std::move(names));
   return done(call, call.args[0]);
 }
 

@@ -42,17 +42,23 @@ NativeStatus of_text(NativeCall& call) {
   return stream_of_text(call, stage);
 }
 
+void continue_reading(Slot stream) {
+  if (vm::ItemSource* const items = vm::as<vm::Handle>(stream)->object->items()) items->use.is_continued = true;
+  else if (auto* const text = native_object<TextStream>(stream)) text->loop_use().is_continued = true;
+}
+
 // args: the stream that a loop is about to read.
 NativeStatus begin_loop(NativeCall& call) {
   if (vm::is_used_up(call.args[0])) return done(call, 0);
+  // Its function only begins now, but goes on with the work of an earlier consumer.
+  if (const Slot input = vm::stage_of(call.args[0]).input; input && native_object<vm::LazyStream>(call.args[0])->is_lent()) continue_reading(input);
   if (vm::ItemSource* const items = vm::as<vm::Handle>(call.args[0])->object->items()) items->begin_reading(call.fibril);
   else if (auto* const text = native_object<TextStream>(call.args[0]); text && text->can_pull()) text->loop_use().begin(call.fibril, {}, "item");
   return done(call, 0);
 }
 
 NativeStatus read_on(NativeCall& call) {
-  if (vm::ItemSource* const items = vm::as<vm::Handle>(call.args[0])->object->items()) items->use.is_continued = true;
-  else if (auto* const text = native_object<TextStream>(call.args[0])) text->loop_use().is_continued = true;
+  continue_reading(call.args[0]);
   return done(call, 0);
 }
 

@@ -36,6 +36,16 @@ NativeStatus TableStream::next_row(NativeCall& call, std::span<const std::string
   return NativeStatus::done;
 }
 
+void TableStream::read_sparse(std::vector<std::string> names) {
+  options_.filled = std::move(names);
+  if (header_.is_known()) scanner_.bind_columns();
+}
+
+void TableStream::read_all() {
+  options_.only = options_.filled = std::nullopt;
+  if (header_.is_known()) scanner_.bind_columns();
+}
+
 NativeStatus TableStream::read_type(NativeCall& call, const types::Type*& row, bool& may_grow) {
   bool found = false;
   wants_type_ = true;

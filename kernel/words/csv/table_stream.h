@@ -33,7 +33,7 @@ class TableStream final : public RowStream {
   std::int64_t line() const override { return report_.line(); }
   void expect_typed() { scanner_.expect_typed(); }
   void read_only(std::vector<std::string> names) override { options_.only = std::move(names); }
-  void read_sparse(std::vector<std::string> names) override { options_.filled = std::move(names); }
+  void read_sparse(std::vector<std::string> names) override;
   const std::vector<std::string>* sparse_fields() const override {
     return options_.filled ? &*options_.filled : nullptr;
   }
@@ -59,6 +59,7 @@ class TableStream final : public RowStream {
   const RowPlaces& places() const { return places_; }
 
  private:
+  void read_all() override;
   NativeStatus answer_to(NativeCall& call, vm::ChunkSource::State state, bool can_stop = false);
   bool holds_nothing_back() const;
   bool has_seen_whole_table() const;

@@ -54,6 +54,7 @@ struct Outcome {
   std::vector<std::string> warnings;
   FlowPlan::Work work;
   ItemPlaces places;
+  std::vector<std::uint64_t> item_counts;  // So many items have passed the stages that are counted.
 };
 
 // A split, and the state in which its reader is guessed to be. Several mappers may try it at once.

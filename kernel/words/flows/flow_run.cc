@@ -9,11 +9,28 @@
 #include "kernel/words/streams/marked_source.h"
 
 namespace m31::words {
+namespace {
+
+// After the source, each stream among the arguments counts the items of a stage (stream_parts.h).
+void add_item_counts(std::span<const std::uint64_t> counts, const core::FnInstance& function,
+                     std::span<const Slot> arguments) {
+  const types::Type* const first = function.locals[0].type;
+  const bool is_tuple = first->kind == types::TypeKind::tuple;
+  for (std::uint32_t i = 1; !counts.empty() && i < (is_tuple ? first->args.size() : arguments.size()); ++i) {
+    if ((is_tuple ? first->args[i] : function.locals[i].type)->kind != types::TypeKind::stream) continue;
+    const Slot stream = is_tuple ? vm::field_slot(arguments[0], i) : arguments[i];
+    if (vm::ItemSource* const stage = vm::as<vm::Handle>(stream)->object->items()) stage->use.taken += counts[0];
+    counts = counts.subspan(1);
+  }
+}
+
+}  // namespace
 
 FlowRun* FlowRun::begin(vm::Fibril& fibril, Slot head, bool gives_items) {
   vm::FlowThreads* const threads = fibril.host ? fibril.host->flow_threads(fibril) : nullptr;
   if (!threads) return nullptr;
   auto* const rows = native_object<RowStream>(head);
+  if (rows) rows->restore_fields(fibril);
   TextStream* const lines = rows || vm::as<vm::Handle>(head)->object->items() ? nullptr : TextStream::behind(head);
   const bool has_whole_lines =
       lines && lines->can_use() && !lines->stages().empty() && lines->stages()[0] == Stage::lines;
@@ -205,7 +222,10 @@ NativeStatus FlowRun::next_part(NativeCall& call, const code::FnCode* code, std:
     queue_->plan().guess_failed();
     return done(call, 0);
   }
-  if (taken_) commit(call.fibril);
+  if (taken_) {
+    add_item_counts(taken_->outcome.item_counts, *code->instance, arguments);
+    commit(call.fibril);
+  }
   if (queue_->cut() == CutSource::Cut::none) return done(call, 0);
   if (!std::exchange(is_at_cut_, true)) at_cut_since_ = std::chrono::steady_clock::now();
   if (rows_ && !state_) note_state(rows_->state());

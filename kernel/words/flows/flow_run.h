@@ -39,6 +39,7 @@ class FlowRun final : public NativeObject {
   bool goes_on();  // Returns false at the end of the input.
   // Ends the mappers. Whoever reads the stream afterwards gets the rest of it.
   void end();
+  bool reads(const vm::HostObject& head) const { return &head == rows_.get() || &head == lines_.get(); }
 
  private:
   explicit FlowRun(vm::FlowThreads& threads) : threads_(threads) {}

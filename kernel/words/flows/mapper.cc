@@ -56,15 +56,15 @@ void Mapper::limit_memory() {
   vm::set_memory_max(*fibril_, vm::used_bytes(*fibril_) + (job_.gives_items ? items_bytes_max : part_bytes_max), {});
 }
 
-// The first argument is the source, or a tuple that starts with it (kernel/code/flows/flow_cut.h).
-Slot Mapper::copy_with_own_source(const types::Type* type, Slot first) {
+// The mapper stands in for the source, and for the handles that count items. In an end, they are in a tuple that starts
+// with the source (kernel/code/flows/flow_functions.h).
+Slot Mapper::copy_with_own_source(const types::Type* type, Slot value, const vm::Root& source) {
   vm::Heap& heap = fibril_->heap;
-  const vm::Root source(heap, vm::make_handle(heap, this));
   if (type->kind == types::TypeKind::stream) return source.get();
   const vm::Root tuple(heap, vm::make_record(heap, type, 0));
-  vm::field_slot(tuple.get(), 0) = source.get();
-  for (std::uint32_t i = 1; i < type->args.size(); ++i) {
-    const Slot copy = vm::copy_to(heap, vm::field_slot(first, i), type->args[i]->is_ref);
+  for (std::uint32_t i = 0; i < type->args.size(); ++i) {
+    const bool is_stream = type->args[i]->kind == types::TypeKind::stream;
+    const Slot copy = is_stream ? source.get() : vm::copy_to(heap, vm::field_slot(value, i), type->args[i]->is_ref);
     vm::field_slot(tuple.get(), i) = copy;
   }
   vm::share_items(tuple.get());
@@ -77,10 +77,12 @@ void Mapper::copy_arguments(std::span<const Slot> arguments) {
   for (std::size_t i = 0; i < arguments.size(); ++i) types[i] = job_.code->instance->locals[i].type;
   const types::Type* const type = types::tuple_of(types);
   vm::Heap& heap = fibril_->heap;
+  const vm::Root source(heap, vm::make_handle(heap, this));
   const vm::Root all(heap, vm::make_record(heap, type, 0));
   for (std::uint32_t i = 0; i < arguments.size(); ++i) {
-    const Slot copy =
-        i == 0 ? copy_with_own_source(types[0], arguments[0]) : vm::copy_to(heap, arguments[i], types[i]->is_ref);
+    const Slot copy = i == 0 || types[i]->kind == types::TypeKind::stream
+                          ? copy_with_own_source(types[i], arguments[i], source)
+                          : vm::copy_to(heap, arguments[i], types[i]->is_ref);
     vm::field_slot(all.get(), i) = copy;
   }
   vm::share_items(all.get());

@@ -43,6 +43,10 @@ class Mapper final : public vm::HostObject, public vm::Host {
   void note_item() {
     if (rows_) outcome_.places.add(*rows_);
   }
+  void count_item(std::size_t stage) {
+    if (stage >= outcome_.item_counts.size()) outcome_.item_counts.resize(stage + 1);
+    ++outcome_.item_counts[stage];
+  }
   // A native word may keep objects here from one split to the next.
   std::vector<Counted<NativeObject>>& kept() { return kept_; }
   void retain() override {}
@@ -54,7 +58,7 @@ class Mapper final : public vm::HostObject, public vm::Host {
   explicit Mapper(const FlowJob& job) : job_(job), fibril_(vm::make_fibril(job.code, {})) {}
   void limit_memory();
   void copy_arguments(std::span<const vm::Slot> arguments);
-  vm::Slot copy_with_own_source(const types::Type* type, vm::Slot first);
+  vm::Slot copy_with_own_source(const types::Type* type, vm::Slot value, const vm::Root& source);
 
   static vm::HostStatus refuse(vm::HostCall& call) { return call.raise(ErrorKind::denied, "a mapper has no effects"); }
   vm::HostStatus make_channel(vm::HostCall& call, std::uint32_t) override { return refuse(call); }

@@ -39,7 +39,7 @@ struct SentAttempt {
 template <class AnyOutcome>
 auto plain_fields(AnyOutcome& outcome) {
   return std::tie(outcome.has_succeeded, outcome.scalar_part, outcome.encoded_part, outcome.counts, outcome.last_text,
-                  outcome.ends, outcome.warnings, outcome.work, outcome.places);
+                  outcome.ends, outcome.warnings, outcome.work, outcome.places, outcome.item_counts);
 }
 
 std::string marked_part(const FlowJob& job, char mark, const std::string& bytes) {

@@ -111,7 +111,15 @@ void JsonLines::want(RowShape shape) {
   row_ = std::make_unique<RowJson>(shape_);
 }
 
+void JsonLines::read_all() {
+  is_narrow_ = false;
+  row_.reset();
+  names_.clear();
+  patterns_ = {};
+}
+
 void JsonLines::read_only(std::vector<std::string> names) {
+  read_all();
   want(RowShape::of_cells(names));
   is_narrow_ = true;
 }

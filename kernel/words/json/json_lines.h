@@ -45,6 +45,7 @@ class JsonLines final : public RowStream {
     void operator()(data::JsonParser* parser) const { parser->destroy(); }
   };
 
+  void read_all() override;
   void want(RowShape shape);
   NativeStatus read_next(NativeCall& call, bool& found);
   std::string file() const { return documents_.name().empty() ? "" : std::string(documents_.name()) + ", "; }

@@ -61,8 +61,19 @@ void ParquetStream::read_only(std::vector<std::string> names) {
 }
 
 void ParquetStream::read_sparse(std::vector<std::string> names) {
-  if (const Counted<vm::ColumnSource> columns = std::move(columns_))
-    columns->select(sparse_.emplace(std::move(names)), true);
+  sparse_columns_ = std::move(columns_);
+  if (sparse_columns_) sparse_columns_->select(sparse_.emplace(std::move(names)), true);
+}
+
+// The decoder is ahead of the reader, so another one has to start over.
+void ParquetStream::read_all() {
+  sparse_.reset();
+  const Counted<vm::ColumnSource> columns = std::move(sparse_columns_);
+  if (!columns || texts_->has_ended()) return;
+  lines_.reset();
+  texts_.reset(new EachText(ChunkReader(columns->reopen())));
+  row_count_ = next_row_ = 0;
+  repeated_rows_ = use.taken;
 }
 
 NativeStatus ParquetStream::read_type(NativeCall& call, const types::Type*& row, bool& may_grow) {
@@ -100,6 +111,8 @@ bool ParquetStream::read_rows(std::string_view bytes) {
   file_ = file;
   if (!has_same_columns) find_columns();
   row_count_ = count;
+  next_row_ = std::min(repeated_rows_, count);
+  repeated_rows_ -= next_row_;
   return true;
 }
 
@@ -132,7 +145,7 @@ NativeStatus ParquetStream::read_batch(NativeCall& call, std::string_view line) 
 NativeStatus ParquetStream::answer_to(NativeCall& call, vm::ChunkSource::State state, bool can_stop) {
   using enum vm::ChunkSource::State;
   if (state == failed) return call.raise(texts_->failure());
-  if (state == again && !texts_->stops_at_cut(can_stop)) return NativeStatus::again;
+  if (state == again && !texts_->stops_at_cut(can_stop && repeated_rows_ == 0)) return NativeStatus::again;
   return state == wait ? NativeStatus::blocked : NativeStatus::done;
 }
 

@@ -42,6 +42,8 @@ class ParquetStream final : public RowStream {
 
  private:
   struct State;
+  bool can_read_all_later() const override { return columns_ && columns_->can_reopen(); }
+  void read_all() override;
   NativeStatus find_row(NativeCall& call, bool& found);
   NativeStatus answer_to(NativeCall& call, vm::ChunkSource::State state, bool can_stop);
   NativeStatus read_batch(NativeCall& call, std::string_view line);
@@ -49,8 +51,10 @@ class ParquetStream final : public RowStream {
   void find_columns();
   Slot make_row(vm::Heap& heap) const;
 
-  const Counted<EachText> texts_;
-  Counted<vm::ColumnSource> columns_;  // It is null once it has been read from.
+  Counted<EachText> texts_;
+  Counted<vm::ColumnSource> columns_;         // It is null once it has been read from.
+  Counted<vm::ColumnSource> sparse_columns_;  // This is the same source after read_sparse.
+  std::uint64_t repeated_rows_ = 0;           // After read_all, so many rows come that have been read already.
   std::optional<std::vector<std::string>> sparse_;
   const MomentTypes moments_;
   const bool has_several_files_;

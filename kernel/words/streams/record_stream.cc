@@ -3,9 +3,30 @@
 
 #include <cstring>
 
+#include "kernel/vm/environment.h"
+
 namespace m31::words {
 
+// A checkpoint does not save a loan.
+bool RowStream::begin_narrowing() {
+  if (lent_in_cell_ && (!can_read_all_later() || is_saved(texts().source()))) return false;
+  return !std::exchange(is_narrowed_, true);
+}
+
+void RowStream::lend(vm::Fibril& fibril) {
+  restore_fields(fibril);
+  if (!is_narrowed_) lent_in_cell_ = vm::cell_of_main(fibril);
+  is_loan_over_ = false;
+}
+
+void RowStream::restore_fields(vm::Fibril& fibril) {
+  if (!lent_in_cell_ || (!is_loan_over_ && lent_in_cell_ == vm::cell_of_main(fibril))) return;
+  lent_in_cell_.reset();
+  if (std::exchange(is_narrowed_, false)) read_all();
+}
+
 void RowStream::begin_reading(vm::Fibril& fibril) {
+  restore_fields(fibril);
   mapped_taken = 0;
   use.begin(fibril, texts().is_single() ? file_name() : std::string_view(), "row");
   if (texts().has_cuts() || !is_saved(texts().source())) return;

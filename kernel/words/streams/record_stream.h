@@ -56,6 +56,12 @@ class RowStream : public ItemStream {
   // This is like read_only, but the rows keep all their columns, and the unused cells may be None.
   virtual void read_sparse(std::vector<std::string>) {}
   virtual const std::vector<std::string>* sparse_fields() const { return nullptr; }   // Returns what that was given.
+  // Returns whether one of those two may be called now. It returns true once at most.
+  bool begin_narrowing();
+  // Others may read on after the next consumer, and they need all fields. The loan also ends with the fibril's cell, as after Ctrl-C.
+  void lend(vm::Fibril& fibril);
+  void end_loan() { is_loan_over_ = true; }
+  void restore_fields(vm::Fibril& fibril);   // Each reader calls this first.
   virtual std::string_view file_name() const = 0;   // Returns the file of the row that was read last, or an empty string.
   virtual std::int64_t line() const = 0;            // That row begins in this line.
   void begin_reading(vm::Fibril& fibril) final;
@@ -78,12 +84,16 @@ class RowStream : public ItemStream {
   bool was_read_by_cells = false;   // A native function has read it in a way of its own, which skipping would not repeat.
 
  protected:
+  virtual bool can_read_all_later() const { return true; }
+  virtual void read_all() = 0;   // It undoes read_only and read_sparse for the rows that follow.
   bool has_rows_to_skip() const { return to_skip_ > 0 && !is_skipping_; }
   NativeStatus skip_rows(NativeCall& call);
 
  private:
   std::uint64_t to_skip_ = 0;
   bool is_skipping_ = false;
+  std::optional<std::uint32_t> lent_in_cell_;
+  bool is_narrowed_ = false, is_loan_over_ = false;
 };
 
 // Finds the end of a record: how many bytes of `text` it takes with its line end, or npos when more is needed. Begins where the last call

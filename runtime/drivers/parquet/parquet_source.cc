@@ -40,8 +40,11 @@ std::deque<std::size_t> files_with_rows(const Flow& flow) {
 // This is the standard input of the program. Files that it cannot open are sent to it one after another.
 class ParquetRequest final : public CountedSource<vm::ChunkSource> {
  public:
-  ParquetRequest(FlowSource& files, std::string frames)
-      : files_(retained(files)), frames_(std::move(frames)), waiting_(files_with_rows(*files.flow())) {
+  ParquetRequest(FlowSource& files, std::string frames, bool reads_again)
+      : files_(retained(files)),
+        frames_(std::move(frames)),
+        waiting_(files_with_rows(*files.flow())),
+        reads_again_(reads_again) {
     const bool has_paths = has_plain_paths(*files.flow());
     while (has_paths && !waiting_.empty()) add_frames_of_next(DuckFrame::path);
   }
@@ -71,14 +74,15 @@ class ParquetRequest final : public CountedSource<vm::ChunkSource> {
   State begin_file() {
     if (waiting_.empty()) return State::end;
     const std::size_t file = add_frames_of_next(DuckFrame::name);
-    file_.reset(files_->is_of_several() ? files_->inputs().open({file, file + 1}, nullptr)
-                                        : retained(*files_).release());
+    file_.reset(files_->is_of_several() || reads_again_ ? files_->inputs().open({file, file + 1}, nullptr)
+                                                        : retained(*files_).release());
     return State::ready;
   }
 
   const Counted<FlowSource> files_;
   std::string frames_;
   std::deque<std::size_t> waiting_;
+  const bool reads_again_;
   Counted<vm::ChunkSource> file_;
 };
 
@@ -97,6 +101,13 @@ class ParquetSource final : public CountedSource<vm::ColumnSource> {
     return output_ ? output_->poll(fibril) : start(fibril);
   }
   bool has_several_files() const override { return files_->is_of_several(); }
+  bool can_reopen() const override { return !files_->flow()->sizes.empty(); }
+  ColumnSource* reopen() const override {
+    auto* const again = new ParquetSource(*files_, reader_);
+    again->reads_again_ = true;
+    return again;
+  }
+  std::uint64_t file_bytes() const override { return files_->size_bytes(); }
   bool can_look() const override { return true; }
   State look(vm::Fibril& fibril) override {
     return is_refused(fibril) ? State::failed : output_ ? output_->look(fibril) : State::wait;
@@ -153,7 +164,8 @@ class ParquetSource final : public CountedSource<vm::ColumnSource> {
     lock.unlock();
     failure_ = start_->failure;
     if (failure_) return State::failed;
-    ProgramFlow::Input input{{}, true, words::ChunkReader(new ParquetRequest(*files_, std::move(selection_)))};
+    ProgramFlow::Input input{
+        {}, true, words::ChunkReader(new ParquetRequest(*files_, std::move(selection_), reads_again_))};
     output_.reset(new ProgramFlow(start_->program, std::move(input), reader_.make_wake, nullptr, reader_.show_errors));
     return output_->poll(fibril);
   }
@@ -161,6 +173,7 @@ class ParquetSource final : public CountedSource<vm::ColumnSource> {
   const Counted<FlowSource> files_;
   const ParquetReader reader_;
   const bool opens_paths_;
+  bool reads_again_ = false;
   std::string selection_;
   std::shared_ptr<Start> start_;
   Counted<ProgramFlow> output_;
