@@ -53,6 +53,11 @@ class ExprBuilder {
     made->integer = value ? 1 : 0;
     return made;
   }
+  const Expr* integer(std::int64_t value) const {
+    Expr* const made = make(core::Op::integer, types::basic(types::TypeKind::int_));
+    made->integer = value;
+    return made;
+  }
   // `text` must outlive the expression.
   const Expr* string(std::string_view text) const {
     Expr* const made = make(core::Op::string, types::basic(types::TypeKind::string));

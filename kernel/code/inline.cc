@@ -25,6 +25,8 @@ std::uint32_t nodes_of(const Expr& expr) {
   // Flows are cut before inlining. That of the first parameter has been considered at the call.
   if (is_split_call(expr))
     if (const Expr& head = *FlowChain::of(*expr.kids[0]).head; head.op != Op::local || head.index != 0) return never;
+  // So are those that get their stream from a variable or a function.
+  if (is_stream(expr) && (expr.op == Op::global || is_opened(expr) || (expr.op == Op::call && !is_library_call(expr) && !expr.callee->effects.empty()))) return never;
   if (stays_in_its_function(expr.op) || changes_arguments(expr)) return never;
   switch (expr.op) {
     case Op::while_:

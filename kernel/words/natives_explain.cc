@@ -3,9 +3,11 @@
 
 #include <mutex>
 
+#include "kernel/vm/column_source.h"
 #include "kernel/vm/fibril.h"
 #include "kernel/vm/layout.h"
 #include "kernel/vm/mapper_proxies.h"
+#include "kernel/words/flows/stream_parts.h"
 #include "kernel/words/streams/marked_source.h"
 #include "kernel/words/streams/native_state.h"
 
@@ -52,15 +54,31 @@ std::string where_it_runs(unsigned threads, const vm::MapperProxies* agents) {
   return fmt::format("on {} {} here", threads, threads == 1 ? "core" : "cores");
 }
 
-enum SplitsArgument : std::uint8_t { source_argument, stages_argument, why_argument, fields_argument, items_argument };
+std::uint64_t file_bytes_of(const vm::ChunkSource& source) {
+  const auto* const columns = dynamic_cast<const vm::ColumnSource*>(&source);
+  return columns ? columns->file_bytes() : source.host_source().size_bytes();
+}
 
-// args: a source that has not been read, the stages that are split, why none is, the fields that are read, and whether
-// mappers hand over items.
+enum SplitsArgument : std::uint8_t {
+  source_argument,
+  stages_argument,
+  why_argument,
+  fields_argument,
+  items_argument,
+  followed_argument
+};
+
+// args: a source that has not been read, the stages that are split, why none is, the fields that are read, whether
+// mappers hand over items, and whether the consumer will take the source apart.
 NativeStatus explain_splits(NativeCall& call) {
-  const TextStream* const stream = native_object<TextStream>(first_argument(call));
-  auto* const source = stream ? stream->source() : native_object<vm::ChunkSource>(first_argument(call));
-  if (!source || source->size_bytes() < explained_bytes_min) return done(call, vm::make_string(call.heap, ""));
-  const std::string stages(vm::text_of(call.args[stages_argument])), fields(vm::text_of(call.args[fields_argument]));
+  const StreamRoot root = root_of(call.heap, first_argument(call));
+  vm::ChunkSource* const source = root.source.get();
+  if (!source || file_bytes_of(*source) < explained_bytes_min) return done(call, vm::make_string(call.heap, ""));
+  const bool is_followed = call.args[followed_argument] != 0;
+  const std::string stages(vm::text_of(call.args[stages_argument]));
+  // See RowStream::begin_narrowing.
+  const bool has_all_fields = is_followed ? root.has_rows && is_saved(*source) : root.has_rows;
+  const std::string fields(has_all_fields ? "" : vm::text_of(call.args[fields_argument]));
   const auto say = [&](std::string_view what, std::string_view where, std::string_view agents = {}) {
     return done(call, vm::make_string(call.heap, fmt::format("\nsplits   {}: {}{}{}{}", what, where, fields,
                                                              agents.empty() ? "" : "\nagents   ", agents)));
@@ -69,7 +87,9 @@ NativeStatus explain_splits(NativeCall& call) {
   const vm::FlowThreads* const threads = host.flow_threads(call.fibril);
   if (!threads) return say("none", "a flow is not split with one processor, in a sandbox, or while it is observed");
   if (stages.empty()) return say("none", vm::text_of(call.args[why_argument]));
-  const bool is_parquet = stages.starts_with("parquet |");
+  if (root.has_stages && !is_followed)
+    return say("none", "the consumer cannot take over the stages of this stream; write them in the same pipeline");
+  const bool is_parquet = root.is_parquet || stages.starts_with("parquet |");
   if (call.args[items_argument] && is_saved(*source) && !is_parquet)
     return say("none", "a durable session only splits reductions, so that checkpoints can save the reader's position");
   if (is_parquet && threads->count() == 1) return say("none", "there is one processor, and agents do not read Parquet");

@@ -1,5 +1,6 @@
 // Words on streams of text: those that add a stage, those that make a stream of one text, and the loop's own (stream.next).
 #include "kernel/vm/fibril.h"
+#include "kernel/words/flows/stream_parts.h"
 #include "kernel/words/streams/native_state.h"
 #include "kernel/words/streams/one_text.h"
 #include "kernel/words/streams/program_output.h"
@@ -170,6 +171,8 @@ NativeStatus plan_of_stream(NativeCall& call) {
     for (std::size_t i = 0; i < stream->stages().size(); ++i)
       if (i > 0 || stream->stages()[i] != Stage::lines) (plan += i ? " | " : ", as ") += name_of(stream->stages()[i]);
   }
+  if (const StreamRoot root = root_of(call.heap, call.args[0]); root.has_stages || root.has_rows)
+    plan = root.source->host_source().plan() + (root.has_stages ? ", through stages that were added earlier" : ", as rows");
   if (plan.empty()) plan = "a stream";
   return done(call, vm::make_string(call.heap, plan));
 }

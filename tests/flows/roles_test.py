@@ -62,7 +62,7 @@ class RolesTest(shell.ShellTest):
         return done.out.decode().split("\n--\n")[:-1]
 
     def test_each_function_is_split_as_its_role_says(self):
-        for name, roles in re.findall(r'with_roles\("(\w+)",(.*)\)',
+        for name, roles in re.findall(r'with_roles\("([^_]\w+)",(.*)\)',
                                       ROLES.read_text()):
             if any(role in roles for role in SPLIT_ROLES):
                 self.assertIn(name, SPLIT)

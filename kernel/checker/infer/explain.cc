@@ -83,7 +83,7 @@ Expr* Inference::explain(std::vector<Arg> args, const Node& node) {
     const Span nowhere{node.span.begin, node.span.begin};
     return vars.resolve(flow->type)->kind == TypeKind::stream ? call_word("_drained", {flow}, nowhere) : flow;
   };
-  std::vector<Expr*> parts{search ? none_const(node.span) : head, search ? search : string_const(line, node.span), pages, read(whole)};
+  std::vector<Expr*> parts{search ? none_const(node.span) : head, search ? search : string_const(line, node.span), pages, string_const("", node.span), read(whole)};
   for (std::size_t i = first_here; i < steps.size(); ++i) parts.push_back(string_const(on_one_line(syntax::print((*steps[i])[1])), steps[i]->span));
   Expr* const plan = make_with(Op::native, text, node.span, parts);
   plan->text = "explain.plan";

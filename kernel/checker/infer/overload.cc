@@ -289,6 +289,7 @@ Expr* Inference::call_overloads(const Callable& callable, std::vector<Arg>& args
     args[0].value = as_flow(*this, args[0].value);
     if (callable.name == "save") args[0].value = as_typed_later(*this, args[0].value);
     if (Expr* count = count_of_distinct(*this, callable, args, node.span)) return count;
+    if (Expr* sums = sum_by_fields(*this, callable, args, node.span)) return sums;
   }
   // Which collection an Any is, and so which `remove` changes it, is seen when it runs.
   if (callable.name == "remove" && args.size() == 2 && vars.resolve(args[0].value->type)->kind == TypeKind::any && total > 0 && callable.levels[0][0]->context.module->is_library &&

@@ -3,7 +3,9 @@
 #include <algorithm>
 
 #include "kernel/code/flows/flow_joins.h"
+#include "kernel/code/flows/followed_streams.h"
 #include "kernel/code/flows/plan_text.h"
+#include "kernel/code/flows/used_fields.h"
 
 namespace m31::code {
 namespace {
@@ -11,6 +13,14 @@ namespace {
 using core::Expr;
 using core::FnInstance;
 using core::Op;
+
+const Expr* first_followed_flow(const Expr& expr) {
+  const Expr& value = expr.op == Op::for_stream ? value_of(*expr.kids[0]) : expr;
+  if (value.op == Op::if_ && value.integer == followed_flow) return &expr;
+  for (const Expr* kid : expr.kids)
+    if (const Expr* const found = first_followed_flow(*kid)) return found;
+  return expr.op == Op::call && expects_streams(*expr.callee) ? &expr : nullptr;
+}
 
 class Cutter {
  public:
@@ -54,13 +64,23 @@ class Cutter {
   }
 
   // Returns the plan that begins nearest to the source of `flow`. The others belong to arguments, or to later passes.
-  std::optional<Plan> first_plan_of(const Expr& flow) {
+  std::optional<Plan> first_plan_of(const Expr& flow, const Reading& reading = {}) {
     plans_.clear();
-    visit(flow, {});
-    for (const Expr* step : steps_of(flow))
+    visit(flow, reading);
+    for (const Expr* step : steps_of(flow)) {
       for (const Plan& plan : plans_)
-        if (&value_of(*plan.chain.head) == step) return plan;
+        if (&last_step_of(*plan.chain.head) == step) return plan;
+      if (step->op == Op::call && expects_streams(*step->callee)) return first_plan_in(*step->callee);
+    }
     return std::nullopt;
+  }
+
+  // The flow goes on inside this function of the program.
+  std::optional<Plan> first_plan_in(FnInstance function) {
+    Cutter inner(functions_, function, arena_);
+    const Expr* const flow = first_followed_flow(*with_used_fields(function, arena_));
+    if (!flow || flow->op != Op::for_stream) return flow ? inner.first_plan_of(*flow) : std::nullopt;
+    return inner.first_plan_of(*flow->kids[0], reading_of(*flow->kids[0], *flow, {}));
   }
 
   const Expr* explained(const Expr& explain) {

@@ -28,6 +28,12 @@ std::string identity_of(const FlowChain& chain) {
   return syntax::hash_bytes(identity).hex();
 }
 
+std::vector<const types::Type*> operand_types(const FlowChain& chain) {
+  std::vector<const types::Type*> all{chain.head->type};
+  for (const Expr* argument : FlowFunctions::arguments_of(chain)) all.push_back(argument->type);
+  return all;
+}
+
 // It makes the ith of FlowFunctions::arguments_of.
 using MakeArgument = std::function<const Expr*(std::uint32_t i)>;
 
@@ -223,8 +229,7 @@ const FnInstance* FlowFunctions::with_middle(const FnInstance& end, const FlowCh
   std::string identity = end.identity + "-flow-" + identity_of(chain);
   if (const auto known = by_identity_.find(identity); known != by_identity_.end()) return known->second;
   FnInstance& function = add(end, std::move(identity), chain);
-  std::vector<const types::Type*> parts{chain.head->type};
-  for (const Expr* argument : arguments_of(chain)) parts.push_back(argument->type);
+  const std::vector<const types::Type*> parts = operand_types(chain);
   function.locals[0].type = parts.size() == 1 ? parts[0] : types::tuple_of(parts);
   const EndRewriter rewriter(arena_, function, chain);
   function.body = is_end(end) ? rewriter.splitting_body() : rewriter.forwarding_body();
@@ -236,17 +241,10 @@ const FnInstance* FlowFunctions::in_order(const FlowChain& chain, const FnInstan
   std::string identity = "items-" + identity_of(chain) + (sieve ? sieve->identity : "");
   if (const auto known = by_identity_.find(identity); known != by_identity_.end()) return known->second;
   const Expr& last = *chain.middle.back();
-  const types::Type* const never = types::basic(types::TypeKind::never);
-  FnInstance& function =
-      add({.result = last.type, .gives_items = true, .in = never, .out = last.type}, std::move(identity), chain);
   // Whoever looks for the reader behind a stream knows that `filter` changes no row, and that `withKeys` only adds
   // columns (kernel/words/natives_row_source.cc).
-  function.name = chain.keeps_rows() ? "filter" : chain.keeps_rows(true) ? "withKeys" : "map";
-  function.is_of_library = function.is_hidden = true;
-  function.locals.push_back({"", chain.head->type});
-  for (const Expr* argument : arguments_of(chain)) function.locals.push_back({"", argument->type});
-  function.parameter_count = static_cast<std::uint32_t>(function.locals.size());
-  function.is_var.resize(function.parameter_count);
+  const char* const name = chain.keeps_rows() ? "filter" : chain.keeps_rows(true) ? "withKeys" : "map";
+  FnInstance& function = add(stage_function(name, {}, operand_types(chain), last.type), std::move(identity), chain);
   const FnInstance* const collector = collector_of(function, sieve, chain);
 
   const ExprBuilder build(arena_, function, Expr());

@@ -10,15 +10,6 @@ namespace {
 using core::Expr;
 using core::FnInstance;
 
-// Returns the function of this name that `expr` calls, itself or through the other form of `joinBy`.
-const FnInstance* called_in(const Expr& expr, std::string_view name) {
-  if (is_library_call(expr) && expr.callee->name == name) return expr.callee;
-  if (is_library_call(expr) && expr.callee->name == "joinBy") return called_in(*expr.callee->body, name);
-  for (const Expr* kid : expr.kids)
-    if (const FnInstance* const found = called_in(*kid, name)) return found;
-  return nullptr;
-}
-
 const Expr* copy_of(const ExprBuilder& build, const Expr& expr) {
   return build.with_kids(expr, [&](const Expr& kid) { return copy_of(build, kid); });
 }

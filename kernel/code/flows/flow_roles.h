@@ -7,7 +7,7 @@
 
 namespace m31::code {
 
-enum class Role : std::uint16_t {
+enum class Role : std::uint32_t {
   lazy_stage = 1 << 0,  // The VM applies it to each item by itself.
   text_stage = 1 << 1,  // A native function applies it to each line by itself.
   matches_regex = 1 << 2,
@@ -22,16 +22,19 @@ enum class Role : std::uint16_t {
   asks_reader = 1 << 11,     // It asks the reader about each row, so the reader must not be ahead of it.
   writes_parts = 1 << 12,    // It is an end whose effects only the owner has (share/m31/saving_words.m31).
   reads_sorted = 1 << 13,    // It does the same for a stream as for a list, so a sort before it need not make a list.
+  stops_early = 1 << 14,     // It may leave the rest of its stream unread.
+  reads_all = 1 << 15,       // It reads its stream to the end before it returns.
+  shows_items = 1 << 16,     // It prints all items, and has no other effect.
 };
 
 struct FlowRoles {
   std::string_view name;
-  std::uint16_t roles;
+  std::uint32_t roles;
 };
 
 template <class... Roles>
 constexpr FlowRoles with_roles(std::string_view name, Roles... roles) {
-  return {name, static_cast<std::uint16_t>((static_cast<unsigned>(roles) | ...))};
+  return {name, (static_cast<std::uint32_t>(roles) | ...)};
 }
 
 inline constexpr FlowRoles flow_roles[] = {
@@ -63,27 +66,48 @@ inline constexpr FlowRoles flow_roles[] = {
     with_roles("withKeys", Role::adds_columns, Role::for_each_node, Role::asks_reader),
     with_roles("typed", Role::for_each_node),
 
+    with_roles("_counted", Role::lazy_stage, Role::drops_items),
     with_roles("_inOrder", Role::drops_items),
     with_roles("distinct", Role::sieve),
     with_roles("drop", Role::drops_items, Role::also_for_lists),
     with_roles("dropWhile", Role::drops_items),
-    with_roles("take", Role::drops_items),
-    with_roles("takeWhile", Role::drops_items),
+    with_roles("take", Role::drops_items, Role::stops_early),
+    with_roles("takeWhile", Role::drops_items, Role::stops_early),
     with_roles("uniq", Role::sieve),
     with_roles("uniqBy", Role::drops_items),
     with_roles("window", Role::also_for_lists),
+    with_roles("zip", Role::stops_early),
+
+    with_roles("_drained", Role::reads_all),
+    with_roles("_sumByFields", Role::reads_all),
+    with_roles("correlation", Role::reads_all),
+    with_roles("groupBy", Role::reads_all),
+    with_roles("join", Role::reads_all),
+    with_roles("list", Role::reads_all),
+    with_roles("reverse", Role::reads_all),
+    with_roles("sort", Role::reads_all),
+    with_roles("sortBy", Role::reads_all),
+    with_roles("summarizeBy", Role::reads_all),
+
+    with_roles("_previewed", Role::shows_items),
+    with_roles("_printAnyTable", Role::shows_items),
+    with_roles("_printInParts", Role::shows_items),
+    with_roles("_printOutput", Role::shows_items),
+    with_roles("_printRows", Role::shows_items),
+    with_roles("_printTable", Role::shows_items),
+    with_roles("printLines", Role::shows_items),
 
     with_roles("Set", Role::mergeable),
-    with_roles("all", Role::mergeable, Role::reads_once),
-    with_roles("any", Role::mergeable, Role::reads_once),
-    with_roles("contains", Role::mergeable),
+    with_roles("all", Role::mergeable, Role::reads_once, Role::stops_early),
+    with_roles("any", Role::mergeable, Role::reads_once, Role::stops_early),
+    with_roles("contains", Role::mergeable, Role::stops_early),
     with_roles("count", Role::mergeable, Role::reads_once),
     with_roles("countBy", Role::mergeable, Role::reads_once),
     with_roles("each", Role::reads_once, Role::reads_sorted),
-    with_roles("find", Role::mergeable),
+    with_roles("find", Role::mergeable, Role::stops_early),
     with_roles("fold", Role::reads_once, Role::reads_sorted),
     with_roles("freq", Role::mergeable, Role::reads_once),
-    with_roles("isEmpty", Role::mergeable),
+    with_roles("isEmpty", Role::mergeable, Role::stops_early),
     with_roles("last", Role::mergeable, Role::reads_once),
     with_roles("len", Role::mergeable, Role::reads_once),
     with_roles("max", Role::mergeable, Role::reads_once),

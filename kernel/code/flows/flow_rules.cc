@@ -10,6 +10,7 @@ FlowRules::FlowRules()
           [this](core::FnInstance& function, Arena& arena) { return with_split_flows(function, functions_, arena); }) {}
 
 void FlowRules::apply(core::FnInstance& function, Arena& arena) {
+  function.body = followed_.rewrite(function, arena);
   function.body = with_used_fields(function, arena);
   function.body = with_split_flows(function, functions_, arena);
 }

@@ -2,6 +2,7 @@
 #pragma once
 
 #include "kernel/code/flows/flow_functions.h"
+#include "kernel/code/flows/followed_streams.h"
 
 namespace m31::code {
 
@@ -15,6 +16,7 @@ class FlowRules {
   void apply(core::FnInstance& function, Arena& arena);
 
  private:
+  FollowedStreams followed_;
   FlowFunctions functions_;
 };
 

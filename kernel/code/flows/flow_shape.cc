@@ -1,9 +1,11 @@
 #include "kernel/code/flows/flow_shape.h"
 
 #include <algorithm>
+#include <utility>
 
 #include "kernel/code/flows/flow_joins.h"
 #include "kernel/code/flows/flow_roles.h"
+#include "kernel/code/flows/followed_streams.h"
 #include "kernel/code/flows/used_fields.h"
 #include "kernel/code/loop_shape.h"
 
@@ -28,7 +30,8 @@ std::uint32_t reader_requests(const Expr& expr) {
 // columns.
 bool has_table_rows(const Expr& stream) {
   const Expr& rows = value_of(stream);
-  if (is_narrowing(rows) || (is_library_call(rows) && rows.callee->name == "filter"))
+  if (is_narrowing(rows) ||
+      (is_library_call(rows) && (rows.callee->name == "filter" || rows.callee->name == "_counted")))
     return has_table_rows(*rows.kids[0]);
   return is_table_reader(rows);
 }
@@ -47,6 +50,7 @@ bool hands_stream_to_end(const Expr& expr, unsigned calls_left) {
 bool leads_to_end(const FnInstance& function, unsigned calls_left) {
   if (!function.body || function.parameter_count == 0 || function.locals[0].type->kind != types::TypeKind::stream)
     return false;
+  if (expects_streams(function)) return false;
   if (calls_left == 0 || function.gives_items || std::ranges::count(function.is_var, true) > 0) return false;
   if (is_end(function)) return function.effects.empty() || has_role(function.name, Role::writes_parts);
   return uses_of(*function.body, 0) == 1 + reader_requests(*function.body) &&
@@ -87,6 +91,26 @@ bool is_stage_name(std::string_view name) {
 
 bool is_library_call(const Expr& expr) { return expr.op == Op::call && expr.callee->is_of_library; }
 
+const FnInstance* called_in(const Expr& expr, std::string_view name) {
+  if (is_library_call(expr) && expr.callee->name == name) return expr.callee;
+  if (is_library_call(expr) && expr.callee->name == "joinBy") return called_in(*expr.callee->body, name);
+  for (const Expr* kid : expr.kids)
+    if (const FnInstance* const found = called_in(*kid, name)) return found;
+  return nullptr;
+}
+
+FnInstance stage_function(std::string name, std::string identity, const std::vector<const types::Type*>& parameters,
+                          const types::Type* result) {
+  FnInstance function{.name = std::move(name), .identity = std::move(identity)};
+  for (const types::Type* type : parameters) function.locals.push_back({"", type});
+  function.parameter_count = static_cast<std::uint32_t>(parameters.size());
+  function.is_var.resize(parameters.size());
+  function.gives_items = function.is_of_library = function.is_hidden = true;
+  function.in = types::basic(types::TypeKind::never);
+  function.result = function.out = result;
+  return function;
+}
+
 bool is_itemwise(const Expr& call) {
   if (!is_stream(call) || call.kids.empty() || !is_stream(*call.kids[0])) return false;
   if (call.op != Op::native && !is_library_call(call)) return false;
@@ -103,13 +127,14 @@ bool is_lazy_stage(const Expr& stage) {
 bool may_be_source(const Expr& head) {
   const Expr& value = value_of(head);
   if (!is_stream(value)) return false;
-  if (value.op == Op::native && value.text == "share.text") return true;
+  if (value.op == Op::native && (value.text == "share.text" || is_opened(value))) return true;
   if (value.op == Op::native) return (is_reader(value) || is_narrowing(value)) && may_be_source(*value.kids[0]);
   return value.op != Op::call || !(value.callee->gives_items || is_library_call(value));
 }
 
 bool is_fresh_source(const Expr& head) {
   const Expr& value = value_of(head);
+  if (is_opened(value)) return true;
   if (value.op == Op::native) return (is_reader(value) || is_narrowing(value)) && is_fresh_source(*value.kids[0]);
   return value.op == Op::host && (value.text == "host.files" || value.text == "host.filesOf" ||
                                   value.text == "http.files" || value.text == "stored.files" || value.text == "stdin");

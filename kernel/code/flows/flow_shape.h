@@ -25,6 +25,8 @@ struct FlowChain {
 
 // A call has this as its `integer` if it was copied from a chain. Its source may no longer be visible from there.
 inline constexpr std::int64_t known_stage = 1;
+// An `if` has this as its `integer` if it chooses between the two forms of followed_streams.h.
+inline constexpr std::int64_t followed_flow = 1;
 
 inline bool is_stream(const core::Expr& expr) { return expr.type->kind == types::TypeKind::stream; }
 // Returns the last statement of a block, and any other expression as it is.
@@ -35,6 +37,11 @@ std::string_view stage_name(const core::Expr& call);
 // Returns whether the library's function of this name treats each item of a stream by itself.
 bool is_stage_name(std::string_view name);
 bool is_library_call(const core::Expr& expr);
+// Returns the function of this name that `expr` calls, itself or through the other form of `joinBy`.
+const core::FnInstance* called_in(const core::Expr& expr, std::string_view name);
+// Returns a function without a body that gives items, and that traces leave out.
+core::FnInstance stage_function(std::string name, std::string identity,
+                                const std::vector<const types::Type*>& parameters, const types::Type* result);
 // Returns whether the call treats each item of a stream by itself, though its function may have effects.
 bool is_itemwise(const core::Expr& call);
 // Returns whether the VM runs this stage, as opposed to a native word on text.
@@ -44,6 +51,9 @@ bool is_lazy_stage(const core::Expr& stage);
 bool may_be_source(const core::Expr& head);
 // Returns whether it opens such a source right here, so that nothing else can read from it.
 bool is_fresh_source(const core::Expr& head);
+
+// Returns whether this is the source of a stream that has been taken apart.
+inline bool is_opened(const core::Expr& expr) { return expr.op == core::Op::native && expr.text.ends_with(".opened"); }
 
 bool is_parts_loop(const core::Expr& expr);
 bool is_end(const core::FnInstance& function);

@@ -61,8 +61,8 @@ class PassWriter {
       if (!made && step == steps.back()) made = &flow_;
       // The values of fused groups are no lists, so their type would mean nothing to the reader.
       if (!made || (std::exchange(has_fused_groups_, false) && step->text == "values")) continue;
-      add(*step, std::exchange(written, {}), value_of(*made));
-      if (step == steps.front() && advises_parallel(value_of(*made)))
+      add(*step, std::exchange(written, {}), last_step_of(*made));
+      if (step == steps.front() && advises_parallel(last_step_of(*made)))
         lines_ += "\ncores    `map` uses one core here; for a slow function, `parallel` uses them all";
     }
     if (!native_.empty() || !in_vm_.empty()) end_pass("nothing is kept");

@@ -24,6 +24,7 @@ constexpr unsigned opening_depth_max = 8;
 constexpr std::pair<std::string_view, std::string_view> written_names[] = {
     {"set_words._members", "Set"}, {"_countDistinct", "distinct | count"}, {"_sortFlow", "sort"},
     {"_sortFlowBy", "sortBy(..)"}, {"_deltaFlow", "deltas(..)"},           {"_typedLater", "typed(..)"},
+    {"_sumByFields", "sumBy(..)"}, {"_sumByFunctions", "sumBy(..)"},
 };
 
 std::string shown(const Expr& call) {
@@ -34,7 +35,9 @@ std::string shown(const Expr& call) {
   return std::string(name) + (call.kids.size() > 1 && !is_reader(call) ? "(..)" : "");
 }
 
-bool is_hidden(const Expr& step) { return is_narrowing(step); }
+bool is_hidden(const Expr& step) {
+  return is_narrowing(step) || step.text == "files.opened" || stage_name(step) == "_counted";
+}
 bool is_part_of_source(const Expr* step) { return is_reader(*step) || is_hidden(*step); }
 
 // Returns whether evaluating this reads nothing, and has no effect that anybody sees.
@@ -74,6 +77,9 @@ std::string why_not_split(Steps steps) {
       return shown(*step) + " uses " + listed(step->callee->effects);
     if (step->op == Op::call && !is_library_call(*step) && is_stream(*step))
       return "the stages that " + shown(*step) + " returns are only known when it runs";
+    if (!is_itemwise(*step) && steps[0]->op == Op::global)
+      return "later code can read on in `" + std::string(steps[0]->text) + "`, so no core may read ahead of " +
+             shown(*step);
     if (!is_itemwise(*step)) return shown(*step) + " takes the items in order, and no function comes before it";
   }
   return "no function is applied to the items, and handing them over would take longer than reading them";
@@ -122,9 +128,14 @@ class PlanWriter {
   const Expr* splits(std::uint32_t opened, const Plan* plan) const {
     const std::string split = plan ? split_steps(*plan) : "";
     const std::vector<const Expr*> steps = steps_of(split.empty() ? *explain_.kids[explained_flow] : *plan->chain.head);
-    return build_.native("explain.splits", explain_.type,
-                         {build_.read(opened), text(split), text(split.empty() ? why_not_split(steps) : ""),
-                          text(fields_read_by(steps)), build_.boolean(plan && plan->mode == Plan::Mode::in_order)});
+    const Expr* const is_followed = steps.size() > 1 && is_opened(*steps[1])
+                                        ? build_.native("parts.match", types::basic(types::TypeKind::boolean),
+                                                        {build_.read(opened), explain_.kids[explained_pattern]})
+                                        : build_.boolean(false);
+    return build_.native(
+        "explain.splits", explain_.type,
+        {build_.read(opened), text(split), text(split.empty() ? why_not_split(steps) : ""), text(fields_read_by(steps)),
+         build_.boolean(plan && plan->mode == Plan::Mode::in_order), is_followed});
   }
 
   const Expr& explain_;
@@ -134,9 +145,18 @@ class PlanWriter {
 
 }  // namespace
 
+const Expr& last_step_of(const Expr& flow) {
+  if (flow.op == Op::if_ && flow.integer == followed_flow) return last_step_of(*flow.kids[1]);
+  if (flow.op == Op::finally_) return last_step_of(*flow.kids[0]);
+  if (flow.op != Op::block || flow.kids.empty()) return flow;
+  const Expr &first = *flow.kids[0], &last = *flow.kids.back();
+  const bool is_kept = first.op == Op::set_local && last.op == Op::local && first.index == last.index;
+  return last_step_of(is_kept ? *first.kids[0] : last);
+}
+
 std::vector<const Expr*> steps_of(const Expr& flow) {
   std::vector<const Expr*> steps;
-  for (const Expr* step = &value_of(flow);; step = &value_of(*step->kids[0])) {
+  for (const Expr* step = &last_step_of(flow);; step = &last_step_of(*step->kids[0])) {
     const bool is_call = step->op == Op::call || step->op == Op::native;
     const bool is_conversion = step->op == Op::box || step->op == Op::cast || step->op == Op::make_record;
     if (!is_conversion || step->kids.empty()) steps.push_back(step);

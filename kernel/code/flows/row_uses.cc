@@ -47,33 +47,36 @@ struct Move {
   enum class Target : std::uint8_t { result, first_argument, nowhere } target = Target::result;
 };
 constexpr auto into_first = Move::Target::first_argument, nowhere = Move::Target::nowhere;
-constexpr Move moves[] = {{"contains.map", 0, "", "", nowhere},
-                          {"count.list", 0, "", "", nowhere},
-                          {"count.map", 0, "", "", nowhere},
-                          {"drop.list", 0, "", ""},
-                          {"flow.parts", 0, "", "[]"},
-                          {"groups.lead", 0, "", "", nowhere},
-                          {"groups.lead", 3, "", "<0>[][]", into_first},
-                          {"keys.toMap", 1, "[]", "{}"},
-                          {"list.append", 0, "", "", nowhere},
-                          {"list.append", 1, "", "[]", into_first},
-                          {"list.extend", 0, "", "", nowhere},
-                          {"list.extend", 1, "", "", into_first},
-                          {"map.keys", 0, "", "", nowhere},
-                          {"map.pairs", 0, "{}", "[]<1>"},
-                          {"map.values", 0, "{}", "[]"},
-                          {"reverse.list", 0, "", ""},
-                          {"rows.none", 0, "", ""},
-                          {"rows.orColumns", 0, "", ""},
-                          {"rows.source", 0, "", "", nowhere},
-                          {"sort.keys", 0, "", ""},
-                          {"sorter.add", 0, "", "", nowhere},
-                          {"sorter.add", 2, "", "[]", into_first},
-                          {"sorter.next", 0, "", ""},
-                          {"sorter.start", 0, "", "", nowhere},
-                          {"stream.isOutput", 0, "", "", nowhere},
-                          {"stream.readOn", 0, "", "", nowhere},
-                          {"take.list", 0, "", ""}};
+constexpr Move moves[] = {
+    {"contains.map", 0, "", "", nowhere},
+    {"count.list", 0, "", "", nowhere},
+    {"count.map", 0, "", "", nowhere},
+    {"drop.list", 0, "", ""},
+    {"flow.parts", 0, "", "[]"},
+    {"groups.lead", 0, "", "", nowhere},
+    {"groups.lead", 3, "", "<0>[][]", into_first},
+    {"keys.toMap", 1, "[]", "{}"},
+    {"list.append", 0, "", "", nowhere},
+    {"list.append", 1, "", "[]", into_first},
+    {"list.extend", 0, "", "", nowhere},
+    {"list.extend", 1, "", "", into_first},
+    {"map.keys", 0, "", "", nowhere},
+    {"map.pairs", 0, "{}", "[]<1>"},
+    {"map.values", 0, "{}", "[]"},
+    {"parts.match", 0, "", "", nowhere},
+    {"parts.take", 0, "", "", nowhere},  // The other form of the flow makes the same use of the rows.
+    {"reverse.list", 0, "", ""},
+    {"rows.none", 0, "", ""},
+    {"rows.orColumns", 0, "", ""},
+    {"rows.source", 0, "", "", nowhere},
+    {"sort.keys", 0, "", ""},
+    {"sorter.add", 0, "", "", nowhere},
+    {"sorter.add", 2, "", "[]", into_first},
+    {"sorter.next", 0, "", ""},
+    {"sorter.start", 0, "", "", nowhere},
+    {"stream.isOutput", 0, "", "", nowhere},
+    {"stream.readOn", 0, "", "", nowhere},
+    {"take.list", 0, "", ""}};
 
 // Returns the name in row.name, row?.name or row["name"], or null.
 const Expr* field_read_by(const Expr& native) {
@@ -241,6 +244,8 @@ class RowTracker {
     switch (expr.op) {
       case Op::block:
         return kids.back();
+      case Op::finally_:
+        return kids[0];
       case Op::while_:
       case Op::for_range:
       case Op::list_len:

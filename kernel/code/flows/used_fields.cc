@@ -4,6 +4,7 @@
 #include <string_view>
 
 #include "kernel/code/expr_builder.h"
+#include "kernel/code/flows/flow_shape.h"
 #include "kernel/code/flows/row_uses.h"
 
 namespace m31::code {
@@ -13,6 +14,9 @@ using core::Expr;
 using core::FnInstance;
 using core::Op;
 
+bool is_json_reader(const Expr& expr) {
+  return expr.op == Op::native && (expr.text == "json.lines" || expr.text == "json.opened");
+}
 bool is_dynamic_reader(const Expr& expr) { return is_reader(expr) && expr.type->args[0]->kind == types::TypeKind::any; }
 
 bool has_dynamic_reader(const Expr& expr) {
@@ -26,23 +30,26 @@ const Expr* narrowed(const Expr& expr, FnInstance& function, Arena& arena) {
   const Expr* const copy = build.with_kids(expr, [&](const Expr& kid) { return narrowed(kid, function, arena); });
   if (!is_dynamic_reader(expr)) return copy;
   const RowUses uses = uses_of_rows(function, expr);
-  if (uses.is_whole || (uses.needs_names && expr.text == "json.lines")) return copy;
+  if (uses.is_whole || (uses.needs_names && is_json_reader(expr))) return copy;
   ExprBuilder::Kids arguments{copy};
   for (const std::string_view name : uses.fields) arguments.push_back(build.string(name));
   // With `rows.only`, it is an error if no file has a used column. A row that is stored may never be asked for it.
-  const bool is_sparse = uses.needs_names || (is_table_reader(expr) && uses.is_stored);
+  // Rows from elsewhere must have the same columns whether or not their stream can be followed.
+  const bool is_sparse =
+      uses.needs_names || (is_opened(expr) && !is_json_reader(expr)) || (is_table_reader(expr) && uses.is_stored);
   return build.native(is_sparse ? "rows.sparse" : "rows.only", expr.type, arguments);
 }
 
 }  // namespace
 
 bool is_table_reader(const Expr& expr) {
-  return expr.op == Op::native && (expr.text == "csv.stream" || expr.text == "tsv.stream");
+  return expr.op == Op::native && (expr.text == "csv.stream" || expr.text == "tsv.stream" ||
+                                   expr.text == "csv.opened" || expr.text == "tsv.opened");
 }
 
 bool is_reader(const Expr& expr) {
-  return is_table_reader(expr) ||
-         (expr.op == Op::native && (expr.text == "json.lines" || expr.text == "parquet.stream"));
+  return is_table_reader(expr) || is_json_reader(expr) ||
+         (expr.op == Op::native && (expr.text == "parquet.stream" || expr.text == "parquet.opened"));
 }
 
 bool is_narrowing(const Expr& expr) {

@@ -5,6 +5,7 @@
 #include <cstdint>
 #include <string_view>
 
+#include "kernel/code/flows/stream_loans.h"
 #include "kernel/words/streams/record_stream.h"
 
 namespace m31::words {
@@ -13,11 +14,7 @@ namespace m31::words {
 // the native function that has made it, or the name of a source. An empty line matches any stream.
 bool matches_pattern(vm::Heap& heap, Slot stream, std::string_view pattern);
 
-enum class Loan : std::uint8_t {
-  none,        // Nothing else can read the stream.
-  resumable,   // If the consumer stops early, the stream goes on with the rest of its source.
-  to_the_end,  // Its stages have state, so it raises an error afterwards, unless end_loan has been called.
-};
+using code::Loan;
 
 // Returns a tuple of this type. In preorder, it has each source, and for each stage its other arguments in place.
 // Before the arguments of a function comes a handle that counts its items. It returns 0 if the
@@ -31,7 +28,7 @@ void end_loan(vm::Fibril& fibril, Slot parts, const types::Type* tuple, bool is_
 struct StreamRoot {
   Counted<vm::ChunkSource> source;  // It is null if the stream comes from none, or if a stage has been read from.
   bool has_stages = false;          // There are stages that a flow does not find by itself.
-  bool is_parquet = false;
+  bool has_rows = false, is_parquet = false;
 };
 StreamRoot root_of(vm::Heap& heap, Slot stream);
 

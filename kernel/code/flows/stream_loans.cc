@@ -1,0 +1,64 @@
+#include "kernel/code/flows/stream_loans.h"
+
+#include <algorithm>
+
+#include "kernel/code/flows/flow_roles.h"
+#include "kernel/code/flows/flow_shape.h"
+
+namespace m31::code {
+namespace {
+
+// Returns whether `test` holds for all stages. It is also told whether other code can read through the stage.
+template <class Test>
+bool all_stages(const Origin& stream, const Test& test, bool is_lent = false) {
+  if (stream.inputs.empty()) return true;
+  is_lent |= stream.is_in_variable;
+  return test(stream, is_lent) && std::ranges::all_of(stream.inputs, [&](const OriginPtr& input) {
+           return !input || all_stages(*input, test, is_lent);
+         });
+}
+
+// Such a stage keeps nothing from one item of its input to the next, except for the index of a join.
+bool has_no_memory(const Origin& stage) {
+  const std::string_view name = stage_name(*stage.step);
+  return is_stage_name(name) || has_role(name, Role::adds_columns);
+}
+
+// It has no item at hand that its reader has not taken.
+bool holds_nothing_back(const Origin& stage) {
+  return stage.frame && has_no_memory(stage) && stage.frame->name != "flatMap" && stage.frame->name != "joinBy";
+}
+
+bool reads_all(const core::FnInstance& consumer) {
+  if (has_role(consumer.name, Role::stops_early)) return false;
+  if (has_role(consumer.name, Role::shows_items) || leads_to_end(consumer)) return true;
+  return consumer.effects.empty() &&
+         (has_role(consumer.name, Role::reads_once) || has_role(consumer.name, Role::reads_all));
+}
+
+}  // namespace
+
+// Mappers run ahead of the consumer. If that stops inside a split, only a reduction leaves the reader at the right
+// item.
+bool may_take_over(const core::Expr& consumer, const Origin& stream) {
+  if (!stream.is_shared) return true;
+  if (!is_library_call(consumer)) return false;
+  const bool is_whole = reads_all(*consumer.callee);
+  if (!is_whole && !leads_to_end(*consumer.callee)) return false;
+  return all_stages(stream, [&](const Origin& stage, bool is_lent) {
+    if (stage.frame && (!stage.frame->effects.empty() || has_role(stage.frame->name, Role::stops_early))) return false;
+    if (is_whole) return !is_lent || has_no_memory(stage);
+    return is_lent ? holds_nothing_back(stage) : has_no_memory(stage);
+  });
+}
+
+Loan loan_of(const Origin& stream) {
+  if (!stream.is_shared) return Loan::none;
+  const bool is_resumable = all_stages(stream, [](const Origin& stage, bool is_lent) {
+    const auto is_input = [](const core::Expr* argument) { return is_stream(*argument); };
+    return !is_lent || (stage.frame && std::ranges::count_if(stage.step->kids, is_input) == 1);
+  });
+  return is_resumable ? Loan::resumable : Loan::to_the_end;
+}
+
+}  // namespace m31::code
