@@ -5,10 +5,12 @@
 #include <cstdint>
 #include <functional>
 #include <memory>
+#include <utility>
 
 namespace m31::vm {
 
 class ChunkSource;
+class FlowBudget;
 struct Fibril;
 
 // The host is informed of each split that a mapper in this process has read. Thread: any.
@@ -18,17 +20,26 @@ class SplitLog {
   virtual void was_read_here(std::uint64_t began_ns, std::uint64_t bytes) = 0;  // The time is by the steady clock.
 };
 
+// What `explain` may tell a fibril about this machine and others.
+struct Insight {
+  bool has_clock = false, has_nodes = false;
+};
+
 // It outlives all fibrils. Thread: any.
 class FlowThreads {
  public:
   virtual unsigned count() const = 0;
-  // Runs the job soon, in the order of submission. Jobs do not wait, and take some tens of milliseconds.
-  virtual void submit(std::function<void()> job) = 0;
+  // Runs the job soon. Groups take turns, and each keeps its order. Jobs do not wait, and take some tens of
+  // milliseconds.
+  virtual void submit(std::function<void()> job, std::uint64_t group) = 0;
+  void submit(std::function<void()> job) { submit(std::move(job), 0); }
   virtual bool has_free_memory(std::size_t bytes) const = 0;
   // Tests can have every flow split from its first byte on, into pieces of this size. It is 0 otherwise.
   virtual std::size_t forced_split_bytes() const = 0;
   // The owner calls this once for each flow that can be split.
   virtual std::shared_ptr<SplitLog> begin_flow(Fibril& owner, const ChunkSource& source) = 0;
+  // Returns null unless the owner is in a sandbox.
+  virtual std::shared_ptr<FlowBudget> budget_of(Fibril& owner, const ChunkSource& source) = 0;
 
  protected:
   ~FlowThreads() = default;

@@ -71,6 +71,7 @@ class Host {
   virtual FlowThreads* flow_threads(const Fibril&) { return nullptr; }
   // Returns the agents that can read splits of this source, or null. REQUIRES: flow_threads is not null.
   virtual std::shared_ptr<MapperProxies> mapper_proxies(const Fibril&, const ChunkSource&) { return nullptr; }
+  virtual Insight insight(const Fibril&) { return {}; }
   // Returns null if this fibril has to sort in its heap.
   virtual std::shared_ptr<Scratch> scratch(Fibril&) { return nullptr; }
   // Returns a source with one count that decodes these Parquet files, or null if it cannot be done here.

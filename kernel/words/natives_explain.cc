@@ -5,6 +5,7 @@
 
 #include "kernel/vm/column_source.h"
 #include "kernel/vm/fibril.h"
+#include "kernel/vm/flow_budget.h"
 #include "kernel/vm/layout.h"
 #include "kernel/vm/mapper_proxies.h"
 #include "kernel/words/flows/stream_parts.h"
@@ -84,8 +85,8 @@ NativeStatus explain_splits(NativeCall& call) {
                                                              agents.empty() ? "" : "\nagents   ", agents)));
   };
   vm::Host& host = *call.fibril.host;
-  const vm::FlowThreads* const threads = host.flow_threads(call.fibril);
-  if (!threads) return say("none", "a flow is not split with one processor, in a sandbox, or while it is observed");
+  vm::FlowThreads* const threads = host.flow_threads(call.fibril);
+  if (!threads) return say("none", "a flow is not split with one processor, or while it is observed or recorded");
   if (stages.empty()) return say("none", vm::text_of(call.args[why_argument]));
   if (root.has_stages && !is_followed)
     return say("none", "the consumer cannot take over the stages of this stream; write them in the same pipeline");
@@ -93,6 +94,9 @@ NativeStatus explain_splits(NativeCall& call) {
   if (call.args[items_argument] && is_saved(*source) && !is_parquet)
     return say("none", "a durable session only splits reductions, so that checkpoints can save the reader's position");
   if (is_parquet && threads->count() == 1) return say("none", "there is one processor, and agents do not read Parquet");
+  if (const auto budget = threads->budget_of(call.fibril, *source); budget && budget->reserve().mappers == 0)
+    return say("none", "the sandbox has too little memory or time left for other cores");
+  if (!host.insight(call.fibril).has_nodes) return say(stages, "on several cores");
   if (is_parquet)
     return say(stages, where_it_runs(threads->count(), nullptr),
                host.mapper_proxies(call.fibril, *source) ? "none: Parquet is fetched and decoded by this machine" : "");

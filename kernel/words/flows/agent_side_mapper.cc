@@ -50,6 +50,7 @@ std::unique_ptr<AgentSideMapper> AgentSideMapper::make(std::string_view job, vm:
   if (!code) return nullptr;
   std::unique_ptr<AgentSideMapper> made(new AgentSideMapper);
   made->job_ = {code, nullptr, std::move(sent->stages), sent->gives_items, true, make_json_parser, sent->packs_parts};
+  made->job_.limits = sent->limits;
   made->mapper_ = Mapper::decode(made->job_, sent->mapper, find, context);
   return made->mapper_ ? std::move(made) : nullptr;
 }

@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "kernel/vm/fibril.h"
+#include "kernel/vm/flow_budget.h"
 #include "kernel/vm/flow_threads.h"
 #include "kernel/words/flows/flow_plan.h"
 #include "kernel/words/flows/split.h"
@@ -27,8 +28,10 @@ struct FlowJob {
   bool gives_items = false;   // The results are the items themselves, which the owner may stop taking at any one.
   bool is_on_agent = false;
   data::MakeJsonParser make_json_parser = nullptr;
-  bool packs_parts = false;           // See part_packing.h.
-  std::shared_ptr<vm::SplitLog> log;  // It is null on an agent.
+  bool packs_parts = false;                // See part_packing.h.
+  std::shared_ptr<vm::SplitLog> log;       // It is null on an agent.
+  std::shared_ptr<vm::FlowBudget> budget;  // It is null there too, and outside of sandboxes.
+  vm::FlowBudget::Limits limits;
 };
 
 struct DestroyFibril {
@@ -64,6 +67,7 @@ struct Attempt {
   SharedState entry;  // It is null for lines.
   FlowPlan::Patience patience;
   std::atomic<bool> is_cancelled{false};
+  std::atomic<std::uint64_t> spent_ns{0};  // This has been taken from the budget.
 
   std::uint64_t ticket = 0;  // This one and the next belong to the MapperPool.
   bool is_done = false;

@@ -196,14 +196,15 @@ FlowPlan::Patience FlowPlan::patience() const {
 }
 
 std::size_t FlowPlan::window() const {
-  const std::size_t least = splits_per_thread * threads_;
+  const std::size_t most = splits_per_thread * std::min(mappers_max_, SIZE_MAX / splits_per_thread);
+  const std::size_t least = std::min(splits_per_thread * threads_, most);
   if (on_agents_ == 0) return least;
   const auto fitting = static_cast<std::size_t>(waiting_result_bytes_max / (result_bytes_ + 1));
   // The first splits are cut before anything is known about their results.
   // A holder can only take some of the splits, so it needs more of them to choose from.
   const std::size_t growing =
       std::min((is_held_ ? 4 : 2) * mappers_ + commits_, splits_per_mapper_with_agents * mappers_);
-  return std::max(least, std::min(fitting, growing));
+  return std::clamp(std::min(fitting, growing), least, most);
 }
 
 double FlowPlan::ns_per_byte(bool is_packed) const {
@@ -222,6 +223,7 @@ std::uint64_t FlowPlan::expected_ns(Input input) const {
 // one that has to be tried again does not hold it up.
 double FlowPlan::wanted_split_ns(Input left) const {
   if (on_agents_ == 0) return split_ns_;
+  if (mappers_max_ < 2 * splits_per_mapper_with_agents * mappers_) return usual_split_ns;  // Little may be under way.
   const auto left_ns = static_cast<double>(left.bytes > 0 ? expected_ns(left) : work_ns_);
   const auto mappers = static_cast<double>(mappers_);
   const double grown_ns = std::max(usual_split_ns, static_cast<double>(split_work_.read_ns) / mappers / 2);
@@ -232,7 +234,8 @@ double FlowPlan::wanted_split_ns(Input left) const {
 }
 
 std::size_t FlowPlan::split_bytes() const {
-  const std::size_t most = std::min(split_bytes_max, (on_agents_ > 0 ? 4 : 1) * window_bytes_max / window());
+  const std::size_t most = std::min(
+      {split_bytes_max, text_bytes_max_ / splits_per_thread, (on_agents_ > 0 ? 4 : 1) * window_bytes_max / window()});
   if (forced_bytes_ > 0) return std::min(forced_size(), most);
   // Nobody knows when a pipe will end, so its splits stay short.
   const double split_ns = std::min(wanted_split_ns({}), 2 * usual_split_ns);

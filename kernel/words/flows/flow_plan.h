@@ -44,6 +44,10 @@ class FlowPlan {
   // as early as possible, and stays so unless its results are larger than its input.
   void texts_are_held() { is_held_ = true; }
   void set_mappers(std::size_t here, std::size_t on_agents);
+  // The window is for so many mappers at most, and the splits of each have at most so much text together.
+  void restrict_to(std::size_t mappers, std::size_t text_bytes) {
+    mappers_max_ = mappers, text_bytes_max_ = text_bytes;
+  }
 
   std::uint64_t bytes_read() const { return bytes_; }
   bool wants_splits() const;
@@ -94,6 +98,7 @@ class FlowPlan {
   std::uint64_t bytes_ = 0, work_ns_ = 0, mappers_ns_ = 0, steps_ = 0;
   std::uint64_t alone_until_bytes_ = 0;
   std::size_t pause_bytes_ = 0;
+  std::size_t mappers_max_ = SIZE_MAX, text_bytes_max_ = SIZE_MAX;
   double ns_per_byte_ = 0, ns_per_packed_byte_ = 0, split_ns_ = first_split_ns;
   // These are the totals of owner_unpacked.
   std::uint64_t packed_bytes_ = 0, unpacked_bytes_ = 0;

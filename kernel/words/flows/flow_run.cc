@@ -54,6 +54,7 @@ FlowRun* FlowRun::begin(vm::Fibril& fibril, Slot head, bool gives_items) {
   run->job_.gives_items = gives_items;
   run->job_.make_json_parser = fibril.host->json_parser_maker();
   run->job_.log = threads->begin_flow(fibril, *run->job_.origin);
+  run->job_.budget = threads->budget_of(fibril, *run->job_.origin);
   run->look_for_holders(fibril);
   return run.release();
 }
@@ -87,12 +88,24 @@ bool FlowRun::goes_on() {
 
 void FlowRun::end() {
   if (!queue_ || std::exchange(has_ended_, true)) return;
-  queue_->stop_cutting();
+  dismiss_mappers();
   if (lines_ && lines_->has_ended() && queue_->cut() != CutSource::Cut::none) lines_->restart(text_up_to_cut(*queue_));
   if (rows_) rows_->use.is_continued = false;
+}
+
+void FlowRun::dismiss_mappers() {
+  queue_->stop_cutting();
   attempts_.clear();
   recruiter_.reset();
   holders_.reset();
+  if (job_.budget) job_.budget->release();
+}
+
+bool FlowRun::is_within_budget() {
+  if (recruiter_) return job_.budget->spend(0);
+  job_.limits = job_.budget->reserve();
+  if (job_.limits.mappers > 0) queue_->plan().restrict_to(job_.limits.mappers, job_.limits.heap_bytes);
+  return job_.limits.mappers > 0;
 }
 
 NativeStatus FlowRun::take_part(NativeCall& call) {
@@ -118,6 +131,8 @@ void FlowRun::commit(vm::Fibril& fibril) {
   if (!job_.gives_items) outcome.work.merge_ns = ns_since(taken_at_);
   for (const std::string& warning : outcome.warnings) vm::warn(fibril, warning);
   queue_->skip(outcome.ends);
+  if (const std::uint64_t spent_ns = attempt->spent_ns; job_.budget)
+    job_.budget->commit(spent_ns, std::min(spent_ns, outcome.work.read_ns + outcome.work.copy_ns));
   outcome.work.elapsed_ns = ns_since(std::exchange(at_cut_since_, std::chrono::steady_clock::now()));
   queue_->plan().committed(outcome.work);
   if (lines_) lines_->loop_use().taken += outcome.counts.taken;
@@ -227,6 +242,12 @@ NativeStatus FlowRun::next_part(NativeCall& call, const code::FnCode* code, std:
     commit(call.fibril);
   }
   if (queue_->cut() == CutSource::Cut::none) return done(call, 0);
+  if (job_.budget && !is_within_budget()) {
+    dismiss_mappers();
+    // The text that was read ahead, and the ranges of mappers, do not pass the source's own check.
+    const std::string refusal = job_.budget->refusal();
+    return refusal.empty() ? done(call, 0) : call.raise(ErrorKind::denied, refusal);
+  }
   if (!std::exchange(is_at_cut_, true)) at_cut_since_ = std::chrono::steady_clock::now();
   if (rows_ && !state_) note_state(rows_->state());
   if (!job_.code) job_.code = code;  // Mappers read it from now on.

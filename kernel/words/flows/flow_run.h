@@ -44,6 +44,8 @@ class FlowRun final : public NativeObject {
  private:
   explicit FlowRun(vm::FlowThreads& threads) : threads_(threads) {}
   void look_for_holders(vm::Fibril& fibril);
+  bool is_within_budget();
+  void dismiss_mappers();
   void commit(vm::Fibril& fibril);
   void note_state(SharedState state);
   void start_attempts();

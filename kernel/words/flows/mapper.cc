@@ -53,7 +53,17 @@ std::unique_ptr<Mapper> Mapper::decode(const FlowJob& job, std::string_view byte
 }
 
 void Mapper::limit_memory() {
-  vm::set_memory_max(*fibril_, vm::used_bytes(*fibril_) + (job_.gives_items ? items_bytes_max : part_bytes_max), {});
+  const std::size_t own_bytes = std::min(job_.gives_items ? items_bytes_max : part_bytes_max, job_.limits.heap_bytes);
+  vm::set_memory_max(*fibril_, vm::used_bytes(*fibril_) + own_bytes, {});
+  if (job_.limits.stack_bytes != SIZE_MAX)
+    vm::set_stack_max(*fibril_, job_.limits.stack_bytes, "a mapper's stack is full");
+}
+
+bool Mapper::is_within_budget() {
+  if (!job_.budget) return true;
+  const std::uint64_t now_ns = job_.budget->thread_time_ns(), ns = now_ns - std::exchange(metered_ns_, now_ns);
+  attempt_->spent_ns += ns;
+  return job_.budget->spend(ns);
 }
 
 // The mapper stands in for the source, and for the handles that count items. In an end, they are in a tuple that starts
@@ -103,11 +113,13 @@ void Mapper::begin(std::shared_ptr<Attempt> attempt, const std::function<void()>
 
 Mapper::Progress Mapper::run() {
   const auto began = std::chrono::steady_clock::now();
+  if (job_.budget) metered_ns_ = job_.budget->thread_time_ns();
   vm::retry(*fibril_);
   const vm::RunStatus status =
       is_to_end(*fibril_) ? vm::RunStatus::trapped : vm::run(*fibril_, *this, mapper_slice_fuel);
   outcome_.work.read_ns += ns_since(began);
-  if (status == vm::RunStatus::yielded && !attempt_->patience.is_over(source_->bytes_taken(), outcome_.work.read_ns))
+  if (is_within_budget() && status == vm::RunStatus::yielded &&
+      !attempt_->patience.is_over(source_->bytes_taken(), outcome_.work.read_ns))
     return Progress::going;
   if (status == vm::RunStatus::blocked && !outcome_.has_succeeded) return Progress::waiting;
   outcome_.work.read_ns -= std::min(outcome_.work.read_ns, outcome_.work.copy_ns);

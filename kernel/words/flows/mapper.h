@@ -57,6 +57,7 @@ class Mapper final : public vm::HostObject, public vm::Host {
  private:
   explicit Mapper(const FlowJob& job) : job_(job), fibril_(vm::make_fibril(job.code, {})) {}
   void limit_memory();
+  bool is_within_budget();  // It spends the time since the last call.
   void copy_arguments(std::span<const vm::Slot> arguments);
   vm::Slot copy_with_own_source(const types::Type* type, vm::Slot value, const vm::Root& source);
 
@@ -69,7 +70,9 @@ class Mapper final : public vm::HostObject, public vm::Host {
   vm::HostStatus parent(vm::HostCall& call, bool) override { return refuse(call); }
   vm::HostStatus select(vm::HostCall& call, std::uint32_t) override { return refuse(call); }
   vm::HostStatus operation(vm::HostCall& call, std::string_view) override { return refuse(call); }
-  bool is_to_end(const vm::Fibril&) override { return attempt_->is_cancelled.load(std::memory_order_relaxed); }
+  bool is_to_end(const vm::Fibril&) override {
+    return attempt_->is_cancelled.load(std::memory_order_relaxed) || !is_within_budget();
+  }
   void warn(const vm::Fibril&, std::string_view message) override;
   data::MakeJsonParser json_parser_maker() override { return job_.make_json_parser; }
 
@@ -77,6 +80,7 @@ class Mapper final : public vm::HostObject, public vm::Host {
   OwnedFibril fibril_;
   std::shared_ptr<Attempt> attempt_;
   Outcome outcome_;
+  std::uint64_t metered_ns_ = 0;
   Counted<SplitSource> source_;
   Counted<RowStream> rows_;
   Counted<TextStream> lines_;

@@ -12,6 +12,7 @@ namespace {
 using Reach = SplitSchedule::Reach;
 constexpr std::chrono::milliseconds job_time{50};
 constexpr SplitSchedule::MapperId first_id_here = 1U << 31;
+constexpr std::uint64_t process_start_ns = 25'000'000;  // A budget pays this for each mapper on an agent.
 
 std::uint64_t steady_ns() { return ns_since({}); }
 
@@ -81,6 +82,8 @@ void MapperPool::close() {
     is_closed_ = true;
     wake_owner_ = nullptr;
     agents_ = nullptr;
+    meter_agents();
+    tasks_.clear();
     for (const auto& [ticket, attempt] : std::exchange(open_, {})) attempt->is_cancelled = true;
   }
   const std::lock_guard nobody_runs(running_);
@@ -106,6 +109,8 @@ void MapperPool::settle(Lock& lock, bool has_count_changed) {
 void MapperPool::carry_out(const SplitSchedule::Order& order) {
   using Kind = SplitSchedule::Order::Kind;
   if (order.kind == Kind::give_up) return complete(order.ticket, {});
+  if (order.kind == Kind::start) tasks_[order.mapper] = {open_.at(order.ticket), steady_ns()};
+  if (order.kind == Kind::dismiss) tasks_.erase(order.mapper);
   if (order.mapper >= first_id_here) {
     if (order.kind != Kind::start) return;  // The mapper sees that its attempt is cancelled.
     Worker& worker = workers_[order.mapper - first_id_here];
@@ -118,8 +123,14 @@ void MapperPool::carry_out(const SplitSchedule::Order& order) {
   try {
     agents_->send(order.mapper, encode_attempt(*open_.at(order.ticket), *job_.origin));
   } catch (const std::bad_alloc&) {
+    tasks_.erase(order.mapper);
     schedule_.declined(order.mapper, steady_ns());
   }
+}
+
+void MapperPool::give_up(SplitSchedule::Ticket ticket) {
+  schedule_.withdraw(ticket);
+  complete(ticket, {});
 }
 
 void MapperPool::complete(SplitSchedule::Ticket ticket, Outcome outcome) {
@@ -130,14 +141,31 @@ void MapperPool::complete(SplitSchedule::Ticket ticket, Outcome outcome) {
 
 // ---- mappers on agents
 
+// Their processor time is not known until they answer, so the budget pays for the time that passes. Returns false if it
+// is used up. REQUIRES: the mutex is held.
+bool MapperPool::meter_agents() {
+  if (!job_.budget) return true;
+  const std::uint64_t now_ns = steady_ns();
+  std::uint64_t all_ns = 0;
+  for (auto& [mapper, task] : tasks_) {
+    if (mapper >= first_id_here) break;
+    const std::uint64_t ns = now_ns - std::exchange(task.metered_ns, now_ns);
+    task.attempt->spent_ns += ns;
+    all_ns += ns;
+  }
+  return job_.budget->spend(all_ns);
+}
+
 void MapperPool::joined(MapperId mapper, bool shares_files) {
   Lock lock(mutex_);
+  if (!is_closed_ && job_.budget) job_.budget->spend(process_start_ns);
   schedule_.add_mapper(mapper, shares_files ? Reach::shared_files : Reach::blocks);
   settle(lock, true);
 }
 
 void MapperPool::joined_at(MapperId mapper, vm::HolderId holder) {
   Lock lock(mutex_);
+  if (!is_closed_ && job_.budget) job_.budget->spend(process_start_ns);
   schedule_.add_holder(mapper, holder);
   settle(lock, true);
 }
@@ -145,6 +173,8 @@ void MapperPool::joined_at(MapperId mapper, vm::HolderId holder) {
 bool MapperPool::answered(MapperId mapper, std::optional<std::string> outcome) {
   Lock lock(mutex_);
   if (is_closed_) return false;
+  meter_agents();
+  tasks_.erase(mapper);
   if (!outcome) schedule_.declined(mapper, steady_ns());
   const auto ticket = outcome ? schedule_.finished(mapper, steady_ns()) : std::nullopt;
   Outcome decoded;
@@ -156,12 +186,15 @@ bool MapperPool::answered(MapperId mapper, std::optional<std::string> outcome) {
 
 void MapperPool::lost(MapperId mapper) {
   Lock lock(mutex_);
+  tasks_.erase(mapper);
   schedule_.remove_mapper(mapper);
   settle(lock, true);
 }
 
 void MapperPool::tick() {
   Lock lock(mutex_);
+  if (!is_closed_ && !meter_agents())
+    while (!open_.empty()) give_up(open_.begin()->first);
   settle(lock);
 }
 
@@ -169,7 +202,7 @@ void MapperPool::tick() {
 
 // REQUIRES: the mutex is held.
 void MapperPool::start(Worker& worker) {
-  threads_.submit([self = shared_from_this(), &worker] { self->work(worker); });
+  threads_.submit([self = shared_from_this(), &worker] { self->work(worker); }, job_.budget ? job_.budget->group() : 0);
   worker.state = Worker::State::running;
 }
 
@@ -209,6 +242,7 @@ bool MapperPool::goes_on_after(Worker& worker, Mapper::Progress progress) {
     return false;
   }
   worker.is_reading = false;
+  tasks_.erase(worker.id);
   if (outcome.has_succeeded) job_.log->was_read_here(worker.began_ns, worker.bytes);
   if (const auto ticket = schedule_.finished(worker.id, steady_ns())) complete(*ticket, std::move(outcome));
   const bool is_lost = !worker.mapper;

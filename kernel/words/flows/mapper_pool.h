@@ -7,6 +7,7 @@
 
 #include <deque>
 #include <functional>
+#include <map>
 #include <memory>
 #include <mutex>
 #include <shared_mutex>
@@ -54,6 +55,11 @@ class MapperPool final : public vm::MapperProxies::Events, public std::enable_sh
     State state = State::idle;
     bool is_reading = false, was_woken = false;
   };
+  // A mapper, here or on an agent, has been given this attempt and has not finished it.
+  struct Task {
+    std::shared_ptr<Attempt> attempt;
+    std::uint64_t metered_ns = 0;
+  };
 
   void joined(MapperId mapper, bool shares_files) override;
   void joined_at(MapperId mapper, vm::HolderId holder) override;
@@ -64,7 +70,9 @@ class MapperPool final : public vm::MapperProxies::Events, public std::enable_sh
   SplitSchedule::Ticket open(std::shared_ptr<Attempt> attempt);
   void settle(Lock& lock, bool has_count_changed = false);
   void carry_out(const SplitSchedule::Order& order);
+  void give_up(SplitSchedule::Ticket ticket);
   void complete(SplitSchedule::Ticket ticket, Outcome outcome);
+  bool meter_agents();
   void start(Worker& worker);
   void wake(Worker& worker);
   void work(Worker& worker);
@@ -79,6 +87,7 @@ class MapperPool final : public vm::MapperProxies::Events, public std::enable_sh
   std::shared_ptr<vm::MapperProxies> agents_;
   SplitSchedule schedule_;
   std::unordered_map<SplitSchedule::Ticket, std::shared_ptr<Attempt>> open_;
+  std::map<MapperId, Task> tasks_;
   SplitSchedule::Ticket last_ticket_ = 0;
   std::optional<SplitSchedule::Ticket> awaited_;
   std::function<void()> wake_owner_;

@@ -56,7 +56,7 @@ void Recruiter::recruit(vm::Fibril& owner, std::span<const Slot> arguments) {
                                              : are_agents_at_work || threads_.count() > 1;
   // With held texts, the mappers here take the splits that no holder can read.
   if ((is_wanted_here || (is_held() && are_agents_at_work)) && queue_.plan().wants_splits())
-    recruit_here(owner, arguments, threads_.count());
+    recruit_here(owner, arguments, std::min<std::size_t>(threads_.count(), job_.limits.mappers));
   // The ranges of held texts are long, so the first ones are already sized for the holders that are still starting.
   if (is_held() && are_agents_at_work)
     queue_.plan().set_mappers(0, std::max(counts_.sharing, is_starting_ ? planned_at_holders_ : 0));
@@ -98,6 +98,7 @@ SplitSchedule::Reach Recruiter::farthest_reach(const Split& split) const {
 std::unique_ptr<Mapper> Recruiter::make_mapper(vm::Fibril& owner, std::span<const Slot> arguments) {
   FlowPlan& plan = queue_.plan();
   if (!threads_.has_free_memory(spare_bytes_min)) return plan.go_alone(), nullptr;
+  if (values_.copied_bytes > job_.limits.heap_bytes) return queue_.stop_cutting(), nullptr;
   // The first mapper becomes the job of the holders, without which all of the text would cross the network.
   const bool is_affordable =
       (is_held() && !has_sent_job_) || plan.affords_mapper(values_.copied_bytes * copy_ns_per_byte);
@@ -138,7 +139,7 @@ void Recruiter::recruit_agents(vm::Fibril& owner, std::span<const Slot> argument
   if (!agents_) agents_ = owner.host->mapper_proxies(owner, *job_.origin);
   if (!agents_) return;
   const FlowPlan::Input left = queue_.input_left();
-  const std::size_t wanted = wanted_on_agents(left);
+  const std::size_t wanted = std::min(wanted_on_agents(left), job_.limits.mappers);
   planned_at_holders_ = std::min(wanted, agents_->holding().cores);
   if (wanted == 0 || sent_bytes() > job_bytes_max) return;
   if (!has_sent_job_) {
@@ -146,7 +147,7 @@ void Recruiter::recruit_agents(vm::Fibril& owner, std::span<const Slot> argument
     if (!mapper) return;
     try {
       mappers_->add_agents(agents_, codec::encode(SentJob{job_.code->identity, mapper->encode(), job_.stages,
-                                                          job_.gives_items, is_held()}));
+                                                          job_.gives_items, is_held(), job_.limits}));
     } catch (const std::bad_alloc&) {
       return queue_.plan().go_alone();
     }

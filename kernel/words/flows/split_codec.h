@@ -19,7 +19,8 @@ struct SentJob {
   std::string mapper;    // See Mapper::encode.
   std::vector<Stage> stages;
   bool gives_items = false, packs_parts = false;
-  auto fields() { return std::tie(identity, mapper, stages, gives_items, packs_parts); }
+  vm::FlowBudget::Limits limits;
+  auto fields() { return std::tie(identity, mapper, stages, gives_items, packs_parts, limits); }
 };
 
 // What a reader may ask about the source of a split.

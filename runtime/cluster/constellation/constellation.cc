@@ -303,10 +303,10 @@ std::expected<void, std::string> Constellation::probe(std::string_view node, Pro
   return {};
 }
 
-auto Constellation::working() -> std::vector<Working> {
+auto Constellation::working(const std::shared_ptr<Slice>& slice) -> std::vector<Working> {
   const std::lock_guard lock(mutex_);
   std::vector<Working> found;
-  for (const WorkerId worker : choose_nodes(node_views(), {}).among) {
+  for (const WorkerId worker : choose_nodes(node_views(), {.slice = slice}).among) {
     const WorkerStatus& status = coordinator_.status(worker);
     found.push_back({worker, status.name, coordinator_.dispatcher().load(worker).cores,
                      directory_.entry(worker).gives_login,

@@ -71,7 +71,7 @@ class Constellation {
     unsigned cores = 0;
     bool gives_login = false, is_on_this_machine = false;
   };
-  std::vector<Working> working();
+  std::vector<Working> working(const std::shared_ptr<Slice>& slice);  // The slice may be null.
   TunnelEnd open(WorkerId worker, Service service, std::string_view argument = {});
   void log(std::string_view category, const std::string& line) const { log_(category, line); }
 

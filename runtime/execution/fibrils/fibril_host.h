@@ -53,6 +53,7 @@ class FibrilHost final : public vm::Host {
   vm::FlowThreads* flow_threads(const vm::Fibril& fibril) override;
   std::shared_ptr<vm::MapperProxies> mapper_proxies(const vm::Fibril& fibril, const vm::ChunkSource& source) override;
   std::shared_ptr<vm::Scratch> scratch(vm::Fibril& fibril) override;
+  vm::Insight insight(const vm::Fibril& fibril) override;
   vm::ColumnSource* open_parquet(vm::Fibril& fibril, vm::ChunkSource& files) override;
 
   bool tell_failure(FibrilRecord& fibril);     // whether somebody had asked for it. REQUIRES: in a sandbox

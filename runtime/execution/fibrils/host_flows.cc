@@ -1,25 +1,37 @@
 // What a flow may use to run its splits (kernel/words/flows): the threads of this node, and its agents.
+#include <algorithm>
+
 #include "runtime/execution/fibrils/fibril_host.h"
 #include "runtime/execution/mappers/coordinator/constellation_proxies.h"
 #include "runtime/execution/node/node.h"
 #include "runtime/execution/scheduler/processor.h"
 #include "runtime/execution/scheduler/session_state.h"
+#include "runtime/isolation/sandbox/sandbox.h"
 
 namespace m31::runtime {
 namespace {
 
 bool has_working_agents(Node& node) { return node.constellation() && node.constellation()->slots() > 0; }
 
+bool is_on_tape(const Sandbox* sandbox) { return sandbox && (sandbox->tape() || is_on_tape(sandbox->parent())); }
+
+// A tape or an override would not see what `explain` has found out by itself.
+bool sees_freely(const FibrilRecord& fibril, std::string_view capability) {
+  const Sandbox* const sandbox = fibril.sandbox;
+  return std::ranges::binary_search(fibril.part->session->capabilities, capability) &&
+         (!sandbox || (sandbox->refusal(capability).empty() && !is_on_tape(sandbox) && !sandbox->has_functions()));
+}
+
 }  // namespace
 
-// A sandbox must not be charged for guesses, and whoever observes a fibril wants to see all of its work.
+// Whoever observes or records a fibril wants to see all of its work.
 vm::FlowThreads* FibrilHost::flow_threads(const vm::Fibril& vm) {
   const FibrilRecord& fibril = record_of(vm);
   const bool is_observed =
       fibril.extra_ && (fibril.extra_->trace || fibril.extra_->profile || !fibril.extra_->followed.empty());
   Node& node = node_of(fibril);
   const bool has_help = node.mapper_threads().count() > 1 || has_working_agents(node);
-  return has_help && !fibril.sandbox && !is_observed ? &node.mapper_threads() : nullptr;
+  return has_help && !is_on_tape(fibril.sandbox) && !is_observed ? &node.mapper_threads() : nullptr;
 }
 
 std::shared_ptr<vm::MapperProxies> FibrilHost::mapper_proxies(const vm::Fibril& vm, const vm::ChunkSource& source) {
@@ -28,9 +40,17 @@ std::shared_ptr<vm::MapperProxies> FibrilHost::mapper_proxies(const vm::Fibril& 
   const auto* const files = dynamic_cast<const FlowSource*>(&source.host_source());
   if (!files || !has_working_agents(node)) return nullptr;
   const SessionState& session = *fibril.part->session;
-  const ConstellationProxies::Options options{session.id(), session.code, node.options().place != Place::automatic,
-                                              node.mapper_threads().count()};
+  ConstellationProxies::Options options{session.id(), session.code, node.options().place != Place::automatic,
+                                        node.mapper_threads().count()};
+  if (fibril.sandbox)
+    options.bounds = {fibril.sandbox->slice(),
+                      files->flow()->from == Flow::From::objects && !fibril.sandbox->attenuations("http").empty()};
   return std::make_shared<ConstellationProxies>(node.io(), *node.constellation(), *files, options);
+}
+
+vm::Insight FibrilHost::insight(const vm::Fibril& vm) {
+  const FibrilRecord& fibril = record_of(vm);
+  return {sees_freely(fibril, "clock"), !fibril.sandbox || sees_freely(fibril, "sys")};
 }
 
 }  // namespace m31::runtime

@@ -4,13 +4,18 @@
 
 #include <algorithm>
 #include <cstdlib>
+#include <utility>
 
+#include "runtime/cluster/constellation/constellation.h"
 #include "runtime/drivers/sources/stream_source.h"
+#include "runtime/execution/fibrils/fibril_host.h"
 #include "runtime/execution/fibrils/fibril_spans.h"
 #include "runtime/execution/node/free_memory.h"
+#include "runtime/execution/node/node.h"
 #include "runtime/execution/scheduler/scheduler.h"
 #include "runtime/execution/scheduler/session_state.h"
 #include "runtime/isolation/recording/flow_log.h"
+#include "runtime/isolation/sandbox/sandbox_budget.h"
 
 namespace m31::runtime {
 namespace {
@@ -31,11 +36,22 @@ std::size_t forced_bytes_of_environment() {
 MapperThreads::MapperThreads(unsigned count)
     : count_(count), forced_split_bytes_(forced_bytes_of_environment()), pool_(count) {}
 
-void MapperThreads::submit(std::function<void()> job) {
-  pool_.submit([job = std::move(job)] {
+std::function<void()> MapperThreads::next_job() {
+  const std::lock_guard lock(mutex_);
+  const auto later = jobs_.upper_bound(last_group_);
+  auto next = jobs_.extract(later == jobs_.end() ? jobs_.begin() : later);
+  last_group_ = next.key();
+  return std::move(next.mapped());
+}
+
+void MapperThreads::submit(std::function<void()> job, std::uint64_t group) {
+  std::unique_lock lock(mutex_);
+  jobs_.emplace(group, std::move(job));
+  lock.unlock();
+  pool_.submit([this] {
     // The name tells these threads from the others in `top -H` and in the benchmark.
     [[maybe_unused]] static thread_local const int named = pthread_setname_np(pthread_self(), "m31-mapper");
-    job();
+    next_job()();
   });
 }
 
@@ -48,6 +64,17 @@ std::shared_ptr<vm::SplitLog> MapperThreads::begin_flow(vm::Fibril& owner, const
                                        spans ? spans->span_here(input ? kind_of(*input->flow()) : "flow") : Span());
   if (input) input->flow()->splits.set(log);
   return log;
+}
+
+std::shared_ptr<vm::FlowBudget> MapperThreads::budget_of(vm::Fibril& owner, const vm::ChunkSource& source) {
+  const FibrilRecord& fibril = record_of(owner);
+  if (!fibril.sandbox) return nullptr;
+  constexpr std::string_view capabilities[] = {"stdin", "host", "fs", "http", "fs"};  // The index is a Flow::From.
+  const auto* const input = dynamic_cast<const FlowSource*>(&source.host_source());
+  Constellation* const agents = node_of(fibril).constellation();
+  return std::make_shared<SandboxBudget>(*fibril.sandbox,
+                                         input ? capabilities[std::to_underlying(input->flow()->from)] : "host",
+                                         count_ + (agents ? agents->slots() : 0));
 }
 
 bool MapperThreads::has_free_memory(std::size_t bytes) const { return runtime::has_free_memory(bytes); }

@@ -127,6 +127,9 @@ class Sandbox final : public vm::HostObject {
   std::string end_message() const { return end_message_; }
   std::uint64_t own_wall_end_ns() const { return made_ns_ + static_cast<std::uint64_t>(limits_[static_cast<std::size_t>(Resource::wall)]); }
 
+  // The mappers of its flows have spent so long on work that was not committed, and hold so much memory (sandbox_budget.h).
+  std::atomic<std::int64_t> guessed_ns{0}, lent_bytes{0};
+
   // ---- These return what this sandbox has itself, for checkpoints.
   const std::optional<std::vector<Grant>>& own_grants() const { return granted_; }
   std::span<const std::int64_t, resource_count> own_limits() const { return limits_; }

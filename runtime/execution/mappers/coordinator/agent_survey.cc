@@ -25,7 +25,7 @@ class AgentSurvey : public std::enable_shared_from_this<AgentSurvey> {
         done_(std::move(done)) {}
 
   void start() {
-    agents_ = constellation_.working();
+    agents_ = constellation_.working(sharing_->slice());
     for (const Constellation::Working& agent : agents_) reports_.push_back({agent.name, Kind::is_silent, agent.cores});
     timer_ = io_.loop().add_timer(deadline_after(survey_time_max), [self = shared_from_this()] { self->finish(); });
     sharing_->take_sample([self = shared_from_this()] { self->ask_all(); });

@@ -19,7 +19,8 @@ ConstellationProxies::ConstellationProxies(IoThread& io, Constellation& constell
       options_(options),
       sharing_(std::make_shared<FlowSharing>(
           io, source.flow(), source.producer(),
-          source.flow()->layout ? FlowHolders::find(source, constellation.working()) : nullptr)),
+          source.flow()->layout ? FlowHolders::find(source, constellation.working(options.bounds.slice)) : nullptr,
+          options.bounds)),
       connections_(
           std::make_shared<MapperConnections>(io, constellation, sharing_, options.session, uses_this_machine())) {}
 

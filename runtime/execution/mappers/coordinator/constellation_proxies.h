@@ -17,6 +17,7 @@ class ConstellationProxies final : public vm::MapperProxies {
     CodeSource* code = nullptr;
     bool is_exclusive = false;
     unsigned cores_here = 1;  // The shell runs its own mappers on so many.
+    FlowSharing::Bounds bounds;
   };
   ConstellationProxies(IoThread& io, Constellation& constellation, const FlowSource& source, const Options& options);
   ~ConstellationProxies() override;

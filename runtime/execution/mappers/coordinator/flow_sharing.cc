@@ -12,7 +12,7 @@ constexpr std::size_t sent_range_bytes_max = std::size_t{65} << 20;
 
 // The largest file matters most, and unlike the first one it is hardly ever empty.
 void FlowSharing::take_sample(std::function<void()> done) {
-  if (flow_->sizes.empty()) return done();
+  if (flow_->sizes.empty() || bounds_.hides_addresses) return done();
   sample_text_ = static_cast<std::size_t>(std::ranges::max_element(flow_->sizes) - flow_->sizes.begin());
   if (!files_->address_of(sample_text_, true)) return done();
   read_range(io_, *files_, {sample_text_, sample_text_ + 1, 0, sample_bytes}, sample_bytes,
@@ -33,7 +33,7 @@ std::optional<std::vector<TextAddress>> FlowSharing::addresses(const vm::TextRan
   std::vector<TextAddress> all;
   for (std::size_t text = texts.first; text < texts.end; ++text) {
     auto address = files_->address_of(text, is_on_this_machine);
-    if (!address) return std::nullopt;
+    if (!address || bounds_.hides_addresses) return std::nullopt;
     all.push_back(std::move(*address));
   }
   return all;

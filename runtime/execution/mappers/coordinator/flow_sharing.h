@@ -15,11 +15,21 @@ namespace m31::runtime {
 
 class FlowSharing : public std::enable_shared_from_this<FlowSharing> {
  public:
+  // The owner's sandbox sets these.
+  struct Bounds {
+    std::shared_ptr<Slice> slice;
+    bool hides_addresses = false;  // An agent does not know `http.only`, and would follow any redirection.
+  };
   FlowSharing(IoThread& io, std::shared_ptr<Flow> flow, std::shared_ptr<ChunkProducer> files,
-              std::shared_ptr<const FlowHolders> holders)
-      : io_(io), flow_(std::move(flow)), files_(std::move(files)), holders_(std::move(holders)) {}
+              std::shared_ptr<const FlowHolders> holders, Bounds bounds)
+      : io_(io),
+        flow_(std::move(flow)),
+        files_(std::move(files)),
+        holders_(std::move(holders)),
+        bounds_(std::move(bounds)) {}
 
   Flow& flow() const { return *flow_; }
+  const std::shared_ptr<Slice>& slice() const { return bounds_.slice; }
   const FlowHolders* holders() const {
     return holders_.get();
   }  // It is null unless the flow runs at its holders. Any thread.
@@ -35,6 +45,7 @@ class FlowSharing : public std::enable_shared_from_this<FlowSharing> {
   const std::shared_ptr<Flow> flow_;
   const std::shared_ptr<ChunkProducer> files_;
   const std::shared_ptr<const FlowHolders> holders_;
+  const Bounds bounds_;
   std::size_t sample_text_ = 0;
   std::string sample_hash_;  // It is empty if there is no sample.
 };

@@ -46,7 +46,7 @@ void MapperConnections::close() {
 
 void MapperConnections::recruit() {
   if (wanted_ == 0) return;
-  std::vector<Constellation::Working> candidates = constellation_.working();
+  std::vector<Constellation::Working> candidates = constellation_.working(sharing_->slice());
   std::set<WorkerId> working;
   for (const Constellation::Working& agent : candidates) working.insert(agent.worker);
   for (auto& [id, process] : processes_) process.is_leaving = !working.contains(process.agent.worker);
