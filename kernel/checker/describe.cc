@@ -236,9 +236,10 @@ Description describe_built_in(std::string_view name) {
       {"help", "help(x)", "Shows the documentation of a function, type, module or value. `help(\"topic\")` searches the library. At a prompt, `x?` and `:help x` do the same.", true},
       {"reflect", "reflect(x)", "Returns a record that describes a value (type, fields, methods, size) or a function\n"
                                 "(type, parameters, effects, doc, source, fingerprint, overloads).", false},
-      {"explain", "explain(flow)", "Returns the plan of a pipeline without running it: its source and the size of the source, which stages share\n"
+      {"explain", "explain(flow, run = False)", "Returns the plan of a pipeline without running it: its source and the size of the source, which stages share\n"
                                    "a pass over the data, what runs natively and what runs in the VM, and what is kept in memory. For `fs.search`,\n"
-                                   "the plan shows what the store reads. At a prompt, `:explain flow` does the same.", false},
+                                   "the plan shows what the store reads. At a prompt, `:explain flow` does the same. With `run: True`, it also\n"
+                                   "runs the pipeline, and reports the rows, time, memory, disk space and nodes that it took.", false},
       {"sys.spawn", "sys.spawn(f, [arguments], on: String) -> (Sender[In], Receiver[Out])",
        "Starts a fibril that calls `f` with the arguments in the list, and returns the ends of its two channels.\n"
        "The optional `on` is the name or a label of the node to run it on. `spawn f(x)` does the same.\n"

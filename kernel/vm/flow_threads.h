@@ -4,7 +4,9 @@
 #include <cstddef>
 #include <cstdint>
 #include <functional>
+#include <map>
 #include <memory>
+#include <string>
 #include <utility>
 
 namespace m31::vm {
@@ -18,11 +20,14 @@ class SplitLog {
  public:
   virtual ~SplitLog() = default;
   virtual void was_read_here(std::uint64_t began_ns, std::uint64_t bytes) = 0;  // The time is by the steady clock.
+  using Counts = std::map<std::string, std::uint64_t>;
+  virtual Counts counts() = 0;  // Returns how many splits each agent has read, and how many were read "here".
 };
 
 // What `explain` may tell a fibril about this machine and others.
 struct Insight {
   bool has_clock = false, has_nodes = false;
+  std::uint64_t peak_bytes = 0;  // This is the largest resident size that the process has had.
 };
 
 // It outlives all fibrils. Thread: any.

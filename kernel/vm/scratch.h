@@ -28,6 +28,7 @@ class Scratch {
   // ---- on any thread
   virtual void submit(std::function<void()> job) = 0;
   virtual void charge_memory(std::size_t bytes) = 0;  // The sort has so much in all from now on.
+  virtual std::uint64_t written_bytes() const = 0;
 
   // ---- These wait for the disk, so only jobs may call them. An error is a whole message.
   virtual std::expected<std::uint64_t, std::string> write(std::string_view bytes) = 0;  // Returns their offset.

@@ -1,4 +1,4 @@
-// The native word that makes the lines of `explain` about the splitting of a flow.
+// The native words that make the lines of `explain` about the splitting of a flow, and about its run.
 #include <fmt/format.h>
 
 #include <mutex>
@@ -8,6 +8,7 @@
 #include "kernel/vm/flow_budget.h"
 #include "kernel/vm/layout.h"
 #include "kernel/vm/mapper_proxies.h"
+#include "kernel/words/flows/run_report.h"
 #include "kernel/words/flows/stream_parts.h"
 #include "kernel/words/streams/marked_source.h"
 #include "kernel/words/streams/native_state.h"
@@ -108,7 +109,24 @@ NativeStatus explain_splits(NativeCall& call) {
 
 NativeStatus use_item(NativeCall& call) { return done(call, 0); }
 
-constexpr vm::NativeEntry explain_entries[] = {{"explain.splits", explain_splits}, {"explain.item", use_item}};
+NativeStatus begin_report(NativeCall& call) { return done(call, RunReport::begin(call.fibril)); }
+
+// args: the report, which is lost if the session has moved meanwhile, and the result of the flow.
+NativeStatus report_text(NativeCall& call) {
+  const auto* const report = native_object<RunReport>(call.args[0]);
+  return done(call, vm::make_string(call.heap, report ? report->text(call.fibril.host->insight(call.fibril)) : ""));
+}
+
+NativeStatus end_report(NativeCall& call) {
+  RunReport::end(call.fibril);
+  return done(call, 0);
+}
+
+constexpr vm::NativeEntry explain_entries[] = {{"explain.splits", explain_splits},
+                                               {"explain.item", use_item},
+                                               {"explain.begin", begin_report},
+                                               {"explain.report", report_text},
+                                               {"explain.end", end_report}};
 
 }  // namespace
 }  // namespace m31::words

@@ -43,6 +43,13 @@ Expr* Inference::explained_source(Expr* value, Span span) {
 }
 
 Expr* Inference::explain(std::vector<Arg> args, const Node& node) {
+  bool runs = false;
+  if (args.size() == 2 && args[1].name == "run") {
+    const Expr& given = *value_of(args[1]);
+    if (given.op != Op::boolean) return error(args[1].span, "`run` must be written as True or False, because a run uses up the stream", "write `run: True`");
+    runs = given.integer != 0;
+    args.pop_back();
+  }
   if (args.size() != 1 || !args[0].node || !args[0].name.empty())
     return error(node.span, "`explain` takes exactly one pipeline", "write `explain(files(\"*.txt\") | words | freq)`");
   const Flow before = flow_;               // nothing is used up by being explained
@@ -87,7 +94,10 @@ Expr* Inference::explain(std::vector<Arg> args, const Node& node) {
   for (std::size_t i = first_here; i < steps.size(); ++i) parts.push_back(string_const(on_one_line(syntax::print((*steps[i])[1])), steps[i]->span));
   Expr* const plan = make_with(Op::native, text, node.span, parts);
   plan->text = "explain.plan";
-  return plan;
+  if (!runs) return plan;
+  Expr* const report = native("explain.begin", unary_of(TypeKind::stream, basic(TypeKind::any)), node.span, {});
+  Expr* const run = native("explain.report", text, node.span, {report, read(infer(*args[0].node))});
+  return make(Op::concat, text, node.span, {plan, make(Op::finally_, text, node.span, {run, native("explain.end", basic(TypeKind::none), node.span, {})})});
 }
 
 }  // namespace m31::types

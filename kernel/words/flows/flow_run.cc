@@ -5,6 +5,7 @@
 
 #include "kernel/code/register_types.h"
 #include "kernel/vm/layout.h"
+#include "kernel/words/flows/run_report.h"
 #include "kernel/words/flows/split_codec.h"
 #include "kernel/words/streams/marked_source.h"
 
@@ -54,6 +55,7 @@ FlowRun* FlowRun::begin(vm::Fibril& fibril, Slot head, bool gives_items) {
   run->job_.gives_items = gives_items;
   run->job_.make_json_parser = fibril.host->json_parser_maker();
   run->job_.log = threads->begin_flow(fibril, *run->job_.origin);
+  if (RunReport* const report = RunReport::of(fibril)) report->add(run->job_.log);
   run->job_.budget = threads->budget_of(fibril, *run->job_.origin);
   run->look_for_holders(fibril);
   return run.release();

@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "kernel/words/flows/mapper.h"
+#include "kernel/words/flows/run_report.h"
 
 namespace m31::words {
 namespace {
@@ -31,6 +32,7 @@ NativeStatus StreamSorter::make_room(NativeCall& call) {
   if (!sort_) {
     std::shared_ptr<vm::Scratch> scratch = call.fibril.host->scratch(call.fibril);
     if (!scratch) return call.raise(ErrorKind::denied, "sort: this code may no longer use a scratch file");
+    if (RunReport* const report = RunReport::of(call.fibril)) report->add(scratch);
     sort_ = std::make_unique<ExternalSort>(std::move(scratch), records_.order(),
                                            phase_ == Phase::adding && records_.guesses_places());
   }

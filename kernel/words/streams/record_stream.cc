@@ -1,3 +1,4 @@
+#include "kernel/words/flows/run_report.h"
 #include "kernel/words/streams/marked_source.h"
 #include "kernel/words/streams/record_stream.h"
 
@@ -27,6 +28,7 @@ void RowStream::restore_fields(vm::Fibril& fibril) {
 
 void RowStream::begin_reading(vm::Fibril& fibril) {
   restore_fields(fibril);
+  if (RunReport* const report = RunReport::of(fibril)) report->add(*this);
   mapped_taken = 0;
   use.begin(fibril, texts().is_single() ? file_name() : std::string_view(), "row");
   if (texts().has_cuts() || !is_saved(texts().source())) return;

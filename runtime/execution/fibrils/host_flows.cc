@@ -1,4 +1,6 @@
 // What a flow may use to run its splits (kernel/words/flows): the threads of this node, and its agents.
+#include <sys/resource.h>
+
 #include <algorithm>
 
 #include "runtime/execution/fibrils/fibril_host.h"
@@ -50,7 +52,10 @@ std::shared_ptr<vm::MapperProxies> FibrilHost::mapper_proxies(const vm::Fibril& 
 
 vm::Insight FibrilHost::insight(const vm::Fibril& vm) {
   const FibrilRecord& fibril = record_of(vm);
-  return {sees_freely(fibril, "clock"), !fibril.sandbox || sees_freely(fibril, "sys")};
+  rusage usage{};
+  getrusage(RUSAGE_SELF, &usage);
+  return {sees_freely(fibril, "clock"), !fibril.sandbox || sees_freely(fibril, "sys"),
+          static_cast<std::uint64_t>(usage.ru_maxrss) << 10};
 }
 
 }  // namespace m31::runtime

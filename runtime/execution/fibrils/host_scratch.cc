@@ -88,6 +88,8 @@ class LentScratch final : public vm::Scratch {
     sandbox_->charge(Resource::memory, now);
   }
 
+  std::uint64_t written_bytes() const override { return end_; }
+
   // Each write begins at a page, so that `take` can free all of its pages.
   std::expected<std::uint64_t, std::string> write(std::string_view bytes) override {
     std::call_once(is_opened_, [this] { file_ = open_scratch_file(); });

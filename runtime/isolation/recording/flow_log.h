@@ -5,6 +5,7 @@
 
 #include <atomic>
 #include <memory>
+#include <mutex>
 
 #include "kernel/vm/flow_threads.h"
 #include "runtime/isolation/recording/activity.h"
@@ -21,6 +22,7 @@ class FlowLog final : public vm::SplitLog {
   void was_read_here(std::uint64_t began_ns, std::uint64_t bytes) override { was_read("here", began_ns, bytes); }
   void was_read(std::string_view node, std::uint64_t began_ns, std::uint64_t bytes);
 
+  Counts counts() override;
   std::uint64_t splits() const { return splits_.load(std::memory_order_relaxed); }
   std::uint64_t splits_on_agents() const { return splits_on_agents_.load(std::memory_order_relaxed); }
 
@@ -29,6 +31,8 @@ class FlowLog final : public vm::SplitLog {
   const std::shared_ptr<SpanRecorder> recorder_;
   const Span like_;
   std::atomic<std::uint64_t> splits_{0}, splits_on_agents_{0};
+  std::mutex mutex_;  // It guards the counts.
+  Counts counts_;
 };
 
 }  // namespace m31::runtime
