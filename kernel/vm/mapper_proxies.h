@@ -40,7 +40,8 @@ class MapperProxies {
     // The mapper reads these texts itself if it shares them, and otherwise the host sends their bytes along. The range
     // is empty if `split` holds the text.
     TextRange texts;
-    std::uint64_t bytes = 0;  // This is the size of the split.
+    std::uint64_t bytes = 0;     // This is the size of the split.
+    bool is_resumption = false;  // The mapper goes on with the split of its last order.
   };
 
   virtual ~MapperProxies() = default;

@@ -56,9 +56,11 @@ std::unique_ptr<AgentSideMapper> AgentSideMapper::make(std::string_view job, vm:
 }
 
 bool AgentSideMapper::begin(std::string_view split, Counted<vm::ChunkSource> files, const std::function<void()>& wake) {
-  attempt_ = std::make_shared<Attempt>();
+  auto attempt = std::make_shared<Attempt>();
   SentTexts texts;
-  if (!decode_attempt(split, *attempt_, texts)) return false;
+  if (!decode_attempt(split, *attempt, texts)) return false;
+  if (attempt->carry_before) return mapper_->resume(*attempt->carry_before);
+  attempt_ = std::move(attempt);
   const FileRange& range = attempt_->split.range;
   if (!range.empty() && (!files || range.first > range.end || range.end > files->inputs().count())) return false;
   job_.origin.reset(new SentOrigin(std::move(texts), std::move(files)));
@@ -68,6 +70,7 @@ bool AgentSideMapper::begin(std::string_view split, Counted<vm::ChunkSource> fil
 
 std::optional<std::string> AgentSideMapper::take_outcome() {
   const Outcome outcome = mapper_->take_outcome();
+  if (outcome.is_paused) return encode_outcome(*attempt_, outcome);
   job_.origin.reset();
   const std::shared_ptr<Attempt> attempt = std::move(attempt_);
   return outcome.could_not_read ? std::nullopt : std::optional(encode_outcome(*attempt, outcome));

@@ -39,12 +39,18 @@ struct DestroyFibril {
 };
 using OwnedFibril = std::unique_ptr<vm::Fibril, DestroyFibril>;
 
+// The encoded Carry between two splits. It is empty until a mapper has published it. The MapperPool guards it.
+using CarrySlot = std::shared_ptr<std::string>;
+
 // What came of reading a split.
 struct Outcome {
   struct Discard {
     void operator()(vm::Message* message) const { vm::discard(message); }
   };
   bool has_succeeded = false, could_not_read = false;
+  // The mapper has not finished, but waits for the carry before its split, or publishes the one after it.
+  bool is_paused = false;
+  std::string carry;
   // The part is one of these. It is in bytes if it goes to another process or has come from one (split_codec.h).
   vm::Slot scalar_part = 0;
   std::unique_ptr<vm::Message, Discard> part;
@@ -64,7 +70,8 @@ struct Outcome {
 struct Attempt {
   std::uint64_t number = 0;
   Split split;
-  SharedState entry;  // It is null for lines.
+  SharedState entry;                    // It is null for lines.
+  CarrySlot carry_before, carry_after;  // They are null unless a stage has a carry.
   FlowPlan::Patience patience;
   std::atomic<bool> is_cancelled{false};
   std::atomic<std::uint64_t> spent_ns{0};  // This has been taken from the budget.

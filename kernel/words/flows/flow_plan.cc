@@ -256,7 +256,8 @@ double FlowPlan::held_range_bytes(Input left) const {
 
 std::uint64_t FlowPlan::range_bytes(Input left) const {
   if (forced_bytes_ > 0) return forced_size() * (1 + steps_ % 2 * (left.is_packed ? first_portion_bytes : 0));
-  const double most = gives_items_ ? split_bytes_max : range_bytes_max, rate = ns_per_byte(left.is_packed);
+  const double most = gives_items_ || holds_items_ ? split_bytes_max : range_bytes_max,
+               rate = ns_per_byte(left.is_packed);
   if (is_held_ && on_agents_ > 0)
     return static_cast<std::uint64_t>(std::clamp<double>(held_range_bytes(left), split_bytes_min, most));
   return static_cast<std::uint64_t>(

@@ -43,6 +43,9 @@ class FlowPlan {
   // Agents have the texts on their disks, so whatever the owner reads has to cross the network. The flow is then split
   // as early as possible, and stays so unless its results are larger than its input.
   void texts_are_held() { is_held_ = true; }
+  void mappers_hold_items() {
+    holds_items_ = true;
+  }  // Their splits then have to be small, as if they handed them over.
   void set_mappers(std::size_t here, std::size_t on_agents);
   // The window is for so many mappers at most, and the splits of each have at most so much text together.
   void restrict_to(std::size_t mappers, std::size_t text_bytes) {
@@ -104,7 +107,7 @@ class FlowPlan {
   std::uint64_t packed_bytes_ = 0, unpacked_bytes_ = 0;
   std::size_t mappers_ = 0, on_agents_ = 0;    // The first number includes the second.
   double result_bytes_ = 0, handover_ns_ = 0;  // A result from an agent is so large, and costs the shell so long.
-  bool is_merging_too_slow_ = false, is_held_ = false;
+  bool is_merging_too_slow_ = false, is_held_ = false, holds_items_ = false;
   std::uint64_t answered_bytes_ = 0, answer_bytes_ = 0;  // Agents have read so much, and sent so much for it.
   std::uint64_t saved_bytes_ = 0;  // Reading alone, the owner would be behind by so much. It only counts with agents.
   // These are about the splits since it last went alone.

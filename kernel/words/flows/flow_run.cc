@@ -133,6 +133,8 @@ void FlowRun::commit(vm::Fibril& fibril) {
   if (!job_.gives_items) outcome.work.merge_ns = ns_since(taken_at_);
   for (const std::string& warning : outcome.warnings) vm::warn(fibril, warning);
   queue_->skip(outcome.ends);
+  carry_ = std::exchange(taken_carry_, std::nullopt);
+  carry_slot_ = attempt->carry_after;
   if (const std::uint64_t spent_ns = attempt->spent_ns; job_.budget)
     job_.budget->commit(spent_ns, std::min(spent_ns, outcome.work.read_ns + outcome.work.copy_ns));
   outcome.work.elapsed_ns = ns_since(std::exchange(at_cut_since_, std::chrono::steady_clock::now()));
@@ -151,6 +153,26 @@ void FlowRun::note_state(SharedState state) {
   if (queue_->cut() == CutSource::Cut::in_text) state_in_text_ = state_;
 }
 
+void FlowRun::set_carry(Carry carry) {
+  carry_ = std::move(carry);
+  carry_slot_ = nullptr;
+  queue_->plan().mappers_hold_items();
+}
+
+// Returns false if nothing will publish the carry before this attempt.
+bool FlowRun::link_carry(Attempt& attempt) {
+  if (!carry_) return true;
+  if (attempt.number != (attempts_.empty() ? queue_->first_number() : attempts_.back()->number + 1)) return false;
+  if (!carry_slot_) {
+    std::optional<std::string> bytes = carry_->encode(*job_.code);
+    if (!bytes) return false;
+    carry_slot_ = std::make_shared<std::string>(std::move(*bytes));
+  }
+  attempt.carry_before = attempts_.empty() ? carry_slot_ : attempts_.back()->carry_after;
+  attempt.carry_after = std::make_shared<std::string>();
+  return true;
+}
+
 void FlowRun::start_attempts() {
   for (next_attempt_ = std::max(next_attempt_, queue_->first_number()); next_attempt_ < queue_->end_number();
        ++next_attempt_) {
@@ -161,7 +183,7 @@ void FlowRun::start_attempts() {
     attempt->split = *split;
     attempt->patience = queue_->plan().patience();
     attempt->entry = split->begins_text() ? state_ : state_in_text_;
-    if (rows_ && !attempt->entry) return;
+    if ((rows_ && !attempt->entry) || !link_carry(*attempt)) return;
     attempts_.push_back(attempt);
     recruiter_->submit(std::move(attempt));
   }
@@ -173,6 +195,7 @@ void FlowRun::cancel_attempts() {
 }
 
 bool FlowRun::fits(const Attempt& attempt) const {
+  if (attempt.carry_before != carry_slot_) return false;
   return attempt.entry == state_ || attempt.entry->equals(*state_, attempt.split.begins_text());
 }
 
@@ -195,6 +218,10 @@ bool FlowRun::take_attempt() {
   Outcome& outcome = attempt->outcome;
   if (!outcome.has_succeeded || !queue_->begins_here(outcome.ends)) return false;
   taken_at_ = std::chrono::steady_clock::now();
+  if (carry_) {
+    taken_carry_ = Carry::decode(*job_.code, outcome.carry);
+    if (!taken_carry_ || outcome.carry != *attempt->carry_after) return false;
+  }
   if (!outcome.encoded_part.empty()) {
     decoded_part_ = decode_part(job_, std::exchange(outcome.encoded_part, {}), recruiter_->agents());
     if (!decoded_part_) return false;

@@ -37,6 +37,9 @@ class FlowRun final : public NativeObject {
   }
   void refuse_part() { is_refused_ = true; }
   bool goes_on();  // Returns false at the end of the input.
+  bool stands_at_cut() const { return queue_->cut() != CutSource::Cut::none; }
+  const Carry* carry() const { return carry_ ? &*carry_ : nullptr; }
+  void set_carry(Carry carry);  // The owner has read a segment.
   // Ends the mappers. Whoever reads the stream afterwards gets the rest of it.
   void end();
   bool reads(const vm::HostObject& head) const { return &head == rows_.get() || &head == lines_.get(); }
@@ -49,6 +52,7 @@ class FlowRun final : public NativeObject {
   void commit(vm::Fibril& fibril);
   void note_state(SharedState state);
   void start_attempts();
+  bool link_carry(Attempt& attempt);
   void cancel_attempts();
   bool fits(const Attempt& attempt) const;
   void drop_wrong_attempts();
@@ -64,6 +68,8 @@ class FlowRun final : public NativeObject {
   SharedState state_;  // The owner's reader is in this state. It is null once that has read on.
   SharedState state_in_text_;
   std::shared_ptr<vm::MapperProxies> holders_;  // These agents have the texts. The recruiter takes them over.
+  std::optional<Carry> carry_, taken_carry_;    // These are at the place where the owner stands, and after `taken_`.
+  CarrySlot carry_slot_;                        // This has the bytes of `carry_`, or is null.
   std::unique_ptr<Recruiter> recruiter_;
   std::deque<std::shared_ptr<Attempt>> attempts_;
   std::uint64_t next_attempt_ = 0;  // This is the number of the first split that was not considered yet.

@@ -101,6 +101,8 @@ void Mapper::copy_arguments(std::span<const Slot> arguments) {
 
 void Mapper::begin(std::shared_ptr<Attempt> attempt, const std::function<void()>& wake) {
   attempt_ = std::move(attempt);
+  outcome_ = {};
+  relay_ = {};
   vm::restart(*fibril_, job_.code);
   const Slot arguments = vm::get_global(*fibril_, arguments_symbol);
   for (std::uint32_t i = 0; i < job_.code->parameter_count; ++i)
@@ -114,13 +116,17 @@ void Mapper::begin(std::shared_ptr<Attempt> attempt, const std::function<void()>
 Mapper::Progress Mapper::run() {
   const auto began = std::chrono::steady_clock::now();
   if (job_.budget) metered_ns_ = job_.budget->thread_time_ns();
+  const bool is_carry_new = !relay_.received.empty() && !relay_.before;
+  if (is_carry_new) relay_.before = Carry::decode(*job_.code, relay_.received);
   vm::retry(*fibril_);
-  const vm::RunStatus status =
-      is_to_end(*fibril_) ? vm::RunStatus::trapped : vm::run(*fibril_, *this, mapper_slice_fuel);
+  const vm::RunStatus status = is_to_end(*fibril_) || (is_carry_new && !relay_.before)
+                                   ? vm::RunStatus::trapped
+                                   : vm::run(*fibril_, *this, mapper_slice_fuel);
   outcome_.work.read_ns += ns_since(began);
   if (is_within_budget() && status == vm::RunStatus::yielded &&
       !attempt_->patience.is_over(source_->bytes_taken(), outcome_.work.read_ns))
     return Progress::going;
+  if (outcome_.is_paused) return Progress::finished;
   if (status == vm::RunStatus::blocked && !outcome_.has_succeeded) return Progress::waiting;
   outcome_.work.read_ns -= std::min(outcome_.work.read_ns, outcome_.work.copy_ns);
   outcome_.work.bytes = source_->bytes_taken();
@@ -131,6 +137,29 @@ Mapper::Progress Mapper::run() {
   rows_.reset();
   lines_.reset();
   return Progress::finished;
+}
+
+Outcome Mapper::take_outcome() {
+  return outcome_.is_paused ? Outcome{.is_paused = true, .carry = outcome_.carry} : std::exchange(outcome_, {});
+}
+
+bool Mapper::resume(const std::string& carry) {
+  relay_.received = carry;
+  return std::exchange(outcome_.is_paused, false);
+}
+
+NativeStatus Mapper::await_carry() {
+  outcome_.is_paused = true;
+  relay_.earlier_warnings = outcome_.warnings.size();
+  return NativeStatus::blocked;
+}
+
+NativeStatus Mapper::publish_carry(NativeCall& call, const types::Type* type, Slot state) {
+  const auto began = std::chrono::steady_clock::now();
+  outcome_.carry = Carry(*job_.code, type, state).encode(*job_.code).value_or("");
+  outcome_.work.copy_ns += ns_since(began);
+  return has_published_carry() ? await_carry()
+                               : call.raise(ErrorKind::value_error, "only the owner can read this split");
 }
 
 NativeStatus Mapper::open_split(NativeCall& call) {
@@ -153,8 +182,10 @@ NativeStatus Mapper::hand_over(NativeCall& call, const types::Type* type, Slot p
   } else if (lines_) {
     outcome_.counts.taken = lines_->loop_use().taken;
   }
-  if (source_->cut() == CutSource::Cut::none || outcome_.counts.were_reported || outcome_.counts.kinds_have_changed ||
-      (job_.gives_items && !outcome_.warnings.empty()))
+  // The warnings from both sides of a carry are not in the order of their items.
+  const bool has_mixed_warnings = relay_.earlier_warnings > 0 && outcome_.warnings.size() > relay_.earlier_warnings;
+  if (has_mixed_warnings || source_->cut() == CutSource::Cut::none || outcome_.counts.were_reported ||
+      outcome_.counts.kinds_have_changed || (job_.gives_items && !outcome_.warnings.empty()))
     return call.raise(ErrorKind::value_error, "only the owner can read this split");
   const auto began = std::chrono::steady_clock::now();
   if (!type->is_ref || !part)
@@ -163,7 +194,7 @@ NativeStatus Mapper::hand_over(NativeCall& call, const types::Type* type, Slot p
     outcome_.encoded_part = encode_part(job_, type, part);
   else
     outcome_.part.reset(vm::detach(call.heap, part, true));
-  outcome_.work.copy_ns = ns_since(began);
+  outcome_.work.copy_ns += ns_since(began);
   outcome_.has_succeeded = true;
   return NativeStatus::blocked;  // The function does not go on to make the flow's result.
 }

@@ -6,11 +6,13 @@
 
 #include <functional>
 #include <memory>
+#include <optional>
 #include <string>
 #include <utility>
 #include <vector>
 
 #include "kernel/words/flows/attempt.h"
+#include "kernel/words/flows/carry.h"
 #include "kernel/words/streams/record_stream.h"
 
 namespace m31::words {
@@ -34,15 +36,21 @@ class Mapper final : public vm::HostObject, public vm::Host {
   void begin(std::shared_ptr<Attempt> attempt, const std::function<void()>& wake);
   enum class Progress : std::uint8_t { going, waiting, finished };
   Progress run();  // It takes about a millisecond.
-  Outcome take_outcome() { return std::exchange(outcome_, {}); }
+  Outcome take_outcome();
+  bool resume(const std::string& carry);  // Returns false unless its last outcome was a pause.
   bool is_broken() const { return vm::is_killed(*fibril_) || vm::is_over_memory(*fibril_); }
 
   // ---- for the native words of flows. In its fibril, the mapper stands in place of the flow's source.
   NativeStatus open_split(NativeCall& call);
   NativeStatus hand_over(NativeCall& call, const types::Type* type, vm::Slot part);
   void note_item() {
-    if (rows_) outcome_.places.add(*rows_);
+    if (rows_) relay_.given > 0 ? outcome_.places.add_derived(relay_.given - 1) : outcome_.places.add(*rows_);
   }
+  void note_held_item() { ++relay_.given; }
+  const Carry* carry() const { return relay_.before ? &*relay_.before : nullptr; }
+  bool has_published_carry() const { return !outcome_.carry.empty(); }
+  NativeStatus await_carry();
+  NativeStatus publish_carry(NativeCall& call, const types::Type* type, vm::Slot state);
   void count_item(std::size_t stage) {
     if (stage >= outcome_.item_counts.size()) outcome_.item_counts.resize(stage + 1);
     ++outcome_.item_counts[stage];
@@ -80,6 +88,13 @@ class Mapper final : public vm::HostObject, public vm::Host {
   OwnedFibril fibril_;
   std::shared_ptr<Attempt> attempt_;
   Outcome outcome_;
+  // This is how far the attempt has come with its carry.
+  struct Relay {
+    std::string received;
+    std::optional<Carry> before;
+    std::uint64_t given = 0;           // So many of the held items have gone on.
+    std::size_t earlier_warnings = 0;  // The stages before the carry have made so many.
+  } relay_;
   std::uint64_t metered_ns_ = 0;
   Counted<SplitSource> source_;
   Counted<RowStream> rows_;

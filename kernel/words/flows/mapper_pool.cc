@@ -1,7 +1,9 @@
 #include "kernel/words/flows/mapper_pool.h"
 
+#include <algorithm>
 #include <chrono>
 #include <new>
+#include <ranges>
 #include <utility>
 
 #include "kernel/words/flows/split_codec.h"
@@ -98,7 +100,10 @@ void MapperPool::settle(Lock& lock, bool has_count_changed) {
   if (is_closed_) return;
   const std::uint64_t now_ns = steady_ns();
   schedule_.expect_holders(agents_ && agents_->is_starting());
-  while (const auto order = schedule_.next_order(now_ns)) carry_out(*order);
+  do {
+    resume_mappers();
+    while (const auto order = schedule_.next_order(now_ns)) carry_out(*order);
+  } while (gives_up_starved_attempt());
   const bool is_due =
       has_count_changed || (awaited_ ? !open_.contains(*awaited_) : !agents_ || !agents_->is_starting());
   const std::function<void()> wake = is_due ? std::exchange(wake_owner_, nullptr) : nullptr;
@@ -139,6 +144,46 @@ void MapperPool::complete(SplitSchedule::Ticket ticket, Outcome outcome) {
   attempt->is_done = attempt->is_cancelled = true;
 }
 
+// ---- carries. REQUIRES: the mutex is held.
+
+void MapperPool::pause(MapperId mapper, std::string carry) {
+  Task& task = tasks_.at(mapper);
+  task.is_paused = true;
+  const Attempt& attempt = *task.attempt;
+  if (!attempt.is_cancelled && attempt.carry_after->empty()) *attempt.carry_after = std::move(carry);
+}
+
+void MapperPool::resume_mappers() {
+  std::vector<MapperId> released;
+  for (auto& [mapper, task] : tasks_) {
+    const Attempt& attempt = *task.attempt;
+    if (!task.is_paused || (attempt.carry_before->empty() && !attempt.is_cancelled)) continue;
+    task.is_paused = false;
+    if (mapper >= first_id_here) {
+      workers_[mapper - first_id_here].mapper->resume(*attempt.carry_before);
+      start(workers_[mapper - first_id_here]);
+    } else if (attempt.is_cancelled) {
+      released.push_back(mapper);
+    } else {
+      agents_->send(mapper, encode_resumption(*attempt.carry_before));
+    }
+  }
+  for (const MapperId mapper : released) {
+    tasks_.erase(mapper);
+    schedule_.finished(mapper, steady_ns());
+  }
+}
+
+// If the first attempt has lost its mapper, all others may be waiting for its carry. The owner reads it instead.
+bool MapperPool::gives_up_starved_attempt() {
+  const auto tasks = std::views::values(tasks_);
+  if (open_.empty() || tasks_.empty() || !std::ranges::all_of(tasks, &Task::is_paused)) return false;
+  const std::shared_ptr<Attempt> first = open_.begin()->second;
+  if (std::ranges::count(tasks, first, &Task::attempt) > 0 || (agents_ && agents_->is_starting())) return false;
+  give_up(first->ticket);
+  return true;
+}
+
 // ---- mappers on agents
 
 // Their processor time is not known until they answer, so the budget pays for the time that passes. Returns false if it
@@ -174,11 +219,18 @@ bool MapperPool::answered(MapperId mapper, std::optional<std::string> outcome) {
   Lock lock(mutex_);
   if (is_closed_) return false;
   meter_agents();
+  Outcome decoded;
+  const Attempt* const attempt = tasks_.contains(mapper) ? tasks_[mapper].attempt.get() : nullptr;
+  const bool is_valid = outcome && attempt && decode_outcome(*outcome, *attempt, decoded);
+  if (is_valid && decoded.is_paused && attempt->carry_after) {
+    pause(mapper, std::move(decoded.carry));
+    settle(lock);
+    return false;
+  }
   tasks_.erase(mapper);
   if (!outcome) schedule_.declined(mapper, steady_ns());
   const auto ticket = outcome ? schedule_.finished(mapper, steady_ns()) : std::nullopt;
-  Outcome decoded;
-  const bool is_of_use = ticket && decode_outcome(*outcome, *open_.at(*ticket), decoded) && decoded.has_succeeded;
+  const bool is_of_use = ticket && is_valid && decoded.has_succeeded;
   if (ticket) complete(*ticket, is_of_use ? std::move(decoded) : Outcome());
   settle(lock);
   return is_of_use;
@@ -239,6 +291,11 @@ bool MapperPool::goes_on_after(Worker& worker, Mapper::Progress progress) {
   if (progress == Mapper::Progress::waiting) {
     if (std::exchange(worker.was_woken, false)) return true;
     worker.state = Worker::State::waiting;
+    return false;
+  }
+  if (outcome.is_paused) {
+    pause(worker.id, std::move(outcome.carry));
+    settle(lock);
     return false;
   }
   worker.is_reading = false;

@@ -11,7 +11,6 @@
 #include <memory>
 #include <mutex>
 #include <shared_mutex>
-#include <unordered_map>
 
 #include "kernel/vm/flow_threads.h"
 #include "kernel/vm/mapper_proxies.h"
@@ -59,6 +58,7 @@ class MapperPool final : public vm::MapperProxies::Events, public std::enable_sh
   struct Task {
     std::shared_ptr<Attempt> attempt;
     std::uint64_t metered_ns = 0;
+    bool is_paused = false;
   };
 
   void joined(MapperId mapper, bool shares_files) override;
@@ -70,6 +70,9 @@ class MapperPool final : public vm::MapperProxies::Events, public std::enable_sh
   SplitSchedule::Ticket open(std::shared_ptr<Attempt> attempt);
   void settle(Lock& lock, bool has_count_changed = false);
   void carry_out(const SplitSchedule::Order& order);
+  void pause(MapperId mapper, std::string carry);
+  void resume_mappers();
+  bool gives_up_starved_attempt();
   void give_up(SplitSchedule::Ticket ticket);
   void complete(SplitSchedule::Ticket ticket, Outcome outcome);
   bool meter_agents();
@@ -86,7 +89,7 @@ class MapperPool final : public vm::MapperProxies::Events, public std::enable_sh
   std::deque<Worker> workers_;
   std::shared_ptr<vm::MapperProxies> agents_;
   SplitSchedule schedule_;
-  std::unordered_map<SplitSchedule::Ticket, std::shared_ptr<Attempt>> open_;
+  std::map<SplitSchedule::Ticket, std::shared_ptr<Attempt>> open_;
   std::map<MapperId, Task> tasks_;
   SplitSchedule::Ticket last_ticket_ = 0;
   std::optional<SplitSchedule::Ticket> awaited_;

@@ -33,13 +33,15 @@ struct SentAttempt {
   bool ends_text = false;
   std::string entry;
   std::uint64_t picoseconds_per_byte = 0;
-  auto fields() { return std::tie(texts, pieces, range, ends_text, entry, picoseconds_per_byte); }
+  std::optional<std::string> carry;  // With this, the order only resumes a paused mapper.
+  auto fields() { return std::tie(texts, pieces, range, ends_text, entry, picoseconds_per_byte, carry); }
 };
 
 template <class AnyOutcome>
 auto plain_fields(AnyOutcome& outcome) {
   return std::tie(outcome.has_succeeded, outcome.scalar_part, outcome.encoded_part, outcome.counts, outcome.last_text,
-                  outcome.ends, outcome.warnings, outcome.work, outcome.places, outcome.item_counts);
+                  outcome.ends, outcome.warnings, outcome.work, outcome.places, outcome.item_counts, outcome.is_paused,
+                  outcome.carry);
 }
 
 std::string marked_part(const FlowJob& job, char mark, const std::string& bytes) {
@@ -88,8 +90,16 @@ vm::MapperProxies::Order encode_attempt(const Attempt& attempt, const vm::ChunkS
   return {codec::encode(sent), split.range.with_margin(), split.bytes()};
 }
 
+vm::MapperProxies::Order encode_resumption(const std::string& carry) {
+  return {.split = codec::encode(SentAttempt{.carry = carry}), .is_resumption = true};
+}
+
 bool decode_attempt(std::string_view bytes, Attempt& attempt, SentTexts& texts) {
   auto sent = codec::decode<SentAttempt>(bytes);
+  if (sent && sent->carry) {
+    attempt.carry_before = std::make_shared<std::string>(std::move(*sent->carry));
+    return true;
+  }
   if (!sent || sent->pieces.empty() == sent->range.empty()) return false;
   texts = std::move(sent->texts);
   attempt.split = {{}, sent->range, sent->ends_text};

@@ -33,6 +33,7 @@ struct SentTexts {
 
 // Each function that decodes returns false, or null, if the bytes are malformed.
 vm::MapperProxies::Order encode_attempt(const Attempt& attempt, const vm::ChunkSource& origin);
+vm::MapperProxies::Order encode_resumption(const std::string& carry);  // It is decoded as an attempt with only that.
 bool decode_attempt(std::string_view bytes, Attempt& attempt, SentTexts& texts);
 std::string encode_outcome(const Attempt& attempt, const Outcome& outcome);
 bool decode_outcome(std::string_view bytes, const Attempt& attempt, Outcome& outcome);

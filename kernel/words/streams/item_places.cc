@@ -19,6 +19,7 @@ void ItemPlaces::add(RowStream& rows) {
 }
 
 std::optional<ItemPlaces::Place> ItemPlaces::find(std::uint64_t item, std::int64_t lines_before) const {
+  if (item < derived_.size()) item = derived_[item];
   for (const File& file : files_) {
     std::uint64_t line = file.is_from_start ? 0 : lines_before, step = 0;
     for (std::string_view steps = file.steps; data::read_varint(steps, step); --item) {

@@ -20,9 +20,11 @@ class ItemPlaces {
     std::int64_t line = 0;
   };
   void add(RowStream& rows);  // The next item comes from the row that was read last.
+  // A mapper has read all rows first. Its next item comes from the one with this number among those that were added.
+  void add_derived(std::uint64_t added) { derived_.push_back(added); }
   // `lines_before` precede the split in its first file. Returns nothing if an agent has sent too few places.
   std::optional<Place> find(std::uint64_t item, std::int64_t lines_before) const;
-  auto fields() { return std::tie(files_); }
+  auto fields() { return std::tie(files_, derived_); }
 
  private:
   struct File {
@@ -32,6 +34,7 @@ class ItemPlaces {
     auto fields() { return std::tie(name, is_from_start, steps); }
   };
   std::vector<File> files_;
+  std::vector<std::uint64_t> derived_;
   std::size_t last_text_ = 0;
   std::int64_t last_line_ = 0;
 };

@@ -165,6 +165,7 @@ void MapperConnections::send(MapperId id, vm::MapperProxies::Order order) {
   if (found == processes_.end()) return;
   Process& process = found->second;
   process.state = Process::State::busy;
+  if (order.is_resumption) return process.stream->send(codec::encode(ToMapper(ReadSplit{std::move(order.split)})));
   process.bytes = order.bytes;
   process.sent_ns = monotonic_ns();
   process.is_range = order.texts.first < order.texts.end;
