@@ -73,6 +73,9 @@ class ExprBuilder {
     copy->kids = arena_.copy(kids);
     return copy;
   }
+  const Expr* copy_of(const Expr& expr) const {
+    return with_kids(expr, [this](const Expr& kid) { return copy_of(kid); });
+  }
   // This also changes the arms of a `select` and the keys of a place. It copies nothing if no part changes.
   template <class Change>
   const Expr* with_changed_parts(const Expr& expr, Change change) const {

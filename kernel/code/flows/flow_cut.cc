@@ -28,7 +28,7 @@ class Cutter {
       : functions_(functions), function_(function), arena_(arena) {}
 
   const Expr* visit(const Expr& expr, const Reading& reading) {
-    if (expr.kids.empty() && expr.arms.empty()) return &expr;
+    if (expr.kids.empty() && expr.arms.empty() && !reading.sieve) return &expr;
     if (is_explain(expr)) return explained(expr);
     const std::optional<Plan> plan = plan_of(expr, reading);
     if (plan) plans_.push_back(*plan);

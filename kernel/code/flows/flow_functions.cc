@@ -37,12 +37,30 @@ std::vector<const types::Type*> operand_types(const FlowChain& chain) {
 // It makes the ith of FlowFunctions::arguments_of.
 using MakeArgument = std::function<const Expr*(std::uint32_t i)>;
 
+// What a stage with a carry needs, and the statements that it wants before the one that reads the segment.
+struct Carrying {
+  CarryingStages& stages;
+  bool notes_places = false;
+  Kids before;
+
+  const Expr* then(const ExprBuilder& build, const Expr* reading) {
+    before.push_back(reading);
+    return before.size() == 1 ? reading : build.block(before);
+  }
+};
+
 // Applies the stages to `input`, which is a segment or the whole head.
 const Expr* through_middle(const ExprBuilder& build, const FlowChain& chain, const Expr* input,
-                           const MakeArgument& argument) {
+                           const MakeArgument& argument, Carrying& carrying) {
   const bool is_segment = input->op == Op::native && input->text == "flow.segment";
+  const auto flow = [&build, segment = input] { return build.read(segment->kids[0]->index); };
   std::uint32_t used = 0;
   for (const Expr* stage : chain.middle) {
+    if (is_segment && is_carrying(*stage)) {
+      input = carrying.stages.apply(
+          build, *stage, {input, flow, std::bind_front(argument, used++), carrying.notes_places}, carrying.before);
+      continue;
+    }
     Kids kids{input};
     for (const Expr* given : stage->kids.subspan(1))
       kids.push_back(has_no_value(*given) ? build.make(Op::none, given->type) : argument(used++));
@@ -132,8 +150,8 @@ class FlowLoop {
 // Rewrites the copy of an end, or of a function that leads to one.
 class EndRewriter {
  public:
-  EndRewriter(Arena& arena, FnInstance& function, const FlowChain& chain)
-      : arena_(arena), function_(function), chain_(chain) {}
+  EndRewriter(Arena& arena, FnInstance& function, const FlowChain& chain, Carrying& carrying)
+      : arena_(arena), function_(function), chain_(chain), carrying_(carrying) {}
 
   const Expr* forwarding_body() const {
     return with_stream(*function_.body, [](const Expr* head) { return head; });
@@ -155,7 +173,8 @@ class EndRewriter {
         });
     const Expr* const take = build.set(merging.index, flow.call("flow.takePart", part.type));
     at[-1] = flow.begin(parameter(build, 0), false);
-    const Expr* const loop = flow.loop(read, function_, build.block({take, merge, build.none()}), joins);
+    const Expr* const loop =
+        flow.loop(carrying_.then(build, read), function_, build.block({take, merge, build.none()}), joins);
     at[0] = build.make(Op::finally_, no_type(), {build.block({loop, hand_over}), flow.call("flow.end", no_type())});
     return build.make(Op::block, function_.body->type, statements);
   }
@@ -179,19 +198,24 @@ class EndRewriter {
         return build.with_kids(
             each, [&](const Expr& kid) { return &kid == each.kids[0] ? parameter(build, 0) : build.boolean(true); });
       if (each.op != Op::local || each.index != 0) return nullptr;
-      return through_middle(build, chain_, input(parameter(build, 0)),
-                            [&](std::uint32_t i) { return parameter(build, i + 1); });
+      return through_middle(
+          build, chain_, input(parameter(build, 0)), [&](std::uint32_t i) { return parameter(build, i + 1); },
+          carrying_);
     });
   }
 
   Arena& arena_;
   FnInstance& function_;
   const FlowChain& chain_;
+  Carrying& carrying_;
 };
 
-// Runs `note` before `then`. Only errors about rows name a line, so a flow of strings does not pay for that.
+// Only errors about rows name a line, so a flow of strings does not pay for that.
+bool has_places(const FlowChain& chain) { return chain.head->type->args[0]->kind != types::TypeKind::string; }
+
+// Runs `note` before `then`.
 const Expr* with_place(const ExprBuilder& build, const FlowChain& chain, const Expr* note, const Expr* then) {
-  return chain.head->type->args[0]->kind == types::TypeKind::string ? then : build.block({note, then});
+  return has_places(chain) ? build.block({note, then}) : then;
 }
 
 // Returns a loop that runs each(item) for the items of a stream or list.
@@ -231,7 +255,8 @@ const FnInstance* FlowFunctions::with_middle(const FnInstance& end, const FlowCh
   FnInstance& function = add(end, std::move(identity), chain);
   const std::vector<const types::Type*> parts = operand_types(chain);
   function.locals[0].type = parts.size() == 1 ? parts[0] : types::tuple_of(parts);
-  const EndRewriter rewriter(arena_, function, chain);
+  Carrying carrying{carrying_};
+  const EndRewriter rewriter(arena_, function, chain, carrying);
   function.body = is_end(end) ? rewriter.splitting_body() : rewriter.forwarding_body();
   if (!is_end(end)) function.body = cut_(function, arena_);
   return &function;
@@ -240,7 +265,7 @@ const FnInstance* FlowFunctions::with_middle(const FnInstance& end, const FlowCh
 const FnInstance* FlowFunctions::in_order(const FlowChain& chain, const FnInstance* sieve) {
   std::string identity = "items-" + identity_of(chain) + (sieve ? sieve->identity : "");
   if (const auto known = by_identity_.find(identity); known != by_identity_.end()) return known->second;
-  const Expr& last = *chain.middle.back();
+  const Expr& last = chain.middle.empty() ? *chain.head : *chain.middle.back();
   // Whoever looks for the reader behind a stream knows that `filter` changes no row, and that `withKeys` only adds
   // columns (kernel/words/natives_row_source.cc).
   const char* const name = chain.keeps_rows() ? "filter" : chain.keeps_rows(true) ? "withKeys" : "map";
@@ -254,11 +279,12 @@ const FnInstance* FlowFunctions::in_order(const FlowChain& chain, const FnInstan
     return with_place(build, chain, flow.call("flow.takesItem", no_type()), give(item));
   };
   const auto argument = [&](std::uint32_t i) { return build.read(i + 1); };
-  const Expr* const own = through_middle(build, chain, flow.segment(), argument);
+  Carrying carrying{carrying_, has_places(chain)};
+  const Expr* const own = through_middle(build, chain, flow.segment(), argument, carrying);
   const Expr* const part = flow.call("flow.takePart", types::list_of(last.type->args[0]));
   function.body =
       build.block({flow.begin(build.read(0), true),
-                   flow.loop(for_each(build, Op::for_stream, own, give), *collector,
+                   flow.loop(carrying.then(build, for_each(build, Op::for_stream, own, give)), *collector,
                              for_each(build, Op::for_list, part, give_mapped), FlowJoins(build, chain, argument)),
                    flow.call("flow.end", no_type())});
   return &function;
@@ -274,7 +300,9 @@ const FnInstance* FlowFunctions::collector_of(const FnInstance& items, const FnI
   Kids arguments;
   for (std::uint32_t i = 0; i < items.parameter_count; ++i) arguments.push_back(build.read(i));
   const Expr* stream = build.call(items, arguments);
-  if (sieve) stream = build.call(*sieve, {stream});
+  if (sieve && sieve->parameter_count == 1) stream = build.call(*sieve, {stream});
+  if (sieve && sieve->parameter_count > 1)
+    stream = build.call(*sieve, {stream, build.make(Op::none, sieve->locals[1].type)});
   const types::Type* const list_type = types::list_of(items.result->args[0]);
   const std::uint32_t list = build.add_local(list_type);
   const auto append = [&](const Expr* item) {

@@ -11,6 +11,7 @@
 #include <unordered_map>
 
 #include "kernel/code/expr_builder.h"
+#include "kernel/code/flows/carrying_stages.h"
 #include "kernel/code/flows/flow_shape.h"
 
 namespace m31::code {
@@ -35,6 +36,7 @@ class FlowFunctions {
                                        const FlowChain& chain);
 
   Cut cut_;
+  CarryingStages carrying_;
   Arena arena_;
   std::deque<core::FnInstance> functions_;
   std::unordered_map<std::string, const core::FnInstance*> by_identity_;

@@ -10,10 +10,6 @@ namespace {
 using core::Expr;
 using core::FnInstance;
 
-const Expr* copy_of(const ExprBuilder& build, const Expr& expr) {
-  return build.with_kids(expr, [&](const Expr& kid) { return copy_of(build, kid); });
-}
-
 }  // namespace
 
 // The key functions are passed to both halves, so their expressions are evaluated twice.
@@ -31,7 +27,7 @@ FlowChain with_probes(const FlowChain& chain, FnInstance& function, Arena& arena
     const ExprBuilder build(arena, function, *stage);
     const auto kids = stage->kids;  // These are xs, ys, f, perhaps g, and inner.
     const Expr* const join = build.call(*called_in(*stage, "_startJoin"),
-                                        {kids[1], copy_of(build, *kids[2]), copy_of(build, *kids[kids.size() - 2])});
+                                        {kids[1], build.copy_of(*kids[2]), build.copy_of(*kids[kids.size() - 2])});
     stage = build.call(*called_in(*stage, "_probed"), {kids[0], join, kids[2], kids.back(), build.boolean(true)});
   }
   return changed;

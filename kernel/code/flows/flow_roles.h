@@ -25,6 +25,7 @@ enum class Role : std::uint32_t {
   stops_early = 1 << 14,     // It may leave the rest of its stream unread.
   reads_all = 1 << 15,       // It reads its stream to the end before it returns.
   shows_items = 1 << 16,     // It prints all items, and has no other effect.
+  carries = 1 << 17,         // It is a stage whose state can pass from split to split (carrying_stages.h).
 };
 
 struct FlowRoles {
@@ -68,14 +69,16 @@ inline constexpr FlowRoles flow_roles[] = {
 
     with_roles("_counted", Role::lazy_stage, Role::drops_items),
     with_roles("_inOrder", Role::drops_items),
+    with_roles("chunk", Role::carries),
     with_roles("distinct", Role::sieve),
     with_roles("drop", Role::drops_items, Role::also_for_lists),
     with_roles("dropWhile", Role::drops_items),
+    with_roles("enumerate", Role::carries),
     with_roles("take", Role::drops_items, Role::stops_early),
     with_roles("takeWhile", Role::drops_items, Role::stops_early),
     with_roles("uniq", Role::sieve),
     with_roles("uniqBy", Role::drops_items),
-    with_roles("window", Role::also_for_lists),
+    with_roles("window", Role::also_for_lists, Role::carries),
     with_roles("zip", Role::stops_early),
 
     with_roles("_drained", Role::reads_all),

@@ -1,6 +1,7 @@
 #include "kernel/code/flows/flow_shape.h"
 
 #include <algorithm>
+#include <optional>
 #include <utility>
 
 #include "kernel/code/flows/flow_joins.h"
@@ -61,7 +62,11 @@ bool leads_to_end(const FnInstance& function, unsigned calls_left) {
 
 FlowChain FlowChain::of(const Expr& stream) {
   FlowChain chain{&stream};
-  while (is_itemwise(*chain.head) && (chain.head->op == Op::native || chain.head->callee->effects.empty())) {
+  std::optional<FlowChain> after_carry;
+  while (is_carrying(*chain.head) ||
+         (is_itemwise(*chain.head) && (chain.head->op == Op::native || chain.head->callee->effects.empty()))) {
+    if (is_carrying(*chain.head) && after_carry) return *after_carry;
+    if (is_carrying(*chain.head)) after_carry = chain;
     chain.middle.insert(chain.middle.begin(), chain.head);
     chain.head = chain.head->kids[0];
   }
@@ -115,6 +120,11 @@ bool is_itemwise(const Expr& call) {
   if (!is_stream(call) || call.kids.empty() || !is_stream(*call.kids[0])) return false;
   if (call.op != Op::native && !is_library_call(call)) return false;
   return is_lazy_stage(call) || has_role(stage_name(call), Role::text_stage);
+}
+
+bool is_carrying(const Expr& call) {
+  return is_library_call(call) && call.callee->gives_items && has_role(call.callee->name, Role::carries) &&
+         is_stream(*call.kids[0]) && call.kids[1]->type->kind == types::TypeKind::int_;
 }
 
 bool is_lazy_stage(const Expr& stage) {

@@ -44,6 +44,7 @@ core::FnInstance stage_function(std::string name, std::string identity,
                                 const std::vector<const types::Type*>& parameters, const types::Type* result);
 // Returns whether the call treats each item of a stream by itself, though its function may have effects.
 bool is_itemwise(const core::Expr& call);
+bool is_carrying(const core::Expr& call);  // A middle may have one such stage.
 // Returns whether the VM runs this stage, as opposed to a native word on text.
 bool is_lazy_stage(const core::Expr& stage);
 

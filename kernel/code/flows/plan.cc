@@ -19,6 +19,13 @@ bool assigns_global(const Expr& expr, std::string_view symbol) {
          std::ranges::any_of(expr.arms, [&](const core::SelectArm& arm) { return assigns_global(*arm.body, symbol); });
 }
 
+// Mappers are not given the values that the key function of `uniqBy` reads.
+bool is_sieve(const Expr& call) {
+  const core::FnInstance& callee = *call.callee;
+  if (callee.name != "uniqBy") return has_role(callee.name, Role::sieve);
+  return call.kids[1]->op == Op::none && callee.globals.empty() && callee.effects.empty();
+}
+
 // Returns how `expr` reads its first kid, given how its own value is read.
 Reading reading_by(const Expr& expr, const Reading& of_result) {
   if (expr.op == Op::for_stream) return {true, expr.kids[1], true};
@@ -32,18 +39,22 @@ Reading reading_by(const Expr& expr, const Reading& of_result) {
   if (expr.type->kind == types::TypeKind::stream) reading = {of_result.is_here, of_result.loop_body};
   if (!is_call) return reading;
   reading.is_by_item = uses_of(*expr.callee->body, 0) == 1 && loops_over_first_parameter(*expr.callee->body);
-  if (has_role(expr.callee->name, Role::sieve)) reading.sieve = expr.callee;
+  if (is_sieve(expr)) reading.sieve = expr.callee;
   return reading;
 }
 
-bool can_run_ahead(const FlowChain& chain, const Reading& reading) {
-  if (chain.middle.empty() || !reading.is_here || !is_fresh_source(*chain.head)) return false;
-  // Handing over an item costs more than a native stage does, unless that matches a regular expression.
+// Handing over an item costs more than a native stage does, unless that matches a regular expression.
+bool is_worth_handing_over(const FlowChain& chain, const Reading& reading) {
+  if (reading.sieve) return true;
   const auto is_slow = [](const Expr* stage) {
     return is_lazy_stage(*stage) || has_role(stage_name(*stage), Role::matches_regex);
   };
-  if (!is_lazy_stage(*chain.middle.back()) && !(reading.is_by_item && std::ranges::any_of(chain.middle, is_slow)))
-    return false;
+  if (chain.middle.empty() || is_carrying(*chain.middle.back())) return false;
+  return is_lazy_stage(*chain.middle.back()) || (reading.is_by_item && std::ranges::any_of(chain.middle, is_slow));
+}
+
+bool can_run_ahead(const FlowChain& chain, const Reading& reading) {
+  if (!reading.is_here || !is_fresh_source(*chain.head) || !is_worth_handing_over(chain, reading)) return false;
   // Mappers have copies of the globals, so those must not change while the flow runs.
   return !reading.loop_body || std::ranges::none_of(chain.middle, [&](const Expr* stage) {
     return stage->op == Op::call && std::ranges::any_of(stage->callee->globals, [&](std::string_view symbol) {
@@ -68,11 +79,11 @@ Reading reading_of(const Expr& part, const Expr& expr, const Reading& of_result)
 }
 
 std::optional<Plan> plan_of(const Expr& expr, const Reading& reading) {
-  if (expr.kids.empty() || !is_stream(*expr.kids[0])) return std::nullopt;
+  if (!reading.sieve && (expr.kids.empty() || !is_stream(*expr.kids[0]))) return std::nullopt;
   if (is_split_call(expr)) return Plan{Plan::Mode::reduced, FlowChain::of(*expr.kids[0]), &expr};
   if (FlowChain chain = FlowChain::of(expr); can_run_ahead(chain, reading))
     return Plan{Plan::Mode::in_order, std::move(chain), nullptr, reading.sieve};
-  if (is_library_call(expr) && may_be_source(*expr.kids[0]) && reads_cells(*expr.callee->body))
+  if (is_library_call(expr) && !is_stream(expr) && may_be_source(*expr.kids[0]) && reads_cells(*expr.callee->body))
     return Plan{Plan::Mode::by_cells, {expr.kids[0]}, &expr};
   return std::nullopt;
 }

@@ -77,6 +77,7 @@ std::string why_not_split(Steps steps) {
       return shown(*step) + " uses " + listed(step->callee->effects);
     if (step->op == Op::call && !is_library_call(*step) && is_stream(*step))
       return "the stages that " + shown(*step) + " returns are only known when it runs";
+    if (is_carrying(*step)) continue;
     if (!is_itemwise(*step) && steps[0]->op == Op::global)
       return "later code can read on in `" + std::string(steps[0]->text) + "`, so no core may read ahead of " +
              shown(*step);
@@ -95,6 +96,8 @@ std::string split_steps(const Plan& plan) {
   std::string text;
   for (const Expr* step : steps)
     if (!is_hidden(*step)) text += (text.empty() ? "" : " | ") + shown(*step);
+  if (plan.sieve)
+    text += (text.empty() ? "" : " | ") + plan.sieve->name + (plan.sieve->parameter_count > 1 ? "(..)" : "");
   return text;
 }
 
