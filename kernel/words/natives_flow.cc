@@ -104,6 +104,12 @@ NativeStatus flow_end(NativeCall& call) {
   return done(call, 0);
 }
 
+// args: a function out of an Any, which may have effects (kernel/code/flows/flow_effects.h).
+NativeStatus flow_owner_only(NativeCall& call) {
+  auto* const mapper = dynamic_cast<Mapper*>(call.fibril.host);
+  return mapper ? mapper->give_up() : done(call, call.args[0]);
+}
+
 class NoItems final : public ItemStream {
  public:
   NativeStatus next(NativeCall& call) override {
@@ -124,6 +130,7 @@ constexpr vm::NativeEntry flow_entries[] = {{"flow.begin", flow_begin, 1},
                                             {"flow.refuse", flow_refuse},
                                             {"flow.goesOn", flow_goes_on},
                                             {"flow.end", flow_end},
+                                            {"flow.ownerOnly", flow_owner_only, 1},
                                             {"flow.parts", flow_parts},
                                             {"flow.collectsItem", flow_collects_item},
                                             {"flow.takesItem", flow_takes_item}};

@@ -32,8 +32,8 @@ Expr* call_moment_method(Inference& in, std::string_view name, std::vector<Arg>&
         rest[i].value = in.read_local(locals[i + 1], type, rest[i].span);
     }
     const auto object = [&] { return in.read_local(locals[0], any, args[0].span); };
-    Expr* const held = in.call_held(in.any_word("any.method", any, span, {object(), in.string_const(name, name_span)}),
-                                    std::move(rest), node, name_span);
+    Expr* const field = in.any_word("any.method", any, span, {object(), in.string_const(name, name_span)});
+    Expr* const held = in.call_held(in.native("flow.ownerOnly", any, span, {field}), std::move(rest), node, name_span);
     Expr* const is_missing = in.any_word("columns.isMissing", basic(TypeKind::boolean), span, {object()});
     return in.if_expr(is_missing, in.coerce(in.none_const(span), any, span), in.coerce(held, any, span), any, span);
   };

@@ -10,6 +10,7 @@
 #include "kernel/checker/infer/group_fusion.h"
 #include "kernel/checker/infer/inference.h"
 #include "kernel/checker/infer/visible_names.h"
+#include "kernel/code/flows/flow_effects.h"
 #include "kernel/code/flows/flow_roles.h"
 #include "kernel/code/flows/flow_shape.h"
 
@@ -116,7 +117,9 @@ Inference::Trial Inference::try_inferring(const std::function<Expr*()>& step) {
     const Instance& each = *reached[i];
     trial.has_errors |=
         std::ranges::count(each.diagnostics, syntax::Severity::error, &syntax::Diagnostic::severity) > 0;
-    trial.has_effects |= !each.effects.empty() || each.state == Instance::State::running;
+    const bool is_only_moment_method = each.effects.size() == 1 && each.effects.contains("any") && each.core &&
+                                       each.core->body && !code::calls_stored_function(*each.core->body);
+    trial.has_effects |= (!each.effects.empty() && !is_only_moment_method) || each.state == Instance::State::running;
     for (const auto& [name, type] : each.globals) trial.globals.push_back(type);
     for (const Instance* used : each.uses)
       if (seen.insert(used).second) reached.push_back(used);

@@ -4,6 +4,7 @@
 #include <optional>
 #include <utility>
 
+#include "kernel/code/flows/flow_effects.h"
 #include "kernel/code/flows/flow_joins.h"
 #include "kernel/code/flows/flow_roles.h"
 #include "kernel/code/flows/followed_streams.h"
@@ -53,7 +54,7 @@ bool leads_to_end(const FnInstance& function, unsigned calls_left) {
     return false;
   if (expects_streams(function)) return false;
   if (calls_left == 0 || function.gives_items || std::ranges::count(function.is_var, true) > 0) return false;
-  if (is_end(function)) return function.effects.empty() || has_role(function.name, Role::writes_parts);
+  if (is_end(function)) return !has_effects(function) || has_role(function.name, Role::writes_parts);
   return uses_of(*function.body, 0) == 1 + reader_requests(*function.body) &&
          hands_stream_to_end(*function.body, calls_left - 1);
 }
@@ -64,7 +65,7 @@ FlowChain FlowChain::of(const Expr& stream) {
   FlowChain chain{&stream};
   std::optional<FlowChain> after_carry;
   while (is_carrying(*chain.head) ||
-         (is_itemwise(*chain.head) && (chain.head->op == Op::native || chain.head->callee->effects.empty()))) {
+         (is_itemwise(*chain.head) && (chain.head->op == Op::native || !has_effects(*chain.head->callee)))) {
     if (is_carrying(*chain.head) && after_carry) return *after_carry;
     if (is_carrying(*chain.head)) after_carry = chain;
     chain.middle.insert(chain.middle.begin(), chain.head);

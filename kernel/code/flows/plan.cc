@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "kernel/code/flows/flow_effects.h"
 #include "kernel/code/flows/flow_roles.h"
 #include "kernel/code/loop_shape.h"
 
@@ -23,7 +24,7 @@ bool assigns_global(const Expr& expr, std::string_view symbol) {
 bool is_sieve(const Expr& call) {
   const core::FnInstance& callee = *call.callee;
   if (callee.name != "uniqBy") return has_role(callee.name, Role::sieve);
-  return call.kids[1]->op == Op::none && callee.globals.empty() && callee.effects.empty();
+  return call.kids[1]->op == Op::none && callee.globals.empty() && !has_effects(callee);
 }
 
 // Returns how `expr` reads its first kid, given how its own value is read.

@@ -6,6 +6,7 @@
 
 #include "kernel/base/strings.h"
 #include "kernel/code/expr_builder.h"
+#include "kernel/code/flows/flow_effects.h"
 #include "kernel/code/flows/pass_text.h"
 #include "kernel/code/flows/used_fields.h"
 #include "kernel/code/purity.h"
@@ -73,7 +74,7 @@ std::string why_not_split(Steps steps) {
   for (const Expr* step : steps.subspan(1)) {
     if (is_hidden(*step) || (is_reader(*step) && may_be_source(*step))) continue;
     if (stage_name(*step) == "_drained") break;
-    if (step->op == Op::call && !step->callee->effects.empty())
+    if (step->op == Op::call && has_effects(*step->callee))
       return shown(*step) + " uses " + listed(step->callee->effects);
     if (step->op == Op::call && !is_library_call(*step) && is_stream(*step))
       return "the stages that " + shown(*step) + " returns are only known when it runs";

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "kernel/code/flows/flow_effects.h"
 #include "kernel/code/flows/flow_roles.h"
 #include "kernel/code/flows/flow_shape.h"
 
@@ -32,7 +33,7 @@ bool holds_nothing_back(const Origin& stage) {
 bool reads_all(const core::FnInstance& consumer) {
   if (has_role(consumer.name, Role::stops_early)) return false;
   if (has_role(consumer.name, Role::shows_items) || leads_to_end(consumer)) return true;
-  return consumer.effects.empty() &&
+  return !has_effects(consumer) &&
          (has_role(consumer.name, Role::reads_once) || has_role(consumer.name, Role::reads_all));
 }
 
@@ -46,7 +47,7 @@ bool may_take_over(const core::Expr& consumer, const Origin& stream) {
   const bool is_whole = reads_all(*consumer.callee);
   if (!is_whole && !leads_to_end(*consumer.callee)) return false;
   return all_stages(stream, [&](const Origin& stage, bool is_lent) {
-    if (stage.frame && (!stage.frame->effects.empty() || has_role(stage.frame->name, Role::stops_early))) return false;
+    if (stage.frame && (has_effects(*stage.frame) || has_role(stage.frame->name, Role::stops_early))) return false;
     if (is_whole) return !is_lent || has_no_memory(stage);
     return is_lent ? holds_nothing_back(stage) : has_no_memory(stage);
   });

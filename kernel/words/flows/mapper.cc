@@ -127,7 +127,8 @@ Mapper::Progress Mapper::run() {
       !attempt_->patience.is_over(source_->bytes_taken(), outcome_.work.read_ns))
     return Progress::going;
   if (outcome_.is_paused) return Progress::finished;
-  if (status == vm::RunStatus::blocked && !outcome_.has_succeeded) return Progress::waiting;
+  if (status == vm::RunStatus::blocked && !outcome_.has_succeeded && !std::exchange(has_given_up_, false))
+    return Progress::waiting;
   outcome_.work.read_ns -= std::min(outcome_.work.read_ns, outcome_.work.copy_ns);
   outcome_.work.bytes = source_->bytes_taken();
   outcome_.could_not_read = source_->could_not_read();
@@ -154,12 +155,11 @@ NativeStatus Mapper::await_carry() {
   return NativeStatus::blocked;
 }
 
-NativeStatus Mapper::publish_carry(NativeCall& call, const types::Type* type, Slot state) {
+NativeStatus Mapper::publish_carry(const types::Type* type, Slot state) {
   const auto began = std::chrono::steady_clock::now();
   outcome_.carry = Carry(*job_.code, type, state).encode(*job_.code).value_or("");
   outcome_.work.copy_ns += ns_since(began);
-  return has_published_carry() ? await_carry()
-                               : call.raise(ErrorKind::value_error, "only the owner can read this split");
+  return has_published_carry() ? await_carry() : give_up();
 }
 
 NativeStatus Mapper::open_split(NativeCall& call) {
@@ -186,7 +186,7 @@ NativeStatus Mapper::hand_over(NativeCall& call, const types::Type* type, Slot p
   const bool has_mixed_warnings = relay_.earlier_warnings > 0 && outcome_.warnings.size() > relay_.earlier_warnings;
   if (has_mixed_warnings || source_->cut() == CutSource::Cut::none || outcome_.counts.were_reported ||
       outcome_.counts.kinds_have_changed || (job_.gives_items && !outcome_.warnings.empty()))
-    return call.raise(ErrorKind::value_error, "only the owner can read this split");
+    return give_up();
   const auto began = std::chrono::steady_clock::now();
   if (!type->is_ref || !part)
     outcome_.scalar_part = part;

@@ -43,6 +43,11 @@ class Mapper final : public vm::HostObject, public vm::Host {
   // ---- for the native words of flows. In its fibril, the mapper stands in place of the flow's source.
   NativeStatus open_split(NativeCall& call);
   NativeStatus hand_over(NativeCall& call, const types::Type* type, vm::Slot part);
+  // Unlike an error, this cannot be caught by the program.
+  NativeStatus give_up() {
+    has_given_up_ = true;
+    return NativeStatus::blocked;
+  }
   void note_item() {
     if (rows_) relay_.given > 0 ? outcome_.places.add_derived(relay_.given - 1) : outcome_.places.add(*rows_);
   }
@@ -50,7 +55,7 @@ class Mapper final : public vm::HostObject, public vm::Host {
   const Carry* carry() const { return relay_.before ? &*relay_.before : nullptr; }
   bool has_published_carry() const { return !outcome_.carry.empty(); }
   NativeStatus await_carry();
-  NativeStatus publish_carry(NativeCall& call, const types::Type* type, vm::Slot state);
+  NativeStatus publish_carry(const types::Type* type, vm::Slot state);
   void count_item(std::size_t stage) {
     if (stage >= outcome_.item_counts.size()) outcome_.item_counts.resize(stage + 1);
     ++outcome_.item_counts[stage];
@@ -96,6 +101,7 @@ class Mapper final : public vm::HostObject, public vm::Host {
     std::size_t earlier_warnings = 0;  // The stages before the carry have made so many.
   } relay_;
   std::uint64_t metered_ns_ = 0;
+  bool has_given_up_ = false;
   Counted<SplitSource> source_;
   Counted<RowStream> rows_;
   Counted<TextStream> lines_;

@@ -70,6 +70,7 @@ const std::set<std::string_view> short_words = {
     "carry.out",
     "carry.over",
     "carry.givesItem",
+    "flow.ownerOnly",
     "explain.splits",
     "explain.item",
     "explain.begin",
