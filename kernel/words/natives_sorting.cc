@@ -38,9 +38,12 @@ NativeStatus add_sorter_part(NativeCall& call) {
 // args: the items that have stayed in the heap, and the sorter.
 NativeStatus next_sorted(NativeCall& call) { return sorter_in(call.args[1]).next(call, call.args[0]); }
 
+NativeStatus keeps_equals(NativeCall& call) { return done(call, sorter_in(call.args[0]).keeps_equals_together()); }
+
 constexpr vm::NativeEntry sorting_entries[] = {
-    {"sorter.maySpill", may_spill},    {"sorter.start", start_sorter},   {"sorter.add", add_to_sorter, 0b100, 0b1},
-    {"sorter.take", take_sorter_part}, {"sorter.part", add_sorter_part}, {"sorter.next", next_sorted}};
+    {"sorter.maySpill", may_spill},      {"sorter.start", start_sorter},   {"sorter.add", add_to_sorter, 0b100, 0b1},
+    {"sorter.take", take_sorter_part},   {"sorter.part", add_sorter_part}, {"sorter.next", next_sorted},
+    {"sorter.keepsEquals", keeps_equals}};
 
 }  // namespace
 }  // namespace m31::words

@@ -1,5 +1,8 @@
 #include "kernel/checker/infer/sorted_flows.h"
 
+#include <algorithm>
+#include <array>
+#include <cstdint>
 #include <utility>
 
 #include "kernel/checker/infer/written_rows.h"
@@ -20,12 +23,31 @@ Expr* pure_call(Inference& in, std::string_view name, const std::vector<Expr*>& 
              : nullptr;
 }
 
-// Returns null unless `list` is a sort of a stream, or with `through_stages` what follows one.
-Expr* flow_of_sort(Inference& in, const Expr& list, bool through_stages, bool may_change_globals) {
+// This is what the reader of the list allows of the stages between the sort and itself.
+enum class Stages : std::uint8_t {
+  any_pure,
+  without_globals,    // The reader may assign them between two items.
+  without_functions,  // It may stop early, which would hide their errors and warnings.
+};
+
+Stages stages_before(std::string_view consumer, bool has_function) {
+  if (code::has_role(consumer, code::Role::stops_early)) return Stages::without_functions;
+  return has_function && consumer != "save" ? Stages::without_globals : Stages::any_pure;
+}
+
+bool is_stage_in_order(std::string_view name) {
+  using enum code::Role;
+  return !code::has_role(name, stops_early) &&
+         std::ranges::any_of(std::array{lazy_stage, drops_items, sieve, carries},
+                             [&](code::Role role) { return code::has_role(name, role); });
+}
+
+// Returns null unless `list` is a sort of a stream, or what stages have made of one.
+Expr* flow_of_sort(Inference& in, const Expr& list, Stages allowed) {
   if (list.kids.empty() || in.vars.resolve(list.type)->kind != TypeKind::list) return nullptr;
   std::vector<Expr*> kids = changeable_kids(list);
   if (list.op == Op::block) {
-    kids.back() = flow_of_sort(in, *kids.back(), through_stages, may_change_globals);
+    kids.back() = flow_of_sort(in, *kids.back(), allowed);
     return kids.back() ? in.block_of(kids, list.span) : nullptr;
   }
   const std::string_view name = list.op == Op::native && list.text == "uniq.list" ? "uniq" : library_callee(list);
@@ -33,23 +55,29 @@ Expr* flow_of_sort(Inference& in, const Expr& list, bool through_stages, bool ma
     if (kids.size() == (name == "sort" ? 1 : 2)) kids.push_back(in.bool_const(false, list.span));
     return pure_call(in, name == "sort" ? "_sortFlow" : "_sortFlowBy", kids, list, true);
   }
-  const bool is_stage = code::has_role(name, code::Role::also_for_lists) || code::has_role(name, code::Role::sieve);
-  if (!through_stages || !is_stage) return nullptr;
-  kids[0] = flow_of_sort(in, *kids[0], true, may_change_globals);
-  return kids[0] ? pure_call(in, name, kids, list, !may_change_globals) : nullptr;
+  const bool has_function = kids.size() > 1 && in.vars.resolve(kids[1]->type)->kind != TypeKind::int_;
+  if (name.empty() || !is_stage_in_order(name) || (has_function && allowed == Stages::without_functions))
+    return nullptr;
+  kids[0] = flow_of_sort(in, *kids[0], allowed);
+  if (!kids[0]) return nullptr;
+  if (code::has_role(name, code::Role::sieve) && library_callee(*kids[0]) == "_sortFlow")
+    return pure_call(in, "_sortFlowDistinct", changeable_kids(*kids[0]), list, true);
+  return pure_call(in, name, kids, list, allowed == Stages::any_pure);
 }
 
 // Returns null unless `list` is a sort of a stream. `count` has to be cheap, because it is evaluated once more.
 Expr* first_of_sort(Inference& in, const Expr& list, const Expr& count) {
   if (count.op != Op::integer && count.op != Op::local && count.op != Op::global) return nullptr;
-  Expr* const flow = count.type->kind == TypeKind::int_ ? flow_of_sort(in, list, false, false) : nullptr;
+  Expr* const flow = count.type->kind == TypeKind::int_ ? flow_of_sort(in, list, Stages::without_functions) : nullptr;
   return flow ? in.call_word("_firstItems", {flow, in.checker.arena.make<Expr>(count)}, list.span) : nullptr;
 }
 
 }  // namespace
 
 Expr* as_sorted_flow(Inference& in, Expr* list, bool may_change_globals) {
-  Expr* const flow = in.context.module->is_library ? nullptr : flow_of_sort(in, *list, true, may_change_globals);
+  Expr* const flow = in.context.module->is_library
+                         ? nullptr
+                         : flow_of_sort(in, *list, may_change_globals ? Stages::without_globals : Stages::any_pure);
   return flow ? flow : list;
 }
 
@@ -57,11 +85,12 @@ Expr* sorted_argument(Inference& in, const Callable& callable, std::vector<Arg>&
   Expr* const list = args[0].value;
   if (callable.empty() || !callable.levels[0][0]->context.module->is_library || in.context.module->is_library)
     return list;
-  if (code::has_role(callable.name, code::Role::reads_sorted)) return as_sorted_flow(in, list, callable.name != "save");
-  Expr* first = nullptr;
-  if (callable.name == "take" && args.size() == 2) first = first_of_sort(in, *list, *args[1].value);
-  if (callable.name == "first" && args.size() == 1) first = first_of_sort(in, *list, *in.int_const(1, list->span));
-  return first ? first : list;
+  Expr* other = nullptr;
+  if (callable.name == "take" && args.size() == 2) other = first_of_sort(in, *list, *args[1].value);
+  if (callable.name == "first" && args.size() == 1) other = first_of_sort(in, *list, *in.int_const(1, list->span));
+  if (in.vars.resolve(list->type)->kind == TypeKind::list && code::has_role(callable.name, code::Role::reads_sorted))
+    other = flow_of_sort(in, *list, stages_before(callable.name, args.size() > 1));
+  return other ? other : list;
 }
 
 }  // namespace m31::types

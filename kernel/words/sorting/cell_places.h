@@ -25,6 +25,8 @@ class CellPlaces {
 
   // These require that all keys have been seen.
   bool was_guess_right() const;
+  // A date equals its string, and 7 equals 7.0, but these lie apart among values of both kinds.
+  bool keeps_equals_together() const { return !has(non_strings) || (has(quantities) && !has(strings | codes)); }
   void append_final(vm::Slot key, KeyBytes& bytes, RecordBytes& to) const;
 
  private:

@@ -1,5 +1,7 @@
 #include "kernel/words/sorting/item_records.h"
 
+#include <algorithm>
+
 #include "kernel/data/codec.h"
 #include "kernel/vm/cell_box.h"
 #include "kernel/words/sorting/sorted_run.h"
@@ -13,6 +15,14 @@ struct RecordSummary {
   auto fields() { return std::tie(seen, types); }
 };
 
+// Returns whether equal values of this type have equal keys.
+bool has_one_form(const types::Type* type) {
+  using enum types::TypeKind;
+  if (type->kind == tuple || type->kind == record || type->kind == list)
+    return std::ranges::all_of(type->args, has_one_form);
+  return !type->is_ref || type->kind == string || type->kind == bytes;
+}
+
 }  // namespace
 
 // `sortBy` keeps equal items in their order both ways, and puts None last. A descending `sort` reverses the ascending
@@ -23,6 +33,10 @@ ItemRecords::ItemRecords(const types::Type* item, const types::Type* key, bool i
       item_type_(item),
       key_type_(key ? key : item),
       places_(has_keys_ && is_descending, has_keys_ && !is_descending) {}
+
+bool ItemRecords::keeps_equals_together() const {
+  return guesses_places() ? places_.keeps_equals_together() : has_one_form(key_type_);
+}
 
 SortOrder ItemRecords::order() const {
   return !is_descending_ ? SortOrder::ascending : has_keys_ ? SortOrder::descending : SortOrder::backwards;

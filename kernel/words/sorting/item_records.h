@@ -22,6 +22,7 @@ class ItemRecords {
   // Only then may the records have to be sorted again, which needs their positions.
   bool guesses_places() const { return key_type_->kind == types::TypeKind::any; }
   bool needs_new_keys() const { return guesses_places() && !places_.was_guess_right(); }
+  bool keeps_equals_together() const;  // Equal keys are neighbours. REQUIRES: all have been seen.
 
   // Appends a record. Returns false if the item has to be appended to `kept`, which has `kept_count` items so far.
   bool append(vm::Slot item, vm::Slot key, std::size_t kept_count, std::string& block);

@@ -21,6 +21,7 @@ class StreamSorter final : public NativeObject {
 
   // `kept` is a register of the call.
   NativeStatus add(NativeCall& call, Slot& kept, Slot item, Slot key);
+  bool keeps_equals_together() const { return records_.keeps_equals_together(); }
   std::string take_part();
   NativeStatus add_part(NativeCall& call, const data::Text& part);
   // Its result is a list of the next items, which is empty at the end.

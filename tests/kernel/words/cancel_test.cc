@@ -71,6 +71,7 @@ const std::set<std::string_view> short_words = {
     "carry.over",
     "carry.givesItem",
     "flow.ownerOnly",
+    "sorter.keepsEquals",
     "explain.splits",
     "explain.item",
     "explain.begin",
