@@ -37,6 +37,12 @@ SPLIT = {
     "contains": NUMBERS + " | contains(1)",
     "toMap": ROWS + " | map(r => (r.k, r.n)) | toMap",
     "summarizeBy": ROWS + " | summarizeBy(.k, g => {n: len(g)})",
+    "summarize": ROWS + " | summarize(g => (len(g), g.sumBy(.n)))",
+    "enumerate": NUMBERS + " | enumerate | sumBy((i, n) => i * n)",
+    "window": LINES + " | words | window(2) | freq",
+    "chunk": NUMBERS + " | chunk(7) | map(sum)",
+    "uniq": LINES + " | uniq",
+    "uniqBy": ROWS + " | uniqBy(.k)",
     "meanBy": ROWS + " | meanBy(.k, .n)",
     **{name: f"{NUMBERS} | {name}(n => n > 1)" for name in
        ("all", "any", "find")},
@@ -47,7 +53,7 @@ SPLIT = {
         "min", "sum", "toSet", "top")},
 }
 SPLIT_ROLES = ("reader", "text_stage", "lazy_stage", "adds_columns",
-               "mergeable")
+               "mergeable", "carries", "sieve")
 
 
 class RolesTest(shell.ShellTest):
@@ -69,8 +75,6 @@ class RolesTest(shell.ShellTest):
         plans = self.plans(SPLIT.values())
         for (name, flow), plan in zip(SPLIT.items(), plans, strict=True):
             last = re.match(r"\w+", flow.rsplit("| ", 1)[1])[0]
-            if name == "summarizeBy":
-                name = last = "groupBy"
             with self.subTest(name):
                 self.assertRegex(plan, rf"splits .*\b{name}\b")
                 self.assertRegex(plan, rf"splits .*{last}(\(..\))?: on 2 co")
@@ -84,6 +88,8 @@ class RolesTest(shell.ShellTest):
                  "isEmpty": NUMBERS + " | filter(n => n > 2) | isEmpty"}
         for name in "json", "parse", "tsv":
             flows[name] = flows[name].replace("t.csv", "t.txt")
+        for name in "chunk", "uniq", "uniqBy":
+            flows[name] += " | list"
         del flows["parquet"]  # It needs DuckDB; see tables/pruning_test.py.
         done = self.assert_ok(self.run_shell(
             "--processors", "2", "-c", "\n".join(

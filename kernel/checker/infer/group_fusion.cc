@@ -1,9 +1,10 @@
 #include "kernel/checker/infer/group_fusion.h"
 
 #include <algorithm>
-#include <iterator>
 
 #include "kernel/checker/infer/group_uses.h"
+#include "kernel/checker/infer/sorted_flows.h"
+#include "kernel/checker/infer/summary_function.h"
 #include "kernel/checker/infer/visible_names.h"
 #include "kernel/syntax/fingerprint.h"
 
@@ -18,8 +19,7 @@ namespace {
 struct Grouping {
   CallStep consumer;
   std::optional<CallStep> values;  // This may lie between `groupBy` and the consumer.
-  CallStep grouper;                // For `summarizeBy`, it is the consumer.
-  std::string_view group;          // This is the name of the group in that function.
+  CallStep grouper;                // For `summarizeBy` and `summarize`, it is the consumer.
 };
 
 std::optional<CallStep> library_step(Inference& in, const Node& node, std::string_view name,
@@ -34,7 +34,10 @@ std::optional<CallStep> library_step(Inference& in, const Node& node, std::strin
 }
 
 // Returns the name of the group in a function that takes it alone, or after its key.
-std::string_view group_parameter(const Node& function, bool has_key) {
+std::string_view group_parameter(const Node& function, const Grouping& grouping) {
+  const std::string_view consumer = grouping.consumer.name;
+  const bool has_key =
+      consumer == "mapValues" ? function.size() == 3 : !grouping.values && !consumer.starts_with("summarize");
   if (function.is(Kind::field_fn)) return has_key ? "" : "it";
   if (!function.is(Kind::lambda)) return {};
   const Node& last = function.size() > 1 ? function[function.size() - 2] : function;
@@ -48,17 +51,16 @@ std::optional<Grouping> grouping_in(Inference& in, const Node& node) {
   if (const auto summary = library_step(in, node, "summarizeBy", 2)) {
     const Node& key = *summary->arguments[0];  // It is evaluated twice.
     if (!key.is(Kind::lambda) && !key.is(Kind::field_fn) && !key.is(Kind::name)) return std::nullopt;
-    return Grouping{*summary, {}, *summary, group_parameter(*summary->arguments[1], false)};
+    return Grouping{*summary, {}, *summary};
   }
+  if (const auto summary = library_step(in, node, "summarize", 1)) return Grouping{*summary, {}, *summary};
   for (const std::string_view name : {"map", "flatMap", "mapValues"}) {
     const std::optional<CallStep> consumer = library_step(in, node, name, 1);
     if (!consumer) continue;
     const std::optional<CallStep> values = library_step(in, *consumer->input, "values", 0);
     const std::optional<CallStep> grouper = library_step(in, values ? *values->input : *consumer->input, "groupBy", 1);
     if (!grouper) break;
-    const Node& function = *consumer->arguments[0];
-    const bool has_key = name == "mapValues" ? function.size() == 3 : !values;
-    return Grouping{*consumer, values, *grouper, group_parameter(function, has_key)};
+    return Grouping{*consumer, values, *grouper};
   }
   return std::nullopt;
 }
@@ -69,7 +71,7 @@ constexpr std::size_t earlier_groupings_max = 3;
 std::size_t groupings_in(const Node& node) {
   if (node.is(Kind::lambda) || node.is(Kind::field_fn)) return 0;
   const bool is_call = node.is(Kind::name) || node.is(Kind::method_call);
-  std::size_t count = is_call && (node.text == "groupBy" || node.text == "summarizeBy") ? 1 : 0;
+  std::size_t count = is_call && (node.text == "groupBy" || node.text.starts_with("summarize")) ? 1 : 0;
   for (const Node* kid : node.kids) count += groupings_in(*kid);
   return count;
 }
@@ -79,58 +81,77 @@ Expr* infer_as_written(Inference& in, const Node& node) {
   return node.is(Kind::pipe) ? in.infer_pipe(node) : in.infer_method_call(node);
 }
 
-// Returns the call that takes the place of `groupBy`.
-const Node* accumulating_call(Inference& in, const CallStep& grouper, const GroupPlan& plan) {
-  Arena& arena = in.checker.arena;
-  const std::string name = "_accumulate" + syntax::hash_bytes(plan.function_named("")).hex();
-  in.checker.library.add_function(*in.checker.library.find("group_words"), name, plan.function_named(name));
-  std::vector<const Node*> arguments{grouper.input, grouper.arguments[0]};
-  std::ranges::copy(plan.arguments(), std::back_inserter(arguments));
-  const std::string_view description = arena.copy(std::string_view(plan.description()));
-  arguments.push_back(
-      arena.make<Node>(Node{.kind = Kind::string_lit, .span = grouper.node->span, .text = description}));
-  return group_call(arena, name, grouper.node->span, arguments);
-}
+// Each of its functions checks its part of the fused program anew.
+struct Fusion {
+  Expr* input() const { return as_sorted_flow(in, in.infer(*grouping.grouper.input), false); }
 
-// Returns whether its functions are right and have no effects. Making the stream may have some, so it is left out.
-bool is_pure_call(Inference& in, const Node& call, const Type* stream) {
-  const Inference::Trial trial = in.try_inferring([&] {
-    std::vector<Arg> args = in.args_of(call, 1);
-    args[0] = {.value = in.make(Op::none, stream, call.span), .span = call.span};
-    return call_group_function(in, call[0].text, args, call);
-  });
-  return !trial.has_errors && !trial.has_effects;
-}
+  // Returns the call that takes the place of `groupBy`. `explain` finds the program's own name at the end of its name.
+  Expr* accumulated(Expr* stream) const {
+    const CallStep& grouper = grouping.grouper;
+    const syntax::Span span = grouper.node->span;
+    const std::string_view name = in.checker.arena.copy(std::string_view(
+        "_accumulate" + syntax::hash_bytes(plan.function_named("")).hex() + "_" + std::string(grouper.name)));
+    in.checker.library.add_function(*in.checker.library.find("group_words"), name, plan.function_named(name));
+    std::vector<Expr*> values{stream, grouper.name == "summarize" ? in.call_word("_oneKey", {}, span, "group_words")
+                                                                  : in.infer(*grouper.arguments[0])};
+    function.inside(in, [&] {
+      for (const Node* argument : plan.arguments()) (values.emplace_back(in.infer(*argument)))->span = span;
+    });
+    values.push_back(in.string_const(plan.description(), span));
+    return in.call_word(name, values, span, "group_words");
+  }
+
+  Expr* whole(const Type* group) const {
+    const CallStep& consumer = grouping.consumer;
+    const syntax::Span span = consumer.node->span;
+    Expr* groups = accumulated(input());
+    if (grouping.values) groups = in.call_word("values", {groups}, grouping.values->node->span);
+    Expr* fused = nullptr;
+    function.inside(in, [&] { fused = in.infer_lambda(*rewritten, function.written, "fused"); });
+    fused->span = consumer.arguments.back()->span;
+    if (consumer.name == "summarizeBy")
+      return in.call_word("_summarized", {groups, in.infer(*consumer.arguments[0]), fused}, span);
+    if (consumer.name == "summarize")
+      return in.call_word("_onlySummary",
+                          {groups, fused, in.infer(*consumer.arguments[0]), in.make(Op::make_list, group, span)}, span);
+    return in.call_name(consumer.name,
+                        {{.value = groups, .span = consumer.input->span}, {.value = fused, .span = fused->span}},
+                        *consumer.node, consumer.name_span());
+  }
+
+  Inference& in;
+  const Grouping& grouping;
+  SummaryFunction function;
+  GroupPlan plan;
+  const Node* rewritten = nullptr;
+};
 
 }  // namespace
 
 Expr* fuse_groups(Inference& in, const Node& node) {
   const std::optional<Grouping> grouping = grouping_in(in, node);
-  if (!grouping || grouping->group.empty() || in.context.module->is_library) return nullptr;
+  if (!grouping || in.context.module->is_library) return nullptr;
   if (groupings_in(*grouping->grouper.input) > earlier_groupings_max) return nullptr;
-  const Type* const stream = in.try_inferring([&] { return in.infer(*grouping->grouper.input); }).type;
+  Fusion fusion{in, *grouping};
+  const Type* const stream = in.try_inferring([&] { return fusion.input(); }).type;
   if (stream->kind != TypeKind::stream) return nullptr;
+  const Type* const group = list_of(stream->args[0]);
+  const auto function = SummaryFunction::of(in, *grouping->consumer.arguments.back(), group);
+  const std::string_view parameter = function ? group_parameter(*function->lambda, *grouping) : "";
+  if (!function || parameter.empty()) return nullptr;
   const Inference::Trial plain = in.try_inferring([&] { return infer_as_written(in, node); });
   if (plain.has_errors || plain.type->kind == TypeKind::never) return nullptr;
 
-  GroupPlan plan;
-  const Node& written = *grouping->consumer.arguments.back();
-  const Node* const function = with_accumulators(in, written, grouping->group, plan);
-  if (!function) return nullptr;
-  const Node* const groups = accumulating_call(in, grouping->grouper, plan);
-  if (!is_pure_call(in, *groups, stream)) return nullptr;
-  const auto fused = [&] {
-    Arena& arena = in.checker.arena;
-    const CallStep& consumer = grouping->consumer;
-    const Node* const input = grouping->values ? grouping->values->with(arena, groups) : groups;
-    std::vector<Arg> args{{.value = in.infer(*input), .span = consumer.input->span}};
-    if (consumer.name == "summarizeBy") args.push_back({.value = in.infer(*consumer.arguments[0]), .span = node.span});
-    args.push_back({.value = in.infer_lambda(*function, &written, "fused"), .span = written.span});
-    if (consumer.name != "summarizeBy") return in.call_name(consumer.name, std::move(args), node, consumer.name_span());
-    return in.call_word("_summarized", {args[0].value, args[1].value, args[2].value}, node.span);
-  };
-  const Inference::Trial trial = in.try_inferring(fused);
-  return trial.has_errors || trial.type != plain.type ? nullptr : fused();
+  fusion.function = *function;
+  function->inside(in,
+                   [&] { fusion.rewritten = with_accumulators(in, *fusion.function.lambda, parameter, fusion.plan); });
+  if (!fusion.rewritten) return nullptr;
+  // Making the stream may have effects, so it is left out here.
+  const Inference::Trial stages =
+      in.try_inferring([&] { return fusion.accumulated(in.make(Op::none, stream, node.span)); });
+  if (stages.has_errors || stages.has_effects) return nullptr;
+  const Inference::Trial trial = in.try_inferring([&] { return fusion.whole(group); });
+  return trial.has_errors || trial.type != plain.type ? nullptr : fusion.whole(group);
 }
 
 Expr* call_group_function(Inference& in, std::string_view name, std::vector<Arg>& args, const Node& node) {

@@ -45,12 +45,6 @@ constexpr Reduction reductions[] = {
 };
 constexpr std::int64_t usual_top_count = 10;
 
-const Node* node_with_kids(Arena& arena, const Node& like, const std::vector<const Node*>& kids) {
-  Node* const made = arena.make<Node>(like);
-  made->kids = arena.copy<const Node*>(kids);
-  return made;
-}
-
 bool is_function_literal(const Node& node) { return node.is(Kind::lambda) || node.is(Kind::field_fn); }
 
 // Nested functions are left out, since their names are their own.
@@ -64,17 +58,6 @@ void add_bound_names(const Node& node, NameSet& names) {
     }
   for (const Node* kid : node.kids)
     if (!is_function_literal(*kid)) add_bound_names(*kid, names);
-}
-
-bool uses_name(const Node& node, std::string_view name) {
-  if (node.is(Kind::name)) return node.text == name;
-  if (node.is(Kind::method_call) && node.text == name) return true;
-  if (node.is(Kind::field_fn) && name == "it") return false;
-  if (node.is(Kind::lambda) &&
-      std::ranges::any_of(node.kids, [&](const Node* kid) { return kid->is(Kind::param) && kid->text == name; }) &&
-      std::ranges::none_of(node.kids, [](const Node* kid) { return kid->is(Kind::param) && (*kid)[0]; }))
-    return false;
-  return std::ranges::any_of(node.kids, [&](const Node* kid) { return uses_name(*kid, name); });
 }
 
 class GroupRewriter {
@@ -214,6 +197,23 @@ class GroupRewriter {
 };
 
 }  // namespace
+
+const Node* node_with_kids(Arena& arena, const Node& like, const std::vector<const Node*>& kids) {
+  Node* const made = arena.make<Node>(like);
+  made->kids = arena.copy<const Node*>(kids);
+  return made;
+}
+
+bool uses_name(const Node& node, std::string_view name) {
+  if (node.is(Kind::name)) return node.text == name;
+  if (node.is(Kind::method_call) && node.text == name) return true;
+  if (node.is(Kind::field_fn) && name == "it") return false;
+  if (node.is(Kind::lambda) &&
+      std::ranges::any_of(node.kids, [&](const Node* kid) { return kid->is(Kind::param) && kid->text == name; }) &&
+      std::ranges::none_of(node.kids, [](const Node* kid) { return kid->is(Kind::param) && (*kid)[0]; }))
+    return false;
+  return std::ranges::any_of(node.kids, [&](const Node* kid) { return uses_name(*kid, name); });
+}
 
 std::optional<CallStep> CallStep::of(const Node& node) {
   CallStep call{&node};

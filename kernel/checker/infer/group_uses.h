@@ -20,6 +20,11 @@ struct CallStep {
   const syntax::Node* with(Arena& arena, const syntax::Node* other_input) const;  // Returns a copy of the call.
 };
 
+const syntax::Node* node_with_kids(Arena& arena, const syntax::Node& like,
+                                   const std::vector<const syntax::Node*>& kids);
+// The parameters of a lambda do not count as uses.
+bool uses_name(const syntax::Node& node, std::string_view name);
+
 inline constexpr std::string_view group_function_prefix = "group_words.";
 // Returns a call of a function in share/m31/group_words.m31.
 const syntax::Node* group_call(Arena& arena, std::string_view name, syntax::Span span,

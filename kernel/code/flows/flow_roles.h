@@ -91,6 +91,7 @@ inline constexpr FlowRoles flow_roles[] = {
     with_roles("reverse", Role::reads_all),
     with_roles("sort", Role::reads_all),
     with_roles("sortBy", Role::reads_all),
+    with_roles("summarize", Role::reads_all),
     with_roles("summarizeBy", Role::reads_all),
 
     with_roles("_previewed", Role::shows_items),

@@ -88,7 +88,9 @@ class PassWriter {
       return has_scratch_file_ ? "all items, on disk if they do not fit in memory" : "all items, in memory";
     const Expr* const fused = made_of(step, made, [](const Expr& each) { return is_call_of(each, "_accumulate"); });
     has_fused_groups_ = fused == &made;
-    if (fused) return "for each key: " + std::string(fused->kids.back()->text);
+    if (fused)
+      return (fused->callee->name.ends_with("_summarize") ? "" : "for each key: ") +
+             std::string(fused->kids.back()->text);
     if (is_call_of(made, "summarize")) return "all rows, because the function needs them";
     return (is_call_of(made, "groupBy") ? "all rows, as " : "") + types::show(made.type);
   }

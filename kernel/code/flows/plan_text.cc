@@ -32,9 +32,11 @@ std::string shown(const Expr& call) {
   const std::string_view name = stage_name(call);
   for (const auto& [own, written] : written_names)
     if (name == own) return std::string(written);
-  if (name.starts_with("_accumulate")) return "groupBy(..)";
+  if (name.starts_with("_accumulate")) return std::string(name.substr(name.rfind('_') + 1)) + "(..)";
   return std::string(name) + (call.kids.size() > 1 && !is_reader(call) ? "(..)" : "");
 }
+
+bool has_stream(const Expr* expr) { return is_stream(*expr) || std::ranges::any_of(expr->kids, has_stream); }
 
 bool is_hidden(const Expr& step) {
   return is_narrowing(step) || step.text == "files.opened" || stage_name(step) == "_counted";
@@ -159,15 +161,13 @@ const Expr& last_step_of(const Expr& flow) {
 }
 
 std::vector<const Expr*> steps_of(const Expr& flow) {
-  std::vector<const Expr*> steps;
-  for (const Expr* step = &last_step_of(flow);; step = &last_step_of(*step->kids[0])) {
-    const bool is_call = step->op == Op::call || step->op == Op::native;
-    const bool is_conversion = step->op == Op::box || step->op == Op::cast || step->op == Op::make_record;
-    if (!is_conversion || step->kids.empty()) steps.push_back(step);
-    if (step->kids.empty() || !(is_call || is_conversion)) break;
-  }
-  while (steps.size() > 1 && !is_stream(*steps.back())) steps.pop_back();
-  std::ranges::reverse(steps);
+  // A conversion puts its operand into a variable first, so the flow need not be the last statement.
+  const Expr& step = has_stream(&last_step_of(flow)) ? last_step_of(flow) : flow;
+  const bool is_call = step.op == Op::call || step.op == Op::native;
+  const auto input = std::ranges::find_if(step.kids, has_stream);
+  if (input == step.kids.end() || (is_stream(step) && (!is_call || input != step.kids.begin()))) return {&step};
+  std::vector<const Expr*> steps = steps_of(**input);
+  if (is_call) steps.push_back(&step);
   return steps;
 }
 
