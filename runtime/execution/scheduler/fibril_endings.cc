@@ -8,6 +8,7 @@
 #include "runtime/execution/fault_injection/replay.h"
 #include "runtime/execution/fibrils/fibril_spans.h"
 #include "runtime/execution/fibrils/resident.h"
+#include "runtime/execution/inspect/failed_row.h"
 #include "runtime/execution/scheduler/offloader.h"
 #include "runtime/execution/scheduler/processor.h"
 #include "runtime/execution/scheduler/sandbox_accounting.h"
@@ -60,6 +61,7 @@ void Processor::finish(FibrilRecord& fibril, bool failed) {
     host_.warn(*fibril.vm,
                "a fibril ended with `Closed`, because it sent on a sender that was already closed; call `close` after "
                "the last `send`");
+  if (failed && !is_ended) note_failed_row(fibril);
   send_exit_message(fibril, failed, is_heard || is_ended);
   free_values(fibril);
   destroy(fibril);

@@ -44,6 +44,7 @@ struct Cell {
   mutable std::atomic<bool> has_live_stream{false};   // It reads a stream that follows a file or the clock.
   // These are the headline of the last error that `parallel` has raised, and the item whose call has failed.
   mutable Guarded<std::pair<std::string, std::string>> failed_item;
+  mutable Guarded<std::pair<std::string, std::string>> failed_row;  // See inspect/failed_row.h.
 };
 
 // Why a session as a whole is ended: a limit, a deadlock.

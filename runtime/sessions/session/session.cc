@@ -3,8 +3,8 @@
 // prompt) → tell value or error. Globals live on in the root fibril that last touched them.
 #include "kernel/assist/place.h"
 #include "kernel/jit/jit.h"
-#include "kernel/words/last_row.h"
 #include "runtime/execution/fibrils/fibril_spans.h"
+#include "runtime/execution/inspect/failed_row.h"
 #include "runtime/execution/scheduler/sandbox_accounting.h"
 #include "runtime/session.h"
 
@@ -465,7 +465,7 @@ Outcome SessionImplementation::finish_cell(const types::Checked& checked, const 
   } else if (ended == SessionState::Root::trapped) {
     const std::string what = headline(vm::error_datum(*root.vm));
     ErrorReport report = report_error(what, vm::trace(*root.vm));
-    report.text += words::about_last_row(*root.vm, what) + about_failed_item(root, what);
+    report.text += about_failed_row(root, what) + about_failed_item(root, what);
     if (state_.trouble) add_details(report, *state_.trouble);
     last = {.kind = Event::Kind::error, .text = std::move(report.text), .diagnostics = std::move(report.places), .ok = false};
     has_last = true;
