@@ -65,7 +65,21 @@ class Pruning(WithDuckDB):
                     self.assertEqual(bool(whole[1]), "nope" in code, whole)
                     self.assertEqual(self.outcome(code), whole)
                     listing = self.run_shell("--dump=bytecode", "-c", code)
-                    self.assertEqual(listing.text.count("rows.sparse"), sparse)
+                    # The consumer of a variable names its reader once more.
+                    self.assertEqual(listing.text.count("rows.sparse")
+                                     - listing.text.count("parts.take"), sparse)
+
+    def test_a_stream_that_was_lent_goes_on_with_all_fields(self):
+        self.save_tables("parquet")
+        self.assert_ok(self.code(f'{TABLES["a"]} | fs.save("/a.parquet")'))
+        for files in 'files("a.parquet")', 'fs.files("/a.parquet")':
+            done = self.run_shell(
+                "-i", "-c", f"rows = {files} | parquet | compact",
+                stdin=b"rows | any(r => r.v == 4000)\n"
+                b"rows | map(.w) | list | (ws => show((ws[0], len(ws))))\n",
+                M31_SPLIT_BYTES="2000")
+            self.assertIn('("a4001", 999)', done.text)
+            self.assertIn("4001 items are gone", done.complaint)
 
     def test_a_later_cell_finds_all_fields(self):
         self.save_tables("parquet")

@@ -23,9 +23,8 @@ enum class Role : std::uint32_t {
   writes_parts = 1 << 12,    // It is an end whose effects only the owner has (share/m31/saving_words.m31).
   reads_sorted = 1 << 13,    // It does the same for a stream as for a list, so a sort before it need not make a list.
   stops_early = 1 << 14,     // It may leave the rest of its stream unread.
-  reads_all = 1 << 15,       // It reads its stream to the end before it returns.
-  shows_items = 1 << 16,     // It prints all items, and has no other effect.
-  carries = 1 << 17,         // It is a stage whose state can pass from split to split (carrying_stages.h).
+  shows_items = 1 << 15,     // It prints all items, and has no other effect.
+  carries = 1 << 16,         // It is a stage whose state can pass from split to split (carrying_stages.h).
 };
 
 struct FlowRoles {
@@ -75,24 +74,13 @@ inline constexpr FlowRoles flow_roles[] = {
     with_roles("drop", Role::drops_items, Role::also_for_lists),
     with_roles("dropWhile", Role::drops_items),
     with_roles("enumerate", Role::carries),
+    with_roles("first", Role::stops_early),
     with_roles("take", Role::drops_items, Role::stops_early),
     with_roles("takeWhile", Role::drops_items, Role::stops_early),
     with_roles("uniq", Role::sieve),
     with_roles("uniqBy", Role::drops_items),
     with_roles("window", Role::also_for_lists, Role::carries),
     with_roles("zip", Role::stops_early),
-
-    with_roles("_drained", Role::reads_all),
-    with_roles("_sumByFields", Role::reads_all),
-    with_roles("correlation", Role::reads_all),
-    with_roles("groupBy", Role::reads_all),
-    with_roles("join", Role::reads_all),
-    with_roles("list", Role::reads_all),
-    with_roles("reverse", Role::reads_all),
-    with_roles("sort", Role::reads_all),
-    with_roles("sortBy", Role::reads_all),
-    with_roles("summarize", Role::reads_all),
-    with_roles("summarizeBy", Role::reads_all),
 
     with_roles("_previewed", Role::shows_items),
     with_roles("_printAnyTable", Role::shows_items),

@@ -56,6 +56,7 @@ class Follower {
 
   // Returns whether a part of the stream was written elsewhere.
   bool is_indirect(const Expr& stream) const {
+    if (stream.op == Op::block) return origin_of(stream) && is_indirect(*stream.kids.back());
     if (!is_stage(stream)) return origin_of(stream) && !is_fresh_source(stream);
     return std::ranges::any_of(stream.kids, [&](const Expr* kid) { return is_indirect(*kid); });
   }
@@ -72,7 +73,9 @@ class Follower {
     const ExprBuilder build(arena_, function_, expr);
     if (is_explain(expr)) return explained(build, expr);
     const bool is_taken_over = takes_over(expr);
-    if (is_taken_over && expr.op != Op::for_stream) return followed(build, expr);
+    // A loan has to enclose its loop. Any other loop stays as it is, because its body may be large.
+    if (is_taken_over && (expr.op != Op::for_stream || origin_of(*expr.kids[0])->is_shared))
+      return followed(build, expr);
     const Expr* const visited = build.with_changed_parts(expr, [&](const Expr& part) {
       return is_taken_over && &part == expr.kids[0] ? followed(build, part) : visit(part);
     });
@@ -123,7 +126,10 @@ class Follower {
     std::vector<Forms> kids;
     // Nothing has checked how a consumer reads its other streams.
     for (const Expr* kid : call.kids)
-      kids.push_back(kids.empty() || is_stage(call) ? forms_of(*kid, operands) : operand(*kid, nullptr, operands));
+      if (call.op == Op::for_stream && !kids.empty())
+        kids.push_back({build.copy_of(*kid), kid});
+      else
+        kids.push_back(kids.empty() || is_stage(call) ? forms_of(*kid, operands) : operand(*kid, nullptr, operands));
     const auto with = [&](const Expr* Forms::*form) {
       auto next = kids.begin();
       return build.with_kids(call, [&](const Expr&) { return (*next++).*form; });
@@ -132,6 +138,11 @@ class Follower {
   }
 
   Forms forms_of(const Expr& expr, Operands& operands) {
+    if (expr.op == Op::block && origin_of(expr)) {
+      for (const Expr* statement : expr.kids.first(expr.kids.size() - 1))
+        operands.assignments.push_back(visit(*statement));
+      return forms_of(*expr.kids.back(), operands);
+    }
     return is_stage(expr) ? forms_of_call(expr, operands) : operand(expr, origin_of(expr), operands);
   }
 

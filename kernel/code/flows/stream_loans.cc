@@ -5,6 +5,7 @@
 #include "kernel/code/flows/flow_effects.h"
 #include "kernel/code/flows/flow_roles.h"
 #include "kernel/code/flows/flow_shape.h"
+#include "kernel/code/purity.h"
 
 namespace m31::code {
 namespace {
@@ -30,11 +31,19 @@ bool holds_nothing_back(const Origin& stage) {
   return stage.frame && has_no_memory(stage) && stage.frame->name != "flatMap" && stage.frame->name != "joinBy";
 }
 
+// That is so for the body of a comprehension, whose list is lost if it raises an error.
+bool only_collects(const core::Expr& body) {
+  using core::Op;
+  if (stays_in_its_function(body.op) || body.op == Op::break_ || body.op == Op::call_closure || body.place)
+    return false;
+  return (body.op != Op::call || !has_effects(*body.callee)) &&
+         std::ranges::all_of(body.kids, [](const core::Expr* kid) { return only_collects(*kid); });
+}
+
 bool reads_all(const core::FnInstance& consumer) {
   if (has_role(consumer.name, Role::stops_early)) return false;
   if (has_role(consumer.name, Role::shows_items) || leads_to_end(consumer)) return true;
-  return !has_effects(consumer) &&
-         (has_role(consumer.name, Role::reads_once) || has_role(consumer.name, Role::reads_all));
+  return !has_effects(consumer) && consumer.result->kind != types::TypeKind::stream;
 }
 
 }  // namespace
@@ -43,9 +52,10 @@ bool reads_all(const core::FnInstance& consumer) {
 // item.
 bool may_take_over(const core::Expr& consumer, const Origin& stream) {
   if (!stream.is_shared) return true;
-  if (!is_library_call(consumer)) return false;
-  const bool is_whole = reads_all(*consumer.callee);
-  if (!is_whole && !leads_to_end(*consumer.callee)) return false;
+  const bool is_call = is_library_call(consumer);
+  const bool is_whole =
+      is_call ? reads_all(*consumer.callee) : consumer.op == core::Op::for_stream && only_collects(*consumer.kids[1]);
+  if (!is_whole && !(is_call && leads_to_end(*consumer.callee))) return false;
   return all_stages(stream, [&](const Origin& stage, bool is_lent) {
     if (stage.frame && (has_effects(*stage.frame) || has_role(stage.frame->name, Role::stops_early))) return false;
     if (is_whole) return !is_lent || has_no_memory(stage);
