@@ -2,6 +2,7 @@
 // (kernel/code/flows/carrying_stages.h). Their first argument is the flow, as in natives_flow.cc.
 #include <algorithm>
 
+#include "kernel/code/flows/flow_shape.h"
 #include "kernel/vm/layout.h"
 #include "kernel/words/flows/flow_run.h"
 
@@ -14,16 +15,17 @@ NativeStatus refuse_carry(NativeCall& call) {
 
 NativeStatus is_in_mapper(NativeCall& call) { return done(call, native_object<Mapper>(call.args[0]) != nullptr); }
 
-// args: the flow, and the state at the start of the input. Returns the state at the start of this segment.
+// args: the flow, the state at the start of the input, and the stage's argument. Returns the state before this segment.
 NativeStatus carry_in(NativeCall& call) {
-  const auto* const run = native_object<FlowRun>(call.args[0]);
+  auto* const run = native_object<FlowRun>(call.args[0]);
+  if (run && call.types[1]->is_ref && call.args[2] > Slot{code::carried_items_max}) run->dismiss_mappers();
   const auto* const mapper = native_object<Mapper>(call.args[0]);
   const Carry* const carry = run ? run->carry() : mapper ? mapper->carry() : nullptr;
   const std::optional<Slot> state = carry ? carry->copy_to(call.heap, call.types[1]) : call.args[1];
   return state ? done(call, *state) : refuse_carry(call);
 }
 
-// args: the flow, and the state after a segment. Returns whether that was the end of the input.
+// args: the same, with the state after a segment. Returns whether that was the end of the input.
 NativeStatus carry_out(NativeCall& call) {
   auto* const run = native_object<FlowRun>(call.args[0]);
   if (!run || !run->stands_at_cut()) return done(call, native_object<Mapper>(call.args[0]) == nullptr);

@@ -36,7 +36,9 @@ const FnInstance& CarryingStages::resuming(const FnInstance& stage, const types:
   const auto loop = std::ranges::find_if(body, [](const Expr* each) { return loops_over_first_parameter(*each); });
   const std::uint32_t state = value_of(*loop[-1]).index;
   const auto pass = [&](std::string_view native, const types::Type* type) {
-    return build.native(native, type, {build.make(Op::field, flow, {build.read(1)}, 1), build.read(state)});
+    return build.native(native, type,
+                        {build.make(Op::field, flow, {build.read(1)}, 1), build.read(state),
+                         build.make(Op::field, stage.locals[1].type, {build.read(1)}, 0)});
   };
   ExprBuilder::Kids statements(body.begin(), loop), rest(loop + 1, body.end());
   rest.push_back(build.none());

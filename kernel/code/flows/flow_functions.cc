@@ -297,9 +297,10 @@ const FnInstance* FlowFunctions::collector_of(const FnInstance& items, const FnI
   function.gives_items = false;
   function.result = function.out = no_type();
   const ExprBuilder build(arena_, function, Expr());
-  Kids arguments;
-  for (std::uint32_t i = 0; i < items.parameter_count; ++i) arguments.push_back(build.read(i));
-  const Expr* stream = build.call(items, arguments);
+  const auto argument = [&](std::uint32_t i) { return build.read(i + 1); };
+  Carrying carrying{carrying_, has_places(chain)};
+  const Expr* stream =
+      through_middle(build, chain, build.native("flow.segment", chain.head->type, {build.read(0)}), argument, carrying);
   if (sieve && sieve->parameter_count == 1) stream = build.call(*sieve, {stream});
   if (sieve && sieve->parameter_count > 1)
     stream = build.call(*sieve, {stream, build.make(Op::none, sieve->locals[1].type)});
@@ -309,10 +310,10 @@ const FnInstance* FlowFunctions::collector_of(const FnInstance& items, const FnI
     return with_place(build, chain, build.native("flow.collectsItem", no_type(), {build.read(0)}),
                       build.native("list.append", no_type(), {build.read(list), item}));
   };
-  const FlowJoins joins(build, chain, [&](std::uint32_t i) { return build.read(i + 1); });
+  const FlowJoins joins(build, chain, argument);
   const Expr* const hand_over = build.native("flow.handOver", no_type(), {build.read(0), build.read(list)});
   function.body = build.block({build.set(list, build.make(Op::make_list, list_type)),
-                               for_each(build, Op::for_stream, stream, append),
+                               carrying.then(build, for_each(build, Op::for_stream, stream, append)),
                                build.if_else(joins.steady_and(build.boolean(true)), hand_over, build.none())});
   return &function;
 }

@@ -124,8 +124,11 @@ bool is_itemwise(const Expr& call) {
 }
 
 bool is_carrying(const Expr& call) {
-  return is_library_call(call) && call.callee->gives_items && has_role(call.callee->name, Role::carries) &&
-         is_stream(*call.kids[0]) && call.kids[1]->type->kind == types::TypeKind::int_;
+  if (!is_library_call(call) || !call.callee->gives_items || !has_role(call.callee->name, Role::carries)) return false;
+  const Expr& number = *call.kids[1];
+  const bool is_long = call.callee->name != "enumerate" && (number.op == Op::integer || number.op == Op::field) &&
+                       number.integer > carried_items_max;
+  return is_stream(*call.kids[0]) && number.type->kind == types::TypeKind::int_ && !is_long;
 }
 
 bool is_lazy_stage(const Expr& stage) {

@@ -23,6 +23,9 @@ struct FlowChain {
   bool keeps_rows(bool may_add_columns = false) const;  // Every stage only leaves items out.
 };
 
+// A longer window or chunk would take more time to pass on than to fill.
+inline constexpr std::int64_t carried_items_max = 1000;
+
 // A call has this as its `integer` if it was copied from a chain. Its source may no longer be visible from there.
 inline constexpr std::int64_t known_stage = 1;
 // An `if` has this as its `integer` if it chooses between the two forms of followed_streams.h.

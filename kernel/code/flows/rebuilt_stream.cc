@@ -51,9 +51,12 @@ void RebuiltStream::add_part_types(const OriginPtr& origin, const types::Type* s
       part_types_.push_back(argument_type(*origin, i));
 }
 
-const Expr* RebuiltStream::next_part() {
+// If the part was written as a number, is_carrying may go by that. The pattern does not check it, so it is only a hint.
+const Expr* RebuiltStream::next_part(const Expr* written) {
   const std::uint32_t index = used_parts_++;
-  return build_.make(Op::field, part_types_[index], {build_.read(parts_)}, index);
+  Expr* const part = build_.make(Op::field, part_types_[index], {build_.read(parts_)}, index);
+  if (written && written->op == Op::integer) part->integer = written->integer;
+  return part;
 }
 
 // `counters` is the number of the counting stages so far on the way from the source.
@@ -65,8 +68,8 @@ const Expr* RebuiltStream::rebuilt(const OriginPtr& origin, std::int64_t& counte
   ExprBuilder::Kids arguments;
   for (std::size_t i = 0; i < origin->inputs.size(); ++i) {
     std::int64_t of_other_flow = 0;
-    const Expr* const part =
-        is_input(*origin, i) ? rebuilt(origin->inputs[i], i == 0 ? counters : of_other_flow) : next_part();
+    const Expr* const part = is_input(*origin, i) ? rebuilt(origin->inputs[i], i == 0 ? counters : of_other_flow)
+                                                  : next_part(i < step.kids.size() ? step.kids[i] : nullptr);
     if (i < step.kids.size())
       arguments.push_back(step.kids[i]->op == Op::none ? build_.make(Op::none, part->type) : part);
   }

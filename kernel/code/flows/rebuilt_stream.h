@@ -26,7 +26,7 @@ class RebuiltStream {
 
  private:
   void add_part_types(const OriginPtr& origin, const types::Type* stream);
-  const core::Expr* next_part();
+  const core::Expr* next_part(const core::Expr* written = nullptr);
   const core::Expr* rebuilt(const OriginPtr& origin, std::int64_t& counters);
 
   ExprBuilder build_;

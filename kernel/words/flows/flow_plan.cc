@@ -18,6 +18,8 @@ constexpr double waiting_result_bytes_max = 256 << 20;
 // One thread reads all the text. A flow that gets its text and is done with it at this rate cannot gain.
 constexpr double reading_ns_per_byte = 0.4;
 constexpr std::size_t split_bytes_min = 64, split_bytes_max = std::size_t{4} << 20;
+// The items of so much text still fit in the cache of a core.
+constexpr std::size_t held_items_text_bytes = std::size_t{128} << 10;
 constexpr std::size_t window_bytes_max = std::size_t{24} << 20;
 constexpr std::size_t first_portion_bytes = 4096, plenty_bytes = std::size_t{256} << 10;
 constexpr unsigned commits_before_judging = 6, failures_max = 4;
@@ -90,6 +92,7 @@ void FlowPlan::committed(const Work& work) {
   if (++commits_ < commits_before_judging) return;
   if (are_parts_too_large()) return go_alone(2);
   if (is_quicker_with_splits()) return;
+  if (holds_items_) return go_alone(3);
   if (gives_items_ || on_agents_ > 0 || split_ns_ == usual_split_ns) return go_alone(gives_items_ ? 2 : 1);
   // A table of counts is hardly larger for a long split than for a short one, so long splits may still pay.
   split_ns_ = usual_split_ns;
@@ -116,15 +119,16 @@ bool FlowPlan::are_parts_too_large() const {
 
 // It judges by totals, so that a short stall late in a long flow changes nothing.
 bool FlowPlan::is_quicker_with_splits() const {
-  // So little overhead cannot cost much, even if no other core is free.
-  if (split_work_.copy_ns + split_work_.merge_ns < split_work_.read_ns / 8) return true;
+  // So little overhead cannot cost much, even if no other core is free. That of holding items is not measured.
+  if (!holds_items_ && split_work_.copy_ns + split_work_.merge_ns < split_work_.read_ns / 8) return true;
   // Collections of a large result take long, so the trial has to be long beside them. Its cost is bounded all the same.
   if (!gives_items_ && split_work_.elapsed_ns < own_ns_ / 2) return true;
   const auto rate = [](std::uint64_t ns, std::uint64_t bytes) {
     return static_cast<double>(ns) / static_cast<double>(bytes + 1);
   };
   // The owner would get slower by itself too while it gathers keys.
-  return rate(split_work_.elapsed_ns, split_work_.bytes) < (gives_items_ ? 0.9 : 1.1) * rate(own_ns_, own_bytes_);
+  return rate(split_work_.elapsed_ns, split_work_.bytes) <
+         (gives_items_ || holds_items_ ? 0.9 : 1.1) * rate(own_ns_, own_bytes_);
 }
 
 // An attempt at a holder costs the owner next to nothing, and each one that succeeds keeps a split off the network.
@@ -234,8 +238,9 @@ double FlowPlan::wanted_split_ns(Input left) const {
 }
 
 std::size_t FlowPlan::split_bytes() const {
-  const std::size_t most = std::min(
-      {split_bytes_max, text_bytes_max_ / splits_per_thread, (on_agents_ > 0 ? 4 : 1) * window_bytes_max / window()});
+  const std::size_t most =
+      std::min({holds_items_ && on_agents_ == 0 ? held_items_text_bytes : split_bytes_max,
+                text_bytes_max_ / splits_per_thread, (on_agents_ > 0 ? 4 : 1) * window_bytes_max / window()});
   if (forced_bytes_ > 0) return std::min(forced_size(), most);
   // Nobody knows when a pipe will end, so its splits stay short.
   const double split_ns = std::min(wanted_split_ns({}), 2 * usual_split_ns);

@@ -40,6 +40,7 @@ class FlowRun final : public NativeObject {
   bool stands_at_cut() const { return queue_->cut() != CutSource::Cut::none; }
   const Carry* carry() const { return carry_ ? &*carry_ : nullptr; }
   void set_carry(Carry carry);  // The owner has read a segment.
+  void dismiss_mappers();       // The owner reads the rest in one segment.
   // Ends the mappers. Whoever reads the stream afterwards gets the rest of it.
   void end();
   bool reads(const vm::HostObject& head) const { return &head == rows_.get() || &head == lines_.get(); }
@@ -48,7 +49,6 @@ class FlowRun final : public NativeObject {
   explicit FlowRun(vm::FlowThreads& threads) : threads_(threads) {}
   void look_for_holders(vm::Fibril& fibril);
   bool is_within_budget();
-  void dismiss_mappers();
   void commit(vm::Fibril& fibril);
   void note_state(SharedState state);
   void start_attempts();

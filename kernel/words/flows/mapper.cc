@@ -117,7 +117,10 @@ Mapper::Progress Mapper::run() {
   const auto began = std::chrono::steady_clock::now();
   if (job_.budget) metered_ns_ = job_.budget->thread_time_ns();
   const bool is_carry_new = !relay_.received.empty() && !relay_.before;
-  if (is_carry_new) relay_.before = Carry::decode(*job_.code, relay_.received);
+  if (is_carry_new) {
+    relay_.before = Carry::decode(*job_.code, relay_.received);
+    outcome_.work.copy_ns += ns_since(began);
+  }
   vm::retry(*fibril_);
   const vm::RunStatus status = is_to_end(*fibril_) || (is_carry_new && !relay_.before)
                                    ? vm::RunStatus::trapped
