@@ -8,10 +8,10 @@
 #include "kernel/vm/flow_budget.h"
 #include "kernel/vm/layout.h"
 #include "kernel/vm/mapper_proxies.h"
-#include "kernel/words/flows/run_report.h"
 #include "kernel/words/flows/stream_parts.h"
 #include "kernel/words/streams/marked_source.h"
 #include "kernel/words/streams/native_state.h"
+#include "kernel/words/streams/run_report.h"
 
 namespace m31::words {
 namespace {

@@ -5,9 +5,9 @@
 
 #include "kernel/code/register_types.h"
 #include "kernel/vm/layout.h"
-#include "kernel/words/flows/run_report.h"
 #include "kernel/words/flows/split_codec.h"
 #include "kernel/words/streams/marked_source.h"
+#include "kernel/words/streams/run_report.h"
 
 namespace m31::words {
 namespace {

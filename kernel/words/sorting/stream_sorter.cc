@@ -3,7 +3,7 @@
 #include <utility>
 
 #include "kernel/words/flows/mapper.h"
-#include "kernel/words/flows/run_report.h"
+#include "kernel/words/streams/run_report.h"
 
 namespace m31::words {
 namespace {

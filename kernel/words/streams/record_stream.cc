@@ -1,4 +1,4 @@
-#include "kernel/words/flows/run_report.h"
+#include "kernel/words/streams/run_report.h"
 #include "kernel/words/streams/marked_source.h"
 #include "kernel/words/streams/record_stream.h"
 
