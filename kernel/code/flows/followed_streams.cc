@@ -62,8 +62,7 @@ class Follower {
   }
 
   bool takes_over(const Expr& consumer) const {
-    const bool can_read = consumer.op == Op::for_stream || is_library_call(consumer) ||
-                          (consumer.op == Op::native && !is_stream(consumer));
+    const bool can_read = consumer.op == Op::for_stream || is_library_call(consumer);
     return can_read && !consumer.kids.empty() && is_indirect(*consumer.kids[0]) && !origin_of(consumer) &&
            consumer.type->kind != types::TypeKind::never && !changes_arguments(consumer) &&
            may_take_over(consumer, *origin_of(*consumer.kids[0]));

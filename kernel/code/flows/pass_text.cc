@@ -20,13 +20,14 @@ const Expr* made_of(const Expr& step, const Expr& expr, const Test& test) {
   return nullptr;
 }
 
-bool is_result(const Expr& expr) {
-  return expr.op != Op::box && expr.op != Op::cast && expr.op != Op::set_local && expr.op != Op::local &&
-         !(is_library_call(expr) && expr.callee->name == "_firstItems");
-}
-
 bool is_call_of(const Expr& expr, std::string_view prefix) {
   return is_library_call(expr) && expr.callee->name.starts_with(prefix);
+}
+
+// Conversions and default arguments have the span of their step too.
+bool is_result(const Expr& expr) {
+  if (expr.kids.empty() || expr.op == Op::box || expr.op == Op::cast || expr.op == Op::set_local) return false;
+  return !is_call_of(expr, "_firstItems") && !is_call_of(last_step_of(expr), "_typedLater");
 }
 
 // `count` and `freq` of strings are functions of the library, but a native word does their work.

@@ -41,7 +41,11 @@ bool has_stream(const Expr* expr) { return is_stream(*expr) || std::ranges::any_
 bool is_hidden(const Expr& step) {
   return is_narrowing(step) || step.text == "files.opened" || stage_name(step) == "_counted";
 }
-bool is_part_of_source(const Expr* step) { return is_reader(*step) || is_hidden(*step); }
+bool has_blank_runs(const Expr& step) {
+  const auto is_blanks = [](const Expr* option) { return option->op == Op::box && option->kids[0]->text == "blanks"; };
+  return is_table_reader(step) && std::ranges::any_of(step.kids, is_blanks);
+}
+bool is_part_of_source(const Expr* step) { return (is_reader(*step) && !has_blank_runs(*step)) || is_hidden(*step); }
 
 // Returns whether evaluating this reads nothing, and has no effect that anybody sees.
 bool only_opens(const Expr& expr, unsigned depth) {
@@ -74,6 +78,7 @@ std::string fields_read_by(Steps steps) {
 
 std::string why_not_split(Steps steps) {
   for (const Expr* step : steps.subspan(1)) {
+    if (has_blank_runs(*step)) return "a table that is separated by blanks cannot be cut";
     if (is_hidden(*step) || (is_reader(*step) && may_be_source(*step))) continue;
     if (stage_name(*step) == "_drained") break;
     if (step->op == Op::call && has_effects(*step->callee))
@@ -154,7 +159,7 @@ class PlanWriter {
 const Expr& last_step_of(const Expr& flow) {
   if (flow.op == Op::if_ && flow.integer == followed_flow) return last_step_of(*flow.kids[1]);
   if (flow.op == Op::finally_) return last_step_of(*flow.kids[0]);
-  if (flow.op != Op::block || flow.kids.empty()) return flow;
+  if (flow.op != Op::block || flow.kids.empty()) return value_of(flow);
   const Expr &first = *flow.kids[0], &last = *flow.kids.back();
   const bool is_kept = first.op == Op::set_local && last.op == Op::local && first.index == last.index;
   return last_step_of(is_kept ? *first.kids[0] : last);

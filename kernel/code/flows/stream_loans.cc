@@ -40,10 +40,20 @@ bool only_collects(const core::Expr& body) {
          std::ranges::all_of(body.kids, [](const core::Expr* kid) { return only_collects(*kid); });
 }
 
+// A function such as `show` takes a stream without reading it.
+bool loops_over_stream(const core::Expr& expr, unsigned depth) {
+  constexpr unsigned depth_max = 6;
+  if (expr.op == core::Op::for_stream) return true;
+  const bool passes_it_on = is_library_call(expr) && !expr.kids.empty() && is_stream(*expr.kids[0]);
+  return (passes_it_on && depth < depth_max && loops_over_stream(*expr.callee->body, depth + 1)) ||
+         std::ranges::any_of(expr.kids, [&](const core::Expr* kid) { return loops_over_stream(*kid, depth); });
+}
+
 bool reads_all(const core::FnInstance& consumer) {
   if (has_role(consumer.name, Role::stops_early)) return false;
   if (has_role(consumer.name, Role::shows_items) || leads_to_end(consumer)) return true;
-  return !has_effects(consumer) && consumer.result->kind != types::TypeKind::stream;
+  return !has_effects(consumer) && consumer.result->kind != types::TypeKind::stream &&
+         loops_over_stream(*consumer.body, 0);
 }
 
 }  // namespace
