@@ -131,7 +131,8 @@ bool BatchColumn::read_exact_number(std::size_t row, Cell& cell) const {
   cell.state = scale_ == 0 ? Cell::State::integer : Cell::State::real;
   if (scale_ == 0) return cell.integer == digits;
   if (scale_ > exact_scale_max || digits <= -exact_digits_limit || digits >= exact_digits_limit) return false;
-  constexpr double tens[] = {1e0, 1e1, 1e2, 1e3, 1e4, 1e5, 1e6, 1e7, 1e8, 1e9, 1e10, 1e11, 1e12, 1e13, 1e14, 1e15};
+  static constexpr double tens[] = {1e0, 1e1, 1e2,  1e3,  1e4,  1e5,  1e6,  1e7,
+                                    1e8, 1e9, 1e10, 1e11, 1e12, 1e13, 1e14, 1e15};
   cell.real = static_cast<double>(cell.integer) / tens[scale_];
   return true;
 }
@@ -230,7 +231,7 @@ Slot BatchColumn::make_moment(vm::Heap& heap, std::size_t row, const MomentTypes
   if (number < -finite_max || number > finite_max) return make_outlier(heap, number < 0 ? "-infinity" : "infinity");
   if (kind_ == ColumnKind::date) {
     const data::CivilDay day = data::CivilDay::of_number(number);
-    const Slot date = vm::make_record(heap, moments.date, 0);
+    const Slot date = vm::make_fixed(heap, 3, 0);
     std::ranges::copy(std::array{day.year, day.month, day.day}, vm::as<vm::Fixed>(date)->slots);
     return vm::make_cell(heap, moments.date, date, data::plain_cell);
   }
@@ -287,6 +288,7 @@ Slot BatchColumn::make(vm::Heap& heap, std::size_t row, const MomentTypes& momen
   }
   if (kind_ == ColumnKind::text && vm::ShortText::fits(end_of(row) - begin_of(row)))
     return vm::make_short_cell(heap, vm::ShortText::of({text_.data() + begin_of(row), text_.data() + end_of(row)}), 0);
+  if (kind_ == ColumnKind::date) return make_moment(heap, row, moments);
   return make_unusual(heap, row, moments);
 }
 

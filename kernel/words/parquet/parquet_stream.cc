@@ -110,6 +110,9 @@ bool ParquetStream::read_rows(std::string_view bytes) {
                                 std::ranges::equal(row_type_->names.first(rows_.names().size()), rows_.names());
   file_ = file;
   if (!has_same_columns) find_columns();
+  filled_.clear();
+  for (std::uint32_t i = 0; i < rows_.names().size(); ++i)
+    if (!rows_.field(i).is_blank()) filled_.push_back(i);
   row_count_ = count;
   next_row_ = std::min(repeated_rows_, count);
   repeated_rows_ -= next_row_;
@@ -184,11 +187,13 @@ NativeStatus ParquetStream::find_row(NativeCall& call, bool& found) {
 Slot ParquetStream::make_row(vm::Heap& heap) const {
   const vm::Root row(heap, vm::make_row_record(heap, row_type_));
   const std::size_t own = rows_.names().size();
-  for (std::uint32_t i = 0; i < own + keys_.size(); ++i) {
-    if (i < own && rows_.field(i).is_blank()) continue;
-    const Slot cell =
-        i < own ? rows_.field(i).make(heap, next_row_ - 1, moments_) : boxed_cell(heap, key_cells_[i - own]);
+  for (const std::uint32_t i : filled_) {
+    const Slot cell = rows_.field(i).make(heap, next_row_ - 1, moments_);
     vm::field_slot(row.get(), i) = cell;
+  }
+  for (std::uint32_t i = 0; i < key_cells_.size(); ++i) {
+    const Slot cell = boxed_cell(heap, key_cells_[i]);
+    vm::field_slot(row.get(), static_cast<std::uint32_t>(own) + i) = cell;
   }
   return vm::make_box(heap, row_type_->id, row.get(), true);
 }

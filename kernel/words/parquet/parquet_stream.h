@@ -63,6 +63,7 @@ class ParquetStream final : public RowStream {
 
   std::string batch_, file_;
   BatchColumn rows_;
+  std::vector<std::uint32_t> filled_;  // These fields of `rows_` have cells.
   std::uint64_t earlier_rows_ = 0, row_count_ = 0, next_row_ = 0;
   std::vector<data::FolderKey> keys_;
   std::vector<Cell> key_cells_;
