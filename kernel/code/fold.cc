@@ -2,6 +2,8 @@
 
 #include <optional>
 
+#include "kernel/data/moment.h"
+
 namespace m31::code {
 namespace {
 
@@ -97,9 +99,23 @@ const Expr* fold_prim(const Expr& expr, Arena& arena) {
   return value ? int_result(*value) : nullptr;
 }
 
+// `time.date(2026, 1, 31)` is the only way to write a date, and a filter would check it again for each row.
+bool is_written_date(const Expr& call) {
+  if (call.op != Op::call || call.kids.size() != 3 || !call.callee->is_of_library || call.callee->name != "time.date") return false;
+  for (const Expr* part : call.kids)
+    if (part->op != Op::integer || part->integer < 1 || part->integer > 9999) return false;
+  return data::CivilDay{call.kids[0]->integer, call.kids[1]->integer, call.kids[2]->integer}.exists();
+}
+
 }  // namespace
 
 const Expr* fold(const Expr& expr, Arena& arena) {
+  if (is_written_date(expr)) {
+    Expr* const date = arena.make<Expr>(expr);
+    date->op = Op::make_record;
+    date->callee = nullptr;
+    return date;
+  }
   if (expr.op == Op::prim) return fold_prim(expr, arena);
   if (expr.op == Op::if_ && expr.kids[0]->op == Op::boolean) {
     const Expr* branch = expr.kids[0]->integer ? expr.kids[1] : expr.kids[2];
