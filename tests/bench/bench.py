@@ -3,7 +3,7 @@
 
     bench.py --build DIR [--rounds N] [start] [words] [fibrils] [calls] [interpreter] [compile] [oneliners]
              [sandbox] [notebook] [bombs] [scaling] [constellation] [compiled] [prompt] [tables] [flows] [strings] [store] [versions]
-             [interrupts] [instructions] [machines] [replicas] [serve] [observe] [summaries] [steering] [durable] [secrets] [join] [blocks] [saving]
+             [interrupts] [instructions] [machines] [replicas] [serve] [observe] [summaries] [suite] [steering] [durable] [secrets] [join] [blocks] [saving]
 
 Without names, all but `join`, `blocks` and `saving` run; those write several gigabytes.
 
@@ -45,6 +45,7 @@ import serve  # noqa: E402
 import steering  # noqa: E402
 import store  # noqa: E402
 import stored_flows  # noqa: E402
+import suite  # noqa: E402
 import summaries  # noqa: E402
 import tables  # noqa: E402
 import texts_and_maps  # noqa: E402
@@ -323,6 +324,7 @@ def main():
              "prompt": lambda: prompt.measure(bench),
              "flows": lambda: flows.measure(bench),
              "saving": lambda: saving.measure(bench),
+             "suite": lambda: suite.measure(bench),
              "summaries": lambda: summaries.measure(bench),
              "machines": lambda: many_machines.measure(bench),
              "tables": lambda: tables.measure(bench),

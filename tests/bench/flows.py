@@ -6,6 +6,7 @@ import subprocess
 import time
 
 import agent_flows
+import flow_spellings
 import processes
 import stored_flows
 
@@ -127,5 +128,6 @@ def measure(bench):
                        ours.seconds / runs["DuckDB"].seconds, goal)
         if name != NAMES[-1]:
             bench.goal(f"{name}, MB", ours.megabytes, 100)
+    flow_spellings.measure(bench)
     agent_flows.measure(bench)
     stored_flows.measure(bench)

@@ -5,7 +5,8 @@ import statistics
 import subprocess
 import time
 
-Measured = collections.namedtuple("Measured", "seconds megabytes output")
+Measured = collections.namedtuple(
+    "Measured", "seconds megabytes output processor_seconds")
 
 
 def once(bench, command):
@@ -16,7 +17,8 @@ def once(bench, command):
         _, status, used = os.wait4(process.pid, 0)
     if status:
         raise SystemExit(f"failed: {command}")
-    return Measured(time.perf_counter() - began, used.ru_maxrss / 1024, output)
+    return Measured(time.perf_counter() - began, used.ru_maxrss / 1024, output,
+                    used.ru_utime + used.ru_stime)
 
 
 def in_turns(bench, commands):

@@ -7,6 +7,7 @@ import itertools
 import math
 import os
 import pathlib
+import re
 import subprocess
 
 import processes
@@ -58,14 +59,24 @@ def compare_answers(name, ours, theirs):
                              f"DuckDB prints {right}")
 
 
-def measure_query(bench, duck, name):
+def compared_runs(bench, duck, name, kind="csv"):
+    code, sql = (query(name, language).replace("csv", kind)
+                 for language in ("m31", "sql"))
+    if kind == "parquet":  # Its columns have types, so dates are no strings.
+        sql = re.sub(r", types=\{.*?\}", "", sql)
+        code = re.sub(r'"(\d{4})-0?(\d+)-0?(\d+)"', r"time.date(\1, \2, \3)",
+                      code)
     commands = {
-        "M31": [bench.shell, "-c", query(name, "m31")],
-        "DuckDB": [duck, f"copy ({query(name, 'sql')}) to '/dev/stdout' "
+        "M31": [bench.shell, "-c", code],
+        "DuckDB": [duck, f"copy ({sql}) to '/dev/stdout' "
                          "(header false, delimiter '\t')"]}
     compare_answers(name, *(processes.once(bench, command).output
                             for command in commands.values()))
-    ours, theirs = processes.in_turns(bench, commands).values()
+    return processes.in_turns(bench, commands).values()
+
+
+def measure_query(bench, duck, name):
+    ours, theirs = compared_runs(bench, duck, name)
     ratio = ours.seconds / theirs.seconds
     print(f"  {name:9} M31 {ours.seconds:5.2f} s {ours.megabytes:5.0f} MB"
           f"   DuckDB {theirs.seconds:5.2f} s {theirs.megabytes:5.0f} MB"
