@@ -68,6 +68,13 @@ class AgentFlows(flow_agents.FlowAgentTest):
                      f"{NUMBERS} | filter(n => n in odd) | sort | last",
                      "type Side = Left(n: Int) | Right\n"
                      f"{NUMBERS} | map(n => Left(n)) | last(2)",
+                     f"{NUMBERS} | enumerate | count((i, n) => i == n)",
+                     f"{NUMBERS} | window(3) | sumBy(w => w[2] - w[0])",
+                     f"{NUMBERS} | chunk(7) | map(sum) | list | last(900)",
+                     f"fn load(): {NUMBERS}\nxs = load()\n"
+                     "fn total(): xs | sum\ntotal()",
+                     "sandbox({host}, limits: {time: 600s, memory: 1gb})"
+                     f".run(() => {NUMBERS} | sum)",
                      f"({NUMBERS} | map(n => () => n + 1) | last)()"]:
             with self.subTest(code):
                 read, _ = self.same_as_alone(code)
@@ -238,10 +245,16 @@ class AgentFlows(flow_agents.FlowAgentTest):
         shell.eventually(lambda: not mappers_of(agent))
 
     def test_a_mapper_or_an_agent_that_hangs_only_costs_time(self):
+        self.run_with_hanging("map(n => n + 1)")
+
+    def test_no_mapper_waits_for_the_carry_of_one_that_hangs(self):
+        self.run_with_hanging("enumerate | map((i, n) => i + 1)")
+
+    def run_with_hanging(self, stages):
         running = [self.local(name) for name in "abc"]
         self.environment.update(SMALL)
         process = self.start_flow(
-            f"total = 0\nfor n in {NUMBERS} | map(n => n + 1):\n"
+            f"total = 0\nfor n in {NUMBERS} | {stages}:\n"
             f"  if n == {LINES // 4}: (print(n); stdin | first)\n"
             "  total += n\ntotal")
         process.stdout.readline()

@@ -144,6 +144,22 @@ class StoredFlows(HolderTest):
         self.assertNotRegex(self.laptop.output(
             *self.command(f"explain({WORDS})")), rf"(on|or) {victim.name}\b")
 
+    def test_a_slice_counts_stored_files_on_its_own_members(self):
+        a = self.start_members("abcd")
+        for number in range(12):
+            (self.corpus / f"{number}.txt").write_text("a rose\n" * 600_000)
+        a.store_files()
+        for limits in "", ", time: 60s, memory: 500mb":
+            output = self.laptop.output(*self.command(
+                f"sys.slice(nodes: 2{limits}).run(() => ("
+                'print(sys.nodes() | map(.name) | join(" ")); '
+                f"print(explain({WORDS}, run: True)); print({WORDS})))"))
+            members = set(output.splitlines()[0].split()) & set("abcd")
+            readers = set(re.findall(r"splits? on (\w+)", output))
+            self.assertEqual(len(members), 2, output)
+            self.assertEqual(readers, members, output)
+            self.assertIn('["a": 7200000, "rose": 7200000]', output)
+
     def test_records_that_cross_the_borders_of_blocks_are_read_once(self):
         a = self.start_members("abcd")
         rows = list(orders(120_000))

@@ -17,7 +17,8 @@ import unittest
 import urllib.parse
 from concurrent.futures import ThreadPoolExecutor
 
-from object_servers import Answer, ObjectTest, from_port, shell, without
+from object_servers import (Answer, ObjectTest, from_memory, from_port, shell,
+                            without)
 
 sys.path.insert(0, str(pathlib.Path(__file__).parents[1] / "constellation"))
 from flow_agents import FlowAgentTest, traffic  # noqa: E402
@@ -191,6 +192,19 @@ class Minio(ObjectTest, FlowAgentTest):
                 self.assertEqual(traffic(done.complaint)[0], {"a"})
             self.assertIn(b"X-Amz-Signature=", sent)
             self.assertNotIn(secret.encode(), sent)
+
+    def test_an_agent_is_not_told_an_address_that_a_sandbox_restricts(self):
+        self.local("a")
+        self.server.answer = lambda it: from_memory({"/open/t": LARGE}, it)
+        for grant, expected in [
+                ("http", ({"a"}, set())),
+                (f'http: http.only("{self.url}/open")', (set(), {"a"}))]:
+            done = self.on_agents(
+                f'sandbox({{{grant}}}).run(() => http.files("{self.url}'
+                '/open/t") | csv | sumBy(.n))', M31_SPLIT_BYTES="500000")
+            self.assertEqual(int(self.assert_ok(done).text),
+                             sum(range(200_000)))
+            self.assertEqual(traffic(done.complaint), expected)
 
     def test_an_agent_elsewhere_is_not_told_of_a_loopback_server(self):
         done = self.on_agents(SUM_OF_LARGE, connect="exec:far=env",

@@ -32,6 +32,7 @@ def comparisons(source, keys):
             (f"{source} | sortBy({key}, descending: True)",
              f"{whole} | sortBy({key}, descending: True)"),
             (f"{items} | sort", f"{items} | list | sort"),
+            (f"{items} | sort | uniq", f"{items} | list | sort | uniq"),
             (f"{items} | sort(descending: True)",
              f"{items} | list | sort | reverse")]
         lines += [f"check(r'{flow}', [shown(x) for x in {flow}], "
@@ -126,6 +127,9 @@ class Lines(shell.ShellTest):
         for code in (sort, sort + ' | uniq | host.save("o.txt")',
                      f"for line in {sort} | map(len): None",
                      f"x = {sort} | take(2)", f"x = {sort} | first",
+                     sort + " | enumerate | chunk(2) | last",
+                     sort + " | uniq | take(2)", sort + " | sumBy(len)",
+                     sort + " | summarizeBy(len, g => g.first())",
                      sort + " | each(print)", sort + ' | fs.save("/o.txt")'):
             with self.subTest(code):
                 self.assert_fails(self.without_scratch(code), "IoError: sort:",
@@ -134,6 +138,7 @@ class Lines(shell.ShellTest):
     def test_any_other_result_is_still_a_list(self):
         sort = 'files("t.txt") | sort'
         for code in (f"x = {sort}; len(x)", f"({sort})[-1]",
+                     sort + " | map(len) | any(n => n > 0)",
                      f"for line in {sort} | map(l => print(1)): None",
                      f"n = 0\nfor l in {sort} | filter(l => n < 1): n += 1"):
             with self.subTest(code):
@@ -155,6 +160,12 @@ class Lines(shell.ShellTest):
                 'map(i => padLeft(show(i), 2000, "0")) | sort | first | len)')
         self.assert_prints(code % "host", "2000")
         self.assert_fails(self.code(code % ""), "LimitExceeded")
+
+    def test_uniq_after_a_sort_keeps_no_table_of_all_items(self):
+        self.assert_prints(
+            "sandbox({host}, limits: {memory: 12mb}).run(() => 0..40000 "
+            '| spread | map(i => padLeft(show(i % 20000), 1000, "0")) '
+            "| sort | uniq | count)", "20000")
 
     def test_a_kill_leaves_no_scratch_file(self):
         os.mkdir(self.path("scratch"))

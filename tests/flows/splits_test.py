@@ -107,7 +107,7 @@ class Splits(shell.ShellTest):
         self.assertEqual(self.mappers_after('files("few.txt") | count'), 0)
         self.write("n.txt", "12345\n" * (4_000_000 // shell.SLOW))
         self.assertGreater(self.mappers_after(f"{NUMBERS} | sum"), 0)
-        self.assertEqual(self.mappers_after(
+        self.assertGreater(self.mappers_after(
             f'sandbox({{host}}).run(() => {NUMBERS} | sum)'), 0)
 
     def test_many_small_tables_are_split_too(self):

@@ -162,6 +162,27 @@ class Written(shell.ShellTest):
             "map((k, g) => g.topBy(.a, k + 1).map(.a))",
             "mapValues(g => g.topBy(.a, len(g) // 10).map(.a))")])
 
+    def test_a_named_function_means_what_it_means_where_it_is_defined(self):
+        self.write("stats.m31", "N = 2\nfn twice(r): r.a * N\n"
+                   "fn total(g): g.sumBy(twice)")
+        self.check([
+            ("fn s(g: List[Any]):\n  if len(g) > 20: return 0\n  len(g)",
+             "mapValues(s)"),
+            ("fn s(k, g): (k, g.sumBy(.a))", "map(s)"),
+            ("n = 5\nfn s(g): (n = len(g); n)", "mapValues(s)"),
+            ("import stats\nfn twice(r): 0\nN = 9", "mapValues(stats.total)")])
+        for local in "n = 9; _ = n", "fn f(r): 0":
+            self.assert_prints(
+                "n = 2\nfn f(r): r * n\n"
+                "fn s(g): g.sumBy(f) + g.sumBy(r => r * n)\n"
+                f"fn main():\n  {local}\n  [1, 2] | spread | summarize(s)\n"
+                "main()", "12")
+
+    def test_summarize_without_rows_gets_an_empty_list(self):
+        none = "[1] | spread | drop(1) | summarize"
+        self.assert_prints(none + "(g => show((len(g), sum(g))))", "(0, 0)")
+        self.assert_fails(self.code(none + "(g => g.max())"), "empty list")
+
     def test_the_group_may_be_hidden_or_passed_on(self):
         self.check([("", each) for each in (
             "mapValues(g => (len(g), [[1], [2, 3]].map(g => len(g))))",

@@ -21,7 +21,13 @@ ENDS = ["count", "map({a}) | sum", "map({a}) | mean", "sumBy({b}, {a})",
         "count(r => ({a})(r) == 7)", "take(9)", "map({a}) | sort | take(5)",
         "groupBy({b}) | mapValues(len)", "flatMap(r => [r, r]) | count",
         "map(r => 100 // (({a})(r) - 50)) | sum",
-        "map({a}) | drop(20) | first"]
+        "map({a}) | drop(20) | first", "uniqBy({b}) | count",
+        "enumerate | sumBy((i, r) => i * ({a})(r))",
+        "map({b}) | window(3) | freq", "map({a}) | chunk(4) | map(sum)",
+        "chunk(50) | map(len) | last(2)",
+        "enumerate(5) | find((i, r) => ({a})(r) == 98)",
+        "map({a}) | window(2) | map(w => w[0]) | scan(0, (s, x) => "
+        "len(show(1 // (x - 50))))"]
 TEXT_STAGES = ["lines", "words", "split | lower", "column(1)", "trim",
                'matches("[1-5]")', 'findAll("[0-9]+") | upper']
 

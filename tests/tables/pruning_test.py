@@ -66,8 +66,9 @@ class Pruning(WithDuckDB):
                     self.assertEqual(self.outcome(code), whole)
                     listing = self.run_shell("--dump=bytecode", "-c", code)
                     # The consumer of a variable names its reader once more.
-                    self.assertEqual(listing.text.count("rows.sparse")
-                                     - listing.text.count("parts.take"), sparse)
+                    again = listing.text.count("parts.take")
+                    self.assertEqual(listing.text.count("rows.sparse"),
+                                     sparse + again)
 
     def test_a_stream_that_was_lent_goes_on_with_all_fields(self):
         self.save_tables("parquet")
