@@ -1,10 +1,10 @@
-#include "kernel/words/streams/run_report.h"
 #include "kernel/words/streams/marked_source.h"
 #include "kernel/words/streams/record_stream.h"
 
 #include <cstring>
 
 #include "kernel/vm/environment.h"
+#include "kernel/words/streams/run_report.h"
 
 namespace m31::words {
 
