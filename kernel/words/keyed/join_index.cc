@@ -74,7 +74,7 @@ class JoinIndex::RowReader {
 
  public:
   const RowHead head;
-  Unpacker cells;  // The key comes first.
+  ValueUnpacker cells;  // The key comes first.
 };
 
 class JoinIndex::SlotFiller {

@@ -150,21 +150,21 @@ Slot pack_reference(std::size_t index) { return first_word(PackedTag::reference,
 
 bool is_reference(Slot word) { return tag_in_first_word(word) == PackedTag::reference; }
 
-std::string_view Unpacker::next_text(std::size_t size) {
+std::string_view ValueUnpacker::next_text(std::size_t size) {
   return {reinterpret_cast<const char*>(std::exchange(words_, words_ + words_of_text(size))), size};
 }
 
-Slot Unpacker::next_string(std::size_t size) {
+Slot ValueUnpacker::next_string(std::size_t size) {
   const std::string_view text = next_text(size);
   return vm::ShortText::fits(size) ? vm::ShortText::of(text).make(heap_) : vm::make_string(heap_, text);
 }
 
-Slot Unpacker::next_tuple(std::size_t count) {
+Slot ValueUnpacker::next_tuple(std::size_t count) {
   const Type* const type = types::tuple_of(std::vector(count, types::basic(TypeKind::any)));
   return vm::make_box(heap_, type->id, next(type), true);
 }
 
-Slot Unpacker::next_any() {
+Slot ValueUnpacker::next_any() {
   const Slot first = *words_++, number = number_in_first_word(first);
   const auto format = static_cast<data::CellFormat>(first >> 8);
   vm::Held x{types::basic(TypeKind::int_), number};
@@ -199,7 +199,7 @@ Slot Unpacker::next_any() {
                                   : vm::make_cell_with_origin(heap_, x.value, format, side_text);
 }
 
-void Unpacker::skip_cell() {
+void ValueUnpacker::skip_cell() {
   const Slot first = *words_++;
   const PackedTag tag = tag_in_first_word(first);
   if (tag == PackedTag::string) words_ += words_of_text(number_in_first_word(first));
@@ -207,7 +207,7 @@ void Unpacker::skip_cell() {
   if ((first & has_side_text) != 0) words_ += 1 + words_of_text(*words_);
 }
 
-Slot Unpacker::next(const Type* type) {
+Slot ValueUnpacker::next(const Type* type) {
   if (vm::is_boxed(type)) return next_any();
   if (!has_fixed_fields(type)) return vm::held(next_any()).value;
   const vm::Root record(heap_, vm::make_record(heap_, type, 0));

@@ -61,10 +61,10 @@ std::size_t pack_cell(Slot boxed, std::span<Slot> to);
 Slot pack_reference(std::size_t index);
 bool is_reference(Slot word);
 
-class Unpacker {
+class ValueUnpacker {
  public:
   // `words` must not lie in the heap. `unpacked` is the list that references refer to.
-  Unpacker(vm::Heap& heap, const Slot* words, Slot unpacked = 0)
+  ValueUnpacker(vm::Heap& heap, const Slot* words, Slot unpacked = 0)
       : heap_(heap), words_(words), unpacked_(heap, unpacked) {}
   Slot next(const types::Type* type);  // May collect.
   Slot next_any();                     // May collect.
