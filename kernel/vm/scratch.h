@@ -1,4 +1,4 @@
-// Scratch: what a host lends to one sort that may not fit in memory (kernel/words/sorting). It is a file without a
+// Scratch: what a host lends to one sort, grouping or join that may not fit in memory. It is a file without a
 // name, a share of the memory, and threads.
 #pragma once
 
@@ -19,21 +19,26 @@ class Scratch {
   virtual ~Scratch() = default;
 
   // ---- for the fibril that has borrowed it
-  virtual std::size_t memory_bytes() = 0;  // The sort may take so much. Each call returns the same.
+  virtual std::size_t memory_bytes() = 0;      // The borrower may take so much. Each call returns the same.
+  virtual std::size_t free_bytes() const = 0;  // The fibril could still allocate so much.
   virtual unsigned thread_count() const = 0;
+  // Tests can have each table moved to partitions at so many keys. It is 0 otherwise.
+  virtual std::size_t forced_table_keys() const = 0;
   // Returns what wakes the fibril after a native function has returned `blocked`. It may be called on any thread.
   virtual std::function<void()> wake_of(Fibril& fibril) = 0;
-  virtual void show_progress(Fibril& fibril, std::uint64_t done_bytes, std::uint64_t total_bytes) = 0;
+  // `activity` is a literal, such as "sorting".
+  virtual void show_progress(Fibril& fibril, std::string_view activity, std::uint64_t done_bytes,
+                             std::uint64_t total_bytes) = 0;
 
   // ---- on any thread
   virtual void submit(std::function<void()> job) = 0;
-  virtual void charge_memory(std::size_t bytes) = 0;  // The sort has so much in all from now on.
+  virtual void charge_memory(std::size_t bytes) = 0;  // The borrower has so much in all from now on.
   virtual std::uint64_t written_bytes() const = 0;
 
-  // ---- These wait for the disk, so only jobs may call them. An error is a whole message.
+  // ---- These wait for the disk, so only jobs may call them.
   virtual std::expected<std::uint64_t, std::string> write(std::string_view bytes) = 0;  // Returns their offset.
-  // Reads bytes that were written together, and frees their space.
-  virtual std::expected<void, std::string> take(std::uint64_t offset, std::span<char> to) = 0;
+  virtual std::expected<void, std::string> read(std::uint64_t offset, std::span<char> to) = 0;
+  virtual void discard(std::uint64_t offset, std::uint64_t size) = 0;  // Frees bytes that were written together.
 };
 
 }  // namespace m31::vm

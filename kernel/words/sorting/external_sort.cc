@@ -1,10 +1,8 @@
 #include "kernel/words/sorting/external_sort.h"
 
 #include <algorithm>
-#include <atomic>
 #include <deque>
 #include <mutex>
-#include <new>
 #include <utility>
 
 #include "kernel/words/sorting/run_merge.h"
@@ -20,51 +18,17 @@ constexpr std::size_t merged_blocks_ahead = 8, merge_steps_per_job = 8;
 
 }  // namespace
 
-// This is what the fibril shares with its jobs.
-struct ExternalSort::Work : std::enable_shared_from_this<Work> {
+struct ExternalSort::Work final : ScratchJobs {
   Work(std::shared_ptr<vm::Scratch> lent, SortOrder order, bool is_numbered)
-      : scratch(std::move(lent)),
+      : ScratchJobs(std::move(lent), "sort"),
         order(order),
         is_numbered(is_numbered),
         memory_bytes(scratch->memory_bytes()),
         block_bytes(std::clamp(memory_bytes / blocks_in_memory, run_block_bytes_min, run_block_bytes_max)) {}
 
-  // Runs `body` on a thread of the host, and then wakes the fibril. REQUIRES: the mutex is locked.
-  template <class Body>
-  void submit(Body body) {
-    scratch->submit([self = shared_from_this(), body = std::move(body)]() mutable {
-      std::string why;
-      ErrorKind kind = ErrorKind::io_error;
-      try {
-        if (!self->is_abandoned) body(*self);
-      } catch (const ScratchFailure& failure) {
-        why = failure.message;
-      } catch (const std::bad_alloc&) {
-        why = "sort: there is not enough memory";
-        kind = ErrorKind::limit_exceeded;
-      }
-      std::unique_lock lock(self->mutex);
-      if (self->fault.empty()) {
-        self->fault = std::move(why);
-        self->fault_kind = kind;
-      }
-      --self->jobs;
-      self->merge_on();
-      self->wake_fibril(lock);
-    });
-    ++jobs;
-  }
-
-  void wake_fibril(std::unique_lock<std::mutex>& lock) {
-    const std::function<void()> now = std::exchange(wake, nullptr);
-    lock.unlock();
-    if (now) now();
-  }
-
-  // Starts a job of the merge if one is due. REQUIRES: the mutex is locked.
-  void merge_on() {
-    if (!is_merging || is_merged || jobs > 0 || !fault.empty() || is_abandoned) return;
-    if (merged.size() <= merged_blocks_ahead / 2) submit([](Work& work) { work.merge_some(); });
+  void start_due_jobs() override {
+    if (is_merging && !is_merged && job_count() == 0 && merged.size() <= merged_blocks_ahead / 2)
+      submit([this] { merge_some(); });
   }
 
   void merge_some() {
@@ -77,25 +41,19 @@ struct ExternalSort::Work : std::enable_shared_from_this<Work> {
       std::unique_lock lock(mutex);
       is_merged = block->empty();
       merged.push_back(std::move(*block));
-      wake_fibril(lock);
+      unlock_and_wake(lock);
     }
   }
 
-  const std::shared_ptr<vm::Scratch> scratch;
   const SortOrder order;
   const bool is_numbered;
   const std::size_t memory_bytes, block_bytes;
-  std::atomic<bool> is_abandoned{false};
   std::deque<SortedRun> runs;  // The fibril appends them, and each one belongs to its job.
   std::optional<RunMerge> merge;
 
-  std::mutex mutex;  // It guards the rest.
-  unsigned jobs = 0;
+  // The mutex guards the rest.
   bool is_merging = false, is_merged = false;
   std::deque<std::string> merged;
-  std::function<void()> wake;
-  std::string fault;
-  ErrorKind fault_kind = ErrorKind::io_error;
 };
 
 // The runs that are being made take the other half of the memory, at up to one and a half times their size.
@@ -104,21 +62,16 @@ ExternalSort::ExternalSort(std::shared_ptr<vm::Scratch> scratch, SortOrder order
       jobs_max_(std::clamp(work_->scratch->thread_count(), 1U, sort_jobs_max)),
       run_bytes_(std::min(work_->memory_bytes / 3 / (jobs_max_ + 1), run_bytes_max)) {}
 
-ExternalSort::~ExternalSort() { work_->is_abandoned = true; }
+ExternalSort::~ExternalSort() { work_->abandon(); }
 
-vm::SourceFailure ExternalSort::failure() const { return {work_->fault, work_->fault_kind}; }
-
-auto ExternalSort::make_room(vm::Fibril& fibril) -> Step {
+vm::NativeStatus ExternalSort::make_room(vm::NativeCall& call) {
   const std::lock_guard lock(work_->mutex);
-  if (!work_->fault.empty()) return Step::failed;
-  work_->scratch->charge_memory(held_bytes_ + open_weight() + work_->jobs * run_bytes_);
-  if (open_weight() < run_bytes_) return Step::ready;
-  if (work_->jobs < jobs_max_) {
-    start_run();
-    return Step::ready;
-  }
-  work_->wake = work_->scratch->wake_of(fibril);
-  return Step::wait;
+  if (work_->has_failed()) return work_->raise(call);
+  work_->scratch->charge_memory(held_bytes_ + open_weight() + work_->job_count() * run_bytes_);
+  if (open_weight() < run_bytes_) return vm::NativeStatus::done;
+  if (work_->job_count() >= jobs_max_) return work_->wait(call);
+  start_run();
+  return vm::NativeStatus::done;
 }
 
 void ExternalSort::add(data::Text block, std::size_t count) {
@@ -136,8 +89,8 @@ void ExternalSort::start_run() {
   SortedRun& run = work_->runs.emplace_back(stays ? nullptr : work_->scratch.get(), work_->block_bytes);
   const std::uint32_t first = std::exchange(earlier_blocks_, earlier_blocks_ + open_blocks_.size());
   open_bytes_ = 0;
-  work_->submit([&run, blocks = std::exchange(open_blocks_, {}), count = std::exchange(open_count_, 0),
-                 first](Work& work) mutable {
+  work_->submit([&run, blocks = std::exchange(open_blocks_, {}), count = std::exchange(open_count_, 0), first,
+                 &work = *work_]() mutable {
     sort_into(run, {blocks, count, first}, work.order, work.is_numbered);
     blocks.clear();
   });
@@ -151,22 +104,22 @@ void ExternalSort::end_input() {
   work_->scratch->charge_memory(held_bytes_ + std::min(buffers, work_->memory_bytes / 2));
 }
 
-auto ExternalSort::next(vm::Fibril& fibril, std::string& block) -> Step {
+vm::NativeStatus ExternalSort::next(vm::NativeCall& call, std::string& block) {
   std::unique_lock lock(work_->mutex);
   if (!std::exchange(has_input_ended_, true)) end_input();
-  if (!work_->fault.empty()) return Step::failed;
+  if (work_->has_failed()) return work_->raise(call);
   const bool has_block = !work_->merged.empty() || work_->is_merged;
   block.clear();
   if (!work_->merged.empty()) {
     block = std::move(work_->merged.front());
     work_->merged.pop_front();
   }
-  work_->merge_on();
-  if (!has_block) work_->wake = work_->scratch->wake_of(fibril);
+  work_->start_due_jobs();
+  const vm::NativeStatus status = has_block ? vm::NativeStatus::done : work_->wait(call);
   lock.unlock();
   given_bytes_ = has_block && block.empty() ? added_bytes_ : std::min(given_bytes_ + block.size(), added_bytes_);
-  work_->scratch->show_progress(fibril, given_bytes_, added_bytes_);
-  return has_block ? Step::ready : Step::wait;
+  work_->scratch->show_progress(call.fibril, "sorting", given_bytes_, added_bytes_);
+  return status;
 }
 
 }  // namespace m31::words

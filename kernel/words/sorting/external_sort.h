@@ -23,15 +23,11 @@ class ExternalSort {
   ~ExternalSort();
   ExternalSort(const ExternalSort&) = delete;
 
-  // After `wait`, the fibril will be woken.
-  enum class Step : std::uint8_t { ready, wait, failed };
-  vm::SourceFailure failure() const;
-
   std::size_t wanted_block_bytes() const { return run_bytes_ / 8; }
-  Step make_room(vm::Fibril& fibril);  // This has to be ready before each `add`.
+  vm::NativeStatus make_room(vm::NativeCall& call);  // This has to be done before each `add`.
   void add(data::Text block, std::size_t count);
   // Returns the next sorted records, or none at the end. Nothing can be added after the first call.
-  Step next(vm::Fibril& fibril, std::string& block);
+  vm::NativeStatus next(vm::NativeCall& call, std::string& block);
 
  private:
   struct Work;

@@ -20,11 +20,13 @@ using types::TypeKind;
 using vm::Slot;
 
 constexpr unsigned flat_levels_max = 200;
-constexpr std::size_t flat_container_bytes_max = std::size_t{1} << 20;
 
 // The first byte of an Any has one of these in its lowest bits.
 enum FlatTag : std::uint8_t { flat_none, flat_int, flat_float, flat_string, flat_other, flat_kinds = 7 };
 constexpr unsigned is_plain_flag = 1 << 3, has_format_flag = 1 << 4, has_side_text_flag = 1 << 5;
+
+// A list begins with twice its length, or with this and the type of the rows that it would have.
+constexpr std::uint64_t flat_empty_table = 1;
 
 bool is_fixed_kind(TypeKind kind) {
   return kind == TypeKind::tuple || kind == TypeKind::record || kind == TypeKind::named || kind == TypeKind::range;
@@ -32,7 +34,8 @@ bool is_fixed_kind(TypeKind kind) {
 
 class FlatWriter {
  public:
-  FlatWriter(FlatTypes& types, RecordBytes& to) : types_(types), to_(to), end_(to.size() + flat_container_bytes_max) {}
+  FlatWriter(FlatTypes& types, RecordBytes& to, std::size_t bytes_max)
+      : types_(types), to_(to), end_(to.size() + bytes_max) {}
 
   [[gnu::always_inline]] bool write(const Type* type, Slot value, unsigned level) {
     return vm::is_boxed(type) ? write_any(value, level) : write_unboxed(type, value, level);
@@ -91,8 +94,9 @@ class FlatWriter {
   }
 
   bool write_list(const Type* item, Slot list, unsigned level) {
-    if (item->kind == TypeKind::any && vm::row_type_of_empty(list)) return false;
-    to_.add_varint(vm::list_count(list));
+    const Type* const row = item->kind == TypeKind::any ? vm::row_type_of_empty(list) : nullptr;
+    to_.add_varint(row ? flat_empty_table : 2 * vm::list_count(list));
+    if (row) to_.add(types_.add(row));
     for (std::size_t i = 0; i < vm::list_count(list); ++i)
       if (to_.size() > end_ || !write(item, vm::list_at(list, i), level)) return false;
     return true;
@@ -143,7 +147,7 @@ class FlatReader {
  private:
   static void require(bool is_well_formed) {
     if (!is_well_formed) [[unlikely]]
-      throw vm::LimitPassed("sort: an item was damaged in the scratch file or on its way from an agent");
+      throw vm::LimitPassed("an item was damaged in the scratch file or on its way from an agent");
   }
   template <class Number>
   Number get() {
@@ -165,9 +169,8 @@ class FlatReader {
     bytes_.remove_prefix(size);
     return text;
   }
-  std::size_t count() {
-    const std::uint64_t items = varint();
-    require(items <= flat_container_bytes_max);
+  std::size_t checked_count(std::uint64_t items) const {
+    require(items <= std::max(usual_flat_bytes_max, bytes_.size()));
     return items;
   }
 
@@ -204,14 +207,17 @@ class FlatReader {
   }
 
   Slot read_list(const Type* item, unsigned level) {
-    const std::size_t items = count();
+    const std::uint64_t first = varint();
+    if (first == flat_empty_table && item->kind == TypeKind::any)
+      return vm::make_empty_table(heap_, types_.find(get<std::uint64_t>()));
+    const std::size_t items = checked_count(first / 2);
     vm::Root list(heap_, vm::make_list(heap_, item->is_ref, items));
     for (std::size_t i = 0; i < items; ++i) vm::list_append(heap_, list, read(item, level));
     return list.get();
   }
 
   Slot read_map(const Type* type, unsigned level) {
-    const std::size_t entries = count();
+    const std::size_t entries = checked_count(varint());
     const Type *const key_type = type->args[0], *const value_type = type->args[1];
     vm::Root map(heap_, vm::make_map(heap_, key_type->is_ref, value_type->is_ref, entries));
     for (std::size_t i = 0; i < entries; ++i) {
@@ -261,8 +267,8 @@ const Type* FlatTypes::find(std::uint64_t name) {
   return last_ = found->second;
 }
 
-bool write_flat(vm::Held value, FlatTypes& types, RecordBytes& to) {
-  return FlatWriter(types, to).write(value.type, value.value, 0);
+bool write_flat(vm::Held value, FlatTypes& types, RecordBytes& to, std::size_t bytes_max) {
+  return FlatWriter(types, to, bytes_max).write(value.type, value.value, 0);
 }
 
 Slot read_flat(vm::Heap& heap, const Type* type, FlatTypes& types, std::string_view& bytes) {

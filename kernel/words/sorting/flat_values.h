@@ -27,9 +27,12 @@ class FlatTypes {
   std::uint64_t last_name_ = 0;
 };
 
+inline constexpr std::size_t usual_flat_bytes_max = std::size_t{1} << 20;
+
 // Appends the value. Returns false, and leaves a part of it there, if it has to stay in the heap. That is so if it
-// holds a function or a handle, is very deep, or is so large that it probably shares a table with other values.
-bool write_flat(vm::Held value, FlatTypes& types, RecordBytes& to);
+// holds a function or a handle, is very deep, or has collections of more than `bytes_max`, which it probably shares
+// with other values.
+bool write_flat(vm::Held value, FlatTypes& types, RecordBytes& to, std::size_t bytes_max = usual_flat_bytes_max);
 // Takes a value off the front of `bytes`, which must not lie in the heap. May collect. Throws vm::LimitPassed if they
 // are malformed.
 vm::Slot read_flat(vm::Heap& heap, const types::Type* type, FlatTypes& types, std::string_view& bytes);

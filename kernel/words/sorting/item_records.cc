@@ -61,14 +61,15 @@ void ItemRecords::append_key_cell(vm::Slot key) {
 }
 
 // The value is 0 and the item, or 1 more than its index in `kept`. If places are guessed, the key may follow.
-bool ItemRecords::append(vm::Slot item, vm::Slot key, std::size_t kept_count, std::string& block) {
+bool ItemRecords::append(vm::Slot item, vm::Slot key, std::size_t kept_count, std::string& block,
+                         std::size_t bytes_max) {
   if (is_text_its_key()) {
     SortRecord{vm::text_of(item)}.append_to(block);
     return true;
   }
   value_.clear();
   value_.add_varint(0);
-  const bool is_flat = write_flat({item_type_, item}, types_, value_);
+  const bool is_flat = write_flat({item_type_, item}, types_, value_, bytes_max);
   if (!is_flat) {
     value_.clear();
     value_.add_varint(kept_count + 1);
@@ -107,7 +108,13 @@ void ItemRecords::append_with_new_key(SortRecord numbered, vm::Heap& heap, const
   SortRecord{key_.view(), value}.append_to(block);
 }
 
-std::string ItemRecords::summary() const { return codec::encode(RecordSummary{places_.seen(), types_.all()}); }
+std::string ItemRecords::part_of(std::string_view block, std::size_t count) const {
+  std::string part;
+  data::write_sized(codec::encode(RecordSummary{places_.seen(), types_.all()}), part);
+  data::write_varint(count, part);
+  part += block;
+  return part;
+}
 
 bool ItemRecords::add_summary(std::string_view bytes) {
   const auto summary = codec::decode<RecordSummary>(bytes);

@@ -25,13 +25,14 @@ class ItemRecords {
   bool keeps_equals_together() const;  // Equal keys are neighbours. REQUIRES: all have been seen.
 
   // Appends a record. Returns false if the item has to be appended to `kept`, which has `kept_count` items so far.
-  bool append(vm::Slot item, vm::Slot key, std::size_t kept_count, std::string& block);
+  bool append(vm::Slot item, vm::Slot key, std::size_t kept_count, std::string& block,
+              std::size_t bytes_max = usual_flat_bytes_max);
   // These two may collect.
   vm::Slot item_of(const SortRecord& record, vm::Heap& heap, const vm::Root& kept);
   void append_with_new_key(SortRecord numbered, vm::Heap& heap, const vm::Root& kept, std::string& block);
 
-  // A mapper's records come with a summary of what it has learnt about them.
-  std::string summary() const;
+  // A mapper hands over a part: a summary of what it has learnt about its records, their number, and the records.
+  std::string part_of(std::string_view block, std::size_t count) const;
   bool add_summary(std::string_view bytes);  // Returns false if they are malformed.
 
  private:

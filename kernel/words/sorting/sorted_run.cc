@@ -154,7 +154,8 @@ std::string SortedRun::take_block() {
   blocks_.pop_front();
   if (block.size == 0) return std::move(block.records);
   block.records.resize(block.size);
-  if (const auto taken = scratch_->take(block.offset, block.records); !taken) throw ScratchFailure{taken.error()};
+  if (const auto read = scratch_->read(block.offset, block.records); !read) throw ScratchFailure{read.error()};
+  scratch_->discard(block.offset, block.size);
   return std::move(block.records);
 }
 

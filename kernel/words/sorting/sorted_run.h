@@ -8,15 +8,10 @@
 #include <string>
 
 #include "kernel/data/text.h"
-#include "kernel/vm/scratch.h"
+#include "kernel/words/sorting/scratch_jobs.h"
 #include "kernel/words/sorting/sort_record.h"
 
 namespace m31::words {
-
-// This is thrown if the scratch file cannot be written or read.
-struct ScratchFailure {
-  std::string message;
-};
 
 class SortedRun {
  public:

@@ -18,11 +18,6 @@ constexpr std::size_t sorted_items_at_once = 64;
 
 }  // namespace
 
-NativeStatus StreamSorter::answer_to(NativeCall& call, ExternalSort::Step step) const {
-  if (step == ExternalSort::Step::failed) return call.raise(sort_->failure());
-  return step == ExternalSort::Step::wait ? NativeStatus::blocked : NativeStatus::done;
-}
-
 bool StreamSorter::is_block_full() const {
   return sort_ ? block_.size() + block_count_ * sort_bytes_per_record >= sort_->wanted_block_bytes()
                : block_.size() >= own_sort_bytes_max;
@@ -36,7 +31,7 @@ NativeStatus StreamSorter::make_room(NativeCall& call) {
     sort_ = std::make_unique<ExternalSort>(std::move(scratch), records_.order(),
                                            phase_ == Phase::adding && records_.guesses_places());
   }
-  return answer_to(call, sort_->make_room(call.fibril));
+  return sort_->make_room(call);
 }
 
 NativeStatus StreamSorter::pass_block_on(NativeCall& call) {
@@ -63,13 +58,8 @@ NativeStatus StreamSorter::add(NativeCall& call, Slot& kept, Slot item, Slot key
   return done(call, 0);
 }
 
-// A part is the summary, the number of records, and the records.
 std::string StreamSorter::take_part() {
-  std::string part;
-  data::write_sized(records_.summary(), part);
-  data::write_varint(std::exchange(block_count_, 0), part);
-  part += std::exchange(block_, {});
-  return part;
+  return records_.part_of(std::exchange(block_, {}), std::exchange(block_count_, 0));
 }
 
 NativeStatus StreamSorter::add_part(NativeCall& call, const data::Text& part) {
@@ -105,9 +95,9 @@ NativeStatus StreamSorter::end_input(NativeCall& call) {
 // Afterwards `unread_` is only empty at the end.
 NativeStatus StreamSorter::fetch(NativeCall& call, ExternalSort& sort) {
   if (!unread_.empty()) return NativeStatus::done;
-  const ExternalSort::Step step = sort.next(call.fibril, sorted_);
-  unread_ = step == ExternalSort::Step::ready ? sorted_ : std::string_view();
-  return step == ExternalSort::Step::failed ? call.raise(sort.failure()) : answer_to(call, step);
+  const NativeStatus status = sort.next(call, sorted_);
+  unread_ = status == NativeStatus::done ? sorted_ : std::string_view();
+  return status;
 }
 
 NativeStatus StreamSorter::sort_again(NativeCall& call, const vm::Root& kept) {

@@ -28,7 +28,6 @@ class StreamSorter final : public NativeObject {
   NativeStatus next(NativeCall& call, Slot kept);
 
  private:
-  NativeStatus answer_to(NativeCall& call, ExternalSort::Step step) const;
   NativeStatus make_room(NativeCall& call);
   NativeStatus pass_block_on(NativeCall& call);
   NativeStatus end_input(NativeCall& call);

@@ -8,10 +8,14 @@
 
 namespace m31::words {
 
-inline NativeStatus done_with_bytes(NativeCall& call, std::string bytes) {
+inline data::Text adopted_text(std::string bytes) {
   data::Buffer* const buffer = data::Buffer::adopt(std::move(bytes));
-  spent(call, buffer->size_bytes);
-  return done(call, vm::make_string(call.heap, data::Text(buffer, {buffer->bytes, buffer->size_bytes}), true));
+  return {buffer, {buffer->bytes, buffer->size_bytes}};
+}
+
+inline NativeStatus done_with_bytes(NativeCall& call, std::string bytes) {
+  spent(call, bytes.size());
+  return done(call, vm::make_string(call.heap, adopted_text(std::move(bytes)), true));
 }
 
 }  // namespace m31::words

@@ -1,4 +1,4 @@
-// What a sort may use if its items do not fit in the heap (kernel/vm/scratch.h).
+// What a sort, a grouping or a join may use if its items do not fit in the heap (kernel/vm/scratch.h).
 #include <fcntl.h>
 
 #include <algorithm>
@@ -53,18 +53,25 @@ class LentScratch final : public vm::Scratch {
   std::size_t memory_bytes() override {
     if (memory_bytes_ == 0) memory_bytes_ = forced_sort_bytes();
     if (memory_bytes_ > 0) return memory_bytes_;
+    return memory_bytes_ = std::clamp<std::uint64_t>(free_bytes() / 2, sort_bytes_min, sort_bytes_max);
+  }
+  std::size_t free_bytes() const override {
     const std::int64_t allowed = sandbox_ ? std::max<std::int64_t>(sandbox_->left(Resource::memory), 0) : INT64_MAX;
-    const std::uint64_t left = std::min<std::uint64_t>(free_memory_bytes(), allowed);
-    return memory_bytes_ = std::clamp<std::uint64_t>(left / 2, sort_bytes_min, sort_bytes_max);
+    return std::min<std::uint64_t>(free_memory_bytes(), allowed);
   }
   unsigned thread_count() const override { return sandbox_ ? 1 : threads_.count(); }
+  std::size_t forced_table_keys() const override {
+    const char* const set = std::getenv("M31_TABLE_KEYS");
+    return set ? std::strtoull(set, nullptr, 10) : 0;
+  }
   std::function<void()> wake_of(vm::Fibril& fibril) override { return make_wake(fibril); }
 
-  void show_progress(vm::Fibril& fibril, std::uint64_t done_bytes, std::uint64_t total_bytes) override {
+  void show_progress(vm::Fibril& fibril, std::string_view activity, std::uint64_t done_bytes,
+                     std::uint64_t total_bytes) override {
     if (!progress_) {
       progress_ = std::make_shared<Flow>();
-      progress_->paths = {"the sorted items"};
-      progress_->activity = "sorting";
+      progress_->paths = {activity == "sorting" ? "the sorted items" : "the partitions"};
+      progress_->activity = activity;
       progress_->total = total_bytes;
       progress_->has_begun = true;
       const AttachedSection attached;
@@ -90,30 +97,33 @@ class LentScratch final : public vm::Scratch {
 
   std::uint64_t written_bytes() const override { return end_; }
 
-  // Each write begins at a page, so that `take` can free all of its pages.
+  // Each write begins at a page, so that `discard` can free all of its pages.
   std::expected<std::uint64_t, std::string> write(std::string_view bytes) override {
     std::call_once(is_opened_, [this] { file_ = open_scratch_file(); });
-    if (!file_) return std::unexpected("sort: " + file_.error().message);
+    if (!file_) return std::unexpected(file_.error().message);
     const std::uint64_t offset = end_.fetch_add(in_whole_pages(bytes.size()));
     for (std::size_t done = 0; done < bytes.size();) {
       const ssize_t put =
           ::pwrite(file_->get(), bytes.data() + done, bytes.size() - done, static_cast<off_t>(offset + done));
-      if (put < 0) return std::unexpected("sort: " + scratch_failure(errno).message);
+      if (put < 0) return std::unexpected(scratch_failure(errno).message);
       done += static_cast<std::size_t>(put);
     }
     return offset;
   }
 
-  std::expected<void, std::string> take(std::uint64_t offset, std::span<char> to) override {
+  std::expected<void, std::string> read(std::uint64_t offset, std::span<char> to) override {
     for (std::size_t done = 0; done < to.size();) {
       const ssize_t got = ::pread(file_->get(), to.data() + done, to.size() - done, static_cast<off_t>(offset + done));
-      if (got <= 0) return std::unexpected("sort: " + scratch_failure(got == 0 ? EIO : errno).message);
+      if (got <= 0) return std::unexpected(scratch_failure(got == 0 ? EIO : errno).message);
       done += static_cast<std::size_t>(got);
     }
-    // A file system that cannot do this keeps the space until the sort ends.
-    (void)::fallocate(file_->get(), FALLOC_FL_PUNCH_HOLE | FALLOC_FL_KEEP_SIZE, static_cast<off_t>(offset),
-                      static_cast<off_t>(in_whole_pages(to.size())));
     return {};
+  }
+
+  // A file system that cannot do this keeps the space until the file is closed.
+  void discard(std::uint64_t offset, std::uint64_t size) override {
+    (void)::fallocate(file_->get(), FALLOC_FL_PUNCH_HOLE | FALLOC_FL_KEEP_SIZE, static_cast<off_t>(offset),
+                      static_cast<off_t>(in_whole_pages(size)));
   }
 
  private:
