@@ -106,8 +106,8 @@ NativeStatus flow_end(NativeCall& call) {
 
 // args: a function out of an Any, which may have effects (kernel/code/flows/flow_effects.h).
 NativeStatus flow_owner_only(NativeCall& call) {
-  auto* const mapper = dynamic_cast<Mapper*>(call.fibril.host);
-  return mapper ? mapper->give_up() : done(call, call.args[0]);
+  auto* const host = dynamic_cast<EffectlessHost*>(call.fibril.host);
+  return host ? host->give_up() : done(call, call.args[0]);
 }
 
 class NoItems final : public ItemStream {
@@ -121,7 +121,20 @@ class NoItems final : public ItemStream {
 // A function that was not rewritten gets no parts.
 NativeStatus flow_parts(NativeCall& call) { return done(call, vm::make_handle(call.heap, new NoItems)); }
 
-constexpr vm::NativeEntry flow_entries[] = {{"flow.begin", flow_begin, 1},
+// args: the flow, unless the function was not rewritten. On a node that hands over its result, it returns the
+// ShareSource.
+NativeStatus flow_itself(NativeCall& call) {
+  if (call.arg_count == 0) return flow_parts(call);
+  auto* const share = node_source_of<ShareSource>(call);
+  return done(call, share ? vm::make_handle(call.heap, retained(*share).release()) : call.args[0]);
+}
+
+// args: what `flow.itself` has returned. The files of another node cannot be read again.
+NativeStatus flow_may_refuse(NativeCall& call) { return done(call, run_of(call) != nullptr); }
+
+constexpr vm::NativeEntry flow_entries[] = {{"flow.itself", flow_itself, 1},
+                                            {"flow.mayRefuse", flow_may_refuse},
+                                            {"flow.begin", flow_begin, 1},
                                             {"flow.segment", flow_segment, 1},
                                             {"flow.handsOver", flow_hands_over},
                                             {"flow.handOver", flow_hand_over},

@@ -163,14 +163,17 @@ class EndRewriter {
     const Expr &reading = *at[-1], &merging = **at, &part = *merging.kids[0]->kids[0];
     const ExprBuilder build(arena_, function_, reading);
     const FlowLoop flow(build, chain_.head->type);
-    const Expr* const read = with_stream(reading, [&](const Expr*) { return flow.segment(); });
+    const auto with_flow = [&](const Expr& statement) {
+      return substituted(arena_, function_, statement, [&](const ExprBuilder&, const Expr& each) {
+        const bool needs_flow = each.op == Op::native && (each.text == "flow.refuse" || each.text == "flow.itself");
+        return needs_flow ? flow.call(each.text, each.type) : nullptr;
+      });
+    };
+    const Expr* const read = with_stream(*with_flow(reading), [&](const Expr*) { return flow.segment(); });
     const FlowJoins joins(build, chain_, [&](std::uint32_t i) { return parameter(build, i + 1); });
     const Expr* const hand_over = build.if_else(joins.steady_and(flow.call("flow.handsOver", bool_type())),
                                                 flow.call("flow.handOver", no_type(), {&part}), build.none());
-    const Expr* const merge =
-        substituted(arena_, function_, *merging.kids[1], [&](const ExprBuilder&, const Expr& each) {
-          return each.op == Op::native && each.text == "flow.refuse" ? flow.call("flow.refuse", no_type()) : nullptr;
-        });
+    const Expr* const merge = with_flow(*merging.kids[1]);
     const Expr* const take = build.set(merging.index, flow.call("flow.takePart", part.type));
     at[-1] = flow.begin(parameter(build, 0), false);
     const Expr* const loop =

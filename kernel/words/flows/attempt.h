@@ -73,6 +73,7 @@ struct Attempt {
   SharedState entry;                    // It is null for lines.
   CarrySlot carry_before, carry_after;  // They are null unless a stage has a carry.
   FlowPlan::Patience patience;
+  bool wants_records = false;  // Its groups go to partitions (kernel/words/partitions).
   std::atomic<bool> is_cancelled{false};
   std::atomic<std::uint64_t> spent_ns{0};  // This has been taken from the budget.
 

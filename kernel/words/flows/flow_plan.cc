@@ -161,6 +161,11 @@ void FlowPlan::go_alone(unsigned times) {
   own_bytes_ = own_ns_ = waited_ns_ = 0;
 }
 
+void FlowPlan::parts_get_cheaper() {
+  go_alone(0);
+  alone_until_bytes_ = 0;
+}
+
 bool FlowPlan::is_bound_by_reading() const {
   return static_cast<double>(own_ns_ + waited_ns_) < reading_ns_per_byte * static_cast<double>(own_bytes_);
 }

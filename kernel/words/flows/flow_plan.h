@@ -38,6 +38,7 @@ class FlowPlan {
   void guess_failed();
   void cut_was_in_vain();             // Nothing could be split off there.
   void go_alone(unsigned times = 1);  // The owner reads so many times the input so far by itself.
+  void parts_get_cheaper();           // If splitting has not paid so far, it is tried again at once.
   void mapper_was_made(std::uint64_t ns) { mappers_ns_ += ns; }
 
   // Agents have the texts on their disks, so whatever the owner reads has to cross the network. The flow is then split

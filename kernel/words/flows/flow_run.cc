@@ -103,6 +103,10 @@ void FlowRun::dismiss_mappers() {
   if (job_.budget) job_.budget->release();
 }
 
+void FlowRun::ask_for_records(bool wants_records) {
+  if (!std::exchange(wants_records_, wants_records) && wants_records) queue_->plan().parts_get_cheaper();
+}
+
 bool FlowRun::is_within_budget() {
   if (recruiter_) return job_.budget->spend(0);
   job_.limits = job_.budget->reserve();
@@ -131,6 +135,9 @@ void FlowRun::commit(vm::Fibril& fibril) {
   Outcome& outcome = attempt->outcome;
   if (attempt->split.range.is_packed) outcome.work.packed_bytes = attempt->split.range.bytes;
   if (!job_.gives_items) outcome.work.merge_ns = ns_since(taken_at_);
+  // The owner would wait for the disk without mappers too, and the last tables among the parts say nothing about
+  // records.
+  if (wants_records_) outcome.work.merge_ns = outcome.work.copy_ns = 0;
   for (const std::string& warning : outcome.warnings) vm::warn(fibril, warning);
   queue_->skip(outcome.ends);
   carry_ = std::exchange(taken_carry_, std::nullopt);
@@ -181,6 +188,7 @@ void FlowRun::start_attempts() {
     auto attempt = std::make_shared<Attempt>();
     attempt->number = next_attempt_;
     attempt->split = *split;
+    attempt->wants_records = wants_records_;
     attempt->patience = queue_->plan().patience();
     attempt->entry = split->begins_text() ? state_ : state_in_text_;
     if ((rows_ && !attempt->entry) || !link_carry(*attempt)) return;

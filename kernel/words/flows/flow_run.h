@@ -39,8 +39,9 @@ class FlowRun final : public NativeObject {
   bool goes_on();  // Returns false at the end of the input.
   bool stands_at_cut() const { return queue_->cut() != CutSource::Cut::none; }
   const Carry* carry() const { return carry_ ? &*carry_ : nullptr; }
-  void set_carry(Carry carry);  // The owner has read a segment.
-  void dismiss_mappers();       // The owner reads the rest in one segment.
+  void set_carry(Carry carry);               // The owner has read a segment.
+  void dismiss_mappers();                    // The owner reads the rest in one segment.
+  void ask_for_records(bool wants_records);  // See Attempt.
   // Ends the mappers. Whoever reads the stream afterwards gets the rest of it.
   void end();
   bool reads(const vm::HostObject& head) const { return &head == rows_.get() || &head == lines_.get(); }
@@ -77,7 +78,7 @@ class FlowRun final : public NativeObject {
   OwnedFibril decoded_part_;        // This holds that part if it has come from an agent.
   std::chrono::steady_clock::time_point taken_at_, at_cut_since_;
   bool is_at_cut_ = false;
-  bool is_refused_ = false;
+  bool is_refused_ = false, wants_records_ = false;
   bool has_ended_ = false;
 };
 

@@ -17,15 +17,6 @@ constexpr std::string_view arguments_symbol = "arguments of the flow";
 constexpr std::int64_t mapper_slice_fuel = 50'000;
 // A split that needs more than this beside the program's values is left to the owner.
 constexpr std::size_t part_bytes_max = std::size_t{256} << 20;
-// A cell shows far fewer different warnings than this, so later ones cannot matter.
-constexpr std::size_t kept_warnings_max = 64;
-
-std::size_t handle_count(const vm::Heap& heap) {
-  std::size_t count = 0;
-  for (const vm::External* each = heap.externals; each; each = each->next)
-    count += each->kind() == vm::ObjectKind::handle;
-  return count;
-}
 
 }  // namespace
 
@@ -66,7 +57,7 @@ bool Mapper::is_within_budget() {
   return job_.budget->spend(ns);
 }
 
-// The mapper stands in for the source, and for the handles that count items. In an end, they are in a tuple that starts
+// The mapper replaces the source, and the handles that count items. In an end, they are in a tuple that starts
 // with the source (kernel/code/flows/flow_functions.h).
 Slot Mapper::copy_with_own_source(const types::Type* type, Slot value, const vm::Root& source) {
   vm::Heap& heap = fibril_->heap;
@@ -130,8 +121,7 @@ Mapper::Progress Mapper::run() {
       !attempt_->patience.is_over(source_->bytes_taken(), outcome_.work.read_ns))
     return Progress::going;
   if (outcome_.is_paused) return Progress::finished;
-  if (status == vm::RunStatus::blocked && !outcome_.has_succeeded && !std::exchange(has_given_up_, false))
-    return Progress::waiting;
+  if (status == vm::RunStatus::blocked && !outcome_.has_succeeded && !has_just_given_up()) return Progress::waiting;
   outcome_.work.read_ns -= std::min(outcome_.work.read_ns, outcome_.work.copy_ns);
   outcome_.work.bytes = source_->bytes_taken();
   outcome_.could_not_read = source_->could_not_read();

@@ -13,11 +13,12 @@
 
 #include "kernel/words/flows/attempt.h"
 #include "kernel/words/flows/carry.h"
+#include "kernel/words/flows/effectless_host.h"
 #include "kernel/words/streams/record_stream.h"
 
 namespace m31::words {
 
-class Mapper final : public vm::HostObject, public vm::Host {
+class Mapper final : public vm::HostObject, public EffectlessHost {
  public:
   // A split whose items take more than this is left to the owner.
   static constexpr std::size_t items_bytes_max = std::size_t{32} << 20;
@@ -43,11 +44,7 @@ class Mapper final : public vm::HostObject, public vm::Host {
   // ---- for the native words of flows. In its fibril, the mapper stands in place of the flow's source.
   NativeStatus open_split(NativeCall& call);
   NativeStatus hand_over(NativeCall& call, const types::Type* type, vm::Slot part);
-  // Unlike an error, this cannot be caught by the program.
-  NativeStatus give_up() {
-    has_given_up_ = true;
-    return NativeStatus::blocked;
-  }
+  bool is_asked_for_records() const { return attempt_->wants_records; }
   void note_item() {
     if (rows_) relay_.given > 0 ? outcome_.places.add_derived(relay_.given - 1) : outcome_.places.add(*rows_);
   }
@@ -74,15 +71,6 @@ class Mapper final : public vm::HostObject, public vm::Host {
   void copy_arguments(std::span<const vm::Slot> arguments);
   vm::Slot copy_with_own_source(const types::Type* type, vm::Slot value, const vm::Root& source);
 
-  static vm::HostStatus refuse(vm::HostCall& call) { return call.raise(ErrorKind::denied, "a mapper has no effects"); }
-  vm::HostStatus make_channel(vm::HostCall& call, std::uint32_t) override { return refuse(call); }
-  vm::HostStatus send(vm::HostCall& call) override { return refuse(call); }
-  vm::HostStatus receive(vm::HostCall& call) override { return refuse(call); }
-  vm::HostStatus close(vm::HostCall& call) override { return refuse(call); }
-  vm::HostStatus spawn(vm::HostCall& call, const code::FnCode*) override { return refuse(call); }
-  vm::HostStatus parent(vm::HostCall& call, bool) override { return refuse(call); }
-  vm::HostStatus select(vm::HostCall& call, std::uint32_t) override { return refuse(call); }
-  vm::HostStatus operation(vm::HostCall& call, std::string_view) override { return refuse(call); }
   bool is_to_end(const vm::Fibril&) override {
     return attempt_->is_cancelled.load(std::memory_order_relaxed) || !is_within_budget();
   }
@@ -101,7 +89,6 @@ class Mapper final : public vm::HostObject, public vm::Host {
     std::size_t earlier_warnings = 0;  // The stages before the carry have made so many.
   } relay_;
   std::uint64_t metered_ns_ = 0;
-  bool has_given_up_ = false;
   Counted<SplitSource> source_;
   Counted<RowStream> rows_;
   Counted<TextStream> lines_;

@@ -20,20 +20,6 @@ constexpr std::size_t spare_bytes_min = std::size_t{256} << 20;
 constexpr std::size_t free_copy_bytes = std::size_t{64} << 10;
 constexpr std::uint64_t block_bytes_max = std::uint64_t{64} << 20, job_bytes_max = std::uint64_t{256} << 20;
 
-// Returns what a mapper needs of the program's values. Measuring a large one would take long, so the whole heap counts.
-vm::ValueSize size_of_values(vm::Fibril& owner, const core::FnInstance& function, std::span<const Slot> arguments) {
-  constexpr std::size_t measured_bytes_max = std::size_t{4} << 20;
-  vm::ValueSize size;
-  bool is_measured = true;
-  const auto add = [&](const types::Type* type, Slot value) {
-    if (is_measured && type && type->is_ref && value) is_measured = vm::add_size(value, measured_bytes_max, size);
-  };
-  for (std::size_t i = 0; i < arguments.size(); ++i) add(function.locals[i].type, arguments[i]);
-  for (const std::string_view symbol : function.globals)
-    add(vm::global_type(owner, symbol), vm::get_global(owner, symbol));
-  return is_measured ? size : vm::ValueSize{.copied_bytes = vm::used_bytes(owner)};
-}
-
 }  // namespace
 
 Recruiter::Recruiter(vm::FlowThreads& threads, const FlowJob& job, SplitQueue& queue, vm::Fibril& owner,

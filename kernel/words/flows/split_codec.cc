@@ -30,11 +30,11 @@ struct SentAttempt {
   SentTexts texts;
   std::vector<SentPiece> pieces;
   FileRange range;
-  bool ends_text = false;
+  bool ends_text = false, wants_records = false;
   std::string entry;
   std::uint64_t picoseconds_per_byte = 0;
   std::optional<std::string> carry;  // With this, the order only resumes a paused mapper.
-  auto fields() { return std::tie(texts, pieces, range, ends_text, entry, picoseconds_per_byte, carry); }
+  auto fields() { return std::tie(texts, pieces, range, ends_text, wants_records, entry, picoseconds_per_byte, carry); }
 };
 
 template <class AnyOutcome>
@@ -80,6 +80,7 @@ vm::MapperProxies::Order encode_attempt(const Attempt& attempt, const vm::ChunkS
   SentAttempt sent{.texts = {{}, origin.is_of_several(), end < origin.inputs().count()},
                    .range = split.range,
                    .ends_text = split.ends_text,
+                   .wants_records = attempt.wants_records,
                    .entry = attempt.entry ? attempt.entry->encode() : "",
                    .picoseconds_per_byte = static_cast<std::uint64_t>(1000 * attempt.patience.ns_per_byte)};
   for (std::size_t text = first; text < end; ++text) sent.texts.names.emplace_back(origin.text_name(text));
@@ -106,6 +107,7 @@ bool decode_attempt(std::string_view bytes, Attempt& attempt, SentTexts& texts) 
   for (const SentPiece& piece : sent->pieces)
     attempt.split.pieces.push_back({data::Text(piece.bytes), piece.text, piece.is_its_start});
   attempt.patience.ns_per_byte = static_cast<double>(sent->picoseconds_per_byte) / 1000;
+  attempt.wants_records = sent->wants_records;
   attempt.entry = decode_state(sent->entry);
   return attempt.entry || sent->entry.empty();
 }
