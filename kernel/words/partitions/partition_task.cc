@@ -1,0 +1,132 @@
+#include "kernel/words/partitions/partition_task.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "kernel/vm/empty_table.h"
+#include "kernel/vm/ops.h"
+#include "kernel/vm/work.h"
+
+namespace m31::words {
+namespace {
+
+constexpr std::size_t unpacked_records_at_once = 128;
+
+}  // namespace
+
+struct PartitionTask::Fetcher final : ScratchJobs {
+  Fetcher(std::shared_ptr<const PartitionSet> all, std::span<const Partition* const> partitions)
+      : ScratchJobs(all->scratch, all->function()), set(std::move(all)), reader(set->store(), partitions) {}
+
+  const std::shared_ptr<const PartitionSet> set;
+  PartitionReader reader;
+  std::optional<std::string_view> block;
+};
+
+PartitionTask::PartitionTask(std::shared_ptr<const PartitionSet> set, std::span<const Partition* const> partitions,
+                             std::shared_ptr<Findings> findings)
+    : fetcher_(std::make_shared<Fetcher>(std::move(set), partitions)),
+      findings_(std::move(findings)),
+      types_(fetcher_->set->types()) {
+  if (partitions.size() == 1 && fetcher_->set->is_large(*partitions[0]) && partitions[0]->is_mostly_one_key())
+    heavy_hash_ = partitions[0]->leading_hash;
+}
+
+void PartitionTask::give_to_owner(Counted<StreamSorter> sorter, std::uint64_t delivered_count) {
+  owners_sorter_ = std::move(sorter);
+  repeated_count_ = delivered_count;
+}
+
+// Afterwards `unread_` is only empty at the end.
+NativeStatus PartitionTask::fetch(NativeCall& call) {
+  if (!unread_.empty()) return NativeStatus::done;
+  Fetcher& fetcher = *fetcher_;
+  if (!owners_sorter_) {
+    try {
+      unread_ = fetcher.reader.next_block();
+      return NativeStatus::done;
+    } catch (const ScratchFailure& failure) {
+      return call.raise(ErrorKind::io_error, failure.message);
+    }
+  }
+  const std::lock_guard lock(fetcher.mutex);
+  if (fetcher.has_failed()) return fetcher.raise(call);
+  if (fetcher.job_count() == 0 && !fetcher.block)
+    fetcher.submit([&fetcher] { fetcher.block = fetcher.reader.next_block(); });
+  if (fetcher.job_count() > 0) return fetcher.wait(call);
+  unread_ = std::exchange(fetcher.block, std::nullopt).value_or("");
+  return NativeStatus::done;
+}
+
+Slot PartitionTask::unpack(NativeCall& call, const KeyedRecord& record) {
+  const types::Type* const type = call.result_type->args[0];
+  const vm::Root made(call.heap, vm::make_record(call.heap, type, 0));
+  std::string_view rest = record.bytes;
+  vm::field_slot(made.get(), 0) = record.position;
+  const Slot key = read_flat(call.heap, type->args[1], types_, rest);
+  vm::field_slot(made.get(), 1) = key;
+  if (record.hash == heavy_hash_ && heavy_key_.empty()) heavy_key_.assign(record.bytes.begin(), rest.begin());
+  const Slot value = read_flat(call.heap, type->args[2], types_, rest);
+  vm::field_slot(made.get(), 2) = value;
+  spent(call, 4 * record.bytes.size());
+  return made.get();
+}
+
+NativeStatus PartitionTask::next_records(NativeCall& call, std::uint64_t end) {
+  if (const NativeStatus status = fetch(call); status != NativeStatus::done) return status;
+  vm::Root records(call.heap, vm::make_list(call.heap, true, unpacked_records_at_once));
+  KeyedRecord record;
+  for (std::string_view rest = unread_;
+       vm::list_count(records.get()) < unpacked_records_at_once && record.take_from(rest) && record.position < end;
+       unread_ = rest)
+    vm::list_append(call.heap, records, unpack(call, record));
+  return done(call, records.get());
+}
+
+NativeStatus PartitionTask::heavy_key(NativeCall& call) {
+  const types::Type* const type = call.result_type->args[0];
+  vm::Root keys(call.heap, vm::make_list(call.heap, type->is_ref, 1));
+  if (std::string_view bytes = heavy_key_; !bytes.empty())
+    vm::list_append(call.heap, keys, read_flat(call.heap, type, types_, bytes));
+  return done(call, keys.get());
+}
+
+void PartitionTask::reach(std::uint64_t stage, vm::Held mark, bool is_backwards) {
+  stage_ = stage;
+  is_backwards_ = is_backwards;
+  mark_.clear();
+  key_bytes_.append(mark, mark_);
+}
+
+StagePlace PartitionTask::place() const {
+  StagePlace place{stage_, std::string(mark_.view())};
+  if (is_backwards_)
+    for (char& byte : place.mark) byte = static_cast<char>(~byte);
+  return place;
+}
+
+NativeStatus PartitionTask::deliver(NativeCall& call, vm::Held items, vm::Held marks) {
+  if (owners_sorter_)
+    if (const NativeStatus status = findings_->pass_items_to(*owners_sorter_, call); status != NativeStatus::done)
+      return status;
+  if (items.type->args[0]->kind == types::TypeKind::any) findings_->add_columns(vm::row_type_of_empty(items.value));
+  const std::size_t first = std::min<std::size_t>(repeated_count_, vm::list_count(items.value));
+  const std::size_t count = vm::list_count(items.value) - first, bytes_max = flat_bytes_max_of(call.fibril);
+  ItemRecords records(items.type->args[0], marks.type->args[0], false);
+  std::string block;
+  for (std::size_t i = first; i < vm::list_count(marks.value); ++i) {
+    const std::size_t before = block.size();
+    if (before > bytes_max ||
+        !records.append(vm::list_at(items.value, i), vm::list_at(marks.value, i), 0, block, bytes_max)) {
+      findings_->ask_for_one_table();
+      return done(call, 0);
+    }
+    vm::note_cancellable_work(4 * (block.size() - before));
+  }
+  findings_->add_items(block.empty() ? "" : records.part_of(block, count), count);
+  repeated_count_ -= first;
+  delivered_count_ += count;
+  return done(call, 0);
+}
+
+}  // namespace m31::words
