@@ -27,8 +27,6 @@ class MomentOnStack {
   Slot words_[4] = {header_of(ObjectKind::fixed, 0, 3)};
 };
 
-bool has_text_form(const Type* type) { return type->kind == TypeKind::boolean || data::is_moment(type); }
-
 std::array<std::uint64_t, 3> hashes_of_text_as(std::string_view text, const Type* type) {
   if (type->kind == TypeKind::boolean) {
     const auto truth = data::read_bool(text);
@@ -84,6 +82,8 @@ std::string why_never_equal(Unboxed cell, Unboxed other) {
 }
 
 }  // namespace
+
+bool has_text_form(const Type* type) { return type->kind == TypeKind::boolean || data::is_moment(type); }
 
 Unboxed unboxed(const Type* type, Slot value) {
   Slot box = 0;

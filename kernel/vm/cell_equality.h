@@ -14,6 +14,7 @@ struct Unboxed : Held {
 };
 Unboxed unboxed(const types::Type* type, Slot value);
 
+bool has_text_form(const types::Type* type);  // It is a date, a time or a Bool.
 // `text` is a String, and `other` is anything but a number.
 bool equals_text(Unboxed other, Unboxed text);
 

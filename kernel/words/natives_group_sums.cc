@@ -102,6 +102,14 @@ std::size_t spill_sum(vm::NativeCall& call, std::size_t group) {
   return flat.count = vm::list_count(list.get()) - 1;
 }
 
+// The same, and that sum is ready to be changed.
+std::size_t own_spilled_sum(vm::NativeCall& call, std::size_t group) {
+  const std::size_t index = spill_sum(call, group);
+  const Slot owned = vm::own(call.heap, vm::list_at(sums_in(call, 0).spilled, index));
+  vm::items_of(sums_in(call, 0).spilled)[index] = owned;
+  return index;
+}
+
 // args: the sums (var), a group, a value. Returns false if the value has to be added to a spilled sum.
 vm::NativeStatus add_to_group(vm::NativeCall& call) {
   FlatSum& sum = own_flat_sum(call, call.args[1]);
@@ -165,16 +173,41 @@ vm::NativeStatus merge_groups(vm::NativeCall& call) {
     FlatSum& sum = own_flat_sum(call, group);
     sum.has_items |= more.has_items;
     if (!more.is_spilled && sum.add(more.pair.high, more.pair.low, more.has_floats, more.count)) continue;
-    const std::size_t index = spill_sum(call, group);
-    const Slot owned = vm::own(call.heap, vm::list_at(sums_in(call, 0).spilled, index));
-    vm::items_of(sums_in(call, 0).spilled)[index] = owned;
+    const std::size_t index = own_spilled_sum(call, group);
     const Slot added = running_sum_of(call, 1, i);
     RunningSum::merge(call.heap, vm::list_at(sums_in(call, 0).spilled, index), added);
   }
   return done(call, 0);
 }
 
-constexpr vm::NativeEntry group_sum_entries[] = {{"sums.add", add_to_group, 0, 1, fast_path_of_add},
+// args: the sums, a group. Returns its number if it has had exactly one, and otherwise None.
+vm::NativeStatus lone_number(vm::NativeCall& call) {
+  const GroupSums& sums = sums_in(call, 0);
+  const FlatSum sum = call.args[1] < sums.count() ? sums.flat(call.args[1]) : FlatSum();
+  if (sum.is_spilled || sum.count != 1) return done(call, 0);
+  const Slot number = sum.has_floats ? vm::slot_of_float(sum.pair.high) : static_cast<std::int64_t>(sum.pair.high);
+  return done(call, vm::make_box(call.heap, types::basic(sum.has_floats ? TypeKind::float_ : TypeKind::int_)->id,
+                                 number, false));
+}
+
+// args: the sums (var), a group, a sum of its next values. Returns false if that cannot be merged.
+vm::NativeStatus continue_group(vm::NativeCall& call) {
+  using enum RunningSum::Kind;
+  FlatSum& sum = own_flat_sum(call, call.args[1]);
+  sum.has_items = 1;
+  const RunningSum &more = *vm::as<RunningSum>(call.args[2]), before = sums_in(call, 0).at(call.args[1]);
+  const bool is_flat =
+      !more.wide && (more.kind <= ints || more.kind == floats) && static_cast<double>(more.reach) <= 2 * flat_ints_max;
+  if (is_flat && sum.add(more.pair.high, more.pair.low, more.kind == floats, more.count)) return done(call, 1);
+  if (before.kind != nothing && !before.can_merge(more)) return done(call, 0);
+  const std::size_t index = own_spilled_sum(call, call.args[1]);
+  RunningSum::merge(call.heap, vm::list_at(sums_in(call, 0).spilled, index), call.args[2]);
+  return done(call, 1);
+}
+
+constexpr vm::NativeEntry group_sum_entries[] = {{"sums.lone", lone_number},
+                                                 {"sums.continue", continue_group, 0, 1},
+                                                 {"sums.add", add_to_group, 0, 1, fast_path_of_add},
                                                  {"sums.spill", spill_group, 0, 1},
                                                  {"sums.at", sum_of_group},
                                                  {"sums.hasItems", group_has_items},

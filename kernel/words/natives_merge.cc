@@ -124,31 +124,6 @@ NativeStatus merge_sum(NativeCall& call) {
   return done(call, 1);
 }
 
-// args: the number of each key, and the same of a part. Returns the numbers that the keys of the part have in the first
-// Map, or would get if they were added in order.
-NativeStatus numbers_in_map(NativeCall& call) {
-  const std::size_t count = vm::entries_of(call.args[1]).size();
-  const Slot numbers = vm::make_list(call.heap, false, count);
-  vm::as<vm::List>(numbers)->count = count;
-  for (std::size_t i = 0, next_new = vm::entries_of(call.args[0]).size(); i < count; ++i) {
-    const vm::MapEntry* const known = find_key_of(call, call.args[1], i, Lookup::as_reading);
-    vm::items_of(numbers)[i] = known ? known->value : next_new++;
-  }
-  return done(call, numbers);
-}
-
-// args: the same Maps, the first as a var, and those numbers.
-NativeStatus adopt_in_map(NativeCall& call) {
-  call.args[0] = vm::own(call.heap, call.args[0]);
-  for (std::size_t i = 0; i < vm::list_count(call.args[2]); ++i) {
-    vm::note_cancellable_work(sizeof(vm::MapEntry));
-    const vm::MapEntry entry = vm::entries_of(call.args[1])[i];
-    if (const Slot number = vm::list_at(call.args[2], i); number == vm::entries_of(call.args[0]).size())
-      append(call, {entry.hash, entry.key, number});
-  }
-  return done(call, 0);
-}
-
 // args: a sum for each key (var), those of a part, which must not be used afterwards, and the numbers of its keys.
 // Returns false and changes nothing if they cannot be merged.
 NativeStatus merge_sums(NativeCall& call) {
@@ -192,10 +167,10 @@ NativeStatus order_kind(NativeCall& call) {
   return done(call, 1 + (type->kind == types::TypeKind::float_ ? types::basic(types::TypeKind::int_) : type)->id);
 }
 
-constexpr vm::NativeEntry merge_entries[] = {
-    {"counts.add", count_one, 0, 1},    {"map.merge", merge_latest, 0, 1}, {"counts.merge", merge_counts, 0, 1},
-    {"counts.sort", sort_counts, 0, 1}, {"sum.merge", merge_sum, 0, 1},    {"sum.mergeAll", merge_sums, 0, 1},
-    {"map.numbersOf", numbers_in_map},  {"map.adopt", adopt_in_map, 0, 1}, {"any.orderKind", order_kind}};
+constexpr vm::NativeEntry merge_entries[] = {{"counts.add", count_one, 0, 1},      {"map.merge", merge_latest, 0, 1},
+                                             {"counts.merge", merge_counts, 0, 1}, {"counts.sort", sort_counts, 0, 1},
+                                             {"sum.merge", merge_sum, 0, 1},       {"sum.mergeAll", merge_sums, 0, 1},
+                                             {"any.orderKind", order_kind}};
 
 }  // namespace
 }  // namespace m31::words

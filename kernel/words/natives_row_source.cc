@@ -8,6 +8,19 @@
 namespace m31::words {
 namespace {
 
+// It takes the place of a reader for a stream of the rows of an empty table.
+struct ColumnsOnly final : ItemStream {
+  NativeStatus next(NativeCall& call) override { return done(call, call.args[1] = 0); }
+  const types::Type* row = nullptr;
+};
+
+// args: an empty List[Any].
+NativeStatus columns_as_source(NativeCall& call) {
+  auto* const source = new ColumnsOnly;
+  source->row = vm::row_type_of_empty(call.args[0]);
+  return done(call, vm::make_handle(call.heap, source));
+}
+
 // args: a Stream[Any] that has not been read. Returns the reader's stream, or another one if there is no reader.
 // With a second argument, it also looks through stages that add columns, provided that they will run to their end.
 NativeStatus row_source(NativeCall& call) {
@@ -40,6 +53,8 @@ NativeStatus source_columns(NativeCall& call) {
 // args: a List[Any], and the reader's stream that it came from. Returns the list, with the reader's columns if it is
 // empty.
 NativeStatus rows_or_columns(NativeCall& call) {
+  if (const auto* const table = native_object<ColumnsOnly>(call.args[1]); table && vm::list_count(call.args[0]) == 0)
+    return done(call, vm::make_empty_table(call.heap, table->row));
   auto* const rows = vm::list_count(call.args[0]) == 0 ? native_object<RowStream>(call.args[1]) : nullptr;
   const types::Type* row = nullptr;
   bool may_grow = true;
@@ -104,6 +119,7 @@ NativeStatus with_column_type(NativeCall& call) {
 }
 
 constexpr vm::NativeEntry row_source_entries[] = {{"rows.source", row_source},
+                                                  {"rows.asSource", columns_as_source},
                                                   {"rows.columns", source_columns},
                                                   {"rows.orColumns", rows_or_columns},
                                                   {"rows.only", narrow_rows<&RowStream::read_only>, 1},

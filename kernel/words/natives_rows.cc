@@ -11,6 +11,7 @@
 #include "kernel/vm/ops.h"
 #include "kernel/vm/spelt_number.h"
 #include "kernel/vm/value_ops.h"
+#include "kernel/words/keyed/key_table.h"
 #include "kernel/words/running_sum.h"
 #include "kernel/words/streams/record_stream.h"
 
@@ -85,23 +86,24 @@ NativeStatus take_row(NativeCall& call, RowStream& rows, std::span<const std::st
 }
 
 // ----------------------------------------------------------------------------------------------- sums
-enum SumArguments : std::uint8_t { rows_argument, places_argument, sums_argument, key_argument, value_argument };
+enum SumArguments : std::uint8_t { rows_argument, places_argument, sums_argument, key_argument, value_argument, count_argument, due_argument };
 
 // Returns the sum for a key, which is added if it is new. `key` is in the heap, or is `cell` on the stack. May collect.
 Slot sum_for(NativeCall& call, const Cell* cell, Slot key) {
-  if (const vm::MapEntry* const entry = vm::map_find(call.args[places_argument], any(), key)) [[likely]] {
-    const std::size_t place = entry->value;
-    if (!vm::object(vm::list_at(call.args[sums_argument], place))->shared()) return vm::list_at(call.args[sums_argument], place);
-    const Slot owned = vm::own(call.heap, vm::list_at(call.args[sums_argument], place));
-    return vm::items_of(call.args[sums_argument])[place] = owned;
+  KeyTable keys(call.heap, call.args[places_argument], call.types[places_argument]);
+  std::optional<std::size_t> place = cell ? keys.find_cell(key) : std::nullopt;
+  if (!place) {
+    vm::Root kept(call.heap, cell ? boxed_cell(call.heap, *cell) : key);
+    place = keys.number_of(vm::Heap::slot(&kept));
   }
-  const Slot kept = cell ? boxed_cell(call.heap, *cell) : key;
-  vm::share(kept);
-  const std::size_t place = vm::list_count(call.args[sums_argument]);
-  vm::Root places(call.heap, call.args[places_argument]), sums(call.heap, call.args[sums_argument]);
-  vm::map_set(call.heap, places, any(), kept, place);
-  vm::list_append(call.heap, sums, RunningSum::make(call.heap));
-  return vm::list_at(sums.get(), place);
+  if (*place == vm::list_count(call.args[sums_argument])) {
+    vm::Root sums(call.heap, call.args[sums_argument]);
+    vm::list_append(call.heap, sums, RunningSum::make(call.heap));
+  }
+  const Slot sum = vm::list_at(call.args[sums_argument], *place);
+  if (!vm::object(sum)->shared()) return sum;
+  const Slot owned = vm::own(call.heap, sum);
+  return vm::items_of(call.args[sums_argument])[*place] = owned;
 }
 
 // `value` is the box of `x`, which is no number, or does not go with the sum.
@@ -144,11 +146,12 @@ NativeStatus add_whole_row(NativeCall& call, std::string_view key, std::string_v
   return add(call, sum, nullptr, summand.get());
 }
 
-// args: the rows, the place of each key's sum (var), the sums (var), the names of key and value.
+// args: the rows, the place of each key's sum (var), the sums (var), the names of key and value, the number of rows so far (var),
+// and the number at which to stop. Returns whether it has stopped there.
 NativeStatus sums(NativeCall& call) {
   RowStream* const rows = rows_of(call, call.args[rows_argument]);
   if (!rows) return NativeStatus::raised;
-  for (const SumArguments each : {places_argument, sums_argument}) call.args[each] = vm::own(call.heap, call.args[each]);
+  call.args[sums_argument] = vm::own(call.heap, call.args[sums_argument]);
   const std::string key(vm::text_of(call.args[key_argument])), value(vm::text_of(call.args[value_argument]));
   const std::string both[] = {key, value};
   const std::span<const std::string> wanted(both, key == value ? 1 : 2);
@@ -165,6 +168,7 @@ NativeStatus sums(NativeCall& call) {
       status = add(call, sum_for(call, &cells.front(), key_here.slot()), &cells.back(), value_here.slot());
     }
     if (status != NativeStatus::done) return status;
+    if (++call.args[count_argument] >= call.args[due_argument]) return done(call, 1);
     if (call.fuel < 0) return NativeStatus::again;
   }
 }
@@ -248,7 +252,7 @@ NativeStatus are_rows(NativeCall& call) {
 }
 
 constexpr vm::NativeEntry row_entries[] = {
-    {"rows.areRows", are_rows}, {"rows.sums", sums, 0, 0b110}, {"rows.count", count_like}, {"rows.isLike", row_is_like}};
+    {"rows.areRows", are_rows}, {"rows.sums", sums, 0, 0b100110}, {"rows.count", count_like}, {"rows.isLike", row_is_like}};
 
 }  // namespace
 }  // namespace m31::words

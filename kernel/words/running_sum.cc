@@ -109,7 +109,7 @@ void RunningSum::merge(vm::Heap& heap, Slot sum, Slot part) {
   self.kind = std::max(self.kind, added.kind);
   add_float(heap, all.get(), added.pair.high);
   add_float(heap, all.get(), added.pair.low);
-  if (!added.wide) return;
+  if (!is_wide_part(more.as<RunningSum>()->wide)) return;
   const Slot wide = owned_wide(heap, all.as<RunningSum>()->wide);
   all.as<RunningSum>()->wide = wide;
   wide_sum_of(wide).add(wide_sum_of(more.as<RunningSum>()->wide));

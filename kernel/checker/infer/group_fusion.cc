@@ -81,24 +81,20 @@ Expr* infer_as_written(Inference& in, const Node& node) {
   return node.is(Kind::pipe) ? in.infer_pipe(node) : in.infer_method_call(node);
 }
 
-// Each of its functions checks its part of the fused program anew.
+// Each of its functions checks its part of the fused program again.
 struct Fusion {
   Expr* input() const { return as_sorted_flow(in, in.infer(*grouping.grouper.input), false); }
 
-  // Returns the call that takes the place of `groupBy`. `explain` finds the program's own name at the end of its name.
+  // Returns the call that takes the place of `groupBy`.
   Expr* accumulated(Expr* stream) const {
     const CallStep& grouper = grouping.grouper;
     const syntax::Span span = grouper.node->span;
-    const std::string_view name = in.checker.arena.copy(std::string_view(
-        "_accumulate" + syntax::hash_bytes(plan.function_named("")).hex() + "_" + std::string(grouper.name)));
-    in.checker.library.add_function(*in.checker.library.find("group_words"), name, plan.function_named(name));
     std::vector<Expr*> values{stream, grouper.name == "summarize" ? in.call_word("_oneKey", {}, span, "group_words")
                                                                   : in.infer(*grouper.arguments[0])};
     function.inside(in, [&] {
       for (const Node* argument : plan.arguments()) (values.emplace_back(in.infer(*argument)))->span = span;
     });
-    values.push_back(in.string_const(plan.description(), span));
-    return in.call_word(name, values, span, "group_words");
+    return in.call_word("_wholeGroups", {call_of_plan(in, plan, grouper.name, values, span)}, span);
   }
 
   Expr* whole(const Type* group) const {
@@ -152,6 +148,32 @@ Expr* fuse_groups(Inference& in, const Node& node) {
   if (stages.has_errors || stages.has_effects) return nullptr;
   const Inference::Trial trial = in.try_inferring([&] { return fusion.whole(group); });
   return trial.has_errors || trial.type != plain.type ? nullptr : fusion.whole(group);
+}
+
+// `explain` finds the program's own name at the end of the function's name.
+Expr* call_of_plan(Inference& in, const GroupPlan& plan, std::string_view written, std::vector<Expr*> values,
+                   syntax::Span span) {
+  const std::string hash = syntax::hash_bytes(plan.end_named("", "", "")).hex();
+  const std::string_view absorber = in.checker.arena.copy(std::string_view("_absorber" + hash));
+  const std::string_view name =
+      in.checker.arena.copy(std::string_view("_accumulate" + hash + "_" + std::string(written)));
+  Module& module = *in.checker.library.find("group_words");
+  if (!module.fns.contains(name)) {
+    in.checker.library.add_function(module, absorber, plan.absorber_named(absorber));
+    in.checker.library.add_function(module, name, plan.end_named(name, absorber, written));
+  }
+  values.push_back(in.string_const(plan.description(), span));
+  values.push_back(in.bool_const(false, span));
+  return in.call_word(name, values, span, "group_words");
+}
+
+Expr* with_partitions(Inference& in, const Expr& call) {
+  if (call.op != Op::call) return in.poison(call.span);
+  std::vector<const Expr*> kids(call.kids.begin(), call.kids.end());
+  kids.back() = in.bool_const(true, call.span);
+  Expr* const made = in.checker.arena.make<Expr>(call);
+  made->kids = in.checker.arena.copy<const Expr*>(kids);
+  return made;
 }
 
 Expr* call_group_function(Inference& in, std::string_view name, std::vector<Arg>& args, const Node& node) {

@@ -6,12 +6,19 @@
 // call that reads one of them. The program is checked as it was written first, and stays so if anything is in doubt.
 #pragma once
 
+#include "kernel/checker/infer/group_plan.h"
 #include "kernel/checker/infer/inference.h"
 
 namespace m31::types {
 
 // Returns the value of this call or pipe if its groups can be fused, and otherwise null.
 Expr* fuse_groups(Inference& in, const syntax::Node& node);
+
+// Returns a call of the plan's end, which keeps one table. `values` are the stream, the key function and the plan's
+// arguments, and `written` is the function that the program has called.
+Expr* call_of_plan(Inference& in, const GroupPlan& plan, std::string_view written, std::vector<Expr*> values,
+                   syntax::Span span);
+Expr* with_partitions(Inference& in, const Expr& call);  // Returns a copy of such a call that may use partitions.
 
 // The rewritten program calls the library's private functions by names that no program can write. Returns null for
 // any other name.

@@ -11,58 +11,105 @@ namespace m31::types {
 namespace {
 
 // In these patterns, {s} is the state of the step, {f} its argument, {x} its input, and {item} what it keeps. {like}
-// and {likeItem} are empty lists of their types.
+// and {likeItem} are empty lists of their types. `moved` is what a record holds for the group `at`, and `absorb` adds
+// it.
 struct StepCode {
-  std::string_view label, start, add, can_merge, merge;
+  std::string_view label, start, add, can_merge, merge, moved, absorb;
 };
 
-constexpr std::string_view start_stage = "_noFailures({like})", start_lists = "_noLists({like})";
-constexpr std::string_view start_sums = "_noGroupSums({like})";
-constexpr std::string_view add_to_sums = "if not _addToGroup({s}, at, {x}): _addToSpilled({s}, at, {x})";
-constexpr std::string_view can_merge_sums = "_canMergeGroupSums({s}, part.{s}, places)";
-constexpr std::string_view merge_sums = "_mergeGroupSums({s}, part.{s}, places)";
-constexpr std::string_view add_to_leaders = "if not _lead({s}, at, {x}, {item}): _leadOddly({s}, at, {x}, {item})";
-constexpr std::string_view can_merge_leaders = "_commonKind({s}.kind, part.{s}.kind) >= 0";
-constexpr std::string_view merge_leaders = "_mergeLeaders({s}, part.{s}, places)";
+constexpr StepCode stage_code(std::string_view absorb) {
+  return {.start = "_noFailures({like})", .moved = "_failureAt(states.{s}, at)", .absorb = absorb};
+}
+constexpr StepCode sum_code(std::string_view label, std::string_view add) {
+  return {label,
+          "_noGroupSums({like})",
+          add,
+          "_canMergeGroupSums({s}, more.{s}, places)",
+          "_mergeGroupSums({s}, more.{s}, places)",
+          "_movedSum(states.{s}, at)",
+          "_absorbSum({s}, at, group.{s})"};
+}
+constexpr StepCode leaders_code(std::string_view label, std::string_view start) {
+  return {label,
+          start,
+          "if not _lead({s}, at, {x}, {item}): _leadOddly({s}, at, {x}, {item})",
+          "_commonKind({s}.kind, more.{s}.kind) >= 0",
+          "_mergeLeaders({s}, more.{s}, places)",
+          "_movedLeaders(states.{s}, at)",
+          "_absorbLeaders({s}, at, group.{s})"};
+}
+constexpr std::string_view first_failure = "for x in group.{s}: if at not in {s}: {s}[at] = x";
+constexpr std::string_view add_to_sums = "if not _addToGroup({s}, at, {x}): _ = _addUnusual({s}, keys, at, {x})";
+constexpr std::string_view start_lists = "_noLists({like})", moved_list = "_valuesAt(states.{s}, at)";
 
 // They are in the order of GroupPlan::Kind.
 constexpr StepCode step_codes[] = {
     {},
-    {.start = start_stage},
-    {.start = start_stage},
-    {.start = start_stage},
+    stage_code(first_failure),
+    stage_code("for x in group.{s}: {s}[at] = x"),
+    stage_code(first_failure),
+    {},
+    sum_code("mean",
+             "if not _addToGroup({s}, at, {x}) and not _addUnusual({s}, keys, at, {x}): "
+             "_ = _checkedSum((at, 0), {s}, watch.function)"),
     {"count", "_noCounts()", "if at < len({s}): {s}[at] += 1 else: _countFirst({s}, at)", "",
-     "_mergeGroupCounts({s}, part.{s}, places)"},
-    {"sum", start_sums, add_to_sums, can_merge_sums, merge_sums},
-    {"mean", start_sums, add_to_sums, can_merge_sums, merge_sums},
-    {"min", "_noLeaders({like}, {likeItem}, 1, 0)", add_to_leaders, can_merge_leaders, merge_leaders},
-    {"max", "_noLeaders({like}, {likeItem}, 1, 1)", add_to_leaders, can_merge_leaders, merge_leaders},
-    {"top", "_noLeaders({like}, {likeItem}, {f}, 2)", add_to_leaders, can_merge_leaders, merge_leaders},
+     "_mergeGroupCounts({s}, more.{s}, places)", "states.{s}.get(at, 0)", "_absorbCount({s}, at, group.{s})"},
+    sum_code("sum", add_to_sums),
+    sum_code("mean", add_to_sums),
+    leaders_code("min", "_noLeaders({like}, {likeItem}, 1, 0)"),
+    leaders_code("max", "_noLeaders({like}, {likeItem}, 1, 1)"),
+    leaders_code("top", "_noLeaders({like}, {likeItem}, {f}, 2)"),
     {"first", start_lists, "_keepFirst({s}, at, {x})", "",
-     "for i in 0..len(part.{s}): for x in part.{s}[i]: _keepFirst({s}, places[i], x)"},
+     "for i in 0..len(more.{s}): for x in more.{s}[i]: _keepFirst({s}, places[i], x)", moved_list,
+     "for x in group.{s}: _keepFirst({s}, at, x)"},
     {"last", start_lists, "_keepLast({s}, at, {x})", "",
-     "for i in 0..len(part.{s}): for x in part.{s}[i]: _keepLast({s}, places[i], x)"},
+     "for i in 0..len(more.{s}): for x in more.{s}[i]: _keepLast({s}, places[i], x)", moved_list,
+     "for x in group.{s}: _keepLast({s}, at, x)"},
     {"distinct values", "_noDistinct({like})", "_keepDistinct({s}, at, {x})", "",
-     "for i in 0..len(part.{s}.lists): for x in part.{s}.lists[i]: _keepDistinct({s}, places[i], x)"},
-    {"all values", start_lists, "_keepValue({s}, at, {x})", "", "_mergeValues({s}, part.{s}, places)"},
+     "for i in 0..len(more.{s}.lists): for x in more.{s}.lists[i]: _keepDistinct({s}, places[i], x)",
+     "_valuesAt(states.{s}.lists, at)", "for x in group.{s}: _keepDistinct({s}, at, x)"},
+    {"all values", start_lists, "_keepValue({s}, at, {x}); valueCount += 1", "", "_mergeValues({s}, more.{s}, places)",
+     moved_list, "_absorbValues({s}, at, group.{s})"},
 };
 
 const StepCode& code_of(const GroupPlan::Step& step) { return step_codes[std::to_underlying(step.kind)]; }
 bool is_group_stage(const GroupPlan::Step& step) { return code_of(step).add.empty(); }
 
-constexpr std::string_view function_pattern = R"(fn {name}[T](xs: Stream[T], key{parameters}, description: String):
+constexpr std::string_view end_pattern =
+    R"(fn {name}[T](xs: Stream[T], key{parameters}, description: String, mayPartition: Bool):
   like0: List[T] = []
   keys, hasFailed = _keyTable([key(x) for x in like0]), False
-{starts}  for x0 in xs:
+{starts}  watch, rowCount, valueCount, due = _watch("{written}", mayPartition), 0, 0, 0
+  form = {{group: (states, at) => {{{moved}}}, emptied: states => {{states.hasFailed{emptied}}}, absorbed: {absorber}}}
+  for x0 in xs:
     at = _numberOf(keys, key(x0))
-{adds}  for part in _parts({{keys, hasFailed{states}}}):
-    places = _numbersOf(keys, part.keys)
-    if part.hasFailed{refusals}: _refusePart()
+{adds}    rowCount += 1
+    if rowCount >= due:
+      due = {review}
+      if watch.isFull: {move}
+  for part in _parts(_partOfGroups(watch, {table}, form, (rowCount, valueCount))):
+    due = {review}
+    if _mustMoveFor(watch, keys, part): {move}
+    places, more = _numbersOf(keys, part.keys), part.states
+    if more.hasFailed or not _canFollow(_thisFlow(), keys, part){refusals}: _refusePart()
     else:
       _adoptKeys(keys, part.keys, places)
-{merges}  states = {{hasFailed{states}}}
-  _byKey(keys, [(group, states) for group in 0..keys.count])
+      _follow(watch, part)
+      rowCount += part.counts[0]
+      valueCount += part.counts[1]
+{merges}  {{watch, table: {table}, form}}
 )";
+
+constexpr std::string_view absorber_pattern = R"(fn {name}(table, partition: _Partition, last):
+  keys = table[0]{states_of_table}
+  hasFailed = False
+  positions: List[Int] = []
+  for position, key, group in _recordsOf(partition, last):
+    at = _numberOf(keys, key)
+    if at == len(positions): positions.append(position)
+{absorbs}  ((keys, {{hasFailed{states}}}), positions)
+)";
+constexpr std::string_view state_of_table = "; {s} = table[1].{s}";
 
 }  // namespace
 
@@ -108,6 +155,11 @@ std::string GroupPlan::statements_below(std::size_t parent, const std::string& i
       line(code_of(step).add);
       continue;
     }
+    if (step.kind == Kind::cell) {
+      line("x{n} = _cell({f}({x}))");
+      text += statements_below(i, indent);
+      continue;
+    }
     line(step.kind == Kind::map_backwards ? "if True:" : "if not hasFailed or at not in {s}:");
     line("  try:");
     line(step.kind == Kind::filter ? "    if {f}({x}):" : "    x{n} = {f}({x})");
@@ -117,28 +169,56 @@ std::string GroupPlan::statements_below(std::size_t parent, const std::string& i
   return text;
 }
 
-std::string GroupPlan::function_named(std::string_view name) const {
-  std::string parameters, starts, states, refusals, merges;
+std::string GroupPlan::for_each_state(std::string_view pattern) const {
+  std::string text;
+  for (std::size_t i = 1; i < steps_.size(); ++i)
+    if (!code_of(steps_[i]).start.empty()) text += expand(pattern, i);
+  return text;
+}
+
+std::string GroupPlan::end_named(std::string_view name, std::string_view absorber, std::string_view written) const {
+  std::string parameters, starts, refusals, merges, moved, entries = "keys.count";
   for (std::size_t i = 1; i < steps_.size(); ++i) {
     const Step& step = steps_[i];
     const StepCode& code = code_of(step);
-    if (step.argument) parameters += expand(", {f}", i);
+    if (step.argument || is_group_stage(step)) parameters += expand(", {f}", i);
+    if (step.kind == Kind::cell) {
+      starts += expand("  like{n}: List[Any] = []\n", i);
+      continue;
+    }
     if (is_group_stage(step) && step.kind != Kind::filter)
       starts += expand("  like{n} = [{f}(x) for x in {like}]\n", i);
     starts += expand("  {s} = " + std::string(code.start) + "\n", i);
-    states += expand(", {s}", i);
+    moved += expand((moved.empty() ? "{s}: " : ", {s}: ") + std::string(code.moved), i);
+    if (step.kind == Kind::distinct) entries += expand(" + {s}.seen.count", i);
     if (!code.can_merge.empty()) refusals += " or not (" + expand(code.can_merge, i) + ")";
     if (!code.merge.empty()) merges += "      " + expand(code.merge, i) + "\n";
   }
-  return fmt::format(function_pattern, fmt::arg("name", name), fmt::arg("parameters", parameters),
-                     fmt::arg("starts", starts), fmt::arg("adds", statements_below(0, "    ")),
-                     fmt::arg("states", states), fmt::arg("refusals", refusals), fmt::arg("merges", merges));
+  const std::string table = "(keys, {hasFailed" + for_each_state(", {s}") + "})";
+  const std::string review = "_reviewed(watch, _thisFlow(), (rowCount, " + entries + ", valueCount), keys.needsOrder)";
+  const std::string move = "(table = _moved(watch.partitioner, " + table + ", form); valueCount = 0; keys = table[0]" +
+                           for_each_state(state_of_table) + ")";
+  return fmt::format(end_pattern, fmt::arg("name", name), fmt::arg("absorber", absorber), fmt::arg("written", written),
+                     fmt::arg("parameters", parameters), fmt::arg("starts", starts), fmt::arg("moved", moved),
+                     fmt::arg("emptied", for_each_state(", {s}: _emptied(states.{s})")),
+                     fmt::arg("adds", statements_below(0, "    ")), fmt::arg("table", table),
+                     fmt::arg("review", review), fmt::arg("move", move), fmt::arg("refusals", refusals),
+                     fmt::arg("merges", merges));
+}
+
+std::string GroupPlan::absorber_named(std::string_view name) const {
+  std::string absorbs;
+  for (std::size_t i = 1; i < steps_.size(); ++i) absorbs += "    " + expand(code_of(steps_[i]).absorb, i) + "\n";
+  return fmt::format(absorber_pattern, fmt::arg("name", name), fmt::arg("absorbs", absorbs),
+                     fmt::arg("states_of_table", for_each_state(state_of_table)),
+                     fmt::arg("states", for_each_state(", {s}")));
 }
 
 std::string GroupPlan::description() const {
   std::vector<std::string_view> labels;
   for (const Step& step : steps_)
-    if (!is_group_stage(step)) labels.push_back(code_of(step).label);
+    if (!is_group_stage(step))
+      labels.push_back(step.kind == Kind::values && step.parent == 0 ? "all rows" : code_of(step).label);
   return labels.empty() ? "only the key" : fmt::format("{}", fmt::join(labels, ", "));
 }
 

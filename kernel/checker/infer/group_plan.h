@@ -17,6 +17,8 @@ class GroupPlan {
     map,
     map_backwards,  // `topBy` calls its function on the last row first, so the last error counts.
     filter,
+    cell,  // It and `keyed_mean` are for `meanBy` with a key, which raises its errors at once.
+    keyed_mean,
     count,
     sum,
     mean,
@@ -39,14 +41,17 @@ class GroupPlan {
   std::size_t add(const Step& step);
   std::vector<const syntax::Node*> arguments() const;
 
-  // Returns the source of an end that takes a stream, a key function, the arguments and a description. Its result maps
-  // each key to a pair: the number of the group, and a record with the field field_of(n) for each step.
-  std::string function_named(std::string_view name) const;
+  // Returns the source of an end that takes a stream, a key function, the arguments, a description, and whether it may
+  // use partitions. Its states are a record with the field field_of(n) for each step (share/m31/group_partitions.m31).
+  // It calls `absorber`, and errors name the function `written`.
+  std::string end_named(std::string_view name, std::string_view absorber, std::string_view written) const;
+  std::string absorber_named(std::string_view name) const;
   static std::string field_of(std::size_t step) { return "s" + std::to_string(step); }
   std::string description() const;  // This is for `explain`.
 
  private:
   std::string expand(std::string_view pattern, std::size_t step) const;
+  std::string for_each_state(std::string_view pattern) const;
   std::string statements_below(std::size_t parent, const std::string& indent) const;
 
   std::vector<Step> steps_{Step()};

@@ -66,7 +66,8 @@ Callable Inference::functions_named(std::string_view name, const Context& where,
       if (def->name == name) level.push_back(def);
     add(level);
   }
-  const bool is_in_fallback = where.module->is_library && Library::is_fallback(where.module->name);
+  // The index of the open modules lacks the functions that the checker has written (group_plan.h).
+  const bool is_in_fallback = where.module->is_library && Library::is_fallback(where.module->name) && !name.starts_with("_absorber");
   if (!is_in_fallback) add(of_module(*where.module));
   std::vector<const FnDef*> library, fallbacks;
   checker.library.open_modules(name, [&](Module& module) {
@@ -288,7 +289,6 @@ Expr* Inference::call_overloads(const Callable& callable, std::vector<Arg>& args
   if (!args.empty() && is_reducer(callable)) {
     args[0].value = as_flow(*this, args[0].value);
     if (callable.name == "save") args[0].value = as_typed_later(*this, args[0].value);
-    if (Expr* count = count_of_distinct(*this, callable, args, node.span)) return count;
     if (Expr* sums = sum_by_fields(*this, callable, args, node.span)) return sums;
   }
   // Which collection an Any is, and so which `remove` changes it, is seen when it runs.

@@ -26,7 +26,8 @@ constexpr Builtin builtins[] = {
 };
 
 // These are the types of native handles. A _Job is a running program, or a call on another node.
-constexpr std::string_view opaque_types[] = {"_Draft", "_Job", "_MovedStream", "_Resident", "_SavedFile", "_Saver",
+constexpr std::string_view opaque_types[] = {"_Draft", "_Flow", "_Job", "_MovedStream", "_Partition", "_Partitioner",
+                                             "_Resident", "_SavedFile", "_Saver",
                                              "_Share", "_Snapshot", "_Sorter", "_TextCounts"};
 
 constexpr Builtin secret_type{"sys.Secret", TypeKind::secret, 1};

@@ -49,15 +49,6 @@ Expr* as_typed_later(Inference& in, Expr* rows) {
   return has_columns ? in.call_word("_typedLater", kids, rows->span) : rows;
 }
 
-Expr* count_of_distinct(Inference& in, const Callable& callable, const std::vector<Arg>& args, syntax::Span span) {
-  if ((callable.name != "count" && callable.name != "len") || args.size() != 1) return nullptr;
-  const Expr& items = *args[0].value;
-  if (!code::has_role(library_callee(items), code::Role::sieve) ||
-      in.vars.resolve(items.type)->kind != TypeKind::stream)
-    return nullptr;
-  return in.call_word("_countDistinct", {const_cast<Expr*>(items.kids[0])}, span);
-}
-
 Expr* sum_by_fields(Inference& in, const Callable& callable, const std::vector<Arg>& args, syntax::Span span) {
   if (callable.name != "sumBy" || args.size() != 3 || in.context.module->is_library) return nullptr;
   const Expr& rows = *args[0].value;

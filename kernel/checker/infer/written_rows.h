@@ -20,9 +20,6 @@ Expr* as_flow(Inference& in, Expr* rows);
 // call, which `save` converts in batches (share/m31/typed_saving.m31). Otherwise it returns `rows`.
 Expr* as_typed_later(Inference& in, Expr* rows);
 
-// If this call of a reducer is `stream | distinct | count`, returns a call of an end that does both. Otherwise null.
-Expr* count_of_distinct(Inference& in, const Callable& callable, const std::vector<Arg>& args, syntax::Span span);
-
 // Returns null unless this is `sumBy(.key, .value)` of a stream from a variable or a function. Only the code generator
 // knows whether stages come after its reader (kernel/code/flows/followed_streams.h), so the call has both forms.
 Expr* sum_by_fields(Inference& in, const Callable& callable, const std::vector<Arg>& args, syntax::Span span);

@@ -24,6 +24,14 @@ bool is_call_of(const Expr& expr, std::string_view prefix) {
   return is_library_call(expr) && expr.callee->name.starts_with(prefix);
 }
 
+// See share/m31/group_stages.m31.
+bool is_on_groups(const Expr& expr) {
+  if (!is_call_of(expr, "_")) return false;
+  const std::string& name = expr.callee->name;
+  return name.starts_with("_then") || name.ends_with("OfGroups") ||
+         (name.ends_with("Entries") && expr.kids.size() == 1);
+}
+
 // Conversions and default arguments have the span of their step too.
 bool is_result(const Expr& expr) {
   if (expr.kids.empty() || expr.op == Op::box || expr.op == Op::cast || expr.op == Op::set_local) return false;
@@ -75,7 +83,15 @@ class PassWriter {
   void add(const Expr& step, const std::string& written, const Expr& made) {
     if (std::exchange(is_streaming_, is_stream(made))) {
       add_step(is_native_word(made) && in_vm_.empty() ? native_ : in_vm_, written);
-      if (!is_streaming_ || is_call_of(made, "_sortFlow")) end_pass("kept: " + kept_by(step, made));
+      if (!is_streaming_ || is_call_of(made, "_sortFlow") || is_on_groups(made))
+        end_pass("kept: " + kept_by(step, made));
+      if (is_on_groups(made))
+        lines_ += has_scratch_file_
+                      ? "\ngroups   in partitions if they are many, and on disk if they do not fit in memory"
+                      : "\ngroups   in one table in memory, because this code gets no scratch file";
+    } else if (is_on_groups(made)) {
+      lines_ +=
+          "\nthen     " + written + ": in the VM, " + (has_scratch_file_ ? "partition by partition" : "in memory");
     } else if (is_streaming_) {
       lines_ += "\nflow     " + written + ": its items one by one, in memory";
     } else {
@@ -88,10 +104,11 @@ class PassWriter {
     if (is_call_of(made, "_sortFlow"))
       return has_scratch_file_ ? "all items, on disk if they do not fit in memory" : "all items, in memory";
     const Expr* const fused = made_of(step, made, [](const Expr& each) { return is_call_of(each, "_accumulate"); });
-    has_fused_groups_ = fused == &made;
+    has_fused_groups_ = fused && (is_call_of(made, "_wholeGroups") || is_call_of(made, "_summaryEntries"));
     if (fused)
       return (fused->callee->name.ends_with("_summarize") ? "" : "for each key: ") +
-             std::string(fused->kids.back()->text);
+             std::string(fused->kids[fused->kids.size() - 2]->text);
+    if (is_on_groups(made)) return "for each key: sum";
     if (is_call_of(made, "summarize")) return "all rows, because the function needs them";
     return (is_call_of(made, "groupBy") ? "all rows, as " : "") + types::show(made.type);
   }

@@ -21,7 +21,7 @@ using core::Op;
 using Path = std::string;
 using Paths = std::set<Path>;
 constexpr const char *item_step = "[]", *value_step = "{}";
-constexpr std::size_t path_bytes_max = 40, calls_max = 2000;
+constexpr std::size_t path_bytes_max = 80, calls_max = 10'000;
 
 Path field_step(std::size_t index) { return "<" + std::to_string(index) + ">"; }
 
@@ -63,9 +63,15 @@ constexpr Move moves[] = {
     {"map.keys", 0, "", "", nowhere},
     {"map.pairs", 0, "{}", "[]<1>"},
     {"map.values", 0, "{}", "[]"},
+    {"partition.deliver", 1, "", "", nowhere},
+    {"partition.next", 1, "", ""},
+    {"partitioner.columns", 1, "", ""},
+    {"partitioner.putGroup", 2, "", "", nowhere},
+    {"partitioner.putRow", 2, "", "", nowhere},
     {"parts.match", 0, "", "", nowhere},
     {"parts.take", 0, "", "", nowhere},  // The other form of the flow makes the same use of the rows.
     {"reverse.list", 0, "", ""},
+    {"rows.asSource", 0, "", "", nowhere},
     {"rows.none", 0, "", ""},
     {"rows.orColumns", 0, "", ""},
     {"rows.source", 0, "", "", nowhere},
@@ -158,6 +164,7 @@ class RowTracker {
 
   Paths after_call(const Expr& call, const std::vector<Paths>& arguments, Frame& frame) {
     const FnInstance& callee = *call.callee;
+    if (callee.is_of_library && callee.name == "_leftByReducers") return {};
     if (callee.is_of_library && (callee.name == "_handedOn" || callee.name == "_allHandedOn")) {
       escape(arguments[0] == Paths{callee.name == "_handedOn" ? "" : item_step} ? Paths() : arguments[0]);
       frame.hands_on |= !arguments[0].empty();

@@ -57,7 +57,7 @@ std::size_t KeyTable::entry_after(std::size_t entry) const {
 
 Slot KeyTable::key_at(std::size_t entry) {
   const CopiedWords key(key_words_of(entry_at(entry)));
-  if (!key.words().empty()) return Unpacker(heap_, key.words().data()).next(key_type_);
+  if (!key.words().empty()) return ValueUnpacker(heap_, key.words().data()).next(key_type_);
   const Slot unpacked = vm::list_at(fields().unpacked, entry_at(entry)[entry_head_words]);
   if (key_type_->is_ref) vm::share(unpacked);
   return unpacked;
@@ -95,7 +95,6 @@ std::optional<std::size_t> KeyTable::find_in_other_form(MakeKey make_key) {
 }
 
 void KeyTable::make_room(std::size_t key_count) {
-  own_with_fields(heap_, table_, 1, 4);
   const std::size_t before = vm::list_count(fields().slots);
   const std::size_t wanted = key_count + key_count / 2 + 1;
   if (wanted <= before) return;
@@ -113,7 +112,8 @@ void KeyTable::make_room(std::size_t key_count) {
 
 template <class MakeKey>
 void KeyTable::add(std::uint64_t hash, std::span<const Slot> words, MakeKey make_key) {
-  make_room(count() + 1);
+  own_with_fields(heap_, table_, 1, 4);
+  if (!is_listing()) make_room(count() + 1);
   const std::size_t offset = vm::list_count(fields().entries), index = vm::list_count(fields().unpacked);
   if (offset > entry_words_max) throw vm::LimitPassed("the distinct keys take more than 8 GiB");
   if (words.empty()) {
@@ -130,7 +130,25 @@ void KeyTable::add(std::uint64_t hash, std::span<const Slot> words, MakeKey make
   entry[1] = fields().count++ << 32 | words.size();
   entry[entry_head_words] = index;
   std::ranges::copy(words, entry + entry_head_words);
+  if (is_listing()) return;
   enter_slot({vm::items_of(fields().slots), vm::list_count(fields().slots)}, (hash & ~lower_half) | (offset + 1));
+}
+
+void KeyTable::note_form(const Slot& key) {
+  const types::Type* const type = vm::held(key).type;
+  const bool is_string = type->kind == types::TypeKind::string;
+  if (is_string ? fields().has_strings || vm::is_missing_cell(key)
+                : fields().has_text_forms || !vm::has_text_form(type))
+    return;
+  note_facts(is_string, !is_string, false);
+}
+
+void KeyTable::note_facts(bool has_strings, bool has_text_forms, bool needs_order) {
+  own_with_fields(heap_, table_, 1, 5);
+  fields().has_strings |= has_strings ? 1 : 0;
+  fields().has_text_forms |= has_text_forms ? 1 : 0;
+  fields().needs_order |= needs_order ? 1 : fields().has_strings & fields().has_text_forms;
+  if (is_listing()) vm::as<vm::List>(fields().slots)->count = vm::as<vm::List>(fields().by_int)->count = 0;
 }
 
 inline std::size_t KeyTable::look_up(const Slot& key) {
@@ -139,6 +157,7 @@ inline std::size_t KeyTable::look_up(const Slot& key) {
   const auto make_key = [&] { return key; };
   if (const auto number = find(packed.hash(), packed.words(), make_key)) [[likely]]
     return *number;
+  if (key_type_->kind == types::TypeKind::any) note_form(key);
   if (const auto number = find_in_other_form(make_key)) return *number;
   add(packed.hash(), packed.words(), make_key);
   return count() - 1;
@@ -147,7 +166,8 @@ inline std::size_t KeyTable::look_up(const Slot& key) {
 std::size_t KeyTable::number_of(const Slot& key) {
   const bool is_boxed = vm::is_boxed(key_type_);
   const vm::Held x = is_boxed ? vm::held(key) : vm::Held{key_type_, key};
-  if (!is_plain_int(x, is_boxed ? key : 0) || x.value >= recalled_ints_min + recalled_ints_per_key * count())
+  if (!is_plain_int(x, is_boxed ? key : 0) || x.value >= recalled_ints_min + recalled_ints_per_key * count() ||
+      is_listing())
     return look_up(key);
   if (const Slot known = recall(table_, x, 0)) return known - 1;
   const std::size_t number = look_up(key);
@@ -155,6 +175,12 @@ std::size_t KeyTable::number_of(const Slot& key) {
   if (x.value >= vm::list_count(fields().by_int)) lengthen(heap_, fields().by_int, x.value + 1);
   vm::items_of(fields().by_int)[x.value] = number + 1;
   return number;
+}
+
+std::optional<std::size_t> KeyTable::find_cell(Slot cell) {
+  if (const Slot known = recall(table_, vm::held(cell), cell)) return known - 1;
+  PackedKey packed;
+  return packed.pack_scalar(cell) ? find(packed.hash(), packed.words(), [&] { return cell; }) : std::nullopt;
 }
 
 Slot KeyTable::find_string(Slot table, Slot string, Slot box) {
@@ -210,6 +236,7 @@ void KeyTable::adopt(KeyTable& part, const Slot& numbers) {
     const CopiedWords key(key_words_of(part.entry_at(entry)));
     add(part.entry_at(entry)[0], key.words(), [&] { return part.key_at(entry); });
   }
+  note_facts(part.fields().has_strings != 0, part.fields().has_text_forms != 0, part.fields().needs_order != 0);
 }
 
 }  // namespace m31::words

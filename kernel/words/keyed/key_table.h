@@ -19,6 +19,8 @@ class KeyTable {
   std::size_t count() const { return fields().count; }
   // Returns the number of the key, which is added if it is new. `key` must be a root. May collect.
   std::size_t number_of(const Slot& key);
+  // Returns the number of a cell that does not lie in the heap, if it is there in this form. May collect.
+  std::optional<std::size_t> find_cell(Slot cell);
   // Returns the number plus one of a small Int that was looked up before, and otherwise 0. Such keys are common, and
   // this reads much less memory than a lookup by hash.
   static Slot recall(Slot table, vm::Held key, Slot box) {
@@ -34,6 +36,7 @@ class KeyTable {
 
   // An entry is known by its offset. The first one is at 0.
   std::size_t entry_after(std::size_t entry) const;
+  std::uint64_t hash_at(std::size_t entry) const { return entry_at(entry)[0]; }
   Slot key_at(std::size_t entry);  // May collect.
 
  private:
@@ -45,7 +48,14 @@ class KeyTable {
     Slot unpacked;  // These are the keys that could not be packed. Their entries have an index into this list.
     Slot by_int;    // This has the number plus one of small Ints that were looked up, or 0.
     Slot sample;    // If the keys are Anys, this is one of the first that is not missing.
+    std::uint64_t has_strings, has_text_forms;  // These are about Anys. A date or a Bool may equal a string.
+    std::uint64_t needs_order;                  // Merging groups from several tables could change the result.
+    std::uint64_t is_partial;                   // Earlier keys have been moved to partitions.
   };
+  // Then each key counts as new, so that the partitions get the rows one by one.
+  bool is_listing() const { return fields().needs_order && fields().is_partial; }
+  void note_form(const Slot& key);
+  void note_facts(bool has_strings, bool has_text_forms, bool needs_order);
   Fields& fields() const { return *vm::as<Fields>(table_); }
   const Slot* entry_at(std::size_t entry) const { return vm::items_of(fields().entries) + entry; }
 

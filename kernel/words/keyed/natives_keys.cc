@@ -7,6 +7,8 @@
 namespace m31::words {
 namespace {
 
+constexpr std::size_t entry_work_bytes = 256;
+
 KeyTable table_in(vm::NativeCall& call, std::size_t argument) {
   return {call.heap, call.args[argument], call.types[argument]};
 }
@@ -50,7 +52,6 @@ vm::NativeStatus adopt_keys(vm::NativeCall& call) {
 
 // args: a table, a list with a value for each key.
 vm::NativeStatus keys_to_map(vm::NativeCall& call) {
-  constexpr std::size_t entry_work_bytes = 256;
   KeyTable table = table_in(call, 0);
   const types::Type *const key_type = call.result_type->args[0], *const value_type = call.result_type->args[1];
   vm::Root map(call.heap, vm::make_map(call.heap, key_type->is_ref, value_type->is_ref, table.count()));
@@ -63,7 +64,19 @@ vm::NativeStatus keys_to_map(vm::NativeCall& call) {
   return done(call, map.get());
 }
 
-constexpr vm::NativeEntry keys_entries[] = {{"keys.numberOf", number_of_key, 0b10, 1, fast_path_of_number},
+// args: a table.
+vm::NativeStatus keys_to_list(vm::NativeCall& call) {
+  KeyTable table = table_in(call, 0);
+  vm::Root keys(call.heap, vm::make_list(call.heap, call.result_type->args[0]->is_ref, table.count()));
+  for (std::size_t i = 0, entry = 0; i < table.count(); ++i, entry = table.entry_after(entry)) {
+    vm::note_cancellable_work(entry_work_bytes);
+    vm::list_append(call.heap, keys, table.key_at(entry));
+  }
+  return done(call, keys.get());
+}
+
+constexpr vm::NativeEntry keys_entries[] = {{"keys.toList", keys_to_list},
+                                            {"keys.numberOf", number_of_key, 0b10, 1, fast_path_of_number},
                                             {"keys.numbersOf", numbers_of_keys},
                                             {"keys.adopt", adopt_keys, 0, 1},
                                             {"keys.toMap", keys_to_map}};

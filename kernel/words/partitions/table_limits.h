@@ -1,0 +1,40 @@
+// TableLimits: decides when the groups of a table are moved to partitions. That only costs or saves time and memory,
+// because the result does not depend on it.
+//
+// A table is worth keeping while it is much smaller than its input. Once it has proved too large, tables stay small
+// enough for a core's cache. Keys that looked unique may repeat later, and partitions would then grow without end, so a
+// large table gets another trial whenever the input has grown fourfold.
+#pragma once
+
+#include <algorithm>
+#include <cstdint>
+
+namespace m31::words {
+
+class TableLimits {
+ public:
+  struct Size {
+    std::uint64_t rows = 0;     // This includes the rows of earlier tables.
+    std::uint64_t entries = 0;  // These are keys, and the distinct values of groups.
+    std::uint64_t values = 0;   // These are kept whether or not they repeat.
+    std::uint64_t weight() const { return entries + values; }
+  };
+  static constexpr std::uint64_t large_weight = 100'000, small_weight = 8192, rows_per_weight = 8;
+
+  bool keeps_tables_small(std::uint64_t rows) const { return rows < small_until_rows_; }
+  bool is_too_large(const Size& size) const {
+    return size.weight() >=
+           (keeps_tables_small(size.rows) ? small_weight_ : std::max(large_weight, size.rows / rows_per_weight));
+  }
+  void was_emptied(const Size& size) {
+    if (keeps_tables_small(size.rows)) return;
+    small_weight_ = std::clamp<std::uint64_t>(size.weight(), 1, small_weight);
+    const bool has_grown_with_input = size.values >= size.entries;
+    small_until_rows_ = has_grown_with_input ? UINT64_MAX : 4 * std::max(size.rows, large_weight * rows_per_weight);
+  }
+
+ private:
+  std::uint64_t small_until_rows_ = 0, small_weight_ = small_weight;
+};
+
+}  // namespace m31::words
