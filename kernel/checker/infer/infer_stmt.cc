@@ -2,6 +2,7 @@
 #include <algorithm>
 
 #include "kernel/checker/habits.h"
+#include "kernel/checker/infer/grouped_flows.h"
 #include "kernel/checker/infer/inference.h"
 #include "kernel/checker/infer/sorted_flows.h"
 #include "kernel/checker/infer/store_calls.h"
@@ -94,6 +95,7 @@ Expr* Inference::infer_if(const Node& node, const Type* expected, bool wanted) {
 
 Expr* Inference::loop_over(const Node& iterable, const Node* pattern, Span span, const std::function<Expr*()>& body, const Node* repeated) {
   Expr* items = infer(iterable);
+  if (Expr* pairs = pattern->is(Kind::pat_tuple) && pattern->size() == 2 ? stream_of_groups(*this, *items) : nullptr) items = pairs;
   items = as_flow(*this, as_sorted_flow(*this, items, true));
   const Type* type = known(items->type, iterable.span);
   const bool is_of_set = is_set(type);

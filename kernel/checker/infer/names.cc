@@ -3,6 +3,7 @@
 #include <set>
 
 #include "kernel/base/ensure.h"
+#include "kernel/checker/infer/grouped_flows.h"
 #include "kernel/checker/infer/inference.h"
 #include "kernel/checker/infer/serve_call.h"
 #include "kernel/checker/infer/pattern_checker.h"
@@ -177,6 +178,7 @@ void Inference::set_result(Expr* body, const Type* declared) {
   const Type* result = declared;
   core_fn.gives_items = given_;
   core_fn.is_of_library = instance.context.module && instance.context.module->is_library;
+  if (instance.context.module && !core_fn.is_of_library && !reporter.is_wrong_below(0)) partition_groups_in(*this, *body);
   if (given_) result = given_->kind == TypeKind::never ? given_ : unary_of(TypeKind::stream, vars.zonk(given_));
   // A stream whose items all raise an error has no item type. It runs at once, and is an empty list if it had no input.
   if (!result && has_item_without_value_ && returns_.empty() && vars.resolve(body->type)->kind == TypeKind::none && !reporter.is_wrong_below(0))
@@ -465,7 +467,7 @@ void Inference::run_cell(const Node& root) {
   check_cell_reach();
   if (checker.environment.stream_value >= StreamValue::rows && !checker.environment.at_prompt) {
     // The rows of a stream are printed by the program, and those of a list by the front end.
-    if (checker.environment.sandbox.empty() && std::ranges::count(checker.environment.capabilities, "print")) body = as_sorted_flow(*this, body, false);
+    if (checker.environment.sandbox.empty() && std::ranges::count(checker.environment.capabilities, "print")) body = as_shown_flow(*this, body);
     body = as_flow(*this, body);
   }
   body = as_last_result(body);
